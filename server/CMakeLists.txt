@@ -34,7 +34,10 @@ add_library(sherd_server_core STATIC
   store_chain.c
   store_lmdb.c
   store_lmdb_check.c
+  store_lmdb_clean.c
   store_lmdb_env.c
+  store_lmdb_index.c
+  store_lmdb_journal.c
   store_lmdb_mend.c
   store_lmdb_open.c
   store_lmdb_pages.c

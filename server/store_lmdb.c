@@ -16,12 +16,13 @@
 enum {
     RESERVE_PART = 8,
     PAGE_BYTES = 4096,
+    LEAF_SHARD_BYTES_MAX = 2000, /* LMDB gives a larger value pages of its own */
     PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
 };
 
 /* Where a key's record is among those with its hash. */
 struct place {
-    uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
+    struct sherd_stored_name name;
     struct sherd_bytes bytes;          /* the value without its CRC; size 0: there is none */
     size_t begin, end;                 /* of the record; equal: it would be there */
     struct sherd_stored_record stored; /* all zero: there is none */
@@ -35,12 +36,13 @@ static struct sherd_lmdb_part *part_of(struct sherd_lmdb *m, uint16_t partition)
     return &m->now.parts[partition];
 }
 
-static MDB_val key_val(const struct place *p)
-{
-    return sherd_lmdb_val(p->db_key, sizeof(p->db_key));
-}
-
 /* Reading */
+
+/* Of a result of the journal: a damaged record costs its partition, and no more. */
+static int read_error(struct sherd_lmdb *m, int rc)
+{
+    return rc == -EUCLEAN ? rc : sherd_lmdb_read_error(m, rc);
+}
 
 static int find_key(struct place *p, struct sherd_bytes key)
 {
@@ -65,23 +67,15 @@ static int find_key(struct place *p, struct sherd_bytes key)
 /* Finds a key's record; views into the database, until it changes. */
 static int locate(struct sherd_lmdb *m, const struct sherd_store_key *key, struct place *out)
 {
-    MDB_val db_key = key_val(out), value;
     int rc = sherd_lmdb_begin(m);
 
-    memset(out, 0, offsetof(struct place, stored));
-    memset(&out->stored, 0, sizeof(out->stored));
-    out->bytes.data = "";
-    sherd_stored_db_key(key->partition, part_of(m, key->partition)->generation, key->hash,
-                        out->db_key);
+    memset(out, 0, sizeof(*out));
     if (rc < 0) return rc;
     if (part_of(m, key->partition)->damaged) return -EUCLEAN;
-    rc = mdb_get(m->txn, m->records, &db_key, &value);
-    if (rc == MDB_NOTFOUND) return 0;
-    if (rc != 0) return sherd_lmdb_read_error(m, rc);
-    if (sherd_stored_check(sherd_lmdb_bytes(db_key), sherd_lmdb_bytes(value), &out->bytes) < 0 ||
-        find_key(out, key->key) < 0)
-        return -EUCLEAN;
-    return 0;
+    out->name = sherd_lmdb_name(m, key->partition, key->hash);
+    rc = sherd_lmdb_journal_get(m, key->partition, key->hash, &out->bytes);
+    if (rc != 0) return read_error(m, rc);
+    return find_key(out, key->key) < 0 ? -EUCLEAN : 0;
 }
 
 static void drop_frames(struct sherd_lmdb *m)
@@ -106,27 +100,28 @@ static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct she
     return 0;
 }
 
-static int load_shard(struct sherd_lmdb *m, uint16_t partition, uint8_t i, uint64_t id,
+static int load_shard(struct sherd_lmdb *m, struct sherd_stored_name name, uint8_t i, uint64_t id,
                       struct sherd_entry *e)
 {
-    uint8_t name[SHERD_STORED_DB_KEY_BYTES] = {0};
-    MDB_val key = sherd_lmdb_val(name, sizeof(name)), value;
+    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
+    MDB_val key = {sizeof(bytes), bytes}, value;
     int rc;
 
-    sherd_stored_db_key(partition, part_of(m, partition)->generation, id, name);
+    sherd_stored_numbered_key(id, name, bytes);
     rc = mdb_get(m->txn, m->shards, &key, &value);
     if (rc == MDB_NOTFOUND) return 0; /* as one that does not fit its CRC */
     if (rc != 0) return sherd_lmdb_read_error(m, rc);
     return value.mv_size == e->shard.size ? copy_shard(m, i, value, e) : 0;
 }
 
-static int load_shards(struct sherd_lmdb *m, uint16_t partition, struct sherd_stored_record *stored)
+static int load_shards(struct sherd_lmdb *m, struct sherd_stored_name name,
+                       struct sherd_stored_record *stored)
 {
     for (uint8_t i = 0; i < stored->record.count; i++) {
         struct sherd_entry *e = &stored->record.entries[i];
         int rc = 0;
         if (!e->has_shard) continue;
-        if (stored->shard_ids[i] != 0) rc = load_shard(m, partition, i, stored->shard_ids[i], e);
+        if (stored->shard_ids[i] != 0) rc = load_shard(m, name, i, stored->shard_ids[i], e);
         if (rc < 0) return rc;
         if (e->shard.data && sherd_crc32c(e->shard.data, e->shard.size) == e->crc) continue;
         m->store.damaged |= (uint16_t)(1u << i);
@@ -137,7 +132,7 @@ static int load_shards(struct sherd_lmdb *m, uint16_t partition, struct sherd_st
 }
 
 /* Shows a record: copied, so that the views stay when the database changes. `key` may be NULL. */
-static int show(struct sherd_lmdb *m, uint16_t partition, struct sherd_bytes bytes,
+static int show(struct sherd_lmdb *m, struct sherd_stored_name name, struct sherd_bytes bytes,
                 bool with_shards, struct sherd_bytes *key, struct sherd_record *out)
 {
     struct sherd_stored_record stored;
@@ -152,7 +147,7 @@ static int show(struct sherd_lmdb *m, uint16_t partition, struct sherd_bytes byt
     stored.record.count = 0;
     stored.record.promised = stored.record.refused = SHERD_BALLOT_ZERO;
     if (sherd_stored_next(&in, &stored) < 0) return -EUCLEAN;
-    if (with_shards) rc = load_shards(m, partition, &stored);
+    if (with_shards) rc = load_shards(m, name, &stored);
     if (rc < 0) return rc;
     out->promised = stored.record.promised;
     out->refused = stored.record.refused;
@@ -173,7 +168,7 @@ static int lmdb_load(struct sherd_store *s, const struct sherd_store_key *key, b
     int rc = locate(m, key, &place);
 
     if (rc < 0) return rc;
-    return show(m, key->partition,
+    return show(m, place.name,
                 (struct sherd_bytes){(const uint8_t *)place.bytes.data + place.begin,
                                      place.end - place.begin},
                 with_shards, NULL, out);
@@ -206,31 +201,18 @@ static int first_above(struct sherd_bytes bytes, const struct sherd_bytes *above
     return rc;
 }
 
-/* 1: *hash and *out are of the next record; 0: there is none. */
-static int seek(struct sherd_lmdb *m, MDB_cursor *at, uint16_t partition,
-                const struct sherd_store_key *cursor, struct sherd_store_key *key,
-                struct sherd_bytes *out)
+/* The next record after the cursor, and its hash. MDB_NOTFOUND: there is none. */
+static int seek(struct sherd_lmdb *m, uint16_t partition, const struct sherd_store_key *cursor,
+                uint64_t *hash, struct sherd_bytes *out)
 {
-    const uint32_t generation = part_of(m, partition)->generation;
-    uint8_t name[SHERD_STORED_DB_KEY_BYTES] = {0};
-    MDB_val db_key = sherd_lmdb_val(name, sizeof(name)), value;
-    MDB_cursor_op how = MDB_SET_RANGE;
-
-    sherd_stored_db_key(partition, generation, cursor->hash, name);
-    for (;; how = MDB_NEXT) {
+    for (*hash = cursor->hash;; ++*hash) {
         struct sherd_bytes bytes;
-        uint32_t found_generation = 0;
-        int rc = mdb_cursor_get(at, &db_key, &value, how);
-        if (rc == MDB_NOTFOUND) return 0;
+        int rc = sherd_lmdb_journal_seek(m, partition, hash, &bytes);
         if (rc != 0) return rc;
-        if (sherd_stored_split(sherd_lmdb_bytes(db_key), &key->partition, &found_generation,
-                               &key->hash) < 0)
-            return MDB_CORRUPTED;
-        if (key->partition != partition || found_generation != generation) return 0;
-        if (sherd_stored_check(sherd_lmdb_bytes(db_key), sherd_lmdb_bytes(value), &bytes) < 0 ||
-            first_above(bytes, key->hash == cursor->hash ? &cursor->key : NULL, out) < 0)
-            return -EUCLEAN; /* this record, and with it the partition */
-        if (out->size != 0) return 1;
+        if (first_above(bytes, *hash == cursor->hash ? &cursor->key : NULL, out) < 0)
+            return -EUCLEAN;
+        if (out->size != 0) return 0;
+        if (*hash == UINT64_MAX) return MDB_NOTFOUND;
     }
 }
 
@@ -239,20 +221,15 @@ static int lmdb_next(struct sherd_store *s, uint16_t partition,
                      struct sherd_store_key *key, struct sherd_record *out)
 {
     struct sherd_lmdb *m = lmdb_of(s);
-    struct sherd_store_key found = {0};
+    struct sherd_store_key found = {.partition = partition};
     struct sherd_bytes bytes = {NULL, 0};
-    MDB_cursor *at = NULL;
     int rc = sherd_lmdb_begin(m);
 
     if (rc < 0) return rc;
     if (part_of(m, partition)->damaged) return -EUCLEAN;
-    rc = mdb_cursor_open(m->txn, m->records, &at);
-    if (rc != 0) return sherd_lmdb_errno(rc);
-    rc = seek(m, at, partition, cursor, &found, &bytes);
-    mdb_cursor_close(at);
-    if (rc == 0 || rc == -EUCLEAN) return rc;
-    if (rc != 1) return sherd_lmdb_read_error(m, rc);
-    rc = show(m, partition, bytes, with_shards, &found.key, out);
+    rc = seek(m, partition, cursor, &found.hash, &bytes);
+    if (rc != 0) return rc == MDB_NOTFOUND ? 0 : read_error(m, rc);
+    rc = show(m, sherd_lmdb_name(m, partition, found.hash), bytes, with_shards, &found.key, out);
     if (rc < 0) return rc;
     *key = found;
     return 1;
@@ -288,27 +265,27 @@ static bool names_shard(const struct sherd_stored_record *r, uint64_t id)
 }
 
 /* Puts the large shards that only `after` names, deletes those that only the record before did. */
-static int change_shards(struct sherd_lmdb *m, const struct place *p, uint16_t partition,
+static int change_shards(struct sherd_lmdb *m, const struct place *p,
                          const struct sherd_stored_record *after)
 {
-    const uint32_t generation = part_of(m, partition)->generation;
-    uint8_t name[SHERD_STORED_DB_KEY_BYTES] = {0};
-    MDB_val key = sherd_lmdb_val(name, sizeof(name));
+    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
+    MDB_val key = {sizeof(bytes), bytes};
     int rc = 0;
 
     for (uint8_t i = 0; rc == 0 && i < p->stored.record.count; i++) {
         uint64_t id = p->stored.shard_ids[i];
         if (id == 0 || names_shard(after, id)) continue;
-        sherd_stored_db_key(partition, generation, id, name);
+        sherd_stored_numbered_key(id, p->name, bytes);
         rc = mdb_del(m->txn, m->shards, &key, NULL);
+        if (rc == MDB_NOTFOUND) rc = 0; /* lost with a damaged page */
     }
     for (uint8_t i = 0; rc == 0 && i < after->record.count; i++) {
         struct sherd_bytes shard = after->record.entries[i].shard;
         MDB_val value = sherd_lmdb_val(shard.data, shard.size);
         uint64_t id = after->shard_ids[i];
         if (id == 0 || names_shard(&p->stored, id)) continue;
-        sherd_stored_db_key(partition, generation, id, name);
-        rc = mdb_put(m->txn, m->shards, &key, &value, MDB_NOOVERWRITE);
+        sherd_stored_numbered_key(id, p->name, bytes);
+        rc = mdb_put(m->txn, m->shards, &key, &value, MDB_APPEND);
         m->now.next_id = id + 1;
         m->room.put_bytes += shard.size;
     }
@@ -319,17 +296,16 @@ static int change_shards(struct sherd_lmdb *m, const struct place *p, uint16_t p
 static int change_record(struct sherd_lmdb *m, const struct place *p, struct sherd_lmdb_part *part,
                          struct sherd_bytes bytes)
 {
-    struct sherd_bytes name = {p->db_key, sizeof(p->db_key)};
-    uint32_t crc = sherd_stored_crc(name, bytes);
-    MDB_val key = key_val(p);
-    MDB_val value = sherd_lmdb_val(bytes.data, bytes.size + SHERD_STORED_CRC_BYTES);
+    uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
 
-    if (p->bytes.size != 0) sherd_lmdb_digest(part, name, sherd_stored_crc(name, p->bytes));
+    sherd_stored_db_key(p->name, db_key);
+    sherd_lmdb_digest(part, p->name, p->bytes);
+    sherd_lmdb_digest(part, p->name, bytes);
+    sherd_bytes_put_u32(m->value + bytes.size,
+                        sherd_stored_crc((struct sherd_bytes){db_key, sizeof(db_key)}, bytes));
+    bytes.size += SHERD_STORED_CRC_BYTES;
     m->room.put_bytes += (uint64_t)PUT_PAGES * PAGE_BYTES;
-    if (bytes.size == 0) return p->bytes.size != 0 ? mdb_del(m->txn, m->records, &key, NULL) : 0;
-    sherd_lmdb_digest(part, name, crc);
-    sherd_bytes_put_u32(m->value + bytes.size, crc);
-    return mdb_put(m->txn, m->records, &key, &value, 0);
+    return sherd_lmdb_journal_append(m, p->name.partition, p->name.hash, bytes);
 }
 
 /* Puts `after` in the place of a record. What only `after` borrows must not be in the database. */
@@ -340,6 +316,7 @@ static int replace(struct sherd_lmdb *m, uint16_t partition, const struct place 
     struct sherd_bytes bytes;
     int rc = make_value(m, p, after, &bytes);
 
+    if (rc == 0) rc = sherd_lmdb_index_reserve(&m->pending.index[partition]);
     if (rc < 0) return rc;
     if (p->begin != p->end) sherd_lmdb_count(part, &p->stored, -1);
     if (sherd_stored_is_any(&after->record)) sherd_lmdb_count(part, after, 1);
@@ -347,7 +324,7 @@ static int replace(struct sherd_lmdb *m, uint16_t partition, const struct place 
     m->touched[partition] = true;
     /* The record's bytes of before are not needed any more when the database changes. */
     rc = change_record(m, p, part, bytes);
-    if (rc == 0) rc = change_shards(m, p, partition, after);
+    if (rc == 0) rc = change_shards(m, p, after);
     return rc == 0 ? 0 : sherd_lmdb_fail(m, rc);
 }
 
@@ -448,6 +425,8 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
     }
     *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
     m->changed = m->touched[partition] = m->dirt[partition] = true;
+    m->now.dirt_id = 1;
+    sherd_lmdb_index_fini(&m->pending.index[partition]);
 }
 
 /* Notes */
@@ -498,7 +477,7 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
     if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
     if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
     return need + (use_reserve ? 0 : reserve) <=
-           sherd_lmdb_room(m, shard_size <= SHERD_STORED_INLINE_MAX);
+           sherd_lmdb_room(m, shard_size <= LEAF_SHARD_BYTES_MAX);
 }
 
 static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_sync(lmdb_of(s)); }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "server/store.h"
+#include "server/store_lmdb_index.h"
 #include "server/store_lmdb_pages.h"
 
 enum {
@@ -16,15 +17,11 @@ enum tree {
     RECORDS = SHERD_LMDB_RECORDS,
     SHARDS = SHERD_LMDB_SHARDS,
     NOTES = SHERD_LMDB_NOTES,
+    JOURNAL,
     TREES
 };
 
-static const char *const names[TREES] = {"records", "shards", "notes"};
-
-/* A set of shards, told apart without keeping them: by a sum of hashes. */
-struct shards {
-    uint64_t count, sum;
-};
+static const char *const names[TREES] = {"records", "shards", "notes", "journal"};
 
 struct check {
     struct sherd_lmdb_totals *totals;
@@ -40,7 +37,7 @@ struct check {
     uint64_t transaction;
     uint32_t format;
     struct sherd_lmdb_part noted[SHERD_PARTITIONS];
-    struct shards named[SHERD_PARTITIONS], held[SHERD_PARTITIONS];
+    struct sherd_lmdb_index index[SHERD_PARTITIONS];
     struct sherd_stored_record record;
 };
 
@@ -69,23 +66,22 @@ void sherd_lmdb_count(struct sherd_lmdb_part *part, const struct sherd_stored_re
     }
 }
 
-void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_bytes db_key, uint32_t crc)
+void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_stored_name name,
+                       struct sherd_bytes records)
 {
-    uint8_t bytes[SHERD_STORED_DB_KEY_BYTES + sizeof(crc)];
+    uint8_t bytes[SHERD_STORED_DB_KEY_BYTES + SHERD_STORED_CRC_BYTES];
+    struct sherd_bytes db_key = {bytes, SHERD_STORED_DB_KEY_BYTES};
 
-    memcpy(bytes, db_key.data, SHERD_STORED_DB_KEY_BYTES);
-    sherd_bytes_put_u32(bytes + SHERD_STORED_DB_KEY_BYTES, crc);
+    if (records.size == 0) return;
+    sherd_stored_db_key(name, bytes);
+    sherd_bytes_put_u32(bytes + db_key.size, sherd_stored_crc(db_key, records));
     part->digest ^= sherd_hash_key(bytes, sizeof(bytes));
 }
 
-static void add_shard(struct shards *s, struct sherd_bytes db_key, uint64_t size)
+static void check_fini(struct check *c)
 {
-    uint8_t bytes[SHERD_STORED_DB_KEY_BYTES + sizeof(size)];
-
-    memcpy(bytes, db_key.data, SHERD_STORED_DB_KEY_BYTES);
-    sherd_bytes_put_u64(bytes + SHERD_STORED_DB_KEY_BYTES, size);
-    s->count++;
-    s->sum += sherd_hash_key(bytes, sizeof(bytes));
+    for (unsigned i = 0; i < SHERD_PARTITIONS; i++)
+        sherd_lmdb_index_fini(&c->index[i]);
 }
 
 /* Which trees there are */
@@ -172,65 +168,107 @@ static int visit_note(void *context, const struct sherd_lmdb_node *node)
     return in.broken ? -EUCLEAN : rc;
 }
 
-/* Records */
+/* Records and shards */
 
-static int take_record(struct check *c, uint16_t partition)
+/* What the key of a node says. */
+struct label {
+    struct sherd_stored_name name;
+    uint64_t number; /* 0: it is of `records` */
+    bool is_dropped;
+};
+
+static int read_label(const struct check *c, enum tree tree, const struct sherd_lmdb_node *node,
+                      struct label *out)
 {
-    struct sherd_lmdb_part *part = &c->totals->parts[partition];
+    int rc;
 
-    sherd_lmdb_count(part, &c->record, 1);
-    for (uint8_t i = 0; i < c->record.record.count; i++) {
-        uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
-        if (c->record.shard_ids[i] == 0) continue;
-        if (c->record.shard_ids[i] >= c->totals->next_id) return -EUCLEAN;
-        sherd_stored_db_key(partition, part->generation, c->record.shard_ids[i], db_key);
-        add_shard(&c->named[partition], (struct sherd_bytes){db_key, sizeof(db_key)},
-                  c->record.record.entries[i].shard.size);
-    }
+    out->number = 0;
+    rc = tree == RECORDS ? sherd_stored_split(node->key, &out->name)
+                         : sherd_stored_split_numbered(node->key, &out->number, &out->name);
+    if (rc < 0 || node->is_tree) return -EUCLEAN;
+    if (tree == SHARDS && out->number >= c->totals->next_id) return -EUCLEAN;
+    out->is_dropped = out->name.generation < c->noted[out->name.partition].generation;
+    return out->name.generation > c->noted[out->name.partition].generation ? -EUCLEAN : 0;
+}
+
+/* Whether a node of `records` or `journal` has the value of its key. */
+static bool is_newest(const struct check *c, const struct label *l)
+{
+    return !l->is_dropped &&
+           sherd_lmdb_index_find(&c->index[l->name.partition], l->name.hash) == l->number;
+}
+
+static int index_entry(void *context, const struct sherd_lmdb_node *node)
+{
+    struct check *c = context;
+    struct sherd_bytes bytes;
+    struct label l;
+
+    if (read_label(c, JOURNAL, node, &l) < 0 ||
+        sherd_stored_check_named(l.name, node->value, &bytes) < 0)
+        return -EUCLEAN;
+    if (l.is_dropped) return 0;
+    if (sherd_lmdb_index_reserve(&c->index[l.name.partition]) < 0) return -ENOMEM;
+    sherd_lmdb_index_set(&c->index[l.name.partition], l.name.hash, l.number);
     return 0;
 }
 
-static int visit_record(void *context, const struct sherd_lmdb_node *node)
+static int count_records(struct check *c, struct sherd_lmdb_part *part, struct sherd_bytes bytes)
 {
-    struct check *c = context;
-    struct sherd_bytes bytes, before = {NULL, 0};
-    struct sherd_bytes_reader in;
-    uint16_t partition = 0;
-    uint32_t generation = 0;
-    uint64_t hash = 0;
-    int rc = 0;
+    struct sherd_bytes_reader in = sherd_bytes_read(bytes);
+    struct sherd_bytes before = {NULL, 0};
+    int rc;
 
-    if (node->is_tree || sherd_stored_split(node->key, &partition, &generation, &hash) < 0 ||
-        generation > c->noted[partition].generation)
-        return -EUCLEAN;
-    if (generation < c->noted[partition].generation) return 0; /* dropped */
-    if (sherd_stored_check(node->key, node->value, &bytes) < 0 || bytes.size == 0) return -EUCLEAN;
-    sherd_lmdb_digest(&c->totals->parts[partition], node->key, sherd_stored_crc(node->key, bytes));
-    in = sherd_bytes_read(bytes);
     while ((rc = sherd_stored_next(&in, &c->record)) == 1) {
         if (before.size != 0 && sherd_store_compare_keys(before, c->record.key) >= 0)
             return -EUCLEAN;
         before = c->record.key;
-        rc = take_record(c, partition);
-        if (rc < 0) return rc;
+        sherd_lmdb_count(part, &c->record, 1);
+        for (uint8_t i = 0; i < c->record.record.count; i++)
+            if (c->record.shard_ids[i] >= c->totals->next_id) return -EUCLEAN;
     }
     return rc < 0 ? -EUCLEAN : 0;
 }
 
-/* Shards */
+static int take_value(struct check *c, enum tree tree, const struct sherd_lmdb_node *node)
+{
+    struct sherd_bytes bytes;
+    struct label l;
+
+    if (read_label(c, tree, node, &l) < 0) return -EUCLEAN;
+    if (!is_newest(c, &l)) return 0;
+    if (sherd_stored_check_named(l.name, node->value, &bytes) < 0) return -EUCLEAN;
+    sherd_lmdb_digest(&c->totals->parts[l.name.partition], l.name, bytes);
+    return count_records(c, &c->totals->parts[l.name.partition], bytes);
+}
+
+static int visit_record(void *context, const struct sherd_lmdb_node *node)
+{
+    return take_value(context, RECORDS, node);
+}
+
+static int visit_entry(void *context, const struct sherd_lmdb_node *node)
+{
+    return take_value(context, JOURNAL, node);
+}
+
+/* The journal twice: which entries are the newest is known at its end. */
+static int check_records(struct check *c, struct sherd_lmdb_pages *p, unsigned how)
+{
+    int rc = sherd_lmdb_pages_walk(p, &c->trees[JOURNAL], how & ~(unsigned)SHERD_LMDB_USE,
+                                   index_entry, c);
+
+    if (rc == 0) rc = sherd_lmdb_pages_walk(p, &c->trees[RECORDS], how, visit_record, c);
+    return rc < 0 ? rc : sherd_lmdb_pages_walk(p, &c->trees[JOURNAL], how, visit_entry, c);
+}
 
 static int visit_shard(void *context, const struct sherd_lmdb_node *node)
 {
     struct check *c = context;
-    uint16_t partition = 0;
-    uint32_t generation = 0;
-    uint64_t id = 0;
+    struct label l;
 
-    if (node->is_tree || sherd_stored_split(node->key, &partition, &generation, &id) < 0 ||
-        generation > c->noted[partition].generation)
-        return -EUCLEAN;
-    if (generation == c->noted[partition].generation)
-        add_shard(&c->held[partition], node->key, node->value.size);
+    if (read_label(c, SHARDS, node, &l) < 0) return -EUCLEAN;
+    if (l.is_dropped && c->totals->dirt_id == 0) c->totals->dirt_id = l.number;
     return 0;
 }
 
@@ -245,9 +283,12 @@ static int check_notes(struct check *c, struct sherd_lmdb_pages *p, const struct
     c->transaction = 0;
     rc = sherd_lmdb_pages_walk(p, &m->main, how, visit_name, c);
     if (rc < 0) return rc;
-    if (c->trees_seen != (1u << TREES) - 1) return -EUCLEAN;
+    if (!(c->trees_seen >> NOTES & 1)) return -EUCLEAN;
     rc = sherd_lmdb_pages_walk(p, &c->trees[NOTES], how, visit_note, c);
     if (rc < 0) return rc;
+    /* Another format has other trees, and is not damaged for that. */
+    if (c->format != SHERD_LMDB_FORMAT) return c->format != 0 ? -EPROTONOSUPPORT : -EUCLEAN;
+    if (c->trees_seen != (1u << TREES) - 1) return -EUCLEAN;
     return c->transaction == m->transaction ? 0 : -EUCLEAN;
 }
 
@@ -255,10 +296,8 @@ static bool is_complete(const struct check *c, unsigned partition)
 {
     const struct sherd_lmdb_part *part = &c->totals->parts[partition];
     const struct sherd_lmdb_part *noted = &c->noted[partition];
-    const struct shards *named = &c->named[partition], *held = &c->held[partition];
 
-    return part->digest == noted->digest && part->stats.keys == noted->stats.keys &&
-           named->count == held->count && named->sum == held->sum;
+    return part->digest == noted->digest && part->stats.keys == noted->stats.keys;
 }
 
 static void take_noted(struct check *c)
@@ -275,11 +314,10 @@ static int check_all(struct check *c, struct sherd_lmdb_pages *p)
     int rc = check_notes(c, p, &p->newest, all);
 
     if (rc < 0) return rc;
-    if (c->format != SHERD_LMDB_FORMAT) return c->format != 0 ? -EPROTONOSUPPORT : -EUCLEAN;
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         if (c->saved[i].found != 0 && !is_saved(c, i)) return -EUCLEAN;
     take_noted(c);
-    rc = sherd_lmdb_pages_walk(p, &c->trees[RECORDS], all, visit_record, c);
+    rc = check_records(c, p, all);
     if (rc == 0) rc = sherd_lmdb_pages_walk(p, &c->trees[SHARDS], SHERD_LMDB_USE, visit_shard, c);
     if (rc == 0) rc = sherd_lmdb_pages_check_free(p);
     if (rc < 0) return rc;
@@ -302,6 +340,7 @@ int sherd_lmdb_check(int fd, struct sherd_lmdb_totals *out)
     rc = sherd_lmdb_pages_open(&pages, fd);
     if (rc == 0) rc = check_all(c, &pages);
     sherd_lmdb_pages_close(&pages);
+    check_fini(c);
     free(c);
     return rc;
 }
@@ -313,7 +352,7 @@ struct sherd_lmdb_rest {
     struct sherd_lmdb_pages pages;
     int (*each)(void *context, struct sherd_bytes key, struct sherd_bytes value);
     void *context;
-    enum sherd_lmdb_database database;
+    enum tree tree; /* that is being walked */
 };
 
 enum { SKIP_ALL = SHERD_LMDB_USE | SHERD_LMDB_VALUES | SHERD_LMDB_SKIP };
@@ -327,7 +366,7 @@ static int find_notes(struct sherd_lmdb_rest *r)
     bool is_whole = r->pages.skipped == 0;
 
     if (rc < 0) return rc;
-    if (c->format != SHERD_LMDB_FORMAT || c->totals->next_id == 0) return -EUCLEAN;
+    if (c->totals->next_id == 0) return -EUCLEAN;
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         if (!is_whole && !is_saved(c, i)) return -EUCLEAN;
     take_noted(c);
@@ -359,11 +398,7 @@ int sherd_lmdb_rest_find(int fd, struct sherd_lmdb_totals *out, struct sherd_lmd
     c->totals = out;
     rc = sherd_lmdb_pages_open(&r->pages, fd);
     if (rc == 0) rc = find_notes(r);
-    if (rc == 0)
-        rc = sherd_lmdb_pages_walk(&r->pages, &c->trees[RECORDS], SKIP_ALL, visit_record, c);
-    if (rc == 0)
-        rc = sherd_lmdb_pages_walk(&r->pages, &c->trees[SHARDS], SHERD_LMDB_USE | SHERD_LMDB_SKIP,
-                                   visit_shard, c);
+    if (rc == 0) rc = check_records(c, &r->pages, SKIP_ALL);
     if (rc == 0) find_whole(c);
     return rc;
 }
@@ -372,36 +407,49 @@ void sherd_lmdb_rest_free(struct sherd_lmdb_rest *rest)
 {
     if (!rest) return;
     sherd_lmdb_pages_close(&rest->pages);
+    check_fini(&rest->check);
     free(rest);
 }
 
-/* Whether a node of `records` or `shards` belongs to a partition that is whole. */
-static bool is_whole(const struct sherd_lmdb_rest *r, struct sherd_bytes key)
+static int keep_note(const struct sherd_lmdb_rest *r, const struct sherd_lmdb_node *node)
 {
-    const struct sherd_lmdb_part *parts = r->check.totals->parts;
-    uint16_t partition = 0;
-    uint32_t generation = 0;
-    uint64_t last = 0;
+    const char *name = node->key.data;
+    struct sherd_bytes bytes;
 
-    return sherd_stored_split(key, &partition, &generation, &last) == 0 &&
-           !parts[partition].damaged && generation == parts[partition].generation;
+    if ((*name != 'n' && *name != 'c') || node->key.size != SHERD_LMDB_NOTE_KEY_BYTES_MAX) return 0;
+    if (sherd_stored_check(node->key, node->value, &bytes) < 0) return -EUCLEAN;
+    return r->each(r->context, node->key, node->value);
+}
+
+static int keep_value(const struct sherd_lmdb_rest *r, const struct label *l,
+                      struct sherd_bytes value)
+{
+    uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
+    struct sherd_bytes bytes;
+
+    if (sherd_stored_check_named(l->name, value, &bytes) < 0) return -EUCLEAN;
+    if (!is_newest(&r->check, l) || bytes.size == 0) return 0;
+    sherd_stored_db_key(l->name, db_key);
+    return r->each(r->context, (struct sherd_bytes){db_key, sizeof(db_key)}, value);
 }
 
 static int visit_rest(void *context, const struct sherd_lmdb_node *node)
 {
     struct sherd_lmdb_rest *r = context;
-    struct sherd_bytes bytes;
+    struct label l;
 
     if (node->is_tree || !node->value.data) return -EUCLEAN;
-    if (r->database == SHERD_LMDB_NOTES) {
-        const char *name = node->key.data;
-        if ((*name != 'n' && *name != 'c') || node->key.size != SHERD_LMDB_NOTE_KEY_BYTES_MAX)
-            return 0;
-        if (sherd_stored_check(node->key, node->value, &bytes) < 0) return -EUCLEAN;
-    } else if (!is_whole(r, node->key)) {
-        return 0;
-    }
-    return r->each(r->context, node->key, node->value);
+    if (r->tree == NOTES) return keep_note(r, node);
+    if (read_label(&r->check, r->tree, node, &l) < 0) return -EUCLEAN;
+    if (l.is_dropped || r->check.totals->parts[l.name.partition].damaged) return 0;
+    if (r->tree == SHARDS) return r->each(r->context, node->key, node->value);
+    return keep_value(r, &l, node->value);
+}
+
+static int walk_rest(struct sherd_lmdb_rest *r, enum tree tree)
+{
+    r->tree = tree;
+    return sherd_lmdb_pages_walk(&r->pages, &r->check.trees[tree], SKIP_ALL, visit_rest, r);
 }
 
 int sherd_lmdb_rest_each(struct sherd_lmdb_rest *rest, enum sherd_lmdb_database database,
@@ -409,10 +457,11 @@ int sherd_lmdb_rest_each(struct sherd_lmdb_rest *rest, enum sherd_lmdb_database 
                                      struct sherd_bytes value),
                          void *context)
 {
-    rest->database = database;
+    int rc;
+
     rest->each = each;
     rest->context = context;
     sherd_lmdb_pages_reset(&rest->pages);
-    return sherd_lmdb_pages_walk(&rest->pages, &rest->check.trees[database], SKIP_ALL, visit_rest,
-                                 rest);
+    rc = walk_rest(rest, (enum tree)database);
+    return rc == 0 && database == SHERD_LMDB_RECORDS ? walk_rest(rest, JOURNAL) : rc;
 }

@@ -11,8 +11,10 @@
  *   'c' ...                a copy of it: without these nothing else is worth anything
  *
  * Dropping a partition raises its generation; what has a lower one is no longer there, and deleted
- * by and by. The digest is the XOR of XXH3_64 of each database key of `records` followed by the CRC
- * at the end of its value: a key that was lost or is of another time changes it. */
+ * by and by. The digest is the XOR of XXH3_64 of each database key that has records, followed by
+ * the CRC at the end of its value (store_lmdb_journal.h says which that is): a key that was lost or
+ * is of another time changes it. Shards are not counted: one that is missing is met like one that
+ * does not fit its CRC. */
 #ifndef SHERD_SERVER_STORE_LMDB_CHECK_H
 #define SHERD_SERVER_STORE_LMDB_CHECK_H
 
@@ -20,7 +22,7 @@
 #include "server/store_lmdb_record.h"
 
 enum {
-    SHERD_LMDB_FORMAT = 1,
+    SHERD_LMDB_FORMAT = 2,
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,
@@ -40,13 +42,15 @@ struct sherd_lmdb_part {
 struct sherd_lmdb_totals {
     struct sherd_lmdb_part parts[SHERD_PARTITIONS];
     uint64_t next_id;
+    uint64_t dirt_id; /* shards from this one on may be of dropped partitions; 0: none are */
 };
 
 /* Adds a record, and takes one away again (`times` -1). */
 void sherd_lmdb_count(struct sherd_lmdb_part *part, const struct sherd_stored_record *r, int times);
 
-/* Adds a value of `records` to the digest, and takes it away again. */
-void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_bytes db_key, uint32_t crc);
+/* Adds the records of one hash to the digest, and takes them away again. */
+void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_stored_name name,
+                       struct sherd_bytes records);
 
 /* How many pieces a note of this size has: one at least. */
 static inline uint32_t sherd_lmdb_pieces(uint32_t size)
@@ -86,8 +90,9 @@ struct sherd_lmdb_rest;
 int sherd_lmdb_rest_find(int fd, struct sherd_lmdb_totals *out, struct sherd_lmdb_rest **rest);
 void sherd_lmdb_rest_free(struct sherd_lmdb_rest *rest);
 
-/* Calls `each` for every node of a database that is to be kept: all records and shards of whole
- * partitions, and what was saved as notes, or the copy, or both. A negative result ends it. */
+/* Calls `each` for every node of a database that is to be kept: all records (from the journal, too)
+ * and shards of whole partitions, and what was saved as notes, or the copy, or both. A negative
+ * result ends it. */
 enum sherd_lmdb_database { SHERD_LMDB_RECORDS, SHERD_LMDB_SHARDS, SHERD_LMDB_NOTES };
 int sherd_lmdb_rest_each(struct sherd_lmdb_rest *rest, enum sherd_lmdb_database database,
                          int (*each)(void *context, struct sherd_bytes key,

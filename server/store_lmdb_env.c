@@ -12,13 +12,11 @@
 
 enum {
     PATH_BYTES_MAX = 1100,
-    DATABASES = 3,
+    DATABASES = 4,
     BLOCK_BYTES = 512, /* of stat() */
     FULL_BYTES = 64 << 10,
-    RETRY_US = 1000000,     /* of a write, during a fault */
-    ROOM_AGE_US = 100000,   /* of what is known of the file system */
-    CLEAN_KEYS = 512,       /* of a dropped partition, deleted in one sync() */
-    CLEAN_BYTES = 16 << 20, /* ... or about so much */
+    RETRY_US = 1000000,   /* of a write, during a fault */
+    ROOM_AGE_US = 100000, /* of what is known of the file system */
 };
 
 int sherd_lmdb_errno(int rc)
@@ -64,6 +62,7 @@ static int open_databases(struct sherd_lmdb *m, bool create)
     rc = mdb_dbi_open(txn, "records", flags, &m->records);
     if (rc == 0) rc = mdb_dbi_open(txn, "shards", flags, &m->shards);
     if (rc == 0) rc = mdb_dbi_open(txn, "notes", flags, &m->notes);
+    if (rc == 0) rc = mdb_dbi_open(txn, "journal", flags, &m->journal);
     if (rc == 0) return mdb_txn_commit(txn);
     mdb_txn_abort(txn);
     return rc;
@@ -190,7 +189,10 @@ int sherd_lmdb_begin(struct sherd_lmdb *m)
         return sherd_lmdb_errno(rc);
     }
     ask_room(m);
-    return 0;
+    if (!m->pending.is_indexed) rc = sherd_lmdb_journal_index(m);
+    if (rc == 0) return 0;
+    sherd_lmdb_end(m);
+    return sherd_lmdb_read_error(m, rc);
 }
 
 void sherd_lmdb_end(struct sherd_lmdb *m)
@@ -223,6 +225,7 @@ static void undo(struct sherd_lmdb *m)
         free_note(&m->note_now[i], &m->note_synced[i]);
     memset(m->touched, 0, sizeof(m->touched));
     memset(m->dirt, true, sizeof(m->dirt));
+    m->pending.is_indexed = false;
 }
 
 int sherd_lmdb_damaged(struct sherd_lmdb *m)
@@ -405,54 +408,6 @@ static bool is_flush_due(const struct sherd_lmdb *m)
            sherd_clock_now_us() - m->flushed_us >= (uint64_t)m->sync_ms * 1000;
 }
 
-/* Deletes some of what a tree has of older generations of a partition. *left: how many more. */
-static int clean_tree(struct sherd_lmdb *m, MDB_dbi tree, uint16_t partition, unsigned *left)
-{
-    uint8_t first[SHERD_STORED_DB_KEY_BYTES];
-    size_t bytes = 0;
-    MDB_cursor *cursor = NULL;
-    int rc = mdb_cursor_open(m->txn, tree, &cursor);
-
-    if (rc != 0) return rc;
-    sherd_stored_db_key(partition, 0, 0, first);
-    while (*left > 0 && bytes < CLEAN_BYTES) {
-        MDB_val key = sherd_lmdb_val(first, sizeof(first)), value;
-        uint16_t at = 0;
-        uint32_t generation = 0;
-        uint64_t last = 0;
-        rc = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
-        if (rc == MDB_NOTFOUND) break;
-        if (rc == 0 && sherd_stored_split(sherd_lmdb_bytes(key), &at, &generation, &last) < 0)
-            rc = MDB_CORRUPTED;
-        if (rc != 0 || at != partition || generation >= m->now.parts[partition].generation) break;
-        m->changed = true;
-        bytes += value.mv_size;
-        rc = mdb_cursor_del(cursor, 0);
-        if (rc != 0) break;
-        --*left;
-    }
-    if (bytes >= CLEAN_BYTES) *left = 0;
-    mdb_cursor_close(cursor);
-    return rc == MDB_NOTFOUND ? 0 : rc;
-}
-
-/* A bounded part of what dropped partitions left behind. */
-static int clean_some(struct sherd_lmdb *m)
-{
-    unsigned left = CLEAN_KEYS;
-    int rc = 0;
-
-    for (uint16_t p = 0; p < SHERD_PARTITIONS && left > 0; p++) {
-        if (!m->dirt[p]) continue;
-        rc = sherd_lmdb_begin(m);
-        if (rc == 0) rc = clean_tree(m, m->records, p, &left);
-        if (rc == 0 && left > 0) rc = clean_tree(m, m->shards, p, &left);
-        if (rc != 0) return rc;
-        if (left > 0) m->dirt[p] = false;
-    }
-    return 0;
-}
-
 /* A small write that must reach the disk. When it does the fault is over. */
 static void try_again(struct sherd_lmdb *m)
 {
@@ -485,8 +440,9 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
     }
     /* Before this turn's changes are committed: if it fails, those at least can be undone. */
     if (is_flush_due(m) && flush(m) != 0) return -ENOTRECOVERABLE;
-    if (rc == 0) rc = clean_some(m);
+    if (rc == 0) rc = sherd_lmdb_clean(m);
     ask_room(m);
+    if (rc == 0) rc = sherd_lmdb_journal_merge(m);
     if (rc == 0 && m->changed) {
         rc = sherd_lmdb_commit(m);
         if (rc == 0) {

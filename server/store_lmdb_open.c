@@ -270,6 +270,7 @@ static void free_store(struct sherd_lmdb *m)
         free(m->note_synced[i].data);
     }
     if (m->lock >= 0) close(m->lock);
+    sherd_lmdb_journal_fini(&m->pending);
     free(m->value);
     free(m->directory);
     free(m);
@@ -284,6 +285,7 @@ int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct s
     m->store.ops = &sherd_lmdb_ops;
     m->lock = -1;
     m->sync_ms = config->sync_ms;
+    m->pending.bytes_max = SHERD_LMDB_JOURNAL_BYTES;
     rc = take_directory(m, config->directory);
     if (rc == 0) rc = open_store(m);
     if (rc < 0) {

@@ -1,5 +1,8 @@
 /* store_lmdb_parts.h - the inside of a durable store, shared by the files that make it up:
  *   store_lmdb.c         records and notes: what store.h asks for
+ *   store_lmdb_journal.c where changed records lie until they are merged
+ *   store_lmdb_index.c   ... and how they are found there
+ *   store_lmdb_clean.c   deletes what dropped partitions left behind
  *   store_lmdb_env.c     the environment of LMDB: transactions, sync, faults
  *   store_lmdb_open.c    the directory: made, opened, looked at, closed, removed
  *   store_lmdb_mend.c    ... and made anew of what is whole of it
@@ -16,6 +19,7 @@
 
 #include "server/store.h"
 #include "server/store_lmdb_check.h"
+#include "server/store_lmdb_journal.h"
 #include "server/store_lmdb_record.h"
 
 #define SHERD_LMDB_DATA         "data"
@@ -44,7 +48,7 @@ struct sherd_lmdb {
     uint32_t sync_ms;
 
     MDB_env *env; /* NULL: could not be opened anew after a fault; tried again */
-    MDB_dbi records, shards, notes;
+    MDB_dbi records, shards, notes, journal;
     MDB_txn *txn;   /* NULL: none; to be read only during a fault */
     bool changed;   /* in txn */
     bool unclean;   /* the mark is set */
@@ -59,7 +63,8 @@ struct sherd_lmdb {
     struct sherd_lmdb_totals now, synced;
     struct sherd_lmdb_note note_now[SHERD_NOTES], note_synced[SHERD_NOTES];
     bool touched[SHERD_PARTITIONS]; /* counts differ from the note */
-    bool dirt[SHERD_PARTITIONS];    /* there may be something of an older generation */
+    bool dirt[SHERD_PARTITIONS];    /* there may be records of an older generation */
+    struct sherd_lmdb_journal pending;
 
     int fault;  /* 0, or why changes are refused */
     int undone; /* 0, or what the next sync() says: changes are gone */
@@ -126,6 +131,9 @@ int sherd_lmdb_reserve(struct sherd_lmdb *m, size_t size);
 /* Bytes that there is room for; of `single` pages, or of several that lie together. */
 uint64_t sherd_lmdb_room(const struct sherd_lmdb *m, bool single);
 
+/* store_lmdb_clean.c: a bounded part, in this turn's transaction. The result is LMDB's. */
+int sherd_lmdb_clean(struct sherd_lmdb *m);
+
 /* store_lmdb_open.c */
 
 /* Makes a mark, or removes it; durable when it returns 0. */
@@ -149,6 +157,17 @@ void sherd_lmdb_close(struct sherd_lmdb *m);
 
 /* store_lmdb.c */
 extern const struct sherd_store_ops sherd_lmdb_ops;
+
+static inline struct sherd_stored_name sherd_lmdb_name(const struct sherd_lmdb *m,
+                                                       uint16_t partition, uint64_t hash)
+{
+    return (struct sherd_stored_name){partition, m->now.parts[partition].generation, hash};
+}
+
+static inline bool sherd_lmdb_is_dropped(const struct sherd_lmdb *m, struct sherd_stored_name name)
+{
+    return name.generation < m->now.parts[name.partition].generation;
+}
 
 static inline MDB_val sherd_lmdb_val(const void *data, size_t size)
 {

@@ -17,30 +17,49 @@ enum entry_flags {
     ENTRY_FLAGS = 63,
 };
 
-void sherd_stored_db_key(uint16_t partition, uint32_t generation, uint64_t last,
-                         uint8_t out[SHERD_STORED_DB_KEY_BYTES])
+void sherd_stored_db_key(struct sherd_stored_name name, uint8_t out[SHERD_STORED_DB_KEY_BYTES])
 {
-    partition = htobe16(partition);
-    generation = htobe32(generation);
-    last = htobe64(last);
-    memcpy(out, &partition, sizeof(partition));
-    memcpy(out + 2, &generation, sizeof(generation));
-    memcpy(out + 6, &last, sizeof(last));
+    name.partition = htobe16(name.partition);
+    name.generation = htobe32(name.generation);
+    name.hash = htobe64(name.hash);
+    memcpy(out, &name.partition, sizeof(name.partition));
+    memcpy(out + 2, &name.generation, sizeof(name.generation));
+    memcpy(out + 6, &name.hash, sizeof(name.hash));
 }
 
-int sherd_stored_split(struct sherd_bytes db_key, uint16_t *partition, uint32_t *generation,
-                       uint64_t *last)
+void sherd_stored_numbered_key(uint64_t number, struct sherd_stored_name name,
+                               uint8_t out[SHERD_STORED_NUMBERED_KEY_BYTES])
+{
+    number = htobe64(number);
+    memcpy(out, &number, sizeof(number));
+    sherd_stored_db_key(name, out + sizeof(number));
+}
+
+int sherd_stored_split(struct sherd_bytes db_key, struct sherd_stored_name *name)
 {
     const uint8_t *at = db_key.data;
 
     if (db_key.size != SHERD_STORED_DB_KEY_BYTES) return -EBADMSG;
-    memcpy(partition, at, sizeof(*partition));
-    memcpy(generation, at + 2, sizeof(*generation));
-    memcpy(last, at + 6, sizeof(*last));
-    *partition = be16toh(*partition);
-    *generation = be32toh(*generation);
-    *last = be64toh(*last);
-    return *partition < SHERD_PARTITIONS ? 0 : -EBADMSG;
+    memcpy(&name->partition, at, sizeof(name->partition));
+    memcpy(&name->generation, at + 2, sizeof(name->generation));
+    memcpy(&name->hash, at + 6, sizeof(name->hash));
+    name->partition = be16toh(name->partition);
+    name->generation = be32toh(name->generation);
+    name->hash = be64toh(name->hash);
+    return name->partition < SHERD_PARTITIONS ? 0 : -EBADMSG;
+}
+
+int sherd_stored_split_numbered(struct sherd_bytes key, uint64_t *number,
+                                struct sherd_stored_name *name)
+{
+    const uint8_t *at = key.data;
+
+    if (key.size != SHERD_STORED_NUMBERED_KEY_BYTES) return -EBADMSG;
+    memcpy(number, at, sizeof(*number));
+    *number = be64toh(*number);
+    if (*number == 0 || *number > INT64_MAX) return -EBADMSG;
+    return sherd_stored_split((struct sherd_bytes){at + sizeof(*number), SHERD_STORED_DB_KEY_BYTES},
+                              name);
 }
 
 uint32_t sherd_stored_crc(struct sherd_bytes db_key, struct sherd_bytes bytes)
@@ -58,6 +77,15 @@ int sherd_stored_check(struct sherd_bytes db_key, struct sherd_bytes value,
     crc = sherd_bytes_read(
         (struct sherd_bytes){(const uint8_t *)value.data + bytes->size, SHERD_STORED_CRC_BYTES});
     return sherd_bytes_take_u32(&crc) == sherd_stored_crc(db_key, *bytes) ? 0 : -EBADMSG;
+}
+
+int sherd_stored_check_named(struct sherd_stored_name name, struct sherd_bytes value,
+                             struct sherd_bytes *bytes)
+{
+    uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
+
+    sherd_stored_db_key(name, db_key);
+    return sherd_stored_check((struct sherd_bytes){db_key, sizeof(db_key)}, value, bytes);
 }
 
 static struct sherd_ballot take_ballot(struct sherd_bytes_reader *in)

@@ -12,8 +12,11 @@
  *   u32 CRC, [u32 size of the shard, then its bytes or the u64 id of it]
  *
  * A ballot is u32 epoch, u64 clock, u64 client. What is zero, or a version that equals the ballot,
- * is left out. A record has one encoding: what was decoded encodes to the same bytes. A key of a
- * shard is as above, with its id instead of a hash; its value is the shard alone. */
+ * is left out. A record has one encoding: what was decoded encodes to the same bytes.
+ *
+ * A numbered key is a big-endian `u64` above 0, then a database key. In `journal` it has the number
+ * of the entry, and a value as above, which may have no record; in `shards` the id of the shard,
+ * which is all of its value. */
 #ifndef SHERD_SERVER_STORE_LMDB_RECORD_H
 #define SHERD_SERVER_STORE_LMDB_RECORD_H
 
@@ -21,11 +24,11 @@
 #include "coord/record.h"
 
 enum {
-    /* A settled record and its shard fit the half of a 4 KiB page, so that it lives in a leaf;
-     * what is larger there takes pages of its own, and is better off where COMMIT does not write it
-     * again. */
-    SHERD_STORED_INLINE_MAX = 1024,
+    /* A shard in its record is written three times: by PREPARE, by COMMIT, and when it is merged. A
+       larger one is better off alone. */
+    SHERD_STORED_INLINE_MAX = 256,
     SHERD_STORED_DB_KEY_BYTES = 14,
+    SHERD_STORED_NUMBERED_KEY_BYTES = 8 + SHERD_STORED_DB_KEY_BYTES,
     SHERD_STORED_CRC_BYTES = 4,
     SHERD_STORED_BALLOT_BYTES = 20,
     SHERD_STORED_ENTRY_BYTES_MAX =
@@ -40,13 +43,21 @@ struct sherd_stored_record {
     uint64_t shard_ids[SHERD_ENTRIES_MAX]; /* 0: inline, or there is no shard */
 };
 
-/* Writes a database key; `last` is a hash or an id. */
-void sherd_stored_db_key(uint16_t partition, uint32_t generation, uint64_t last,
-                         uint8_t out[SHERD_STORED_DB_KEY_BYTES]);
+/* What a database key says. */
+struct sherd_stored_name {
+    uint16_t partition;
+    uint32_t generation;
+    uint64_t hash;
+};
 
-/* Splits one. -EBADMSG: it is not of that size, or of no partition. */
-int sherd_stored_split(struct sherd_bytes db_key, uint16_t *partition, uint32_t *generation,
-                       uint64_t *last);
+void sherd_stored_db_key(struct sherd_stored_name name, uint8_t out[SHERD_STORED_DB_KEY_BYTES]);
+void sherd_stored_numbered_key(uint64_t number, struct sherd_stored_name name,
+                               uint8_t out[SHERD_STORED_NUMBERED_KEY_BYTES]);
+
+/* And back. -EBADMSG: it is not of that size, of no partition, or of a number that cannot be. */
+int sherd_stored_split(struct sherd_bytes db_key, struct sherd_stored_name *name);
+int sherd_stored_split_numbered(struct sherd_bytes key, uint64_t *number,
+                                struct sherd_stored_name *name);
 
 /* What stands at the end of a value: of the bytes before it, and of the database key. */
 uint32_t sherd_stored_crc(struct sherd_bytes db_key, struct sherd_bytes bytes);
@@ -54,6 +65,8 @@ uint32_t sherd_stored_crc(struct sherd_bytes db_key, struct sherd_bytes bytes);
 /* Takes the CRC off. -EBADMSG: it is wrong. */
 int sherd_stored_check(struct sherd_bytes db_key, struct sherd_bytes value,
                        struct sherd_bytes *bytes);
+int sherd_stored_check_named(struct sherd_stored_name name, struct sherd_bytes value,
+                             struct sherd_bytes *bytes);
 
 /* The next record of a value without its CRC; its entries are in out->record, without handles.
  * 1; 0: there is none; -EBADMSG. Only the fields in use are written. */

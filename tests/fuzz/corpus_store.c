@@ -4,7 +4,7 @@
 
 enum { WHAT = 1, EDITS = 2, BYTES_MAX = 4096 };
 
-static const uint8_t shard[900] = {1, 2, 3};
+static const uint8_t shard[200] = {1, 2, 3};
 
 static struct sherd_entry entry(uint64_t clock, bool committed, size_t shard_size)
 {
@@ -47,7 +47,7 @@ static void write_value(const char *name, const unsigned *counts, size_t count)
     char key[] = "k0";
 
     at = sherd_bytes_put_u8(at, WHAT);
-    sherd_stored_db_key(3, 1, 0x123456789, at);
+    sherd_stored_db_key((struct sherd_stored_name){3, 1, 0x123456789}, at);
     at += SHERD_STORED_DB_KEY_BYTES;
     for (size_t i = 0; i < count; i++) {
         at = put_record(at, key, counts[i]);

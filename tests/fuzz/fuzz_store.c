@@ -58,9 +58,7 @@ static void on_value(struct sherd_bytes db_key, struct sherd_bytes value)
 
 static void on_bytes(struct sherd_bytes input, bool with_crc)
 {
-    uint16_t partition = 0;
-    uint32_t generation = 0;
-    uint64_t last = 0;
+    struct sherd_stored_name name;
     uint8_t again[SHERD_STORED_DB_KEY_BYTES], *copy = NULL;
     size_t size = input.size - SHERD_STORED_DB_KEY_BYTES;
     struct sherd_bytes db_key = {input.data, SHERD_STORED_DB_KEY_BYTES};
@@ -68,8 +66,8 @@ static void on_bytes(struct sherd_bytes input, bool with_crc)
     if (input.size < SHERD_STORED_DB_KEY_BYTES) return;
     copy = fuzz_copy(
         (struct sherd_bytes){(const uint8_t *)input.data + SHERD_STORED_DB_KEY_BYTES, size});
-    if (sherd_stored_split(db_key, &partition, &generation, &last) == 0) {
-        sherd_stored_db_key(partition, generation, last, again);
+    if (sherd_stored_split(db_key, &name) == 0) {
+        sherd_stored_db_key(name, again);
         fuzz_same((struct sherd_bytes){again, sizeof(again)}, db_key);
     }
     if (with_crc && size >= SHERD_STORED_CRC_BYTES)

@@ -8,7 +8,10 @@
 
 #include <cmocka.h>
 
+#include "server/store_lmdb_parts.h"
 #include "tests/store/store_content.h"
+
+enum { JOURNAL_BYTES = 16 << 10 }; /* so that a test has records that are merged, and others */
 
 int lmdb_setup(void **state)
 {
@@ -39,9 +42,12 @@ int lmdb_teardown(void **state)
 int lmdb_try_open(struct lmdb_fixture *f, uint32_t sync_ms)
 {
     struct sherd_store_lmdb_config config = {f->directory, sync_ms};
+    int rc;
 
     assert_null(f->store);
-    return sherd_store_lmdb_open(&config, &f->store);
+    rc = sherd_store_lmdb_open(&config, &f->store);
+    if (rc == 0) ((struct sherd_lmdb *)f->store)->pending.bytes_max = JOURNAL_BYTES;
+    return rc;
 }
 
 void lmdb_open(struct lmdb_fixture *f, uint32_t sync_ms)
@@ -61,6 +67,29 @@ void lmdb_change(struct lmdb_fixture *f, unsigned count, unsigned sync_every)
         assert_int_equal(content_change(f->store, &f->random), 0);
         if (i % sync_every == 0) assert_int_equal(f->store->ops->sync(f->store), 0);
     }
+}
+
+void lmdb_sync_after_pause(struct lmdb_fixture *f)
+{
+    ((struct sherd_lmdb *)f->store)->pending.changed_us = 0;
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+}
+
+uint64_t lmdb_journal_entries(struct lmdb_fixture *f)
+{
+    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
+    MDB_stat stat;
+
+    assert_int_equal(sherd_lmdb_begin(m), 0);
+    assert_int_equal(mdb_stat(m->txn, m->journal, &stat), 0);
+    return stat.ms_entries;
+}
+
+void lmdb_merge_all(struct lmdb_fixture *f)
+{
+    for (unsigned i = 0; i < 100 && lmdb_journal_entries(f) > 0; i++)
+        lmdb_sync_after_pause(f);
+    assert_int_equal(lmdb_journal_entries(f), 0);
 }
 
 unsigned char *read_whole(const char *path, size_t *size)

@@ -25,6 +25,11 @@ void lmdb_close(struct lmdb_fixture *f);
  * `sync_every` of them. */
 void lmdb_change(struct lmdb_fixture *f, unsigned count, unsigned sync_every);
 
+/* A sync as after some time without a change: a part of the journal is merged. */
+void lmdb_sync_after_pause(struct lmdb_fixture *f);
+void lmdb_merge_all(struct lmdb_fixture *f);
+uint64_t lmdb_journal_entries(struct lmdb_fixture *f);
+
 /* A file's bytes, for free(); and a file of these bytes. */
 unsigned char *read_whole(const char *path, size_t *size);
 void write_whole(const char *path, const void *data, size_t size);

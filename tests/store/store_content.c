@@ -14,7 +14,7 @@
 enum { KEYS = 240, SHARD_MAX = 30000, NOTE_MAX = 6000 };
 
 static const uint16_t partitions[] = {0, 1, 7, 255};
-static const size_t shard_sizes[] = {0, 10, 200, 1024, 1025, 1500, 3000, 17000, SHARD_MAX};
+static const size_t shard_sizes[] = {0, 10, 200, 256, 257, 1500, 3000, 17000, SHARD_MAX};
 
 /* A hash that grows with what is added. */
 static uint64_t mix(uint64_t hash, uint64_t value)

@@ -272,7 +272,7 @@ static void dropped_partition_goes_by_and_by(void **state)
     lmdb_open(f, 0);
     for (unsigned i = 0; i < count; i++)
         put_numbered(f->store, i);
-    assert_int_equal(f->store->ops->sync(f->store), 0);
+    lmdb_merge_all(f);
     before = keys_in_file(f);
     assert_int_equal(before, 2 * count);
     f->store->ops->drop_partition(f->store, 3);
@@ -292,6 +292,45 @@ static void dropped_partition_goes_by_and_by(void **state)
         lmdb_close(f); /* who opens it goes on */
         lmdb_open(f, 0);
         assert_int_equal(stats_of(f->store).keys, 0);
+    }
+}
+
+/* Opened again at every stage, when some entries are merged and still there. */
+static void merging_changes_nothing(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct content synced = {0};
+
+    lmdb_open(f, 0);
+    for (unsigned round = 0; round < 4; round++) {
+        ((struct sherd_lmdb *)f->store)->pending.bytes_max = SHERD_LMDB_JOURNAL_BYTES;
+        lmdb_change(f, 1500, 10);
+        read_again(f, &synced);
+        for (uint64_t left = lmdb_journal_entries(f); left > 0; left = lmdb_journal_entries(f)) {
+            lmdb_sync_after_pause(f);
+            lmdb_sync_after_pause(f);
+            assert_true(lmdb_journal_entries(f) < left);
+            assert_holds(f, &synced);
+            lmdb_close(f);
+            lmdb_open(f, 0);
+            assert_holds(f, &synced);
+        }
+    }
+    content_free(&synced);
+}
+
+static void journal_stays_short_without_a_pause(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    unsigned count = 0;
+
+    lmdb_open(f, 0);
+    for (unsigned depth = 1; depth <= 1000; depth *= 10) {
+        for (unsigned i = 1; i <= 2000; i++) {
+            put_numbered(f->store, count++);
+            if (i % depth == 0) assert_int_equal(f->store->ops->sync(f->store), 0);
+        }
+        assert_true(lmdb_journal_entries(f) < 500);
     }
 }
 
@@ -398,7 +437,7 @@ static void map_grows_with_the_file(void **state)
     content_free(&synced);
 }
 
-/* A store that some later version has written. */
+/* A store that another version has written, with other databases. */
 static void other_format_is_refused(void **state)
 {
     struct lmdb_fixture *f = *state;
@@ -412,8 +451,8 @@ static void other_format_is_refused(void **state)
     assert_int_equal(sherd_lmdb_put_note(m, (struct sherd_bytes){"f", 1},
                                          (struct sherd_bytes){format, sizeof(format)}),
                      0);
-    m->changed = true;
-    assert_int_equal(f->store->ops->sync(f->store), 0);
+    assert_int_equal(mdb_drop(m->txn, m->journal, 1), 0);
+    assert_int_equal(sherd_lmdb_commit(m), 0);
     lmdb_close(f);
     assert_int_equal(lmdb_try_open(f, 0), -EPROTONOSUPPORT);
 }
@@ -428,6 +467,8 @@ int main(void)
         TEST(killed_between_flushes_is_damaged),
         TEST(killed_without_a_change_is_clean),
         TEST(dropped_partition_goes_by_and_by),
+        TEST(merging_changes_nothing),
+        TEST(journal_stays_short_without_a_pause),
         TEST(undrop_is_undone),
         TEST(notes_are_kept),
         TEST(one_process_at_a_time),

@@ -145,7 +145,7 @@ static int is_refused(struct lmdb_fixture *f, const void *data, size_t size,
     return lost_of(f, data, size, then) != 0;
 }
 
-/* Whether opening makes another file of it, in which nothing is missing. */
+/* Whether opening makes another file of it, in which no record is missing. */
 static int is_made_anew(struct lmdb_fixture *f, const void *data, size_t size,
                         const struct content *then)
 {
@@ -170,8 +170,9 @@ static void cut_file_is_refused(void **state)
         0, 1, 100, PAGE, 2 * PAGE, 3 * PAGE, w.size / 2, w.size / 4 * 3, w.size - PAGE, w.size - 1};
     int refused = 0;
 
-    for (size_t i = 0; i < LEN(sizes); i++)
-        refused += is_refused(f, w.data, sizes[i], &w.content);
+    for (size_t i = 0; i < LEN(sizes); i++) /* it may have lost nothing but shards */
+        refused += is_refused(f, w.data, sizes[i], &w.content) ||
+                   is_made_anew(f, w.data, sizes[i], &w.content);
     assert_true(refused >= 8);
     assert_int_equal(is_refused(f, w.data, w.size, &w.content), 0);
     free_whole(&w);
@@ -349,67 +350,64 @@ static void put(struct sherd_store *s, const uint8_t *shard, size_t size, uint64
     assert_int_equal(s->ops->sync(s), 0);
 }
 
-enum meddling { LOSE_RECORD, OLD_RECORD, LOSE_SHARD, CUT_SHARD, ADD_SHARD, LATER_SHARD, MEDDLINGS };
+static const struct sherd_stored_name some_name = {3, 0, 33};
+
+enum meddling { LOSE_RECORD, LOSE_ENTRY, LOSE_SHARD, CUT_SHARD, ADD_SHARD, LATER_SHARD };
 
 /* Changes the database without counting, as if by itself. */
-static void meddle(struct sherd_lmdb *m, enum meddling how, MDB_val old_value)
+static void meddle(struct sherd_lmdb *m, enum meddling how)
 {
-    uint8_t record[SHERD_STORED_DB_KEY_BYTES] = {0}, shard[SHERD_STORED_DB_KEY_BYTES] = {0};
-    MDB_val record_key = sherd_lmdb_val(record, sizeof(record)), value;
-    MDB_val shard_key = sherd_lmdb_val(shard, sizeof(shard));
+    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
+    MDB_val key = {sizeof(bytes), bytes}, value = sherd_lmdb_val("short", 5);
+    struct sherd_stored_name name = some_name;
 
-    sherd_stored_db_key(3, 0, 33, record);
-    sherd_stored_db_key(3, how == LATER_SHARD ? 1 : 0, m->now.next_id - (how < ADD_SHARD ? 1 : 0),
-                        shard);
     assert_int_equal(sherd_lmdb_begin(m), 0);
+    name.generation += how == LATER_SHARD;
+    sherd_stored_numbered_key(m->now.next_id - (how != ADD_SHARD), name, bytes);
     if (how == LOSE_RECORD) {
-        assert_int_equal(mdb_del(m->txn, m->records, &record_key, NULL), 0);
-    } else if (how == OLD_RECORD) {
-        assert_int_equal(mdb_put(m->txn, m->records, &record_key, &old_value, 0), 0);
+        assert_int_equal(mdb_drop(m->txn, m->records, 0), 0);
+    } else if (how == LOSE_ENTRY) { /* of what comes back all is right, but that it is old */
+        assert_int_equal(mdb_drop(m->txn, m->journal, 0), 0);
     } else if (how == LOSE_SHARD) {
-        assert_int_equal(mdb_del(m->txn, m->shards, &shard_key, NULL), 0);
+        assert_int_equal(mdb_del(m->txn, m->shards, &key, NULL), 0);
     } else {
-        value = sherd_lmdb_val("short", 5);
-        assert_int_equal(mdb_put(m->txn, m->shards, &shard_key, &value, 0), 0);
+        assert_int_equal(mdb_put(m->txn, m->shards, &key, &value, 0), 0);
     }
-    m->changed = true;
-    assert_int_equal(m->store.ops->sync(&m->store), 0);
+    assert_int_equal(sherd_lmdb_commit(m), 0);
 }
 
 static void what_does_not_add_up_is_noticed(void **state)
 {
-    struct lmdb_fixture *f = *state;
+    static const struct {
+        enum meddling how;
+        bool has_record, has_shard;
+    } rows[] = {
+        {LOSE_RECORD, false, false},
+        {LOSE_ENTRY,  false, false},
+        {LOSE_SHARD,  true,  false},
+        {CUT_SHARD,   true,  false},
+        {ADD_SHARD,   true,  true },
+        {LATER_SHARD, true,  true },
+    };
     static const uint8_t shard[3000];
+    struct lmdb_fixture *f = *state;
     struct sherd_record record;
 
-    for (int how = 0; how < MEDDLINGS; how++) {
-        /* Of what OLD_RECORD brings back, all is right but that it is old. */
-        size_t size = how <= OLD_RECORD ? 100 : sizeof(shard);
-        uint8_t name[SHERD_STORED_DB_KEY_BYTES] = {0}, bytes[2000];
-        MDB_val key = sherd_lmdb_val(name, sizeof(name)), value, old;
-        struct sherd_lmdb *m = NULL;
+    for (size_t i = 0; i < LEN(rows); i++) {
         lmdb_open(f, 0);
-        m = (struct sherd_lmdb *)f->store;
-        put(f->store, shard, size, 1);
-        sherd_stored_db_key(3, 0, 33, name);
-        assert_int_equal(sherd_lmdb_begin(m), 0);
-        assert_int_equal(mdb_get(m->txn, m->records, &key, &value), 0);
-        assert_true(value.mv_size <= sizeof(bytes));
-        memcpy(bytes, value.mv_data, value.mv_size);
-        old = sherd_lmdb_val(bytes, value.mv_size);
-        put(f->store, shard, size, 2);
+        put(f->store, shard, sizeof(shard), 1);
+        lmdb_merge_all(f);
+        if (rows[i].how != LOSE_RECORD) put(f->store, shard, sizeof(shard), 2);
+        meddle((struct sherd_lmdb *)f->store, rows[i].how);
         lmdb_close(f);
         lmdb_open(f, 0);
-        meddle((struct sherd_lmdb *)f->store, (enum meddling)how, old);
-        lmdb_close(f);
-        lmdb_open(f, 0);
-        bool is_whole =
-            how == LATER_SHARD; /* what is of no generation there ever was is left out */
         assert_int_equal(f->store->ops->load(f->store, &some_key, false, &record),
-                         is_whole ? 0 : -EUCLEAN);
-        assert_int_equal(drop_forgotten(f->store), !is_whole);
-        assert_int_equal(f->store->ops->load(f->store, &some_key, false, &record), 0);
-        assert_int_equal(record.count, is_whole);
+                         rows[i].has_record ? 0 : -EUCLEAN);
+        assert_int_equal(drop_forgotten(f->store), !rows[i].has_record);
+        assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), 0);
+        assert_int_equal(record.count, rows[i].has_record);
+        assert_int_equal(f->store->damaged, rows[i].has_record && !rows[i].has_shard);
+        put(f->store, shard, sizeof(shard), 3); /* and it can be repaired */
         lmdb_close(f);
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
     }
@@ -479,13 +477,15 @@ static void damage_while_open_costs_the_partition(void **state)
     struct lmdb_fixture *f = *state;
     struct sherd_store_key key, cursor = {.partition = 3};
     struct sherd_record record;
-    uint8_t shard[300];
+    uint8_t shard[200];
 
     memset(shard, 0x5a, sizeof(shard));
-    for (int by_next = 0; by_next < 2; by_next++) {
+    for (int i = 0; i < 4; i++) {
+        bool by_next = i % 2, is_merged = i / 2;
         lmdb_open(f, 0);
         put(f->store, shard, sizeof(shard), 1);
         flip_in_file(f, shard, sizeof(shard));
+        if (is_merged) lmdb_merge_all(f);
         if (by_next)
             assert_int_equal(f->store->ops->next(f->store, 3, &cursor, false, &key, &record),
                              -EUCLEAN);
