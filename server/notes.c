@@ -94,8 +94,7 @@ int sherd_service_open_store(struct sherd_service *s)
     const struct sherd_conf *conf = s->conf;
     int rc;
 
-    s->pressure.budget =
-        conf->max_memory_bytes ? conf->max_memory_bytes : sherd_service_default_memory();
+    sherd_service_set_budget(s, conf->max_memory_bytes);
     if (strcmp(conf->store, "lmdb") != 0)
         return sherd_store_memory_open(s->pressure.budget, &s->store);
     rc = open_lmdb(s);

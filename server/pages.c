@@ -140,6 +140,15 @@ static bool is_decided(const struct sherd_service *s, const struct sherd_queue_i
            !ops->has_undecided(s->store, item->ballot.clock);
 }
 
+void sherd_service_drop_decided(struct sherd_service *s)
+{
+    struct sherd_queue *q = &s->undecided;
+    struct sherd_queue_item item;
+
+    while (q->count > 0 && is_decided(s, &q->items[q->first]))
+        sherd_queue_pop_due(q, UINT64_MAX, &item);
+}
+
 static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,
                        struct sherd_writer_buffer *page, struct sherd_answer *a)
 {

@@ -45,7 +45,8 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     pass->partition = partition;
     pass->slot = (uint8_t)slot;
     pass->epoch = sealed->map->partitions[partition].epoch;
-    if (options.with_shards) options.page_bytes = page_bytes(&tools->rate);
+    /* A page of each holder is in memory at once, for each pass. */
+    options.page_bytes = options.with_shards ? page_bytes(&tools->rate) : PAGE_BYTES_MIN;
     pass->ecc = sherd_codes_of(&tools->codes, &sealed->map->partitions[partition]);
     for (unsigned i = 0; i < SHERD_PASS_INSERTS_MAX; i++) {
         pass->inserts[i] = (struct sherd_pass_insert){pass, pass->free_insert, 0};

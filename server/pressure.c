@@ -17,6 +17,7 @@ enum {
     BEGIN_PARTS = 15,        /* ... when more than so many are used */
     END_PARTS = 14,          /* ... until so many are */
     TOMBSTONE_PARTS = 2,     /* kept free at most, for tombstones */
+    TOMBSTONE_PARTS_MAX = 8, /* when they take so many, nothing more is evicted */
     SHED_PARTS = 12,         /* with more than that parity goes ... */
     REGAIN_PARTS = 10,       /* ... which comes back with less than that */
     SHED_EVERY_MS = 250,     /* by then what was chosen has gone */
@@ -26,6 +27,9 @@ enum {
     STAYS_MS = 500,          /* by then something that was chosen has gone, or none will */
     OTHER_BYTES_SHARE = 2,   /* records have at least half of what was given */
     DEFAULT_SHARE = 4,       /* three quarters of what there is */
+    UNDECIDED_SHARE = 32,    /* of the budget, at most, for that queue */
+    QUEUE_SHARE = 128,       /* ... and for each of the others */
+    QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
 };
 
@@ -66,12 +70,31 @@ static uint64_t limit_of_groups(void)
     return least;
 }
 
-uint64_t sherd_service_default_memory(void)
+static uint64_t default_memory(void)
 {
     uint64_t pages = (uint64_t)sysconf(_SC_PHYS_PAGES), size = (uint64_t)sysconf(_SC_PAGESIZE);
     uint64_t limit = limit_of_groups();
 
     return (limit < pages * size ? limit : pages * size) / DEFAULT_SHARE * (DEFAULT_SHARE - 1);
+}
+
+/* `most`, a power of two as the capacities of a queue are, or a smaller one that fits. */
+static size_t items_within(uint64_t bytes, size_t most)
+{
+    while (most > QUEUE_ITEMS_MIN && most * sizeof(struct sherd_queue_item) > bytes)
+        most /= 2;
+    return most;
+}
+
+/* Queues grow just when memory is short. What does not fit in one is found again, more slowly. */
+void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
+{
+    if (bytes == 0) bytes = default_memory();
+    s->pressure.budget = bytes;
+    s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);
+    s->repair.count_max = items_within(bytes / QUEUE_SHARE, SHERD_REPAIR_QUEUE_MAX);
+    s->dead.count_max = s->chunks.count_max = s->victims.count_max = s->sheds.count_max =
+        items_within(bytes / QUEUE_SHARE, SHERD_DEAD_QUEUE_MAX);
 }
 
 static uint64_t resident_bytes(void)
@@ -394,12 +417,12 @@ static uint64_t look(struct sherd_service *s, struct sherd_evict *queue, uint16_
 /* What was deleted or expired leaves its key behind: where there is room enough, nobody else looks.
  */
 static void tidy(struct sherd_service *s, struct sherd_evict *queue,
-                 const struct sherd_namespace *ns, uint64_t keys)
+                 const struct sherd_namespace *ns, uint64_t values)
 {
     struct sherd_record record;
     uint64_t hash;
 
-    for (unsigned i = 0; i < LOOKS_MAX && sherd_evict_count(queue) > 2 * keys + LOOKS_MAX; i++) {
+    for (unsigned i = 0; i < LOOKS_MAX && sherd_evict_count(queue) > 2 * values + LOOKS_MAX; i++) {
         if (!sherd_evict_peek(queue, &hash)) return;
         if (queued_value(s, queue, partition_of(ns, hash), hash, &record))
             sherd_evict_spare(queue);
@@ -411,7 +434,8 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
 /* Bytes that are to be chosen now, beside what is going already. A value that goes leaves a
  * tombstone for two minutes; that of a small value takes nearly as much room as the value did. So
  * tombstones count as free, and `room` is kept for them: else all small values would go, in vain.
- */
+ * Larger ones would, too, if new keys came fast enough: then writes are refused until tombstones
+ * are forgotten, and the warmest values stay. */
 static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *stats)
 {
     uint64_t part = stats->bytes_soft_max / PARTS, beside = bytes_beside(stats);
@@ -421,6 +445,7 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     uint64_t free_soon = stats->tombstones * beside, used;
 
     if (s->now_ms - s->pressure.went_ms > STAYS_MS) s->pressure.going = 0; /* it could not */
+    if ((stats->tombstones + s->pressure.going) * beside > TOMBSTONE_PARTS_MAX * part) return 0;
     /* Where shards are the larger part, each value that goes gives room at once. */
     if (free_soon > room && shard > beside) free_soon = room;
     free_soon += s->pressure.going * (shard + beside);
@@ -432,13 +457,14 @@ void sherd_service_relieve(struct sherd_service *s)
 {
     const struct sherd_namespace *all = s->partitions.namespaces.list, *ns = NULL;
     struct sherd_store_stats stats;
-    uint64_t hash, enough;
+    uint64_t hash, enough, values;
 
     if (!s->store->ops->heat) return;
     s->store->ops->stats(s->store, &stats);
+    values = stats.keys > stats.tombstones ? stats.keys - stats.tombstones : 0;
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
-        tidy(s, &s->pressure.caches[i].led, &all[i], stats.keys);
-        tidy(s, &s->pressure.caches[i].others, &all[i], stats.keys);
+        tidy(s, &s->pressure.caches[i].led, &all[i], values);
+        tidy(s, &s->pressure.caches[i].others, &all[i], values);
     }
     shed_parity(s, &stats);
     enough = excess(s, &stats);

@@ -55,10 +55,6 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
     s->partitions.incarnation = incarnation;
     s->partitions.states = s->states;
     s->partitions.count = (uint16_t)conf->partitions;
-    s->undecided.count_max = SHERD_UNDECIDED_QUEUE_MAX;
-    s->repair.count_max = SHERD_REPAIR_QUEUE_MAX;
-    s->dead.count_max = s->chunks.count_max = s->victims.count_max = s->sheds.count_max =
-        SHERD_DEAD_QUEUE_MAX;
     s->scrub.rate = (struct sherd_rate){.bytes_per_second = conf->scrub_rate_bytes,
                                         .burst_ms = 2 * SHERD_TICK_MS};
     rc = sherd_service_open_store(s);
@@ -259,6 +255,7 @@ static void tick(struct sherd_service *s)
     if (s->now_ms < s->tick_ms) return;
     s->tick_ms = s->now_ms + SHERD_TICK_MS;
     sherd_service_fit_budget(s);
+    sherd_service_drop_decided(s);
     sherd_changes_tick(&s->changes, s->now_ms);
     if (s->store->ops->fault(s->store) == 0) sherd_service_walk(s);
     sherd_service_scrub(s);

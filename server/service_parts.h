@@ -189,12 +189,16 @@ void sherd_service_list(struct sherd_service *s, const struct sherd_request *r,
 void sherd_service_sweep_later(struct sherd_service *s, const struct sherd_store_key *key,
                                struct sherd_ballot ballot);
 
+/* Takes what is known to be decided off that queue, long before it is due: it stays short. */
+void sherd_service_drop_decided(struct sherd_service *s);
+
 /* LIST DIGEST: its body lives in the service. */
 void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r,
                           struct sherd_answer *a);
 
-/* Three quarters of what the machine has, and the control groups that the process is in allow. */
-uint64_t sherd_service_default_memory(void);
+/* The memory of the process, and the bounds of the queues. 0: three quarters of what the machine
+ * has, and the control groups that the process is in allow. */
+void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes);
 
 /* Sees to it that the process keeps to `max_memory`. */
 void sherd_service_fit_budget(struct sherd_service *s);
