@@ -89,6 +89,17 @@ static int open_lmdb(struct sherd_service *s)
     return rc;
 }
 
+/* To read them has the shards that are gone named and repaired: until then this node would say that
+ * it has them, and the scrub may be far away, or off. */
+static void find_lost_shards(struct sherd_service *s, uint16_t partition)
+{
+    struct sherd_store_key cursor = {.partition = partition}, key;
+    struct sherd_record record;
+
+    while (sherd_service_next(s, &cursor, true, &key, &record) == 1)
+        cursor = key;
+}
+
 int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
@@ -102,8 +113,10 @@ int sherd_service_open_store(struct sherd_service *s)
     s->kept = rc == 0;
     s->unsaved = rc == 1; /* a memory that begins now */
     atomic_store(&s->progress->seen, s->seen_saved);
-    for (uint16_t i = 0; i < s->partitions.count; i++)
+    for (uint16_t i = 0; i < s->partitions.count; i++) {
         if (s->store->forgotten[i / 8] >> i % 8 & 1) sherd_service_forget(s, i);
+        if (s->store->lacking[i / 8] >> i % 8 & 1) find_lost_shards(s, i);
+    }
     /* Nobody may hear of it before it is sure to be remembered. */
     rc = sherd_service_save_notes(s);
     if (rc == 0) rc = s->store->ops->sync(s->store);

@@ -62,6 +62,9 @@ struct sherd_store {
     /* Set when it was opened: bit p: what it had of partition p was damaged, and cannot be read,
      * until drop_partition(). */
     uint8_t forgotten[SHERD_PARTITIONS / 8];
+    /* Likewise: records of partition p may name shards that are gone; `damaged` says which, when
+     * they are read. */
+    uint8_t lacking[SHERD_PARTITIONS / 8];
 };
 
 struct sherd_store_ops {

@@ -413,9 +413,8 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
     struct sherd_lmdb_part *part = part_of(m, partition);
     int rc = m->fault;
 
-    if (part->stats.keys == 0 && !part->damaged) return;
     if (rc < 0) {
-        m->undone = rc;
+        if (part->stats.keys != 0 || part->damaged) m->undone = rc;
         return;
     }
     rc = sherd_lmdb_begin(m);
@@ -423,9 +422,9 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
         sherd_lmdb_fail(m, rc);
         return;
     }
+    if (part->stats.shards != 0) m->now.dirt_id = 1;
     *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
     m->changed = m->touched[partition] = m->dirt[partition] = true;
-    m->now.dirt_id = 1;
     sherd_lmdb_index_fini(&m->pending.index[partition]);
 }
 
@@ -454,6 +453,7 @@ static int lmdb_save(struct sherd_store *s, enum sherd_store_note note, struct s
     }
     if (now->data != m->note_synced[note].data) free(now->data);
     *now = (struct sherd_lmdb_note){copy, bytes.size};
+    m->now.note_crcs[note] = sherd_crc32c(copy, bytes.size);
     return 0;
 }
 

@@ -38,6 +38,8 @@ struct check {
     uint32_t format;
     struct sherd_lmdb_part noted[SHERD_PARTITIONS];
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
+    uint64_t first_entry, last_entry;  /* numbers, of the journal */
+    uint64_t shards[SHERD_PARTITIONS]; /* the marks of those named, less those of those found */
     struct sherd_stored_record record;
 };
 
@@ -138,6 +140,15 @@ static int take_piece(struct check *c, struct sherd_bytes key, struct sherd_byte
     return 0;
 }
 
+static void take_state(struct check *c, struct sherd_bytes_reader *in)
+{
+    c->transaction = sherd_bytes_take_u64(in);
+    if (c->is_older || c->format != SHERD_LMDB_FORMAT) return; /* 'f' comes before 's' */
+    c->totals->next_id = sherd_bytes_take_u64(in);
+    for (unsigned i = 0; i < SHERD_NOTES; i++)
+        c->totals->note_crcs[i] = sherd_bytes_take_u32(in);
+}
+
 static bool is_saved(const struct check *c, unsigned note)
 {
     return c->saved[note].found == sherd_lmdb_pieces(c->saved[note].size);
@@ -156,10 +167,7 @@ static int visit_note(void *context, const struct sherd_lmdb_node *node)
     in = sherd_bytes_read(bytes);
     switch (*(const char *)node->key.data) {
     case 'f': c->format = sherd_bytes_take_u32(&in); break;
-    case 's':
-        c->transaction = sherd_bytes_take_u64(&in);
-        if (!c->is_older) c->totals->next_id = sherd_bytes_take_u64(&in);
-        break;
+    case 's': take_state(c, &in); break;
     case 'p': rc = c->is_older ? 0 : take_part(c, node->key, &in); break;
     case 'n':
     case 'c': rc = c->is_older ? 0 : take_piece(c, node->key, &in); break;
@@ -191,7 +199,8 @@ static int read_label(const struct check *c, enum tree tree, const struct sherd_
     return out->name.generation > c->noted[out->name.partition].generation ? -EUCLEAN : 0;
 }
 
-/* Whether a node of `records` or `journal` has the value of its key. */
+/* Whether a node of `records` or `journal` has the value of its key. One of `records` has the
+ * number 0, which the index gives for a key without an entry. */
 static bool is_newest(const struct check *c, const struct label *l)
 {
     return !l->is_dropped &&
@@ -207,13 +216,37 @@ static int index_entry(void *context, const struct sherd_lmdb_node *node)
     if (read_label(c, JOURNAL, node, &l) < 0 ||
         sherd_stored_check_named(l.name, node->value, &bytes) < 0)
         return -EUCLEAN;
+    if (c->first_entry == 0) c->first_entry = l.number;
+    c->last_entry = l.number;
     if (l.is_dropped) return 0;
     if (sherd_lmdb_index_reserve(&c->index[l.name.partition]) < 0) return -ENOMEM;
     sherd_lmdb_index_set(&c->index[l.name.partition], l.name.hash, l.number);
     return 0;
 }
 
-static int count_records(struct check *c, struct sherd_lmdb_part *part, struct sherd_bytes bytes)
+/* Sets of shards are told apart without keeping them: by sums of these. */
+static uint64_t shard_mark(uint64_t id, uint64_t hash, uint64_t size)
+{
+    const uint64_t all[] = {id, hash, size};
+
+    return sherd_hash_key(all, sizeof(all));
+}
+
+static int count_record(struct check *c, struct sherd_stored_name name)
+{
+    const struct sherd_stored_record *r = &c->record;
+
+    sherd_lmdb_count(&c->totals->parts[name.partition], r, 1);
+    for (uint8_t i = 0; i < r->record.count; i++) {
+        if (r->shard_ids[i] == 0) continue;
+        if (r->shard_ids[i] >= c->totals->next_id) return -EUCLEAN;
+        c->shards[name.partition] +=
+            shard_mark(r->shard_ids[i], name.hash, r->record.entries[i].shard.size);
+    }
+    return 0;
+}
+
+static int count_records(struct check *c, struct sherd_stored_name name, struct sherd_bytes bytes)
 {
     struct sherd_bytes_reader in = sherd_bytes_read(bytes);
     struct sherd_bytes before = {NULL, 0};
@@ -223,9 +256,7 @@ static int count_records(struct check *c, struct sherd_lmdb_part *part, struct s
         if (before.size != 0 && sherd_store_compare_keys(before, c->record.key) >= 0)
             return -EUCLEAN;
         before = c->record.key;
-        sherd_lmdb_count(part, &c->record, 1);
-        for (uint8_t i = 0; i < c->record.record.count; i++)
-            if (c->record.shard_ids[i] >= c->totals->next_id) return -EUCLEAN;
+        if (count_record(c, name) < 0) return -EUCLEAN;
     }
     return rc < 0 ? -EUCLEAN : 0;
 }
@@ -239,7 +270,7 @@ static int take_value(struct check *c, enum tree tree, const struct sherd_lmdb_n
     if (!is_newest(c, &l)) return 0;
     if (sherd_stored_check_named(l.name, node->value, &bytes) < 0) return -EUCLEAN;
     sherd_lmdb_digest(&c->totals->parts[l.name.partition], l.name, bytes);
-    return count_records(c, &c->totals->parts[l.name.partition], bytes);
+    return count_records(c, l.name, bytes);
 }
 
 static int visit_record(void *context, const struct sherd_lmdb_node *node)
@@ -269,6 +300,8 @@ static int visit_shard(void *context, const struct sherd_lmdb_node *node)
 
     if (read_label(c, SHARDS, node, &l) < 0) return -EUCLEAN;
     if (l.is_dropped && c->totals->dirt_id == 0) c->totals->dirt_id = l.number;
+    if (!l.is_dropped)
+        c->shards[l.name.partition] -= shard_mark(l.number, l.name.hash, node->value.size);
     return 0;
 }
 
@@ -321,8 +354,12 @@ static int check_all(struct check *c, struct sherd_lmdb_pages *p)
     if (rc == 0) rc = sherd_lmdb_pages_walk(p, &c->trees[SHARDS], SHERD_LMDB_USE, visit_shard, c);
     if (rc == 0) rc = sherd_lmdb_pages_check_free(p);
     if (rc < 0) return rc;
-    for (unsigned i = 0; i < SHERD_PARTITIONS; i++)
+    if (c->first_entry != 0 && c->last_entry - c->first_entry + 1 != c->trees[JOURNAL].entries)
+        return -EUCLEAN;
+    for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
         if (!is_complete(c, i)) return -EUCLEAN;
+        c->totals->parts[i].lacks_shards = c->shards[i] != 0;
+    }
     /* If its number says that it is older than it is, the newer one is taken for the older. */
     c->is_older = true;
     return p->older.transaction == 0 ? 0 : check_notes(c, p, &p->older, 0);

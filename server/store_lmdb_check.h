@@ -3,7 +3,8 @@
  * Beside its records a store keeps notes (store_lmdb_record.h has the CRC that ends each):
  *
  *   'f'                    u32 SHERD_LMDB_FORMAT
- *   's'                    u64 number of the LMDB transaction, u64 id for the next large shard
+ *   's'                    u64 number of the LMDB transaction, u64 id for the next large shard,
+ *                          for each saved note the u32 CRC of all of it: no piece is an old one
  *   'p' u16 partition      u32 generation, u64 keys, u64 digest, u8 damaged; none: all zero
  *                          (big-endian number)
  *   'n' u8 note, u16 piece what was saved, in pieces, so that one page that is lost is a small one:
@@ -13,7 +14,7 @@
  * Dropping a partition raises its generation; what has a lower one is no longer there, and deleted
  * by and by. The digest is the XOR of XXH3_64 of each database key that has records, followed by
  * the CRC at the end of its value (store_lmdb_journal.h says which that is): a key that was lost or
- * is of another time changes it. Shards are not counted: one that is missing is met like one that
+ * is of another time changes it. A shard that is missing is met like one that
  * does not fit its CRC. */
 #ifndef SHERD_SERVER_STORE_LMDB_CHECK_H
 #define SHERD_SERVER_STORE_LMDB_CHECK_H
@@ -28,19 +29,21 @@ enum {
     SHERD_LMDB_PIECE_BYTES = 2000,
     SHERD_LMDB_PIECES_MAX = 1024,
     SHERD_LMDB_PART_BYTES = 21,
-    SHERD_LMDB_STATE_BYTES = 16,
+    SHERD_LMDB_STATE_BYTES = 16 + 4 * SHERD_NOTES,
 };
 
 struct sherd_lmdb_part {
     uint32_t generation;
     bool
         damaged; /* what there was of it could not be kept: it has no record, until it is dropped */
+    bool lacks_shards; /* found by the check: those that are there are not those that are named */
     uint64_t digest;
     struct sherd_store_stats stats; /* without bytes_max */
 };
 
 struct sherd_lmdb_totals {
     struct sherd_lmdb_part parts[SHERD_PARTITIONS];
+    uint32_t note_crcs[SHERD_NOTES];
     uint64_t next_id;
     uint64_t dirt_id; /* shards from this one on may be of dropped partitions; 0: none are */
 };

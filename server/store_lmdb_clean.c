@@ -1,10 +1,7 @@
 /* store_lmdb_clean.c - deletes what dropped partitions left behind, a little in each turn. */
 #include "server/store_lmdb_parts.h"
 
-enum {
-    CLEAN_KEYS = 512,       /* looked at in one turn */
-    CLEAN_BYTES = 16 << 20, /* of shards, deleted in one turn */
-};
+enum { CLEAN_BYTES = 16 << 20 }; /* of shards, deleted in one turn */
 
 /* The oldest record of a partition, if that is dropped; else MDB_NOTFOUND. */
 static int clean_record(struct sherd_lmdb *m, MDB_cursor *cursor, uint16_t partition)
@@ -77,7 +74,7 @@ static int clean_shards(struct sherd_lmdb *m, unsigned left)
 
 int sherd_lmdb_clean(struct sherd_lmdb *m)
 {
-    unsigned left = CLEAN_KEYS;
+    unsigned left = sherd_lmdb_chores(m);
     int rc = 0;
 
     for (uint16_t p = 0; rc == 0 && p < SHERD_PARTITIONS && left > 0; p++)

@@ -13,7 +13,8 @@
 enum {
     PATH_BYTES_MAX = 1100,
     DATABASES = 4,
-    BLOCK_BYTES = 512, /* of stat() */
+    BLOCK_BYTES = 512,      /* of stat() */
+    CHORE_BYTES = 32 << 10, /* more than the pages that the change of one key copies */
     FULL_BYTES = 64 << 10,
     RETRY_US = 1000000,   /* of a write, during a fault */
     ROOM_AGE_US = 100000, /* of what is known of the file system */
@@ -174,6 +175,13 @@ uint64_t sherd_lmdb_room(const struct sherd_lmdb *m, bool single)
     return bytes > r->put_bytes ? bytes - r->put_bytes : 0;
 }
 
+unsigned sherd_lmdb_chores(const struct sherd_lmdb *m)
+{
+    uint64_t fitting = sherd_lmdb_room(m, true) / CHORE_BYTES;
+
+    return fitting < m->chores_max ? (unsigned)fitting : m->chores_max;
+}
+
 /* Transactions */
 
 int sherd_lmdb_begin(struct sherd_lmdb *m)
@@ -211,6 +219,8 @@ static void free_note(struct sherd_lmdb_note *note, const struct sherd_lmdb_note
 /* From now on what is counted holds. */
 static void keep(struct sherd_lmdb *m)
 {
+    m->committed_us = sherd_clock_now_us();
+    if (m->chores_max < SHERD_LMDB_CHORES_MAX) m->chores_max++;
     m->synced = m->now;
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         free_note(&m->note_synced[i], &m->note_now[i]);
@@ -260,6 +270,7 @@ int sherd_lmdb_fail(struct sherd_lmdb *m, int rc)
     /* What is free in the file lies in pieces too small: only what becomes so later counts. */
     if (rc == -ENOSPC) m->room.useless_bytes = UINT64_MAX;
     m->room.asked_us = 0;
+    m->chores_max = m->chores_max / 4 + 1;
     m->retry_us = sherd_clock_now_us() + RETRY_US;
     /* After a commit that failed an environment takes nothing any more. */
     sherd_lmdb_close_env(m);
@@ -357,7 +368,9 @@ static int put_state(struct sherd_lmdb *m)
     uint8_t bytes[SHERD_LMDB_STATE_BYTES], *at = bytes;
 
     at = sherd_bytes_put_u64(at, mdb_txn_id(m->txn));
-    sherd_bytes_put_u64(at, m->now.next_id);
+    at = sherd_bytes_put_u64(at, m->now.next_id);
+    for (unsigned i = 0; i < SHERD_NOTES; i++)
+        at = sherd_bytes_put_u32(at, m->now.note_crcs[i]);
     return sherd_lmdb_put_note(m, (struct sherd_bytes){"s", 1},
                                (struct sherd_bytes){bytes, sizeof(bytes)});
 }
@@ -440,8 +453,8 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
     }
     /* Before this turn's changes are committed: if it fails, those at least can be undone. */
     if (is_flush_due(m) && flush(m) != 0) return -ENOTRECOVERABLE;
-    if (rc == 0) rc = sherd_lmdb_clean(m);
     ask_room(m);
+    rc = sherd_lmdb_clean(m);
     if (rc == 0) rc = sherd_lmdb_journal_merge(m);
     if (rc == 0 && m->changed) {
         rc = sherd_lmdb_commit(m);

@@ -8,10 +8,11 @@
 enum {
     RUN_KEYS = 256,    /* neighbours that are merged together */
     STEPS_EACH = 3,    /* for an entry that came; it takes two: to be merged, and to be removed */
-    QUIET_US = 100000, /* without a change; then some steps are taken anyway: */
-    QUIET_STEPS = 512,
+    QUIET_US = 100000, /* without a change; then some steps are taken anyway */
+    ENTRIES_MAX = 1 << 17,    /* bounds the index, where entries are small */
     ROOM_PART = 8,            /* of the room that is left it takes no more than one in so many */
-    ROOM_BYTES_MIN = 8 << 20, /* with less, a merge that no change calls for might not fit */
+    ROOM_BYTES_MIN = 8 << 20, /* with less, each turn merges what it brings */
+    SPARED_BYTES = 1 << 20,   /* for deletes: merging takes pages before it gives any */
 };
 
 /* Reading */
@@ -106,9 +107,10 @@ static int index_entry(struct sherd_lmdb *m, MDB_val key, MDB_val value)
     uint64_t number = 0;
 
     if (sherd_stored_split_numbered(sherd_lmdb_bytes(key), &number, &name) < 0 ||
-        number < j->next || check(name, value, &bytes) < 0)
+        check(name, value, &bytes) < 0)
         return MDB_CORRUPTED;
-    j->next = number + 1;
+    if (j->next == j->oldest) j->next = j->oldest = number;
+    if (number != j->next++) return MDB_CORRUPTED;
     if (sherd_lmdb_is_dropped(m, name)) return 0;
     if (sherd_lmdb_index_reserve(&j->index[name.partition]) < 0) return -ENOMEM;
     sherd_lmdb_index_set(&j->index[name.partition], name.hash, number);
@@ -125,7 +127,7 @@ int sherd_lmdb_journal_index(struct sherd_lmdb *m)
     if (rc == 0) rc = mdb_cursor_open(m->txn, m->journal, &cursor);
     if (rc != 0) return rc;
     sherd_lmdb_journal_fini(&m->pending);
-    m->pending.next = 1;
+    m->pending.next = m->pending.oldest = 1;
     for (size_t i = 0; rc == 0 && i < stat.ms_entries; i++) {
         rc = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
         if (rc == 0) rc = index_entry(m, key, value);
@@ -171,7 +173,8 @@ static int merge_entry(struct sherd_lmdb *m, uint16_t partition, struct sherd_lm
     return mdb_put(m->txn, m->records, &key, &value, 0);
 }
 
-/* Merges a key and its neighbours, a step each. */
+/* Merges a key and its neighbours, a step each: the index is cut into runs of equal length, and
+ * this is the one that has the key. */
 static int merge_run(struct sherd_lmdb *m, struct sherd_stored_name name, uint64_t *steps)
 {
     struct sherd_lmdb_index *index = &m->pending.index[name.partition];
@@ -188,10 +191,20 @@ static int merge_run(struct sherd_lmdb *m, struct sherd_stored_name name, uint64
     return 0;
 }
 
+/* Whether any key has its value in the entry of this number. Slow. */
+static bool is_needed(const struct sherd_lmdb_journal *j, uint64_t number)
+{
+    for (unsigned p = 0; p < SHERD_PARTITIONS; p++)
+        for (uint32_t i = 0; i < j->index[p].count; i++)
+            if (j->index[p].items[i].number == number) return true;
+    return false;
+}
+
 /* Merges the oldest entry, or removes it when it is not needed. MDB_NOTFOUND: there is none. */
 static int take_oldest(struct sherd_lmdb *m, MDB_cursor *cursor, uint64_t *steps)
 {
     struct sherd_stored_name name;
+    struct sherd_bytes records;
     uint64_t number = 0;
     MDB_val key, value;
     int rc = mdb_cursor_get(cursor, &key, &value, MDB_FIRST);
@@ -202,44 +215,52 @@ static int take_oldest(struct sherd_lmdb *m, MDB_cursor *cursor, uint64_t *steps
     m->changed = true;
     if (sherd_lmdb_index_find(&m->pending.index[name.partition], name.hash) == number)
         return merge_run(m, name, steps);
+    /* It may only seem to be done with, because its key is damaged. */
+    if (number != m->pending.oldest++) return MDB_CORRUPTED;
+    if (check(name, value, &records) < 0 && is_needed(&m->pending, number)) return MDB_CORRUPTED;
     --*steps;
     return mdb_cursor_del(cursor, 0);
 }
 
 /* The longer it is, the more neighbours share a leaf. But what is deleted gives room only when it
- * is merged, and a page of it that is lost takes many partitions along: so it shrinks when the disk
- * fills, and when nothing is written. */
-static uint64_t steps_due(struct sherd_lmdb *m, const MDB_stat *stat, bool is_quiet)
+ * is merged: so it shrinks when the disk fills. */
+static bool is_long(const struct sherd_lmdb *m, uint64_t room)
 {
-    struct sherd_lmdb_journal *j = &m->pending;
-    uint64_t bytes = (uint64_t)(stat->ms_leaf_pages + stat->ms_overflow_pages) * stat->ms_psize;
-    uint64_t room = sherd_lmdb_room(m, true), steps = j->appended * STEPS_EACH;
-    bool is_tight = room < ROOM_BYTES_MIN;
-    bool is_long = bytes > j->bytes_max || bytes > room / ROOM_PART;
+    MDB_stat stat;
+    uint64_t bytes;
 
-    if (is_quiet && !is_tight) return QUIET_STEPS;
-    if (is_long && !is_tight && steps < RUN_KEYS) return 0; /* saved up for a whole run */
-    j->appended = 0;
-    return is_long || is_tight ? steps : 0;
+    if (mdb_stat(m->txn, m->journal, &stat) != 0) return false;
+    bytes = (uint64_t)(stat.ms_leaf_pages + stat.ms_overflow_pages) * stat.ms_psize;
+    return bytes > m->pending.bytes_max || bytes > room / ROOM_PART ||
+           stat.ms_entries > ENTRIES_MAX;
+}
+
+/* The steps that make up for what was appended; they are saved up for a whole run. */
+static uint64_t take_steps(struct sherd_lmdb *m)
+{
+    uint64_t room = sherd_lmdb_room(m, true), steps = m->pending.appended * STEPS_EACH;
+
+    if (room >= ROOM_BYTES_MIN && steps < RUN_KEYS) return 0;
+    m->pending.appended = 0;
+    return room < ROOM_BYTES_MIN || is_long(m, room) ? steps : 0;
 }
 
 int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
 {
-    struct sherd_lmdb_journal *j = &m->pending;
-    uint64_t now_us = sherd_clock_now_us(), steps = 0;
-    bool is_quiet = j->next == j->changed_next;
     MDB_cursor *cursor = NULL;
-    MDB_stat stat;
+    uint64_t steps = 0;
     int rc;
 
-    if (is_quiet && now_us - j->changed_us < QUIET_US) return 0;
-    j->changed_us = now_us;
-    j->changed_next = j->next;
+    if (m->pending.oldest == m->pending.next) return 0;
+    /* A page of it that is lost takes many partitions along: in pauses it is emptied. */
+    if (m->changed)
+        steps = take_steps(m);
+    else if (sherd_clock_now_us() - m->committed_us >= QUIET_US &&
+             sherd_lmdb_room(m, true) > SPARED_BYTES)
+        steps = sherd_lmdb_chores(m);
+    if (steps == 0) return 0;
     rc = sherd_lmdb_begin(m);
-    if (rc == 0) rc = mdb_stat(m->txn, m->journal, &stat);
-    if (rc == 0) steps = steps_due(m, &stat, is_quiet);
-    if (steps == 0) return rc;
-    rc = mdb_cursor_open(m->txn, m->journal, &cursor);
+    if (rc == 0) rc = mdb_cursor_open(m->txn, m->journal, &cursor);
     if (rc != 0) return rc;
     while (rc == 0 && steps > 0)
         rc = take_oldest(m, cursor, &steps);

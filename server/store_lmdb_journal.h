@@ -18,18 +18,16 @@
 #include "server/store_lmdb_index.h"
 #include "server/store_lmdb_record.h"
 
-enum { SHERD_LMDB_JOURNAL_BYTES = 16 << 20 }; /* some 100 000 entries; 4 MiB of index at most */
+enum { SHERD_LMDB_JOURNAL_BYTES = 16 << 20 };
 
 struct sherd_lmdb;
 
 struct sherd_lmdb_journal {
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
-    bool is_indexed;       /* else `index` and `next` are to be made anew */
-    uint64_t next;         /* number of the next entry */
+    bool is_indexed;       /* else it and the numbers are to be made anew */
+    uint64_t oldest, next; /* its entries have the numbers from the one to before the other */
     uint64_t bytes_max;    /* above this it is merged faster than it grows */
     uint64_t appended;     /* entries that no merging has made up for yet */
-    uint64_t changed_us;   /* when a turn has appended or merged last ... */
-    uint64_t changed_next; /* ... and `next` then */
 };
 
 /* Makes the index of what the journal has. */

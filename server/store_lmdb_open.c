@@ -2,6 +2,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <sherd/ecc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,7 +14,10 @@
 
 #define NEW "new" /* a store being made: takes its name when it is complete */
 
-enum { PATH_BYTES_MAX = 1100, VALUE_BYTES_MIN = 4096 };
+enum {
+    PATH_BYTES_MAX = 1100,
+    VALUE_BYTES_MIN = SHERD_STORED_RECORD_BYTES_MAX + SHERD_STORED_CRC_BYTES
+};
 
 static int path_of(const char *directory, const char *name, char out[PATH_BYTES_MAX])
 {
@@ -179,11 +183,13 @@ static int check_or_mend(struct sherd_lmdb *m)
     return rc;
 }
 
-/* Tells the owner which partitions could not be saved. */
+/* Tells the owner which partitions could not be saved, or not with all their shards. */
 static void list_damaged(struct sherd_lmdb *m)
 {
-    for (unsigned i = 0; i < SHERD_PARTITIONS; i++)
+    for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
         if (m->now.parts[i].damaged) m->store.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
+        if (m->now.parts[i].lacks_shards) m->store.lacking[i / 8] |= (uint8_t)(1u << i % 8);
+    }
 }
 
 /* One piece of a note. *size: of the whole. 1; 0: it is not there; or negative errno. */
@@ -228,11 +234,22 @@ static int load_note(struct sherd_lmdb *m, uint8_t number)
     return rc < 0 ? rc : rc == 1 && note->size == size ? 0 : -EUCLEAN;
 }
 
+static int load_notes(struct sherd_lmdb *m)
+{
+    for (uint8_t i = 0; i < SHERD_NOTES; i++) {
+        const struct sherd_lmdb_note *note = &m->note_now[i];
+        int rc = load_note(m, i);
+        if (rc < 0) return rc;
+        if (sherd_crc32c(note->data, note->size) != m->now.note_crcs[i]) return -EUCLEAN;
+    }
+    return 0;
+}
+
 static int open_store(struct sherd_lmdb *m)
 {
     int rc = check_marks(m), there = 0;
 
-    /* What a sync() writes fits: it needs no memory of its own. */
+    /* What a sync() writes fits, unless keys have the same hash: it needs no memory for that. */
     if (rc == 0) rc = sherd_lmdb_reserve(m, VALUE_BYTES_MIN);
     if (rc == 0) there = is_there(m->directory, SHERD_LMDB_DATA);
     if (there < 0) rc = there;
@@ -240,10 +257,10 @@ static int open_store(struct sherd_lmdb *m)
     if (rc == 0) rc = check_or_mend(m);
     if (rc == 0) rc = sherd_lmdb_open_env(m, SHERD_LMDB_DATA, false);
     if (rc == 0) rc = sherd_lmdb_begin(m);
-    for (uint8_t i = 0; rc == 0 && i < SHERD_NOTES; i++)
-        rc = load_note(m, i);
+    if (rc == 0) rc = load_notes(m);
     sherd_lmdb_end(m);
     m->synced = m->now;
+    m->committed_us = sherd_clock_now_us();
     list_damaged(m);
     memset(m->dirt, true, sizeof(m->dirt));
     return rc;
@@ -286,6 +303,7 @@ int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct s
     m->lock = -1;
     m->sync_ms = config->sync_ms;
     m->pending.bytes_max = SHERD_LMDB_JOURNAL_BYTES;
+    m->chores_max = SHERD_LMDB_CHORES_MAX;
     rc = take_directory(m, config->directory);
     if (rc == 0) rc = open_store(m);
     if (rc < 0) {

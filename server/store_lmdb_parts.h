@@ -25,6 +25,8 @@
 #define SHERD_LMDB_DATA         "data"
 #define SHERD_LMDB_MARK_UNCLEAN "unclean"
 
+enum { SHERD_LMDB_CHORES_MAX = 512 };
+
 /* A piece of bytes of its own; data NULL: there is none. */
 struct sherd_lmdb_note {
     uint8_t *data;
@@ -55,9 +57,11 @@ struct sherd_lmdb {
     bool unflushed; /* the disk lacks something that was committed */
     bool lost;      /* ... for good: the mark must stay */
     uint64_t map_bytes;
-    uint64_t transaction; /* number of the last one that was synced */
-    uint64_t expected;    /* ... during a fault: what it must be when the file is opened again */
-    uint64_t flushed_us;  /* when the disk was reached last */
+    uint64_t transaction;  /* number of the last one that was synced */
+    uint64_t expected;     /* ... during a fault: what it must be when the file is opened again */
+    uint64_t flushed_us;   /* when the disk was reached last */
+    uint64_t committed_us; /* when a sync had something to commit last */
+    unsigned chores_max;   /* fewer after a fault: they may have been what did not fit */
 
     /* What is counted, as of now and as of the last sync. */
     struct sherd_lmdb_totals now, synced;
@@ -130,6 +134,9 @@ int sherd_lmdb_reserve(struct sherd_lmdb *m, size_t size);
 
 /* Bytes that there is room for; of `single` pages, or of several that lie together. */
 uint64_t sherd_lmdb_room(const struct sherd_lmdb *m, bool single);
+
+/* How many keys a turn may change that no request has named: to merge, or to clean. */
+unsigned sherd_lmdb_chores(const struct sherd_lmdb *m);
 
 /* store_lmdb_clean.c: a bounded part, in this turn's transaction. The result is LMDB's. */
 int sherd_lmdb_clean(struct sherd_lmdb *m);

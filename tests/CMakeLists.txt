@@ -142,7 +142,7 @@ endforeach()
 sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
 sherd_add_test(unit notes SOURCES support/fake_engine.c ${PROJECT_SOURCE_DIR}/client/clock.c
-  ${PROJECT_SOURCE_DIR}/client/log.c LINKS sherd_server_core)
+  ${PROJECT_SOURCE_DIR}/client/log.c LINKS sherd_server_core PkgConfig::LMDB)
 # The background thread's parts, over an engine without a network.
 set(background support/fake_engine.c
   ${PROJECT_SOURCE_DIR}/client/clock.c ${PROJECT_SOURCE_DIR}/client/log.c)

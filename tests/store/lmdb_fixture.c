@@ -71,7 +71,7 @@ void lmdb_change(struct lmdb_fixture *f, unsigned count, unsigned sync_every)
 
 void lmdb_sync_after_pause(struct lmdb_fixture *f)
 {
-    ((struct sherd_lmdb *)f->store)->pending.changed_us = 0;
+    ((struct sherd_lmdb *)f->store)->committed_us = 0;
     assert_int_equal(f->store->ops->sync(f->store), 0);
 }
 

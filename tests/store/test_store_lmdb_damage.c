@@ -407,6 +407,7 @@ static void what_does_not_add_up_is_noticed(void **state)
         assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), 0);
         assert_int_equal(record.count, rows[i].has_record);
         assert_int_equal(f->store->damaged, rows[i].has_record && !rows[i].has_shard);
+        assert_int_equal(f->store->lacking[0], f->store->damaged << some_key.partition);
         put(f->store, shard, sizeof(shard), 3); /* and it can be repaired */
         lmdb_close(f);
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
@@ -504,15 +505,40 @@ static void damage_while_open_costs_the_partition(void **state)
     }
 }
 
+/* Were it taken for an entry that nobody needs, the value before would be all that is left. */
+static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    static const uint8_t shard[100];
+    uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
+
+    lmdb_open(f, 0);
+    put(f->store, shard, sizeof(shard), 1);
+    lmdb_merge_all(f);
+    put(f->store, shard, sizeof(shard), 2);
+    sherd_stored_numbered_key(2, some_name, key);
+    flip_in_file(f, key + 9, sizeof(key) - 9); /* now it is of another partition */
+    ((struct sherd_lmdb *)f->store)->committed_us = 0;
+    assert_int_equal(f->store->ops->sync(f->store), -EIO);
+    lmdb_close(f);
+    lmdb_open(f, 0);
+    assert_true(f->store->forgotten[0] >> some_key.partition & 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(cut_file_is_refused),        TEST(flipped_bits_are_noticed),
-        TEST(lost_writes_are_noticed),    TEST(what_does_not_add_up_is_noticed),
-        TEST(damaged_shard_is_not_shown), TEST(damage_while_open_costs_the_partition),
-        TEST(page_in_use_is_not_free),    TEST(what_cannot_be_read_is_damage),
+        TEST(cut_file_is_refused),
+        TEST(flipped_bits_are_noticed),
+        TEST(lost_writes_are_noticed),
+        TEST(what_does_not_add_up_is_noticed),
+        TEST(damaged_shard_is_not_shown),
+        TEST(damage_while_open_costs_the_partition),
+        TEST(page_in_use_is_not_free),
+        TEST(what_cannot_be_read_is_damage),
+        TEST(entry_with_a_damaged_key_is_not_thrown_away),
     };
 
     return cmocka_run_group_tests_name("store_lmdb_damage", tests, NULL, NULL);

@@ -16,6 +16,7 @@
 
 #include "coord/map_codec.h"
 #include "server/service_parts.h"
+#include "server/store_lmdb_parts.h"
 #include "tests/support/fake_engine.h"
 
 enum { PARTITIONS = 2, NODES = 3, LIFE = 77 };
@@ -36,7 +37,6 @@ static int begin(uint64_t incarnation)
     s->progress = &progress;
     s->now_ms = 100000;
     s->wall_ms = UINT64_C(1700000000000);
-    s->undecided.count_max = s->repair.count_max = s->dead.count_max = 8;
     s->partitions = (struct sherd_partitions){.node = (uint16_t)conf.self,
                                               .incarnation = incarnation,
                                               .count = PARTITIONS,
@@ -318,6 +318,32 @@ static void a_memory_without_its_map_is_another_one(void **state)
     assert_int_equal(s->partitions.version, 0);
 }
 
+static void shards_that_are_gone_are_missed_at_the_start(void **state)
+{
+    static const uint8_t shard[1000];
+    const struct sherd_store_key key = {
+        .partition = 1, .hash = 5, .key = {"k", 1}
+    };
+    struct sherd_lmdb *m = (struct sherd_lmdb *)s->store;
+    struct sherd_record record = {.count = 1};
+
+    (void)state;
+    seal();
+    record.entries[0].ballot.clock = record.entries[0].version.clock = 1;
+    record.entries[0].has_shard = true;
+    record.entries[0].shard = (struct sherd_bytes){shard, sizeof(shard)};
+    assert_int_equal(
+        s->store->ops->apply(s->store, &key, &record, &(struct sherd_change){.put = true}, NULL),
+        0);
+    assert_int_equal(mdb_drop(m->txn, m->shards, 0), 0);
+    assert_int_equal(sync_all(), 0);
+    again(LIFE + 1);
+    assert_int_equal(s->damage.partitions, 0);
+    assert_int_equal(s->repair.count, 1);
+    assert_int_equal(sherd_service_load(s, &key, false, &record), 0);
+    assert_false(record.entries[0].has_shard);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -334,6 +360,7 @@ int main(void)
         TEST(another_nodes_store_is_refused),
         TEST(what_is_damaged_is_set_aside),
         TEST(a_memory_without_its_map_is_another_one),
+        TEST(shards_that_are_gone_are_missed_at_the_start),
     };
 #undef TEST
 
