@@ -141,6 +141,6 @@ const struct bench_command bench_compare = {
             "  sherd-bench compare --dir /tmp/six --with redis-wait --json\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(WITH) | BENCH_TAKES(RECORDS) |
                BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(DEPTH) | BENCH_TAKES(RUNS) |
-               BENCH_TAKES(TIMEOUT),
+               BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM),
     .run = run,
 };

@@ -38,6 +38,9 @@
     {2, "set " size ", beside ZeroMQ", "ops_s",                                                    \
      .ours = {BENCH_SIX, "run -w write", records},                                                 \
      .beside = {BENCH_ALONE, "ceiling --set " limits, ""}, AT_LEAST(0.75)},                        \
+    {2, "set " size ", beside ZeroMQ; a quorum", "ops_s",                                          \
+     .ours = {BENCH_SIX, "run -w write --quorum", records},                                        \
+     .beside = {BENCH_ALONE, "ceiling --set " limits, ""}, AT_LEAST(0.75)},                        \
     {2, "get " size ", beside ZeroMQ", "ops_s",                                                    \
      .ours = {BENCH_SIX, "run -w read", records},                                                  \
      .beside = {BENCH_ALONE, "ceiling --get " limits, ""}, AT_LEAST(0.75)}
@@ -46,7 +49,7 @@
     {3, "set " size ", beside redis-wait; all nodes", "sherd_writes_times",                        \
      .ours = {BENCH_SIX, "compare --runs 1 --with redis-wait", records}, AT_LEAST(number)},        \
     {3, "set " size ", beside redis-wait; a quorum", "sherd_writes_times",                         \
-     .ours = {BENCH_QUORUM, "compare --runs 1 --with redis-wait", records}, AT_LEAST(number)}
+     .ours = {BENCH_SIX, "compare --runs 1 --quorum --with redis-wait", records}, AT_LEAST(number)}
 
 #define REDIS(size, records, number)                                                               \
     {4, "get " size ", beside one Redis", "sherd_reads_times",                                     \
@@ -79,9 +82,15 @@ const struct bench_goal bench_goals[] = {
     {6, "get 1 KiB, beside three etcd", "sherd_reads_times",
      .ours = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"},
      AT_LEAST(20)},
+    {6, "put 1 KiB, beside three etcd; a quorum", "sherd_writes_times",
+     .ours = {BENCH_SIX, "compare --runs 1 --quorum --with etcd", "--value 1KiB --records 20000"},
+     AT_LEAST(10)},
 
     {7, "set, one at a time: p50 beside one round of ZeroMQ", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w write --depth 1", "--value 1KiB --records 5000"},
+     .beside = {BENCH_ALONE, "ceiling --set --rounds 1 " CEILING_ONE, ""}, AT_MOST(1.3)},
+    {7, "set, one at a time: p50 beside one round of ZeroMQ; a quorum", "latency_us.p50",
+     .ours = {BENCH_SIX, "run -w write --depth 1 --quorum", "--value 1KiB --records 5000"},
      .beside = {BENCH_ALONE, "ceiling --set --rounds 1 " CEILING_ONE, ""}, AT_MOST(1.3)},
     {7, "get, one at a time: p50 beside one round of ZeroMQ", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w read --depth 1", "--value 1KiB --records 5000"},

@@ -7,13 +7,12 @@
 
 /* Clusters that the suite starts where they are needed. */
 enum bench_place {
-    BENCH_ALONE,     /* none */
-    BENCH_SIX,       /* six nodes at 4+2 */
-    BENCH_QUORUM,    /* the same; a write that is decided waits for others for a millisecond only */
-    BENCH_UNLIMITED, /* six that rebuild as fast as they can */
-    BENCH_TWO_DEAD,  /* six, of which two were killed */
-    BENCH_TWELVE,    /* twelve nodes at 4+2 */
-    BENCH_THREE,     /* three nodes at 1+2 */
+    BENCH_ALONE,      /* none */
+    BENCH_SIX,        /* six nodes at 4+2 */
+    BENCH_UNLIMITED,  /* six that rebuild as fast as they can */
+    BENCH_TWO_DEAD,   /* six, of which two were killed */
+    BENCH_TWELVE,     /* twelve nodes at 4+2 */
+    BENCH_THREE,      /* three nodes at 1+2 */
     BENCH_THREE_MORE, /* three others */
     BENCH_PLACES,
 };

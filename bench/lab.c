@@ -17,16 +17,14 @@ enum { COMMAND_SIZE = 512, PORT_FIRST = 17000, PORTS_EACH = 20 };
 
 static const struct {
     const char *name, *options; /* of the cluster */
-    const char *client;         /* how clients are told of it */
 } places[BENCH_PLACES] = {
-    [BENCH_ALONE] = {"",           "",                                       ""                         },
-    [BENCH_SIX] = {"six",        SIX,                                      "--dir \"$1\""             },
-    [BENCH_QUORUM] = {"quorum",     SIX,                                      "--conf \"$1/quorum.conf\""},
-    [BENCH_UNLIMITED] = {"unlimited",  "--nodes 6 --code 4+2 --recovery-rate 0", "--dir \"$1\""             },
-    [BENCH_TWO_DEAD] = {"two-dead",   SIX,                                      "--dir \"$1\""             },
-    [BENCH_TWELVE] = {"twelve",     "--nodes 12 --code 4+2",                  "--dir \"$1\""             },
-    [BENCH_THREE] = {"three",      THREE,                                    "--dir \"$1\""             },
-    [BENCH_THREE_MORE] = {"three-more", THREE,                                    "--dir \"$1\""             },
+    [BENCH_ALONE] = {"",           ""                                      },
+    [BENCH_SIX] = {"six",        SIX                                     },
+    [BENCH_UNLIMITED] = {"unlimited",  "--nodes 6 --code 4+2 --recovery-rate 0"},
+    [BENCH_TWO_DEAD] = {"two-dead",   SIX                                     },
+    [BENCH_TWELVE] = {"twelve",     "--nodes 12 --code 4+2"                 },
+    [BENCH_THREE] = {"three",      THREE                                   },
+    [BENCH_THREE_MORE] = {"three-more", THREE                                   },
 };
 
 struct bench_lab {
@@ -76,7 +74,7 @@ json_t *bench_lab_ask(const struct bench_lab *lab, enum bench_place place, const
         return NULL;
     }
     snprintf(command, sizeof(command), "exec \"$0\" %s %s %s --json", words, records,
-             places[place].client);
+             place == BENCH_ALONE ? "" : "--dir \"$1\"");
     code = run(lab, lab->self, place, command, output);
     line = last_line(output);
     fclose(output);
@@ -89,26 +87,16 @@ json_t *bench_lab_ask(const struct bench_lab *lab, enum bench_place place, const
 
 /* ---- Clusters ---- */
 
-static int write_quorum(const struct bench_lab *lab)
-{
-    return run(lab, "", BENCH_QUORUM,
-               "printf 'include(\"cluster.conf\")\\nstraggler_ms = 1\\n' >\"$1/quorum.conf\"",
-               stderr);
-}
-
 int bench_lab_start(struct bench_lab *lab, enum bench_place place)
 {
     char command[COMMAND_SIZE];
-    int code;
 
     if (place == BENCH_ALONE || lab->is_up[place]) return 0;
     snprintf(command, sizeof(command),
              "exec \"$0\" cluster up --dir \"$1\" %s --max-memory 8GiB --base-port %d >/dev/null",
              places[place].options, PORT_FIRST + PORTS_EACH * (int)place);
     lab->is_up[place] = true; /* a part of it may be, whatever the outcome */
-    code = run(lab, lab->sherd, place, command, stderr);
-    if (code == 0 && place == BENCH_QUORUM) code = write_quorum(lab);
-    return code;
+    return run(lab, lab->sherd, place, command, stderr);
 }
 
 void bench_lab_stop(struct bench_lab *lab, enum bench_place place)

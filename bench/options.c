@@ -76,6 +76,8 @@ static const struct row {
                     "what is not found is written, as with a cache; reports the hits"},
     [BENCH_VERIFY] = {"verify", FLAG, FIELD(verify), 0, 0, "",
                       "look at every byte that is read, not only at both ends"},
+    [BENCH_QUORUM] = {"quorum", FLAG, FIELD(quorum), 0, 0, "",
+                      "a write ends when a quorum has it, not all nodes that can be reached"},
     [BENCH_AT] = {"at", FAULT, 0, 0, 0, "WHEN FAULT", "a fault during the run, see below"},
     [BENCH_FORMAT] = {"format", TEXT, FIELD(format), 0, 0, "ycsb", "print what YCSB would print"},
     [BENCH_CSV] = {"csv", TEXT, FIELD(csv), 0, 0, "FILE", "write a line for each second"},

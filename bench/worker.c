@@ -97,6 +97,7 @@ static void submit_new(struct bench_slot *s, enum sherd_op_kind kind)
         .key = {s->key.text, s->key.size                    },
         .value = {s->value,    kind == SHERD_OP_SET ? size : 0},
         .timeout_ms = s->worker->work->timeout_ms,
+        .ack_quorum = s->worker->work->ack_quorum,
         .done = on_done,
         .context = s,
     };
@@ -130,7 +131,7 @@ static void on_written(struct bench_slot *s, unsigned result)
         submit(s);
         return;
     }
-    if (result == SHERD_OK && s->op.shards_held < s->op.shards_total)
+    if (result == SHERD_OK && !s->op.ack_quorum && s->op.shards_held < s->op.shards_total)
         count_event(w, BENCH_EXPOSED, 1);
     if (s->kind == BENCH_CHANGE) count(w, BENCH_UPDATE, result, bench_now_ns() - s->part_ns);
     end(s, result);

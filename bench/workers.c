@@ -222,6 +222,7 @@ int bench_workers_pass(const struct bench_options *o, const char *conf, bool rea
         .depth = (unsigned)o->depth,
         .clients = 1,
         .timeout_ms = (uint32_t)o->timeout_ms,
+        .ack_quorum = o->quorum,
         .seed = bench_now_ns(),
     };
     struct bench_tally *tally = malloc(sizeof(*tally));
