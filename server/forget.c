@@ -23,7 +23,8 @@ struct round {
     unsigned waiting; /* 0: the round is free */
     bool agreed;      /* so far: the tombstone may go */
     uint8_t own_slot;
-    uint32_t epoch, holds;
+    uint32_t epoch, voters, holds;
+    bool looks_again;           /* when the others have been told; once */
     struct sherd_ballot ballot; /* zero: nobody showed one yet */
     struct asked asked[SHERD_SLOTS_MAX];
     size_t key_size;
@@ -64,13 +65,20 @@ static void leave(struct round *r)
     if (--r->waiting == 0) r->owner->running--;
 }
 
+static void ask_all(struct round *r);
+
 static void on_forgotten(void *context, const struct sherd_answer *answer)
 {
     struct asked *a = context;
+    struct round *r = a->round;
 
-    if (answer && answer->kind == SHERD_ACK && a->slot == a->round->own_slot)
-        atomic_fetch_add(&a->round->progress->forgotten, 1);
-    leave(a->round);
+    if (a->slot == r->own_slot) {
+        atomic_fetch_add(&r->progress->forgotten, answer && answer->kind == SHERD_ACK);
+    } else if (r->waiting == 1 && r->looks_again) {
+        r->looks_again = false;
+        ask_all(r);
+    }
+    leave(r);
 }
 
 static void forget_at(struct round *r, uint32_t slots)
@@ -120,20 +128,19 @@ static struct round *take_free(struct sherd_forget *f)
 }
 
 /* Reads every voter; one that cannot be asked spoils the round. */
-static void ask_all(struct round *r, const struct sherd_partition *p)
+static void ask_all(struct round *r)
 {
-    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+    r->holds = 0;
+    for (uint32_t rest = r->voters; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         struct sherd_request request = request_of(r, SHERD_READ, slot);
 
-        r->asked[slot] = (struct asked){r, p->node[slot], slot};
-        if (sherd_engine_call(r->engine, p->node[slot], &request, CALL_TIMEOUT_MS, on_state,
+        if (sherd_engine_call(r->engine, r->asked[slot].node, &request, CALL_TIMEOUT_MS, on_state,
                               &r->asked[slot]) == 0)
             r->waiting++;
         else
             r->agreed = false;
     }
-    if (r->waiting > 0) r->owner->running++;
 }
 
 void sherd_forget_start(struct sherd_forget *f, struct sherd_bytes key,
@@ -155,12 +162,15 @@ void sherd_forget_start(struct sherd_forget *f, struct sherd_bytes key,
     r->engine = t->engine;
     r->progress = t->progress;
     r->wall_ms = t->wall_ms;
-    r->agreed = true;
+    r->agreed = r->looks_again = true;
     r->own_slot = (uint8_t)slot;
     r->epoch = p->epoch;
-    r->holds = 0;
+    r->voters = p->voters;
     r->ballot = SHERD_BALLOT_ZERO;
     r->key_size = key.size;
     memcpy(r->key, key.data, key.size);
-    ask_all(r, p);
+    for (uint8_t i = 0; i < sherd_partition_slots(p); i++)
+        r->asked[i] = (struct asked){r, p->node[i], i};
+    ask_all(r);
+    if (r->waiting > 0) f->running++;
 }

@@ -2,9 +2,10 @@
  *
  * Led by the holder of the lowest voter slot, in clean partitions only. All voters are read; when
  * each holds nothing, or one committed tombstone of one ballot (an expired value without its shard
- * is one too), those others that hold it are told to forget it. The own copy goes last, in a later
- * round that finds it at nobody else: until then the service lists it again, so that no copy stays
- * behind without somebody who knows of it. */
+ * is one too), those others that hold it are told to forget it. The own copy goes last, when
+ * another reading finds it at nobody else: until then the service lists it again, so that no copy
+ * stays behind without somebody who knows of it. That reading follows at once: a catch-up that came
+ * between would hand the tombstone to all again. */
 #ifndef SHERD_SERVER_FORGET_H
 #define SHERD_SERVER_FORGET_H
 

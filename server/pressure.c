@@ -12,23 +12,24 @@
 #include "server/service_parts.h"
 
 enum {
-    LOOKS_MAX = 512,         /* keys looked at in one turn */
-    PARTS = 16,              /* of the room: it is relieved ... */
-    BEGIN_PARTS = 15,        /* ... when more than so many are used */
-    END_PARTS = 14,          /* ... until so many are */
-    TOMBSTONE_PARTS = 2,     /* kept free at most, for tombstones */
-    TOMBSTONE_PARTS_MAX = 8, /* when they take so many, nothing more is evicted */
-    SHED_PARTS = 12,         /* with more than that parity goes ... */
-    REGAIN_PARTS = 10,       /* ... which comes back with less than that */
-    SHED_EVERY_MS = 250,     /* by then what was chosen has gone */
-    WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
-    WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
-    SHEDS_MAX = 1024,        /* values whose parity is going */
-    STAYS_MS = 500,          /* by then something that was chosen has gone, or none will */
-    OTHER_BYTES_SHARE = 2,   /* records have at least half of what was given */
-    DEFAULT_SHARE = 4,       /* three quarters of what there is */
-    UNDECIDED_SHARE = 32,    /* of the budget, at most, for that queue */
-    QUEUE_SHARE = 128,       /* ... and for each of the others */
+    LOOKS_MAX = 512,            /* keys looked at in one turn */
+    PARTS = 16,                 /* of the room: it is relieved ... */
+    BEGIN_PARTS = 15,           /* ... when more than so many are used */
+    END_PARTS = 14,             /* ... until so many are */
+    TOMBSTONE_PARTS = 2,        /* kept free at most, for tombstones */
+    TOMBSTONE_PARTS_MAX = 8,    /* when they take so many, nothing more is evicted */
+    SHED_PARTS = 12,            /* with more than that parity goes ... */
+    REGAIN_PARTS = 10,          /* ... which comes back with less than that */
+    SHED_EVERY_MS = 250,        /* by then what was chosen has gone */
+    WHOLE_AGAIN_MS = 600000,    /* so often all are looked at again */
+    WHOLE_SHARE = 4,            /* of the values one in so many, at least, has its parity */
+    SHEDS_MAX = 1024,           /* values whose parity is going */
+    STAYS_MS = 500,             /* by then something that was chosen has gone, or none will */
+    OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
+    OTHER_BYTES_SHARE = 2,      /* records have at least half of what was given */
+    DEFAULT_SHARE = 4,          /* three quarters of what there is */
+    UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */
+    QUEUE_SHARE = 128,          /* ... and for each of the others */
     QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
 };
@@ -120,6 +121,9 @@ void sherd_service_fit_budget(struct sherd_service *s)
     resident = resident_bytes();
     if (stats.bytes > s->pressure.peak) s->pressure.peak = stats.bytes;
     if (resident > s->pressure.peak) other = resident - s->pressure.peak;
+    /* Kept free in advance: when it is needed, records cannot go fast enough. It also gives equal
+     * nodes equal room, where else one would refuse what all others take. */
+    if (other < OTHER_BYTES_MIN) other = OTHER_BYTES_MIN;
     if (other > s->pressure.budget / OTHER_BYTES_SHARE)
         other = s->pressure.budget / OTHER_BYTES_SHARE;
     left = s->pressure.budget - other;

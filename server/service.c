@@ -13,7 +13,9 @@
 
 enum {
     DRAIN_MS = 1000,
-    REPLY_BYTES_KEPT = 256 << 10, /* larger buffers are given back after use */
+    REPLY_BYTES_KEPT = 256 << 10,    /* larger buffers are given back after use ... */
+    REPLIES_KEPT = 4,                /* ... and, but for so many, ... */
+    RARE_REPLY_BYTES_KEPT = 8 << 10, /* ... larger ones than this: each is large at some time */
 };
 
 static int watch(struct sherd_service *s, void *socket)
@@ -237,6 +239,7 @@ static void end_replies(struct sherd_service *s, bool sure)
     for (size_t i = 0; i < s->reply_count; i++) {
         struct sherd_pending_reply *p = &s->replies[i];
         size_t bytes = p->socket == s->tcp ? sherd_router_reply_bytes(&p->reply) : 0;
+        size_t kept = i < REPLIES_KEPT ? REPLY_BYTES_KEPT : RARE_REPLY_BYTES_KEPT;
         bool sent = sure && sherd_router_send(p->socket, &p->identity, &p->reply) == 0;
         if (sent)
             s->bytes_out += bytes;
@@ -244,8 +247,7 @@ static void end_replies(struct sherd_service *s, bool sure)
             s->counters.answers_dropped++;
         zmq_msg_close(&p->identity);
         /* One that was not sent still has its shards. */
-        if (!sent || p->reply.buffer.capacity > REPLY_BYTES_KEPT)
-            sherd_router_reply_fini(&p->reply);
+        if (!sent || p->reply.buffer.capacity > kept) sherd_router_reply_fini(&p->reply);
     }
     s->reply_count = 0;
 }

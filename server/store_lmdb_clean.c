@@ -23,9 +23,8 @@ static int clean_record(struct sherd_lmdb *m, MDB_cursor *cursor, uint16_t parti
 static int clean_records(struct sherd_lmdb *m, uint16_t partition, unsigned *left)
 {
     MDB_cursor *cursor = NULL;
-    int rc = sherd_lmdb_begin(m);
+    int rc = mdb_cursor_open(m->txn, m->records, &cursor);
 
-    if (rc == 0) rc = mdb_cursor_open(m->txn, m->records, &cursor);
     if (rc != 0) return rc;
     while (*left > 0 && (rc = clean_record(m, cursor, partition)) == 0)
         --*left;
@@ -60,9 +59,8 @@ static int clean_shards(struct sherd_lmdb *m, unsigned left)
 {
     MDB_cursor *cursor = NULL;
     size_t bytes = 0;
-    int rc = sherd_lmdb_begin(m);
+    int rc = mdb_cursor_open(m->txn, m->shards, &cursor);
 
-    if (rc == 0) rc = mdb_cursor_open(m->txn, m->shards, &cursor);
     if (rc != 0) return rc;
     for (; rc == 0 && left > 0 && bytes < CLEAN_BYTES; left--)
         rc = clean_shard(m, cursor, &bytes);

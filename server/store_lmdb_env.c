@@ -160,7 +160,6 @@ static void ask_room(struct sherd_lmdb *m)
     r->system_bytes = (uint64_t)system.f_blocks * system.f_frsize;
     r->system_free_bytes = (uint64_t)system.f_bavail * system.f_frsize;
     r->put_bytes = 0;
-    if (!m->txn) return;
     r->file_free_bytes = free_in_file(m);
     if (r->useless_bytes > r->file_free_bytes) r->useless_bytes = r->file_free_bytes;
 }
@@ -453,8 +452,9 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
     }
     /* Before this turn's changes are committed: if it fails, those at least can be undone. */
     if (is_flush_due(m) && flush(m) != 0) return -ENOTRECOVERABLE;
-    ask_room(m);
-    rc = sherd_lmdb_clean(m);
+    rc = sherd_lmdb_begin(m);
+    if (rc == 0) ask_room(m);
+    if (rc == 0) rc = sherd_lmdb_clean(m);
     if (rc == 0) rc = sherd_lmdb_journal_merge(m);
     if (rc == 0 && m->changed) {
         rc = sherd_lmdb_commit(m);

@@ -259,8 +259,7 @@ int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
              sherd_lmdb_room(m, true) > SPARED_BYTES)
         steps = sherd_lmdb_chores(m);
     if (steps == 0) return 0;
-    rc = sherd_lmdb_begin(m);
-    if (rc == 0) rc = mdb_cursor_open(m->txn, m->journal, &cursor);
+    rc = mdb_cursor_open(m->txn, m->journal, &cursor);
     if (rc != 0) return rc;
     while (rc == 0 && steps > 0)
         rc = take_oldest(m, cursor, &steps);

@@ -49,7 +49,7 @@ int sherd_lmdb_journal_seek(struct sherd_lmdb *m, uint16_t partition, uint64_t *
 int sherd_lmdb_journal_append(struct sherd_lmdb *m, uint16_t partition, uint64_t hash,
                               struct sherd_bytes value);
 
-/* Merges as much as is due, at the end of a turn; begins a transaction if it needs one. */
+/* Merges as much as is due, at the end of a turn. */
 int sherd_lmdb_journal_merge(struct sherd_lmdb *m);
 
 #endif

@@ -66,15 +66,18 @@ static void parity_is_missed_with_room_again(void **state)
     assert_false(record.entries[0].shed);
 }
 
-/* Key number i of a cache: written, or deleted. */
-static void change_small(unsigned i, bool deletes)
+/* Key number i of a cache: written with a shard of this size, or deleted (0). */
+static void change_small(unsigned i, size_t size)
 {
-    char name[8];
+    static const uint8_t shard[1000];
+    const bool deletes = size == 0;
+    char name[12];
     struct sherd_request r = request_of(SHERD_PREPARE, deletes ? 0 : 1000);
 
     snprintf(name, sizeof(name), "%06u", i);
     r.key = (struct sherd_bytes){name, 6};
     r.slot = 0;
+    r.shard = (struct sherd_bytes){shard, size};
     if (deletes) {
         r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
         r.shard = (struct sherd_bytes){NULL, 0};
@@ -100,19 +103,16 @@ static unsigned delete_oldest(unsigned *next)
     unsigned count = 0;
 
     while (sherd_queue_pop_due(&s->victims, UINT64_MAX, &item)) {
-        change_small((*next)++, true);
+        change_small((*next)++, 0);
         count++;
     }
     return count;
 }
 
-/* The tombstones of small values take as much room as the values did. */
-static void small_values_do_not_all_go_at_once(void **state)
+static void lead_a_cache(void)
 {
     enum { PARTITIONS = 16 };
-    unsigned keys = 0, gone = 0, next = 0;
 
-    (void)state;
     s->states[0].slot = 0;
     for (uint16_t i = 1; i < PARTITIONS;
          i++) /* many small tables: a single one would fill the store when it doubles */
@@ -122,8 +122,17 @@ static void small_values_do_not_all_go_at_once(void **state)
     s->partitions.namespaces.list[0].kind = SHERD_CACHE;
     s->victims.count_max = 1 << 16;
     s->undecided.count_max = 1 << 16;
+}
+
+/* The tombstones of small values take as much room as the values did. */
+static void small_values_do_not_all_go_at_once(void **state)
+{
+    unsigned keys = 0, gone = 0, next = 0;
+
+    (void)state;
+    lead_a_cache();
     while (used_percent() < 95)
-        change_small(keys++, false);
+        change_small(keys++, 1);
     for (unsigned turn = 0; turn < 100; turn++) {
         sherd_service_relieve(s);
         gone += delete_oldest(&next);
@@ -133,6 +142,36 @@ static void small_values_do_not_all_go_at_once(void **state)
     sherd_queue_fini(&s->victims);
 }
 
+static void tombstones_do_not_take_the_place_of_all_values(void **state)
+{
+    struct sherd_store_stats stats;
+    unsigned keys = 0, next = 0;
+
+    (void)state;
+    lead_a_cache();
+    do {
+        while (used_percent() < 97)
+            change_small(keys++, 500);
+        sherd_service_relieve(s);
+    } while (delete_oldest(&next) > 0);
+    s->store->ops->stats(s->store, &stats);
+    assert_true(stats.tombstones > stats.shards);
+    assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
+    sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
+    sherd_queue_fini(&s->victims);
+}
+
+static void only_what_is_undecided_waits_for_the_sweep(void **state)
+{
+    (void)state;
+    serve(request_of(SHERD_PREPARE, 1000));
+    serve(request_of(SHERD_COMMIT, 1000));
+    serve(request_of(SHERD_PREPARE, 0));
+    assert_int_equal(s->undecided.count, 2);
+    sherd_service_drop_decided(s);
+    assert_int_equal(s->undecided.count, 1);
+}
+
 int main(void)
 {
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -140,6 +179,8 @@ int main(void)
         ALONE(only_parity_goes_and_only_without_room),
         ALONE(parity_is_missed_with_room_again),
         ALONE(small_values_do_not_all_go_at_once),
+        ALONE(tombstones_do_not_take_the_place_of_all_values),
+        ALONE(only_what_is_undecided_waits_for_the_sweep),
     };
 #undef ALONE
 

@@ -364,6 +364,12 @@ static void run_row(void **state)
     }
     assert_string_equal(forgets, row->forgets);
     assert_int_equal(w->progress.forgotten, strcmp(row->forgets, "0") == 0);
+    /* When the others have forgotten, the own one goes without being listed again. */
+    for (struct fake_call *c; (c = fake_call(w->engine, SHERD_READ)) != NULL;)
+        answer_read(c, c->request.slot == 0 ? row->slots[0] : '.');
+    for (struct fake_call *c; (c = fake_call(w->engine, SHERD_FORGET)) != NULL;)
+        fake_answer_kind(c, SHERD_ACK);
+    assert_int_equal(w->progress.forgotten, row->forgets[0] != '\0');
     tear_down(&inner);
 }
 

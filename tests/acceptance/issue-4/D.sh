@@ -2,7 +2,8 @@
 # D.sh [SECONDS]: caches under a Zipf load (0.99) of 130 % of their memory, 64 MiB a server, ten
 # minutes for each kind unless told: no server takes more than max_memory + 10 %; s3fifo has at
 # least the hits of lru, and shedding parity more than both; in the end each shard that is held
-# belongs to a value that can be read.
+# belongs to a value that can be read. Then a flood of new, small values, more than a cache can
+# evict: the same bound holds, values stay, and writes are taken again when it is over.
 # preset: release
 set -u
 build=${SHERD_BUILD:?names the build folder}
@@ -39,7 +40,7 @@ watch_memory() {
     most=0
     while kill -0 "$1" 2>/dev/null; do
         for pid in $(cat "$dir"/node-*.pid); do
-            now=$(sed -n 's/^VmRSS:[^0-9]*\([0-9]*\).*/\1/p' "/proc/$pid/status" 2>/dev/null)
+            now=$(sed -n 's/^VmHWM:[^0-9]*\([0-9]*\).*/\1/p' "/proc/$pid/status" 2>/dev/null)
             [ "${now:-0}" -le "$most" ] || most=$now
         done
         sleep 1
@@ -86,4 +87,21 @@ done
 # shellcheck disable=SC2154 # assigned above
 check "s3fifo $s3fifo % >= lru $lru %" awk "BEGIN { exit !($s3fifo >= $lru) }"
 check "parity shed $shed % > $s3fifo %" awk "BEGIN { exit !($shed > $s3fifo) }"
+
+takes_writes() {
+    "$bench" load --dir "$dir" --ns cache --value 99 --records 1000 >/dev/null 2>&1
+}
+
+dir=$scratch/flooded
+cluster_up --nodes 6 --code 4+2 --max-memory 64MiB
+"$sherd" --dir "$dir" ns create cache --kind cache >/dev/null || exit 6
+"$bench" run --dir "$dir" --ns cache -w write --value 100 --records 100000000 --warmup 0 \
+    --duration 100s >/dev/null 2>&1 &
+watch_memory $!
+count_shards
+check "flood: $((most / 1024)) MiB a server, at most 70.4" [ "$most" -le $limit_kib ]
+check "flood: $keys values stay" [ "$keys" -ge 100000 ]
+sleep 60 # by now the tombstones are old enough to go
+check "flood: writes are taken again" takes_writes
+check "flood: healthy" sh -c '"$0" status --dir "$1" --wait 60 >/dev/null' "$sherd" "$dir"
 exit $failed
