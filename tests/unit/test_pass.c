@@ -355,7 +355,7 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
         {1 << 20,    SHERD_PASS_REBUILD, 64 << 10},
         {200000000,  SHERD_PASS_REBUILD, 200000  },
         {UINT32_MAX, SHERD_PASS_REBUILD, 1 << 20 },
-        {1 << 20,    SHERD_PASS_SCAN,    0       }, /* without shards: as usual */
+        {0,          SHERD_PASS_SCAN,    64 << 10}, /* without shards: always small */
     };
 
     (void)state;
