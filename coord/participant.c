@@ -64,11 +64,20 @@ static void nack(struct step *s, enum sherd_reason reason)
     s->answer->max = sherd_ballot_max(passed(s), sherd_record_promised(s->record, s->env->floor));
 }
 
-/* A NACK that is not about the ballot itself must stay true: the node will never hold it. */
+/* Else every write that a full node refuses would make it fuller. */
+static bool has_room_for_bounds(const struct step *s)
+{
+    return s->env->room || sherd_record_has_bounds(s->record);
+}
+
+/* A NACK that is not about the ballot itself must stay true: the node will never hold it. Without
+ * room that rests on a PREPARE coming at most once (PROTOCOL 10). */
 static void nack_for_good(struct step *s, enum sherd_reason reason)
 {
-    s->record->refused = sherd_ballot_max(s->record->refused, s->r->ballot);
-    s->change->bounds = true;
+    if (has_room_for_bounds(s)) {
+        s->record->refused = sherd_ballot_max(s->record->refused, s->r->ballot);
+        s->change->bounds = true;
+    }
     nack(s, reason);
 }
 
@@ -392,6 +401,10 @@ static void on_abort(struct step *s)
 
     if (!e && sherd_ballot_is_ahead(b, s->env->wall_ms)) {
         nack(s, SHERD_REASON_CLOCK); /* kept, it would shut out every clock that is right */
+        return;
+    }
+    if (!e && !has_room_for_bounds(s)) {
+        nack(s, SHERD_REASON_FULL); /* proves nothing: the PREPARE may yet come, and find room */
         return;
     }
     s->answer->kind = SHERD_ABORTED;

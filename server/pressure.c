@@ -114,7 +114,7 @@ void sherd_service_fit_budget(struct sherd_service *s)
 {
     const struct sherd_store_ops *ops = s->store->ops;
     struct sherd_store_stats stats;
-    uint64_t resident = 0, other = 0, left = 0;
+    uint64_t resident = 0, other = 0, left = 0, held = 0;
 
     if (!ops->limit) return;
     ops->stats(s->store, &stats);
@@ -127,8 +127,10 @@ void sherd_service_fit_budget(struct sherd_service *s)
     if (other > s->pressure.budget / OTHER_BYTES_SHARE)
         other = s->pressure.budget / OTHER_BYTES_SHARE;
     left = s->pressure.budget - other;
-    /* Below what there is, not even deletes would find room, and so it would stay. */
-    ops->limit(s->store, left > stats.bytes ? left : stats.bytes);
+    /* Below what there is, not even deletes would find room, and so it would stay. But what deletes
+     * have taken beyond the limit does not raise it. */
+    held = stats.bytes < stats.bytes_max ? stats.bytes : stats.bytes_max;
+    ops->limit(s->store, left > held ? left : held);
 }
 
 /* ---- who is warm ---- */

@@ -105,7 +105,7 @@ static void note_follow_ups(struct sherd_service *s, const struct sherd_request 
 
 static bool has_room(struct sherd_service *s, const struct sherd_request *r)
 {
-    if (r->kind != SHERD_PREPARE && r->kind != SHERD_INSERT) return true;
+    if (r->kind != SHERD_PREPARE && r->kind != SHERD_INSERT && r->kind != SHERD_ABORT) return true;
     return s->store->ops->has_room(s->store, r->key.size, r->shard.size,
                                    (r->flags & SHERD_FROM_RESERVE) != 0);
 }

@@ -104,4 +104,9 @@ check "flood: $keys values stay" [ "$keys" -ge 100000 ]
 sleep 60 # by now the tombstones are old enough to go
 check "flood: writes are taken again" takes_writes
 check "flood: healthy" sh -c '"$0" status --dir "$1" --wait 60 >/dev/null' "$sherd" "$dir"
+
+"$sherd" --dir "$dir" ns drop cache >/dev/null || exit 6
+"$bench" run --dir "$dir" -w write --records 100000000 --warmup 0 --duration 20s >/dev/null 2>&1 &
+watch_memory $!
+check "a store that refuses: $((most / 1024)) MiB a server, at most 70.4" [ "$most" -le $limit_kib ]
 exit $failed
