@@ -14,8 +14,10 @@ enum {
     SLACK_MIN = 4,
     PARTS = 16, /* one of them stays free */
     GROW_MIN = 8,
-    GROW_PART = 8, /* grows by an eighth */
-    SPARSE = 4,    /* shrink below a quarter */
+    GROW_PART = 8,       /* grows by an eighth */
+    LINE_BYTES = 64,     /* of a processor's cache */
+    FETCHED_BYTES = 384, /* of a cell: its head, its key, and a small shard */
+    SPARSE = 4,          /* shrink below a quarter */
 };
 
 #define CAPACITY_MAX (UINT32_C(1) << 30)
@@ -92,7 +94,9 @@ void sherd_store_table_fetch_cell(const struct sherd_store_table *t, uint64_t ha
 {
     uint32_t i = lower_bound_of(t, upper_half(hash));
 
-    if (i < t->length) __builtin_prefetch(t->slots[i].chain.at);
+    if (i == t->length) return;
+    for (uintptr_t at = 0; at < FETCHED_BYTES; at += LINE_BYTES)
+        __builtin_prefetch((const void *)((uintptr_t)t->slots[i].chain.at + at));
 }
 
 struct sherd_store_slot *sherd_store_table_walk(const struct sherd_store_table *t,
