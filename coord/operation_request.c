@@ -56,6 +56,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     case SHERD_ABORT:
         out->ballot = op->writer.ballot;
         if (op->writer.outvoted) out->flags |= SHERD_OUTVOTED;
+        if (op->writer.from_reserve) out->flags |= SHERD_FROM_RESERVE;
         break;
     case SHERD_COMMIT:
         out->ballot = op->commit_ballot;

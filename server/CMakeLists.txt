@@ -1,6 +1,7 @@
 # The shard server's parts, as a library, so that tests can use them one by one; and the server.
 add_library(sherd_server_core STATIC
   background.c
+  budget.c
   changes.c
   compare.c
   decisions.c

@@ -74,7 +74,7 @@ static void on_forgotten(void *context, const struct sherd_answer *answer)
 
     if (a->slot == r->own_slot) {
         atomic_fetch_add(&r->progress->forgotten, answer && answer->kind == SHERD_ACK);
-    } else if (r->waiting == 1 && r->looks_again) {
+    } else if (r->waiting == 1 && r->looks_again) { /* the last answer */
         r->looks_again = false;
         ask_all(r);
     }

@@ -103,11 +103,11 @@ static void find_lost_shards(struct sherd_service *s, uint16_t partition)
 int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
+    bool in_memory = strcmp(conf->store, "lmdb") != 0;
     int rc;
 
-    sherd_service_set_budget(s, conf->max_memory_bytes);
-    if (strcmp(conf->store, "lmdb") != 0)
-        return sherd_store_memory_open(s->pressure.budget, &s->store);
+    sherd_service_set_budget(s, in_memory ? conf->max_memory_bytes : 0);
+    if (in_memory) return sherd_store_memory_open(s->pressure.budget, &s->store);
     rc = open_lmdb(s);
     if (rc < 0) return rc;
     s->kept = rc == 0;

@@ -147,6 +147,10 @@ void sherd_service_drop_decided(struct sherd_service *s)
 
     while (q->count > 0 && is_decided(s, &q->items[q->first]))
         sherd_queue_pop_due(q, UINT64_MAX, &item);
+    /* One that is undecided keeps all behind it there. When they are many, it goes round once. */
+    if (!s->store->ops->has_undecided || q->count < q->count_max / 2) return;
+    for (size_t left = q->count; left > 0 && sherd_queue_pop_due(q, UINT64_MAX, &item); left--)
+        if (!is_decided(s, &item)) sherd_queue_push(q, item);
 }
 
 static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,

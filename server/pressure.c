@@ -1,137 +1,26 @@
-/* pressure.c - how much memory there is for records, and what goes when it is nearly full.
+/* pressure.c - what goes from a cache when memory is nearly full.
  *
  * A value of a cache goes everywhere at once, by a conditional delete, so that no orphan shards
  * stay behind (PROTOCOL 8). The holder of its lowest slot decides: it sees the reads, and nobody
  * evicts against anybody, unless some node has less room than others. What is chosen here is
  * deleted by the background thread (LIST EVICT). */
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
 #include "server/service_parts.h"
 
 enum {
-    LOOKS_MAX = 512,            /* keys looked at in one turn */
-    PARTS = 16,                 /* of the room: it is relieved ... */
-    BEGIN_PARTS = 15,           /* ... when more than so many are used */
-    END_PARTS = 14,             /* ... until so many are */
-    TOMBSTONE_PARTS = 2,        /* kept free at most, for tombstones */
-    TOMBSTONE_PARTS_MAX = 8,    /* when they take so many, nothing more is evicted */
-    SHED_PARTS = 12,            /* with more than that parity goes ... */
-    REGAIN_PARTS = 10,          /* ... which comes back with less than that */
-    SHED_EVERY_MS = 250,        /* by then what was chosen has gone */
-    WHOLE_AGAIN_MS = 600000,    /* so often all are looked at again */
-    WHOLE_SHARE = 4,            /* of the values one in so many, at least, has its parity */
-    SHEDS_MAX = 1024,           /* values whose parity is going */
-    STAYS_MS = 500,             /* by then something that was chosen has gone, or none will */
-    OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
-    OTHER_BYTES_SHARE = 2,      /* records have at least half of what was given */
-    DEFAULT_SHARE = 4,          /* three quarters of what there is */
-    UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */
-    QUEUE_SHARE = 128,          /* ... and for each of the others */
-    QUEUE_ITEMS_MIN = 1024,
-    PATH_BYTES_MAX = 4096,
+    LOOKS_MAX = 512,         /* keys looked at in one turn */
+    PARTS = 16,              /* of the room: it is relieved ... */
+    BEGIN_PARTS = 15,        /* ... when more than so many are used */
+    END_PARTS = 14,          /* ... until so many are */
+    TOMBSTONE_PARTS = 2,     /* kept free at most, for tombstones */
+    FLOODED_PARTS = 8,       /* when they take so many, nothing more is evicted */
+    SHED_PARTS = 12,         /* with more than that parity goes ... */
+    REGAIN_PARTS = 10,       /* ... which comes back with less than that */
+    SHED_EVERY_MS = 250,     /* by then what was chosen has gone */
+    WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
+    WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
+    SHEDS_MAX = 1024,        /* values whose parity is going */
+    STAYS_MS = 500,          /* by then something that was chosen has gone, or none will */
 };
-
-/* ---- the budget ---- */
-
-/* The limit of one control group, in whose folder `path` is; none: UINT64_MAX. */
-static uint64_t group_limit(const char *path)
-{
-    char file[PATH_BYTES_MAX + 48], text[24] = "";
-    FILE *in = NULL;
-
-    snprintf(file, sizeof(file), "/sys/fs/cgroup%s/memory.max", path);
-    in = fopen(file, "re");
-    if (!in) return UINT64_MAX;
-    if (!fgets(text, sizeof(text), in)) text[0] = '\0';
-    fclose(in);
-    return text[0] >= '0' && text[0] <= '9' ? strtoull(text, NULL, 10) : UINT64_MAX;
-}
-
-/* The least of our control group and those above it (cgroups(7), version 2). */
-static uint64_t limit_of_groups(void)
-{
-    uint64_t least = UINT64_MAX, limit;
-    char line[PATH_BYTES_MAX] = "", *path = line + 3;
-    FILE *in = fopen("/proc/self/cgroup", "re");
-
-    if (!in) return least;
-    while (fgets(line, sizeof(line), in) && strncmp(line, "0::", 3) != 0)
-        line[0] = '\0';
-    fclose(in);
-    if (line[0] == '\0') return least;
-    path[strcspn(path, "\n")] = '\0';
-    for (char *end = path + strlen(path); end; end = strrchr(path, '/')) {
-        *end = '\0';
-        limit = group_limit(path);
-        if (limit < least) least = limit;
-    }
-    return least;
-}
-
-static uint64_t default_memory(void)
-{
-    uint64_t pages = (uint64_t)sysconf(_SC_PHYS_PAGES), size = (uint64_t)sysconf(_SC_PAGESIZE);
-    uint64_t limit = limit_of_groups();
-
-    return (limit < pages * size ? limit : pages * size) / DEFAULT_SHARE * (DEFAULT_SHARE - 1);
-}
-
-/* `most`, a power of two as the capacities of a queue are, or a smaller one that fits. */
-static size_t items_within(uint64_t bytes, size_t most)
-{
-    while (most > QUEUE_ITEMS_MIN && most * sizeof(struct sherd_queue_item) > bytes)
-        most /= 2;
-    return most;
-}
-
-/* Queues grow just when memory is short. What does not fit in one is found again, more slowly. */
-void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
-{
-    if (bytes == 0) bytes = default_memory();
-    s->pressure.budget = bytes;
-    s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);
-    s->repair.count_max = items_within(bytes / QUEUE_SHARE, SHERD_REPAIR_QUEUE_MAX);
-    s->dead.count_max = s->chunks.count_max = s->victims.count_max = s->sheds.count_max =
-        items_within(bytes / QUEUE_SHARE, SHERD_DEAD_QUEUE_MAX);
-}
-
-static uint64_t resident_bytes(void)
-{
-    unsigned long long all = 0, resident = 0;
-    FILE *file = fopen("/proc/self/statm", "re");
-    int fields = file ? fscanf(file, "%llu %llu", &all, &resident) : 0;
-
-    if (file) fclose(file);
-    return fields == 2 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
-}
-
-/* `max_memory` is for the whole process: the map, buffers and what the allocator cannot use again
- * leave the records less. What records once had stays with the process, for others that come. */
-void sherd_service_fit_budget(struct sherd_service *s)
-{
-    const struct sherd_store_ops *ops = s->store->ops;
-    struct sherd_store_stats stats;
-    uint64_t resident = 0, other = 0, left = 0, held = 0;
-
-    if (!ops->limit) return;
-    ops->stats(s->store, &stats);
-    resident = resident_bytes();
-    if (stats.bytes > s->pressure.peak) s->pressure.peak = stats.bytes;
-    if (resident > s->pressure.peak) other = resident - s->pressure.peak;
-    /* Kept free in advance: when it is needed, records cannot go fast enough. It also gives equal
-     * nodes equal room, where else one would refuse what all others take. */
-    if (other < OTHER_BYTES_MIN) other = OTHER_BYTES_MIN;
-    if (other > s->pressure.budget / OTHER_BYTES_SHARE)
-        other = s->pressure.budget / OTHER_BYTES_SHARE;
-    left = s->pressure.budget - other;
-    /* Below what there is, not even deletes would find room, and so it would stay. But what deletes
-     * have taken beyond the limit does not raise it. */
-    held = stats.bytes < stats.bytes_max ? stats.bytes : stats.bytes_max;
-    ops->limit(s->store, left > held ? left : held);
-}
 
 /* ---- who is warm ---- */
 
@@ -437,11 +326,22 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
     }
 }
 
+/* New keys that come fast enough would leave nothing but tombstones. Then writes are refused until
+ * these are forgotten, and the warmest values stay. But repairs must find room: nothing is
+ * forgotten until they have made the epoch clean. */
+static bool is_flooded(const struct sherd_service *s, const struct sherd_store_stats *stats)
+{
+    uint64_t tombstone_bytes = (stats->tombstones + s->pressure.going) * bytes_beside(stats);
+    uint64_t reserve = stats->bytes_max - stats->bytes_soft_max;
+
+    return tombstone_bytes > stats->bytes_soft_max / PARTS * FLOODED_PARTS &&
+           stats->bytes < stats->bytes_soft_max + reserve / 4;
+}
+
 /* Bytes that are to be chosen now, beside what is going already. A value that goes leaves a
  * tombstone for two minutes; that of a small value takes nearly as much room as the value did. So
  * tombstones count as free, and `room` is kept for them: else all small values would go, in vain.
- * Larger ones would, too, if new keys came fast enough: then writes are refused until tombstones
- * are forgotten, and the warmest values stay. */
+ */
 static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *stats)
 {
     uint64_t part = stats->bytes_soft_max / PARTS, beside = bytes_beside(stats);
@@ -451,7 +351,7 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     uint64_t free_soon = stats->tombstones * beside, used;
 
     if (s->now_ms - s->pressure.went_ms > STAYS_MS) s->pressure.going = 0; /* it could not */
-    if ((stats->tombstones + s->pressure.going) * beside > TOMBSTONE_PARTS_MAX * part) return 0;
+    if (is_flooded(s, stats)) return 0;
     /* Where shards are the larger part, each value that goes gives room at once. */
     if (free_soon > room && shard > beside) free_soon = room;
     free_soon += s->pressure.going * (shard + beside);

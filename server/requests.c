@@ -110,6 +110,15 @@ static bool has_room(struct sherd_service *s, const struct sherd_request *r)
                                    (r->flags & SHERD_FROM_RESERVE) != 0);
 }
 
+/* In memory a delete of a value gives back more than it takes: a full store can be emptied,
+ * whatever has used up its reserve. */
+static bool frees_room(const struct sherd_service *s, const struct sherd_request *r,
+                       const struct sherd_record *record)
+{
+    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_TOMBSTONE) &&
+           s->store->ops->limit && record->count > 0 && record->entries[0].has_shard;
+}
+
 /* An INSERT takes the place of a shard that does not fit its CRC: it must be looked at. */
 static bool needs_shards(const struct sherd_request *r)
 {
@@ -149,7 +158,6 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
         .floor = state->floor,
         .voter = state->voter,
         .clean = state->clean,
-        .room = has_room(s, r),
         .holders = state->holders,
         .sheds = r->kind == SHERD_SHED && sherd_service_sheds(s, r->partition),
     };
@@ -163,6 +171,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     int rc;
 
     if (sherd_service_load(s, &key, needs_shards(r), &record) < 0) return;
+    env.room = has_room(s, r) || frees_room(s, r, &record);
     if (r->kind == SHERD_FORGET)
         env.floor = sherd_service_raise_floor(s, r->partition, sherd_record_above(&record));
     heat = sherd_service_heat(s, &key, &record);

@@ -13,9 +13,11 @@
 
 enum {
     DRAIN_MS = 1000,
-    REPLY_BYTES_KEPT = 256 << 10,    /* larger buffers are given back after use ... */
-    REPLIES_KEPT = 4,                /* ... and, but for so many, ... */
-    RARE_REPLY_BYTES_KEPT = 8 << 10, /* ... larger ones than this: each is large at some time */
+    /* Larger buffers are given back after use. Only the first few of a turn are used often; each of
+       the others would stay as large as it once was. */
+    REPLIES_KEPT = 4,
+    REPLY_BYTES_KEPT = 256 << 10,
+    RARE_REPLY_BYTES_KEPT = 8 << 10,
 };
 
 static int watch(struct sherd_service *s, void *socket)

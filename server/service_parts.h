@@ -7,7 +7,8 @@
  *   records.c   the store's records, when they may be damaged
  *   stats.c     STATS
  *   notes.c     the store, and what is kept in it beside the records
- *   pressure.c  how much memory there is, and what goes from a cache */
+ *   budget.c    how much memory there is
+ *   pressure.c  what goes from a cache */
 #ifndef SHERD_SERVER_SERVICE_PARTS_H
 #define SHERD_SERVER_SERVICE_PARTS_H
 

@@ -91,7 +91,7 @@ struct sherd_store_ops {
 
     /* Whether a shard of this size fits below bytes_max, or below the part of it that is not
      * reserved for deletes, ABORTs and Finish. A delete (no shard, from the reserve) may pass
-     * bytes_max by an eighth: a full store can always be emptied. */
+     * bytes_max by an eighth. */
     bool (*has_room)(const struct sherd_store *s, size_t key_size, size_t shard_size,
                      bool use_reserve);
 

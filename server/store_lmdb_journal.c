@@ -110,7 +110,8 @@ static int index_entry(struct sherd_lmdb *m, MDB_val key, MDB_val value)
         check(name, value, &bytes) < 0)
         return MDB_CORRUPTED;
     if (j->next == j->oldest) j->next = j->oldest = number;
-    if (number != j->next++) return MDB_CORRUPTED;
+    if (number != j->next) return MDB_CORRUPTED;
+    j->next++;
     if (sherd_lmdb_is_dropped(m, name)) return 0;
     if (sherd_lmdb_index_reserve(&j->index[name.partition]) < 0) return -ENOMEM;
     sherd_lmdb_index_set(&j->index[name.partition], name.hash, number);
@@ -216,8 +217,9 @@ static int take_oldest(struct sherd_lmdb *m, MDB_cursor *cursor, uint64_t *steps
     if (sherd_lmdb_index_find(&m->pending.index[name.partition], name.hash) == number)
         return merge_run(m, name, steps);
     /* It may only seem to be done with, because its key is damaged. */
-    if (number != m->pending.oldest++) return MDB_CORRUPTED;
+    if (number != m->pending.oldest) return MDB_CORRUPTED;
     if (check(name, value, &records) < 0 && is_needed(&m->pending, number)) return MDB_CORRUPTED;
+    m->pending.oldest++;
     --*steps;
     return mdb_cursor_del(cursor, 0);
 }

@@ -304,7 +304,7 @@ static bool memory_has_room(const struct sherd_store *s, size_t key_size, size_t
     uint64_t need = 2 * (SHERD_CELL_HEADER_BYTES_MAX + key_size + ROUNDING_BYTES_MAX) + shard_size +
                     SHERD_CELL_ZMQ_BYTES + SHERD_CHAIN_BYTES_MAX + m->table_bytes_max;
 
-    /* A delete replaces what it deletes: a full store can always be emptied. */
+    /* Mostly a delete replaces what it deletes. */
     if (use_reserve && shard_size == 0) {
         need -= m->table_bytes_max;
         limit += limit / RESERVE_PART;

@@ -15,9 +15,9 @@ enum {
     PARTS = 16, /* one of them stays free */
     GROW_MIN = 8,
     GROW_PART = 8,       /* grows by an eighth */
+    SPARSE = 4,          /* shrink below a quarter */
     LINE_BYTES = 64,     /* of a processor's cache */
     FETCHED_BYTES = 384, /* of a cell: its head, its key, and a small shard */
-    SPARSE = 4,          /* shrink below a quarter */
 };
 
 #define CAPACITY_MAX (UINT32_C(1) << 30)

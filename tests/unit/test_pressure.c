@@ -157,6 +157,9 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
     s->store->ops->stats(s->store, &stats);
     assert_true(stats.tombstones > stats.shards);
     assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
+    s->store->ops->limit(s->store, stats.bytes); /* as if repairs had used up the reserve */
+    sherd_service_relieve(s);
+    assert_true(s->victims.count > 0);
     sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
     sherd_queue_fini(&s->victims);
 }
@@ -170,6 +173,29 @@ static void only_what_is_undecided_waits_for_the_sweep(void **state)
     assert_int_equal(s->undecided.count, 2);
     sherd_service_drop_decided(s);
     assert_int_equal(s->undecided.count, 1);
+    s->states[0].slot = 0;
+    for (unsigned i = 0; i < 5; i++) /* behind the one that stays */
+        change_small(i, 1);
+    sherd_service_drop_decided(s);
+    assert_int_equal(s->undecided.count, 1);
+}
+
+static void a_value_can_be_deleted_however_full_the_store_is(void **state)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, 0);
+
+    (void)state;
+    serve(request_of(SHERD_PREPARE, 1000));
+    serve(request_of(SHERD_COMMIT, 1000));
+    s->store->ops->limit(s->store, 1);
+    r.flags = SHERD_FROM_RESERVE;
+    r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
+    r.shard = (struct sherd_bytes){NULL, 0};
+    serve(r);
+    assert_int_equal(held().count, 2);
+    r.key = (struct sherd_bytes){"none", 4};
+    serve(r);
+    assert_int_equal(s->counters.full, 1);
 }
 
 int main(void)
@@ -181,6 +207,7 @@ int main(void)
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
+        ALONE(a_value_can_be_deleted_however_full_the_store_is),
     };
 #undef ALONE
 
