@@ -34,7 +34,7 @@ struct check {
         uint32_t found;
         uint8_t pieces[SHERD_LMDB_PIECES_MAX / 8];
     } saved[SHERD_NOTES];
-    uint64_t transaction;
+    uint64_t identity, transaction;
     uint32_t format;
     struct sherd_lmdb_part noted[SHERD_PARTITIONS];
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
@@ -115,7 +115,7 @@ static int take_part(struct check *c, struct sherd_bytes key, struct sherd_bytes
     if (number >= SHERD_PARTITIONS) return -EUCLEAN;
     c->noted[number].generation = sherd_bytes_take_u32(in);
     c->noted[number].stats.keys = sherd_bytes_take_u64(in);
-    c->noted[number].digest = sherd_bytes_take_u64(in);
+    c->noted[number].digest = sherd_bytes_take_u64(in) ^ c->identity;
     c->noted[number].damaged = sherd_bytes_take_u8(in) != 0;
     c->has_part[number] = !in->broken;
     return 0;
@@ -142,7 +142,7 @@ static int take_piece(struct check *c, struct sherd_bytes key, struct sherd_byte
 
 static void take_state(struct check *c, struct sherd_bytes_reader *in)
 {
-    c->transaction = sherd_bytes_take_u64(in);
+    c->transaction = sherd_bytes_take_u64(in) ^ c->identity;
     if (c->is_older || c->format != SHERD_LMDB_FORMAT) return; /* 'f' comes before 's' */
     c->totals->next_id = sherd_bytes_take_u64(in);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
@@ -365,7 +365,7 @@ static int check_all(struct check *c, struct sherd_lmdb_pages *p)
     return p->older.transaction == 0 ? 0 : check_notes(c, p, &p->older, 0);
 }
 
-int sherd_lmdb_check(int fd, struct sherd_lmdb_totals *out)
+int sherd_lmdb_check(int fd, uint64_t identity, struct sherd_lmdb_totals *out)
 {
     struct sherd_lmdb_pages pages;
     struct check *c = calloc(1, sizeof(*c));
@@ -374,6 +374,7 @@ int sherd_lmdb_check(int fd, struct sherd_lmdb_totals *out)
     if (!c) return -ENOMEM;
     *out = (struct sherd_lmdb_totals){0};
     c->totals = out;
+    c->identity = identity;
     rc = sherd_lmdb_pages_open(&pages, fd);
     if (rc == 0) rc = check_all(c, &pages);
     sherd_lmdb_pages_close(&pages);
@@ -422,7 +423,8 @@ static void find_whole(struct check *c)
     }
 }
 
-int sherd_lmdb_rest_find(int fd, struct sherd_lmdb_totals *out, struct sherd_lmdb_rest **rest)
+int sherd_lmdb_rest_find(int fd, uint64_t identity, struct sherd_lmdb_totals *out,
+                         struct sherd_lmdb_rest **rest)
 {
     struct sherd_lmdb_rest *r = calloc(1, sizeof(*r));
     struct check *c;
@@ -433,6 +435,7 @@ int sherd_lmdb_rest_find(int fd, struct sherd_lmdb_totals *out, struct sherd_lmd
     c = &r->check;
     *out = (struct sherd_lmdb_totals){0};
     c->totals = out;
+    c->identity = identity;
     rc = sherd_lmdb_pages_open(&r->pages, fd);
     if (rc == 0) rc = find_notes(r);
     if (rc == 0) rc = check_records(c, &r->pages, SKIP_ALL);

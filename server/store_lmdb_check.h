@@ -11,6 +11,10 @@
  *                          u32 size of the whole, bytes (big-endian number)
  *   'c' ...                a copy of it: without these nothing else is worth anything
  *
+ * The number of the transaction and the digests are written XOR the store's identity, a random
+ * number that is kept beside the file. The files of two nodes can be alike but for their shards: so
+ * a page of another one does not add up.
+ *
  * Dropping a partition raises its generation; what has a lower one is no longer there, and deleted
  * by and by. The digest is the XOR of XXH3_64 of each database key that has records, followed by
  * the CRC at the end of its value (store_lmdb_journal.h says which that is): a key that was lost or
@@ -81,7 +85,7 @@ static inline void sherd_lmdb_piece_key(char kind, uint8_t note, uint32_t piece,
 /* Reads the whole file but the shards that are not in a record. 0: *out counts all of it. -EUCLEAN:
  * it is damaged; -EPROTONOSUPPORT: it is of another format; or negative errno (-ENOMEM, of
  * reading). */
-int sherd_lmdb_check(int fd, struct sherd_lmdb_totals *out);
+int sherd_lmdb_check(int fd, uint64_t identity, struct sherd_lmdb_totals *out);
 
 /* Where something is damaged: the partitions of which everything is there after all. Who has not
  * been told which they are looks before he reads. */
@@ -90,7 +94,8 @@ struct sherd_lmdb_rest;
 /* Which partitions are whole; the others are marked as damaged in *out, which counts the rest. 0,
  * -EUCLEAN: nothing can be saved (it is not even known which memory this was), or other negative
  * errno. *rest is the caller's, for sherd_lmdb_rest_free(). Borrows the descriptor until then. */
-int sherd_lmdb_rest_find(int fd, struct sherd_lmdb_totals *out, struct sherd_lmdb_rest **rest);
+int sherd_lmdb_rest_find(int fd, uint64_t identity, struct sherd_lmdb_totals *out,
+                         struct sherd_lmdb_rest **rest);
 void sherd_lmdb_rest_free(struct sherd_lmdb_rest *rest);
 
 /* Calls `each` for every node of a database that is to be kept: all records (from the journal, too)

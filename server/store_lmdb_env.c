@@ -356,7 +356,7 @@ static int put_part(struct sherd_lmdb *m, unsigned partition)
 
     at = sherd_bytes_put_u32(at, part->generation);
     at = sherd_bytes_put_u64(at, part->stats.keys);
-    at = sherd_bytes_put_u64(at, part->digest);
+    at = sherd_bytes_put_u64(at, part->digest ^ m->identity);
     sherd_bytes_put_u8(at, part->damaged);
     return sherd_lmdb_put_note(m, (struct sherd_bytes){key, sizeof(key)},
                                (struct sherd_bytes){bytes, sizeof(bytes)});
@@ -366,7 +366,7 @@ static int put_state(struct sherd_lmdb *m)
 {
     uint8_t bytes[SHERD_LMDB_STATE_BYTES], *at = bytes;
 
-    at = sherd_bytes_put_u64(at, mdb_txn_id(m->txn));
+    at = sherd_bytes_put_u64(at, mdb_txn_id(m->txn) ^ m->identity);
     at = sherd_bytes_put_u64(at, m->now.next_id);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         at = sherd_bytes_put_u32(at, m->now.note_crcs[i]);

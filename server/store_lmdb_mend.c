@@ -68,7 +68,7 @@ static int copy_rest(struct sherd_lmdb *m, void *context)
 int sherd_lmdb_mend(struct sherd_lmdb *m, int fd)
 {
     struct sherd_lmdb_rest *rest = NULL;
-    int rc = sherd_lmdb_rest_find(fd, &m->now, &rest);
+    int rc = sherd_lmdb_rest_find(fd, m->identity, &m->now, &rest);
 
     if (rc == 0) rc = sherd_lmdb_make(m, copy_rest, rest);
     sherd_lmdb_rest_free(rest);

@@ -5,6 +5,7 @@
 #include <sherd/ecc.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -12,7 +13,8 @@
 #include "server/directory.h"
 #include "server/store_lmdb_parts.h"
 
-#define NEW "new" /* a store being made: takes its name when it is complete */
+#define IDENTITY "identity"
+#define NEW      "new" /* a store being made: takes its name when it is complete */
 
 enum {
     PATH_BYTES_MAX = 1100,
@@ -46,17 +48,28 @@ static int is_there(const char *directory, const char *name)
     return errno == ENOENT ? 0 : -errno;
 }
 
-int sherd_lmdb_mark(const struct sherd_lmdb *m, const char *mark)
+/* A small file; durable when it returns 0. */
+static int write_file(const char *directory, const char *name, struct sherd_bytes bytes)
 {
     char path[PATH_BYTES_MAX];
-    int rc = path_of(m->directory, mark, path), fd = -1;
+    int rc = path_of(directory, name, path), fd = -1;
+    ssize_t written;
 
     if (rc < 0) return rc;
     fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     if (fd < 0) return -errno;
-    if (fsync(fd) < 0) rc = -errno;
+    written = write(fd, bytes.data, bytes.size);
+    if (written < 0 || fsync(fd) < 0)
+        rc = -errno;
+    else if ((size_t)written != bytes.size)
+        rc = -ENOSPC;
     close(fd);
-    return rc < 0 ? rc : sherd_directory_sync(m->directory);
+    return rc < 0 ? rc : sherd_directory_sync(directory);
+}
+
+int sherd_lmdb_mark(const struct sherd_lmdb *m, const char *mark)
+{
+    return write_file(m->directory, mark, (struct sherd_bytes){"", 0});
 }
 
 int sherd_lmdb_unmark(const struct sherd_lmdb *m, const char *mark)
@@ -118,7 +131,31 @@ int sherd_lmdb_make(struct sherd_lmdb *m, int (*fill)(struct sherd_lmdb *m, void
     return sherd_directory_sync(m->directory);
 }
 
+static int make_new(struct sherd_lmdb *m)
+{
+    int rc;
+
+    if (getentropy(&m->identity, sizeof(m->identity)) < 0) return -errno;
+    rc =
+        write_file(m->directory, IDENTITY, (struct sherd_bytes){&m->identity, sizeof(m->identity)});
+    return rc < 0 ? rc : sherd_lmdb_make(m, fill_new, NULL);
+}
+
 /* Opening one */
+
+/* One that is missing, or wrong, is for the check to find: the file may be of another format. */
+static int read_identity(struct sherd_lmdb *m)
+{
+    char path[PATH_BYTES_MAX];
+    int rc = path_of(m->directory, IDENTITY, path), fd = -1;
+
+    if (rc < 0) return rc;
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0) return errno == ENOENT ? 0 : -errno;
+    if (read(fd, &m->identity, sizeof(m->identity)) < 0) rc = -errno;
+    close(fd);
+    return rc;
+}
 
 static int check_marks(const struct sherd_lmdb *m)
 {
@@ -163,7 +200,7 @@ static int check_data(struct sherd_lmdb *m)
     int fd = open_data(m), rc;
 
     if (fd >= 0) read_ahead(fd);
-    rc = fd < 0 ? fd : sherd_lmdb_check(fd, &m->now);
+    rc = fd < 0 ? fd : sherd_lmdb_check(fd, m->identity, &m->now);
 
     if (fd >= 0) close(fd);
     return rc;
@@ -253,7 +290,7 @@ static int open_store(struct sherd_lmdb *m)
     if (rc == 0) rc = sherd_lmdb_reserve(m, VALUE_BYTES_MIN);
     if (rc == 0) there = is_there(m->directory, SHERD_LMDB_DATA);
     if (there < 0) rc = there;
-    if (rc == 0 && there == 0) rc = sherd_lmdb_make(m, fill_new, NULL);
+    if (rc == 0) rc = there ? read_identity(m) : make_new(m);
     if (rc == 0) rc = check_or_mend(m);
     if (rc == 0) rc = sherd_lmdb_open_env(m, SHERD_LMDB_DATA, false);
     if (rc == 0) rc = sherd_lmdb_begin(m);
@@ -325,7 +362,8 @@ void sherd_lmdb_close(struct sherd_lmdb *m)
 
 int sherd_store_lmdb_remove(const char *directory)
 {
-    static const char *const names[] = {SHERD_LMDB_DATA, NEW, SHERD_LMDB_MARK_UNCLEAN, "lock"};
+    static const char *const names[] = {SHERD_LMDB_DATA, NEW, SHERD_LMDB_MARK_UNCLEAN, IDENTITY,
+                                        "lock"};
     int rc = 0, lock = sherd_directory_lock(directory);
 
     if (lock == -ENOENT) return 0;

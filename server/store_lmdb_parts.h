@@ -10,8 +10,8 @@
  *   store_lmdb_pages.c   ... page by page
  *   store_lmdb_record.c  the bytes of a record
  *
- * The directory has `data` (an LMDB file), `lock`, and a mark, `unclean`, while changes are not
- * made durable at each sync. */
+ * The directory has `data` (an LMDB file), `identity` (store_lmdb_check.h), `lock`, and a mark,
+ * `unclean`, while changes are not made durable at each sync. */
 #ifndef SHERD_SERVER_STORE_LMDB_PARTS_H
 #define SHERD_SERVER_STORE_LMDB_PARTS_H
 
@@ -48,6 +48,7 @@ struct sherd_lmdb {
     char *directory;
     int lock; /* descriptor */
     uint32_t sync_ms;
+    uint64_t identity;
 
     MDB_env *env; /* NULL: could not be opened anew after a fault; tried again */
     MDB_dbi records, shards, notes, journal;

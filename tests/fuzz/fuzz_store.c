@@ -194,7 +194,7 @@ static void on_edits(struct sherd_bytes input)
         use(s);
         s->ops->close(s);
     }
-    SHERD_ASSERT(sherd_store_lmdb_remove(directory) == 0 && mkdir(directory, 0700) == 0);
+    SHERD_ASSERT(unlink(path) == 0); /* the identity stays: without it nothing would be opened */
     write_file(base, base_size, 0);
 }
 

@@ -121,8 +121,6 @@ static unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size,
 {
     int rc;
 
-    assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
-    assert_int_equal(mkdir(f->directory, 0700), 0);
     write_whole(f->data, data, size);
     rc = lmdb_try_open(f, 0);
     bad_sector = 0;
@@ -151,8 +149,6 @@ static int is_made_anew(struct lmdb_fixture *f, const void *data, size_t size,
 {
     struct stat before, after;
 
-    assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
-    assert_int_equal(mkdir(f->directory, 0700), 0);
     write_whole(f->data, data, size);
     assert_int_equal(stat(f->data, &before), 0);
     lmdb_open(f, 0);
@@ -414,6 +410,35 @@ static void what_does_not_add_up_is_noticed(void **state)
     }
 }
 
+/* Nodes write their shards of the same keys in the same order: their files are alike, page by page.
+ * Whichever part is the other's, its shard is never taken for this one's. */
+static void pages_of_another_store_are_noticed(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct whole both[2], *own = &both[1];
+
+    for (uint8_t i = 0; i < 2; i++) {
+        assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
+        lmdb_open(f, 0);
+        put(f->store, &i, 1, 1);
+        assert_int_equal(content_read(f->store, &both[i].content), 0);
+        lmdb_close(f);
+        both[i].data = read_whole(f->data, &both[i].size);
+    }
+    assert_int_equal(own->size, both[0].size);
+    for (size_t at = own->size - PAGE; at > 0; at -= PAGE) {
+        struct sherd_record record;
+        memcpy(own->data + at, both[0].data + at, PAGE);
+        write_whole(f->data, own->data, own->size);
+        if (lmdb_try_open(f, 0) == -EUCLEAN) continue;
+        if (f->store->ops->load(f->store, &some_key, true, &record) == 0)
+            assert_memory_equal(record.entries[0].shard.data, "\1", 1);
+        lmdb_close(f);
+    }
+    free_whole(&both[0]);
+    free_whole(own);
+}
+
 /* Damage that is met later */
 
 /* Flips a bit of these bytes wherever they are in the file. The same again undoes it. */
@@ -538,6 +563,7 @@ int main(void)
         TEST(damage_while_open_costs_the_partition),
         TEST(page_in_use_is_not_free),
         TEST(what_cannot_be_read_is_damage),
+        TEST(pages_of_another_store_are_noticed),
         TEST(entry_with_a_damaged_key_is_not_thrown_away),
     };
 
