@@ -56,7 +56,7 @@ static const struct row {
     [CLI_ZONES] = {"zones", NUMBER, FIELD(zones), 1, SHERD_NODES_MAX, "N",
                    "deal the nodes out to N zones (default: none)"},
     [CLI_MAX_MEMORY] = {"max-memory", SIZE, FIELD(max_memory_bytes), 1 << 20, INT64_MAX, "SIZE",
-                        "for shards, of each server (default: 1GiB)"},
+                        "of each server, all in all (default: 1GiB)"},
     [CLI_RECOVERY_RATE] = {"recovery-rate", SIZE, FIELD(recovery_rate_bytes), 0, INT64_MAX, "SIZE",
                            "bytes a second for rebuilding; 0: unlimited (default)"},
     [CLI_SCRUB_RATE] = {"scrub-rate", SIZE, FIELD(scrub_rate_bytes), 0, INT64_MAX, "SIZE",

@@ -26,7 +26,7 @@ struct sherd_bytes {
     X(TIMEOUT, 5, "no answer within the deadline; nothing changed")                         \
     X(DENIED, 3, "refused")                                                                 \
     X(BAD_ARGUMENT, 2, "an argument is outside its limits")                                 \
-    X(FULL, 3, "nothing changed: the nodes have no memory left for this value")             \
+    X(FULL, 3, "nothing changed: the nodes have no room left for this value")               \
     X(BAD_VALUE, 3, "nothing changed: the stored value is not a number, or would overflow") \
     X(CLOCK, 3, "nothing changed: this machine's clock is more than 60 s off the nodes'")   \
     X(NO_MEMORY, 6, "this process has no memory left")                                      \
