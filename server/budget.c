@@ -1,4 +1,5 @@
 /* budget.c - how much memory the process has, and how much of it is for records and queues. */
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,11 +8,13 @@
 #include "server/service_parts.h"
 
 enum {
-    OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
-    OTHER_BYTES_SHARE = 2,      /* records have at least half of what was given */
-    DEFAULT_SHARE = 4,          /* three quarters of what there is */
-    UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */
-    QUEUE_SHARE = 128,          /* ... and for each of the others */
+    OTHER_BYTES_MIN = 28 << 20,  /* what a server takes beside records once it evicts and repairs */
+    OTHER_BYTES_SHARE = 2,       /* records have at least half of what was given */
+    DEFAULT_SHARE = 4,           /* three quarters of what there is */
+    TRIM_BEFORE_BYTES = 8 << 20, /* so far below the budget trimming begins */
+    TRIM_SHARE = 64, /* of the budget: the process grows by so much before it is trimmed again */
+    UNDECIDED_SHARE = 32, /* of the budget, at most, for that queue */
+    QUEUE_SHARE = 128,    /* ... and for each of the others */
     QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
 };
@@ -88,6 +91,18 @@ static uint64_t resident_bytes(void)
     return fields == 2 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
 }
 
+/* What small values have left is of no use for larger ones, which take new memory: near the budget,
+ * free pages go back to the kernel. That looks at every free piece, so it is rare. Returns what is
+ * resident then. */
+static uint64_t trim(struct sherd_pressure *p, uint64_t resident)
+{
+    if (resident + TRIM_BEFORE_BYTES < p->budget || resident < p->trimmed + p->budget / TRIM_SHARE)
+        return resident;
+    malloc_trim(0);
+    p->trimmed = resident_bytes();
+    return p->trimmed;
+}
+
 /* `max_memory` is for the whole process: the map, buffers and what the allocator cannot use again
  * leave the records less. What records once had stays with the process, for others that come. */
 void sherd_service_fit_budget(struct sherd_service *s)
@@ -98,7 +113,7 @@ void sherd_service_fit_budget(struct sherd_service *s)
 
     if (!ops->limit) return;
     ops->stats(s->store, &stats);
-    resident = resident_bytes();
+    resident = trim(&s->pressure, resident_bytes());
     if (stats.bytes > s->pressure.peak) s->pressure.peak = stats.bytes;
     if (resident > s->pressure.peak) other = resident - s->pressure.peak;
     /* Kept free in advance: when it is needed, records cannot go fast enough. It also gives equal

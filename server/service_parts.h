@@ -92,6 +92,7 @@ struct sherd_cache {
 struct sherd_pressure {
     uint64_t budget;         /* of the process */
     uint64_t peak;           /* most bytes that the store ever had */
+    uint64_t trimmed;        /* bytes that were resident after free pages were given back last */
     uint64_t going, went_ms; /* values that were chosen and are still here; when one went last */
     uint64_t shed_ms;        /* when parity was chosen last */
     bool pressed;            /* there is little room: parity of caches may go, and is not missed */

@@ -1,6 +1,6 @@
 #!/bin/sh
 # D.sh [SECONDS]: caches under a Zipf load (0.99) of 130 % of their memory, 64 MiB a server, ten
-# minutes for each kind unless told: no server takes more than max_memory + 10 %; s3fifo has at
+# minutes unless told, side by side: no server takes more than max_memory + 10 %; s3fifo has at
 # least the hits of lru, and shedding parity more than both; in the end each shard that is held
 # belongs to a value that can be read. Then a flood of new, small values, more than a cache can
 # evict: the same bound holds, values stay, and writes are taken again when it is over.
@@ -10,7 +10,7 @@ build=${SHERD_BUILD:?names the build folder}
 # shellcheck source=bench/local.sh
 . bench/local.sh
 # shellcheck disable=SC2154 # scratch, sherd and bench are local.sh's
-dir=$scratch/cluster
+trap 'for dir in "$scratch"/*/; do running=yes; cluster_down; done; finish' EXIT
 limit_kib=$((64 * 1024 * 110 / 100))
 values=42000 # of 4 KiB, 2+1: 250 MiB with all that goes with them
 seconds=${1:-600}
@@ -28,9 +28,9 @@ check() { # TEXT COMMAND...
 load() {
     ended=$(($(date +%s) + seconds))
     code=0
-    while [ "$(date +%s)" -lt $ended ]; do
+    while [ "$(date +%s)" -lt $ended ] && [ -d "$dir" ]; do
         "$bench" run --dir "$dir" --ns cache -w c --fill --value 4KiB --records $values \
-            --runs 20 --json >"$scratch/load" || code=1
+            --runs 20 --json >"$dir.load" || code=1
     done
     return $code
 }
@@ -64,8 +64,9 @@ are_whole() {
     fi
 }
 
-for policy in s3fifo lru shed; do
-    cluster_up --nodes 3 --code 2+1 --max-memory 64MiB
+measure() { # POLICY PORT
+    policy=$1 dir=$scratch/$1
+    cluster_up --base-port "$2" --nodes 3 --code 2+1 --max-memory 64MiB
     kind="--evict $policy"
     [ $policy != shed ] || kind="--shed-parity on"
     # shellcheck disable=SC2086 # an option and its word
@@ -73,18 +74,27 @@ for policy in s3fifo lru shed; do
     load &
     watch_memory $!
     check "$policy: no operation failed" wait $!
-    hits=$(value_of hits_percent <"$scratch/load")
-    echo "$policy: $hits % hits, $(value_of ops_s <"$scratch/load") ops/s, at most $((most / 1024)) MiB a server"
+    hits=$(value_of hits_percent <"$dir.load")
+    echo "$policy: $hits % hits, $(value_of ops_s <"$dir.load") ops/s, at most $((most / 1024)) MiB a server"
     check "$policy: at most 70.4 MiB" [ "$most" -le $limit_kib ]
     for _ in $(seq 60); do
         ! are_whole || break
         sleep 1
     done
     check "$policy: $held shards of $keys values" are_whole
-    eval "$policy=$hits"
     cluster_down
+    return $failed
+}
+
+port=17500 pids=
+for policy in s3fifo lru shed; do
+    port=$((port + 10))
+    measure $policy $port &
+    pids="$pids $!"
 done
-# shellcheck disable=SC2154 # assigned above
+for pid in $pids; do wait "$pid" || failed=1; done
+hits_of() { value_of hits_percent <"$scratch/$1.load"; }
+s3fifo=$(hits_of s3fifo) lru=$(hits_of lru) shed=$(hits_of shed)
 check "s3fifo $s3fifo % >= lru $lru %" awk "BEGIN { exit !($s3fifo >= $lru) }"
 check "parity shed $shed % > $s3fifo %" awk "BEGIN { exit !($shed > $s3fifo) }"
 
@@ -109,4 +119,14 @@ check "flood: healthy" sh -c '"$0" status --dir "$1" --wait 60 >/dev/null' "$she
 "$bench" run --dir "$dir" -w write --records 100000000 --warmup 0 --duration 20s >/dev/null 2>&1 &
 watch_memory $!
 check "a store that refuses: $((most / 1024)) MiB a server, at most 70.4" [ "$most" -le $limit_kib ]
+cluster_down
+
+dir=$scratch/mixed
+cluster_up --nodes 6 --code 4+2 --max-memory 64MiB
+"$sherd" --dir "$dir" ns create cache --kind cache >/dev/null || exit 6
+fill() { "$bench" run --dir "$dir" --ns cache -w write --warmup 0 --depth 4 "$@" >/dev/null; }
+(fill --value 64KiB --records 3000 && fill --value 4MiB --records 100 --target 20) &
+watch_memory $!
+check "larger values after smaller ones: all are taken" wait $!
+check "larger values: $((most / 1024)) MiB a server, at most 70.4" [ "$most" -le $limit_kib ]
 exit $failed
