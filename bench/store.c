@@ -73,7 +73,7 @@ static void put(struct sherd_store *s)
     int size = snprintf(text, sizeof(text), "%020llu", (unsigned long long)keys_put++);
     uint64_t hash = sherd_hash_key(text, (size_t)size);
     struct sherd_store_key key = {
-        (uint16_t)(hash % SHERD_PARTITIONS), hash, {text, (size_t)size}
+        (uint16_t)(hash % SHERD_DEFAULT_PARTITIONS), hash, {text, (size_t)size}
     };
     struct sherd_change change = {.put = true};
     struct sherd_record record;
