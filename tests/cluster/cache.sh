@@ -26,7 +26,7 @@ done
 # Keys whose value has less than all its shards, of the first of them all.
 shed_count() {
     count=0
-    expect 0 sherd -n shy scan --limit 12
+    expect 0 sherd -n shy scan --limit 24
     cp "$out" "$work/keys"
     while read -r key; do
         expect 0 sherd -n shy explain "$key" --json
@@ -34,13 +34,17 @@ shed_count() {
     done <"$work/keys"
 }
 expect 0 sherd ns create shy --kind cache --evict lru --shed-parity on; prints "cache, lru, sheds"
-for part in '[a-b]' '[c-d]' '[e-f]' '[g-h]' '[i-j]'; do # parity takes a moment to go
-    find "$work/files" -name "$part?" >"$work/list"
-    expect 0 sherd -n shy import --list "$work/list"
-    sleep 0.5
+# A few at a time: parity takes a moment to go, and a burst that does not wait for it evicts values.
+fit_whole=$((7 * 1024 * 1024 / 50000)) # what a node leaves to values, by the size of a shard
+find "$work/files" -type f | split -l 10 - "$work/few."
+for few in "$work"/few.* "$work"/few.*; do
+    expect 0 sherd -n shy import --list "$few"
+    expect 0 sherd -n shy scan --json
+    kept=$(number count)
+    [ "$kept" -le $fit_whole ] || break
+    [ "$kept" -lt 100 ] || sleep 0.5
 done
-expect 0 sherd -n shy scan --json
-[ "$(number count)" -gt "$kept" ] || fail "kept $(number count) without parity, $kept with"
+[ "$kept" -gt $fit_whole ] || fail "kept $kept without parity, though $fit_whole fit with it"
 shed_count
 [ $count -gt 0 ] || fail "no parity went"
 expect 0 sherd -n shy scan
