@@ -52,6 +52,21 @@ static void advance(struct product *p, size_t size)
         p->outputs[i] += size;
 }
 
+#ifdef __x86_64__
+__attribute__((target("avx"))) static void clear_upper_halves(void) { __builtin_ia32_vzeroupper(); }
+#endif
+
+/* ISA-L 2.30 leaves the upper halves of the AVX registers in use. Some processors then take 100 ns
+ * over the next SSE instruction (Intel's Optimization Reference Manual, "Mixing AVX Code with SSE
+ * Code"). */
+static inline void multiply_chunk(struct product *p, size_t size)
+{
+    ec_encode_data((int)size, (int)p->k, (int)p->rows, writable(p->table), p->sources, p->outputs);
+#ifdef __x86_64__
+    if (__builtin_cpu_supports("avx")) clear_upper_halves();
+#endif
+}
+
 /* Computes the next bytes of every output. Returns how many the pointers have not moved on by:
  * only join goes on from there, and to move them takes small shards a twentieth of the time; so
  * does not to inline this and choose(). */
@@ -59,11 +74,10 @@ static inline size_t multiply(struct product *p, size_t size)
 {
     if (p->rows == 0 || size == 0) return size;
     for (; size > CHUNK_MAX; size -= CHUNK_MAX) {
-        ec_encode_data(CHUNK_MAX, (int)p->k, (int)p->rows, writable(p->table), p->sources,
-                       p->outputs);
+        multiply_chunk(p, CHUNK_MAX);
         advance(p, CHUNK_MAX);
     }
-    ec_encode_data((int)size, (int)p->k, (int)p->rows, writable(p->table), p->sources, p->outputs);
+    multiply_chunk(p, size);
     return size;
 }
 
