@@ -159,6 +159,9 @@ struct sherd_operation {
     struct sherd_writer writer;
 };
 
+/* As good as zeroing it, which takes several times as long. */
+void sherd_operation_clear(struct sherd_operation *op);
+
 /* Effects are valid until the next step. After DONE the operation may be reused from scratch. */
 void sherd_operation_step(struct sherd_operation *op, const struct sherd_env *env,
                           const struct sherd_event *event, struct sherd_effects *out);

@@ -368,6 +368,8 @@ struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t k
     o->life = cl->life;
     o->key = key;
     o->timer_us = UINT64_MAX;
+    memset(&o->op, 0xa5, sizeof(o->op)); /* as in a pool, where it was used before */
+    sherd_operation_clear(&o->op);
     o->op.goal = (uint8_t)goal;
     o->op.tag = (++cl->tag << 16) | cl->life << 48;
     o->op.key = sim_key_bytes(c, key);
