@@ -21,6 +21,7 @@ int sherd_frame_make(struct sherd_writer_buffer *buffer, zmq_msg_t *frame)
         return 0;
     }
     if (zmq_msg_init_data(frame, buffer->data, buffer->size, free_given, NULL) < 0) return -ENOMEM;
+    if (buffer->capacity > 2 * buffer->size) buffer->capacity = 2 * buffer->size;
     buffer->data = malloc(buffer->capacity);
     if (!buffer->data) buffer->capacity = 0;
     buffer->size = 0;

@@ -21,7 +21,7 @@
 #endif
 
 /* Makes *frame of what was written: a copy, or, when that is much, the buffer itself, in whose
- * place comes an empty one (of its capacity, if there is memory). 0, or -ENOMEM: both are as they
+ * place comes an empty one (for as much again, if there is memory). 0, or -ENOMEM: both are as they
  * were. */
 int sherd_frame_make(struct sherd_writer_buffer *buffer, zmq_msg_t *frame);
 

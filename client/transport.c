@@ -12,7 +12,7 @@ enum {
     FIRST_BYTES = 16 << 10,
     BYTES_KEPT = 512 << 10,
     SHARED_MIN = 4 << 10, /* a smaller shard costs less to copy than its frame to share */
-    SHARED_PART = 8,      /* ... and so small a part of it would keep too much */
+    SHARED_PART = 64,     /* ... and so small a part of it would keep too much */
 };
 
 /* A zmq_msg_t may only be moved by its own function. NULL: no memory, and `frames` is untouched. */

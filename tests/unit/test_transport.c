@@ -100,7 +100,7 @@ static void a_buffer_that_is_given_away_is_another_one(void **state)
 static void a_part_of_a_frame_outlives_its_message(void **state)
 {
     void *context = zmq_ctx_new();
-    struct sherd_writer_buffer buffer = {malloc(SHARD_BYTES * 2), SHARD_BYTES * 2, SHARD_BYTES * 2};
+    struct sherd_writer_buffer buffer = {malloc(1 << 19), 1 << 19, 1 << 19};
     struct sherd_incoming in = {0};
     struct sherd_bytes large, small;
     zmq_msg_t taken;
