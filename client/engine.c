@@ -18,6 +18,7 @@ enum {
     AWAY_US = 20000, /* longer between two polls, nobody polled */
     MAP_MISSING_US = 100000,
     TICK_US = 50000, /* the peers' and ours, while anything is under way */
+    PACE_US = 10000,
     DRAINS_MAX = 3,
 };
 
@@ -113,6 +114,7 @@ static void read_clock(struct sherd_engine *e)
     e->peers.now_us = now_us;
     e->peers.wall_ms = e->wall_ms;
     e->peers.polled_us += passed_us;
+    sherd_pace_advance(&e->pace, now_us / PACE_US);
 }
 
 static void run_timers(struct sherd_engine *e)
@@ -130,16 +132,28 @@ static void run_timers(struct sherd_engine *e)
     }
 }
 
+/* False: what is queued waits for the next wave. */
+static bool flush(struct sherd_engine *e)
+{
+    bool gathers =
+        e->active_runs >= SHERD_WAVE_RUNS_MIN && sherd_pace_bytes(&e->pace) <= SHERD_WAVE_BYTES_MAX;
+    uint64_t until_us = gathers ? sherd_peers_gather_until(&e->peers) : 0;
+
+    e->flush_us = until_us != 0 ? until_us : sherd_peers_flush(&e->peers, e->active_runs == 0);
+    return until_us == 0;
+}
+
 static void start_and_flush(struct sherd_engine *e)
 {
     int drains = 0;
+    bool flushed;
 
     sherd_runs_start_waiting(e);
     sherd_inbox_drain(e);
     do {
-        e->flush_us = sherd_peers_flush(&e->peers, e->active_runs == 0);
+        flushed = flush(e);
     } while (sherd_inbox_drain(e) && ++drains < DRAINS_MAX);
-    sherd_hook_flushed(e->now_us);
+    if (flushed) sherd_hook_flushed(e->now_us);
     sherd_calls_fail(e);
 }
 
@@ -171,9 +185,11 @@ static bool has_work(const struct sherd_engine *e)
 static uint64_t due_us(const struct sherd_engine *e)
 {
     uint64_t next_us = sherd_timers_next_us(&e->timers);
+    uint64_t paced_us = (e->pace.period + 1) * PACE_US;
 
     if (has_work(e)) return e->now_us;
     if (e->flush_us < next_us) next_us = e->flush_us;
+    if (e->waiting_first && sherd_pace_is_full(&e->pace) && paced_us < next_us) next_us = paced_us;
     if (e->connect_us != 0 && e->connect_us < next_us) next_us = e->connect_us;
     if ((is_busy(e) || !e->map) && e->now_us + TICK_US < next_us) next_us = e->now_us + TICK_US;
     return next_us;

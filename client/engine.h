@@ -2,7 +2,8 @@
  *
  * Everything that talks to nodes goes through here: the public API (client.c), and in a server the
  * background thread (sweep, rebuild, catch-up, scan), which is a client of its peers. Belongs to
- * one thread. One DEALER per node; what is queued for one node in one turn leaves as one message.
+ * one thread. One DEALER per node; what is queued for one node in one turn, or one wave (wave.h),
+ * leaves as one message.
  *
  * A turn (sherd_engine_poll): flush what callers queued; take what has arrived, in bounded batches;
  * step the operations concerned, carry out their effects; run due timers; flush; if nothing

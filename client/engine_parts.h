@@ -12,6 +12,7 @@
 #include "client/codes.h"
 #include "client/compute.h"
 #include "client/maps.h"
+#include "client/pace.h"
 #include "client/peers.h"
 #include "client/pieces.h"
 #include "client/resolve.h"
@@ -50,6 +51,7 @@ struct sherd_run {
     struct sherd_timer timer;
     struct sherd_inbox inbox;
     struct sherd_map_ref *bound; /* holds op.map */
+    struct sherd_pace_share share;
 
     /* One writer per key: leaders are in the bucket of their key, the rest wait behind them. */
     bool is_follower;
@@ -112,6 +114,9 @@ struct sherd_engine {
     struct sherd_op *waiting_first, *waiting_last; /* submitted, not started */
     size_t waiting_count;
     uint64_t waiting_checked_us;
+    /* With more under way than a processor's cache holds, each copy comes from memory, and answers
+     * wait so long behind others that healthy nodes are taken for stragglers. */
+    struct sherd_pace pace;
 
     struct sherd_call **calls;
     uint32_t call_count, call_capacity;

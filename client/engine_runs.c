@@ -8,7 +8,11 @@
 #include "coord/decision.h"
 #include "coord/transaction.h"
 
-enum { EXPIRE_US = 20000 };
+enum {
+    EXPIRE_US = 20000,
+    WEIGHT_MAX = SHERD_PACE_BYTES / 4, /* of the largest values, too, several are under way */
+    TURN_BYTES = SHERD_PACE_BYTES / 2, /* nodes work on one half while we do on the other */
+};
 
 /* ---- the pool ---- */
 
@@ -59,7 +63,7 @@ static struct sherd_run *take_run(struct sherd_engine *e)
     /* It may still be queued from its last life; then it has nothing to tell. */
     run->inbox = (struct sherd_inbox){.next = run->inbox.next, .queued = run->inbox.queued};
     e->active_runs++;
-    memset(&run->op, 0, sizeof(run->op));
+    sherd_operation_clear(&run->op);
     return run;
 }
 
@@ -168,6 +172,7 @@ static void leave_queue(struct sherd_engine *e, struct sherd_run *run)
 void sherd_run_release(struct sherd_engine *e, struct sherd_run *run)
 {
     sherd_timers_cancel(&e->timers, &run->timer);
+    sherd_pace_give_back(&e->pace, run->share);
     if (run->is_write) hand_over(e, run);
     drop_bytes(run);
     sherd_map_ref_release(run->bound);
@@ -319,6 +324,14 @@ static const struct sherd_namespace *namespace_of(const struct sherd_engine *e,
     return sherd_namespaces_numbered(&e->map->map->namespaces, (uint16_t)(op->ns - 1));
 }
 
+/* A read is likely as large as the last ones, and is here twice: in shards, and whole. */
+static uint64_t weight_of(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    uint64_t bytes = op->kind == SHERD_OP_GET ? 2 * e->read_bytes : op->value.size;
+
+    return bytes < WEIGHT_MAX ? bytes : WEIGHT_MAX;
+}
+
 static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd_op *user)
 {
     const struct sherd_namespace *ns = namespace_of(e, user);
@@ -329,6 +342,7 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
     run->user = user;
     run->is_write = plan.is_write;
     run->value = user->value;
+    run->share = sherd_pace_take(&e->pace, weight_of(e, user));
     /* What is sherd's own (a chunk of a value) has no rules: its value has. */
     run->rules = (struct sherd_namespace){0};
     if (ns && *(const uint8_t *)user->key.data != SHERD_OWN_KEY) run->rules = *ns;
@@ -366,6 +380,7 @@ bool sherd_runs_can_start(const struct sherd_engine *e)
 {
     if (!e->waiting_first || !e->map || e->must_connect) return false;
     if (!has_place(e) || sherd_engine_is_looking(e)) return false;
+    if (sherd_pace_is_full(&e->pace) && !is_urgent(e->waiting_first)) return false;
     if (e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers)) return false;
     return !sherd_peers_are_full(&e->peers);
 }
@@ -384,8 +399,9 @@ static enum sherd_outcome refuse(const struct sherd_engine *e, const struct sher
 void sherd_runs_start_waiting(struct sherd_engine *e)
 {
     size_t left = e->waiting_count; /* who is refused may come again, and be refused again */
+    uint64_t bytes = 0;
 
-    for (; left > 0 && sherd_runs_can_start(e); left--) {
+    for (; left > 0 && bytes < TURN_BYTES && sherd_runs_can_start(e); left--) {
         struct sherd_op *user = e->waiting_first;
         enum sherd_outcome refused = refuse(e, user);
         struct sherd_run *run = refused == SHERD_OK ? take_run(e) : NULL;
@@ -403,6 +419,7 @@ void sherd_runs_start_waiting(struct sherd_engine *e)
         }
         remove_waiting(e, user, NULL);
         fill_run(e, run, user);
+        bytes += run->share.bytes;
         sherd_timers_set(&e->timers, &run->timer, run->op.deadline_us);
         if (!run->is_write || lead(e, run)) start(e, run);
     }

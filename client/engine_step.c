@@ -159,13 +159,13 @@ static bool shares_messages(const struct sherd_engine *e, const struct sherd_ope
 static uint32_t favoured(const struct sherd_engine *e, const struct sherd_map *map,
                          const struct sherd_partition *p)
 {
-    uint32_t nodes = map->node_count, slots = 0;
+    uint32_t nodes = map->node_count, needed = sherd_partition_quorum(p).r, slots = 0;
     uint32_t first = (uint32_t)((e->client + e->now_us / FAVOUR_US) % nodes);
 
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        uint32_t place = (p->node[slot] + nodes - first) % nodes;
-        if (place * (p->k + p->m) < nodes * sherd_partition_quorum(p).r) slots |= sherd_slot(slot);
+        uint32_t place = p->node[slot] - first + (p->node[slot] < first ? nodes : 0);
+        if (place * (p->k + p->m) < nodes * needed) slots |= sherd_slot(slot);
     }
     return slots;
 }
@@ -175,7 +175,8 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
                           struct sherd_env *env)
 {
     const struct sherd_map *map = map_of_step(e, op);
-    const struct sherd_partition *p = sherd_map_find(map, op->key, op->key_hash);
+    const struct sherd_partition *p =
+        map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
     bool stragglers_too = counts_stragglers(op);
 
     if (op->phase == SHERD_PHASE_IDLE && shares_messages(e, op))
@@ -536,6 +537,7 @@ void sherd_run_timer(struct sherd_engine *e, struct sherd_run *run)
     if (was_reading && run->active && run->op.phase == SHERD_PHASE_READING &&
         run->op.reader.asked != asked) {
         e->stats.hedges++;
+        e->peers.wave_us = 0; /* it must not wait for the node that it is to pass by */
         ping_silent(e, run);
     }
 }

@@ -52,6 +52,7 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->answered_bytes = p->sent_bytes;
     p->late = p->straggling = p->slow = false;
     p->peak_us = 0;
+    p->wave = (struct sherd_wave){0};
     drop_batch(ps, p);
     ps->handlers->gone(ps->owner, p);
 }
@@ -81,6 +82,8 @@ static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
     p->check = true; /* sending may have swallowed the news of what arrived */
     if (rc == 0) {
         count_sent(ps, p, bytes, records);
+        if (p->queued_count > 0)
+            sherd_wave_sent(&p->wave, p->queued[p->queued_count - 1].id, ps->now_us);
         p->queued_count = 0;
         p->urgent = false;
     } else if (rc == -EPIPE) {
@@ -145,7 +148,21 @@ static void flush(struct sherd_peers *ps, struct sherd_peer *p)
     uint64_t unasked = p->sent_bytes + sherd_batch_bytes(&p->batch) - p->pinged_bytes;
 
     if (unasked > ps->window_bytes / WINDOW_PARTS) sherd_peer_ping(ps, p);
+    if (p->urgent) ps->wave_us = ps->now_us;
     if (p->batch.count != 0) send_batch(ps, p);
+}
+
+uint64_t sherd_peers_gather_until(const struct sherd_peers *ps)
+{
+    uint64_t until_us = ps->wave_us + SHERD_WAVE_US;
+    bool is_awaited = false;
+
+    for (size_t i = 0; i < ps->count; i++) {
+        const struct sherd_peer *p = ps->list[i];
+        if (p->queued_count >= SHERD_WAVE_REQUESTS_MAX) return 0;
+        if (!p->slow && sherd_wave_is_awaited(&p->wave, ps->now_us)) is_awaited = true;
+    }
+    return is_awaited && until_us > ps->now_us ? until_us : 0;
 }
 
 uint64_t sherd_peers_flush(struct sherd_peers *ps, bool all)
@@ -260,6 +277,7 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
 static bool on_answer(struct sherd_peers *ps, struct sherd_peer *p, struct sherd_answer *a)
 {
     ps->stats->records_in++;
+    sherd_wave_answered(&p->wave, a->id, ps->now_us);
     if ((a->id & SHERD_ID_PING) == 0)
         ps->handlers->answer(ps->owner, p, a, &ps->incoming);
     else if (a->kind == SHERD_PONG)

@@ -20,6 +20,7 @@
 #include "client/dealer.h"
 #include "client/engine.h"
 #include "client/transport.h"
+#include "client/wave.h"
 #include "coord/ballot.h"
 
 enum {
@@ -46,6 +47,7 @@ struct sherd_peer {
     size_t queued_count;
     bool urgent;        /* somebody waits for an answer to something in the batch */
     uint64_t queued_us; /* since when the batch has something */
+    struct sherd_wave wave;
 
     struct sherd_ping {
         uint64_t id, bytes, polled_us;
@@ -93,6 +95,7 @@ struct sherd_peers {
     uint64_t next_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;
+    uint64_t wave_us; /* when the last wave left; 0: the next waits for nobody */
 };
 
 /* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: its
@@ -123,6 +126,9 @@ void sherd_peers_receive(struct sherd_peers *ps);
 /* Sends batches: all, or those that somebody waits for or that have waited a millisecond. Returns
  * when it must be called again. */
 uint64_t sherd_peers_flush(struct sherd_peers *ps, bool all);
+
+/* Until when, at most, a flush had better wait for answers (wave.h). 0: it need not. */
+uint64_t sherd_peers_gather_until(const struct sherd_peers *ps);
 
 /* PINGs while `busy`, and judges who is late or slow; call it after receive. Cheap most of the
  * time. */

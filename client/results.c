@@ -132,7 +132,7 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
     case SHERD_GOAL_GET:
     case SHERD_GOAL_LOOK:
         if (ok) fill_found(run, op);
-        if (ok && op->kind == SHERD_OP_GET) e->read_bytes = (7 * e->read_bytes + op->size) / 8;
+        if (op->kind == SHERD_OP_GET) e->read_bytes = (7 * e->read_bytes + op->result.size) / 8;
         if (outcome == SHERD_NOT_FOUND && op->tell_deletion)
             op->result.version = sherd_version_of(run->op.version);
         break;

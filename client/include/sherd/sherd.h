@@ -166,10 +166,10 @@ SHERD_API int sherd_next_timeout_ms(const struct sherd_client *c);
 /* Synchronous forms: submit and poll until done. Other operations of the client move on meanwhile.
  * 0 with op->outcome set, or a negative errno. */
 SHERD_API int sherd_run(struct sherd_client *c, struct sherd_op *op);
-/* Many at once, sent together; only writes to the same key wait for each other, in this order. Each
- * has an outcome of its own; one that cannot be begun ends as BAD_ARGUMENT, TOO_BIG or NO_MEMORY,
- * and its `done` is not called. 0, or a negative errno: then some may be UNCERTAIN that could have
- * ended. */
+/* Many at once, sent together (large ones some MiB at a time); writes to the same key wait for each
+ * other, in this order. Each has an outcome of its own; one that cannot be begun ends as
+ * BAD_ARGUMENT, TOO_BIG or NO_MEMORY, and its `done` is not called. 0, or a negative errno: then
+ * some may be UNCERTAIN that could have ended. */
 SHERD_API int sherd_run_all(struct sherd_client *c, struct sherd_op *ops, size_t count);
 SHERD_API int sherd_set(struct sherd_client *c, struct sherd_bytes key, struct sherd_bytes value,
                         enum sherd_outcome *outcome);
