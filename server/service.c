@@ -15,32 +15,32 @@ enum {
     DRAIN_MS = 1000,
     /* Larger buffers are given back after use. Only the first few of a turn are used often; each of
        the others would stay as large as it once was. */
-    REPLIES_KEPT = 4,
-    REPLY_BYTES_KEPT = 256 << 10,
+    REPLIES_KEPT = 2,
+    REPLY_BYTES_KEPT = 1 << 20,
     RARE_REPLY_BYTES_KEPT = 8 << 10,
 };
 
-static int watch(struct sherd_service *s, void *socket)
+static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
 {
-    struct epoll_event event = {.events = EPOLLIN | EPOLLET};
+    struct epoll_event event = {.events = EPOLLIN | EPOLLET, .data.ptr = socket};
     int fd = -1;
     size_t size = sizeof(fd);
 
-    if (zmq_getsockopt(socket, ZMQ_FD, &fd, &size) < 0) return -errno;
-    event.data.fd = fd;
+    if (zmq_getsockopt(socket->router, ZMQ_FD, &fd, &size) < 0) return -errno;
+    socket->may_have_messages = true;
     return epoll_ctl(s->epoll, EPOLL_CTL_ADD, fd, &event) < 0 ? -errno : 0;
 }
 
 static int open_sockets(struct sherd_service *s, void *zmq_context)
 {
-    int rc = sherd_router_bind(zmq_context, s->conf->nodes[s->conf->self].endpoint, &s->tcp);
+    int rc = sherd_router_bind(zmq_context, s->conf->nodes[s->conf->self].endpoint, &s->tcp.router);
 
-    if (rc == 0) rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, &s->inproc);
+    if (rc == 0) rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, &s->inproc.router);
     if (rc < 0) return rc;
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (s->epoll < 0) return -errno;
-    rc = watch(s, s->tcp);
-    return rc < 0 ? rc : watch(s, s->inproc);
+    rc = watch(s, &s->tcp);
+    return rc < 0 ? rc : watch(s, &s->inproc);
 }
 
 int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
@@ -84,8 +84,8 @@ void sherd_service_life(const struct sherd_service *s, struct sherd_service_life
 void sherd_service_close(struct sherd_service *s)
 {
     if (!s) return;
-    if (s->tcp) zmq_close(s->tcp);
-    if (s->inproc) zmq_close(s->inproc);
+    if (s->tcp.router) zmq_close(s->tcp.router);
+    if (s->inproc.router) zmq_close(s->inproc.router);
     if (s->epoll >= 0) close(s->epoll);
     for (size_t i = 0; i < SHERD_TURN_MESSAGES_MAX; i++)
         sherd_router_reply_fini(&s->replies[i].reply);
@@ -203,7 +203,7 @@ static void serve_message(struct sherd_service *s, void *socket)
         case SHERD_SESSION_REPEAT: s->counters.repeated++; return;
         case SHERD_SESSION_UNKNOWN: refuse_session(s, &in, &pending->reply); break;
         case SHERD_SESSION_TAKE:
-            serve_records(s, &in, &e, socket == s->inproc, &pending->reply);
+            serve_records(s, &in, &e, socket == s->inproc.router, &pending->reply);
             break;
         }
     }
@@ -216,10 +216,12 @@ static void serve_message(struct sherd_service *s, void *socket)
 
 /* Takes what has arrived on one socket, up to the turn's bound. >= 0: how many; negative errno: the
  * socket is broken. */
-static int take_messages(struct sherd_service *s, void *socket)
+static int take_messages(struct sherd_service *s, const struct sherd_service_socket *from)
 {
+    void *socket = from->router;
     int taken = 0;
 
+    if (!from->may_have_messages) return 0;
     while (s->reply_count < SHERD_TURN_MESSAGES_MAX && taken < SHERD_TURN_MESSAGES_MAX) {
         int rc = sherd_router_receive(socket, &s->in);
         if (rc == -EAGAIN) break;
@@ -229,7 +231,7 @@ static int take_messages(struct sherd_service *s, void *socket)
             continue;
         }
         if (rc < 0) return rc;
-        if (socket == s->tcp) s->bytes_in += sherd_router_message_bytes(&s->in);
+        if (socket == s->tcp.router) s->bytes_in += sherd_router_message_bytes(&s->in);
         serve_message(s, socket);
     }
     return taken;
@@ -240,7 +242,7 @@ static void end_replies(struct sherd_service *s, bool sure)
 {
     for (size_t i = 0; i < s->reply_count; i++) {
         struct sherd_pending_reply *p = &s->replies[i];
-        size_t bytes = p->socket == s->tcp ? sherd_router_reply_bytes(&p->reply) : 0;
+        size_t bytes = p->socket == s->tcp.router ? sherd_router_reply_bytes(&p->reply) : 0;
         size_t kept = i < REPLIES_KEPT ? REPLY_BYTES_KEPT : RARE_REPLY_BYTES_KEPT;
         bool sent = sure && sherd_router_send(p->socket, &p->identity, &p->reply) == 0;
         if (sent)
@@ -308,8 +310,8 @@ static int turn(struct sherd_service *s)
 
     s->now_ms = sherd_clock_now_us() / 1000; /* this turn's time, for everyone */
     s->wall_ms = sherd_clock_wall_ms_now();
-    local = take_messages(s, s->inproc);
-    tcp = local < 0 ? local : take_messages(s, s->tcp);
+    local = take_messages(s, &s->inproc);
+    tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;
     sherd_service_relieve(s);
     tick(s); /* what it changes shares the sync */
@@ -317,9 +319,36 @@ static int turn(struct sherd_service *s)
     return rc < 0 ? rc : tcp + local;
 }
 
-int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
+/* Any use of a socket may swallow its descriptor's news: only once ZMQ_EVENTS has said that there
+ * is no message will the next one be told of (zmq_getsockopt(3), ZMQ_FD). */
+static void look_again(struct sherd_service_socket *socket)
+{
+    int events = 0;
+    size_t size = sizeof(events);
+
+    if (socket->may_have_messages &&
+        zmq_getsockopt(socket->router, ZMQ_EVENTS, &events, &size) == 0)
+        socket->may_have_messages = (events & ZMQ_POLLIN) != 0;
+}
+
+/* Also while one socket is busy the other is heard of. */
+static void await_messages(struct sherd_service *s, int wait_ms)
 {
     struct epoll_event events[2];
+    int count;
+
+    look_again(&s->tcp);
+    look_again(&s->inproc);
+    if (s->tcp.may_have_messages || s->inproc.may_have_messages) wait_ms = 0;
+    count = epoll_wait(s->epoll, events, 2, wait_ms);
+    for (int i = 0; i < count; i++) {
+        struct sherd_service_socket *socket = events[i].data.ptr;
+        socket->may_have_messages = true;
+    }
+}
+
+int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
+{
     uint64_t drain_until_ms = 0;
     int served = 0;
 
@@ -328,7 +357,7 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
         if (served < 0) break;
         if (*stop && drain_until_ms == 0) drain_until_ms = s->now_ms + DRAIN_MS;
         if (*stop && (served == 0 || s->now_ms >= drain_until_ms)) return 0;
-        if (served == 0) epoll_wait(s->epoll, events, 2, SHERD_TICK_MS);
+        await_messages(s, *stop ? 0 : SHERD_TICK_MS);
     }
     log_warn("the service stops: %s", strerror(-served));
     return served;

@@ -105,10 +105,16 @@ struct sherd_pending_reply {
     struct sherd_router_reply reply;
 };
 
+/* A ROUTER. To look into one takes two system calls, so it is done only where there is a reason. */
+struct sherd_service_socket {
+    void *router;
+    bool may_have_messages;
+};
+
 struct sherd_service {
     const struct sherd_conf *conf;
     struct sherd_progress *progress;
-    void *tcp, *inproc; /* ROUTERs */
+    struct sherd_service_socket tcp, inproc;
     int epoll;
     uint64_t now_ms, wall_ms, started_ms, tick_ms;
     struct sherd_hlc clock;
