@@ -79,10 +79,14 @@ uint64_t sherd_store_slot_hash(const struct sherd_store_slot *slot)
 struct sherd_store_slot *sherd_store_table_find(const struct sherd_store_table *t, uint64_t hash,
                                                 struct sherd_bytes key)
 {
-    uint32_t i = lower_bound(t, hash, key);
+    uint32_t upper = upper_half(hash);
 
-    if (i == t->length || !t->slots[i].chain.at) return NULL;
-    return compare(&t->slots[i], hash, key) == 0 ? &t->slots[i] : NULL;
+    for (uint32_t i = lower_bound_of(t, upper); i < t->length; i++) {
+        struct sherd_store_slot *slot = &t->slots[i];
+        if (!slot->chain.at || slot->hash_upper != upper) break;
+        if (sherd_store_compare_keys(key_of(slot), key) == 0) return slot;
+    }
+    return NULL;
 }
 
 void sherd_store_table_fetch_slot(const struct sherd_store_table *t, uint64_t hash)
