@@ -255,7 +255,7 @@ static int load_piece(struct sherd_lmdb *m, uint8_t note, uint32_t piece, uint32
 static int load_note(struct sherd_lmdb *m, uint8_t number)
 {
     struct sherd_lmdb_note *note = &m->note_now[number];
-    struct sherd_bytes bytes;
+    struct sherd_bytes bytes = {NULL, 0};
     uint32_t size = 0;
     int rc = load_piece(m, number, 0, &size, &bytes);
 
