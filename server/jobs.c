@@ -6,7 +6,11 @@
 
 #include "client/compute.h"
 
-enum { JOB_TIMEOUT_MS = 3000 };
+enum {
+    JOB_TIMEOUT_MS = 3000,
+    PACE_MS = 250,
+    COPIES = 4, /* of a value in one job, about: the shards that came, itself, its new shards */
+};
 
 struct sherd_job {
     struct sherd_op op;
@@ -14,11 +18,13 @@ struct sherd_job {
     struct sherd_job *next, **link; /* link: what points at this one */
     sherd_job_done *done;
     void *context;
+    struct sherd_pace_share share;
     uint8_t key[];
 };
 
 static void unlink_job(struct sherd_job *job)
 {
+    sherd_pace_give_back(&job->jobs->pace, job->share);
     *job->link = job->next;
     if (job->next) job->next->link = job->link;
 }
@@ -41,8 +47,8 @@ static void on_done(struct sherd_op *op)
     free(job);
 }
 
-static int start(struct sherd_jobs *jobs, const struct sherd_op *op, sherd_job_done *done,
-                 void *context)
+static int start(struct sherd_jobs *jobs, const struct sherd_op *op, uint32_t value_size,
+                 sherd_job_done *done, void *context)
 {
     struct sherd_bytes key = op->key;
 
@@ -61,6 +67,7 @@ static int start(struct sherd_jobs *jobs, const struct sherd_op *op, sherd_job_d
     job->op.timeout_ms = JOB_TIMEOUT_MS;
     job->op.done = on_done;
     job->op.context = job;
+    job->share = sherd_pace_take(&jobs->pace, (uint64_t)COPIES * value_size);
     link_job(jobs, job);
     rc = sherd_engine_submit(jobs->engine, &job->op);
     if (rc < 0) {
@@ -70,10 +77,16 @@ static int start(struct sherd_jobs *jobs, const struct sherd_op *op, sherd_job_d
     return rc;
 }
 
-int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
-                     sherd_job_done *done, void *context)
+bool sherd_jobs_have_room(struct sherd_jobs *jobs, uint64_t now_ms)
 {
-    return start(jobs, &(struct sherd_op){.kind = kind, .key = key}, done, context);
+    sherd_pace_advance(&jobs->pace, now_ms / PACE_MS);
+    return !sherd_pace_is_full(&jobs->pace);
+}
+
+int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
+                     uint32_t value_size, sherd_job_done *done, void *context)
+{
+    return start(jobs, &(struct sherd_op){.kind = kind, .key = key}, value_size, done, context);
 }
 
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
@@ -85,7 +98,7 @@ int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct
                                 .ack_quorum = true,
                                 .expect = sherd_version_of(version)};
 
-    return start(jobs, &op, done, context);
+    return start(jobs, &op, 0, done, context);
 }
 
 void sherd_jobs_fini(struct sherd_jobs *jobs)

@@ -123,7 +123,8 @@ static int put_keys_of(struct sherd_service *s, const struct sherd_queue_item *i
     while ((rc = sherd_service_next(s, &cursor, false, &key, &record)) == 1 &&
            key.hash <= item->hash) {
         if (key.hash == item->hash && is_meant(&record, item->ballot)) {
-            if (!put_item(page, key.key, NULL, 0)) return -ENOMEM;
+            trim_shards(&record, false);
+            if (!put_item(page, key.key, record.entries, record.count)) return -ENOMEM;
             found++;
         }
         cursor = key;

@@ -13,7 +13,7 @@ enum {
     INSERT_TIMEOUT_MS = 5000,
     YOUNG_MS = 1000,
     PAGE_BYTES_MIN = 64 << 10,
-    PAGE_BYTES_MAX = 1 << 20,
+    PAGE_BYTES_MAX = 256 << 10, /* larger ones are copied outside the processor's cache */
 };
 
 /* Start and end */
@@ -161,8 +161,13 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
 
 static void repair(struct sherd_pass *pass)
 {
-    if (sherd_jobs_start(pass->turn->jobs, SHERD_OP_REPAIR, pass->listed.key, on_repaired, pass) ==
-        0)
+    const struct sherd_listed *listed = &pass->listed;
+    struct sherd_jobs *jobs = pass->turn->jobs;
+    uint32_t size = 0;
+
+    for (uint8_t i = 0; i < listed->answers.count; i++)
+        size = sherd_jobs_larger(size, &listed->answers.seen[i].meta);
+    if (sherd_jobs_start(jobs, SHERD_OP_REPAIR, listed->key, size, on_repaired, pass) == 0)
         pass->repairing++;
     else
         pass->unresolved++;
@@ -272,11 +277,19 @@ static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
         repair(pass);
 }
 
+/* A rebuild rarely needs to, and does not wait for the repairs of others. */
+static bool may_repair(const struct sherd_pass *pass)
+{
+    if (sherd_jobs_have_room(pass->turn->jobs, pass->turn->now_ms))
+        return pass->repairing < REPAIRING_MAX;
+    return pass->kind == SHERD_PASS_REBUILD && pass->repairing == 0;
+}
+
 /* Whether what one key may need can be sent now. */
 static bool has_room(const struct sherd_pass *pass)
 {
-    return pass->free_insert && pass->insert_bytes < INSERT_BYTES_MAX &&
-           pass->repairing < REPAIRING_MAX && sherd_rate_allows(&pass->tools->rate);
+    return pass->free_insert && pass->insert_bytes < INSERT_BYTES_MAX && may_repair(pass) &&
+           sherd_rate_allows(&pass->tools->rate);
 }
 
 static void end(struct sherd_pass *pass, bool failed)

@@ -18,7 +18,7 @@ enum {
 struct repair {
     struct sherd_repairs *queue;
     uint64_t hash, since_ms, due_ms;
-    uint32_t again_ms;
+    uint32_t again_ms, value_size;
     bool used, running;
     bool again; /* asked for once more while it runs: it may have passed by what is missing now */
     uint16_t key_size;
@@ -77,7 +77,8 @@ static void mark_partition(const struct sherd_turn *t, struct sherd_bytes key, u
     atomic_fetch_or(&t->progress->rescan_asked[index / 64], UINT64_C(1) << (index % 64));
 }
 
-void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, const struct sherd_turn *t)
+void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, uint32_t value_size,
+                       const struct sherd_turn *t)
 {
     uint64_t hash = sherd_hash_key(key.data, key.size);
 
@@ -85,6 +86,7 @@ void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, const st
     struct repair *r = find(q, key, hash);
     if (r) {
         r->again = r->running;
+        r->value_size = value_size;
         return;
     }
     r = take_free(q);
@@ -99,6 +101,7 @@ void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, const st
                          .since_ms = t->now_ms,
                          .due_ms = t->now_ms,
                          .again_ms = AGAIN_MS,
+                         .value_size = value_size,
                          .used = true,
                          .key_size = (uint16_t)key.size,
                          .key = copy};
@@ -169,7 +172,7 @@ static void try_key(struct sherd_repairs *q, struct repair *r, const struct sher
     struct sherd_bytes key = {r->key, r->key_size};
 
     if (all_answer(sealed, t, key, r->hash) &&
-        sherd_jobs_start(t->jobs, SHERD_OP_REPAIR, key, on_repaired, r) == 0) {
+        sherd_jobs_start(t->jobs, SHERD_OP_REPAIR, key, r->value_size, on_repaired, r) == 0) {
         r->running = true;
         r->again = false;
         q->running++;
@@ -193,6 +196,8 @@ void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *seal
         if (!r->used) continue;
         left--;
         if (r->running || r->due_ms > t->now_ms) continue;
+        if (!sherd_jobs_have_room(t->jobs, t->now_ms) && q->running > 0)
+            return; /* one always may */
         if (was_dropped(sealed, r))
             remove_key(q, r);
         else

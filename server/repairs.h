@@ -16,7 +16,8 @@ void sherd_repairs_free(struct sherd_repairs *q);
 /* Room for more keys? */
 bool sherd_repairs_has_room(const struct sherd_repairs *q);
 /* Copies the key. A key that is queued already is not queued twice. */
-void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, const struct sherd_turn *t);
+void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, uint32_t value_size,
+                       const struct sherd_turn *t);
 
 void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *sealed,
                         const struct sherd_turn *t);

@@ -6,9 +6,11 @@
  * client of this service (SERVICE_ENDPOINT, inproc) as of every other node:
  *   LIST UNDECIDED  keys with an entry older than 2 s + slot * 200 ms, for the sweep
  *   LIST REPAIR     keys that lack a shard somewhere; taken off the list by being listed. `since`
- * is how many pages have arrived; the last one is sent again if it has not LIST DEAD tombstones and
- * expired values due for FORGET Pages of these three carry keys only (item with no entries), at
- * most `limit` bytes. */
+ *                   is how many pages have arrived; the last one is sent again if it has not
+ *   LIST DEAD       tombstones and expired values due for FORGET
+ *
+ * Their pages have at most about `limit` bytes: keys, and entries without shards, which tell sizes
+ * only. Nothing may be chosen by those, as they are not marked as shown. */
 #ifndef SHERD_SERVER_SERVICE_H
 #define SHERD_SERVER_SERVICE_H
 

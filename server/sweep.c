@@ -143,12 +143,21 @@ static bool next_item(struct list *l, struct sherd_bytes *key,
     return false;
 }
 
-static bool next_key(struct list *l, struct sherd_bytes *key)
+struct listed {
+    struct sherd_bytes key;
+    uint32_t value_size; /* the largest that this node holds under it */
+};
+
+static bool next_key(struct list *l, struct listed *out)
 {
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
-    uint8_t count;
+    uint8_t count = 0;
 
-    return next_item(l, key, entries, &count);
+    if (!next_item(l, &out->key, entries, &count)) return false;
+    out->value_size = 0;
+    for (uint8_t i = 0; i < count; i++)
+        out->value_size = sherd_jobs_larger(out->value_size, &entries[i].meta);
+    return true;
 }
 
 /* Undecided entries */
@@ -162,12 +171,22 @@ static void on_finished(void *context, struct sherd_bytes key, enum sherd_outcom
     if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND) atomic_fetch_add(&s->progress->swept, 1);
 }
 
+/* One always may: repairs of large values could leave no room for a long time. */
+static bool may_finish(const struct sherd_sweep *s, const struct sherd_turn *t)
+{
+    return s->finishing < FINISHING_MAX &&
+           (sherd_jobs_have_room(t->jobs, t->now_ms) || s->finishing == 0);
+}
+
 static void finish_some(struct sherd_sweep *s, const struct sherd_turn *t)
 {
-    struct sherd_bytes key;
+    struct listed next;
 
-    while (s->finishing < FINISHING_MAX && next_key(&s->undecided, &key))
-        if (sherd_jobs_start(t->jobs, SHERD_OP_FINISH, key, on_finished, s) == 0) s->finishing++;
+    while (may_finish(s, t) && next_key(&s->undecided, &next)) {
+        int rc =
+            sherd_jobs_start(t->jobs, SHERD_OP_FINISH, next.key, next.value_size, on_finished, s);
+        if (rc == 0) s->finishing++;
+    }
 }
 
 /* What caches let go */
@@ -222,7 +241,7 @@ static void look_after(struct sherd_sweep *s, struct sherd_bytes key, const stru
 void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
                       const struct sherd_turn *t)
 {
-    struct sherd_bytes key;
+    struct listed next;
 
     s->progress = t->progress;
     s->jobs = t->jobs;
@@ -238,13 +257,13 @@ void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
     remove_some(&s->evict);
     remove_some(&s->shed);
     for (int i = 0; i < KEYS_A_TURN && sherd_repairs_has_room(s->repairs); i++) {
-        if (!next_key(&s->repair, &key)) break;
-        sherd_repairs_add(s->repairs, key, t);
+        if (!next_key(&s->repair, &next)) break;
+        sherd_repairs_add(s->repairs, next.key, next.value_size, t);
     }
     sherd_repairs_turn(s->repairs, sealed, t);
-    while (sherd_forget_has_room(s->forget) && next_key(&s->dead, &key))
-        sherd_forget_start(s->forget, key, sealed, t);
+    while (sherd_forget_has_room(s->forget) && next_key(&s->dead, &next))
+        sherd_forget_start(s->forget, next.key, sealed, t);
     while (sherd_chunks_have_room(s->chunks) && sherd_decisions_have_room(s->decisions) &&
-           next_key(&s->leftover, &key))
-        look_after(s, key, t);
+           next_key(&s->leftover, &next))
+        look_after(s, next.key, t);
 }

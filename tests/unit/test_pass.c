@@ -351,11 +351,11 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
         enum sherd_pass_kind kind;
         uint32_t bytes;
     } pages[] = {
-        {0,          SHERD_PASS_REBUILD, 1 << 20 },
-        {1 << 20,    SHERD_PASS_REBUILD, 64 << 10},
-        {200000000,  SHERD_PASS_REBUILD, 200000  },
-        {UINT32_MAX, SHERD_PASS_REBUILD, 1 << 20 },
-        {0,          SHERD_PASS_SCAN,    64 << 10}, /* without shards: always small */
+        {0,          SHERD_PASS_REBUILD, 256 << 10},
+        {1 << 20,    SHERD_PASS_REBUILD, 64 << 10 },
+        {200000000,  SHERD_PASS_REBUILD, 200000   },
+        {UINT32_MAX, SHERD_PASS_REBUILD, 256 << 10},
+        {0,          SHERD_PASS_SCAN,    64 << 10 }, /* without shards: always small */
     };
 
     (void)state;
@@ -384,6 +384,24 @@ static void repairs_in_flight_are_bounded(void **state)
     close_world(w);
 }
 
+static void large_values_are_repaired_one_at_a_time(void **state)
+{
+    struct world *w = open_world(false);
+
+    (void)state;
+    for (int i = 0; i < 4; i++) {
+        add_key(w, (const char *const[]){"", "c1", "c1"});
+        w->engine->listed[i].answers.seen[0].meta.size = 4 << 20;
+    }
+    sherd_pass_start(&w->pass, SHERD_PASS_SCAN, 0, 0, &w->sealed, &w->turn);
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    assert_int_equal(fake_op_count(w->engine), 1);
+    fake_finish(w->engine, SHERD_OK);
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    assert_int_equal(fake_op_count(w->engine), 1);
+    close_world(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +411,7 @@ int main(void)
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(the_lower_the_rate_the_smaller_the_pages),
         cmocka_unit_test(repairs_in_flight_are_bounded),
+        cmocka_unit_test(large_values_are_repaired_one_at_a_time),
     };
     struct CMUnitTest keys[LEN(rows)] = {0}, ends[LEN(end_rows)] = {0};
 

@@ -28,6 +28,7 @@ struct world {
     struct sherd_sweep *sweep;
     uint8_t page[1 << 16];
     size_t page_size;
+    struct sherd_entry entry; /* of each key on it */
 };
 
 static int set_up(void **state)
@@ -87,7 +88,7 @@ static void add_to_page(struct world *w, uint16_t partition, unsigned i)
     char text[16];
     struct sherd_writer_buffer out = {w->page, w->page_size, sizeof(w->page)};
 
-    assert_int_equal(sherd_wire_put_item(&out, key_of(partition, i, text), NULL, 0), 0);
+    assert_int_equal(sherd_wire_put_item(&out, key_of(partition, i, text), &w->entry, 1), 0);
     w->page_size = out.size;
 }
 
@@ -130,6 +131,22 @@ static void undecided_keys_are_finished_a_few_at_a_time(void **state)
     assert_int_equal(fake_op_count(w->engine), 64);
     assert_int_equal(w->progress.swept, 6);
     assert_non_null(list_call(w, SHERD_LIST_UNDECIDED)); /* the page is worked off */
+}
+
+static void large_values_wait_for_others_unless_those_are_stuck(void **state)
+{
+    struct world *w = *state;
+
+    w->entry.meta.size = 4 << 20;
+    for (unsigned i = 0; i < 8; i++)
+        add_to_page(w, 0, i);
+    answer_lists(w, SHERD_LIST_REPAIR);
+    assert_int_equal(fake_op_count(w->engine), 1);
+    pass_time(w, 500);
+    assert_int_equal(fake_op_count(w->engine), 2);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    assert_int_equal(fake_op_count(w->engine), 3);
+    assert_int_equal(w->engine->ops[2]->kind, SHERD_OP_FINISH);
 }
 
 static void a_page_is_asked_for_again_only_when_due(void **state)
@@ -277,7 +294,7 @@ static struct sherd_repairs *waiting_repairs(struct world *w)
     assert_int_equal(sherd_repairs_new(&q), 0);
     while (sherd_repairs_has_room(q)) {
         int size = snprintf(text, sizeof(text), "%u", sherd_repairs_count(q));
-        sherd_repairs_add(q, (struct sherd_bytes){text, (size_t)size}, &w->turn);
+        sherd_repairs_add(q, (struct sherd_bytes){text, (size_t)size}, 0, &w->turn);
     }
     assert_int_equal(w->progress.rescan_asked[0], 0);
     return q;
@@ -304,7 +321,7 @@ static void more_repairs_than_fit_become_a_rescan(void **state)
     struct sherd_repairs *q = waiting_repairs(w);
     char text[16];
 
-    sherd_repairs_add(q, key_of(1, 0, text), &w->turn);
+    sherd_repairs_add(q, key_of(1, 0, text), 0, &w->turn);
     assert_int_equal(w->progress.rescan_asked[0], 2);
     sherd_repairs_free(q);
 }
@@ -421,6 +438,7 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         CASE(undecided_keys_are_finished_a_few_at_a_time),
+        CASE(large_values_wait_for_others_unless_those_are_stuck),
         CASE(a_page_is_asked_for_again_only_when_due),
         CASE(a_broken_page_is_dropped),
         CASE(a_repair_is_tried_until_it_succeeds),
