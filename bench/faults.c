@@ -233,7 +233,7 @@ static bool is_protected(struct bench_faults *f)
     for (unsigned i = 0; i < f->node_count; i++) {
         struct bench_node now = {0};
         if (bench_node_look(f->client, i, &now) != 0) return false;
-        if (!bench_node_is_whole(&now, &f->before[i])) return false;
+        if (!bench_node_is_whole(&now, &f->before[i]) || now.to_repair > 0) return false;
     }
     return true;
 }
@@ -247,7 +247,7 @@ static double wait_for_protection(struct bench_faults *f, uint64_t since_ns)
         if (!is_protected(f))
             well_ns = 0;
         else if (well_ns == 0)
-            well_ns = now;
+            well_ns = bench_now_ns(); /* the look may have waited for a node */
         else if (now - well_ns >= WELL_FOR_MS * UINT64_C(1000000))
             return (double)(well_ns - since_ns) / 1e9;
         bench_sleep_ms(LOOK_EVERY_MS);

@@ -57,6 +57,8 @@ static int read_node(const char *text, struct bench_node *out)
         .shards = number_at(json, "store", "shards"),
         .shard_bytes = number_at(json, "store", "shard_bytes"),
         .undecided = number_at(json, "store", "undecided"),
+        .to_repair = number_at(json, "recovery", "backlog") +
+                     (uint64_t)json_integer_value(json_object_get(json, "repair_list")),
         .rebuilt_keys = number_at(json, "recovery", "rebuilt_keys"),
         .rebuilt_bytes = number_at(json, "recovery", "rebuilt_bytes"),
         .cpu_us = (uint64_t)json_integer_value(json_object_get(json, "cpu_us")),

@@ -8,6 +8,7 @@ struct bench_node {
     char incarnation[32];
     uint64_t voting, learning, unclean, sealing;
     uint64_t bytes, shards, shard_bytes, undecided;
+    uint64_t to_repair; /* keys and partitions that it knows of */
     uint64_t rebuilt_keys, rebuilt_bytes;
     uint64_t cpu_us, bytes_in, bytes_out; /* since it began */
 };

@@ -74,6 +74,11 @@ prints '"failures":{}'
 prints '"dead_nodes":0,"protected_s":'
 ! grep -q '"protected_s":null' "$out" || fail "not protected again"
 
+# Nothing is protected before a pause is over.
+expect 0 bench run --dir "$cluster" -w write --records 1000 --value 1000 --duration 1s --target 200 --json \
+    "$patience" --at 0% pause:2:1s
+grep -q '"protected_s":[1-9]' "$out" || fail "protected during a pause: $(cat "$out")"
+
 # One node answers 20 ms late: nothing fails, and it is itself again afterwards.
 expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --duration 2s --json "$patience" \
     --at 0% slow:3:20ms
