@@ -1,9 +1,9 @@
 /* ceiling.c - sherd-bench ceiling: what ZeroMQ alone does here with the messages of our protocol.
  *
  * Echo servers, each a process with a ROUTER and a loop that only answers; one client with a DEALER
- * for each. An operation is one record to every server and one from it, twice for a set (PREPARE,
- * COMMIT) and once for a get; records go in batches, one message each. No erasure code, no store,
- * no checks: what is left to us to lose. */
+ * for each. An operation is one record to every server and one from it (a set's COMMIT rides with
+ * the next PREPARE); records go in batches, one message each. No erasure code, no store, no checks:
+ * what is left to us to lose. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -345,7 +345,7 @@ static int run(const struct bench_options *o)
 const struct bench_command bench_ceiling = {
     .name = "ceiling",
     .summary = "what there is to reach: ZeroMQ alone with our messages, memcpy, CRC, ISA-L",
-    .help = "A set is two rounds to all of the echo servers, a get one round to four (k of 4+2).\n"
+    .help = "A set is one round to all of the echo servers, a get one to four (k of 4+2).\n"
             "MB/s counts four records an operation: a value's data shards.\n\n"
             "  sherd-bench ceiling\n"
             "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n",

@@ -11,15 +11,14 @@
 #define KEYS_10_4 "--value 100 --records 10000"
 #define KEYS_10_7 "--value 100 --records 10000000"
 
-/* ZeroMQ alone with what six nodes are sent for these values: a shard and its head, 16 to a message
- * while they are small. */
-#define CEILING_1K  "--runs 1 --record 330 --batch 16 --operations 60000"
-#define CEILING_4K  "--runs 1 --record 1100 --batch 16 --operations 40000"
-#define CEILING_64K "--runs 1 --record 16458 --batch 4 --operations 5000"
-#define CEILING_1M  "--runs 1 --record 262218 --batch 1 --operations 500"
+/* ZeroMQ alone with what six nodes are sent for these values: a shard and its head. */
+#define CEILING_1K  "--runs 1 --record 330 --operations 60000"
+#define CEILING_4K  "--runs 1 --record 1100 --operations 40000"
+#define CEILING_64K "--runs 1 --record 16458 --operations 5000"
+#define CEILING_1M  "--runs 1 --record 262218 --operations 500"
 #define CEILING_ONE "--runs 1 --record 330 --batch 1 --depth 1 --operations 5000"
 
-/* A load that leaves the machine time for a rebuild. */
+/* A tenth of what the cluster can do; one by one, these take two thirds of two processors. */
 #define SOME_LOAD "run -w a --duration 4s --target 1500"
 #define REBUILT   "--value 64KiB --records 10000"
 
@@ -34,16 +33,17 @@
     {1, "decode " code ", " size ", beside ISA-L", "decode_gb_s", "isal_decode_gb_s",              \
      .ours = {BENCH_ALONE, "codec --cell 50 --code " code " --value " size, ""}, AT_LEAST(0.9)}
 
-#define CEILING(size, records, limits)                                                             \
+/* `sets`, `gets`: so many to a message as the client has, by the counters of the nodes. */
+#define CEILING(size, records, limits, sets, gets)                                                 \
     {2, "set " size ", beside ZeroMQ", "ops_s",                                                    \
      .ours = {BENCH_SIX, "run -w write", records},                                                 \
-     .beside = {BENCH_ALONE, "ceiling --set " limits, ""}, AT_LEAST(0.75)},                        \
+     .beside = {BENCH_ALONE, "ceiling --set --batch " #sets " " limits, ""}, AT_LEAST(0.75)},      \
     {2, "set " size ", beside ZeroMQ; a quorum", "ops_s",                                          \
      .ours = {BENCH_SIX, "run -w write --quorum", records},                                        \
-     .beside = {BENCH_ALONE, "ceiling --set " limits, ""}, AT_LEAST(0.75)},                        \
+     .beside = {BENCH_ALONE, "ceiling --set --batch " #sets " " limits, ""}, AT_LEAST(0.75)},      \
     {2, "get " size ", beside ZeroMQ", "ops_s",                                                    \
      .ours = {BENCH_SIX, "run -w read", records},                                                  \
-     .beside = {BENCH_ALONE, "ceiling --get " limits, ""}, AT_LEAST(0.75)}
+     .beside = {BENCH_ALONE, "ceiling --get --batch " #gets " " limits, ""}, AT_LEAST(0.75)}
 
 #define REDIS_WAIT(size, records, number)                                                          \
     {3, "set " size ", beside redis-wait; all nodes", "sherd_writes_times",                        \
@@ -61,13 +61,21 @@
      .beside = {BENCH_ALONE, "held --key 24 --with redis-wait", records}, AT_MOST(0.45),           \
      .once = true}
 
+#define SCALE(what, load)                                                                          \
+    {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \
+     .ours = {BENCH_SIX, "run -w " load " --clients 8", KIB_1},                                    \
+     .beside = {BENCH_SIX, "run -w " load, KIB_1}, AT_MOST(1.2)},                                  \
+    {11, "processor time of " what ": 12 nodes beside 6", "cpu_us_op",                             \
+     .ours = {BENCH_TWELVE, "run -w " load, KIB_1},                                                \
+     .beside = {BENCH_SIX, "run -w " load, KIB_1}, AT_MOST(1.2)}
+
 const struct bench_goal bench_goals[] = {
     CODEC("4+2", "4KiB"), CODEC("4+2", "64KiB"), CODEC("4+2", "1MiB"),
     CODEC("8+3", "4KiB"), CODEC("8+3", "64KiB"), CODEC("8+3", "1MiB"),
     CODEC("10+4", "4KiB"), CODEC("10+4", "64KiB"), CODEC("10+4", "1MiB"),
 
-    CEILING("1 KiB", KIB_1, CEILING_1K), CEILING("4 KiB", KIB_4, CEILING_4K),
-    CEILING("64 KiB", KIB_64, CEILING_64K), CEILING("1 MiB", MIB_1, CEILING_1M),
+    CEILING("1 KiB", KIB_1, CEILING_1K, 64, 64), CEILING("4 KiB", KIB_4, CEILING_4K, 64, 64),
+    CEILING("64 KiB", KIB_64, CEILING_64K, 16, 32), CEILING("1 MiB", MIB_1, CEILING_1M, 4, 2),
 
     REDIS_WAIT("1 KiB", KIB_1, 0.8), REDIS_WAIT("4 KiB", KIB_4, 1.0),
     REDIS_WAIT("64 KiB", KIB_64, 1.5), REDIS_WAIT("1 MiB", MIB_1, 2.0),
@@ -88,10 +96,10 @@ const struct bench_goal bench_goals[] = {
 
     {7, "set, one at a time: p50 beside one round of ZeroMQ", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w write --depth 1", "--value 1KiB --records 5000"},
-     .beside = {BENCH_ALONE, "ceiling --set --rounds 1 " CEILING_ONE, ""}, AT_MOST(1.3)},
+     .beside = {BENCH_ALONE, "ceiling --set " CEILING_ONE, ""}, AT_MOST(1.3)},
     {7, "set, one at a time: p50 beside one round of ZeroMQ; a quorum", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w write --depth 1 --quorum", "--value 1KiB --records 5000"},
-     .beside = {BENCH_ALONE, "ceiling --set --rounds 1 " CEILING_ONE, ""}, AT_MOST(1.3)},
+     .beside = {BENCH_ALONE, "ceiling --set " CEILING_ONE, ""}, AT_MOST(1.3)},
     {7, "get, one at a time: p50 beside one round of ZeroMQ", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w read --depth 1", "--value 1KiB --records 5000"},
      .beside = {BENCH_ALONE, "ceiling --get " CEILING_ONE, ""}, AT_MOST(1.3)},
@@ -121,12 +129,7 @@ const struct bench_goal bench_goals[] = {
      .ours = {BENCH_SIX, SOME_LOAD " --at 0% start-empty:3", REBUILT},
      .beside = {BENCH_SIX, SOME_LOAD, REBUILT}, AT_MOST(1.5)},
 
-    {11, "processor time an operation: 8 clients beside 1", "cpu_us_op",
-     .ours = {BENCH_SIX, "run -w a --clients 8", KIB_1}, .beside = {BENCH_SIX, "run -w a", KIB_1},
-     AT_MOST(1.2)},
-    {11, "processor time an operation: 12 nodes beside 6", "cpu_us_op",
-     .ours = {BENCH_TWELVE, "run -w a", KIB_1}, .beside = {BENCH_SIX, "run -w a", KIB_1},
-     AT_MOST(1.2)},
+    SCALE("a set", "write"), SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),
     {11, "processor time an operation: 10^7 keys beside 10^4", "cpu_us_op",
      .ours = {BENCH_THREE_MORE, "run -w a --operations 100000", KEYS_10_7},
      .beside = {BENCH_THREE, "run -w a --operations 100000", KEYS_10_4}, AT_MOST(1.2)},

@@ -97,13 +97,13 @@ static const struct row {
     [BENCH_SERVERS] = {"servers", NUMBER, FIELD(servers), 1, SERVERS_MAX, "N",
                        "echo servers (default: 6)"},
     [BENCH_BATCH] = {"batch", NUMBER, FIELD(batch), 1, BATCH_MAX, "N",
-                     "records of one message (default: 16)"},
+                     "records of one message (default: 64)"},
     [BENCH_RECORD] = {"record", SIZE, FIELD(record), 1, SHERD_VALUE_MAX, "SIZE",
                       "of a record with a shard (default: 330)"},
     [BENCH_ANSWER] = {"answer", SIZE, FIELD(answer), 1, SHERD_VALUE_MAX, "SIZE",
                       "of a record without one (default: 40)"},
     [BENCH_ROUNDS] = {"rounds", NUMBER, FIELD(rounds), 1, 2, "N",
-                      "of messages for a set (default: 2, PREPARE and COMMIT)"},
+                      "of messages for a set (default: 1, as COMMITs ride along)"},
     [BENCH_GOAL] = {"goal", NUMBER, FIELD(goal), 1, BENCH_GOAL_MAX, "N", "only this one (default: all)"},
 };
 /* clang-format on */
@@ -298,10 +298,10 @@ int bench_options_parse(const struct bench_command *command, int argc, char **ar
                                   .timeout_ms = 5000,
                                   .node = 1,
                                   .servers = 6,
-                                  .batch = 16,
+                                  .batch = 64,
                                   .record = 330,
                                   .answer = 40,
-                                  .rounds = 2,
+                                  .rounds = 1,
                                   .cell_ms = 200};
     make_long_options(longs);
     opterr = 0;
