@@ -22,6 +22,7 @@ add_executable(sherd_cli
   report.c
   scan.c
   session.c
+  spool.c
   status.c
   txn.c
   txn_file.c

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "client/cli/bar.h"
+#include "client/cli/spool.h"
 
 enum { PART_BYTES = 256 << 10, MIB_SHIFT = 20 };
 
@@ -117,24 +118,25 @@ static int read_parts(const struct cli *cli, struct sherd_download *download,
                       struct cli_range range, const char *path, FILE *file,
                       enum sherd_outcome *outcome)
 {
-    static char part[PART_BYTES];
+    struct cli_spool *spool = NULL;
     struct cli_bar bar;
     uint64_t done = 0;
-    size_t size = 1;
-    int rc = 0;
+    void *part;
+    int rc = cli_spool_open(file, &spool);
 
+    if (rc < 0) return cli_fail_errno(cli, rc);
     cli_bar_init(&bar, cli, "fetching, MiB", 0);
-    while (done < range.size) {
-        size_t want = range.size - done < sizeof(part) ? (size_t)(range.size - done) : sizeof(part);
+    while (done < range.size && (part = cli_spool_room(spool)) != NULL) {
+        uint64_t left = range.size - done;
+        size_t want = left < CLI_SPOOL_PART_BYTES ? (size_t)left : CLI_SPOOL_PART_BYTES, size = 0;
         rc = sherd_get_read(download, part, want, &size, outcome);
         if (rc < 0 || *outcome != SHERD_OK || size == 0) break;
-        if (fwrite(part, 1, size, file) != size) {
-            cli_bar_clear(&bar);
-            return fail_file(cli, "write", path);
-        }
+        cli_spool_put(spool, size);
         show(&bar, done += size, range.size);
     }
     cli_bar_clear(&bar);
+    errno = -cli_spool_close(spool);
+    if (errno != 0) return fail_file(cli, "write", path);
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 

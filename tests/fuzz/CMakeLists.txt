@@ -45,7 +45,7 @@ sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/conf.c ${PROJECT_SOURCE
 # system that world_names.h names end in cli_world.c, or in fuzz_conf.c; the library is cli_cluster.c.
 set(cli ${PROJECT_SOURCE_DIR}/client/cli)
 set(cli_sources ${cli}/bar.c ${cli}/cluster.c ${cli}/cluster_list.c ${cli}/files.c ${cli}/health.c ${cli}/import.c
-  ${cli}/json.c ${cli}/large.c ${cli}/layout.c ${cli}/local.c ${cli}/main.c ${cli}/ns.c ${cli}/options.c ${cli}/place.c
+  ${cli}/json.c ${cli}/large.c ${cli}/layout.c ${cli}/local.c ${cli}/main.c ${cli}/ns.c ${cli}/options.c ${cli}/place.c ${cli}/spool.c
   ${cli}/pump.c ${cli}/reads.c ${cli}/recover.c ${cli}/registry.c ${cli}/report.c ${cli}/scan.c
   ${cli}/session.c ${cli}/status.c ${cli}/txn.c ${cli}/txn_file.c ${cli}/undecided.c
   ${cli}/watch.c ${cli}/writes.c ${PROJECT_SOURCE_DIR}/client/conf.c
