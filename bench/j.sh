@@ -81,8 +81,8 @@ echo "what                                  figure           target  verdict    
 if [ "$only" != rebuild ]; then
     small_set=$(ceiling set --operations 100000 | value_of ops_s)
     small_get=$(ceiling get --operations 100000 | value_of ops_s)
-    large_set=$(ceiling set --record 256KiB --batch 1 --depth 16 --operations 2000 | value_of mb_s)
-    large_get=$(ceiling get --record 256KiB --batch 1 --depth 16 --operations 2000 | value_of mb_s)
+    large_set=$(ceiling set --record 256KiB --batch 4 --depth 16 --operations 2000 | value_of mb_s)
+    large_get=$(ceiling get --record 256KiB --batch 2 --depth 16 --operations 2000 | value_of mb_s)
     six_up
     load "1 KiB, depth 64: set" write ops_s /s 40000 "$small_set" --value 1KiB --depth 64 --records 200000
     load "1 KiB, depth 64: get" read ops_s /s 60000 "$small_get" --value 1KiB --depth 64 --records 200000
