@@ -31,11 +31,12 @@ for round in 0 1 2 3 4 5; do
     set=$(rate "$sherd" set film --file "$film/in" --dir "$dir") || exit 1
     get=$(rate "$sherd" get film --out "$film/out" --dir "$dir") || exit 1
     cmp "$film/in" "$film/out" || exit 1
+    rm "$film/out"
+    sets=$(of_bench load) gets=$(of_bench run -w read)
     # Not judged: the two halves of that. Small values are fetched into no file.
     copy=$(rate cp "$film/in" "$film/copy") || exit 1
     bare=$(rate "$sherd" get film --out /dev/null --dir "$dir") || exit 1
-    rm "$film/out" "$film/copy"
-    sets=$(of_bench load) gets=$(of_bench run -w read)
+    rm "$film/copy"
     echo "MB/s: set $set, of small ones $sets; get $get, of small ones $gets; into no file $bare, cp alone $copy"
     # A virtual machine gets its memory when it is first used: that is slow, and nobody's rate.
     [ "$round" -eq 0 ] || echo "$set $sets $get $gets" >>"$scratch/rates"
