@@ -40,12 +40,17 @@ bool sherd_op_is_cached(const struct sherd_operation *op)
 }
 
 /* 0 to 2^i ms, random (PROTOCOL 3.5). */
+uint64_t sherd_op_backoff_max_us(const struct sherd_operation *op)
+{
+    return (uint64_t)MS << (op->attempts < BACKOFF_SHIFT_MAX ? op->attempts : BACKOFF_SHIFT_MAX);
+}
+
 uint64_t sherd_op_backoff_us(struct sherd_turn *t)
 {
-    unsigned shift = t->op->attempts < BACKOFF_SHIFT_MAX ? t->op->attempts : BACKOFF_SHIFT_MAX;
+    uint64_t max_us = sherd_op_backoff_max_us(t->op);
 
     if (t->op->attempts < UINT8_MAX) t->op->attempts++;
-    return t->env->random % ((uint64_t)MS << shift) + 1;
+    return t->env->random % max_us + 1;
 }
 
 /* An epoch is being sealed, which takes some ms, or nodes are coming back: a millisecond, about,

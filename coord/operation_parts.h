@@ -45,6 +45,7 @@ void sherd_op_answer(struct sherd_turn *t, enum sherd_outcome outcome);
 void sherd_op_finish(struct sherd_turn *t, enum sherd_outcome outcome);
 void sherd_op_wait(struct sherd_turn *t, enum sherd_phase resume, uint64_t wait_us);
 uint64_t sherd_op_backoff_us(struct sherd_turn *t);
+uint64_t sherd_op_backoff_max_us(const struct sherd_operation *op); /* of the next one */
 void sherd_op_pause(struct sherd_turn *t, enum sherd_phase resume);
 void sherd_op_refresh(struct sherd_turn *t, enum sherd_phase resume, uint32_t who_knows);
 bool sherd_op_meets_loss(struct sherd_turn *t, enum sherd_phase resume);

@@ -3,6 +3,7 @@
 
 enum {
     ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */
+    ROOM_BYTES = 1 << 20,  /* ... and as long again for so much of the value, which is sent anew */
     LOCKED_WRITES_MAX = 3, /* a transaction is mostly gone before as many attempts */
     PROPOSE_PATIENCE_US = 500 * MS,
 };
@@ -95,6 +96,20 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_write_at(t, ballot, false);
 }
 
+static uint64_t room_backoffs(const struct sherd_operation *op)
+{
+    return sherd_meta_is_bare(&op->meta) ? 1 : 1 + op->meta.size / ROOM_BYTES;
+}
+
+/* Not until the time is up: the caller is to hear FULL, not that nodes are missing. */
+static bool may_wait_for_room(const struct sherd_turn *t)
+{
+    const struct sherd_operation *op = t->op;
+
+    return sherd_op_is_cached(op) && op->attempts < ROOM_ATTEMPTS &&
+           t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
+}
+
 static void on_write_dead(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -104,8 +119,7 @@ static void on_write_dead(struct sherd_turn *t)
     op->alive = false;
     op->bury = SHERD_BALLOT_ZERO;
     op->promise_write = false;
-    if (w->reason == SHERD_REASON_FULL &&
-        (op->attempts >= ROOM_ATTEMPTS || !sherd_op_is_cached(op))) {
+    if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
     } else if (w->reason == SHERD_REASON_BAD || w->reason == SHERD_REASON_DIFFERENT) {
         sherd_op_finish(t, SHERD_BAD_ARGUMENT);
@@ -122,7 +136,8 @@ static void on_write_dead(struct sherd_turn *t)
     } else {
         if (w->reason == SHERD_REASON_VERSION) op->must_finish = true;
         sherd_op_wait(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING,
-                      sherd_op_backoff_us(t));
+                      sherd_op_backoff_us(t) *
+                          (w->reason == SHERD_REASON_FULL ? room_backoffs(op) : 1));
     }
 }
 

@@ -258,6 +258,24 @@ static void attempts_are_counted_to_the_end(void **state)
     }
 }
 
+static void a_cache_that_stays_full_says_so_in_time(void **state)
+{
+    static const char *const words[] = {"F01", "B2", "t"};
+
+    (void)state;
+    script_begin(SHERD_GOAL_SET, 7);
+    script_happen("h");
+    script_happen("!");
+    script.op.abort_at_us = script.env.now_us + 3000;
+    script.env.random = 999;
+    for (size_t i = 0; script.op.phase != SHERD_PHASE_DONE; i++) {
+        script.at = script.trace;
+        script_happen(words[i % LEN(words)]);
+    }
+    assert_int_equal(script.op.outcome, SHERD_FULL);
+    assert_true(script.op.attempts > 0);
+}
+
 /* Else it would be accepted above the tombstone of who decided without it. */
 static void a_decision_record_expects_nothing_before_it(void **state)
 {
@@ -304,7 +322,7 @@ static void a_young_transaction_is_not_ended(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 4] = {0};
+    struct CMUnitTest tests[LEN(rows) + 5] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -315,5 +333,7 @@ int main(void)
         (struct CMUnitTest)cmocka_unit_test(a_decision_record_expects_nothing_before_it);
     tests[LEN(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(what_was_read_is_not_unread);
     tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(a_young_transaction_is_not_ended);
+    tests[LEN(rows) + 4] =
+        (struct CMUnitTest)cmocka_unit_test(a_cache_that_stays_full_says_so_in_time);
     return cmocka_run_group_tests_name("operation", tests, NULL, NULL);
 }
