@@ -66,6 +66,7 @@ struct sherd_block *sherd_blocks_get(struct sherd_blocks *b, size_t size)
 {
     struct sherd_block *block;
 
+    if (!b) return make(size);
     for (unsigned i = 0; i < SHERD_BLOCKS_MAX; i++) {
         block = b->kept[i];
         if (!block || block->capacity < size || block->capacity / LARGER_MAX > size ||

@@ -25,7 +25,7 @@ struct sherd_blocks {
 void sherd_blocks_fini(struct sherd_blocks *b);
 
 /* A block of at least `size` bytes that nobody else uses, held once for the caller; NULL: no
- * memory. */
+ * memory. With no pool it is not kept afterwards. */
 struct sherd_block *sherd_blocks_get(struct sherd_blocks *b, size_t size);
 uint8_t *sherd_block_data(struct sherd_block *block);
 void sherd_block_release(struct sherd_block *block); /* NULL is allowed */

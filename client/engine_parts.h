@@ -60,6 +60,7 @@ struct sherd_run {
 
     uint16_t asked_round;
     uint8_t asked[SHERD_SLOTS_MAX]; /* requests of this round on the way, by slot */
+    uint64_t ping_before;           /* the last PING, to whichever node, before its last request */
     uint64_t asked_polled_us; /* when the round began, in the time in which its owner polled */
     uint32_t first_silent;    /* slots of its first question that have not answered */
 
@@ -155,6 +156,7 @@ void sherd_runs_start_waiting(struct sherd_engine *e);
 void sherd_runs_expire_waiting(struct sherd_engine *e);
 void sherd_run_release(struct sherd_engine *e, struct sherd_run *run);
 void sherd_run_expire_follower(struct sherd_engine *e, struct sherd_run *run);
+void sherd_run_drop_decoded(struct sherd_run *run);
 void sherd_runs_fini(struct sherd_engine *e);
 
 /* engine_step.c */

@@ -67,15 +67,21 @@ static struct sherd_run *take_run(struct sherd_engine *e)
     return run;
 }
 
+void sherd_run_drop_decoded(struct sherd_run *run)
+{
+    free(run->decoded);
+    free(run->packed);
+    run->decoded = run->packed = NULL;
+}
+
 static void drop_bytes(struct sherd_run *run)
 {
     sherd_pieces_reset(&run->pieces);
     sherd_shards_reset(&run->fresh);
     sherd_shards_reset(&run->old);
-    free(run->decoded);
+    sherd_run_drop_decoded(run);
     free(run->made);
-    free(run->packed);
-    run->decoded = run->made = run->packed = NULL;
+    run->made = NULL;
 }
 
 void sherd_runs_fini(struct sherd_engine *e)

@@ -191,6 +191,21 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
     }
 }
 
+/* Nodes answer in order. With a newer map there may be others to ask. */
+static uint32_t slots_behind(const struct sherd_engine *e, const struct sherd_run *run)
+{
+    const struct sherd_partition *p = run->op.partition;
+    uint32_t slots = 0;
+
+    if (run->op.map != e->map->map) return 0;
+    for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
+        if (peer && peer->ponged_id <= run->ping_before) slots |= sherd_slot(slot);
+    }
+    return slots;
+}
+
 /* ---- effects ---- */
 
 /* Queues one request of a SEND. False: it did not get as far as a batch. */
@@ -200,13 +215,15 @@ static bool send_to(struct sherd_engine *e, struct sherd_run *run,
     const struct sherd_operation *op = &run->op;
     struct sherd_peer *peer = sherd_peers_of(&e->peers, op->partition->node[slot]);
     struct sherd_request r;
-    bool framed = false;
+    bool is_old = op->shards_are_old || effect->message == SHERD_INSERT, framed = false;
     zmq_msg_t frame;
 
     if (!peer || peer->state != SHERD_PEER_READY) return false;
     sherd_operation_request(op, effect, slot, &r);
+    /* A store in this process would keep the frame, and with it the block of all shards. */
     if (sherd_operation_has_shard(op, effect->message))
-        framed = sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, slot, &r, &frame);
+        framed = sherd_shards_fill(is_old ? &run->old : &run->fresh, slot, &r,
+                                   peer->node == e->self_node ? NULL : &frame);
     if (sherd_peer_add(&e->peers, peer, &r, framed ? &frame : NULL) < 0) {
         if (framed) zmq_msg_close(&frame);
         return false;
@@ -225,13 +242,16 @@ static void send(struct sherd_engine *e, struct sherd_run *run, const struct she
         run->asked_polled_us = e->peers.polled_us;
         run->first_silent = slots;
         /* The machine counts what this round brings, so what an earlier one brought is not used. */
-        if (effect->message == SHERD_READ || effect->message == SHERD_PROMISE)
+        if (effect->message == SHERD_READ || effect->message == SHERD_PROMISE) {
             sherd_pieces_reset(&run->pieces);
+            sherd_shards_reset(&run->old);
+        }
     }
     for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         if (!send_to(e, run, effect, slot)) unsent |= sherd_slot(slot);
     }
+    run->ping_before = e->peers.next_ping_id;
     if (unsent != 0 && !effect->quiet) sherd_inbox_slots(e, run, unsent, 0);
 }
 
@@ -291,7 +311,10 @@ static void on_encode_old(struct sherd_engine *e, struct sherd_run *run)
     value.data = run->decoded;
     if (run->op.found.flags & SHERD_META_PACKED)
         value = (struct sherd_bytes){run->packed, run->packed_size}; /* the same shards again */
-    if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(e, run), &e->blocks, value);
+    /* Servers do this, beside a full store: each form of the value goes as soon as it can. */
+    if (rc == 0 && sherd_goal_is_upkeep(run->op.goal)) sherd_pieces_reset(&run->pieces);
+    if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(e, run), NULL, value);
+    if (run->old.block) sherd_run_drop_decoded(run); /* small shards are views of it */
     if (rc == 0)
         follow(e, run, SHERD_EVENT_ENCODED, SHERD_OK);
     else if (rc == -ENOMEM)
@@ -484,6 +507,7 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
     struct sherd_effects effects;
 
     look_at_nodes(e, &run->op, &env);
+    if (was_reading && event->kind == SHERD_EVENT_TIMER) env.behind = slots_behind(e, run);
     if (is_watched) writer = run->op.writer;
     sherd_operation_step(&run->op, &env, event, &effects);
     if (is_watched) note_acks(&writer, &run->op.writer);

@@ -216,6 +216,7 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
         const struct sherd_ping *ping = &p->pings[(p->ping_first + i) % SHERD_PINGS_MAX];
         if (ping->id != a->id) continue;
         p->answered_bytes = ping->bytes;
+        p->ponged_id = ping->id & ~SHERD_ID_PING;
         note_round_trip(p, ps->polled_us - ping->polled_us);
         if (ps->polled_us - ping->polled_us <= ps->straggler_us) p->straggling = false;
         p->ping_first = (p->ping_first + i + 1) % SHERD_PINGS_MAX;

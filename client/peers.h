@@ -54,6 +54,7 @@ struct sherd_peer {
     } pings[SHERD_PINGS_MAX]; /* on the way, a ring */
     unsigned ping_first, ping_count;
     uint64_t pinged_us, pinged_bytes;
+    uint64_t ponged_id; /* of the last PING that was answered */
     uint64_t sent_bytes, answered_bytes;
     bool is_ours;          /* has shown a map of this cluster, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */

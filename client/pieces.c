@@ -172,6 +172,7 @@ void sherd_shards_reset(struct sherd_shards *s)
 {
     sherd_block_release(s->block);
     s->block = NULL;
+    s->data[0] = NULL;
     if (s->capacity > BYTES_KEPT) {
         free(s->buffer);
         s->buffer = NULL;
@@ -247,7 +248,8 @@ int sherd_shards_encode(struct sherd_shards *s, const struct sherd_ecc *ecc,
 bool sherd_shards_fill(const struct sherd_shards *s, uint8_t slot, struct sherd_request *r,
                        zmq_msg_t *frame)
 {
+    if (!s->data[0]) return false; /* none were made: of a value that has expired */
     r->crc = s->crc[slot];
     r->shard = (struct sherd_bytes){s->data[slot], s->size};
-    return s->block && sherd_block_frame(s->block, s->data[slot], s->size, frame) == 0;
+    return frame && s->block && sherd_block_frame(s->block, s->data[slot], s->size, frame) == 0;
 }

@@ -74,12 +74,12 @@ struct sherd_shards {
 };
 
 /* Cuts a value. A small value's data shards point into it: it must stay as long as they are used.
- * 0 or -ENOMEM. */
+ * `blocks` may be NULL. 0 or -ENOMEM. */
 int sherd_shards_encode(struct sherd_shards *s, const struct sherd_ecc *ecc,
                         struct sherd_blocks *blocks, struct sherd_bytes value);
 
 /* Fills in crc and shard of a request to `slot`. True: *frame is the shard's own frame, to be moved
- * from. False: the shard is to be copied. */
+ * from. False, as always when `frame` is NULL: the shard is to be copied. */
 bool sherd_shards_fill(const struct sherd_shards *s, uint8_t slot, struct sherd_request *r,
                        zmq_msg_t *frame);
 void sherd_shards_reset(struct sherd_shards *s);

@@ -8,10 +8,10 @@
 #include "coord/wire.h"
 
 enum {
-    SHERD_INCOMING_FRAMES_MAX = 4096,  /* of one message; a longer one is thrown away */
-    SHERD_BATCH_BYTES_MAX = 256 << 10, /* of frame 0: beyond it a batch is full */
-    SHERD_BATCH_RECORDS_MAX = 512,     /* an answer may have several frames for each */
-    SHERD_BATCH_FRAME_BYTES_MAX = 8 << 20,
+    SHERD_INCOMING_FRAMES_MAX = 4096,      /* of one message; a longer one is thrown away */
+    SHERD_BATCH_BYTES_MAX = 256 << 10,     /* of frame 0: beyond it a batch is full */
+    SHERD_BATCH_RECORDS_MAX = 512,         /* an answer may have several frames for each */
+    SHERD_BATCH_FRAME_BYTES_MAX = 1 << 20, /* nodes count what waits for them in messages */
 };
 
 /* One message as received. Zero it before first use; it is received into again and again, and keeps

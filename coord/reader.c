@@ -31,6 +31,11 @@ static void ask(struct sherd_reader *r, uint32_t slots, uint32_t shards, struct 
     sherd_effects_send(out, SHERD_READ, slots, shards & slots);
 }
 
+static void give_up_later(struct sherd_reader *r, const struct sherd_env *env)
+{
+    r->give_up_us = env->now_us + (r->ask_all ? ALL_PATIENCE_US : GIVE_UP_US);
+}
+
 static void hedge_later(struct sherd_reader *r, const struct sherd_env *env)
 {
     r->due_us = env->now_us + env->hedge_us;
@@ -54,7 +59,7 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     r->verdict = SHERD_READER_RUNNING;
     r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = 0;
     sherd_answers_reset(&r->answers);
-    r->give_up_us = env->now_us + (r->ask_all ? ALL_PATIENCE_US : GIVE_UP_US);
+    give_up_later(r, env);
     hedge_later(r, env);
     ask(r, shards | others, shards, out);
 }
@@ -177,12 +182,22 @@ void sherd_reader_gone(struct sherd_reader *r, uint32_t slots, const struct sher
     look(r, env, out);
 }
 
+/* Nothing is lost, and nobody else could answer: a new round would wait behind this one, throw
+ * its answers away, and so would each after it (congestion collapse, RFC 896). */
+static bool is_only_delayed(const struct sherd_reader *r, const struct sherd_env *env)
+{
+    uint32_t silent = r->asked & ~r->answered & ~r->failed;
+
+    return is_quorum_coming(r) && (silent & ~env->behind) == 0 && (r->failed & env->reachable) == 0;
+}
+
 void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
                         struct sherd_effects *out)
 {
     uint32_t more;
 
     if (r->verdict != SHERD_READER_RUNNING || env->now_us < r->due_us) return;
+    if (env->now_us >= r->give_up_us && is_only_delayed(r, env)) give_up_later(r, env);
     sherd_choose(r->partition, &r->answers, env->wall_ms, &r->choice);
     if (env->now_us >= r->give_up_us ||
         (r->choice.verdict == SHERD_CHOICE_POSSIBLE && (holders(r) & ~r->asked) == 0)) {

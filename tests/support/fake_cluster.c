@@ -418,7 +418,7 @@ static bool is_asleep(struct fake_node *n, int mode)
 {
     uint64_t now_ms = wall_ms();
 
-    if (mode != FAKE_SLOW) return false;
+    if (mode != FAKE_SLOW) return mode == FAKE_PAUSED;
     if (now_ms < n->asleep_until_ms) return true;
     n->asleep_until_ms = now_ms + SLOW_MS;
     return false;

@@ -16,6 +16,7 @@ enum fake_mode {
     FAKE_DOWN,      /* its socket is closed; what it knew is forgotten */
     FAKE_SILENT,    /* takes everything, answers nothing */
     FAKE_SLOW,      /* looks at its messages only ten times a second */
+    FAKE_PAUSED,    /* does not look at them at all */
     FAKE_BROKEN,    /* a bit of every shard it sends is wrong */
     FAKE_GARBAGE,   /* sends malformed messages before each answer */
     FAKE_FORGETFUL, /* refuses every second message of a session: STALE(SESSION) */

@@ -104,6 +104,38 @@ static void test_no_quorum(void **state)
     check_value(f, "k", TEXT("old"));
 }
 
+static void set_modes(struct fixture *f, enum fake_mode mode)
+{
+    for (unsigned i = 0; i < f->cluster->n; i++)
+        atomic_store(&f->cluster->modes[i], (int)mode);
+}
+
+/* A get that finds all nodes so for longer than three of its rounds. Returns how often the first
+ * node was asked. */
+static int get_through(struct fixture *f, enum fake_mode mode)
+{
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("none"), .timeout_ms = 10000};
+    int before;
+
+    run(f, &op);
+    set_modes(f, mode);
+    usleep(50000); /* until the nodes' thread has seen that */
+    before = atomic_load(&f->cluster->requests[0]);
+    assert_int_equal(sherd_submit(f->client, &op), 0);
+    for (uint64_t end_us = sherd_clock_now_us() + 1700000; sherd_clock_now_us() < end_us;)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    set_modes(f, FAKE_GOOD);
+    assert_int_equal(sherd_client_wait(f->client, &op), 0);
+    assert_int_equal(op.outcome, SHERD_NOT_FOUND);
+    return atomic_load(&f->cluster->requests[0]) - before;
+}
+
+static void test_what_is_lost_is_asked_again_but_not_what_is_late(void **state)
+{
+    assert_in_range(get_through(*state, FAKE_PAUSED), 0, 2); /* one may be the get's before it */
+    get_through(*state, FAKE_SILENT);
+}
+
 /* A silent node costs the first write the straggler's time, later ones nothing. */
 static void test_silent_node(void **state)
 {
@@ -237,8 +269,7 @@ static void test_full_nodes(void **state)
 {
     struct fixture *f = *state;
 
-    for (unsigned i = 0; i < f->cluster->n; i++)
-        atomic_store(&f->cluster->modes[i], FAKE_FULL);
+    set_modes(f, FAKE_FULL);
     assert_int_equal(set(f, "k", TEXT("value")), SHERD_FULL);
 }
 
@@ -501,6 +532,7 @@ int main(void)
         ON_CLUSTER(test_no_quorum),
         ON_CLUSTER(test_silent_node),
         ON_CLUSTER(test_slow_node),
+        ON_CLUSTER(test_what_is_lost_is_asked_again_but_not_what_is_late),
         ON_CLUSTER(test_pauses_make_nobody_slow),
         ON_CLUSTER(test_who_polls_seldom_forgives),
         ON_CLUSTER(test_a_lost_ping_is_not_the_last),

@@ -216,6 +216,21 @@ static void test_limit(void **state)
     tear_down(&f);
 }
 
+/* An expired value is handed on with nothing encoded: not with what an earlier one has left. */
+static void test_no_shards_after_a_reset(void **state)
+{
+    const struct row row = {"", 4, 2, 8};
+    struct sherd_request r = {0};
+    struct fixture f;
+
+    (void)state;
+    set_up(&f, &row);
+    sherd_shards_reset(&f.shards);
+    assert_false(sherd_shards_fill(&f.shards, 1, &r, NULL));
+    assert_null(r.shard.data);
+    tear_down(&f);
+}
+
 /* A block in flight is not handed out again; once its frames are sent, it is. */
 static void test_blocks(void **state)
 {
@@ -241,13 +256,15 @@ static void test_blocks(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 5] = {
-        cmocka_unit_test(test_broken_entries), cmocka_unit_test(test_mixed_values),
-        cmocka_unit_test(test_first_piece_stays), cmocka_unit_test(test_limit),
-        cmocka_unit_test(test_blocks)};
+    struct CMUnitTest tests[LEN(rows) + 6] = {cmocka_unit_test(test_broken_entries),
+                                              cmocka_unit_test(test_mixed_values),
+                                              cmocka_unit_test(test_first_piece_stays),
+                                              cmocka_unit_test(test_limit),
+                                              cmocka_unit_test(test_blocks),
+                                              cmocka_unit_test(test_no_shards_after_a_reset)};
 
     for (size_t i = 0; i < LEN(rows); i++)
-        tests[i + 5] = (struct CMUnitTest){.name = rows[i].name,
+        tests[i + 6] = (struct CMUnitTest){.name = rows[i].name,
                                            .test_func = run_row,
                                            .initial_state = (void *)(uintptr_t)&rows[i]};
     return cmocka_run_group_tests_name("pieces", tests, NULL, NULL);

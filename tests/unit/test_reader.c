@@ -22,6 +22,7 @@ enum { VALUE = 1, ALL = 2 };
 
 #define SLOW(slots)     ((slots) << 8)
 #define FAVOURED(slots) ((slots) << 16)
+#define BEHIND(slots)   ((slots) << 24)
 
 /* clang-format off */
 static const struct row {
@@ -69,6 +70,9 @@ static const struct row {
     {"possible, and one stays silent",    1, 3, VALUE, 7,  "R0=5 R1=- t", "0~1 - 2 -", "possible 5"},
     {"too few answer: read again",        1, 3, VALUE, 7,  "R0=5 g12", "0~1 - 2", "again"},
     {"nobody answers: read again",        1, 3, VALUE, 7,  "t z", "0~1 2 -", "again"},
+    {"... not if it is only late",        1, 3, VALUE | BEHIND(7), 7, "t z z R01=5c", "0~1 2 - - -", "complete 5"},
+    {"... but if one answer was lost",    1, 3, VALUE | BEHIND(3), 7, "t z", "0~1 2 -", "again"},
+    {"... or if who was gone is back",    1, 3, VALUE | BEHIND(7), 7, "g0 z", "0~1 2 -", "again"},
     {"a newer write is in flight",        2, 4, VALUE, 15, "R0=5c R1=6c R2=6cx R3=6cx", "01 - 23 - -", "possible 6"},
     {"all: not before the last",          1, 3, VALUE | ALL, 7, "R01=5c R2=-", "0~12 - -", "complete 5"},
     {"metadata of enough: ask for shards", 2, 4, VALUE, 15, "R0=5c R1=5cm R1=5c", "01 - 1 -", "complete 5"},
@@ -168,7 +172,8 @@ static void start(const struct row *row, uint32_t hedge_us)
     partition.open[0] = (struct sherd_epoch){.epoch = 1, .voters = partition.voters};
     env = (struct sherd_env){.reachable = row->reachable,
                              .slow = row->flags >> 8 & 255,
-                             .favoured = row->flags >> 16,
+                             .favoured = row->flags >> 16 & 255,
+                             .behind = row->flags >> 24,
                              .hedge_us = hedge_us,
                              .now_us = 1};
     memset(&r, 0, sizeof(r));
