@@ -33,6 +33,7 @@ add_library(sherd_server_core STATIC
   stats.c
   store_cell.c
   store_chain.c
+  store_slabs.c
   store_lmdb.c
   store_lmdb_check.c
   store_lmdb_clean.c

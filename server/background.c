@@ -91,6 +91,7 @@ static uint32_t run_turn(struct sherd_background *b)
     t->now_ms = sherd_clock_now_us() / 1000;
     t->wall_ms = sherd_clock_wall_ms_now();
     note_absence(b);
+    sherd_jobs_turn(&b->jobs, t->now_ms, t->progress);
     changed = sherd_sealed_turn(&b->sealed, t);
     if (changed)
         log_info("map %llu, live %llu", (unsigned long long)b->sealed.report.map_version,
@@ -168,10 +169,12 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     sherd_compare_init(&b->compare, conf->scrub_rate_bytes != 0);
     rc = open_engine(b, zmq_context);
-    if (rc == 0) rc = sherd_recovery_new(conf->recovery_rate_bytes, &b->recovery);
+    if (rc == 0)
+        rc = sherd_recovery_new(conf->recovery_rate_bytes, life->spare_bytes, &b->recovery);
     if (rc == 0) rc = sherd_sweep_new(&b->sweep);
     if (rc == 0) {
         b->jobs.engine = b->turn.engine;
+        b->jobs.spare_bytes = life->spare_bytes;
         b->turn.jobs = &b->jobs;
         b->turn.progress = progress;
         b->turn.self = (uint16_t)conf->self;

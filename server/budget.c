@@ -3,18 +3,25 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "server/service_parts.h"
 
 enum {
-    OTHER_BYTES_MIN = 28 << 20,  /* what a server takes beside records once it evicts and repairs */
-    OTHER_BYTES_SHARE = 2,       /* records have at least half of what was given */
-    DEFAULT_SHARE = 4,           /* three quarters of what there is */
-    TRIM_BEFORE_BYTES = 8 << 20, /* so far below the budget trimming begins */
+    OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
+    OTHER_SHARDS = 8,           /* ... and so many large ones, on their way in or being repaired */
+    SHARDS_SHARE = 4,           /* of the room for records, at most, for those */
+    DEFAULT_SHARE = 4,          /* three quarters of what there is */
+    TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
     TRIM_SHARE = 64, /* of the budget: the process grows by so much before it is trimmed again */
-    UNDECIDED_SHARE = 32, /* of the budget, at most, for that queue */
-    QUEUE_SHARE = 128,    /* ... and for each of the others */
+    UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */
+    QUEUE_SHARE = 128,          /* ... and for each of the others */
+    SPARE_SHARE = 32,           /* of the budget: a third of what it may be passed by */
+    BYTES_A_MESSAGE = 64 << 20, /* of the budget, for each that may wait on a connection */
+    LATELY_MS = 10000,
+    KEPT_SHARE = 32, /* of the budget: free at the end of a heap, and not given back */
+    KEPT_BYTES_MAX = 64 << 20,
     QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
 };
@@ -70,11 +77,23 @@ static size_t items_within(uint64_t bytes, size_t most)
     return most;
 }
 
+/* Shards come and go in all sizes: keep freed memory instead of giving every large block back to
+ * the kernel and faulting it in again. */
+static void tune_allocator(uint64_t budget)
+{
+    mallopt(M_MMAP_THRESHOLD, KEPT_BYTES_MAX);
+    mallopt(M_TRIM_THRESHOLD, (int)MIN(budget / KEPT_SHARE, KEPT_BYTES_MAX));
+    mallopt(M_ARENA_MAX, 1); /* else what slabs leave is of no use for frames, nor trimmed */
+}
+
 /* Queues grow just when memory is short. What does not fit in one is found again, more slowly. */
 void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
 {
     if (bytes == 0) bytes = default_memory();
-    s->pressure.budget = bytes;
+    s->budget.bytes = bytes;
+    s->budget.spare = bytes / SPARE_SHARE;
+    s->budget.messages_max = (int)MIN(bytes / BYTES_A_MESSAGE + 1, SHERD_TURN_MESSAGES_MAX);
+    tune_allocator(bytes);
     s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);
     s->repair.count_max = items_within(bytes / QUEUE_SHARE, SHERD_REPAIR_QUEUE_MAX);
     s->dead.count_max = s->chunks.count_max = s->victims.count_max = s->sheds.count_max =
@@ -91,39 +110,75 @@ static uint64_t resident_bytes(void)
     return fields == 2 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
 }
 
+static bool is_tight(const struct sherd_budget *b, uint64_t resident)
+{
+    return resident + TIGHT_BYTES >= b->bytes;
+}
+
 /* What small values have left is of no use for larger ones, which take new memory: near the budget,
  * free pages go back to the kernel. That looks at every free piece, so it is rare. Returns what is
  * resident then. */
-static uint64_t trim(struct sherd_pressure *p, uint64_t resident)
+static uint64_t trim(struct sherd_budget *b, uint64_t resident)
 {
-    if (resident + TRIM_BEFORE_BYTES < p->budget || resident < p->trimmed + p->budget / TRIM_SHARE)
-        return resident;
+    b->trimmed = MIN(b->trimmed, resident);
+    if (!is_tight(b, resident) || resident < b->trimmed + b->bytes / TRIM_SHARE) return resident;
     malloc_trim(0);
-    p->trimmed = resident_bytes();
-    return p->trimmed;
+    b->peak = 0;
+    b->trimmed = resident_bytes();
+    return b->trimmed;
 }
 
-/* `max_memory` is for the whole process: the map, buffers and what the allocator cannot use again
- * leave the records less. What records once had stays with the process, for others that come. */
+/* What the process takes beside records, where that matters. What records once had stays with it,
+ * for others that come. */
+static uint64_t other_bytes(struct sherd_service *s)
+{
+    struct sherd_budget *b = &s->budget;
+    uint64_t resident = trim(b, resident_bytes());
+    struct sherd_store_stats stats;
+
+    s->store->ops->stats(s->store, &stats);
+    b->peak = MAX(b->peak, stats.bytes);
+    atomic_store(&s->progress->is_tight, is_tight(b, resident));
+    return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
+}
+
+/* `max_memory` is for the whole process, of which records have half at least. The rest is kept free
+ * in advance: when it is needed, records cannot go fast enough. What it takes beyond that is
+ * withheld from new values alone, as what a node once had must always fit again. */
+static void limit_store(struct sherd_service *s)
+{
+    const struct sherd_budget *b = &s->budget;
+    uint64_t other = other_bytes(s), half = b->bytes / 2;
+    uint64_t most = b->bytes - MIN(OTHER_BYTES_MIN, half);
+    uint64_t left = MIN(b->bytes - MIN(other, half), most);
+
+    left -= MIN(OTHER_SHARDS * b->lately_shard, left / SHARDS_SHARE);
+    s->store->ops->limit(s->store, most, most - left);
+}
+
 void sherd_service_fit_budget(struct sherd_service *s)
 {
-    const struct sherd_store_ops *ops = s->store->ops;
-    struct sherd_store_stats stats;
-    uint64_t resident = 0, other = 0, left = 0, held = 0;
+    struct sherd_budget *b = &s->budget;
+    uint64_t traffic = s->bytes_in + s->bytes_out;
 
-    if (!ops->limit) return;
-    ops->stats(s->store, &stats);
-    resident = trim(&s->pressure, resident_bytes());
-    if (stats.bytes > s->pressure.peak) s->pressure.peak = stats.bytes;
-    if (resident > s->pressure.peak) other = resident - s->pressure.peak;
-    /* Kept free in advance: when it is needed, records cannot go fast enough. It also gives equal
-     * nodes equal room, where else one would refuse what all others take. */
-    if (other < OTHER_BYTES_MIN) other = OTHER_BYTES_MIN;
-    if (other > s->pressure.budget / OTHER_BYTES_SHARE)
-        other = s->pressure.budget / OTHER_BYTES_SHARE;
-    left = s->pressure.budget - other;
-    /* Below what there is, not even deletes would find room, and so it would stay. But what deletes
-     * have taken beyond the limit does not raise it. */
-    held = stats.bytes < stats.bytes_max ? stats.bytes : stats.bytes_max;
-    ops->limit(s->store, left > held ? left : held);
+    if (s->now_ms < b->due_ms && traffic < b->due_traffic) return;
+    b->due_ms = s->now_ms + SHERD_TICK_MS;
+    b->due_traffic = traffic + b->bytes / TRIM_SHARE;
+    if (s->now_ms >= b->lately_until_ms) {
+        atomic_store(&s->progress->lately_size, 0);
+        b->lately_shard = 0;
+    }
+    if (s->store->ops->limit) limit_store(s);
+}
+
+void sherd_service_note_size(struct sherd_service *s, const struct sherd_request *r)
+{
+    uint32_t size = MIN(r->meta.size, SHERD_VALUE_BYTES_MAX);
+    struct sherd_budget *b = &s->budget;
+
+    if (size > atomic_load(&s->progress->lately_size))
+        atomic_store(&s->progress->lately_size, size);
+    if (r->shard.size < b->lately_shard) return;
+    b->lately_shard = MIN(r->shard.size, SHERD_VALUE_BYTES_MAX);
+    b->lately_until_ms = s->now_ms + LATELY_MS;
 }

@@ -5,17 +5,20 @@
 #include <string.h>
 
 #include "client/compute.h"
+#include "coord/assert.h"
 
 enum {
     JOB_TIMEOUT_MS = 3000,
     PACE_MS = 250,
-    COPIES = 4, /* of a value in one job, about: the shards that came, itself, its new shards */
+    COPIES = 4, /* of a value in one job, about: itself, and its shards */
 };
 
 struct sherd_job {
     struct sherd_op op;
     struct sherd_jobs *jobs;
     struct sherd_job *next, **link; /* link: what points at this one */
+    struct sherd_job *next_waiting;
+    uint32_t value_size;
     sherd_job_done *done;
     void *context;
     struct sherd_pace_share share;
@@ -47,15 +50,14 @@ static void on_done(struct sherd_op *op)
     free(job);
 }
 
-static int start(struct sherd_jobs *jobs, const struct sherd_op *op, uint32_t value_size,
-                 sherd_job_done *done, void *context)
+static int make(struct sherd_jobs *jobs, const struct sherd_op *op, sherd_job_done *done,
+                void *context, struct sherd_job **out)
 {
     struct sherd_bytes key = op->key;
 
     if (key.size == 0 || key.size > SHERD_KEY_BYTES_MAX) return -EINVAL;
 
     struct sherd_job *job = calloc(1, sizeof(*job) + key.size);
-    int rc;
 
     if (!job) return -ENOMEM;
     memcpy(job->key, key.data, key.size);
@@ -67,26 +69,54 @@ static int start(struct sherd_jobs *jobs, const struct sherd_op *op, uint32_t va
     job->op.timeout_ms = JOB_TIMEOUT_MS;
     job->op.done = on_done;
     job->op.context = job;
-    job->share = sherd_pace_take(&jobs->pace, (uint64_t)COPIES * value_size);
     link_job(jobs, job);
-    rc = sherd_engine_submit(jobs->engine, &job->op);
-    if (rc < 0) {
-        unlink_job(job);
-        free(job);
-    }
-    return rc;
+    *out = job;
+    return 0;
 }
 
-bool sherd_jobs_have_room(struct sherd_jobs *jobs, uint64_t now_ms)
+static void submit(struct sherd_job *job)
 {
-    sherd_pace_advance(&jobs->pace, now_ms / PACE_MS);
-    return !sherd_pace_is_full(&jobs->pace);
+    int rc = sherd_engine_submit(job->jobs->engine, &job->op);
+
+    SHERD_ASSERT(rc == 0); /* only its key could be wrong, and make() has looked at that */
+}
+
+static void start_waiting(struct sherd_jobs *jobs)
+{
+    while (jobs->first_waiting &&
+           sherd_pace_bytes(&jobs->pace) < SHERD_PACE_BYTES + jobs->spare_bytes) {
+        struct sherd_job *job = jobs->first_waiting;
+        uint64_t size = job->value_size > jobs->lately_size ? job->value_size : jobs->lately_size;
+
+        jobs->first_waiting = job->next_waiting;
+        job->share = sherd_pace_take(&jobs->pace, COPIES * size);
+        submit(job);
+    }
+}
+
+void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms,
+                     const struct sherd_progress *progress)
+{
+    jobs->lately_size = atomic_load(&progress->lately_size);
+    if (!atomic_load(&progress->is_tight)) sherd_pace_advance(&jobs->pace, now_ms / PACE_MS);
+    start_waiting(jobs);
 }
 
 int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                      uint32_t value_size, sherd_job_done *done, void *context)
 {
-    return start(jobs, &(struct sherd_op){.kind = kind, .key = key}, value_size, done, context);
+    struct sherd_job *job = NULL;
+    int rc = make(jobs, &(struct sherd_op){.kind = kind, .key = key}, done, context, &job);
+
+    if (rc < 0) return rc;
+    job->value_size = value_size;
+    if (jobs->first_waiting)
+        jobs->last_waiting->next_waiting = job;
+    else
+        jobs->first_waiting = job;
+    jobs->last_waiting = job;
+    start_waiting(jobs);
+    return 0;
 }
 
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
@@ -97,8 +127,11 @@ int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct
                                 .use_expect = true,
                                 .ack_quorum = true,
                                 .expect = sherd_version_of(version)};
+    struct sherd_job *job = NULL;
+    int rc = make(jobs, &op, done, context, &job);
 
-    return start(jobs, &op, 0, done, context);
+    if (rc == 0) submit(job);
+    return rc;
 }
 
 void sherd_jobs_fini(struct sherd_jobs *jobs)
@@ -107,5 +140,5 @@ void sherd_jobs_fini(struct sherd_jobs *jobs)
         next = job->next;
         free(job);
     }
-    jobs->first = NULL;
+    jobs->first = jobs->first_waiting = NULL;
 }

@@ -1,27 +1,33 @@
 /* jobs.h - operations that the background thread runs on keys: FINISH, REPAIR, REMOVE and SHED.
  *
- * Each owns a copy of its key. Whoever starts jobs bounds how many of them it has running, and
- * asks sherd_jobs_have_room() before one that reads a value. */
+ * Each owns a copy of its key. Whoever starts jobs bounds how many of them it has. Those that read
+ * a value wait here, first come first served, while others have too many bytes at hand; one that is
+ * stuck does not count for long, unless memory is tight. */
 #ifndef SHERD_SERVER_JOBS_H
 #define SHERD_SERVER_JOBS_H
 
 #include "client/engine.h"
 #include "client/pace.h"
+#include "server/progress.h"
 
 struct sherd_job;
 
+/* Zero it before first use, but for the engine. */
 struct sherd_jobs {
     struct sherd_engine *engine;
-    struct sherd_job *first; /* running */
+    uint64_t spare_bytes;    /* that jobs may have at hand beyond those of pace.h */
+    struct sherd_job *first; /* of all */
+    struct sherd_job *first_waiting, *last_waiting;
     struct sherd_pace pace;
+    uint32_t lately_size; /* progress.h; any key may have such a value by now */
 };
 
 /* `key` lives until this returns. May start jobs. */
 typedef void sherd_job_done(void *context, struct sherd_bytes key, enum sherd_outcome outcome);
 
-/* Whether the values that jobs have at hand leave memory for another. Those that are stuck do not
- * count for long. */
-bool sherd_jobs_have_room(struct sherd_jobs *jobs, uint64_t now_ms);
+/* Starts what has waited, if there is room now. */
+void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms,
+                     const struct sherd_progress *progress);
 
 /* The larger of `size` and what a job would read of this value. */
 static inline uint32_t sherd_jobs_larger(uint32_t size, const struct sherd_meta *meta)

@@ -277,7 +277,7 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
 {
     char endpoint[64];
     uint64_t unique;
-    int rc = sherd_router_bind(zmq_context, k->conf->keeper, &k->socket);
+    int rc = sherd_router_bind(zmq_context, k->conf->keeper, 0, &k->socket);
 
     if (rc < 0) {
         log_error("keeper: %s: %s", k->conf->keeper, zmq_strerror(-rc));

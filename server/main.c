@@ -3,7 +3,6 @@
 #include <bsd/string.h>
 #include <errno.h>
 #include <getopt.h>
-#include <malloc.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,7 +17,7 @@
 #include "server/keeper.h"
 #include "server/service.h"
 
-enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6, FRAME_THRESHOLD = 64 << 20 };
+enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6 };
 
 static atomic_bool stop; /* lock-free: a signal handler may set it */
 
@@ -89,15 +88,6 @@ static void catch_signals(void)
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
-}
-
-/* Shards come and go in all sizes: keep freed memory instead of giving every large block back to
- * the kernel and faulting it in again. */
-static void tune_allocator(void)
-{
-    mallopt(M_MMAP_THRESHOLD, FRAME_THRESHOLD);
-    mallopt(M_TRIM_THRESHOLD, FRAME_THRESHOLD);
-    mallopt(M_ARENA_MAX, 2);
 }
 
 /* Runs the node's threads until a signal; 0 or negative errno. */
@@ -183,7 +173,6 @@ int main(int argc, char **argv)
         return 0;
     }
     log_init("sherd-server", (int)conf.log_level);
-    tune_allocator();
     catch_signals();
     zmq_context = zmq_ctx_new();
     if (!zmq_context) log_error("no memory left");

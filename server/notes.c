@@ -107,7 +107,7 @@ int sherd_service_open_store(struct sherd_service *s)
     int rc;
 
     sherd_service_set_budget(s, in_memory ? conf->max_memory_bytes : 0);
-    if (in_memory) return sherd_store_memory_open(s->pressure.budget, &s->store);
+    if (in_memory) return sherd_store_memory_open(s->budget.bytes, &s->store);
     rc = open_lmdb(s);
     if (rc < 0) return rc;
     s->kept = rc == 0;

@@ -277,19 +277,11 @@ static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
         repair(pass);
 }
 
-/* A rebuild rarely needs to, and does not wait for the repairs of others. */
-static bool may_repair(const struct sherd_pass *pass)
-{
-    if (sherd_jobs_have_room(pass->turn->jobs, pass->turn->now_ms))
-        return pass->repairing < REPAIRING_MAX;
-    return pass->kind == SHERD_PASS_REBUILD && pass->repairing == 0;
-}
-
 /* Whether what one key may need can be sent now. */
 static bool has_room(const struct sherd_pass *pass)
 {
-    return pass->free_insert && pass->insert_bytes < INSERT_BYTES_MAX && may_repair(pass) &&
-           sherd_rate_allows(&pass->tools->rate);
+    return pass->free_insert && pass->insert_bytes < INSERT_BYTES_MAX &&
+           pass->repairing < REPAIRING_MAX && sherd_rate_allows(&pass->tools->rate);
 }
 
 static void end(struct sherd_pass *pass, bool failed)

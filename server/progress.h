@@ -28,6 +28,8 @@ struct sherd_progress {
     _Atomic uint64_t unshed;          /* keys whose parity could not go, since start */
     _Atomic uint64_t keeper_heard_ms; /* monotonic; 0: never */
     _Atomic bool refuses;             /* the store takes no changes; set by the service */
+    _Atomic uint32_t lately_size;   /* of the largest value that came lately; set by the service */
+    _Atomic bool is_tight;          /* the process is near `max_memory`; set by the service */
     _Atomic uint64_t backlog;       /* keys that the background thread knows it must still repair */
     _Atomic uint64_t recover_asked; /* how often RECOVER came (set by the service) ... */
     _Atomic uint64_t recover_done;  /* ... and how many of those are done */

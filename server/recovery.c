@@ -9,7 +9,8 @@
 
 enum {
     PASSES_MAX = 4,
-    AGAIN_MS = 200, /* doubled each time a pass does not succeed, up to */
+    PASS_BYTES = 2 * SHERD_VALUE_BYTES_MAX, /* that one may have at hand */
+    AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
     GATE_MS = 100,          /* between two looks whether all voters answer */
     RESCAN_AFTER_MS = 1000, /* whoever was away may do it itself */
@@ -35,9 +36,10 @@ struct sherd_recovery {
     struct work work[SHERD_PARTITIONS]; /* the first `count` are looked at: the map has so many */
     uint16_t count;
     struct sherd_pass passes[PASSES_MAX];
-    bool must_survey; /* the map changed since it was looked at */
-    bool surveyed;    /* there was a map to look at */
-    bool missed;      /* something, since missed_since, from before there was a map */
+    uint64_t passes_fitting; /* into memory */
+    bool must_survey;        /* the map changed since it was looked at */
+    bool surveyed;           /* there was a map to look at */
+    bool missed;             /* something, since missed_since, from before there was a map */
     uint64_t missed_since;
     uint16_t next;         /* partition to look at first */
     uint64_t recover_seen; /* RECOVERs taken up */
@@ -47,11 +49,12 @@ struct sherd_recovery {
 
 static const char *const task_names[] = {"idle", "rebuild", "scan", "catch-up"};
 
-int sherd_recovery_new(uint64_t rate_bytes, struct sherd_recovery **out)
+int sherd_recovery_new(uint64_t rate_bytes, uint64_t spare_bytes, struct sherd_recovery **out)
 {
     struct sherd_recovery *r = calloc(1, sizeof(*r));
 
     if (!r) return -ENOMEM;
+    r->passes_fitting = 1 + spare_bytes / PASS_BYTES;
     r->tools.rate = (struct sherd_rate){.bytes_per_second = rate_bytes, .burst_ms = BURST_MS};
     for (unsigned i = 0; i < PASSES_MAX; i++)
         r->passes[i].tools = &r->tools;
@@ -380,7 +383,7 @@ static void start_passes(struct sherd_recovery *r, const struct sherd_sealed *se
 {
     unsigned kind = SHERD_PASS_REBUILD;
 
-    for (unsigned i = 0; i < PASSES_MAX; i++) {
+    for (unsigned i = 0; i < PASSES_MAX && i < r->passes_fitting; i++) {
         if (r->passes[i].state != SHERD_PASS_IDLE) continue;
         while (kind <= SHERD_PASS_CATCH_UP &&
                !start_one(r, &r->passes[i], (enum sherd_pass_kind)kind, sealed, t))

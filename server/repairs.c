@@ -196,8 +196,6 @@ void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *seal
         if (!r->used) continue;
         left--;
         if (r->running || r->due_ms > t->now_ms) continue;
-        if (!sherd_jobs_have_room(t->jobs, t->now_ms) && q->running > 0)
-            return; /* one always may */
         if (was_dropped(sealed, r))
             remove_key(q, r);
         else

@@ -243,14 +243,13 @@ void sherd_router_reply_fini(struct sherd_router_reply *r)
     *r = (struct sherd_router_reply){0};
 }
 
-int sherd_router_bind(void *zmq_context, const char *endpoint, void **out)
+int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out)
 {
     static const struct {
         int option, value;
     } options[] = {
         {ZMQ_ROUTER_MANDATORY, 1        }, /* a vanished peer is an error to count, not a silent drop */
         {ZMQ_SNDHWM,           SEND_HWM },
-        {ZMQ_RCVHWM,           0        },
         {ZMQ_LINGER,           LINGER_MS},
     };
     int64_t size_max = SHERD_MESSAGE_BYTES_MAX;
@@ -262,6 +261,7 @@ int sherd_router_bind(void *zmq_context, const char *endpoint, void **out)
     for (size_t i = 0; i < sizeof(options) / sizeof(options[0]) && rc == 0; i++)
         rc = zmq_setsockopt(socket, options[i].option, &options[i].value, sizeof(int));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &size_max, sizeof(size_max));
+    if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_RCVHWM, &waiting_max, sizeof(waiting_max));
     if (rc == 0) rc = zmq_bind(socket, endpoint);
     if (rc < 0) {
         rc = -errno;

@@ -48,7 +48,8 @@ int sherd_router_send(void *socket, const zmq_msg_t *identity, struct sherd_rout
 void sherd_router_reply_fini(struct sherd_router_reply *r);
 size_t sherd_router_reply_bytes(const struct sherd_router_reply *r);
 
-/* A ROUTER with the options every server socket has. 0, or negative errno of the bind. */
-int sherd_router_bind(void *zmq_context, const char *endpoint, void **out);
+/* A ROUTER with the options every server socket has. While `waiting_max` messages of a connection
+ * wait here, no more are read from it; 0: no limit. 0, or negative errno of the bind. */
+int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out);
 
 #endif

@@ -33,9 +33,10 @@ static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
 
 static int open_sockets(struct sherd_service *s, void *zmq_context)
 {
-    int rc = sherd_router_bind(zmq_context, s->conf->nodes[s->conf->self].endpoint, &s->tcp.router);
+    int rc = sherd_router_bind(zmq_context, s->conf->nodes[s->conf->self].endpoint,
+                               s->budget.messages_max, &s->tcp.router);
 
-    if (rc == 0) rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, &s->inproc.router);
+    if (rc == 0) rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, 0, &s->inproc.router);
     if (rc < 0) return rc;
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (s->epoll < 0) return -errno;
@@ -78,6 +79,7 @@ void sherd_service_life(const struct sherd_service *s, struct sherd_service_life
         .kept = s->kept,
         .live = s->partitions.live,
         .map = {s->map, s->map_size},
+        .spare_bytes = s->budget.spare,
     };
 }
 
@@ -260,7 +262,6 @@ static void tick(struct sherd_service *s)
 {
     if (s->now_ms < s->tick_ms) return;
     s->tick_ms = s->now_ms + SHERD_TICK_MS;
-    sherd_service_fit_budget(s);
     sherd_service_drop_decided(s);
     sherd_changes_tick(&s->changes, s->now_ms);
     if (s->store->ops->fault(s->store) == 0) sherd_service_walk(s);
@@ -313,6 +314,7 @@ static int turn(struct sherd_service *s)
     local = take_messages(s, &s->inproc);
     tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;
+    sherd_service_fit_budget(s);
     sherd_service_relieve(s);
     tick(s); /* what it changes shares the sync */
     rc = s->broken < 0 ? s->broken : sync_turn(s);

@@ -38,6 +38,7 @@ struct sherd_service_life {
     bool kept;     /* it is older than this process, which may have missed something meanwhile */
     uint64_t live; /* map version */
     struct sherd_bytes map;
+    uint64_t spare_bytes; /* for work in the background, beyond the least that it needs */
 };
 void sherd_service_life(const struct sherd_service *s, struct sherd_service_life *out);
 

@@ -89,10 +89,19 @@ struct sherd_cache {
     uint64_t whole_ms, unshed; /* when `whole` was made, and progress->unshed then */
 };
 
+struct sherd_budget {
+    uint64_t bytes;   /* of the process */
+    uint64_t spare;   /* service.h */
+    int messages_max; /* that wait, of one connection */
+    uint64_t peak;    /* most bytes that the store had since free pages were given back */
+    uint64_t trimmed; /* fewest bytes that were resident since then */
+    uint64_t due_ms,
+        due_traffic;          /* it is looked at again then, or after so many bytes in and out */
+    uint64_t lately_shard;    /* bytes of the largest that came lately */
+    uint64_t lately_until_ms; /* of that, and of progress.h's lately_size */
+};
+
 struct sherd_pressure {
-    uint64_t budget;         /* of the process */
-    uint64_t peak;           /* most bytes that the store ever had */
-    uint64_t trimmed;        /* bytes that were resident after free pages were given back last */
     uint64_t going, went_ms; /* values that were chosen and are still here; when one went last */
     uint64_t shed_ms;        /* when parity was chosen last */
     bool pressed;            /* there is little room: parity of caches may go, and is not missed */
@@ -132,6 +141,7 @@ struct sherd_service {
     size_t map_size;
 
     struct sherd_queue undecided, repair, dead, chunks, victims, sheds;
+    struct sherd_budget budget;
     struct sherd_pressure pressure;
     struct sherd_changes changes;
     bool undecided_lost, find_undecided; /* the queue lost some; this walk looks for them */
@@ -208,8 +218,11 @@ void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r
  * has, and the control groups that the process is in allow. */
 void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes);
 
-/* Sees to it that the process keeps to `max_memory`. */
+/* Sees to it that the process keeps to `max_memory`; cheap in most turns. */
 void sherd_service_fit_budget(struct sherd_service *s);
+
+/* Somebody writes this value, whether or not it is taken. */
+void sherd_service_note_size(struct sherd_service *s, const struct sherd_request *r);
 
 /* How warm the value of a cache is, before a request's step on its record; and what comes of the
  * request: a new value is as warm as the one before, a READ makes it warmer. */

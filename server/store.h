@@ -2,9 +2,9 @@
  *
  * A store knows keys, records and partitions; it knows nothing of ballots' meaning or of the
  * network. It belongs to the service's thread. What load(), next() and fetch() give are views:
- * valid until the next load(), next() or fetch(), or until the same key is changed (marking an
- * entry committed or shown leaves them valid). Large shards stay in a ZeroMQ frame, and leave in a
- * shared copy of it, so that nobody copies their bytes.
+ * valid until the next load(), next(), fetch() or sync(), or until the same key is changed (marking
+ * an entry committed or shown leaves them valid). Large shards stay in a ZeroMQ frame, and leave in
+ * a shared copy of it, so that nobody copies their bytes.
  *
  * Keys of one partition have an order, the same on every node: by XXH3_64 of the key as a number,
  * then by the key's bytes (memcmp, then the shorter first). LIST pages depend on it.
@@ -119,7 +119,7 @@ struct sherd_store_ops {
 
     /* Makes everything since the last sync() durable; called once a turn, also when there was
      * nothing. Negative errno: all of that is undone, notes too, and no answer that tells of it may
-     * leave; -ENOTRECOVERABLE: nothing can be read any more, either. In memory: nothing to do. */
+     * leave; -ENOTRECOVERABLE: nothing can be read any more, either. In memory: closes gaps. */
     int (*sync)(struct sherd_store *s);
 
     /* 0, or the negative errno for which changes are refused at present. */
@@ -133,8 +133,8 @@ struct sherd_store_ops {
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);
 
-    /* Changes bytes_max. What is there stays. */
-    void (*limit)(struct sherd_store *s, uint64_t bytes_max);
+    /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */
+    void (*limit)(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld);
 
     /* Two bits that go with an entry, for evict.h. A new one has NONE. */
     enum sherd_heat (*heat)(const void *handle);
@@ -144,8 +144,8 @@ struct sherd_store_ops {
     void (*close)(struct sherd_store *s);
 };
 
-/* Everything in memory. bytes_max counts exactly what the allocator hands out; an eighth of it (at
- * most 64 MiB) is the reserve. 0 or -ENOMEM. */
+/* Everything in memory. bytes_max counts records and index as allocators round them; an eighth of
+ * it (at most 64 MiB) is the reserve. 0 or -ENOMEM. */
 int sherd_store_memory_open(uint64_t bytes_max, struct sherd_store **out);
 
 struct sherd_store_lmdb_config {

@@ -1,7 +1,5 @@
 #include "server/store_cell.h"
 
-#include <malloc.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "coord/assert.h"
@@ -97,11 +95,18 @@ static size_t size_with(const struct sherd_store_cell *c, size_t inline_bytes)
     return size < sizeof(*c) ? sizeof(*c) : size;
 }
 
+static size_t size_of(const struct sherd_store_cell *c)
+{
+    return size_with(c, (c->flags & SHERD_CELL_FRAMED) ? 0 : sherd_store_cell_shard_size(c));
+}
+
 /* Memory for what `shape` says by its flags and key_size, and for `inline_bytes` of a shard. */
-static struct sherd_store_cell *new_cell(const struct sherd_store_cell *shape,
+static struct sherd_store_cell *new_cell(struct sherd_slabs *slabs, uint16_t partition,
+                                         const struct sherd_store_cell *shape,
                                          struct sherd_bytes key, size_t inline_bytes)
 {
-    struct sherd_store_cell *c = malloc(size_with(shape, inline_bytes));
+    struct sherd_store_cell *c =
+        sherd_slabs_alloc(slabs, size_with(shape, inline_bytes), partition);
 
     if (!c) return NULL;
     memcpy(c, shape, TAIL);
@@ -120,7 +125,8 @@ static uint8_t flags_of(const struct sherd_entry *e, bool framed, bool wide)
                      (versioned ? SHERD_CELL_VERSIONED : 0) | (wide ? SHERD_CELL_WIDE : 0));
 }
 
-struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_bytes key,
+struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, uint16_t partition,
+                                                   struct sherd_bytes key,
                                                    const struct sherd_entry *e, bool framed)
 {
     uint32_t size = e->has_shard ? (uint32_t)e->shard.size : 0;
@@ -143,7 +149,7 @@ struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_bytes key,
     SHERD_ASSERT(key.size > 0 && key.size <= SHERD_KEY_BYTES_MAX);
     SHERD_ASSERT(e->shard.size <= UINT32_MAX);
     set_ballot(&shape, e->ballot);
-    c = new_cell(&shape, key, inline_bytes);
+    c = new_cell(slabs, partition, &shape, key, inline_bytes);
     if (!c) return NULL;
     if (c->flags & SHERD_CELL_EXPIRES) memcpy(expiry_of(c), &e->meta.expires_ms, 8);
     if (c->flags & SHERD_CELL_VERSIONED) write_ballot(c->tail + version_offset(c), e->version);
@@ -158,7 +164,8 @@ void sherd_store_cell_take(struct sherd_store_cell *c, zmq_msg_t *frame)
     zmq_msg_move(sherd_store_cell_frame(c), frame);
 }
 
-struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_bytes key)
+struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_slabs *slabs, uint16_t partition,
+                                                    struct sherd_bytes key)
 {
     struct sherd_store_cell shape = {
         .key_size = key.size & SHERD_CELL_KEY_MASK,
@@ -166,7 +173,9 @@ struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_bytes key)
     };
 
     SHERD_ASSERT(key.size > 0 && key.size <= SHERD_KEY_BYTES_MAX);
-    return new_cell(&shape, key, 0);
+    struct sherd_store_cell *c = new_cell(slabs, partition, &shape, key, 0);
+    if (c) sherd_store_cell_set_bounds(c, SHERD_BALLOT_ZERO, SHERD_BALLOT_ZERO);
+    return c;
 }
 
 void sherd_store_cell_set_bounds(struct sherd_store_cell *c, struct sherd_ballot promised,
@@ -186,12 +195,12 @@ void sherd_store_cell_bounds(const struct sherd_store_cell *c, struct sherd_ball
     *refused = read_ballot(c->tail + version_offset(c));
 }
 
-void sherd_store_cell_free(struct sherd_store_cell *c)
+void sherd_store_cell_free(struct sherd_slabs *slabs, struct sherd_store_cell *c)
 {
     zmq_msg_t *frame = sherd_store_cell_frame(c);
 
     if (frame) zmq_msg_close(frame);
-    free(c);
+    sherd_slabs_free(slabs, c, size_of(c));
 }
 
 zmq_msg_t *sherd_store_cell_frame(struct sherd_store_cell *c)
@@ -230,41 +239,21 @@ void sherd_store_cell_entry(struct sherd_store_cell *c, struct sherd_entry *out)
     out->handle = c;
 }
 
-/* Without its frame, what follows in the tail moves to its beginning. */
-static void close_frame(struct sherd_store_cell *c)
+void sherd_store_cell_move(struct sherd_store_cell *from, struct sherd_store_cell *to)
 {
-    zmq_msg_t *frame = sherd_store_cell_frame(c);
-    size_t rest = key_offset(c) + c->key_size - SHERD_CELL_FRAME_BYTES;
+    zmq_msg_t *frame = sherd_store_cell_frame(from);
 
+    memcpy(to, from, size_of(from));
     if (!frame) return;
+    zmq_msg_init(sherd_store_cell_frame(to)); /* may only be moved by its own function */
+    sherd_store_cell_take(to, frame);
     zmq_msg_close(frame);
-    memmove(c->tail, c->tail + SHERD_CELL_FRAME_BYTES, rest);
-    c->flags &= (uint8_t)~SHERD_CELL_FRAMED;
-}
-
-static void set_no_shard_size(struct sherd_store_cell *c)
-{
-    struct sherd_store_cell_upper upper = upper_of(c);
-
-    c->shard_size = upper.shard_size = 0;
-    if (c->flags & SHERD_CELL_WIDE) write_upper(c, &upper);
-}
-
-struct sherd_store_cell *sherd_store_cell_strip(struct sherd_store_cell *c)
-{
-    struct sherd_store_cell *smaller = NULL;
-
-    close_frame(c);
-    c->flags &= (uint8_t)~SHERD_CELL_SHARD;
-    set_no_shard_size(c);
-    smaller = realloc(c, size_with(c, 0));
-    return smaller ? smaller : c; /* an allocator that cannot shrink leaves it as large as it was */
 }
 
 uint64_t sherd_store_cell_bytes(struct sherd_store_cell *c)
 {
     zmq_msg_t *frame = sherd_store_cell_frame(c);
-    uint64_t bytes = malloc_usable_size(c) + SHERD_CELL_MALLOC_BYTES;
+    uint64_t bytes = sherd_slabs_bytes(size_of(c));
 
     return frame ? bytes + zmq_msg_size(frame) + SHERD_CELL_ZMQ_BYTES : bytes;
 }

@@ -3,13 +3,14 @@
  * Nodes hold very many small shards, so a cell has no field that it can do without: an entry under
  * its first ballot, with no expiry, of a value and an epoch below 65536, costs 38 bytes beside key
  * and shard. Every cell has the key, so that any of a key's cells may be the only one; what holds
- * several together is store_chain.h. */
+ * several together is store_chain.h. Cells lie in slabs, tagged with their partition. */
 #ifndef SHERD_SERVER_STORE_CELL_H
 #define SHERD_SERVER_STORE_CELL_H
 
 #include <zmq.h>
 
 #include "coord/record.h"
+#include "server/store_slabs.h"
 
 enum sherd_store_cell_flags {
     SHERD_CELL_COMMITTED = 1,
@@ -67,17 +68,19 @@ static inline struct sherd_bytes sherd_store_cell_key(const struct sherd_store_c
 
 /* A cell for `e`. Shard bytes are copied; if `framed`, there is an empty frame instead, for
  * sherd_store_cell_take. NULL: no memory. */
-struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_bytes key,
+struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, uint16_t partition,
+                                                   struct sherd_bytes key,
                                                    const struct sherd_entry *e, bool framed);
 
 /* Moves from `frame`, which holds exactly the shard. Cannot fail. */
 void sherd_store_cell_take(struct sherd_store_cell *c, zmq_msg_t *frame);
 
-struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_bytes key);
+struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_slabs *slabs, uint16_t partition,
+                                                    struct sherd_bytes key);
 void sherd_store_cell_set_bounds(struct sherd_store_cell *c, struct sherd_ballot promised,
                                  struct sherd_ballot refused);
 
-void sherd_store_cell_free(struct sherd_store_cell *c);
+void sherd_store_cell_free(struct sherd_slabs *slabs, struct sherd_store_cell *c);
 
 /* Writes every field of *out; its views borrow from the cell. */
 void sherd_store_cell_entry(struct sherd_store_cell *c, struct sherd_entry *out);
@@ -90,8 +93,8 @@ size_t sherd_store_cell_shard_size(const struct sherd_store_cell *c);
 /* NULL if the cell has none. */
 zmq_msg_t *sherd_store_cell_frame(struct sherd_store_cell *c);
 
-/* Frees the shard. The cell may move: the result takes its place. Cannot fail. */
-struct sherd_store_cell *sherd_store_cell_strip(struct sherd_store_cell *c);
+/* For a sherd_slabs_mover: `from` is no cell afterwards. */
+void sherd_store_cell_move(struct sherd_store_cell *from, struct sherd_store_cell *to);
 
 /* What the cell takes, the allocator's rounding and the frame included. */
 uint64_t sherd_store_cell_bytes(struct sherd_store_cell *c);

@@ -1,6 +1,7 @@
 /* store_memory.c - the store that keeps everything in memory: a table of cells a partition. */
 #include <errno.h>
 #include <malloc.h>
+#include <sherd/ecc.h>
 #include <stdlib.h>
 
 #include "coord/assert.h"
@@ -11,9 +12,11 @@
 
 enum {
     RESERVE_PART = 8,
-    ROUNDING_BYTES_MAX = 4096, /* by which an allocator may round one piece up */
-    UNDECIDED_PART_MS = 256,   /* ballots of so long share a counter of undecided entries ... */
-    UNDECIDED_PARTS = 64,      /* ... and so do those that are 16 s apart */
+    ROUNDING_BYTES_MAX = 4096,   /* by which an allocator may round one piece up */
+    HOLES_SHARE = 64,            /* of the limit: so much may lie unused between cells */
+    COMPACTED_BYTES = 256 << 10, /* in one turn, and as much as that has brought */
+    UNDECIDED_PART_MS = 256,     /* ballots of so long share a counter of undecided entries ... */
+    UNDECIDED_PARTS = 64,        /* ... and so do those that are 16 s apart */
 };
 
 struct memory {
@@ -21,6 +24,8 @@ struct memory {
     struct sherd_store_stats stats;
     uint32_t undecided[UNDECIDED_PARTS]; /* entries */
     uint64_t table_bytes_max; /* largest table so far; the next growth may take this much again */
+    uint64_t grown_bytes;     /* by the entries of this turn */
+    struct sherd_slabs slabs;
     struct sherd_store_table tables[SHERD_PARTITIONS];
 };
 
@@ -65,7 +70,7 @@ static void count_cell(struct memory *m, struct sherd_store_cell *c, int times)
 static void drop_cell(struct memory *m, struct sherd_store_cell *c)
 {
     count_cell(m, c, -1);
-    sherd_store_cell_free(c);
+    sherd_store_cell_free(&m->slabs, c);
 }
 
 static void drop_chain(struct memory *m, struct sherd_store_chain chain)
@@ -164,9 +169,9 @@ static const struct sherd_entry *new_entry(const struct sherd_record *r)
     return NULL;
 }
 
-static int allocate(const struct sherd_store_key *key, struct sherd_store_chain chain,
-                    const struct sherd_record *record, const struct sherd_change *change,
-                    bool framed, struct pieces *out)
+static int allocate(struct memory *m, const struct sherd_store_key *key,
+                    struct sherd_store_chain chain, const struct sherd_record *record,
+                    const struct sherd_change *change, bool framed, struct pieces *out)
 {
     struct sherd_store_cells cells;
     bool with_bounds = sherd_record_has_bounds(record);
@@ -175,20 +180,20 @@ static int allocate(const struct sherd_store_key *key, struct sherd_store_chain 
     if (change->put) {
         const struct sherd_entry *e = new_entry(record);
         SHERD_ASSERT(e);
-        out->entry = sherd_store_cell_of_entry(key->key, e, framed);
+        out->entry = sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, e, framed);
         if (!out->entry) return -ENOMEM;
     }
     if (with_bounds && !bounds_of(&cells)) {
-        out->bounds = sherd_store_cell_of_bounds(key->key);
+        out->bounds = sherd_store_cell_of_bounds(&m->slabs, key->partition, key->key);
         if (!out->bounds) return -ENOMEM;
     }
     return sherd_store_chain_reserve(chain, (uint8_t)(record->count + with_bounds), &out->block);
 }
 
-static void free_pieces(struct pieces *p)
+static void free_pieces(struct memory *m, struct pieces *p)
 {
-    if (p->entry) sherd_store_cell_free(p->entry);
-    if (p->bounds) sherd_store_cell_free(p->bounds);
+    if (p->entry) sherd_store_cell_free(&m->slabs, p->entry);
+    if (p->bounds) sherd_store_cell_free(&m->slabs, p->bounds);
     free(p->block);
 }
 
@@ -271,13 +276,14 @@ static int memory_apply(struct sherd_store *s, const struct sherd_store_key *key
         if (slot) remove_key(m, t, slot);
         return 0;
     }
-    rc = allocate(key, chain, record, change, frame != NULL, &new);
+    rc = allocate(m, key, chain, record, change, frame != NULL, &new);
     if (rc == 0 && !slot) rc = reserve_slot(m, t);
     if (rc < 0) {
-        free_pieces(&new);
+        free_pieces(m, &new);
         return rc;
     }
     if (new.entry && sherd_store_cell_frame(new.entry)) sherd_store_cell_take(new.entry, frame);
+    if (new.entry) m->grown_bytes += sherd_store_cell_bytes(new.entry);
     chain = apply_to_chain(m, chain, record, change, &new);
     if (slot) {
         slot->chain = chain;
@@ -328,18 +334,31 @@ static int memory_next(struct sherd_store *s, uint16_t partition,
     return 1;
 }
 
+static void exchange_cell(struct memory *m, uint16_t partition, const struct sherd_store_cell *cell,
+                          struct sherd_store_cell *by)
+{
+    struct sherd_bytes key = sherd_store_cell_key(cell);
+    struct sherd_store_slot *slot =
+        sherd_store_table_find(&m->tables[partition], sherd_hash_key(key.data, key.size), key);
+
+    SHERD_ASSERT(slot);
+    slot->chain = sherd_store_chain_exchange(slot->chain, cell, by);
+}
+
 static int memory_strip(struct sherd_store *s, const struct sherd_store_key *key, void *handle)
 {
     struct memory *m = memory_of(s);
-    struct sherd_store_slot *slot =
-        sherd_store_table_find(table_of(s, key->partition), key->hash, key->key);
-    struct sherd_store_cell *cell = handle;
+    struct sherd_store_cell *cell = handle, *bare;
+    struct sherd_entry entry;
 
-    SHERD_ASSERT(slot);
-    count_cell(m, cell, -1);
-    cell = sherd_store_cell_strip(cell);
-    slot->chain = sherd_store_chain_exchange(slot->chain, handle, cell);
-    count_cell(m, cell, 1);
+    sherd_store_cell_entry(cell, &entry);
+    entry.has_shard = false;
+    bare = sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, &entry, false);
+    if (!bare) return -ENOMEM;
+    bare->meta_flags = cell->meta_flags; /* with its heat */
+    exchange_cell(m, key->partition, cell, bare);
+    count_cell(m, bare, 1);
+    drop_cell(m, cell);
     return 0;
 }
 
@@ -371,9 +390,20 @@ static struct sherd_bytes memory_fetch(struct sherd_store *s, enum sherd_store_n
     return (struct sherd_bytes){NULL, 0};
 }
 
+static void move_cell(void *context, uint16_t partition, void *from, void *to)
+{
+    exchange_cell(context, partition, from, to);
+    sherd_store_cell_move(from, to);
+}
+
+/* Nobody holds a view now. */
 static int memory_sync(struct sherd_store *s)
 {
-    (void)s;
+    struct memory *m = memory_of(s);
+
+    if (m->slabs.hole_bytes > m->stats.bytes_max / HOLES_SHARE)
+        sherd_slabs_compact(&m->slabs, COMPACTED_BYTES + m->grown_bytes, move_cell, m);
+    m->grown_bytes = 0;
     return 0;
 }
 
@@ -396,10 +426,10 @@ static bool memory_has_undecided(const struct sherd_store *s, uint64_t clock)
     return ((const struct memory *)s)->undecided[part_of(clock)] != 0;
 }
 
-static void memory_limit(struct sherd_store *s, uint64_t bytes_max)
+static void memory_limit(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld)
 {
     memory_of(s)->stats.bytes_max = bytes_max;
-    memory_of(s)->stats.bytes_soft_max = soft_max(bytes_max);
+    memory_of(s)->stats.bytes_soft_max = soft_max(bytes_max - withheld);
 }
 
 static enum sherd_heat memory_heat(const void *handle)
@@ -427,6 +457,7 @@ static void memory_close(struct sherd_store *s)
     if (!s) return;
     for (unsigned p = 0; p < SHERD_PARTITIONS; p++)
         memory_drop_partition(s, (uint16_t)p);
+    sherd_slabs_fini(&memory_of(s)->slabs);
     free(memory_of(s));
 }
 
@@ -457,7 +488,7 @@ int sherd_store_memory_open(uint64_t bytes_max, struct sherd_store **out)
 
     if (!m) return -ENOMEM;
     m->store.ops = &memory_ops;
-    memory_limit(&m->store, bytes_max);
+    memory_limit(&m->store, bytes_max, 0);
     m->stats.bytes = malloc_usable_size(m) + SHERD_CELL_MALLOC_BYTES;
     *out = &m->store;
     return 0;

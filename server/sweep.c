@@ -171,18 +171,11 @@ static void on_finished(void *context, struct sherd_bytes key, enum sherd_outcom
     if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND) atomic_fetch_add(&s->progress->swept, 1);
 }
 
-/* One always may: repairs of large values could leave no room for a long time. */
-static bool may_finish(const struct sherd_sweep *s, const struct sherd_turn *t)
-{
-    return s->finishing < FINISHING_MAX &&
-           (sherd_jobs_have_room(t->jobs, t->now_ms) || s->finishing == 0);
-}
-
 static void finish_some(struct sherd_sweep *s, const struct sherd_turn *t)
 {
     struct listed next;
 
-    while (may_finish(s, t) && next_key(&s->undecided, &next)) {
+    while (s->finishing < FINISHING_MAX && next_key(&s->undecided, &next)) {
         int rc =
             sherd_jobs_start(t->jobs, SHERD_OP_FINISH, next.key, next.value_size, on_finished, s);
         if (rc == 0) s->finishing++;

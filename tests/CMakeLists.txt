@@ -129,6 +129,7 @@ sherd_add_test(unit transport LINKS sherd_client_core)
 sherd_add_test(unit store_memory LABELS release
   LINKS sherd_server_core -Wl,--wrap=malloc,--wrap=calloc)
 sherd_add_test(unit store_table LINKS sherd_server_core -Wl,--wrap=sherd_hash_key)
+sherd_add_test(unit store_slabs LINKS sherd_server_core)
 sherd_add_test(unit sessions LINKS sherd_server_core)
 sherd_add_test(unit node_state LINKS sherd_server_core)
 sherd_add_test(unit keeper
@@ -268,6 +269,7 @@ sherd_add_test(cluster memory SERIAL TIMEOUT 180 ARGS --small LONG LINKS sherd_c
 # Label `release`: run.sh runs it in the release build too. Under a sanitizer memory says nothing.
 if(NOT SHERD_SANITIZE)
   sherd_add_script(cluster held SERIAL TIMEOUT 300 LABELS release)
+  sherd_add_script(cluster resident SERIAL TIMEOUT 300 LABELS release)
 endif()
 
 # fuzz: the parsers, and what stands behind them.

@@ -93,7 +93,7 @@ static int put_new(struct sherd_store *s, const struct sherd_store_key *key,
 
 static void equals_model(void **state)
 {
-    struct sherd_store *s = open_store(state, UINT64_MAX);
+    struct sherd_store *s = open_store(state, 0); /* in memory each sync moves cells then */
 
     check_against_model(s);
     s->ops->close(s);

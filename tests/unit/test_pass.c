@@ -397,7 +397,7 @@ static void large_values_are_repaired_one_at_a_time(void **state)
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(fake_op_count(w->engine), 1);
     fake_finish(w->engine, SHERD_OK);
-    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    sherd_jobs_turn(&w->jobs, w->turn.now_ms, w->turn.progress);
     assert_int_equal(fake_op_count(w->engine), 1);
     close_world(w);
 }

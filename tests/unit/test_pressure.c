@@ -124,6 +124,28 @@ static void lead_a_cache(void)
     s->undecided.count_max = 1 << 16;
 }
 
+static void room_is_made_for_more_than_is_kept_free(void **state)
+{
+    static const uint8_t shard[256 << 10];
+    struct sherd_request r = request_of(SHERD_PREPARE, 0);
+
+    (void)state;
+    lead_a_cache();
+    s->store->ops->limit(s->store, 4 * sizeof(shard), 0);
+    for (unsigned i = 0; used_percent() < 80; i++)
+        change_small(i, 1000);
+    sherd_service_relieve(s);
+    assert_int_equal(s->victims.count, 0);
+    r.slot = 0;
+    r.shard = (struct sherd_bytes){shard, sizeof(shard)};
+    serve(r);
+    assert_int_equal(s->counters.full, 1);
+    sherd_service_relieve(s);
+    assert_true(s->victims.count > 100);
+    sherd_queue_fini(&s->victims);
+    sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
+}
+
 /* The tombstones of small values take as much room as the values did. */
 static void small_values_do_not_all_go_at_once(void **state)
 {
@@ -157,7 +179,7 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
     s->store->ops->stats(s->store, &stats);
     assert_true(stats.tombstones > stats.shards);
     assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
-    s->store->ops->limit(s->store, stats.bytes); /* as if repairs had used up the reserve */
+    s->store->ops->limit(s->store, stats.bytes, 0); /* as if repairs had used up the reserve */
     sherd_service_relieve(s);
     assert_true(s->victims.count > 0);
     sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
@@ -187,7 +209,7 @@ static void a_value_can_be_deleted_however_full_the_store_is(void **state)
     (void)state;
     serve(request_of(SHERD_PREPARE, 1000));
     serve(request_of(SHERD_COMMIT, 1000));
-    s->store->ops->limit(s->store, 1);
+    s->store->ops->limit(s->store, 1, 0);
     r.flags = SHERD_FROM_RESERVE;
     r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
     r.shard = (struct sherd_bytes){NULL, 0};
@@ -205,6 +227,7 @@ int main(void)
         ALONE(only_parity_goes_and_only_without_room),
         ALONE(parity_is_missed_with_room_again),
         ALONE(small_values_do_not_all_go_at_once),
+        ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
         ALONE(a_value_can_be_deleted_however_full_the_store_is),

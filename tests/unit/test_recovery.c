@@ -41,7 +41,7 @@ static struct world *open_world(uint16_t partitions)
     sherd_sealed_init(&w->sealed, 0, 1);
     w->sealed.map = fake_map(partitions, SLOTS);
     w->sealed.report.live = 1;
-    assert_int_equal(sherd_recovery_new(0, &w->recovery), 0);
+    assert_int_equal(sherd_recovery_new(0, UINT32_MAX, &w->recovery), 0);
     return w;
 }
 

@@ -366,7 +366,8 @@ static void a_full_store_refuses_and_still_deletes(void **state)
         a = ask(remote, &p);
         if (a.kind != SHERD_ACK) break;
     }
-    assert_in_range(stored, 25, 64); /* of 4 MiB, half of it for the rest of the process */
+    /* Of 4 MiB half is for the rest of the process, and room for eight such shards is withheld. */
+    assert_in_range(stored, 25 - 8, 32);
     assert_int_equal(a.reason, SHERD_REASON_FULL);
     d = prepare("full-0", NULL, 0);
     d.meta.flags = SHERD_META_TOMBSTONE;

@@ -101,9 +101,10 @@ static int try_row(struct sherd_store *s, const struct row *row, zmq_msg_t *fram
     return s->ops->apply(s, &tried, &r, &change, row->framed ? frame : NULL);
 }
 
-static void run_row(void **state)
+/* In a store of its own: one that was refused keeps the slabs that it got until then. */
+static void fail_nth(const struct row *row, int n)
 {
-    const struct row *row = *state;
+    bool fails = n < row->allocations;
     struct sherd_store *s = NULL;
     struct sherd_store_stats before, after;
     struct sherd_record r;
@@ -116,26 +117,29 @@ static void run_row(void **state)
         put(s, 100 + i);
     if (row->entry_before) put(s, tried.hash);
     before = stats_of(s);
-    for (int n = 0; n < row->allocations; n++) {
-        allocations_left = n;
-        int rc = try_row(s, row, &frame);
-        allocations_left = -1;
-        after = stats_of(s);
-        assert_int_equal(rc, -ENOMEM);
+    allocations_left = n;
+    int rc = try_row(s, row, &frame);
+    allocations_left = -1;
+    after = stats_of(s);
+    assert_int_equal(rc, fails ? -ENOMEM : 0);
+    s->ops->load(s, &tried, true, &r);
+    assert_int_equal(r.count, row->entry_before + !fails);
+    if (fails) {
         assert_memory_equal(&before, &after, sizeof(before));
         assert_int_equal(zmq_msg_size(&frame), 1000); /* still the caller's */
-        s->ops->load(s, &tried, true, &r);
-        assert_int_equal(r.count, row->entry_before);
         assert_true(sherd_ballot_is_zero(r.promised));
+        assert_int_equal(try_row(s, row, &frame), 0);
     }
-    allocations_left = row->allocations; /* one more than it needs */
-    assert_int_equal(try_row(s, row, &frame), 0);
-    assert_int_equal(allocations_left, 0);
-    allocations_left = -1;
-    s->ops->load(s, &tried, true, &r);
-    assert_int_equal(r.count, row->entry_before + 1);
     zmq_msg_close(&frame);
     s->ops->close(s);
+}
+
+static void run_row(void **state)
+{
+    const struct row *row = *state;
+
+    for (int n = 0; n <= row->allocations; n++)
+        fail_nth(row, n);
 }
 
 static void open_without_memory(void **state)

@@ -68,13 +68,15 @@ static struct sherd_store_cell *cell_of(const struct sherd_store_slot *slot)
     return sherd_store_chain_first(slot->chain);
 }
 
+static struct sherd_slabs slabs;
+
 static void insert(struct sherd_store_table *t, const struct row *row, uint32_t i)
 {
     struct sherd_entry e = {
         .ballot = {1, 1, 1},
           .version = {1, 1, 1}
     };
-    struct sherd_store_cell *c = sherd_store_cell_of_entry(key_of(&i), &e, false);
+    struct sherd_store_cell *c = sherd_store_cell_of_entry(&slabs, 0, key_of(&i), &e, false);
 
     assert_non_null(c);
     assert_null(sherd_store_table_find(t, row->hash(i), key_of(&i)));
@@ -87,7 +89,7 @@ static void take_out(struct sherd_store_table *t, const struct row *row, uint32_
     struct sherd_store_slot *slot = sherd_store_table_find(t, row->hash(i), key_of(&i));
 
     assert_non_null(slot);
-    sherd_store_cell_free(cell_of(slot));
+    sherd_store_cell_free(&slabs, cell_of(slot));
     sherd_store_table_remove(t, slot);
     assert_null(sherd_store_table_find(t, row->hash(i), key_of(&i)));
 }

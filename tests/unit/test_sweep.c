@@ -63,7 +63,11 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void turn(struct world *w) { sherd_sweep_turn(w->sweep, &w->sealed, &w->turn); }
+static void turn(struct world *w)
+{
+    sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->progress);
+    sherd_sweep_turn(w->sweep, &w->sealed, &w->turn);
+}
 
 static void pass_time(struct world *w, unsigned ms)
 {
@@ -144,9 +148,26 @@ static void large_values_wait_for_others_unless_those_are_stuck(void **state)
     assert_int_equal(fake_op_count(w->engine), 1);
     pass_time(w, 500);
     assert_int_equal(fake_op_count(w->engine), 2);
-    answer_lists(w, SHERD_LIST_UNDECIDED);
-    assert_int_equal(fake_op_count(w->engine), 3);
-    assert_int_equal(w->engine->ops[2]->kind, SHERD_OP_FINISH);
+    w->progress.is_tight = true;
+    pass_time(w, 1000);
+    assert_int_equal(fake_op_count(w->engine), 2);
+}
+
+/* What was listed as a tombstone may be a large value by the time that it is read. */
+static void any_key_may_be_as_large_as_what_came_lately(void **state)
+{
+    struct world *w = *state;
+
+    w->progress.lately_size = 4 << 20;
+    for (unsigned i = 0; i < 3; i++)
+        add_to_page(w, 0, i);
+    answer_lists(w, SHERD_LIST_REPAIR);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(fake_op_count(w->engine), 1);
+        fake_finish(w->engine, SHERD_OK);
+        turn(w);
+    }
+    assert_int_equal(w->progress.repaired, 3);
 }
 
 static void a_page_is_asked_for_again_only_when_due(void **state)
@@ -439,6 +460,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(undecided_keys_are_finished_a_few_at_a_time),
         CASE(large_values_wait_for_others_unless_those_are_stuck),
+        CASE(any_key_may_be_as_large_as_what_came_lately),
         CASE(a_page_is_asked_for_again_only_when_due),
         CASE(a_broken_page_is_dropped),
         CASE(a_repair_is_tried_until_it_succeeds),
