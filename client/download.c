@@ -152,24 +152,51 @@ static int fetch(struct sherd_download *d, struct sherd_bytes *out, enum sherd_o
     return 0;
 }
 
+/* What is at hand from d->at on; nothing at the end, or if it cannot be had. */
+static int next_bytes(struct sherd_download *d, struct sherd_bytes *out,
+                      enum sherd_outcome *outcome)
+{
+    *out = (struct sherd_bytes){NULL, 0};
+    *outcome = SHERD_OK;
+    if (d->at >= d->size) return 0;
+    if (d->stamp != 0) return fetch(d, out, outcome);
+    *out = (struct sherd_bytes){(const uint8_t *)d->whole.data + d->at, (size_t)(d->size - d->at)};
+    return 0;
+}
+
 int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
                    enum sherd_outcome *outcome)
 {
     struct sherd_bytes bytes = {0};
     int rc = 0;
 
-    *got = 0;
     *outcome = SHERD_OK;
-    if (d->at >= d->size || size == 0) return 0;
-    if (d->stamp == 0)
-        bytes =
-            (struct sherd_bytes){(const uint8_t *)d->whole.data + d->at, (size_t)(d->size - d->at)};
-    else
-        rc = fetch(d, &bytes, outcome);
-    if (rc < 0 || *outcome != SHERD_OK) return rc;
+    if (size > 0) rc = next_bytes(d, &bytes, outcome);
     *got = size < bytes.size ? size : bytes.size;
-    memcpy(buffer, bytes.data, *got);
+    if (*got > 0) memcpy(buffer, bytes.data, *got);
     d->at += *got;
+    return rc;
+}
+
+int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sherd_outcome *outcome)
+{
+    struct fetching *f = place_of(d, (uint32_t)(d->at / SHERD_VALUE_MAX));
+    struct sherd_bytes bytes;
+    int rc = next_bytes(d, &bytes, outcome);
+
+    *part = (struct sherd_value){.version = d->version};
+    if (bytes.size == 0) return rc;
+    if (bytes.data == f->op.result.data) {
+        part->data = f->op.result.data;
+        f->op.result.data = NULL;
+        drop(d, f);
+    } else { /* the rest of a chunk; or a small value, which stays for who seeks back */
+        part->data = malloc(bytes.size);
+        if (!part->data) return -ENOMEM;
+        memcpy(part->data, bytes.data, bytes.size);
+    }
+    part->size = bytes.size;
+    d->at += bytes.size;
     return 0;
 }
 

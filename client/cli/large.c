@@ -121,18 +121,18 @@ static int read_parts(const struct cli *cli, struct sherd_download *download,
     struct cli_spool *spool = NULL;
     struct cli_bar bar;
     uint64_t done = 0;
-    void *part;
     int rc = cli_spool_open(file, &spool);
 
     if (rc < 0) return cli_fail_errno(cli, rc);
     cli_bar_init(&bar, cli, "fetching, MiB", 0);
-    while (done < range.size && (part = cli_spool_room(spool)) != NULL) {
-        uint64_t left = range.size - done;
-        size_t want = left < CLI_SPOOL_PART_BYTES ? (size_t)left : CLI_SPOOL_PART_BYTES, size = 0;
-        rc = sherd_get_read(download, part, want, &size, outcome);
-        if (rc < 0 || *outcome != SHERD_OK || size == 0) break;
-        cli_spool_put(spool, size);
-        show(&bar, done += size, range.size);
+    while (done < range.size) {
+        struct sherd_value part;
+
+        rc = sherd_get_take(download, &part, outcome);
+        if (part.size == 0) break;
+        if (part.size > range.size - done) part.size = (size_t)(range.size - done);
+        show(&bar, done += part.size, range.size);
+        if (!cli_spool_put(spool, part)) break;
     }
     cli_bar_clear(&bar);
     errno = -cli_spool_close(spool);

@@ -6,16 +6,15 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-enum { PARTS = 4 }; /* one chunk of a value */
+enum { PARTS = 2 }; /* one is written, one waits */
 
 struct cli_spool {
     FILE *file;
     pthread_t thread;
-    sem_t filled, empty; /* parts; the one at `next` is the caller's, and neither */
+    sem_t filled, empty; /* parts */
     atomic_int error;
     unsigned next;
-    size_t sizes[PARTS]; /* 0: the end */
-    char parts[PARTS][CLI_SPOOL_PART_BYTES];
+    struct sherd_value parts[PARTS]; /* of size 0: the end */
 };
 
 static void take(sem_t *parts)
@@ -29,10 +28,13 @@ static void *write_parts(void *context)
     struct cli_spool *s = context;
 
     for (unsigned i = 0;; i = (i + 1) % PARTS) {
+        struct sherd_value *part = &s->parts[i];
+
         take(&s->filled);
-        if (s->sizes[i] == 0) return NULL;
-        if (s->error == 0 && fwrite(s->parts[i], 1, s->sizes[i], s->file) != s->sizes[i])
+        if (part->size == 0) return NULL;
+        if (s->error == 0 && fwrite(part->data, 1, part->size, s->file) != part->size)
             s->error = errno;
+        sherd_value_fini(part);
         sem_post(&s->empty);
     }
 }
@@ -46,7 +48,7 @@ static void free_spool(struct cli_spool *s)
 
 int cli_spool_open(FILE *file, struct cli_spool **out)
 {
-    struct cli_spool *s = malloc(sizeof(*s)); /* a small value touches little of it */
+    struct cli_spool *s = malloc(sizeof(*s));
     int rc;
 
     if (s == NULL) return -ENOMEM;
@@ -54,7 +56,7 @@ int cli_spool_open(FILE *file, struct cli_spool **out)
     s->next = 0;
     atomic_init(&s->error, 0);
     sem_init(&s->filled, 0, 0);
-    sem_init(&s->empty, 0, PARTS - 1);
+    sem_init(&s->empty, 0, PARTS);
     rc = -pthread_create(&s->thread, NULL, write_parts, s);
     if (rc < 0)
         free_spool(s);
@@ -63,22 +65,20 @@ int cli_spool_open(FILE *file, struct cli_spool **out)
     return rc;
 }
 
-void *cli_spool_room(struct cli_spool *s) { return s->error == 0 ? s->parts[s->next] : NULL; }
-
-void cli_spool_put(struct cli_spool *s, size_t size)
+bool cli_spool_put(struct cli_spool *s, struct sherd_value part)
 {
-    s->sizes[s->next] = size;
+    take(&s->empty);
+    s->parts[s->next] = part;
     s->next = (s->next + 1) % PARTS;
     sem_post(&s->filled);
-    take(&s->empty);
+    return s->error == 0;
 }
 
 int cli_spool_close(struct cli_spool *s)
 {
     int rc;
 
-    s->sizes[s->next] = 0;
-    sem_post(&s->filled);
+    cli_spool_put(s, (struct sherd_value){0});
     pthread_join(s->thread, NULL);
     rc = -s->error;
     free_spool(s);

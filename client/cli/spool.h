@@ -7,18 +7,16 @@
 
 #include <stdio.h>
 
-enum { CLI_SPOOL_PART_BYTES = 1 << 20 };
+#include <sherd/sherd.h>
 
 struct cli_spool;
 
 /* 0, or a negative errno. */
 int cli_spool_open(FILE *file, struct cli_spool **out);
 
-/* Room for the next part, valid until it is put. NULL: a write has failed. */
-void *cli_spool_room(struct cli_spool *s);
-
-/* That room has `size` bytes now, at least one. Waits until there is room for another part. */
-void cli_spool_put(struct cli_spool *s, size_t size);
+/* Takes the part over, which has at least one byte; waits until there is room for it. False: a
+ * write has failed. */
+bool cli_spool_put(struct cli_spool *s, struct sherd_value part);
 
 /* Waits for what was put, and frees. 0, or the negative errno of the write that failed. */
 int cli_spool_close(struct cli_spool *s);

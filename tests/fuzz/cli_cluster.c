@@ -136,13 +136,13 @@ void sherd_get_seek(struct sherd_download *d, uint64_t at)
     (void)at;
 }
 
-int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
-                   enum sherd_outcome *outcome)
+int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sherd_outcome *outcome)
 {
-    SHERD_ASSERT(d != NULL && size > 0);
+    SHERD_ASSERT(d != NULL);
     *outcome = cli_world_outcome();
-    *got = *outcome == SHERD_OK && cli_world_byte() & 1 ? 1 : 0;
-    if (*got) *(char *)buffer = 'x';
+    *part = (struct sherd_value){0};
+    if (*outcome == SHERD_OK && cli_world_byte() & 1) part->data = calloc(1, 1);
+    part->size = part->data != NULL;
     return 0;
 }
 

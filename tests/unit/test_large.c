@@ -58,13 +58,31 @@ static struct sherd_download *open_value(struct fixture *f, const char *key, uin
     return d;
 }
 
-/* What comes from `at` on is this, and then the end. */
+static void check_taken(struct sherd_download *d, const uint8_t *bytes, size_t size)
+{
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_value part;
+    size_t done = 0;
+
+    while (sherd_get_take(d, &part, &outcome) == 0 && part.size > 0) {
+        assert_true(part.size <= size - done);
+        assert_int_equal(memcmp(part.data, bytes + done, part.size), 0);
+        done += part.size;
+        sherd_value_fini(&part);
+    }
+    assert_int_equal(outcome, SHERD_OK);
+    assert_int_equal(done, size);
+}
+
+/* What comes from `at` on is this, and then the end: taken, and read again. */
 static void check_from(struct sherd_download *d, uint64_t at, const uint8_t *bytes, size_t size)
 {
     uint8_t *part = malloc(777777);
     enum sherd_outcome outcome = SHERD_LOST;
     size_t got = 1;
 
+    sherd_get_seek(d, at);
+    check_taken(d, bytes, size);
     sherd_get_seek(d, at);
     for (size_t done = 0; got > 0; done += got) {
         assert_int_equal(sherd_get_read(d, part, 777777, &got, &outcome), 0);
