@@ -215,14 +215,14 @@ static bool send_to(struct sherd_engine *e, struct sherd_run *run,
     const struct sherd_operation *op = &run->op;
     struct sherd_peer *peer = sherd_peers_of(&e->peers, op->partition->node[slot]);
     struct sherd_request r;
-    bool is_old = op->shards_are_old || effect->message == SHERD_INSERT, framed = false;
+    bool framed = false;
     zmq_msg_t frame;
 
     if (!peer || peer->state != SHERD_PEER_READY) return false;
     sherd_operation_request(op, effect, slot, &r);
     /* A store in this process would keep the frame, and with it the block of all shards. */
     if (sherd_operation_has_shard(op, effect->message))
-        framed = sherd_shards_fill(is_old ? &run->old : &run->fresh, slot, &r,
+        framed = sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, slot, &r,
                                    peer->node == e->self_node ? NULL : &frame);
     if (sherd_peer_add(&e->peers, peer, &r, framed ? &frame : NULL) < 0) {
         if (framed) zmq_msg_close(&frame);
@@ -251,7 +251,7 @@ static void send(struct sherd_engine *e, struct sherd_run *run, const struct she
         uint8_t slot = sherd_slots_first(rest);
         if (!send_to(e, run, effect, slot)) unsent |= sherd_slot(slot);
     }
-    run->ping_before = e->peers.next_ping_id;
+    run->ping_before = e->peers.last_ping_id;
     if (unsent != 0 && !effect->quiet) sherd_inbox_slots(e, run, unsent, 0);
 }
 
@@ -314,7 +314,7 @@ static void on_encode_old(struct sherd_engine *e, struct sherd_run *run)
     /* Servers do this, beside a full store: each form of the value goes as soon as it can. */
     if (rc == 0 && sherd_goal_is_upkeep(run->op.goal)) sherd_pieces_reset(&run->pieces);
     if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(e, run), NULL, value);
-    if (run->old.block) sherd_run_drop_decoded(run); /* small shards are views of it */
+    if (run->old.block) sherd_run_drop_decoded(run); /* a block is a copy */
     if (rc == 0)
         follow(e, run, SHERD_EVENT_ENCODED, SHERD_OK);
     else if (rc == -ENOMEM)

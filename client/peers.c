@@ -131,7 +131,7 @@ void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p)
     unsigned at;
 
     if (p->state == SHERD_PEER_DOWN || p->node == SHERD_KEEPER) return;
-    r.id = SHERD_ID_PING | ++ps->next_ping_id;
+    r.id = SHERD_ID_PING | ++ps->last_ping_id;
     if (p->ping_count == SHERD_PINGS_MAX) { /* the oldest was lost with its message */
         p->ping_first = (p->ping_first + 1) % SHERD_PINGS_MAX;
         p->ping_count--;

@@ -93,7 +93,7 @@ struct sherd_peers {
     struct sherd_hlc *clock;
     uint64_t map_version; /* for envelopes, the owner sets it */
     uint64_t window_bytes, straggler_us;
-    uint64_t next_ping_id;
+    uint64_t last_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;
     uint64_t wave_us; /* when the last wave left; 0: the next waits for nobody */

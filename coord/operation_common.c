@@ -39,12 +39,12 @@ bool sherd_op_is_cached(const struct sherd_operation *op)
     return ns && ns->kind == SHERD_CACHE;
 }
 
-/* 0 to 2^i ms, random (PROTOCOL 3.5). */
 uint64_t sherd_op_backoff_max_us(const struct sherd_operation *op)
 {
     return (uint64_t)MS << (op->attempts < BACKOFF_SHIFT_MAX ? op->attempts : BACKOFF_SHIFT_MAX);
 }
 
+/* 0 to 2^i ms, random (PROTOCOL 3.5). */
 uint64_t sherd_op_backoff_us(struct sherd_turn *t)
 {
     uint64_t max_us = sherd_op_backoff_max_us(t->op);

@@ -109,7 +109,11 @@ void sherd_op_send_to_inserting(struct sherd_turn *t, enum sherd_message_kind me
     sherd_effects_send(t->out, message, op->inserting, 0);
 }
 
-void sherd_op_send_inserts(struct sherd_turn *t) { sherd_op_send_to_inserting(t, SHERD_INSERT); }
+void sherd_op_send_inserts(struct sherd_turn *t)
+{
+    t->op->shards_are_old = true; /* also where none were made: never those of the own value */
+    sherd_op_send_to_inserting(t, SHERD_INSERT);
+}
 
 void sherd_op_encode_old(struct sherd_turn *t)
 {

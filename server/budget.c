@@ -19,8 +19,8 @@ enum {
     QUEUE_SHARE = 128,          /* ... and for each of the others */
     SPARE_SHARE = 32,           /* of the budget: a third of what it may be passed by */
     BYTES_A_MESSAGE = 64 << 20, /* of the budget, for each that may wait on a connection */
-    LATELY_MS = 10000,
-    KEPT_SHARE = 32, /* of the budget: free at the end of a heap, and not given back */
+    PERIOD_MS = 5000,           /* a large value is remembered for one or two */
+    KEPT_SHARE = 32,            /* of the budget: free at the end of a heap, and not given back */
     KEPT_BYTES_MAX = 64 << 20,
     QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
@@ -81,7 +81,7 @@ static size_t items_within(uint64_t bytes, size_t most)
  * the kernel and faulting it in again. */
 static void tune_allocator(uint64_t budget)
 {
-    mallopt(M_MMAP_THRESHOLD, KEPT_BYTES_MAX);
+    mallopt(M_MMAP_THRESHOLD, SHERD_MESSAGE_BYTES_MAX);
     mallopt(M_TRIM_THRESHOLD, (int)MIN(budget / KEPT_SHARE, KEPT_BYTES_MAX));
     mallopt(M_ARENA_MAX, 1); /* else what slabs leave is of no use for frames, nor trimmed */
 }
@@ -128,9 +128,9 @@ static uint64_t trim(struct sherd_budget *b, uint64_t resident)
     return b->trimmed;
 }
 
-/* What the process takes beside records, where that matters. What records once had stays with it,
- * for others that come. */
-static uint64_t other_bytes(struct sherd_service *s)
+/* Returns what the process takes beside records, where that matters. What records once had stays
+ * with it, for others that come. */
+static uint64_t trim_and_measure(struct sherd_service *s)
 {
     struct sherd_budget *b = &s->budget;
     uint64_t resident = trim(b, resident_bytes());
@@ -148,11 +148,11 @@ static uint64_t other_bytes(struct sherd_service *s)
 static void limit_store(struct sherd_service *s)
 {
     const struct sherd_budget *b = &s->budget;
-    uint64_t other = other_bytes(s), half = b->bytes / 2;
+    uint64_t other = trim_and_measure(s), half = b->bytes / 2;
     uint64_t most = b->bytes - MIN(OTHER_BYTES_MIN, half);
     uint64_t left = MIN(b->bytes - MIN(other, half), most);
 
-    left -= MIN(OTHER_SHARDS * b->lately_shard, left / SHARDS_SHARE);
+    left -= MIN((uint64_t)OTHER_SHARDS * b->lately.shard, left / SHARDS_SHARE);
     s->store->ops->limit(s->store, most, most - left);
 }
 
@@ -164,21 +164,23 @@ void sherd_service_fit_budget(struct sherd_service *s)
     if (s->now_ms < b->due_ms && traffic < b->due_traffic) return;
     b->due_ms = s->now_ms + SHERD_TICK_MS;
     b->due_traffic = traffic + b->bytes / TRIM_SHARE;
-    if (s->now_ms >= b->lately_until_ms) {
-        atomic_store(&s->progress->lately_size, 0);
-        b->lately_shard = 0;
+    if (s->now_ms >= b->period_end_ms) {
+        b->period_end_ms = s->now_ms + PERIOD_MS;
+        b->lately = b->in_period;
+        b->in_period = (struct sherd_largest){0, 0};
     }
+    atomic_store(&s->progress->lately_size, b->lately.value);
     if (s->store->ops->limit) limit_store(s);
+}
+
+static void raise_to(struct sherd_largest *l, const struct sherd_request *r)
+{
+    l->value = MAX(l->value, MIN(r->meta.size, SHERD_VALUE_BYTES_MAX));
+    l->shard = MAX(l->shard, (uint32_t)MIN(r->shard.size, SHERD_VALUE_BYTES_MAX));
 }
 
 void sherd_service_note_size(struct sherd_service *s, const struct sherd_request *r)
 {
-    uint32_t size = MIN(r->meta.size, SHERD_VALUE_BYTES_MAX);
-    struct sherd_budget *b = &s->budget;
-
-    if (size > atomic_load(&s->progress->lately_size))
-        atomic_store(&s->progress->lately_size, size);
-    if (r->shard.size < b->lately_shard) return;
-    b->lately_shard = MIN(r->shard.size, SHERD_VALUE_BYTES_MAX);
-    b->lately_until_ms = s->now_ms + LATELY_MS;
+    raise_to(&s->budget.lately, r);
+    raise_to(&s->budget.in_period, r);
 }

@@ -134,6 +134,24 @@ int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct
     return rc;
 }
 
+unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context)
+{
+    unsigned count = 0;
+
+    for (struct sherd_job **at = &jobs->first_waiting, *job; (job = *at) != NULL;) {
+        if (job->context != context) {
+            jobs->last_waiting = job;
+            at = &job->next_waiting;
+            continue;
+        }
+        *at = job->next_waiting;
+        unlink_job(job);
+        free(job);
+        count++;
+    }
+    return count;
+}
+
 void sherd_jobs_fini(struct sherd_jobs *jobs)
 {
     for (struct sherd_job *job = jobs->first, *next; job; job = next) {

@@ -45,6 +45,9 @@ int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sh
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                         struct sherd_ballot version, sherd_job_done *done, void *context);
 
+/* Frees the jobs with this context that still wait; `done` is not called. Returns how many. */
+unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context);
+
 /* Frees what still runs: after the engine was closed. */
 void sherd_jobs_fini(struct sherd_jobs *jobs);
 

@@ -334,6 +334,8 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
         take_key(pass, p);
         keys++;
     }
+    /* A rebuild in the new epoch may be waiting for this pass's place. */
+    if (!is_current(pass, sealed)) pass->repairing -= sherd_jobs_cancel(t->jobs, pass);
     if (pass->ended && pass->inserting == 0 && pass->repairing == 0) {
         bool done =
             !pass->failed && pass->unresolved == 0 && is_current(pass, sealed) && is_whole(pass, p);

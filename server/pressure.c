@@ -356,8 +356,8 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     if (free_soon > room && shard > beside) free_soon = room;
     free_soon += s->pressure.going * (shard + beside);
     used = stats->bytes > free_soon ? stats->bytes - free_soon : 0;
-    /* Else what is larger than the room that is kept free would be refused for ever. */
-    if (s->budget.lately_shard < stats->bytes_soft_max / 2) used += s->budget.lately_shard;
+    if (s->pressure.refused < stats->bytes_soft_max / 2) used += s->pressure.refused;
+    s->pressure.refused = 0;
     return used > begin ? used - end : 0;
 }
 

@@ -173,6 +173,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     if (sherd_service_load(s, &key, needs_shards(r), &record) < 0) return;
     if (sherd_wire_is_framed(r->shard.size)) sherd_service_note_size(s, r);
     env.room = has_room(s, r) || frees_room(s, r, &record);
+    if (!env.room && r->shard.size > s->pressure.refused) s->pressure.refused = r->shard.size;
     if (r->kind == SHERD_FORGET)
         env.floor = sherd_service_raise_floor(s, r->partition, sherd_record_above(&record));
     heat = sherd_service_heat(s, &key, &record);

@@ -243,6 +243,7 @@ void sherd_router_reply_fini(struct sherd_router_reply *r)
     *r = (struct sherd_router_reply){0};
 }
 
+/* Never with ZMQ_HEARTBEAT_IVL: together with a limit on what waits, libzmq 4.3.4 aborts. */
 int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out)
 {
     static const struct {

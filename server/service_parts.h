@@ -90,21 +90,25 @@ struct sherd_cache {
 };
 
 struct sherd_budget {
-    uint64_t bytes;   /* of the process */
-    uint64_t spare;   /* service.h */
-    int messages_max; /* that wait, of one connection */
-    uint64_t peak;    /* most bytes that the store had since free pages were given back */
-    uint64_t trimmed; /* fewest bytes that were resident since then */
-    uint64_t due_ms,
-        due_traffic;          /* it is looked at again then, or after so many bytes in and out */
-    uint64_t lately_shard;    /* bytes of the largest that came lately */
-    uint64_t lately_until_ms; /* of that, and of progress.h's lately_size */
+    uint64_t bytes;       /* of the process */
+    uint64_t spare;       /* service.h */
+    int messages_max;     /* that wait, of one connection */
+    uint64_t peak;        /* most bytes that the store had since free pages were given back */
+    uint64_t trimmed;     /* fewest bytes that were resident since then */
+    uint64_t due_ms;      /* it is looked at again then ... */
+    uint64_t due_traffic; /* ... or at so many bytes in and out */
+    struct sherd_largest {
+        uint32_t value, shard; /* bytes */
+    } lately, in_period;       /* lately: also in the period before */
+    uint64_t period_end_ms;
 };
 
 struct sherd_pressure {
     uint64_t going, went_ms; /* values that were chosen and are still here; when one went last */
-    uint64_t shed_ms;        /* when parity was chosen last */
-    bool pressed;            /* there is little room: parity of caches may go, and is not missed */
+    uint64_t refused; /* the largest shard without room in this turn: it may need more than is kept
+                         free */
+    uint64_t shed_ms; /* when parity was chosen last */
+    bool pressed;     /* there is little room: parity of caches may go, and is not missed */
     struct sherd_cache caches[SHERD_NAMESPACES_MAX]; /* by place in the map */
 };
 
@@ -214,8 +218,8 @@ void sherd_service_drop_decided(struct sherd_service *s);
 void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r,
                           struct sherd_answer *a);
 
-/* The memory of the process, and the bounds of the queues. 0: three quarters of what the machine
- * has, and the control groups that the process is in allow. */
+/* The memory of the process: sets the bounds of the queues, and the options of its malloc. 0: three
+ * quarters of what the machine has, and the control groups that the process is in allow. */
 void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes);
 
 /* Sees to it that the process keeps to `max_memory`; cheap in most turns. */

@@ -104,8 +104,9 @@ struct sherd_store_ops {
     int (*next)(struct sherd_store *s, uint16_t partition, const struct sherd_store_key *cursor,
                 bool with_shards, struct sherd_store_key *key, struct sherd_record *out);
 
-    /* Frees the shard of one entry but keeps the entry (an expired value is a tombstone). 0, or
-     * negative errno: nothing changed. */
+    /* Frees the shard of one entry but keeps the entry (an expired value is a tombstone). Its
+     * handle ends, and a key that next() gave; the handles of other entries stay. 0, or negative
+     * errno: nothing changed. */
     int (*strip)(struct sherd_store *s, const struct sherd_store_key *key, void *handle);
 
     /* Whatever fails of this fails in sync(). */

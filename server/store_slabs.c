@@ -123,11 +123,13 @@ SEES_POISON static void close_hole(struct sherd_slabs *s, size_t bytes, sherd_sl
     struct sherd_slabs_class *c = &s->classes[bytes / SHERD_SLABS_STEP];
     void *last = c->top->pieces + c->top->used - bytes;
     uint16_t tag = *tag_of(last, bytes);
+    void *hole = take_hole(s, tag == HOLE_TAG ? last : c->holes, bytes);
 
-    if (tag == HOLE_TAG)
-        take_hole(s, last, bytes);
-    else
-        move(context, tag, last, sherd_slabs_alloc(s, bytes - sizeof(tag), tag));
+    if (hole != last) {
+        *tag_of(hole, bytes) = tag;
+        ASAN_UNPOISON_MEMORY_REGION(hole, bytes - sizeof(tag));
+        move(context, tag, last, hole);
+    }
     ASAN_POISON_MEMORY_REGION(last, bytes);
     c->top->used -= (uint32_t)bytes;
     if (c->top->used == 0) pop_slab(c);

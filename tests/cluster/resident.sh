@@ -13,10 +13,11 @@ run() { "$bench" run --dir "$dir" --warmup 0 -w write "$@" >/dev/null || exit 1;
 cluster_up --nodes 3 --code 2+1 --max-memory 128MiB --base-port 17620
 "$sherd" --dir "$dir" ns create gone >/dev/null || exit 6
 run --value 2KiB --records 14000 --depth 2 &
-run --value 2KiB --records 56000 --depth 8 --ns gone
-wait $! || exit 1
+(run --value 2KiB --records 56000 --depth 8 --ns gone)
+code=$?
+wait $! && [ $code -eq 0 ] || exit 1
 "$sherd" --dir "$dir" ns drop gone >/dev/null || exit 6
-"$sherd" --dir "$dir" status --wait 30 >/dev/null || exit 1
+while "$sherd" --dir "$dir" status --json | grep -q '"keys":70000'; do sleep 0.1; done
 run --value 1MiB --records 110 --depth 4 --target 100
 run --value 2KiB --records 14000 -w read --wanted ordered --verify
 for file in "$dir"/node-*.pid; do

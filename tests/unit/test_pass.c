@@ -399,6 +399,10 @@ static void large_values_are_repaired_one_at_a_time(void **state)
     fake_finish(w->engine, SHERD_OK);
     sherd_jobs_turn(&w->jobs, w->turn.now_ms, w->turn.progress);
     assert_int_equal(fake_op_count(w->engine), 1);
+    fake_finish(w->engine, SHERD_OK);
+    w->sealed.map->partitions[0].epoch = EPOCH + 1; /* the other two are not waited for */
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    assert_int_equal(w->pass.state, SHERD_PASS_AGAIN);
     close_world(w);
 }
 
