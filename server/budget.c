@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "server/service_parts.h"
@@ -84,6 +85,8 @@ static void tune_allocator(uint64_t budget)
     mallopt(M_MMAP_THRESHOLD, SHERD_MESSAGE_BYTES_MAX);
     mallopt(M_TRIM_THRESHOLD, (int)MIN(budget / KEPT_SHARE, KEPT_BYTES_MAX));
     mallopt(M_ARENA_MAX, 1); /* else what slabs leave is of no use for frames, nor trimmed */
+    /* Debian gives huge pages unasked, and to make one the kernel fills in what was trimmed. */
+    prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
 }
 
 /* Queues grow just when memory is short. What does not fit in one is found again, more slowly. */
