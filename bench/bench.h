@@ -27,7 +27,7 @@ enum {
 
 struct bench_options {
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum;
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce;
     const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
     const char *workload, *properties, *wanted, *format, *csv, *with;
     const char *at[BENCH_FAULTS_MAX], *faults[BENCH_FAULTS_MAX];
@@ -62,6 +62,7 @@ enum bench_option {
     BENCH_FILL,
     BENCH_VERIFY,
     BENCH_QUORUM,
+    BENCH_COALESCE,
     BENCH_AT,
     BENCH_FORMAT,
     BENCH_CSV,

@@ -78,6 +78,8 @@ static const struct row {
                       "look at every byte that is read, not only at both ends"},
     [BENCH_QUORUM] = {"quorum", FLAG, FIELD(quorum), 0, 0, "",
                       "a write ends when a quorum has it, not all nodes that can be reached"},
+    [BENCH_COALESCE] = {"coalesce", FLAG, FIELD(coalesce), 0, 0, "",
+                        "of a client's writes that wait for one key only the last is sent"},
     [BENCH_AT] = {"at", FAULT, 0, 0, 0, "WHEN FAULT", "a fault during the run, see below"},
     [BENCH_FORMAT] = {"format", TEXT, FIELD(format), 0, 0, "ycsb", "print what YCSB would print"},
     [BENCH_CSV] = {"csv", TEXT, FIELD(csv), 0, 0, "FILE", "write a line for each second"},

@@ -73,6 +73,7 @@ static void print_head(const struct bench_series *s)
     printf(", %s; %" PRIu64 " records of %zu bytes, clients: %u with %u in flight",
            bench_wanted_names[load->wanted], load->records, load->value_size, s->work.clients,
            s->work.depth);
+    if (s->work.coalesce) printf(", coalesced");
     if (s->work.target != 0) printf(", %" PRIu64 " arrive a second", s->work.target);
     printf("\n  %.0f ops/s  %.1f MB/s", s->rates[s->median], megabytes(s));
     if (s->count > 1) {

@@ -56,6 +56,7 @@ static struct bench_work work_of(const struct bench_options *o, const struct ben
         .clients = (unsigned)o->clients,
         .timeout_ms = (uint32_t)o->timeout_ms,
         .ack_quorum = o->quorum,
+        .coalesce = o->coalesce,
         .seed = bench_is_given(o, BENCH_SEED) ? o->seed : bench_now_ns(),
         .fill = o->fill,
         .verify = o->verify,
@@ -216,9 +217,9 @@ const struct bench_command bench_run = {
                BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(OPERATIONS) |
                BENCH_TAKES(DURATION) | BENCH_TAKES(CLIENTS) | BENCH_TAKES(DEPTH) |
                BENCH_TAKES(TARGET) | BENCH_TAKES(RUNS) | BENCH_TAKES(WARMUP) | BENCH_TAKES(SEED) |
-               BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) | BENCH_TAKES(FILL) |
-               BENCH_TAKES(VERIFY) | BENCH_TAKES(AT) | BENCH_TAKES(SHERD) | BENCH_TAKES(FORMAT) |
-               BENCH_TAKES(CSV),
+               BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) | BENCH_TAKES(COALESCE) |
+               BENCH_TAKES(FILL) | BENCH_TAKES(VERIFY) | BENCH_TAKES(AT) | BENCH_TAKES(SHERD) |
+               BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
     .runs = 1,
     .run = run,
 };

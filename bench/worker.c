@@ -98,6 +98,7 @@ static void submit_new(struct bench_slot *s, enum sherd_op_kind kind)
         .value = {s->value,    kind == SHERD_OP_SET ? size : 0},
         .timeout_ms = s->worker->work->timeout_ms,
         .ack_quorum = s->worker->work->ack_quorum,
+        .coalesce = s->worker->work->coalesce,
         .done = on_done,
         .context = s,
     };

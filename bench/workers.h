@@ -28,7 +28,7 @@ struct bench_work {
     uint64_t target;                 /* operations a second, of all clients; 0: as many as can be */
     unsigned depth, clients;
     uint32_t timeout_ms;
-    bool ack_quorum;
+    bool ack_quorum, coalesce;
     uint64_t seed;
     bool fill;   /* a read that finds nothing is a miss, and writes the value */
     bool verify; /* all bytes that are read, not only those at both ends */

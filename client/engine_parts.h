@@ -55,6 +55,7 @@ struct sherd_run {
 
     /* One writer per key: leaders are in the bucket of their key, the rest wait behind them. */
     bool is_follower;
+    bool is_overtaken; /* a follower that its leader overwrites (`coalesce`); these come first */
     struct sherd_run *next_leader, *first_follower, *last_follower, *next_follower;
     struct sherd_run *next_free;
 
@@ -155,7 +156,8 @@ bool sherd_runs_can_start(const struct sherd_engine *e);
 void sherd_runs_start_waiting(struct sherd_engine *e);
 void sherd_runs_expire_waiting(struct sherd_engine *e);
 void sherd_run_release(struct sherd_engine *e, struct sherd_run *run);
-void sherd_run_expire_follower(struct sherd_engine *e, struct sherd_run *run);
+/* Frees the run. Returns its operation, which is still to be ended. */
+struct sherd_op *sherd_run_drop_follower(struct sherd_engine *e, struct sherd_run *run);
 void sherd_run_drop_decoded(struct sherd_run *run);
 void sherd_runs_fini(struct sherd_engine *e);
 

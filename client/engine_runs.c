@@ -124,6 +124,7 @@ static bool lead(struct sherd_engine *e, struct sherd_run *run)
             leader->first_follower = run;
         leader->last_follower = run;
         run->is_follower = true;
+        run->is_overtaken = false;
         return false;
     }
     run->next_leader = *bucket;
@@ -135,27 +136,6 @@ static void start(struct sherd_engine *e, struct sherd_run *run)
 {
     run->inbox.start = true;
     sherd_inbox_put(e, run);
-}
-
-/* The next writer of the key takes the leader's place. */
-static void hand_over(struct sherd_engine *e, struct sherd_run *leader)
-{
-    struct sherd_run *next = leader->first_follower;
-    struct sherd_run **place = bucket_of(e, leader);
-
-    while (*place != leader)
-        place = &(*place)->next_leader;
-    *place = leader->next_leader;
-    if (next) {
-        next->first_follower = next->next_follower;
-        next->last_follower = next->first_follower ? leader->last_follower : NULL;
-        next->next_follower = NULL;
-        next->is_follower = false;
-        next->next_leader = leader->next_leader;
-        *place = next;
-        start(e, next);
-    }
-    leader->first_follower = leader->last_follower = leader->next_leader = NULL;
 }
 
 static void leave_queue(struct sherd_engine *e, struct sherd_run *run)
@@ -175,6 +155,45 @@ static void leave_queue(struct sherd_engine *e, struct sherd_run *run)
     run->is_follower = false;
 }
 
+static bool may_overtake(const struct sherd_op *later, const struct sherd_op *earlier)
+{
+    return later->kind == SHERD_OP_SET && earlier->kind == SHERD_OP_SET && later->coalesce &&
+           earlier->coalesce && later->ack_quorum == earlier->ack_quorum;
+}
+
+/* Takes the follower whose turn it is out of the queue; NULL: there is none. */
+static struct sherd_run *take_successor(struct sherd_engine *e, const struct sherd_run *leader)
+{
+    struct sherd_run *next = leader->first_follower;
+
+    if (!next) return NULL;
+    while (next->next_follower && may_overtake(next->next_follower->user, next->user)) {
+        next->is_overtaken = true;
+        next = next->next_follower;
+    }
+    leave_queue(e, next);
+    return next;
+}
+
+/* The next writer of the key takes the leader's place. */
+static void hand_over(struct sherd_engine *e, struct sherd_run *leader)
+{
+    struct sherd_run *next = take_successor(e, leader);
+    struct sherd_run **place = bucket_of(e, leader);
+
+    while (*place != leader)
+        place = &(*place)->next_leader;
+    *place = leader->next_leader;
+    if (next) {
+        next->first_follower = leader->first_follower;
+        next->last_follower = leader->last_follower;
+        next->next_leader = leader->next_leader;
+        *place = next;
+        start(e, next);
+    }
+    leader->first_follower = leader->last_follower = leader->next_leader = NULL;
+}
+
 void sherd_run_release(struct sherd_engine *e, struct sherd_run *run)
 {
     sherd_timers_cancel(&e->timers, &run->timer);
@@ -190,15 +209,14 @@ void sherd_run_release(struct sherd_engine *e, struct sherd_run *run)
     e->active_runs--;
 }
 
-/* Its deadline came before its turn: nothing was sent. */
-void sherd_run_expire_follower(struct sherd_engine *e, struct sherd_run *run)
+struct sherd_op *sherd_run_drop_follower(struct sherd_engine *e, struct sherd_run *run)
 {
     struct sherd_op *user = run->user;
 
     leave_queue(e, run);
-    run->is_write = false;
+    run->is_write = false; /* it leads nobody */
     sherd_run_release(e, run);
-    sherd_op_end(e, user, SHERD_TIMEOUT);
+    return user;
 }
 
 /* ---- waiting for a start ---- */
@@ -290,11 +308,10 @@ void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
     for (uint32_t i = 0; i < e->chunk_count * SHERD_RUNS_CHUNK; i++) {
         struct sherd_run *run = sherd_run_of(e, i);
         if (run->user != op) continue;
-        if (run->is_follower) {
-            leave_queue(e, run);
-            run->is_write = false; /* it leads nobody */
-        }
-        sherd_run_release(e, run); /* it may still want to look at the value */
+        if (run->is_follower)
+            sherd_run_drop_follower(e, run);
+        else
+            sherd_run_release(e, run); /* it may still want to look at the value */
         break;
     }
     op->internal = NULL;

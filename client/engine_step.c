@@ -553,7 +553,7 @@ void sherd_run_timer(struct sherd_engine *e, struct sherd_run *run)
     bool was_reading = run->op.phase == SHERD_PHASE_READING;
 
     if (run->is_follower) {
-        sherd_run_expire_follower(e, run);
+        sherd_op_end(e, sherd_run_drop_follower(e, run), SHERD_TIMEOUT); /* nothing was sent */
         return;
     }
     mark_stragglers(e, run);

@@ -119,6 +119,14 @@ static void fill_task(const struct sherd_operation *op, struct sherd_transaction
     task->held = op->held;
 }
 
+/* All were under way when the leader's write took effect, if it did: theirs came just before. */
+static void answer_overtaken(struct sherd_engine *e, struct sherd_run *leader,
+                             enum sherd_outcome outcome)
+{
+    while (leader->first_follower && leader->first_follower->is_overtaken)
+        sherd_op_end(e, sherd_run_drop_follower(e, leader->first_follower), outcome);
+}
+
 void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
 {
     struct sherd_op *op = run->user;
@@ -150,5 +158,6 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
     if (op->kind == SHERD_OP_EXPLAIN && run->op.map) fill_slots(run, op);
     if (op->kind == SHERD_OP_GET && op->large != 0) outcome = SHERD_TOO_BIG;
     if (outcome == SHERD_LOST && run->op.partition->k == 0) outcome = SHERD_NO_NAMESPACE;
+    answer_overtaken(e, run, outcome);
     tell(e, op, outcome);
 }

@@ -499,6 +499,38 @@ static void test_version_text(void **state)
         assert_int_equal(sherd_version_parse(bad[i], &parsed), -EINVAL);
 }
 
+/* S may be coalesced, s may not, A appends; in the answer, v has a version and - has none. */
+static void check_coalesced(struct fixture *f, const char *kinds, const char *versions,
+                            enum sherd_outcome outcome)
+{
+    static const char digits[] = "0123456789";
+    struct sherd_op ops[sizeof(digits)];
+    size_t count = strlen(kinds);
+
+    for (size_t i = 0; i < count; i++) {
+        ops[i] = (struct sherd_op){.key = TEXT("k"), .coalesce = kinds[i] != 's'};
+        ops[i].kind = kinds[i] == 'A' ? SHERD_OP_APPEND : SHERD_OP_SET;
+        ops[i].value = (struct sherd_bytes){&digits[i], 1};
+    }
+    assert_int_equal(sherd_run_all(f->client, ops, count), 0);
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(ops[i].outcome, outcome);
+        assert_int_equal(ops[i].result.version.clock != 0, versions[i] == 'v');
+    }
+}
+
+static void test_sets_that_wait_are_coalesced(void **state)
+{
+    struct fixture *f = *state;
+
+    check_coalesced(f, "SSSSsSSAA", "v--vv-vvv", SHERD_OK);
+    check_value(f, "k", TEXT("678"));
+    for (unsigned i = 0; i < f->cluster->n; i++)
+        atomic_store(&f->cluster->modes[i], FAKE_FULL);
+    check_coalesced(f, "SSSS", "----", SHERD_FULL);
+    check_value(f, "k", TEXT("678"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -519,6 +551,7 @@ int main(void)
         ON_CLUSTER(test_nodes_and_cluster),
         ON_CLUSTER(test_refused_again_and_again),
         ON_CLUSTER(test_no_waiting_in_done),
+        ON_CLUSTER(test_sets_that_wait_are_coalesced),
         ON_CLUSTER(test_closed_among_signals),
         cmocka_unit_test(test_version_text),
     };
