@@ -76,5 +76,6 @@ wait
 judge "4KiB, of which every sixth stays"
 step 4MiB 200 --depth 2
 step 4MiB 2 -w read --clients 8 --depth 8 --at 10% start-empty:3
+# The run has waited for that. Healthy it is not: it is full.
 "$sherd" status --dir "$dir" | grep "^partitions" | grep " 0 degraded, 0 learning, 0 unclean, 0 lost" || failed=1
 exit $failed
