@@ -147,6 +147,7 @@ static void full_disks(struct cluster *c, struct keys *keys, struct sherd_client
     keys_expect_all(keys, client, "while disks are full, after a kill of all");
     for (unsigned i = 0; i < FULL_NODES; i++)
         mount_state(c, i + 1, "256m", true);
+    test_pause_ms(1000); /* until all have looked again: a small write fits before that */
     expect_writes(client, SHERD_OK);
     cluster_wait_healthy(c, CLUSTER_HEALTHY_MS);
     keys_write_all(keys, client);
