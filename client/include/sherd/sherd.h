@@ -123,8 +123,9 @@ struct sherd_op {
     bool ack_quorum;    /* answer at q ACKs instead of waiting for every reachable node */
     bool tell_deletion; /* GET, LOOK: after NOT_FOUND, result.version is that of the deletion */
     /* SET: of several such that wait for one key in this client, one behind the other, only the
-     * last need be sent. The others end when and as it does, but with no version or shards: they
-     * were overwritten at once. Readers cannot tell; watchers are not told of them. */
+     * last need be sent. The others end when and as it does, also by its deadline, but with no
+     * version or shards: they were overwritten at once. Readers cannot tell; watchers are not told
+     * of them. */
     bool coalesce;
     int64_t delta;
     uint64_t ttl_ms; /* writes: 0: as the namespace says (`default`: never expires); INCREMENT and
