@@ -432,6 +432,8 @@ static uint8_t *put_bits(uint8_t *at, const uint8_t *bits, uint16_t partitions)
     return sherd_bytes_put(at, (struct sherd_bytes){bits, (partitions + 7u) / 8});
 }
 
+enum { REPORT_REFUSES = 1, REPORT_FULL = 2 };
+
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
 {
     size_t size = REPORT_FIXED_BYTES + 3 * ((r->partitions + 7u) / 8);
@@ -445,7 +447,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = sherd_bytes_put_u64(at, r->map_version);
     at = sherd_bytes_put_u64(at, r->live);
     at = sherd_bytes_put_u16(at, r->partitions);
-    *at++ = r->refuses;
+    *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0));
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);
     put_bits(at, r->forgotten, r->partitions);
@@ -471,9 +473,10 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->map_version = sherd_bytes_take_u64(&b);
     out->live = sherd_bytes_take_u64(&b);
     out->partitions = sherd_bytes_take_u16(&b);
-    uint8_t refuses = sherd_bytes_take_u8(&b);
-    out->refuses = refuses != 0;
-    sherd_bytes_require(&b, refuses <= 1);
+    uint8_t flags = sherd_bytes_take_u8(&b);
+    out->refuses = (flags & REPORT_REFUSES) != 0;
+    out->is_full = (flags & REPORT_FULL) != 0;
+    sherd_bytes_require(&b, flags <= (REPORT_REFUSES | REPORT_FULL));
     sherd_bytes_require(&b, out->node < SHERD_NODES_MAX && out->partitions <= SHERD_PARTITIONS);
     if (b.broken) return -EBADMSG;
     take_bits(&b, out->rebuilt, out->partitions);

@@ -109,6 +109,7 @@ static void pass_time(struct sherd_membership *m, uint64_t now_ms)
         m->members[i].silent_ms += passed_ms;
         if (is_behind(m, i)) m->members[i].behind_ms += passed_ms;
         if (m->members[i].refuses) m->members[i].refuses_ms += passed_ms;
+        if (m->members[i].is_full) m->members[i].full_ms += passed_ms;
     }
 }
 
@@ -126,6 +127,8 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     member->silent_ms = 0;
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;
+    member->is_full = r->is_full;
+    if (!r->is_full) member->full_ms = 0;
     if (r->map_version > member->map_version || r->map_version == m->map->version)
         member->behind_ms = 0; /* it can seal */
     member->map_version = r->map_version;

@@ -39,6 +39,7 @@ struct sherd_report {
     uint64_t live;        /* the newest version that it knows to be live */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
     bool refuses; /* its store takes no changes now: it answers reads, and can seal nothing */
+    bool is_full; /* lately it had no room for a shard that it is to hold */
     /* Work finished in the epoch that the partition has in map_version. The node clears both bits
      * of a partition when it seals a map in which the partition has another epoch, or gives the
      * node another incarnation there; a map that changes neither leaves them. */
@@ -50,14 +51,16 @@ struct sherd_report {
 };
 
 struct sherd_member {
-    uint64_t heard_ms;               /* monotonic; 0: never since the keeper started */
-    uint64_t silent_ms;              /* so long others were heard, and not this one */
-    uint64_t behind_ms;              /* so long it was heard, and did not seal what most others did:
-                                        its disk fails, or hangs */
-    uint64_t incarnation;            /* as last reported; 0: never heard */
-    uint64_t map_version;            /* sealed */
-    bool refuses;                    /* as last reported ... */
-    uint64_t refuses_ms;             /* ... for so long */
+    uint64_t heard_ms;    /* monotonic; 0: never since the keeper started */
+    uint64_t silent_ms;   /* so long others were heard, and not this one */
+    uint64_t behind_ms;   /* so long it was heard, and did not seal what most others did:
+                             its disk fails, or hangs */
+    uint64_t incarnation; /* as last reported; 0: never heard */
+    uint64_t map_version; /* sealed */
+    bool refuses;         /* as last reported ... */
+    uint64_t refuses_ms;  /* ... for so long */
+    bool is_full;         /* likewise */
+    uint64_t full_ms;
     uint64_t past[SHERD_PAST_LIVES]; /* incarnations that it had before; a report from one of them
                                         was delayed, and is ignored */
     uint8_t rebuilt[SHERD_PARTITIONS / 8];

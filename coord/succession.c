@@ -91,6 +91,8 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
                       m->members[i].behind_ms >= m->config.vacate_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
+        env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
+        env->roomy[i] = env->alive[i] && !m->members[i].is_full;
     }
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         look_at_partition(m, i, env, undone);
@@ -272,6 +274,25 @@ static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
     return false;
 }
 
+/* A learner without room would never be done. It keeps its slot only while no spare has any. */
+static void replace_full(const struct sherd_succession_env *env, uint16_t index, uint16_t *taken,
+                         struct sherd_succession *out)
+{
+    const struct sherd_map *map = env->m->map;
+    const struct sherd_partition *p = &map->partitions[index];
+    uint32_t full = slots_where(p, p->learners & out->learners & ~out->fresh, env->full);
+
+    for (uint32_t rest = full; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        uint16_t node = sherd_placement_replace(map->nodes, map->node_count, env->roomy, index,
+                                                sherd_partition_slots(p), taken);
+
+        if (node == SHERD_NO_NODE || is_rebuilt(env->m, index, slot)) continue;
+        taken[slot] = out->node[slot] = node;
+        out->fresh |= sherd_slot(slot);
+    }
+}
+
 static void fill(const struct sherd_succession_env *env, uint16_t index,
                  struct sherd_succession *out)
 {
@@ -297,6 +318,7 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
             vacant &= ~sherd_slot(slot);
         }
     }
+    replace_full(env, index, taken, out);
 }
 
 static bool has_new_holders(const struct sherd_partition *p, const struct sherd_succession *s)

@@ -22,6 +22,8 @@
 struct sherd_succession_env {
     const struct sherd_membership *m;
     bool alive[SHERD_NODES_MAX];   /* heard within SHERD_ALIVE_MS, not out, and able to seal */
+    bool full[SHERD_NODES_MAX];    /* for vacate_after_ms */
+    bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
     bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms */
     bool done[SHERD_NODES_MAX];    /* learner somewhere, and rebuilt everywhere */

@@ -53,6 +53,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     struct sherd_request r = {.kind = SHERD_HEARTBEAT, .shard_frame = -1};
 
     h->sealed->report.refuses = atomic_load(&h->progress->refuses);
+    h->sealed->report.is_full = t->now_ms < atomic_load(&h->progress->full_until_ms);
     r.body.data = body;
     r.body.size = sherd_report_encode(&h->sealed->report, body, sizeof(body));
     h->sent_ms = t->now_ms;

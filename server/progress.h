@@ -30,6 +30,7 @@ struct sherd_progress {
     _Atomic bool refuses;             /* the store takes no changes; set by the service */
     _Atomic uint32_t lately_size;   /* of the largest value that came lately; set by the service */
     _Atomic bool is_tight;          /* the process is near `max_memory`; set by the service */
+    _Atomic uint64_t full_until_ms; /* monotonic: an INSERT found no room; set by the service */
     _Atomic uint64_t backlog;       /* keys that the background thread knows it must still repair */
     _Atomic uint64_t recover_asked; /* how often RECOVER came (set by the service) ... */
     _Atomic uint64_t recover_done;  /* ... and how many of those are done */

@@ -11,6 +11,7 @@
 
 enum {
     REPLY_BYTES_MAX = 8 << 20,     /* many small requests for large answers get no more at once */
+    FULL_MS = 10000,               /* by then a rebuild has tried again */
     REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
     REPAIR_OTHERS_AFTER_MS = 1000, /* ... or the slow node's ACK */
 };
@@ -119,6 +120,13 @@ static bool frees_room(const struct sherd_service *s, const struct sherd_request
            s->store->ops->limit && record->count > 0 && record->entries[0].has_shard;
 }
 
+/* For a cache to make some, and for the keeper to find another node. */
+static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
+{
+    if (r->shard.size > s->pressure.refused) s->pressure.refused = r->shard.size;
+    if (r->kind == SHERD_INSERT) atomic_store(&s->progress->full_until_ms, s->now_ms + FULL_MS);
+}
+
 /* An INSERT takes the place of a shard that does not fit its CRC: it must be looked at. */
 static bool needs_shards(const struct sherd_request *r)
 {
@@ -173,7 +181,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     if (sherd_service_load(s, &key, needs_shards(r), &record) < 0) return;
     if (sherd_wire_is_framed(r->shard.size)) sherd_service_note_size(s, r);
     env.room = has_room(s, r) || frees_room(s, r, &record);
-    if (!env.room && r->shard.size > s->pressure.refused) s->pressure.refused = r->shard.size;
+    if (!env.room) note_no_room(s, r);
     if (r->kind == SHERD_FORGET)
         env.floor = sherd_service_raise_floor(s, r->partition, sherd_record_above(&record));
     heat = sherd_service_heat(s, &key, &record);

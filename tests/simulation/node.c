@@ -459,7 +459,8 @@ void sim_node_report(struct sim_node *n)
                                   .map_version = n->all.version,
                                   .live = n->all.live,
                                   .partitions = n->cluster->partitions,
-                                  .refuses = refuses_changes(n)};
+                                  .refuses = refuses_changes(n),
+                                  .is_full = n->full_until_us > n->cluster->world.now_us};
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1};
     struct sherd_request r = {
         .kind = SHERD_HEARTBEAT, .shard_frame = -1, .body = {room, 0}

@@ -4,7 +4,7 @@
  *   rN cN  node N has rebuilt, scanned all it could    rN/P   ... partition P alone
  *   P L -  a step publishes, says LIVE, does nothing   A      the operator accepts the loss
  *   uN     its store refuses changes, until bN         TMS    the keeper is stopped for so long
- *   fN/P   node N forgot what it had of partition P
+ *   fN/P   node N forgot what it had of partition P     oN     it has no room, until bN
  *   K      the keeper is started anew from its file    !      the same as "PSL": publish and seal
  *   =...   what partition 0 looks like: one letter a node (V voter, L learner, . neither, ? what it
  *          held is gone), then how many epochs are open, then "lost"
@@ -128,6 +128,10 @@ static struct row {
      "w1w2 ! +100 r1 P =VVLVVV3"},
     {"a spare takes a vacated slot over", 4, 2, 7, 4,
      "=VVV.VVV1 x0 +30000 P =.VVLVVV2 S L r3 ! =.VVVVVV3 b0 - =.VVVVVV3"},
+    {"... and without room gives it to who has some", 4, 2, 7, 1,
+     "x0 +30000 ! =.VVLVVV2 o3 +40000 - b0 o0 s0 - b0 ! =LVV.VVV3 r0 ! =VVV.VVV4"},
+    {"... but not at once: a cache makes room", 4, 2, 7, 1,
+     "x0 +30000 ! b0 s0 o3 - +20000 - b3 - o3 - +20000 - +10000 ! =LVV.VVV3"},
     {"a spare's own loss moves no slot", 4, 2, 7, 1,
      "w3 P =VVV.VVV1 -"},
     {"the former holder can answer until it has sealed", 1, 4, 6, 1,

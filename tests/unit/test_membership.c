@@ -20,7 +20,7 @@ struct node {
     uint64_t incarnation, version;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
     uint8_t forgotten[SHERD_PARTITIONS / 8];
-    bool silent, refuses;
+    bool silent, refuses, is_full;
 };
 
 struct world {
@@ -52,7 +52,8 @@ static void beat(struct world *w, uint16_t id)
     struct sherd_report r = {.node = id,
                              .incarnation = n->incarnation,
                              .map_version = n->version,
-                             .refuses = n->refuses};
+                             .refuses = n->refuses,
+                             .is_full = n->is_full};
 
     if (n->silent) return;
     r.cluster = n->version != 0 ? CLUSTER : 0;
@@ -224,7 +225,7 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbusrcf", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbuosrcf", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
@@ -233,7 +234,8 @@ static const char *run_verb(struct world *w, const char *at)
     case 'w': wipe(w, id); break;
     case 'x': n->silent = true; break;
     case 'u': n->refuses = true; break;
-    case 'b': n->silent = n->refuses = false; break;
+    case 'o': n->is_full = true; break;
+    case 'b': n->silent = n->is_full = n->refuses = false; break;
     case 's': seal(w, id); break;
     case 'S': seal_all(w); break;
     case 'r': at = set_bits(n->rebuilt, at); break;
