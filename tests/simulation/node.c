@@ -167,6 +167,12 @@ static bool refuses_changes(const struct sim_node *n)
     return n->cannot_write && n->full_until_us > n->cluster->world.now_us;
 }
 
+/* Some lives always say so: a learner is rarely full for long enough to be replaced. */
+static bool says_full(const struct sim_node *n)
+{
+    return n->full_until_us > n->cluster->world.now_us || n->incarnation % 3 == 0;
+}
+
 static bool is_full(struct sim_node *n, const struct sherd_request *r)
 {
     struct sim_cluster *c = n->cluster;
@@ -460,7 +466,7 @@ void sim_node_report(struct sim_node *n)
                                   .live = n->all.live,
                                   .partitions = n->cluster->partitions,
                                   .refuses = refuses_changes(n),
-                                  .is_full = n->full_until_us > n->cluster->world.now_us};
+                                  .is_full = says_full(n)};
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1};
     struct sherd_request r = {
         .kind = SHERD_HEARTBEAT, .shard_frame = -1, .body = {room, 0}
