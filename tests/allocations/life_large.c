@@ -24,6 +24,19 @@ static int put(struct life *l, enum sherd_outcome *outcome)
     return rc;
 }
 
+static int take_last_byte(struct life *l, struct sherd_download *download,
+                          enum sherd_outcome *outcome)
+{
+    struct sherd_value last;
+    int rc;
+
+    sherd_get_seek(download, SIZE - 1);
+    rc = sherd_get_take(download, &last, outcome);
+    if (last.size != (rc == 0 && *outcome == SHERD_OK)) life_fail(l, "not one byte was taken");
+    sherd_value_fini(&last);
+    return rc;
+}
+
 static int get(struct life *l, enum sherd_outcome *outcome)
 {
     struct sherd_download *download = NULL;
@@ -37,6 +50,7 @@ static int get(struct life *l, enum sherd_outcome *outcome)
         if (at + got > SIZE || memcmp(part, bytes + at, got) != 0)
             life_fail(l, "a large value is not what was written");
     }
+    if (rc == 0 && *outcome == SHERD_OK) rc = take_last_byte(l, download, outcome);
     sherd_get_end(download);
     return rc;
 }

@@ -20,7 +20,7 @@ static void key_of(unsigned i, char name[8], struct sherd_store_key *out)
     int size = snprintf(name, 8, "key-%u", i % 1000);
 
     *out = (struct sherd_store_key){
-        1, (uint64_t)i << 40, {name, (size_t)size}
+        1, sherd_hash_key(name, (size_t)size), {name, (size_t)size}
     };
 }
 
@@ -57,9 +57,10 @@ static void strip(struct life *l, struct sherd_store *s, unsigned i)
         life_fail(l, "%s is gone from the store", name);
         return;
     }
-    s->ops->strip(s, &key, record.entries[0].handle);
+    int rc = s->ops->strip(s, &key, record.entries[0].handle);
     s->ops->load(s, &key, true, &record);
-    if (record.count != 1 || record.entries[0].has_shard || record.entries[0].ballot.clock != i + 1)
+    if (record.count != 1 || record.entries[0].has_shard != (rc < 0) ||
+        record.entries[0].ballot.clock != i + 1)
         life_fail(l, "%s is not what it was without its shard", name);
 }
 
@@ -85,7 +86,7 @@ static void live_in_memory(struct life *l)
     life_note(l, rc, SHERD_OK);
     if (rc < 0) return;
     for (unsigned i = 0; i < STORE_KEYS; i++) {
-        rc = put(s, i, 200);
+        rc = put(s, i, i == 0 ? SHARD_MAX : 200);
         life_note(l, rc, SHERD_OK);
         if (rc < 0) continue;
         count++;
