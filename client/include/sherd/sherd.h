@@ -228,8 +228,8 @@ SHERD_API void sherd_get_seek(struct sherd_download *d, uint64_t at);
 SHERD_API int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
                              enum sherd_outcome *outcome);
 
-/* The same without a copy: *part gets the next bytes, up to 4 MiB, in the memory in which they were
- * decoded. It is the caller's, for sherd_value_fini() in any thread; its size is 0 at the end, and
+/* The same, but *part gets the next bytes, up to 4 MiB; whole chunks of a large value are not
+ * copied. It is the caller's, for sherd_value_fini() in any thread; its size is 0 at the end, and
  * when there is nothing because of the outcome or an error. */
 SHERD_API int sherd_get_take(struct sherd_download *d, struct sherd_value *part,
                              enum sherd_outcome *outcome);
