@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/write_all.h"
 #include "coord/bytes.h"
 #include "coord/map_codec.h"
 #include "server/directory.h"
@@ -56,18 +57,6 @@ static int read_all(int fd, uint8_t *out, size_t size)
         if (got == 0) return -EBADMSG; /* cut while we read */
         out += got;
         size -= (size_t)got;
-    }
-    return 0;
-}
-
-static int write_all(int fd, const uint8_t *data, size_t size)
-{
-    while (size > 0) {
-        ssize_t done = write(fd, data, size);
-        if (done < 0 && errno == EINTR) continue;
-        if (done < 0) return -errno;
-        data += done;
-        size -= (size_t)done;
     }
     return 0;
 }
@@ -130,7 +119,7 @@ static int write_file(const char *path, const uint8_t *data, size_t size)
     int rc, fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
     if (fd < 0) return -errno;
-    rc = write_all(fd, data, size);
+    rc = sherd_write_all(fd, data, size);
     if (rc == 0 && fsync(fd) < 0) rc = -errno;
     if (close(fd) < 0 && rc == 0) rc = -errno;
     return rc;

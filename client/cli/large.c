@@ -1,8 +1,10 @@
 #include "client/cli/large.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "client/cli/bar.h"
 #include "client/cli/spool.h"
@@ -115,13 +117,12 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
 /* ---- from the cluster ---- */
 
 static int read_parts(const struct cli *cli, struct sherd_download *download,
-                      struct cli_range range, const char *path, FILE *file,
-                      enum sherd_outcome *outcome)
+                      struct cli_range range, const char *path, int fd, enum sherd_outcome *outcome)
 {
     struct cli_spool *spool = NULL;
     struct cli_bar bar;
     uint64_t done = 0;
-    int rc = cli_spool_open(file, &spool);
+    int rc = cli_spool_open(fd, &spool);
 
     if (rc < 0) return cli_fail_errno(cli, rc);
     cli_bar_init(&bar, cli, "fetching, MiB", 0);
@@ -140,13 +141,23 @@ static int read_parts(const struct cli *cli, struct sherd_download *download,
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 
+static int read_into(const struct cli *cli, struct sherd_download *download, struct cli_range range,
+                     const char *path, enum sherd_outcome *outcome)
+{
+    int code, fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, DEFFILEMODE);
+
+    if (fd < 0) return fail_file(cli, "write", path);
+    code = read_parts(cli, download, range, path, fd, outcome);
+    if (close(fd) != 0 && code == 0) code = fail_file(cli, "write", path);
+    return code;
+}
+
 int cli_fetch_file(const struct cli *cli, struct cli_session *s, struct cli_range range,
                    const char *path, struct sherd_op *look)
 {
     struct sherd_download *download = NULL;
     struct sherd_bytes key = look->key;
     int rc = sherd_get_begin(s->client, key, look, &download);
-    FILE *file = stdout;
     int code;
 
     if (rc < 0) return cli_fail_errno(cli, rc);
@@ -156,12 +167,10 @@ int cli_fetch_file(const struct cli *cli, struct cli_session *s, struct cli_rang
     else if (range.size > look->size - range.first)
         range.size = look->size - range.first;
     sherd_get_seek(download, range.first);
-    if (path != NULL) file = fopen(path, "we");
-    code = file != NULL ? read_parts(cli, download, range, path ? path : "standard output", file,
-                                     &look->outcome)
-                        : fail_file(cli, "write", path);
-    if (path != NULL && file != NULL && fclose(file) != 0 && code == 0)
-        code = fail_file(cli, "write", path);
+    if (path != NULL)
+        code = read_into(cli, download, range, path, &look->outcome);
+    else
+        code = read_parts(cli, download, range, "standard output", STDOUT_FILENO, &look->outcome);
     sherd_get_end(download);
     return code;
 }

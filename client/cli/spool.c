@@ -6,10 +6,12 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "client/write_all.h"
+
 enum { PARTS = 2 }; /* one is written, one waits */
 
 struct cli_spool {
-    FILE *file;
+    int fd;
     pthread_t thread;
     sem_t filled, empty; /* parts */
     atomic_int error;
@@ -32,8 +34,7 @@ static void *write_parts(void *context)
 
         take(&s->filled);
         if (part->size == 0) return NULL;
-        if (s->error == 0 && fwrite(part->data, 1, part->size, s->file) != part->size)
-            s->error = errno;
+        if (s->error == 0) s->error = -sherd_write_all(s->fd, part->data, part->size);
         sherd_value_fini(part);
         sem_post(&s->empty);
     }
@@ -46,13 +47,13 @@ static void free_spool(struct cli_spool *s)
     free(s);
 }
 
-int cli_spool_open(FILE *file, struct cli_spool **out)
+int cli_spool_open(int fd, struct cli_spool **out)
 {
     struct cli_spool *s = malloc(sizeof(*s));
     int rc;
 
     if (s == NULL) return -ENOMEM;
-    s->file = file;
+    s->fd = fd;
     s->next = 0;
     atomic_init(&s->error, 0);
     sem_init(&s->filled, 0, 0);

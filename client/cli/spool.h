@@ -5,14 +5,12 @@
 #ifndef SHERD_CLIENT_CLI_SPOOL_H
 #define SHERD_CLIENT_CLI_SPOOL_H
 
-#include <stdio.h>
-
 #include <sherd/sherd.h>
 
 struct cli_spool;
 
 /* 0, or a negative errno. */
-int cli_spool_open(FILE *file, struct cli_spool **out);
+int cli_spool_open(int fd, struct cli_spool **out);
 
 /* Takes the part over, which has at least one byte; waits until there is room for it. False: a
  * write has failed. */
