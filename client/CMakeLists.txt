@@ -20,6 +20,7 @@ add_library(sherd_client_objects OBJECT
   maps.c
   namespaces.c
   nodes.c
+  outbox.c
   packed.c
   peers.c
   pieces.c

@@ -234,6 +234,11 @@ int sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
 
 bool sherd_engine_is_polling(const struct sherd_engine *e) { return e->is_polling; }
 
+bool sherd_engine_is_holding(const struct sherd_engine *e)
+{
+    return sherd_peers_are_holding(&e->peers);
+}
+
 int sherd_engine_fd(const struct sherd_engine *e) { return e->peers.epoll; }
 
 int sherd_engine_next_timeout_ms(const struct sherd_engine *e)

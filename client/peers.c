@@ -53,6 +53,7 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->late = p->straggling = p->slow = false;
     p->peak_us = 0;
     p->wave = (struct sherd_wave){0};
+    sherd_outbox_reset(&p->outbox);
     drop_batch(ps, p);
     ps->handlers->gone(ps->owner, p);
 }
@@ -65,19 +66,34 @@ static void count_sent(struct sherd_peers *ps, struct sherd_peer *p, size_t byte
     ps->stats->messages_out++;
 }
 
-static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
+static struct sherd_envelope envelope_of(const struct sherd_peers *ps, const struct sherd_peer *p)
 {
-    size_t bytes = sherd_batch_bytes(&p->batch);
-    uint32_t records = p->batch.count;
-    struct sherd_envelope e = {
+    return (struct sherd_envelope){
         .type = SHERD_REQUESTS,
         .session = p->session,
-        .number = ++p->number,
         .incarnation = p->incarnation,
         .map_version = ps->map_version,
         .clock = ps->clock->last,
     };
-    int rc = sherd_batch_send(&p->batch, p->dealer.socket, &e);
+}
+
+static void send_held(struct sherd_peers *ps, struct sherd_peer *p)
+{
+    struct sherd_envelope e;
+
+    if (!sherd_outbox_is_holding(&p->outbox)) return;
+    e = envelope_of(ps, p);
+    p->check = true;
+    if (sherd_outbox_advance(&p->outbox, p->dealer.socket, &e, ps->now_us) == -EPIPE)
+        forget_session(ps, p);
+}
+
+static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
+{
+    size_t bytes = sherd_batch_bytes(&p->batch);
+    uint32_t records = p->batch.count;
+    struct sherd_envelope e = envelope_of(ps, p);
+    int rc = sherd_outbox_put(&p->outbox, p->dealer.socket, &e, &p->batch);
 
     p->check = true; /* sending may have swallowed the news of what arrived */
     if (rc == 0) {
@@ -86,6 +102,7 @@ static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
             sherd_wave_sent(&p->wave, p->queued[p->queued_count - 1].id, ps->now_us);
         p->queued_count = 0;
         p->urgent = false;
+        send_held(ps, p);
     } else if (rc == -EPIPE) {
         p->queued_count = 0; /* some of it may have left */
         forget_session(ps, p);
@@ -187,7 +204,6 @@ static void begin_session(struct sherd_peers *ps, struct sherd_peer *p)
 {
     if (p->state != SHERD_PEER_DOWN) forget_session(ps, p);
     p->session = random_session();
-    p->number = 0;
     p->incarnation = 0;
     p->is_ours = false;
     p->map_asked_us = 0;
@@ -268,6 +284,7 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
                       p->state == SHERD_PEER_GREETING;
         uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? LATE_US : PING_US;
         judge(ps, p);
+        send_held(ps, p);
         if (wanted && ps->now_us - p->pinged_us >= interval_us) sherd_peer_ping(ps, p);
     }
 }
@@ -298,10 +315,12 @@ static void on_answers(struct sherd_peers *ps, struct sherd_peer *p, struct sher
     }
     if (p->incarnation == 0) p->incarnation = e->incarnation;
     goes_on = p->incarnation == e->incarnation || p->node == SHERD_KEEPER;
+    sherd_outbox_raise_credit(&p->outbox, e->number);
     while ((rc = sherd_wire_next_answer(in, &ps->answer)) == 0)
         goes_on = on_answer(ps, p, &ps->answer) && goes_on;
     if (rc == -EBADMSG) ps->stats->bad_messages++;
     if (!goes_on) begin_session(ps, p);
+    send_held(ps, p);
 }
 
 static void on_pushes(struct sherd_peers *ps, struct sherd_peer *p, struct sherd_wire_reader *in)
@@ -414,6 +433,13 @@ bool sherd_peers_are_full(const struct sherd_peers *ps)
     return false;
 }
 
+bool sherd_peers_are_holding(const struct sherd_peers *ps)
+{
+    for (size_t i = 0; i < ps->count; i++)
+        if (sherd_outbox_is_holding(&ps->list[i]->outbox)) return true;
+    return false;
+}
+
 bool sherd_peers_are_greeting(const struct sherd_peers *ps)
 {
     for (size_t i = 0; i < ps->count; i++)
@@ -440,6 +466,7 @@ static void free_peer(struct sherd_peers *ps, struct sherd_peer *p)
 {
     sherd_dealer_close(&p->dealer, ps->epoll);
     sherd_batch_fini(&p->batch);
+    sherd_outbox_reset(&p->outbox);
     free(p->queued);
     free(p);
 }
@@ -540,21 +567,20 @@ int sherd_peers_init(struct sherd_peers *ps, void *zmq_context)
     return ps->epoll < 0 ? -errno : 0;
 }
 
+/* There is no time to wait for credit. What a late node misses so, the others repair. */
+static void send_last(struct sherd_peers *ps, struct sherd_peer *p)
+{
+    struct sherd_envelope e = envelope_of(ps, p);
+
+    if (!p->late) sherd_outbox_raise_credit(&p->outbox, UINT64_MAX);
+    sherd_outbox_advance(&p->outbox, p->dealer.socket, &e, ps->now_us);
+    if (p->batch.count != 0) sherd_outbox_put(&p->outbox, p->dealer.socket, &e, &p->batch);
+}
+
 void sherd_peers_fini(struct sherd_peers *ps)
 {
-    for (size_t i = 0; i < ps->count; i++) {
-        struct sherd_peer *p = ps->list[i];
-        struct sherd_envelope e = {
-            .type = SHERD_REQUESTS,
-            .session = p->session,
-            .number = p->number + 1,
-            .incarnation = p->incarnation,
-            .map_version = ps->map_version,
-            .clock = ps->clock->last,
-        };
-        if (p->batch.count != 0 && p->state == SHERD_PEER_READY)
-            sherd_batch_send(&p->batch, p->dealer.socket, &e);
-    }
+    for (size_t i = 0; i < ps->count; i++)
+        if (ps->list[i]->state == SHERD_PEER_READY) send_last(ps, ps->list[i]);
     while (ps->count > 0)
         free_peer(ps, ps->list[--ps->count]);
     free(ps->list);

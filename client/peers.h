@@ -19,7 +19,7 @@
 
 #include "client/dealer.h"
 #include "client/engine.h"
-#include "client/transport.h"
+#include "client/outbox.h"
 #include "client/wave.h"
 #include "coord/ballot.h"
 
@@ -34,7 +34,7 @@ struct sherd_peer {
     char endpoint[SHERD_ENDPOINT_BYTES_MAX];
     int node; /* id, SHERD_KEEPER, or SHERD_NO_PEER_NODE: a seed that no map names */
     enum sherd_peer_state state;
-    uint64_t session, number, incarnation;
+    uint64_t session, incarnation;
 
     struct sherd_dealer dealer;
     bool check, check_monitor; /* look before sleeping */
@@ -48,6 +48,7 @@ struct sherd_peer {
     bool urgent;        /* somebody waits for an answer to something in the batch */
     uint64_t queued_us; /* since when the batch has something */
     struct sherd_wave wave;
+    struct sherd_outbox outbox;
 
     struct sherd_ping {
         uint64_t id, bytes, polled_us;
@@ -137,6 +138,9 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy);
 
 /* Whether some node that is waited for has its window full: start nothing new. */
 bool sherd_peers_are_full(const struct sherd_peers *ps);
+
+/* Whether something waits for credit, and so for the next poll. */
+bool sherd_peers_are_holding(const struct sherd_peers *ps);
 
 /* Whether some node has neither been reached nor refused a connection yet. */
 bool sherd_peers_are_greeting(const struct sherd_peers *ps);

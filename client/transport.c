@@ -177,6 +177,16 @@ void sherd_batch_fini(struct sherd_batch *b)
     *b = (struct sherd_batch){0};
 }
 
+void sherd_batch_move(struct sherd_batch *to, struct sherd_batch *from)
+{
+    size_t size = from->buffer.size;
+    uint8_t *fitted = realloc(from->buffer.data, size);
+
+    *to = *from;
+    if (fitted) to->buffer = (struct sherd_writer_buffer){fitted, size, size};
+    *from = (struct sherd_batch){0};
+}
+
 size_t sherd_batch_bytes(const struct sherd_batch *b) { return b->buffer.size + b->frame_bytes; }
 
 bool sherd_batch_is_full(const struct sherd_batch *b)

@@ -57,6 +57,9 @@ size_t sherd_batch_bytes(const struct sherd_batch *b);
  * batch emptied too: -EAGAIN: nothing left this process; -EPIPE: the connection broke meanwhile;
  * -ENOMEM: as -EAGAIN. */
 int sherd_batch_send(struct sherd_batch *b, void *socket, struct sherd_envelope *e);
+
+/* For a batch that has to wait: *to keeps no more memory than it needs, and *from is empty. */
+void sherd_batch_move(struct sherd_batch *to, struct sherd_batch *from);
 void sherd_batch_clear(struct sherd_batch *b);
 void sherd_batch_fini(struct sherd_batch *b);
 

@@ -123,6 +123,16 @@ static void give_back(struct sherd_upload *u)
     }
 }
 
+/* It leaves now, whatever the caller does next. */
+static int see_off(struct sherd_engine *e, const struct sherd_op *op)
+{
+    int rc = sherd_engine_poll(e, 0);
+
+    while (rc >= 0 && op->internal && sherd_engine_is_holding(e))
+        rc = sherd_engine_poll(e, 1);
+    return rc;
+}
+
 /* Sends the current chunk, and makes room for the next one. */
 static int send_current(struct sherd_upload *u)
 {
@@ -136,7 +146,7 @@ static int send_current(struct sherd_upload *u)
     rc = sherd_engine_submit(u->client->engine, &s->op);
     if (rc < 0) return rc;
     u->sent++;
-    rc = sherd_engine_poll(u->client->engine, 0); /* it leaves now, whatever the caller does next */
+    rc = see_off(u->client->engine, &s->op);
     if (rc >= 0) rc = wait_for(u, current(u));
     current(u)->size = 0;
     return rc;

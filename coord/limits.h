@@ -20,6 +20,7 @@ enum {
     SHERD_VALUE_BYTES_MAX = 4 << 20,    /* of what is written at once; larger ones are in chunks */
     SHERD_LARGE_BYTES_MAX = 1 << 30,    /* ... of the whole */
     SHERD_SHARD_INLINE_MAX = 16 << 10,  /* larger shards travel as frames of their own */
+    SHERD_MESSAGE_FREE_MAX = 16 << 10,  /* larger messages to a node need credit */
     SHERD_MESSAGE_BYTES_MAX = 64 << 20, /* ZMQ_MAXMSGSIZE of every bound socket, one frame */
     SHERD_RECORDS_MAX = 4096,           /* records of one message */
     SHERD_ENDPOINT_BYTES_MAX = 128,     /* with the closing zero */

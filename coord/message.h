@@ -26,6 +26,7 @@ enum sherd_message_kind {
     SHERD_LIVE = 19,    /* map_version is live; answer SEALED */
     SHERD_STATS = 20,   /* answer STATS_ARE: a JSON text */
     SHERD_RECOVER = 21, /* look through all partitions now; answer ACK */
+    SHERD_RESERVE = 22, /* credit for a large message; it comes in an envelope, later */
     /* to the keeper */
     SHERD_HEARTBEAT = 24, /* body: struct sherd_report; answer SEALED or NACK; maps are pushed */
     SHERD_ACCEPT_LOSS = 25,
@@ -106,7 +107,7 @@ struct sherd_request {
     uint32_t limit;         /* LIST: bytes of a page */
     uint64_t since;         /* LIST: only keys with an entry whose clock is at least this; 0: all.
                        LIST_REPAIR: how many pages arrived. LIST_DIGEST: the first hash. LIST_CHANGES:
-                       the position. LIVE: the map version that is live */
+                       the position. LIVE: the map version that is live. RESERVE: the credit */
     uint64_t key_hash;      /* not on the wire: the receiver computes it */
     struct sherd_bytes key; /* LIST: the cursor, the last key of the page before; empty: start */
     struct sherd_ballot ballot, version, expect;

@@ -34,6 +34,7 @@ static const uint16_t request_fields[] = {
     [SHERD_LIVE] = KNOWN | SINCE,
     [SHERD_STATS] = KNOWN,
     [SHERD_RECOVER] = KNOWN,
+    [SHERD_RESERVE] = KNOWN | SINCE,
     [SHERD_HEARTBEAT] = KNOWN | BODY,
     [SHERD_ACCEPT_LOSS] = KNOWN,
     [SHERD_NAMESPACE] = KNOWN | BODY,

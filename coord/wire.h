@@ -21,7 +21,7 @@ struct sherd_envelope {
     uint8_t type;         /* enum sherd_envelope_type */
     uint32_t count;       /* records that follow, at most SHERD_RECORDS_MAX */
     uint64_t session;     /* random, new on every connection; answers echo it */
-    uint64_t number;      /* of the message in its session, from 1; answers echo nothing: 0 */
+    uint64_t number;      /* requests: of the message in its session, from 1; answers: the credit */
     uint64_t incarnation; /* requests: the receiver's, as the sender knows it, 0: not known;
                              answers: the sender's own */
     uint64_t map_version; /* newest map that the sender has */
@@ -45,6 +45,12 @@ size_t sherd_wire_answer_bytes(const struct sherd_answer *a);
 static inline bool sherd_wire_is_framed(size_t shard_size)
 {
     return shard_size > SHERD_SHARD_INLINE_MAX;
+}
+
+/* The credit that a message of so many bytes, in all its frames, uses. */
+static inline size_t sherd_wire_credit_of(size_t bytes)
+{
+    return bytes > SHERD_MESSAGE_FREE_MAX ? bytes : 0;
 }
 
 /* All writers return 0, or -ENOBUFS when the record does not fit: then nothing was written. A kind

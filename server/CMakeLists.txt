@@ -4,11 +4,13 @@ add_library(sherd_server_core STATIC
   budget.c
   changes.c
   compare.c
+  credit.c
   decisions.c
   directory.c
   chunks.c
   evict.c
   forget.c
+  grants.c
   heartbeat.c
   jobs.c
   keeper.c

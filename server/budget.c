@@ -20,6 +20,7 @@ enum {
     QUEUE_SHARE = 128,          /* ... and for each of the others */
     SPARE_SHARE = 32,           /* of the budget: a third of what it may be passed by */
     BYTES_A_MESSAGE = 64 << 20, /* of the budget, for each that may wait on a connection */
+    WINDOW_SHARE = 1024,        /* of the budget: what one session sends without asking */
     PERIOD_MS = 5000,           /* a large value is remembered for one or two */
     KEPT_SHARE = 32,            /* of the budget: free at the end of a heap, and not given back */
     KEPT_BYTES_MAX = 64 << 20,
@@ -96,6 +97,8 @@ void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
     s->budget.bytes = bytes;
     s->budget.spare = bytes / SPARE_SHARE;
     s->budget.messages_max = (int)MIN(bytes / BYTES_A_MESSAGE + 1, SHERD_TURN_MESSAGES_MAX);
+    s->budget.window = bytes / WINDOW_SHARE;
+    s->grants.bytes_max = s->budget.spare;
     tune_allocator(bytes);
     s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);
     s->repair.count_max = items_within(bytes / QUEUE_SHARE, SHERD_REPAIR_QUEUE_MAX);

@@ -151,6 +151,8 @@ static void serve_record(struct sherd_service *s, struct sherd_request *r,
 {
     if (e->incarnation == 0 && needs_incarnation(r))
         s->counters.bad_request++;
+    else if (r->kind == SHERD_RESERVE && !is_local)
+        sherd_service_reserve(s, e->session, r->since);
     else
         sherd_service_request(s, r, is_local, frame_of(s, r), reply);
 }
@@ -174,12 +176,32 @@ static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
     if (rc == -EBADMSG) s->counters.bad_message++;
 }
 
+bool sherd_service_begin_reply(struct sherd_service *s, struct sherd_router_reply *reply,
+                               uint64_t session, uint64_t credit)
+{
+    const struct sherd_envelope e = {
+        .type = SHERD_ANSWERS,
+        .session = session,
+        .number = credit,
+        .incarnation = s->partitions.incarnation,
+        .map_version = s->partitions.version,
+        .clock = sherd_hlc_next(&s->clock, s->wall_ms),
+    };
+
+    if (sherd_router_begin(reply, &e) == 0) return true;
+    s->counters.no_memory++;
+    return false;
+}
+
 /* Serves the message in s->in; its answers wait in s->replies until the store is synced. */
 static void serve_message(struct sherd_service *s, void *socket)
 {
     struct sherd_pending_reply *pending = &s->replies[s->reply_count];
     struct sherd_wire_reader in;
-    struct sherd_envelope e, answer;
+    struct sherd_envelope e;
+    enum sherd_session_verdict verdict = SHERD_SESSION_UNKNOWN;
+    bool is_local = socket == s->inproc.router;
+    uint64_t credit = 0;
 
     s->messages++;
     if (sherd_wire_open(&in, s->in.views, s->in.frame_count, &e) < 0 || e.type != SHERD_REQUESTS) {
@@ -187,27 +209,15 @@ static void serve_message(struct sherd_service *s, void *socket)
         return;
     }
     sherd_hlc_merge(&s->clock, e.clock, s->wall_ms);
-    answer = (struct sherd_envelope){
-        .type = SHERD_ANSWERS,
-        .session = e.session,
-        .incarnation = s->partitions.incarnation,
-        .map_version = s->partitions.version,
-        .clock = sherd_hlc_next(&s->clock, s->wall_ms),
-    };
-    if (sherd_router_begin(&pending->reply, &answer) < 0) {
-        s->counters.no_memory++;
-        return;
-    }
-    if (is_for_another_life(s, &e)) {
-        refuse_session(s, &in, &pending->reply);
-    } else {
-        switch (sherd_sessions_check(&s->sessions, e.session, e.number)) {
-        case SHERD_SESSION_REPEAT: s->counters.repeated++; return;
-        case SHERD_SESSION_UNKNOWN: refuse_session(s, &in, &pending->reply); break;
-        case SHERD_SESSION_TAKE:
-            serve_records(s, &in, &e, socket == s->inproc.router, &pending->reply);
-            break;
-        }
+    if (!is_for_another_life(s, &e))
+        verdict = sherd_sessions_check(&s->sessions, e.session, e.number);
+    if (verdict == SHERD_SESSION_TAKE && !is_local)
+        credit = sherd_service_take_credit(s, e.session);
+    if (!sherd_service_begin_reply(s, &pending->reply, e.session, credit)) return;
+    switch (verdict) {
+    case SHERD_SESSION_REPEAT: s->counters.repeated++; break;
+    case SHERD_SESSION_UNKNOWN: refuse_session(s, &in, &pending->reply); break;
+    case SHERD_SESSION_TAKE: serve_records(s, &in, &e, is_local, &pending->reply); break;
     }
     if (pending->reply.count == 0) return;
     pending->socket = socket;
@@ -318,7 +328,9 @@ static int turn(struct sherd_service *s)
     sherd_service_relieve(s);
     tick(s); /* what it changes shares the sync */
     rc = s->broken < 0 ? s->broken : sync_turn(s);
-    return rc < 0 ? rc : tcp + local;
+    if (rc < 0) return rc;
+    sherd_service_grant(s);
+    return tcp + local;
 }
 
 /* Any use of a socket may swallow its descriptor's news: only once ZMQ_EVENTS has said that there

@@ -8,6 +8,7 @@
  *   stats.c     STATS
  *   notes.c     the store, and what is kept in it beside the records
  *   budget.c    how much memory there is
+ *   credit.c    how much each session may send
  *   pressure.c  what goes from a cache */
 #ifndef SHERD_SERVER_SERVICE_PARTS_H
 #define SHERD_SERVER_SERVICE_PARTS_H
@@ -16,6 +17,7 @@
 #include "server/changes.h"
 #include "server/digest.h"
 #include "server/evict.h"
+#include "server/grants.h"
 #include "server/queue.h"
 #include "server/rate.h"
 #include "server/router.h"
@@ -93,6 +95,7 @@ struct sherd_budget {
     uint64_t bytes;       /* of the process */
     uint64_t spare;       /* service.h */
     int messages_max;     /* that wait, of one connection */
+    uint64_t window;      /* credit that each session has without asking */
     uint64_t peak;        /* most bytes that the store had since free pages were given back */
     uint64_t trimmed;     /* fewest bytes that were resident since then */
     uint64_t due_ms;      /* it is looked at again then ... */
@@ -158,6 +161,7 @@ struct sherd_service {
     uint8_t walk_key[SHERD_KEY_BYTES_MAX];
     struct sherd_scrub scrub;
     struct sherd_sessions sessions;
+    struct sherd_grants grants;
     struct sherd_counters counters;
     struct sherd_damage damage;
     uint64_t requests, messages;
@@ -171,6 +175,18 @@ struct sherd_service {
     struct sherd_writer_buffer repair_page; /* of LIST REPAIR: the last one, until it has arrived */
     uint64_t repair_pages;                  /* made so far */
 };
+
+/* Begins a message of answers. False: no memory, which is counted. */
+bool sherd_service_begin_reply(struct sherd_service *s, struct sherd_router_reply *reply,
+                               uint64_t session, uint64_t credit);
+
+/* For the message in s->in, of a session that is known: counts it, and returns the session's new
+ * credit; carries out a RESERVE in it. */
+uint64_t sherd_service_take_credit(struct sherd_service *s, uint64_t id);
+void sherd_service_reserve(struct sherd_service *s, uint64_t id, uint64_t credit);
+
+/* Tells those whose turn has come. */
+void sherd_service_grant(struct sherd_service *s);
 
 /* Has the store fetch what these requests, at most SHERD_SERVICE_GROUP, are about. */
 void sherd_service_expect(const struct sherd_service *s, const struct sherd_request *r,

@@ -1,5 +1,7 @@
 #include "server/sessions.h"
 
+#include <stddef.h>
+
 enum sherd_session_verdict sherd_sessions_check(struct sherd_sessions *s, uint64_t id,
                                                 uint64_t number)
 {
@@ -18,6 +20,15 @@ enum sherd_session_verdict sherd_sessions_check(struct sherd_sessions *s, uint64
         if (set[i].used < oldest->used) oldest = &set[i];
     }
     if (number != 1) return SHERD_SESSION_UNKNOWN;
-    *oldest = (struct sherd_session){id, number, s->clock};
+    *oldest = (struct sherd_session){id, number, s->clock, 0};
     return SHERD_SESSION_TAKE;
+}
+
+struct sherd_session *sherd_sessions_find(struct sherd_sessions *s, uint64_t id)
+{
+    struct sherd_session *set = s->sets[id % SHERD_SESSION_SETS];
+
+    for (unsigned i = 0; i < SHERD_SESSION_WAYS; i++)
+        if (set[i].id == id) return &set[i];
+    return NULL;
 }

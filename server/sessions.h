@@ -13,6 +13,7 @@ struct sherd_sessions {
     uint64_t clock; /* of use, for eviction */
     struct sherd_session {
         uint64_t id, last_number, used;
+        uint64_t credit_used;
     } sets[SHERD_SESSION_SETS][SHERD_SESSION_WAYS];
 };
 
@@ -24,5 +25,8 @@ enum sherd_session_verdict {
 
 enum sherd_session_verdict sherd_sessions_check(struct sherd_sessions *s, uint64_t id,
                                                 uint64_t number);
+
+/* NULL: it is not known. */
+struct sherd_session *sherd_sessions_find(struct sherd_sessions *s, uint64_t id);
 
 #endif
