@@ -2,7 +2,6 @@ include(CMakePackageConfigHelpers)
 
 # Everything of the client but its logs, compiled once.
 add_library(sherd_client_objects OBJECT
-  blocks.c
   client.c
   clock.c
   codes.c

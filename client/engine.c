@@ -91,7 +91,6 @@ void sherd_engine_close(struct sherd_engine *e)
     sherd_calls_fini(e);
     sherd_resolvers_fini(&e->resolvers);
     sherd_timers_fini(&e->timers);
-    sherd_blocks_fini(&e->blocks);
     sherd_map_ref_release(e->map);
     sherd_codes_fini(&e->codes);
     free(e);

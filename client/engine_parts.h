@@ -89,7 +89,6 @@ struct sherd_call {
 struct sherd_engine {
     struct sherd_peers peers;
     struct sherd_timers timers;
-    struct sherd_blocks blocks;
     struct sherd_codes codes;
     struct sherd_map_ref *map;
     char ns_name[SHERD_NAMESPACE_BYTES_MAX]; /* of the callers' keys; empty: they are as nodes know

@@ -220,10 +220,8 @@ static bool send_to(struct sherd_engine *e, struct sherd_run *run,
 
     if (!peer || peer->state != SHERD_PEER_READY) return false;
     sherd_operation_request(op, effect, slot, &r);
-    /* A store in this process would keep the frame, and with it the block of all shards. */
     if (sherd_operation_has_shard(op, effect->message))
-        framed = sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, slot, &r,
-                                   peer->node == e->self_node ? NULL : &frame);
+        framed = sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, slot, &r, &frame);
     if (sherd_peer_add(&e->peers, peer, &r, framed ? &frame : NULL) < 0) {
         if (framed) zmq_msg_close(&frame);
         return false;
@@ -313,8 +311,8 @@ static void on_encode_old(struct sherd_engine *e, struct sherd_run *run)
         value = (struct sherd_bytes){run->packed, run->packed_size}; /* the same shards again */
     /* Servers do this, beside a full store: each form of the value goes as soon as it can. */
     if (rc == 0 && sherd_goal_is_upkeep(run->op.goal)) sherd_pieces_reset(&run->pieces);
-    if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(e, run), NULL, value);
-    if (run->old.block) sherd_run_drop_decoded(run); /* a block is a copy */
+    if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(e, run), value);
+    if (run->old.frames) sherd_run_drop_decoded(run); /* they are copies */
     if (rc == 0)
         follow(e, run, SHERD_EVENT_ENCODED, SHERD_OK);
     else if (rc == -ENOMEM)
@@ -326,7 +324,7 @@ static void on_encode_old(struct sherd_engine *e, struct sherd_run *run)
 /* False: what follows in the list must not be carried out. */
 static bool on_encode_new(struct sherd_engine *e, struct sherd_run *run)
 {
-    if (sherd_shards_encode(&run->fresh, ecc_of(e, run), &e->blocks, run->value) == 0) return true;
+    if (sherd_shards_encode(&run->fresh, ecc_of(e, run), run->value) == 0) return true;
     follow(e, run, SHERD_EVENT_REFUSED, SHERD_NO_MEMORY); /* nothing of it was sent */
     return false;
 }

@@ -168,11 +168,18 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
 
 /* ---- out ---- */
 
+static void drop_frames(struct sherd_shards *s)
+{
+    while (s->frame_count > 0)
+        zmq_msg_close(&s->frames[--s->frame_count]);
+    free(s->frames);
+    s->frames = NULL;
+    s->data[0] = NULL;
+}
+
 void sherd_shards_reset(struct sherd_shards *s)
 {
-    sherd_block_release(s->block);
-    s->block = NULL;
-    s->data[0] = NULL;
+    drop_frames(s);
     if (s->capacity > BYTES_KEPT) {
         free(s->buffer);
         s->buffer = NULL;
@@ -197,51 +204,57 @@ static int reserve(struct sherd_shards *s, size_t size)
     return s->buffer ? 0 : -ENOMEM;
 }
 
-static void encode_parity(struct sherd_shards *s, const struct sherd_ecc *ecc, uint8_t *at)
+/* Both set the data shards, and in `places` where the parity goes, by slot. */
+static int split_small(struct sherd_shards *s, unsigned k, unsigned n, struct sherd_bytes value,
+                       void *places[])
 {
-    unsigned k = sherd_ecc_k(ecc), m = sherd_ecc_m(ecc);
-    void *parity[SHERD_SLOTS_MAX];
+    size_t scratch = sherd_ecc_scratch_size(k, value.size);
+    int rc = reserve(s, scratch + (n - k) * s->size);
 
-    for (unsigned i = 0; i < m; i++)
-        s->data[k + i] = parity[i] = at + i * s->size;
-    sherd_ecc_encode(ecc, s->size, s->data, parity);
-    for (unsigned i = 0; i < k + m; i++)
-        s->crc[i] = sherd_crc32c(s->data[i], s->size);
+    if (rc < 0) return rc;
+    sherd_ecc_split(k, value.data, value.size, s->buffer, s->data);
+    for (unsigned i = k; i < n; i++)
+        places[i] = s->buffer + scratch + (i - k) * s->size;
+    return 0;
 }
 
-/* All shards in one block: ZeroMQ sends from it, when the caller's value may be gone already. */
-static int encode_large(struct sherd_shards *s, const struct sherd_ecc *ecc,
-                        struct sherd_blocks *blocks, struct sherd_bytes value)
+/* ZeroMQ sends from these frames when the caller's value may be gone already; and a node that is
+ * slow to take its shard keeps no other one in memory. */
+static int split_large(struct sherd_shards *s, unsigned k, unsigned n, struct sherd_bytes value,
+                       void *places[])
 {
-    unsigned k = sherd_ecc_k(ecc), n = k + sherd_ecc_m(ecc);
-    uint8_t *at;
+    s->frames = malloc(n * sizeof(*s->frames));
+    if (!s->frames) return -ENOMEM;
+    for (; s->frame_count < n; s->frame_count++)
+        if (zmq_msg_init_size(&s->frames[s->frame_count], s->size) < 0) return -ENOMEM;
+    for (unsigned i = 0; i < n; i++)
+        places[i] = zmq_msg_data(&s->frames[i]);
+    for (unsigned i = 0; i < k; i++) {
+        size_t size = i + 1 < k ? s->size : value.size - i * s->size; /* fewer than k bytes short */
 
-    s->block = sherd_blocks_get(blocks, n * s->size);
-    if (!s->block) return -ENOMEM;
-    at = sherd_block_data(s->block);
-    memcpy(at, value.data, value.size);
-    memset(at + value.size, 0, k * s->size - value.size);
-    for (unsigned i = 0; i < k; i++)
-        s->data[i] = at + i * s->size;
-    encode_parity(s, ecc, at + k * s->size);
+        s->data[i] = memcpy(places[i], (const uint8_t *)value.data + i * s->size, size);
+        memset((uint8_t *)places[i] + size, 0, s->size - size);
+    }
     return 0;
 }
 
 int sherd_shards_encode(struct sherd_shards *s, const struct sherd_ecc *ecc,
-                        struct sherd_blocks *blocks, struct sherd_bytes value)
+                        struct sherd_bytes value)
 {
-    unsigned k = sherd_ecc_k(ecc);
-    size_t scratch = sherd_ecc_scratch_size(k, value.size);
+    unsigned k = sherd_ecc_k(ecc), n = k + sherd_ecc_m(ecc);
+    void *places[SHERD_SLOTS_MAX];
     int rc;
 
-    sherd_block_release(s->block);
-    s->block = NULL;
+    drop_frames(s);
     s->size = sherd_ecc_shard_size(k, value.size);
-    if (s->size >= SHERD_SHARD_SHARED_MIN) return encode_large(s, ecc, blocks, value);
-    rc = reserve(s, scratch + sherd_ecc_m(ecc) * s->size);
+    rc = sherd_wire_is_framed(s->size) ? split_large(s, k, n, value, places)
+                                       : split_small(s, k, n, value, places);
     if (rc < 0) return rc;
-    sherd_ecc_split(k, value.data, value.size, s->buffer, s->data);
-    encode_parity(s, ecc, s->buffer + scratch);
+    sherd_ecc_encode(ecc, s->size, s->data, places + k);
+    for (unsigned i = k; i < n; i++)
+        s->data[i] = places[i];
+    for (unsigned i = 0; i < n; i++)
+        s->crc[i] = sherd_crc32c(s->data[i], s->size);
     return 0;
 }
 
@@ -251,5 +264,7 @@ bool sherd_shards_fill(const struct sherd_shards *s, uint8_t slot, struct sherd_
     if (!s->data[0]) return false; /* none were made: of a value that has expired */
     r->crc = s->crc[slot];
     r->shard = (struct sherd_bytes){s->data[slot], s->size};
-    return frame && s->block && sherd_block_frame(s->block, s->data[slot], s->size, frame) == 0;
+    if (!s->frames) return false;
+    zmq_msg_init(frame);
+    return zmq_msg_copy(frame, &s->frames[slot]) == 0; /* shared, not copied */
 }

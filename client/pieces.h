@@ -8,14 +8,11 @@
 #define SHERD_CLIENT_PIECES_H
 
 #include <sherd/ecc.h>
+#include <zmq.h>
 
-#include "client/blocks.h"
 #include "coord/message.h"
 
-enum {
-    SHERD_SHARD_SHARED_MIN = 64 << 10, /* from here on, shards are sent without copying once more */
-    SHERD_PIECES_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX,
-};
+enum { SHERD_PIECES_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX };
 
 /* Zero it before first use. */
 struct sherd_pieces {
@@ -70,16 +67,17 @@ struct sherd_shards {
     uint32_t crc[SHERD_SLOTS_MAX];
     uint8_t *buffer; /* padding and parity of a small value */
     size_t capacity;
-    struct sherd_block *block; /* all shards of a large one; NULL: of a small one */
+    zmq_msg_t *frames; /* one for each shard of a large one; NULL: of a small one */
+    unsigned frame_count;
 };
 
 /* Cuts a value. A small value's data shards point into it: it must stay as long as they are used.
- * `blocks` may be NULL. 0 or -ENOMEM. */
+ * 0 or -ENOMEM. */
 int sherd_shards_encode(struct sherd_shards *s, const struct sherd_ecc *ecc,
-                        struct sherd_blocks *blocks, struct sherd_bytes value);
+                        struct sherd_bytes value);
 
 /* Fills in crc and shard of a request to `slot`. True: *frame is the shard's own frame, to be moved
- * from. False, as always when `frame` is NULL: the shard is to be copied. */
+ * from. False: the shard is to be copied. */
 bool sherd_shards_fill(const struct sherd_shards *s, uint8_t slot, struct sherd_request *r,
                        zmq_msg_t *frame);
 void sherd_shards_reset(struct sherd_shards *s);

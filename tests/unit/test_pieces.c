@@ -38,7 +38,6 @@ static const struct row {
 
 struct fixture {
     struct sherd_ecc *ecc;
-    struct sherd_blocks blocks;
     struct sherd_shards shards;
     struct sherd_pieces pieces;
     struct sherd_meta meta;
@@ -57,16 +56,14 @@ static void set_up(struct fixture *f, const struct row *row)
         f->value[i] = (uint8_t)(i * 131 + i / 251);
     f->meta.size = (uint32_t)row->size;
     f->meta.checksum = sherd_checksum(f->value, row->size);
-    assert_int_equal(sherd_shards_encode(&f->shards, f->ecc, &f->blocks,
-                                         (struct sherd_bytes){f->value, row->size}),
-                     0);
+    assert_int_equal(
+        sherd_shards_encode(&f->shards, f->ecc, (struct sherd_bytes){f->value, row->size}), 0);
 }
 
 static void tear_down(struct fixture *f)
 {
     sherd_shards_fini(&f->shards);
     sherd_pieces_fini(&f->pieces);
-    sherd_blocks_fini(&f->blocks);
     sherd_ecc_free(f->ecc);
     free(f->value);
     free(f->joined);
@@ -167,8 +164,7 @@ static void test_mixed_values(void **state)
     set_up(&g, &row);
     g.value[999] ^= 1; /* in the last data shard */
     g.meta.checksum = sherd_checksum(g.value, 1000);
-    assert_int_equal(
-        sherd_shards_encode(&g.shards, g.ecc, &g.blocks, (struct sherd_bytes){g.value, 1000}), 0);
+    assert_int_equal(sherd_shards_encode(&g.shards, g.ecc, (struct sherd_bytes){g.value, 1000}), 0);
     for (uint8_t slot = 0; slot < 4; slot++) {
         zmq_msg_t frame;
         bool framed;
@@ -231,40 +227,15 @@ static void test_no_shards_after_a_reset(void **state)
     tear_down(&f);
 }
 
-/* A block in flight is not handed out again; once its frames are sent, it is. */
-static void test_blocks(void **state)
-{
-    struct sherd_blocks blocks = {0};
-    struct sherd_block *first = sherd_blocks_get(&blocks, 100000), *second, *third;
-    zmq_msg_t frame;
-
-    (void)state;
-    memset(sherd_block_data(first), 1, 100000);
-    assert_int_equal(sherd_block_frame(first, sherd_block_data(first), 50000, &frame), 0);
-    sherd_block_release(first);
-    second = sherd_blocks_get(&blocks, 100000);
-    assert_ptr_not_equal(first, second);
-    zmq_msg_close(&frame);
-    assert_ptr_equal(sherd_blocks_get(&blocks, 90000), first);
-    sherd_block_release(second);
-    third = sherd_blocks_get(&blocks, 100);
-    assert_ptr_not_equal(third, second); /* which is much too large for it */
-    sherd_block_release(third);
-    sherd_block_release(first);
-    sherd_blocks_fini(&blocks);
-}
-
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 6] = {cmocka_unit_test(test_broken_entries),
-                                              cmocka_unit_test(test_mixed_values),
-                                              cmocka_unit_test(test_first_piece_stays),
-                                              cmocka_unit_test(test_limit),
-                                              cmocka_unit_test(test_blocks),
-                                              cmocka_unit_test(test_no_shards_after_a_reset)};
+    struct CMUnitTest tests[LEN(rows) + 5] = {
+        cmocka_unit_test(test_broken_entries), cmocka_unit_test(test_mixed_values),
+        cmocka_unit_test(test_first_piece_stays), cmocka_unit_test(test_limit),
+        cmocka_unit_test(test_no_shards_after_a_reset)};
 
     for (size_t i = 0; i < LEN(rows); i++)
-        tests[i + 6] = (struct CMUnitTest){.name = rows[i].name,
+        tests[i + 5] = (struct CMUnitTest){.name = rows[i].name,
                                            .test_func = run_row,
                                            .initial_state = (void *)(uintptr_t)&rows[i]};
     return cmocka_run_group_tests_name("pieces", tests, NULL, NULL);
