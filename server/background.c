@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/clock.h"
 #include "client/log.h"
@@ -14,6 +15,7 @@
 #include "server/sweep.h"
 
 enum {
+    WINDOW_BYTES_MAX = 64 << 20,
     OP_TIMEOUT_MS = 3000,
     TURN_MS_MAX = 50,
     AWAY_MS = 1000,      /* a turn this late, or nobody heard for this long: writes were missed */
@@ -129,7 +131,7 @@ static size_t fill_seeds(struct sherd_background *b)
     return count;
 }
 
-static int open_engine(struct sherd_background *b, void *zmq_context)
+static int open_engine(struct sherd_background *b, void *zmq_context, uint64_t spare_bytes)
 {
     struct sherd_engine_config config = {
         .zmq_context = zmq_context,
@@ -138,6 +140,7 @@ static int open_engine(struct sherd_background *b, void *zmq_context)
         .self_endpoint = SHERD_SERVICE_ENDPOINT,
         .timeout_ms = OP_TIMEOUT_MS,
         .straggler_ms = b->conf->straggler_ms,
+        .window_bytes = MIN(spare_bytes, WINDOW_BYTES_MAX), /* what a stopped node keeps here */
     };
 
     b->seeds = calloc(b->conf->node_count, sizeof(*b->seeds));
@@ -168,7 +171,7 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
     b->conf = conf;
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     sherd_compare_init(&b->compare, conf->scrub_rate_bytes != 0);
-    rc = open_engine(b, zmq_context);
+    rc = open_engine(b, zmq_context, life->spare_bytes);
     if (rc == 0)
         rc = sherd_recovery_new(conf->recovery_rate_bytes, life->spare_bytes, &b->recovery);
     if (rc == 0) rc = sherd_sweep_new(&b->sweep);

@@ -224,6 +224,7 @@ static void serve_message(struct sherd_service *s, void *socket)
     zmq_msg_init(&pending->identity);
     zmq_msg_move(&pending->identity, &s->in.identity);
     s->reply_count++;
+    if (!is_local) s->reply_bytes += sherd_router_reply_bytes(&pending->reply);
 }
 
 /* Takes what has arrived on one socket, up to the turn's bound. >= 0: how many; negative errno: the
@@ -234,7 +235,8 @@ static int take_messages(struct sherd_service *s, const struct sherd_service_soc
     int taken = 0;
 
     if (!from->may_have_messages) return 0;
-    while (s->reply_count < SHERD_TURN_MESSAGES_MAX && taken < SHERD_TURN_MESSAGES_MAX) {
+    while (s->reply_count < SHERD_TURN_MESSAGES_MAX && taken < SHERD_TURN_MESSAGES_MAX &&
+           s->reply_bytes <= s->budget.spare) {
         int rc = sherd_router_receive(socket, &s->in);
         if (rc == -EAGAIN) break;
         taken++;
@@ -265,7 +267,7 @@ static void end_replies(struct sherd_service *s, bool sure)
         /* One that was not sent still has its shards. */
         if (!sent || p->reply.buffer.capacity > kept) sherd_router_reply_fini(&p->reply);
     }
-    s->reply_count = 0;
+    s->reply_count = s->reply_bytes = 0;
 }
 
 static void tick(struct sherd_service *s)

@@ -170,6 +170,7 @@ struct sherd_service {
     struct sherd_router_message in;
     struct sherd_pending_reply replies[SHERD_TURN_MESSAGES_MAX];
     size_t reply_count;
+    size_t reply_bytes;                     /* of those that go through TCP */
     struct sherd_writer_buffer page;        /* scratch of LIST */
     uint8_t digest[SHERD_DIGEST_BYTES];     /* ... DIGEST */
     struct sherd_writer_buffer repair_page; /* of LIST REPAIR: the last one, until it has arrived */
