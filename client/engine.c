@@ -19,6 +19,7 @@ enum {
     MAP_MISSING_US = 100000,
     TICK_US = 50000, /* the peers' and ours, while anything is under way */
     PACE_US = 10000,
+    LINGER_US = 200000,
     DRAINS_MAX = 3,
 };
 
@@ -83,9 +84,26 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     return 0;
 }
 
+static bool is_busy(const struct sherd_engine *e)
+{
+    return e->active_runs > 0 || e->active_calls > 0 || e->waiting_first;
+}
+
+/* A write that is done may have a shard left for a straggler: if that goes now, nobody has to
+ * repair it. Only where a poll calls nobody back. */
+static void wait_for_credit(struct sherd_engine *e)
+{
+    uint64_t end_us = sherd_clock_now_us() + LINGER_US;
+
+    if (is_busy(e) || e->push) return;
+    while (sherd_engine_is_holding(e) && sherd_clock_now_us() < end_us)
+        if (sherd_engine_poll(e, 1) < 0) return;
+}
+
 void sherd_engine_close(struct sherd_engine *e)
 {
     if (!e) return;
+    wait_for_credit(e);
     sherd_peers_fini(&e->peers);
     sherd_runs_fini(e);
     sherd_calls_fini(e);
@@ -97,11 +115,6 @@ void sherd_engine_close(struct sherd_engine *e)
 }
 
 /* ---- the turn ---- */
-
-static bool is_busy(const struct sherd_engine *e)
-{
-    return e->active_runs > 0 || e->active_calls > 0 || e->waiting_first;
-}
 
 /* The time of this turn, for everyone. */
 static void read_clock(struct sherd_engine *e)

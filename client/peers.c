@@ -567,20 +567,15 @@ int sherd_peers_init(struct sherd_peers *ps, void *zmq_context)
     return ps->epoll < 0 ? -errno : 0;
 }
 
-/* There is no time to wait for credit. What a late node misses so, the others repair. */
-static void send_last(struct sherd_peers *ps, struct sherd_peer *p)
-{
-    struct sherd_envelope e = envelope_of(ps, p);
-
-    if (!p->late) sherd_outbox_raise_credit(&p->outbox, UINT64_MAX);
-    sherd_outbox_advance(&p->outbox, p->dealer.socket, &e, ps->now_us);
-    if (p->batch.count != 0) sherd_outbox_put(&p->outbox, p->dealer.socket, &e, &p->batch);
-}
-
 void sherd_peers_fini(struct sherd_peers *ps)
 {
-    for (size_t i = 0; i < ps->count; i++)
-        if (ps->list[i]->state == SHERD_PEER_READY) send_last(ps, ps->list[i]);
+    for (size_t i = 0; i < ps->count; i++) {
+        struct sherd_peer *p = ps->list[i];
+        struct sherd_envelope e = envelope_of(ps, p);
+
+        if (p->batch.count != 0 && p->state == SHERD_PEER_READY)
+            sherd_outbox_put(&p->outbox, p->dealer.socket, &e, &p->batch);
+    }
     while (ps->count > 0)
         free_peer(ps, ps->list[--ps->count]);
     free(ps->list);

@@ -104,7 +104,8 @@ struct sherd_peers {
  * own. 0, -ENOMEM, or negative errno of epoll. */
 int sherd_peers_init(struct sherd_peers *ps, void *zmq_context);
 
-/* Sends what is queued, for at most 200 ms after it, and closes. Calls no handler. */
+/* Sends what is queued and has credit, for at most 200 ms after it, and closes. Calls no handler.
+ */
 void sherd_peers_fini(struct sherd_peers *ps);
 
 /* The peer of an endpoint, made when there is none. -EINVAL: not an endpoint; -ENOMEM; -EMFILE. */
