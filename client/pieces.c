@@ -247,10 +247,12 @@ int sherd_shards_encode(struct sherd_shards *s, const struct sherd_ecc *ecc,
 
     drop_frames(s);
     s->size = sherd_ecc_shard_size(k, value.size);
+    if (k == 1) n = 1; /* all shards are the same: one stands for all */
+    s->count = n;
     rc = sherd_wire_is_framed(s->size) ? split_large(s, k, n, value, places)
                                        : split_small(s, k, n, value, places);
     if (rc < 0) return rc;
-    sherd_ecc_encode(ecc, s->size, s->data, places + k);
+    if (n > k) sherd_ecc_encode(ecc, s->size, s->data, places + k);
     for (unsigned i = k; i < n; i++)
         s->data[i] = places[i];
     for (unsigned i = 0; i < n; i++)
@@ -262,6 +264,7 @@ bool sherd_shards_fill(const struct sherd_shards *s, uint8_t slot, struct sherd_
                        zmq_msg_t *frame)
 {
     if (!s->data[0]) return false; /* none were made: of a value that has expired */
+    if (s->count == 1) slot = 0;
     r->crc = s->crc[slot];
     r->shard = (struct sherd_bytes){s->data[slot], s->size};
     if (!s->frames) return false;

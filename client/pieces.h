@@ -62,7 +62,8 @@ int sherd_pieces_join_packed(struct sherd_pieces *p, struct sherd_ecc *ecc,
 
 /* Zero it before first use. */
 struct sherd_shards {
-    size_t size; /* of each */
+    unsigned count; /* that differ */
+    size_t size;    /* of each */
     const void *data[SHERD_SLOTS_MAX];
     uint32_t crc[SHERD_SLOTS_MAX];
     uint8_t *buffer; /* padding and parity of a small value */
