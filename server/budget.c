@@ -15,6 +15,7 @@ enum {
     SHARDS_SHARE = 4,           /* of the room for records, at most, for those */
     DEFAULT_SHARE = 4,          /* three quarters of what there is */
     TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
+    STUCK_BYTES = 48 << 20, /* what repairs that wait for a node may still take (jobs.h) */
     TRIM_SHARE = 64, /* of the budget: the process grows by so much before it is trimmed again */
     UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */
     QUEUE_SHARE = 128,          /* ... and for each of the others */
@@ -144,7 +145,7 @@ static uint64_t trim_and_measure(struct sherd_service *s)
 
     s->store->ops->stats(s->store, &stats);
     b->peak = MAX(b->peak, stats.bytes);
-    atomic_store(&s->progress->is_tight, is_tight(b, resident));
+    atomic_store(&s->progress->is_tight, is_tight(b, resident + STUCK_BYTES));
     return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
 }
 
@@ -172,6 +173,7 @@ void sherd_service_fit_budget(struct sherd_service *s)
     b->due_traffic = traffic + b->bytes / TRIM_SHARE;
     if (s->now_ms >= b->period_end_ms) {
         b->period_end_ms = s->now_ms + PERIOD_MS;
+        if (b->trimmed > b->bytes) b->trimmed = 0; /* what was in use then may be free now */
         b->lately = b->in_period;
         b->in_period = (struct sherd_largest){0, 0};
     }

@@ -18,7 +18,7 @@ struct sherd_job {
     struct sherd_jobs *jobs;
     struct sherd_job *next, **link; /* link: what points at this one */
     struct sherd_job *next_waiting;
-    uint32_t value_size;
+    uint32_t value_size, removing_bytes;
     sherd_job_done *done;
     void *context;
     struct sherd_pace_share share;
@@ -28,6 +28,7 @@ struct sherd_job {
 static void unlink_job(struct sherd_job *job)
 {
     sherd_pace_give_back(&job->jobs->pace, job->share);
+    job->jobs->removing_bytes -= job->removing_bytes;
     *job->link = job->next;
     if (job->next) job->next->link = job->link;
 }
@@ -120,18 +121,21 @@ int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sh
 }
 
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
-                        struct sherd_ballot version, sherd_job_done *done, void *context)
+                        const struct sherd_entry *entry, sherd_job_done *done, void *context)
 {
     const struct sherd_op op = {.kind = kind,
                                 .key = key,
                                 .use_expect = true,
                                 .ack_quorum = true,
-                                .expect = sherd_version_of(version)};
+                                .expect = sherd_version_of(entry->version)};
     struct sherd_job *job = NULL;
     int rc = make(jobs, &op, done, context, &job);
 
-    if (rc == 0) submit(job);
-    return rc;
+    if (rc < 0) return rc;
+    job->removing_bytes = sherd_jobs_larger(0, &entry->meta);
+    jobs->removing_bytes += job->removing_bytes;
+    submit(job);
+    return 0;
 }
 
 unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context)
