@@ -14,9 +14,10 @@
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
 const uint8_t wire_request_kinds[WIRE_REQUEST_KINDS] = {
-    SHERD_PREPARE, SHERD_PROMISE, SHERD_READ,      SHERD_COMMIT,      SHERD_ABORT,     SHERD_FORGET,
-    SHERD_INSERT,  SHERD_LIST,    SHERD_PING,      SHERD_GET_MAP,     SHERD_SEAL,      SHERD_LIVE,
-    SHERD_STATS,   SHERD_RECOVER, SHERD_HEARTBEAT, SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,
+    SHERD_PREPARE,     SHERD_PROMISE,   SHERD_READ,  SHERD_COMMIT,  SHERD_ABORT,
+    SHERD_FORGET,      SHERD_INSERT,    SHERD_LIST,  SHERD_PING,    SHERD_GET_MAP,
+    SHERD_SEAL,        SHERD_LIVE,      SHERD_STATS, SHERD_RECOVER, SHERD_HEARTBEAT,
+    SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,  SHERD_RESERVE,
 };
 
 const uint8_t wire_answer_kinds[WIRE_ANSWER_KINDS] = {
@@ -119,7 +120,7 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
     r.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
     if (kind < SHERD_PING && kind != SHERD_LIST) fill_keyed(&r, small);
     if (kind == SHERD_LIST) fill_list(&r, small);
-    if (kind == SHERD_LIVE) r.since = wire_random();
+    if (kind == SHERD_LIVE || kind == SHERD_RESERVE) r.since = wire_random();
     if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE)
         r.body = wire_random_bytes(wire_below(200));
     return r;

@@ -31,6 +31,7 @@ static struct sherd_service *service;
 static pthread_t thread;
 static atomic_bool stop;
 static uint64_t numbers[2]; /* last message number of local, remote */
+static uint64_t credit;     /* in the last answer */
 static uint8_t buffer[1 << 20];
 static zmq_msg_t in_frames[8];
 static size_t in_count;
@@ -77,6 +78,7 @@ static size_t exchange_as(void *socket, uint64_t session, uint64_t number, uint6
                                                zmq_msg_size(&in_frames[in_count])};
     } while (zmq_msg_more(&in_frames[in_count++]));
     assert_int_equal(sherd_wire_open(&in, views, in_count, &e), 0);
+    credit = e.number;
     while (got < answers_max && sherd_wire_next_answer(&in, &answers[got]) == 0)
         got++;
     return got;
@@ -469,6 +471,35 @@ static void garbage_is_counted_and_nothing_else(void **state)
     free(text);
 }
 
+static void reserve(uint64_t session, uint64_t number, uint64_t wanted)
+{
+    struct sherd_request r = {.kind = SHERD_RESERVE, .id = 1, .since = wanted};
+
+    exchange_as(remote, session, number, INCARNATION, &r, 1, NULL, 0);
+    assert_int_equal(credit, wanted);
+}
+
+static void credit_is_a_small_window_and_what_was_granted(void **state)
+{
+    enum { WINDOW = 4096, SIZE = 200000, HEADS = 200 };
+    static const uint8_t shard[SIZE];
+    struct sherd_request ping = {.kind = SHERD_PING, .id = 1}, r = prepare("k", shard, SIZE);
+    uint64_t began_us;
+
+    (void)state;
+    ask(local, &ping);
+    assert_int_equal(credit, 0);
+    ask(remote, &ping);
+    assert_int_equal(credit, WINDOW);
+    reserve(101, ++numbers[1], SIZE + HEADS);
+    ask(remote, &r);
+    assert_in_range(credit, WINDOW + SIZE, WINDOW + SIZE + HEADS);
+    began_us = sherd_clock_now_us();
+    reserve(101, ++numbers[1], 2 * SIZE); /* it has no grant any more, and does not use this one */
+    reserve(102, 1, SIZE);
+    assert_true(sherd_clock_now_us() - began_us >= SHERD_GRANT_MS * 1000 / 2);
+}
+
 int main(void)
 {
 #define WITH_MAP(test) cmocka_unit_test_setup_teardown(test, start_live, finish)
@@ -484,6 +515,7 @@ int main(void)
         WITH_MAP(a_full_store_refuses_and_still_deletes),
         WITH_MAP(pages_show_every_key_once),
         WITH_MAP(what_cannot_be_marked_as_shown_is_not_listed),
+        WITH_MAP(credit_is_a_small_window_and_what_was_granted),
         WITH_MAP(garbage_is_counted_and_nothing_else),
     };
 

@@ -53,6 +53,8 @@ step 1KiB 85000
 step 4MiB 200 --depth 8
 step 4MiB 200
 step 4MiB 200 --depth 4 --clients 8
+step 4MiB 200 --depth 1 --clients 32
+step 256KiB 5000 --depth 16 --clients 64
 step 4MiB 200 --at 20% pause:2:1s
 
 begin cache
