@@ -22,6 +22,7 @@ add_library(sherd_client_objects OBJECT
   outbox.c
   packed.c
   peers.c
+  peers_judge.c
   pieces.c
   resolve.c
   results.c

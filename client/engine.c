@@ -203,7 +203,8 @@ static uint64_t due_us(const struct sherd_engine *e)
     if (e->flush_us < next_us) next_us = e->flush_us;
     if (e->waiting_first && sherd_pace_is_full(&e->pace) && paced_us < next_us) next_us = paced_us;
     if (e->connect_us != 0 && e->connect_us < next_us) next_us = e->connect_us;
-    if ((is_busy(e) || !e->map) && e->now_us + TICK_US < next_us) next_us = e->now_us + TICK_US;
+    if ((is_busy(e) || !e->map || sherd_engine_is_holding(e)) && e->now_us + TICK_US < next_us)
+        next_us = e->now_us + TICK_US;
     return next_us;
 }
 
@@ -240,6 +241,7 @@ int sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
     if (e->is_polling) return -EDEADLK; /* `done` still reads the message that this would free */
     e->is_polling = true;
     rc = poll_until(e, timeout_ms);
+    if (rc > 0 && !is_busy(e)) sherd_peers_withdraw(&e->peers);
     e->is_polling = false;
     return rc;
 }

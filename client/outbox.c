@@ -65,12 +65,10 @@ static void drop_first(struct sherd_outbox *o)
 }
 
 /* It has an id for the node to say so if it does not know the session. */
-static int reserve(struct sherd_outbox *o, void *socket, struct sherd_envelope *e)
+static int reserve(struct sherd_outbox *o, void *socket, struct sherd_envelope *e, uint64_t credit)
 {
-    struct sherd_request r = {.kind = SHERD_RESERVE,
-                              .id = SHERD_ID_PING,
-                              .since = credit_for(o, &o->first->batch),
-                              .shard_frame = -1};
+    struct sherd_request r = {
+        .kind = SHERD_RESERVE, .id = SHERD_ID_RESERVE, .since = credit, .shard_frame = -1};
     struct sherd_batch batch = {0};
     int rc = sherd_batch_add(&batch, &r, NULL);
 
@@ -90,7 +88,13 @@ int sherd_outbox_advance(struct sherd_outbox *o, void *socket, struct sherd_enve
     }
     if (!o->first || now_us < o->reserve_us) return 0;
     o->reserve_us = now_us + RESERVE_AGAIN_US;
-    return reserve(o, socket, e);
+    return reserve(o, socket, e, credit_for(o, &o->first->batch));
+}
+
+void sherd_outbox_withdraw(struct sherd_outbox *o, void *socket, struct sherd_envelope *e)
+{
+    o->reserve_us = 0;
+    reserve(o, socket, e, 0); /* if that is lost, the grant ends by itself */
 }
 
 void sherd_outbox_reset(struct sherd_outbox *o)

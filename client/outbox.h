@@ -24,6 +24,9 @@ int sherd_outbox_put(struct sherd_outbox *o, void *socket, struct sherd_envelope
 int sherd_outbox_advance(struct sherd_outbox *o, void *socket, struct sherd_envelope *e,
                          uint64_t now_us);
 
+/* Takes back what was asked for, until the next advance. */
+void sherd_outbox_withdraw(struct sherd_outbox *o, void *socket, struct sherd_envelope *e);
+
 /* Drops what is held, and begins anew. */
 void sherd_outbox_reset(struct sherd_outbox *o);
 

@@ -15,12 +15,8 @@ enum {
     EVENTS_MAX = 64,
     PING_US = 250000,
     TICK_US = 50000,
-    LATE_US = 1000000,
     QUEUED_US = 1000, /* how long something nobody waits for may wait for company */
     WINDOW_PARTS = 8, /* a PING whenever this part of the window was sent */
-    PEAK_PARTS = 4,   /* what the next round trip takes off the longest */
-    SLOW_US = 20000,  /* slow is who takes longer, ... */
-    SLOW_TIMES = 4,   /* ... and so many times as long as most of the others */
 };
 
 static uint64_t random_session(void)
@@ -88,6 +84,19 @@ static void send_held(struct sherd_peers *ps, struct sherd_peer *p)
         forget_session(ps, p);
 }
 
+void sherd_peers_withdraw(struct sherd_peers *ps)
+{
+    for (size_t i = 0; i < ps->count; i++) {
+        struct sherd_peer *p = ps->list[i];
+        struct sherd_envelope e = envelope_of(ps, p);
+
+        if (!sherd_outbox_is_holding(&p->outbox)) continue;
+        sherd_outbox_withdraw(&p->outbox, p->dealer.socket, &e);
+        p->check = true;
+        ps->tick_us = 0; /* the next poll asks again */
+    }
+}
+
 static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
 {
     size_t bytes = sherd_batch_bytes(&p->batch);
@@ -128,17 +137,20 @@ static int queue(struct sherd_peers *ps, struct sherd_peer *p, const struct sher
     return 0;
 }
 
-static bool window_is_full(const struct sherd_peers *ps, const struct sherd_peer *p)
+static bool is_beyond(const struct sherd_peer *p, uint64_t window_bytes)
 {
     if (p->node == SHERD_KEEPER) return false; /* it is not PINGed, nor sent much */
-    return p->sent_bytes - p->answered_bytes + sherd_batch_bytes(&p->batch) > ps->window_bytes;
+    return p->sent_bytes - p->answered_bytes + sherd_batch_bytes(&p->batch) > window_bytes;
 }
 
 int sherd_peer_add(struct sherd_peers *ps, struct sherd_peer *p, const struct sherd_request *r,
                    zmq_msg_t *frame)
 {
+    /* One shard can fill a small window: that must not shut out its COMMIT, or reads. */
+    uint64_t window_bytes = ps->window_bytes + (r->shard.data ? 0 : 2 * SHERD_VALUE_BYTES_MAX);
+
     if (p->state != SHERD_PEER_READY) return -ENOTCONN;
-    if ((p->late || p->straggling) && window_is_full(ps, p)) return -EAGAIN;
+    if ((p->late || p->straggling) && is_beyond(p, window_bytes)) return -EAGAIN;
     return queue(ps, p, r, frame);
 }
 
@@ -217,15 +229,6 @@ static void begin_session(struct sherd_peers *ps, struct sherd_peer *p)
     ps->handlers->ready(ps->owner, p);
 }
 
-/* Bad news is believed at once, good news slowly, as in Finagle's balancer "Peak EWMA". A greeting
- * says nothing: the node may just be starting. */
-static void note_round_trip(struct sherd_peer *p, uint64_t us)
-{
-    if (p->state != SHERD_PEER_READY) return;
-    p->peak_us -= p->peak_us / PEAK_PARTS;
-    if (us > p->peak_us) p->peak_us = us < LATE_US ? us : LATE_US;
-}
-
 static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct sherd_answer *a)
 {
     for (unsigned i = 0; i < p->ping_count; i++) {
@@ -233,7 +236,7 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
         if (ping->id != a->id) continue;
         p->answered_bytes = ping->bytes;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
-        note_round_trip(p, ps->polled_us - ping->polled_us);
+        sherd_peer_note_round_trip(p, ps->polled_us - ping->polled_us);
         if (ps->polled_us - ping->polled_us <= ps->straggler_us) p->straggling = false;
         p->ping_first = (p->ping_first + i + 1) % SHERD_PINGS_MAX;
         p->ping_count -= i + 1;
@@ -246,33 +249,6 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
     }
 }
 
-/* When all nodes have much to do, none of them is slow. */
-static bool is_slow(const struct sherd_peers *ps, const struct sherd_peer *p)
-{
-    size_t others = 0, faster = 0;
-
-    if (p->peak_us <= SLOW_US) return false;
-    for (size_t i = 0; i < ps->count; i++) {
-        const struct sherd_peer *other = ps->list[i];
-        if (other == p || other->state != SHERD_PEER_READY || other->node == SHERD_KEEPER ||
-            other->node == SHERD_NO_PEER_NODE)
-            continue;
-        others++;
-        faster += other->peak_us * SLOW_TIMES < p->peak_us;
-    }
-    return faster * 2 > others;
-}
-
-static void judge(struct sherd_peers *ps, struct sherd_peer *p)
-{
-    const struct sherd_ping *oldest = &p->pings[p->ping_first];
-    uint64_t waited_us = p->ping_count > 0 ? ps->polled_us - oldest->polled_us : 0;
-
-    p->late = waited_us > LATE_US;
-    if (waited_us > p->peak_us) note_round_trip(p, waited_us);
-    p->slow = is_slow(ps, p);
-}
-
 void sherd_peers_tick(struct sherd_peers *ps, bool busy)
 {
     if (ps->now_us < ps->tick_us) return;
@@ -282,8 +258,8 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
         /* Who was late is asked again in any case: only an answer shows that it is not any more. */
         bool wanted = ((busy || p->late || p->straggling) && p->node != SHERD_NO_PEER_NODE) ||
                       p->state == SHERD_PEER_GREETING;
-        uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? LATE_US : PING_US;
-        judge(ps, p);
+        uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? SHERD_LATE_US : PING_US;
+        sherd_peer_judge(ps, p);
         send_held(ps, p);
         if (wanted && ps->now_us - p->pinged_us >= interval_us) sherd_peer_ping(ps, p);
     }
@@ -428,7 +404,8 @@ int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us)
 bool sherd_peers_are_full(const struct sherd_peers *ps)
 {
     for (size_t i = 0; i < ps->count; i++)
-        if (!ps->list[i]->late && !ps->list[i]->straggling && window_is_full(ps, ps->list[i]))
+        if (!ps->list[i]->late && !ps->list[i]->straggling &&
+            is_beyond(ps->list[i], ps->window_bytes))
             return true;
     return false;
 }
@@ -436,7 +413,7 @@ bool sherd_peers_are_full(const struct sherd_peers *ps)
 bool sherd_peers_are_holding(const struct sherd_peers *ps)
 {
     for (size_t i = 0; i < ps->count; i++)
-        if (sherd_outbox_is_holding(&ps->list[i]->outbox)) return true;
+        if (!ps->list[i]->late && sherd_outbox_is_holding(&ps->list[i]->outbox)) return true;
     return false;
 }
 

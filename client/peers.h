@@ -26,6 +26,7 @@
 enum {
     SHERD_PINGS_MAX = 16, /* on the way to one node */
     SHERD_NO_PEER_NODE = -1,
+    SHERD_LATE_US = 1000000,
 };
 
 enum sherd_peer_state { SHERD_PEER_DOWN, SHERD_PEER_GREETING, SHERD_PEER_READY };
@@ -140,7 +141,10 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy);
 /* Whether some node that is waited for has its window full: start nothing new. */
 bool sherd_peers_are_full(const struct sherd_peers *ps);
 
-/* Whether something waits for credit, and so for the next poll. */
+/* The owner may not poll for long: a grant that it did not use would keep others waiting. */
+void sherd_peers_withdraw(struct sherd_peers *ps);
+
+/* Whether something waits for the credit of a node that is not late. */
 bool sherd_peers_are_holding(const struct sherd_peers *ps);
 
 /* Whether some node has neither been reached nor refused a connection yet. */
@@ -151,5 +155,9 @@ bool sherd_peers_must_check(const struct sherd_peers *ps);
 
 /* Sleeps until something arrives, at most `wait_us`. 0 or negative errno. */
 int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us);
+
+/* Of peers_judge.c, for peers.c: a PING took so long; sets `late` and `slow`. */
+void sherd_peer_note_round_trip(struct sherd_peer *p, uint64_t us);
+void sherd_peer_judge(struct sherd_peers *ps, struct sherd_peer *p);
 
 #endif

@@ -180,8 +180,10 @@ void sherd_batch_fini(struct sherd_batch *b)
 void sherd_batch_move(struct sherd_batch *to, struct sherd_batch *from)
 {
     size_t size = from->buffer.size;
-    uint8_t *fitted = realloc(from->buffer.data, size);
+    uint8_t *fitted;
 
+    SHERD_ASSERT(size > 0);
+    fitted = realloc(from->buffer.data, size);
     *to = *from;
     if (fitted) to->buffer = (struct sherd_writer_buffer){fitted, size, size};
     *from = (struct sherd_batch){0};

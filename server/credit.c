@@ -19,6 +19,10 @@ void sherd_service_reserve(struct sherd_service *s, uint64_t id, uint64_t credit
     struct sherd_grant wanted = {.session = id, .credit = credit, .bytes = credit - used};
     size_t size = zmq_msg_size(&s->in.identity);
 
+    if (credit == 0) {
+        sherd_grants_end(&s->grants, id);
+        return;
+    }
     if (credit <= used || size > sizeof(wanted.identity)) {
         s->counters.bad_request++;
         return;

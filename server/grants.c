@@ -1,5 +1,6 @@
 #include "server/grants.h"
 
+#include <stdbool.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -12,9 +13,17 @@ static size_t place_of(const struct sherd_grants *g, uint64_t session)
     return at;
 }
 
+static bool has_asked(const struct sherd_grants *g, const struct sherd_grant *wanted)
+{
+    for (size_t i = 0; i < g->count; i++)
+        if (memcmp(g->list[i].identity, wanted->identity, sizeof(wanted->identity)) == 0)
+            return true;
+    return false;
+}
+
 void sherd_grants_ask(struct sherd_grants *g, const struct sherd_grant *wanted)
 {
-    if (g->count == SHERD_GRANTS_MAX || place_of(g, wanted->session) < g->count) return;
+    if (g->count == SHERD_GRANTS_MAX || has_asked(g, wanted)) return;
     g->list[g->count] = *wanted;
     g->list[g->count++].bytes = MIN(wanted->bytes, g->bytes_max); /* the sum cannot overflow */
 }

@@ -2,7 +2,8 @@
  *
  * libzmq takes memory for a frame as soon as it begins to arrive, on all connections at once. So
  * senders ask first, and are granted in that order while less than `bytes_max` is on its way:
- * receiver-driven, as in Homa (Montazeri et al., SIGCOMM 2018). No sockets, no clock. */
+ * receiver-driven, as in Homa (Montazeri et al., SIGCOMM 2018). What comes after its grant has
+ * ended comes on top. No sockets, no clock. */
 #ifndef SHERD_SERVER_GRANTS_H
 #define SHERD_SERVER_GRANTS_H
 
@@ -30,7 +31,7 @@ struct sherd_grants {
     struct sherd_grant list[SHERD_GRANTS_MAX];
 };
 
-/* Who has asked already keeps that place. Who finds none will ask again. */
+/* A connection has one place, whatever sessions it makes up. Who finds none will ask again. */
 void sherd_grants_ask(struct sherd_grants *g, const struct sherd_grant *wanted);
 
 /* The session's message has come, or never will. */

@@ -20,7 +20,7 @@ enum sherd_session_verdict sherd_sessions_check(struct sherd_sessions *s, uint64
         if (set[i].used < oldest->used) oldest = &set[i];
     }
     if (number != 1) return SHERD_SESSION_UNKNOWN;
-    *oldest = (struct sherd_session){id, number, s->clock, 0};
+    *oldest = (struct sherd_session){.id = id, .last_number = number, .used = s->clock};
     return SHERD_SESSION_TAKE;
 }
 

@@ -7,13 +7,17 @@
 #include <cmocka.h>
 
 #include <errno.h>
+#include <string.h>
 
 #include "client/outbox.h"
 #include "server/grants.h"
 
 static void ask(struct sherd_grants *g, uint64_t session, uint64_t bytes)
 {
-    sherd_grants_ask(g, &(struct sherd_grant){.session = session, .bytes = bytes});
+    struct sherd_grant wanted = {.session = session, .bytes = bytes};
+
+    memcpy(wanted.identity, &session, sizeof(session));
+    sherd_grants_ask(g, &wanted);
 }
 
 static uint64_t next(struct sherd_grants *g, uint64_t now_ms)
@@ -129,6 +133,9 @@ static void nothing_passes_what_waits_for_credit(void **state)
     sherd_outbox_raise_credit(&l->outbox, 2 * bytes - 1);
     assert_int_equal(arrival(l, 1000).kind, 0);
     assert_int_equal(arrival(l, 1000000).kind, SHERD_RESERVE);
+    sherd_outbox_withdraw(&l->outbox, l->client, &l->envelope);
+    assert_int_equal(arrival(l, 1000000).since, 0);
+    assert_int_equal(arrival(l, 1000000).since, 2 * bytes);
     sherd_outbox_raise_credit(&l->outbox, 2 * bytes);
     sherd_outbox_raise_credit(&l->outbox, bytes); /* an answer to something earlier */
     assert_int_equal(arrival(l, 1000000).kind, SHERD_PREPARE);

@@ -471,11 +471,11 @@ static void garbage_is_counted_and_nothing_else(void **state)
     free(text);
 }
 
-static void reserve(uint64_t session, uint64_t number, uint64_t wanted)
+static void reserve(void *socket, uint64_t session, uint64_t number, uint64_t wanted)
 {
     struct sherd_request r = {.kind = SHERD_RESERVE, .id = 1, .since = wanted};
 
-    exchange_as(remote, session, number, INCARNATION, &r, 1, NULL, 0);
+    exchange_as(socket, session, number, INCARNATION, &r, 1, NULL, 0);
     assert_int_equal(credit, wanted);
 }
 
@@ -485,18 +485,22 @@ static void credit_is_a_small_window_and_what_was_granted(void **state)
     static const uint8_t shard[SIZE];
     struct sherd_request ping = {.kind = SHERD_PING, .id = 1}, r = prepare("k", shard, SIZE);
     uint64_t began_us;
+    void *other;
 
     (void)state;
     ask(local, &ping);
     assert_int_equal(credit, 0);
     ask(remote, &ping);
     assert_int_equal(credit, WINDOW);
-    reserve(101, ++numbers[1], SIZE + HEADS);
+    reserve(remote, 101, ++numbers[1], SIZE + HEADS);
     ask(remote, &r);
     assert_in_range(credit, WINDOW + SIZE, WINDOW + SIZE + HEADS);
     began_us = sherd_clock_now_us();
-    reserve(101, ++numbers[1], 2 * SIZE); /* it has no grant any more, and does not use this one */
-    reserve(102, 1, SIZE);
+    reserve(remote, 101, ++numbers[1],
+            2 * SIZE); /* it has no grant any more, and does not use this one */
+    other = dealer(node.endpoint);
+    reserve(other, 102, 1, SIZE);
+    zmq_close(other);
     assert_true(sherd_clock_now_us() - began_us >= SHERD_GRANT_MS * 1000 / 2);
 }
 

@@ -1,0 +1,44 @@
+/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs. */
+#include "client/peers.h"
+
+enum {
+    PEAK_PARTS = 4,  /* what the next round trip takes off the longest */
+    SLOW_US = 20000, /* slow is who takes longer, ... */
+    SLOW_TIMES = 4,  /* ... and so many times as long as most of the others */
+};
+
+/* Bad news is believed at once, good news slowly, as in Finagle's balancer "Peak EWMA". A greeting
+ * says nothing: the node may just be starting. */
+void sherd_peer_note_round_trip(struct sherd_peer *p, uint64_t us)
+{
+    if (p->state != SHERD_PEER_READY) return;
+    p->peak_us -= p->peak_us / PEAK_PARTS;
+    if (us > p->peak_us) p->peak_us = us < SHERD_LATE_US ? us : SHERD_LATE_US;
+}
+
+/* When all nodes have much to do, none of them is slow. */
+static bool is_slow(const struct sherd_peers *ps, const struct sherd_peer *p)
+{
+    size_t others = 0, faster = 0;
+
+    if (p->peak_us <= SLOW_US) return false;
+    for (size_t i = 0; i < ps->count; i++) {
+        const struct sherd_peer *other = ps->list[i];
+        if (other == p || other->state != SHERD_PEER_READY || other->node == SHERD_KEEPER ||
+            other->node == SHERD_NO_PEER_NODE)
+            continue;
+        others++;
+        faster += other->peak_us * SLOW_TIMES < p->peak_us;
+    }
+    return faster * 2 > others;
+}
+
+void sherd_peer_judge(struct sherd_peers *ps, struct sherd_peer *p)
+{
+    const struct sherd_ping *oldest = &p->pings[p->ping_first];
+    uint64_t waited_us = p->ping_count > 0 ? ps->polled_us - oldest->polled_us : 0;
+
+    p->late = waited_us > SHERD_LATE_US;
+    if (waited_us > p->peak_us) sherd_peer_note_round_trip(p, waited_us);
+    p->slow = is_slow(ps, p);
+}
