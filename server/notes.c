@@ -106,7 +106,7 @@ int sherd_service_open_store(struct sherd_service *s)
     bool in_memory = strcmp(conf->store, "lmdb") != 0;
     int rc;
 
-    sherd_service_set_budget(s, in_memory ? conf->max_memory_bytes : 0);
+    sherd_service_set_budget(s, conf->max_memory_bytes);
     if (in_memory) return sherd_store_memory_open(s->budget.bytes, &s->store);
     rc = open_lmdb(s);
     if (rc < 0) return rc;
