@@ -9,6 +9,10 @@ uint64_t sherd_service_take_credit(struct sherd_service *s, uint64_t id)
     size_t used = sherd_wire_credit_of(sherd_router_message_bytes(&s->in));
 
     if (used > 0) sherd_grants_end(&s->grants, id);
+    if (used > 0 && session->granted_ms != 0) {
+        session->is_tardy = s->now_ms - session->granted_ms > SHERD_GRANT_TARDY_MS;
+        session->granted_ms = 0;
+    }
     session->credit_used += used;
     return session->credit_used + s->budget.window;
 }
@@ -52,6 +56,11 @@ void sherd_service_grant(struct sherd_service *s)
 {
     const struct sherd_grant *grant;
 
-    while ((grant = sherd_grants_next(&s->grants, s->now_ms)) != NULL)
-        if (!send_grant(s, grant)) sherd_grants_end(&s->grants, grant->session);
+    while ((grant = sherd_grants_next(&s->grants, s->now_ms)) != NULL) {
+        struct sherd_session *session = sherd_sessions_find(&s->sessions, grant->session);
+
+        if (session) session->granted_ms = s->now_ms;
+        if (!session || !send_grant(s, grant) || session->is_tardy)
+            sherd_grants_end(&s->grants, grant->session);
+    }
 }

@@ -12,7 +12,8 @@
 
 enum {
     SHERD_GRANTS_MAX = 1024,
-    SHERD_GRANT_MS = 500, /* so long a sender that has stopped keeps others waiting */
+    SHERD_GRANT_MS = 500,       /* so long a sender that has stopped keeps others waiting */
+    SHERD_GRANT_TARDY_MS = 200, /* who took longer last time polls rarely, and is not waited for */
     SHERD_GRANT_IDENTITY_MAX = 16,
 };
 

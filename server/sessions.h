@@ -5,6 +5,7 @@
 #ifndef SHERD_SERVER_SESSIONS_H
 #define SHERD_SERVER_SESSIONS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum { SHERD_SESSION_SETS = 1024, SHERD_SESSION_WAYS = 4 };
@@ -13,7 +14,8 @@ struct sherd_sessions {
     uint64_t clock; /* of use, for eviction */
     struct sherd_session {
         uint64_t id, last_number, used;
-        uint64_t credit_used;
+        uint64_t credit_used, granted_ms; /* granted_ms 0: it has used its last grant */
+        bool is_tardy;                    /* grants.h */
     } sets[SHERD_SESSION_SETS][SHERD_SESSION_WAYS];
 };
 
