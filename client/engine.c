@@ -19,7 +19,7 @@ enum {
     MAP_MISSING_US = 100000,
     TICK_US = 50000, /* the peers' and ours, while anything is under way */
     PACE_US = 10000,
-    LINGER_US = 200000,
+    LINGER_US = 150000, /* and at most a tick more */
     DRAINS_MAX = 3,
 };
 
@@ -97,7 +97,7 @@ static void wait_for_credit(struct sherd_engine *e)
 
     if (is_busy(e) || e->push) return;
     while (sherd_engine_is_holding(e) && sherd_clock_now_us() < end_us)
-        if (sherd_engine_poll(e, 1) < 0) return;
+        if (sherd_engine_poll(e, TICK_US / 1000) < 0) return;
 }
 
 void sherd_engine_close(struct sherd_engine *e)
@@ -173,6 +173,8 @@ static void start_and_flush(struct sherd_engine *e)
  * only a part of it counts, and nothing for what they have sent meanwhile. */
 static void turn(struct sherd_engine *e, uint64_t away_us)
 {
+    bool was_holding = sherd_engine_is_holding(e);
+
     sherd_peers_receive(&e->peers);
     e->peers.polled_us += away_us < AWAY_US ? away_us : AWAY_US;
     if (e->must_connect || (e->connect_us != 0 && e->connect_us <= e->now_us))
@@ -185,6 +187,7 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
         e->now_us - e->map_asked_us >= MAP_MISSING_US)
         sherd_engine_ask_map(e, NULL, 0);
     start_and_flush(e);
+    if (was_holding && !sherd_engine_is_holding(e)) e->happened = true;
 }
 
 static bool has_work(const struct sherd_engine *e)

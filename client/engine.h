@@ -89,7 +89,8 @@ struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e);
 /* Whether this is called from what a poll tells: then no other one may be begun. */
 bool sherd_engine_is_polling(const struct sherd_engine *e);
 
-/* Whether a message waits for a node's credit: it leaves only in a poll. */
+/* Whether a message waits for a node's credit: it leaves only in a poll, which returns when none
+ * waits any more. */
 bool sherd_engine_is_holding(const struct sherd_engine *e);
 
 /* Whether a node is connected and was not late lately. */
