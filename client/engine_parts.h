@@ -67,6 +67,7 @@ struct sherd_run {
 
     struct sherd_pieces pieces;
     struct sherd_shards fresh, old;
+    uint64_t evicting_bytes;      /* its part of the engine's */
     struct sherd_bytes value;     /* to be written: the caller's, or in `made` */
     struct sherd_namespace rules; /* for what is written; zero: none */
     uint8_t *decoded, *made;      /* the current value; the new one where the client makes it */
@@ -117,6 +118,7 @@ struct sherd_engine {
     uint64_t waiting_checked_us;
     /* With more under way than a processor's cache holds, each copy comes from memory, and answers
      * wait so long behind others that healthy nodes are taken for stragglers. */
+    uint64_t evicting_bytes; /* of the values that evictions read */
     struct sherd_pace pace;
 
     struct sherd_call **calls;

@@ -198,6 +198,8 @@ void sherd_run_release(struct sherd_engine *e, struct sherd_run *run)
 {
     sherd_timers_cancel(&e->timers, &run->timer);
     sherd_pace_give_back(&e->pace, run->share);
+    e->evicting_bytes -= run->evicting_bytes;
+    run->evicting_bytes = 0;
     if (run->is_write) hand_over(e, run);
     drop_bytes(run);
     sherd_map_ref_release(run->bound);

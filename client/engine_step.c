@@ -230,9 +230,21 @@ static bool send_to(struct sherd_engine *e, struct sherd_run *run,
     return true;
 }
 
+/* Most evictions read nothing, and many run at once. A PROMISE brings the value, of `number` bytes:
+ * beyond a window of those it is not sent, and so tried again later. */
+static bool admit_promise(struct sherd_engine *e, struct sherd_run *run)
+{
+    if (!run->user || run->user->kind != SHERD_OP_EVICT || run->evicting_bytes != 0) return true;
+    if (e->evicting_bytes >= e->peers.window_bytes) return false;
+    run->evicting_bytes = (uint64_t)run->user->number;
+    e->evicting_bytes += run->evicting_bytes;
+    return true;
+}
+
 static void send(struct sherd_engine *e, struct sherd_run *run, const struct sherd_effect *effect)
 {
     uint32_t slots = sherd_hook_send(effect->message, effect->slots), unsent = 0;
+    bool is_admitted = effect->message != SHERD_PROMISE || admit_promise(e, run);
 
     if (run->asked_round != run->op.round) {
         memset(run->asked, 0, sizeof(run->asked));
@@ -247,7 +259,7 @@ static void send(struct sherd_engine *e, struct sherd_run *run, const struct she
     }
     for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        if (!send_to(e, run, effect, slot)) unsent |= sherd_slot(slot);
+        if (!is_admitted || !send_to(e, run, effect, slot)) unsent |= sherd_slot(slot);
     }
     run->ping_before = e->peers.last_ping_id;
     if (unsent != 0 && !effect->quiet) sherd_inbox_slots(e, run, unsent, 0);

@@ -18,7 +18,7 @@ struct sherd_job {
     struct sherd_jobs *jobs;
     struct sherd_job *next, **link; /* link: what points at this one */
     struct sherd_job *next_waiting;
-    uint32_t value_size, removing_bytes;
+    uint32_t value_size;
     sherd_job_done *done;
     void *context;
     struct sherd_pace_share share;
@@ -28,7 +28,6 @@ struct sherd_job {
 static void unlink_job(struct sherd_job *job)
 {
     sherd_pace_give_back(&job->jobs->pace, job->share);
-    job->jobs->removing_bytes -= job->removing_bytes;
     *job->link = job->next;
     if (job->next) job->next->link = job->link;
 }
@@ -127,15 +126,13 @@ int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct
                                 .key = key,
                                 .use_expect = true,
                                 .ack_quorum = true,
+                                .number = sherd_jobs_larger(0, &entry->meta),
                                 .expect = sherd_version_of(entry->version)};
     struct sherd_job *job = NULL;
     int rc = make(jobs, &op, done, context, &job);
 
-    if (rc < 0) return rc;
-    job->removing_bytes = sherd_jobs_larger(0, &entry->meta);
-    jobs->removing_bytes += job->removing_bytes;
-    submit(job);
-    return 0;
+    if (rc == 0) submit(job);
+    return rc;
 }
 
 unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context)

@@ -19,8 +19,7 @@ struct sherd_jobs {
     struct sherd_job *first; /* of all */
     struct sherd_job *first_waiting, *last_waiting;
     struct sherd_pace pace;
-    uint64_t removing_bytes; /* of the values that are being removed */
-    uint32_t lately_size;    /* progress.h; any key may have such a value by now */
+    uint32_t lately_size; /* progress.h; any key may have such a value by now */
 };
 
 /* `key` lives until this returns. May start jobs. */
@@ -45,12 +44,6 @@ int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sh
 /* Likewise, REMOVE or SHED, if the value is still of this entry's version. */
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                         const struct sherd_entry *entry, sherd_job_done *done, void *context);
-
-/* Whether there is room for one more of those: one that meets a write reads the value, too. */
-static inline bool sherd_jobs_may_remove(const struct sherd_jobs *jobs)
-{
-    return jobs->removing_bytes <= jobs->spare_bytes;
-}
 
 /* Frees the jobs with this context that still wait; `done` is not called. Returns how many. */
 unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context);

@@ -207,9 +207,7 @@ static void remove_some(struct removal *l)
     struct sherd_bytes key;
     uint8_t count = 0;
 
-    while (l->running < REMOVALS_MAX &&
-           (l->running == 0 || sherd_jobs_may_remove(l->sweep->jobs)) &&
-           next_item(&l->list, &key, entries, &count))
+    while (l->running < REMOVALS_MAX && next_item(&l->list, &key, entries, &count))
         if (count == 1 &&
             sherd_jobs_start_if(l->sweep->jobs, l->kind, key, entries, on_gone, l) == 0)
             l->running++;

@@ -72,6 +72,37 @@ static void misses_do_not_count_as_large_reads(void **state)
     assert_true(f->client->engine->read_bytes < 32 << 10);
 }
 
+/* Four nodes hold a write that nobody decides. */
+static void leave_undecided(struct fixture *f, const char *key)
+{
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT(key), .value = TEXT("w")};
+
+    f->cluster->modes[0] = f->cluster->modes[1] = FAKE_FULL;
+    assert_int_equal(sherd_submit(f->client, &op), 0);
+    assert_int_equal(sherd_poll(f->client, 0), 0);
+    sherd_engine_forget(f->client->engine, &op);
+    run(f, &(struct sherd_op){.kind = SHERD_OP_EXPLAIN, .key = TEXT("heard from all")});
+    f->cluster->modes[0] = f->cluster->modes[1] = FAKE_GOOD;
+}
+
+static void an_eviction_that_reads_waits_for_others_that_do(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op = {.kind = SHERD_OP_EVICT, .key = TEXT("k"), .number = 1};
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    leave_undecided(f, "k");
+    e->evicting_bytes = e->peers.window_bytes;
+    assert_int_equal(sherd_engine_submit(e, &op), 0);
+    for (int i = 0; i < 30; i++)
+        assert_int_equal(sherd_engine_poll(e, 10), 0);
+    e->evicting_bytes = 0;
+    assert_int_equal(sherd_client_wait(f->client, &op), 0);
+    assert_int_equal(op.outcome, SHERD_OK);
+    assert_int_equal(e->evicting_bytes, 0);
+}
+
 static void only_who_answered_promptly_is_waited_for(void **state)
 {
     struct sherd_wave w = {0};
@@ -114,6 +145,7 @@ int main(void)
         cmocka_unit_test(bytes_count_for_two_periods_or_until_given_back),
         ON_CLUSTER(large_writes_start_a_few_at_a_time),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
+        ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
     };

@@ -170,24 +170,6 @@ static void any_key_may_be_as_large_as_what_came_lately(void **state)
     assert_int_equal(w->progress.repaired, 3);
 }
 
-static void large_values_are_evicted_a_few_at_a_time(void **state)
-{
-    struct world *w = *state;
-    struct sherd_answer page = {.kind = SHERD_PAGE};
-
-    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
-    w->jobs.spare_bytes = w->entry.meta.size = 1 << 20;
-    for (unsigned i = 0; i < 8; i++)
-        add_to_page(w, 0, i);
-    page.body = (struct sherd_bytes){w->page, w->page_size};
-    turn(w);
-    fake_answer(list_call(w, SHERD_LIST_EVICT), &page);
-    turn(w);
-    assert_int_equal(fake_op_count(w->engine), 2);
-    fake_finish(w->engine, SHERD_OK);
-    assert_int_equal(fake_op_count(w->engine), 2);
-}
-
 static void a_page_is_asked_for_again_only_when_due(void **state)
 {
     struct world *w = *state;
@@ -479,7 +461,6 @@ int main(void)
         CASE(undecided_keys_are_finished_a_few_at_a_time),
         CASE(large_values_wait_for_others_unless_those_are_stuck),
         CASE(any_key_may_be_as_large_as_what_came_lately),
-        CASE(large_values_are_evicted_a_few_at_a_time),
         CASE(a_page_is_asked_for_again_only_when_due),
         CASE(a_broken_page_is_dropped),
         CASE(a_repair_is_tried_until_it_succeeds),
