@@ -7,6 +7,8 @@
 #include "coord/seal.h"
 #include "coord/succession.h"
 
+enum { SHUNNED_TIMES = 10 }; /* vacate_after: so many other spares can be tried meanwhile */
+
 static void note_holders(struct sherd_membership *m)
 {
     memset(m->holds, 0, sizeof(m->holds));
@@ -128,6 +130,8 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;
     member->is_full = r->is_full;
+    if (member->full_ms >= m->config.vacate_after_ms)
+        member->shunned_until_ms = now_ms + SHUNNED_TIMES * m->config.vacate_after_ms;
     if (!r->is_full) member->full_ms = 0;
     if (r->map_version > member->map_version || r->map_version == m->map->version)
         member->behind_ms = 0; /* it can seal */

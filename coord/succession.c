@@ -92,7 +92,8 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
         env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
-        env->roomy[i] = env->alive[i] && !m->members[i].is_full;
+        env->roomy[i] =
+            env->alive[i] && !m->members[i].is_full && m->now_ms >= m->members[i].shunned_until_ms;
     }
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         look_at_partition(m, i, env, undone);

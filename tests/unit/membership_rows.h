@@ -132,6 +132,8 @@ static struct row {
      "x0 +30000 ! =.VVLVVV2 o3 +40000 - b0 o0 s0 - b0 ! =LVV.VVV3 r0 ! =VVV.VVV4"},
     {"... but not at once: a cache makes room", 4, 2, 7, 1,
      "x0 +30000 ! b0 s0 o3 - +20000 - b3 - o3 - +20000 - +10000 ! =LVV.VVV3"},
+    {"... and not soon back to who had none", 4, 2, 7, 1,
+     "x0 +30000 ! b0 s0 o3 - +30000 ! =LVV.VVV3 b3 o0 - +40000 - +260000 ! =.VVLVVV4"},
     {"a spare's own loss moves no slot", 4, 2, 7, 1,
      "w3 P =VVV.VVV1 -"},
     {"the former holder can answer until it has sealed", 1, 4, 6, 1,
