@@ -36,7 +36,7 @@ static const struct row {
     [CLI_TIMEOUT] = {"timeout", NUMBER, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "MS",
                      "give up after so many milliseconds (default: 5000)"},
     [CLI_FILE] = {"file", TEXT, FIELD(file), 0, 0, "FILE", "take the value from FILE; -: from stdin"},
-    [CLI_OUT] = {"out", TEXT, FIELD(out), 0, 0, "FILE", "write the value to FILE"},
+    [CLI_OUT] = {"out", TEXT, FIELD(out), 0, 0, "FILE", "write the value to FILE; -: standard output"},
     [CLI_RANGE] = {"range", TEXT, FIELD(range), 0, 0, "FIRST-LAST",
                    "only these bytes of the value, counted from 0; FIRST-: to its end"},
     [CLI_TTL] = {"ttl", NUMBER, FIELD(ttl_s), 0, TTL_S_MAX, "SECONDS",

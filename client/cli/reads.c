@@ -123,6 +123,7 @@ static int run_get(struct cli *cli)
     struct cli_range range;
     int code = cli_key(cli, cli->words[0], &op.key);
 
+    if (cli->options.out != NULL && strcmp(cli->options.out, "-") == 0) cli->options.out = NULL;
     if (code == 0) code = cli_range(cli, &range);
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
