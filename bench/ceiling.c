@@ -34,6 +34,14 @@ struct head {
     uint32_t answer_size; /* bytes the server is to answer with, this head included */
 };
 
+/* Written to: pages that never were are all the same one, which is always in the cache. */
+static void *make_bytes(size_t size)
+{
+    void *bytes = malloc(size);
+
+    return bytes == NULL ? NULL : memset(bytes, 1, size);
+}
+
 /* ---- A server ---- */
 
 static void do_not_free(void *data, void *hint)
@@ -96,7 +104,7 @@ static _Noreturn void serve(int pipe, size_t answer_max)
     void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_ROUTER);
     char endpoint[ENDPOINT_SIZE] = "";
     size_t size = sizeof(endpoint);
-    void *bytes = calloc(1, answer_max);
+    void *bytes = make_bytes(answer_max);
 
     set_unlimited(socket);
     if (bytes == NULL || zmq_bind(socket, "tcp://127.0.0.1:*") < 0) _exit(1);
@@ -312,7 +320,7 @@ static int set_up(struct rig *r)
     size_t largest = message_size(r, o->record > o->answer ? o->record : o->answer);
     int rc = 0;
 
-    r->bytes = calloc(1, largest);
+    r->bytes = make_bytes(largest);
     r->batches = calloc(IN_FLIGHT_MAX, sizeof(*r->batches));
     r->latencies = calloc(o->runs, sizeof(*r->latencies));
     if (r->bytes == NULL || r->batches == NULL || r->latencies == NULL) return -ENOMEM;
