@@ -13,7 +13,7 @@ enum {
     INSERT_TIMEOUT_MS = 5000,
     YOUNG_MS = 1000,
     PAGE_BYTES_MIN = 64 << 10,
-    PAGE_BYTES_MAX = 256 << 10, /* larger ones are copied outside the processor's cache */
+    PAGE_BYTES_MAX = 512 << 10, /* larger ones are copied outside the processor's cache */
 };
 
 /* Start and end */

@@ -3,12 +3,14 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/log.h"
 #include "server/pass.h"
 
 enum {
-    PASSES_MAX = 4,
+    PASSES_MAX = 16,       /* their requests share messages */
+    PASSES_CAPPED_MAX = 4, /* with a cap on the rate: clients wait behind their pages */
     PASS_BYTES = 2 * SHERD_VALUE_BYTES_MAX, /* that one may have at hand */
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
@@ -55,6 +57,7 @@ int sherd_recovery_new(uint64_t rate_bytes, uint64_t spare_bytes, struct sherd_r
 
     if (!r) return -ENOMEM;
     r->passes_fitting = 1 + spare_bytes / PASS_BYTES;
+    if (rate_bytes != 0) r->passes_fitting = MIN(r->passes_fitting, PASSES_CAPPED_MAX);
     r->tools.rate = (struct sherd_rate){.bytes_per_second = rate_bytes, .burst_ms = BURST_MS};
     for (unsigned i = 0; i < PASSES_MAX; i++)
         r->passes[i].tools = &r->tools;

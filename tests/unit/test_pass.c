@@ -351,10 +351,10 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
         enum sherd_pass_kind kind;
         uint32_t bytes;
     } pages[] = {
-        {0,          SHERD_PASS_REBUILD, 256 << 10},
+        {0,          SHERD_PASS_REBUILD, 512 << 10},
         {1 << 20,    SHERD_PASS_REBUILD, 64 << 10 },
         {200000000,  SHERD_PASS_REBUILD, 200000   },
-        {UINT32_MAX, SHERD_PASS_REBUILD, 256 << 10},
+        {UINT32_MAX, SHERD_PASS_REBUILD, 512 << 10},
         {0,          SHERD_PASS_SCAN,    64 << 10 }, /* without shards: always small */
     };
 

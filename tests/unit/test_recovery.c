@@ -389,29 +389,29 @@ static void who_holds_nothing_has_nothing_to_catch_up(void **state)
 
 static void progress_tells_what_is_done_and_left(void **state)
 {
-    struct world *w = open_world(16);
+    struct world *w = open_world(64);
 
     (void)state;
-    for (uint16_t i = 0; i < 16; i++)
+    for (uint16_t i = 0; i < 64; i++)
         make_learner(w, i);
     w->engine->heard = 7;
     turn(w, true);
-    assert_int_equal(w->engine->listings_open, 4);
+    assert_int_equal(w->engine->listings_open, 16);
     assert_int_equal(w->progress.task, SHERD_TASK_REBUILD);
-    assert_int_equal(w->progress.partitions_total, 16);
+    assert_int_equal(w->progress.partitions_total, 64);
     assert_int_equal(w->progress.partitions_done, 0);
     assert_int_equal(w->progress.started_ms, 10000);
     w->engine->listed_count = 1; /* a key that nobody holds, in each partition */
     w->engine->listed[0].answers.heard = 7;
     w->engine->end = SHERD_LISTING_END;
     turn(w, false);
-    assert_int_equal(w->progress.partitions_done, 4);
-    assert_int_equal(w->progress.partitions_total, 16);
-    assert_int_equal(w->progress.keys_done, 4);
-    assert_int_equal(w->progress.keys_total, 16);
+    assert_int_equal(w->progress.partitions_done, 16);
+    assert_int_equal(w->progress.partitions_total, 64);
+    assert_int_equal(w->progress.keys_done, 16);
+    assert_int_equal(w->progress.keys_total, 64);
     pass_time(w, 500);
     assert_int_equal(w->progress.task, SHERD_TASK_IDLE);
-    assert_int_equal(w->progress.partitions_done, 16);
+    assert_int_equal(w->progress.partitions_done, 64);
     assert_true(w->progress.ended_ms != 0);
     close_world(w);
 }
