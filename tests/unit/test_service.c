@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <pthread.h>
 #include <sherd/ecc.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "client/clock.h"
@@ -504,6 +505,27 @@ static void credit_is_a_small_window_and_what_was_granted(void **state)
     assert_true(sherd_clock_now_us() - began_us >= SHERD_GRANT_MS * 1000 / 2);
 }
 
+/* While it has a grant, a connection's RESERVE is not answered. */
+static void no_grant_is_kept_for_who_withdraws_or_was_tardy(void **state)
+{
+    enum { SIZE = 200000 };
+    static const uint8_t shard[SIZE];
+    struct sherd_request withdrawal[] = {
+        {.kind = SHERD_RESERVE},
+        { .kind = SHERD_PING,              .id = 1}
+    };
+    struct sherd_request r = prepare("k", shard, SIZE);
+
+    (void)state;
+    reserve(remote, 101, ++numbers[1], SIZE);
+    exchange_as(remote, 101, ++numbers[1], INCARNATION, withdrawal, 2, NULL, 0);
+    reserve(remote, 101, ++numbers[1], 2 * SIZE);
+    usleep(2 * SHERD_GRANT_TARDY_MS * 1000);
+    ask(remote, &r);
+    reserve(remote, 101, ++numbers[1], 3 * SIZE);
+    reserve(remote, 101, ++numbers[1], 4 * SIZE);
+}
+
 int main(void)
 {
 #define WITH_MAP(test) cmocka_unit_test_setup_teardown(test, start_live, finish)
@@ -520,6 +542,7 @@ int main(void)
         WITH_MAP(pages_show_every_key_once),
         WITH_MAP(what_cannot_be_marked_as_shown_is_not_listed),
         WITH_MAP(credit_is_a_small_window_and_what_was_granted),
+        WITH_MAP(no_grant_is_kept_for_who_withdraws_or_was_tardy),
         WITH_MAP(garbage_is_counted_and_nothing_else),
     };
 
