@@ -118,8 +118,8 @@ struct sherd_engine {
     uint64_t waiting_checked_us;
     /* With more under way than a processor's cache holds, each copy comes from memory, and answers
      * wait so long behind others that healthy nodes are taken for stragglers. */
-    uint64_t evicting_bytes; /* of the values that evictions read */
     struct sherd_pace pace;
+    uint64_t evicting_bytes; /* of the values that evictions read */
 
     struct sherd_call **calls;
     uint32_t call_count, call_capacity;
