@@ -61,8 +61,7 @@ struct sherd_member {
     uint64_t refuses_ms;  /* ... for so long */
     bool is_full;         /* likewise */
     uint64_t full_ms;
-    uint64_t
-        shunned_until_ms; /* it was full for long, and says so no more only as nothing is tried */
+    uint64_t shunned_until_ms;       /* counts as full, though nothing was tried lately */
     uint64_t past[SHERD_PAST_LIVES]; /* incarnations that it had before; a report from one of them
                                         was delayed, and is ignored */
     uint8_t rebuilt[SHERD_PARTITIONS / 8];
