@@ -3,6 +3,7 @@
 enum {
     ABORT_PATIENCE_US = 100000, /* for the proof of death; then Finish settles it */
     COMMIT_PATIENCE_US = 20000,
+    FULL_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
 };
 
 static uint8_t need_of(const struct sherd_writer *w)
@@ -84,12 +85,24 @@ static void abort_attempt(struct sherd_writer *w, const struct sherd_env *env,
     w->due_us = env->now_us + ABORT_PATIENCE_US;
 }
 
+/* With a full node the attempt may hang on a silent one. Its writer can still prove it dead and try
+ * again; once its holders have finished it, the outcome may be UNCERTAIN. */
+static void forestall_sweep(struct sherd_writer *w, const struct sherd_env *env)
+{
+    uint64_t due_us = env->now_us + FULL_PATIENCE_US;
+
+    if ((w->full & w->voters) != 0 && sherd_slots_count(w->acked) >= w->quorum.k &&
+        due_us < w->due_us)
+        w->due_us = due_us;
+}
+
 static void look(struct sherd_writer *w, const struct sherd_env *env, struct sherd_effects *out)
 {
     if (w->state == SHERD_WRITER_PREPARING && is_enough(w, w->acked)) {
         w->state = SHERD_WRITER_SETTLING;
         w->due_us = env->now_us + env->straggler_us;
     }
+    if (w->state == SHERD_WRITER_PREPARING) forestall_sweep(w, env);
     if (w->state == SHERD_WRITER_SETTLING && is_settled(w, env)) commit(w, env, out);
     if (w->state == SHERD_WRITER_PREPARING && !is_enough(w, ~w->refusing))
         abort_attempt(w, env, out);

@@ -4,7 +4,8 @@
  *     n a nack to the PREPARE that comes late  U never sent  G connection lost
  *     L is not reachable any more  - nothing
  *     and, for no slot: T its timer is due  E its timer, too early  D much later  W nobody was sent
- * it effects: p PREPARE  c COMMIT  a ABORT, a group per event */
+ * it  M a second later
+ *   effects: p PREPARE  c COMMIT  a ABORT, a group per event */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -47,6 +48,9 @@ static const struct row {
     {"2q-n is not few enough (2+1)",       3, 2, false, "N-B",        "p.a.",       "dead",     0},
     {"... one NACK of three is not dead",  3, 2, false, "N",          "p.a",        "running",  0},
     {"late ACKs abort",                    6, 4, false, "AAAAD",      "p.....a",    "running",  0},
+    {"... but not after a second",         6, 4, false, "AAAAM",      "p.....",     "running",  0},
+    {"... unless one is full",             6, 4, false, "AAFAAM",     "p......a",   "running",  0},
+    {"... and k hold it",                  6, 4, false, "AAFAM",      "p.....",     "running",  0},
     {"what comes after is ignored",        3, 2, false, "AAANNN",     "p...c...",   "complete", 0},
     {"a conditional one needs f: all of 1+2", 3, 1, true, "AA",       "p..",        "running",  0},
     {"... and waits for the COMMIT",       3, 1, true,  "AAA",        "p...c",      "running",  0},
@@ -97,6 +101,10 @@ static void feed(struct sherd_writer *w, char c, uint8_t slot)
     case 'T':
     case 'D':
         env.now_us = c == 'T' ? w->due_us : ABORT_AT_US;
+        sherd_writer_timer(w, &env, &out);
+        break;
+    case 'M':
+        env.now_us += 1000000;
         sherd_writer_timer(w, &env, &out);
         break;
     case 'U':
