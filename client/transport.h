@@ -40,6 +40,7 @@ int sherd_monitor_receive(void *monitor, uint16_t *event);
 struct sherd_batch {
     struct sherd_writer_buffer buffer; /* begins with room for the envelope */
     uint32_t count;
+    bool lists_shards; /* one page is enough for an answer: nodes drop those beyond 8 MiB */
     zmq_msg_t *frames;
     size_t frame_count, frame_capacity;
     size_t frame_bytes;

@@ -9,7 +9,7 @@
 #include "server/pass.h"
 
 enum {
-    PASSES_MAX = 16,       /* their requests share messages */
+    PASSES_MAX = 16,       /* some decode while others wait for pages */
     PASSES_CAPPED_MAX = 4, /* with a cap on the rate: clients wait behind their pages */
     PASS_BYTES = 2 * SHERD_VALUE_BYTES_MAX, /* that one may have at hand */
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */

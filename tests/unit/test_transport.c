@@ -120,12 +120,30 @@ static void a_part_of_a_frame_outlives_its_message(void **state)
     zmq_ctx_term(context);
 }
 
+/* Sixteen pages with a shard of 1 MiB each were more than a node answers to one message. */
+static void a_message_asks_for_one_page_of_shards(void **state)
+{
+    struct sherd_request r = {.kind = SHERD_LIST, .shard_frame = -1};
+    struct sherd_batch batch = {0};
+
+    (void)state;
+    assert_int_equal(sherd_batch_add(&batch, &r, NULL), 0);
+    assert_false(sherd_batch_is_full(&batch));
+    r.flags = SHERD_WITH_SHARD;
+    assert_int_equal(sherd_batch_add(&batch, &r, NULL), 0);
+    assert_true(sherd_batch_is_full(&batch));
+    sherd_batch_clear(&batch);
+    assert_false(sherd_batch_is_full(&batch));
+    sherd_batch_fini(&batch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(frames_that_share_bytes_are_taken_once),
         cmocka_unit_test(a_buffer_that_is_given_away_is_another_one),
         cmocka_unit_test(a_part_of_a_frame_outlives_its_message),
+        cmocka_unit_test(a_message_asks_for_one_page_of_shards),
     };
     return cmocka_run_group_tests_name("transport", tests, NULL, NULL);
 }
