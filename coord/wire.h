@@ -62,6 +62,8 @@ int sherd_wire_put_envelope(struct sherd_writer_buffer *out, const struct sherd_
 /* Sets the count of an envelope already written at the start of `data`. */
 void sherd_wire_set_count(uint8_t *data, uint32_t count);
 int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_request *r);
+
+/* A body comes last. If it is in that place of *out already, it stays there. */
 int sherd_wire_put_answer(struct sherd_writer_buffer *out, const struct sherd_answer *a);
 
 /* A message being read. frames[0] is the envelope's frame; more are framed shards. */

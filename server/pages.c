@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <sherd/ecc.h>
 
@@ -73,12 +74,19 @@ static bool show(struct sherd_service *s, const struct sherd_store_key *key,
     return !change.shown || s->store->ops->apply(s->store, key, record, &change, NULL) == 0;
 }
 
-static void list_keys(struct sherd_service *s, const struct sherd_request *r, uint32_t limit,
-                      struct sherd_answer *a)
+static uint32_t limit_of(const struct sherd_request *r)
+{
+    return r->limit ? MIN(r->limit, PAGE_BYTES_MAX) : PAGE_BYTES_DEFAULT;
+}
+
+/* Appends to what *out has. */
+static void list_keys(struct sherd_service *s, const struct sherd_request *r,
+                      struct sherd_writer_buffer *out, struct sherd_answer *a)
 {
     struct sherd_store_key cursor = {r->partition, 0, r->key}, key;
     struct sherd_record record;
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
+    size_t end = out->size + limit_of(r);
     unsigned visits = 0;
     int rc;
 
@@ -89,15 +97,30 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r, ui
         if (wanted) {
             if (!show(s, &key, &record)) return;
             trim_shards(&record, with_shards);
-            if (!put_item(&s->page, key.key, record.entries, record.count)) return;
+            if (!put_item(out, key.key, record.entries, record.count)) return;
         }
-        if (s->page.size >= limit) return;
+        if (out->size >= end) return;
         if (++visits < VISITS_MAX) continue;
         /* An item without entries only moves the reader's cursor. */
-        if (!wanted) put_item(&s->page, key.key, NULL, 0);
+        if (!wanted) put_item(out, key.key, NULL, 0);
         return;
     }
     if (rc == 0) a->flags |= SHERD_ANSWER_END;
+}
+
+/* Shards are not copied twice: their page is written just where it will be in the reply, once the
+ * answer is added to that. */
+static void list_keys_in_place(struct sherd_service *s, const struct sherd_request *r,
+                               struct sherd_writer_buffer *reply, struct sherd_answer *a)
+{
+    size_t size = reply->size, head = sherd_wire_answer_bytes(a);
+    size_t likely = (r->flags & SHERD_WITH_SHARD) ? limit_of(r) : 0; /* to grow is to copy */
+
+    if (!reserve(reply, head + likely)) return;
+    reply->size += head;
+    list_keys(s, r, reply, a);
+    a->body = (struct sherd_bytes){reply->data + size + head, reply->size - size - head};
+    reply->size = size;
 }
 
 /* Whether the entry that was noted is still undecided. A newer one of the key has a place of its
@@ -232,16 +255,16 @@ static void list_changes(struct sherd_service *s, const struct sherd_request *r,
 }
 
 void sherd_service_list(struct sherd_service *s, const struct sherd_request *r,
-                        struct sherd_answer *a)
+                        struct sherd_writer_buffer *reply, struct sherd_answer *a)
 {
-    uint32_t limit = r->limit ? r->limit : PAGE_BYTES_DEFAULT;
+    uint32_t limit = limit_of(r);
 
-    if (limit > PAGE_BYTES_MAX) limit = PAGE_BYTES_MAX;
+    a->body = (struct sherd_bytes){NULL, 0};
     s->page.size = 0;
     a->epoch = r->partition < s->partitions.count ? s->states[r->partition].epoch : 0;
     switch (r->what) {
     case SHERD_LIST_KEYS:
-    case SHERD_LIST_LOCKED: list_keys(s, r, limit, a); break;
+    case SHERD_LIST_LOCKED: list_keys_in_place(s, r, reply, a); return;
     case SHERD_LIST_UNDECIDED: list_queue(s, &s->undecided, limit, &s->page, a); break;
     case SHERD_LIST_REPAIR: list_repair(s, r->since, limit, a); return;
     case SHERD_LIST_DIGEST: sherd_service_digest(s, r, a); return;

@@ -279,7 +279,7 @@ static void on_list(struct sherd_service *s, const struct sherd_request *r,
     memset(&a, 0, offsetof(struct sherd_answer, entries));
     a.kind = SHERD_PAGE;
     a.max = SHERD_BALLOT_ZERO;
-    sherd_service_list(s, r, &a);
+    sherd_service_list(s, r, &reply->buffer, &a);
     sherd_service_answer(s, r, &a, NULL, reply);
 }
 
@@ -329,23 +329,22 @@ static bool names_partition(const struct sherd_request *r)
            r->what == SHERD_LIST_DIGEST;
 }
 
-void sherd_service_expect(const struct sherd_service *s, const struct sherd_request *r,
-                          size_t count)
+void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count)
 {
-    const struct sherd_namespaces *namespaces = &s->partitions.namespaces;
     struct sherd_store_key keys[SHERD_SERVICE_GROUP];
     size_t found = 0;
 
-    if (!s->store->ops->expect) return;
-    for (size_t i = 0; i < count; i++) {
-        struct sherd_store_key *key = &keys[found];
-        if (r[i].key.size == 0) continue;
-        key->key = r[i].key;
-        key->hash = sherd_hash_key(key->key.data, key->key.size);
-        key->partition = sherd_namespaces_partition_of(namespaces, key->key, key->hash);
-        found += key->partition < s->partitions.count;
+    for (struct sherd_request *r = group; r < group + count; r++) {
+        if (r->key.size == 0 || r->kind == SHERD_LIST) continue;
+        r->key_hash = sherd_hash_key(r->key.data, r->key.size);
+        r->partition =
+            sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
+        if (r->partition >= s->partitions.count) continue;
+        __builtin_prefetch(&s->states[r->partition].floor);
+        __builtin_prefetch(&s->states[r->partition].holders);
+        keys[found++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
     }
-    s->store->ops->expect(s->store, keys, found);
+    if (s->store->ops->expect) s->store->ops->expect(s->store, keys, found);
 }
 
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,
@@ -360,8 +359,7 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
     case SHERD_ABORT:
     case SHERD_FORGET:
     case SHERD_INSERT:
-    case SHERD_SHED:
-        r->key_hash = sherd_hash_key(r->key.data, r->key.size);
+    case SHERD_SHED: /* a SEAL before it in the group may have brought other namespaces */
         r->partition =
             sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
         if (is_current(s, r, reply)) on_key(s, r, frame, reply);

@@ -28,7 +28,7 @@
 enum {
     SHERD_TURN_MESSAGES_MAX = 128, /* of a turn: bounds the latency of answers, shares one sync */
     SHERD_TICK_MS = 100,
-    SHERD_SERVICE_GROUP = 16, /* requests of a message that are looked at together */
+    SHERD_SERVICE_GROUP = 32, /* requests of a message that are looked at together */
     SHERD_UNDECIDED_QUEUE_MAX = 1 << 20,
     SHERD_REPAIR_QUEUE_MAX = 1 << 16,
     SHERD_DEAD_QUEUE_MAX = 1 << 16,
@@ -189,9 +189,9 @@ void sherd_service_reserve(struct sherd_service *s, uint64_t id, uint64_t credit
 /* Tells those whose turn has come. */
 void sherd_service_grant(struct sherd_service *s);
 
-/* Has the store fetch what these requests, at most SHERD_SERVICE_GROUP, are about. */
-void sherd_service_expect(const struct sherd_service *s, const struct sherd_request *r,
-                          size_t count);
+/* Sets key_hash of at most SHERD_SERVICE_GROUP requests, before sherd_service_request gets them,
+ * and has memory fetch what they will need. */
+void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count);
 
 /* One request of a message. `frame` is the frame of its shard, or NULL; moved from when kept. */
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,
@@ -219,9 +219,10 @@ void sherd_service_forget(struct sherd_service *s, uint16_t partition);
 void sherd_service_repair_later(struct sherd_service *s, const struct sherd_store_key *key,
                                 uint64_t due_ms);
 
-/* LIST: fills the answer with a page; its body lives in the service. */
+/* LIST: fills the answer, a PAGE. Its body lives in the service, or behind the end of `reply`, to
+ * which the answer must be added next. */
 void sherd_service_list(struct sherd_service *s, const struct sherd_request *r,
-                        struct sherd_answer *a);
+                        struct sherd_writer_buffer *reply, struct sherd_answer *a);
 
 /* Notes an undecided entry, for the sweep to finish unless it is decided in time. One that does not
  * fit is found by the walk. */

@@ -55,13 +55,16 @@ static unsigned char *shard_of(struct sherd_store_cell *c)
 
 static uint16_t upper_half(uint32_t number) { return (uint16_t)(number >> 16); }
 
-static struct sherd_store_cell_upper upper_of(const struct sherd_store_cell *c)
+/* `half`: where in struct sherd_store_cell_upper the rest of the number is. */
+static inline uint32_t widen(const struct sherd_store_cell *c, uint16_t lower, size_t half)
 {
-    struct sherd_store_cell_upper upper = {0, 0, 0};
+    uint16_t upper = 0;
 
-    if (c->flags & SHERD_CELL_WIDE) memcpy(&upper, c->tail + upper_offset(c), sizeof(upper));
-    return upper;
+    if (c->flags & SHERD_CELL_WIDE) memcpy(&upper, c->tail + upper_offset(c) + half, sizeof(upper));
+    return (uint32_t)upper << 16 | lower;
 }
+
+#define WHOLE(c, field) widen(c, (c)->field, offsetof(struct sherd_store_cell_upper, field))
 
 static void write_upper(struct sherd_store_cell *c, const struct sherd_store_cell_upper *upper)
 {
@@ -77,14 +80,12 @@ static void set_ballot(struct sherd_store_cell *c, struct sherd_ballot b)
 
 static struct sherd_ballot ballot_of(const struct sherd_store_cell *c)
 {
-    uint32_t epoch = (uint32_t)upper_of(c).epoch << 16 | c->epoch;
-
-    return (struct sherd_ballot){c->clock, c->client, epoch};
+    return (struct sherd_ballot){c->clock, c->client, WHOLE(c, epoch)};
 }
 
 size_t sherd_store_cell_shard_size(const struct sherd_store_cell *c)
 {
-    return (uint32_t)upper_of(c).shard_size << 16 | c->shard_size;
+    return WHOLE(c, shard_size);
 }
 
 /* Of a cell with so many bytes of a shard inline. */
@@ -222,12 +223,12 @@ static struct sherd_bytes shard_view(struct sherd_store_cell *c)
 void sherd_store_cell_entry(struct sherd_store_cell *c, struct sherd_entry *out)
 {
     out->ballot = ballot_of(c);
-    out->version = out->ballot;
+    out->version = ballot_of(c); /* to read back what was just written in parts is slow */
     if (c->flags & SHERD_CELL_VERSIONED) out->version = read_ballot(c->tail + version_offset(c));
     out->meta.checksum = c->checksum;
     out->meta.expires_ms = 0;
     if (c->flags & SHERD_CELL_EXPIRES) memcpy(&out->meta.expires_ms, expiry_of(c), 8);
-    out->meta.size = (uint32_t)upper_of(c).value_size << 16 | c->value_size;
+    out->meta.size = WHOLE(c, value_size);
     out->meta.flags = (uint8_t)((c->meta_flags & SHERD_CELL_META_FLAGS) |
                                 c->meta_flags_upper << SHERD_CELL_HEAT_SHIFT);
     out->committed = (c->flags & SHERD_CELL_COMMITTED) != 0;

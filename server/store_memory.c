@@ -157,6 +157,8 @@ static void memory_expect(const struct sherd_store *s, const struct sherd_store_
     const struct sherd_store_table *tables = ((const struct memory *)s)->tables;
 
     for (size_t i = 0; i < count; i++)
+        __builtin_prefetch(&tables[keys[i].partition]);
+    for (size_t i = 0; i < count; i++)
         sherd_store_table_fetch_slot(&tables[keys[i].partition], keys[i].hash);
     for (size_t i = 0; i < count; i++)
         sherd_store_table_fetch_cell(&tables[keys[i].partition], keys[i].hash);

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "coord/prefetch.h"
+
 #if __has_include(<sanitizer/asan_interface.h>)
 #include <sanitizer/asan_interface.h>
 #else
@@ -15,6 +17,7 @@
 enum {
     GROWTH_SHARE = 16, /* a class grows by such a part: no more than that is unused */
     SLAB_BYTES_MAX = 256 << 10,
+    FETCHED_BYTES = 384, /* of the hole that will be filled next */
     HOLE_TAG = UINT16_MAX,
 };
 
@@ -92,6 +95,7 @@ SEES_POISON void *sherd_slabs_alloc(struct sherd_slabs *s, size_t size, uint16_t
     if (!c) return malloc(size);
     piece = c->holes ? take_hole(s, c->holes, bytes) : push_piece(c, bytes);
     if (!piece) return NULL;
+    if (c->holes) sherd_prefetch(c->holes, FETCHED_BYTES);
     *tag_of(piece, bytes) = tag;
     ASAN_UNPOISON_MEMORY_REGION(piece, size);
     return piece;

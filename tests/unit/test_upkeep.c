@@ -127,7 +127,7 @@ static size_t list_repair(uint64_t arrived)
     struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_REPAIR, .since = arrived};
     struct sherd_answer a = {0};
 
-    sherd_service_list(s, &r, &a);
+    sherd_service_list(s, &r, NULL, &a);
     return a.body.size;
 }
 
@@ -387,7 +387,7 @@ static struct sherd_digest digest_of(uint64_t first, const uint64_t *last)
     struct sherd_digest out;
 
     if (last) r.body = (struct sherd_bytes){last, sizeof(*last)};
-    sherd_service_list(s, &r, &a);
+    sherd_service_list(s, &r, NULL, &a);
     assert_true(sherd_digest_decode(a.body, &out));
     return out;
 }
