@@ -97,6 +97,9 @@ static void on_run_answer(struct sherd_engine *e, struct sherd_peer *p, struct s
     if (is_current && (a->kind == SHERD_STATE || a->kind == SHERD_PROMISED))
         keep_shards(e, run, a, in);
     sherd_run_step(e, run, &event);
+    /* The caller gets the value while it is in the cache, and the next one gets its memory. */
+    if (run->op.phase == SHERD_PHASE_DECODING && run->op.found.size >= SHERD_BULKY_BYTES)
+        sherd_run_tell(e, run);
 }
 
 /* ---- maps ---- */

@@ -25,6 +25,7 @@ enum {
     SHERD_BUCKETS = 1024,       /* of keys being written */
     SHERD_CALLS_MAX = 4096,
     SHERD_GREET_US = 200000,
+    SHERD_BULKY_BYTES = 8 << 10, /* a turn of such values is too much for the nearest caches */
 };
 
 enum sherd_timer_kind { SHERD_TIMER_RUN = 1, SHERD_TIMER_CALL };
@@ -169,6 +170,8 @@ void sherd_run_timer(struct sherd_engine *e, struct sherd_run *run);
 void sherd_run_note_answer(struct sherd_engine *e, struct sherd_run *run, uint8_t slot);
 /* Makes the new value, which op.meta describes, smaller, if that is wanted and worth it. */
 void sherd_run_pack(struct sherd_run *run);
+/* What is in its inbox, now, and out of turn. Never within a step. */
+void sherd_run_tell(struct sherd_engine *e, struct sherd_run *run);
 void sherd_inbox_put(struct sherd_engine *e, struct sherd_run *run);
 void sherd_inbox_slots(struct sherd_engine *e, struct sherd_run *run, uint32_t unsent,
                        uint32_t gone);

@@ -6,6 +6,7 @@
 #include "client/engine_parts.h"
 #include "coord/chunk.h"
 #include "coord/decision.h"
+#include "coord/prefetch.h"
 #include "coord/transaction.h"
 
 enum {
@@ -380,6 +381,8 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
     op->ack_quorum = user->ack_quorum;
     op->tag = sherd_run_tag(run);
     op->key_hash = sherd_hash_key(op->key.data, op->key.size);
+    sherd_prefetch(sherd_map_find(e->map->map, op->key, op->key_hash),
+                   offsetof(struct sherd_partition, open));
     op->deadline_us = deadline_of(user);
     op->due_us = op->deadline_us;
     if (op->goal == SHERD_GOAL_SET) op->meta = meta_of(e, run);
@@ -447,5 +450,7 @@ void sherd_runs_start_waiting(struct sherd_engine *e)
         bytes += run->share.bytes;
         sherd_timers_set(&e->timers, &run->timer, run->op.deadline_us);
         if (!run->is_write || lead(e, run)) start(e, run);
+        /* Its checksum has just brought it into the cache: it is encoded now. */
+        if (run->value.size >= SHERD_BULKY_BYTES) sherd_run_tell(e, run);
     }
 }

@@ -77,7 +77,7 @@ static bool take_event(struct sherd_run *run, struct sherd_event *event)
     return true;
 }
 
-static void tell(struct sherd_engine *e, struct sherd_run *run)
+void sherd_run_tell(struct sherd_engine *e, struct sherd_run *run)
 {
     uint32_t generation = run->generation;
     struct sherd_event event;
@@ -95,7 +95,7 @@ bool sherd_inbox_drain(struct sherd_engine *e)
         e->inbox_first = run->inbox.next;
         if (!e->inbox_first) e->inbox_last = NULL;
         run->inbox.queued = false;
-        tell(e, run);
+        sherd_run_tell(e, run);
     }
     return any;
 }

@@ -426,17 +426,6 @@ bool sherd_peers_are_greeting(const struct sherd_peers *ps)
     return false;
 }
 
-bool sherd_peer_is_reachable(const struct sherd_peer *p, bool stragglers_too)
-{
-    return p && p->state == SHERD_PEER_READY && !p->late && (stragglers_too || !p->straggling);
-}
-
-struct sherd_peer *sherd_peers_of(const struct sherd_peers *ps, uint16_t node)
-{
-    if (node == SHERD_KEEPER) return ps->keeper;
-    return node < SHERD_NODES_MAX ? ps->by_node[node] : NULL;
-}
-
 /* ---- which peers there are ---- */
 
 static void free_peer(struct sherd_peers *ps, struct sherd_peer *p)

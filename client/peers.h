@@ -114,8 +114,16 @@ int sherd_peers_connect(struct sherd_peers *ps, const char *endpoint, int node);
 void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p);
 
 /* Node SHERD_KEEPER is the keeper. NULL: not known. */
-struct sherd_peer *sherd_peers_of(const struct sherd_peers *ps, uint16_t node);
-bool sherd_peer_is_reachable(const struct sherd_peer *p, bool stragglers_too);
+static inline struct sherd_peer *sherd_peers_of(const struct sherd_peers *ps, uint16_t node)
+{
+    if (node == SHERD_KEEPER) return ps->keeper;
+    return node < SHERD_NODES_MAX ? ps->by_node[node] : NULL;
+}
+
+static inline bool sherd_peer_is_reachable(const struct sherd_peer *p, bool stragglers_too)
+{
+    return p && p->state == SHERD_PEER_READY && !p->late && (stragglers_too || !p->straggling);
+}
 
 /* Queues a request; see sherd_batch_add for `frame`. 0, or, when it was not queued (the handler
  * `unsent` is not called): -ENOTCONN, -ENOMEM, -EAGAIN: late or straggling, and its window is full.
