@@ -141,14 +141,16 @@ void sherd_ecc_encode(const struct sherd_ecc *e, size_t shard_size, const void *
 static inline int choose(const struct sherd_ecc *e, const void *const shards[], unsigned except,
                          struct product *p, uint32_t *slots)
 {
-    p->k = 0;
+    unsigned k = e->k, n = k + e->m, count = 0;
+
     *slots = 0;
-    for (unsigned i = 0; i < e->k + e->m && p->k < e->k; i++) {
+    for (unsigned i = 0; i < n && count < k; i++) {
         if (i == except || shards[i] == NULL) continue;
         *slots |= 1u << i;
-        p->sources[p->k++] = writable(shards[i]);
+        p->sources[count++] = writable(shards[i]);
     }
-    return p->k == e->k ? 0 : -ENODATA;
+    p->k = k;
+    return count == k ? 0 : -ENODATA;
 }
 
 /* How the k pieces make the shard of `slot`: k coefficients. */
@@ -179,7 +181,8 @@ static void make_plan(const struct sherd_ecc *e, uint32_t sources, uint32_t want
 }
 
 /* Finds the table for what was chosen: as many rows as `wanted` has slots, in their order. */
-static void load_plan(struct sherd_ecc *e, uint32_t sources, uint32_t wanted, struct product *p)
+static inline void load_plan(struct sherd_ecc *e, uint32_t sources, uint32_t wanted,
+                             struct product *p)
 {
     int fresh;
     unsigned char *table = sherd_plans_find(&e->plans, sources, wanted, &fresh);
