@@ -8,6 +8,10 @@ include(CTest) # BUILD_TESTING
 set(SHERD_SANITIZE "" CACHE STRING "for -fsanitize=, such as address,undefined or thread")
 option(SHERD_WERROR "warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 option(SHERD_TEST_HOOKS "let tests end clients and shift clocks (client/test_hooks.h)" OFF)
+option(SHERD_LTO "with gcc, optimize a release's server and shared library at link time" ON)
+if(NOT CMAKE_C_COMPILER_ID STREQUAL GNU OR NOT CMAKE_BUILD_TYPE MATCHES "^Rel" OR SHERD_SANITIZE)
+  set(SHERD_LTO OFF)
+endif()
 
 # Every library we link, found once. Debian's names of them are in conf/install-deps.sh.
 find_package(PkgConfig REQUIRED)
@@ -39,6 +43,17 @@ if(SHERD_SANITIZE) # not $<BOOL:...>: the value has commas
     -fsanitize=${SHERD_SANITIZE} -fno-sanitize-recover=all
     $<$<CONFIG:Debug>:-O1>) # tests take half the time
   target_link_options(sherd_flags INTERFACE -fsanitize=${SHERD_SANITIZE})
+endif()
+
+# A request passes many small functions and copies many small structs (bench/NOTES.md). Targets with
+# the property SHERD_HOT are optimized as a whole; all others link the plain code of the same objects,
+# which is quick, and lets tests wrap functions.
+if(SHERD_LTO)
+  target_compile_options(sherd_flags INTERFACE -flto=auto -ffat-lto-objects -fno-plt
+    -fno-tree-loop-distribute-patterns -fno-tree-vectorize # most loops run once or twice
+    $<$<STREQUAL:${CMAKE_SYSTEM_PROCESSOR},x86_64>:-mstringop-strategy=libcall>) # no `rep stos`
+  target_link_options(sherd_flags INTERFACE
+    $<IF:$<BOOL:$<TARGET_PROPERTY:SHERD_HOT>>,-flto=auto,-fno-lto>)
 endif()
 
 # Installed programs find libsherd beside them, whatever the prefix.

@@ -90,9 +90,13 @@ target_link_options(sherd PRIVATE -Wl,--version-script=${map} -Wl,--no-undefined
 if(NOT SHERD_SANITIZE) # their runtime is in the executable
   target_link_options(sherd PRIVATE -Wl,-z,defs)
 endif()
-set_target_properties(sherd PROPERTIES
+set_target_properties(sherd PROPERTIES SHERD_HOT ON
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR} LINK_DEPENDS ${map})
 sherd_public_library(sherd_static STATIC)
+if(SHERD_LTO) # another version of gcc would refuse it
+  add_custom_command(TARGET sherd_static POST_BUILD VERBATIM
+    COMMAND ${CMAKE_OBJCOPY} -R .gnu.lto_* -R .gnu.debuglto_* $<TARGET_FILE:sherd_static>)
+endif()
 add_library(sherd::sherd ALIAS sherd) # the names users have, inside the tree too
 add_library(sherd::sherd_static ALIAS sherd_static)
 

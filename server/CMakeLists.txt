@@ -57,7 +57,7 @@ target_link_libraries(sherd_server_core
   PRIVATE sherd_flags PkgConfig::LMDB)
 
 add_executable(sherd_server main.c)
-set_target_properties(sherd_server PROPERTIES OUTPUT_NAME sherd-server)
+set_target_properties(sherd_server PROPERTIES OUTPUT_NAME sherd-server SHERD_HOT ON)
 target_compile_definitions(sherd_server PRIVATE SHERD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(sherd_server PRIVATE
   sherd_flags sherd_server_core sherd_client_core PkgConfig::BSD)

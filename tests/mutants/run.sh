@@ -65,7 +65,7 @@ copy_sources() {
 
 configure() {
     cmake -S "$src" -B "$bld" -G Ninja -Wno-dev -DCMAKE_C_COMPILER=gcc -DBUILD_TESTING=ON \
-        -DCMAKE_BUILD_TYPE=RelWithDebInfo -DSHERD_WERROR=OFF >"$log/configure" 2>&1 || {
+        -DCMAKE_BUILD_TYPE=RelWithDebInfo -DSHERD_WERROR=OFF -DSHERD_LTO=OFF >"$log/configure" 2>&1 || {
         cat "$log/configure"
         die "the copy cannot be configured"
     }

@@ -4,7 +4,7 @@
 list=$1
 shift
 allocating='^(malloc|calloc|realloc|reallocarray|recallocarray|aligned_alloc|posix_memalign|memalign|valloc|pvalloc|v?asprintf|__v?asprintf_chk|(__)?strn?dup|wcsdup|strndupa|getline|getdelim|__getdelim|open_memstream|realpath|__realpath_chk|getcwd|get_current_dir_name|scandir|tempnam|regcomp|glob|getaddrinfo|zmq_msg_init_(size|data|buffer))$'
-called=$(nm --undefined-only "$@" | awk '$1 == "U" { print $2 }' | sort -u | grep -E "$allocating")
+called=$(readelf -sW "$@" | awk '$7 == "UND" && NF == 8 { print $8 }' | sort -u | grep -E "$allocating")
 [ -n "$called" ] || {
     echo "wrapped.sh: these objects allocate nothing at all?" >&2
     exit 1
