@@ -23,11 +23,12 @@ enum {
     BENCH_RECORDS_MAX = 1000000000,
     BENCH_RUNS_MAX = 99,
     BENCH_GOAL_MAX = 12,
+    BENCH_WARMUP_PART = 10, /* of a run comes before it, and is not counted */
 };
 
 struct bench_options {
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum, coalesce;
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work;
     const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
     const char *workload, *properties, *wanted, *format, *csv, *with;
     const char *at[BENCH_FAULTS_MAX], *faults[BENCH_FAULTS_MAX];
@@ -79,6 +80,7 @@ enum bench_option {
     BENCH_RECORD,
     BENCH_ANSWER,
     BENCH_ROUNDS,
+    BENCH_WORK,
     BENCH_GOAL,
 };
 

@@ -8,8 +8,6 @@
 #include "bench/progress.h"
 #include "bench/report.h"
 
-enum { WARMUP_PART = 10 };
-
 /* ---- The workload ---- */
 
 static int choose_workload(const struct bench_options *o, struct bench_workload *out)
@@ -46,9 +44,9 @@ static struct bench_work work_of(const struct bench_options *o, const struct ben
         .workload = load,
         .warmup = bench_is_given(o, BENCH_WARMUP) ? o->warmup
                   : timed                         ? UINT64_MAX
-                                                  : load->operations / WARMUP_PART,
+                                                  : load->operations / BENCH_WARMUP_PART,
         .warmup_ms =
-            timed && !bench_is_given(o, BENCH_WARMUP) ? o->duration_ms / WARMUP_PART + 1 : 0,
+            timed && !bench_is_given(o, BENCH_WARMUP) ? o->duration_ms / BENCH_WARMUP_PART + 1 : 0,
         .operations = timed ? UINT64_MAX : load->operations,
         .duration_ms = o->duration_ms,
         .target = o->target,
