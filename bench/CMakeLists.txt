@@ -5,6 +5,7 @@ endif()
 add_executable(sherd_bench
   ceiling.c
   choose.c
+  chores.c
   cluster.c
   codec.c
   compare.c

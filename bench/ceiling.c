@@ -3,7 +3,7 @@
  * Echo servers, each a process with a ROUTER and a loop that only answers; one client with a DEALER
  * for each. An operation is one record to every server and one from it (a set's COMMIT rides with
  * the next PREPARE); records go in batches, one message each. No erasure code, no store, no checks:
- * what is left to us to lose. */
+ * what is left to us to lose. With --work there is the least of these (chores.h). */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -11,10 +11,12 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 #include <zmq.h>
 
 #include "bench/bench.h"
+#include "bench/chores.h"
 #include "bench/histogram.h"
 
 enum {
@@ -67,26 +69,21 @@ static int send_message(void *socket, const struct head *head, void *bytes, size
     return zmq_msg_send(&frame, socket, 0) < 0 ? -errno : 0;
 }
 
-/* Receives one message; *head is its beginning. `identity` is filled in when not NULL. */
-static int receive_message(void *socket, zmq_msg_t *identity, struct head *head, int flags)
+/* Receives one message; *head is its beginning, *last its last frame. */
+static int receive_message(void *socket, struct head *head, zmq_msg_t *last, int flags)
 {
-    zmq_msg_t frame;
-    int more;
-
-    if (identity != NULL && zmq_msg_recv(identity, socket, flags) < 0) return -errno;
-    zmq_msg_init(&frame);
-    if (zmq_msg_recv(&frame, socket, flags) < 0) return -errno;
-    if (zmq_msg_size(&frame) < sizeof(*head)) return -EBADMSG;
-    memcpy(head, zmq_msg_data(&frame), sizeof(*head));
-    more = zmq_msg_more(&frame);
-    zmq_msg_close(&frame);
-    while (more) {
-        zmq_msg_init(&frame);
-        if (zmq_msg_recv(&frame, socket, 0) < 0) return -errno;
-        more = zmq_msg_more(&frame);
-        zmq_msg_close(&frame);
-    }
+    if (zmq_msg_recv(last, socket, flags) < 0) return -errno;
+    if (zmq_msg_size(last) < sizeof(*head)) return -EBADMSG;
+    memcpy(head, zmq_msg_data(last), sizeof(*head));
+    while (zmq_msg_more(last))
+        if (zmq_msg_recv(last, socket, 0) < 0) return -errno;
     return 0;
+}
+
+/* Whether there is work to be done with a message of this size: it has shards. */
+static bool needs_work(const struct bench_options *o, size_t size)
+{
+    return o->work && size == o->record * o->batch;
 }
 
 static void set_unlimited(void *socket)
@@ -99,25 +96,34 @@ static void set_unlimited(void *socket)
 }
 
 /* Binds, tells its endpoint through the pipe, and answers until it is killed. */
-static _Noreturn void serve(int pipe, size_t answer_max)
+static _Noreturn void serve(const struct bench_options *o, int pipe, size_t answer_max)
 {
     void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_ROUTER);
     char endpoint[ENDPOINT_SIZE] = "";
     size_t size = sizeof(endpoint);
     void *bytes = make_bytes(answer_max);
+    struct bench_chores *chores = o->work ? bench_chores_new(o, o->records) : NULL;
 
     set_unlimited(socket);
-    if (bytes == NULL || zmq_bind(socket, "tcp://127.0.0.1:*") < 0) _exit(1);
+    if (bytes == NULL || (o->work && !chores) || zmq_bind(socket, "tcp://127.0.0.1:*") < 0)
+        _exit(1);
     zmq_getsockopt(socket, ZMQ_LAST_ENDPOINT, endpoint, &size);
     if (write(pipe, endpoint, sizeof(endpoint)) != sizeof(endpoint)) _exit(1);
     for (;;) {
         struct head head;
-        zmq_msg_t identity;
+        zmq_msg_t identity, frame;
+        void *answer;
+
         zmq_msg_init(&identity);
-        if (receive_message(socket, &identity, &head, 0) < 0) _exit(1);
+        zmq_msg_init(&frame);
+        if (zmq_msg_recv(&identity, socket, 0) < 0) _exit(1);
+        if (receive_message(socket, &head, &frame, 0) < 0) _exit(1);
+        if (needs_work(o, zmq_msg_size(&frame))) bench_chores_keep(chores, &frame);
+        zmq_msg_close(&frame);
+        answer = needs_work(o, head.answer_size) ? bench_chores_fetch(chores) : bytes;
         if (head.answer_size < sizeof(head) || head.answer_size > answer_max) _exit(1);
         if (zmq_msg_send(&identity, socket, ZMQ_SNDMORE) < 0) _exit(1);
-        if (send_message(socket, &head, bytes, head.answer_size) < 0) _exit(1);
+        if (send_message(socket, &head, answer, head.answer_size) < 0) _exit(1);
     }
 }
 
@@ -137,7 +143,8 @@ struct rig {
     char endpoints[SERVERS_MAX][ENDPOINT_SIZE];
     void *context, *sockets[SERVERS_MAX];
     int epoll;
-    unsigned char *bytes; /* what is sent */
+    unsigned char *bytes;        /* what is sent */
+    struct bench_chores *chores; /* NULL without --work */
     struct {
         unsigned round, missing;
         uint64_t began_ns;
@@ -163,7 +170,7 @@ static int start_server(struct rig *r, unsigned index, size_t answer_max)
     r->pids[index] = fork();
     if (r->pids[index] == 0) {
         close(ends[0]);
-        serve(ends[1], answer_max);
+        serve(r->options, ends[1], answer_max);
     }
     close(ends[1]);
     got = r->pids[index] < 0 ? -1 : read(ends[0], r->endpoints[index], ENDPOINT_SIZE);
@@ -199,6 +206,7 @@ static void take_down(struct rig *r)
     }
     if (r->context != NULL) zmq_ctx_term(r->context);
     if (r->epoll >= 0) close(r->epoll);
+    bench_chores_free(r->chores);
     free(r->bytes);
     free(r->batches);
     free(r->latencies);
@@ -210,12 +218,16 @@ static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
     unsigned round = r->batches[batch].round;
     struct head head = {batch, (uint32_t)message_size(r, p->answer[round])};
     unsigned first = (unsigned)(bench_now_ns() / FAVOUR_NS % r->servers);
+    size_t size = message_size(r, p->ask[round]);
+    bool encodes = needs_work(r->options, size);
+    unsigned char *encoded[BENCH_CHORES_SERVERS];
 
     if (round == 0) r->batches[batch].began_ns = bench_now_ns();
+    if (encodes) bench_chores_encode(r->chores, encoded);
     r->batches[batch].missing = p->needed;
     for (unsigned i = 0; i < p->needed; i++) {
-        int rc = send_message(r->sockets[(first + i) % r->servers], &head, r->bytes,
-                              message_size(r, p->ask[round]));
+        int rc = send_message(r->sockets[(first + i) % r->servers], &head,
+                              encodes ? encoded[i] : r->bytes, size);
         if (rc < 0) return rc;
     }
     return 0;
@@ -235,6 +247,19 @@ static int take_answer(struct rig *r, const struct pattern *p, uint32_t batch)
     return send_round(r, p, batch);
 }
 
+static int receive_answer(struct rig *r, unsigned server, struct head *head)
+{
+    zmq_msg_t frame;
+    int rc;
+
+    zmq_msg_init(&frame);
+    rc = receive_message(r->sockets[server], head, &frame, ZMQ_DONTWAIT);
+    if (rc == 0 && needs_work(r->options, zmq_msg_size(&frame)))
+        bench_chores_check(r->chores, zmq_msg_data(&frame));
+    zmq_msg_close(&frame);
+    return rc;
+}
+
 /* Takes what every socket has. >= 0: how many messages. */
 static int take_all(struct rig *r, const struct pattern *p)
 {
@@ -243,7 +268,7 @@ static int take_all(struct rig *r, const struct pattern *p)
     for (unsigned i = 0; i < r->servers; i++) {
         struct head head;
         int rc;
-        while ((rc = receive_message(r->sockets[i], NULL, &head, ZMQ_DONTWAIT)) == 0) {
+        while ((rc = receive_answer(r, i, &head)) == 0) {
             rc = take_answer(r, p, head.batch);
             if (rc < 0) return rc;
             taken++;
@@ -271,8 +296,24 @@ static int drive(struct rig *r, const struct pattern *p, uint64_t batches, uint3
     return 0;
 }
 
+/* Of the client and all servers, so far. */
+static double processor_us(const struct rig *r)
+{
+    double us = 0;
+
+    for (unsigned i = 0; i <= r->servers; i++) {
+        struct timespec time;
+        clockid_t clock;
+
+        if (clock_getcpuclockid(i < r->servers ? r->pids[i] : 0, &clock) == 0 &&
+            clock_gettime(clock, &time) == 0)
+            us += (double)time.tv_sec * 1e6 + (double)time.tv_nsec / 1e3;
+    }
+    return us;
+}
+
 static void print_result(const struct rig *r, const struct pattern *p, const double *rates,
-                         size_t median)
+                         size_t median, double cpu_us_op)
 {
     const struct bench_options *o = r->options;
     double p50_us = (double)bench_histogram_quantile(&r->latencies[median], 0.5) / 1e3;
@@ -280,9 +321,10 @@ static void print_result(const struct rig *r, const struct pattern *p, const dou
 
     if (o->json) {
         printf("{\"workload\":\"ceiling %s\",\"record\":%llu,\"batch\":%llu,\"depth\":%llu,"
-               "\"rounds\":%u,\"ops_s\":%.0f,\"mb_s\":%.1f,\"latency_us\":{\"p50\":%.1f}}\n",
+               "\"rounds\":%u,\"ops_s\":%.0f,\"mb_s\":%.1f,\"cpu_us_op\":%.2f,"
+               "\"latency_us\":{\"p50\":%.1f}}\n",
                p->name, (unsigned long long)o->record, (unsigned long long)o->batch,
-               (unsigned long long)o->depth, p->rounds, rates[median], mb_s, p50_us);
+               (unsigned long long)o->depth, p->rounds, rates[median], mb_s, cpu_us_op, p50_us);
     } else {
         printf("ceiling %s: %.0f ops/s  %.1f MB/s at k = 4, a batch in %.0f us  (runs:", p->name,
                rates[median], mb_s, p50_us);
@@ -299,17 +341,22 @@ static int measure(struct rig *r, const struct pattern *p)
     uint64_t batches = (o->operations + o->batch - 1) / o->batch;
     uint32_t in_flight = (uint32_t)((o->depth + o->batch - 1) / o->batch);
     double *rates = calloc(o->runs, sizeof(*rates));
+    /* With work, until servers have all their memory. */
+    uint64_t warmup = (o->work ? o->records / o->batch : 0) + (batches - 1) / BENCH_WARMUP_PART + 1;
+    double cpu_us;
     int rc = rates == NULL ? -ENOMEM : 0;
 
     r->run = 0;
-    if (rc == 0) rc = drive(r, p, (batches + 9) / 10, in_flight); /* warm-up */
+    if (rc == 0) rc = drive(r, p, warmup, in_flight);
+    cpu_us = processor_us(r);
     for (; r->run < o->runs && rc == 0; r->run++) {
         uint64_t started = bench_now_ns();
         r->latencies[r->run] = (struct bench_histogram){0};
         rc = drive(r, p, batches, in_flight);
         rates[r->run] = (double)(batches * o->batch) * 1e9 / (double)(bench_now_ns() - started);
     }
-    if (rc == 0) print_result(r, p, rates, bench_median(rates, o->runs));
+    cpu_us = (processor_us(r) - cpu_us) / (double)(o->runs * batches * o->batch);
+    if (rc == 0) print_result(r, p, rates, bench_median(rates, o->runs), cpu_us);
     free(rates);
     return rc;
 }
@@ -326,7 +373,25 @@ static int set_up(struct rig *r)
     if (r->bytes == NULL || r->batches == NULL || r->latencies == NULL) return -ENOMEM;
     for (unsigned i = 0; i < o->servers && rc == 0; i++)
         rc = start_server(r, i, largest); /* before there is a context, or a thread */
-    return rc == 0 ? connect_all(r) : rc;
+    if (rc != 0) return rc;
+    if (o->work) r->chores = bench_chores_new(o, BENCH_CHORES_K * o->depth);
+    return o->work && !r->chores ? -ENOMEM : connect_all(r);
+}
+
+/* 0, or an exit code. */
+static int check_work(const struct bench_options *o)
+{
+    uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+
+    if (o->servers != BENCH_CHORES_SERVERS)
+        return bench_fail(BENCH_USAGE, "--work is for six servers");
+    if (o->value_size > BENCH_CHORES_K * o->record || o->record <= o->answer)
+        return bench_fail(
+            BENCH_USAGE,
+            "--work: a --record must hold a quarter of --value, and be larger than an --answer");
+    if (2 * o->servers * (o->records + o->depth + BENCH_CHORES_K * o->batch) * o->record > memory)
+        return bench_fail(BENCH_USAGE, "--work: so many --records do not fit into memory");
+    return 0;
 }
 
 static int run(const struct bench_options *o)
@@ -334,12 +399,13 @@ static int run(const struct bench_options *o)
     struct rig r = {.options = o, .epoll = -1};
     unsigned servers = (unsigned)o->servers;
     const struct pattern patterns[] = {
-        {"set", (unsigned)o->rounds, {o->record, o->answer}, {o->answer, o->answer}, servers                  },
-        {"get", 1,                   {o->answer, 0},         {o->record, 0},         servers < 4 ? servers : 4},
+        {"set", (unsigned)o->rounds, {o->record, o->answer}, {o->answer, o->answer}, servers              },
+        {"get", 1,                   {o->answer, 0},         {o->record, 0},         servers - servers / 3},
     };
     bool both = o->set == o->get;
-    int rc;
+    int rc = o->work ? check_work(o) : 0;
 
+    if (rc != 0) return rc;
     if (o->record * o->batch > UINT32_MAX || o->answer * o->batch > UINT32_MAX)
         return bench_fail(BENCH_USAGE, "--record times --batch must be less than 4 GiB");
     rc = set_up(&r);
@@ -353,13 +419,14 @@ static int run(const struct bench_options *o)
 const struct bench_command bench_ceiling = {
     .name = "ceiling",
     .summary = "what there is to reach: ZeroMQ alone with our messages, memcpy, CRC, ISA-L",
-    .help = "A set is one round to all of the echo servers, a get one to four (k of 4+2).\n"
+    .help = "A set is one round to all of the echo servers, a get one to two thirds (k of 4+2).\n"
             "MB/s counts four records an operation: a value's data shards.\n\n"
             "  sherd-bench ceiling\n"
-            "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n",
+            "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n"
+            "  sherd-bench ceiling --work --value 4KiB --record 1100 --records 40000\n",
     .options = BENCH_TAKES(SERVERS) | BENCH_TAKES(BATCH) | BENCH_TAKES(RECORD) |
                BENCH_TAKES(ANSWER) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DEPTH) |
                BENCH_TAKES(RUNS) | BENCH_TAKES(ROUNDS) | BENCH_TAKES(SET) | BENCH_TAKES(GET) |
-               BENCH_TAKES(CELL),
+               BENCH_TAKES(CELL) | BENCH_TAKES(WORK) | BENCH_TAKES(VALUE) | BENCH_TAKES(RECORDS),
     .run = run,
 };

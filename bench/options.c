@@ -106,6 +106,8 @@ static const struct row {
                       "of a record without one (default: 40)"},
     [BENCH_ROUNDS] = {"rounds", NUMBER, FIELD(rounds), 1, 2, "N",
                       "of messages for a set (default: 1, as COMMITs ride along)"},
+    [BENCH_WORK] = {"work", FLAG, FIELD(work), 0, 0, "",
+                    "also encode, check and keep --records values of --value bytes"},
     [BENCH_GOAL] = {"goal", NUMBER, FIELD(goal), 1, BENCH_GOAL_MAX, "N", "only this one (default: all)"},
 };
 /* clang-format on */
