@@ -5,7 +5,7 @@
 enum {
     BEAT_MS = 200,
     BEAT_BUSY_MS = 100,
-    BEAT_GAP_MS = 10, /* also between reports with news */
+    BEAT_GAP_MS = 10, /* between reports with news, but for a seal */
     BEAT_TIMEOUT_MS = 400,
     ASK_MS = 200, /* between two questions for a newer map */
     ASK_TIMEOUT_MS = 1000,
@@ -57,6 +57,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     r.body.data = body;
     r.body.size = sherd_report_encode(&h->sealed->report, body, sizeof(body));
     h->sent_ms = t->now_ms;
+    h->sent_version = h->sealed->report.map_version;
     if (sherd_engine_call(t->engine, SHERD_KEEPER, &r, BEAT_TIMEOUT_MS, on_reported, h) == 0) {
         h->reporting = true;
         h->sealed->urgent = false;
@@ -69,7 +70,8 @@ static bool is_due(const struct sherd_heartbeat *h, const struct sherd_turn *t, 
     uint64_t since_ms = t->now_ms - h->sent_ms;
 
     if (h->sent_ms == 0) return true;
-    if (h->sealed->urgent) return since_ms >= BEAT_GAP_MS;
+    /* A partition whose epoch changes stands still until the keeper has heard who sealed it. */
+    if (h->sealed->urgent) return since_ms >= BEAT_GAP_MS || r->map_version > h->sent_version;
     if (h->reporting) return false;
     return since_ms >= (busy || r->live < r->map_version ? (uint64_t)BEAT_BUSY_MS : BEAT_MS);
 }

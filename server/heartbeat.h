@@ -12,11 +12,12 @@
 struct sherd_heartbeat {
     struct sherd_sealed *sealed;
     struct sherd_progress *progress;
-    uint64_t now_ms;   /* of the turn */
-    uint64_t sent_ms;  /* last report */
-    uint64_t ask_ms;   /* when a peer may be asked for its map (again) */
-    uint16_t ask_node; /* ... and which */
-    bool reporting;    /* a report is not answered yet */
+    uint64_t now_ms;       /* of the turn */
+    uint64_t sent_ms;      /* last report */
+    uint64_t sent_version; /* ... of the map that it told of */
+    uint64_t ask_ms;       /* when a peer may be asked for its map (again) */
+    uint16_t ask_node;     /* ... and which */
+    bool reporting;        /* a report is not answered yet */
     bool asking;
 };
 
@@ -24,8 +25,7 @@ struct sherd_heartbeat {
 void sherd_heartbeat_init(struct sherd_heartbeat *h, struct sherd_engine *engine,
                           struct sherd_sealed *sealed, struct sherd_progress *progress);
 
-/* Returns in how many ms at the latest the next turn should be, for news that must wait: a
- * partition whose epoch changes stands still until the keeper has heard who sealed it. */
+/* Returns in how many ms at the latest the next turn should be, for news that must wait. */
 uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn *t, bool busy);
 
 #endif

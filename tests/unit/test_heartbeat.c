@@ -126,7 +126,25 @@ static void news_stay_news_while_the_keeper_is_gone(void **state)
     assert_non_null(fake_call(w->engine, SHERD_HEARTBEAT));
 }
 
-/* Else the partitions of a new epoch stand still until something else wakes the background. */
+/* The keeper has asked for a word just before it made the map, so there always is a recent one. */
+static void a_seal_is_reported_at_once(void **state)
+{
+    struct world *w = *state;
+
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    w->sealed.report.map_version = 2;
+    w->sealed.urgent = true;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_int_equal(fake_call_count(w->engine, SHERD_HEARTBEAT), 2);
+
+    w->engine->keeper_gone = true; /* no reason to spin */
+    w->sealed.report.map_version = 3;
+    w->sealed.urgent = true;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_int_equal(sherd_heartbeat_turn(&w->heartbeat, &w->turn, false), 10);
+}
+
+/* Else they wait until something else wakes the background. */
 static void news_say_when_they_are_due(void **state)
 {
     struct world *w = *state;
@@ -210,6 +228,7 @@ int main(void)
         CASE(the_report_is_what_was_sealed),
         CASE(an_unanswered_report_is_followed_by_another),
         CASE(news_stay_news_while_the_keeper_is_gone),
+        CASE(a_seal_is_reported_at_once),
         CASE(news_say_when_they_are_due),
         CASE(the_keepers_answer_may_be_a_map),
         CASE(only_the_keeper_may_push),
