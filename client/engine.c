@@ -14,7 +14,6 @@ enum {
     DEFAULT_TIMEOUT_MS = 5000,
     DEFAULT_STRAGGLER_MS = 20,
     DEFAULT_WINDOW_BYTES = 64 << 20,
-    FIRST_HEDGE_US = 5000,
     AWAY_US = 20000, /* longer between two polls, nobody polled */
     MAP_MISSING_US = 100000,
     TICK_US = 50000, /* the peers' and ours, while anything is under way */
@@ -62,7 +61,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     arc4random_buf(&e->random_state, sizeof(e->random_state));
     e->timeout_ms = config->timeout_ms ? config->timeout_ms : DEFAULT_TIMEOUT_MS;
     e->straggler_us = (config->straggler_ms ? config->straggler_ms : DEFAULT_STRAGGLER_MS) * 1000;
-    e->hedge_us = FIRST_HEDGE_US;
+    e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
     e->self_node = config->self_node;
     e->now_us = sherd_clock_now_us();
     e->wall_ms = sherd_clock_wall_ms_now();

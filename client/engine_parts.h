@@ -11,6 +11,7 @@
 #include "client/call_ids.h"
 #include "client/codes.h"
 #include "client/compute.h"
+#include "client/hedge.h"
 #include "client/maps.h"
 #include "client/pace.h"
 #include "client/peers.h"
@@ -128,9 +129,9 @@ struct sherd_engine {
     size_t active_calls;
     struct sherd_resolver *resolvers;
 
-    uint64_t longest_us, noted; /* answers to READs, since hedge_us was set */
-    uint64_t read_bytes;        /* the mean size of the values that callers got lately */
-    uint32_t hedge_us, straggler_us, timeout_ms;
+    struct sherd_hedge hedge; /* in the time in which the owner polled */
+    uint64_t read_bytes;      /* the mean size of the values that callers got lately */
+    uint32_t straggler_us, timeout_ms;
 
     int self_node;
     char self_endpoint[SHERD_ENDPOINT_BYTES_MAX], keeper[SHERD_ENDPOINT_BYTES_MAX];

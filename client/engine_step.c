@@ -458,20 +458,15 @@ static bool carry_out(struct sherd_engine *e, struct sherd_run *run,
 
 /* ---- the step ---- */
 
-/* Ask for one more shard when an answer takes longer than any of the last window did (PROTOCOL 4).
- * Only answers to a round's first question count: what hedging brings takes the delay itself
+/* Only answers to a round's first question count: what hedging brings takes the delay itself
  * longer, and a delay that learns from that grows until it is the slowest node's. */
 void sherd_run_note_answer(struct sherd_engine *e, struct sherd_run *run, uint8_t slot)
 {
-    enum { WINDOW = 256, HEDGE_MIN_US = 1000, HEDGE_MAX_US = 250000 };
-    uint64_t took_us = e->peers.polled_us - run->asked_polled_us;
+    uint64_t now_us = e->peers.polled_us;
 
     if ((run->first_silent & sherd_slot(slot)) == 0) return;
     run->first_silent &= ~sherd_slot(slot);
-    if (took_us > e->longest_us) e->longest_us = took_us < HEDGE_MAX_US ? took_us : HEDGE_MAX_US;
-    if (++e->noted < WINDOW) return;
-    e->hedge_us = (uint32_t)(e->longest_us > HEDGE_MIN_US ? e->longest_us : HEDGE_MIN_US);
-    e->longest_us = e->noted = 0;
+    sherd_hedge_note(&e->hedge, now_us - run->asked_polled_us, now_us);
 }
 
 /* Who has not answered when a round ends has taken at least so long: without them the delay would
@@ -511,7 +506,7 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
         .now_us = e->now_us,
         .wall_ms = e->wall_ms,
         .random = next_random(e),
-        .hedge_us = e->hedge_us,
+        .hedge_us = e->hedge.delay_us,
         .straggler_us = e->straggler_us,
     };
     struct sherd_effects effects;

@@ -1,4 +1,5 @@
-/* When operations start (pace.h) and when their requests leave (wave.h). */
+/* When operations start (pace.h), when their requests leave (wave.h), and further ones (hedge.h).
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -139,6 +140,27 @@ static void requests_wait_unless_they_are_many_or_have_waited(void **state)
     assert_int_equal(sherd_peers_gather_until(&ps), 0);
 }
 
+/* Waves of 256 answers, of which every other takes a little longer. */
+static void waves_that_differ_as_usual_are_not_hedged(void **state)
+{
+    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_FIRST_US};
+    uint64_t now_us = 0;
+
+    (void)state;
+    for (unsigned wave = 0; wave < 200; wave++) {
+        uint64_t took_us = wave % 2 ? 3000 : 2000;
+
+        assert_true(took_us <= h.delay_us);
+        now_us += took_us;
+        for (unsigned i = 0; i < 256; i++)
+            sherd_hedge_note(&h, took_us, now_us);
+    }
+    assert_int_equal(h.delay_us, 3000);
+    for (unsigned i = 0; i < 3000; i++)
+        sherd_hedge_note(&h, 100, now_us += 100);
+    assert_int_equal(h.delay_us, SHERD_HEDGE_US_MIN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -148,6 +170,7 @@ int main(void)
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
+        cmocka_unit_test(waves_that_differ_as_usual_are_not_hedged),
     };
 
     return cmocka_run_group_tests_name("flow", tests, NULL, NULL);
