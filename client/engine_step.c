@@ -154,20 +154,10 @@ static bool shares_messages(const struct sherd_engine *e, const struct sherd_ope
     return e->read_bytes <= SMALL_BYTES && e->active_runs > 1 && (!ns || ns->kind != SHERD_CACHE);
 }
 
-/* The slots that a small read asks first: those on some neighbouring nodes, the same for all reads
- * that begin within FAVOUR_US, and as many as have, on average, a read quorum of any partition. */
-static uint32_t favoured(const struct sherd_engine *e, const struct sherd_map *map,
-                         const struct sherd_partition *p)
+/* The same for all reads that begin within FAVOUR_US. */
+static uint16_t first_node(const struct sherd_engine *e, const struct sherd_map *map)
 {
-    uint32_t nodes = map->node_count, needed = sherd_partition_quorum(p).r, slots = 0;
-    uint32_t first = (uint32_t)((e->client + e->now_us / FAVOUR_US) % nodes);
-
-    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        uint32_t place = p->node[slot] - first + (p->node[slot] < first ? nodes : 0);
-        if (place * (p->k + p->m) < nodes * needed) slots |= sherd_slot(slot);
-    }
-    return slots;
+    return (uint16_t)((e->client + e->now_us / FAVOUR_US) % map->node_count);
 }
 
 /* Sets which slots of the key's partition can be reached, and which of them are slow. */
@@ -180,7 +170,7 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
     bool stragglers_too = counts_stragglers(op);
 
     if (op->phase == SHERD_PHASE_IDLE && shares_messages(e, op))
-        env->favoured = favoured(e, map, p);
+        env->favoured = sherd_reader_favoured(p, first_node(e, map));
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);

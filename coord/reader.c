@@ -6,6 +6,28 @@ enum {
     GRACE_US = 10000,         /* POSSIBLE: for slots that were asked and are silent */
 };
 
+static uint8_t farthest(const struct sherd_partition *p, uint32_t slots, uint16_t first_node)
+{
+    uint8_t found = sherd_slots_first(slots);
+
+    for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        if ((uint16_t)(p->node[slot] - first_node) > (uint16_t)(p->node[found] - first_node))
+            found = slot;
+    }
+    return found;
+}
+
+uint32_t sherd_reader_favoured(const struct sherd_partition *p, uint16_t first_node)
+{
+    struct sherd_quorum quorum = sherd_partition_quorum(p);
+    uint32_t slots = p->voters;
+
+    for (uint8_t left = quorum.n; left > quorum.r; left--)
+        slots &= ~sherd_slot(farthest(p, slots, first_node));
+    return slots;
+}
+
 /* Slots of the set in the order of preference: favoured, data, parity, slow nodes, who is not
  * reachable. */
 static uint32_t pick(const struct sherd_reader *r, uint32_t from, uint8_t count,

@@ -212,14 +212,29 @@ static void a_long_hedge_ends_with_the_round(void **state)
     assert_int_equal(r.due_us, 500001);
 }
 
+static void the_nodes_that_come_first_are_favoured(void **state)
+{
+    struct sherd_partition p = {
+        .k = 4, .m = 2, .voters = 63, .node = {7, 0, 11, 3, 9, 4}
+    };
+
+    (void)state;
+    assert_int_equal(sherd_reader_favoured(&p, 0), 63 & ~sherd_slot(2) & ~sherd_slot(4));
+    assert_int_equal(sherd_reader_favoured(&p, 8), 63 & ~sherd_slot(0) & ~sherd_slot(5));
+    p.voters &= ~sherd_slot(4);
+    assert_int_equal(sherd_reader_favoured(&p, 8), p.voters & ~sherd_slot(0));
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 1] = {0};
+    struct CMUnitTest tests[LEN(rows) + 2] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
                                        .test_func = run_row,
                                        .initial_state = (void *)(uintptr_t)&rows[i]};
     tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(a_long_hedge_ends_with_the_round);
+    tests[LEN(rows) + 1] =
+        (struct CMUnitTest)cmocka_unit_test(the_nodes_that_come_first_are_favoured);
     return cmocka_run_group_tests_name("reader", tests, NULL, NULL);
 }
