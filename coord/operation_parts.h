@@ -17,6 +17,7 @@ enum {
     REACH_US = 10 * MS,  /* how often to look whether enough nodes are back */
     INSERT_PATIENCE_US = 2000 * MS,
     CORRUPT_READS_MAX = 3,
+    OVERTAKEN_READS_MAX = 3,
     BACKOFF_SHIFT_MAX = 6,
     PAUSE_SHIFT_MAX = 4,
     MAP_PATIENCE_US = 50 * MS,

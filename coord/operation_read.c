@@ -19,6 +19,7 @@ void sherd_op_read(struct sherd_turn *t)
     op->round++;
     op->reader.partition = op->partition;
     op->reader.ask_all = must_hear_all(op);
+    op->reader.at_once = op->overtaken_reads > 0;
     op->reader.want_value =
         op->goal == SHERD_GOAL_GET || op->goal == SHERD_GOAL_REPAIR || op->want_value;
     sherd_reader_start(&op->reader, t->env, t->out);
@@ -223,10 +224,42 @@ static void on_read_complete(struct sherd_turn *t)
     }
 }
 
-void sherd_op_on_read(struct sherd_turn *t)
+static void on_possible(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
     const struct sherd_seen *seen = op->reader.choice.seen;
+
+    op->heard_quorum = true;
+    if (op->goal == SHERD_GOAL_SHED)
+        sherd_op_finish(t, SHERD_CONFLICT);
+    else if (seen && sherd_seen_is_provisional(seen))
+        sherd_op_on_blocked(t, seen->ballot, SHERD_PHASE_READING);
+    else if (op->possible_reads++ == 0 && op->goal != SHERD_GOAL_FINISH)
+        sherd_op_wait(t, SHERD_PHASE_READING, REREAD_US);
+    else if (op->goal == SHERD_GOAL_FINISH || op->goal == SHERD_GOAL_REPAIR)
+        finish_what_is_shown(t);
+    else
+        sherd_op_promise(t);
+}
+
+/* The key is written all the time: there is nothing to wait for, and a Finish would only refuse its
+ * writers. A value that has lost its shards looks the same, and does need one. */
+static void on_overtaken(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+
+    if (sherd_goal_is_upkeep(op->goal) || op->overtaken_reads == OVERTAKEN_READS_MAX) {
+        on_possible(t);
+        return;
+    }
+    op->overtaken_reads++;
+    op->heard_quorum = true;
+    sherd_op_wait(t, SHERD_PHASE_READING, 1);
+}
+
+void sherd_op_on_read(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
 
     op->phase_due_us = op->reader.due_us;
     if (op->reader.verdict != SHERD_READER_RUNNING && op->reader.answers.count != 0)
@@ -234,19 +267,8 @@ void sherd_op_on_read(struct sherd_turn *t)
     switch (op->reader.verdict) {
     case SHERD_READER_RUNNING: break;
     case SHERD_READER_COMPLETE: on_read_complete(t); break;
-    case SHERD_READER_POSSIBLE:
-        op->heard_quorum = true;
-        if (op->goal == SHERD_GOAL_SHED)
-            sherd_op_finish(t, SHERD_CONFLICT);
-        else if (seen && sherd_seen_is_provisional(seen))
-            sherd_op_on_blocked(t, seen->ballot, SHERD_PHASE_READING);
-        else if (op->possible_reads++ == 0 && op->goal != SHERD_GOAL_FINISH)
-            sherd_op_wait(t, SHERD_PHASE_READING, REREAD_US);
-        else if (op->goal == SHERD_GOAL_FINISH || op->goal == SHERD_GOAL_REPAIR)
-            finish_what_is_shown(t);
-        else
-            sherd_op_promise(t);
-        break;
+    case SHERD_READER_POSSIBLE: on_possible(t); break;
+    case SHERD_READER_OVERTAKEN: on_overtaken(t); break;
     case SHERD_READER_AGAIN: sherd_op_pause(t, SHERD_PHASE_READING); break;
     case SHERD_READER_STALE: sherd_op_refresh(t, SHERD_PHASE_READING, op->reader.stale); break;
     }

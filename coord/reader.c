@@ -77,7 +77,8 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     uint8_t more = (uint8_t)(quorum.r - sherd_slots_count(shards));
     uint32_t others = pick(r, r->partition->voters & ~shards, more, env);
 
-    if (r->ask_all) others = holders(r) & ~shards;
+    if (r->at_once && r->want_value) shards = holders(r);
+    if (r->at_once || r->ask_all) others = holders(r) & ~shards;
     r->verdict = SHERD_READER_RUNNING;
     r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = 0;
     sherd_answers_reset(&r->answers);
@@ -150,6 +151,18 @@ static bool is_quorum_coming(const struct sherd_reader *r)
            sherd_slots_count(r->asked & ~r->failed & voters) >= need;
 }
 
+/* All have answered, and that does not settle it. LOST is only certain from a PROMISE: nodes
+ * answered this at different times. */
+static enum sherd_reader_verdict doubt(const struct sherd_reader *r)
+{
+    const struct sherd_seen *seen = r->choice.seen;
+
+    if (r->choice.verdict == SHERD_CHOICE_WAIT) return SHERD_READER_AGAIN;
+    if (seen && seen->committed != 0 && sherd_slots_count(seen->holds) < r->partition->k)
+        return SHERD_READER_OVERTAKEN;
+    return SHERD_READER_POSSIBLE;
+}
+
 /* Looks at what the answers say, and asks for more where they do not say enough. */
 static void look(struct sherd_reader *r, const struct sherd_env *env, struct sherd_effects *out)
 {
@@ -169,9 +182,7 @@ static void look(struct sherd_reader *r, const struct sherd_env *env, struct she
     if (!all_answered(r) && r->choice.verdict == SHERD_CHOICE_POSSIBLE &&
         r->due_us > env->now_us + GRACE_US)
         r->due_us = env->now_us + GRACE_US;
-    if (!all_answered(r)) return;
-    /* LOST is only certain from a PROMISE: nodes answered this at different times. */
-    end(r, r->choice.verdict == SHERD_CHOICE_WAIT ? SHERD_READER_AGAIN : SHERD_READER_POSSIBLE);
+    if (all_answered(r)) end(r, doubt(r));
 }
 
 void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sherd_answer *a,

@@ -11,15 +11,18 @@
 
 enum sherd_reader_verdict {
     SHERD_READER_RUNNING,
-    SHERD_READER_COMPLETE, /* choice.seen, or NULL: the key has no value; shards as asked for */
-    SHERD_READER_POSSIBLE, /* every slot that answers has answered: read again, then Finish */
-    SHERD_READER_AGAIN,    /* not enough answered in this epoch: read again soon */
-    SHERD_READER_STALE,    /* a node knows a newer epoch: fetch the map */
+    SHERD_READER_COMPLETE,  /* choice.seen, or NULL: the key has no value; shards as asked for */
+    SHERD_READER_POSSIBLE,  /* every slot that answers has answered: read again, then Finish */
+    SHERD_READER_AGAIN,     /* not enough answered in this epoch: read again soon */
+    SHERD_READER_STALE,     /* a node knows a newer epoch: fetch the map */
+    SHERD_READER_OVERTAKEN, /* those asked last hold a newer value, which the first did not have yet
+                             */
 };
 
 struct sherd_reader {
     bool want_value; /* k shards are needed at hand, not only on the nodes */
     bool ask_all;    /* hear every holder that answers, not only a quorum (repair) */
+    bool at_once;    /* ask every holder from the start, but wait for no more than are needed */
     const struct sherd_partition *partition;
 
     enum sherd_reader_verdict verdict;

@@ -18,7 +18,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { VALUE = 1, ALL = 2 };
+enum { VALUE = 1, ALL = 2, AT_ONCE = 4 };
 
 #define SLOW(slots)     ((slots) << 8)
 #define FAVOURED(slots) ((slots) << 16)
@@ -74,6 +74,9 @@ static const struct row {
     {"... but if one answer was lost",    1, 3, VALUE | BEHIND(3), 7, "t z", "0~1 2 -", "again"},
     {"... or if who was gone is back",    1, 3, VALUE | BEHIND(7), 7, "g0 z", "0~1 2 -", "again"},
     {"a newer write is in flight",        2, 4, VALUE, 15, "R0=5c R1=6c R2=6cx R3=6cx", "01 - 23 - -", "possible 6"},
+    {"... or has overtaken the first answers", 4, 6, VALUE, 63, "R0123=5c,6 R45=7c", "0123 45 -", "overtaken"},
+    {"at once: all are asked, not awaited", 2, 4, VALUE | AT_ONCE, 15, "R23=5c", "0123 -", "complete 5"},
+    {"... without the value for metadata", 2, 4, AT_ONCE, 15, "R23=5cm", "~0123 -", "complete 5"},
     {"all: not before the last",          1, 3, VALUE | ALL, 7, "R01=5c R2=-", "0~12 - -", "complete 5"},
     {"metadata of enough: ask for shards", 2, 4, VALUE, 15, "R0=5c R1=5cm R1=5c", "01 - 1 -", "complete 5"},
     {"all: still waiting",                1, 3, VALUE | ALL, 7, "R01=5c", "0~12 -", "running"},
@@ -155,7 +158,8 @@ static void happen(const char *word)
 
 static const char *verdict(void)
 {
-    static const char *const names[] = {"running", "complete", "possible", "again", "stale"};
+    static const char *const names[] = {"running", "complete", "possible",
+                                        "again",   "stale",    "overtaken"};
     static char text[32];
     bool chose = r.verdict == SHERD_READER_COMPLETE || r.verdict == SHERD_READER_POSSIBLE;
 
@@ -180,6 +184,7 @@ static void start(const struct row *row, uint32_t hedge_us)
     r.partition = &partition;
     r.want_value = (row->flags & VALUE) != 0;
     r.ask_all = (row->flags & ALL) != 0;
+    r.at_once = (row->flags & AT_ONCE) != 0;
     at = trace;
     out.count = 0;
     sherd_reader_start(&r, &env, &out);

@@ -1,4 +1,4 @@
-/* How long an operation waits for a newer map, or for an epoch to be live. */
+/* How long an operation waits for a newer map, for an epoch to be live, or for writers. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,22 +13,25 @@ enum { EPOCH = 3, MAP_BYTES = sizeof(struct sherd_map) + sizeof(struct sherd_par
 
 static _Alignas(struct sherd_map) unsigned char memory[MAP_BYTES];
 static struct sherd_operation op;
+static struct sherd_hlc hlc;
 static struct sherd_env env;
 static struct sherd_effects out;
 
-/* A get in a partition of 1+2. Returns how long it waits after its first step. */
-static uint64_t begin(bool lost)
+/* A get in a partition of k+2. Returns how long it waits after its first step. */
+static uint64_t begin(uint8_t k, bool lost)
 {
+    uint32_t all = sherd_slots_below(k + 2);
     struct sherd_map *map = (struct sherd_map *)(void *)memory;
 
     *map = (struct sherd_map){.version = EPOCH};
-    sherd_map_begin(map, 1, 2, 1);
+    sherd_map_begin(map, k, 2, 1);
     map->partitions[0].epoch = EPOCH;
-    map->partitions[0].voters = 7;
+    map->partitions[0].voters = all;
     map->partitions[0].lost = lost;
     map->partitions[0].open_count = 1;
-    map->partitions[0].open[0] = (struct sherd_epoch){.epoch = EPOCH, .voters = 7};
-    env = (struct sherd_env){.map = map, .reachable = 7, .hedge_us = 5000, .random = 123456789};
+    map->partitions[0].open[0] = (struct sherd_epoch){.epoch = EPOCH, .voters = all};
+    env = (struct sherd_env){
+        .map = map, .clock = &hlc, .reachable = all, .hedge_us = 5000, .random = 123456789};
     op = (struct sherd_operation){
         .goal = SHERD_GOAL_GET, .key = {"k", 1},
              .deadline_us = 5000000
@@ -44,7 +47,7 @@ static void who_meets_a_seal_waits_longer_each_time(void **state)
         .kind = SHERD_STALE, .reason = SHERD_REASON_SEALING, .epoch = EPOCH};
 
     (void)state;
-    begin(false);
+    begin(1, false);
     for (size_t i = 0; i < sizeof(about_us) / sizeof(about_us[0]); i++) {
         stale.id = op.round;
         for (uint8_t slot = 0; slot < 3; slot++) {
@@ -62,7 +65,41 @@ static void who_meets_a_seal_waits_longer_each_time(void **state)
 static void a_loss_is_not_believed_at_once(void **state)
 {
     (void)state;
-    assert_in_range(begin(true), 20000, 100000);
+    assert_in_range(begin(1, true), 20000, 100000);
+}
+
+static void hold(uint8_t slot, uint64_t clock, bool committed)
+{
+    struct sherd_answer a = {.kind = SHERD_STATE, .id = op.round, .entry_count = 1};
+    const struct sherd_event event = {.kind = SHERD_EVENT_ANSWER, .slot = slot, .answer = &a};
+    const struct sherd_ballot b = {.clock = clock, .epoch = EPOCH};
+
+    a.entries[0] = (struct sherd_entry){.ballot = b, .version = b, .committed = committed};
+    a.entries[0].has_shard = true;
+    sherd_operation_step(&op, &env, &event, &out);
+}
+
+/* Returns how long the get then waits. */
+static uint64_t overtake(void)
+{
+    for (uint8_t slot = 0; slot < 6; slot++)
+        hold(slot, slot < 4 ? 5 : 6, slot >= 4);
+    return op.due_us - env.now_us;
+}
+
+static void who_was_overtaken_asks_all_at_once_but_not_for_ever(void **state)
+{
+    (void)state;
+    begin(4, false);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal(overtake(), i < 3 ? 1 : 10000);
+        env.now_us = op.due_us;
+        sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+        assert_int_equal(out.list[0].message, SHERD_READ);
+        assert_int_equal(out.list[0].with_shard, 63);
+    }
+    overtake();
+    assert_int_equal(op.phase, SHERD_PHASE_PROMISING);
 }
 
 int main(void)
@@ -70,6 +107,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_meets_a_seal_waits_longer_each_time),
         cmocka_unit_test(a_loss_is_not_believed_at_once),
+        cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
     };
 
     return cmocka_run_group_tests_name("waits", tests, NULL, NULL);
