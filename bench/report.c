@@ -59,6 +59,7 @@ static const char *const events[] = {
     [BENCH_MISS] = "reads found nothing, and wrote the value",
     [BENCH_REISSUED] = "writes ended UNCERTAIN and were submitted anew",
     [BENCH_EXPOSED] = "writes ended with some servers missing",
+    [BENCH_DEGRADED] = "reads were degraded: a server was missing, or being rebuilt",
     [BENCH_NOT_BEGUN] = "operations were due but could not begin before the end: a lower --target?",
 };
 
@@ -213,13 +214,14 @@ void bench_report_json(const struct bench_series *s)
     for (size_t i = 0; i < s->count; i++)
         json_array_append_new(rates, json_real(s->rates[i]));
     out = json_pack(
-        "{s:s,s:I,s:I,s:i,s:i,s:I,s:f,s:f,s:o,s:o,s:o,s:I,s:I,s:I,s:o}", "workload", load->name,
+        "{s:s,s:I,s:I,s:i,s:i,s:I,s:f,s:f,s:o,s:o,s:o,s:I,s:I,s:I,s:I,s:o}", "workload", load->name,
         "records", (json_int_t)load->records, "value", (json_int_t)load->value_size, "clients",
         (int)s->work.clients, "depth", (int)s->work.depth, "target", (json_int_t)s->work.target,
         "ops_s", s->rates[s->median], "mb_s", megabytes(s), "runs_ops_s", rates, "latency_us",
         latency_json(&median_of(s)->seen[BENCH_ALL]), "kinds", kinds_json(median_of(s)), "reissued",
         (json_int_t)sums.events[BENCH_REISSUED], "exposed", (json_int_t)sums.events[BENCH_EXPOSED],
-        "not_begun", (json_int_t)sums.events[BENCH_NOT_BEGUN], "failures", failures_json(&sums));
+        "degraded", (json_int_t)sums.events[BENCH_DEGRADED], "not_begun",
+        (json_int_t)sums.events[BENCH_NOT_BEGUN], "failures", failures_json(&sums));
     json_object_set_new(out, "failed", json_integer((json_int_t)failed(s)));
     add_costs(s, out);
     if (s->work.fill) json_object_set_new(out, "hits_percent", json_real(hits(s)));

@@ -110,6 +110,7 @@ static void on_read(struct bench_slot *s, unsigned result)
 {
     struct bench_worker *w = s->worker;
 
+    if (s->op.degraded) count_event(w, BENCH_DEGRADED, 1);
     if (s->kind == BENCH_CHANGE) count(w, BENCH_READ, result, bench_now_ns() - s->part_ns);
     if (result == SHERD_NOT_FOUND && w->work->fill) {
         /* What would be fetched from elsewhere is written. */
@@ -187,6 +188,7 @@ static unsigned read_found(struct bench_worker *w, size_t found)
     if (rc < 0) w->rc = rc;
     for (size_t i = 0; i < found; i++) {
         struct sherd_op *op = &w->scanned[i];
+        if (op->degraded) count_event(w, BENCH_DEGRADED, 1);
         if (op->outcome != SHERD_OK)
             result = op->outcome;
         else if (!is_right(w, &w->scanned_keys[i], &op->result))

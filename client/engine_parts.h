@@ -61,6 +61,7 @@ struct sherd_run {
     struct sherd_run *next_leader, *first_follower, *last_follower, *next_follower;
     struct sherd_run *next_free;
 
+    uint32_t reachable; /* slots, at its last step */
     uint16_t asked_round;
     uint8_t asked[SHERD_SLOTS_MAX]; /* requests of this round on the way, by slot */
     uint64_t ping_before;           /* the last PING, to whichever node, before its last request */

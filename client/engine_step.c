@@ -502,6 +502,7 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
     struct sherd_effects effects;
 
     look_at_nodes(e, &run->op, &env);
+    run->reachable = env.reachable;
     if (was_reading && event->kind == SHERD_EVENT_TIMER) env.behind = slots_behind(e, run);
     if (is_watched) writer = run->op.writer;
     sherd_operation_step(&run->op, &env, event, &effects);

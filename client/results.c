@@ -12,7 +12,7 @@ static void clear(struct sherd_op *op)
     op->number = 0;
     op->shards_held = op->shards_total = op->k = op->slot_count = 0;
     op->partition = 0;
-    op->compressed = false;
+    op->degraded = op->compressed = false;
 }
 
 /* `done` may submit the operation again, or free it: nothing touches it after this. */
@@ -32,6 +32,9 @@ void sherd_op_end(struct sherd_engine *e, struct sherd_op *op, enum sherd_outcom
 
 static void fill_found(struct sherd_run *run, struct sherd_op *op)
 {
+    const struct sherd_partition *p = run->op.partition;
+
+    op->degraded = (p->voters & run->reachable) != sherd_slots_below(sherd_partition_slots(p));
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.found.expires_ms;
     op->size = run->op.found.size;

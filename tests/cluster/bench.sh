@@ -72,6 +72,7 @@ expect 0 bench run --dir "$cluster" -w a --records 1000 --value 1000 --operation
     "$patience" --at 33% kill:3 --at 66% start-empty:3
 prints '"failures":{}'
 prints '"dead_nodes":0,"protected_s":'
+grep -q '"degraded":[1-9]' "$out" || fail "no read was degraded: $(cat "$out")"
 ! grep -q '"protected_s":null' "$out" || fail "not protected again"
 
 # Nothing is protected before a pause is over.

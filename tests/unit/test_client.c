@@ -49,6 +49,7 @@ static void test_set_reports_what_is_held(void **state)
     run(f, &look);
     assert_int_equal(look.outcome, SHERD_OK);
     assert_int_equal(look.size, 1);
+    assert_false(look.degraded);
     assert_memory_equal(&look.result.version.clock, &op.result.version.clock, 8);
     assert_int_equal(look.result.version.epoch, 1);
 }

@@ -20,11 +20,14 @@ static void test_one_node_down(void **state)
 {
     struct fixture *f = *state;
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("value")};
+    struct sherd_op look = {.kind = SHERD_OP_LOOK, .key = TEXT("k")};
 
     atomic_store(&f->cluster->modes[2], FAKE_DOWN);
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_OK);
     assert_int_equal(op.shards_held, 5);
+    run(f, &look);
+    assert_true(look.degraded);
     check_value(f, "k", TEXT("value"));
 }
 
