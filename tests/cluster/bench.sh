@@ -41,7 +41,7 @@ for name in a b c d e f; do
     b) workload $name zipfian readproportion=0.95 updateproportion=0.05; kinds='[READ][UPDATE]' ;;
     c) workload $name zipfian readproportion=1; kinds='[READ]' ;;
     d) workload $name latest readproportion=0.95 insertproportion=0.05; kinds='[READ][INSERT]' ;;
-    e) workload $name zipfian scanproportion=0.95 insertproportion=0.05 maxscanlength=10 \
+    e) workload $name zipfian scanproportion=0.95 insertproportion=0.05 maxscanlength=100 \
         scanlengthdistribution=uniform; kinds='[INSERT][SCAN]' ;;
     f) workload $name zipfian readproportion=0.5 readmodifywriteproportion=0.5
         kinds='[READ][UPDATE][READ-MODIFY-WRITE]' ;;
