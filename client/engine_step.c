@@ -169,8 +169,6 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
         map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
     bool stragglers_too = counts_stragglers(op);
 
-    if (op->phase == SHERD_PHASE_IDLE && shares_messages(e, op))
-        env->favoured = sherd_reader_favoured(p, first_node(e, map));
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
@@ -179,6 +177,8 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
         env->reachable |= sherd_slot(slot);
         if (peer->slow) env->slow |= sherd_slot(slot);
     }
+    if (op->phase == SHERD_PHASE_IDLE && shares_messages(e, op))
+        env->favoured = sherd_reader_favoured(p, env->reachable & ~env->slow, first_node(e, map));
 }
 
 /* Nodes answer in order. With a newer map there may be others to ask. */

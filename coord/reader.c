@@ -18,12 +18,12 @@ static uint8_t farthest(const struct sherd_partition *p, uint32_t slots, uint16_
     return found;
 }
 
-uint32_t sherd_reader_favoured(const struct sherd_partition *p, uint16_t first_node)
+uint32_t sherd_reader_favoured(const struct sherd_partition *p, uint32_t good, uint16_t first_node)
 {
-    struct sherd_quorum quorum = sherd_partition_quorum(p);
-    uint32_t slots = p->voters;
+    uint8_t needed = sherd_partition_quorum(p).r;
+    uint32_t slots = p->voters & good;
 
-    for (uint8_t left = quorum.n; left > quorum.r; left--)
+    for (uint8_t left = sherd_slots_count(slots); left > needed; left--)
         slots &= ~sherd_slot(farthest(p, slots, first_node));
     return slots;
 }

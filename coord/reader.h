@@ -37,9 +37,9 @@ struct sherd_reader {
     uint64_t give_up_us, due_us;
 };
 
-/* For env.favoured: the read quorum of the nodes that come first, going round from `first_node`.
- * Reads that agree on that ask as few nodes as can be, whatever their partitions. */
-uint32_t sherd_reader_favoured(const struct sherd_partition *p, uint16_t first_node);
+/* For env.favoured: a read quorum of the `good` slots whose nodes come first, going round from
+ * `first_node`. Reads that agree on that ask as few nodes as can be, whatever their partitions. */
+uint32_t sherd_reader_favoured(const struct sherd_partition *p, uint32_t good, uint16_t first_node);
 
 void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
                         struct sherd_effects *out);

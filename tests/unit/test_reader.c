@@ -224,10 +224,11 @@ static void the_nodes_that_come_first_are_favoured(void **state)
     };
 
     (void)state;
-    assert_int_equal(sherd_reader_favoured(&p, 0), 63 & ~sherd_slot(2) & ~sherd_slot(4));
-    assert_int_equal(sherd_reader_favoured(&p, 8), 63 & ~sherd_slot(0) & ~sherd_slot(5));
+    assert_int_equal(sherd_reader_favoured(&p, 63, 0), 63 & ~sherd_slot(2) & ~sherd_slot(4));
+    assert_int_equal(sherd_reader_favoured(&p, 63, 8), 63 & ~sherd_slot(0) & ~sherd_slot(5));
     p.voters &= ~sherd_slot(4);
-    assert_int_equal(sherd_reader_favoured(&p, 8), p.voters & ~sherd_slot(0));
+    assert_int_equal(sherd_reader_favoured(&p, 63, 8), p.voters & ~sherd_slot(0));
+    assert_int_equal(sherd_reader_favoured(&p, 62, 0), p.voters & 62);
 }
 
 int main(void)
