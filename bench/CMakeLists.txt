@@ -9,6 +9,7 @@ add_executable(sherd_bench
   cluster.c
   codec.c
   compare.c
+  delay.c
   dialect.c
   faults.c
   goals.c

@@ -2,11 +2,14 @@
 #include "bench/lab.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "bench/delay.h"
 #include "bench/loopback.h"
 #include "bench/program.h"
 
@@ -22,6 +25,7 @@ static const struct {
     [BENCH_SIX] = {"six",        SIX                                     },
     [BENCH_UNLIMITED] = {"unlimited",  "--nodes 6 --code 4+2 --recovery-rate 0"},
     [BENCH_TWO_DEAD] = {"two-dead",   SIX                                     },
+    [BENCH_ONE_FAR] = {"one-far",    SIX                                     },
     [BENCH_TWELVE] = {"twelve",     "--nodes 12 --code 4+2"                 },
     [BENCH_THREE] = {"three",      THREE                                   },
     [BENCH_THREE_MORE] = {"three-more", THREE                                   },
@@ -32,6 +36,7 @@ struct bench_lab {
     char sherd[BENCH_PATH_SIZE], self[BENCH_PATH_SIZE];
     char folder[sizeof("/tmp/sherd-lab.XXXXXX")];
     bool is_up[BENCH_PLACES];
+    pid_t proxies[BENCH_PLACES]; /* 0: none */
     FILE *janitor;
 };
 
@@ -87,6 +92,19 @@ json_t *bench_lab_ask(const struct bench_lab *lab, enum bench_place place, const
 
 /* ---- Clusters ---- */
 
+static uint16_t port_of(enum bench_place place, unsigned node)
+{
+    return (uint16_t)(PORT_FIRST + PORTS_EACH * place + node);
+}
+
+static void stop_proxy(struct bench_lab *lab, enum bench_place place)
+{
+    if (lab->proxies[place] == 0) return;
+    kill(lab->proxies[place], SIGKILL);
+    waitpid(lab->proxies[place], NULL, 0);
+    lab->proxies[place] = 0;
+}
+
 int bench_lab_start(struct bench_lab *lab, enum bench_place place)
 {
     char command[COMMAND_SIZE];
@@ -94,7 +112,7 @@ int bench_lab_start(struct bench_lab *lab, enum bench_place place)
     if (place == BENCH_ALONE || lab->is_up[place]) return 0;
     snprintf(command, sizeof(command),
              "exec \"$0\" cluster up --dir \"$1\" %s --max-memory 8GiB --base-port %d >/dev/null",
-             places[place].options, PORT_FIRST + PORTS_EACH * (int)place);
+             places[place].options, port_of(place, 0));
     lab->is_up[place] = true; /* a part of it may be, whatever the outcome */
     return run(lab, lab->sherd, place, command, stderr);
 }
@@ -105,6 +123,7 @@ void bench_lab_stop(struct bench_lab *lab, enum bench_place place)
         run(lab, lab->sherd, place, "\"$0\" cluster down --dir \"$1\" >/dev/null && rm -r \"$1\"",
             stderr);
     lab->is_up[place] = false;
+    stop_proxy(lab, place);
 }
 
 int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned node)
@@ -112,6 +131,26 @@ int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned
     char command[COMMAND_SIZE];
 
     snprintf(command, sizeof(command), "exec \"$0\" cluster kill %u --dir \"$1\" >/dev/null", node);
+    return run(lab, lab->sherd, place, command, stderr);
+}
+
+/* The proxy takes the node's port; the node alone is told of another one, and rebuilt there. */
+int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node, unsigned ms)
+{
+    uint16_t port = port_of(place, node), hidden = port_of(place, PORTS_EACH - 1);
+    char command[COMMAND_SIZE];
+    int code = bench_lab_kill(lab, place, node), rc;
+
+    if (code != 0) return code;
+    rc = bench_delay_start(port, hidden, ms, &lab->proxies[place]);
+    if (rc < 0) return bench_fail(BENCH_ENVIRONMENT, "no proxy at %u: %s", port, strerror(-rc));
+    snprintf(command, sizeof(command),
+             "n=%u; sed s/:%u/:%u/ \"$1/cluster.conf\" >\"$1/far.conf\" && "
+             "sed -i s/cluster.conf/far.conf/ \"$1/node-$n.conf\" && "
+             "{ \"$0\" cluster start $n --dir \"$1\" && \"$0\" recover $n --watch --json --dir "
+             "\"$1\"; } "
+             ">/dev/null",
+             node, port, hidden);
     return run(lab, lab->sherd, place, command, stderr);
 }
 
@@ -151,6 +190,8 @@ int bench_lab_open(const char *results, struct bench_lab **out)
 void bench_lab_close(struct bench_lab *lab)
 {
     if (!lab) return;
+    for (unsigned i = 0; i < BENCH_PLACES; i++)
+        stop_proxy(lab, (enum bench_place)i); /* the janitor would wait for them, too */
     pclose(lab->janitor);
     free(lab);
 }

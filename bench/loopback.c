@@ -13,9 +13,47 @@
 
 enum { BUFFER_BYTES = 1 << 18, ANSWER_S = 10, COMMAND_SIZE = 512 };
 
+static struct sockaddr_in address_of(uint16_t port)
+{
+    return (struct sockaddr_in){
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+}
+
+/* Returns errno as it was, negative. */
+static int give_up(int fd)
+{
+    int rc = -errno;
+
+    close(fd);
+    return rc;
+}
+
+int bench_port_listen(uint16_t port)
+{
+    struct sockaddr_in at = address_of(port);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+
+    if (fd < 0) return -errno;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    if (bind(fd, (struct sockaddr *)&at, sizeof(at)) < 0 || listen(fd, SOMAXCONN) < 0)
+        return give_up(fd);
+    return fd;
+}
+
+int bench_port_connect(uint16_t port)
+{
+    struct sockaddr_in to = address_of(port);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+
+    if (fd < 0) return -errno;
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    return connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0 ? give_up(fd) : fd;
+}
+
 int bench_port_choose(char out[BENCH_PORT_SIZE])
 {
-    struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct sockaddr_in at = address_of(0);
     socklen_t size = sizeof(at);
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     int rc = fd;
@@ -73,24 +111,18 @@ uint64_t bench_resident(pid_t process)
 
 int bench_link_open(const char *port, struct bench_link *out)
 {
-    struct sockaddr_in to = {.sin_family = AF_INET,
-                             .sin_port = htons((uint16_t)atoi(port)),
-                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     const struct timeval patience = {.tv_sec = ANSWER_S};
     struct bench_link link = {0};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+    int fd = bench_port_connect((uint16_t)atoi(port));
 
-    if (fd < 0) return -errno;
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    if (fd < 0) return fd;
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-    if (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0) {
-        link.out = fdopen(dup(fd), "we");
-        link.in = fdopen(fd, "re");
-    }
+    link.out = fdopen(dup(fd), "we");
+    link.in = fdopen(fd, "re");
     if (!link.in) close(fd);
     if (!link.in || !link.out) {
         bench_link_close(&link);
-        return -ECONNREFUSED;
+        return -ENOMEM;
     }
     setvbuf(link.in, NULL, _IOFBF, BUFFER_BYTES);
     setvbuf(link.out, NULL, _IOFBF, BUFFER_BYTES);

@@ -11,6 +11,10 @@ enum { BENCH_PORT_SIZE = 8 };
 /* One that is free now. 0, or negative errno. */
 int bench_port_choose(char out[BENCH_PORT_SIZE]);
 
+/* A blocking socket on loopback, or negative errno. */
+int bench_port_listen(uint16_t port);
+int bench_port_connect(uint16_t port);
+
 /* Starts "exec PROGRAM WORD..." of the shell in a folder; it ends with us at the latest. */
 int bench_loopback_start(const char *folder, const char *command, pid_t *out);
 

@@ -49,11 +49,12 @@ static int prepare(const struct suite *s, const struct bench_side *side)
     return 0;
 }
 
-/* Those that are to be dead die when everything is written. */
+/* When everything is written. */
 static int harm(const struct suite *s, const struct bench_side *side)
 {
     int code;
 
+    if (side->place == BENCH_ONE_FAR) return bench_lab_delay(s->lab, side->place, 3, 50);
     if (side->place != BENCH_TWO_DEAD) return 0;
     code = bench_lab_kill(s->lab, side->place, 1);
     return code != 0 ? code : bench_lab_kill(s->lab, side->place, 4);
