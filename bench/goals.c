@@ -18,6 +18,9 @@
 #define CEILING_1M  "--runs 1 --record 262218 --operations 500"
 #define CEILING_ONE "--runs 1 --record 330 --batch 1 --depth 1 --operations 5000"
 
+/* The same with the least work of a store (chores.h). */
+#define WORK "ceiling --work "
+
 /* A tenth of what the cluster can do; one by one, these take two thirds of two processors. */
 #define SOME_LOAD "run -w a --duration 4s --target 1500"
 #define REBUILT   "--value 64KiB --records 10000"
@@ -26,6 +29,7 @@
 /* clang-format off */
 #define AT_LEAST(number) .sense = BENCH_AT_LEAST, .limit = number
 #define AT_MOST(number) .sense = BENCH_AT_MOST, .limit = number
+#define CONTROL .sense = BENCH_CONTROL
 
 #define CODEC(code, size)                                                                          \
     {1, "encode " code ", " size ", beside ISA-L", "encode_gb_s", "isal_encode_gb_s",              \
@@ -43,7 +47,14 @@
      .beside = {BENCH_ALONE, "ceiling --set --batch " #sets " " limits, ""}, AT_LEAST(0.75)},      \
     {2, "get " size ", beside ZeroMQ", "ops_s",                                                    \
      .ours = {BENCH_SIX, "run -w read", records},                                                  \
-     .beside = {BENCH_ALONE, "ceiling --get --batch " #gets " " limits, ""}, AT_LEAST(0.75)}
+     .beside = {BENCH_ALONE, "ceiling --get --batch " #gets " " limits, ""}, AT_LEAST(0.75)},      \
+    LEAST_WORK("set", size, records, #sets " " limits),                                            \
+    LEAST_WORK("get", size, records, #gets " " limits)
+
+#define LEAST_WORK(kind, size, records, batch)                                                     \
+    {2, "the least work of a store: " kind " " size ", beside ZeroMQ", "ops_s",                    \
+     .ours = {BENCH_ALONE, WORK "--" kind " --batch " batch, records},                             \
+     .beside = {BENCH_ALONE, "ceiling --" kind " --batch " batch, ""}, CONTROL}
 
 #define REDIS_WAIT(size, records, number)                                                          \
     {3, "set " size ", beside redis-wait; all nodes", "sherd_writes_times",                        \
@@ -69,6 +80,12 @@
      .ours = {BENCH_TWELVE, "run -w " load, KIB_1},                                                \
      .beside = {BENCH_SIX, "run -w " load, KIB_1}, AT_MOST(1.2)}
 
+/* Twelve nodes are sent 12 messages for 64 sets instead of 6, and 10 for gets instead of 4. */
+#define SPREAD(kind, batch)                                                                        \
+    {11, "the least work of a store: a " kind " in the messages of 12 nodes beside 6", "cpu_us_op",\
+     .ours = {BENCH_ALONE, WORK "--" kind " --batch " #batch " " CEILING_1K, KIB_1},               \
+     .beside = {BENCH_ALONE, WORK "--" kind " --batch 64 " CEILING_1K, KIB_1}, CONTROL}
+
 const struct bench_goal bench_goals[] = {
     CODEC("4+2", "4KiB"), CODEC("4+2", "64KiB"), CODEC("4+2", "1MiB"),
     CODEC("8+3", "4KiB"), CODEC("8+3", "64KiB"), CODEC("8+3", "1MiB"),
@@ -79,6 +96,9 @@ const struct bench_goal bench_goals[] = {
 
     REDIS_WAIT("1 KiB", KIB_1, 0.8), REDIS_WAIT("4 KiB", KIB_4, 1.0),
     REDIS_WAIT("64 KiB", KIB_64, 1.5), REDIS_WAIT("1 MiB", MIB_1, 2.0),
+    {3, "the least work of a store: set 1 MiB, beside redis-wait", "ops_s", "write_ops_s",
+     .ours = {BENCH_ALONE, WORK "--set --batch 4 " CEILING_1M, MIB_1},
+     .beside = {BENCH_SIX, "compare --runs 1 --with redis-wait", MIB_1}, CONTROL},
 
     REDIS("1 KiB", KIB_1, 0.25), REDIS("64 KiB", KIB_64, 0.8), REDIS("1 MiB", MIB_1, 0.6),
 
@@ -93,6 +113,12 @@ const struct bench_goal bench_goals[] = {
     {6, "put 1 KiB, beside three etcd; a quorum", "sherd_writes_times",
      .ours = {BENCH_SIX, "compare --runs 1 --quorum --with etcd", "--value 1KiB --records 20000"},
      AT_LEAST(10)},
+    {6, "the least work of a store: put 1 KiB, beside three etcd", "ops_s", "write_ops_s",
+     .ours = {BENCH_ALONE, WORK "--set " CEILING_1K, KIB_1},
+     .beside = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"}, CONTROL},
+    {6, "the least work of a store: get 1 KiB, beside three etcd", "ops_s", "read_ops_s",
+     .ours = {BENCH_ALONE, WORK "--get " CEILING_1K, KIB_1},
+     .beside = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"}, CONTROL},
 
     {7, "set, one at a time: p50 beside one round of ZeroMQ", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w write --depth 1", "--value 1KiB --records 5000"},
@@ -133,6 +159,13 @@ const struct bench_goal bench_goals[] = {
      .beside = {BENCH_SIX, SOME_LOAD, REBUILT}, AT_MOST(1.5)},
 
     SCALE("a set", "write"), SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),
+    SPREAD("set", 32), SPREAD("get", 26),
+    {11, "processor time of a set: 12 nodes with 128 in flight beside 6 with 64", "cpu_us_op",
+     .ours = {BENCH_TWELVE, "run -w write --depth 128", KIB_1},
+     .beside = {BENCH_SIX, "run -w write", KIB_1}, CONTROL},
+    {11, "processor time of YCSB A without hot keys: 8 clients beside 1", "cpu_us_op",
+     .ours = {BENCH_SIX, "run -w a --wanted uniform --clients 8", KIB_1},
+     .beside = {BENCH_SIX, "run -w a --wanted uniform", KIB_1}, CONTROL},
     {11, "processor time an operation: 10^7 keys beside 10^4", "cpu_us_op",
      .ours = {BENCH_THREE_MORE, "run -w a --operations 100000", KEYS_10_7},
      .beside = {BENCH_THREE, "run -w a --operations 100000", KEYS_10_4}, AT_MOST(1.2)},

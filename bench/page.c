@@ -200,12 +200,6 @@ static void draw_seconds(FILE *plot, const char *name, const char *file)
 
 /* ---- The page ---- */
 
-static const char *verdict_of(const json_t *goal)
-{
-    if (json_is_true(json_object_get(goal, "met"))) return "met";
-    return json_is_true(json_object_get(goal, "valid")) ? "**missed**" : "**not measured**";
-}
-
 static void write_goals(FILE *page, json_t *all)
 {
     bool begun = false;
@@ -214,16 +208,19 @@ static void write_goals(FILE *page, json_t *all)
 
     json_array_foreach(all, i, one)
     {
+        const char *verdict = text_at(one, "verdict");
+        const char *bold = !strcmp(verdict, "missed") || !strcmp(verdict, "failed") ? "**" : "";
+
         if (!json_object_get(one, "goal")) continue;
         if (!begun)
-            fputs("| # | what | median | from | to | wanted | |\n"
+            fputs("A control is no goal: it shows what the distance to one is made of.\n\n"
+                  "| # | what | median | from | to | wanted | |\n"
                   "| -: | ---- | -----: | ---: | -: | ------ | - |\n",
                   page);
         begun = true;
-        fprintf(page, "| %.0f | %s | %.3g | %.3g | %.3g | %s %g | %s |\n", number_at(one, "goal"),
+        fprintf(page, "| %.0f | %s | %.3g | %.3g | %.3g | %s | %s%s%s |\n", number_at(one, "goal"),
                 text_at(one, "what"), number_at(one, "median"), number_at(one, "least"),
-                number_at(one, "most"), text_at(one, "sense"), number_at(one, "limit"),
-                verdict_of(one));
+                number_at(one, "most"), text_at(one, "wanted"), bold, verdict, bold);
     }
     fputc('\n', page);
 }

@@ -132,40 +132,58 @@ static double figure(const struct suite *s, const struct bench_goal *g, size_t r
     if (strcmp(g->field, "failed") != 0 &&
         (number_at(ours, "failed") > 0 || number_at(beside, "failed") > 0))
         return NAN;
-    if (g->by) return number / number_at(ours, g->by);
-    return g->beside.words ? number / number_at(beside, g->field) : number;
+    if (g->beside.words) return number / number_at(beside, g->by ? g->by : g->field);
+    return g->by ? number / number_at(ours, g->by) : number;
+}
+
+struct spread {
+    bool valid;
+    double median, least, most;
+};
+
+static struct spread spread_of(const struct suite *s, const struct bench_goal *g)
+{
+    size_t runs = json_array_size(s->outputs[OURS]);
+    struct spread spread = {.valid = true, .least = INFINITY, .most = -INFINITY};
+    double all[BENCH_RUNS_MAX];
+
+    if (runs == 0) return (struct spread){0};
+    for (size_t i = 0; i < runs; i++) {
+        all[i] = figure(s, g, i);
+        if (!isfinite(all[i])) return (struct spread){0};
+        spread.least = fmin(spread.least, all[i]);
+        spread.most = fmax(spread.most, all[i]);
+    }
+    spread.median = all[bench_median(all, runs)];
+    return spread;
+}
+
+static const char *verdict_of(const struct bench_goal *g, struct spread spread)
+{
+    if (!spread.valid) return "failed";
+    if (g->sense == BENCH_CONTROL) return "control";
+    if (g->sense == BENCH_AT_LEAST) return spread.median >= g->limit ? "met" : "missed";
+    return spread.median <= g->limit ? "met" : "missed";
 }
 
 static void judge(struct suite *s, const struct bench_goal *g)
 {
-    const char *sense = g->sense == BENCH_AT_LEAST ? "at least" : "at most";
-    size_t runs = json_array_size(s->outputs[OURS]);
-    double all[BENCH_RUNS_MAX], median = 0, least = 0, most = 0;
-    bool valid = runs > 0, met;
+    struct spread spread = spread_of(s, g);
+    const char *verdict = verdict_of(g, spread);
+    char wanted[32] = "";
 
-    for (size_t i = 0; i < runs && valid; i++) {
-        all[i] = figure(s, g, i);
-        valid = isfinite(all[i]);
-        least = i == 0 || all[i] < least ? all[i] : least;
-        most = i == 0 || all[i] > most ? all[i] : most;
-    }
-    if (valid)
-        median = all[bench_median(all, runs)];
-    else
-        least = most = 0;
-    met = valid && (g->sense == BENCH_AT_LEAST ? median >= g->limit : median <= g->limit);
-    s->missed |= !met;
-    printf("%2u  %-63s %9.4g  (%.4g to %.4g)  %s %g  %s\n", g->number, g->what, median, least, most,
-           sense, g->limit,
-           !valid ? "FAILED"
-           : met  ? "met"
-                  : "MISSED");
+    if (g->sense != BENCH_CONTROL)
+        snprintf(wanted, sizeof(wanted), "at %s %g", g->sense == BENCH_AT_LEAST ? "least" : "most",
+                 g->limit);
+    s->missed |= !spread.valid || strcmp(verdict, "missed") == 0;
+    printf("%2u  %-72s %9.4g  (%.4g to %.4g)  %s  %s\n", g->number, g->what, spread.median,
+           spread.least, spread.most, wanted, verdict);
     fflush(stdout);
-    json_array_append_new(s->goals, json_pack("{s:i,s:s,s:f,s:f,s:f,s:s,s:f,s:b,s:b,s:O,s:O}",
-                                              "goal", (int)g->number, "what", g->what, "median",
-                                              median, "least", least, "most", most, "sense", sense,
-                                              "limit", g->limit, "valid", valid, "met", met, "ours",
-                                              s->outputs[OURS], "beside", s->outputs[BESIDE]));
+    json_array_append_new(s->goals,
+                          json_pack("{s:i,s:s,s:f,s:f,s:f,s:s,s:s,s:O,s:O}", "goal", (int)g->number,
+                                    "what", g->what, "median", spread.median, "least", spread.least,
+                                    "most", spread.most, "wanted", wanted, "verdict", verdict,
+                                    "ours", s->outputs[OURS], "beside", s->outputs[BESIDE]));
 }
 
 /* ---- What is only for the pictures ---- */
