@@ -13,7 +13,8 @@ build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczm
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev"
 tests="libcmocka-dev clang libclang-rt-14-dev spin gcovr patch
     iproute2 nftables" # network namespaces: tests/chaos
-compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # bench, by hand: no test needs them
+compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox
+    linux-perf" # bench, by hand: no test needs them
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
