@@ -46,8 +46,8 @@ if(SHERD_SANITIZE) # not $<BOOL:...>: the value has commas
 endif()
 
 # A request passes many small functions and copies many small structs (bench/NOTES.md). Targets with
-# the property SHERD_HOT are optimized as a whole; all others link the plain code of the same objects,
-# which is quick, and lets tests wrap functions.
+# the property SHERD_HOT are optimized as a whole; all others link the same objects one by one, which
+# is quick, and lets tests wrap functions. The other options hold for all.
 if(SHERD_LTO)
   target_compile_options(sherd_flags INTERFACE -flto=auto -ffat-lto-objects -fno-plt
     -fno-tree-loop-distribute-patterns -fno-tree-vectorize # most loops run once or twice

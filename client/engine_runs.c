@@ -450,7 +450,8 @@ void sherd_runs_start_waiting(struct sherd_engine *e)
         bytes += run->share.bytes;
         sherd_timers_set(&e->timers, &run->timer, run->op.deadline_us);
         if (!run->is_write || lead(e, run)) start(e, run);
-        /* Its checksum has just brought it into the cache: it is encoded now. */
+        /* Its checksum has just brought it into the cache: it is encoded now, and so passes smaller
+         * operations before it. Only the writes of one key have an order. */
         if (run->value.size >= SHERD_BULKY_BYTES) sherd_run_tell(e, run);
     }
 }

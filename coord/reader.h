@@ -15,8 +15,7 @@ enum sherd_reader_verdict {
     SHERD_READER_POSSIBLE,  /* every slot that answers has answered: read again, then Finish */
     SHERD_READER_AGAIN,     /* not enough answered in this epoch: read again soon */
     SHERD_READER_STALE,     /* a node knows a newer epoch: fetch the map */
-    SHERD_READER_OVERTAKEN, /* those asked last hold a newer value, which the first did not have yet
-                             */
+    SHERD_READER_OVERTAKEN, /* those asked last hold a newer value than the first did */
 };
 
 struct sherd_reader {
@@ -38,7 +37,7 @@ struct sherd_reader {
 };
 
 /* For env.favoured: a read quorum of the `good` slots whose nodes come first, going round from
- * `first_node`. Reads that agree on that ask as few nodes as can be, whatever their partitions. */
+ * `first_node`. Reads that agree on that leave out the same nodes, whatever their partitions. */
 uint32_t sherd_reader_favoured(const struct sherd_partition *p, uint32_t good, uint16_t first_node);
 
 void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,

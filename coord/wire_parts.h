@@ -107,7 +107,10 @@ static inline uint8_t *put_body(uint8_t *at, struct sherd_bytes body)
 {
     SHERD_ASSERT(body.size <= SHERD_MESSAGE_BYTES_MAX);
     at = sherd_bytes_put_u32(at, (uint32_t)body.size);
-    return body.data == at ? at + body.size : sherd_bytes_put(at, body);
+    if (body.data == at) return at + body.size; /* written in its place (wire.h) */
+    SHERD_ASSERT((uintptr_t)body.data + body.size <= (uintptr_t)at ||
+                 (uintptr_t)at + body.size <= (uintptr_t)body.data);
+    return sherd_bytes_put(at, body);
 }
 
 static inline struct sherd_bytes take_body(struct sherd_bytes_reader *in, size_t size_max)

@@ -116,7 +116,10 @@ static void list_keys_in_place(struct sherd_service *s, const struct sherd_reque
     size_t size = reply->size, head = sherd_wire_answer_bytes(a);
     size_t likely = (r->flags & SHERD_WITH_SHARD) ? limit_of(r) : 0; /* to grow is to copy */
 
-    if (!reserve(reply, head + likely)) return;
+    if (!reserve(reply, head + likely) && !reserve(reply, head)) {
+        s->counters.no_memory++;
+        return;
+    }
     reply->size += head;
     list_keys(s, r, reply, a);
     a->body = (struct sherd_bytes){reply->data + size + head, reply->size - size - head};

@@ -359,7 +359,8 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
     case SHERD_ABORT:
     case SHERD_FORGET:
     case SHERD_INSERT:
-    case SHERD_SHED: /* a SEAL before it in the group may have brought other namespaces */
+    case SHERD_SHED:
+        /* Again: a SEAL before it in the group may have brought other namespaces. */
         r->partition =
             sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
         if (is_current(s, r, reply)) on_key(s, r, frame, reply);

@@ -102,12 +102,22 @@ static void who_was_overtaken_asks_all_at_once_but_not_for_ever(void **state)
     assert_int_equal(op.phase, SHERD_PHASE_PROMISING);
 }
 
+static void a_sweep_that_was_overtaken_finishes(void **state)
+{
+    (void)state;
+    begin(4, false);
+    op.goal = SHERD_GOAL_FINISH;
+    overtake();
+    assert_int_equal(op.phase, SHERD_PHASE_PROMISING);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_meets_a_seal_waits_longer_each_time),
         cmocka_unit_test(a_loss_is_not_believed_at_once),
         cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
+        cmocka_unit_test(a_sweep_that_was_overtaken_finishes),
     };
 
     return cmocka_run_group_tests_name("waits", tests, NULL, NULL);

@@ -3,8 +3,8 @@
  *     A ack  N nack  F nack(full)  K nack(clock)  S stale  B aborted  X aborted, exposed
  *     n a nack to the PREPARE that comes late  U never sent  G connection lost
  *     L is not reachable any more  - nothing
- *     and, for no slot: T its timer is due  E its timer, too early  D much later  W nobody was sent
- * it  M a second later
+ *     and, for no slot: T its timer is due  E its timer, too early  D much later
+ *     W nobody was sent it  M a second later
  *   effects: p PREPARE  c COMMIT  a ABORT, a group per event */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -145,7 +145,7 @@ struct sherd_op {
     int64_t number;      /* INCREMENT: the new value */
     uint8_t shards_held; /* writes: how many nodes are known to hold their shard */
     uint8_t shards_total;
-    bool degraded;   /* GET, LOOK that found a value: a node of its key was out, or being rebuilt */
+    bool degraded;   /* GET, LOOK that found a value: a node of its key was out, late or learning */
     bool compressed; /* EXPLAIN: as the next four */
     uint8_t k, slot_count;
     uint16_t partition;
