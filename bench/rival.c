@@ -162,24 +162,33 @@ bool bench_rival_read(struct bench_rival *r, const uint64_t *records, size_t cou
     return true;
 }
 
-int bench_rival_pass(struct bench_rival *r, bool reads, double *rate)
+static bool pass(struct bench_rival *r, bool reads, uint64_t operations)
 {
     const struct bench_options *o = r->options;
     struct bench_random random = {bench_now_ns()};
     uint64_t *records = calloc(o->depth, sizeof(*records));
-    uint64_t started = bench_now_ns();
     bool good = records != NULL;
 
-    for (uint64_t done = 0; good && done < o->records;) {
-        size_t count = (size_t)(o->records - done < o->depth ? o->records - done : o->depth);
+    for (uint64_t done = 0; good && done < operations;) {
+        size_t count = (size_t)(operations - done < o->depth ? operations - done : o->depth);
         for (size_t i = 0; i < count; i++)
             records[i] = reads ? bench_random_next(&random) % o->records : done + i;
         good = reads ? bench_rival_read(r, records, count) : bench_rival_write(r, records, count);
         done += count;
     }
     free(records);
-    if (!good) return bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
-    if (rate) *rate = (double)o->records * 1e9 / (double)(bench_now_ns() - started);
+    return good;
+}
+
+int bench_rival_pass(struct bench_rival *r, bool reads, double *rate)
+{
+    uint64_t records = r->options->records;
+    bool is_warm = !rate || pass(r, reads, records / BENCH_WARMUP_PART); /* as sherd is */
+    uint64_t started = bench_now_ns();
+
+    if (!is_warm || !pass(r, reads, records))
+        return bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
+    if (rate) *rate = (double)records * 1e9 / (double)(bench_now_ns() - started);
     return 0;
 }
 

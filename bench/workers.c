@@ -218,7 +218,7 @@ int bench_workers_pass(const struct bench_options *o, const char *conf, bool rea
     struct bench_work work = {
         .conf = conf,
         .workload = &load,
-        /* The client is new: a rate is not to count its connecting, as that of no rival does. */
+        /* The client is new: a rate is not to count its connecting. Rivals are warmed up alike. */
         .warmup = rate ? o->records / BENCH_WARMUP_PART : 0,
         .operations = o->records,
         .depth = (unsigned)o->depth,
