@@ -18,6 +18,7 @@
 #include "bench/bench.h"
 #include "bench/chores.h"
 #include "bench/histogram.h"
+#include "bench/loopback.h"
 
 enum {
     SERVERS_MAX = 32,
@@ -163,12 +164,14 @@ static size_t message_size(const struct rig *r, size_t record)
 
 static int start_server(struct rig *r, unsigned index, size_t answer_max)
 {
+    pid_t self = getpid();
     int ends[2];
     ssize_t got;
 
     if (pipe(ends) < 0) return -errno;
     r->pids[index] = fork();
     if (r->pids[index] == 0) {
+        bench_end_with(self, SIGKILL);
         close(ends[0]);
         serve(r->options, ends[1], answer_max);
     }
@@ -278,10 +281,19 @@ static int take_all(struct rig *r, const struct pattern *p)
     return taken;
 }
 
-static int drive(struct rig *r, const struct pattern *p, uint64_t batches, uint32_t in_flight)
+/* -ECHILD: a server has ended. */
+static int await_answers(const struct rig *r)
 {
     struct epoll_event events[SERVERS_MAX];
+    siginfo_t ended = {0};
 
+    if (epoll_wait(r->epoll, events, SERVERS_MAX, 100) != 0) return 0;
+    waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT);
+    return ended.si_pid != 0 ? -ECHILD : 0;
+}
+
+static int drive(struct rig *r, const struct pattern *p, uint64_t batches, uint32_t in_flight)
+{
     r->batches_left = batches;
     r->batches_done = 0;
     for (uint32_t i = 0; i < in_flight && r->batches_left > 0; i++, r->batches_left--) {
@@ -289,9 +301,9 @@ static int drive(struct rig *r, const struct pattern *p, uint64_t batches, uint3
         if (rc < 0) return rc;
     }
     while (r->batches_done < batches) {
-        int taken = take_all(r, p);
-        if (taken < 0) return taken;
-        if (taken == 0 && r->batches_done < batches) epoll_wait(r->epoll, events, SERVERS_MAX, 100);
+        int rc = take_all(r, p);
+        if (rc == 0) rc = await_answers(r);
+        if (rc < 0) return rc;
     }
     return 0;
 }
@@ -316,18 +328,19 @@ static void print_result(const struct rig *r, const struct pattern *p, const dou
                          size_t median, double cpu_us_op)
 {
     const struct bench_options *o = r->options;
+    const char *work = o->work ? " with work" : "";
     double p50_us = (double)bench_histogram_quantile(&r->latencies[median], 0.5) / 1e3;
     double mb_s = rates[median] * (double)(o->record * 4) / 1e6;
 
     if (o->json) {
-        printf("{\"workload\":\"ceiling %s\",\"record\":%llu,\"batch\":%llu,\"depth\":%llu,"
+        printf("{\"workload\":\"ceiling %s%s\",\"record\":%llu,\"batch\":%llu,\"depth\":%llu,"
                "\"rounds\":%u,\"ops_s\":%.0f,\"mb_s\":%.1f,\"cpu_us_op\":%.2f,"
                "\"latency_us\":{\"p50\":%.1f}}\n",
-               p->name, (unsigned long long)o->record, (unsigned long long)o->batch,
+               p->name, work, (unsigned long long)o->record, (unsigned long long)o->batch,
                (unsigned long long)o->depth, p->rounds, rates[median], mb_s, cpu_us_op, p50_us);
     } else {
-        printf("ceiling %s: %.0f ops/s  %.1f MB/s at k = 4, a batch in %.0f us  (runs:", p->name,
-               rates[median], mb_s, p50_us);
+        printf("ceiling %s%s: %.0f ops/s  %.1f MB/s at k = 4, a batch in %.0f us  (runs:", p->name,
+               work, rates[median], mb_s, p50_us);
         for (size_t i = 0; i < o->runs; i++)
             printf(" %.0f", rates[i]);
         puts(")");
@@ -383,6 +396,9 @@ static int check_work(const struct bench_options *o)
 {
     uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
 
+    if (!o->work && (bench_is_given(o, BENCH_VALUE) || bench_is_given(o, BENCH_RECORDS)))
+        return bench_fail(BENCH_USAGE, "--value and --records go with --work");
+    if (!o->work) return 0;
     if (o->servers != BENCH_CHORES_SERVERS)
         return bench_fail(BENCH_USAGE, "--work is for six servers");
     if (o->value_size > BENCH_CHORES_K * o->record || o->record <= o->answer)
@@ -390,7 +406,8 @@ static int check_work(const struct bench_options *o)
             BENCH_USAGE,
             "--work: a --record must hold a quarter of --value, and be larger than an --answer");
     if (2 * o->servers * (o->records + o->depth + BENCH_CHORES_K * o->batch) * o->record > memory)
-        return bench_fail(BENCH_USAGE, "--work: so many --records do not fit into memory");
+        return bench_fail(BENCH_USAGE,
+                          "--work: --records, --depth and --batch need too much memory");
     return 0;
 }
 
@@ -403,7 +420,7 @@ static int run(const struct bench_options *o)
         {"get", 1,                   {o->answer, 0},         {o->record, 0},         servers - servers / 3},
     };
     bool both = o->set == o->get;
-    int rc = o->work ? check_work(o) : 0;
+    int rc = check_work(o);
 
     if (rc != 0) return rc;
     if (o->record * o->batch > UINT32_MAX || o->answer * o->batch > UINT32_MAX)
@@ -412,6 +429,7 @@ static int run(const struct bench_options *o)
     if (rc == 0 && (both || o->set)) rc = measure(&r, &patterns[0]);
     if (rc == 0 && (both || o->get)) rc = measure(&r, &patterns[1]);
     take_down(&r);
+    if (rc == -ECHILD) return bench_fail(BENCH_ENVIRONMENT, "an echo server has ended");
     if (rc != 0) return bench_fail(BENCH_ENVIRONMENT, "%s", strerror(-rc));
     return both ? bench_machine_print(o) : 0;
 }
@@ -420,7 +438,8 @@ const struct bench_command bench_ceiling = {
     .name = "ceiling",
     .summary = "what there is to reach: ZeroMQ alone with our messages, memcpy, CRC, ISA-L",
     .help = "A set is one round to all of the echo servers, a get one to two thirds (k of 4+2).\n"
-            "MB/s counts four records an operation: a value's data shards.\n\n"
+            "MB/s counts four records an operation: a value's data shards. A whole batch is in\n"
+            "flight at least, whatever --depth says.\n\n"
             "  sherd-bench ceiling\n"
             "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n"
             "  sherd-bench ceiling --work --value 4KiB --record 1100 --records 40000\n",

@@ -1,4 +1,4 @@
-/* delay.h - a slow link on loopback: a TCP proxy that hands answers on late, and loses nothing. */
+/* delay.h - a slow link on loopback: a TCP proxy that hands answers on late. */
 #ifndef SHERD_BENCH_DELAY_H
 #define SHERD_BENCH_DELAY_H
 

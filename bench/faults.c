@@ -21,8 +21,9 @@ enum {
     NODES_MAX = 256,
     MILLION = 1000000, /* of a run: all of it */
     NOT_BEGUN = MILLION + 1,
-    LOOK_EVERY_MS = 20, /* of what is due */
-    WELL_FOR_MS = 1000, /* who was paused needs a moment to learn what he missed */
+    LOOK_EVERY_MS = 20,         /* of what is due */
+    WELL_FOR_MS = 1000,         /* who was paused needs a moment to learn what he missed */
+    TELL_AFTER_NS = 2000000000, /* the end of the run */
     GIVE_UP_MS = 120000,
     LET_GO_NS = 1000000,
 };
@@ -242,8 +243,16 @@ static bool is_protected(struct bench_faults *f)
 static double wait_for_protection(struct bench_faults *f, uint64_t since_ns)
 {
     uint64_t well_ns = 0, now = bench_now_ns(), end = now + GIVE_UP_MS * UINT64_C(1000000);
+    uint64_t tell_ns = now + TELL_AFTER_NS;
 
     for (; now < end && !atomic_load(&f->failed); now = bench_now_ns()) {
+        if (!atomic_load(&f->ended)) tell_ns = now + TELL_AFTER_NS;
+        if (now >= tell_ns) {
+            fprintf(stderr,
+                    "sherd-bench: waiting until all is protected again, %.0f s more at most\n",
+                    (double)(end - now) / 1e9);
+            tell_ns = UINT64_MAX;
+        }
         if (!is_protected(f))
             well_ns = 0;
         else if (well_ns == 0)

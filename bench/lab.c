@@ -66,6 +66,16 @@ static json_t *last_line(FILE *output)
     return last;
 }
 
+/* Else the node behind it would be dead, which holds nobody up. */
+static bool has_lost_proxy(const struct bench_lab *lab, enum bench_place place)
+{
+    siginfo_t ended = {0};
+
+    if (lab->proxies[place] == 0) return false;
+    waitid(P_PID, (id_t)lab->proxies[place], &ended, WEXITED | WNOHANG | WNOWAIT);
+    return ended.si_pid != 0;
+}
+
 json_t *bench_lab_ask(const struct bench_lab *lab, enum bench_place place, const char *words,
                       const char *records)
 {
@@ -81,6 +91,7 @@ json_t *bench_lab_ask(const struct bench_lab *lab, enum bench_place place, const
     snprintf(command, sizeof(command), "exec \"$0\" %s %s %s --json", words, records,
              place == BENCH_ALONE ? "" : "--dir \"$1\"");
     code = run(lab, lab->self, place, command, output);
+    if (has_lost_proxy(lab, place)) code = bench_fail(BENCH_ENVIRONMENT, "the proxy has ended");
     line = last_line(output);
     fclose(output);
     if (code == 0 && line) return line;
@@ -147,9 +158,8 @@ int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node
     snprintf(command, sizeof(command),
              "n=%u; sed s/:%u/:%u/ \"$1/cluster.conf\" >\"$1/far.conf\" && "
              "sed -i s/cluster.conf/far.conf/ \"$1/node-$n.conf\" && "
-             "{ \"$0\" cluster start $n --dir \"$1\" && \"$0\" recover $n --watch --json --dir "
-             "\"$1\"; } "
-             ">/dev/null",
+             "\"$0\" cluster start $n --dir \"$1\" >/dev/null && "
+             "exec \"$0\" recover $n --watch --json --dir \"$1\" >/dev/null",
              node, port, hidden);
     return run(lab, lab->sherd, place, command, stderr);
 }

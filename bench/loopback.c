@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { BUFFER_BYTES = 1 << 18, ANSWER_S = 10, COMMAND_SIZE = 512 };
+enum { BUFFER_BYTES = 1 << 18, ANSWER_S = 10 };
 
 static struct sockaddr_in address_of(uint16_t port)
 {
@@ -137,10 +137,13 @@ void bench_link_close(struct bench_link *link)
     *link = (struct bench_link){0};
 }
 
+/* The shell ends with its input. In a session of its own it outlives what ends our whole group. */
 FILE *bench_clean_up_later(const char *command)
 {
-    char waiting[COMMAND_SIZE];
+    FILE *shell = popen("exec setsid sh", "we");
 
-    snprintf(waiting, sizeof(waiting), "trap '' INT TERM HUP; cat >/dev/null; %s", command);
-    return popen(waiting, "we");
+    if (!shell) return NULL;
+    fprintf(shell, "clean_up() { %s; }; trap clean_up EXIT\n", command);
+    fflush(shell);
+    return shell;
 }

@@ -279,6 +279,29 @@ static void describe_machine(FILE *page)
         sysconf(_SC_NPROCESSORS_ONLN), model, load);
 }
 
+/* A picture needs several runs that differ in one thing. */
+static void write_runs(FILE *page, json_t *all)
+{
+    bool begun = false;
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(all, i, one)
+    {
+        const json_t *latency = json_object_get(one, "latency_us");
+
+        if (!json_object_get(one, "ops_s") || !json_object_get(latency, "p99")) continue;
+        if (!begun)
+            fputs("| run | bytes | in flight | operations a second | p50, us | p99, us |\n"
+                  "| --- | ----: | --------: | ------------------: | ------: | ------: |\n",
+                  page);
+        begun = true;
+        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f |\n", text_at(one, "workload"),
+                number_at(one, "value"), number_at(one, "depth") * number_at(one, "clients"),
+                number_at(one, "ops_s"), number_at(latency, "p50"), number_at(latency, "p99"));
+    }
+}
+
 static void write_page(FILE *page, FILE *plot)
 {
     json_t *all = read_all();
@@ -296,6 +319,7 @@ static void write_page(FILE *page, FILE *plot)
         json_decref(lines);
     }
     show_seconds(page, plot);
+    write_runs(page, all);
     json_decref(all);
 }
 
@@ -329,10 +353,12 @@ static int run(const struct bench_options *o) { return bench_page_write(o->folde
 const struct bench_command bench_report = {
     .name = "report",
     .summary = "a page with pictures, from the JSON that other commands printed into files",
-    .help = "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv; writes "
-            "DIR/report.md.\n\n"
-            "  sherd-bench run --dir /tmp/six -w b --csv results/b.csv --json >results/b.json\n"
-            "  sherd-bench report results\n",
+    .help =
+        "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv; writes "
+        "DIR/report.md:\nthe goals of suite, a table of what run and load printed, and pictures "
+        "where three runs differ\nin --depth or --value alone, or three of held in --value.\n\n"
+        "  sherd-bench run --dir /tmp/six -w b --csv results/b.csv --json >results/b.json\n"
+        "  sherd-bench report results\n",
     .takes_folder = true,
     .run = run,
 };

@@ -4,10 +4,13 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "bench/loopback.h"
 
 enum { NOT_EXECUTED = 127 };
 
@@ -37,10 +40,13 @@ static _Noreturn void become(const char *file, const char *const words[], int ou
 
 int bench_program_run(const char *file, const char *const words[], int output, int errors)
 {
-    pid_t child = fork();
+    pid_t self = getpid(), child = fork();
     int status = 0;
 
-    if (child == 0) become(file, words, output, errors);
+    if (child == 0) {
+        bench_end_with(self, SIGTERM);
+        become(file, words, output, errors);
+    }
     while (child > 0 && waitpid(child, &status, 0) < 0)
         if (errno != EINTR) child = -1;
     if (child < 0)

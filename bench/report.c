@@ -58,8 +58,8 @@ static struct sums sum_up(const struct bench_series *s)
 static const char *const events[] = {
     [BENCH_MISS] = "reads found nothing, and wrote the value",
     [BENCH_REISSUED] = "writes ended UNCERTAIN and were submitted anew",
-    [BENCH_EXPOSED] = "writes ended with some servers missing",
-    [BENCH_DEGRADED] = "reads were degraded: a server was missing, or being rebuilt",
+    [BENCH_EXPOSED] = "writes ended without some server: it was out, late, or had a newer one",
+    [BENCH_DEGRADED] = "reads were degraded: a server was out, late, or being rebuilt",
     [BENCH_NOT_BEGUN] = "operations were due but could not begin before the end: a lower --target?",
 };
 
@@ -121,7 +121,7 @@ static void print_faults(const struct bench_faults_report *f)
     else if (f->protect_s < 0)
         puts("  after the last fault not all was protected again in time");
     else
-        printf("  %.1f s after the last fault all was fully protected again\n", f->protect_s);
+        printf("  %.1f s after the last fault began all was fully protected again\n", f->protect_s);
 }
 
 void bench_report_text(const struct bench_series *s)

@@ -57,6 +57,10 @@ expect 2 bench run -w a -P "$work/odd"; says "give only one"
 expect 2 bench run --at 33%; says "and which fault?"
 expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
 
+expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
+prints "ceiling get with work:"
+expect 2 bench ceiling --work --value 4KiB; says "a --record must hold a quarter of --value"
+
 # Operations have more than the usual 5 s from here on: a virtual machine may stand still for as long,
 # and then nobody answers.
 patience=--timeout=60000
