@@ -14,16 +14,20 @@ enum {
     YOUNG_MS = 1000,
     PAGE_BYTES_MIN = 64 << 10,
     PAGE_BYTES_MAX = 512 << 10, /* larger ones are copied outside the processor's cache */
+    SCAN_PAGE_BYTES = 8 << 10,  /* with a cap: all nodes scan at once, each with several passes */
+    SCAN_ENTRY_BYTES = 512,     /* to list an entry is about as much work as to rebuild so many */
 };
 
 /* Start and end */
 
 /* Clients' requests wait behind each page of shards: with a cap, one is what may come in a
  * millisecond. */
-static uint32_t page_bytes(const struct sherd_rate *rate)
+static uint32_t page_bytes(enum sherd_pass_kind kind, const struct sherd_rate *rate)
 {
     uint64_t bytes = rate->bytes_per_second / 1000;
 
+    if (kind == SHERD_PASS_SCAN && rate->bytes_per_second != 0) return SCAN_PAGE_BYTES;
+    if (kind != SHERD_PASS_REBUILD) return PAGE_BYTES_MIN;
     if (bytes == 0 || bytes > PAGE_BYTES_MAX) return PAGE_BYTES_MAX;
     return bytes < PAGE_BYTES_MIN ? PAGE_BYTES_MIN : (uint32_t)bytes;
 }
@@ -46,7 +50,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     pass->slot = (uint8_t)slot;
     pass->epoch = sealed->map->partitions[partition].epoch;
     /* A page of each holder is in memory at once, for each pass. */
-    options.page_bytes = options.with_shards ? page_bytes(&tools->rate) : PAGE_BYTES_MIN;
+    options.page_bytes = page_bytes(kind, &tools->rate);
     pass->ecc = sherd_codes_of(&tools->codes, &sealed->map->partitions[partition]);
     for (unsigned i = 0; i < SHERD_PASS_INSERTS_MAX; i++) {
         pass->inserts[i] = (struct sherd_pass_insert){pass, pass->free_insert, 0};
@@ -271,6 +275,10 @@ static bool needs_repair(const struct sherd_pass *pass, const struct sherd_parti
 static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
 {
     pass->keys++;
+    /* It follows a rebuild, and would hold clients up more than that did. */
+    if (pass->kind == SHERD_PASS_SCAN)
+        sherd_rate_take(&pass->tools->rate,
+                        (uint64_t)SCAN_ENTRY_BYTES * sherd_slots_count(p->voters));
     if (pass->kind == SHERD_PASS_REBUILD)
         rebuild_key(pass, p);
     else if (needs_repair(pass, p))

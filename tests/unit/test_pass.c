@@ -343,6 +343,22 @@ static void the_rate_is_kept(void **state)
     close_world(w);
 }
 
+static void a_scan_keeps_to_the_rate_and_a_catch_up_does_not(void **state)
+{
+    (void)state;
+    for (unsigned kind = SHERD_PASS_SCAN; kind <= SHERD_PASS_CATCH_UP; kind++) {
+        struct world *w = open_world(false);
+
+        for (int i = 0; i < 30; i++)
+            add_key(w, (const char *const[]){"c1", "c1", "c1"});
+        w->tools.rate = (struct sherd_rate){.bytes_per_second = 100, .tokens = 5 * SLOTS * 512};
+        sherd_pass_start(&w->pass, (enum sherd_pass_kind)kind, 0, 0, &w->sealed, &w->turn);
+        sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+        assert_int_equal(w->pass.keys, kind == SHERD_PASS_SCAN ? 5 : 30);
+        close_world(w);
+    }
+}
+
 /* What comes in one piece holds others up. */
 static void the_lower_the_rate_the_smaller_the_pages(void **state)
 {
@@ -356,6 +372,7 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
         {200000000,  SHERD_PASS_REBUILD, 200000   },
         {UINT32_MAX, SHERD_PASS_REBUILD, 512 << 10},
         {0,          SHERD_PASS_SCAN,    64 << 10 }, /* without shards: always small */
+        {200000000,  SHERD_PASS_SCAN,    8 << 10  },
     };
 
     (void)state;
@@ -413,6 +430,7 @@ int main(void)
         cmocka_unit_test(answers_of_another_epoch_are_not_looked_at),
         cmocka_unit_test(a_new_map_ends_it_but_not_before_what_is_in_flight),
         cmocka_unit_test(the_rate_is_kept),
+        cmocka_unit_test(a_scan_keeps_to_the_rate_and_a_catch_up_does_not),
         cmocka_unit_test(the_lower_the_rate_the_smaller_the_pages),
         cmocka_unit_test(repairs_in_flight_are_bounded),
         cmocka_unit_test(large_values_are_repaired_one_at_a_time),
