@@ -234,7 +234,8 @@ static bool is_protected(struct bench_faults *f)
     for (unsigned i = 0; i < f->node_count; i++) {
         struct bench_node now = {0};
         if (bench_node_look(f->client, i, &now) != 0) return false;
-        if (!bench_node_is_whole(&now, &f->before[i]) || now.to_repair > 0) return false;
+        if (!bench_node_is_whole(&now, &f->before[i]) || now.unclean > 0 || now.to_repair > 0)
+            return false;
     }
     return true;
 }

@@ -22,8 +22,9 @@
 #define WORK "ceiling --work "
 
 /* A tenth of what the cluster can do; one by one, these take two thirds of two processors. */
-#define SOME_LOAD "run -w a --duration 4s --target 1500"
-#define REBUILT   "--value 64KiB --records 10000"
+#define SOME_LOAD "run -w a --target 1500"
+#define FEW_KEYS  "--value 64KiB --records 10000"
+#define MANY_KEYS "--value 1KiB --records 300000"
 
 /* Formatted by hand: clang-format cannot read tables of macros. */
 /* clang-format off */
@@ -71,6 +72,12 @@
      .ours = {BENCH_SIX, "held --key 24", records},                                                \
      .beside = {BENCH_ALONE, "held --key 24 --with redis-wait", records}, AT_MOST(0.45),           \
      .once = true}
+
+/* `time`: about as long as the rebuild takes, with the scan after it. */
+#define REBUILD(what, kind, size, place, records, time)                                            \
+    {10, what " " size " during a rebuild: p99 beside none", "kinds." kind ".us.p99",              \
+     .ours = {place, SOME_LOAD " --duration " time " --at 0% start-empty:3", records},             \
+     .beside = {place, SOME_LOAD " --duration " time, records}, AT_MOST(1.5)}
 
 #define SCALE(what, load)                                                                          \
     {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \
@@ -151,12 +158,10 @@ const struct bench_goal bench_goals[] = {
      .ours = {BENCH_UNLIMITED, "rebuild --runs 1", "--value 1KiB --records 200000"},
      AT_LEAST(50000)},
 
-    {10, "get during a rebuild: p99 beside none", "kinds.read.us.p99",
-     .ours = {BENCH_SIX, SOME_LOAD " --at 0% start-empty:3", REBUILT},
-     .beside = {BENCH_SIX, SOME_LOAD, REBUILT}, AT_MOST(1.5)},
-    {10, "set during a rebuild: p99 beside none", "kinds.update.us.p99",
-     .ours = {BENCH_SIX, SOME_LOAD " --at 0% start-empty:3", REBUILT},
-     .beside = {BENCH_SIX, SOME_LOAD, REBUILT}, AT_MOST(1.5)},
+    REBUILD("get", "read", "64 KiB", BENCH_SIX, FEW_KEYS, "4s"),
+    REBUILD("set", "update", "64 KiB", BENCH_SIX, FEW_KEYS, "4s"),
+    REBUILD("get", "read", "1 KiB", BENCH_SIX_MORE, MANY_KEYS, "5s"),
+    REBUILD("set", "update", "1 KiB", BENCH_SIX_MORE, MANY_KEYS, "5s"),
 
     SCALE("a set", "write"), SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),
     SPREAD("set", 32), SPREAD("get", 26),

@@ -9,6 +9,7 @@
 enum bench_place {
     BENCH_ALONE,      /* none */
     BENCH_SIX,        /* six nodes at 4+2 */
+    BENCH_SIX_MORE,   /* six others */
     BENCH_UNLIMITED,  /* six that rebuild as fast as they can */
     BENCH_TWO_DEAD,   /* six, of which two were killed */
     BENCH_ONE_FAR,    /* six, of which one answers 50 ms late, through a proxy */

@@ -23,6 +23,7 @@ static const struct {
 } places[BENCH_PLACES] = {
     [BENCH_ALONE] = {"",           ""                                      },
     [BENCH_SIX] = {"six",        SIX                                     },
+    [BENCH_SIX_MORE] = {"six-more",   SIX                                     },
     [BENCH_UNLIMITED] = {"unlimited",  "--nodes 6 --code 4+2 --recovery-rate 0"},
     [BENCH_TWO_DEAD] = {"two-dead",   SIX                                     },
     [BENCH_ONE_FAR] = {"one-far",    SIX                                     },
