@@ -200,8 +200,10 @@ int sherd_ecc_decode(struct sherd_ecc *e, size_t shard_size, const void *const s
 
     if (rc < 0) return rc;
     p.rows = 0;
-    for (unsigned i = 0; i < e->k; i++) {
-        if (shards[i] != NULL || out_data[i] == NULL) continue;
+    /* Data is chosen first: what is no source is lost. */
+    for (uint32_t lost = ~sources & UINT32_MAX >> (32 - e->k); lost != 0; lost &= lost - 1) {
+        int i = __builtin_ctz(lost);
+        if (out_data[i] == NULL) continue;
         wanted |= 1u << i;
         p.outputs[p.rows++] = out_data[i];
     }
