@@ -74,10 +74,15 @@
      .once = true}
 
 /* `time`: about as long as the rebuild takes, with the scan after it. */
-#define REBUILD(what, kind, size, place, records, time)                                            \
-    {10, what " " size " during a rebuild: p99 beside none", "kinds." kind ".us.p99",              \
-     .ours = {place, SOME_LOAD " --duration " time " --at 0% start-empty:3", records},             \
-     .beside = {place, SOME_LOAD " --duration " time, records}, AT_MOST(1.5)}
+#define REBUILD(what, kind, load, place, records, time)                                            \
+    {10, what " during a rebuild: p99 beside none", "kinds." kind ".us.p99",                       \
+     .ours = {place, load " --duration " time " --at 0% start-empty:3", records},                  \
+     .beside = {place, load " --duration " time, records}, AT_MOST(1.5)}
+
+#define REBUILDS(size, place, records, time)                                                       \
+    REBUILD("get " size, "read", SOME_LOAD, place, records, time),                                 \
+    REBUILD("set " size, "update", SOME_LOAD, place, records, time),                               \
+    REBUILD("set " size " with a quorum", "update", SOME_LOAD " --quorum", place, records, time)
 
 #define SCALE(what, load)                                                                          \
     {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \
@@ -92,6 +97,17 @@
     {11, "the least work of a store: a " kind " in the messages of 12 nodes beside 6", "cpu_us_op",\
      .ours = {BENCH_ALONE, WORK "--" kind " --batch " #batch " " CEILING_1K, KIB_1},               \
      .beside = {BENCH_ALONE, WORK "--" kind " --batch 64 " CEILING_1K, KIB_1}, CONTROL}
+
+#define GROWN(what, ack)                                                                           \
+    {11, "processor time an operation: 10^7 keys beside 10^4" what, "cpu_us_op",                   \
+     .ours = {BENCH_THREE_MORE, "run -w a --operations 100000" ack, KEYS_10_7},                    \
+     .beside = {BENCH_THREE, "run -w a --operations 100000" ack, KEYS_10_4}, AT_MOST(1.2)}
+
+#define DEATH(what, ack)                                                                           \
+    {12, "operations that fail while a node dies and comes back empty" what, "failed",             \
+     .ours = {BENCH_SIX, "run -w a --target 2500 --at 33% kill:3 --at 66% start-empty:3" ack,      \
+              "--value 1KiB --records 10000"},                                                     \
+     AT_MOST(0)}
 
 const struct bench_goal bench_goals[] = {
     CODEC("4+2", "4KiB"), CODEC("4+2", "64KiB"), CODEC("4+2", "1MiB"),
@@ -158,12 +174,11 @@ const struct bench_goal bench_goals[] = {
      .ours = {BENCH_UNLIMITED, "rebuild --runs 1", "--value 1KiB --records 200000"},
      AT_LEAST(50000)},
 
-    REBUILD("get", "read", "64 KiB", BENCH_SIX, FEW_KEYS, "4s"),
-    REBUILD("set", "update", "64 KiB", BENCH_SIX, FEW_KEYS, "4s"),
-    REBUILD("get", "read", "1 KiB", BENCH_SIX_MORE, MANY_KEYS, "5s"),
-    REBUILD("set", "update", "1 KiB", BENCH_SIX_MORE, MANY_KEYS, "5s"),
+    REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS, "4s"),
+    REBUILDS("1 KiB", BENCH_SIX_MORE, MANY_KEYS, "5s"),
 
-    SCALE("a set", "write"), SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),
+    SCALE("a set", "write"), SCALE("a set with a quorum", "write --quorum"),
+    SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),
     SPREAD("set", 32), SPREAD("get", 26),
     {11, "processor time of a set: 12 nodes with 128 in flight beside 6 with 64", "cpu_us_op",
      .ours = {BENCH_TWELVE, "run -w write --depth 128", KIB_1},
@@ -171,14 +186,9 @@ const struct bench_goal bench_goals[] = {
     {11, "processor time of YCSB A without hot keys: 8 clients beside 1", "cpu_us_op",
      .ours = {BENCH_SIX, "run -w a --wanted uniform --clients 8", KIB_1},
      .beside = {BENCH_SIX, "run -w a --wanted uniform", KIB_1}, CONTROL},
-    {11, "processor time an operation: 10^7 keys beside 10^4", "cpu_us_op",
-     .ours = {BENCH_THREE_MORE, "run -w a --operations 100000", KEYS_10_7},
-     .beside = {BENCH_THREE, "run -w a --operations 100000", KEYS_10_4}, AT_MOST(1.2)},
+    GROWN("", ""), GROWN("; a quorum", " --quorum"),
 
-    {12, "operations that fail while a node dies and comes back empty", "failed",
-     .ours = {BENCH_SIX, "run -w a --target 2500 --at 33% kill:3 --at 66% start-empty:3",
-              "--value 1KiB --records 10000"},
-     AT_MOST(0)},
+    DEATH("", ""), DEATH("; a quorum", " --quorum"),
 };
 /* clang-format on */
 
