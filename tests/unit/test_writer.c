@@ -216,6 +216,17 @@ static void a_learner_outvotes_nobody(void **state)
     assert_false(w.outvoted);
 }
 
+static void a_full_learner_hurries_nobody(void **state)
+{
+    struct sherd_writer w = start_with_a_learner();
+
+    (void)state;
+    feed(&w, 'A', 0);
+    feed(&w, 'F', 2);
+    feed(&w, 'M', 0);
+    assert_int_equal(w.state, SHERD_WRITER_PREPARING);
+}
+
 static void what_a_learner_holds_is_not_dead(void **state)
 {
     struct sherd_writer w = start_with_a_learner();
@@ -251,7 +262,7 @@ static void a_part_is_held_by_a_later_quorum(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 5] = {0};
+    struct CMUnitTest tests[LEN(rows) + 6] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -262,5 +273,6 @@ int main(void)
     tests[LEN(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(a_part_is_held_by_a_later_quorum);
     tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(a_learner_outvotes_nobody);
     tests[LEN(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(what_a_learner_holds_is_not_dead);
+    tests[LEN(rows) + 5] = (struct CMUnitTest)cmocka_unit_test(a_full_learner_hurries_nobody);
     return cmocka_run_group_tests_name("writer", tests, NULL, NULL);
 }
