@@ -394,6 +394,25 @@ static void start_passes(struct sherd_recovery *r, const struct sherd_sealed *se
     }
 }
 
+/* True: more can be done at once. */
+static bool turn_passes(struct sherd_recovery *r, enum sherd_pass_kind kind,
+                        struct sherd_sealed *sealed, const struct sherd_turn *t)
+{
+    bool at_hand = false;
+
+    for (unsigned i = 0; i < PASSES_MAX; i++) {
+        struct sherd_pass *pass = &r->passes[i];
+
+        if (pass->state == SHERD_PASS_IDLE || pass->kind != kind) continue;
+        if (sherd_pass_turn(pass, sealed, t)) at_hand = true;
+        if (pass->state != SHERD_PASS_RUNNING) {
+            end_pass(r, pass, sealed, t);
+            at_hand = true;
+        }
+    }
+    return at_hand;
+}
+
 /* The codes, and the scratch for the largest shard there can be; once there is a map. */
 static bool has_tools(struct sherd_recovery *r, const struct sherd_map *map)
 {
@@ -406,7 +425,7 @@ static bool has_tools(struct sherd_recovery *r, const struct sherd_map *map)
 uint32_t sherd_recovery_turn(struct sherd_recovery *r, struct sherd_sealed *sealed, bool changed,
                              const struct sherd_turn *t)
 {
-    bool at_hand = false, running = false;
+    bool at_hand, running = false;
 
     r->must_survey = r->must_survey || changed;
     if (!sealed->map || !has_tools(r, sealed->map)) return IDLE_MS; /* no memory: the next turn */
@@ -416,17 +435,12 @@ uint32_t sherd_recovery_turn(struct sherd_recovery *r, struct sherd_sealed *seal
     r->must_survey = false;
     sherd_rate_fill(&r->tools.rate, t->now_ms);
     start_passes(r, sealed, t);
-    for (unsigned i = 0; i < PASSES_MAX; i++) {
-        struct sherd_pass *pass = &r->passes[i];
-
-        if (pass->state == SHERD_PASS_IDLE) continue;
-        if (sherd_pass_turn(pass, sealed, t)) at_hand = true;
-        if (pass->state != SHERD_PASS_RUNNING) {
-            end_pass(r, pass, sealed, t);
-            at_hand = true;
-        }
-        running = true;
-    }
+    for (unsigned i = 0; i < PASSES_MAX; i++)
+        if (r->passes[i].state != SHERD_PASS_IDLE) running = true;
+    /* All share the rate: a scan has what is left by those that bring shards back. */
+    at_hand = turn_passes(r, SHERD_PASS_REBUILD, sealed, t);
+    at_hand |= turn_passes(r, SHERD_PASS_CATCH_UP, sealed, t);
+    at_hand |= turn_passes(r, SHERD_PASS_SCAN, sealed, t);
     show_progress(r, t);
     answer_recover(r, t);
     return at_hand ? 0 : running ? BUSY_MS : IDLE_MS;

@@ -416,6 +416,24 @@ static void progress_tells_what_is_done_and_left(void **state)
     close_world(w);
 }
 
+static void a_scan_takes_only_what_a_rebuild_leaves(void **state)
+{
+    struct world *w = *state;
+
+    sherd_recovery_free(w->recovery);
+    assert_int_equal(sherd_recovery_new(1000, UINT32_MAX, &w->recovery), 0);
+    older_epoch_open(w, &w->sealed.map->partitions[0]);
+    turn(w, true);
+    make_learner(w, 1);
+    turn(w, true);
+    assert_int_equal(w->engine->listings_open, 2);
+    w->engine->listed_count = 1; /* to scan it takes more than a second's bytes */
+    w->engine->listed[0].answers.heard = 7;
+    turn(w, false);
+    assert_int_equal(w->progress.task, SHERD_TASK_REBUILD);
+    assert_int_equal(w->progress.keys_done, 1);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -432,6 +450,7 @@ int main(void)
         CASE(what_was_forgotten_is_looked_through_no_more),
         CASE(a_catch_up_keeps_the_earliest_clock_and_waits_for_all_voters),
         CASE(who_holds_nothing_has_nothing_to_catch_up),
+        CASE(a_scan_takes_only_what_a_rebuild_leaves),
         cmocka_unit_test(progress_tells_what_is_done_and_left),
     };
     struct CMUnitTest table[LEN(rows)] = {0};
