@@ -15,11 +15,13 @@ struct sherd_rate {
 static inline void sherd_rate_fill(struct sherd_rate *r, uint64_t now_ms)
 {
     uint64_t passed_ms = now_ms - r->filled_ms;
+    uint64_t from_ms = r->filled_ms % 1000; /* counted from whole seconds, no fraction is lost */
     uint64_t most = r->bytes_per_second * r->burst_ms / 1000 + 1;
 
     if (passed_ms > 1000 || r->filled_ms == 0) passed_ms = 1000;
     r->filled_ms = now_ms;
-    r->tokens += (int64_t)(r->bytes_per_second * passed_ms / 1000);
+    r->tokens += (int64_t)(r->bytes_per_second * (from_ms + passed_ms) / 1000 -
+                           r->bytes_per_second * from_ms / 1000);
     if (r->tokens > (int64_t)most) r->tokens = (int64_t)most;
 }
 

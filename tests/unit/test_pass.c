@@ -343,6 +343,16 @@ static void the_rate_is_kept(void **state)
     close_world(w);
 }
 
+static void parts_of_a_byte_add_up(void **state)
+{
+    struct sherd_rate rate = {.bytes_per_second = 100, .burst_ms = 1000, .filled_ms = NOW_MS};
+
+    (void)state;
+    for (uint64_t ms = 5; ms <= 1000; ms += 5)
+        sherd_rate_fill(&rate, NOW_MS + ms);
+    assert_int_equal(rate.tokens, 100);
+}
+
 static void a_scan_keeps_to_the_rate_and_a_catch_up_does_not(void **state)
 {
     (void)state;
@@ -430,6 +440,7 @@ int main(void)
         cmocka_unit_test(answers_of_another_epoch_are_not_looked_at),
         cmocka_unit_test(a_new_map_ends_it_but_not_before_what_is_in_flight),
         cmocka_unit_test(the_rate_is_kept),
+        cmocka_unit_test(parts_of_a_byte_add_up),
         cmocka_unit_test(a_scan_keeps_to_the_rate_and_a_catch_up_does_not),
         cmocka_unit_test(the_lower_the_rate_the_smaller_the_pages),
         cmocka_unit_test(repairs_in_flight_are_bounded),
