@@ -17,7 +17,7 @@ struct bench_faults;
 
 struct bench_faults_report {
     unsigned dead;    /* nodes that were killed and not started again */
-    double protect_s; /* from the last fault until every node voted everywhere again; < 0: not
+    double protect_s; /* from the last fault until all vote and the epoch is clean; < 0: not
                          within two minutes, or there are dead ones */
 };
 

@@ -183,10 +183,13 @@ static bool pass(struct bench_rival *r, bool reads, uint64_t operations)
 int bench_rival_pass(struct bench_rival *r, bool reads, double *rate)
 {
     uint64_t records = r->options->records;
-    bool is_warm = !rate || pass(r, reads, records / BENCH_WARMUP_PART); /* as sherd is */
-    uint64_t started = bench_now_ns();
+    uint64_t warmup = rate ? records / BENCH_WARMUP_PART : 0; /* as sherd has */
+    uint64_t started;
+    bool good;
 
-    if (!is_warm || !pass(r, reads, records))
+    good = pass(r, reads, warmup);
+    started = bench_now_ns();
+    if (!good || !pass(r, reads, records))
         return bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
     if (rate) *rate = (double)records * 1e9 / (double)(bench_now_ns() - started);
     return 0;

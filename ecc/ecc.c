@@ -194,14 +194,14 @@ static inline void load_plan(struct sherd_ecc *e, uint32_t sources, uint32_t wan
 int sherd_ecc_decode(struct sherd_ecc *e, size_t shard_size, const void *const shards[],
                      void *const out_data[])
 {
-    uint32_t sources, wanted = 0;
+    uint32_t sources, wanted = 0, data_slots = UINT32_MAX >> (32 - e->k);
     struct product p;
     int rc = choose(e, shards, SLOTS_MAX, &p, &sources);
 
     if (rc < 0) return rc;
     p.rows = 0;
     /* Data is chosen first: what is no source is lost. */
-    for (uint32_t lost = ~sources & UINT32_MAX >> (32 - e->k); lost != 0; lost &= lost - 1) {
+    for (uint32_t lost = ~sources & data_slots; lost != 0; lost &= lost - 1) {
         int i = __builtin_ctz(lost);
         if (out_data[i] == NULL) continue;
         wanted |= 1u << i;

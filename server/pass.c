@@ -21,7 +21,7 @@ enum {
 /* Start and end */
 
 /* Clients' requests wait behind each page of shards: with a cap, one is what may come in a
- * millisecond. */
+ * millisecond. Other passes have pages of keys alone. */
 static uint32_t page_bytes(enum sherd_pass_kind kind, const struct sherd_rate *rate)
 {
     uint64_t bytes = rate->bytes_per_second / 1000;
