@@ -2,9 +2,10 @@
 #include "coord/operation_parts.h"
 
 enum {
-    ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */
-    ROOM_BYTES = 1 << 20,  /* ... and as long again for so much of the value, which is sent anew */
-    LOCKED_WRITES_MAX = 3, /* a transaction is mostly gone before as many attempts */
+    ROOM_ATTEMPTS = 32,     /* a second or so: a cache makes room */
+    ROOM_BYTES = 1 << 20,   /* ... and as long again for so much of the value, which is sent anew */
+    LOCKED_WRITES_MAX = 3,  /* a transaction is mostly gone before as many attempts */
+    OVERTAKEN_SETS_MAX = 6, /* then it makes way: for a Finish, which needs two rounds in peace */
     PROPOSE_PATIENCE_US = 500 * MS,
 };
 
@@ -133,6 +134,12 @@ static void on_write_dead(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_PROMISING, sherd_op_backoff_us(t));
     } else if (w->stale) {
         sherd_op_refresh(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING, w->stale);
+    } else if (!update && w->reason == SHERD_REASON_BALLOT &&
+               op->overtaken_sets < OVERTAKEN_SETS_MAX) {
+        /* Of sets that meet the highest wins, so none has to give way. Not in this step: its ABORT
+         * may be among the effects, and is yet to be made from the writer. */
+        op->overtaken_sets++;
+        sherd_op_wait(t, SHERD_PHASE_WRITING, 0);
     } else {
         if (w->reason == SHERD_REASON_VERSION) op->must_finish = true;
         sherd_op_wait(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING,

@@ -17,8 +17,8 @@ static struct sherd_hlc hlc;
 static struct sherd_env env;
 static struct sherd_effects out;
 
-/* A get in a partition of k+2. Returns how long it waits after its first step. */
-static uint64_t begin(uint8_t k, bool lost)
+/* An operation in a partition of k+2. Returns how long it waits after its first step. */
+static uint64_t begin(uint8_t goal, uint8_t k, bool lost)
 {
     uint32_t all = sherd_slots_below(k + 2);
     struct sherd_map *map = (struct sherd_map *)(void *)memory;
@@ -33,7 +33,7 @@ static uint64_t begin(uint8_t k, bool lost)
     env = (struct sherd_env){
         .map = map, .clock = &hlc, .reachable = all, .hedge_us = 5000, .random = 123456789};
     op = (struct sherd_operation){
-        .goal = SHERD_GOAL_GET, .key = {"k", 1},
+        .goal = goal, .key = {"k", 1},
              .deadline_us = 5000000
     };
     sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_START}, &out);
@@ -47,7 +47,7 @@ static void who_meets_a_seal_waits_longer_each_time(void **state)
         .kind = SHERD_STALE, .reason = SHERD_REASON_SEALING, .epoch = EPOCH};
 
     (void)state;
-    begin(1, false);
+    begin(SHERD_GOAL_GET, 1, false);
     for (size_t i = 0; i < sizeof(about_us) / sizeof(about_us[0]); i++) {
         stale.id = op.round;
         for (uint8_t slot = 0; slot < 3; slot++) {
@@ -65,7 +65,7 @@ static void who_meets_a_seal_waits_longer_each_time(void **state)
 static void a_loss_is_not_believed_at_once(void **state)
 {
     (void)state;
-    assert_in_range(begin(1, true), 20000, 100000);
+    assert_in_range(begin(SHERD_GOAL_GET, 1, true), 20000, 100000);
 }
 
 static void hold(uint8_t slot, uint64_t clock, bool committed)
@@ -90,7 +90,7 @@ static uint64_t overtake(void)
 static void who_was_overtaken_asks_all_at_once_but_not_for_ever(void **state)
 {
     (void)state;
-    begin(4, false);
+    begin(SHERD_GOAL_GET, 4, false);
     for (unsigned i = 0; i < 4; i++) {
         assert_int_equal(overtake(), i < 3 ? 1 : 10000);
         env.now_us = op.due_us;
@@ -105,10 +105,57 @@ static void who_was_overtaken_asks_all_at_once_but_not_for_ever(void **state)
 static void a_sweep_that_was_overtaken_finishes(void **state)
 {
     (void)state;
-    begin(4, false);
+    begin(SHERD_GOAL_GET, 4, false);
     op.goal = SHERD_GOAL_FINISH;
     overtake();
     assert_int_equal(op.phase, SHERD_PHASE_PROMISING);
+}
+
+/* Four of six refuse its PREPARE. Returns how long it then waits, and lets that time pass. */
+static uint64_t refuse(enum sherd_reason reason)
+{
+    const struct sherd_answer nack = {
+        .kind = SHERD_NACK, .reason = (uint8_t)reason, .id = op.round};
+    uint64_t wait_us;
+
+    assert_int_equal(op.phase, SHERD_PHASE_WRITING);
+    for (uint8_t slot = 0; slot < 4; slot++) {
+        const struct sherd_event event = {
+            .kind = SHERD_EVENT_ANSWER, .slot = slot, .answer = &nack};
+        sherd_operation_step(&op, &env, &event, &out);
+    }
+    assert_int_equal(op.phase, SHERD_PHASE_WAITING);
+    wait_us = op.due_us - env.now_us;
+    env.now_us = op.due_us;
+    sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+    return wait_us;
+}
+
+static void a_set_that_was_overtaken_tries_again_at_once_but_not_for_ever(void **state)
+{
+    (void)state;
+    begin(SHERD_GOAL_SET, 4, false);
+    for (unsigned i = 0; i < 6; i++)
+        assert_int_equal(refuse(SHERD_REASON_BALLOT), 0);
+    assert_in_range(refuse(SHERD_REASON_BALLOT), 1, 1000);
+}
+
+static void a_set_that_meets_a_transaction_waits(void **state)
+{
+    (void)state;
+    begin(SHERD_GOAL_SET, 4, false);
+    assert_in_range(refuse(SHERD_REASON_LOCKED), 1, 1000);
+}
+
+/* Conditional writes that meet may all fail, again and again. */
+static void an_update_that_was_overtaken_waits(void **state)
+{
+    (void)state;
+    begin(SHERD_GOAL_UPDATE, 4, false);
+    for (uint8_t slot = 0; slot < 4; slot++)
+        hold(slot, 5, true);
+    sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_COMPUTED}, &out);
+    assert_in_range(refuse(SHERD_REASON_BALLOT), 1, 1000);
 }
 
 int main(void)
@@ -118,6 +165,9 @@ int main(void)
         cmocka_unit_test(a_loss_is_not_believed_at_once),
         cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
         cmocka_unit_test(a_sweep_that_was_overtaken_finishes),
+        cmocka_unit_test(a_set_that_was_overtaken_tries_again_at_once_but_not_for_ever),
+        cmocka_unit_test(a_set_that_meets_a_transaction_waits),
+        cmocka_unit_test(an_update_that_was_overtaken_waits),
     };
 
     return cmocka_run_group_tests_name("waits", tests, NULL, NULL);
