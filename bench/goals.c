@@ -84,6 +84,12 @@
     REBUILD("set " size, "update", SOME_LOAD, place, records, time),                               \
     REBUILD("set " size " with a quorum", "update", SOME_LOAD " --quorum", place, records, time)
 
+/* Whether it is only that the processors are busy. */
+#define LIGHT_REBUILD(what, kind)                                                                  \
+    {10, what " during a rebuild: p99 beside none, at 400 a second", "kinds." kind ".us.p99",      \
+     .ours = {BENCH_SIX, "run -w a --target 400 --duration 4s --at 0% start-empty:3", FEW_KEYS},   \
+     .beside = {BENCH_SIX, "run -w a --target 400 --duration 4s", FEW_KEYS}, CONTROL}
+
 #define SCALE(what, load)                                                                          \
     {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \
      .ours = {BENCH_SIX, "run -w " load " --clients 8", KIB_1},                                    \
@@ -175,6 +181,7 @@ const struct bench_goal bench_goals[] = {
      AT_LEAST(50000)},
 
     REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS, "4s"),
+    LIGHT_REBUILD("get 64 KiB", "read"), LIGHT_REBUILD("set 64 KiB", "update"),
     REBUILDS("1 KiB", BENCH_SIX_MORE, MANY_KEYS, "5s"),
 
     SCALE("a set", "write"), SCALE("a set with a quorum", "write --quorum"),
