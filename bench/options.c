@@ -241,10 +241,11 @@ static int take_words(const struct bench_command *command, int argc, char **argv
                       struct bench_options *out)
 {
     size_t words = (size_t)(argc - optind);
+    bool takes_folder = command->takes_folder && out->goal == 0; /* one goal is only printed */
 
-    if (command->takes_folder && words == 0 && !out->help)
+    if (takes_folder && words == 0 && !out->help)
         return bench_fail(BENCH_USAGE, "%s: and in which folder?", command->name);
-    if (command->takes_folder && words > 0) {
+    if (takes_folder && words > 0) {
         out->folder = argv[optind++];
         words--;
     }

@@ -18,6 +18,7 @@ struct suite {
     struct bench_lab *lab;
     json_t *goals, *runs;   /* what is kept: a line each */
     json_t *outputs[SIDES]; /* of the last goal: an array for each side, a run each */
+    double stolen;          /* meanwhile, a share of the processors' time */
     bool missed;
 };
 
@@ -95,9 +96,39 @@ static bool is_same(const struct bench_side *a, const struct bench_side *b)
     return a->place == b->place && !strcmp(a->words, b->words) && !strcmp(a->records, b->records);
 }
 
+/* Of all processors, since the machine was started; see /proc/stat in proc(5). */
+struct ticks {
+    uint64_t all, stolen;
+};
+
+static struct ticks read_ticks(void)
+{
+    enum { STEAL_COLUMN = 7 }; /* those after it are counted twice */
+    FILE *in = fopen("/proc/stat", "re");
+    struct ticks ticks = {0};
+    uint64_t count;
+
+    if (!in) return ticks;
+    for (unsigned i = 0; i <= STEAL_COLUMN && fscanf(in, "%*[cpu ]%" SCNu64, &count) == 1; i++) {
+        ticks.all += count;
+        if (i == STEAL_COLUMN) ticks.stolen = count;
+    }
+    fclose(in);
+    return ticks;
+}
+
+static double stolen_since(struct ticks then)
+{
+    struct ticks now = read_ticks();
+
+    return now.all > then.all ? (double)(now.stolen - then.stolen) / (double)(now.all - then.all)
+                              : 0;
+}
+
 /* `before`: the goal that was measured last, or NULL. */
 static int measure(struct suite *s, const struct bench_goal *g, const struct bench_goal *before)
 {
+    struct ticks began = read_ticks();
     int code;
 
     if (before && is_same(&g->ours, &before->ours) && is_same(&g->beside, &before->beside))
@@ -105,6 +136,7 @@ static int measure(struct suite *s, const struct bench_goal *g, const struct ben
     forget(s);
     stop_others(s, g->ours.place, g->beside.place);
     code = run_both(s, g);
+    s->stolen = stolen_since(began);
     if (code == 0) return 0;
     forget(s);
     stop_others(s, BENCH_ALONE, BENCH_ALONE); /* who knows what state they are in */
@@ -176,14 +208,14 @@ static void judge(struct suite *s, const struct bench_goal *g)
         snprintf(wanted, sizeof(wanted), "at %s %g", g->sense == BENCH_AT_LEAST ? "least" : "most",
                  g->limit);
     s->missed |= !spread.valid || strcmp(verdict, "missed") == 0;
-    printf("%2u  %-72s %9.4g  (%.4g to %.4g)  %s  %s\n", g->number, g->what, spread.median,
-           spread.least, spread.most, wanted, verdict);
+    printf("%2u  %-72s %9.4g  (%.4g to %.4g)  %.0f %% stolen  %s  %s\n", g->number, g->what,
+           spread.median, spread.least, spread.most, 100 * s->stolen, wanted, verdict);
     fflush(stdout);
-    json_array_append_new(s->goals,
-                          json_pack("{s:i,s:s,s:f,s:f,s:f,s:s,s:s,s:O,s:O}", "goal", (int)g->number,
-                                    "what", g->what, "median", spread.median, "least", spread.least,
-                                    "most", spread.most, "wanted", wanted, "verdict", verdict,
-                                    "ours", s->outputs[OURS], "beside", s->outputs[BESIDE]));
+    json_array_append_new(
+        s->goals, json_pack("{s:i,s:s,s:f,s:f,s:f,s:f,s:s,s:s,s:O,s:O}", "goal", (int)g->number,
+                            "what", g->what, "median", spread.median, "least", spread.least, "most",
+                            spread.most, "stolen", s->stolen, "wanted", wanted, "verdict", verdict,
+                            "ours", s->outputs[OURS], "beside", s->outputs[BESIDE]));
 }
 
 /* ---- What is only for the pictures ---- */
@@ -305,13 +337,19 @@ static int measure_all(struct suite *s)
     return code != 0 ? code : bench_page_write(o->folder);
 }
 
+/* Before half an hour is spent. */
+static int check_folder(const char *folder)
+{
+    if (mkdir(folder, 0777) < 0 && errno != EEXIST)
+        return bench_fail(BENCH_ENVIRONMENT, "%s: %s", folder, strerror(errno));
+    return bench_page_check();
+}
+
 static int run(const struct bench_options *o)
 {
     struct suite s = {.options = o, .goals = json_array(), .runs = json_array()};
-    int code = bench_page_check();
+    int code = o->folder ? check_folder(o->folder) : 0;
 
-    if (code == 0 && mkdir(o->folder, 0777) < 0 && errno != EEXIST)
-        code = bench_fail(BENCH_ENVIRONMENT, "%s: %s", o->folder, strerror(errno));
     if (code == 0) code = bench_lab_open(o->folder, &s.lab);
     if (code == 0) code = measure_all(&s);
     bench_lab_close(s.lab);
@@ -326,14 +364,13 @@ const struct bench_command bench_suite = {
     .name = "suite",
     .summary = "all goals, in clusters of its own: a table, and a report with pictures",
     .help =
-        "Takes half an hour, in which nothing else should run. DIR gets goals.json, with all "
-        "that was\n"
-        "measured, runs.json for the pictures, and what 'sherd-bench report' makes of them; "
-        "nothing\n"
-        "with --goal, which only prints its lines of the table. Exit code 1: a goal was missed.\n"
-        "conf/install-deps.sh --compare installs what it needs.\n\n"
+        "Takes half an hour, in which nothing else should run. DIR gets goals.json, with all\n"
+        "that was measured, runs.json for the pictures, and what 'sherd-bench report' makes of\n"
+        "them. With --goal there is no DIR: its lines of the table are only printed.\n"
+        "'stolen' is the share of the processors' time that a hypervisor gave to others.\n"
+        "Exit code 1: a goal was missed. conf/install-deps.sh --compare installs what it needs.\n\n"
         "  sherd-bench suite bench/results\n"
-        "  sherd-bench suite --goal 3 --runs 9 /tmp\n",
+        "  sherd-bench suite --goal 3 --runs 9\n",
     .options = BENCH_TAKES(RUNS) | BENCH_TAKES(GOAL),
     .takes_folder = true,
     .run = run,
