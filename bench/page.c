@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "bench/bench.h"
+#include "bench/progress.h"
 
 enum { POINTS_MIN = 3, TITLE_SIZE = 96 };
 
@@ -41,22 +42,57 @@ static const char *text_at(const json_t *line, const char *name)
 
 /* ---- What there is ---- */
 
-/* All lines of *.json in the current folder: an array. */
-static json_t *read_all(void)
+/* Both readers return 0, or an exit code. */
+static int read_lines(const char *name, FILE *in, json_t *all)
 {
-    json_t *lines = json_array(), *line;
-    glob_t files = {0};
+    for (size_t count = 1; fscanf(in, " ") != EOF && !feof(in); count++) {
+        json_error_t error;
 
-    glob("*.json", 0, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc; i++) {
-        FILE *in = fopen(files.gl_pathv[i], "re");
-        if (!in) continue;
-        while ((line = json_loadf(in, JSON_DISABLE_EOF_CHECK, NULL)) != NULL)
-            json_array_append_new(lines, line);
-        fclose(in);
+        if (json_array_append_new(all, json_loadf(in, JSON_DISABLE_EOF_CHECK, &error)) != 0)
+            return bench_fail(BENCH_USAGE, "%s, result %zu: %s", name, count, error.text);
+    }
+    return 0;
+}
+
+/* gnuplot reads them itself, and would complain in its own terms. */
+static int read_seconds(const char *name, FILE *in, json_t *all)
+{
+    char line[256];
+    size_t number = 1;
+
+    (void)all;
+    if (!fgets(line, sizeof(line), in) || strcmp(line, BENCH_PROGRESS_HEAD) != 0)
+        return bench_fail(BENCH_USAGE, "%s was not written by --csv", name);
+    while (fgets(line, sizeof(line), in)) {
+        int end = 0;
+
+        number++;
+        sscanf(line, "%*f,%*f,%*f,%*f,%*f,%*f,%*f %n", &end);
+        if (end == 0 || line[end] != '\0')
+            return bench_fail(BENCH_USAGE, "%s:%zu: seven numbers are expected", name, number);
+    }
+    return number > 1 ? 0 : bench_fail(BENCH_USAGE, "%s has not a single second", name);
+}
+
+/* Of the current folder. */
+static int read_files(const char *pattern, int (*reader)(const char *, FILE *, json_t *),
+                      json_t *all)
+{
+    glob_t files = {0};
+    int code = 0;
+
+    glob(pattern, 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc && code == 0; i++) {
+        const char *name = files.gl_pathv[i];
+        FILE *in = fopen(name, "re");
+
+        if (in) code = reader(name, in, all);
+        if (!in || (code == 0 && ferror(in)))
+            code = bench_fail(BENCH_ENVIRONMENT, "%s: %s", name, strerror(errno));
+        if (in) fclose(in);
     }
     globfree(&files);
-    return lines;
+    return code;
 }
 
 static void name_line(const struct picture *p, const json_t *line, char out[TITLE_SIZE])
@@ -213,14 +249,16 @@ static void write_goals(FILE *page, json_t *all)
 
         if (!json_object_get(one, "goal")) continue;
         if (!begun)
-            fputs("A control is no goal: it shows what the distance to one is made of.\n\n"
-                  "| # | what | median | from | to | wanted | |\n"
-                  "| -: | ---- | -----: | ---: | -: | ------ | - |\n",
+            fputs("A control is no goal: it shows what the distance to one is made of.\n"
+                  "Stolen is the processors' time that a hypervisor gave to others meanwhile.\n\n"
+                  "| # | what | median | from | to | stolen | wanted | |\n"
+                  "| -: | ---- | -----: | ---: | -: | -----: | ------ | - |\n",
                   page);
         begun = true;
-        fprintf(page, "| %.0f | %s | %.3g | %.3g | %.3g | %s | %s%s%s |\n", number_at(one, "goal"),
-                text_at(one, "what"), number_at(one, "median"), number_at(one, "least"),
-                number_at(one, "most"), text_at(one, "wanted"), bold, verdict, bold);
+        fprintf(page, "| %.0f | %s | %.3g | %.3g | %.3g | %.0f %% | %s | %s%s%s |\n",
+                number_at(one, "goal"), text_at(one, "what"), number_at(one, "median"),
+                number_at(one, "least"), number_at(one, "most"), 100 * number_at(one, "stolen"),
+                text_at(one, "wanted"), bold, verdict, bold);
     }
     fputc('\n', page);
 }
@@ -302,10 +340,8 @@ static void write_runs(FILE *page, json_t *all)
     }
 }
 
-static void write_page(FILE *page, FILE *plot)
+static void write_page(FILE *page, FILE *plot, json_t *all)
 {
-    json_t *all = read_all();
-
     fputs("# What was measured\n\n", page);
     describe_machine(page);
     write_goals(page, all);
@@ -320,7 +356,6 @@ static void write_page(FILE *page, FILE *plot)
     }
     show_seconds(page, plot);
     write_runs(page, all);
-    json_decref(all);
 }
 
 int bench_page_check(void)
@@ -330,22 +365,36 @@ int bench_page_check(void)
                       "there is no gnuplot: conf/install-deps.sh --compare installs it");
 }
 
-int bench_page_write(const char *folder)
+/* Into the current folder, which has this name. */
+static int write_files(const char *folder, json_t *all)
 {
     FILE *page, *plot;
     bool good;
 
     if (bench_page_check() != 0) return BENCH_ENVIRONMENT;
-    if (chdir(folder) < 0) return bench_fail(BENCH_ENVIRONMENT, "%s: %s", folder, strerror(errno));
     page = fopen("report.md", "we");
     if (!page) return bench_fail(BENCH_ENVIRONMENT, "%s/report.md: %s", folder, strerror(errno));
     plot = popen("gnuplot", "we");
-    if (plot) write_page(page, plot);
+    if (plot) write_page(page, plot, all);
     good = fclose(page) == 0;
     if (!plot || pclose(plot) != 0) return bench_fail(BENCH_ENVIRONMENT, "gnuplot failed");
     if (!good) return bench_fail(BENCH_ENVIRONMENT, "%s/report.md cannot be written", folder);
     printf("%s/report.md is written\n", folder);
     return 0;
+}
+
+int bench_page_write(const char *folder)
+{
+    json_t *all;
+    int code;
+
+    if (chdir(folder) < 0) return bench_fail(BENCH_ENVIRONMENT, "%s: %s", folder, strerror(errno));
+    all = json_array();
+    code = read_files("*.json", read_lines, all);
+    if (code == 0) code = read_files("*.csv", read_seconds, all);
+    if (code == 0) code = write_files(folder, all);
+    json_decref(all);
+    return code;
 }
 
 static int run(const struct bench_options *o) { return bench_page_write(o->folder); }

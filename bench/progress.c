@@ -87,7 +87,7 @@ int bench_progress_open(struct bench_progress *p, const struct bench_options *o,
     p->csv = fopen(p->path, "we");
     if (!p->csv) return bench_fail(BENCH_ENVIRONMENT, "%s: %s", p->path, strerror(errno));
     setlinebuf(p->csv); /* somebody may follow it */
-    fputs("run,seconds,ops_s,p50_us,p99_us,max_us,failed\n", p->csv);
+    fputs(BENCH_PROGRESS_HEAD, p->csv);
     return 0;
 }
 

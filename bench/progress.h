@@ -9,6 +9,8 @@
 #include "bench/node.h"
 #include "bench/workers.h"
 
+#define BENCH_PROGRESS_HEAD "run,seconds,ops_s,p50_us,p99_us,max_us,failed\n" /* of the file */
+
 struct bench_progress {
     struct sherd_client *client; /* to ask the nodes */
     unsigned nodes;

@@ -245,6 +245,7 @@ sherd_add_script(cluster cli CALM TIMEOUT 400) # two minutes, where nothing else
 sherd_add_script(cluster ns CALM TIMEOUT 180)
 sherd_add_script(cluster cache WAITS TIMEOUT 400)
 sherd_add_script(cluster bench CALM TIMEOUT 400)
+sherd_add_script(cluster report)
 
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on
 # disk; chaos_long.sh has an hour.
