@@ -112,22 +112,13 @@ static struct sherd_run **bucket_of(struct sherd_engine *e, const struct sherd_r
     return &e->leaders[run->op.key_hash % SHERD_BUCKETS];
 }
 
-/* Who is writing the run's key; NULL: nobody. */
-static struct sherd_run *leader_of(struct sherd_engine *e, const struct sherd_run *run)
-{
-    struct sherd_run *leader = *bucket_of(e, run);
-
-    while (leader && !same_key(leader, run))
-        leader = leader->next_leader;
-    return leader;
-}
-
 /* Whether the run may start now; else it waits behind the leader of its key. */
 static bool lead(struct sherd_engine *e, struct sherd_run *run)
 {
-    struct sherd_run **bucket = bucket_of(e, run), *leader = leader_of(e, run);
+    struct sherd_run **bucket = bucket_of(e, run);
 
-    if (leader) {
+    for (struct sherd_run *leader = *bucket; leader; leader = leader->next_leader) {
+        if (!same_key(leader, run)) continue;
         if (leader->last_follower)
             leader->last_follower->next_follower = run;
         else
@@ -150,8 +141,10 @@ static void start(struct sherd_engine *e, struct sherd_run *run)
 
 static void leave_queue(struct sherd_engine *e, struct sherd_run *run)
 {
-    struct sherd_run *leader = leader_of(e, run), *before = NULL;
+    struct sherd_run *leader = *bucket_of(e, run), *before = NULL;
 
+    while (!same_key(leader, run))
+        leader = leader->next_leader;
     for (struct sherd_run *at = leader->first_follower; at != run; at = at->next_follower)
         before = at;
     if (before)
@@ -390,7 +383,6 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
     op->key_hash = sherd_hash_key(op->key.data, op->key.size);
     sherd_prefetch(sherd_map_find(e->map->map, op->key, op->key_hash),
                    offsetof(struct sherd_partition, open));
-    op->is_written = op->goal == SHERD_GOAL_GET && leader_of(e, run) != NULL;
     op->deadline_us = deadline_of(user);
     op->due_us = op->deadline_us;
     if (op->goal == SHERD_GOAL_SET) op->meta = meta_of(e, run);

@@ -94,7 +94,6 @@ struct sherd_operation {
     uint8_t goal;
     bool want_value; /* UPDATE: the current bytes are needed to compute the new ones */
     bool ask_all;    /* LOOK: hear every holder that answers (explain) */
-    bool is_written; /* GET: the owner is writing the key, and r answers will leave that in doubt */
     bool ack_quorum; /* answer at q ACKs, not when every reachable voter has answered */
     uint64_t tag;    /* request ids are tag | round; the low 16 bits of it are 0, the rest is not */
     struct sherd_bytes key; /* borrowed until DONE */

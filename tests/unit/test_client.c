@@ -535,45 +535,6 @@ static void test_sets_that_wait_are_coalesced(void **state)
     check_value(f, "k", TEXT("678"));
 }
 
-static int requests_taken(const struct fixture *f)
-{
-    int sum = 0;
-
-    for (unsigned i = 0; i < f->cluster->n; i++)
-        sum += atomic_load(&f->cluster->requests[i]);
-    return sum;
-}
-
-/* A set of "k" and a get begin together. Nobody polls meanwhile, so nothing follows their first
- * requests. */
-static void check_first_round(struct fixture *f, struct sherd_bytes key, int requests)
-{
-    struct sherd_op set_op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v")};
-    struct sherd_op get_op = {.kind = SHERD_OP_GET, .key = key};
-    int before;
-
-    assert_int_equal(set(f, "other", TEXT("v")), SHERD_OK);
-    usleep(100000); /* for its COMMITs */
-    before = requests_taken(f);
-    assert_int_equal(sherd_submit(f->client, &set_op), 0);
-    assert_int_equal(sherd_submit(f->client, &get_op), 0);
-    assert_int_equal(sherd_poll(f->client, 0), 0);
-    for (int ms = 0; ms < 5000 && requests_taken(f) < before + requests; ms++)
-        usleep(1000);
-    usleep(20000); /* for any that are too many */
-    assert_int_equal(requests_taken(f) - before, requests);
-    while (sherd_poll(f->client, -1) > 0)
-        continue;
-    assert_int_equal(get_op.outcome, SHERD_OK);
-    sherd_value_fini(&get_op.result);
-}
-
-static void test_who_writes_a_key_reads_it_from_all(void **state)
-{
-    check_first_round(*state, TEXT("other"), 6 + 4);
-    check_first_round(*state, TEXT("k"), 6 + 6);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -595,7 +556,6 @@ int main(void)
         ON_CLUSTER(test_refused_again_and_again),
         ON_CLUSTER(test_no_waiting_in_done),
         ON_CLUSTER(test_sets_that_wait_are_coalesced),
-        ON_CLUSTER(test_who_writes_a_key_reads_it_from_all),
         ON_CLUSTER(test_closed_among_signals),
         cmocka_unit_test(test_version_text),
     };
