@@ -2,10 +2,11 @@
 #include "coord/operation_parts.h"
 
 enum {
-    ROOM_ATTEMPTS = 32,     /* a second or so: a cache makes room */
-    ROOM_BYTES = 1 << 20,   /* ... and as long again for so much of the value, which is sent anew */
-    LOCKED_WRITES_MAX = 3,  /* a transaction is mostly gone before as many attempts */
-    OVERTAKEN_SETS_MAX = 6, /* then it makes way: for a Finish, which needs two rounds in peace */
+    ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */
+    ROOM_BYTES = 1 << 20,  /* ... and as long again for so much of the value, which is sent anew */
+    LOCKED_WRITES_MAX = 3, /* a transaction is mostly gone before as many attempts */
+    QUICK_RETRIES_MAX = 6,
+    QUICK_BYTES_MAX = 64 << 10, /* more is too much to be sent so often without a pause */
     PROPOSE_PATIENCE_US = 500 * MS,
 };
 
@@ -111,6 +112,14 @@ static bool may_wait_for_room(const struct sherd_turn *t)
            t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
 }
 
+/* Of sets that meet, the highest is complete whatever the others do: to back off would only hold up
+ * the owner's later sets of the key. Conditional writes that meet may all fail. */
+static bool may_retry_quickly(const struct sherd_operation *op)
+{
+    return op->goal == SHERD_GOAL_SET && op->writer.reason == SHERD_REASON_BALLOT &&
+           op->meta.size <= QUICK_BYTES_MAX && op->quick_retries < QUICK_RETRIES_MAX;
+}
+
 static void on_write_dead(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -134,11 +143,10 @@ static void on_write_dead(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_PROMISING, sherd_op_backoff_us(t));
     } else if (w->stale) {
         sherd_op_refresh(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING, w->stale);
-    } else if (!update && w->reason == SHERD_REASON_BALLOT &&
-               op->overtaken_sets < OVERTAKEN_SETS_MAX) {
-        /* Of sets that meet the highest wins, so none has to give way. Not in this step: its ABORT
-         * may be among the effects, and is yet to be made from the writer. */
-        op->overtaken_sets++;
+    } else if (may_retry_quickly(op)) {
+        /* 0, not 1: it is to leave with what its owner sends next. Yet in a step of its own, as an
+         * ABORT among the effects of this one is still to be made from the writer. */
+        op->quick_retries++;
         sherd_op_wait(t, SHERD_PHASE_WRITING, 0);
     } else {
         if (w->reason == SHERD_REASON_VERSION) op->must_finish = true;

@@ -247,6 +247,7 @@ static void attempts_are_counted_to_the_end(void **state)
 {
     (void)state;
     script_begin(SHERD_GOAL_SET, 7);
+    script.op.meta.size = 1 << 20; /* so large a value backs off from the first refusal on */
     script_happen("!");
     for (unsigned i = 1; i <= 300; i++) {
         script.at = script.trace;

@@ -140,6 +140,14 @@ static void a_set_that_was_overtaken_tries_again_at_once_but_not_for_ever(void *
     assert_in_range(refuse(SHERD_REASON_BALLOT), 1, 1000);
 }
 
+static void a_large_set_that_was_overtaken_waits(void **state)
+{
+    (void)state;
+    begin(SHERD_GOAL_SET, 4, false);
+    op.meta.size = 1 << 20;
+    assert_in_range(refuse(SHERD_REASON_BALLOT), 1, 1000);
+}
+
 static void a_set_that_meets_a_transaction_waits(void **state)
 {
     (void)state;
@@ -166,6 +174,7 @@ int main(void)
         cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
         cmocka_unit_test(a_sweep_that_was_overtaken_finishes),
         cmocka_unit_test(a_set_that_was_overtaken_tries_again_at_once_but_not_for_ever),
+        cmocka_unit_test(a_large_set_that_was_overtaken_waits),
         cmocka_unit_test(a_set_that_meets_a_transaction_waits),
         cmocka_unit_test(an_update_that_was_overtaken_waits),
     };
