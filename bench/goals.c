@@ -74,21 +74,20 @@
      .once = true}
 
 /* `time`: about as long as the rebuild takes, with the scan after it. */
-#define REBUILD(what, kind, load, place, records, time)                                            \
+#define REBUILD(what, kind, load, place, records, time, sense)                                     \
     {10, what " during a rebuild: p99 beside none", "kinds." kind ".us.p99",                       \
      .ours = {place, load " --duration " time " --at 0% start-empty:3", records},                  \
-     .beside = {place, load " --duration " time, records}, AT_MOST(1.5)}
+     .beside = {place, load " --duration " time, records}, sense}
 
 #define REBUILDS(size, place, records, time)                                                       \
-    REBUILD("get " size, "read", SOME_LOAD, place, records, time),                                 \
-    REBUILD("set " size, "update", SOME_LOAD, place, records, time),                               \
-    REBUILD("set " size " with a quorum", "update", SOME_LOAD " --quorum", place, records, time)
+    REBUILD("get " size, "read", SOME_LOAD, place, records, time, AT_MOST(1.5)),                   \
+    REBUILD("set " size, "update", SOME_LOAD, place, records, time, AT_MOST(1.5)),                 \
+    REBUILD("set " size " with a quorum", "update", SOME_LOAD " --quorum", place, records, time,   \
+            AT_MOST(1.5))
 
 /* Whether it is only that the processors are busy. */
 #define LIGHT_REBUILD(what, kind)                                                                  \
-    {10, what " during a rebuild: p99 beside none, at 400 a second", "kinds." kind ".us.p99",      \
-     .ours = {BENCH_SIX, "run -w a --target 400 --duration 4s --at 0% start-empty:3", FEW_KEYS},   \
-     .beside = {BENCH_SIX, "run -w a --target 400 --duration 4s", FEW_KEYS}, CONTROL}
+    REBUILD(what " at 400 a second", kind, "run -w a --target 400", BENCH_SIX, FEW_KEYS, "4s", CONTROL)
 
 #define SCALE(what, load)                                                                          \
     {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \

@@ -42,28 +42,33 @@ static const char *text_at(const json_t *line, const char *name)
 
 /* ---- What there is ---- */
 
+/* What a folder has. */
+struct input {
+    json_t *lines;  /* of all *.json */
+    json_t *series; /* names of the *.csv that have something to draw */
+};
+
 /* Both readers return 0, or an exit code. */
-static int read_lines(const char *name, FILE *in, json_t *all)
+static int read_lines(const char *name, FILE *file, struct input *in)
 {
-    for (size_t count = 1; fscanf(in, " ") != EOF && !feof(in); count++) {
+    for (size_t count = 1; fscanf(file, " ") != EOF && !feof(file); count++) {
         json_error_t error;
 
-        if (json_array_append_new(all, json_loadf(in, JSON_DISABLE_EOF_CHECK, &error)) != 0)
+        if (json_array_append_new(in->lines, json_loadf(file, JSON_DISABLE_EOF_CHECK, &error)) != 0)
             return bench_fail(BENCH_USAGE, "%s, result %zu: %s", name, count, error.text);
     }
     return 0;
 }
 
-/* gnuplot reads them itself, and would complain in its own terms. */
-static int read_seconds(const char *name, FILE *in, json_t *all)
+/* gnuplot reads the numbers again, but would complain in its own terms. */
+static int read_series(const char *name, FILE *file, struct input *in)
 {
     char line[256];
     size_t number = 1;
 
-    (void)all;
-    if (!fgets(line, sizeof(line), in) || strcmp(line, BENCH_PROGRESS_HEAD) != 0)
+    if (!fgets(line, sizeof(line), file) || strcmp(line, BENCH_PROGRESS_HEAD) != 0)
         return bench_fail(BENCH_USAGE, "%s was not written by --csv", name);
-    while (fgets(line, sizeof(line), in)) {
+    while (fgets(line, sizeof(line), file)) {
         int end = 0;
 
         number++;
@@ -71,26 +76,39 @@ static int read_seconds(const char *name, FILE *in, json_t *all)
         if (end == 0 || line[end] != '\0')
             return bench_fail(BENCH_USAGE, "%s:%zu: seven numbers are expected", name, number);
     }
-    return number > 1 ? 0 : bench_fail(BENCH_USAGE, "%s has not a single second", name);
+    if (number > 1) json_array_append_new(in->series, json_string_nocheck(name));
+    return 0;
 }
 
-/* Of the current folder. */
-static int read_files(const char *pattern, int (*reader)(const char *, FILE *, json_t *),
-                      json_t *all)
+static int read_file(const char *name, struct input *in)
+{
+    bool is_json = strcmp(strrchr(name, '.'), ".json") == 0;
+    FILE *file = fopen(name, "re");
+    int code;
+
+    if (!file) return bench_fail(BENCH_ENVIRONMENT, "%s: %s", name, strerror(errno));
+    code = is_json ? read_lines(name, file, in) : read_series(name, file, in);
+    fclose(file);
+    return code;
+}
+
+static void input_fini(struct input *in)
+{
+    json_decref(in->lines);
+    json_decref(in->series);
+}
+
+/* Of the current folder. *in is to be ended in any case. */
+static int read_input(struct input *in)
 {
     glob_t files = {0};
     int code = 0;
 
-    glob(pattern, 0, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc && code == 0; i++) {
-        const char *name = files.gl_pathv[i];
-        FILE *in = fopen(name, "re");
-
-        if (in) code = reader(name, in, all);
-        if (!in || (code == 0 && ferror(in)))
-            code = bench_fail(BENCH_ENVIRONMENT, "%s: %s", name, strerror(errno));
-        if (in) fclose(in);
-    }
+    *in = (struct input){json_array(), json_array()};
+    glob("*.{json,csv}", GLOB_BRACE | GLOB_MARK, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc && code == 0; i++)
+        if (!strchr(files.gl_pathv[i], '/'))
+            code = read_file(files.gl_pathv[i], in); /* no folder */
     globfree(&files);
     return code;
 }
@@ -246,8 +264,11 @@ static void write_goals(FILE *page, json_t *all)
     {
         const char *verdict = text_at(one, "verdict");
         const char *bold = !strcmp(verdict, "missed") || !strcmp(verdict, "failed") ? "**" : "";
+        char stolen[16] = "";
 
         if (!json_object_get(one, "goal")) continue;
+        if (json_object_get(one, "stolen"))
+            snprintf(stolen, sizeof(stolen), "%.0f %%", 100 * number_at(one, "stolen"));
         if (!begun)
             fputs("A control is no goal: it shows what the distance to one is made of.\n"
                   "Stolen is the processors' time that a hypervisor gave to others meanwhile.\n\n"
@@ -255,10 +276,10 @@ static void write_goals(FILE *page, json_t *all)
                   "| -: | ---- | -----: | ---: | -: | -----: | ------ | - |\n",
                   page);
         begun = true;
-        fprintf(page, "| %.0f | %s | %.3g | %.3g | %.3g | %.0f %% | %s | %s%s%s |\n",
+        fprintf(page, "| %.0f | %s | %.3g | %.3g | %.3g | %s | %s | %s%s%s |\n",
                 number_at(one, "goal"), text_at(one, "what"), number_at(one, "median"),
-                number_at(one, "least"), number_at(one, "most"), 100 * number_at(one, "stolen"),
-                text_at(one, "wanted"), bold, verdict, bold);
+                number_at(one, "least"), number_at(one, "most"), stolen, text_at(one, "wanted"),
+                bold, verdict, bold);
     }
     fputc('\n', page);
 }
@@ -285,19 +306,20 @@ static void show_latencies(FILE *page, FILE *plot, json_t *lines)
     }
 }
 
-static void show_seconds(FILE *page, FILE *plot)
+static void show_seconds(FILE *page, FILE *plot, json_t *series)
 {
-    glob_t files = {0};
     char name[64];
+    json_t *one;
+    size_t i;
 
-    glob("*.csv", 0, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc; i++) {
-        snprintf(name, sizeof(name), "%.*s",
-                 (int)(strrchr(files.gl_pathv[i], '.') - files.gl_pathv[i]), files.gl_pathv[i]);
-        draw_seconds(plot, name, files.gl_pathv[i]);
+    json_array_foreach(series, i, one)
+    {
+        const char *file = json_string_value(one);
+
+        snprintf(name, sizeof(name), "%.*s", (int)(strrchr(file, '.') - file), file);
+        draw_seconds(plot, name, file);
         show(page, name, name);
     }
-    globfree(&files);
 }
 
 static void describe_machine(FILE *page)
@@ -340,8 +362,10 @@ static void write_runs(FILE *page, json_t *all)
     }
 }
 
-static void write_page(FILE *page, FILE *plot, json_t *all)
+static void write_page(FILE *page, FILE *plot, const struct input *in)
 {
+    json_t *all = in->lines;
+
     fputs("# What was measured\n\n", page);
     describe_machine(page);
     write_goals(page, all);
@@ -354,7 +378,7 @@ static void write_page(FILE *page, FILE *plot, json_t *all)
         if (i == 0) show_latencies(page, plot, lines);
         json_decref(lines);
     }
-    show_seconds(page, plot);
+    show_seconds(page, plot, in->series);
     write_runs(page, all);
 }
 
@@ -366,7 +390,7 @@ int bench_page_check(void)
 }
 
 /* Into the current folder, which has this name. */
-static int write_files(const char *folder, json_t *all)
+static int write_files(const char *folder, const struct input *in)
 {
     FILE *page, *plot;
     bool good;
@@ -375,7 +399,7 @@ static int write_files(const char *folder, json_t *all)
     page = fopen("report.md", "we");
     if (!page) return bench_fail(BENCH_ENVIRONMENT, "%s/report.md: %s", folder, strerror(errno));
     plot = popen("gnuplot", "we");
-    if (plot) write_page(page, plot, all);
+    if (plot) write_page(page, plot, in);
     good = fclose(page) == 0;
     if (!plot || pclose(plot) != 0) return bench_fail(BENCH_ENVIRONMENT, "gnuplot failed");
     if (!good) return bench_fail(BENCH_ENVIRONMENT, "%s/report.md cannot be written", folder);
@@ -385,15 +409,13 @@ static int write_files(const char *folder, json_t *all)
 
 int bench_page_write(const char *folder)
 {
-    json_t *all;
+    struct input in;
     int code;
 
     if (chdir(folder) < 0) return bench_fail(BENCH_ENVIRONMENT, "%s: %s", folder, strerror(errno));
-    all = json_array();
-    code = read_files("*.json", read_lines, all);
-    if (code == 0) code = read_files("*.csv", read_seconds, all);
-    if (code == 0) code = write_files(folder, all);
-    json_decref(all);
+    code = read_input(&in);
+    if (code == 0) code = write_files(folder, &in);
+    input_fini(&in);
     return code;
 }
 

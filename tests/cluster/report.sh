@@ -7,8 +7,9 @@ set -u
 bench() { "$SHERD_BUILD/bench/sherd-bench" "$@"; }
 
 # How fast it is does not matter here: the exit code must agree with the table.
-bench suite --goal 1 --runs 1 >"$out"
+bench suite --goal 1 --runs 1 >"$out" 2>"$err"
 code=$?
+[ ! -s "$err" ] || fail "goal 1: $(cat "$err")"
 [ "$(grep -cE '% stolen  at least 0.9  (met|missed)$' "$out")" = 18 ] || fail "goal 1: $(cat "$out")"
 [ "$code" = "$(grep -c -m 1 'missed$' "$out")" ] || fail "exit code $code after: $(cat "$out")"
 expect 2 bench suite; says "and in which folder?"
@@ -25,10 +26,13 @@ head=run,seconds,ops_s,p50_us,p99_us,max_us,failed
 printf '%s\n' $head 1,1.0,4994,532,2294,5063,0 >"$results/b.csv"
 printf '%s\n' '{"goal":7,"what":"get","median":1.5,"least":1,"most":2,"stolen":0.25,"wanted":"at most 1.3","verdict":"missed"}' \
     '' >"$results/goals.json"
+echo $head >"$results/short.csv" # of a run that took a moment
+mkdir "$results/folder.csv"
 expect 0 bench report "$results"
 row='| 7 | get | 1.5 | 1 | 2 | 25 % | at most 1.3 | **missed** |'
 grep -qxF "$row" "$results/report.md" || fail "the page: $(cat "$results/report.md")"
 grep -qF "plot 'b.csv'" "$results/drawn" || fail "the seconds are not drawn"
+! grep -F short "$results/drawn" || fail "no seconds are drawn"
 
 # A file that is damaged is named, and the page stays.
 refuse() { # FILE COMPLAINT LINE...
@@ -41,5 +45,4 @@ refuse() { # FILE COMPLAINT LINE...
 }
 refuse cut.json "cut.json, result 2:" '{"goal":1}' '{"goal":2,"wha'
 refuse other.csv "other.csv was not written by --csv" a,b 1,2
-refuse empty.csv "empty.csv has not a single second" $head
 refuse cut.csv "cut.csv:3: seven numbers" $head 1,1,1,1,1,1,1 1,2,3
