@@ -88,6 +88,7 @@ static int read_file(const char *name, struct input *in)
 
     if (!file) return bench_fail(BENCH_ENVIRONMENT, "%s: %s", name, strerror(errno));
     code = is_json ? read_lines(name, file, in) : read_series(name, file, in);
+    if (code == 0 && ferror(file)) code = bench_fail(BENCH_ENVIRONMENT, "%s cannot be read", name);
     fclose(file);
     return code;
 }
@@ -107,8 +108,8 @@ static int read_input(struct input *in)
     *in = (struct input){json_array(), json_array()};
     glob("*.{json,csv}", GLOB_BRACE | GLOB_MARK, NULL, &files);
     for (size_t i = 0; i < files.gl_pathc && code == 0; i++)
-        if (!strchr(files.gl_pathv[i], '/'))
-            code = read_file(files.gl_pathv[i], in); /* no folder */
+        if (!strchr(files.gl_pathv[i], '/')) /* GLOB_MARK ends the names of folders so */
+            code = read_file(files.gl_pathv[i], in);
     globfree(&files);
     return code;
 }
