@@ -112,7 +112,7 @@ static bool may_wait_for_room(const struct sherd_turn *t)
            t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
 }
 
-/* Of sets that meet, the highest is complete whatever the others do: to back off would only hold up
+/* Of sets that meet, the highest so far is refused by no other: to back off would mostly hold up
  * the owner's later sets of the key. Conditional writes that meet may all fail. */
 static bool may_retry_quickly(const struct sherd_operation *op)
 {
