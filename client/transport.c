@@ -162,6 +162,7 @@ void sherd_batch_clear(struct sherd_batch *b)
     b->frame_count = 0;
     b->frame_bytes = 0;
     b->count = 0;
+    b->reads = 0;
     b->lists_shards = false;
     b->buffer.size = b->buffer.data ? SHERD_ENVELOPE_BYTES : 0;
     if (b->buffer.capacity > BYTES_KEPT) {
@@ -195,7 +196,8 @@ size_t sherd_batch_bytes(const struct sherd_batch *b) { return b->buffer.size + 
 bool sherd_batch_is_full(const struct sherd_batch *b)
 {
     return b->count >= SHERD_BATCH_RECORDS_MAX || b->buffer.size >= SHERD_BATCH_BYTES_MAX ||
-           b->frame_bytes >= SHERD_BATCH_FRAME_BYTES_MAX || b->lists_shards;
+           b->frame_bytes >= SHERD_BATCH_FRAME_BYTES_MAX || b->reads >= SHERD_BATCH_READS_MAX ||
+           b->lists_shards;
 }
 
 static int reserve(struct sherd_batch *b, size_t more)
@@ -250,6 +252,7 @@ int sherd_batch_add(struct sherd_batch *b, const struct sherd_request *r, zmq_ms
     rc = sherd_wire_put_request(&b->buffer, r);
     SHERD_ASSERT(rc == 0); /* there is room for exactly this */
     b->count++;
+    if (r->flags & SHERD_WITH_SHARD) b->reads++;
     if (r->kind == SHERD_LIST && (r->flags & SHERD_WITH_SHARD)) b->lists_shards = true;
     return 0;
 }

@@ -11,6 +11,7 @@ enum {
     SHERD_INCOMING_FRAMES_MAX = 4096,      /* of one message; a longer one is thrown away */
     SHERD_BATCH_BYTES_MAX = 256 << 10,     /* of frame 0: beyond it a batch is full */
     SHERD_BATCH_RECORDS_MAX = 512,         /* an answer may have several frames for each */
+    SHERD_BATCH_READS_MAX = 256,           /* their shards take half of SHERD_ANSWERS_BYTES_MAX */
     SHERD_BATCH_FRAME_BYTES_MAX = 1 << 20, /* nodes count what waits for them in messages */
 };
 
@@ -40,6 +41,7 @@ int sherd_monitor_receive(void *monitor, uint16_t *event);
 struct sherd_batch {
     struct sherd_writer_buffer buffer; /* begins with room for the envelope */
     uint32_t count;
+    uint32_t reads;    /* requests that ask for shards */
     bool lists_shards; /* one page is enough for an answer: nodes drop those beyond 8 MiB */
     zmq_msg_t *frames;
     size_t frame_count, frame_capacity;
@@ -50,7 +52,7 @@ struct sherd_batch {
  * `frame` is NULL. 0 or -ENOMEM: then nothing was added, and the frame is still the caller's. */
 int sherd_batch_add(struct sherd_batch *b, const struct sherd_request *r, zmq_msg_t *frame);
 
-/* Time to send: what a node takes at once, and the frames of one message, are bounded. */
+/* Time to send: what a node takes and answers at once, and the frames of a message, are bounded. */
 bool sherd_batch_is_full(const struct sherd_batch *b);
 size_t sherd_batch_bytes(const struct sherd_batch *b);
 

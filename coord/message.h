@@ -122,6 +122,7 @@ enum sherd_answer_flags {
     SHERD_ANSWER_VOTE = 1, /* the node votes in this epoch; a learner's answer is never counted */
     SHERD_ANSWER_EXPOSED = 2, /* ABORTED: somebody may be finishing it */
     SHERD_ANSWER_END = 4,     /* PAGE: the last one */
+    SHERD_ANSWER_FRAMED = 8,  /* STATE, PROMISED: all shards but small ones are frames (wire.h) */
 };
 
 struct sherd_answer {

@@ -64,7 +64,8 @@ enum {
     REQUEST_FLAGS_ALL = SHERD_WITH_SHARD | SHERD_WITH_EXPECT | SHERD_FROM_RESERVE |
                         SHERD_COMMITTED | SHERD_ONE_SHOT | SHERD_OUTVOTED | SHERD_UNNOTICED |
                         SHERD_UNREAD,
-    ANSWER_FLAGS_ALL = SHERD_ANSWER_VOTE | SHERD_ANSWER_EXPOSED | SHERD_ANSWER_END,
+    ANSWER_FLAGS_ALL =
+        SHERD_ANSWER_VOTE | SHERD_ANSWER_EXPOSED | SHERD_ANSWER_END | SHERD_ANSWER_FRAMED,
     REASON_LAST = SHERD_REASON_LOCKED,
     LIST_LAST = SHERD_LIST_LOCKED,
 };
@@ -174,7 +175,7 @@ static size_t value_bytes(const struct sherd_request *r)
     size_t expect = r->flags & SHERD_WITH_EXPECT ? BALLOT_BYTES : 0;
 
     return META_BYTES + sizeof(r->crc) + version_bytes(r->version, r->ballot) + expect +
-           shard_bytes(r->shard, true);
+           shard_bytes(r->shard, SHERD_SHARD_INLINE_MAX);
 }
 
 size_t sherd_wire_request_bytes(const struct sherd_request *r)
@@ -229,7 +230,7 @@ int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_r
     if (has & LIST) at = put_list(at, r);
     if (has & SINCE) at = sherd_bytes_put_u64(at, r->since);
     if (has & KEY) at = put_key(at, r->key);
-    if (has & VALUE) at = put_shard(at, r->shard, true);
+    if (has & VALUE) at = put_shard(at, r->shard, SHERD_SHARD_INLINE_MAX);
     if (has & BODY) at = put_body(at, r->body);
     out->size += size;
     SHERD_ASSERT(at == out->data + out->size);
@@ -257,7 +258,7 @@ static void take_request_shard(struct sherd_bytes_reader *b, struct sherd_wire_r
 {
     size_t frame = from->next_frame;
 
-    r->shard = take_shard(b, from);
+    r->shard = take_shard(b, from, SHERD_SHARD_INLINE_MAX);
     if (from->next_frame != frame) r->shard_frame = (int)frame;
 }
 
@@ -311,7 +312,7 @@ size_t sherd_wire_answer_bytes(const struct sherd_answer *a)
 
     if (has & MAP_VERSION) size += sizeof(a->map_version);
     if (has & MAX) size += BALLOT_BYTES;
-    if (has & ENTRIES) size += entries_bytes(a->entries, a->entry_count, true);
+    if (has & ENTRIES) size += entries_bytes(a->entries, a->entry_count, sherd_wire_inline_max(a));
     if (has & ANSWER_BODY) size += sizeof(uint32_t) + a->body.size;
     return size;
 }
@@ -333,7 +334,7 @@ int sherd_wire_put_answer(struct sherd_writer_buffer *out, const struct sherd_an
     at = sherd_bytes_put_u32(at, a->epoch);
     if (has & MAP_VERSION) at = sherd_bytes_put_u64(at, a->map_version);
     if (has & MAX) at = put_ballot(at, a->max);
-    if (has & ENTRIES) at = put_entries(at, a->entries, a->entry_count, true);
+    if (has & ENTRIES) at = put_entries(at, a->entries, a->entry_count, sherd_wire_inline_max(a));
     if (has & ANSWER_BODY) at = put_body(at, a->body);
     out->size += size;
     SHERD_ASSERT(at == out->data + out->size);
@@ -369,7 +370,8 @@ int sherd_wire_next_answer(struct sherd_wire_reader *in, struct sherd_answer *ou
     uint8_t has = take_answer_head(&b, out);
     if (has & MAP_VERSION) out->map_version = sherd_bytes_take_u64(&b);
     if (has & MAX) out->max = take_ballot(&b);
-    if (has & ENTRIES) out->entry_count = take_entries(&b, &moved, out->entries);
+    if (has & ENTRIES)
+        out->entry_count = take_entries(&b, &moved, sherd_wire_inline_max(out), out->entries);
     if (has & ANSWER_BODY) out->body = take_body(&b, SHERD_MESSAGE_BYTES_MAX);
     return end_record(in, &moved, &b);
 }

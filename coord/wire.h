@@ -1,7 +1,7 @@
 /* wire.h - messages to and from bytes.
  *
  * One ZeroMQ message is frame 0 = envelope and records, followed by one frame for each shard that
- * is larger than SHERD_SHARD_INLINE_MAX, in the order of the records that name them. Everything is
+ * is too large to travel inline, in the order of the records that name them. Everything is
  * little-endian, without padding. Decoding trusts nothing: every length is checked against the
  * frame, every count, flag and enum against its limit, and what is not understood is -EBADMSG.
  * Decoded views point into the frames. A message has one encoding: what was decoded encodes to the
@@ -41,10 +41,17 @@ struct sherd_writer_buffer {
 size_t sherd_wire_request_bytes(const struct sherd_request *r);
 size_t sherd_wire_answer_bytes(const struct sherd_answer *a);
 
-/* Whether a shard of this size travels as a frame of its own. */
+/* Whether a request's shard of this size travels as a frame of its own. */
 static inline bool sherd_wire_is_framed(size_t shard_size)
 {
     return shard_size > SHERD_SHARD_INLINE_MAX;
+}
+
+/* The largest shard that this answer has inline. A frame takes as long as copies of some 64 KiB do,
+ * but no memory: the node chooses. */
+static inline size_t sherd_wire_inline_max(const struct sherd_answer *a)
+{
+    return a->flags & SHERD_ANSWER_FRAMED ? SHERD_SHARD_SMALL_MAX : SHERD_SHARD_INLINE_MAX;
 }
 
 /* The credit that a message of so many bytes, in all its frames, uses. */
@@ -56,8 +63,7 @@ static inline size_t sherd_wire_credit_of(size_t bytes)
 /* All writers return 0, or -ENOBUFS when the record does not fit: then nothing was written. A kind
  * that is not theirs, or a size, slot or count beyond its limit, is a programmer error (asserted).
  * Fields that the kind does not carry are ignored. A shard travels if its `data` is not NULL.
- * A shard for which sherd_wire_is_framed() holds (of a PREPARE, INSERT or an answer's entry that
- * has bytes at hand) is not copied: the caller sends it as a frame after frame 0, in order. */
+ * One that travels as a frame is not copied: the caller sends it after frame 0, in order. */
 int sherd_wire_put_envelope(struct sherd_writer_buffer *out, const struct sherd_envelope *e);
 /* Sets the count of an envelope already written at the start of `data`. */
 void sherd_wire_set_count(uint8_t *data, uint32_t count);

@@ -121,31 +121,31 @@ static inline struct sherd_bytes take_body(struct sherd_bytes_reader *in, size_t
     return sherd_bytes_take(in, size);
 }
 
-/* Shards. `frames`: the large ones are frames of their own, and only their size is written. */
+/* Shards. Those above `inline_max` are frames of their own, and only their size is written. */
 
-static inline size_t shard_bytes(struct sherd_bytes shard, bool frames)
+static inline size_t shard_bytes(struct sherd_bytes shard, size_t inline_max)
 {
     if (shard.data == NULL) return 0;
-    return sizeof(uint32_t) + (frames && sherd_wire_is_framed(shard.size) ? 0 : shard.size);
+    return sizeof(uint32_t) + (shard.size > inline_max ? 0 : shard.size);
 }
 
-static inline uint8_t *put_shard(uint8_t *at, struct sherd_bytes shard, bool frames)
+static inline uint8_t *put_shard(uint8_t *at, struct sherd_bytes shard, size_t inline_max)
 {
     if (shard.data == NULL) return at;
 
     SHERD_ASSERT(shard.size <= SHERD_VALUE_BYTES_MAX);
     at = sherd_bytes_put_u32(at, (uint32_t)shard.size);
-    return frames && sherd_wire_is_framed(shard.size) ? at : sherd_bytes_put(at, shard);
+    return shard.size > inline_max ? at : sherd_bytes_put(at, shard);
 }
 
-/* `from`: has the framed shards; NULL: all are inline. */
+/* `from` has the frames, if there can be any. */
 static inline struct sherd_bytes take_shard(struct sherd_bytes_reader *in,
-                                            struct sherd_wire_reader *from)
+                                            struct sherd_wire_reader *from, size_t inline_max)
 {
     uint32_t size = sherd_bytes_take_u32(in);
 
     sherd_bytes_require(in, size <= SHERD_VALUE_BYTES_MAX);
-    if (from == NULL || !sherd_wire_is_framed(size)) return sherd_bytes_take(in, size);
+    if (size <= inline_max) return sherd_bytes_take(in, size);
 
     bool here = from->next_frame < from->frame_count && from->frames[from->next_frame].size == size;
     sherd_bytes_require(in, here);
@@ -154,21 +154,23 @@ static inline struct sherd_bytes take_shard(struct sherd_bytes_reader *in,
 
 /* Entries of STATE, PROMISED and the items of a page */
 
-static inline size_t entry_bytes(const struct sherd_entry *e, bool frames)
+static inline size_t entry_bytes(const struct sherd_entry *e, size_t inline_max)
 {
-    return ENTRY_FIXED_BYTES + version_bytes(e->version, e->ballot) + shard_bytes(e->shard, frames);
+    return ENTRY_FIXED_BYTES + version_bytes(e->version, e->ballot) +
+           shard_bytes(e->shard, inline_max);
 }
 
-static inline size_t entries_bytes(const struct sherd_entry *entries, uint8_t count, bool frames)
+static inline size_t entries_bytes(const struct sherd_entry *entries, uint8_t count,
+                                   size_t inline_max)
 {
     size_t size = 1;
 
     for (uint8_t i = 0; i < count; i++)
-        size += entry_bytes(&entries[i], frames);
+        size += entry_bytes(&entries[i], inline_max);
     return size;
 }
 
-static inline uint8_t *put_entry(uint8_t *at, const struct sherd_entry *e, bool frames)
+static inline uint8_t *put_entry(uint8_t *at, const struct sherd_entry *e, size_t inline_max)
 {
     bool same = sherd_ballot_equal(e->ballot, e->version);
     int form = (same ? 0 : FORM_VERSION) | (e->shard.data == NULL ? 0 : FORM_SHARD) |
@@ -180,21 +182,21 @@ static inline uint8_t *put_entry(uint8_t *at, const struct sherd_entry *e, bool 
     if (!same) at = put_ballot(at, e->version);
     at = put_meta(at, &e->meta);
     at = sherd_bytes_put_u32(at, e->crc);
-    return put_shard(at, e->shard, frames);
+    return put_shard(at, e->shard, inline_max);
 }
 
 static inline uint8_t *put_entries(uint8_t *at, const struct sherd_entry *entries, uint8_t count,
-                                   bool frames)
+                                   size_t inline_max)
 {
     SHERD_ASSERT(count <= SHERD_ENTRIES_MAX);
     at = sherd_bytes_put_u8(at, count);
     for (uint8_t i = 0; i < count; i++)
-        at = put_entry(at, &entries[i], frames);
+        at = put_entry(at, &entries[i], inline_max);
     return at;
 }
 
 static inline void take_entry(struct sherd_bytes_reader *in, struct sherd_wire_reader *from,
-                              struct sherd_entry *out)
+                              size_t inline_max, struct sherd_entry *out)
 {
     uint8_t form = sherd_bytes_take_u8(in);
 
@@ -208,17 +210,17 @@ static inline void take_entry(struct sherd_bytes_reader *in, struct sherd_wire_r
     out->version = take_version(in, form, out->ballot);
     out->meta = take_meta(in);
     out->crc = sherd_bytes_take_u32(in);
-    if (form & FORM_SHARD) out->shard = take_shard(in, from);
+    if (form & FORM_SHARD) out->shard = take_shard(in, from, inline_max);
 }
 
 static inline uint8_t take_entries(struct sherd_bytes_reader *in, struct sherd_wire_reader *from,
-                                   struct sherd_entry *entries)
+                                   size_t inline_max, struct sherd_entry *entries)
 {
     uint8_t count = sherd_bytes_take_u8(in);
 
     sherd_bytes_require(in, count <= SHERD_ENTRIES_MAX);
     for (uint8_t i = 0; i < count && !in->broken; i++)
-        take_entry(in, from, &entries[i]);
+        take_entry(in, from, inline_max, &entries[i]);
     return count;
 }
 

@@ -10,7 +10,6 @@
 #include "server/service_parts.h"
 
 enum {
-    REPLY_BYTES_MAX = 8 << 20,     /* many small requests for large answers get no more at once */
     FULL_MS = 10000,               /* by then a rebuild has tried again */
     REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
     REPAIR_OTHERS_AFTER_MS = 1000, /* ... or the slow node's ACK */
@@ -24,7 +23,8 @@ void sherd_service_answer(struct sherd_service *s, const struct sherd_request *r
     a->id = r->id;
     a->slot = r->slot;
     a->map_version = s->partitions.version;
-    if (reply->buffer.size > REPLY_BYTES_MAX || sherd_router_add_answer(reply, a, framed) < 0)
+    if (reply->buffer.size > SHERD_ANSWERS_BYTES_MAX ||
+        sherd_router_add_answer(reply, a, framed) < 0)
         s->counters.answers_dropped++;
 }
 
@@ -179,7 +179,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     int rc;
 
     if (sherd_service_load(s, &key, needs_shards(r), &record) < 0) return;
-    if (sherd_wire_is_framed(r->shard.size)) sherd_service_note_size(s, r);
+    if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_service_note_size(s, r);
     env.room = has_room(s, r) || frees_room(s, r, &record);
     if (!env.room) note_no_room(s, r);
     if (r->kind == SHERD_FORGET)
@@ -200,6 +200,8 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     note_follow_ups(s, r, &key, &change);
     if (answer.kind == SHERD_NACK) count_nack(s, answer.reason);
     answer.epoch = state->epoch;
+    if (answer.entry_count > 0 && reply->buffer.size > SHERD_ANSWERS_COPIED_MAX)
+        answer.flags |= SHERD_ANSWER_FRAMED;
     for (uint8_t i = 0; i < answer.entry_count; i++)
         framed[i] = answer.entries[i].shard.data && answer.entries[i].handle
                         ? s->store->ops->frame(s->store, answer.entries[i].handle)

@@ -185,7 +185,7 @@ int sherd_router_add_answer(struct sherd_router_reply *r, const struct sherd_ans
     int rc = r->count == SHERD_RECORDS_MAX ? -E2BIG : reserve(r, sherd_wire_answer_bytes(a));
 
     for (uint8_t i = 0; rc == 0 && i < a->entry_count; i++)
-        if (a->entries[i].shard.data && sherd_wire_is_framed(a->entries[i].shard.size))
+        if (a->entries[i].shard.data && a->entries[i].shard.size > sherd_wire_inline_max(a))
             rc = add_frame(r, framed[i]);
     if (rc == 0) rc = sherd_wire_put_answer(&r->buffer, a);
     if (rc == 0)

@@ -86,7 +86,8 @@ struct sherd_store_ops {
                  const struct sherd_record *record, const struct sherd_change *change,
                  zmq_msg_t *frame);
 
-    /* The frame that holds an entry's shard, for zmq_msg_copy; NULL: its bytes are inline. */
+    /* The frame that holds an entry's shard, for zmq_msg_copy; NULL: its bytes are inline,
+     * and no more than SHERD_SHARD_SMALL_MAX. */
     zmq_msg_t *(*frame)(struct sherd_store *s, void *handle);
 
     /* Whether a shard of this size fits below bytes_max, or below the part of it that is not

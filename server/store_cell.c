@@ -1,5 +1,6 @@
 #include "server/store_cell.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "coord/assert.h"
@@ -163,6 +164,17 @@ void sherd_store_cell_take(struct sherd_store_cell *c, zmq_msg_t *frame)
 {
     SHERD_ASSERT(zmq_msg_size(frame) == sherd_store_cell_shard_size(c));
     zmq_msg_move(sherd_store_cell_frame(c), frame);
+}
+
+int sherd_store_cell_copy(struct sherd_store_cell *c, struct sherd_bytes shard)
+{
+    zmq_msg_t frame;
+
+    if (zmq_msg_init_size(&frame, shard.size) < 0) return -ENOMEM;
+    memcpy(zmq_msg_data(&frame), shard.data, shard.size);
+    sherd_store_cell_take(c, &frame);
+    zmq_msg_close(&frame);
+    return 0;
 }
 
 struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_slabs *slabs, uint16_t partition,

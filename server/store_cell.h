@@ -67,13 +67,16 @@ static inline struct sherd_bytes sherd_store_cell_key(const struct sherd_store_c
 }
 
 /* A cell for `e`. Shard bytes are copied; if `framed`, there is an empty frame instead, for
- * sherd_store_cell_take. NULL: no memory. */
+ * sherd_store_cell_take or _copy. NULL: no memory. */
 struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, uint16_t partition,
                                                    struct sherd_bytes key,
                                                    const struct sherd_entry *e, bool framed);
 
 /* Moves from `frame`, which holds exactly the shard. Cannot fail. */
 void sherd_store_cell_take(struct sherd_store_cell *c, zmq_msg_t *frame);
+
+/* For a shard that came in no frame of its own. 0 or -ENOMEM. */
+int sherd_store_cell_copy(struct sherd_store_cell *c, struct sherd_bytes shard);
 
 struct sherd_store_cell *sherd_store_cell_of_bounds(struct sherd_slabs *slabs, uint16_t partition,
                                                     struct sherd_bytes key);

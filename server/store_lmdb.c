@@ -90,7 +90,7 @@ static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct she
 {
     void *to = m->shard_bytes[i];
 
-    if (sherd_wire_is_framed(value.mv_size)) {
+    if (value.mv_size > SHERD_SHARD_SMALL_MAX) {
         if (zmq_msg_init_size(&m->frames[i], value.mv_size) < 0) return -ENOMEM;
         m->framed |= (uint16_t)(1u << i);
         to = zmq_msg_data(&m->frames[i]);

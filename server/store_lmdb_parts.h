@@ -82,7 +82,7 @@ struct sherd_lmdb {
     zmq_msg_t frames[SHERD_ENTRIES_MAX]; /* of those that `framed` has a bit for */
     uint16_t framed;
     uint8_t record_bytes[SHERD_STORED_RECORD_BYTES_MAX];
-    uint8_t shard_bytes[SHERD_ENTRIES_MAX][SHERD_SHARD_INLINE_MAX];
+    uint8_t shard_bytes[SHERD_ENTRIES_MAX][SHERD_SHARD_SMALL_MAX];
 
     uint8_t *value; /* being made */
     size_t value_capacity;

@@ -182,8 +182,11 @@ static int allocate(struct memory *m, const struct sherd_store_key *key,
     if (change->put) {
         const struct sherd_entry *e = new_entry(record);
         SHERD_ASSERT(e);
-        out->entry = sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, e, framed);
+        bool is_copied = !framed && e->has_shard && e->shard.size > SHERD_SHARD_SMALL_MAX;
+        out->entry =
+            sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, e, framed || is_copied);
         if (!out->entry) return -ENOMEM;
+        if (is_copied && sherd_store_cell_copy(out->entry, e->shard) < 0) return -ENOMEM;
     }
     if (with_bounds && !bounds_of(&cells)) {
         out->bounds = sherd_store_cell_of_bounds(&m->slabs, key->partition, key->key);
@@ -284,7 +287,8 @@ static int memory_apply(struct sherd_store *s, const struct sherd_store_key *key
         free_pieces(m, &new);
         return rc;
     }
-    if (new.entry && sherd_store_cell_frame(new.entry)) sherd_store_cell_take(new.entry, frame);
+    if (frame && new.entry && sherd_store_cell_frame(new.entry))
+        sherd_store_cell_take(new.entry, frame);
     if (new.entry) m->grown_bytes += sherd_store_cell_bytes(new.entry);
     chain = apply_to_chain(m, chain, record, change, &new);
     if (slot) {

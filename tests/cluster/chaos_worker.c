@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "coord/limits.h"
 #include "tests/cluster/chaos_events.h"
 #include "tests/cluster/report.h"
 #include "tests/cluster/teller.h"
@@ -22,7 +23,7 @@ enum {
     IDLE_KEYS = 16,
     HOT_MS = 5000, /* then their names are others */
     COLD_MS = 60000,
-    BIG = 64 << 10,
+    BIG = 4 * SHERD_SHARD_INLINE_MAX + 1, /* its shards are frames of their own, at 4+2 */
 };
 
 struct worker {
@@ -135,8 +136,9 @@ static void make_value(struct slot *s)
 {
     static const size_t sizes[] = {0, 0, 100, 1000, 1000, 5000};
     struct thread *t = s->thread;
-    size_t size = chance(t, 8) ? BIG : sizes[test_below(&t->random, LEN(sizes))];
+    size_t size = sizes[test_below(&t->random, LEN(sizes))];
 
+    if (chance(t, 6)) size = chance(t, 50) ? BIG : BIG / 2;
     value_name(s->name, s->process, ++t->next_number, size);
     value_fill(s->name, s->bytes);
     s->op.value = (struct sherd_bytes){s->bytes, value_size(s->name)};

@@ -31,7 +31,7 @@ void frames_random(struct frames *f)
 {
     f->count = 1 + wire_below(4);
     for (size_t i = 0; i < f->count; i++) {
-        struct sherd_bytes b = wire_random_bytes(wire_below(wire_below(8) ? 200 : 20000));
+        struct sherd_bytes b = wire_random_bytes(wire_below(wire_below(8) ? 200 : FRAME_BYTES_MAX));
         f->sizes[i] = b.size;
         memcpy(f->bytes[i], b.data, b.size);
     }
@@ -129,7 +129,8 @@ static void aim(struct sherd_request *r, const struct frames_target *t)
     r->ballot.clock = plausible_clock();
     if (r->kind != SHERD_PREPARE) return;
     r->version = wire_below(2) ? r->ballot : r->version;
-    r->shard = wire_random_bytes(wire_below(4) ? wire_below(SHARD_BYTES) : 20000);
+    r->shard =
+        wire_random_bytes(wire_below(4) ? wire_below(SHARD_BYTES) : SHERD_SHARD_INLINE_MAX + 1);
 }
 
 void frames_acceptable(struct frames *f, struct frames_target *target)

@@ -8,7 +8,11 @@
 
 #include <sherd/sherd.h>
 
+#include "coord/limits.h"
 #include "tests/cluster/report.h"
+
+/* Values whose shards at 4+2 are kept in frames, and travel in them. */
+enum { KEYS_SHARED = 4 * SHERD_SHARD_SMALL_MAX + 1, KEYS_FRAMED = 4 * SHERD_SHARD_INLINE_MAX + 1 };
 
 enum { KEY_BYTES = 16, CONTENT_HEADER = 16 };
 

@@ -22,7 +22,7 @@ enum {
     PATH_SIZE = CLUSTER_DIR_SIZE + 64,
 };
 
-static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, 20000, 1024, 150000, 5000};
+static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, KEYS_SHARED, 1024, KEYS_FRAMED, 5000};
 static const char *const options[] = {"--store", "lmdb", "--scrub-rate", "64MiB", NULL};
 
 static int open_data(const struct cluster *c, unsigned node, off_t *size)

@@ -26,7 +26,7 @@ enum {
     PATH_SIZE = CLUSTER_DIR_SIZE + 64,
 };
 
-static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, 20000, 1024, 150000};
+static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, KEYS_SHARED, 1024, KEYS_FRAMED};
 static const char *const lmdb[] = {"--store", "lmdb", NULL};
 static char fault_path[PROCESS_ROOT_SIZE + 16];
 

@@ -10,7 +10,7 @@ enum {
     ASKED_AT_ONCE = 32,
 };
 
-static const uint32_t sizes[] = {0, 20, 4096, 100000};
+static const uint32_t sizes[] = {0, 20, 4096, KEYS_FRAMED};
 
 static void expect_no_quorum(struct keys *keys, struct sherd_client *client, bool write)
 {

@@ -10,7 +10,7 @@
 
 enum { THREADS = 4, CLIENT_MS = 5000, VICTIM = 2, WRITES_AT_ONCE = 4 };
 
-static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, 20000, 1024, 150000};
+static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, KEYS_SHARED, 1024, KEYS_FRAMED};
 
 struct worker {
     pthread_t thread;

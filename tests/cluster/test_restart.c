@@ -26,7 +26,7 @@ enum {
     KILL_AFTER_MS = 400, /* at most, after all answer again */
 };
 
-static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, 20000, 1024, 150000, 5000};
+static const uint32_t sizes[] = {100, 1024, 0, 4096, 33, KEYS_SHARED, 1024, KEYS_FRAMED, 5000};
 
 struct hot {
     pthread_mutex_t lock;

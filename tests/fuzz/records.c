@@ -58,9 +58,9 @@ static struct sherd_bytes shard_of(struct sherd_bytes_reader *b)
     return (struct sherd_bytes){pool, SHERD_SHARD_INLINE_MAX + 1U + sherd_bytes_take_u16(b)};
 }
 
-static void add_frame(struct sent *s, struct sherd_bytes shard)
+static void add_frame(struct sent *s, struct sherd_bytes shard, size_t inline_max)
 {
-    if (sherd_wire_is_framed(shard.size)) s->frames[s->frame_count++] = shard;
+    if (shard.size > inline_max) s->frames[s->frame_count++] = shard;
 }
 
 static struct sherd_request request_of(struct sherd_bytes_reader *b, uint8_t kind)
@@ -89,7 +89,7 @@ static struct sherd_request request_of(struct sherd_bytes_reader *b, uint8_t kin
 static void answer_of(struct sherd_bytes_reader *b, uint8_t kind, struct sherd_answer *a)
 {
     *a = (struct sherd_answer){.kind = kind, .id = sherd_bytes_take_u64(b)};
-    a->flags = sherd_bytes_take_u8(b) & 7;
+    a->flags = sherd_bytes_take_u8(b) & 15;
     a->slot = sherd_bytes_take_u8(b) % SHERD_SLOTS_MAX;
     a->reason = sherd_bytes_take_u8(b) % (SHERD_REASON_NODES + 1);
     a->epoch = sherd_bytes_take_u32(b);
@@ -138,7 +138,7 @@ static void check_request(struct sent *s, const struct sherd_request *r)
     begin(&out, SHERD_REQUESTS);
     SHERD_ASSERT(sherd_wire_put_request(&out, r) == 0);
     s->frames[0] = (struct sherd_bytes){out.data, out.size};
-    add_frame(s, r->shard);
+    add_frame(s, r->shard, SHERD_SHARD_INLINE_MAX);
     SHERD_ASSERT(sherd_wire_open(&in, s->frames, s->frame_count, &e) == 0);
     SHERD_ASSERT(sherd_wire_next_request(&in, &got) == 0);
     SHERD_ASSERT(got.id == r->id && got.kind == r->kind && got.flags == r->flags);
@@ -162,7 +162,7 @@ static void check_answer(struct sent *s, const struct sherd_answer *a)
     SHERD_ASSERT(sherd_wire_put_answer(&out, a) == 0);
     s->frames[0] = (struct sherd_bytes){out.data, out.size};
     for (uint8_t i = 0; i < a->entry_count; i++)
-        add_frame(s, a->entries[i].shard);
+        add_frame(s, a->entries[i].shard, sherd_wire_inline_max(a));
     SHERD_ASSERT(sherd_wire_open(&in, s->frames, s->frame_count, &e) == 0);
     SHERD_ASSERT(sherd_wire_next_answer(&in, &got) == 0);
     SHERD_ASSERT(got.id == a->id && got.kind == a->kind && got.flags == a->flags);

@@ -93,6 +93,7 @@ static void assert_entry_equal(struct sherd_store *s, const struct sherd_entry *
     assert_int_equal(a->crc, b->crc);
     assert_int_equal(a->shard.size, b->shard.size);
     if (a->shard.size > 0) assert_memory_equal(a->shard.data, b->shard.data, a->shard.size);
+    assert_true(frame || a->shard.size <= SHERD_SHARD_SMALL_MAX);
     if (!frame) return;
     assert_true(a->has_shard);
     assert_int_equal(zmq_msg_size(frame), a->shard.size);

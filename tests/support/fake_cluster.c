@@ -166,7 +166,7 @@ static void put_answer(struct fake_turn *t, struct sherd_answer *a)
 {
     for (uint8_t i = 0; i < a->entry_count; i++) {
         struct sherd_entry *e = &a->entries[i];
-        if (!e->shard.data || !sherd_wire_is_framed(e->shard.size)) continue;
+        if (!e->shard.data || e->shard.size <= sherd_wire_inline_max(a)) continue;
         if (t->shard_count == FRAMES_MAX) abort();
         t->shards[t->shard_count++] = e->shard;
     }

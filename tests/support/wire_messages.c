@@ -60,7 +60,12 @@ static struct sherd_meta random_meta(void)
 /* None, empty, small, at both sides of the border. `small`: none that makes a long frame 0. */
 static struct sherd_bytes random_shard(bool small)
 {
-    const size_t sizes[] = {0, 1, 20, SHERD_SHARD_INLINE_MAX + 1, 20000, SHERD_SHARD_INLINE_MAX};
+    const size_t sizes[] = {0,
+                            1,
+                            20,
+                            SHERD_SHARD_INLINE_MAX + 1,
+                            SHERD_SHARD_INLINE_MAX + 4000,
+                            SHERD_SHARD_INLINE_MAX};
     uint32_t i = wire_below(small ? 6 : 7);
 
     return i == 0 ? (struct sherd_bytes){NULL, 0} : wire_random_bytes(sizes[i - 1]);
@@ -128,7 +133,7 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
 
 struct sherd_answer wire_random_answer(uint8_t kind, bool small)
 {
-    struct sherd_answer a = {.id = wire_random(), .kind = kind, .flags = (uint8_t)wire_below(8)};
+    struct sherd_answer a = {.id = wire_random(), .kind = kind, .flags = (uint8_t)wire_below(16)};
 
     a.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
     a.reason = (uint8_t)wire_below(SHERD_REASON_NODES + 1);
@@ -159,9 +164,9 @@ void wire_begin(struct wire_message *m, uint8_t type, uint32_t count)
     assert_int_equal(m->out.size, SHERD_ENVELOPE_BYTES);
 }
 
-static void send_frame(struct wire_message *m, struct sherd_bytes shard)
+static void send_frame(struct wire_message *m, struct sherd_bytes shard, size_t inline_max)
 {
-    if (sherd_wire_is_framed(shard.size)) m->frames[m->frame_count++] = shard;
+    if (shard.size > inline_max) m->frames[m->frame_count++] = shard;
 }
 
 void wire_send_request(struct wire_message *m, const struct sherd_request *r)
@@ -170,7 +175,7 @@ void wire_send_request(struct wire_message *m, const struct sherd_request *r)
 
     assert_int_equal(sherd_wire_put_request(&m->out, r), 0);
     assert_int_equal(m->out.size - before, sherd_wire_request_bytes(r));
-    send_frame(m, r->shard);
+    send_frame(m, r->shard, SHERD_SHARD_INLINE_MAX);
     m->frames[0] = (struct sherd_bytes){m->out.data, m->out.size};
 }
 
@@ -181,7 +186,7 @@ void wire_send_answer(struct wire_message *m, const struct sherd_answer *a)
     assert_int_equal(sherd_wire_put_answer(&m->out, a), 0);
     assert_int_equal(m->out.size - before, sherd_wire_answer_bytes(a));
     for (uint8_t i = 0; i < a->entry_count; i++)
-        send_frame(m, a->entries[i].shard);
+        send_frame(m, a->entries[i].shard, sherd_wire_inline_max(a));
     m->frames[0] = (struct sherd_bytes){m->out.data, m->out.size};
 }
 

@@ -15,12 +15,11 @@
 
 #include "tests/support/client_fixture.h"
 
-/* Inline shards, framed and copied, shared without copying; with and without padding. */
+/* Inline shards and framed ones, with and without padding. */
 static void test_sizes(void **state)
 {
-    static const size_t sizes[] = {0,       1,      3,      100,          1024,
-                                   65536,   65537,  200000, 4 * 64 << 10, (4 * 64 << 10) + 1,
-                                   1 << 20, 999999, 4 << 20};
+    enum { INLINE = 4 * SHERD_SHARD_INLINE_MAX };
+    static const size_t sizes[] = {0, 1, 3, 100, 1024, 65537, INLINE, INLINE + 1, 999999, 4 << 20};
     struct fixture *f = *state;
 
     for (size_t i = 0; i < LEN(sizes); i++) {

@@ -22,18 +22,18 @@ static const struct row {
     unsigned k, m;
     size_t size;
 } rows[] = {
-    {"empty",                 4, 2, 0            },
-    {"one byte",              4, 2, 1            },
-    {"fewer bytes than k",    4, 2, 3            },
-    {"even",                  4, 2, 1024         },
-    {"padded",                4, 2, 1021         },
-    {"framed",                4, 2, 4 * 20000    },
-    {"shared without a copy", 4, 2, 4 * 65536    },
-    {"shared and padded",     4, 2, 4 * 65536 + 1},
-    {"copies",                1, 2, 5000         },
-    {"large copies",          1, 2, 300000       },
-    {"no parity",             3, 0, 5000         },
-    {"two parities short",    2, 2, 7            },
+    {"empty",              4, 2, 0                             },
+    {"one byte",           4, 2, 1                             },
+    {"fewer bytes than k", 4, 2, 3                             },
+    {"even",               4, 2, 1024                          },
+    {"padded",             4, 2, 1021                          },
+    {"largest inline",     4, 2, 4 * SHERD_SHARD_INLINE_MAX    },
+    {"framed and padded",  4, 2, 4 * SHERD_SHARD_INLINE_MAX + 1},
+    {"framed",             4, 2, 8 * SHERD_SHARD_INLINE_MAX    },
+    {"copies",             1, 2, 5000                          },
+    {"large copies",       1, 2, 300000                        },
+    {"no parity",          3, 0, 5000                          },
+    {"two parities short", 2, 2, 7                             },
 };
 
 struct fixture {

@@ -305,6 +305,31 @@ static void a_large_shard_travels_as_a_frame(void **state)
     }
 }
 
+/* Or a few clients that read much at once would take a small node beyond its memory. */
+static void a_reply_copies_a_mebibyte_of_shards_and_shares_the_rest(void **state)
+{
+    enum { COPIED = 22, SHARED = 3 };
+    static uint8_t shard[SHERD_SHARD_INLINE_MAX];
+    static struct sherd_request reads[COPIED + SHARED];
+    static struct sherd_answer answers[COPIED + SHARED];
+    const size_t count = COPIED + SHARED;
+    struct sherd_request p;
+
+    (void)state;
+    memset(shard, 0x3c, sizeof(shard));
+    p = prepare("medium", shard, sizeof(shard));
+    assert_int_equal(ask(remote, &p).kind, SHERD_ACK);
+    for (size_t i = 0; i < count; i++) {
+        reads[i] = keyed(SHERD_READ, "medium", 0);
+        reads[i].flags = SHERD_WITH_SHARD;
+    }
+    assert_int_equal(
+        exchange_as(remote, 101, ++numbers[1], INCARNATION, reads, count, answers, count), count);
+    assert_int_equal(in_count, 1 + SHARED);
+    for (size_t i = 0; i < count; i++)
+        assert_memory_equal(answers[i].entries[0].shard.data, shard, sizeof(shard));
+}
+
 static void a_message_is_taken_at_most_once(void **state)
 {
     struct sherd_request p = prepare("once", "x", 1), r = keyed(SHERD_READ, "once", 0);
@@ -535,6 +560,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_map_is_taken_from_its_own_thread_only, start, finish),
         WITH_MAP(a_value_is_prepared_committed_and_read),
         WITH_MAP(a_large_shard_travels_as_a_frame),
+        WITH_MAP(a_reply_copies_a_mebibyte_of_shards_and_shares_the_rest),
         WITH_MAP(a_message_is_taken_at_most_once),
         WITH_MAP(what_is_not_stored_is_not_answered),
         WITH_MAP(what_is_not_durable_is_not_answered),

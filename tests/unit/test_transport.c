@@ -137,6 +137,20 @@ static void a_message_asks_for_one_page_of_shards(void **state)
     sherd_batch_fini(&batch);
 }
 
+static void a_message_asks_for_no_more_shards_than_are_answered(void **state)
+{
+    struct sherd_request r = {.kind = SHERD_READ, .flags = SHERD_WITH_SHARD, .shard_frame = -1};
+    struct sherd_batch batch = {0};
+
+    (void)state;
+    while (!sherd_batch_is_full(&batch))
+        assert_int_equal(sherd_batch_add(&batch, &r, NULL), 0);
+    assert_true(batch.count > 1);
+    assert_true(batch.count * SHERD_SHARD_SMALL_MAX + SHERD_ANSWERS_COPIED_MAX <
+                SHERD_ANSWERS_BYTES_MAX);
+    sherd_batch_fini(&batch);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -144,6 +158,7 @@ int main(void)
         cmocka_unit_test(a_buffer_that_is_given_away_is_another_one),
         cmocka_unit_test(a_part_of_a_frame_outlives_its_message),
         cmocka_unit_test(a_message_asks_for_one_page_of_shards),
+        cmocka_unit_test(a_message_asks_for_no_more_shards_than_are_answered),
     };
     return cmocka_run_group_tests_name("transport", tests, NULL, NULL);
 }

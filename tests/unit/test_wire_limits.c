@@ -16,9 +16,11 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
+enum { FRAMED = SHERD_SHARD_INLINE_MAX + 1 };
+
 static void frames_stand_in_the_order_of_records(void **state)
 {
-    const size_t sizes[] = {20000, 10, 17000, SHERD_SHARD_INLINE_MAX, SHERD_SHARD_INLINE_MAX + 1};
+    const size_t sizes[] = {FRAMED + 3000, 10, FRAMED + 1, FRAMED - 1, FRAMED};
     const int frames[] = {1, -1, 2, -1, 3};
     struct sherd_request r = wire_random_request(SHERD_PREPARE, true);
     struct sherd_wire_reader in = {0};
@@ -77,7 +79,7 @@ static struct limit {
     {"answer of kind PING",      SHERD_ACK,       R + 8,  1, SHERD_PING,                BAD },
     {"answer of kind 255",       SHERD_ACK,       R + 8,  1, 255,                       BAD },
     {"all request flags",        SHERD_COMMIT,    R + 9,  1, 255,                       GOOD},
-    {"answer flag 8",            SHERD_ACK,       R + 9,  1, 8,                         BAD },
+    {"answer flag 16",           SHERD_ACK,       R + 9,  1, 16,                        BAD },
     {"slot 31",                  ANY,             R + 10, 1, 31,                        GOOD},
     {"slot 32",                  ANY,             R + 10, 1, 32,                        BAD },
     {"slot 32 of an answer",     SHERD_ACK,       R + 10, 1, 32,                        BAD },
@@ -91,7 +93,7 @@ static struct limit {
     {"key beyond the frame",     SHERD_PREPARE,   R + 61, 2, 100,                       BAD },
     {"key beyond the limit",     SHERD_PREPARE,   R + 61, 2, SHERD_KEY_BYTES_MAX + 1,   BAD },
     {"shard beyond the frame",   SHERD_PREPARE,   R + 64, 4, 4,                         BAD },
-    {"shard without its frame",  SHERD_PREPARE,   R + 64, 4, 20000,                     BAD },
+    {"shard without its frame",  SHERD_PREPARE,   R + 64, 4, FRAMED,                    BAD },
     {"shard beyond the limit",   SHERD_PREPARE,   R + 64, 4, SHERD_VALUE_BYTES_MAX + 1, BAD },
     {"last partition",           SHERD_LIST,      R + 16, 2, SHERD_PARTITIONS - 1,      GOOD},
     {"partition 1216",           SHERD_LIST,      R + 16, 2, SHERD_PARTITIONS,          BAD },
