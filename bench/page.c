@@ -103,10 +103,12 @@ static void input_fini(struct input *in)
 static int read_input(struct input *in)
 {
     glob_t files = {0};
-    int code = 0;
+    int code = 0, rc;
 
     *in = (struct input){json_array(), json_array()};
-    glob("*.{json,csv}", GLOB_BRACE | GLOB_MARK, NULL, &files);
+    rc = glob("*.{json,csv}", GLOB_BRACE | GLOB_MARK | GLOB_ERR, NULL, &files);
+    if (rc != 0 && rc != GLOB_NOMATCH)
+        code = bench_fail(BENCH_ENVIRONMENT, "the folder cannot be read");
     for (size_t i = 0; i < files.gl_pathc && code == 0; i++)
         if (!strchr(files.gl_pathv[i], '/')) /* GLOB_MARK ends the names of folders so */
             code = read_file(files.gl_pathv[i], in);
