@@ -239,6 +239,7 @@ static int draw_rates(struct suite *s)
         {"4KiB",   40000 },
         {"16KiB",  16000 },
         {"64KiB",  5000  },
+        {"128KiB", 2500  },
         {"256KiB", 1500  },
         {"1MiB",   500   }
     };
