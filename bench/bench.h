@@ -28,7 +28,7 @@ enum {
 
 struct bench_options {
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work;
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work, rebuild;
     const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
     const char *workload, *properties, *wanted, *format, *csv, *with;
     const char *at[BENCH_FAULTS_MAX], *faults[BENCH_FAULTS_MAX];
@@ -81,6 +81,7 @@ enum bench_option {
     BENCH_ANSWER,
     BENCH_ROUNDS,
     BENCH_WORK,
+    BENCH_REBUILD,
     BENCH_GOAL,
 };
 

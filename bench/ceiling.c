@@ -328,7 +328,7 @@ static void print_result(const struct rig *r, const struct pattern *p, const dou
                          size_t median, double cpu_us_op)
 {
     const struct bench_options *o = r->options;
-    const char *work = o->work ? " with work" : "";
+    const char *work = o->rebuild ? " for a rebuild" : o->work ? " with work" : "";
     double p50_us = (double)bench_histogram_quantile(&r->latencies[median], 0.5) / 1e3;
     double mb_s = rates[median] * (double)(o->record * 4) / 1e6;
 
@@ -355,7 +355,8 @@ static int measure(struct rig *r, const struct pattern *p)
     uint32_t in_flight = (uint32_t)((o->depth + o->batch - 1) / o->batch);
     double *rates = calloc(o->runs, sizeof(*rates));
     /* With work, until servers have all their memory. */
-    uint64_t warmup = (o->work ? o->records / o->batch : 0) + (batches - 1) / BENCH_WARMUP_PART + 1;
+    uint64_t warmup = (o->work && !o->rebuild ? o->records / o->batch : 0) +
+                      (batches - 1) / BENCH_WARMUP_PART + 1;
     double cpu_us;
     int rc = rates == NULL ? -ENOMEM : 0;
 
@@ -374,6 +375,12 @@ static int measure(struct rig *r, const struct pattern *p)
     return rc;
 }
 
+/* No fewer than all runs and the warm-up make. */
+static uint64_t rebuilt_shards(const struct bench_options *o)
+{
+    return (o->runs + 1) * (o->operations + o->batch);
+}
+
 static int set_up(struct rig *r)
 {
     const struct bench_options *o = r->options;
@@ -388,7 +395,9 @@ static int set_up(struct rig *r)
         rc = start_server(r, i, largest); /* before there is a context, or a thread */
     if (rc != 0) return rc;
     if (o->work) r->chores = bench_chores_new(o, BENCH_CHORES_K * o->depth);
-    return o->work && !r->chores ? -ENOMEM : connect_all(r);
+    if (o->work && !r->chores) return -ENOMEM;
+    if (o->rebuild) rc = bench_chores_rebuild(r->chores, rebuilt_shards(o));
+    return rc < 0 ? rc : connect_all(r);
 }
 
 /* 0, or an exit code. */
@@ -398,6 +407,10 @@ static int check_work(const struct bench_options *o)
 
     if (!o->work && (bench_is_given(o, BENCH_VALUE) || bench_is_given(o, BENCH_RECORDS)))
         return bench_fail(BENCH_USAGE, "--value and --records go with --work");
+    if (o->rebuild && (!o->work || !o->get || o->set))
+        return bench_fail(BENCH_USAGE, "--rebuild goes with --work --get");
+    if (o->rebuild && rebuilt_shards(o) > memory / 2 / o->record)
+        return bench_fail(BENCH_USAGE, "--rebuild: --operations and --runs need too much memory");
     if (!o->work) return 0;
     if (o->servers != BENCH_CHORES_SERVERS)
         return bench_fail(BENCH_USAGE, "--work is for six servers");
@@ -446,6 +459,7 @@ const struct bench_command bench_ceiling = {
     .options = BENCH_TAKES(SERVERS) | BENCH_TAKES(BATCH) | BENCH_TAKES(RECORD) |
                BENCH_TAKES(ANSWER) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DEPTH) |
                BENCH_TAKES(RUNS) | BENCH_TAKES(ROUNDS) | BENCH_TAKES(SET) | BENCH_TAKES(GET) |
-               BENCH_TAKES(CELL) | BENCH_TAKES(WORK) | BENCH_TAKES(VALUE) | BENCH_TAKES(RECORDS),
+               BENCH_TAKES(CELL) | BENCH_TAKES(WORK) | BENCH_TAKES(REBUILD) | BENCH_TAKES(VALUE) |
+               BENCH_TAKES(RECORDS),
     .run = run,
 };

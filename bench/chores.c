@@ -1,5 +1,6 @@
 #include "bench/chores.h"
 
+#include <errno.h>
 #include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +22,8 @@ struct bench_chores {
     zmq_msg_t *kept;
     unsigned char *memory;
     unsigned char *scratch; /* K messages, behind the places */
+    unsigned char *rebuilt; /* not touched before a shard is made there; NULL: values are joined */
+    size_t rebuilt_count;   /* shards that it has room for */
 };
 
 struct bench_chores *bench_chores_new(const struct bench_options *o, uint64_t records)
@@ -45,12 +48,20 @@ struct bench_chores *bench_chores_new(const struct bench_options *o, uint64_t re
     return c;
 }
 
+int bench_chores_rebuild(struct bench_chores *c, uint64_t shards)
+{
+    c->rebuilt_count = (size_t)shards;
+    c->rebuilt = reallocarray(NULL, c->rebuilt_count, c->shard);
+    return c->rebuilt ? 0 : -ENOMEM;
+}
+
 void bench_chores_free(struct bench_chores *c)
 {
     if (!c) return;
     for (size_t i = 0; i < c->places; i++)
         zmq_msg_close(&c->kept[i]);
     sherd_ecc_free(c->code);
+    free(c->rebuilt);
     free(c->kept);
     free(c->memory);
     free(c);
@@ -103,11 +114,30 @@ void *bench_chores_fetch(struct bench_chores *c)
     return c->scratch;
 }
 
+static void join(struct bench_chores *c, const unsigned char *shard)
+{
+    memcpy(c->scratch + c->joined % K * c->shard, shard, c->shard);
+    if (++c->joined % K == 0) sherd_checksum(c->scratch, K * c->shard);
+}
+
+/* The last of k shards stands for all: it is in the cache. */
+static void rebuild(struct bench_chores *c, const unsigned char *shard)
+{
+    const void *shards[N] = {NULL, shard, shard, shard, shard};
+    unsigned char *made = c->rebuilt + c->joined / K % c->rebuilt_count * c->shard;
+
+    if (++c->joined % K != 0) return;
+    sherd_ecc_rebuild(c->code, c->shard, shards, 0, made);
+    sherd_crc32c(made, c->shard);
+}
+
 void bench_chores_check(struct bench_chores *c, const unsigned char *message)
 {
     for (size_t at = 0; at < c->message; at += c->record) {
         sherd_crc32c(message + at, c->shard);
-        memcpy(c->scratch + c->joined % K * c->shard, message + at, c->shard);
-        if (++c->joined % K == 0) sherd_checksum(c->scratch, K * c->shard);
+        if (c->rebuilt)
+            rebuild(c, message + at);
+        else
+            join(c, message + at);
     }
 }

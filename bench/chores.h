@@ -20,6 +20,10 @@ struct bench_chores;
 struct bench_chores *bench_chores_new(const struct bench_options *o, uint64_t records);
 void bench_chores_free(struct bench_chores *c);
 
+/* Makes the client one that rebuilds: of what a get brings it makes one shard, and keeps so many in
+ * memory that is new to it. 0 or -ENOMEM. */
+int bench_chores_rebuild(struct bench_chores *c, uint64_t shards);
+
 /* Each does one message's part, which is a batch of records. Pointers are to the chores' memory. */
 
 /* The client, of a set: what each server is sent. */

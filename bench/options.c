@@ -108,6 +108,8 @@ static const struct row {
                       "of messages for a set (default: 1, as COMMITs ride along)"},
     [BENCH_WORK] = {"work", FLAG, FIELD(work), 0, 0, "",
                     "also encode, check and keep --records values of --value bytes"},
+    [BENCH_REBUILD] = {"rebuild", FLAG, FIELD(rebuild), 0, 0, "",
+                       "with --work --get: make one shard in new memory, instead of the value"},
     [BENCH_GOAL] = {"goal", NUMBER, FIELD(goal), 1, BENCH_GOAL_MAX, "N", "only this one (default: all)"},
 };
 /* clang-format on */

@@ -60,6 +60,9 @@ expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
 expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
 prints "ceiling get with work:"
 expect 2 bench ceiling --work --value 4KiB; says "a --record must hold a quarter of --value"
+expect 0 bench ceiling --work --get --rebuild --records 1000 --operations 1000 --runs 2
+prints "ceiling get for a rebuild:"
+expect 2 bench ceiling --work --rebuild; says "goes with --work --get"
 
 # Operations have more than the usual 5 s from here on: a virtual machine may stand still for as long,
 # and then nobody answers.
