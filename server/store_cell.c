@@ -8,6 +8,9 @@
 #define TAIL offsetof(struct sherd_store_cell, tail)
 
 _Static_assert((TAIL + SHERD_CELL_FRAME_AT) % _Alignof(zmq_msg_t) == 0, "zmq_msg_t is aligned");
+_Static_assert(SHERD_CELL_HEADER_BYTES_MAX + SHERD_KEY_BYTES_MAX + SHERD_SHARD_SMALL_MAX <=
+                   SHERD_SLABS_SIZE_MAX,
+               "every cell fits into a slab");
 _Static_assert(TAIL == 38, "the header has no holes");
 _Static_assert((int)SHERD_KEY_BYTES_MAX <= (int)SHERD_CELL_KEY_MASK, "key_size holds every size");
 
@@ -143,7 +146,7 @@ struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, ui
         .key_size = key.size & SHERD_CELL_KEY_MASK,
         .meta_flags_upper = ((unsigned)e->meta.flags >> SHERD_CELL_HEAT_SHIFT) & 3U,
         .meta_flags = e->meta.flags & SHERD_CELL_META_FLAGS,
-        .flags = flags_of(e, framed && e->has_shard, wide),
+        .flags = flags_of(e, (framed && e->has_shard) || size > SHERD_SHARD_SMALL_MAX, wide),
     };
     size_t inline_bytes = (shape.flags & SHERD_CELL_FRAMED) ? 0 : size;
     struct sherd_store_cell *c = NULL;

@@ -66,8 +66,8 @@ static inline struct sherd_bytes sherd_store_cell_key(const struct sherd_store_c
     return (struct sherd_bytes){c->tail + at, c->key_size};
 }
 
-/* A cell for `e`. Shard bytes are copied; if `framed`, there is an empty frame instead, for
- * sherd_store_cell_take or _copy. NULL: no memory. */
+/* A cell for `e`. Shard bytes are copied; if `framed`, or if it is no small shard, there is an
+ * empty frame instead, for sherd_store_cell_take or _copy. NULL: no memory. */
 struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, uint16_t partition,
                                                    struct sherd_bytes key,
                                                    const struct sherd_entry *e, bool framed);

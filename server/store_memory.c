@@ -182,11 +182,11 @@ static int allocate(struct memory *m, const struct sherd_store_key *key,
     if (change->put) {
         const struct sherd_entry *e = new_entry(record);
         SHERD_ASSERT(e);
-        bool is_copied = !framed && e->has_shard && e->shard.size > SHERD_SHARD_SMALL_MAX;
-        out->entry =
-            sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, e, framed || is_copied);
+        out->entry = sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, e, framed);
         if (!out->entry) return -ENOMEM;
-        if (is_copied && sherd_store_cell_copy(out->entry, e->shard) < 0) return -ENOMEM;
+        if (!framed && sherd_store_cell_frame(out->entry) &&
+            sherd_store_cell_copy(out->entry, e->shard) < 0)
+            return -ENOMEM;
     }
     if (with_bounds && !bounds_of(&cells)) {
         out->bounds = sherd_store_cell_of_bounds(&m->slabs, key->partition, key->key);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "coord/assert.h"
 #include "coord/prefetch.h"
 
 #if __has_include(<sanitizer/asan_interface.h>)
@@ -31,12 +32,12 @@ struct sherd_slabs_hole {
     struct sherd_slabs_hole *next, **link; /* link: what points at this one */
 };
 
-/* NULL: too large for any. */
 static struct sherd_slabs_class *class_of(struct sherd_slabs *s, size_t bytes)
 {
     size_t index = bytes / SHERD_SLABS_STEP;
 
-    return index < SHERD_SLABS_CLASSES ? &s->classes[index] : NULL;
+    SHERD_ASSERT(index < SHERD_SLABS_CLASSES);
+    return &s->classes[index];
 }
 
 static uint16_t *tag_of(void *piece, size_t bytes)
@@ -90,10 +91,8 @@ SEES_POISON void *sherd_slabs_alloc(struct sherd_slabs *s, size_t size, uint16_t
 {
     size_t bytes = sherd_slabs_bytes(size);
     struct sherd_slabs_class *c = class_of(s, bytes);
-    void *piece;
+    void *piece = c->holes ? take_hole(s, c->holes, bytes) : push_piece(c, bytes);
 
-    if (!c) return malloc(size);
-    piece = c->holes ? take_hole(s, c->holes, bytes) : push_piece(c, bytes);
     if (!piece) return NULL;
     if (c->holes) sherd_prefetch(c->holes, FETCHED_BYTES);
     *tag_of(piece, bytes) = tag;
@@ -107,10 +106,6 @@ SEES_POISON void sherd_slabs_free(struct sherd_slabs *s, void *piece, size_t siz
     struct sherd_slabs_class *c = class_of(s, bytes);
     struct sherd_slabs_hole *hole = piece;
 
-    if (!c) {
-        free(piece);
-        return;
-    }
     *tag_of(piece, bytes) = HOLE_TAG;
     hole->next = c->holes;
     hole->link = &c->holes;

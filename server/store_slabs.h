@@ -16,7 +16,8 @@
 
 enum {
     SHERD_SLABS_STEP = 16, /* bytes from one class to the next; pieces are aligned to it */
-    SHERD_SLABS_CLASSES = (18 << 10) / SHERD_SLABS_STEP, /* what is larger is malloc's, and stays */
+    SHERD_SLABS_CLASSES = (18 << 10) / SHERD_SLABS_STEP,
+    SHERD_SLABS_SIZE_MAX = (SHERD_SLABS_CLASSES - 1) * SHERD_SLABS_STEP - sizeof(uint16_t),
 };
 
 struct sherd_slabs_class {
@@ -37,8 +38,8 @@ static inline size_t sherd_slabs_bytes(size_t size)
     return (size + sizeof(uint16_t) + SHERD_SLABS_STEP - 1) / SHERD_SLABS_STEP * SHERD_SLABS_STEP;
 }
 
-/* `size` is at least that of two pointers. `tag`, below UINT16_MAX, is told again when the piece is
- * to move. NULL: no memory. */
+/* `size` is from that of two pointers to SHERD_SLABS_SIZE_MAX. `tag`, below UINT16_MAX, is told
+ * again when the piece is to move. NULL: no memory. */
 void *sherd_slabs_alloc(struct sherd_slabs *s, size_t size, uint16_t tag);
 
 /* `size` as it was asked for. */

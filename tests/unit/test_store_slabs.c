@@ -77,7 +77,7 @@ static void a_tenth_that_stays_takes_a_tenth(void **state)
 
 static void pieces_of_all_sizes_keep_their_bytes(void **state)
 {
-    static const size_t sizes[] = {16, 30, 31, 32, 33, 1000, 18414, 18415};
+    static const size_t sizes[] = {16, 30, 31, 32, 33, 1000, SHERD_SLABS_SIZE_MAX};
     unsigned seed = 1;
 
     (void)state;
