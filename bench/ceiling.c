@@ -410,7 +410,9 @@ static int check_work(const struct bench_options *o)
     if (o->rebuild && (!o->work || !o->get || o->set))
         return bench_fail(BENCH_USAGE, "--rebuild goes with --work --get");
     if (o->rebuild && rebuilt_shards(o) > memory / 2 / o->record)
-        return bench_fail(BENCH_USAGE, "--rebuild: --operations and --runs need too much memory");
+        return bench_fail(
+            BENCH_USAGE,
+            "--rebuild keeps a --record for each operation: give fewer --operations or --runs");
     if (!o->work) return 0;
     if (o->servers != BENCH_CHORES_SERVERS)
         return bench_fail(BENCH_USAGE, "--work is for six servers");
@@ -450,12 +452,15 @@ static int run(const struct bench_options *o)
 const struct bench_command bench_ceiling = {
     .name = "ceiling",
     .summary = "what there is to reach: ZeroMQ alone with our messages, memcpy, CRC, ISA-L",
-    .help = "A set is one round to all of the echo servers, a get one to two thirds (k of 4+2).\n"
-            "MB/s counts four records an operation: a value's data shards. A whole batch is in\n"
-            "flight at least, whatever --depth says.\n\n"
-            "  sherd-bench ceiling\n"
-            "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n"
-            "  sherd-bench ceiling --work --value 4KiB --record 1100 --records 40000\n",
+    .help =
+        "A set is one round to all of the echo servers, a get one to two thirds (k of 4+2).\n"
+        "MB/s counts four records an operation: a value's data shards. A whole batch is in\n"
+        "flight at least, whatever --depth says.\n\n"
+        "  sherd-bench ceiling\n"
+        "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n"
+        "  sherd-bench ceiling --work --value 4KiB --record 1100 --records 40000\n"
+        "  sherd-bench ceiling --work --get --rebuild --value 1MiB --record 256KiB --batch 2 \\\n"
+        "      --records 1000 --operations 1000 --runs 1\n",
     .options = BENCH_TAKES(SERVERS) | BENCH_TAKES(BATCH) | BENCH_TAKES(RECORD) |
                BENCH_TAKES(ANSWER) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DEPTH) |
                BENCH_TAKES(RUNS) | BENCH_TAKES(ROUNDS) | BENCH_TAKES(SET) | BENCH_TAKES(GET) |
