@@ -26,6 +26,7 @@ enum {
     PERIOD_MS = 5000,           /* a large value is remembered for one or two */
     KEPT_SHARE = 32,            /* of the budget: free at the end of a heap, and not given back */
     KEPT_BYTES_MAX = 64 << 20,
+    COPIED_BYTES_MAX = 1 << 20, /* far below SHERD_ANSWERS_BYTES_MAX */
     QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
 };
@@ -100,6 +101,8 @@ void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
     s->budget.spare = bytes / SPARE_SHARE;
     s->budget.messages_max = (int)MIN(bytes / BYTES_A_MESSAGE + 1, SHERD_TURN_MESSAGES_MAX);
     s->budget.window = bytes / WINDOW_SHARE;
+    s->budget.copied =
+        MIN(s->budget.window, COPIED_BYTES_MAX); /* each session has its own replies */
     s->grants.bytes_max = s->budget.spare;
     tune_allocator(bytes);
     s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);

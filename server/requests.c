@@ -200,7 +200,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     note_follow_ups(s, r, &key, &change);
     if (answer.kind == SHERD_NACK) count_nack(s, answer.reason);
     answer.epoch = state->epoch;
-    if (answer.entry_count > 0 && reply->buffer.size > SHERD_ANSWERS_COPIED_MAX)
+    if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > s->budget.copied)
         answer.flags |= SHERD_ANSWER_FRAMED;
     for (uint8_t i = 0; i < answer.entry_count; i++)
         framed[i] = answer.entries[i].shard.data && answer.entries[i].handle

@@ -54,7 +54,7 @@ enum {
     X(map_refused)                                                                         \
     X(no_memory)                                                                           \
     X(store_fault)     /* the store refuses changes, or lost those of a turn */            \
-    X(answers_dropped) /* the peer is gone or does not read */
+    X(answers_dropped) /* the peer is gone, does not read, or has asked for too much at once */
 
 struct sherd_counters {
 #define X(name) uint64_t name;
@@ -96,6 +96,7 @@ struct sherd_budget {
     uint64_t spare;       /* service.h */
     int messages_max;     /* that wait, of one connection */
     uint64_t window;      /* credit that each session has without asking */
+    uint64_t copied;      /* of a reply: shards beyond are shared, but for small ones */
     uint64_t peak;        /* most bytes that the store had since free pages were given back */
     uint64_t trimmed;     /* fewest bytes that were resident since then */
     uint64_t due_ms;      /* it is looked at again then ... */

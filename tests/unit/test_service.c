@@ -16,16 +16,17 @@
 #include <zmq.h>
 
 #include "client/clock.h"
+#include "client/frame.h"
 #include "coord/map_codec.h"
 #include "coord/wire.h"
 #include "server/service.h"
 #include "server/service_parts.h"
 
-enum { PARTITIONS = 4, INCARNATION = 4711, ANSWER_MS = 5000 };
+enum { PARTITIONS = 4, INCARNATION = 4711, ANSWER_MS = 5000, MEMORY = 4 << 20 };
 
 static struct sherd_conf_node node = {.endpoint = "inproc://tcp-stand-in", .weight = 1};
 static struct sherd_conf conf = {
-    .k = 1, .node_count = 1, .nodes = &node, .partitions = PARTITIONS, .max_memory_bytes = 4 << 20};
+    .k = 1, .node_count = 1, .nodes = &node, .partitions = PARTITIONS, .max_memory_bytes = MEMORY};
 static struct sherd_progress progress;
 static void *context, *local, *remote; /* DEALERs */
 static struct sherd_service *service;
@@ -75,6 +76,7 @@ static size_t exchange_as(void *socket, uint64_t session, uint64_t number, uint6
     do {
         zmq_msg_init(&in_frames[in_count]);
         if (zmq_msg_recv(&in_frames[in_count], socket, 0) < 0) return 0; /* no answer in time */
+        SHERD_TAKE_OVER(zmq_msg_data(&in_frames[in_count]));
         views[in_count] = (struct sherd_bytes){zmq_msg_data(&in_frames[in_count]),
                                                zmq_msg_size(&in_frames[in_count])};
     } while (zmq_msg_more(&in_frames[in_count++]));
@@ -210,6 +212,7 @@ static int finish(void **state)
     zmq_close(remote);
     sherd_service_close(service);
     zmq_ctx_term(context);
+    conf.max_memory_bytes = MEMORY;
     return 0;
 }
 
@@ -305,17 +308,16 @@ static void a_large_shard_travels_as_a_frame(void **state)
     }
 }
 
-/* Or a few clients that read much at once would take a small node beyond its memory. */
-static void a_reply_copies_a_mebibyte_of_shards_and_shares_the_rest(void **state)
+/* Reads one shard more often than is `copied` into a reply. */
+static void assert_copied(size_t copied)
 {
-    enum { COPIED = 22, SHARED = 3 };
+    enum { SHARED = 3, READS_MAX = 32 };
     static uint8_t shard[SHERD_SHARD_INLINE_MAX];
-    static struct sherd_request reads[COPIED + SHARED];
-    static struct sherd_answer answers[COPIED + SHARED];
-    const size_t count = COPIED + SHARED;
+    static struct sherd_request reads[READS_MAX];
+    static struct sherd_answer answers[READS_MAX];
+    size_t count = copied + SHARED;
     struct sherd_request p;
 
-    (void)state;
     memset(shard, 0x3c, sizeof(shard));
     p = prepare("medium", shard, sizeof(shard));
     assert_int_equal(ask(remote, &p).kind, SHERD_ACK);
@@ -328,6 +330,25 @@ static void a_reply_copies_a_mebibyte_of_shards_and_shares_the_rest(void **state
     assert_int_equal(in_count, 1 + SHARED);
     for (size_t i = 0; i < count; i++)
         assert_memory_equal(answers[i].entries[0].shard.data, shard, sizeof(shard));
+}
+
+/* Or its readers together would take it beyond its memory. */
+static void a_small_node_shares_shards_instead_of_copying_them(void **state)
+{
+    (void)state;
+    assert_copied(0);
+}
+
+static void a_large_node_copies_a_mebibyte_of_shards(void **state)
+{
+    (void)state;
+    assert_copied((1 << 20) / SHERD_SHARD_INLINE_MAX);
+}
+
+static int start_large(void **state)
+{
+    conf.max_memory_bytes = UINT64_C(4) << 30;
+    return start_live(state);
 }
 
 static void a_message_is_taken_at_most_once(void **state)
@@ -560,7 +581,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_map_is_taken_from_its_own_thread_only, start, finish),
         WITH_MAP(a_value_is_prepared_committed_and_read),
         WITH_MAP(a_large_shard_travels_as_a_frame),
-        WITH_MAP(a_reply_copies_a_mebibyte_of_shards_and_shares_the_rest),
+        WITH_MAP(a_small_node_shares_shards_instead_of_copying_them),
+        cmocka_unit_test_setup_teardown(a_large_node_copies_a_mebibyte_of_shards, start_large,
+                                        finish),
         WITH_MAP(a_message_is_taken_at_most_once),
         WITH_MAP(what_is_not_stored_is_not_answered),
         WITH_MAP(what_is_not_durable_is_not_answered),

@@ -62,6 +62,7 @@ step 4MiB 200 --depth 4 --at 30% start-empty:3
 step 1MiB 800
 step 100KiB 4000
 step 190KiB 2000 -w c --fill --depth 512 --clients 4
+step 190KiB 400 -w c --fill --depth 32 --clients 256 --timeout 20000
 step 64KiB 4000 -w b --fill --clients 8
 step 4KiB 40000 -w b --fill
 run 100 20000 &
