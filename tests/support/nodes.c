@@ -1,6 +1,7 @@
 #include "tests/support/nodes.h"
 
 #include <errno.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -106,6 +107,9 @@ int nodes_start(struct nodes *n, unsigned node)
     struct nodes_one *one = &n->one[node];
     int rc;
 
+    /* Under a sanitizer the first trim sets up glibc's heap, which two nodes must not do at once.
+     */
+    malloc_trim(0);
     memset(one, 0, sizeof(*one));
     one->conf = n->conf;
     one->conf.self = (int)node;
