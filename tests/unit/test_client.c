@@ -18,8 +18,9 @@
 /* Inline shards and framed ones, with and without padding. */
 static void test_sizes(void **state)
 {
-    enum { INLINE = 4 * SHERD_SHARD_INLINE_MAX };
-    static const size_t sizes[] = {0, 1, 3, 100, 1024, 65537, INLINE, INLINE + 1, 999999, 4 << 20};
+    enum { MOST = 4 * SHERD_SHARD_INLINE_MAX /* inline */ };
+    static const size_t sizes[] = {0,    1,        3,      100,     1024,   65537,
+                                   MOST, MOST + 1, 999999, 1 << 20, 4 << 20};
     struct fixture *f = *state;
 
     for (size_t i = 0; i < LEN(sizes); i++) {
