@@ -11,7 +11,7 @@ enum {
     SHERD_INCOMING_FRAMES_MAX = 4096,      /* of one message; a longer one is thrown away */
     SHERD_BATCH_BYTES_MAX = 256 << 10,     /* of frame 0: beyond it a batch is full */
     SHERD_BATCH_RECORDS_MAX = 512,         /* an answer may have several frames for each */
-    SHERD_BATCH_READS_MAX = 256,           /* two small shards for each: SHERD_ANSWERS_BYTES_MAX */
+    SHERD_BATCH_READS_MAX = 256,           /* a small shard for each: SHERD_REPLY_FULL_BYTES */
     SHERD_BATCH_FRAME_BYTES_MAX = 1 << 20, /* nodes count what waits for them in messages */
 };
 

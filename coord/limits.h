@@ -21,6 +21,7 @@ enum {
     SHERD_LARGE_BYTES_MAX = 1 << 30,    /* ... of the whole */
     SHERD_SHARD_SMALL_MAX = 16 << 10,   /* a node keeps larger shards in frames, to be shared */
     SHERD_SHARD_INLINE_MAX = 48 << 10,  /* larger shards travel as frames of their own */
+    SHERD_REPLY_FULL_BYTES = 6 << 20,   /* of a reply: then a node refuses to add shards to it */
     SHERD_ANSWERS_BYTES_MAX = 8 << 20,  /* of frame 0: then a node drops its further answers */
     SHERD_MESSAGE_FREE_MAX = 16 << 10,  /* larger messages to a node need credit */
     SHERD_MESSAGE_BYTES_MAX = 64 << 20, /* ZMQ_MAXMSGSIZE of every bound socket, one frame */

@@ -298,6 +298,19 @@ static bool is_current(struct sherd_service *s, const struct sherd_request *r,
     return false;
 }
 
+/* A few bytes of requests may ask for gigabytes. A store in memory shares its frames; one on disk
+ * has to copy them. Who is refused asks another node, or this one again. */
+static bool fits_reply(struct sherd_service *s, const struct sherd_request *r,
+                       struct sherd_router_reply *reply)
+{
+    size_t copied = s->store->ops->limit ? reply->buffer.size : sherd_router_reply_bytes(reply);
+
+    if (!(r->flags & SHERD_WITH_SHARD) || copied <= SHERD_REPLY_FULL_BYTES) return true;
+    s->counters.reply_full++;
+    answer_small(s, r, SHERD_NACK, SHERD_REASON_FULL, reply);
+    return false;
+}
+
 static void on_node_request(struct sherd_service *s, const struct sherd_request *r, bool is_local,
                             struct sherd_router_reply *reply)
 {
@@ -365,7 +378,7 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
         /* Again: a SEAL before it in the group may have brought other namespaces. */
         r->partition =
             sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
-        if (is_current(s, r, reply)) on_key(s, r, frame, reply);
+        if (is_current(s, r, reply) && fits_reply(s, r, reply)) on_key(s, r, frame, reply);
         break;
     case SHERD_LIST:
         if (names_partition(r)) {

@@ -117,11 +117,7 @@ size_t sherd_router_message_bytes(const struct sherd_router_message *m)
 
 size_t sherd_router_reply_bytes(const struct sherd_router_reply *r)
 {
-    size_t bytes = r->buffer.size;
-
-    for (size_t i = 0; i < r->frame_count; i++)
-        bytes += zmq_msg_size(&r->frames[i]);
-    return bytes;
+    return r->buffer.size + r->frame_bytes;
 }
 
 static int reserve(struct sherd_router_reply *r, size_t more)
@@ -144,7 +140,7 @@ static void drop_reply_frames(struct sherd_router_reply *r)
 {
     for (size_t i = 0; i < r->frame_count; i++)
         zmq_msg_close(&r->frames[i]);
-    r->frame_count = 0;
+    r->frame_count = r->frame_bytes = 0;
 }
 
 int sherd_router_begin(struct sherd_router_reply *r, const struct sherd_envelope *e)
@@ -188,11 +184,11 @@ int sherd_router_add_answer(struct sherd_router_reply *r, const struct sherd_ans
         if (a->entries[i].shard.data && a->entries[i].shard.size > sherd_wire_inline_max(a))
             rc = add_frame(r, framed[i]);
     if (rc == 0) rc = sherd_wire_put_answer(&r->buffer, a);
-    if (rc == 0)
-        r->count++;
-    else
-        while (r->frame_count > frames_before)
-            zmq_msg_close(&r->frames[--r->frame_count]);
+    if (rc == 0) r->count++;
+    while (rc < 0 && r->frame_count > frames_before)
+        zmq_msg_close(&r->frames[--r->frame_count]);
+    for (size_t i = frames_before; i < r->frame_count; i++)
+        r->frame_bytes += zmq_msg_size(&r->frames[i]);
     return rc;
 }
 

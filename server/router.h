@@ -29,7 +29,7 @@ size_t sherd_router_message_bytes(const struct sherd_router_message *m);
 struct sherd_router_reply {
     struct sherd_writer_buffer buffer; /* malloc'ed; begins with the envelope */
     zmq_msg_t *frames;                 /* framed shards, in order */
-    size_t frame_count, frame_capacity;
+    size_t frame_count, frame_capacity, frame_bytes;
     uint32_t count; /* records */
 };
 

@@ -54,6 +54,7 @@ enum {
     X(map_refused)                                                                         \
     X(no_memory)                                                                           \
     X(store_fault)     /* the store refuses changes, or lost those of a turn */            \
+    X(reply_full)      /* shards were asked for, of which a reply had too many already */  \
     X(answers_dropped) /* the peer is gone, does not read, or has asked for too much at once */
 
 struct sherd_counters {
