@@ -370,6 +370,8 @@ static int measure(struct rig *r, const struct pattern *p)
         rates[r->run] = (double)(batches * o->batch) * 1e9 / (double)(bench_now_ns() - started);
     }
     cpu_us = (processor_us(r) - cpu_us) / (double)(o->runs * batches * o->batch);
+    if (rc == 0 && o->rebuild && bench_chores_made(r->chores) < o->runs * o->operations)
+        rc = -ENODATA;
     if (rc == 0) print_result(r, p, rates, bench_median(rates, o->runs), cpu_us);
     free(rates);
     return rc;
@@ -445,6 +447,7 @@ static int run(const struct bench_options *o)
     if (rc == 0 && (both || o->get)) rc = measure(&r, &patterns[1]);
     take_down(&r);
     if (rc == -ECHILD) return bench_fail(BENCH_ENVIRONMENT, "an echo server has ended");
+    if (rc == -ENODATA) return bench_fail(BENCH_ENVIRONMENT, "fewer shards were made than read");
     if (rc != 0) return bench_fail(BENCH_ENVIRONMENT, "%s", strerror(-rc));
     return both ? bench_machine_print(o) : 0;
 }

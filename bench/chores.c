@@ -24,6 +24,7 @@ struct bench_chores {
     unsigned char *scratch; /* K messages, behind the places */
     unsigned char *rebuilt; /* not touched before a shard is made there; NULL: values are joined */
     size_t rebuilt_count;   /* shards that it has room for */
+    uint64_t made;          /* shards */
 };
 
 struct bench_chores *bench_chores_new(const struct bench_options *o, uint64_t records)
@@ -124,12 +125,14 @@ static void join(struct bench_chores *c, const unsigned char *shard)
 static void rebuild(struct bench_chores *c, const unsigned char *shard)
 {
     const void *shards[N] = {NULL, shard, shard, shard, shard};
-    unsigned char *made = c->rebuilt + c->joined / K % c->rebuilt_count * c->shard;
+    unsigned char *made = c->rebuilt + c->made % c->rebuilt_count * c->shard;
 
-    if (++c->joined % K != 0) return;
-    sherd_ecc_rebuild(c->code, c->shard, shards, 0, made);
+    if (++c->joined % K != 0 || sherd_ecc_rebuild(c->code, c->shard, shards, 0, made) < 0) return;
     sherd_crc32c(made, c->shard);
+    c->made++;
 }
+
+uint64_t bench_chores_made(const struct bench_chores *c) { return c->made; }
 
 void bench_chores_check(struct bench_chores *c, const unsigned char *message)
 {

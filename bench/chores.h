@@ -23,6 +23,7 @@ void bench_chores_free(struct bench_chores *c);
 /* Makes the client one that rebuilds: of what a get brings it makes one shard, and keeps so many in
  * memory that is new to it. 0 or -ENOMEM. */
 int bench_chores_rebuild(struct bench_chores *c, uint64_t shards);
+uint64_t bench_chores_made(const struct bench_chores *c); /* such shards, so far */
 
 /* Each does one message's part, which is a batch of records. Pointers are to the chores' memory. */
 
