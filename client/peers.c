@@ -271,6 +271,7 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
 static bool on_answer(struct sherd_peers *ps, struct sherd_peer *p, struct sherd_answer *a)
 {
     ps->stats->records_in++;
+    p->heard_us = ps->polled_us;
     sherd_wave_answered(&p->wave, a->id, ps->now_us);
     if ((a->id & SHERD_ID_PING) == 0)
         ps->handlers->answer(ps->owner, p, a, &ps->incoming);

@@ -10,7 +10,7 @@
  *
  * A node answers in order, so one PING tells about all requests before it: how many bytes are still
  * on the way (the window), and whether the node is late: a PING older than a second of the time in
- * which the owner polled.
+ * which the owner polled, and no other answer for as long.
  *
  * Nothing here blocks but sherd_peers_wait(). Handlers are called from inside most functions; they
  * may add requests and PINGs, but neither connect nor disconnect. */
@@ -57,6 +57,7 @@ struct sherd_peer {
     unsigned ping_first, ping_count;
     uint64_t pinged_us, pinged_bytes;
     uint64_t ponged_id; /* of the last PING that was answered */
+    uint64_t heard_us;  /* when it answered anything last, in polled time */
     uint64_t sent_bytes, answered_bytes;
     bool is_ours;          /* has shown a map of this cluster, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */

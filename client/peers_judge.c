@@ -38,7 +38,8 @@ void sherd_peer_judge(struct sherd_peers *ps, struct sherd_peer *p)
     const struct sherd_ping *oldest = &p->pings[p->ping_first];
     uint64_t waited_us = p->ping_count > 0 ? ps->polled_us - oldest->polled_us : 0;
 
-    p->late = waited_us > SHERD_LATE_US;
+    /* Who still answers what came before has a long queue, but is there. */
+    p->late = waited_us > SHERD_LATE_US && ps->polled_us - p->heard_us > SHERD_LATE_US;
     if (waited_us > p->peak_us) sherd_peer_note_round_trip(p, waited_us);
     p->slow = is_slow(ps, p);
 }
