@@ -452,11 +452,12 @@ static bool carry_out(struct sherd_engine *e, struct sherd_run *run,
  * longer, and a delay that learns from that grows until it is the slowest node's. */
 void sherd_run_note_answer(struct sherd_engine *e, struct sherd_run *run, uint8_t slot)
 {
-    uint64_t now_us = e->peers.polled_us;
+    uint64_t now_us = e->peers.polled_us, took_us = now_us - run->asked_polled_us;
 
     if ((run->first_silent & sherd_slot(slot)) == 0) return;
     run->first_silent &= ~sherd_slot(slot);
-    sherd_hedge_note(&e->hedge, now_us - run->asked_polled_us, now_us);
+    sherd_hedge_note(&e->hedge, took_us, now_us);
+    if (run->op.phase == SHERD_PHASE_READING) sherd_hedge_raise(&e->hedge, took_us);
 }
 
 /* Who has not answered when a round ends has taken at least so long: without them the delay would

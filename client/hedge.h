@@ -22,15 +22,28 @@ struct sherd_hedge {
     uint64_t began_us, answers, longest_us; /* of this window */
 };
 
-/* An answer has taken so long. */
+static inline uint32_t sherd_hedge_within_limits(uint64_t us)
+{
+    if (us > SHERD_HEDGE_US_MAX) return SHERD_HEDGE_US_MAX;
+    return us < SHERD_HEDGE_US_MIN ? SHERD_HEDGE_US_MIN : (uint32_t)us;
+}
+
+/* An answer has taken so long, or was still missing after so long. */
 static inline void sherd_hedge_note(struct sherd_hedge *h, uint64_t took_us, uint64_t now_us)
 {
-    if (took_us > SHERD_HEDGE_US_MAX) took_us = SHERD_HEDGE_US_MAX;
-    if (took_us < SHERD_HEDGE_US_MIN) took_us = SHERD_HEDGE_US_MIN;
-    if (took_us > h->longest_us) h->longest_us = took_us;
+    uint32_t us = sherd_hedge_within_limits(took_us);
+
+    if (us > h->longest_us) h->longest_us = us;
     if (++h->answers < SHERD_HEDGE_WINDOW_ANSWERS || now_us - h->began_us < SHERD_HEDGE_WINDOW_US)
         return;
     *h = (struct sherd_hedge){.delay_us = (uint32_t)h->longest_us, .began_us = now_us};
+}
+
+/* An answer that was still needed has taken so long: a hedge before that was in vain. This does not
+ * wait for the window's end, which may be hundreds of megabytes away. */
+static inline void sherd_hedge_raise(struct sherd_hedge *h, uint64_t took_us)
+{
+    if (took_us > h->delay_us) h->delay_us = sherd_hedge_within_limits(took_us);
 }
 
 #endif
