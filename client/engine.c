@@ -20,6 +20,7 @@ enum {
     PACE_US = 10000,
     LINGER_US = 150000, /* and at most a tick more */
     DRAINS_MAX = 3,
+    FEARED_BYTES = SHERD_CONGESTION_BASE_BYTES / 8, /* a client begins with eight reads */
 };
 
 static int connect_first(struct sherd_engine *e, const struct sherd_engine_config *config)
@@ -62,6 +63,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     e->timeout_ms = config->timeout_ms ? config->timeout_ms : DEFAULT_TIMEOUT_MS;
     e->straggler_us = (config->straggler_ms ? config->straggler_ms : DEFAULT_STRAGGLER_MS) * 1000;
     e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
+    e->feared_bytes = FEARED_BYTES;
     e->self_node = config->self_node;
     e->now_us = sherd_clock_now_us();
     e->wall_ms = sherd_clock_wall_ms_now();
@@ -126,6 +128,7 @@ static void read_clock(struct sherd_engine *e)
     e->peers.wall_ms = e->wall_ms;
     e->peers.polled_us += passed_us;
     sherd_pace_advance(&e->pace, now_us / PACE_US);
+    sherd_congestion_advance(&e->congestion, now_us);
 }
 
 static void run_timers(struct sherd_engine *e)

@@ -11,6 +11,7 @@
 #include "client/call_ids.h"
 #include "client/codes.h"
 #include "client/compute.h"
+#include "client/congestion.h"
 #include "client/hedge.h"
 #include "client/maps.h"
 #include "client/pace.h"
@@ -54,6 +55,7 @@ struct sherd_run {
     struct sherd_inbox inbox;
     struct sherd_map_ref *bound; /* holds op.map */
     struct sherd_pace_share share;
+    struct sherd_flight flight;
 
     /* One writer per key: leaders are in the bucket of their key, the rest wait behind them. */
     bool is_follower;
@@ -122,6 +124,7 @@ struct sherd_engine {
     /* With more under way than a processor's cache holds, each copy comes from memory, and answers
      * wait so long behind others that healthy nodes are taken for stragglers. */
     struct sherd_pace pace;
+    struct sherd_congestion congestion;
     uint64_t evicting_bytes; /* of the values that evictions read */
 
     struct sherd_call **calls;
@@ -132,6 +135,7 @@ struct sherd_engine {
 
     struct sherd_hedge hedge; /* in the time in which the owner polled */
     uint64_t read_bytes;      /* the mean size of the values that callers got lately */
+    uint64_t feared_bytes;    /* reads count as so large at least; each halves it: a slow start */
     uint32_t straggler_us, timeout_ms;
 
     int self_node;

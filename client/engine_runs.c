@@ -1,6 +1,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/clock.h"
 #include "client/engine_parts.h"
@@ -133,8 +134,15 @@ static bool lead(struct sherd_engine *e, struct sherd_run *run)
     return true;
 }
 
+/* A read is likely as large as the last ones. */
+static uint64_t bytes_of(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    return op->kind == SHERD_OP_GET ? MAX(e->read_bytes, e->feared_bytes) : op->value.size;
+}
+
 static void start(struct sherd_engine *e, struct sherd_run *run)
 {
+    run->flight = sherd_congestion_begin(&e->congestion, bytes_of(e, run->user));
     run->inbox.start = true;
     sherd_inbox_put(e, run);
 }
@@ -199,6 +207,7 @@ void sherd_run_release(struct sherd_engine *e, struct sherd_run *run)
 {
     sherd_timers_cancel(&e->timers, &run->timer);
     sherd_pace_give_back(&e->pace, run->share);
+    sherd_congestion_end(&e->congestion, &run->flight);
     e->evicting_bytes -= run->evicting_bytes;
     run->evicting_bytes = 0;
     if (run->is_write) hand_over(e, run);
@@ -231,6 +240,11 @@ static char end_of_list;
 static void put_deadline(struct sherd_op *op, uint64_t deadline_us) { op->size = deadline_us; }
 static uint64_t deadline_of(const struct sherd_op *op) { return op->size; }
 
+static uint64_t timeout_us_of(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    return (op->timeout_ms ? op->timeout_ms : e->timeout_ms) * UINT64_C(1000);
+}
+
 static struct sherd_op *next_of(const struct sherd_op *op)
 {
     return op->internal == &end_of_list ? NULL : op->internal;
@@ -246,14 +260,12 @@ static bool is_urgent(const struct sherd_op *op)
 
 int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
 {
-    uint32_t timeout_ms = op->timeout_ms ? op->timeout_ms : e->timeout_ms;
-
     if (!sherd_plan_of(op->kind).is_known || op->key.size == 0 || op->ns > UINT16_MAX ||
         op->key.size > SHERD_KEY_BYTES_MAX - (e->ns_name[0] != '\0' ? SHERD_KEY_PREFIX_BYTES : 0))
         return -EINVAL;
     if (op->value.size > SHERD_VALUE_MAX) return -EMSGSIZE;
     if (op->value.size != 0 && !op->value.data) return -EINVAL;
-    put_deadline(op, sherd_clock_now_us() + timeout_ms * UINT64_C(1000));
+    put_deadline(op, sherd_clock_now_us() + timeout_us_of(e, op));
     op->internal = &end_of_list;
     if (!e->waiting_last) {
         e->waiting_first = e->waiting_last = op;
@@ -350,10 +362,10 @@ static const struct sherd_namespace *namespace_of(const struct sherd_engine *e,
     return sherd_namespaces_numbered(&e->map->map->namespaces, (uint16_t)(op->ns - 1));
 }
 
-/* A read is likely as large as the last ones, and is here twice: in shards, and whole. */
+/* What is read is here twice: in shards, and whole. */
 static uint64_t weight_of(const struct sherd_engine *e, const struct sherd_op *op)
 {
-    uint64_t bytes = op->kind == SHERD_OP_GET ? 2 * e->read_bytes : op->value.size;
+    uint64_t bytes = bytes_of(e, op) * (op->kind == SHERD_OP_GET ? 2 : 1);
 
     return bytes < WEIGHT_MAX ? bytes : WEIGHT_MAX;
 }
@@ -408,7 +420,9 @@ bool sherd_runs_can_start(const struct sherd_engine *e)
 {
     if (!e->waiting_first || !e->map || e->must_connect) return false;
     if (!has_place(e) || sherd_engine_is_looking(e)) return false;
-    if (sherd_pace_is_full(&e->pace) && !is_urgent(e->waiting_first)) return false;
+    if ((sherd_pace_is_full(&e->pace) || sherd_congestion_is_full(&e->congestion)) &&
+        !is_urgent(e->waiting_first))
+        return false;
     if (e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers)) return false;
     return !sherd_peers_are_full(&e->peers);
 }
@@ -419,7 +433,10 @@ static enum sherd_outcome refuse(const struct sherd_engine *e, const struct sher
     bool is_own = *(const uint8_t *)op->key.data == SHERD_OWN_KEY;
     uint64_t size = op->kind == SHERD_OP_JOIN ? (uint64_t)op->number : op->value.size;
     const struct sherd_namespace *ns = namespace_of(e, op);
+    uint64_t left_us = deadline_of(op) > e->now_us ? deadline_of(op) - e->now_us : 0;
 
+    if (sherd_congestion_is_too_late(&e->congestion, left_us, timeout_us_of(e, op)))
+        return SHERD_TIMEOUT;
     if (!ns && (op->ns != 0 || e->ns_name[0] != '\0')) return SHERD_NO_NAMESPACE;
     return ns && !is_own && sherd_rules_forbid(ns, size) ? SHERD_TOO_BIG : SHERD_OK;
 }

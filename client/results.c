@@ -130,6 +130,13 @@ static void answer_overtaken(struct sherd_engine *e, struct sherd_run *leader,
         sherd_op_end(e, sherd_run_drop_follower(e, leader->first_follower), outcome);
 }
 
+/* Only of reads that have an answer: those that fail may well be the large ones. */
+static void note_read(struct sherd_engine *e, size_t size)
+{
+    e->read_bytes = (7 * e->read_bytes + size) / 8;
+    e->feared_bytes /= 2;
+}
+
 void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
 {
     struct sherd_op *op = run->user;
@@ -143,7 +150,8 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
     case SHERD_GOAL_GET:
     case SHERD_GOAL_LOOK:
         if (ok) fill_found(run, op);
-        if (op->kind == SHERD_OP_GET) e->read_bytes = (7 * e->read_bytes + op->result.size) / 8;
+        if (op->kind == SHERD_OP_GET && (ok || outcome == SHERD_NOT_FOUND))
+            note_read(e, op->result.size);
         if (outcome == SHERD_NOT_FOUND && op->tell_deletion)
             op->result.version = sherd_version_of(run->op.version);
         break;

@@ -1,11 +1,12 @@
-/* When operations start (pace.h), when their requests leave (wave.h), and further ones (hedge.h).
- */
+/* When operations start (pace.h, congestion.h), when their requests leave (wave.h), and further
+ * ones (hedge.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -31,36 +32,178 @@ static void bytes_count_for_two_periods_or_until_given_back(void **state)
     assert_int_equal(sherd_pace_bytes(&pace), 0);
 }
 
-/* Nobody answers, so none of them ends: all start nevertheless. */
+static void the_window_grows_by_what_has_just_arrived(void **state)
+{
+    enum { BASE = SHERD_CONGESTION_BASE_BYTES, PERIOD_US = SHERD_CONGESTION_ARRIVED_US };
+    struct sherd_congestion c = {0};
+    struct sherd_flight first;
+
+    (void)state;
+    sherd_congestion_advance(&c, 1);
+    first = sherd_congestion_begin(&c, BASE);
+    assert_true(sherd_congestion_is_full(&c));
+    sherd_congestion_end(&c, &first);
+    sherd_congestion_end(&c, &first); /* counts once */
+    sherd_congestion_begin(&c, 2 * BASE - 1);
+    assert_false(sherd_congestion_is_full(&c));
+    sherd_congestion_begin(&c, 1);
+    assert_true(sherd_congestion_is_full(&c));
+    sherd_congestion_advance(&c, 2 * PERIOD_US);
+    assert_int_equal(sherd_pace_bytes(&c.arrived), 0);
+    sherd_congestion_advance(&c, 2 * SHERD_CONGESTION_STUCK_US);
+    assert_false(sherd_congestion_is_full(&c));
+}
+
+static void set_modes(struct fixture *f, enum fake_mode mode)
+{
+    for (unsigned i = 0; i < f->cluster->n; i++)
+        atomic_store(&f->cluster->modes[i], mode);
+}
+
+/* Operations on keys of their own; sets are of 1 MiB. */
+static struct {
+    struct sherd_op ops[32];
+    char keys[32][8];
+} many;
+
+static void submit_many(struct fixture *f, enum sherd_op_kind kind, uint32_t timeout_ms)
+{
+    static uint8_t value[1 << 20];
+
+    for (size_t i = 0; i < LEN(many.ops); i++) {
+        snprintf(many.keys[i], sizeof(many.keys[i]), "k%zu", i);
+        many.ops[i] =
+            (struct sherd_op){.kind = kind, .key = TEXT(many.keys[i]), .timeout_ms = timeout_ms};
+        if (kind == SHERD_OP_SET) many.ops[i].value = (struct sherd_bytes){value, sizeof(value)};
+        assert_int_equal(sherd_submit(f->client, &many.ops[i]), 0);
+    }
+}
+
+static void forget_many(struct sherd_engine *e)
+{
+    for (size_t i = 0; i < LEN(many.ops); i++)
+        sherd_engine_forget(e, &many.ops[i]);
+    assert_int_equal(sherd_pace_bytes(&e->pace), 0);
+    assert_int_equal(sherd_pace_bytes(&e->congestion.flying), 0);
+}
+
+/* Polls until the pace has forgotten what began before, and gives how many are under way. */
+static size_t started_after_a_while(struct fixture *f)
+{
+    uint64_t period = f->client->engine->pace.period;
+
+    for (int polls = 0; polls < 3 || f->client->engine->pace.period < period + 4; polls++)
+        assert_int_equal(sherd_poll(f->client, 10), 0);
+    return f->client->engine->active_runs;
+}
+
+/* Nobody answers, so none of them ends. But much has arrived just before: all start. */
 static void large_writes_start_a_few_at_a_time(void **state)
 {
-    enum { SIZE = 1 << 20 };
-    static struct sherd_op ops[16];
-    static char keys[LEN(ops)][8];
     struct fixture *f = *state;
     struct sherd_engine *e = f->client->engine;
-    uint8_t *value = noise(SIZE);
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    for (unsigned i = 0; i < f->cluster->n; i++)
-        atomic_store(&f->cluster->modes[i], FAKE_SILENT);
-    for (size_t i = 0; i < LEN(ops); i++) {
-        snprintf(keys[i], sizeof(keys[i]), "k%zu", i);
-        ops[i] = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT(keys[i]), .timeout_ms = 20000};
-        ops[i].value = (struct sherd_bytes){value, SIZE};
-        assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
-    }
+    set_modes(f, FAKE_SILENT);
+    submit_many(f, SHERD_OP_SET, 20000);
+    sherd_pace_take(&e->congestion.arrived, 1 << 30);
     assert_int_equal(sherd_poll(f->client, 0), 0);
     assert_int_equal(e->active_runs, 4);
-    while (e->active_runs < LEN(ops)) {
+    while (e->active_runs < LEN(many.ops)) {
+        sherd_pace_take(&e->congestion.arrived, 1 << 30);
         assert_in_range(sherd_next_timeout_ms(f->client), 0, 10);
         assert_int_equal(sherd_poll(f->client, 1), 0);
         assert_true(sherd_pace_bytes(&e->pace) <= SHERD_PACE_BYTES);
     }
-    for (size_t i = 0; i < LEN(ops); i++)
-        sherd_engine_forget(e, &ops[i]);
-    assert_int_equal(sherd_pace_bytes(&e->pace), 0);
-    free(value);
+    forget_many(e);
+}
+
+static void while_nothing_arrives_no_more_than_the_base_is_sent(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    f->client->engine->congestion.arrived = (struct sherd_pace){0};
+    set_modes(f, FAKE_SILENT);
+    submit_many(f, SHERD_OP_SET, 20000);
+    assert_int_equal(started_after_a_while(f), SHERD_CONGESTION_BASE_BYTES >> 20);
+    forget_many(f->client->engine);
+}
+
+static void who_waits_for_a_quorum_leaves_the_window(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    uint64_t end_us = sherd_clock_now_us() + 5000000;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    set_modes(f, FAKE_DOWN);
+    for (uint16_t node = 0; node < f->cluster->n; node++)
+        while (sherd_engine_is_reachable(e, node) && sherd_clock_now_us() < end_us)
+            sherd_poll(f->client, 10);
+    submit_many(f, SHERD_OP_SET, 20000);
+    assert_int_equal(sherd_poll(f->client, 0), 0);
+    assert_true(e->active_runs > 0);
+    assert_int_equal(sherd_pace_bytes(&e->congestion.flying), 0);
+    forget_many(e);
+}
+
+static void reads_start_slowly_until_some_were_small(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    f->client->engine->congestion.arrived = (struct sherd_pace){0};
+    set_modes(f, FAKE_SILENT);
+    submit_many(f, SHERD_OP_GET, 20000);
+    assert_int_equal(started_after_a_while(f), 8);
+    forget_many(f->client->engine);
+
+    set_modes(f, FAKE_GOOD);
+    for (int i = 0; i < 8; i++)
+        check_value(f, "k", TEXT("v"));
+    set_modes(f, FAKE_SILENT);
+    submit_many(f, SHERD_OP_GET, 20000);
+    assert_int_equal(sherd_poll(f->client, 0), 0);
+    assert_int_equal(f->client->engine->active_runs, LEN(many.ops));
+    forget_many(f->client->engine);
+}
+
+/* A set that has waited for `waited_ms` of its 2 s, where operations take 1.5 s. */
+static enum sherd_outcome set_after(struct fixture *f, uint64_t waited_ms)
+{
+    struct sherd_op op = {
+        .kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("new"), .timeout_ms = 2000};
+
+    f->client->engine->congestion.flight_us = 1500000;
+    assert_int_equal(sherd_submit(f->client, &op), 0);
+    usleep((useconds_t)waited_ms * 1000);
+    assert_int_equal(sherd_client_wait(f->client, &op), 0);
+    return op.outcome;
+}
+
+static void what_has_waited_too_long_is_not_begun(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
+    assert_int_equal(set_after(f, 1100), SHERD_TIMEOUT);
+    check_value(f, "k", TEXT("old"));
+    assert_int_equal(set_after(f, 0), SHERD_OK);
+}
+
+static void who_still_answers_is_not_late(void **state)
+{
+    struct sherd_peer p = {.state = SHERD_PEER_READY, .ping_count = 1};
+    struct sherd_peer *list[] = {&p};
+    struct sherd_peers ps = {.list = list, .count = 1, .polled_us = 3 * SHERD_LATE_US};
+
+    (void)state;
+    sherd_peer_judge(&ps, &p);
+    assert_true(p.late);
+    p.heard_us = ps.polled_us - SHERD_LATE_US / 2;
+    sherd_peer_judge(&ps, &p);
+    assert_false(p.late);
 }
 
 static void misses_do_not_count_as_large_reads(void **state)
@@ -71,6 +214,19 @@ static void misses_do_not_count_as_large_reads(void **state)
     for (int i = 0; i < 32; i++)
         run(f, &(struct sherd_op){.kind = SHERD_OP_GET, .key = TEXT("none")});
     assert_true(f->client->engine->read_bytes < 32 << 10);
+}
+
+static void reads_that_fail_do_not_count_as_small(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 50};
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    f->client->engine->read_bytes = 1 << 20;
+    set_modes(f, FAKE_SILENT);
+    run(f, &op);
+    assert_int_not_equal(op.outcome, SHERD_OK);
+    assert_int_equal(f->client->engine->read_bytes, 1 << 20);
 }
 
 /* Four nodes hold a write that nobody decides. */
@@ -161,16 +317,38 @@ static void waves_that_differ_as_usual_are_not_hedged(void **state)
     assert_int_equal(h.delay_us, SHERD_HEDGE_US_MIN);
 }
 
+/* Nodes look at their messages every 100 ms. */
+static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    set_modes(f, FAKE_SLOW);
+    for (int i = 0; i < 4; i++)
+        check_value(f, "k", TEXT("v"));
+    assert_true(e->hedge.delay_us > 4 * SHERD_HEDGE_FIRST_US);
+    assert_true(sherd_peers_of(&e->peers, 0)->heard_us > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_count_for_two_periods_or_until_given_back),
+        cmocka_unit_test(the_window_grows_by_what_has_just_arrived),
         ON_CLUSTER(large_writes_start_a_few_at_a_time),
+        ON_CLUSTER(while_nothing_arrives_no_more_than_the_base_is_sent),
+        ON_CLUSTER(who_waits_for_a_quorum_leaves_the_window),
+        ON_CLUSTER(reads_start_slowly_until_some_were_small),
+        ON_CLUSTER(what_has_waited_too_long_is_not_begun),
+        cmocka_unit_test(who_still_answers_is_not_late),
+        ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
         cmocka_unit_test(waves_that_differ_as_usual_are_not_hedged),
+        ON_CLUSTER(a_few_slow_reads_are_enough_to_hedge_later),
     };
 
     return cmocka_run_group_tests_name("flow", tests, NULL, NULL);

@@ -1,0 +1,69 @@
+/* congestion.h - how many bytes of values may be on their way: a congestion window.
+ *
+ * What a link cannot carry waits in sockets. There it makes every node look late, and every read
+ * look worth a hedge, which adds to it (congestion collapse, RFC 896). So it waits in the engine
+ * instead: on the way is a base, and as much again as has arrived in the last 50 to 100 ms. By
+ * Little's law the queue is then as long as that time and the base take, whatever the link's rate.
+ */
+#ifndef SHERD_CLIENT_CONGESTION_H
+#define SHERD_CLIENT_CONGESTION_H
+
+#include "client/pace.h"
+
+enum {
+    SHERD_CONGESTION_BASE_BYTES = 4 << 20, /* with parity, half a second of 100 Mbit/s */
+    SHERD_CONGESTION_ARRIVED_US = 50000,
+    SHERD_CONGESTION_STUCK_US = 1000000, /* then its nodes are late: soon it counts no more */
+    SHERD_CONGESTION_FLIGHTS = 2, /* a write needs so many mean times, as it gives up at 3/4 */
+};
+
+/* Zero it before first use. */
+struct sherd_congestion {
+    struct sherd_pace flying, arrived;
+    uint64_t now_us;
+    uint64_t flight_us; /* the mean time that the last ones were on their way */
+};
+
+/* One operation's part. Zero: it has none. */
+struct sherd_flight {
+    struct sherd_pace_share share;
+    uint64_t began_us;
+};
+
+static inline void sherd_congestion_advance(struct sherd_congestion *c, uint64_t now_us)
+{
+    c->now_us = now_us;
+    sherd_pace_advance(&c->flying, now_us / SHERD_CONGESTION_STUCK_US);
+    sherd_pace_advance(&c->arrived, now_us / SHERD_CONGESTION_ARRIVED_US);
+}
+
+static inline struct sherd_flight sherd_congestion_begin(struct sherd_congestion *c, uint64_t bytes)
+{
+    return (struct sherd_flight){sherd_pace_take(&c->flying, bytes), c->now_us};
+}
+
+static inline void sherd_congestion_end(struct sherd_congestion *c, struct sherd_flight *f)
+{
+    if (f->began_us == 0) return;
+    sherd_pace_give_back(&c->flying, f->share);
+    sherd_pace_take(&c->arrived, f->share.bytes);
+    c->flight_us = (7 * c->flight_us + c->now_us - f->began_us) / 8;
+    *f = (struct sherd_flight){0};
+}
+
+static inline bool sherd_congestion_is_full(const struct sherd_congestion *c)
+{
+    return sherd_pace_bytes(&c->flying) >=
+           SHERD_CONGESTION_BASE_BYTES + sherd_pace_bytes(&c->arrived);
+}
+
+/* Where more is asked than the link carries, the first in line is always about to run out of time:
+ * started, it would use the link in vain, and so would each after it. Who has most of its time left
+ * is started in any case, so that a mean from worse times is put right. */
+static inline bool sherd_congestion_is_too_late(const struct sherd_congestion *c, uint64_t left_us,
+                                                uint64_t timeout_us)
+{
+    return left_us < timeout_us / 2 && left_us < SHERD_CONGESTION_FLIGHTS * c->flight_us;
+}
+
+#endif
