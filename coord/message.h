@@ -63,7 +63,7 @@ enum sherd_reason {
     SHERD_REASON_NONE,
     SHERD_REASON_BALLOT,    /* a higher ballot was promised, held or refused: `max` */
     SHERD_REASON_VERSION,   /* the newest entry is not `expect` */
-    SHERD_REASON_FULL,      /* no memory for it */
+    SHERD_REASON_FULL,      /* no memory for it; READ, PROMISE: no room in this reply */
     SHERD_REASON_CLOCK,     /* the ballot is more than 60 s off the node's clock */
     SHERD_REASON_UNDECIDED, /* eight undecided entries already */
     SHERD_REASON_DIFFERENT, /* the same ballot with another value: a broken client */

@@ -191,6 +191,10 @@ void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sher
     uint32_t bit = sherd_slot(slot) & r->asked;
 
     if (r->verdict != SHERD_READER_RUNNING || bit == 0) return;
+    if (a->kind == SHERD_NACK && a->reason == SHERD_REASON_FULL) {
+        ask(r, bit, r->wanted, out); /* the reply that had no room for it has now arrived */
+        return;
+    }
     if (a->kind == SHERD_STATE) {
         r->answered |= bit;
         sherd_answers_add(&r->answers, slot, a->entries, a->entry_count);

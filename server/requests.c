@@ -298,17 +298,25 @@ static bool is_current(struct sherd_service *s, const struct sherd_request *r,
     return false;
 }
 
-/* A few bytes of requests may ask for gigabytes. A store in memory shares its frames; one on disk
- * has to copy them. Who is refused asks another node, or this one again. */
-static bool fits_reply(struct sherd_service *s, const struct sherd_request *r,
-                       struct sherd_router_reply *reply)
+/* A few bytes of requests may ask for gigabytes. */
+static bool fits_reply(const struct sherd_service *s, const struct sherd_request *r,
+                       const struct sherd_router_reply *reply)
 {
-    size_t copied = s->store->ops->limit ? reply->buffer.size : sherd_router_reply_bytes(reply);
+    size_t copied = reply->buffer.size + (s->store->ops->shares_frames ? 0 : reply->frame_bytes);
 
-    if (!(r->flags & SHERD_WITH_SHARD) || copied <= SHERD_REPLY_FULL_BYTES) return true;
-    s->counters.reply_full++;
-    answer_small(s, r, SHERD_NACK, SHERD_REASON_FULL, reply);
-    return false;
+    return !(r->flags & SHERD_WITH_SHARD) || copied <= SHERD_REPLY_FULL_BYTES;
+}
+
+static void on_key_request(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *frame,
+                           struct sherd_router_reply *reply)
+{
+    if (!is_current(s, r, reply)) return;
+    if (fits_reply(s, r, reply)) {
+        on_key(s, r, frame, reply);
+    } else {
+        s->counters.reply_full++;
+        answer_small(s, r, SHERD_NACK, SHERD_REASON_FULL, reply);
+    }
 }
 
 static void on_node_request(struct sherd_service *s, const struct sherd_request *r, bool is_local,
@@ -378,7 +386,7 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
         /* Again: a SEAL before it in the group may have brought other namespaces. */
         r->partition =
             sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
-        if (is_current(s, r, reply) && fits_reply(s, r, reply)) on_key(s, r, frame, reply);
+        on_key_request(s, r, frame, reply);
         break;
     case SHERD_LIST:
         if (names_partition(r)) {

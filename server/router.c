@@ -184,12 +184,15 @@ int sherd_router_add_answer(struct sherd_router_reply *r, const struct sherd_ans
         if (a->entries[i].shard.data && a->entries[i].shard.size > sherd_wire_inline_max(a))
             rc = add_frame(r, framed[i]);
     if (rc == 0) rc = sherd_wire_put_answer(&r->buffer, a);
-    if (rc == 0) r->count++;
-    while (rc < 0 && r->frame_count > frames_before)
-        zmq_msg_close(&r->frames[--r->frame_count]);
+    if (rc < 0) {
+        while (r->frame_count > frames_before)
+            zmq_msg_close(&r->frames[--r->frame_count]);
+        return rc;
+    }
     for (size_t i = frames_before; i < r->frame_count; i++)
         r->frame_bytes += zmq_msg_size(&r->frames[i]);
-    return rc;
+    r->count++;
+    return 0;
 }
 
 int sherd_router_add_request(struct sherd_router_reply *r, const struct sherd_request *request)

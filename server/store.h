@@ -68,6 +68,8 @@ struct sherd_store {
 };
 
 struct sherd_store_ops {
+    bool shares_frames; /* those of frame() are the stored ones, not copies */
+
     /* Fills *out (all zero when there is no record). Entries carry handles for frame(). Without
      * `with_shards` an entry that has a shard may have shard.data NULL (shard.size is right). 0;
      * -EUCLEAN: what the store has of this partition is damaged, until drop_partition(); -ENOMEM:

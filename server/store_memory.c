@@ -480,6 +480,7 @@ static const struct sherd_store_ops memory_ops = {
     .sync = memory_sync,
     .fault = memory_fault,
     .limit = memory_limit,
+    .shares_frames = true,
     .has_undecided = memory_has_undecided,
     .heat = memory_heat,
     .set_heat = memory_set_heat,

@@ -1,7 +1,7 @@
 /* One round of READs, as a table: what the slots answer, whom it asks, and how it ends.
  *   events: one word each. Digits are slots; after = what they hold: - nothing, 5 prepared,
  *     5c committed, with x without an intact shard, with m metadata only, by commas
- *     R answer   S STALE of a newer epoch   L STALE of the same   N nack   g gone
+ *     R answer   S STALE of a newer epoch   L STALE of the same   N nack   F nack, full   g gone
  *     t its timer is due   e its timer, too early   h ten, i four milliseconds later
  *     z half a second later   w the same, and nobody looks at the clock
  *   asked: a group per event, - for nobody; slots that are asked for metadata only after a ~ */
@@ -55,6 +55,8 @@ static const struct row {
     {"what is pending may be enough",     2, 4, VALUE, 15, "R0=5c t R2=5cm R1=5c", "01 - 2 - -", "complete 5"},
     {"... or more than that",             2, 4, VALUE, 15, "R0=5c t t R3=5cm R1=5c", "01 - 2 3 - -", "complete 5"},
     {"a NACK is no answer",               4, 6, VALUE, 63, "N0 R12345=5c", "0123 45 -", "complete 5"},
+    {"a reply without room: once more",   4, 6, VALUE, 63, "F0 R123=5c F0 R0=5c", "0123 0 - 0 -", "complete 5"},
+    {"... which is only late, too",       1, 3, VALUE | BEHIND(7), 7, "F0 t z R01=5c", "0~1 0 2 - -", "complete 5"},
     {"who was not asked is not heard",    4, 6, VALUE, 63, "R012=5c R5=5c", "0123 - -", "running"},
     {"who was not asked may go",          1, 3, VALUE, 7,  "g2 R0=5 R1=- R1=-", "0~1 - - 2 -", "running"},
     {"what comes after is ignored",       4, 6, VALUE, 63, "R0123=5c R0=6c S1", "0123 - - -", "complete 5"},
@@ -127,9 +129,10 @@ static const char *parse_entry(const char *word, struct sherd_entry *e)
 
 static void answer(const char *word, uint8_t slot)
 {
-    struct sherd_answer a = {.kind = *word == 'R'   ? SHERD_STATE
-                                     : *word == 'N' ? SHERD_NACK
-                                                    : SHERD_STALE,
+    struct sherd_answer a = {.kind = *word == 'R'          ? SHERD_STATE
+                                     : strchr("NF", *word) ? SHERD_NACK
+                                                           : SHERD_STALE,
+                             .reason = *word == 'F' ? SHERD_REASON_FULL : SHERD_REASON_NONE,
                              .epoch = *word == 'S' ? 2 : 1};
     const char *held = strchr(word, '=');
 
