@@ -3,15 +3,16 @@
  * What a link cannot carry waits in sockets. There it makes every node look late, and every read
  * look worth a hedge, which adds to it (congestion collapse, RFC 896). So it waits in the engine
  * instead: on the way is a base, and as much again as has arrived in the last 50 to 100 ms. By
- * Little's law the queue is then as long as that time and the base take, whatever the link's rate.
- */
+ * Little's law the queue is then as long as that time and the base take, from some 100 Mbit/s on.
+ * All times are those in which the owner polled. */
 #ifndef SHERD_CLIENT_CONGESTION_H
 #define SHERD_CLIENT_CONGESTION_H
 
 #include "client/pace.h"
 
 enum {
-    SHERD_CONGESTION_BASE_BYTES = 4 << 20, /* with parity, half a second of 100 Mbit/s */
+    SHERD_CONGESTION_BASE_BYTES = 4 << 20,  /* with parity, half a second of 100 Mbit/s */
+    SHERD_CONGESTION_SMALL_BYTES = 1 << 10, /* not held back: all runs of them are the base */
     SHERD_CONGESTION_ARRIVED_US = 50000,
     SHERD_CONGESTION_STUCK_US = 1000000, /* then its nodes are late: soon it counts no more */
     SHERD_CONGESTION_FLIGHTS = 2, /* a write needs so many mean times, as it gives up at 3/4 */
@@ -28,6 +29,7 @@ struct sherd_congestion {
 struct sherd_flight {
     struct sherd_pace_share share;
     uint64_t began_us;
+    bool is_flying;
 };
 
 static inline void sherd_congestion_advance(struct sherd_congestion *c, uint64_t now_us)
@@ -39,16 +41,19 @@ static inline void sherd_congestion_advance(struct sherd_congestion *c, uint64_t
 
 static inline struct sherd_flight sherd_congestion_begin(struct sherd_congestion *c, uint64_t bytes)
 {
-    return (struct sherd_flight){sherd_pace_take(&c->flying, bytes), c->now_us};
+    return (struct sherd_flight){sherd_pace_take(&c->flying, bytes), c->now_us, true};
 }
 
-static inline void sherd_congestion_end(struct sherd_congestion *c, struct sherd_flight *f)
+/* What has failed, or has to wait, says nothing of the link. Again, it does nothing. */
+static inline void sherd_congestion_end(struct sherd_congestion *c, struct sherd_flight *f,
+                                        bool has_arrived)
 {
-    if (f->began_us == 0) return;
+    if (!f->is_flying) return;
+    f->is_flying = false;
     sherd_pace_give_back(&c->flying, f->share);
+    if (!has_arrived) return;
     sherd_pace_take(&c->arrived, f->share.bytes);
     c->flight_us = (7 * c->flight_us + c->now_us - f->began_us) / 8;
-    *f = (struct sherd_flight){0};
 }
 
 static inline bool sherd_congestion_is_full(const struct sherd_congestion *c)

@@ -128,7 +128,7 @@ static void read_clock(struct sherd_engine *e)
     e->peers.wall_ms = e->wall_ms;
     e->peers.polled_us += passed_us;
     sherd_pace_advance(&e->pace, now_us / PACE_US);
-    sherd_congestion_advance(&e->congestion, now_us);
+    sherd_congestion_advance(&e->congestion, e->peers.polled_us);
 }
 
 static void run_timers(struct sherd_engine *e)
@@ -257,6 +257,8 @@ bool sherd_engine_is_holding(const struct sherd_engine *e)
 {
     return sherd_peers_are_holding(&e->peers);
 }
+
+bool sherd_engine_has_waiting(const struct sherd_engine *e) { return e->waiting_first != NULL; }
 
 int sherd_engine_fd(const struct sherd_engine *e) { return e->peers.epoll; }
 

@@ -93,6 +93,9 @@ bool sherd_engine_is_polling(const struct sherd_engine *e);
  * waits any more. */
 bool sherd_engine_is_holding(const struct sherd_engine *e);
 
+/* Whether some operation was submitted, and has not been started yet. */
+bool sherd_engine_has_waiting(const struct sherd_engine *e);
+
 /* Whether a node is connected and was not late lately. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 

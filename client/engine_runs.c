@@ -207,7 +207,8 @@ void sherd_run_release(struct sherd_engine *e, struct sherd_run *run)
 {
     sherd_timers_cancel(&e->timers, &run->timer);
     sherd_pace_give_back(&e->pace, run->share);
-    sherd_congestion_end(&e->congestion, &run->flight);
+    sherd_congestion_end(&e->congestion, &run->flight,
+                         run->op.answered && run->op.outcome == SHERD_OK);
     e->evicting_bytes -= run->evicting_bytes;
     run->evicting_bytes = 0;
     if (run->is_write) hand_over(e, run);
@@ -414,15 +415,33 @@ static bool has_place(const struct sherd_engine *e)
     return e->active_runs < chunks * SHERD_RUNS_CHUNK;
 }
 
+static bool is_subject_to_window(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    return bytes_of(e, op) > SHERD_CONGESTION_SMALL_BYTES && !is_urgent(op);
+}
+
+static bool must_wait_for_link(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    return sherd_congestion_is_full(&e->congestion) && is_subject_to_window(e, op) &&
+           sherd_peers_are_loaded(&e->peers);
+}
+
+static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    uint64_t left_us = deadline_of(op) > e->now_us ? deadline_of(op) - e->now_us : 0;
+
+    return sherd_congestion_is_too_late(&e->congestion, left_us, timeout_us_of(e, op)) &&
+           is_subject_to_window(e, op);
+}
+
 /* A client that was just opened waits a moment for all nodes: its first write is to reach them all.
  */
 bool sherd_runs_can_start(const struct sherd_engine *e)
 {
     if (!e->waiting_first || !e->map || e->must_connect) return false;
     if (!has_place(e) || sherd_engine_is_looking(e)) return false;
-    if ((sherd_pace_is_full(&e->pace) || sherd_congestion_is_full(&e->congestion)) &&
-        !is_urgent(e->waiting_first))
-        return false;
+    if (sherd_pace_is_full(&e->pace) && !is_urgent(e->waiting_first)) return false;
+    if (must_wait_for_link(e, e->waiting_first)) return false;
     if (e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers)) return false;
     return !sherd_peers_are_full(&e->peers);
 }
@@ -433,12 +452,10 @@ static enum sherd_outcome refuse(const struct sherd_engine *e, const struct sher
     bool is_own = *(const uint8_t *)op->key.data == SHERD_OWN_KEY;
     uint64_t size = op->kind == SHERD_OP_JOIN ? (uint64_t)op->number : op->value.size;
     const struct sherd_namespace *ns = namespace_of(e, op);
-    uint64_t left_us = deadline_of(op) > e->now_us ? deadline_of(op) - e->now_us : 0;
 
-    if (sherd_congestion_is_too_late(&e->congestion, left_us, timeout_us_of(e, op)))
-        return SHERD_TIMEOUT;
     if (!ns && (op->ns != 0 || e->ns_name[0] != '\0')) return SHERD_NO_NAMESPACE;
-    return ns && !is_own && sherd_rules_forbid(ns, size) ? SHERD_TOO_BIG : SHERD_OK;
+    if (ns && !is_own && sherd_rules_forbid(ns, size)) return SHERD_TOO_BIG;
+    return is_too_late(e, op) ? SHERD_TIMEOUT : SHERD_OK;
 }
 
 void sherd_runs_start_waiting(struct sherd_engine *e)

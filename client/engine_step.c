@@ -512,7 +512,7 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
     if (was_reading && run->op.phase != SHERD_PHASE_READING) note_silent(e, run, env.slow);
     /* Who waits for a lock or a quorum keeps no link busy, and must not keep others waiting. */
     if (run->op.phase == SHERD_PHASE_WAITING || run->op.phase == SHERD_PHASE_RESOLVING)
-        sherd_congestion_end(&e->congestion, &run->flight);
+        sherd_congestion_end(&e->congestion, &run->flight, false);
     for (uint8_t i = 0; i < effects.count; i++)
         if (!carry_out(e, run, &effects.list[i])) break;
     if (run->active) sherd_timers_set(&e->timers, &run->timer, run->op.due_us);

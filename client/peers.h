@@ -10,7 +10,7 @@
  *
  * A node answers in order, so one PING tells about all requests before it: how many bytes are still
  * on the way (the window), and whether the node is late: a PING older than a second of the time in
- * which the owner polled, and no other answer for as long.
+ * which the owner polled, or than two while other answers still come.
  *
  * Nothing here blocks but sherd_peers_wait(). Handlers are called from inside most functions; they
  * may add requests and PINGs, but neither connect nor disconnect. */
@@ -62,7 +62,7 @@ struct sherd_peer {
     bool is_ours;          /* has shown a map of this cluster, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
     bool tried;      /* was READY once, or a connection was refused: its state is no surprise */
-    bool late;       /* does not answer PINGs */
+    bool late;       /* does not answer PINGs in time */
     bool straggling; /* missed the straggler deadline last time */
     /* Round trip of PINGs: the longest, which each later one makes a quarter less. */
     uint64_t peak_us;
@@ -149,6 +149,10 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy);
 
 /* Whether some node that is waited for has its window full: start nothing new. */
 bool sherd_peers_are_full(const struct sherd_peers *ps);
+
+/* Whether three of the nodes that can be reached, or all of them, have something left to answer. If
+ * fewer have, it is they that keep operations waiting, and not the link. */
+bool sherd_peers_are_loaded(const struct sherd_peers *ps);
 
 /* The owner may not poll for long: a grant that it did not use would keep others waiting. */
 void sherd_peers_withdraw(struct sherd_peers *ps);

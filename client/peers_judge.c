@@ -1,10 +1,12 @@
-/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs. */
+/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; whether many are busy.
+ */
 #include "client/peers.h"
 
 enum {
     PEAK_PARTS = 4,  /* what the next round trip takes off the longest */
     SLOW_US = 20000, /* slow is who takes longer, ... */
     SLOW_TIMES = 4,  /* ... and so many times as long as most of the others */
+    LOADED_NODES = 3,
 };
 
 /* Bad news is believed at once, good news slowly, as in Finagle's balancer "Peak EWMA". A greeting
@@ -37,9 +39,24 @@ void sherd_peer_judge(struct sherd_peers *ps, struct sherd_peer *p)
 {
     const struct sherd_ping *oldest = &p->pings[p->ping_first];
     uint64_t waited_us = p->ping_count > 0 ? ps->polled_us - oldest->polled_us : 0;
+    bool is_heard = ps->polled_us - p->heard_us < SHERD_LATE_US;
 
-    /* Who still answers what came before has a long queue, but is there. */
-    p->late = waited_us > SHERD_LATE_US && ps->polled_us - p->heard_us > SHERD_LATE_US;
+    /* Who still answers what came before has a long queue, but is there: it has twice as long. */
+    p->late = waited_us > (is_heard ? 2 * SHERD_LATE_US : SHERD_LATE_US);
     if (waited_us > p->peak_us) sherd_peer_note_round_trip(p, waited_us);
     p->slow = is_slow(ps, p);
+}
+
+bool sherd_peers_are_loaded(const struct sherd_peers *ps)
+{
+    size_t nodes = 0, loaded = 0;
+
+    for (size_t i = 0; i < ps->count; i++) {
+        const struct sherd_peer *p = ps->list[i];
+        if (p->node == SHERD_KEEPER || p->node == SHERD_NO_PEER_NODE) continue;
+        if (!sherd_peer_is_reachable(p, true)) continue;
+        nodes++;
+        loaded += p->queued_count > 0 || p->wave.last_id != 0;
+    }
+    return loaded >= LOADED_NODES || (loaded > 0 && loaded == nodes);
 }

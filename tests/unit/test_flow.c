@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -42,8 +41,8 @@ static void the_window_grows_by_what_has_just_arrived(void **state)
     sherd_congestion_advance(&c, 1);
     first = sherd_congestion_begin(&c, BASE);
     assert_true(sherd_congestion_is_full(&c));
-    sherd_congestion_end(&c, &first);
-    sherd_congestion_end(&c, &first); /* counts once */
+    sherd_congestion_end(&c, &first, true);
+    sherd_congestion_end(&c, &first, true); /* counts once */
     sherd_congestion_begin(&c, 2 * BASE - 1);
     assert_false(sherd_congestion_is_full(&c));
     sherd_congestion_begin(&c, 1);
@@ -128,6 +127,35 @@ static void while_nothing_arrives_no_more_than_the_base_is_sent(void **state)
     submit_many(f, SHERD_OP_SET, 20000);
     assert_int_equal(started_after_a_while(f), SHERD_CONGESTION_BASE_BYTES >> 20);
     forget_many(f->client->engine);
+    assert_int_equal(sherd_pace_bytes(&f->client->engine->congestion.arrived), 0);
+}
+
+/* Whether a set of this size starts while the window is full, and these nodes owe an answer. */
+static bool may_start(struct fixture *f, size_t size, uint32_t nodes)
+{
+    static uint8_t value[SHERD_CONGESTION_SMALL_BYTES + 1];
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k")};
+    bool may;
+
+    op.value = (struct sherd_bytes){value, size};
+    sherd_congestion_begin(&e->congestion, 2 * SHERD_CONGESTION_BASE_BYTES);
+    for (uint16_t node = 0; node < f->cluster->n; node++)
+        sherd_peers_of(&e->peers, node)->wave.last_id = nodes >> node & 1;
+    assert_int_equal(sherd_submit(f->client, &op), 0);
+    may = sherd_runs_can_start(e);
+    sherd_engine_forget(e, &op);
+    return may;
+}
+
+static void a_full_window_stops_neither_small_values_nor_an_idle_link(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    assert_false(may_start(f, SHERD_CONGESTION_SMALL_BYTES + 1, 0x07));
+    assert_true(may_start(f, SHERD_CONGESTION_SMALL_BYTES, 0x3f));
+    assert_true(may_start(f, SHERD_CONGESTION_SMALL_BYTES + 1, 0x03));
 }
 
 static void who_waits_for_a_quorum_leaves_the_window(void **state)
@@ -138,13 +166,17 @@ static void who_waits_for_a_quorum_leaves_the_window(void **state)
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     set_modes(f, FAKE_DOWN);
-    for (uint16_t node = 0; node < f->cluster->n; node++)
+    for (uint16_t node = 0; node < f->cluster->n; node++) {
         while (sherd_engine_is_reachable(e, node) && sherd_clock_now_us() < end_us)
             sherd_poll(f->client, 10);
+        assert_false(sherd_engine_is_reachable(e, node));
+    }
+    e->congestion.arrived = (struct sherd_pace){0};
     submit_many(f, SHERD_OP_SET, 20000);
     assert_int_equal(sherd_poll(f->client, 0), 0);
     assert_true(e->active_runs > 0);
     assert_int_equal(sherd_pace_bytes(&e->congestion.flying), 0);
+    assert_int_equal(sherd_pace_bytes(&e->congestion.arrived), 0);
     forget_many(e);
 }
 
@@ -169,15 +201,16 @@ static void reads_start_slowly_until_some_were_small(void **state)
     forget_many(f->client->engine);
 }
 
-/* A set that has waited for `waited_ms` of its 2 s, where operations take 1.5 s. */
-static enum sherd_outcome set_after(struct fixture *f, uint64_t waited_ms)
+/* A set that has waited so long of its minute, where operations take 40 s. */
+static enum sherd_outcome set_after(struct fixture *f, uint64_t waited_s)
 {
-    struct sherd_op op = {
-        .kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("new"), .timeout_ms = 2000};
+    static uint8_t value[SHERD_CONGESTION_SMALL_BYTES + 1];
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .timeout_ms = 60000};
 
-    f->client->engine->congestion.flight_us = 1500000;
+    op.value = (struct sherd_bytes){value, sizeof(value)};
+    f->client->engine->congestion.flight_us = 40000000;
     assert_int_equal(sherd_submit(f->client, &op), 0);
-    usleep((useconds_t)waited_ms * 1000);
+    op.size -= waited_s * 1000000; /* its deadline is there while it waits */
     assert_int_equal(sherd_client_wait(f->client, &op), 0);
     return op.outcome;
 }
@@ -187,23 +220,35 @@ static void what_has_waited_too_long_is_not_begun(void **state)
     struct fixture *f = *state;
 
     assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
-    assert_int_equal(set_after(f, 1100), SHERD_TIMEOUT);
+    assert_true(f->client->engine->congestion.flight_us > 0);
+    assert_int_equal(set_after(f, 31), SHERD_TIMEOUT);
     check_value(f, "k", TEXT("old"));
-    assert_int_equal(set_after(f, 0), SHERD_OK);
+    assert_int_equal(set_after(f, 10), SHERD_OK);
 }
 
-static void who_still_answers_is_not_late(void **state)
+static void who_still_answers_is_late_only_after_twice_as_long(void **state)
 {
     struct sherd_peer p = {.state = SHERD_PEER_READY, .ping_count = 1};
     struct sherd_peer *list[] = {&p};
-    struct sherd_peers ps = {.list = list, .count = 1, .polled_us = 3 * SHERD_LATE_US};
+    struct sherd_peers ps = {.list = list, .count = 1, .polled_us = SHERD_LATE_US + 1};
 
     (void)state;
     sherd_peer_judge(&ps, &p);
     assert_true(p.late);
-    p.heard_us = ps.polled_us - SHERD_LATE_US / 2;
+    p.heard_us = ps.polled_us;
     sherd_peer_judge(&ps, &p);
     assert_false(p.late);
+    p.heard_us = ps.polled_us += SHERD_LATE_US;
+    sherd_peer_judge(&ps, &p);
+    assert_true(p.late);
+}
+
+static void an_answer_is_heard(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    assert_true(sherd_peers_of(&f->client->engine->peers, 0)->heard_us > 0);
 }
 
 static void misses_do_not_count_as_large_reads(void **state)
@@ -328,7 +373,6 @@ static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
     for (int i = 0; i < 4; i++)
         check_value(f, "k", TEXT("v"));
     assert_true(e->hedge.delay_us > 4 * SHERD_HEDGE_FIRST_US);
-    assert_true(sherd_peers_of(&e->peers, 0)->heard_us > 0);
 }
 
 int main(void)
@@ -338,10 +382,12 @@ int main(void)
         cmocka_unit_test(the_window_grows_by_what_has_just_arrived),
         ON_CLUSTER(large_writes_start_a_few_at_a_time),
         ON_CLUSTER(while_nothing_arrives_no_more_than_the_base_is_sent),
+        ON_CLUSTER(a_full_window_stops_neither_small_values_nor_an_idle_link),
         ON_CLUSTER(who_waits_for_a_quorum_leaves_the_window),
         ON_CLUSTER(reads_start_slowly_until_some_were_small),
         ON_CLUSTER(what_has_waited_too_long_is_not_begun),
-        cmocka_unit_test(who_still_answers_is_not_late),
+        cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
+        ON_CLUSTER(an_answer_is_heard),
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),

@@ -130,7 +130,9 @@ struct sherd_op {
     int64_t delta;
     uint64_t ttl_ms; /* writes: 0: as the namespace says (`default`: never expires); INCREMENT and
                         APPEND: as before. UINT64_MAX: never expires */
-    uint32_t timeout_ms;               /* 0: the client's default */
+    /* 0: the client's default. What has spent more than half of it waiting for a full link, so that
+     * the rest will not do, is not begun: TIMEOUT then comes early. */
+    uint32_t timeout_ms;
     void (*done)(struct sherd_op *op); /* may submit again; must not close the client. What polls or
                                           waits may not be called: -EDEADLK, nothing was done */
     void *context;                     /* the caller's */
