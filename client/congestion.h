@@ -22,13 +22,13 @@ enum {
 struct sherd_congestion {
     struct sherd_pace flying, arrived;
     uint64_t now_us;
-    uint64_t flight_us; /* the mean time that the last ones were on their way */
+    uint64_t flight_us; /* the mean time that the last ones took; writes: until their quorum */
 };
 
 /* One operation's part. Zero: it has none. */
 struct sherd_flight {
     struct sherd_pace_share share;
-    uint64_t began_us;
+    uint64_t began_us, quorum_us; /* quorum_us 0: it has none yet, or is a read */
     bool is_flying;
 };
 
@@ -41,19 +41,28 @@ static inline void sherd_congestion_advance(struct sherd_congestion *c, uint64_t
 
 static inline struct sherd_flight sherd_congestion_begin(struct sherd_congestion *c, uint64_t bytes)
 {
-    return (struct sherd_flight){sherd_pace_take(&c->flying, bytes), c->now_us, true};
+    return (struct sherd_flight){sherd_pace_take(&c->flying, bytes), c->now_us, 0, true};
+}
+
+/* What a write waits for from now on is one node's matter, and not the link's. */
+static inline void sherd_congestion_note_quorum(const struct sherd_congestion *c,
+                                                struct sherd_flight *f)
+{
+    if (f->quorum_us == 0) f->quorum_us = c->now_us;
 }
 
 /* What has failed, or has to wait, says nothing of the link. Again, it does nothing. */
 static inline void sherd_congestion_end(struct sherd_congestion *c, struct sherd_flight *f,
                                         bool has_arrived)
 {
+    uint64_t took_us = (f->quorum_us ? f->quorum_us : c->now_us) - f->began_us;
+
     if (!f->is_flying) return;
     f->is_flying = false;
     sherd_pace_give_back(&c->flying, f->share);
     if (!has_arrived) return;
     sherd_pace_take(&c->arrived, f->share.bytes);
-    c->flight_us = (7 * c->flight_us + c->now_us - f->began_us) / 8;
+    c->flight_us = (7 * c->flight_us + took_us) / 8;
 }
 
 static inline bool sherd_congestion_is_full(const struct sherd_congestion *c)

@@ -4,6 +4,7 @@
 #include <bsd/string.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "client/clock.h"
 #include "client/engine_parts.h"
@@ -129,6 +130,8 @@ static void read_clock(struct sherd_engine *e)
     e->peers.polled_us += passed_us;
     sherd_pace_advance(&e->pace, now_us / PACE_US);
     sherd_congestion_advance(&e->congestion, e->peers.polled_us);
+    /* Connections that share a full link differ by as much as they take. */
+    e->peers.straggler_us = MAX(e->straggler_us, MIN(e->congestion.flight_us, SHERD_LATE_US));
 }
 
 static void run_timers(struct sherd_engine *e)

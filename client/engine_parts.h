@@ -136,7 +136,8 @@ struct sherd_engine {
     struct sherd_hedge hedge; /* in the time in which the owner polled */
     uint64_t read_bytes;      /* the mean size of the values that callers got lately */
     uint64_t feared_bytes;    /* reads count as so large at least; each halves it: a slow start */
-    uint32_t straggler_us, timeout_ms;
+    uint32_t straggler_us;    /* at least; what holds now is the peers' */
+    uint32_t timeout_ms;
 
     int self_node;
     char self_endpoint[SHERD_ENDPOINT_BYTES_MAX], keeper[SHERD_ENDPOINT_BYTES_MAX];

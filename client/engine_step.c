@@ -477,6 +477,17 @@ static void note_acks(const struct sherd_writer *before, const struct sherd_writ
     sherd_hook_acks(first, complete);
 }
 
+static void note_flight(struct sherd_engine *e, struct sherd_run *run)
+{
+    const struct sherd_operation *op = &run->op;
+
+    if (op->phase == SHERD_PHASE_WRITING && sherd_writer_is_complete(&op->writer))
+        sherd_congestion_note_quorum(&e->congestion, &run->flight);
+    /* Who waits for a lock or a quorum keeps no link busy, and must not keep others waiting. */
+    if (op->phase == SHERD_PHASE_WAITING || op->phase == SHERD_PHASE_RESOLVING)
+        sherd_congestion_end(&e->congestion, &run->flight, false);
+}
+
 static void bind(struct sherd_engine *e, struct sherd_run *run)
 {
     if (!run->op.map || (run->bound && run->bound->map == run->op.map)) return;
@@ -498,7 +509,7 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
         .wall_ms = e->wall_ms,
         .random = next_random(e),
         .hedge_us = e->hedge.delay_us,
-        .straggler_us = e->straggler_us,
+        .straggler_us = (uint32_t)e->peers.straggler_us,
     };
     struct sherd_effects effects;
 
@@ -510,9 +521,7 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
     if (is_watched) note_acks(&writer, &run->op.writer);
     bind(e, run);
     if (was_reading && run->op.phase != SHERD_PHASE_READING) note_silent(e, run, env.slow);
-    /* Who waits for a lock or a quorum keeps no link busy, and must not keep others waiting. */
-    if (run->op.phase == SHERD_PHASE_WAITING || run->op.phase == SHERD_PHASE_RESOLVING)
-        sherd_congestion_end(&e->congestion, &run->flight, false);
+    note_flight(e, run);
     for (uint8_t i = 0; i < effects.count; i++)
         if (!carry_out(e, run, &effects.list[i])) break;
     if (run->active) sherd_timers_set(&e->timers, &run->timer, run->op.due_us);

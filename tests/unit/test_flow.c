@@ -243,6 +243,38 @@ static void who_still_answers_is_late_only_after_twice_as_long(void **state)
     assert_true(p.late);
 }
 
+/* One node looks at its messages only every 100 ms. */
+static void where_all_takes_long_the_last_node_has_as_long(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v")};
+
+    run(f, &(struct sherd_op){.kind = SHERD_OP_EXPLAIN, .key = TEXT("heard from all")});
+    e->straggler_us = 1000;
+    atomic_store(&f->cluster->modes[5], FAKE_SLOW);
+    for (int i = 0; i < 4; i++) {
+        e->congestion.flight_us = SHERD_LATE_US;
+        run(f, &op);
+        assert_int_equal(op.shards_held, 6);
+    }
+}
+
+/* Or one slow node would be waited for because it was. */
+static void the_wait_for_the_last_node_is_not_the_links(void **state)
+{
+    struct sherd_congestion c = {0};
+    struct sherd_flight write = sherd_congestion_begin(&c, 1);
+
+    (void)state;
+    sherd_congestion_advance(&c, 800);
+    sherd_congestion_note_quorum(&c, &write);
+    sherd_congestion_advance(&c, 80000);
+    sherd_congestion_note_quorum(&c, &write);
+    sherd_congestion_end(&c, &write, true);
+    assert_int_equal(c.flight_us, 800 / 8);
+}
+
 static void an_answer_is_heard(void **state)
 {
     struct fixture *f = *state;
@@ -387,6 +419,8 @@ int main(void)
         ON_CLUSTER(reads_start_slowly_until_some_were_small),
         ON_CLUSTER(what_has_waited_too_long_is_not_begun),
         cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
+        ON_CLUSTER(where_all_takes_long_the_last_node_has_as_long),
+        cmocka_unit_test(the_wait_for_the_last_node_is_not_the_links),
         ON_CLUSTER(an_answer_is_heard),
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),

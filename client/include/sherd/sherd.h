@@ -47,7 +47,8 @@ struct sherd_options {
     const char *seeds;     /* comma-separated endpoints, "tcp://127.0.0.1:7400,..." */
     const char *ns;        /* the namespace that all keys are in; NULL: "default" */
     uint32_t timeout_ms;   /* default deadline of operations; 0: 5000 */
-    uint32_t straggler_ms; /* after q ACKs, wait this long for the rest; 0: 20 */
+    uint32_t straggler_ms; /* after q ACKs, wait this long for the rest; 0: 20. Where operations
+                              take longer than that, as long as they do, up to a second */
 };
 
 /* Opens a client; does not wait for any server. On success *out is the caller's, for sherd_close.
