@@ -2,20 +2,24 @@
 # link.sh RATE SIZE RECORDS [OPTION...]: loads so many values of that size, and does `sherd-bench run
 # OPTION...` with them behind a link of RATE (1gbit, 100mbit) each way. Six servers at 4+2 are in one
 # network namespace, the client in another; the link queues 20 ms and drops the rest. Needs root,
-# iproute2 and nftables. The build is $SHERD_BUILD, or build/release.
+# iproute2 and nftables. The build is $SHERD_BUILD, or build/release. Of faults, kill and pause
+# work; no node can be started again. Where --depth values take longer than --timeout, some fail.
 #
 #   bench/link.sh 1gbit 1MiB 500 -w write --depth 256 --duration 5s
 # shellcheck disable=SC2154 # bench and scratch are local.sh's
 set -u
 root=$(cd "$(dirname "$0")/.." && pwd) || exit 6
 build=${SHERD_BUILD:-$root/build/release}
-if [ $# -lt 3 ]; then
-    sed -n '2,7s/^# \{0,1\}//p' "$0" >&2
-    exit 2
-fi
+usage() { sed -n '2,8s/^# \{0,1\}//p' "$0"; }
+case "$*" in
+-h | --help) usage && exit ;;
+*start*:*) echo "link.sh: a node would start on the client's side of the link" >&2 && exit 2 ;;
+[0-9]*bit\ ?*\ ?*) ;;
+*) usage >&2 && exit 2 ;;
+esac
 if [ -z "${SHERD_LINK_INSIDE:-}" ]; then
     unshare --net --mount true || exit 6
-    SHERD_LINK_INSIDE=yes exec unshare --net --mount "$0" "$@"
+    SHERD_LINK_INSIDE=yes exec unshare --net --mount sh "$0" "$@"
 fi
 rate=$1 size=$2 records=$3
 shift 3

@@ -13,7 +13,7 @@ find_program() { # NAME: below the build folder
 sherd=$(find_program sherd)
 bench=$(find_program sherd-bench)
 if [ -z "$sherd" ] || [ -z "$bench" ]; then
-    echo "${0##*/}: no sherd and sherd-bench in $build: run cmake --preset release, and" \
+    echo "${0##*/}: sherd or sherd-bench is not in $build: run cmake --preset release, and" \
         "cmake --build --preset release" >&2
     exit 6
 fi
