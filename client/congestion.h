@@ -2,26 +2,28 @@
  *
  * What a link cannot carry waits in sockets. There it makes every node look late, and every read
  * look worth a hedge, which adds to it (congestion collapse, RFC 896). So it waits in the engine
- * instead: on the way is a base, and as much again as has arrived in the last 50 to 100 ms. By
- * Little's law the queue is then as long as that time and the base take, from some 100 Mbit/s on.
- * All times are those in which the owner polled. */
+ * instead: on the way is a base, and as much again as has arrived in the last one or two periods.
+ * By Little's law it then takes as long as those, and the base, at any rate from some 100 Mbit/s
+ * on. All times are those in which the owner polled. */
 #ifndef SHERD_CLIENT_CONGESTION_H
 #define SHERD_CLIENT_CONGESTION_H
+
+#include <sys/param.h>
 
 #include "client/pace.h"
 
 enum {
     SHERD_CONGESTION_BASE_BYTES = 4 << 20,  /* with parity, half a second of 100 Mbit/s */
     SHERD_CONGESTION_SMALL_BYTES = 1 << 10, /* not held back: all runs of them are the base */
-    SHERD_CONGESTION_ARRIVED_US = 50000,
-    SHERD_CONGESTION_STUCK_US = 1000000, /* then its nodes are late: soon it counts no more */
-    SHERD_CONGESTION_FLIGHTS = 2, /* a write needs so many mean times, as it gives up at 3/4 */
+    SHERD_CONGESTION_PERIOD_US = 50000,     /* and more where nodes are far */
+    SHERD_CONGESTION_FAR_US = 300000,       /* a longer round trip was not one without a queue */
+    SHERD_CONGESTION_STUCK_US = 1000000,    /* then its nodes are late: soon it counts no more */
 };
 
 /* Zero it before first use. */
 struct sherd_congestion {
     struct sherd_pace flying, arrived;
-    uint64_t now_us;
+    uint64_t now_us, period_end_us; /* of `arrived` */
     uint64_t flight_us; /* the mean time that the last ones took; writes: until their quorum */
 };
 
@@ -32,11 +34,20 @@ struct sherd_flight {
     bool is_flying;
 };
 
-static inline void sherd_congestion_advance(struct sherd_congestion *c, uint64_t now_us)
+/* `round_trip_us`: without any queue. A write may take two, as it asks for credit first; the window
+ * grows only if it remembers longer than that. */
+static inline void sherd_congestion_advance(struct sherd_congestion *c, uint64_t now_us,
+                                            uint64_t round_trip_us)
 {
+    uint64_t period_us =
+        SHERD_CONGESTION_PERIOD_US + MIN(round_trip_us, SHERD_CONGESTION_FAR_US) * 3 / 2;
+
     c->now_us = now_us;
     sherd_pace_advance(&c->flying, now_us / SHERD_CONGESTION_STUCK_US);
-    sherd_pace_advance(&c->arrived, now_us / SHERD_CONGESTION_ARRIVED_US);
+    if (now_us < c->period_end_us) return;
+    sherd_pace_advance(&c->arrived,
+                       c->arrived.period + 1 + (now_us - c->period_end_us) / period_us);
+    c->period_end_us = now_us + period_us;
 }
 
 static inline struct sherd_flight sherd_congestion_begin(struct sherd_congestion *c, uint64_t bytes)
@@ -74,10 +85,13 @@ static inline bool sherd_congestion_is_full(const struct sherd_congestion *c)
 /* Where more is asked than the link carries, the first in line is always about to run out of time:
  * started, it would use the link in vain, and so would each after it. Who has most of its time left
  * is started in any case, so that a mean from worse times is put right. */
-static inline bool sherd_congestion_is_too_late(const struct sherd_congestion *c, uint64_t left_us,
-                                                uint64_t timeout_us)
+static inline bool sherd_congestion_is_too_late(const struct sherd_congestion *c, bool is_write,
+                                                uint64_t left_us, uint64_t timeout_us)
 {
-    return left_us < timeout_us / 2 && left_us < SHERD_CONGESTION_FLIGHTS * c->flight_us;
+    /* A write gives up at three quarters, and may be UNCERTAIN then. */
+    uint64_t needed_us = is_write ? 2 * c->flight_us : c->flight_us + c->flight_us / 4;
+
+    return left_us < timeout_us / 2 && left_us < needed_us;
 }
 
 #endif

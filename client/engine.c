@@ -129,7 +129,7 @@ static void read_clock(struct sherd_engine *e)
     e->peers.wall_ms = e->wall_ms;
     e->peers.polled_us += passed_us;
     sherd_pace_advance(&e->pace, now_us / PACE_US);
-    sherd_congestion_advance(&e->congestion, e->peers.polled_us);
+    sherd_congestion_advance(&e->congestion, e->peers.polled_us, e->peers.round_trip_us);
     /* Connections that share a full link differ by as much as they take. */
     e->peers.straggler_us = MAX(e->straggler_us, MIN(e->congestion.flight_us, SHERD_LATE_US));
 }

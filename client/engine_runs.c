@@ -430,7 +430,8 @@ static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
 {
     uint64_t left_us = deadline_of(op) > e->now_us ? deadline_of(op) - e->now_us : 0;
 
-    return sherd_congestion_is_too_late(&e->congestion, left_us, timeout_us_of(e, op)) &&
+    return sherd_congestion_is_too_late(&e->congestion, op->kind != SHERD_OP_GET, left_us,
+                                        timeout_us_of(e, op)) &&
            is_subject_to_window(e, op);
 }
 

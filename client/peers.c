@@ -47,7 +47,7 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->ping_count = 0;
     p->answered_bytes = p->sent_bytes;
     p->late = p->straggling = p->slow = false;
-    p->peak_us = 0;
+    p->peak_us = p->least_us = 0;
     p->wave = (struct sherd_wave){0};
     sherd_outbox_reset(&p->outbox);
     drop_batch(ps, p);
@@ -233,11 +233,13 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
 {
     for (unsigned i = 0; i < p->ping_count; i++) {
         const struct sherd_ping *ping = &p->pings[(p->ping_first + i) % SHERD_PINGS_MAX];
+        uint64_t took_us = ps->polled_us - ping->polled_us;
         if (ping->id != a->id) continue;
         p->answered_bytes = ping->bytes;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
-        sherd_peer_note_round_trip(p, ps->polled_us - ping->polled_us);
-        if (ps->polled_us - ping->polled_us <= ps->straggler_us) p->straggling = false;
+        sherd_peer_note_round_trip(p, took_us);
+        if (p->least_us == 0 || took_us < p->least_us) p->least_us = took_us;
+        if (took_us <= ps->straggler_us) p->straggling = false;
         p->ping_first = (p->ping_first + i + 1) % SHERD_PINGS_MAX;
         p->ping_count -= i + 1;
         break;
@@ -253,6 +255,7 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
 {
     if (ps->now_us < ps->tick_us) return;
     ps->tick_us = ps->now_us + TICK_US;
+    ps->round_trip_us = 0;
     for (size_t i = 0; i < ps->count; i++) {
         struct sherd_peer *p = ps->list[i];
         /* Who was late is asked again in any case: only an answer shows that it is not any more. */
@@ -260,6 +263,7 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
                       p->state == SHERD_PEER_GREETING;
         uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? SHERD_LATE_US : PING_US;
         sherd_peer_judge(ps, p);
+        if (!p->late && p->least_us > ps->round_trip_us) ps->round_trip_us = p->least_us;
         send_held(ps, p);
         if (wanted && ps->now_us - p->pinged_us >= interval_us) sherd_peer_ping(ps, p);
     }

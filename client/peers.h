@@ -66,7 +66,8 @@ struct sherd_peer {
     bool straggling; /* missed the straggler deadline last time */
     /* Round trip of PINGs: the longest, which each later one makes a quarter less. */
     uint64_t peak_us;
-    bool slow; /* takes much longer than most: read from the others, as long as they can */
+    uint64_t least_us; /* ... and the shortest of this session; 0: there was none */
+    bool slow;         /* takes much longer than most: read from the others, as long as they can */
 };
 
 struct sherd_peer_handlers {
@@ -96,6 +97,7 @@ struct sherd_peers {
     struct sherd_hlc *clock;
     uint64_t map_version; /* for envelopes, the owner sets it */
     uint64_t window_bytes, straggler_us;
+    uint64_t round_trip_us; /* the highest `least_us`, as of the last tick */
     uint64_t last_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;

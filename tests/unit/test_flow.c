@@ -33,12 +33,12 @@ static void bytes_count_for_two_periods_or_until_given_back(void **state)
 
 static void the_window_grows_by_what_has_just_arrived(void **state)
 {
-    enum { BASE = SHERD_CONGESTION_BASE_BYTES, PERIOD_US = SHERD_CONGESTION_ARRIVED_US };
+    enum { BASE = SHERD_CONGESTION_BASE_BYTES, PERIOD_US = SHERD_CONGESTION_PERIOD_US };
     struct sherd_congestion c = {0};
     struct sherd_flight first;
 
     (void)state;
-    sherd_congestion_advance(&c, 1);
+    sherd_congestion_advance(&c, 1, 0);
     first = sherd_congestion_begin(&c, BASE);
     assert_true(sherd_congestion_is_full(&c));
     sherd_congestion_end(&c, &first, true);
@@ -47,10 +47,31 @@ static void the_window_grows_by_what_has_just_arrived(void **state)
     assert_false(sherd_congestion_is_full(&c));
     sherd_congestion_begin(&c, 1);
     assert_true(sherd_congestion_is_full(&c));
-    sherd_congestion_advance(&c, 2 * PERIOD_US);
+    sherd_congestion_advance(&c, 2 * PERIOD_US + 1, 0);
     assert_int_equal(sherd_pace_bytes(&c.arrived), 0);
-    sherd_congestion_advance(&c, 2 * SHERD_CONGESTION_STUCK_US);
+    sherd_congestion_advance(&c, 2 * SHERD_CONGESTION_STUCK_US, 0);
     assert_false(sherd_congestion_is_full(&c));
+}
+
+/* Writes of 1 MiB take two round trips of 200 ms, however many they are. */
+static void the_window_grows_also_where_nodes_are_far(void **state)
+{
+    enum { ROUND_TRIP_US = 200000 };
+    struct sherd_congestion c = {0};
+    struct sherd_flight writes[32];
+    size_t count = 0;
+
+    (void)state;
+    for (uint64_t round = 1; round < 12; round++) {
+        sherd_congestion_advance(&c, round * 2 * ROUND_TRIP_US, ROUND_TRIP_US);
+        while (count > 0)
+            sherd_congestion_end(&c, &writes[--count], true);
+        while (count < LEN(writes) && !sherd_congestion_is_full(&c))
+            writes[count++] = sherd_congestion_begin(&c, 1 << 20);
+    }
+    assert_int_equal(count, LEN(writes));
+    sherd_congestion_advance(&c, c.now_us + ROUND_TRIP_US, ROUND_TRIP_US);
+    assert_true(sherd_pace_bytes(&c.arrived) >= LEN(writes) << 20);
 }
 
 static void set_modes(struct fixture *f, enum fake_mode mode)
@@ -267,20 +288,23 @@ static void the_wait_for_the_last_node_is_not_the_links(void **state)
     struct sherd_flight write = sherd_congestion_begin(&c, 1);
 
     (void)state;
-    sherd_congestion_advance(&c, 800);
+    sherd_congestion_advance(&c, 800, 0);
     sherd_congestion_note_quorum(&c, &write);
-    sherd_congestion_advance(&c, 80000);
+    sherd_congestion_advance(&c, 80000, 0);
     sherd_congestion_note_quorum(&c, &write);
     sherd_congestion_end(&c, &write, true);
     assert_int_equal(c.flight_us, 800 / 8);
 }
 
-static void an_answer_is_heard(void **state)
+static void answers_are_heard_and_timed(void **state)
 {
     struct fixture *f = *state;
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     assert_true(sherd_peers_of(&f->client->engine->peers, 0)->heard_us > 0);
+    f->client->engine->peers.tick_us = 0;
+    sherd_poll(f->client, 0);
+    assert_true(f->client->engine->peers.round_trip_us > 0);
 }
 
 static void misses_do_not_count_as_large_reads(void **state)
@@ -412,6 +436,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_count_for_two_periods_or_until_given_back),
         cmocka_unit_test(the_window_grows_by_what_has_just_arrived),
+        cmocka_unit_test(the_window_grows_also_where_nodes_are_far),
         ON_CLUSTER(large_writes_start_a_few_at_a_time),
         ON_CLUSTER(while_nothing_arrives_no_more_than_the_base_is_sent),
         ON_CLUSTER(a_full_window_stops_neither_small_values_nor_an_idle_link),
@@ -421,7 +446,7 @@ int main(void)
         cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
         ON_CLUSTER(where_all_takes_long_the_last_node_has_as_long),
         cmocka_unit_test(the_wait_for_the_last_node_is_not_the_links),
-        ON_CLUSTER(an_answer_is_heard),
+        ON_CLUSTER(answers_are_heard_and_timed),
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
