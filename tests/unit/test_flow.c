@@ -80,20 +80,28 @@ static void set_modes(struct fixture *f, enum fake_mode mode)
         atomic_store(&f->cluster->modes[i], mode);
 }
 
+/* The client knows all nodes, and its window is the base alone. */
+static void fall_silent(struct fixture *f)
+{
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    f->client->engine->congestion.arrived = (struct sherd_pace){0};
+    set_modes(f, FAKE_SILENT);
+}
+
 /* Operations on keys of their own; sets are of 1 MiB. */
 static struct {
     struct sherd_op ops[32];
     char keys[32][8];
 } many;
 
-static void submit_many(struct fixture *f, enum sherd_op_kind kind, uint32_t timeout_ms)
+static void submit_many(struct fixture *f, enum sherd_op_kind kind)
 {
     static uint8_t value[1 << 20];
 
     for (size_t i = 0; i < LEN(many.ops); i++) {
         snprintf(many.keys[i], sizeof(many.keys[i]), "k%zu", i);
         many.ops[i] =
-            (struct sherd_op){.kind = kind, .key = TEXT(many.keys[i]), .timeout_ms = timeout_ms};
+            (struct sherd_op){.kind = kind, .key = TEXT(many.keys[i]), .timeout_ms = 20000};
         if (kind == SHERD_OP_SET) many.ops[i].value = (struct sherd_bytes){value, sizeof(value)};
         assert_int_equal(sherd_submit(f->client, &many.ops[i]), 0);
     }
@@ -125,7 +133,7 @@ static void large_writes_start_a_few_at_a_time(void **state)
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     set_modes(f, FAKE_SILENT);
-    submit_many(f, SHERD_OP_SET, 20000);
+    submit_many(f, SHERD_OP_SET);
     sherd_pace_take(&e->congestion.arrived, 1 << 30);
     assert_int_equal(sherd_poll(f->client, 0), 0);
     assert_int_equal(e->active_runs, 4);
@@ -142,10 +150,8 @@ static void while_nothing_arrives_no_more_than_the_base_is_sent(void **state)
 {
     struct fixture *f = *state;
 
-    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    f->client->engine->congestion.arrived = (struct sherd_pace){0};
-    set_modes(f, FAKE_SILENT);
-    submit_many(f, SHERD_OP_SET, 20000);
+    fall_silent(f);
+    submit_many(f, SHERD_OP_SET);
     assert_int_equal(started_after_a_while(f), SHERD_CONGESTION_BASE_BYTES >> 20);
     forget_many(f->client->engine);
     assert_int_equal(sherd_pace_bytes(&f->client->engine->congestion.arrived), 0);
@@ -193,7 +199,7 @@ static void who_waits_for_a_quorum_leaves_the_window(void **state)
         assert_false(sherd_engine_is_reachable(e, node));
     }
     e->congestion.arrived = (struct sherd_pace){0};
-    submit_many(f, SHERD_OP_SET, 20000);
+    submit_many(f, SHERD_OP_SET);
     assert_int_equal(sherd_poll(f->client, 0), 0);
     assert_true(e->active_runs > 0);
     assert_int_equal(sherd_pace_bytes(&e->congestion.flying), 0);
@@ -205,10 +211,8 @@ static void reads_start_slowly_until_some_were_small(void **state)
 {
     struct fixture *f = *state;
 
-    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    f->client->engine->congestion.arrived = (struct sherd_pace){0};
-    set_modes(f, FAKE_SILENT);
-    submit_many(f, SHERD_OP_GET, 20000);
+    fall_silent(f);
+    submit_many(f, SHERD_OP_GET);
     assert_int_equal(started_after_a_while(f), 8);
     forget_many(f->client->engine);
 
@@ -216,7 +220,7 @@ static void reads_start_slowly_until_some_were_small(void **state)
     for (int i = 0; i < 8; i++)
         check_value(f, "k", TEXT("v"));
     set_modes(f, FAKE_SILENT);
-    submit_many(f, SHERD_OP_GET, 20000);
+    submit_many(f, SHERD_OP_GET);
     assert_int_equal(sherd_poll(f->client, 0), 0);
     assert_int_equal(f->client->engine->active_runs, LEN(many.ops));
     forget_many(f->client->engine);

@@ -146,6 +146,7 @@ static void a_message_asks_for_no_more_shards_than_are_answered(void **state)
     while (!sherd_batch_is_full(&batch))
         assert_int_equal(sherd_batch_add(&batch, &r, NULL), 0);
     assert_true(batch.count > 1);
+    assert_true(batch.count * SHERD_SHARD_SMALL_MAX <= SHERD_ANSWERS_BYTES_MAX / 2);
     assert_true(batch.count * SHERD_SHARD_SMALL_MAX < SHERD_REPLY_FULL_BYTES);
     sherd_batch_fini(&batch);
 }
