@@ -508,7 +508,7 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
         .now_us = e->now_us,
         .wall_ms = e->wall_ms,
         .random = next_random(e),
-        .hedge_us = e->hedge.delay_us,
+        .hedge_us = sherd_hedge_delay_us(&e->hedge, e->congestion.flight_us),
         .straggler_us = (uint32_t)e->peers.straggler_us,
     };
     struct sherd_effects effects;

@@ -7,11 +7,13 @@
 #define SHERD_CLIENT_HEDGE_H
 
 #include <stdint.h>
+#include <sys/param.h>
 
 enum {
     SHERD_HEDGE_FIRST_US = 5000,
     SHERD_HEDGE_US_MIN = 1000,
-    SHERD_HEDGE_US_MAX = 250000,
+    SHERD_HEDGE_USUAL_US_MAX = 250000,
+    SHERD_HEDGE_US_MAX = 2000000,
     SHERD_HEDGE_WINDOW_ANSWERS = 256,
     SHERD_HEDGE_WINDOW_US = 100000,
 };
@@ -44,6 +46,14 @@ static inline void sherd_hedge_note(struct sherd_hedge *h, uint64_t took_us, uin
 static inline void sherd_hedge_raise(struct sherd_hedge *h, uint64_t took_us)
 {
     if (took_us > h->delay_us) h->delay_us = sherd_hedge_within_limits(took_us);
+}
+
+/* How long to wait now, when operations take `flight_us` in the mean. One long answer may be a
+ * pause of all, and is soon no reason to wait; behind a full link all are long, and a hedge would
+ * only take its room from the others. */
+static inline uint32_t sherd_hedge_delay_us(const struct sherd_hedge *h, uint64_t flight_us)
+{
+    return (uint32_t)MIN(h->delay_us, MAX(SHERD_HEDGE_USUAL_US_MAX, 2 * flight_us));
 }
 
 #endif

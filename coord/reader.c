@@ -58,10 +58,15 @@ static void give_up_later(struct sherd_reader *r, const struct sherd_env *env)
     r->give_up_us = env->now_us + (r->ask_all ? ALL_PATIENCE_US : GIVE_UP_US);
 }
 
+static void wait_for_hedge(struct sherd_reader *r)
+{
+    r->due_us = r->hedge_at_us < r->give_up_us ? r->hedge_at_us : r->give_up_us;
+}
+
 static void hedge_later(struct sherd_reader *r, const struct sherd_env *env)
 {
-    r->due_us = env->now_us + env->hedge_us;
-    if (r->due_us > r->give_up_us) r->due_us = r->give_up_us;
+    r->hedge_at_us = env->now_us + env->hedge_us;
+    wait_for_hedge(r);
 }
 
 static uint32_t holders(const struct sherd_reader *r)
@@ -242,6 +247,10 @@ void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
         end(r, complete                                     ? SHERD_READER_COMPLETE
                : r->choice.verdict == SHERD_CHOICE_POSSIBLE ? SHERD_READER_POSSIBLE
                                                             : SHERD_READER_AGAIN);
+        return;
+    }
+    if (env->now_us < r->hedge_at_us) {
+        wait_for_hedge(r);
         return;
     }
     /* Hedge: one more slot, with its shard (PROTOCOL 4). */

@@ -33,7 +33,7 @@ struct sherd_reader {
     uint32_t stale;    /* know a newer epoch */
     struct sherd_answers answers;
     struct sherd_choice choice;
-    uint64_t give_up_us, due_us;
+    uint64_t hedge_at_us, give_up_us, due_us; /* due: mostly the earlier of the two */
 };
 
 /* For env.favoured: a read quorum of the `good` slots whose nodes come first, going round from

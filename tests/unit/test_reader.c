@@ -220,6 +220,18 @@ static void a_long_hedge_ends_with_the_round(void **state)
     assert_int_equal(r.due_us, 500001);
 }
 
+static void a_long_hedge_is_kept_where_the_round_goes_on(void **state)
+{
+    (void)state;
+    start(&rows[0], 900000);
+    env.behind = env.reachable;
+    happen("t");
+    assert_int_equal(r.due_us, 900001);
+    happen("t");
+    at[-1] = '\0';
+    assert_string_equal(trace, "0123 - 4");
+}
+
 static void the_nodes_that_come_first_are_favoured(void **state)
 {
     struct sherd_partition p = {
@@ -236,7 +248,7 @@ static void the_nodes_that_come_first_are_favoured(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 2] = {0};
+    struct CMUnitTest tests[LEN(rows) + 3] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -245,5 +257,7 @@ int main(void)
     tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(a_long_hedge_ends_with_the_round);
     tests[LEN(rows) + 1] =
         (struct CMUnitTest)cmocka_unit_test(the_nodes_that_come_first_are_favoured);
+    tests[LEN(rows) + 2] =
+        (struct CMUnitTest)cmocka_unit_test(a_long_hedge_is_kept_where_the_round_goes_on);
     return cmocka_run_group_tests_name("reader", tests, NULL, NULL);
 }
