@@ -70,7 +70,9 @@ enum {
     X(shed, "per million", "chance that parity of a value goes, ten times a second")    \
     X(skew_ms, "ms", "clocks differ by up to this")                                     \
     X(quorum, "per million", "writes answered at q ACKs")                               \
-    X(damage, "weight", "what a server remembers of a partition is damaged")
+    X(damage, "weight", "what a server remembers of a partition is damaged")            \
+    X(crowded, "per million", "READs and PROMISEs that find no room in the reply")      \
+    X(patient, "per million", "steps that take a silent node for one with a long queue")
 
 enum sim_weather_kind {
 #define X(name, unit, text) SIM_WEATHER_##name,
@@ -313,6 +315,7 @@ struct sim_network {
     X(fills, "stores full for a while")            \
     X(disks, "... that could keep nothing at all") \
     X(refused, "PREPAREs without room")            \
+    X(crowded, "replies without room")             \
     X(no_memory, "allocations failed")             \
     X(rotten, "shards read with a flipped bit")    \
     X(corrupt, "values with a wrong checksum")     \

@@ -394,6 +394,24 @@ static void serve_node(struct sim_node *n, uint8_t from, const struct sherd_enve
     answer(n, from, e, r, &a);
 }
 
+/* As server/requests.c, where a reply is full of the shards that others asked for. */
+static bool has_no_room_in_reply(struct sim_cluster *c, const struct sherd_request *r)
+{
+    return (r->flags & SHERD_WITH_SHARD) && sim_bad_luck(c, c->weather.crowded);
+}
+
+static void put_off(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
+                    const struct sherd_request *r)
+{
+    struct sherd_answer a = {.kind = SHERD_NACK, .reason = SHERD_REASON_FULL};
+
+    a.epoch = n->states[r->partition].epoch;
+    n->cluster->counts->crowded++;
+    sim_trace(&n->cluster->world, "node %u: %s from %s: no room in the reply", n->id,
+              sim_message_name(r->kind), sim_who(from).text);
+    answer(n, from, e, r, &a);
+}
+
 static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
                   struct sherd_request *r)
 {
@@ -416,6 +434,8 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         refuse(n, from, e, r, reason);
     else if (r->kind == SHERD_LIST)
         list(n, from, e, r);
+    else if (has_no_room_in_reply(c, r))
+        put_off(n, from, e, r);
     else
         serve_key(n, from, e, r, key);
 }

@@ -80,6 +80,8 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     c->weather.damage = PICK(w, 0, 0, 2, 6);
     c->weather.ruin = sim_below(w, 32) == 0;
     if (c->weather.ruin) c->weather.gentle = false;
+    c->weather.crowded = PICK(w, 0, 0, 0, 0, 0, 0, 30000, 400000);
+    c->weather.patient = PICK(w, 0, 0, 0, 0, 0, 0, 100000, 1000000);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }
