@@ -300,6 +300,59 @@ static void the_wait_for_the_last_node_is_not_the_links(void **state)
     assert_int_equal(c.flight_us, 800 / 8);
 }
 
+static void a_silent_node_does_not_make_writes_look_long(void **state)
+{
+    enum { STRAGGLER_US = 600000 };
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    run(f, &(struct sherd_op){.kind = SHERD_OP_EXPLAIN, .key = TEXT("heard from all")});
+    e->straggler_us = STRAGGLER_US;
+    e->congestion.flight_us = 0;
+    atomic_store(&f->cluster->modes[5], FAKE_SILENT);
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    assert_in_range(e->congestion.flight_us, 1, STRAGGLER_US / 8 - 1);
+}
+
+/* Else the window would grow by twice what the link has carried. */
+static void a_value_of_a_transaction_arrives_once(void **state)
+{
+    static uint8_t value[1 << 20];
+    struct fixture *f = *state;
+    struct sherd_congestion *c = &f->client->engine->congestion;
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_txn *t = NULL;
+
+    c->period_end_us = UINT64_MAX;
+    assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
+    assert_int_equal(sherd_txn_set(t, TEXT("a"), (struct sherd_bytes){value, sizeof(value)}, 0), 0);
+    assert_int_equal(sherd_txn_set(t, TEXT("b"), TEXT("v"), 0), 0);
+    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
+    sherd_txn_end(t);
+    assert_int_equal(outcome, SHERD_OK);
+    assert_in_range(sherd_pace_bytes(&c->arrived), sizeof(value), 2 * sizeof(value) - 1);
+}
+
+/* Its caller may now wait long for more input, and does not poll meanwhile. */
+static void a_chunk_has_begun_when_its_write_returns(void **state)
+{
+    static uint8_t chunk[SHERD_VALUE_MAX];
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_upload *u = NULL;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    assert_int_equal(sherd_put_begin(f->client, TEXT("k"), 0, 0, &u), 0);
+    assert_int_equal(sherd_put_write(u, (struct sherd_bytes){chunk, sizeof(chunk)}, &outcome), 0);
+    sherd_poll(f->client, 0);
+    sherd_pace_take(&e->pace, SHERD_PACE_BYTES);
+    assert_int_equal(sherd_put_write(u, TEXT("one more"), &outcome), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    assert_false(sherd_engine_has_waiting(e));
+    sherd_put_end(u);
+}
+
 static void answers_are_heard_and_timed(void **state)
 {
     struct fixture *f = *state;
@@ -435,6 +488,33 @@ static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
     assert_true(e->hedge.delay_us > 4 * SHERD_HEDGE_FIRST_US);
 }
 
+/* How long a read is to wait for its hedge, after an answer that took 1.5 s. */
+static uint64_t hedge_after_us(struct fixture *f, uint64_t flight_us)
+{
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k")};
+    const struct sherd_run *run = e->free_runs;
+    uint64_t us;
+
+    sherd_hedge_raise(&e->hedge, 1500000);
+    e->congestion.flight_us = flight_us;
+    assert_int_equal(sherd_submit(f->client, &op), 0);
+    assert_int_equal(sherd_poll(f->client, 0), 0);
+    us = run->op.reader.hedge_at_us - e->now_us;
+    sherd_engine_forget(e, &op);
+    return us;
+}
+
+static void a_hedge_waits_long_only_where_most_operations_take_long(void **state)
+{
+    struct fixture *f = *state;
+
+    fall_silent(f);
+    assert_int_equal(hedge_after_us(f, 1000), SHERD_HEDGE_USUAL_US_MAX);
+    assert_int_equal(hedge_after_us(f, 400000), 800000);
+    assert_int_equal(hedge_after_us(f, 1000000), 1500000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -450,6 +530,9 @@ int main(void)
         cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
         ON_CLUSTER(where_all_takes_long_the_last_node_has_as_long),
         cmocka_unit_test(the_wait_for_the_last_node_is_not_the_links),
+        ON_CLUSTER(a_silent_node_does_not_make_writes_look_long),
+        ON_CLUSTER(a_value_of_a_transaction_arrives_once),
+        ON_CLUSTER(a_chunk_has_begun_when_its_write_returns),
         ON_CLUSTER(answers_are_heard_and_timed),
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
@@ -458,6 +541,7 @@ int main(void)
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
         cmocka_unit_test(waves_that_differ_as_usual_are_not_hedged),
         ON_CLUSTER(a_few_slow_reads_are_enough_to_hedge_later),
+        ON_CLUSTER(a_hedge_waits_long_only_where_most_operations_take_long),
     };
 
     return cmocka_run_group_tests_name("flow", tests, NULL, NULL);
