@@ -328,8 +328,10 @@ static void a_value_of_a_transaction_arrives_once(void **state)
     assert_int_equal(sherd_txn_set(t, TEXT("a"), (struct sherd_bytes){value, sizeof(value)}, 0), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("b"), TEXT("v"), 0), 0);
     assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
-    sherd_txn_end(t);
     assert_int_equal(outcome, SHERD_OK);
+    sherd_txn_end(t);
+    while (sherd_poll(f->client, -1) > 0) /* the COMMITs */
+        continue;
     assert_in_range(sherd_pace_bytes(&c->arrived), sizeof(value), 2 * sizeof(value) - 1);
 }
 
