@@ -13,6 +13,7 @@ add_library(sherd_client_objects OBJECT
   engine.c
   engine_network.c
   engine_runs.c
+  engine_env.c
   engine_step.c
   frame.c
   listing.c

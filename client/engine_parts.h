@@ -1,7 +1,8 @@
 /* engine_parts.h - the inside of an engine, shared by the files that make it up:
  *   engine.c          open, close, the turn
  *   engine_runs.c     operations: the pool, waiting for a start, one writer per key
- *   engine_step.c     one step of an operation: its environment, its effects, what follows
+ *   engine_env.c      what a step is told: the time, which nodes can be reached
+ *   engine_step.c     one step of an operation: its effects, what follows
  *   engine_network.c  what the peers report; maps and calls
  *   resolve.c         asks what became of a transaction
  *   results.c         an operation's outcome, in the caller's terms */
@@ -169,6 +170,10 @@ void sherd_run_release(struct sherd_engine *e, struct sherd_run *run);
 struct sherd_op *sherd_run_drop_follower(struct sherd_engine *e, struct sherd_run *run);
 void sherd_run_drop_decoded(struct sherd_run *run);
 void sherd_runs_fini(struct sherd_engine *e);
+
+/* engine_env.c */
+void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
+                   const struct sherd_event *event, struct sherd_env *env);
 
 /* engine_step.c */
 void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct sherd_event *event);

@@ -5,8 +5,6 @@
 #include "client/packed.h"
 #include "client/test_hooks.h"
 
-enum { FAVOUR_US = 10000, SMALL_BYTES = 128 << 10 };
-
 /* ---- what is still to be told ---- */
 
 void sherd_inbox_put(struct sherd_engine *e, struct sherd_run *run)
@@ -98,102 +96,6 @@ bool sherd_inbox_drain(struct sherd_engine *e)
         sherd_run_tell(e, run);
     }
     return any;
-}
-
-/* ---- the environment of a step ---- */
-
-/* splitmix64 (Steele, Lea and Flood 2014): for backing off, nothing secret. */
-static uint64_t next_random(struct sherd_engine *e)
-{
-    uint64_t z = (e->random_state += UINT64_C(0x9e3779b97f4a7c15));
-
-    z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
-    z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
-    return z ^ (z >> 31);
-}
-
-/* A step out of these phases binds the newest map; the others look at the map bound to. */
-static const struct sherd_map *map_of_step(const struct sherd_engine *e,
-                                           const struct sherd_operation *op)
-{
-    if (op->map && op->phase != SHERD_PHASE_IDLE && op->phase != SHERD_PHASE_WAITING &&
-        op->phase != SHERD_PHASE_COMPUTING)
-        return op->map;
-    return e->map->map;
-}
-
-/* A node that has lost its state since the epoch began has no vote in it: the map does not know its
- * new life yet, or knows it, and has not begun the epoch that makes a learner of it. To count on
- * such nodes would send writes that can only get to the others, where they may look as if they were
- * complete: with m nodes lost the key would be, too, when the next epoch comes between
- * (PROTOCOL 7.8). */
-static bool is_same_life(const struct sherd_map *map, const struct sherd_partition *p, uint8_t slot,
-                         const struct sherd_peer *peer)
-{
-    return sherd_map_is_same_life(map, p->node[slot], p->incarnation[slot], peer->incarnation);
-}
-
-/* Who missed a straggler deadline is not waited for again, and not asked first; but a write does
- * not go without a quorum because of that. */
-static bool counts_stragglers(const struct sherd_operation *op)
-{
-    bool writes = op->goal == SHERD_GOAL_SET || op->goal == SHERD_GOAL_UPDATE;
-
-    return writes && (op->phase == SHERD_PHASE_IDLE || op->phase == SHERD_PHASE_WAITING ||
-                      op->phase == SHERD_PHASE_COMPUTING);
-}
-
-/* What a small read costs is its messages, and fewer nodes mean more reads in each. A large value
- * is read from its data shards, which need no decoding; so is one value alone. A cache counts how
- * often a value is read where its lowest slot is, and sheds parity. */
-static bool shares_messages(const struct sherd_engine *e, const struct sherd_operation *op)
-{
-    const struct sherd_namespaces *all = &e->map->map->namespaces;
-    const struct sherd_namespace *ns = sherd_namespaces_of_key(all, op->key);
-
-    return e->read_bytes <= SMALL_BYTES && e->active_runs > 1 && (!ns || ns->kind != SHERD_CACHE);
-}
-
-/* The same for all reads that begin within FAVOUR_US. */
-static uint16_t first_node(const struct sherd_engine *e, const struct sherd_map *map)
-{
-    return (uint16_t)((e->client + e->now_us / FAVOUR_US) % map->node_count);
-}
-
-/* Sets which slots of the key's partition can be reached, and which of them are slow. */
-static void look_at_nodes(const struct sherd_engine *e, const struct sherd_operation *op,
-                          struct sherd_env *env)
-{
-    const struct sherd_map *map = map_of_step(e, op);
-    const struct sherd_partition *p =
-        map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
-    bool stragglers_too = counts_stragglers(op);
-
-    for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
-        if (!sherd_peer_is_reachable(peer, stragglers_too) || !is_same_life(map, p, slot, peer))
-            continue;
-        env->reachable |= sherd_slot(slot);
-        if (peer->slow) env->slow |= sherd_slot(slot);
-    }
-    if (op->phase == SHERD_PHASE_IDLE && shares_messages(e, op))
-        env->favoured = sherd_reader_favoured(p, env->reachable & ~env->slow, first_node(e, map));
-}
-
-/* Nodes answer in order. With a newer map there may be others to ask. */
-static uint32_t slots_behind(const struct sherd_engine *e, const struct sherd_run *run)
-{
-    const struct sherd_partition *p = run->op.partition;
-    uint32_t slots = 0;
-
-    if (run->op.map != e->map->map) return 0;
-    for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
-        if (peer && peer->ponged_id <= run->ping_before) slots |= sherd_slot(slot);
-    }
-    return slots;
 }
 
 /* ---- effects ---- */
@@ -500,22 +402,11 @@ void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct 
     bool was_reading = run->op.phase == SHERD_PHASE_READING;
     bool is_watched = SHERD_HAS_HOOKS && run->op.phase == SHERD_PHASE_WRITING;
     struct sherd_writer writer;
-    struct sherd_env env = {
-        .map = e->map->map,
-        .clock = &e->clock,
-        .met = &e->met,
-        .client = e->client,
-        .now_us = e->now_us,
-        .wall_ms = e->wall_ms,
-        .random = next_random(e),
-        .hedge_us = sherd_hedge_delay_us(&e->hedge, e->congestion.flight_us),
-        .straggler_us = (uint32_t)e->peers.straggler_us,
-    };
+    struct sherd_env env;
     struct sherd_effects effects;
 
-    look_at_nodes(e, &run->op, &env);
+    sherd_run_env(e, run, event, &env);
     run->reachable = env.reachable;
-    if (was_reading && event->kind == SHERD_EVENT_TIMER) env.behind = slots_behind(e, run);
     if (is_watched) writer = run->op.writer;
     sherd_operation_step(&run->op, &env, event, &effects);
     if (is_watched) note_acks(&writer, &run->op.writer);

@@ -29,7 +29,7 @@ static bool is_reachable(const struct sim_client *cl, uint16_t node)
     return cl->connected[node] && cl->waiting[node] < LATE_REQUESTS;
 }
 
-/* As client/engine_step.c: who lost its state since the epoch began has no vote in it. */
+/* As client/engine_env.c: who lost its state since the epoch began has no vote in it. */
 static bool is_same_life(const struct sim_client *cl, const struct sherd_partition *p, uint8_t slot)
 {
     uint16_t node = p->node[slot];
