@@ -11,9 +11,9 @@ add_library(sherd_client_objects OBJECT
   dealer.c
   download.c
   engine.c
+  engine_env.c
   engine_network.c
   engine_runs.c
-  engine_env.c
   engine_step.c
   frame.c
   listing.c

@@ -180,6 +180,7 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
 {
     bool was_holding = sherd_engine_is_holding(e);
 
+    e->are_all_well = sherd_engine_are_all_well(e);
     sherd_peers_receive(&e->peers);
     e->peers.polled_us += away_us < AWAY_US ? away_us : AWAY_US;
     if (e->must_connect || (e->connect_us != 0 && e->connect_us <= e->now_us))

@@ -61,15 +61,22 @@ static uint16_t first_node(const struct sherd_engine *e, const struct sherd_map 
     return (uint16_t)((e->client + e->now_us / FAVOUR_US) % map->node_count);
 }
 
-/* Sets which slots of the key's partition can be reached, and which of them are slow. */
-static void look_at_nodes(const struct sherd_engine *e, const struct sherd_operation *op,
-                          struct sherd_env *env)
+bool sherd_engine_are_all_well(const struct sherd_engine *e)
 {
-    const struct sherd_map *map = map_of_step(e, op);
-    const struct sherd_partition *p =
-        map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
-    bool stragglers_too = counts_stragglers(op);
+    if (!e->map || e->map->has_earlier_lives) return false;
+    for (uint16_t node = 0; node < e->map->map->node_count; node++) {
+        const struct sherd_peer *peer = sherd_peers_of(&e->peers, node);
+        if (!sherd_peer_is_reachable(peer, false) || peer->slow ||
+            peer->incarnation != e->map->map->nodes[node].incarnation)
+            return false;
+    }
+    return true;
+}
 
+static void look_at_each(const struct sherd_engine *e, const struct sherd_map *map,
+                         const struct sherd_partition *p, bool stragglers_too,
+                         struct sherd_env *env)
+{
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
@@ -78,7 +85,21 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
         env->reachable |= sherd_slot(slot);
         if (peer->slow) env->slow |= sherd_slot(slot);
     }
-    if (op->phase == SHERD_PHASE_IDLE && shares_messages(e, op))
+}
+
+/* Sets which slots of the key's partition can be reached, and which of them are slow. */
+static void look_at_nodes(const struct sherd_engine *e, const struct sherd_operation *op,
+                          struct sherd_env *env)
+{
+    const struct sherd_map *map = map_of_step(e, op);
+    const struct sherd_partition *p =
+        map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
+
+    if (e->are_all_well && map == e->map->map)
+        env->reachable = sherd_partition_holders(p);
+    else
+        look_at_each(e, map, p, counts_stragglers(op), env);
+    if (op->phase == SHERD_PHASE_IDLE && op->goal != SHERD_GOAL_SET && shares_messages(e, op))
         env->favoured = sherd_reader_favoured(p, env->reachable & ~env->slow, first_node(e, map));
 }
 

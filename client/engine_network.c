@@ -143,6 +143,7 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded)
     if (!held) e->greet_until_us = e->now_us + SHERD_GREET_US;
     sherd_map_ref_release(e->map);
     e->map = ref;
+    e->are_all_well = false;
     look_for_namespace(e);
     e->peers.map_version = ref->map->version;
     e->must_connect = true;
@@ -368,6 +369,7 @@ static void on_gone(void *owner, struct sherd_peer *p)
 {
     struct sherd_engine *e = owner;
 
+    e->are_all_well = false;
     for (uint32_t i = 0; i < e->chunk_count * SHERD_RUNS_CHUNK; i++) {
         struct sherd_run *run = sherd_run_of(e, i);
         uint32_t slots = asked_of(run, p);

@@ -11,6 +11,19 @@ static void free_ref(struct sherd_map_ref *ref)
     free(ref);
 }
 
+static bool has_earlier_lives(const struct sherd_map *map)
+{
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+
+        for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
+            uint8_t slot = sherd_slots_first(rest);
+            if (p->incarnation[slot] < map->nodes[p->node[slot]].since) return true;
+        }
+    }
+    return false;
+}
+
 int sherd_map_ref_decode(struct sherd_bytes encoded, struct sherd_map_ref **out)
 {
     uint16_t partitions = encoded.size ? sherd_map_peek_partitions(encoded) : 0;
@@ -23,11 +36,13 @@ int sherd_map_ref_decode(struct sherd_bytes encoded, struct sherd_map_ref **out)
     ref->holders = 1;
     ref->map = malloc(sherd_map_size(partitions));
     if (ref->map) rc = sherd_map_decode(encoded, ref->map);
-    if (rc < 0)
+    if (rc < 0) {
         free_ref(ref);
-    else
-        *out = ref;
-    return rc;
+        return rc;
+    }
+    ref->has_earlier_lives = has_earlier_lives(ref->map);
+    *out = ref;
+    return 0;
 }
 
 struct sherd_map_ref *sherd_map_ref_hold(struct sherd_map_ref *ref)

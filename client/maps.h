@@ -8,7 +8,8 @@
 
 struct sherd_map_ref {
     uint32_t holders;
-    struct sherd_map *map; /* never changes */
+    struct sherd_map *map;  /* never changes */
+    bool has_earlier_lives; /* some slot was given to a node before it lost its state */
 };
 
 /* Decodes a map; held once for the caller. 0, -EBADMSG, -ENOMEM. */

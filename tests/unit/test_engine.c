@@ -395,20 +395,38 @@ static void count_requests(const struct fixture *f, int *sum, int *least)
     }
 }
 
+/* Gives the number of requests that the nodes had then. */
+static int stop_two_after_a_set(struct fixture *f)
+{
+    int sum, least;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    for (count_requests(f, &sum, &least); least < 2; count_requests(f, &sum, &least))
+        assert_true(sherd_poll(f->client, 10) >= 0); /* until the COMMITs are there, too */
+    for (unsigned i = 1; i < 3; i++)
+        atomic_store(&f->cluster->modes[i], FAKE_DOWN);
+    return sum;
+}
+
+static void check_that_a_set_is_not_sent(struct fixture *f, int requests_before)
+{
+    struct sherd_op op = {
+        .kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v"), .timeout_ms = 300};
+    int sum, least;
+
+    run(f, &op);
+    count_requests(f, &sum, &least);
+    assert_int_equal(sum, requests_before);
+    assert_int_equal(op.outcome, SHERD_NO_QUORUM);
+}
+
 /* Nodes 1 and 2 come back without what they knew, and the map does not know it yet: they have no
  * votes in it, so there is no quorum to write to, and nothing is sent to the other four. */
 static void test_no_votes_of_other_lives(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_op op = {
-        .kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v"), .timeout_ms = 300};
-    int before, after, least;
+    int before = stop_two_after_a_set(f);
 
-    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    for (count_requests(f, &before, &least); least < 2; count_requests(f, &before, &least))
-        assert_true(sherd_poll(f->client, 10) >= 0); /* until the COMMITs are there, too */
-    for (unsigned i = 1; i < 3; i++)
-        atomic_store(&f->cluster->modes[i], FAKE_DOWN);
     while (sherd_engine_is_reachable(f->client->engine, 1) ||
            sherd_engine_is_reachable(f->client->engine, 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
@@ -417,10 +435,23 @@ static void test_no_votes_of_other_lives(void **state)
     while (!sherd_engine_is_reachable(f->client->engine, 1) ||
            !sherd_engine_is_reachable(f->client->engine, 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
-    run(f, &op);
-    count_requests(f, &after, &least);
-    assert_int_equal(after, before);
-    assert_int_equal(op.outcome, SHERD_NO_QUORUM);
+    check_that_a_set_is_not_sent(f, before);
+}
+
+/* The turn that begins the set is the one that learns of it. */
+static void test_no_votes_of_who_has_just_gone(void **state)
+{
+    struct fixture *f = *state;
+    int before = stop_two_after_a_set(f);
+
+    for (uint16_t node = 1; node < 3; node++) {
+        struct sherd_peer *peer = sherd_peers_of(&f->client->engine->peers, node);
+        zmq_pollitem_t event = {.socket = peer->dealer.monitor, .events = ZMQ_POLLIN};
+
+        assert_int_equal(zmq_poll(&event, 1, 10000), 1);
+        peer->check_monitor = true;
+    }
+    check_that_a_set_is_not_sent(f, before);
 }
 
 /* The map knows two nodes' new lives, but has not begun an epoch in which they are learners. */
@@ -549,6 +580,7 @@ int main(void)
         ON_CLUSTER(test_new_map),
         ON_CLUSTER(test_nodes_return),
         ON_CLUSTER(test_no_votes_of_other_lives),
+        ON_CLUSTER(test_no_votes_of_who_has_just_gone),
         ON_CLUSTER(test_no_votes_before_the_epoch),
         ON_CLUSTER(test_explain_and_repair),
         ON_CLUSTER(test_ack_quorum_frees_the_key),
