@@ -101,24 +101,22 @@ bool sherd_inbox_drain(struct sherd_engine *e)
 /* ---- effects ---- */
 
 /* Queues one request of a SEND. False: it did not get as far as a batch. */
-static bool send_to(struct sherd_engine *e, struct sherd_run *run,
-                    const struct sherd_effect *effect, uint8_t slot)
+static bool send_to(struct sherd_engine *e, struct sherd_run *run, struct sherd_request *r)
 {
     const struct sherd_operation *op = &run->op;
-    struct sherd_peer *peer = sherd_peers_of(&e->peers, op->partition->node[slot]);
-    struct sherd_request r;
+    struct sherd_peer *peer = sherd_peers_of(&e->peers, op->partition->node[r->slot]);
     bool framed = false;
     zmq_msg_t frame;
 
     if (!peer || peer->state != SHERD_PEER_READY) return false;
-    sherd_operation_request(op, effect, slot, &r);
-    if (sherd_operation_has_shard(op, effect->message))
-        framed = sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, slot, &r, &frame);
-    if (sherd_peer_add(&e->peers, peer, &r, framed ? &frame : NULL) < 0) {
+    if (sherd_operation_has_shard(op, r->kind))
+        framed =
+            sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, r->slot, r, &frame);
+    if (sherd_peer_add(&e->peers, peer, r, framed ? &frame : NULL) < 0) {
         if (framed) zmq_msg_close(&frame);
         return false;
     }
-    if (r.id != 0) run->asked[slot]++;
+    if (r->id != 0) run->asked[r->slot]++;
     return true;
 }
 
@@ -137,6 +135,7 @@ static void send(struct sherd_engine *e, struct sherd_run *run, const struct she
 {
     uint32_t slots = sherd_hook_send(effect->message, effect->slots), unsent = 0;
     bool is_admitted = effect->message != SHERD_PROMISE || admit_promise(e, run);
+    struct sherd_request r;
 
     if (run->asked_round != run->op.round) {
         memset(run->asked, 0, sizeof(run->asked));
@@ -149,9 +148,10 @@ static void send(struct sherd_engine *e, struct sherd_run *run, const struct she
             sherd_shards_reset(&run->old);
         }
     }
+    sherd_operation_request(&run->op, effect, &r);
     for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        if (!is_admitted || !send_to(e, run, effect, slot)) unsent |= sherd_slot(slot);
+        sherd_operation_address(effect, sherd_slots_first(rest), &r);
+        if (!is_admitted || !send_to(e, run, &r)) unsent |= sherd_slot(r.slot);
     }
     run->ping_before = e->peers.last_ping_id;
     if (unsent != 0 && !effect->quiet) sherd_inbox_slots(e, run, unsent, 0);

@@ -166,10 +166,19 @@ void sherd_operation_clear(struct sherd_operation *op);
 void sherd_operation_step(struct sherd_operation *op, const struct sherd_env *env,
                           const struct sherd_event *event, struct sherd_effects *out);
 
-/* The request of a SEND effect for one slot. PREPARE and INSERT of a value that is not empty still
- * lack crc and shard: the owner's, of its new or old shards (`shards_are_old`). */
+/* The request of a SEND effect, which is then addressed to one slot after the other. PREPARE and
+ * INSERT of a value that is not empty still lack crc and shard: the owner's, of its new or old
+ * shards (`shards_are_old`). */
 void sherd_operation_request(const struct sherd_operation *op, const struct sherd_effect *effect,
-                             uint8_t slot, struct sherd_request *out);
+                             struct sherd_request *out);
+
+static inline void sherd_operation_address(const struct sherd_effect *effect, uint8_t slot,
+                                           struct sherd_request *r)
+{
+    r->slot = slot;
+    r->flags &= (uint8_t)~SHERD_WITH_SHARD;
+    if (sherd_slots_has(effect->with_shard, slot)) r->flags |= SHERD_WITH_SHARD;
+}
 
 /* Whether requests of this kind carry a shard now (not for tombstones). */
 bool sherd_operation_has_shard(const struct sherd_operation *op, enum sherd_message_kind message);

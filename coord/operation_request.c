@@ -35,12 +35,11 @@ static void fill_insert(const struct sherd_operation *op, struct sherd_request *
 }
 
 void sherd_operation_request(const struct sherd_operation *op, const struct sherd_effect *effect,
-                             uint8_t slot, struct sherd_request *out)
+                             struct sherd_request *out)
 {
     memset(out, 0, sizeof(*out));
     out->id = effect->quiet ? 0 : op->tag | op->round;
     out->kind = effect->message;
-    out->slot = slot;
     out->epoch = op->partition->epoch;
     out->key = op->key;
     out->key_hash = op->key_hash;
@@ -64,5 +63,4 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
         break;
     default: break;
     }
-    if (sherd_slots_has(effect->with_shard, slot)) out->flags |= SHERD_WITH_SHARD;
 }

@@ -143,11 +143,12 @@ static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
     struct sherd_request r;
 
     note_loss(o, effect->message);
+    sherd_operation_request(&o->op, effect, &r);
     for (uint32_t rest = effect->slots; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         uint16_t node = o->op.partition->node[slot];
 
-        sherd_operation_request(&o->op, effect, slot, &r);
+        sherd_operation_address(effect, slot, &r);
         if (with_shard) {
             r.crc = shards->crc[slot];
             r.shard = (struct sherd_bytes){shards->bytes[slot], shards->size};

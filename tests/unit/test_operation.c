@@ -287,7 +287,7 @@ static void a_decision_record_expects_nothing_before_it(void **state)
     script.op.own_epoch = EPOCH;
     script_happen("!");
     assert_int_equal(script.out.list[script.out.count - 1].message, SHERD_PREPARE);
-    sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], 0, &r);
+    sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], &r);
     assert_true(r.flags & SHERD_WITH_EXPECT);
     assert_true(sherd_ballot_is_zero(r.expect));
 }
@@ -304,7 +304,7 @@ static void what_was_read_is_not_unread(void **state)
     for (size_t i = 0; i < LEN(words); i++) {
         script_happen(words[i]);
         if (words[i][0] != 'k') continue;
-        sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], 0, &r);
+        sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], &r);
         assert_int_equal((r.flags & SHERD_UNREAD) != 0, i == 2);
     }
 }
