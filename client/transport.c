@@ -245,12 +245,12 @@ static int add_frame(struct sherd_batch *b, struct sherd_bytes shard, zmq_msg_t 
 int sherd_batch_add(struct sherd_batch *b, const struct sherd_request *r, zmq_msg_t *frame)
 {
     bool framed = r->shard.data && sherd_wire_is_framed(r->shard.size);
-    int rc = reserve(b, sherd_wire_request_bytes(r));
+    int rc = reserve(b, sherd_wire_request_bytes_max(r));
 
     if (rc == 0 && framed) rc = add_frame(b, r->shard, frame);
     if (rc < 0) return rc;
     rc = sherd_wire_put_request(&b->buffer, r);
-    SHERD_ASSERT(rc == 0); /* there is room for exactly this */
+    SHERD_ASSERT(rc == 0);
     b->count++;
     if (r->flags & SHERD_WITH_SHARD) b->reads++;
     if (r->kind == SHERD_LIST && (r->flags & SHERD_WITH_SHARD)) b->lists_shards = true;

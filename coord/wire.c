@@ -70,6 +70,11 @@ enum {
     LIST_LAST = SHERD_LIST_LOCKED,
 };
 
+_Static_assert(REQUEST_HEAD_BYTES + 3 * BALLOT_BYTES + META_BYTES + LIST_BYTES + sizeof(uint64_t) +
+                       sizeof(uint16_t) + 5 * sizeof(uint32_t) ==
+                   SHERD_REQUEST_FIELDS_BYTES,
+               "since; the key's size; epoch, acked, crc, and the sizes of shard and body");
+
 static uint16_t request_fields_of(uint8_t kind)
 {
     return kind < sizeof(request_fields) / sizeof(request_fields[0]) ? request_fields[kind] : 0;
@@ -212,10 +217,10 @@ static uint8_t *put_list(uint8_t *at, const struct sherd_request *r)
 int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_request *r)
 {
     uint16_t has = request_fields_of(r->kind);
-    size_t size = sherd_wire_request_bytes(r);
 
     SHERD_ASSERT(has != 0 && r->slot < SHERD_SLOTS_MAX);
-    if (room(out) < size) return -ENOBUFS;
+    if (room(out) < sherd_wire_request_bytes_max(r) && room(out) < sherd_wire_request_bytes(r))
+        return -ENOBUFS;
 
     uint8_t *at = out->data + out->size;
     at = sherd_bytes_put_u64(at, r->id);
@@ -232,8 +237,8 @@ int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_r
     if (has & KEY) at = put_key(at, r->key);
     if (has & VALUE) at = put_shard(at, r->shard, SHERD_SHARD_INLINE_MAX);
     if (has & BODY) at = put_body(at, r->body);
-    out->size += size;
-    SHERD_ASSERT(at == out->data + out->size);
+    out->size = (size_t)(at - out->data);
+    SHERD_ASSERT(out->size <= out->capacity);
     return 0;
 }
 

@@ -175,6 +175,7 @@ void wire_send_request(struct wire_message *m, const struct sherd_request *r)
 
     assert_int_equal(sherd_wire_put_request(&m->out, r), 0);
     assert_int_equal(m->out.size - before, sherd_wire_request_bytes(r));
+    assert_true(m->out.size - before <= sherd_wire_request_bytes_max(r));
     send_frame(m, r->shard, SHERD_SHARD_INLINE_MAX);
     m->frames[0] = (struct sherd_bytes){m->out.data, m->out.size};
 }
