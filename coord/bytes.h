@@ -86,37 +86,46 @@ static inline struct sherd_bytes sherd_bytes_take(struct sherd_bytes_reader *r, 
     return view;
 }
 
+/* Leaves *number as it is when the bytes are not there. A broken reader has none left. */
+static inline void sherd_bytes_take_number(struct sherd_bytes_reader *r, void *number, size_t size)
+{
+    if (__builtin_expect(size > sherd_bytes_left(r), false)) {
+        sherd_bytes_require(r, false);
+        return;
+    }
+    memcpy(number, r->at, size);
+    r->at += size;
+}
+
 static inline uint8_t sherd_bytes_take_u8(struct sherd_bytes_reader *r)
 {
-    struct sherd_bytes b = sherd_bytes_take(r, 1);
+    uint8_t v = 0;
 
-    return b.size != 0 ? *(const uint8_t *)b.data : 0;
+    sherd_bytes_take_number(r, &v, sizeof(v));
+    return v;
 }
 
 static inline uint16_t sherd_bytes_take_u16(struct sherd_bytes_reader *r)
 {
-    struct sherd_bytes b = sherd_bytes_take(r, sizeof(uint16_t));
     uint16_t v = 0;
 
-    if (b.size != 0) memcpy(&v, b.data, sizeof(v));
+    sherd_bytes_take_number(r, &v, sizeof(v));
     return le16toh(v);
 }
 
 static inline uint32_t sherd_bytes_take_u32(struct sherd_bytes_reader *r)
 {
-    struct sherd_bytes b = sherd_bytes_take(r, sizeof(uint32_t));
     uint32_t v = 0;
 
-    if (b.size != 0) memcpy(&v, b.data, sizeof(v));
+    sherd_bytes_take_number(r, &v, sizeof(v));
     return le32toh(v);
 }
 
 static inline uint64_t sherd_bytes_take_u64(struct sherd_bytes_reader *r)
 {
-    struct sherd_bytes b = sherd_bytes_take(r, sizeof(uint64_t));
     uint64_t v = 0;
 
-    if (b.size != 0) memcpy(&v, b.data, sizeof(v));
+    sherd_bytes_take_number(r, &v, sizeof(v));
     return le64toh(v);
 }
 
