@@ -86,9 +86,9 @@ void sherd_partitions_forget(struct sherd_partitions *all, uint16_t partition)
 bool sherd_partitions_is_forgotten(const struct sherd_partition *p, uint16_t node,
                                    uint32_t forgotten)
 {
-    int slot = sherd_partition_slot_of(p, node);
+    int slot = forgotten != 0 ? sherd_partition_slot_of(p, node) : -1;
 
-    return slot >= 0 && forgotten != 0 && p->incarnation[slot] == forgotten;
+    return slot >= 0 && p->incarnation[slot] == forgotten;
 }
 
 void sherd_partitions_live(struct sherd_partitions *all, uint64_t version)
