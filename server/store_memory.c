@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "coord/assert.h"
+#include "coord/prefetch.h"
 #include "server/store.h"
 #include "server/store_table.h"
 
@@ -49,18 +50,26 @@ static unsigned part_of(uint64_t clock)
     return (unsigned)(sherd_clock_wall_ms(clock) / UNDECIDED_PART_MS) % UNDECIDED_PARTS;
 }
 
-/* Every cell is counted when it comes, and around each change of it. Unsigned sums may wrap on the
- * way: `times` is 1 or -1. */
-static void count_cell(struct memory *m, struct sherd_store_cell *c, int times)
+/* What depends on whether an entry is committed. Unsigned sums may wrap on the way: `times` is 1 or
+ * -1. */
+static void count_decision(struct memory *m, const struct sherd_store_cell *c, int times)
 {
     uint64_t by = (uint64_t)times;
     bool committed = (c->flags & SHERD_CELL_COMMITTED) != 0;
 
-    m->stats.bytes += by * sherd_store_cell_bytes(c);
-    if (c->flags & SHERD_CELL_BOUNDS) return;
     if (!committed) m->stats.undecided += by;
     if (!committed) m->undecided[part_of(c->clock)] += (uint32_t)by;
     if (committed && (c->meta_flags & SHERD_META_TOMBSTONE)) m->stats.tombstones += by;
+}
+
+/* Every cell is counted when it comes, and when it goes. */
+static void count_cell(struct memory *m, struct sherd_store_cell *c, int times)
+{
+    uint64_t by = (uint64_t)times;
+
+    m->stats.bytes += by * sherd_store_cell_bytes(c);
+    if (c->flags & SHERD_CELL_BOUNDS) return;
+    count_decision(m, c, times);
     if (c->flags & SHERD_CELL_SHARD) {
         m->stats.shards += by;
         m->stats.shard_bytes += by * sherd_store_cell_shard_size(c);
@@ -150,18 +159,36 @@ static int memory_load(struct sherd_store *s, const struct sherd_store_key *key,
     return 0;
 }
 
-/* Nothing of it is in a cache of the processor, and each step needs the one before. */
+/* Mostly for a COMMIT: the first cell will be freed, and soon be filled by another entry. */
+static void fetch_cells(const struct sherd_store_block *block)
+{
+    if (!block) return;
+    sherd_prefetch(block->cells[0], SHERD_CELL_SMALL_BYTES);
+    for (uint8_t i = 1; i < block->count; i++)
+        sherd_prefetch(block->cells[i], SHERD_CELL_HEAD_BYTES);
+}
+
+/* Nothing of it is in a cache of the processor, and each step needs the one before. Short loops
+ * let it look up many pages at once ("group prefetching": Chen, Ailamaki, Gibbons and Mowry,
+ * "Improving Hash Join Performance through Prefetching", ICDE 2004). */
 static void memory_expect(const struct sherd_store *s, const struct sherd_store_key *keys,
-                          size_t count)
+                          size_t count, bool with_shards)
 {
     const struct sherd_store_table *tables = ((const struct memory *)s)->tables;
+    size_t bytes = with_shards ? SHERD_CELL_SMALL_BYTES : SHERD_CELL_HEAD_BYTES;
+    struct sherd_store_chain chains[SHERD_STORE_EXPECTED_MAX];
 
+    SHERD_ASSERT(count <= SHERD_STORE_EXPECTED_MAX);
     for (size_t i = 0; i < count; i++)
         __builtin_prefetch(&tables[keys[i].partition]);
     for (size_t i = 0; i < count; i++)
         sherd_store_table_fetch_slot(&tables[keys[i].partition], keys[i].hash);
     for (size_t i = 0; i < count; i++)
-        sherd_store_table_fetch_cell(&tables[keys[i].partition], keys[i].hash);
+        chains[i] = sherd_store_table_guess(&tables[keys[i].partition], keys[i].hash);
+    for (size_t i = 0; i < count; i++)
+        if (chains[i].at) sherd_prefetch(chains[i].at, bytes);
+    for (size_t i = 0; i < count; i++)
+        fetch_cells(sherd_store_chain_block(chains[i]));
 }
 
 static const struct sherd_entry *new_entry(const struct sherd_record *r)
@@ -206,9 +233,9 @@ static void mark_cell(struct memory *m, struct sherd_store_cell *c, bool committ
 {
     if (shown) c->flags |= SHERD_CELL_SHOWN;
     if (!committed) return;
-    count_cell(m, c, -1);
+    count_decision(m, c, -1);
     c->flags |= SHERD_CELL_COMMITTED;
-    count_cell(m, c, 1);
+    count_decision(m, c, 1);
 }
 
 /* Drops and marks a key's entries as `change` says. */
