@@ -20,12 +20,23 @@ static void restart(struct sherd_turn *t, enum sherd_phase phase)
         sherd_op_promise(t);
 }
 
+/* Only the last ACKs are missing. Without a COMMIT the nodes would keep the old value, too, until
+ * their sweep has decided it. */
+static void end_complete_write(struct sherd_turn *t)
+{
+    const struct sherd_writer *w = &t->op->writer;
+
+    if (w->state == SHERD_WRITER_SETTLING && !w->is_provisional)
+        sherd_op_send_commit(t, w->ballot, w->holders, w->acked);
+    sherd_op_finish(t, SHERD_OK);
+}
+
 static void on_deadline(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
 
     if (op->phase == SHERD_PHASE_WRITING && sherd_writer_is_complete(&op->writer))
-        sherd_op_finish(t, SHERD_OK);
+        end_complete_write(t);
     else if (op->alive)
         sherd_op_finish(t, SHERD_UNCERTAIN);
     else
