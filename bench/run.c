@@ -182,7 +182,7 @@ const struct bench_command bench_load = {
     .name = "load",
     .summary = "write all records of a workload, once",
     .help = "  sherd-bench load --dir /tmp/six --records 1000000 --value 1KiB\n"
-            "  sherd-bench load --dir /tmp/six -P workloads/workloada\n",
+            "  sherd-bench load --dir /tmp/six -P YCSB/workloads/workloada\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(NS) | BENCH_TAKES(PROPERTIES) |
                BENCH_TAKES(RECORDS) | BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(CLIENTS) |
                BENCH_TAKES(DEPTH) | BENCH_TAKES(TIMEOUT) | BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
@@ -209,7 +209,7 @@ const struct bench_command bench_run = {
         "  sherd-bench run --dir /tmp/six -w b --runs 5\n"
         "  sherd-bench run --dir /tmp/six -w a --duration 60s --target 10000 --csv series.csv\n"
         "  sherd-bench run --dir /tmp/six -w a --at 33% kill:3 --at 66% start-empty:3\n"
-        "  sherd-bench run --dir /tmp/six -P workloads/workloada --format ycsb\n",
+        "  sherd-bench run --dir /tmp/six -P YCSB/workloads/workloada --format ycsb\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(NS) | BENCH_TAKES(WORKLOAD) |
                BENCH_TAKES(PROPERTIES) | BENCH_TAKES(WANTED) | BENCH_TAKES(RECORDS) |
                BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(OPERATIONS) |

@@ -64,5 +64,9 @@ int bench_tally_report_failures(const struct bench_tally *t, const char *name)
         before = ", ";
     }
     fputc('\n', stderr);
+    if (all->results[SHERD_TIMEOUT] + all->results[SHERD_NO_QUORUM] > 0)
+        fputs("  if the nodes are up, more was asked than they do in time: lower --depth or "
+              "--clients\n",
+              stderr);
     return BENCH_FAILED;
 }
