@@ -169,7 +169,7 @@ void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p)
     p->pinged_bytes = p->sent_bytes + sherd_batch_bytes(&p->batch);
     if (queue(ps, p, &r, NULL) < 0) return;
     at = (p->ping_first + p->ping_count++) % SHERD_PINGS_MAX;
-    p->pings[at] = (struct sherd_ping){r.id, p->pinged_bytes, ps->polled_us};
+    p->pings[at] = (struct sherd_ping){r.id, p->pinged_bytes, ps->polled_us, ps->now_us};
 }
 
 static void flush(struct sherd_peers *ps, struct sherd_peer *p)
@@ -234,11 +234,12 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
     for (unsigned i = 0; i < p->ping_count; i++) {
         const struct sherd_ping *ping = &p->pings[(p->ping_first + i) % SHERD_PINGS_MAX];
         uint64_t took_us = ps->polled_us - ping->polled_us;
+        uint64_t real_us = ps->now_us - ping->now_us; /* a pause of the owner cannot shorten this */
         if (ping->id != a->id) continue;
         p->answered_bytes = ping->bytes;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
         sherd_peer_note_round_trip(p, took_us);
-        if (p->least_us == 0 || took_us < p->least_us) p->least_us = took_us;
+        if (p->least_us == 0 || real_us < p->least_us) p->least_us = real_us;
         if (took_us <= ps->straggler_us) p->straggling = false;
         p->ping_first = (p->ping_first + i + 1) % SHERD_PINGS_MAX;
         p->ping_count -= i + 1;

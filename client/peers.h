@@ -52,7 +52,7 @@ struct sherd_peer {
     struct sherd_outbox outbox;
 
     struct sherd_ping {
-        uint64_t id, bytes, polled_us;
+        uint64_t id, bytes, polled_us, now_us;
     } pings[SHERD_PINGS_MAX]; /* on the way, a ring */
     unsigned ping_first, ping_count;
     uint64_t pinged_us, pinged_bytes;
@@ -66,7 +66,7 @@ struct sherd_peer {
     bool straggling; /* missed the straggler deadline last time */
     /* Round trip of PINGs: the longest, which each later one makes a quarter less. */
     uint64_t peak_us;
-    uint64_t least_us; /* ... and the shortest of this session; 0: there was none */
+    uint64_t least_us; /* ... and this session's shortest, in real time; 0: there was none */
     bool slow;         /* takes much longer than most: read from the others, as long as they can */
 };
 
