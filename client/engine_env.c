@@ -121,6 +121,8 @@ static uint32_t slots_behind(const struct sherd_engine *e, const struct sherd_ru
 void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
                    const struct sherd_event *event, struct sherd_env *env)
 {
+    uint64_t left_us = run->op.deadline_us > e->now_us ? run->op.deadline_us - e->now_us : 0;
+
     *env = (struct sherd_env){
         .map = e->map->map,
         .clock = &e->clock,
@@ -129,7 +131,7 @@ void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
         .now_us = e->now_us,
         .wall_ms = e->wall_ms,
         .random = next_random(e),
-        .hedge_us = sherd_hedge_delay_us(&e->hedge, e->congestion.flight_us),
+        .hedge_us = sherd_hedge_delay_us(&e->hedge, e->congestion.flight_us, left_us),
         .straggler_us = (uint32_t)e->peers.straggler_us,
     };
     look_at_nodes(e, &run->op, env);

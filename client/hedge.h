@@ -2,7 +2,8 @@
  *
  * As long as the longest answer of the last window took ("hedged requests": Dean and Barroso, "The
  * Tail at Scale", CACM 56(2), 2013). A window has a least duration as well: the answers of one wave
- * all take as long, so some hundred of them may be one sample, which every other wave exceeds. */
+ * all take as long, so some hundred of them may be one sample, which every other wave exceeds.
+ * It waits beyond 250 ms only where most operations take that long. */
 #ifndef SHERD_CLIENT_HEDGE_H
 #define SHERD_CLIENT_HEDGE_H
 
@@ -48,12 +49,15 @@ static inline void sherd_hedge_raise(struct sherd_hedge *h, uint64_t took_us)
     if (took_us > h->delay_us) h->delay_us = sherd_hedge_within_limits(took_us);
 }
 
-/* How long to wait now, when operations take `flight_us` in the mean. One long answer may be a
- * pause of all, and is soon no reason to wait; behind a full link all are long, and a hedge would
- * only take its room from the others. */
-static inline uint32_t sherd_hedge_delay_us(const struct sherd_hedge *h, uint64_t flight_us)
+/* How long a read waits that has `left_us`, when operations take `flight_us` in the mean. One long
+ * answer may be a pause of all, and is soon no reason to wait; behind a full link all are long, and
+ * a hedge would only take its room from the others. But it must come in time. */
+static inline uint32_t sherd_hedge_delay_us(const struct sherd_hedge *h, uint64_t flight_us,
+                                            uint64_t left_us)
 {
-    return (uint32_t)MIN(h->delay_us, MAX(SHERD_HEDGE_USUAL_US_MAX, 2 * flight_us));
+    uint64_t long_us = MIN(2 * flight_us, left_us / 2);
+
+    return (uint32_t)MIN(h->delay_us, MAX(SHERD_HEDGE_USUAL_US_MAX, long_us));
 }
 
 #endif

@@ -140,10 +140,12 @@ static bool ask_the_rest(struct sherd_reader *r, const struct sherd_env *env,
     return true;
 }
 
-static bool all_answered(const struct sherd_reader *r)
+static uint32_t silent(const struct sherd_reader *r)
 {
-    return (r->asked & ~r->answered & ~r->failed) == 0;
+    return r->asked & ~r->answered & ~r->failed;
 }
+
+static bool all_answered(const struct sherd_reader *r) { return silent(r) == 0; }
 
 /* Fewer answers than a read quorum cannot say more than "wait"; those that are on their way may:
  * whoever was asked, did not fail and was not heard has not answered yet. */
@@ -224,13 +226,18 @@ void sherd_reader_gone(struct sherd_reader *r, uint32_t slots, const struct sher
     look(r, env, out);
 }
 
-/* Nothing is lost, and nobody else could answer: a new round would wait behind this one, throw
- * its answers away, and so would each after it (congestion collapse, RFC 896). */
+/* Nothing is lost: a new round would wait behind this one, throw its answers away, and so would
+ * each after it (congestion collapse, RFC 896). */
 static bool is_only_delayed(const struct sherd_reader *r, const struct sherd_env *env)
 {
-    uint32_t silent = r->asked & ~r->answered & ~r->failed;
+    return is_quorum_coming(r) && (silent(r) & ~env->behind) == 0 &&
+           (r->failed & env->reachable) == 0;
+}
 
-    return is_quorum_coming(r) && (silent & ~env->behind) == 0 && (r->failed & env->reachable) == 0;
+/* Before its time, too, if the node that is waited for has turned out to be the cause. */
+static bool is_hedge_due(const struct sherd_reader *r, const struct sherd_env *env)
+{
+    return env->now_us >= r->hedge_at_us || (silent(r) & (env->slow | ~env->reachable)) != 0;
 }
 
 void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
@@ -249,7 +256,7 @@ void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
                                                             : SHERD_READER_AGAIN);
         return;
     }
-    if (env->now_us < r->hedge_at_us) {
+    if (!is_hedge_due(r, env)) {
         wait_for_hedge(r);
         return;
     }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -275,7 +276,7 @@ static void where_all_takes_long_the_last_node_has_as_long(void **state)
     struct sherd_engine *e = f->client->engine;
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v")};
 
-    run(f, &(struct sherd_op){.kind = SHERD_OP_EXPLAIN, .key = TEXT("heard from all")});
+    greet_all(f);
     e->straggler_us = 1000;
     atomic_store(&f->cluster->modes[5], FAKE_SLOW);
     for (int i = 0; i < 4; i++) {
@@ -302,11 +303,11 @@ static void the_wait_for_the_last_node_is_not_the_links(void **state)
 
 static void a_silent_node_does_not_make_writes_look_long(void **state)
 {
-    enum { STRAGGLER_US = 600000 };
+    enum { STRAGGLER_US = 900000 };
     struct fixture *f = *state;
     struct sherd_engine *e = f->client->engine;
 
-    run(f, &(struct sherd_op){.kind = SHERD_OP_EXPLAIN, .key = TEXT("heard from all")});
+    greet_all(f);
     e->straggler_us = STRAGGLER_US;
     e->congestion.flight_us = 0;
     atomic_store(&f->cluster->modes[5], FAKE_SILENT);
@@ -319,10 +320,12 @@ static void a_value_of_a_transaction_arrives_once(void **state)
 {
     static uint8_t value[1 << 20];
     struct fixture *f = *state;
-    struct sherd_congestion *c = &f->client->engine->congestion;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_congestion *c = &e->congestion;
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_txn *t = NULL;
 
+    greet_all(f);
     c->period_end_us = UINT64_MAX;
     assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("a"), (struct sherd_bytes){value, sizeof(value)}, 0), 0);
@@ -330,8 +333,8 @@ static void a_value_of_a_transaction_arrives_once(void **state)
     assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
     assert_int_equal(outcome, SHERD_OK);
     sherd_txn_end(t);
-    while (sherd_poll(f->client, -1) > 0) /* the COMMITs */
-        continue;
+    while (e->active_runs > 0 || sherd_engine_has_waiting(e)) /* the COMMITs */
+        sherd_poll(f->client, 10);
     assert_in_range(sherd_pace_bytes(&c->arrived), sizeof(value), 2 * sizeof(value) - 1);
 }
 
@@ -364,6 +367,34 @@ static void answers_are_heard_and_timed(void **state)
     f->client->engine->peers.tick_us = 0;
     sherd_poll(f->client, 0);
     assert_true(f->client->engine->peers.round_trip_us > 0);
+}
+
+static void not_all_are_well_once_a_session_ends(void **state)
+{
+    struct sherd_engine *e = ((struct fixture *)*state)->client->engine;
+
+    greet_all(*state);
+    sherd_peers_disconnect(&e->peers, sherd_peers_of(&e->peers, 1));
+    assert_false(e->are_all_well);
+}
+
+static void a_pause_does_not_shorten_the_round_trip(void **state)
+{
+    enum { PAUSE_US = 60000 };
+    struct fixture *f = *state;
+    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peer *p = NULL;
+
+    greet_all(f);
+    for (p = sherd_peers_of(ps, 0); p->ping_count > 0;)
+        sherd_poll(f->client, 10);
+    p->least_us = 0;
+    sherd_peer_ping(ps, p);
+    sherd_peers_flush(ps, true);
+    usleep(PAUSE_US);
+    while (p->ping_count > 0)
+        sherd_poll(f->client, 10);
+    assert_true(p->least_us >= PAUSE_US);
 }
 
 static void misses_do_not_count_as_large_reads(void **state)
@@ -491,10 +522,10 @@ static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
 }
 
 /* How long a read is to wait for its hedge, after an answer that took 1.5 s. */
-static uint64_t hedge_after_us(struct fixture *f, uint64_t flight_us)
+static uint64_t hedge_after_us(struct fixture *f, uint64_t flight_us, uint32_t timeout_ms)
 {
     struct sherd_engine *e = f->client->engine;
-    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k")};
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = timeout_ms};
     const struct sherd_run *run = e->free_runs;
     uint64_t us;
 
@@ -512,9 +543,10 @@ static void a_hedge_waits_long_only_where_most_operations_take_long(void **state
     struct fixture *f = *state;
 
     fall_silent(f);
-    assert_int_equal(hedge_after_us(f, 1000), SHERD_HEDGE_USUAL_US_MAX);
-    assert_int_equal(hedge_after_us(f, 400000), 800000);
-    assert_int_equal(hedge_after_us(f, 1000000), 1500000);
+    assert_int_equal(hedge_after_us(f, 1000, 20000), SHERD_HEDGE_USUAL_US_MAX);
+    assert_int_equal(hedge_after_us(f, 400000, 20000), 800000);
+    assert_int_equal(hedge_after_us(f, 1000000, 20000), 1500000);
+    assert_in_range(hedge_after_us(f, 1000000, 2000), SHERD_HEDGE_USUAL_US_MAX, 1000000);
 }
 
 int main(void)
@@ -536,6 +568,8 @@ int main(void)
         ON_CLUSTER(a_value_of_a_transaction_arrives_once),
         ON_CLUSTER(a_chunk_has_begun_when_its_write_returns),
         ON_CLUSTER(answers_are_heard_and_timed),
+        ON_CLUSTER(not_all_are_well_once_a_session_ends),
+        ON_CLUSTER(a_pause_does_not_shorten_the_round_trip),
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),

@@ -232,6 +232,21 @@ static void a_long_hedge_is_kept_where_the_round_goes_on(void **state)
     assert_string_equal(trace, "0123 - 4");
 }
 
+static void a_long_hedge_is_not_kept_for_who_is_slow_or_late(void **state)
+{
+    (void)state;
+    for (int is_late = 0; is_late < 2; is_late++) {
+        start(&rows[0], 900000);
+        env.behind = env.reachable;
+        happen("R012=5c");
+        env.slow = is_late ? 0 : sherd_slot(3);
+        env.reachable &= is_late ? ~sherd_slot(3) : UINT32_MAX;
+        happen("t");
+        at[-1] = '\0';
+        assert_string_equal(trace, "0123 - 4");
+    }
+}
+
 static void the_nodes_that_come_first_are_favoured(void **state)
 {
     struct sherd_partition p = {
@@ -248,7 +263,7 @@ static void the_nodes_that_come_first_are_favoured(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 3] = {0};
+    struct CMUnitTest tests[LEN(rows) + 4] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -259,5 +274,7 @@ int main(void)
         (struct CMUnitTest)cmocka_unit_test(the_nodes_that_come_first_are_favoured);
     tests[LEN(rows) + 2] =
         (struct CMUnitTest)cmocka_unit_test(a_long_hedge_is_kept_where_the_round_goes_on);
+    tests[LEN(rows) + 3] =
+        (struct CMUnitTest)cmocka_unit_test(a_long_hedge_is_not_kept_for_who_is_slow_or_late);
     return cmocka_run_group_tests_name("reader", tests, NULL, NULL);
 }
