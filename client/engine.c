@@ -180,7 +180,6 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
 {
     bool was_holding = sherd_engine_is_holding(e);
 
-    e->are_all_well = sherd_engine_are_all_well(e);
     sherd_peers_receive(&e->peers);
     e->peers.polled_us += away_us < AWAY_US ? away_us : AWAY_US;
     if (e->must_connect || (e->connect_us != 0 && e->connect_us <= e->now_us))
@@ -188,6 +187,7 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
     sherd_inbox_drain(e);
     run_timers(e);
     sherd_peers_tick(&e->peers, is_busy(e));
+    e->are_all_well = sherd_engine_are_all_well(e);
     if (e->waiting_first) sherd_runs_expire_waiting(e);
     if ((!e->map || sherd_engine_lacks_namespace(e)) &&
         e->now_us - e->map_asked_us >= MAP_MISSING_US)

@@ -107,8 +107,8 @@ struct sherd_engine {
     uint64_t map_asked_us;
     uint64_t greet_until_us; /* until then nodes that were never reached are waited for */
     size_t map_turn;         /* of the peer asked last */
-    /* As the turn began; false from when a session ends, or a map comes. Then no step has to look
-     * at the nodes of its key, seven times for a set. */
+    /* If so, a step need not look at the nodes of its key. Set in each turn, once stragglers and
+     * late nodes have been marked; cleared at once when a session ends, or a map comes. */
     bool are_all_well;
 
     struct sherd_hlc clock;
@@ -175,8 +175,7 @@ void sherd_run_drop_decoded(struct sherd_run *run);
 void sherd_runs_fini(struct sherd_engine *e);
 
 /* engine_env.c */
-/* Whether every slot of the map can be reached, in the life that it was given to, and none is slow.
- */
+/* Whether all holders can be reached, in the lives that the map knows, and none is slow. */
 bool sherd_engine_are_all_well(const struct sherd_engine *e);
 void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
                    const struct sherd_event *event, struct sherd_env *env);

@@ -396,15 +396,16 @@ static void count_requests(const struct fixture *f, int *sum, int *least)
 }
 
 /* Gives the number of requests that the nodes had then. */
-static int stop_two_after_a_set(struct fixture *f)
+static int stop_two_after_a_set(struct fixture *f, enum fake_mode mode)
 {
     int sum, least;
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     for (count_requests(f, &sum, &least); least < 2; count_requests(f, &sum, &least))
         assert_true(sherd_poll(f->client, 10) >= 0); /* until the COMMITs are there, too */
+    greet_all(f);
     for (unsigned i = 1; i < 3; i++)
-        atomic_store(&f->cluster->modes[i], FAKE_DOWN);
+        atomic_store(&f->cluster->modes[i], mode);
     return sum;
 }
 
@@ -425,7 +426,7 @@ static void check_that_a_set_is_not_sent(struct fixture *f, int requests_before)
 static void test_no_votes_of_other_lives(void **state)
 {
     struct fixture *f = *state;
-    int before = stop_two_after_a_set(f);
+    int before = stop_two_after_a_set(f, FAKE_DOWN);
 
     while (sherd_engine_is_reachable(f->client->engine, 1) ||
            sherd_engine_is_reachable(f->client->engine, 2))
@@ -438,19 +439,20 @@ static void test_no_votes_of_other_lives(void **state)
     check_that_a_set_is_not_sent(f, before);
 }
 
-/* The turn that begins the set is the one that learns of it. */
-static void test_no_votes_of_who_has_just_gone(void **state)
+/* The turn that begins the set is the one that finds them late. */
+static void test_no_votes_of_who_is_just_late(void **state)
 {
     struct fixture *f = *state;
-    int before = stop_two_after_a_set(f);
+    struct sherd_peers *ps = &f->client->engine->peers;
+    int before = stop_two_after_a_set(f, FAKE_PAUSED);
 
     for (uint16_t node = 1; node < 3; node++) {
-        struct sherd_peer *peer = sherd_peers_of(&f->client->engine->peers, node);
-        zmq_pollitem_t event = {.socket = peer->dealer.monitor, .events = ZMQ_POLLIN};
-
-        assert_int_equal(zmq_poll(&event, 1, 10000), 1);
-        peer->check_monitor = true;
+        struct sherd_peer *p = sherd_peers_of(ps, node);
+        p->pings[p->ping_first] =
+            (struct sherd_ping){.polled_us = ps->polled_us - 3 * SHERD_LATE_US};
+        p->ping_count = 1;
     }
+    ps->tick_us = 0;
     check_that_a_set_is_not_sent(f, before);
 }
 
@@ -580,7 +582,7 @@ int main(void)
         ON_CLUSTER(test_new_map),
         ON_CLUSTER(test_nodes_return),
         ON_CLUSTER(test_no_votes_of_other_lives),
-        ON_CLUSTER(test_no_votes_of_who_has_just_gone),
+        ON_CLUSTER(test_no_votes_of_who_is_just_late),
         ON_CLUSTER(test_no_votes_before_the_epoch),
         ON_CLUSTER(test_explain_and_repair),
         ON_CLUSTER(test_ack_quorum_frees_the_key),
