@@ -1,5 +1,4 @@
-/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; whether many are busy.
- */
+/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; who is busy. */
 #include "client/peers.h"
 
 enum {

@@ -285,7 +285,8 @@ static int submit(struct sherd_txn *t, struct item *item)
         .kind = deletes ? SHERD_OP_TXN_DELETE : SHERD_OP_TXN_SET,
         .ns = item->ns,
         .key = item->key,
-        .value = {item->value.data, is_decided ? 0 : item->value.size}, /* it is there by then */
+ /* A COMMIT carries no value, and is to take no room in the congestion window. */
+        .value = {item->value.data, is_decided ? 0 : item->value.size},
         .ttl_ms = item->ttl_ms,
         .timeout_ms = is_decided ? t->client->timeout_ms : time_left_ms(t),
         .done = on_done,

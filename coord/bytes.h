@@ -1,7 +1,8 @@
 /* bytes.h - little-endian fields to and from memory.
  *
- * Writing is unchecked: the caller computes the size of what it writes, checks it once against the
- * room, and asserts afterwards that it wrote that much. Each put returns where the next one goes.
+ * Writing is unchecked: the caller checks the size of what it writes, or a bound of it, once
+ * against the room, and asserts afterwards that it kept to that. Each put returns where the next
+ * one goes.
  * Reading is checked, field by field: a field beyond the end, or one that require() refuses, breaks
  * the reader for good; what is read from then on is zero, and nothing beyond the end is touched. So
  * the caller may read a whole record and ask only once, at its end, whether the reader is broken.

@@ -20,8 +20,7 @@ static void restart(struct sherd_turn *t, enum sherd_phase phase)
         sherd_op_promise(t);
 }
 
-/* Only the last ACKs are missing. Without a COMMIT the nodes would keep the old value, too, until
- * their sweep has decided it. */
+/* Only the last ACKs are missing. Without its COMMIT it would stay undecided until the sweep. */
 static void end_complete_write(struct sherd_turn *t)
 {
     const struct sherd_writer *w = &t->op->writer;

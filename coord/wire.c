@@ -70,11 +70,6 @@ enum {
     LIST_LAST = SHERD_LIST_LOCKED,
 };
 
-_Static_assert(REQUEST_HEAD_BYTES + 3 * BALLOT_BYTES + META_BYTES + LIST_BYTES + sizeof(uint64_t) +
-                       sizeof(uint16_t) + 5 * sizeof(uint32_t) ==
-                   SHERD_REQUEST_FIELDS_BYTES,
-               "since; the key's size; epoch, acked, crc, and the sizes of shard and body");
-
 static uint16_t request_fields_of(uint8_t kind)
 {
     return kind < sizeof(request_fields) / sizeof(request_fields[0]) ? request_fields[kind] : 0;
@@ -219,6 +214,7 @@ int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_r
     uint16_t has = request_fields_of(r->kind);
 
     SHERD_ASSERT(has != 0 && r->slot < SHERD_SLOTS_MAX);
+    /* The exact size takes as long as the writing: it is for the end of a buffer alone. */
     if (room(out) < sherd_wire_request_bytes_max(r) && room(out) < sherd_wire_request_bytes(r))
         return -ENOBUFS;
 

@@ -28,10 +28,7 @@ struct sherd_envelope {
     uint64_t clock;       /* sender's hybrid logical clock */
 };
 
-enum {
-    SHERD_ENVELOPE_BYTES = 48,
-    SHERD_REQUEST_FIELDS_BYTES = 130, /* all that any kind has, but key, shard and body */
-};
+enum { SHERD_ENVELOPE_BYTES = 48 };
 
 /* Bytes being written: the caller owns `data`; `size` never passes `capacity`. */
 struct sherd_writer_buffer {
@@ -50,10 +47,11 @@ static inline bool sherd_wire_is_framed(size_t shard_size)
     return shard_size > SHERD_SHARD_INLINE_MAX;
 }
 
-/* No less than sherd_wire_request_bytes(), and a fraction of its work. */
+/* No less than sherd_wire_request_bytes(), and a fraction of its work: no field is longer on the
+ * wire than in the struct. */
 static inline size_t sherd_wire_request_bytes_max(const struct sherd_request *r)
 {
-    return SHERD_REQUEST_FIELDS_BYTES + r->key.size + r->body.size +
+    return sizeof(*r) + r->key.size + r->body.size +
            (sherd_wire_is_framed(r->shard.size) ? 0 : r->shard.size);
 }
 
