@@ -104,25 +104,27 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
 }
 
 /* Nodes answer in order. With a newer map there may be others to ask. */
-static uint32_t slots_behind(const struct sherd_engine *e, const struct sherd_run *run)
+static void look_at_queues(const struct sherd_engine *e, const struct sherd_run *run,
+                           struct sherd_env *env)
 {
     const struct sherd_partition *p = run->op.partition;
-    uint32_t slots = 0;
+    uint64_t left_us = run->op.deadline_us > e->now_us ? run->op.deadline_us - e->now_us : 0;
 
-    if (run->op.map != e->map->map) return 0;
+    if (run->op.map != e->map->map) return;
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
-        if (peer && peer->ponged_id <= run->ping_before) slots |= sherd_slot(slot);
+        if (!peer || peer->ponged_id > run->ping_before) continue;
+        env->behind |= sherd_slot(slot);
+        if (!peer->slow &&
+            sherd_hedge_is_in_vain(&e->hedge, e->peers.polled_us - peer->heard_us, left_us))
+            env->queued |= sherd_slot(slot);
     }
-    return slots;
 }
 
 void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
                    const struct sherd_event *event, struct sherd_env *env)
 {
-    uint64_t left_us = run->op.deadline_us > e->now_us ? run->op.deadline_us - e->now_us : 0;
-
     *env = (struct sherd_env){
         .map = e->map->map,
         .clock = &e->clock,
@@ -131,10 +133,10 @@ void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
         .now_us = e->now_us,
         .wall_ms = e->wall_ms,
         .random = next_random(e),
-        .hedge_us = sherd_hedge_delay_us(&e->hedge, e->congestion.flight_us, left_us),
+        .hedge_us = e->hedge.delay_us,
         .straggler_us = (uint32_t)e->peers.straggler_us,
     };
     look_at_nodes(e, &run->op, env);
     if (run->op.phase == SHERD_PHASE_READING && event->kind == SHERD_EVENT_TIMER)
-        env->behind = slots_behind(e, run);
+        look_at_queues(e, run, env);
 }

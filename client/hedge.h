@@ -2,19 +2,18 @@
  *
  * As long as the longest answer of the last window took ("hedged requests": Dean and Barroso, "The
  * Tail at Scale", CACM 56(2), 2013). A window has a least duration as well: the answers of one wave
- * all take as long, so some hundred of them may be one sample, which every other wave exceeds.
- * It waits beyond 250 ms only where most operations take that long. */
+ * all take as long, so some hundred of them may be one sample, which every other wave exceeds. */
 #ifndef SHERD_CLIENT_HEDGE_H
 #define SHERD_CLIENT_HEDGE_H
 
+#include <stdbool.h>
 #include <stdint.h>
-#include <sys/param.h>
 
 enum {
     SHERD_HEDGE_FIRST_US = 5000,
     SHERD_HEDGE_US_MIN = 1000,
-    SHERD_HEDGE_USUAL_US_MAX = 250000,
-    SHERD_HEDGE_US_MAX = 2000000,
+    SHERD_HEDGE_US_MAX = 250000,
+    SHERD_HEDGE_QUIET_US_MAX = 1000000, /* a message of 2 MiB, on a sixth of 100 Mbit/s */
     SHERD_HEDGE_WINDOW_ANSWERS = 256,
     SHERD_HEDGE_WINDOW_US = 100000,
 };
@@ -49,15 +48,14 @@ static inline void sherd_hedge_raise(struct sherd_hedge *h, uint64_t took_us)
     if (took_us > h->delay_us) h->delay_us = sherd_hedge_within_limits(took_us);
 }
 
-/* How long a read waits that has `left_us`, when operations take `flight_us` in the mean. One long
- * answer may be a pause of all, and is soon no reason to wait; behind a full link all are long, and
- * a hedge would only take its room from the others. But it must come in time. */
-static inline uint32_t sherd_hedge_delay_us(const struct sherd_hedge *h, uint64_t flight_us,
-                                            uint64_t left_us)
+/* Behind a full link all answers take longer than the longest delay, and a hedge only takes room
+ * from them. So a node is waited for whose last answer came `quiet_us` ago; but as it may have
+ * stopped since, only for a small part of the time that a read has left. */
+static inline bool sherd_hedge_is_in_vain(const struct sherd_hedge *h, uint64_t quiet_us,
+                                          uint64_t left_us)
 {
-    uint64_t long_us = MIN(2 * flight_us, left_us / 2);
-
-    return (uint32_t)MIN(h->delay_us, MAX(SHERD_HEDGE_USUAL_US_MAX, long_us));
+    return h->delay_us == SHERD_HEDGE_US_MAX && quiet_us < SHERD_HEDGE_QUIET_US_MAX &&
+           quiet_us < left_us / 4;
 }
 
 #endif

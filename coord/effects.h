@@ -82,6 +82,8 @@ struct sherd_env {
                            not late lately */
     uint32_t slow;      /* ... those that take much longer than most: they are read last */
     uint32_t behind;    /* with a timer: ... that have not answered anything that was asked later */
+    uint32_t queued;    /* with a timer: ... of those, whose earlier answers are coming over a full
+                           link */
     uint32_t favoured;  /* ... those that other reads ask too: they are read first, so that the
                            requests share messages */
     uint32_t hedge_us;  /* ask for one more shard after this long */

@@ -58,15 +58,10 @@ static void give_up_later(struct sherd_reader *r, const struct sherd_env *env)
     r->give_up_us = env->now_us + (r->ask_all ? ALL_PATIENCE_US : GIVE_UP_US);
 }
 
-static void wait_for_hedge(struct sherd_reader *r)
-{
-    r->due_us = r->hedge_at_us < r->give_up_us ? r->hedge_at_us : r->give_up_us;
-}
-
 static void hedge_later(struct sherd_reader *r, const struct sherd_env *env)
 {
-    r->hedge_at_us = env->now_us + env->hedge_us;
-    wait_for_hedge(r);
+    r->due_us = env->now_us + env->hedge_us;
+    if (r->due_us > r->give_up_us) r->due_us = r->give_up_us;
 }
 
 static uint32_t holders(const struct sherd_reader *r)
@@ -226,18 +221,12 @@ void sherd_reader_gone(struct sherd_reader *r, uint32_t slots, const struct sher
     look(r, env, out);
 }
 
-/* Nothing is lost: a new round would wait behind this one, throw its answers away, and so would
- * each after it (congestion collapse, RFC 896). */
+/* Nothing is lost: a new round would wait behind this one, throw
+ * its answers away, and so would each after it (congestion collapse, RFC 896). */
 static bool is_only_delayed(const struct sherd_reader *r, const struct sherd_env *env)
 {
     return is_quorum_coming(r) && (silent(r) & ~env->behind) == 0 &&
            (r->failed & env->reachable) == 0;
-}
-
-/* Before its time, too, if the node that is waited for has turned out to be the cause. */
-static bool is_hedge_due(const struct sherd_reader *r, const struct sherd_env *env)
-{
-    return env->now_us >= r->hedge_at_us || (silent(r) & (env->slow | ~env->reachable)) != 0;
 }
 
 void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
@@ -256,8 +245,8 @@ void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
                                                             : SHERD_READER_AGAIN);
         return;
     }
-    if (!is_hedge_due(r, env)) {
-        wait_for_hedge(r);
+    if (!all_answered(r) && (silent(r) & ~env->queued) == 0) {
+        hedge_later(r, env); /* now it would only take room on the link from their answers */
         return;
     }
     /* Hedge: one more slot, with its shard (PROTOCOL 4). */

@@ -33,9 +33,7 @@ struct sherd_reader {
     uint32_t stale;    /* know a newer epoch */
     struct sherd_answers answers;
     struct sherd_choice choice;
-    uint64_t hedge_at_us, give_up_us;
-    uint64_t due_us; /* the earlier of those; but give_up_us when a hedge found nobody left to ask,
-                        and sooner when only the grace for a POSSIBLE value is waited for */
+    uint64_t give_up_us, due_us;
 };
 
 /* For env.favoured: a read quorum of the `good` slots whose nodes come first, going round from

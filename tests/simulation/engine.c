@@ -15,7 +15,6 @@ enum {
     GREET_AGAIN_US = 20 * SIM_MS,
     NEWER_MAP_AGAIN_US = 100 * SIM_MS,
     HEDGE_US = 5 * SIM_MS,
-    LATE_HEDGE_US = 700 * SIM_MS, /* longer than a round, as behind a full link */
     FAVOUR_US = 10 * SIM_MS,
     STRAGGLER_US = 20 * SIM_MS,
 };
@@ -88,7 +87,7 @@ static struct sherd_env env_of(struct sim_op *o)
     struct sim_client *cl = o->client;
     struct sim_cluster *c = cl->cluster;
     const struct sherd_map *map = cl->map->map;
-    bool is_patient = sim_bad_luck(c, c->weather.patient);
+    uint32_t queued = sim_bad_luck(c, c->weather.patient) ? UINT32_MAX : 0;
 
     return (struct sherd_env){
         .map = map,
@@ -99,9 +98,10 @@ static struct sherd_env env_of(struct sim_op *o)
         .wall_ms = sim_wall_ms(c, cl->skew_ms),
         .random = sim_random(&c->world),
         .reachable = reachable_slots(cl, sherd_map_find(map, o->op.key, o->op.key_hash)),
-        .behind = is_patient ? UINT32_MAX : 0,
+        .behind = queued,
+        .queued = queued,
         .favoured = (uint32_t)(c->world.now_us / FAVOUR_US * UINT64_C(0x9e3779b97f4a7c15) >> 32),
-        .hedge_us = is_patient ? LATE_HEDGE_US : HEDGE_US,
+        .hedge_us = HEDGE_US,
         .straggler_us = STRAGGLER_US,
     };
 }

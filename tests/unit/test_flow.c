@@ -521,32 +521,43 @@ static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
     assert_true(e->hedge.delay_us > 4 * SHERD_HEDGE_FIRST_US);
 }
 
-/* How long a read is to wait for its hedge, after an answer that took 1.5 s. */
-static uint64_t hedge_after_us(struct fixture *f, uint64_t flight_us, uint32_t timeout_ms)
+static void a_node_is_waited_for_only_while_it_may_be_answering(void **state)
 {
-    struct sherd_engine *e = f->client->engine;
-    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = timeout_ms};
-    const struct sherd_run *run = e->free_runs;
-    uint64_t us;
+    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_US_MAX - 1};
 
-    sherd_hedge_raise(&e->hedge, 1500000);
-    e->congestion.flight_us = flight_us;
-    assert_int_equal(sherd_submit(f->client, &op), 0);
-    assert_int_equal(sherd_poll(f->client, 0), 0);
-    us = run->op.reader.hedge_at_us - e->now_us;
-    sherd_engine_forget(e, &op);
-    return us;
+    (void)state;
+    assert_false(sherd_hedge_is_in_vain(&h, 0, 5000000));
+    sherd_hedge_raise(&h, 400000);
+    assert_true(sherd_hedge_is_in_vain(&h, 900000, 5000000));
+    assert_false(sherd_hedge_is_in_vain(&h, 900000, 3000000));
+    assert_false(sherd_hedge_is_in_vain(&h, SHERD_HEDGE_QUIET_US_MAX, 60000000));
 }
 
-static void a_hedge_waits_long_only_where_most_operations_take_long(void **state)
+/* Node 0 is slow, 1 was not heard for long, 2 has answered a later PING. */
+static void a_read_is_told_whose_answers_are_coming(void **state)
 {
     struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 60000};
+    const struct sherd_run *run = NULL;
+    struct sherd_env env;
 
+    greet_all(f);
     fall_silent(f);
-    assert_int_equal(hedge_after_us(f, 1000, 20000), SHERD_HEDGE_USUAL_US_MAX);
-    assert_int_equal(hedge_after_us(f, 400000, 20000), 800000);
-    assert_int_equal(hedge_after_us(f, 1000000, 20000), 1500000);
-    assert_in_range(hedge_after_us(f, 1000000, 2000), SHERD_HEDGE_USUAL_US_MAX, 1000000);
+    run = e->free_runs;
+    assert_int_equal(sherd_submit(f->client, &op), 0);
+    assert_int_equal(sherd_poll(f->client, 0), 0);
+    e->hedge.delay_us = SHERD_HEDGE_US_MAX;
+    for (uint16_t node = 0; node < f->cluster->n; node++) {
+        struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+        p->slow = node == 0;
+        p->heard_us = e->peers.polled_us - (node == 1 ? SHERD_HEDGE_QUIET_US_MAX : 0);
+        p->ponged_id = run->ping_before + (node == 2);
+    }
+    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
+    for (uint8_t slot = 0; slot < f->cluster->n; slot++)
+        assert_int_equal(sherd_slots_has(env.queued, slot), run->op.partition->node[slot] > 2);
+    sherd_engine_forget(e, &op);
 }
 
 int main(void)
@@ -577,7 +588,8 @@ int main(void)
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
         cmocka_unit_test(waves_that_differ_as_usual_are_not_hedged),
         ON_CLUSTER(a_few_slow_reads_are_enough_to_hedge_later),
-        ON_CLUSTER(a_hedge_waits_long_only_where_most_operations_take_long),
+        cmocka_unit_test(a_node_is_waited_for_only_while_it_may_be_answering),
+        ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
     };
 
     return cmocka_run_group_tests_name("flow", tests, NULL, NULL);

@@ -23,12 +23,13 @@ enum { VALUE = 1, ALL = 2, AT_ONCE = 4 };
 #define SLOW(slots)     ((slots) << 8)
 #define FAVOURED(slots) ((slots) << 16)
 #define BEHIND(slots)   ((slots) << 24)
+#define QUEUED(slots)   (BEHIND(slots) | UINT64_C(slots) << 32)
 
 /* clang-format off */
 static const struct row {
     const char *name;
     uint8_t k, n;
-    uint32_t flags;
+    uint64_t flags;
     uint32_t reachable;
     const char *events, *asked, *verdict; /* and the ballot chosen, 0: none */
 } rows[] = {
@@ -46,6 +47,8 @@ static const struct row {
     {"... but if need be",                2, 4, VALUE | SLOW(8), 10, "R13=5c", "13 -", "complete 5"},
     {"one more after the hedging delay",  4, 6, VALUE, 63, "R012=5c t R4=5c", "0123 - 4 -", "complete 5"},
     {"... and one more",                  4, 6, VALUE, 63, "R012=5c t t R5=5c", "0123 - 4 5 -", "complete 5"},
+    {"... not while their answers are coming", 4, 6, VALUE | QUEUED(12), 63, "R01=5c t t z R23=5c", "0123 - - - - -", "complete 5"},
+    {"... but if those of one are not",   4, 6, VALUE | QUEUED(8), 63, "R01=5c t", "0123 - 4", "running"},
     {"a lost connection asks the rest",   4, 6, VALUE, 63, "g0 R12345=5c", "0123 45 -", "complete 5"},
     {"a broken shard: another one",       4, 6, VALUE, 63, "R0=5cx R123=5c R4=5c", "0123 - 45 -", "complete 5"},
     {"broken where it was said intact: not again", 1, 3, VALUE, 7, "R0=5cx R1=5cm R1=5cx R2=5c", "0~1 - 1 2 -", "complete 5"},
@@ -180,7 +183,8 @@ static void start(const struct row *row, uint32_t hedge_us)
     env = (struct sherd_env){.reachable = row->reachable,
                              .slow = row->flags >> 8 & 255,
                              .favoured = row->flags >> 16 & 255,
-                             .behind = row->flags >> 24,
+                             .behind = row->flags >> 24 & 255,
+                             .queued = row->flags >> 32 & 255,
                              .hedge_us = hedge_us,
                              .now_us = 1};
     memset(&r, 0, sizeof(r));
@@ -220,33 +224,6 @@ static void a_long_hedge_ends_with_the_round(void **state)
     assert_int_equal(r.due_us, 500001);
 }
 
-static void a_long_hedge_is_kept_where_the_round_goes_on(void **state)
-{
-    (void)state;
-    start(&rows[0], 900000);
-    env.behind = env.reachable;
-    happen("t");
-    assert_int_equal(r.due_us, 900001);
-    happen("t");
-    at[-1] = '\0';
-    assert_string_equal(trace, "0123 - 4");
-}
-
-static void a_long_hedge_is_not_kept_for_who_is_slow_or_late(void **state)
-{
-    (void)state;
-    for (int is_late = 0; is_late < 2; is_late++) {
-        start(&rows[0], 900000);
-        env.behind = env.reachable;
-        happen("R012=5c");
-        env.slow = is_late ? 0 : sherd_slot(3);
-        env.reachable &= is_late ? ~sherd_slot(3) : UINT32_MAX;
-        happen("t");
-        at[-1] = '\0';
-        assert_string_equal(trace, "0123 - 4");
-    }
-}
-
 static void the_nodes_that_come_first_are_favoured(void **state)
 {
     struct sherd_partition p = {
@@ -263,7 +240,7 @@ static void the_nodes_that_come_first_are_favoured(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 4] = {0};
+    struct CMUnitTest tests[LEN(rows) + 2] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -272,9 +249,5 @@ int main(void)
     tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(a_long_hedge_ends_with_the_round);
     tests[LEN(rows) + 1] =
         (struct CMUnitTest)cmocka_unit_test(the_nodes_that_come_first_are_favoured);
-    tests[LEN(rows) + 2] =
-        (struct CMUnitTest)cmocka_unit_test(a_long_hedge_is_kept_where_the_round_goes_on);
-    tests[LEN(rows) + 3] =
-        (struct CMUnitTest)cmocka_unit_test(a_long_hedge_is_not_kept_for_who_is_slow_or_late);
     return cmocka_run_group_tests_name("reader", tests, NULL, NULL);
 }
