@@ -356,7 +356,6 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
 {
     struct sherd_store_key keys[SHERD_SERVICE_GROUP];
     size_t found = 0;
-    bool with_shards = false;
 
     for (struct sherd_request *r = group; r < group + count; r++) {
         if (r->key.size == 0 || r->kind == SHERD_LIST) continue;
@@ -366,10 +365,9 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
         if (r->partition >= s->partitions.count) continue;
         __builtin_prefetch(&s->states[r->partition].floor);
         __builtin_prefetch(&s->states[r->partition].holders);
-        with_shards |= needs_shards(r);
         keys[found++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
     }
-    if (s->store->ops->expect) s->store->ops->expect(s->store, keys, found, with_shards);
+    if (s->store->ops->expect) s->store->ops->expect(s->store, keys, found);
 }
 
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,

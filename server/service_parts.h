@@ -28,7 +28,7 @@
 enum {
     SHERD_TURN_MESSAGES_MAX = 128, /* of a turn: bounds the latency of answers, shares one sync */
     SHERD_TICK_MS = 100,
-    SHERD_SERVICE_GROUP = SHERD_STORE_EXPECTED_MAX, /* requests that are looked at together */
+    SHERD_SERVICE_GROUP = 32, /* requests of a message that are looked at together */
     SHERD_UNDECIDED_QUEUE_MAX = 1 << 20,
     SHERD_REPAIR_QUEUE_MAX = 1 << 16,
     SHERD_DEAD_QUEUE_MAX = 1 << 16,

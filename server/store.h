@@ -67,8 +67,6 @@ struct sherd_store {
     uint8_t lacking[SHERD_PARTITIONS / 8];
 };
 
-enum { SHERD_STORE_EXPECTED_MAX = 32 };
-
 struct sherd_store_ops {
     bool shares_frames; /* those of frame() are the stored ones, not copies */
 
@@ -133,10 +131,8 @@ struct sherd_store_ops {
 
     /* The next five are for stores in memory; NULL: this one has none of them. */
 
-    /* These keys will be loaded: what they lead to is fetched for all of them at once. At
-     * most SHERD_STORE_EXPECTED_MAX. */
-    void (*expect)(const struct sherd_store *s, const struct sherd_store_key *keys, size_t count,
-                   bool with_shards);
+    /* These keys will be loaded: what they lead to is fetched for all of them at once. */
+    void (*expect)(const struct sherd_store *s, const struct sherd_store_key *keys, size_t count);
 
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);

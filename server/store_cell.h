@@ -52,10 +52,8 @@ enum {
     SHERD_CELL_HEADER_BYTES_MAX = offsetof(struct sherd_store_cell, tail) + SHERD_CELL_FRAME_BYTES +
                                   SHERD_CELL_EXPIRY_BYTES + SHERD_CELL_BALLOT_BYTES +
                                   SHERD_CELL_UPPER_BYTES,
-    SHERD_CELL_HEAD_BYTES = 128,  /* to be fetched for the header and a usual key ... */
-    SHERD_CELL_SMALL_BYTES = 384, /* ... and for a small shard, too */
-    SHERD_CELL_MALLOC_BYTES = 8,  /* what the allocator keeps beside each piece */
-    SHERD_CELL_ZMQ_BYTES = 128,   /* what ZeroMQ keeps beside the bytes of a frame, about */
+    SHERD_CELL_MALLOC_BYTES = 8, /* what the allocator keeps beside each piece */
+    SHERD_CELL_ZMQ_BYTES = 128,  /* what ZeroMQ keeps beside the bytes of a frame, about */
 };
 
 static inline struct sherd_bytes sherd_store_cell_key(const struct sherd_store_cell *c)

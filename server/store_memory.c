@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "coord/assert.h"
-#include "coord/prefetch.h"
 #include "server/store.h"
 #include "server/store_table.h"
 
@@ -159,36 +158,18 @@ static int memory_load(struct sherd_store *s, const struct sherd_store_key *key,
     return 0;
 }
 
-/* Mostly for a COMMIT: the first cell will be freed, and soon be filled by another entry. */
-static void fetch_cells(const struct sherd_store_block *block)
-{
-    if (!block) return;
-    sherd_prefetch(block->cells[0], SHERD_CELL_SMALL_BYTES);
-    for (uint8_t i = 1; i < block->count; i++)
-        sherd_prefetch(block->cells[i], SHERD_CELL_HEAD_BYTES);
-}
-
-/* Nothing of it is in a cache of the processor, and each step needs the one before. Short loops
- * let it look up many pages at once ("group prefetching": Chen, Ailamaki, Gibbons and Mowry,
- * "Improving Hash Join Performance through Prefetching", ICDE 2004). */
+/* Nothing of it is in a cache of the processor, and each step needs the one before. */
 static void memory_expect(const struct sherd_store *s, const struct sherd_store_key *keys,
-                          size_t count, bool with_shards)
+                          size_t count)
 {
     const struct sherd_store_table *tables = ((const struct memory *)s)->tables;
-    size_t bytes = with_shards ? SHERD_CELL_SMALL_BYTES : SHERD_CELL_HEAD_BYTES;
-    struct sherd_store_chain chains[SHERD_STORE_EXPECTED_MAX];
 
-    SHERD_ASSERT(count <= SHERD_STORE_EXPECTED_MAX);
     for (size_t i = 0; i < count; i++)
         __builtin_prefetch(&tables[keys[i].partition]);
     for (size_t i = 0; i < count; i++)
         sherd_store_table_fetch_slot(&tables[keys[i].partition], keys[i].hash);
     for (size_t i = 0; i < count; i++)
-        chains[i] = sherd_store_table_guess(&tables[keys[i].partition], keys[i].hash);
-    for (size_t i = 0; i < count; i++)
-        if (chains[i].at) sherd_prefetch(chains[i].at, bytes);
-    for (size_t i = 0; i < count; i++)
-        fetch_cells(sherd_store_chain_block(chains[i]));
+        sherd_store_table_fetch_cell(&tables[keys[i].partition], keys[i].hash);
 }
 
 static const struct sherd_entry *new_entry(const struct sherd_record *r)

@@ -15,10 +15,12 @@ enum {
     SLACK_MIN = 4,
     PARTS = 16, /* one of them stays free */
     GROW_MIN = 8,
-    GROW_PART = 8,      /* grows by an eighth */
-    SPARSE = 4,         /* shrink below a quarter */
-    PROBED_BYTES = 192, /* of slots, by most searches */
-    WALK_AHEAD = 4,     /* slots */
+    GROW_PART = 8,       /* grows by an eighth */
+    SPARSE = 4,          /* shrink below a quarter */
+    PROBED_BYTES = 192,  /* of slots, by most searches */
+    HEAD_BYTES = 128,    /* of a cell: its head and its key */
+    FETCHED_BYTES = 384, /* ... and a small shard */
+    WALK_AHEAD = 4,      /* slots */
 };
 
 #define CAPACITY_MAX (UINT32_C(1) << 30)
@@ -96,13 +98,16 @@ void sherd_store_table_fetch_slot(const struct sherd_store_table *t, uint64_t ha
         sherd_prefetch(&t->slots[home_of(upper_half(hash), t->capacity)], PROBED_BYTES);
 }
 
-struct sherd_store_chain sherd_store_table_guess(const struct sherd_store_table *t, uint64_t hash)
+void sherd_store_table_fetch_cell(const struct sherd_store_table *t, uint64_t hash)
 {
     uint32_t i = lower_bound_of(t, upper_half(hash));
+    const struct sherd_store_block *block;
 
-    if (i == t->length || t->slots[i].hash_upper != upper_half(hash))
-        return (struct sherd_store_chain){NULL};
-    return t->slots[i].chain;
+    if (i == t->length || !t->slots[i].chain.at) return;
+    block = sherd_store_chain_block(t->slots[i].chain);
+    if (!block) sherd_prefetch(t->slots[i].chain.at, FETCHED_BYTES);
+    for (uint8_t cell = 0; block && cell < block->count; cell++)
+        sherd_prefetch(block->cells[cell], HEAD_BYTES);
 }
 
 struct sherd_store_slot *sherd_store_table_walk(const struct sherd_store_table *t,
@@ -121,8 +126,8 @@ struct sherd_store_slot *sherd_store_table_after(const struct sherd_store_table 
     if (t->count == 0) return NULL;
     slot = sherd_store_table_walk(t, t->slots + lower_bound(t, hash, key));
     if (slot && compare(slot, hash, key) == 0) slot = sherd_store_table_walk(t, slot + 1);
-    if (slot && t->slots + t->length - slot > WALK_AHEAD && slot[WALK_AHEAD].chain.at)
-        sherd_prefetch(slot[WALK_AHEAD].chain.at, SHERD_CELL_HEAD_BYTES);
+    if (slot && t->slots + t->length - slot > WALK_AHEAD)
+        sherd_prefetch(slot[WALK_AHEAD].chain.at, FETCHED_BYTES);
     return slot;
 }
 

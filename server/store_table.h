@@ -37,11 +37,10 @@ struct sherd_store_table {
 struct sherd_store_slot *sherd_store_table_find(const struct sherd_store_table *t, uint64_t hash,
                                                 struct sherd_bytes key);
 
-/* Has the processor fetch what a search for the key reads first. */
+/* Have the processor fetch what a search for the key reads first, and then what that leads to:
+ * hints, for keys that need not be there. */
 void sherd_store_table_fetch_slot(const struct sherd_store_table *t, uint64_t hash);
-
-/* The chain that is likely the key's, without a look into it; else an empty one. */
-struct sherd_store_chain sherd_store_table_guess(const struct sherd_store_table *t, uint64_t hash);
+void sherd_store_table_fetch_cell(const struct sherd_store_table *t, uint64_t hash);
 
 /* Makes sure that one more key fits. 0, or -ENOMEM. */
 int sherd_store_table_reserve(struct sherd_store_table *t);
