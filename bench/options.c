@@ -53,7 +53,7 @@ static const struct row {
     [BENCH_VALUE] = {"value", SIZE, FIELD(value_size), 0, SHERD_VALUE_MAX, "SIZE",
                      "of each record (default: 1KiB)"},
     [BENCH_KEY] = {"key", NUMBER, FIELD(key_size), BENCH_KEY_SIZE_MIN, BENCH_KEY_SIZE_MAX, "BYTES",
-                   "of each key (default: 16)"},
+                   "of each key, 16 to 64 (default: 16)"},
     [BENCH_OPERATIONS] = {"operations", NUMBER, FIELD(operations), 1, BENCH_RECORDS_MAX, "N",
                           "of a run (default: as many as records)"},
     [BENCH_DURATION] = {"duration", TIME, FIELD(duration_ms), 1, DAY_MS, "TIME",
