@@ -18,7 +18,10 @@ static bool has_earlier_lives(const struct sherd_map *map)
 
         for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
             uint8_t slot = sherd_slots_first(rest);
-            if (p->incarnation[slot] < map->nodes[p->node[slot]].since) return true;
+            uint16_t node = p->node[slot];
+            uint64_t life = map->nodes[node].incarnation;
+
+            if (!sherd_map_is_same_life(map, node, p->incarnation[slot], life)) return true;
         }
     }
     return false;

@@ -221,8 +221,8 @@ void sherd_reader_gone(struct sherd_reader *r, uint32_t slots, const struct sher
     look(r, env, out);
 }
 
-/* Nothing is lost: a new round would wait behind this one, throw
- * its answers away, and so would each after it (congestion collapse, RFC 896). */
+/* Nothing is lost: a new round would wait behind this one, throw its answers away, and so would
+ * each after it (congestion collapse, RFC 896). */
 static bool is_only_delayed(const struct sherd_reader *r, const struct sherd_env *env)
 {
     return is_quorum_coming(r) && (silent(r) & ~env->behind) == 0 &&
