@@ -539,7 +539,7 @@ static void a_read_is_told_whose_answers_are_coming(void **state)
     struct fixture *f = *state;
     struct sherd_engine *e = f->client->engine;
     struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 60000};
-    const struct sherd_run *run = NULL;
+    struct sherd_run *run = NULL;
     struct sherd_env env;
 
     greet_all(f);
@@ -557,6 +557,9 @@ static void a_read_is_told_whose_answers_are_coming(void **state)
     sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
     for (uint8_t slot = 0; slot < f->cluster->n; slot++)
         assert_int_equal(sherd_slots_has(env.queued, slot), run->op.partition->node[slot] > 2);
+    run->op.deadline_us = e->now_us;
+    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
+    assert_int_equal(env.queued, 0);
     sherd_engine_forget(e, &op);
 }
 
