@@ -1,6 +1,19 @@
 /* choose.c - what one of several clients does next, and to which record. */
 #include "bench/choose.h"
 
+/* YCSB draws from so many ranks, however many records there are (its ScrambledZipfianGenerator). */
+#define SCRAMBLED_RANKS UINT64_C(10000000000)
+
+struct bench_chooser bench_chooser_of(const struct bench_workload *load, uint64_t seed,
+                                      unsigned client, unsigned clients)
+{
+    struct bench_chooser c = {
+        .workload = load, .random = {seed + client}, .client = client, .clients = clients};
+
+    bench_zipf_init(&c.zipf, load->wanted == BENCH_SCRAMBLED ? SCRAMBLED_RANKS : load->records);
+    return c;
+}
+
 enum bench_kind bench_choose_kind(struct bench_chooser *c)
 {
     double at = bench_random_share(&c->random);
@@ -24,7 +37,7 @@ static uint64_t number_of_insert(const struct bench_chooser *c, uint64_t which)
 
 static uint64_t choose_latest(struct bench_chooser *c, uint64_t sure)
 {
-    uint64_t back = bench_zipf_next(c->zipf, &c->random);
+    uint64_t back = bench_zipf_next(&c->zipf, &c->random);
 
     if (back < sure) return number_of_insert(c, sure - 1 - back);
     return c->workload->records - 1 - (back - sure);
@@ -52,8 +65,8 @@ uint64_t bench_choose_record(struct bench_chooser *c, uint64_t sure)
     uint64_t records = c->workload->records;
 
     switch (c->workload->wanted) {
-    case BENCH_ZIPFIAN: return bench_zipf_next(c->zipf, &c->random);
-    case BENCH_SCRAMBLED: return scramble(bench_zipf_next(c->zipf, &c->random)) % records;
+    case BENCH_ZIPFIAN: return bench_zipf_next(&c->zipf, &c->random);
+    case BENCH_SCRAMBLED: return scramble(bench_zipf_next(&c->zipf, &c->random)) % records;
     case BENCH_LATEST: return choose_latest(c, sure);
     case BENCH_ORDERED: return choose_in_order(c);
     default: return bench_random_next(&c->random) % records;

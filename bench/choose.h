@@ -7,12 +7,16 @@
 
 struct bench_chooser {
     const struct bench_workload *workload;
-    const struct bench_zipf *zipf; /* of its records; NULL where all are wanted alike */
+    struct bench_zipf zipf;
     struct bench_random random;
     unsigned client, clients;
     uint64_t next;     /* BENCH_ORDERED; 0: from the beginning */
     uint64_t inserted; /* by this client, or on their way */
 };
+
+/* That of `client`, from 0, of so many. It keeps the pointer. */
+struct bench_chooser bench_chooser_of(const struct bench_workload *load, uint64_t seed,
+                                      unsigned client, unsigned clients);
 
 enum bench_kind bench_choose_kind(struct bench_chooser *c);
 

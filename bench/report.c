@@ -222,6 +222,7 @@ void bench_report_json(const struct bench_series *s)
         (json_int_t)sums.events[BENCH_REISSUED], "exposed", (json_int_t)sums.events[BENCH_EXPOSED],
         "degraded", (json_int_t)sums.events[BENCH_DEGRADED], "not_begun",
         (json_int_t)sums.events[BENCH_NOT_BEGUN], "failures", failures_json(&sums));
+    json_object_set_new(out, "wanted", json_string(bench_wanted_names[load->wanted]));
     json_object_set_new(out, "failed", json_integer((json_int_t)failed(s)));
     add_costs(s, out);
     if (s->work.fill) json_object_set_new(out, "hits_percent", json_real(hits(s)));

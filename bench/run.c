@@ -127,17 +127,12 @@ static int check_format(const struct bench_options *o)
 static int run_workload(const struct bench_options *o, const struct bench_workload *load)
 {
     struct bench_series s = {.work = work_of(o, load), .count = (size_t)o->runs};
-    struct bench_zipf zipf;
     char conf[BENCH_PATH_SIZE];
     int code = check_format(o);
 
     if (code == 0) code = bench_cluster_conf(o, conf);
     if (code != 0) return code;
     s.work.conf = conf;
-    if (load->wanted != BENCH_UNIFORM && load->wanted != BENCH_ORDERED) {
-        bench_zipf_init(&zipf, load->records);
-        s.work.zipf = &zipf;
-    }
     s.runs = calloc(s.count, sizeof(*s.runs));
     s.rates = calloc(s.count, sizeof(*s.rates));
     if (s.runs == NULL || s.rates == NULL)
@@ -196,16 +191,21 @@ const struct bench_command bench_run = {
     .help =
         "The records must be there: 'sherd-bench load' writes them, with the same --records, "
         "--value\n"
-        "and --key. Workloads, as in YCSB; zipfian unless --wanted says otherwise:\n"
+        "and --key. Workloads, as in YCSB:\n"
         "  a      50 % read, 50 % update          e  95 % scan of 1 to 100 records, 5 % insert\n"
         "  b      95 % read, 5 % update           f  50 % read, 50 % read and write back\n"
         "  c      read                            read   uniform reads\n"
         "  d      95 % read of the latest,        write  each record once, in order\n"
         "         5 % insert\n\n"
+        "a, b, c, e and f are --wanted scrambled, which YCSB calls zipfian: the hottest record "
+        "gets\n"
+        "about 4 % of the operations. With --wanted zipfian it gets 13 % of them for 1000 "
+        "records,\n"
+        "and 6.5 % for a million.\n"
         "A scan waits for its keys and then for their values, one scan at a time for each client.\n"
         "Latency is of the median run; with --target it counts from when an operation was due.\n"
         "Faults: kill:N, start:N, start-empty:N, pause:N:5s, slow:N:50ms (stopped for 50 of every "
-        "51 ms),\nat a share of the run.\n\n"
+        "51 ms),\nat a share of the run. With faults the servers' costs are not reported.\n\n"
         "  sherd-bench run --dir /tmp/six -w b --runs 5\n"
         "  sherd-bench run --dir /tmp/six -w a --duration 60s --target 10000 --csv series.csv\n"
         "  sherd-bench run --dir /tmp/six -w a --at 33% kill:3 --at 66% start-empty:3\n"

@@ -145,11 +145,7 @@ static void must_start(struct crew *c, unsigned index)
 
     m->crew = c;
     m->worker.work = c->work;
-    m->worker.chooser = (struct bench_chooser){.workload = c->work->workload,
-                                               .zipf = c->work->zipf,
-                                               .random = {c->work->seed + index},
-                                               .client = index,
-                                               .clients = c->work->clients};
+    m->worker.chooser = bench_chooser_of(c->work->workload, c->work->seed, index, c->work->clients);
     pthread_mutex_init(&m->worker.lock, NULL);
     m->worker.lately = calloc(1, sizeof(*m->worker.lately));
     rc = m->worker.lately ? pthread_create(&m->thread, NULL, run_member, m) : ENOMEM;

@@ -16,12 +16,10 @@
 
 #include "bench/bench.h"
 #include "bench/tally.h"
-#include "bench/zipf.h"
 
 struct bench_work {
     const char *conf, *ns; /* NULL: `default` */
     const struct bench_workload *workload;
-    const struct bench_zipf *zipf; /* of its records, if they are wanted unequally */
     uint64_t warmup, operations; /* before those that count, and of them; UINT64_MAX: until the time
                                     is over */
     uint64_t warmup_ms, duration_ms; /* 0: until they are done */

@@ -12,14 +12,14 @@ static const struct {
     double read, update, insert, scan, change;
     enum bench_wanted wanted;
 } workloads[] = {
-    {"a",     0.5,  0.5,  0,    0,    0,   BENCH_ZIPFIAN},
-    {"b",     0.95, 0.05, 0,    0,    0,   BENCH_ZIPFIAN},
-    {"c",     1,    0,    0,    0,    0,   BENCH_ZIPFIAN},
-    {"d",     0.95, 0,    0.05, 0,    0,   BENCH_LATEST },
-    {"e",     0,    0,    0.05, 0.95, 0,   BENCH_ZIPFIAN},
-    {"f",     0.5,  0,    0,    0,    0.5, BENCH_ZIPFIAN},
-    {"write", 0,    1,    0,    0,    0,   BENCH_ORDERED},
-    {"read",  1,    0,    0,    0,    0,   BENCH_UNIFORM},
+    {"a",     0.5,  0.5,  0,    0,    0,   BENCH_SCRAMBLED},
+    {"b",     0.95, 0.05, 0,    0,    0,   BENCH_SCRAMBLED},
+    {"c",     1,    0,    0,    0,    0,   BENCH_SCRAMBLED},
+    {"d",     0.95, 0,    0.05, 0,    0,   BENCH_LATEST   },
+    {"e",     0,    0,    0.05, 0.95, 0,   BENCH_SCRAMBLED},
+    {"f",     0.5,  0,    0,    0,    0.5, BENCH_SCRAMBLED},
+    {"write", 0,    1,    0,    0,    0,   BENCH_ORDERED  },
+    {"read",  1,    0,    0,    0,    0,   BENCH_UNIFORM  },
 };
 
 const char *const bench_kind_names[] = {"read", "update", "insert", "scan", "change", "all"};

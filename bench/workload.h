@@ -22,7 +22,7 @@ enum bench_kind {
 
 enum bench_wanted {
     BENCH_ZIPFIAN,   /* the first records most (zipf.h) */
-    BENCH_SCRAMBLED, /* the same, but which ones are wanted most is spread over all of them */
+    BENCH_SCRAMBLED, /* zipfian of 10^10 ranks, hashed onto the records: "zipfian" in YCSB */
     BENCH_UNIFORM,
     BENCH_LATEST,  /* zipfian, from the one that was inserted last */
     BENCH_ORDERED, /* each client a part of them, one after the other */

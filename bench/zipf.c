@@ -3,16 +3,27 @@
 
 #include <math.h>
 
+enum { TERMS_MAX = 1000 };
+
 static const double theta = 0.99;
+
+/* The sum of 1 / i^theta up to `count`. Later terms are so alike that their integral stands for
+ * them (midpoint rule): that is off by less than 10^-7. */
+static double zeta_of(uint64_t count)
+{
+    double sum = 0;
+
+    for (uint64_t i = 1; i <= count && i <= TERMS_MAX; i++)
+        sum += 1 / pow((double)i, theta);
+    if (count <= TERMS_MAX) return sum;
+    return sum +
+           (pow((double)count + 0.5, 1 - theta) - pow(TERMS_MAX + 0.5, 1 - theta)) / (1 - theta);
+}
 
 void bench_zipf_init(struct bench_zipf *z, uint64_t count)
 {
-    double zeta_of_2 = 1 + pow(0.5, theta);
-
-    *z = (struct bench_zipf){.count = count};
-    for (uint64_t i = 1; i <= count; i++)
-        z->zeta += 1 / pow((double)i, theta);
-    z->eta = (1 - pow(2 / (double)count, 1 - theta)) / (1 - zeta_of_2 / z->zeta);
+    *z = (struct bench_zipf){.count = count, .zeta = zeta_of(count)};
+    z->eta = (1 - pow(2 / (double)count, 1 - theta)) / (1 - zeta_of(2) / z->zeta);
 }
 
 uint64_t bench_zipf_next(const struct bench_zipf *z, struct bench_random *r)

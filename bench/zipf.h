@@ -10,7 +10,6 @@ struct bench_zipf {
     double zeta, eta;
 };
 
-/* Takes time in proportion to `count`. */
 void bench_zipf_init(struct bench_zipf *z, uint64_t count);
 
 /* 0 .. count - 1, the lowest most often. */

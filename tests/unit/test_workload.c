@@ -9,15 +9,15 @@
 #include "bench/choose.h"
 #include "bench/values.h"
 
-enum { RECORDS = 1000, CHOICES = 100000 };
+enum { RECORDS = 1000, CHOICES = 100000, SEED = 1 };
 
-static struct bench_chooser chooser_of(struct bench_workload *load, struct bench_zipf *zipf,
-                                       const char *name)
+static struct bench_workload workload_of(const char *name, uint64_t records)
 {
-    assert_true(bench_workload_find(name, load));
-    load->records = RECORDS;
-    bench_zipf_init(zipf, RECORDS);
-    return (struct bench_chooser){.workload = load, .zipf = zipf, .random = {1}, .clients = 1};
+    struct bench_workload load;
+
+    assert_true(bench_workload_find(name, &load));
+    load.records = records;
+    return load;
 }
 
 static void shares_are_kept(void **state)
@@ -34,9 +34,8 @@ static void shares_are_kept(void **state)
 
     (void)state;
     for (size_t row = 0; row < sizeof(rows) / sizeof(rows[0]); row++) {
-        struct bench_workload load;
-        struct bench_zipf zipf;
-        struct bench_chooser c = chooser_of(&load, &zipf, rows[row].name);
+        struct bench_workload load = workload_of(rows[row].name, RECORDS);
+        struct bench_chooser c = bench_chooser_of(&load, SEED, 0, 1);
         unsigned counts[BENCH_KINDS] = {0};
         for (unsigned i = 0; i < CHOICES; i++)
             counts[bench_choose_kind(&c)]++;
@@ -51,16 +50,13 @@ static void shares_are_kept(void **state)
 /* All clients together write each record once. */
 static void in_order_means_all(void **state)
 {
-    struct bench_workload load;
-    struct bench_zipf zipf;
+    struct bench_workload load = workload_of("write", RECORDS);
     unsigned seen[RECORDS] = {0};
 
     (void)state;
     for (unsigned client = 0; client < 3; client++) {
-        struct bench_chooser c = chooser_of(&load, &zipf, "write");
+        struct bench_chooser c = bench_chooser_of(&load, SEED, client, 3);
         unsigned part = RECORDS * (client + 1) / 3 - RECORDS * client / 3;
-        c.client = client;
-        c.clients = 3;
         for (unsigned i = 0; i < part; i++)
             seen[bench_choose_record(&c, 0)]++;
     }
@@ -72,14 +68,11 @@ static void in_order_means_all(void **state)
 static void latest_are_the_newest_that_exist(void **state)
 {
     enum { SURE = 10 };
-    struct bench_workload load;
-    struct bench_zipf zipf;
-    struct bench_chooser c = chooser_of(&load, &zipf, "d");
+    struct bench_workload load = workload_of("d", RECORDS);
+    struct bench_chooser c = bench_chooser_of(&load, SEED, 1, 4);
     unsigned newest = 0, second = 0;
 
     (void)state;
-    c.client = 1;
-    c.clients = 4;
     for (unsigned i = 0; i < SURE + 5; i++)
         assert_int_equal(bench_choose_insert(&c), RECORDS + 4 * i + 1);
     for (unsigned i = 0; i < CHOICES; i++) {
@@ -92,24 +85,49 @@ static void latest_are_the_newest_that_exist(void **state)
     assert_true(newest > second && second > CHOICES / RECORDS);
 }
 
+/* The record that is chosen most often, and in *per_mille how often. */
+static uint64_t hottest_of(const struct bench_workload *load, unsigned *per_mille)
+{
+    struct bench_chooser c = bench_chooser_of(load, SEED, 0, 1);
+    unsigned *seen = test_calloc(load->records, sizeof(*seen));
+    uint64_t most = 0;
+
+    for (unsigned i = 0; i < CHOICES; i++) {
+        uint64_t record = bench_choose_record(&c, 0);
+        if (++seen[record] > seen[most]) most = record;
+    }
+    *per_mille = seen[most] / (CHOICES / 1000);
+    test_free(seen);
+    return most;
+}
+
 static void zipfian_is_unequal(void **state)
 {
-    static const enum bench_wanted wanted[] = {BENCH_ZIPFIAN, BENCH_SCRAMBLED, BENCH_UNIFORM};
+    struct bench_workload load = workload_of("read", RECORDS);
+    unsigned per_mille;
 
     (void)state;
-    for (size_t row = 0; row < sizeof(wanted) / sizeof(wanted[0]); row++) {
-        struct bench_workload load;
-        struct bench_zipf zipf;
-        struct bench_chooser c = chooser_of(&load, &zipf, "c");
-        unsigned seen[RECORDS] = {0}, most = 0;
-        load.wanted = wanted[row];
-        for (unsigned i = 0; i < CHOICES; i++)
-            seen[bench_choose_record(&c, 0)]++;
-        for (unsigned i = 0; i < RECORDS; i++)
-            if (seen[i] > seen[most]) most = i;
-        assert_true(wanted[row] == BENCH_UNIFORM ? seen[most] < CHOICES / 500
-                                                 : seen[most] > CHOICES / 10);
-        assert_true(wanted[row] == BENCH_ZIPFIAN ? most == 0 : most != 0);
+    hottest_of(&load, &per_mille);
+    assert_in_range(per_mille, 1, 2);
+    load.wanted = BENCH_ZIPFIAN;
+    assert_int_equal(hottest_of(&load, &per_mille), 0);
+    assert_in_range(per_mille, 125, 133);
+}
+
+/* There it gets 1 / 26.469 of all operations, and its part of the cold ranks. */
+static void the_hottest_record_is_as_hot_as_in_ycsb(void **state)
+{
+    static const char *const names[] = {"a", "b", "c", "e", "f"};
+
+    (void)state;
+    for (size_t row = 0; row < sizeof(names) / sizeof(names[0]); row++) {
+        for (uint64_t records = 1000; records <= 1000000; records *= 1000) {
+            struct bench_workload load = workload_of(names[row], records);
+            unsigned per_mille;
+
+            assert_int_not_equal(hottest_of(&load, &per_mille), 0);
+            assert_in_range(per_mille, 36, 40);
+        }
     }
 }
 
@@ -138,6 +156,7 @@ int main(void)
         cmocka_unit_test(in_order_means_all),
         cmocka_unit_test(latest_are_the_newest_that_exist),
         cmocka_unit_test(zipfian_is_unequal),
+        cmocka_unit_test(the_hottest_record_is_as_hot_as_in_ycsb),
         cmocka_unit_test(values_tell_when_they_are_broken),
     };
 

@@ -30,7 +30,7 @@ load() {
     code=0
     while [ "$(date +%s)" -lt $ended ] && [ -d "$dir" ]; do
         "$bench" run --dir "$dir" --ns cache -w c --fill --value 4KiB --records $values \
-            --runs 20 --json >"$dir.load" || code=1
+            --wanted zipfian --runs 20 --json >"$dir.load" || code=1
     done
     return $code
 }

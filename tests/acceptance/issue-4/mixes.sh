@@ -61,10 +61,10 @@ begin cache
 step 4MiB 200 --depth 4 --at 30% start-empty:3
 step 1MiB 800
 step 100KiB 4000
-step 190KiB 2000 -w c --fill --depth 512 --clients 4
-step 190KiB 400 -w c --fill --depth 32 --clients 256 --timeout 20000
-step 64KiB 4000 -w b --fill --clients 8
-step 4KiB 40000 -w b --fill
+step 190KiB 2000 -w c --fill --wanted zipfian --depth 512 --clients 4
+step 190KiB 400 -w c --fill --wanted zipfian --depth 32 --clients 256 --timeout 20000
+step 64KiB 4000 -w b --fill --wanted zipfian --clients 8
+step 4KiB 40000 -w b --fill --wanted zipfian
 run 100 20000 &
 run 20KiB 4000 &
 run 3MiB 100 --depth 4
