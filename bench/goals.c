@@ -103,10 +103,10 @@
      .ours = {BENCH_ALONE, WORK "--" kind " --batch " #batch " " CEILING_1K, KIB_1},               \
      .beside = {BENCH_ALONE, WORK "--" kind " --batch 64 " CEILING_1K, KIB_1}, CONTROL}
 
-#define GROWN(what, ack)                                                                           \
+#define GROWN(what, options)                                                                       \
     {11, "processor time an operation: 10^7 keys beside 10^4" what, "cpu_us_op",                   \
-     .ours = {BENCH_THREE_MORE, "run -w a --operations 100000" ack, KEYS_10_7},                    \
-     .beside = {BENCH_THREE, "run -w a --operations 100000" ack, KEYS_10_4}, AT_MOST(1.2)}
+     .ours = {BENCH_THREE_MORE, "run -w a --operations 100000" options, KEYS_10_7},                \
+     .beside = {BENCH_THREE, "run -w a --operations 100000" options, KEYS_10_4}, AT_MOST(1.2)}
 
 #define DEATH(what, ack)                                                                           \
     {12, "operations that fail while a node dies and comes back empty" what, "failed",             \
@@ -189,6 +189,7 @@ const struct bench_goal bench_goals[] = {
 
     SCALE("a set", "write"), SCALE("a set with a quorum", "write --quorum"),
     SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),
+    SCALE("YCSB A with keys twice as hot", "a --wanted zipfian"),
     SPREAD("set", 32), SPREAD("get", 26),
     {11, "processor time of a set: 12 nodes with 128 in flight beside 6 with 64", "cpu_us_op",
      .ours = {BENCH_TWELVE, "run -w write --depth 128", KIB_1},
@@ -197,6 +198,7 @@ const struct bench_goal bench_goals[] = {
      .ours = {BENCH_SIX, "run -w a --wanted uniform --clients 8", KIB_1},
      .beside = {BENCH_SIX, "run -w a --wanted uniform", KIB_1}, CONTROL},
     GROWN("", ""), GROWN("; a quorum", " --quorum"),
+    GROWN("; no hot keys", " --wanted uniform"),
 
     DEATH("", ""), DEATH("; a quorum", " --quorum"),
 };

@@ -70,6 +70,7 @@ TEXT
 cluster_up --nodes 6 --code 4+2
 sets_and_gets '' 1KiB 60000
 row 'get 1KiB, one at a time' run -w read --duration 4s --records 60000 --depth 1
+row 'get 1KiB, 8 clients' run -w read --duration 4s --records 60000 --clients 8
 row 'YCSB A' run -w a --duration 4s --records 60000
 row 'YCSB A, 8 clients' run -w a --duration 4s --records 60000 --clients 8
 sets_and_gets '' 4KiB 40000
