@@ -87,7 +87,7 @@ static struct sherd_env env_of(struct sim_op *o)
     struct sim_client *cl = o->client;
     struct sim_cluster *c = cl->cluster;
     const struct sherd_map *map = cl->map->map;
-    uint32_t queued = sim_bad_luck(c, c->weather.patient) ? UINT32_MAX : 0;
+    uint32_t behind = sim_bad_luck(c, c->weather.patient) ? UINT32_MAX : 0;
 
     return (struct sherd_env){
         .map = map,
@@ -98,8 +98,8 @@ static struct sherd_env env_of(struct sim_op *o)
         .wall_ms = sim_wall_ms(c, cl->skew_ms),
         .random = sim_random(&c->world),
         .reachable = reachable_slots(cl, sherd_map_find(map, o->op.key, o->op.key_hash)),
-        .behind = queued,
-        .queued = queued,
+        .behind = behind,
+        .queued = o->op.round % 2 ? behind : 0, /* else they look as if they had stopped */
         .favoured = (uint32_t)(c->world.now_us / FAVOUR_US * UINT64_C(0x9e3779b97f4a7c15) >> 32),
         .hedge_us = HEDGE_US,
         .straggler_us = STRAGGLER_US,
