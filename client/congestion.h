@@ -32,6 +32,7 @@ struct sherd_flight {
     struct sherd_pace_share share;
     uint64_t began_us, quorum_us; /* quorum_us 0: it has none yet, or is a read */
     bool is_flying;
+    bool met_silence; /* a read that did without a node it had asked: its time is not the link's */
 };
 
 /* `round_trip_us`: without any queue. A write may take two, as it asks for credit first; the window
@@ -52,7 +53,8 @@ static inline void sherd_congestion_advance(struct sherd_congestion *c, uint64_t
 
 static inline struct sherd_flight sherd_congestion_begin(struct sherd_congestion *c, uint64_t bytes)
 {
-    return (struct sherd_flight){sherd_pace_take(&c->flying, bytes), c->now_us, 0, true};
+    return (struct sherd_flight){
+        .share = sherd_pace_take(&c->flying, bytes), .began_us = c->now_us, .is_flying = true};
 }
 
 /* What a write waits for from now on is one node's matter, and not the link's. */
@@ -73,7 +75,7 @@ static inline void sherd_congestion_end(struct sherd_congestion *c, struct sherd
     sherd_pace_give_back(&c->flying, f->share);
     if (!has_arrived) return;
     sherd_pace_take(&c->arrived, f->share.bytes);
-    c->flight_us = (7 * c->flight_us + took_us) / 8;
+    if (!f->met_silence) c->flight_us = (7 * c->flight_us + took_us) / 8;
 }
 
 static inline bool sherd_congestion_is_full(const struct sherd_congestion *c)

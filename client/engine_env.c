@@ -103,12 +103,14 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
         env->favoured = sherd_reader_favoured(p, env->reachable & ~env->slow, first_node(e, map));
 }
 
-/* Nodes answer in order. With a newer map there may be others to ask. */
+/* Nodes answer in order: who has not answered a later PING is behind. It is worth waiting for only
+ * if it is well, and others have queues too. With a newer map there may be others to ask. */
 static void look_at_queues(const struct sherd_engine *e, const struct sherd_run *run,
                            struct sherd_env *env)
 {
     const struct sherd_partition *p = run->op.partition;
     uint64_t left_us = run->op.deadline_us > e->now_us ? run->op.deadline_us - e->now_us : 0;
+    uint32_t well = env->reachable & ~env->slow;
 
     if (run->op.map != e->map->map) return;
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
@@ -116,10 +118,11 @@ static void look_at_queues(const struct sherd_engine *e, const struct sherd_run 
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
         if (!peer || peer->ponged_id > run->ping_before) continue;
         env->behind |= sherd_slot(slot);
-        if (!peer->slow &&
+        if (sherd_slots_has(well, slot) &&
             sherd_hedge_is_in_vain(&e->hedge, e->peers.polled_us - peer->heard_us, left_us))
             env->queued |= sherd_slot(slot);
     }
+    if (env->queued != 0 && !sherd_peers_are_loaded(&e->peers)) env->queued = 0;
 }
 
 void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,

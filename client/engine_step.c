@@ -366,6 +366,7 @@ void sherd_run_note_answer(struct sherd_engine *e, struct sherd_run *run, uint8_
  * be learnt from those answers alone that a hedge did not overtake. */
 static void note_silent(struct sherd_engine *e, struct sherd_run *run, uint32_t slow)
 {
+    if (run->first_silent != 0) run->flight.met_silence = true;
     for (uint32_t rest = run->first_silent & ~slow; rest != 0; rest &= rest - 1)
         sherd_run_note_answer(e, run, sherd_slots_first(rest));
 }

@@ -14,6 +14,7 @@ enum {
     SHERD_HEDGE_US_MIN = 1000,
     SHERD_HEDGE_US_MAX = 250000,
     SHERD_HEDGE_QUIET_US_MAX = 1000000, /* a message of 2 MiB, on a sixth of 100 Mbit/s */
+    SHERD_HEDGE_LEFT_PARTS = 4,         /* waiting, two hedges, and the last one's answer */
     SHERD_HEDGE_WINDOW_ANSWERS = 256,
     SHERD_HEDGE_WINDOW_US = 100000,
 };
@@ -55,7 +56,7 @@ static inline bool sherd_hedge_is_in_vain(const struct sherd_hedge *h, uint64_t 
                                           uint64_t left_us)
 {
     return h->delay_us == SHERD_HEDGE_US_MAX && quiet_us < SHERD_HEDGE_QUIET_US_MAX &&
-           quiet_us < left_us / 4;
+           quiet_us < left_us / SHERD_HEDGE_LEFT_PARTS;
 }
 
 #endif

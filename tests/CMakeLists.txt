@@ -119,7 +119,7 @@ sherd_add_test(unit partition LINKS sherd_coord)
 sherd_add_test(unit membership LINKS sherd_coord)
 sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit epochs LINKS sherd_coord)
-foreach(name IN ITEMS client engine flow large)
+foreach(name IN ITEMS client engine flow hedge large)
   sherd_add_test(unit ${name} SOURCES support/fake_cluster.c support/client_fixture.c
     LINKS sherd_client_core LABELS tsan)
 endforeach()

@@ -46,6 +46,12 @@ const struct sherd_engine_stats *stats_of(const struct fixture *f)
     return sherd_engine_stats(f->client->engine);
 }
 
+void set_modes(struct fixture *f, enum fake_mode mode)
+{
+    for (unsigned i = 0; i < f->cluster->n; i++)
+        atomic_store(&f->cluster->modes[i], mode);
+}
+
 void greet_all(struct fixture *f)
 {
     uint64_t end_us = sherd_clock_now_us() + 20000000;

@@ -20,7 +20,8 @@ int tear_down(void **state);
 #define ON_CLUSTER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 const struct sherd_engine_stats *stats_of(const struct fixture *f);
-void greet_all(struct fixture *f); /* polls until all nodes are well */
+void greet_all(struct fixture *f);                      /* polls until all nodes are well */
+void set_modes(struct fixture *f, enum fake_mode mode); /* of all nodes */
 enum sherd_outcome set(struct fixture *f, const char *key, struct sherd_bytes value);
 /* Reads the key; it must hold this. */
 void check_value(struct fixture *f, const char *key, struct sherd_bytes value);

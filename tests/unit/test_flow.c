@@ -1,5 +1,4 @@
-/* When operations start (pace.h, congestion.h), when their requests leave (wave.h), and further
- * ones (hedge.h). */
+/* When operations start (pace.h, congestion.h), and when their requests leave (wave.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -73,12 +72,6 @@ static void the_window_grows_also_where_nodes_are_far(void **state)
     assert_int_equal(count, LEN(writes));
     sherd_congestion_advance(&c, c.now_us + ROUND_TRIP_US, ROUND_TRIP_US);
     assert_true(sherd_pace_bytes(&c.arrived) >= LEN(writes) << 20);
-}
-
-static void set_modes(struct fixture *f, enum fake_mode mode)
-{
-    for (unsigned i = 0; i < f->cluster->n; i++)
-        atomic_store(&f->cluster->modes[i], mode);
 }
 
 /* The client knows all nodes, and its window is the base alone. */
@@ -487,82 +480,6 @@ static void requests_wait_unless_they_are_many_or_have_waited(void **state)
     assert_int_equal(sherd_peers_gather_until(&ps), 0);
 }
 
-/* Waves of 256 answers, of which every other takes a little longer. */
-static void waves_that_differ_as_usual_are_not_hedged(void **state)
-{
-    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_FIRST_US};
-    uint64_t now_us = 0;
-
-    (void)state;
-    for (unsigned wave = 0; wave < 200; wave++) {
-        uint64_t took_us = wave % 2 ? 3000 : 2000;
-
-        assert_true(took_us <= h.delay_us);
-        now_us += took_us;
-        for (unsigned i = 0; i < 256; i++)
-            sherd_hedge_note(&h, took_us, now_us);
-    }
-    assert_int_equal(h.delay_us, 3000);
-    for (unsigned i = 0; i < 3000; i++)
-        sherd_hedge_note(&h, 100, now_us += 100);
-    assert_int_equal(h.delay_us, SHERD_HEDGE_US_MIN);
-}
-
-/* Nodes look at their messages every 100 ms. */
-static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
-{
-    struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
-
-    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    set_modes(f, FAKE_SLOW);
-    for (int i = 0; i < 4; i++)
-        check_value(f, "k", TEXT("v"));
-    assert_true(e->hedge.delay_us > 4 * SHERD_HEDGE_FIRST_US);
-}
-
-static void a_node_is_waited_for_only_while_it_may_be_answering(void **state)
-{
-    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_US_MAX - 1};
-
-    (void)state;
-    assert_false(sherd_hedge_is_in_vain(&h, 0, 5000000));
-    sherd_hedge_raise(&h, 400000);
-    assert_true(sherd_hedge_is_in_vain(&h, 900000, 5000000));
-    assert_false(sherd_hedge_is_in_vain(&h, 900000, 3000000));
-    assert_false(sherd_hedge_is_in_vain(&h, SHERD_HEDGE_QUIET_US_MAX, 60000000));
-}
-
-/* Node 0 is slow, 1 was not heard for long, 2 has answered a later PING. */
-static void a_read_is_told_whose_answers_are_coming(void **state)
-{
-    struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
-    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 60000};
-    struct sherd_run *run = NULL;
-    struct sherd_env env;
-
-    greet_all(f);
-    fall_silent(f);
-    run = e->free_runs;
-    assert_int_equal(sherd_submit(f->client, &op), 0);
-    assert_int_equal(sherd_poll(f->client, 0), 0);
-    e->hedge.delay_us = SHERD_HEDGE_US_MAX;
-    for (uint16_t node = 0; node < f->cluster->n; node++) {
-        struct sherd_peer *p = sherd_peers_of(&e->peers, node);
-        p->slow = node == 0;
-        p->heard_us = e->peers.polled_us - (node == 1 ? SHERD_HEDGE_QUIET_US_MAX : 0);
-        p->ponged_id = run->ping_before + (node == 2);
-    }
-    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
-    for (uint8_t slot = 0; slot < f->cluster->n; slot++)
-        assert_int_equal(sherd_slots_has(env.queued, slot), run->op.partition->node[slot] > 2);
-    run->op.deadline_us = e->now_us;
-    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
-    assert_int_equal(env.queued, 0);
-    sherd_engine_forget(e, &op);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -589,10 +506,6 @@ int main(void)
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
-        cmocka_unit_test(waves_that_differ_as_usual_are_not_hedged),
-        ON_CLUSTER(a_few_slow_reads_are_enough_to_hedge_later),
-        cmocka_unit_test(a_node_is_waited_for_only_while_it_may_be_answering),
-        ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
     };
 
     return cmocka_run_group_tests_name("flow", tests, NULL, NULL);
