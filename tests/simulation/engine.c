@@ -99,7 +99,7 @@ static struct sherd_env env_of(struct sim_op *o)
         .random = sim_random(&c->world),
         .reachable = reachable_slots(cl, sherd_map_find(map, o->op.key, o->op.key_hash)),
         .behind = behind,
-        .queued = o->op.round % 2 ? behind : 0, /* else they look as if they had stopped */
+        .queued = (o->op.key_hash + o->op.round) % 2 ? behind : 0, /* else as if stopped */
         .favoured = (uint32_t)(c->world.now_us / FAVOUR_US * UINT64_C(0x9e3779b97f4a7c15) >> 32),
         .hedge_us = HEDGE_US,
         .straggler_us = STRAGGLER_US,
