@@ -31,7 +31,7 @@ static const struct {
     [OPERATIONS] = {"operationcount",            true,  1, BENCH_RECORDS_MAX, 1000},
     [FIELDS] = {"fieldcount",                true,  1, SHERD_VALUE_MAX,   10  },
     [FIELD_BYTES] = {"fieldlength",               true,  0, SHERD_VALUE_MAX,   100 },
-    [SCAN_RECORDS] = {"maxscanlength",             true,  1, SCAN_RECORDS_MAX,  100 },
+    [SCAN_RECORDS] = {"maxscanlength",             true,  1, SCAN_RECORDS_MAX,  1000},
     [SHARES + BENCH_READ] = {"readproportion",            false, 0, 1,                 0.95},
     [SHARES + BENCH_UPDATE] = {"updateproportion",          false, 0, 1,                 0.05},
     [SHARES + BENCH_INSERT] = {"insertproportion",          false, 0, 1,                 0   },
@@ -41,8 +41,8 @@ static const struct {
 
 /* Of fields, which a value here has none of, and of where YCSB keeps its figures. */
 static const char *const without_effect[] = {
-    "workload",    "readallfields", "writeallfields", "scanlengthdistribution",
-    "insertorder", "table",         "histogram",      "measurementtype",
+    "workload", "readallfields", "writeallfields",  "insertorder",
+    "table",    "histogram",     "measurementtype",
 };
 
 struct file {
@@ -90,6 +90,8 @@ static int take_number(struct file *f, unsigned property, const char *value)
 static int take_property(struct file *f, const char *name, const char *value)
 {
     if (strcmp(name, "requestdistribution") == 0) return take_wanted(f, value);
+    if (strcmp(name, "scanlengthdistribution") == 0)
+        return strcmp(value, "uniform") == 0 ? 0 : refuse(f, "scans are uniform here, not", value);
     for (unsigned i = 0; i < NUMBERS; i++)
         if (strcmp(name, numbers[i].name) == 0) return take_number(f, i, value);
     for (size_t i = 0; i < LEN(without_effect); i++)

@@ -53,6 +53,8 @@ for name in a b c d e f; do
 done
 echo 'fieldlength=-1' >"$work/odd"
 expect 2 bench run -P "$work/odd"; says "odd:1: fieldlength must be a whole number from 0 to 4194304, not '-1'"
+echo 'scanlengthdistribution=zipfian' >"$work/odd"
+expect 2 bench run -P "$work/odd"; says "odd:1: scans are uniform here, not 'zipfian'"
 expect 2 bench run -w a -P "$work/odd"; says "give only one"
 expect 2 bench run --at 33%; says "and which fault?"
 expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
