@@ -23,7 +23,7 @@ enum bench_place {
 struct bench_side {
     enum bench_place place;
     const char *words;
-    const char *records; /* more words, which say of which records; a run that reads finds them
+    const char *records; /* more words, which say of which records; a `run` finds them
                             written */
 };
 

@@ -30,12 +30,7 @@ static void stop_others(struct suite *s, enum bench_place one, enum bench_place 
         if (i != one && i != other) bench_lab_stop(s->lab, (enum bench_place)i);
 }
 
-static bool reads(const char *words)
-{
-    return strncmp(words, "run ", 4) == 0 && strncmp(words, "run -w write", 12) != 0;
-}
-
-/* A cluster, with the records that the side reads. */
+/* A cluster, with the records of a `run`: else its first one would need new memory. */
 static int prepare(const struct suite *s, const struct bench_side *side)
 {
     json_t *loaded;
@@ -43,7 +38,7 @@ static int prepare(const struct suite *s, const struct bench_side *side)
 
     if (!side->words) return 0;
     code = bench_lab_start(s->lab, side->place);
-    if (code != 0 || !reads(side->words)) return code;
+    if (code != 0 || strncmp(side->words, "run ", strlen("run ")) != 0) return code;
     loaded = bench_lab_ask(s->lab, side->place, "load", side->records);
     if (!loaded) return BENCH_FAILED;
     json_decref(loaded);
@@ -338,7 +333,7 @@ static int measure_all(struct suite *s)
     return code != 0 ? code : bench_page_write(o->folder);
 }
 
-/* Before half an hour is spent. */
+/* Before all that time is spent. */
 static int check_folder(const char *folder)
 {
     if (mkdir(folder, 0777) < 0 && errno != EEXIST)
@@ -365,7 +360,7 @@ const struct bench_command bench_suite = {
     .name = "suite",
     .summary = "all goals, in clusters of its own: a table, and a report with pictures",
     .help =
-        "Takes half an hour, in which nothing else should run. DIR gets goals.json, with all\n"
+        "Takes some 45 minutes, in which nothing else should run. DIR gets goals.json, with all\n"
         "that was measured, runs.json for the pictures, and what 'sherd-bench report' makes of\n"
         "them. With --goal there is no DIR: its lines of the table are only printed.\n"
         "'stolen' is the share of the processors' time that a hypervisor gave to others.\n"
