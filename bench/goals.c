@@ -180,7 +180,7 @@ const struct bench_goal bench_goals[] = {
               "--value 1MiB --records 1000 --operations 1000"},
      .beside = {BENCH_UNLIMITED, "run -w read --depth 16", "--value 1MiB --records 1000"}, CONTROL},
     {9, "rebuild of 1 KiB values, keys/s", "keys_s",
-     .ours = {BENCH_UNLIMITED, "rebuild --runs 1", "--value 1KiB --records 200000"},
+     .ours = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"},
      AT_LEAST(50000)},
 
     REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS, "4s"),

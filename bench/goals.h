@@ -7,15 +7,16 @@
 
 /* Clusters that the suite starts where they are needed. */
 enum bench_place {
-    BENCH_ALONE,      /* none */
-    BENCH_SIX,        /* six nodes at 4+2 */
-    BENCH_SIX_MORE,   /* six others */
-    BENCH_UNLIMITED,  /* six that rebuild as fast as they can */
-    BENCH_TWO_DEAD,   /* six, of which two were killed */
-    BENCH_ONE_FAR,    /* six, of which one answers 50 ms late, through a proxy */
-    BENCH_TWELVE,     /* twelve nodes at 4+2 */
-    BENCH_THREE,      /* three nodes at 1+2 */
-    BENCH_THREE_MORE, /* three others */
+    BENCH_ALONE,          /* none */
+    BENCH_SIX,            /* six nodes at 4+2 */
+    BENCH_SIX_MORE,       /* six others */
+    BENCH_UNLIMITED,      /* six that rebuild as fast as they can */
+    BENCH_UNLIMITED_MORE, /* six others that do */
+    BENCH_TWO_DEAD,       /* six, of which two were killed */
+    BENCH_ONE_FAR,        /* six, of which one answers 50 ms late, through a proxy */
+    BENCH_TWELVE,         /* twelve nodes at 4+2 */
+    BENCH_THREE,          /* three nodes at 1+2 */
+    BENCH_THREE_MORE,     /* three others */
     BENCH_PLACES,
 };
 

@@ -15,21 +15,23 @@
 
 enum { COMMAND_SIZE = 512, PORT_FIRST = 17000, PORTS_EACH = 20 };
 
-#define SIX   "--nodes 6 --code 4+2 --recovery-rate 64MiB" /* a server's own default */
-#define THREE "--nodes 3 --code 1+2"
+#define SIX       "--nodes 6 --code 4+2 --recovery-rate 64MiB" /* a server's own default */
+#define UNLIMITED "--nodes 6 --code 4+2 --recovery-rate 0"
+#define THREE     "--nodes 3 --code 1+2"
 
 static const struct {
     const char *name, *options; /* of the cluster */
 } places[BENCH_PLACES] = {
-    [BENCH_ALONE] = {"",           ""                                      },
-    [BENCH_SIX] = {"six",        SIX                                     },
-    [BENCH_SIX_MORE] = {"six-more",   SIX                                     },
-    [BENCH_UNLIMITED] = {"unlimited",  "--nodes 6 --code 4+2 --recovery-rate 0"},
-    [BENCH_TWO_DEAD] = {"two-dead",   SIX                                     },
-    [BENCH_ONE_FAR] = {"one-far",    SIX                                     },
-    [BENCH_TWELVE] = {"twelve",     "--nodes 12 --code 4+2"                 },
-    [BENCH_THREE] = {"three",      THREE                                   },
-    [BENCH_THREE_MORE] = {"three-more", THREE                                   },
+    [BENCH_ALONE] = {"",               ""                     },
+    [BENCH_SIX] = {"six",            SIX                    },
+    [BENCH_SIX_MORE] = {"six-more",       SIX                    },
+    [BENCH_UNLIMITED] = {"unlimited",      UNLIMITED              },
+    [BENCH_UNLIMITED_MORE] = {"unlimited-more", UNLIMITED              },
+    [BENCH_TWO_DEAD] = {"two-dead",       SIX                    },
+    [BENCH_ONE_FAR] = {"one-far",        SIX                    },
+    [BENCH_TWELVE] = {"twelve",         "--nodes 12 --code 4+2"},
+    [BENCH_THREE] = {"three",          THREE                  },
+    [BENCH_THREE_MORE] = {"three-more",     THREE                  },
 };
 
 struct bench_lab {
