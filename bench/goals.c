@@ -131,6 +131,8 @@ const struct bench_goal bench_goals[] = {
     REDIS("1 KiB", KIB_1, 0.25), REDIS("64 KiB", KIB_64, 0.8), REDIS("1 MiB", MIB_1, 0.6),
 
     HELD("4 KiB", "--value 4KiB --records 20000"), HELD("16 KiB", "--value 16KiB --records 10000"),
+    /* Redis's allocator rounds a power of two and its head up by a quarter; this it hardly does. */
+    HELD("5000 bytes", "--value 5000 --records 20000"),
 
     {6, "put 1 KiB, beside three etcd", "sherd_writes_times",
      .ours = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"},
