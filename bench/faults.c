@@ -22,6 +22,7 @@ enum {
     MILLION = 1000000, /* of a run: all of it */
     NOT_BEGUN = MILLION + 1,
     LOOK_EVERY_MS = 20,         /* of what is due */
+    LOOK_UNDER_LOAD_MS = 200,   /* at the nodes: that takes from the operations that are measured */
     WELL_FOR_MS = 1000,         /* who was paused needs a moment to learn what he missed */
     TELL_AFTER_NS = 2000000000, /* the end of the run */
     GIVE_UP_MS = 120000,
@@ -260,7 +261,7 @@ static double wait_for_protection(struct bench_faults *f, uint64_t since_ns)
             well_ns = bench_now_ns(); /* the look may have waited for a node */
         else if (now - well_ns >= WELL_FOR_MS * UINT64_C(1000000))
             return (double)(well_ns - since_ns) / 1e9;
-        bench_sleep_ms(LOOK_EVERY_MS);
+        bench_sleep_ms(atomic_load(&f->ended) ? LOOK_EVERY_MS : LOOK_UNDER_LOAD_MS);
     }
     f->code = BENCH_FAILED;
     return -1;
