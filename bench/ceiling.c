@@ -34,6 +34,7 @@ enum { BORROW_FROM = 16 << 10 };
 /* What every message begins with; the server echoes it. */
 struct head {
     uint32_t batch;       /* which of the client's batches */
+    uint32_t turn;        /* of that batch: with a quorum, answers to earlier ones still come */
     uint32_t answer_size; /* bytes the server is to answer with, this head included */
 };
 
@@ -134,7 +135,8 @@ struct pattern {
     const char *name;
     unsigned rounds;
     size_t ask[ROUNDS_MAX], answer[ROUNDS_MAX]; /* bytes of a record */
-    unsigned needed; /* servers that are asked: all for a set, k for a get */
+    unsigned asked;                             /* servers: all for a set, k for a get */
+    unsigned needed;                            /* answers */
 };
 
 struct rig {
@@ -148,6 +150,7 @@ struct rig {
     struct bench_chores *chores; /* NULL without --work */
     struct {
         unsigned round, missing;
+        uint32_t turn;
         uint64_t began_ns;
     } * batches;
     struct bench_histogram *latencies; /* of the batches, in ns; one for each run */
@@ -219,7 +222,7 @@ static void take_down(struct rig *r)
 static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
 {
     unsigned round = r->batches[batch].round;
-    struct head head = {batch, (uint32_t)message_size(r, p->answer[round])};
+    struct head head = {batch, r->batches[batch].turn, (uint32_t)message_size(r, p->answer[round])};
     unsigned first = (unsigned)(bench_now_ns() / FAVOUR_NS % r->servers);
     size_t size = message_size(r, p->ask[round]);
     bool encodes = needs_work(r->options, size);
@@ -228,7 +231,7 @@ static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
     if (round == 0) r->batches[batch].began_ns = bench_now_ns();
     if (encodes) bench_chores_encode(r->chores, encoded);
     r->batches[batch].missing = p->needed;
-    for (unsigned i = 0; i < p->needed; i++) {
+    for (unsigned i = 0; i < p->asked; i++) {
         int rc = send_message(r->sockets[(first + i) % r->servers], &head,
                               encodes ? encoded[i] : r->bytes, size);
         if (rc < 0) return rc;
@@ -236,10 +239,13 @@ static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
     return 0;
 }
 
-/* An answer came: the next round, or the next batch, when it was the last one. */
-static int take_answer(struct rig *r, const struct pattern *p, uint32_t batch)
+/* An answer came: the next round, or the next batch, when it was the last one needed. */
+static int take_answer(struct rig *r, const struct pattern *p, const struct head *head)
 {
-    if (--r->batches[batch].missing > 0) return 0;
+    uint32_t batch = head->batch;
+
+    if (head->turn != r->batches[batch].turn || --r->batches[batch].missing > 0) return 0;
+    r->batches[batch].turn++;
     if (++r->batches[batch].round == p->rounds) {
         r->batches[batch].round = 0;
         r->batches_done++;
@@ -272,7 +278,7 @@ static int take_all(struct rig *r, const struct pattern *p)
         struct head head;
         int rc;
         while ((rc = receive_answer(r, i, &head)) == 0) {
-            rc = take_answer(r, p, head.batch);
+            rc = take_answer(r, p, &head);
             if (rc < 0) return rc;
             taken++;
         }
@@ -431,10 +437,10 @@ static int check_work(const struct bench_options *o)
 static int run(const struct bench_options *o)
 {
     struct rig r = {.options = o, .epoll = -1};
-    unsigned servers = (unsigned)o->servers;
+    unsigned n = (unsigned)o->servers, k = n - n / 3, acks = o->quorum ? (n + k + 1) / 2 : n;
     const struct pattern patterns[] = {
-        {"set", (unsigned)o->rounds, {o->record, o->answer}, {o->answer, o->answer}, servers              },
-        {"get", 1,                   {o->answer, 0},         {o->record, 0},         servers - servers / 3},
+        {"set", (unsigned)o->rounds, {o->record, o->answer}, {o->answer, o->answer}, n, acks},
+        {"get", 1,                   {o->answer, 0},         {o->record, 0},         k, k   },
     };
     bool both = o->set == o->get;
     int rc = check_work(o);
@@ -457,6 +463,7 @@ const struct bench_command bench_ceiling = {
     .summary = "what there is to reach: ZeroMQ alone with our messages, memcpy, CRC, ISA-L",
     .help =
         "A set is one round to all of the echo servers, a get one to two thirds (k of 4+2).\n"
+        "With --quorum a set ends with five answers of six.\n"
         "MB/s counts four records an operation: a value's data shards. A whole batch is in\n"
         "flight at least, whatever --depth says.\n\n"
         "  sherd-bench ceiling\n"
@@ -468,6 +475,6 @@ const struct bench_command bench_ceiling = {
                BENCH_TAKES(ANSWER) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DEPTH) |
                BENCH_TAKES(RUNS) | BENCH_TAKES(ROUNDS) | BENCH_TAKES(SET) | BENCH_TAKES(GET) |
                BENCH_TAKES(CELL) | BENCH_TAKES(WORK) | BENCH_TAKES(REBUILD) | BENCH_TAKES(VALUE) |
-               BENCH_TAKES(RECORDS),
+               BENCH_TAKES(RECORDS) | BENCH_TAKES(QUORUM),
     .run = run,
 };

@@ -45,7 +45,8 @@
      .beside = {BENCH_ALONE, "ceiling --set --batch " #sets " " limits, ""}, AT_LEAST(0.75)},      \
     {2, "set " size ", beside ZeroMQ; a quorum", "ops_s",                                          \
      .ours = {BENCH_SIX, "run -w write --quorum", records},                                        \
-     .beside = {BENCH_ALONE, "ceiling --set --batch " #sets " " limits, ""}, AT_LEAST(0.75)},      \
+     .beside = {BENCH_ALONE, "ceiling --set --quorum --batch " #sets " " limits, ""},              \
+     AT_LEAST(0.75)},                                                                              \
     {2, "get " size ", beside ZeroMQ", "ops_s",                                                    \
      .ours = {BENCH_SIX, "run -w read", records},                                                  \
      .beside = {BENCH_ALONE, "ceiling --get --batch " #gets " " limits, ""}, AT_LEAST(0.75)},      \
@@ -155,7 +156,7 @@ const struct bench_goal bench_goals[] = {
      .beside = {BENCH_ALONE, "ceiling --set " CEILING_ONE, ""}, AT_MOST(1.3)},
     {7, "set, one at a time: p50 beside one round of ZeroMQ; a quorum", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w write --depth 1 --quorum", "--value 1KiB --records 5000"},
-     .beside = {BENCH_ALONE, "ceiling --set " CEILING_ONE, ""}, AT_MOST(1.3)},
+     .beside = {BENCH_ALONE, "ceiling --set --quorum " CEILING_ONE, ""}, AT_MOST(1.3)},
     {7, "get, one at a time: p50 beside one round of ZeroMQ", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w read --depth 1", "--value 1KiB --records 5000"},
      .beside = {BENCH_ALONE, "ceiling --get " CEILING_ONE, ""}, AT_MOST(1.3)},

@@ -61,6 +61,8 @@ expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
 
 expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
 prints "ceiling get with work:"
+expect 0 bench ceiling --set --quorum --operations 1000 --batch 4 --runs 2
+prints "ceiling set:"
 expect 2 bench ceiling --work --value 4KiB; says "a --record must hold a quarter of --value"
 expect 0 bench ceiling --work --get --rebuild --records 1000 --operations 1000 --runs 2
 prints "ceiling get for a rebuild:"
