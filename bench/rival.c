@@ -93,14 +93,19 @@ static const struct kind kinds[] = {
 
 /* ---- Asking ---- */
 
-static bool is_with_replicas(struct bench_rival *r, unsigned wait_ms)
+static void ask_for_replicas(struct bench_rival *r, unsigned wait_ms)
 {
-    char line[32], ms[12];
+    char ms[12];
     int digits = snprintf(ms, sizeof(ms), "%u", wait_ms);
 
     fprintf(r->link.out, "*3\r\n$4\r\nWAIT\r\n$1\r\n2\r\n$%d\r\n%s\r\n", digits, ms);
-    return fflush(r->link.out) == 0 && fgets(line, sizeof(line), r->link.in) != NULL &&
-           strcmp(line, ":2\r\n") == 0;
+}
+
+static bool is_with_replicas(struct bench_rival *r)
+{
+    char line[32];
+
+    return fgets(line, sizeof(line), r->link.in) != NULL && strcmp(line, ":2\r\n") == 0;
 }
 
 static struct bench_key key_of(const struct bench_rival *r, uint64_t record)
@@ -121,10 +126,11 @@ bool bench_rival_write(struct bench_rival *r, const uint64_t *records, size_t co
             r->kind->dialect->set(r->link.out, &key, r->value, size);
     }
     if (r->etcd) return bench_etcd_ask(r->etcd);
+    if (r->kind->waits) ask_for_replicas(r, REPLICAS_MS);
     if (fflush(r->link.out) != 0) return false;
     for (size_t i = 0; i < count; i++)
         if (!r->kind->dialect->is_stored(r->link.in)) return false;
-    return !r->kind->waits || is_with_replicas(r, REPLICAS_MS);
+    return !r->kind->waits || is_with_replicas(r);
 }
 
 static bool read_etcd(struct bench_rival *r, const uint64_t *records, size_t count)
@@ -241,7 +247,9 @@ static bool is_ready(struct bench_rival *r)
 
     if (!r->link.in && !r->etcd && connect_first(r) != 0) return false;
     if (r->etcd) return bench_rival_write(r, &record, 1);
-    return !r->kind->waits || is_with_replicas(r, TRY_EVERY_MS);
+    if (!r->kind->waits) return true;
+    ask_for_replicas(r, TRY_EVERY_MS);
+    return fflush(r->link.out) == 0 && is_with_replicas(r);
 }
 
 static int start(struct bench_rival *r)
