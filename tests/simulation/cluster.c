@@ -180,10 +180,14 @@ static void call(void *context, uint64_t argument)
     sim_after(&c->world, sim_below(&c->world, 2 * gap_us), call, c, 0);
 }
 
+/* Daemons too: a Finish may go on when nothing is undecided any more, and a set that meets it may
+ * be UNCERTAIN (PROTOCOL 3.3). */
 static bool is_anybody_busy(const struct sim_cluster *c)
 {
     for (uint8_t i = 0; i < c->clients; i++)
         if (c->client[i].ops) return true;
+    for (uint8_t i = 0; i < c->nodes; i++)
+        if (c->node[i].daemon.ops) return true;
     return false;
 }
 
