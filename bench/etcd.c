@@ -242,7 +242,7 @@ int bench_etcd_open(const char *port, size_t depth, size_t size, struct bench_et
 
     if (!e) return -ENOMEM;
     e->depth = depth;
-    rc = bench_link_open(port, &e->link);
+    rc = bench_link_open(port, size, &e->link);
     if (rc == 0) rc = open_session(e);
     for (size_t i = 0; i < depth && rc == 0; i++) {
         struct request *r = &e->requests[i];

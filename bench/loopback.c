@@ -11,7 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-enum { BUFFER_BYTES = 1 << 18, ANSWER_S = 10 };
+enum { BUFFER_BYTES = 1 << 18, SMALL_BUFFER_BYTES = 4096, ANSWER_S = 10 };
 
 static struct sockaddr_in address_of(uint16_t port)
 {
@@ -109,8 +109,10 @@ uint64_t bench_resident(pid_t process)
     return pages * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-int bench_link_open(const char *port, struct bench_link *out)
+int bench_link_open(const char *port, size_t value_size, struct bench_link *out)
 {
+    /* What does not fit is sent past a buffer, but only after it has filled it. */
+    size_t bytes = value_size < BUFFER_BYTES ? BUFFER_BYTES : SMALL_BUFFER_BYTES;
     const struct timeval patience = {.tv_sec = ANSWER_S};
     struct bench_link link = {0};
     int fd = bench_port_connect((uint16_t)atoi(port));
@@ -120,12 +122,14 @@ int bench_link_open(const char *port, struct bench_link *out)
     link.out = fdopen(dup(fd), "we");
     link.in = fdopen(fd, "re");
     if (!link.in) close(fd);
-    if (!link.in || !link.out) {
+    link.buffers = malloc(2 * bytes);
+    if (!link.in || !link.out || !link.buffers) {
         bench_link_close(&link);
         return -ENOMEM;
     }
-    setvbuf(link.in, NULL, _IOFBF, BUFFER_BYTES);
-    setvbuf(link.out, NULL, _IOFBF, BUFFER_BYTES);
+    /* Without a buffer of ours, glibc ignores the size. */
+    setvbuf(link.in, link.buffers, _IOFBF, bytes);
+    setvbuf(link.out, link.buffers + bytes, _IOFBF, bytes);
     *out = link;
     return 0;
 }
@@ -134,6 +138,7 @@ void bench_link_close(struct bench_link *link)
 {
     if (link->in) fclose(link->in);
     if (link->out) fclose(link->out);
+    free(link->buffers);
     *link = (struct bench_link){0};
 }
 

@@ -26,10 +26,12 @@ uint64_t bench_resident(pid_t process);
 
 struct bench_link {
     FILE *in, *out;
+    char *buffers; /* of both */
 };
 
-/* Answers that take longer than ten seconds are none. 0, or negative errno. */
-int bench_link_open(const char *port, struct bench_link *out);
+/* With buffers that suit values of this size. Answers that take longer than ten seconds are none.
+ * 0, or negative errno. */
+int bench_link_open(const char *port, size_t value_size, struct bench_link *out);
 void bench_link_close(struct bench_link *link); /* zeroed is allowed */
 
 /* Runs a command of the shell when the stream is closed with pclose(), or when we have ended in

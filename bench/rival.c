@@ -207,7 +207,7 @@ struct bench_rival_held bench_rival_held(const struct bench_rival *r)
 
     for (unsigned i = 0; i < r->kind->servers; i++) {
         struct bench_link link = {0};
-        if (r->kind->dialect && bench_link_open(r->servers[i].port, &link) == 0)
+        if (r->kind->dialect && bench_link_open(r->servers[i].port, 0, &link) == 0)
             held.used += r->kind->dialect->held(link.in, link.out);
         bench_link_close(&link);
         held.resident += bench_resident(r->servers[i].process);
@@ -236,7 +236,8 @@ static int connect_first(struct bench_rival *r)
 {
     const struct bench_options *o = r->options;
 
-    if (r->kind->dialect) return bench_link_open(r->servers[0].port, &r->link);
+    if (r->kind->dialect)
+        return bench_link_open(r->servers[0].port, (size_t)o->value_size, &r->link);
     return bench_etcd_open(r->servers[0].port, (size_t)o->depth, (size_t)o->value_size, &r->etcd);
 }
 

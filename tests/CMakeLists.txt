@@ -96,6 +96,7 @@ sherd_add_test(unit workload
   SOURCES ${PROJECT_SOURCE_DIR}/bench/choose.c ${PROJECT_SOURCE_DIR}/bench/values.c
     ${PROJECT_SOURCE_DIR}/bench/workload.c ${PROJECT_SOURCE_DIR}/bench/zipf.c
   LINKS sherd_ecc m)
+sherd_add_test(unit loopback SOURCES ${PROJECT_SOURCE_DIR}/bench/loopback.c)
 sherd_add_test(unit assert LINKS sherd_coord)
 sherd_add_test(unit outcome LINKS sherd_coord)
 sherd_add_test(unit ballot LINKS sherd_coord)
