@@ -107,12 +107,6 @@ static void test_no_quorum(void **state)
     check_value(f, "k", TEXT("old"));
 }
 
-static void set_modes(struct fixture *f, enum fake_mode mode)
-{
-    for (unsigned i = 0; i < f->cluster->n; i++)
-        atomic_store(&f->cluster->modes[i], (int)mode);
-}
-
 /* A get that finds all nodes so for longer than three of its rounds. Returns how often the first
  * node was asked. */
 static int get_through(struct fixture *f, enum fake_mode mode)
