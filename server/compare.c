@@ -1,7 +1,7 @@
 #include "server/compare.h"
 
 enum {
-    RANGE_EVERY_MS = 50,
+    RECORDS_A_SECOND = 10000, /* that a node looks at, for all who ask: twice as many as scrub */
     AGAIN_MS = 1000,
     TRIES = 4,       /* of a range that differs, before the partition is looked through */
     REST_MS = 30000, /* after a round over all partitions */
@@ -106,6 +106,16 @@ static void try_again(struct sherd_compare *c, const struct sherd_sealed *sealed
     next_partition(c, sealed, t);
 }
 
+/* Each voter has looked at the range, the own one twice. All nodes compare as fast as this one, so
+ * on average each is asked for as much as it asks of all. */
+static uint64_t pause_after_ms(const struct sherd_compare *c)
+{
+    const struct sherd_digest *d = &c->asked[c->own].digest;
+    uint64_t records = d->last == UINT64_MAX ? d->count : SHERD_DIGEST_RECORDS_MAX;
+
+    return records * (sherd_slots_count(c->voters) + 1u) * 1000 / RECORDS_A_SECOND;
+}
+
 static void judge(struct sherd_compare *c, const struct sherd_sealed *sealed,
                   const struct sherd_turn *t)
 {
@@ -121,9 +131,10 @@ static void judge(struct sherd_compare *c, const struct sherd_sealed *sealed,
         return;
     }
     c->tries = 0;
-    c->due_ms = t->now_ms + RANGE_EVERY_MS;
+    c->due_ms = t->now_ms;
     c->from = last + 1;
     if (last == UINT64_MAX) next_partition(c, sealed, t);
+    c->due_ms += pause_after_ms(c);
 }
 
 /* First the own node, which says how far the range goes, then all of them, it once more: what it

@@ -13,7 +13,11 @@ struct sherd_digest {
     uint64_t sum;   /* XOR of a hash of each: key, version, whether the shard is there */
 };
 
-enum { SHERD_DIGEST_BYTES = 24 };
+enum {
+    SHERD_DIGEST_BYTES = 24,
+    /* Of one answer. Clients wait meanwhile, and among more keys one is always being written. */
+    SHERD_DIGEST_RECORDS_MAX = 1024,
+};
 
 static inline size_t sherd_digest_encode(const struct sherd_digest *d,
                                          uint8_t out[SHERD_DIGEST_BYTES])

@@ -9,10 +9,9 @@
 #include "server/service_parts.h"
 
 enum {
-    SCRUB_RECORDS = 500,       /* a tick, at most */
-    SCRUB_PAUSE_MS = 60000,    /* after each whole round */
-    RECORD_BYTES = 128,        /* what looking at a record counts beside its shards */
-    DIGEST_RECORDS_MAX = 8192, /* of one answer: bounds the turn */
+    SCRUB_RECORDS = 500,    /* a tick, at most */
+    SCRUB_PAUSE_MS = 60000, /* after each whole round */
+    RECORD_BYTES = 128,     /* what looking at a record counts beside its shards */
 };
 
 /* A store may have looked already, and shows what does not fit as absent. */
@@ -108,7 +107,7 @@ void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r
     }
     while ((rc = sherd_service_next(s, &cursor, false, &key, &record)) == 1) {
         if (key.hash > last) break;
-        if (seen >= DIGEST_RECORDS_MAX && key.hash != cursor.hash) {
+        if (seen >= SHERD_DIGEST_RECORDS_MAX && key.hash != cursor.hash) {
             digest.last = cursor.hash; /* whole hashes only */
             break;
         }

@@ -11,7 +11,7 @@
 #include "server/compare.h"
 #include "tests/support/fake_engine.h"
 
-enum { SLOTS = 3, ALIKE = 77 };
+enum { SLOTS = 3, ALIKE = 77, KEYS = 500, RECORDS_A_SECOND = 10000, REST_MS = 30000 };
 
 struct world {
     struct sherd_engine *engine;
@@ -63,7 +63,7 @@ static void turn_until_asked(struct world *w)
 
 static void answer(struct fake_call *call, uint64_t last, uint64_t sum)
 {
-    struct sherd_digest digest = {.last = last, .count = 5, .sum = sum};
+    struct sherd_digest digest = {.last = last, .count = KEYS, .sum = sum};
     uint8_t bytes[SHERD_DIGEST_BYTES];
     struct sherd_answer a = {.kind = SHERD_PAGE};
 
@@ -113,6 +113,27 @@ static void all_voters_are_asked_range_by_range(void **state)
         assert_null(fake_call(w->engine, SHERD_LIST));
     }
     play_range(w, 0, UINT64_MAX, UINT16_MAX); /* from the start again, after a rest */
+}
+
+static uint64_t ms_until_asked(struct world *w)
+{
+    uint64_t from_ms = w->turn.now_ms;
+
+    turn_until_asked(w);
+    return w->turn.now_ms - from_ms;
+}
+
+/* A range that is cut short was full, also if few of its keys have a value. */
+static void nodes_look_at_no_more_than_so_many_records_a_second(void **state)
+{
+    struct world *w = *state;
+    uint64_t full_ms = SHERD_DIGEST_RECORDS_MAX * (SLOTS + 1) * 1000 / RECORDS_A_SECOND;
+    uint64_t last_ms = REST_MS + KEYS * (SLOTS + 1) * 1000 / RECORDS_A_SECOND;
+
+    play_range(w, 0, 999, UINT16_MAX);
+    assert_in_range(ms_until_asked(w), full_ms, full_ms + 50);
+    play_range(w, 1000, UINT64_MAX, UINT16_MAX);
+    assert_in_range(ms_until_asked(w), last_ms, last_ms + 50);
 }
 
 /* A write may be under way. */
@@ -186,6 +207,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(all_voters_are_asked_range_by_range),
+        TEST(nodes_look_at_no_more_than_so_many_records_a_second),
         TEST(what_differs_for_a_moment_is_asked_again),
         TEST(what_still_differs_is_looked_through),
         TEST(an_answer_that_does_not_come_proves_nothing),

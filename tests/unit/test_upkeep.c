@@ -418,6 +418,25 @@ static void a_digest_tells_versions_and_shards(void **state)
     assert_true(digest_of(0, NULL).sum != digest.sum);
 }
 
+static void digests_of_many_keys_are_cut_and_miss_none(void **state)
+{
+    enum { MORE = 10 };
+    struct sherd_digest first, rest;
+    char name[16];
+
+    (void)state;
+    for (unsigned i = 0; i < SHERD_DIGEST_RECORDS_MAX + MORE; i++) {
+        snprintf(name, sizeof(name), "%u", i);
+        serve_key(SHERD_PREPARE, name);
+        serve_key(SHERD_COMMIT, name);
+    }
+    first = digest_of(0, NULL);
+    assert_int_equal(first.count, SHERD_DIGEST_RECORDS_MAX);
+    rest = digest_of(first.last + 1, NULL);
+    assert_int_equal(rest.count, MORE);
+    assert_true(rest.last == UINT64_MAX);
+}
+
 int main(void)
 {
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -439,6 +458,7 @@ int main(void)
         ALONE(scrub_leaves_what_is_whole),
         ALONE(scrub_keeps_to_its_rate),
         ALONE(a_digest_tells_versions_and_shards),
+        ALONE(digests_of_many_keys_are_cut_and_miss_none),
     };
     struct CMUnitTest tests[LEN(rows) + LEN(alone)] = {0};
 
