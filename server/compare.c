@@ -2,6 +2,7 @@
 
 enum {
     RECORDS_A_SECOND = 10000, /* that a node looks at, for all who ask: twice as many as scrub */
+    YOUNG_MS = 5000,          /* what was written since is compared in the next round */
     AGAIN_MS = 1000,
     TRIES = 4,       /* of a range that differs, before the partition is looked through */
     REST_MS = 30000, /* after a round over all partitions */
@@ -28,11 +29,11 @@ static void on_digest(void *context, const struct sherd_answer *answer)
     a->owner->waiting &= ~sherd_slot(slot);
 }
 
-/* Asks one voter; `last`: NULL, as far as its answer goes. */
+/* Asks one voter; `range`: NULL, as far as its answer goes. */
 static void ask(struct sherd_compare *c, const struct sherd_partition *p, uint8_t slot,
-                const uint64_t *last, const struct sherd_turn *t)
+                const struct sherd_digest_range *range, const struct sherd_turn *t)
 {
-    uint8_t body[sizeof(*last)];
+    uint8_t body[SHERD_DIGEST_RANGE_BYTES];
     struct sherd_request r = {.kind = SHERD_LIST,
                               .what = SHERD_LIST_DIGEST,
                               .slot = slot,
@@ -41,10 +42,7 @@ static void ask(struct sherd_compare *c, const struct sherd_partition *p, uint8_
                               .since = c->from,
                               .shard_frame = -1};
 
-    if (last) {
-        sherd_bytes_put_u64(body, *last);
-        r.body = (struct sherd_bytes){body, sizeof(body)};
-    }
+    if (range) r.body = (struct sherd_bytes){body, sherd_digest_range_encode(range, body)};
     c->asked[slot].arrived = false;
     if (sherd_engine_call(t->engine, p->node[slot], &r, ASK_TIMEOUT_MS, on_digest,
                           &c->asked[slot]) == 0)
@@ -62,15 +60,20 @@ static void next_partition(struct sherd_compare *c, const struct sherd_sealed *s
     c->due_ms = t->now_ms + REST_MS;
 }
 
-/* Whether this node is the one to compare the partition, and can. */
-static bool is_mine(const struct sherd_compare *c, const struct sherd_sealed *sealed,
-                    const struct sherd_turn *t)
+/* Whether this node is the one to compare the partition. */
+static bool is_mine(const struct sherd_compare *c, const struct sherd_sealed *sealed)
 {
-    const struct sherd_partition *p = &sealed->map->partitions[c->partition];
     int slot = sherd_sealed_own_slot(sealed, c->partition);
 
-    return slot >= 0 && sherd_slots_first(p->voters) == slot &&
-           sherd_sealed_is_open(sealed, c->partition) && sherd_partition_is_clean(p) &&
+    return slot >= 0 && sherd_slots_first(sealed->map->partitions[c->partition].voters) == slot;
+}
+
+static bool can_be_compared(const struct sherd_compare *c, const struct sherd_sealed *sealed,
+                            const struct sherd_turn *t)
+{
+    const struct sherd_partition *p = &sealed->map->partitions[c->partition];
+
+    return sherd_sealed_is_open(sealed, c->partition) && sherd_partition_is_clean(p) &&
            sherd_turn_hears(t, p, p->voters);
 }
 
@@ -110,30 +113,34 @@ static void try_again(struct sherd_compare *c, const struct sherd_sealed *sealed
  * on average each is asked for as much as it asks of all. */
 static uint64_t pause_after_ms(const struct sherd_compare *c)
 {
-    const struct sherd_digest *d = &c->asked[c->own].digest;
-    uint64_t records = d->last == UINT64_MAX ? d->count : SHERD_DIGEST_RECORDS_MAX;
+    uint64_t records = c->asked[c->own].digest.records * (sherd_slots_count(c->voters) + 1u);
 
-    return records * (sherd_slots_count(c->voters) + 1u) * 1000 / RECORDS_A_SECOND;
+    return records * 1000 / RECORDS_A_SECOND;
+}
+
+static void next_range(struct sherd_compare *c, const struct sherd_sealed *sealed,
+                       const struct sherd_turn *t)
+{
+    uint64_t last = c->asked[c->own].digest.last;
+
+    c->tries = 0;
+    c->due_ms = t->now_ms;
+    c->from = last + 1;
+    if (last == UINT64_MAX) next_partition(c, sealed, t);
 }
 
 static void judge(struct sherd_compare *c, const struct sherd_sealed *sealed,
                   const struct sherd_turn *t)
 {
-    uint64_t last = c->asked[c->own].digest.last;
-
     if (!all_arrived(c)) {
         try_again(c, sealed, t, false);
         return;
     }
     atomic_fetch_add(&t->progress->compared, 1);
-    if (!all_alike(c)) {
+    if (all_alike(c))
+        next_range(c, sealed, t);
+    else
         try_again(c, sealed, t, true);
-        return;
-    }
-    c->tries = 0;
-    c->due_ms = t->now_ms;
-    c->from = last + 1;
-    if (last == UINT64_MAX) next_partition(c, sealed, t);
     c->due_ms += pause_after_ms(c);
 }
 
@@ -149,8 +156,10 @@ void sherd_compare_turn(struct sherd_compare *c, const struct sherd_sealed *seal
     uint8_t state = c->epoch == p->epoch ? c->state : NOBODY_ASKED;
 
     c->state = NOBODY_ASKED;
-    if (!is_mine(c, sealed, t)) {
+    if (!is_mine(c, sealed)) {
         next_partition(c, sealed, t);
+    } else if (!can_be_compared(c, sealed, t)) {
+        try_again(c, sealed, t, false); /* else a node that is away for a moment costs a round */
     } else if (state == NOBODY_ASKED) {
         c->epoch = p->epoch;
         c->voters = p->voters;
@@ -162,9 +171,10 @@ void sherd_compare_turn(struct sherd_compare *c, const struct sherd_sealed *seal
     } else if (!c->asked[c->own].arrived) {
         try_again(c, sealed, t, false);
     } else {
-        uint64_t last = c->asked[c->own].digest.last;
+        struct sherd_digest_range range = {c->asked[c->own].digest.last, (t->wall_ms - YOUNG_MS)
+                                                                             << 16};
         for (uint32_t rest = c->voters; rest != 0; rest &= rest - 1)
-            ask(c, p, sherd_slots_first(rest), &last, t);
+            ask(c, p, sherd_slots_first(rest), &range, t);
         c->state = ALL_ASKED;
     }
 }

@@ -12,6 +12,7 @@ enum {
     SCRUB_RECORDS = 500,    /* a tick, at most */
     SCRUB_PAUSE_MS = 60000, /* after each whole round */
     RECORD_BYTES = 128,     /* what looking at a record counts beside its shards */
+    GIVEN_RECORDS_MAX = 8 * SHERD_DIGEST_RECORDS, /* of a digest: bounds the turn */
 };
 
 /* A store may have looked already, and shows what does not fit as absent. */
@@ -90,34 +91,36 @@ static uint64_t mark_of(const struct sherd_store_key *key, const struct sherd_re
     return sherd_hash_key(bytes, (size_t)(at - bytes));
 }
 
-/* From the hash `since` on, up to the one in the body, or as far as an answer goes. */
+static bool is_young(const struct sherd_record *record, uint64_t young_clock)
+{
+    return record->count > 0 && record->entries[record->count - 1].ballot.clock >= young_clock;
+}
+
 void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r,
                           struct sherd_answer *a)
 {
-    struct sherd_digest digest = {.last = UINT64_MAX};
-    uint64_t last = UINT64_MAX;
+    struct sherd_digest_range range = {UINT64_MAX, UINT64_MAX};
+    bool is_given = sherd_digest_range_decode(r->body, &range);
+    /* In a range that another chose there may be more here, and rightly: bounds, new keys. */
+    uint64_t records_max = is_given ? GIVEN_RECORDS_MAX : SHERD_DIGEST_RECORDS;
+    struct sherd_digest digest = {.last = range.last};
     struct sherd_store_key cursor = {.partition = r->partition, .hash = r->since}, key;
     struct sherd_record record;
-    unsigned seen = 0;
     int rc;
 
-    if (r->body.size == sizeof(last)) {
-        struct sherd_bytes_reader in = sherd_bytes_read(r->body);
-        last = sherd_bytes_take_u64(&in);
-    }
     while ((rc = sherd_service_next(s, &cursor, false, &key, &record)) == 1) {
-        if (key.hash > last) break;
-        if (seen >= SHERD_DIGEST_RECORDS_MAX && key.hash != cursor.hash) {
+        if (key.hash > range.last) break;
+        if (digest.records >= records_max && key.hash != cursor.hash) {
             digest.last = cursor.hash; /* whole hashes only */
             break;
         }
-        seen++;
-        uint64_t mark = mark_of(&key, &record, s->wall_ms);
+        uint64_t mark =
+            is_young(&record, range.young_clock) ? 0 : mark_of(&key, &record, s->wall_ms);
         digest.sum ^= mark;
         digest.count += mark != 0;
+        digest.records++;
         cursor = key;
     }
-    if (digest.last > last) digest.last = last;
     if (rc < 0) return; /* an empty body says nothing */
     a->body = (struct sherd_bytes){s->digest, sherd_digest_encode(&digest, s->digest)};
 }

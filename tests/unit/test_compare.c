@@ -11,7 +11,14 @@
 #include "server/compare.h"
 #include "tests/support/fake_engine.h"
 
-enum { SLOTS = 3, ALIKE = 77, KEYS = 500, RECORDS_A_SECOND = 10000, REST_MS = 30000 };
+enum {
+    SLOTS = 3,
+    ALIKE = 77,
+    RECORDS = 500,
+    RECORDS_A_SECOND = 10000,
+    REST_MS = 30000,
+    YOUNG_MS = 5000
+};
 
 struct world {
     struct sherd_engine *engine;
@@ -63,7 +70,7 @@ static void turn_until_asked(struct world *w)
 
 static void answer(struct fake_call *call, uint64_t last, uint64_t sum)
 {
-    struct sherd_digest digest = {.last = last, .count = KEYS, .sum = sum};
+    struct sherd_digest digest = {.last = last, .count = 5, .sum = sum, .records = RECORDS};
     uint8_t bytes[SHERD_DIGEST_BYTES];
     struct sherd_answer a = {.kind = SHERD_PAGE};
 
@@ -78,6 +85,7 @@ static void answer(struct fake_call *call, uint64_t last, uint64_t sum)
 static unsigned play_range(struct world *w, uint64_t from, uint64_t last, uint16_t odd)
 {
     struct fake_call *call;
+    struct sherd_digest_range range = {0};
     unsigned asked = 0;
 
     turn_until_asked(w);
@@ -89,7 +97,9 @@ static unsigned play_range(struct world *w, uint64_t from, uint64_t last, uint16
     turn_until_asked(w);
     while ((call = fake_call(w->engine, SHERD_LIST)) != NULL) {
         assert_true(call->request.since == from);
-        assert_int_equal(call->request.body.size, 8);
+        assert_true(sherd_digest_range_decode(call->request.body, &range));
+        assert_true(range.last == last);
+        assert_true(range.young_clock == (w->turn.wall_ms - YOUNG_MS) << 16);
         answer(call, last, call->node == odd ? ALIKE + 1 : ALIKE);
         asked++;
     }
@@ -123,17 +133,27 @@ static uint64_t ms_until_asked(struct world *w)
     return w->turn.now_ms - from_ms;
 }
 
-/* A range that is cut short was full, also if few of its keys have a value. */
 static void nodes_look_at_no_more_than_so_many_records_a_second(void **state)
 {
     struct world *w = *state;
-    uint64_t full_ms = SHERD_DIGEST_RECORDS_MAX * (SLOTS + 1) * 1000 / RECORDS_A_SECOND;
-    uint64_t last_ms = REST_MS + KEYS * (SLOTS + 1) * 1000 / RECORDS_A_SECOND;
+    uint64_t pause_ms = RECORDS * (SLOTS + 1) * 1000 / RECORDS_A_SECOND;
 
     play_range(w, 0, 999, UINT16_MAX);
-    assert_in_range(ms_until_asked(w), full_ms, full_ms + 50);
+    assert_in_range(ms_until_asked(w), pause_ms, pause_ms + 50);
     play_range(w, 1000, UINT64_MAX, UINT16_MAX);
-    assert_in_range(ms_until_asked(w), last_ms, last_ms + 50);
+    assert_in_range(ms_until_asked(w), REST_MS + pause_ms, REST_MS + pause_ms + 50);
+}
+
+static void it_goes_on_where_it_was_when_a_node_is_back(void **state)
+{
+    struct world *w = *state;
+
+    play_range(w, 0, 999, UINT16_MAX);
+    w->engine->silent[2] = true;
+    for (unsigned passed = 0; passed < 2000; passed += 50)
+        turn(w, 50);
+    w->engine->silent[2] = false;
+    play_range(w, 1000, UINT64_MAX, UINT16_MAX);
 }
 
 /* A write may be under way. */
@@ -208,6 +228,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(all_voters_are_asked_range_by_range),
         TEST(nodes_look_at_no_more_than_so_many_records_a_second),
+        TEST(it_goes_on_where_it_was_when_a_node_is_back),
         TEST(what_differs_for_a_moment_is_asked_again),
         TEST(what_still_differs_is_looked_through),
         TEST(an_answer_that_does_not_come_proves_nothing),

@@ -379,17 +379,23 @@ static void scrub_keeps_to_its_rate(void **state)
     }
 }
 
-static struct sherd_digest digest_of(uint64_t first, const uint64_t *last)
+static struct sherd_digest digest_in(uint64_t first, const struct sherd_digest_range *range)
 {
     struct sherd_request r = {
         .kind = SHERD_LIST, .what = SHERD_LIST_DIGEST, .since = first, .partition = 0};
     struct sherd_answer a = {0};
     struct sherd_digest out;
+    uint8_t body[SHERD_DIGEST_RANGE_BYTES];
 
-    if (last) r.body = (struct sherd_bytes){last, sizeof(*last)};
+    if (range) r.body = (struct sherd_bytes){body, sherd_digest_range_encode(range, body)};
     sherd_service_list(s, &r, NULL, &a);
     assert_true(sherd_digest_decode(a.body, &out));
     return out;
+}
+
+static struct sherd_digest digest_of(uint64_t first, const uint64_t *last)
+{
+    return digest_in(first, last ? &(struct sherd_digest_range){*last, UINT64_MAX} : NULL);
 }
 
 static void a_digest_tells_versions_and_shards(void **state)
@@ -425,16 +431,33 @@ static void digests_of_many_keys_are_cut_and_miss_none(void **state)
     char name[16];
 
     (void)state;
-    for (unsigned i = 0; i < SHERD_DIGEST_RECORDS_MAX + MORE; i++) {
+    for (unsigned i = 0; i < SHERD_DIGEST_RECORDS + MORE; i++) {
         snprintf(name, sizeof(name), "%u", i);
         serve_key(SHERD_PREPARE, name);
         serve_key(SHERD_COMMIT, name);
     }
     first = digest_of(0, NULL);
-    assert_int_equal(first.count, SHERD_DIGEST_RECORDS_MAX);
+    assert_int_equal(first.count, SHERD_DIGEST_RECORDS);
     rest = digest_of(first.last + 1, NULL);
     assert_int_equal(rest.count, MORE);
     assert_true(rest.last == UINT64_MAX);
+    /* Another node, with fewer records, has chosen all as one range. */
+    assert_int_equal(digest_of(0, &rest.last).count, SHERD_DIGEST_RECORDS + MORE);
+}
+
+static void a_digest_leaves_out_a_key_that_is_being_written(void **state)
+{
+    struct sherd_digest_range range = {UINT64_MAX, (WALL_MS - 1000) << 16};
+
+    (void)state;
+    serve(request_of(SHERD_PREPARE, 2000));
+    serve(request_of(SHERD_COMMIT, 2000));
+    assert_int_equal(digest_in(0, &range).count, 1);
+    serve(request_of(SHERD_PREPARE, 0)); /* others may have its COMMIT already */
+    assert_int_equal(digest_in(0, &range).count, 0);
+    serve(request_of(SHERD_COMMIT, 0));
+    assert_int_equal(digest_in(0, &range).sum, 0);
+    assert_int_equal(digest_in(0, &range).records, 1);
 }
 
 int main(void)
@@ -459,6 +482,7 @@ int main(void)
         ALONE(scrub_keeps_to_its_rate),
         ALONE(a_digest_tells_versions_and_shards),
         ALONE(digests_of_many_keys_are_cut_and_miss_none),
+        ALONE(a_digest_leaves_out_a_key_that_is_being_written),
     };
     struct CMUnitTest tests[LEN(rows) + LEN(alone)] = {0};
 
