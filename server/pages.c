@@ -14,6 +14,7 @@ enum {
     VISITS_MAX = 20000, /* records looked at for one page: bounds the turn */
     QUEUE_VISITS_MAX = 8192,
     UNDECIDED_AGAIN_MS = 2000,
+    SWEEP_LATE_MS = 2000, /* so long after an item is due the sweep has asked for it */
 };
 
 static bool reserve(struct sherd_writer_buffer *page, size_t more)
@@ -180,6 +181,14 @@ void sherd_service_drop_decided(struct sherd_service *s)
         if (!is_decided(s, &item)) sherd_queue_push(q, item);
 }
 
+bool sherd_service_has_overdue(const struct sherd_service *s)
+{
+    const struct sherd_queue *q = &s->undecided;
+
+    return s->now_ms < s->overdue_until_ms || s->undecided_lost || s->find_undecided ||
+           (q->count > 0 && q->items[q->first].due_ms + SWEEP_LATE_MS < s->now_ms);
+}
+
 static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,
                        struct sherd_writer_buffer *page, struct sherd_answer *a)
 {
@@ -195,6 +204,7 @@ static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t 
         if (found < 0 || (found > 0 && !sherd_ballot_is_zero(item.ballot))) {
             item.due_ms = s->now_ms + UNDECIDED_AGAIN_MS; /* until it is decided */
             sherd_queue_push(q, item);                    /* into the place that it had */
+            if (q == &s->undecided) s->overdue_until_ms = item.due_ms + SWEEP_LATE_MS;
         }
         if (found < 0) return;
     }

@@ -155,6 +155,7 @@ struct sherd_service {
     struct sherd_changes changes;
     bool undecided_lost, find_undecided; /* the queue lost some; this walk looks for them */
     uint64_t walk_again_ms, find_again_ms;
+    uint64_t overdue_until_ms; /* the sweep was handed an entry, and will look again before */
     unsigned walk_visited, walk_gone;  /* records, in the last tick */
     uint64_t walk_began_ms, walked_ms; /* wall clock, when this walk and the one before began */
     uint64_t all_chunks_ms;            /* when the next walk is to look after all chunks */
@@ -233,6 +234,9 @@ void sherd_service_sweep_later(struct sherd_service *s, const struct sherd_store
 
 /* Takes what is known to be decided off that queue, long before it is due: it stays short. */
 void sherd_service_drop_decided(struct sherd_service *s);
+
+/* Whether an entry may have been undecided for longer than any write takes. */
+bool sherd_service_has_overdue(const struct sherd_service *s);
 
 /* LIST DIGEST: its body lives in the service. */
 void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r,

@@ -14,6 +14,7 @@ struct cli_node {
     uint64_t
         forgotten; /* lost partitions that it held once, and knows no more; see cli_node_judge */
     uint64_t bytes, bytes_max, keys, undecided;
+    bool is_overdue;           /* some of `undecided` may be no writes under way, but left behind */
     uint64_t repairs, rescans; /* keys to repair, partitions to look through */
     uint64_t disowned;         /* partitions of which something was damaged, since it started */
     uint64_t damaged;          /* shards that did not fit their CRC, since it started */
@@ -34,7 +35,8 @@ struct cli_health {
     uint64_t silent;     /* nodes */
     json_t *problems;    /* array of sentences; empty: healthy */
     uint64_t bytes;      /* of all nodes that answer */
-    bool only_undecided; /* the only problems are undecided writes, which a moment later are none */
+    uint64_t undecided;  /* writes, on all nodes; no problem unless they are overdue */
+    bool only_undecided; /* there is no other problem than those may be */
 };
 
 /* The numbers of one node. The caller frees with cli_node_fini. */

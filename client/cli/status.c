@@ -139,13 +139,15 @@ static void show_progress(struct cli_bar *bar, const struct cli_health *h)
     cli_bar_set(bar, done, total, bytes);
 }
 
-/* Asks until the cluster is healthy or time is over. Undecided writes of this moment are no fault
- * until the sweep has had its time to finish them. */
+/* Asks until the cluster is healthy or time is over. Where only undecided writes are left, they
+ * are given the time after which the sweep has finished them, or they are overdue. Under load there
+ * are always others. */
 static int read_patiently(const struct cli *cli, struct cli_session *s, struct cli_health *h)
 {
     uint64_t began_ms = cli_now_ms(), wait_ms = cli->options.wait_s * 1000;
     uint64_t sweep_ms =
         SHERD_SWEEP_AFTER_MS + (uint64_t)(s->conf.k + s->conf.m + 1) * SHERD_SWEEP_PER_SLOT_MS;
+    uint64_t troubled_ms = 0; /* when there was another problem last */
     struct cli_bar bar;
     int code;
 
@@ -153,8 +155,11 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
     for (;;) {
         uint64_t passed_ms = cli_now_ms() - began_ms;
         code = cli_health_read(cli, s, h);
-        if (code != 0 || cli_health_is_good(h)) break;
-        if (passed_ms >= wait_ms && !(h->only_undecided && passed_ms < sweep_ms)) break;
+        if (code != 0) break;
+        if (!h->only_undecided) troubled_ms = passed_ms;
+        bool is_patient =
+            h->only_undecided && h->undecided > 0 && passed_ms < troubled_ms + sweep_ms;
+        if (!is_patient && (cli_health_is_good(h) || passed_ms >= wait_ms)) break;
         show_progress(&bar, h);
         cli_health_fini(h);
         cli_sleep_ms(PAUSE_MS);
@@ -191,6 +196,7 @@ const struct cli_command cli_status = {
     .help =
         "Exit code 0: every node answers, every slot votes, nothing waits to be repaired; else "
         "5.\n"
+        "While there are writes under way it takes some seconds, to see that none is stuck.\n"
         "States: down; starting; learning, rebuilding; sealing (waits for a new epoch); unclean\n"
         "(an older epoch is open); repairing; full (refuses even small values); read-only\n"
         "(its disk is full or fails); and of\n"

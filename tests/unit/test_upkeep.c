@@ -131,6 +131,33 @@ static size_t list_repair(uint64_t arrived)
     return a.body.size;
 }
 
+static void sweep_after(uint64_t ms)
+{
+    struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_UNDECIDED};
+    struct sherd_answer a = {0};
+
+    s->now_ms += ms;
+    sherd_service_list(s, &r, NULL, &a);
+}
+
+static void an_entry_is_overdue_from_its_sweep_until_it_is_decided(void **state)
+{
+    (void)state;
+    serve_key(SHERD_PREPARE, "left");
+    sweep_after(SHERD_SWEEP_AFTER_MS / 2);
+    assert_false(sherd_service_has_overdue(s));
+    for (int i = 0; i < 10; i++) {
+        sweep_after(i == 0 ? SHERD_SWEEP_AFTER_MS : 1000);
+        assert_true(sherd_service_has_overdue(s));
+    }
+    serve_key(SHERD_COMMIT, "left");
+    sweep_after(MINUTE_MS);
+    serve_key(SHERD_PREPARE, "new");
+    assert_false(sherd_service_has_overdue(s));
+    s->now_ms += MINUTE_MS; /* and nobody sweeps */
+    assert_true(sherd_service_has_overdue(s));
+}
+
 static void a_page_of_repairs_is_sent_until_it_has_arrived(void **state)
 {
     (void)state;
@@ -469,6 +496,7 @@ int main(void)
         ALONE(what_is_queued_is_not_queued_twice),
         ALONE(what_was_found_is_listed_before_it_is_looked_for_again),
         ALONE(a_commit_of_what_is_not_here_is_repaired),
+        ALONE(an_entry_is_overdue_from_its_sweep_until_it_is_decided),
         ALONE(a_page_of_repairs_is_sent_until_it_has_arrived),
         ALONE(the_lowest_holder_repairs_who_is_not_in_the_mask),
         ALONE(the_others_leave_it_to_it),
