@@ -1,4 +1,5 @@
-/* properties.c - workloads as YCSB describes them: lines NAME=VALUE, '#' begins a comment. */
+/* properties.c - workloads as YCSB describes them: lines NAME=VALUE or NAME: VALUE, '#' begins a
+ * comment. */
 #include <sherd/sherd.h>
 
 #include <errno.h>
@@ -115,7 +116,7 @@ static char *trim(char *text)
 static int take_line(struct file *f, char *line)
 {
     bool is_whole = strchr(line, '\n') != NULL || strlen(line) < LINE_BYTES_MAX - 1;
-    char *name = trim(line), *value = strchr(name, '=');
+    char *name = trim(line), *value = strpbrk(name, "=:");
 
     f->line++;
     if (!is_whole) return refuse(f, "too long is the line", name);
