@@ -438,8 +438,9 @@ static int run(const struct bench_options *o)
 {
     struct rig r = {.options = o, .epoll = -1};
     unsigned n = (unsigned)o->servers, k = n - n / 3, acks = o->quorum ? (n + k + 1) / 2 : n;
+    const char *set = o->quorum ? "set to a quorum" : "set";
     const struct pattern patterns[] = {
-        {"set", (unsigned)o->rounds, {o->record, o->answer}, {o->answer, o->answer}, n, acks},
+        {set,   (unsigned)o->rounds, {o->record, o->answer}, {o->answer, o->answer}, n, acks},
         {"get", 1,                   {o->answer, 0},         {o->record, 0},         k, k   },
     };
     bool both = o->set == o->get;

@@ -6,6 +6,7 @@ set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 bench() { "$SHERD_BUILD/bench/sherd-bench" "$@"; }
+children_of() { cat "/proc/${1-}/task/${1-}/children" 2>/dev/null; }
 
 # Laid out as YCSB's own, with the line ends of its license's lines.
 workload() { # NAME DISTRIBUTION PROPERTY...
@@ -33,6 +34,13 @@ parse() {
         }' "$out"
 }
 
+await_operations() { # CSV
+    for _ in $(seq 100); do
+        awk -F, 'NR > 1 && $3 > 0 { found = 1 } END { exit !found }' "$1" 2>/dev/null && break
+        sleep 0.1
+    done
+}
+
 cluster_up --nodes 6 --code 4+2
 
 for name in a b c d e f; do
@@ -53,7 +61,7 @@ for name in a b c d e f; do
 done
 echo 'fieldlength=-1' >"$work/odd"
 expect 2 bench run -P "$work/odd"; says "odd:1: fieldlength must be a whole number from 0 to 4194304, not '-1'"
-echo 'scanlengthdistribution=zipfian' >"$work/odd"
+echo 'scanlengthdistribution: zipfian' >"$work/odd"
 expect 2 bench run -P "$work/odd"; says "odd:1: scans are uniform here, not 'zipfian'"
 expect 2 bench run -w a -P "$work/odd"; says "give only one"
 expect 2 bench run --at 33%; says "and which fault?"
@@ -61,8 +69,19 @@ expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
 
 expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
 prints "ceiling get with work:"
-expect 0 bench ceiling --set --quorum --operations 1000 --batch 4 --runs 2
-prints "ceiling set:"
+
+# A quorum does without one of six. The first has said where it listens when the last is there.
+timeout 60 "$SHERD_BUILD/bench/sherd-bench" ceiling --set --quorum --operations 5000 --batch 1 --depth 1 --runs 1 >"$out" &
+limit=$!
+while kill -0 $limit 2>/dev/null; do
+    # shellcheck disable=SC2046 # a word for each
+    set -- $(children_of $(children_of $limit))
+    [ $# = 6 ] && kill -STOP "$1" && break
+    sleep 0.02
+done
+wait $limit || fail "the ceiling of a quorum waits for all"
+prints "ceiling set to a quorum:"
+
 expect 2 bench ceiling --work --value 4KiB; says "a --record must hold a quarter of --value"
 expect 0 bench ceiling --work --get --rebuild --records 1000 --operations 1000 --runs 2
 prints "ceiling get for a rebuild:"
@@ -77,6 +96,17 @@ expect 0 bench run -w b --records 1000 --value 1000 --target 1000 --operations 2
 prints "1000 arrive a second"
 awk -F, 'NR > 1 { count += $3 * ($2 - before); before = $2; if (count > 1000 * $2 + 100 || $7 != 0) exit 1 }
     END { exit count < 900 }' "$work/series" || fail "not 1 000 a second: $(cat "$work/series")"
+
+# That there is always a write under way is no fault. (A repair may be due, on a busy machine.)
+"$SHERD_BUILD/bench/sherd-bench" run -w write --records 1000 --value 1000 --depth 1 --duration 90s "$patience" \
+    --warmup 0 --csv "$work/busy" >/dev/null &
+load=$!
+await_operations "$work/busy"
+sherd status --wait 10 >"$out" 2>"$err"
+kill $load && wait $load 2>/dev/null
+prints healthy
+! grep undecided "$out" || fail "not healthy under load"
+expect 0 sherd status --wait 60
 
 # A node dies after a third, and comes back empty after two: no operation fails.
 expect 0 bench run --dir "$cluster" -w a --records 1000 --value 1000 --operations 10000 --target 2500 --json \
@@ -102,10 +132,7 @@ expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 "$patien
 "$SHERD_BUILD/bench/sherd-bench" run -w read --records 1000 --value 1000 --duration 10s --timeout 300 \
     --csv "$work/seconds" >"$work/old" 2>&1 &
 old=$!
-for _ in $(seq 100); do # else it would begin as a client of the new one
-    awk -F, 'NR > 1 && $3 > 0 { found = 1 } END { exit !found }' "$work/seconds" 2>/dev/null && break
-    sleep 0.1
-done
+await_operations "$work/seconds" # else it would begin as a client of the new one
 cluster_up --nodes 6 --code 4+2 --base-port "$base_port"
 wait $old
 out=$work/old
