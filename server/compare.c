@@ -171,8 +171,8 @@ void sherd_compare_turn(struct sherd_compare *c, const struct sherd_sealed *seal
     } else if (!c->asked[c->own].arrived) {
         try_again(c, sealed, t, false);
     } else {
-        struct sherd_digest_range range = {c->asked[c->own].digest.last, (t->wall_ms - YOUNG_MS)
-                                                                             << 16};
+        struct sherd_digest_range range = {c->asked[c->own].digest.last,
+                                           sherd_turn_clock_before(t, YOUNG_MS)};
         for (uint32_t rest = c->voters; rest != 0; rest &= rest - 1)
             ask(c, p, sherd_slots_first(rest), &range, t);
         c->state = ALL_ASKED;

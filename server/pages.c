@@ -185,8 +185,12 @@ bool sherd_service_has_overdue(const struct sherd_service *s)
 {
     const struct sherd_queue *q = &s->undecided;
 
-    return s->now_ms < s->overdue_until_ms || s->undecided_lost || s->find_undecided ||
-           (q->count > 0 && q->items[q->first].due_ms + SWEEP_LATE_MS < s->now_ms);
+    for (size_t i = 0; i < q->count; i++) {
+        const struct sherd_queue_item *item = &q->items[(q->first + i) % q->capacity];
+        bool is_old = item->is_again || item->due_ms + SWEEP_LATE_MS < s->now_ms;
+        if (is_old && !is_decided(s, item)) return true;
+    }
+    return s->undecided_lost || s->find_undecided; /* of those the queue knows nothing */
 }
 
 static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,
@@ -202,9 +206,9 @@ static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t 
         if (is_decided(s, &item)) continue;
         int found = put_keys_of(s, &item, page);
         if (found < 0 || (found > 0 && !sherd_ballot_is_zero(item.ballot))) {
+            item.is_again = true;
             item.due_ms = s->now_ms + UNDECIDED_AGAIN_MS; /* until it is decided */
             sherd_queue_push(q, item);                    /* into the place that it had */
-            if (q == &s->undecided) s->overdue_until_ms = item.due_ms + SWEEP_LATE_MS;
         }
         if (found < 0) return;
     }

@@ -255,8 +255,10 @@ static uint64_t shed(struct sherd_service *s, struct sherd_cache *cache,
             sherd_evict_spare(&cache->whole);
             continue;
         }
-        if (e && !sherd_queue_push(
-                     &s->sheds, (struct sherd_queue_item){s->now_ms, hash, e->version, partition}))
+        if (e && !sherd_queue_push(&s->sheds, (struct sherd_queue_item){.due_ms = s->now_ms,
+                                                                        .hash = hash,
+                                                                        .ballot = e->version,
+                                                                        .partition = partition}))
             break;
         sherd_evict_judge(&cache->whole, SHERD_HEAT_COLD);
         uint64_t freed = e ? (uint64_t)e->shard.size * ns->m : 0;
@@ -305,7 +307,8 @@ static uint64_t look(struct sherd_service *s, struct sherd_evict *queue, uint16_
     if (e) s->store->ops->set_heat(e->handle, then);
     if (heat == SHERD_HEAT_NONE || then != SHERD_HEAT_NONE) return 0;
 
-    struct sherd_queue_item item = {s->now_ms, hash, e->version, partition};
+    struct sherd_queue_item item = {
+        .due_ms = s->now_ms, .hash = hash, .ballot = e->version, .partition = partition};
     return sherd_queue_push(&s->victims, item) ? e->shard.size + beside : 0;
 }
 

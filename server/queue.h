@@ -16,6 +16,7 @@ struct sherd_queue_item {
     uint64_t hash;
     struct sherd_ballot ballot; /* of the entry that is meant; zero: whatever is there */
     uint16_t partition;
+    bool is_again; /* it was due before, and is not done with */
 };
 
 /* Zero it, set count_max. */

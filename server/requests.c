@@ -83,7 +83,8 @@ void sherd_service_sweep_later(struct sherd_service *s, const struct sherd_store
 void sherd_service_repair_later(struct sherd_service *s, const struct sherd_store_key *key,
                                 uint64_t due_ms)
 {
-    struct sherd_queue_item item = {due_ms, key->hash, SHERD_BALLOT_ZERO, key->partition};
+    struct sherd_queue_item item = {
+        .due_ms = due_ms, .hash = key->hash, .partition = key->partition};
 
     /* What does not fit is found by a pass over the whole partition. */
     if (!sherd_queue_push(&s->repair, item))

@@ -155,7 +155,6 @@ struct sherd_service {
     struct sherd_changes changes;
     bool undecided_lost, find_undecided; /* the queue lost some; this walk looks for them */
     uint64_t walk_again_ms, find_again_ms;
-    uint64_t overdue_until_ms; /* the sweep was handed an entry, and will look again before */
     unsigned walk_visited, walk_gone;  /* records, in the last tick */
     uint64_t walk_began_ms, walked_ms; /* wall clock, when this walk and the one before began */
     uint64_t all_chunks_ms;            /* when the next walk is to look after all chunks */

@@ -71,7 +71,7 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
     out->bytes_max = number(stats, "store", "bytes_max");
     out->keys = number(stats, "store", "keys");
     out->undecided = number(stats, "store", "undecided");
-    out->is_overdue = json_is_true(json_object_get(stats, "undecided_overdue"));
+    out->is_overdue = !json_is_false(json_object_get(stats, "undecided_overdue"));
     out->repairs = number(stats, NULL, "repair_list") + number(stats, "recovery", "backlog");
     out->rescans = number(stats, NULL, "rescan_partitions");
     out->disowned = number(json_object_get(stats, "store"), "damaged", "partitions");
@@ -213,7 +213,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 
 static void judge_undecided(struct cli_health *h)
 {
-    h->only_undecided = json_array_size(h->problems) == 0;
+    h->is_otherwise_good = json_array_size(h->problems) == 0;
     for (size_t i = 0; i < h->count; i++) {
         const struct cli_node *node = &h->nodes[i];
         h->undecided += node->undecided;

@@ -29,14 +29,14 @@ struct cli_health {
     size_t count;
     struct sherd_cluster_info info;
     bool has_info;
-    json_t *keeper;      /* NULL: it does not answer, or there is none */
-    uint64_t degraded;   /* partitions with a slot without a voter, or, at least so many, on a node
-                            that does not answer */
-    uint64_t silent;     /* nodes */
-    json_t *problems;    /* array of sentences; empty: healthy */
-    uint64_t bytes;      /* of all nodes that answer */
-    uint64_t undecided;  /* writes, on all nodes; no problem unless they are overdue */
-    bool only_undecided; /* there is no other problem than those may be */
+    json_t *keeper;     /* NULL: it does not answer, or there is none */
+    uint64_t degraded;  /* partitions with a slot without a voter, or, at least so many, on a node
+                           that does not answer */
+    uint64_t silent;    /* nodes */
+    json_t *problems;   /* array of sentences; empty: healthy */
+    uint64_t bytes;     /* of all nodes that answer */
+    uint64_t undecided; /* writes, on all nodes; no problem unless they are overdue */
+    bool is_otherwise_good; /* no problem, or only overdue writes */
 };
 
 /* The numbers of one node. The caller frees with cli_node_fini. */

@@ -7,6 +7,7 @@
 #include "coord/limits.h"
 
 enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000, KEY_SHOWN_MAX = 80 };
+enum { SWEEP_SLACK_MS = 700 }; /* the sweep asks twice a second */
 
 static json_t *json_of_nodes(const struct cli_health *h, const struct cli_session *s)
 {
@@ -139,14 +140,14 @@ static void show_progress(struct cli_bar *bar, const struct cli_health *h)
     cli_bar_set(bar, done, total, bytes);
 }
 
-/* Asks until the cluster is healthy or time is over. Where only undecided writes are left, they
- * are given the time after which the sweep has finished them, or they are overdue. Under load there
- * are always others. */
+/* Asks until the cluster is healthy or time is over. Undecided writes are watched until the sweep
+ * has either finished them or found them overdue; not until there are none, as under load. */
 static int read_patiently(const struct cli *cli, struct cli_session *s, struct cli_health *h)
 {
     uint64_t began_ms = cli_now_ms(), wait_ms = cli->options.wait_s * 1000;
-    uint64_t sweep_ms =
-        SHERD_SWEEP_AFTER_MS + (uint64_t)(s->conf.k + s->conf.m + 1) * SHERD_SWEEP_PER_SLOT_MS;
+    uint64_t sweep_ms = SHERD_SWEEP_AFTER_MS +
+                        (uint64_t)(s->conf.k + s->conf.m) * SHERD_SWEEP_PER_SLOT_MS +
+                        SWEEP_SLACK_MS;
     uint64_t troubled_ms = 0; /* when there was another problem last */
     struct cli_bar bar;
     int code;
@@ -156,9 +157,9 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
         uint64_t passed_ms = cli_now_ms() - began_ms;
         code = cli_health_read(cli, s, h);
         if (code != 0) break;
-        if (!h->only_undecided) troubled_ms = passed_ms;
+        if (!h->is_otherwise_good) troubled_ms = passed_ms;
         bool is_patient =
-            h->only_undecided && h->undecided > 0 && passed_ms < troubled_ms + sweep_ms;
+            h->is_otherwise_good && h->undecided > 0 && passed_ms < troubled_ms + sweep_ms;
         if (!is_patient && (cli_health_is_good(h) || passed_ms >= wait_ms)) break;
         show_progress(&bar, h);
         cli_health_fini(h);
@@ -196,7 +197,7 @@ const struct cli_command cli_status = {
     .help =
         "Exit code 0: every node answers, every slot votes, nothing waits to be repaired; else "
         "5.\n"
-        "While there are writes under way it takes some seconds, to see that none is stuck.\n"
+        "While there are writes under way it takes some seconds, to see whether one is stuck.\n"
         "States: down; starting; learning, rebuilding; sealing (waits for a new epoch); unclean\n"
         "(an older epoch is open); repairing; full (refuses even small values); read-only\n"
         "(its disk is full or fails); and of\n"

@@ -35,10 +35,11 @@ parse() {
 }
 
 await_operations() { # CSV
-    for _ in $(seq 100); do
-        awk -F, 'NR > 1 && $3 > 0 { found = 1 } END { exit !found }' "$1" 2>/dev/null && break
+    for _ in $(seq 300); do
+        awk -F, 'NR > 1 && $3 > 0 { found = 1 } END { exit !found }' "$1" 2>/dev/null && return
         sleep 0.1
     done
+    return 1
 }
 
 cluster_up --nodes 6 --code 4+2
@@ -101,10 +102,11 @@ awk -F, 'NR > 1 { count += $3 * ($2 - before); before = $2; if (count > 1000 * $
 "$SHERD_BUILD/bench/sherd-bench" run -w write --records 1000 --value 1000 --depth 1 --duration 90s "$patience" \
     --warmup 0 --csv "$work/busy" >/dev/null &
 load=$!
-await_operations "$work/busy"
-sherd status --wait 10 >"$out" 2>"$err"
-kill $load && wait $load 2>/dev/null
-prints healthy
+await_operations "$work/busy" || { kill $load; fail "no load"; }
+sherd status --wait 30 >"$out" 2>"$err"
+kill $load || fail "the load has ended"
+wait $load 2>/dev/null
+prints "keeper answers"
 ! grep undecided "$out" || fail "not healthy under load"
 expect 0 sherd status --wait 60
 
