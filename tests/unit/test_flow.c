@@ -238,7 +238,9 @@ static void what_has_waited_too_long_is_not_begun(void **state)
 {
     struct fixture *f = *state;
 
-    assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
+    /* One set may count for nothing: it had to wait, or was answered between two polls. */
+    for (int i = 0; i < 100 && f->client->engine->congestion.flight_us == 0; i++)
+        assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
     assert_true(f->client->engine->congestion.flight_us > 0);
     assert_int_equal(set_after(f, 31), SHERD_TIMEOUT);
     check_value(f, "k", TEXT("old"));
