@@ -74,13 +74,15 @@ prints "ceiling get with work:"
 # A quorum does without one of six. The first has said where it listens when the last is there.
 timeout 60 "$SHERD_BUILD/bench/sherd-bench" ceiling --set --quorum --operations 5000 --batch 1 --depth 1 --runs 1 >"$out" &
 limit=$!
+stopped=
 while kill -0 $limit 2>/dev/null; do
     # shellcheck disable=SC2046 # a word for each
     set -- $(children_of $(children_of $limit))
-    [ $# = 6 ] && kill -STOP "$1" && break
+    [ $# = 6 ] && kill -STOP "$1" && stopped=$1 && break
     sleep 0.02
 done
 wait $limit || fail "the ceiling of a quorum waits for all"
+[ -n "$stopped" ] || fail "no echo server was stopped"
 prints "ceiling set to a quorum:"
 
 expect 2 bench ceiling --work --value 4KiB; says "a --record must hold a quarter of --value"
