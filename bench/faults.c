@@ -19,8 +19,8 @@
 
 enum {
     NODES_MAX = 256,
-    MILLION = 1000000, /* of a run: all of it */
-    NOT_BEGUN = MILLION + 1,
+    MILLION = 1000000,          /* of a run: all of it */
+    WARMUP = -1,                /* ... and what comes before it */
     LOOK_EVERY_MS = 20,         /* of what is due */
     LOOK_UNDER_LOAD_MS = 200,   /* at the nodes: that takes from the operations that are measured */
     WELL_FOR_MS = 1000,         /* who was paused needs a moment to learn what he missed */
@@ -33,7 +33,7 @@ enum what { KILL, START, START_EMPTY, PAUSE, SLOW };
 
 struct fault {
     const char *text;
-    uint32_t when; /* millionths of the run */
+    int when; /* millionths of the run */
     enum what what;
     unsigned node;
     uint64_t ms; /* PAUSE, SLOW */
@@ -49,7 +49,7 @@ struct bench_faults {
     size_t count;
     pid_t slow[BENCH_FAULTS_MAX]; /* who holds nodes back */
     size_t slow_count;
-    atomic_uint done; /* millionths of the run */
+    atomic_int done; /* millionths of the run */
     atomic_bool ended, failed;
     pthread_t thread;
     int code;
@@ -58,13 +58,17 @@ struct bench_faults {
 
 /* ---- What was asked for ---- */
 
-static bool parse_when(const char *text, uint32_t *out)
+static bool parse_when(const char *text, int *out)
 {
     char *end = NULL;
     double percent = strtod(text, &end);
 
+    if (strcmp(text, "warmup") == 0) {
+        *out = WARMUP;
+        return true;
+    }
     if (end == text || strcmp(end, "%") != 0 || !(percent >= 0 && percent <= 100)) return false;
-    *out = (uint32_t)(percent * MILLION / 100);
+    *out = (int)(percent * MILLION / 100);
     return true;
 }
 
@@ -106,7 +110,8 @@ static int parse_all(struct bench_faults *f)
         struct fault fault = {.text = o->faults[i]};
         if (!parse_when(o->at[i], &fault.when))
             return bench_fail(
-                BENCH_USAGE, "--at must be a share of the run such as 33%%, not '%.60s'", o->at[i]);
+                BENCH_USAGE, "--at must be a share of the run such as 33%%, or warmup, not '%.60s'",
+                o->at[i]);
         if (!parse_what(f, fault.text, &fault))
             return bench_fail(
                 BENCH_USAGE,
@@ -271,9 +276,8 @@ static double wait_for_protection(struct bench_faults *f, uint64_t since_ns)
 static bool wait_until_due(const struct bench_faults *f, const struct fault *fault)
 {
     for (;;) {
-        unsigned done = atomic_load(&f->done);
         if (atomic_load(&f->failed)) return false;
-        if (done != NOT_BEGUN && done >= fault->when) return true;
+        if (atomic_load(&f->done) >= fault->when) return true;
         bench_sleep_ms(LOOK_EVERY_MS);
     }
 }
@@ -334,7 +338,7 @@ int bench_faults_begin(const struct bench_options *o, const char *conf, struct b
     if (f == NULL) return bench_fail(BENCH_ENVIRONMENT, "no memory");
     f->options = o;
     f->report.protect_s = -1;
-    atomic_store(&f->done, NOT_BEGUN);
+    atomic_store(&f->done, WARMUP);
     code = look_at_all(f, conf);
     if (code == 0) code = parse_all(f);
     if (code == 0 && pthread_create(&f->thread, NULL, run_faults, f) != 0)
@@ -348,7 +352,7 @@ int bench_faults_begin(const struct bench_options *o, const char *conf, struct b
 
 void bench_faults_tell(struct bench_faults *f, double done)
 {
-    if (f != NULL) atomic_store(&f->done, done < 1 ? (unsigned)(done * MILLION) : MILLION);
+    if (f != NULL) atomic_store(&f->done, done < 1 ? (int)(done * MILLION) : MILLION);
 }
 
 int bench_faults_end(struct bench_faults *f, bool run_is_good, struct bench_faults_report *out)
