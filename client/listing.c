@@ -25,7 +25,7 @@ struct stream {
     uint8_t slot;
     uint16_t node;
     bool is_voter;
-    bool is_last_page;
+    uint8_t flags; /* of its last page: enum sherd_answer_flags */
 
     const uint8_t *page;
     size_t size, at;
@@ -84,7 +84,7 @@ static void take_item(struct stream *s)
     int rc = sherd_wire_next_item(body, &s->at, &s->key, s->entries, &s->count);
 
     if (rc == -ENODATA) {
-        s->state = s->is_last_page ? STREAM_END : STREAM_EMPTY;
+        s->state = s->flags & SHERD_ANSWER_END ? STREAM_END : STREAM_EMPTY;
         return;
     }
     s->hash = rc < 0 ? 0 : sherd_hash_key(s->key.data, s->key.size);
@@ -137,9 +137,9 @@ static void on_page(void *context, const struct sherd_answer *a)
         silence(s);
         return;
     }
-    s->is_last_page = (a->flags & SHERD_ANSWER_END) != 0;
+    s->flags = a->flags;
     /* A page that neither has keys nor is the last one would be asked for again for ever. */
-    if (!keep_page(s, a->body) || (s->size == 0 && !s->is_last_page))
+    if (!keep_page(s, a->body) || (s->size == 0 && !(a->flags & SHERD_ANSWER_END)))
         silence(s);
     else
         take_item(s);
@@ -154,7 +154,7 @@ static bool gives_shards(const struct stream *s)
     return l->options.with_shards && s->is_voter && sherd_slots_count(before) < l->k;
 }
 
-static void ask(struct stream *s)
+static void ask(struct stream *s, uint16_t records)
 {
     const struct sherd_listing_options *o = &s->listing->options;
     struct sherd_request r = {
@@ -165,6 +165,7 @@ static void ask(struct stream *s)
         .epoch = s->listing->epoch,
         .partition = o->partition,
         .limit = o->page_bytes,
+        .records = records,
         .since = o->since,
         .key = {s->cursor, s->cursor_size},
         .body = o->prefix,
@@ -238,18 +239,19 @@ static bool fold(struct sherd_listing *l, struct stream *lowest, struct sherd_li
     return out->answers.count > 0;
 }
 
-/* Brings every stream to its next key, or asks for its next page. False: some page is missing. */
-static bool advance(struct sherd_listing *l)
+/* Brings every stream to its next key, or asks for its next page. KEY: no page is missing. */
+static enum sherd_listing_state advance(struct sherd_listing *l)
 {
-    bool ready = true;
+    bool waits = false, held = false;
 
     for (uint8_t i = 0; i < l->stream_count; i++) {
         struct stream *s = l->streams[i];
         if (s->state == STREAM_TAKEN) take_item(s);
-        if (s->state == STREAM_EMPTY) ask(s);
-        if (s->state == STREAM_WAITING) ready = false;
+        if (s->state == STREAM_EMPTY && !l->options.paced) ask(s, 0);
+        if (s->state == STREAM_EMPTY) held = true;
+        if (s->state == STREAM_WAITING) waits = true;
     }
-    return ready;
+    return waits ? SHERD_LISTING_WAIT : held ? SHERD_LISTING_HELD : SHERD_LISTING_KEY;
 }
 
 /* An answer in another epoch cannot be folded with these. */
@@ -272,12 +274,12 @@ static bool is_whole(const struct sherd_listing *l)
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out)
 {
     for (;;) {
-        bool ready = advance(l);
+        enum sherd_listing_state state = advance(l);
         struct stream *lowest;
 
         if (is_stale(l)) return SHERD_LISTING_STALE;
         if (sherd_slots_count(l->heard & l->voters) < l->quorum.r) return SHERD_LISTING_FAILED;
-        if (!ready) return SHERD_LISTING_WAIT;
+        if (state != SHERD_LISTING_KEY) return state;
         lowest = lowest_of(l);
         if (!lowest) return is_whole(l) ? SHERD_LISTING_END : SHERD_LISTING_FAILED;
         if (fold(l, lowest, out)) return SHERD_LISTING_KEY;
@@ -354,6 +356,27 @@ int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_option
     else
         *out = l;
     return rc;
+}
+
+unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
+{
+    unsigned count = 0;
+
+    for (uint8_t i = 0; i < l->stream_count; i++) {
+        if (l->streams[i]->state != STREAM_EMPTY) continue;
+        ask(l->streams[i], records);
+        count++;
+    }
+    return count;
+}
+
+bool sherd_listing_should_give_way(const struct sherd_listing *l)
+{
+    unsigned flags = 0;
+
+    for (uint8_t i = 0; i < l->stream_count; i++)
+        flags |= l->streams[i]->flags;
+    return (flags & SHERD_ANSWER_BUSY) && !(flags & SHERD_ANSWER_HURRY);
 }
 
 uint32_t sherd_listing_heard(const struct sherd_listing *l) { return l->heard; }

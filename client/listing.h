@@ -20,6 +20,7 @@ struct sherd_listing_options {
     uint64_t since;            /* only keys with an entry whose clock is at least this */
     struct sherd_bytes prefix; /* copied */
     bool with_shards;          /* ask k of the voters for shards too */
+    bool paced;                /* the owner says when pages are asked for */
     uint32_t timeout_ms;       /* of a page; a voter that misses it counts as silent from then on */
 };
 
@@ -38,6 +39,7 @@ struct sherd_listed {
 
 enum sherd_listing_state {
     SHERD_LISTING_WAIT,   /* pages are on the way: poll the engine */
+    SHERD_LISTING_HELD,   /* paced: pages are missing until sherd_listing_ask */
     SHERD_LISTING_KEY,    /* *out is the next key */
     SHERD_LISTING_END,    /* every key was handed out; see sherd_listing_heard */
     SHERD_LISTING_STALE,  /* the epoch changed: begin again under the new map */
@@ -53,6 +55,11 @@ int sherd_listing_compare(uint64_t hash, struct sherd_bytes key, uint64_t other_
 int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_options *options,
                        struct sherd_listing **out);
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out);
+/* After HELD. For its page a node looks at so many records at most; 0: it decides. Returns how many
+ * nodes were asked: pages need not end at the same key. */
+unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records);
+/* Whether, by their last pages, one of the nodes serves clients and none is in a hurry. */
+bool sherd_listing_should_give_way(const struct sherd_listing *l);
 /* Slots that answered every page so far. */
 uint32_t sherd_listing_heard(const struct sherd_listing *l);
 uint32_t sherd_listing_epoch(const struct sherd_listing *l);

@@ -103,6 +103,7 @@ struct sherd_request {
     uint8_t what;           /* LIST: enum sherd_list_what */
     uint32_t epoch;         /* of the key's partition, or of `partition` */
     uint16_t partition;     /* LIST; for keyed requests set by the receiver from the key */
+    uint16_t records;       /* LIST of KEYS, LOCKED: to look at, at most; 0: the node decides */
     uint32_t acked;         /* COMMIT: slots known to hold the entry; 0: not known */
     uint32_t limit;         /* LIST: bytes of a page */
     uint64_t since;         /* LIST: only keys with an entry whose clock is at least this; 0: all.
@@ -123,6 +124,8 @@ enum sherd_answer_flags {
     SHERD_ANSWER_EXPOSED = 2, /* ABORTED: somebody may be finishing it */
     SHERD_ANSWER_END = 4,     /* PAGE: the last one */
     SHERD_ANSWER_FRAMED = 8,  /* STATE, PROMISED: all shards but small ones are frames (wire.h) */
+    SHERD_ANSWER_BUSY = 16,   /* PAGE of KEYS, LOCKED: the node has just had reads or writes */
+    SHERD_ANSWER_HURRY = 32,  /* ... it needs room, and only a clean epoch forgets tombstones */
 };
 
 struct sherd_answer {

@@ -12,7 +12,7 @@ enum request_field {
     BALLOT = 4,
     ACKED = 8,
     VALUE = 16, /* version, expect, meta, crc; the shard comes after the key */
-    LIST = 32,  /* partition, what, limit */
+    LIST = 32,  /* partition, what, limit, records */
     SINCE = 64,
     KEY = 128,
     BODY = 256,
@@ -59,13 +59,13 @@ static const uint8_t answer_fields[] = {
 enum {
     REQUEST_HEAD_BYTES = 12,
     ANSWER_HEAD_BYTES = 16,
-    LIST_BYTES = 7,
+    LIST_BYTES = 9,
     /* All eight are taken: the next one needs a wider field. */
     REQUEST_FLAGS_ALL = SHERD_WITH_SHARD | SHERD_WITH_EXPECT | SHERD_FROM_RESERVE |
                         SHERD_COMMITTED | SHERD_ONE_SHOT | SHERD_OUTVOTED | SHERD_UNNOTICED |
                         SHERD_UNREAD,
-    ANSWER_FLAGS_ALL =
-        SHERD_ANSWER_VOTE | SHERD_ANSWER_EXPOSED | SHERD_ANSWER_END | SHERD_ANSWER_FRAMED,
+    ANSWER_FLAGS_ALL = SHERD_ANSWER_VOTE | SHERD_ANSWER_EXPOSED | SHERD_ANSWER_END |
+                       SHERD_ANSWER_FRAMED | SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY,
     REASON_LAST = SHERD_REASON_LOCKED,
     LIST_LAST = SHERD_LIST_LOCKED,
 };
@@ -206,7 +206,8 @@ static uint8_t *put_list(uint8_t *at, const struct sherd_request *r)
 {
     at = sherd_bytes_put_u16(at, r->partition);
     at = sherd_bytes_put_u8(at, r->what);
-    return sherd_bytes_put_u32(at, r->limit);
+    at = sherd_bytes_put_u32(at, r->limit);
+    return sherd_bytes_put_u16(at, r->records);
 }
 
 int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_request *r)
@@ -251,6 +252,7 @@ static void take_list(struct sherd_bytes_reader *b, struct sherd_request *r)
     r->partition = sherd_bytes_take_u16(b);
     r->what = sherd_bytes_take_u8(b);
     r->limit = sherd_bytes_take_u32(b);
+    r->records = sherd_bytes_take_u16(b);
     sherd_bytes_require(b, r->partition < SHERD_PARTITIONS && r->what <= LIST_LAST);
 }
 

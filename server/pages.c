@@ -88,9 +88,11 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     struct sherd_record record;
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
     size_t end = out->size + limit_of(r);
-    unsigned visits = 0;
+    unsigned visits = 0, visits_max = r->records ? MIN(r->records, VISITS_MAX) : VISITS_MAX;
     int rc;
 
+    if (s->now_ms < s->busy_until_ms) a->flags |= SHERD_ANSWER_BUSY;
+    if (sherd_service_must_forget_soon(s)) a->flags |= SHERD_ANSWER_HURRY;
     if (r->key.size != 0) cursor.hash = sherd_hash_key(r->key.data, r->key.size);
     while ((rc = sherd_service_next(s, &cursor, with_shards, &key, &record)) == 1) {
         bool wanted = is_wanted(r, &key, &record);
@@ -101,7 +103,7 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
             if (!put_item(out, key.key, record.entries, record.count)) return;
         }
         if (out->size >= end) return;
-        if (++visits < VISITS_MAX) continue;
+        if (++visits < visits_max) continue;
         /* An item without entries only moves the reader's cursor. */
         if (!wanted) put_item(out, key.key, NULL, 0);
         return;

@@ -1,6 +1,7 @@
 #include "server/pass.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/pieces.h"
 #include "coord/assert.h"
@@ -12,25 +13,10 @@ enum {
     PAGE_TIMEOUT_MS = 2000,
     INSERT_TIMEOUT_MS = 5000,
     YOUNG_MS = 1000,
-    PAGE_BYTES_MIN = 64 << 10,
-    PAGE_BYTES_MAX = 512 << 10, /* larger ones are copied outside the processor's cache */
-    SCAN_PAGE_BYTES = 8 << 10,  /* with a cap: all nodes scan at once, each with several passes */
-    SCAN_ENTRY_BYTES = 512,     /* to list an entry is about as much work as to rebuild so many */
+    SCAN_ENTRY_BYTES = 512, /* to list an entry is about as much work as to rebuild so many */
 };
 
 /* Start and end */
-
-/* Clients' requests wait behind each page of shards: with a cap, one is what may come in a
- * millisecond. Other passes have pages of keys alone. */
-static uint32_t page_bytes(enum sherd_pass_kind kind, const struct sherd_rate *rate)
-{
-    uint64_t bytes = rate->bytes_per_second / 1000;
-
-    if (kind == SHERD_PASS_SCAN && rate->bytes_per_second != 0) return SCAN_PAGE_BYTES;
-    if (kind != SHERD_PASS_REBUILD) return PAGE_BYTES_MIN;
-    if (bytes == 0 || bytes > PAGE_BYTES_MAX) return PAGE_BYTES_MAX;
-    return bytes < PAGE_BYTES_MIN ? PAGE_BYTES_MIN : (uint32_t)bytes;
-}
 
 int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_t partition,
                      uint64_t since, const struct sherd_sealed *sealed, const struct sherd_turn *t)
@@ -38,6 +24,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     struct sherd_listing_options options = {.partition = partition,
                                             .since = since,
                                             .with_shards = kind == SHERD_PASS_REBUILD,
+                                            .paced = true,
                                             .timeout_ms = PAGE_TIMEOUT_MS};
     struct sherd_pass_tools *tools = pass->tools;
     int slot = sherd_sealed_own_slot(sealed, partition), rc;
@@ -50,7 +37,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     pass->slot = (uint8_t)slot;
     pass->epoch = sealed->map->partitions[partition].epoch;
     /* A page of each holder is in memory at once, for each pass. */
-    options.page_bytes = page_bytes(kind, &tools->rate);
+    options.page_bytes = sherd_throttle_page_bytes(&tools->throttle, kind);
     pass->ecc = sherd_codes_of(&tools->codes, &sealed->map->partitions[partition]);
     for (unsigned i = 0; i < SHERD_PASS_INSERTS_MAX; i++) {
         pass->inserts[i] = (struct sherd_pass_insert){pass, pass->free_insert, 0};
@@ -121,7 +108,7 @@ static void insert_own(struct sherd_pass *pass, const struct sherd_seen *seen,
     pass->free_insert = insert->next_free;
     pass->inserting++;
     pass->insert_bytes += shard.size;
-    sherd_rate_take(&pass->tools->rate, shard.size);
+    sherd_rate_take(&pass->tools->throttle.rate, shard.size);
 }
 
 /* Makes the own shard from k others of the same version. False: fewer than k are at hand. */
@@ -277,7 +264,7 @@ static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
     pass->keys++;
     /* It follows a rebuild, and would hold clients up more than that did. */
     if (pass->kind == SHERD_PASS_SCAN)
-        sherd_rate_take(&pass->tools->rate,
+        sherd_rate_take(&pass->tools->throttle.rate,
                         (uint64_t)SCAN_ENTRY_BYTES * sherd_slots_count(p->voters));
     if (pass->kind == SHERD_PASS_REBUILD)
         rebuild_key(pass, p);
@@ -289,7 +276,7 @@ static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
 static bool has_room(const struct sherd_pass *pass)
 {
     return pass->free_insert && pass->insert_bytes < INSERT_BYTES_MAX &&
-           pass->repairing < REPAIRING_MAX && sherd_rate_allows(&pass->tools->rate);
+           pass->repairing < REPAIRING_MAX;
 }
 
 static void end(struct sherd_pass *pass, bool failed)
@@ -301,14 +288,45 @@ static void end(struct sherd_pass *pass, bool failed)
     pass->listing = NULL;
 }
 
-/* Whether there is a next key. The engine may know a newer map than the one sealed here: then its
- * answers mean something else, and the pass is over. */
-static bool pull(struct sherd_pass *pass)
+/* Asks for the pages that are missing. False: the throttle does not allow that yet. */
+static bool ask(struct sherd_pass *pass, const struct sherd_partition *p)
+{
+    struct sherd_throttle *throttle = &pass->tools->throttle;
+    unsigned pages;
+
+    if (!sherd_throttle_allows(throttle, pass->kind, pass->turn->now_ms)) return false;
+    pages = sherd_listing_ask(pass->listing, sherd_throttle_page_records(throttle, pass->kind));
+    pass->round.asked_ms = pass->turn->now_ms;
+    pass->round.percent = 100 * MIN(pages, p->k) / p->k;
+    /* Each voter scans partitions of its own, at the same time and on the same nodes. */
+    if (pass->kind == SHERD_PASS_SCAN) pass->round.percent *= sherd_slots_count(p->voters);
+    pass->is_asking = true;
+    sherd_throttle_asked(throttle, pass->round);
+    return true;
+}
+
+static enum sherd_listing_state next(struct sherd_pass *pass)
 {
     enum sherd_listing_state state = sherd_listing_next(pass->listing, &pass->listed);
+
+    if (pass->is_asking && state != SHERD_LISTING_WAIT) {
+        sherd_throttle_answered(&pass->tools->throttle, pass->round,
+                                sherd_listing_should_give_way(pass->listing), pass->turn->now_ms);
+        pass->is_asking = false;
+    }
+    return state;
+}
+
+/* Whether there is a next key. The engine may know a newer map than the one sealed here: then its
+ * answers mean something else, and the pass is over. */
+static bool pull(struct sherd_pass *pass, const struct sherd_partition *p)
+{
+    enum sherd_listing_state state = next(pass);
     bool same_epoch = sherd_listing_epoch(pass->listing) == pass->epoch;
 
-    if (state == SHERD_LISTING_WAIT) return false;
+    while (state == SHERD_LISTING_HELD && ask(pass, p))
+        state = next(pass);
+    if (state == SHERD_LISTING_WAIT || state == SHERD_LISTING_HELD) return false;
     if (state == SHERD_LISTING_KEY && same_epoch) return true;
     end(pass, state != SHERD_LISTING_END || !same_epoch);
     return false;
@@ -338,7 +356,7 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
 
     pass->turn = t;
     if (!pass->ended && !is_current(pass, sealed)) end(pass, true);
-    while (!pass->ended && keys < KEYS_A_TURN && has_room(pass) && pull(pass)) {
+    while (!pass->ended && keys < KEYS_A_TURN && has_room(pass) && pull(pass, p)) {
         take_key(pass, p);
         keys++;
     }

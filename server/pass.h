@@ -13,10 +13,8 @@
 
 #include "client/codes.h"
 #include "client/listing.h"
-#include "server/rate.h"
 #include "server/sealed.h"
-
-enum sherd_pass_kind { SHERD_PASS_REBUILD, SHERD_PASS_SCAN, SHERD_PASS_CATCH_UP };
+#include "server/throttle.h"
 
 enum sherd_pass_state {
     SHERD_PASS_IDLE,
@@ -29,7 +27,7 @@ enum sherd_pass_state {
 struct sherd_pass_tools {
     struct sherd_codes codes; /* of the map's namespaces */
     uint8_t *shard;           /* scratch for one shard of the largest value */
-    struct sherd_rate rate;
+    struct sherd_throttle throttle;
 };
 
 enum { SHERD_PASS_INSERTS_MAX = 256 };
@@ -53,8 +51,10 @@ struct sherd_pass {
 
     struct sherd_listing *listing;
     struct sherd_listed listed;
-    bool ended;  /* no more keys */
-    bool failed; /* cannot become DONE any more */
+    struct sherd_round round;
+    bool is_asking; /* its answers are to come */
+    bool ended;     /* no more keys */
+    bool failed;    /* cannot become DONE any more */
     uint32_t unresolved;
     unsigned inserting, repairing; /* in flight */
     size_t insert_bytes;

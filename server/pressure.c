@@ -329,15 +329,29 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
     }
 }
 
+static uint64_t tombstone_bytes(const struct sherd_service *s,
+                                const struct sherd_store_stats *stats)
+{
+    return (stats->tombstones + s->pressure.going) * bytes_beside(stats);
+}
+
+bool sherd_service_must_forget_soon(const struct sherd_service *s)
+{
+    struct sherd_store_stats stats;
+
+    if (!s->store->ops->heat) return false; /* it evicts nothing */
+    s->store->ops->stats(s->store, &stats);
+    return tombstone_bytes(s, &stats) > stats.bytes_soft_max / PARTS * (FLOODED_PARTS / 2);
+}
+
 /* New keys that come fast enough would leave nothing but tombstones. Then writes are refused until
  * these are forgotten, and the warmest values stay. But repairs must find room: nothing is
  * forgotten until they have made the epoch clean. */
 static bool is_flooded(const struct sherd_service *s, const struct sherd_store_stats *stats)
 {
-    uint64_t tombstone_bytes = (stats->tombstones + s->pressure.going) * bytes_beside(stats);
     uint64_t reserve = stats->bytes_max - stats->bytes_soft_max;
 
-    return tombstone_bytes > stats->bytes_soft_max / PARTS * FLOODED_PARTS &&
+    return tombstone_bytes(s, stats) > stats->bytes_soft_max / PARTS * FLOODED_PARTS &&
            stats->bytes < stats->bytes_soft_max + reserve / 4;
 }
 

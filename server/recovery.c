@@ -58,7 +58,8 @@ int sherd_recovery_new(uint64_t rate_bytes, uint64_t spare_bytes, struct sherd_r
     if (!r) return -ENOMEM;
     r->passes_fitting = 1 + spare_bytes / PASS_BYTES;
     if (rate_bytes != 0) r->passes_fitting = MIN(r->passes_fitting, PASSES_CAPPED_MAX);
-    r->tools.rate = (struct sherd_rate){.bytes_per_second = rate_bytes, .burst_ms = BURST_MS};
+    r->tools.throttle.rate =
+        (struct sherd_rate){.bytes_per_second = rate_bytes, .burst_ms = BURST_MS};
     for (unsigned i = 0; i < PASSES_MAX; i++)
         r->passes[i].tools = &r->tools;
     *out = r;
@@ -305,6 +306,10 @@ static void on_done(struct sherd_recovery *r, const struct sherd_pass *pass,
         w->recover = w->recover && w->catch_up_again;
         break;
     }
+    /* The keeper mostly waits for what is done everywhere, and each report costs it a look at all
+     * partitions: but for the last, they go with the next heartbeat. */
+    if (pass->kind != SHERD_PASS_CATCH_UP && count_wanting(r, pass->kind) == 0)
+        sealed->urgent = true;
     if (task_of(pass->kind) == r->task) {
         r->done++;
         r->keys += pass->keys;
@@ -422,6 +427,29 @@ static bool has_tools(struct sherd_recovery *r, const struct sherd_map *map)
     return tools->shard && sherd_codes_prepare(&tools->codes, map) == 0;
 }
 
+/* Whether a partition that is to be rebuilt here cannot lose another voter. */
+static bool is_urgent(const struct sherd_recovery *r, const struct sherd_map *map,
+                      const struct sherd_turn *t)
+{
+    for (unsigned i = 0; i < r->count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        unsigned heard = 0;
+
+        if (!r->work[i].rebuild) continue;
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+            heard += sherd_turn_hears(t, p, sherd_slot(sherd_slots_first(rest)));
+        if (heard <= p->k) return true;
+    }
+    return false;
+}
+
+static uint32_t running_wait_ms(const struct sherd_recovery *r, const struct sherd_turn *t)
+{
+    uint64_t rest_ms = sherd_throttle_rest_ms(&r->tools.throttle, t->now_ms);
+
+    return rest_ms != 0 && rest_ms < BUSY_MS ? (uint32_t)rest_ms : BUSY_MS;
+}
+
 uint32_t sherd_recovery_turn(struct sherd_recovery *r, struct sherd_sealed *sealed, bool changed,
                              const struct sherd_turn *t)
 {
@@ -433,15 +461,18 @@ uint32_t sherd_recovery_turn(struct sherd_recovery *r, struct sherd_sealed *seal
     take_rescans(r, t);
     if (r->must_survey) survey(r, sealed);
     r->must_survey = false;
-    sherd_rate_fill(&r->tools.rate, t->now_ms);
+    sherd_rate_fill(&r->tools.throttle.rate, t->now_ms);
     start_passes(r, sealed, t);
     for (unsigned i = 0; i < PASSES_MAX; i++)
         if (r->passes[i].state != SHERD_PASS_IDLE) running = true;
-    /* All share the rate: a scan has what is left by those that bring shards back. */
+    if (!running) sherd_throttle_forget(&r->tools.throttle);
+    if (r->tools.throttle.rate.bytes_per_second != 0)
+        r->tools.throttle.is_urgent = is_urgent(r, sealed->map, t);
+    /* All share the throttle: each kind has what is left by those before it. */
     at_hand = turn_passes(r, SHERD_PASS_REBUILD, sealed, t);
-    at_hand |= turn_passes(r, SHERD_PASS_CATCH_UP, sealed, t);
     at_hand |= turn_passes(r, SHERD_PASS_SCAN, sealed, t);
+    at_hand |= turn_passes(r, SHERD_PASS_CATCH_UP, sealed, t);
     show_progress(r, t);
     answer_recover(r, t);
-    return at_hand ? 0 : running ? BUSY_MS : IDLE_MS;
+    return at_hand ? 0 : running ? running_wait_ms(r, t) : IDLE_MS;
 }

@@ -13,6 +13,7 @@ enum {
     FULL_MS = 10000,               /* by then a rebuild has tried again */
     REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
     REPAIR_OTHERS_AFTER_MS = 1000, /* ... or the slow node's ACK */
+    HAS_CLIENTS_MS = 1000,         /* so long after a read or write, passes are told to give way */
 };
 
 void sherd_service_answer(struct sherd_service *s, const struct sherd_request *r,
@@ -375,6 +376,8 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
                            zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     s->requests++;
+    if (!is_local && (r->kind == SHERD_READ || r->kind == SHERD_PREPARE))
+        s->busy_until_ms = s->now_ms + HAS_CLIENTS_MS;
     switch (r->kind) {
     case SHERD_PREPARE:
     case SHERD_PROMISE:

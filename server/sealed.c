@@ -235,7 +235,6 @@ static void set_bit(struct sherd_sealed *s, uint8_t *bits, uint16_t index, uint3
     if (!s->map || index >= s->map->partition_count || s->map->partitions[index].epoch != epoch)
         return;
     bits[index / 8] |= (uint8_t)(1u << index % 8);
-    s->urgent = true;
 }
 
 void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch)

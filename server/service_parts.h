@@ -135,6 +135,7 @@ struct sherd_service {
     struct sherd_service_socket tcp, inproc;
     int epoll;
     uint64_t now_ms, wall_ms, started_ms, tick_ms;
+    uint64_t busy_until_ms; /* SHERD_ANSWER_BUSY */
     struct sherd_hlc clock;
 
     struct sherd_store *store;
@@ -277,6 +278,8 @@ void sherd_service_regain(struct sherd_service *s, const struct sherd_store_key 
 
 /* Chooses what must go, if there is little room left. */
 void sherd_service_relieve(struct sherd_service *s);
+/* Whether tombstones take so much room that writes will be refused, unless they are forgotten. */
+bool sherd_service_must_forget_soon(const struct sherd_service *s);
 
 /* As much of the scrub as its rate allows. */
 void sherd_service_scrub(struct sherd_service *s);

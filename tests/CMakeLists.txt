@@ -120,7 +120,7 @@ sherd_add_test(unit partition LINKS sherd_coord)
 sherd_add_test(unit membership LINKS sherd_coord)
 sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit epochs LINKS sherd_coord)
-foreach(name IN ITEMS client engine flow hedge large)
+foreach(name IN ITEMS client engine flow hedge large listing)
   sherd_add_test(unit ${name} SOURCES support/fake_cluster.c support/client_fixture.c
     LINKS sherd_client_core LABELS tsan)
 endforeach()
@@ -142,6 +142,7 @@ sherd_add_test(unit service LINKS sherd_server_core sherd_client_core LABELS tsa
 foreach(name IN ITEMS upkeep pressure)
   sherd_add_test(unit ${name} SOURCES unit/upkeep.c LINKS sherd_server_core sherd_client_core)
 endforeach()
+sherd_add_test(unit throttle LINKS sherd_server_core)
 sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
 sherd_add_test(unit notes SOURCES support/fake_engine.c ${PROJECT_SOURCE_DIR}/client/clock.c

@@ -89,6 +89,7 @@ static void lose_others(struct cluster *c, struct worker *workers)
 
 int main(int argc, char **argv)
 {
+    static const char *const capped[] = {"--recovery-rate", "64MiB", NULL}; /* it gives way */
     static struct worker workers[THREADS];
     atomic_bool stop = false;
     struct cluster c;
@@ -97,7 +98,7 @@ int main(int argc, char **argv)
 
     test_begin(&test, "rebuild", argc, argv);
     run_ms = test.full ? 60000 : 6000;
-    cluster_up(&c, "4+2", NULL);
+    cluster_up(&c, "4+2", capped);
     start_workers(workers, &c, &test, &stop);
     began_ms = test_now_ms();
     let_run(began_ms, run_ms / 6);

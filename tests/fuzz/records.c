@@ -74,6 +74,7 @@ static struct sherd_request request_of(struct sherd_bytes_reader *b, uint8_t kin
     r.partition = sherd_bytes_take_u8(b);
     r.acked = sherd_bytes_take_u32(b);
     r.limit = sherd_bytes_take_u32(b);
+    r.records = (uint16_t)(r.limit >> 16);
     r.since = sherd_bytes_take_u64(b);
     r.ballot = ballot_of(b);
     r.version = sherd_bytes_take_u8(b) & 1 ? ballot_of(b) : r.ballot;

@@ -185,6 +185,8 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
         for (struct fake_key *k = t->node->keys[i]; k; k = k->next)
             if (k->hash % PARTITIONS == r->partition) list[count++] = k;
     a->flags |= SHERD_ANSWER_END;
+    if (t->mode == FAKE_BUSY) a->flags |= SHERD_ANSWER_BUSY;
+    if (t->mode == FAKE_HURRIED) a->flags |= SHERD_ANSWER_HURRY;
     for (unsigned put = 0;;) {
         struct fake_key *next = NULL;
         for (size_t i = 0; i < count; i++) { /* hashes do not collide in these tests */
@@ -194,7 +196,7 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
         }
         if (!next) break;
         last = next;
-        if (t->c->keys_of_page && put == t->c->keys_of_page) {
+        if (put > 0 && (put == t->c->keys_of_page || put == r->records)) {
             a->flags &= (uint8_t)~SHERD_ANSWER_END;
             break;
         }

@@ -22,6 +22,8 @@ enum fake_mode {
     FAKE_FORGETFUL, /* refuses every second message of a session: STALE(SESSION) */
     FAKE_FULL,      /* NACKs every PREPARE */
     FAKE_LIAR,      /* answers for all slots, whatever it was asked for */
+    FAKE_BUSY,      /* says with its pages that it has clients */
+    FAKE_HURRIED,   /* ... that it is in a hurry */
 };
 
 struct fake_node;

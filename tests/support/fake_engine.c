@@ -14,6 +14,7 @@ struct sherd_engine *fake_engine_new(void)
 
     SHERD_ASSERT(e);
     e->end = SHERD_LISTING_END;
+    e->nodes_asked = 3;
     return e;
 }
 
@@ -87,6 +88,7 @@ bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 struct sherd_listing {
     struct sherd_engine *engine;
     size_t at;
+    bool paced, asked;
 };
 
 int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_options *options,
@@ -96,6 +98,7 @@ int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_option
 
     SHERD_ASSERT(l);
     l->engine = e;
+    l->paced = options->paced;
     e->options = *options;
     e->listings_open++;
     e->listings_opened++;
@@ -105,10 +108,26 @@ int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_option
 
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out)
 {
-    if (l->at >= l->engine->listed_count) return l->engine->end;
-    *out = l->engine->listed[l->at++];
+    struct sherd_engine *e = l->engine;
+    bool has_key = l->at < e->listed_count;
+
+    if (!has_key && e->end != SHERD_LISTING_WAIT) return e->end;
+    if (l->paced && !l->asked) return SHERD_LISTING_HELD;
+    if (!has_key) return SHERD_LISTING_WAIT;
+    l->asked = false;
+    *out = e->listed[l->at++];
     return SHERD_LISTING_KEY;
 }
+
+unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
+{
+    l->asked = true;
+    l->engine->pages_asked++;
+    l->engine->page_records = records;
+    return l->engine->nodes_asked;
+}
+
+bool sherd_listing_should_give_way(const struct sherd_listing *l) { return l->engine->clients; }
 
 uint32_t sherd_listing_heard(const struct sherd_listing *l) { return l->engine->heard; }
 uint32_t sherd_listing_epoch(const struct sherd_listing *l) { return l->engine->epoch; }

@@ -112,6 +112,7 @@ static void fill_list(struct sherd_request *r, bool small)
     r->partition = (uint16_t)wire_below(SHERD_PARTITIONS);
     r->what = (uint8_t)wire_below(SHERD_LIST_LOCKED + 1);
     r->limit = (uint32_t)wire_random();
+    r->records = (uint16_t)(r->limit >> 8);
     r->since = wire_random();
     if (wire_below(2)) r->key = wire_random_key(small);
     r->body = wire_random_bytes(wire_below(small ? 20 : SHERD_KEY_BYTES_MAX + 1));

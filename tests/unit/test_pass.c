@@ -331,13 +331,13 @@ static void the_rate_is_kept(void **state)
     for (int i = 0; i < 30; i++)
         add_key(w, (const char *const[]){"", "c1", "c1"});
     /* Shards have 2 bytes: a burst is 5 of them. */
-    w->tools.rate = (struct sherd_rate){.bytes_per_second = 100, .burst_ms = 100};
-    sherd_rate_fill(&w->tools.rate, NOW_MS);
-    w->tools.rate.tokens = 10;
+    w->tools.throttle.rate = (struct sherd_rate){.bytes_per_second = 100, .burst_ms = 100};
+    sherd_rate_fill(&w->tools.throttle.rate, NOW_MS);
+    w->tools.throttle.rate.tokens = 10;
     sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 5);
-    sherd_rate_fill(&w->tools.rate, NOW_MS + 40);
+    sherd_rate_fill(&w->tools.throttle.rate, NOW_MS + 40);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 7);
     close_world(w);
@@ -361,36 +361,11 @@ static void a_scan_keeps_to_the_rate_and_a_catch_up_does_not(void **state)
 
         for (int i = 0; i < 30; i++)
             add_key(w, (const char *const[]){"c1", "c1", "c1"});
-        w->tools.rate = (struct sherd_rate){.bytes_per_second = 100, .tokens = 5 * SLOTS * 512};
+        w->tools.throttle.rate =
+            (struct sherd_rate){.bytes_per_second = 100, .tokens = 5 * SLOTS * 512};
         sherd_pass_start(&w->pass, (enum sherd_pass_kind)kind, 0, 0, &w->sealed, &w->turn);
         sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
         assert_int_equal(w->pass.keys, kind == SHERD_PASS_SCAN ? 5 : 30);
-        close_world(w);
-    }
-}
-
-/* What comes in one piece holds others up. */
-static void the_lower_the_rate_the_smaller_the_pages(void **state)
-{
-    static const struct {
-        uint64_t rate;
-        enum sherd_pass_kind kind;
-        uint32_t bytes;
-    } pages[] = {
-        {0,          SHERD_PASS_REBUILD, 512 << 10},
-        {1 << 20,    SHERD_PASS_REBUILD, 64 << 10 },
-        {200000000,  SHERD_PASS_REBUILD, 200000   },
-        {UINT32_MAX, SHERD_PASS_REBUILD, 512 << 10},
-        {0,          SHERD_PASS_SCAN,    64 << 10 }, /* without shards: always small */
-        {200000000,  SHERD_PASS_SCAN,    8 << 10  },
-    };
-
-    (void)state;
-    for (size_t i = 0; i < LEN(pages); i++) {
-        struct world *w = open_world(pages[i].kind == SHERD_PASS_REBUILD);
-        w->tools.rate.bytes_per_second = pages[i].rate;
-        sherd_pass_start(&w->pass, pages[i].kind, 0, 0, &w->sealed, &w->turn);
-        assert_int_equal(w->engine->options.page_bytes, pages[i].bytes);
         close_world(w);
     }
 }
@@ -442,7 +417,6 @@ int main(void)
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(parts_of_a_byte_add_up),
         cmocka_unit_test(a_scan_keeps_to_the_rate_and_a_catch_up_does_not),
-        cmocka_unit_test(the_lower_the_rate_the_smaller_the_pages),
         cmocka_unit_test(repairs_in_flight_are_bounded),
         cmocka_unit_test(large_values_are_repaired_one_at_a_time),
     };

@@ -164,6 +164,38 @@ static void small_values_do_not_all_go_at_once(void **state)
     sherd_queue_fini(&s->victims);
 }
 
+static void a_page_has_the_records_asked_for_and_tells_of_clients(void **state)
+{
+    unsigned keys;
+
+    (void)state;
+    s->states[0].slot = 0;
+    for (unsigned i = 0; i < 5; i++)
+        change_small(i, 500);
+    assert_int_equal(list(3, &keys).flags, SHERD_ANSWER_BUSY);
+    assert_int_equal(keys, 3);
+    s->now_ms += 1000;
+    assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
+    assert_int_equal(keys, 5);
+    serve(request_of(SHERD_READ, 0));
+    assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY);
+}
+
+/* They stay until the epoch is clean. */
+static void with_many_tombstones_passes_are_told_to_hurry(void **state)
+{
+    unsigned keys, next = 0;
+
+    (void)state;
+    lead_a_cache();
+    while (used_percent() < 20)
+        change_small(next++, 0);
+    assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY);
+    while (used_percent() < 30)
+        change_small(next++, 0);
+    assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY);
+}
+
 static void tombstones_do_not_take_the_place_of_all_values(void **state)
 {
     struct sherd_store_stats stats;
@@ -228,6 +260,8 @@ int main(void)
         ALONE(parity_is_missed_with_room_again),
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(room_is_made_for_more_than_is_kept_free),
+        ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
+        ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
         ALONE(a_value_can_be_deleted_however_full_the_store_is),

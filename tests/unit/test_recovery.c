@@ -395,6 +395,7 @@ static void progress_tells_what_is_done_and_left(void **state)
     for (uint16_t i = 0; i < 64; i++)
         make_learner(w, i);
     w->engine->heard = 7;
+    w->sealed.urgent = false;
     turn(w, true);
     assert_int_equal(w->engine->listings_open, 16);
     assert_int_equal(w->progress.task, SHERD_TASK_REBUILD);
@@ -406,6 +407,7 @@ static void progress_tells_what_is_done_and_left(void **state)
     w->engine->end = SHERD_LISTING_END;
     turn(w, false);
     assert_int_equal(w->progress.partitions_done, 16);
+    assert_false(w->sealed.urgent); /* the keeper would wait for the rest anyway */
     assert_int_equal(w->progress.partitions_total, 64);
     assert_int_equal(w->progress.keys_done, 16);
     assert_int_equal(w->progress.keys_total, 64);
@@ -416,12 +418,99 @@ static void progress_tells_what_is_done_and_left(void **state)
     close_world(w);
 }
 
+static void cap(struct world *w, uint64_t bytes_per_second)
+{
+    sherd_recovery_free(w->recovery);
+    assert_int_equal(sherd_recovery_new(bytes_per_second, UINT32_MAX, &w->recovery), 0);
+}
+
+/* Two partitions are to be caught up with. One pass has asked: there may be clients. */
+static void begin_two_passes(struct world *w)
+{
+    cap(w, 64 << 20);
+    w->engine->clients = true;
+    sherd_recovery_catch_up(w->recovery, 0);
+    turn(w, true);
+    assert_int_equal(w->engine->listings_open, 2);
+    assert_int_equal(w->engine->pages_asked, 1);
+    assert_int_equal(w->engine->page_records, 8 * 65);
+}
+
+static void answer_after(struct world *w, unsigned ms)
+{
+    w->engine->listed_count = 1;
+    w->engine->listed[0].answers.heard = 7;
+    w->turn.now_ms += ms;
+    turn(w, false);
+}
+
+static void a_pass_is_not_waited_for_long(void **state)
+{
+    struct world *w = *state;
+
+    begin_two_passes(w);
+    w->turn.now_ms += 14;
+    assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 2);
+    assert_int_equal(w->engine->pages_asked, 1);
+    w->turn.now_ms += 2;
+    turn(w, false);
+    assert_int_equal(w->engine->pages_asked, 2);
+}
+
+static void among_clients_an_answer_lets_one_page_go(void **state)
+{
+    struct world *w = *state;
+
+    begin_two_passes(w);
+    answer_after(w, 1);
+    assert_int_equal(w->engine->pages_asked, 2);
+}
+
+static void without_clients_all_passes_ask(void **state)
+{
+    struct world *w = *state;
+
+    begin_two_passes(w);
+    w->engine->clients = false;
+    answer_after(w, 0);
+    assert_int_equal(w->engine->pages_asked, 4); /* each has a key, and waits for more */
+    assert_int_equal(w->engine->page_records, 0);
+}
+
+static void a_page_of_one_node_is_a_part_of_a_round(void **state)
+{
+    struct world *w = *state;
+
+    w->engine->nodes_asked = 1;
+    begin_two_passes(w);
+    w->turn.now_ms += 8;
+    turn(w, false);
+    assert_int_equal(w->engine->pages_asked, 2);
+}
+
+/* With 1+2, of which this node learns. */
+static void who_cannot_lose_a_voter_gives_way_to_nobody(void **state)
+{
+    struct world *w = *state;
+
+    cap(w, 64 << 20);
+    for (uint16_t i = 0; i < 2; i++) {
+        w->sealed.map->partitions[i].k = 1;
+        w->sealed.map->partitions[i].m = 2;
+        make_learner(w, i);
+    }
+    turn(w, true);
+    assert_int_equal(w->engine->pages_asked, 1);
+    w->engine->silent[2] = true;
+    turn(w, false);
+    assert_int_equal(w->engine->pages_asked, 2);
+}
+
 static void a_scan_takes_only_what_a_rebuild_leaves(void **state)
 {
     struct world *w = *state;
 
-    sherd_recovery_free(w->recovery);
-    assert_int_equal(sherd_recovery_new(1000, UINT32_MAX, &w->recovery), 0);
+    cap(w, 1000);
     older_epoch_open(w, &w->sealed.map->partitions[0]);
     turn(w, true);
     make_learner(w, 1);
@@ -450,6 +539,11 @@ int main(void)
         CASE(what_was_forgotten_is_looked_through_no_more),
         CASE(a_catch_up_keeps_the_earliest_clock_and_waits_for_all_voters),
         CASE(who_holds_nothing_has_nothing_to_catch_up),
+        CASE(a_pass_is_not_waited_for_long),
+        CASE(among_clients_an_answer_lets_one_page_go),
+        CASE(without_clients_all_passes_ask),
+        CASE(a_page_of_one_node_is_a_part_of_a_round),
+        CASE(who_cannot_lose_a_voter_gives_way_to_nobody),
         CASE(a_scan_takes_only_what_a_rebuild_leaves),
         cmocka_unit_test(progress_tells_what_is_done_and_left),
     };

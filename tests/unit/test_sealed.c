@@ -246,13 +246,11 @@ static void bits_of_another_epoch_are_not_set(void **state)
 
     sherd_sealed_set_rebuilt(&w->sealed, 1, 1); /* no map */
     seal(w);
-    w->sealed.urgent = false;
     sherd_sealed_set_rebuilt(&w->sealed, 1, 2);
     sherd_sealed_set_rebuilt(&w->sealed, 200, 1);
     assert_false(sherd_bit(w->sealed.report.rebuilt, 1));
-    assert_false(w->sealed.urgent);
     sherd_sealed_set_rebuilt(&w->sealed, 1, 1);
-    assert_true(w->sealed.urgent);
+    assert_true(sherd_bit(w->sealed.report.rebuilt, 1));
 }
 
 static void a_slot_of_an_earlier_life_is_not_ours(void **state)

@@ -70,6 +70,7 @@ static void same_request(const struct sherd_request *a, const struct sherd_reque
     assert_int_equal(a->partition, b->partition);
     assert_int_equal(a->acked, b->acked);
     assert_int_equal(a->limit, b->limit);
+    assert_int_equal(a->records, b->records);
     assert_int_equal(a->since, b->since);
     assert_int_equal(b->key_hash, 0);
     same_bytes(a->key, b->key);

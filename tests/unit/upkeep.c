@@ -93,3 +93,20 @@ struct sherd_record held(void)
     s->store->ops->load(s->store, &key, true, &record);
     return record;
 }
+
+struct sherd_answer list(uint16_t records, unsigned *keys)
+{
+    const struct sherd_request r = {.kind = SHERD_LIST, .epoch = EPOCH, .records = records};
+    struct sherd_answer a = {.kind = SHERD_PAGE};
+    struct sherd_writer_buffer reply = {0};
+    struct sherd_bytes key;
+    size_t at = 0;
+
+    sherd_service_list(s, &r, &reply, &a);
+    *keys = 0;
+    while (sherd_wire_next_item(a.body, &at, &key, a.entries, &a.entry_count) == 0)
+        ++*keys;
+    free(reply.data);
+    a.body = (struct sherd_bytes){NULL, 0};
+    return a;
+}

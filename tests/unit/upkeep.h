@@ -22,4 +22,7 @@ void serve_then(struct sherd_request r); /* as when its ballot was drawn */
 /* What is held under that key. */
 struct sherd_record held(void);
 
+/* The answer to a LIST of so many records, without its body; *keys: how many that had. */
+struct sherd_answer list(uint16_t records, unsigned *keys);
+
 #endif
