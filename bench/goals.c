@@ -23,7 +23,7 @@
 
 /* A tenth of what the cluster can do; one by one, these take two thirds of two processors. */
 #define SOME_LOAD "run -w a --target 1500"
-#define FEW_KEYS  "--value 64KiB --records 10000"
+#define FEW_KEYS  "--value 64KiB --records 25000"
 #define MANY_KEYS "--value 1KiB --records 300000"
 
 /* Formatted by hand: clang-format cannot read tables of macros. */
@@ -74,21 +74,27 @@
      .beside = {BENCH_ALONE, "held --key 24 --with redis-wait", records}, AT_MOST(0.45),           \
      .once = true}
 
-/* `time`: about as long as the rebuild takes, with the scan after it. */
-#define REBUILD(what, kind, load, place, records, time, sense)                                     \
-    {10, what " during a rebuild: p99 beside none", "kinds." kind ".us.p99",                       \
-     .ours = {place, load " --duration " time " --at 0% start-empty:3", records},                  \
-     .beside = {place, load " --duration " time, records}, sense}
+/* The rebuild is to outlast the run (see protected_s in the results), which has two of the maps that
+ * admit what is done so far. To kill and start a process takes these processors a tenth of a
+ * second: `when` says whether that counts. */
+#define REBUILD(what, field, load, when, place, records, sense)                                    \
+    {10, what " beside none", "kinds." field,                                                      \
+     .ours = {place, load " --duration 10s --at " when " start-empty:3", records},                 \
+     .beside = {place, load " --duration 10s", records}, sense}
 
-#define REBUILDS(size, place, records, time)                                                       \
-    REBUILD("get " size, "read", SOME_LOAD, place, records, time, AT_MOST(1.5)),                   \
-    REBUILD("set " size, "update", SOME_LOAD, place, records, time, AT_MOST(1.5)),                 \
-    REBUILD("set " size " with a quorum", "update", SOME_LOAD " --quorum", place, records, time,   \
-            AT_MOST(1.5))
+#define REBUILDS(size, place, records)                                                             \
+    REBUILD("get " size " during a rebuild: p99", "read.us.p99", SOME_LOAD, "warmup", place,       \
+            records, AT_MOST(1.5)),                                                                \
+    REBUILD("set " size " during a rebuild: p99", "update.us.p99", SOME_LOAD, "warmup", place,     \
+            records, AT_MOST(1.5)),                                                                \
+    REBUILD("set " size " during a rebuild: median", "update.us.p50", SOME_LOAD, "warmup", place,  \
+            records, CONTROL),                                                                     \
+    REBUILD("set " size " with a quorum during a rebuild: p99", "update.us.p99",                   \
+            SOME_LOAD " --quorum", "warmup", place, records, AT_MOST(1.5))
 
-/* Whether it is only that the processors are busy. */
-#define LIGHT_REBUILD(what, kind)                                                                  \
-    REBUILD(what " at 400 a second", kind, "run -w a --target 400", BENCH_SIX, FEW_KEYS, "4s", CONTROL)
+#define REBUILD_CONTROLS(what, load, when)                                                         \
+    REBUILD("get 64 KiB " what ": p99", "read.us.p99", load, when, BENCH_SIX, FEW_KEYS, CONTROL),  \
+    REBUILD("set 64 KiB " what ": p99", "update.us.p99", load, when, BENCH_SIX, FEW_KEYS, CONTROL)
 
 #define SCALE(what, load)                                                                          \
     {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \
@@ -186,9 +192,10 @@ const struct bench_goal bench_goals[] = {
      .ours = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"},
      AT_LEAST(50000)},
 
-    REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS, "4s"),
-    LIGHT_REBUILD("get 64 KiB", "read"), LIGHT_REBUILD("set 64 KiB", "update"),
-    REBUILDS("1 KiB", BENCH_SIX_MORE, MANY_KEYS, "5s"),
+    REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS),
+    REBUILD_CONTROLS("at 400 a second during a rebuild", "run -w a --target 400", "warmup"),
+    REBUILD_CONTROLS("while a node is killed, started and rebuilt", SOME_LOAD, "0%"),
+    REBUILDS("1 KiB", BENCH_SIX_MORE, MANY_KEYS),
 
     SCALE("a set", "write"), SCALE("a set with a quorum", "write --quorum"),
     SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),

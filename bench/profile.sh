@@ -83,7 +83,7 @@ cluster_up --nodes 6 --code 4+2 --recovery-rate 64MiB
 load --value 64KiB --records 20000
 set -- run -w a --duration 4s --target 1500 --value 64KiB --records 20000
 row '1 500 a second of 64KiB' "$@"
-row '... during a rebuild' "$@" --at 0% start-empty:3
+row '... during a rebuild' "$@" --at warmup start-empty:3
 cluster_down
 
 dir=$scratch/unlimited
