@@ -512,13 +512,11 @@ static void a_scan_takes_only_what_a_rebuild_leaves(void **state)
 
     cap(w, 1000);
     older_epoch_open(w, &w->sealed.map->partitions[0]);
-    turn(w, true);
     make_learner(w, 1);
-    turn(w, true);
-    assert_int_equal(w->engine->listings_open, 2);
     w->engine->listed_count = 1; /* to scan it takes more than a second's bytes */
     w->engine->listed[0].answers.heard = 7;
-    turn(w, false);
+    turn(w, true);
+    assert_int_equal(w->engine->listings_open, 2);
     assert_int_equal(w->progress.task, SHERD_TASK_REBUILD);
     assert_int_equal(w->progress.keys_done, 1);
 }
