@@ -360,7 +360,7 @@ const struct bench_command bench_suite = {
     .name = "suite",
     .summary = "all goals, in clusters of its own: a table, and a report with pictures",
     .help =
-        "Takes some 45 minutes, in which nothing else should run. DIR gets goals.json, with all\n"
+        "Takes about an hour, in which nothing else should run. DIR gets goals.json, with all\n"
         "that was measured, runs.json for the pictures, and what 'sherd-bench report' makes of\n"
         "them. With --goal there is no DIR: its lines of the table are only printed.\n"
         "'stolen' is the share of the processors' time that a hypervisor gave to others.\n"
