@@ -125,10 +125,10 @@ expect 0 bench run --dir "$cluster" -w write --records 1000 --value 1000 --durat
     "$patience" --at 0% pause:2:1s
 grep -q '"protected_s":[1-9]' "$out" || fail "protected during a pause: $(cat "$out")"
 
-# A fault in the warm-up is not late for a run of one operation.
-expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --warmup 1000 --operations 1 --target 500 \
+# A node that is killed in the warm-up is missed by a run that is too short to kill one.
+expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --warmup 4000 --operations 20 --target 2000 \
     --json "$patience" --at 100% start-empty:3 --at warmup kill:3
-prints '"dead_nodes":0,"protected_s":'
+grep -q '"degraded":[1-9]' "$out" || fail "it was not dead by then: $(cat "$out")"
 
 # One node answers 20 ms late: nothing fails, and it is itself again afterwards.
 expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --duration 2s --json "$patience" \
