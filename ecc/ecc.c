@@ -135,22 +135,26 @@ void sherd_ecc_encode(const struct sherd_ecc *e, size_t shard_size, const void *
     multiply(&p, shard_size);
 }
 
-/* Makes k of the given shards the sources, but not that of slot `except`; *slots says which. Data
- * before parity: the more data shards, the more coefficients are 0 or 1 and the fewer patterns fill
- * the cache. */
-static inline int choose(const struct sherd_ecc *e, const void *const shards[], unsigned except,
+/* Makes k of the given shards the sources, but none of the slots in `except`; *slots says which.
+ * Data before parity: the more data shards, the more coefficients are 0 or 1 and the fewer patterns
+ * fill the cache. Without an index, as a value of 4 KiB feels each instruction of this loop. */
+static inline int choose(const struct sherd_ecc *e, const void *const shards[], uint32_t except,
                          struct product *p, uint32_t *slots)
 {
-    unsigned k = e->k, n = k + e->m, count = 0;
+    unsigned char **source = p->sources, **end = source + e->k;
+    unsigned spare = e->m;
 
+    p->k = e->k;
     *slots = 0;
-    for (unsigned i = 0; i < n && count < k; i++) {
-        if (i == except || shards[i] == NULL) continue;
-        *slots |= 1u << i;
-        p->sources[count++] = writable(shards[i]);
+    for (uint32_t slot = 1; source < end; shards++, slot <<= 1) {
+        if ((slot & except) == 0 && *shards != NULL) {
+            *slots |= slot;
+            *source++ = writable(*shards);
+        } else if (spare-- == 0) {
+            return -ENODATA;
+        }
     }
-    p->k = k;
-    return count == k ? 0 : -ENODATA;
+    return 0;
 }
 
 /* How the k pieces make the shard of `slot`: k coefficients. */
@@ -196,7 +200,7 @@ int sherd_ecc_decode(struct sherd_ecc *e, size_t shard_size, const void *const s
 {
     uint32_t sources, wanted = 0, data_slots = UINT32_MAX >> (32 - e->k);
     struct product p;
-    int rc = choose(e, shards, SLOTS_MAX, &p, &sources);
+    int rc = choose(e, shards, 0, &p, &sources);
 
     if (rc < 0) return rc;
     p.rows = 0;
@@ -204,7 +208,7 @@ int sherd_ecc_decode(struct sherd_ecc *e, size_t shard_size, const void *const s
     for (uint32_t lost = ~sources & data_slots; lost != 0; lost &= lost - 1) {
         int i = __builtin_ctz(lost);
         if (out_data[i] == NULL) continue;
-        wanted |= 1u << i;
+        wanted |= lost & -lost;
         p.outputs[p.rows++] = out_data[i];
     }
     if (wanted == 0) return 0;
@@ -221,7 +225,7 @@ int sherd_ecc_rebuild(struct sherd_ecc *e, size_t shard_size, const void *const 
     int rc;
 
     if (slot >= e->k + e->m) return -EINVAL;
-    rc = choose(e, shards, slot, &p, &sources);
+    rc = choose(e, shards, 1u << slot, &p, &sources);
     if (rc < 0) return rc;
     load_plan(e, sources, 1u << slot, &p);
     p.rows = 1;
@@ -235,7 +239,7 @@ int sherd_ecc_join(struct sherd_ecc *e, const void *const shards[], size_t value
     struct sherd_split s = sherd_split_of(e->k, value_size);
     uint32_t sources, wanted = 0;
     struct product p;
-    int rc = choose(e, shards, SLOTS_MAX, &p, &sources);
+    int rc = choose(e, shards, 0, &p, &sources);
 
     if (rc < 0) return rc;
     p.rows = 0;
