@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <sherd/ecc.h>
 
@@ -13,7 +14,8 @@ enum {
     FULL_MS = 10000,               /* by then a rebuild has tried again */
     REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
     REPAIR_OTHERS_AFTER_MS = 1000, /* ... or the slow node's ACK */
-    HAS_CLIENTS_MS = 1000,         /* so long after a read or write, passes are told to give way */
+    BUSY_MS = 10,                  /* for each read or write, passes are told to give way so long */
+    BUSY_MS_MAX = 1000,
 };
 
 void sherd_service_answer(struct sherd_service *s, const struct sherd_request *r,
@@ -372,12 +374,19 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
     if (s->store->ops->expect) s->store->ops->expect(s->store, keys, found);
 }
 
+/* A leaky bucket. From a hundred reads and writes a second on, passes are told to give way all the
+ * time, also while clients stall; with fewer, for that part of it. So a monitor's probe does not
+ * keep a cluster without protection. */
+static void note_client(struct sherd_service *s)
+{
+    s->busy_until_ms = MIN(MAX(s->busy_until_ms, s->now_ms) + BUSY_MS, s->now_ms + BUSY_MS_MAX);
+}
+
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,
                            zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     s->requests++;
-    if (!is_local && (r->kind == SHERD_READ || r->kind == SHERD_PREPARE))
-        s->busy_until_ms = s->now_ms + HAS_CLIENTS_MS;
+    if (!is_local && (r->kind == SHERD_READ || r->kind == SHERD_PREPARE)) note_client(s);
     switch (r->kind) {
     case SHERD_PREPARE:
     case SHERD_PROMISE:

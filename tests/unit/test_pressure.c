@@ -177,8 +177,28 @@ static void a_page_has_the_records_asked_for_and_tells_of_clients(void **state)
     s->now_ms += 1000;
     assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
     assert_int_equal(keys, 5);
-    serve(request_of(SHERD_READ, 0));
-    assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY);
+}
+
+/* For how long pages tell of clients after so many reads. */
+static unsigned busy_ms_after(unsigned reads)
+{
+    unsigned keys, ms = 0;
+
+    while (reads-- > 0)
+        serve(request_of(SHERD_READ, 0));
+    for (; list(1, &keys).flags & SHERD_ANSWER_BUSY; s->now_ms++)
+        ms++;
+    return ms;
+}
+
+static void a_few_reads_make_a_node_busy_for_a_moment(void **state)
+{
+    (void)state;
+    s->states[0].slot = 0;
+    assert_int_equal(busy_ms_after(1), 10);
+    s->now_ms += 5000;
+    assert_int_equal(busy_ms_after(30), 300);
+    assert_int_equal(busy_ms_after(500), 1000);
 }
 
 /* They stay until the epoch is clean. */
@@ -261,6 +281,7 @@ int main(void)
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
+        ALONE(a_few_reads_make_a_node_busy_for_a_moment),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
