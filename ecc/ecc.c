@@ -142,13 +142,13 @@ static inline int choose(const struct sherd_ecc *e, const void *const shards[], 
                          struct product *p, uint32_t *slots)
 {
     unsigned char **source = p->sources, **end = source + e->k;
-    unsigned spare = e->m;
+    unsigned spare = e->m; /* may be passed over: so no more than k + m are looked at */
 
     p->k = e->k;
     *slots = 0;
-    for (uint32_t slot = 1; source < end; shards++, slot <<= 1) {
-        if ((slot & except) == 0 && *shards != NULL) {
-            *slots |= slot;
+    for (uint32_t bit = 1; source < end; shards++, bit <<= 1) {
+        if ((bit & except) == 0 && *shards != NULL) {
+            *slots |= bit;
             *source++ = writable(*shards);
         } else if (spare-- == 0) {
             return -ENODATA;
