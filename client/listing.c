@@ -74,6 +74,7 @@ int sherd_listing_compare(uint64_t hash, struct sherd_bytes key, uint64_t other_
 static void silence(struct stream *s)
 {
     s->state = STREAM_SILENT;
+    s->flags = 0;
     s->listing->heard &= ~sherd_slot(s->slot);
 }
 

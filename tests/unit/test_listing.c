@@ -71,11 +71,25 @@ static void one_node_has_it_give_way_or_hurry(void **state)
     sherd_listing_close(l);
 }
 
+static void a_silent_node_has_it_give_way_no_more(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_listing *l = open_listing(f);
+
+    atomic_store(&f->cluster->modes[4], FAKE_BUSY);
+    take_page(f, l);
+    atomic_store(&f->cluster->modes[4], FAKE_SILENT);
+    take_page(f, l);
+    assert_false(sherd_listing_should_give_way(l));
+    sherd_listing_close(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(pages_are_asked_for_as_allowed),
         ON_CLUSTER(one_node_has_it_give_way_or_hurry),
+        ON_CLUSTER(a_silent_node_has_it_give_way_no_more),
     };
 
     return cmocka_run_group_tests_name("listing", tests, NULL, NULL);
