@@ -14,8 +14,9 @@ enum {
     FULL_MS = 10000,               /* by then a rebuild has tried again */
     REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
     REPAIR_OTHERS_AFTER_MS = 1000, /* ... or the slow node's ACK */
-    BUSY_MS = 10,                  /* for each read or write, passes are told to give way so long */
-    BUSY_MS_MAX = 1000,
+    GIVE_WAY_MS = 10,              /* passes are told to, for each read or write */
+    GIVE_WAY_BYTES = 4096,         /* ... and a millisecond more for so many of its shards' */
+    GIVE_WAY_MS_MAX = 1000,
 };
 
 void sherd_service_answer(struct sherd_service *s, const struct sherd_request *r,
@@ -131,6 +132,29 @@ static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
     if (r->kind == SHERD_INSERT) atomic_store(&s->progress->full_until_ms, s->now_ms + FULL_MS);
 }
 
+static bool is_read_or_write(const struct sherd_request *r)
+{
+    return r->kind == SHERD_READ || r->kind == SHERD_PREPARE;
+}
+
+/* A leaky bucket. Under load it is full, and passes give way also while clients stall; a monitor's
+ * probe holds them up for a moment, and does not keep a cluster without protection. */
+static void stay_busy(struct sherd_service *s, uint64_t ms)
+{
+    s->busy_until_ms = MIN(MAX(s->busy_until_ms, s->now_ms) + ms, s->now_ms + GIVE_WAY_MS_MAX);
+}
+
+/* A few large values a second are a load, too. */
+static void note_shards(struct sherd_service *s, const struct sherd_request *r,
+                        const struct sherd_answer *a)
+{
+    size_t bytes = r->shard.size;
+
+    for (uint8_t i = 0; i < a->entry_count; i++)
+        bytes += a->entries[i].shard.size;
+    if (is_read_or_write(r)) stay_busy(s, bytes / GIVE_WAY_BYTES);
+}
+
 /* An INSERT takes the place of a shard that does not fit its CRC: it must be looked at. */
 static bool needs_shards(const struct sherd_request *r)
 {
@@ -202,6 +226,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     if (is_watched) tell_change(s, &key, &before, &record);
     sherd_service_warm(s, &key, &record, heat, r);
     note_follow_ups(s, r, &key, &change);
+    note_shards(s, r, &answer);
     if (answer.kind == SHERD_NACK) count_nack(s, answer.reason);
     answer.epoch = state->epoch;
     if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > s->budget.copied)
@@ -374,19 +399,11 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
     if (s->store->ops->expect) s->store->ops->expect(s->store, keys, found);
 }
 
-/* A leaky bucket. From a hundred reads and writes a second on, passes are told to give way all the
- * time, also while clients stall; with fewer, for that part of it. So a monitor's probe does not
- * keep a cluster without protection. */
-static void note_client(struct sherd_service *s)
-{
-    s->busy_until_ms = MIN(MAX(s->busy_until_ms, s->now_ms) + BUSY_MS, s->now_ms + BUSY_MS_MAX);
-}
-
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,
                            zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     s->requests++;
-    if (!is_local && (r->kind == SHERD_READ || r->kind == SHERD_PREPARE)) note_client(s);
+    if (!is_local && is_read_or_write(r)) stay_busy(s, GIVE_WAY_MS);
     switch (r->kind) {
     case SHERD_PREPARE:
     case SHERD_PROMISE:

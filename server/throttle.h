@@ -5,10 +5,11 @@
  * one pass asks at a time, for about a millisecond's worth of the cap. Answers that take longer
  * than the quickest did, by more than a millisecond, are taken to have waited: for every further
  * millisecond all passes rest ten. So delay is the sign of others, as for LEDBAT (RFC 6817). Large
- * answers may also take what they need at the highest rate seen, so that a slow link is not taken
- * for others; a disk that has only some pages in its cache is. Rests end, and another pass may
- * ask, in time for a sixteenth of the cap: there is a least rate and a greatest, as in Linux's RAID
- * (sync_speed_min and _max, md(4)). Nodes that are too slow for that are not asked for more. */
+ * answers may also take what they need at the highest rate seen, so that a slow link is less often
+ * taken for others; links that differ are, and a disk with some pages in its cache. Rests end, and
+ * another pass may ask, in time for a sixteenth of the cap: there is a least rate and a greatest,
+ * as in Linux's RAID (sync_speed_min and _max, md(4)). Nodes that are too slow for that are not
+ * asked for more. */
 #ifndef SHERD_SERVER_THROTTLE_H
 #define SHERD_SERVER_THROTTLE_H
 

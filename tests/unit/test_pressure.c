@@ -179,13 +179,14 @@ static void a_page_has_the_records_asked_for_and_tells_of_clients(void **state)
     assert_int_equal(keys, 5);
 }
 
-/* For how long pages tell of clients after so many reads. */
-static unsigned busy_ms_after(unsigned reads)
+/* For how long pages tell of clients after so many such requests. */
+static unsigned busy_ms_after(unsigned count, struct sherd_request r)
 {
     unsigned keys, ms = 0;
 
-    while (reads-- > 0)
-        serve(request_of(SHERD_READ, 0));
+    r.slot = 0;
+    while (count-- > 0)
+        serve(r);
     for (; list(1, &keys).flags & SHERD_ANSWER_BUSY; s->now_ms++)
         ms++;
     return ms;
@@ -193,12 +194,28 @@ static unsigned busy_ms_after(unsigned reads)
 
 static void a_few_reads_make_a_node_busy_for_a_moment(void **state)
 {
+    struct sherd_request read = request_of(SHERD_READ, 0);
+
     (void)state;
     s->states[0].slot = 0;
-    assert_int_equal(busy_ms_after(1), 10);
+    assert_int_equal(busy_ms_after(1, read), 10);
     s->now_ms += 5000;
-    assert_int_equal(busy_ms_after(30), 300);
-    assert_int_equal(busy_ms_after(500), 1000);
+    assert_int_equal(busy_ms_after(30, read), 300);
+    assert_int_equal(busy_ms_after(500, read), 1000);
+}
+
+static void large_shards_make_it_busy_for_longer(void **state)
+{
+    static const uint8_t shard[12 << 10];
+    struct sherd_request write = request_of(SHERD_PREPARE, 0), read = request_of(SHERD_READ, 0);
+
+    (void)state;
+    s->states[0].slot = 0;
+    write.shard = (struct sherd_bytes){shard, sizeof(shard)};
+    assert_int_equal(busy_ms_after(1, write), 13);
+    assert_int_equal(busy_ms_after(1, read), 10);
+    read.flags = SHERD_WITH_SHARD;
+    assert_int_equal(busy_ms_after(1, read), 13);
 }
 
 /* They stay until the epoch is clean. */
@@ -282,6 +299,7 @@ int main(void)
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
         ALONE(a_few_reads_make_a_node_busy_for_a_moment),
+        ALONE(large_shards_make_it_busy_for_longer),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
