@@ -14,8 +14,14 @@ dir=$scratch/cluster
 
 settle=1 # seconds of a load that are left out
 
-record() { perf record -q -a -F 2999 -o "$scratch/perf" -- sleep "$1" >/dev/null; }
-report() { perf report -q -i "$scratch/perf" --sort "$1" -t '	' --stdio 2>/dev/null; }
+# perf starts the load: beside one that runs already, it may take seconds to begin.
+record() { perf record -q -a -F 2999 -o "$scratch/perf" -- "$@" >/dev/null; }
+report() { perf report -q -i "$scratch/perf" --time "$span" --sort "$1" -t '	' --stdio 2>/dev/null; }
+
+settled_span() {
+    perf script -i "$scratch/perf" -F time 2>/dev/null |
+        awk -v settle="$settle" '{ printf "%.3f,%.3f", $1 + settle, $1 + settle + 2.5; exit }'
+}
 
 shares() {
     report comm,dso | awk -F'\t' '
@@ -38,10 +44,8 @@ largest() {
 row() { # NAME WORD...: of sherd-bench
     name=$1
     shift
-    "$bench" "$@" --dir "$dir" >/dev/null &
-    sleep $settle
-    record 2.5 || exit 6
-    wait $! || exit 1
+    record "$bench" "$@" --dir "$dir" || exit 1
+    span=$(settled_span)
     echo "| $name |$(shares)$(largest) |"
 }
 
@@ -53,7 +57,7 @@ sets_and_gets() { # NAME VALUE RECORDS
     row "get $2$1" run -w read --duration 4s --value "$2" --records "$3"
 }
 
-record 0 || {
+record true || {
     echo "profile.sh: perf cannot sample all processors here" >&2
     exit 6
 }
