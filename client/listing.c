@@ -52,7 +52,6 @@ struct sherd_listing {
     uint8_t k;
     uint32_t epoch, voters, heard;
     bool is_stale;
-    size_t bytes; /* since sherd_listing_ask */
     uint8_t stream_count;
     struct stream *streams[SHERD_SLOTS_MAX];
 };
@@ -140,7 +139,6 @@ static void on_page(void *context, const struct sherd_answer *a)
         return;
     }
     s->flags = a->flags;
-    s->listing->bytes += a->body.size;
     /* A page that neither has keys nor is the last one would be asked for again for ever. */
     if (!keep_page(s, a->body) || (s->size == 0 && !(a->flags & SHERD_ANSWER_END)))
         silence(s);
@@ -365,7 +363,6 @@ unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
 {
     unsigned count = 0;
 
-    l->bytes = 0;
     for (uint8_t i = 0; i < l->stream_count; i++) {
         if (l->streams[i]->state != STREAM_EMPTY) continue;
         ask(l->streams[i], records);
@@ -373,8 +370,6 @@ unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
     }
     return count;
 }
-
-size_t sherd_listing_bytes(const struct sherd_listing *l) { return l->bytes; }
 
 bool sherd_listing_should_give_way(const struct sherd_listing *l)
 {

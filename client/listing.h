@@ -58,8 +58,6 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
 /* After HELD. For its page a node looks at so many records at most; 0: it decides. Returns how many
  * nodes were asked: pages need not end at the same key. */
 unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records);
-/* The bytes of the pages that have come since sherd_listing_ask. */
-size_t sherd_listing_bytes(const struct sherd_listing *l);
 /* Whether, by their last pages, one of the nodes serves clients and none is in a hurry. */
 bool sherd_listing_should_give_way(const struct sherd_listing *l);
 /* Slots that answered every page so far. */

@@ -310,7 +310,6 @@ static enum sherd_listing_state next(struct sherd_pass *pass)
     enum sherd_listing_state state = sherd_listing_next(pass->listing, &pass->listed);
 
     if (pass->is_asking && state != SHERD_LISTING_WAIT) {
-        pass->round.bytes = sherd_listing_bytes(pass->listing);
         sherd_throttle_answered(&pass->tools->throttle, pass->round,
                                 sherd_listing_should_give_way(pass->listing), pass->turn->now_ms);
         pass->is_asking = false;

@@ -62,23 +62,14 @@ void sherd_throttle_asked(struct sherd_throttle *t, struct sherd_round round)
     t->due_ms = round.asked_ms + time_ms(t, round.percent * SLOWEST_TIMES);
 }
 
-/* For how long answers have waited, beyond what distance and size explain. */
-static uint64_t waited_ms(const struct sherd_throttle *t, uint64_t bytes, uint64_t took_ms)
-{
-    uint64_t prompt_ms = MAX(t->prompt_ms, bytes / MAX(t->bytes_per_ms, 1));
-
-    return took_ms > prompt_ms ? took_ms - prompt_ms : 0;
-}
-
 void sherd_throttle_answered(struct sherd_throttle *t, struct sherd_round round, bool met_clients,
                              uint64_t now_ms)
 {
-    uint64_t took_ms = now_ms - round.asked_ms, rest_ms, period_ms;
+    uint64_t took_ms = now_ms - round.asked_ms, rest_ms = 0, period_ms;
 
     t->is_alone = !met_clients;
     if (t->prompt_ms == 0 || took_ms + SLACK_MS < t->prompt_ms) t->prompt_ms = took_ms + SLACK_MS;
-    t->bytes_per_ms = MAX(t->bytes_per_ms, round.bytes / (took_ms + SLACK_MS));
-    rest_ms = waited_ms(t, round.bytes, took_ms) * REST_TIMES;
+    if (took_ms > t->prompt_ms) rest_ms = (took_ms - t->prompt_ms) * REST_TIMES;
     period_ms = MAX((took_ms + rest_ms) * round.percent / 100, time_ms(t, round.percent));
     t->due_ms = MIN(t->due_ms, round.asked_ms + period_ms);
 }
@@ -86,5 +77,5 @@ void sherd_throttle_answered(struct sherd_throttle *t, struct sherd_round round,
 void sherd_throttle_forget(struct sherd_throttle *t)
 {
     t->is_alone = false;
-    t->due_ms = t->prompt_ms = t->bytes_per_ms = 0;
+    t->due_ms = t->prompt_ms = 0;
 }

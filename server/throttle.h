@@ -4,12 +4,10 @@
  * and all passes give way while nodes say that they serve clients, who wait behind each page. Then
  * one pass asks at a time, for about a millisecond's worth of the cap. Answers that take longer
  * than the quickest did, by more than a millisecond, are taken to have waited: for every further
- * millisecond all passes rest ten. So delay is the sign of others, as for LEDBAT (RFC 6817). Large
- * answers may also take what they need at the highest rate seen, so that a slow link is less often
- * taken for others; links that differ are, and a disk with some pages in its cache. Rests end, and
- * another pass may ask, in time for a sixteenth of the cap: there is a least rate and a greatest,
- * as in Linux's RAID (sync_speed_min and _max, md(4)). Nodes that are too slow for that are not
- * asked for more. */
+ * millisecond all passes rest ten. So delay is the sign of others, as for LEDBAT (RFC 6817); the
+ * time that full pages take on a slow link or disk looks the same. Rests end, and another pass may
+ * ask, in time for a sixteenth of the cap: there is a least rate and a greatest, as in Linux's RAID
+ * (sync_speed_min and _max, md(4)). Nodes that are too slow for that are not asked for more. */
 #ifndef SHERD_SERVER_THROTTLE_H
 #define SHERD_SERVER_THROTTLE_H
 
@@ -20,18 +18,16 @@ enum sherd_pass_kind { SHERD_PASS_REBUILD, SHERD_PASS_SCAN, SHERD_PASS_CATCH_UP 
 /* What the passes of one node share. All zero: no cap. */
 struct sherd_throttle {
     struct sherd_rate rate;
-    bool is_urgent;        /* the owner says that nothing is to give way */
-    bool is_alone;         /* the last answers knew of no clients */
-    uint64_t due_ms;       /* before that no pass may ask, while they give way */
-    uint64_t prompt_ms;    /* answers within so long have not waited; 0: none came yet */
-    uint64_t bytes_per_ms; /* nor have those that came at this rate, the highest so far */
+    bool is_urgent;     /* the owner says that nothing is to give way */
+    bool is_alone;      /* the last answers knew of no clients */
+    uint64_t due_ms;    /* before that no pass may ask, while they give way */
+    uint64_t prompt_ms; /* answers within so long have not waited; 0: none came yet */
 };
 
 /* A pass has asked some nodes for a page each. */
 struct sherd_round {
     uint64_t asked_ms;
     unsigned percent; /* what it counts for; 100: k pages, or more */
-    uint64_t bytes;   /* of the answers, once they are there */
 };
 
 uint32_t sherd_throttle_page_bytes(const struct sherd_throttle *t, enum sherd_pass_kind kind);

@@ -127,7 +127,6 @@ unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
     return l->engine->nodes_asked;
 }
 
-size_t sherd_listing_bytes(const struct sherd_listing *l) { return l->engine->page_bytes; }
 bool sherd_listing_should_give_way(const struct sherd_listing *l) { return l->engine->clients; }
 
 uint32_t sherd_listing_heard(const struct sherd_listing *l) { return l->engine->heard; }

@@ -39,7 +39,6 @@ struct sherd_engine {
     unsigned pages_asked;  /* each key is a page of its own; so is the wait for ever */
     uint16_t page_records; /* of the last one */
     unsigned nodes_asked;  /* for each */
-    size_t page_bytes;     /* of all their answers */
     unsigned listings_open, listings_opened;
     struct sherd_listing_options options; /* of the last one opened */
 };

@@ -45,13 +45,9 @@ static unsigned take_page(struct fixture *f, struct sherd_listing *l)
 static void pages_are_asked_for_as_allowed(void **state)
 {
     struct sherd_listing *l = open_listing(*state);
-    size_t bytes;
 
     assert_int_equal(take_page(*state, l), 2);
-    bytes = sherd_listing_bytes(l);
-    assert_true(bytes > 6 * 2 * sizeof(struct sherd_ballot));
     assert_int_equal(take_page(*state, l), 2);
-    assert_in_range(sherd_listing_bytes(l), bytes - 12, bytes + 12); /* keys differ in length */
     sherd_listing_close(l);
 }
 

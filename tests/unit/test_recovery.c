@@ -488,20 +488,6 @@ static void a_page_of_one_node_is_a_part_of_a_round(void **state)
     assert_int_equal(w->engine->pages_asked, 2);
 }
 
-static void a_full_page_may_take_longer_than_an_empty_one(void **state)
-{
-    struct world *w = *state;
-
-    begin_two_passes(w);
-    answer_after(w, 1);
-    w->engine->listed_count = 2;
-    w->engine->listed[1].answers.heard = 7;
-    w->engine->page_bytes = 320 << 10;
-    w->turn.now_ms += 4;
-    turn(w, false);
-    assert_int_equal(w->engine->pages_asked, 3);
-}
-
 /* The other voters scan at the same time. */
 static void a_scan_goes_before_a_catch_up_and_counts_for_all_voters(void **state)
 {
@@ -575,7 +561,6 @@ int main(void)
         CASE(among_clients_an_answer_lets_one_page_go),
         CASE(without_clients_all_passes_ask),
         CASE(a_page_of_one_node_is_a_part_of_a_round),
-        CASE(a_full_page_may_take_longer_than_an_empty_one),
         CASE(a_scan_goes_before_a_catch_up_and_counts_for_all_voters),
         CASE(who_cannot_lose_a_voter_gives_way_to_nobody),
         CASE(a_scan_takes_only_what_a_rebuild_leaves),

@@ -30,16 +30,13 @@ static unsigned ms_until_next(const struct sherd_throttle *t, uint64_t asked_ms)
 }
 
 /* ... if the answers took so long. */
-static unsigned period_of(struct sherd_throttle *t, struct sherd_round round, unsigned took_ms)
+static unsigned period_after(struct sherd_throttle *t, unsigned percent, unsigned took_ms)
 {
+    const struct sherd_round round = {NOW_MS, percent};
+
     sherd_throttle_asked(t, round);
     sherd_throttle_answered(t, round, true, NOW_MS + took_ms);
     return ms_until_next(t, NOW_MS);
-}
-
-static unsigned period_after(struct sherd_throttle *t, unsigned percent, unsigned took_ms)
-{
-    return period_of(t, (struct sherd_round){NOW_MS, percent, 0}, took_ms);
 }
 
 /* What comes in one piece holds others up. */
@@ -91,7 +88,7 @@ static void a_sixteenth_of_the_cap_is_always_asked_for(void **state)
     (void)state;
     period_after(&t, 100, 0);
     assert_int_equal(period_after(&t, 100, 9), 16);
-    sherd_throttle_asked(&t, (struct sherd_round){NOW_MS, 100, 0}); /* and no answer comes */
+    sherd_throttle_asked(&t, (struct sherd_round){NOW_MS, 100}); /* and no answer comes */
     assert_int_equal(ms_until_next(&t, NOW_MS), 16);
     assert_int_equal(period_after(&slow, 100, 0), 4);
     assert_int_equal(period_after(&slow, 100, 9), 63);
@@ -111,30 +108,10 @@ static void distance_is_no_sign_of_others(void **state)
     assert_int_equal(period_after(&t, 100, 3), 3);
 }
 
-static void size_is_no_sign_of_others(void **state)
-{
-    const struct sherd_round small = {NOW_MS, 100, 100}, full = {NOW_MS, 100, 320 << 10},
-                             twice = {NOW_MS, 100, 640 << 10};
-    struct sherd_throttle t = capped(CAP);
-
-    (void)state;
-    assert_int_equal(period_of(&t, small, 0), 1);
-    assert_int_equal(period_of(&t, full, 3), 3);
-    assert_int_equal(period_of(&t, full, 4), 4);
-    assert_int_equal(period_of(&t, full, 5), 15);
-    assert_int_equal(period_of(&t, twice, 8), 8);
-    assert_int_equal(period_of(&t, small, 2), 12);
-    period_of(&t, full, 0);
-    assert_int_equal(period_of(&t, full, 2), 12);
-    sherd_throttle_forget(&t);
-    period_of(&t, small, 0);
-    assert_int_equal(period_of(&t, full, 3), 3);
-}
-
 static void without_clients_nobody_rests(void **state)
 {
     struct sherd_throttle t = capped(CAP);
-    const struct sherd_round round = {NOW_MS, 100, 0};
+    const struct sherd_round round = {NOW_MS, 100};
 
     (void)state;
     sherd_throttle_answered(&t, round, false, NOW_MS);
@@ -160,7 +137,6 @@ int main(void)
         cmocka_unit_test(answers_that_waited_are_followed_by_a_rest),
         cmocka_unit_test(a_sixteenth_of_the_cap_is_always_asked_for),
         cmocka_unit_test(distance_is_no_sign_of_others),
-        cmocka_unit_test(size_is_no_sign_of_others),
         cmocka_unit_test(without_clients_nobody_rests),
         cmocka_unit_test(without_a_cap_nobody_rests),
     };
