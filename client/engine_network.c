@@ -4,6 +4,7 @@
 
 #include "client/clock.h"
 #include "client/engine_parts.h"
+#include "coord/map_codec.h"
 
 enum { MAP_AGAIN_US = 5000, NEWER_MAP_AGAIN_US = 100000, CONNECT_AGAIN_US = 200000 };
 
@@ -127,8 +128,11 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded)
 {
     const struct sherd_map *held = e->map ? e->map->map : NULL;
     struct sherd_map_ref *ref = NULL;
-    int rc = sherd_map_ref_decode(encoded, &ref);
+    int rc;
 
+    /* Each node that is greeted sends it, and decoded it fills a megabyte. */
+    if (held && sherd_map_hash(encoded) == e->map->hash) return 0;
+    rc = sherd_map_ref_decode(encoded, &ref);
     if (rc < 0) return rc;
     if (held && ref->map->cluster != held->cluster) rc = -EBADMSG;
     if (rc == 0 && held && ref->map->version <= held->version) {

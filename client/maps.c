@@ -43,6 +43,7 @@ int sherd_map_ref_decode(struct sherd_bytes encoded, struct sherd_map_ref **out)
         free_ref(ref);
         return rc;
     }
+    ref->hash = sherd_map_hash(encoded);
     ref->has_earlier_lives = has_earlier_lives(ref->map);
     *out = ref;
     return 0;

@@ -9,6 +9,7 @@
 struct sherd_map_ref {
     uint32_t holders;
     struct sherd_map *map;  /* never changes */
+    uint64_t hash;          /* of its encoded form */
     bool has_earlier_lives; /* some slot was given to a node before it lost its state */
 };
 
