@@ -81,10 +81,12 @@ static int open_seeds(const struct sherd_options *options, struct sherd_engine *
  * again: that made gets of 64 KiB five times as slow. Thresholds that the process has set stay. */
 static void teach_allocator(void)
 {
+#ifndef __SANITIZE_ADDRESS__ /* whose allocator learns nothing, and takes long over it */
     enum { LARGEST = (32 << 20) - 8192 };   /* that it learns from, with its head */
     void *volatile block = malloc(LARGEST); /* volatile: else the compiler leaves both out */
 
     free(block);
+#endif
 }
 
 int sherd_open(const struct sherd_options *options, struct sherd_client **out, char *error,
