@@ -6,6 +6,7 @@ include(GNUInstallDirs)
 include(CTest) # BUILD_TESTING
 
 set(SHERD_SANITIZE "" CACHE STRING "for -fsanitize=, such as address,undefined or thread")
+option(SHERD_DEBUGGER "with a sanitizer, describe variables as well as lines" OFF)
 option(SHERD_WERROR "warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 option(SHERD_TEST_HOOKS "let tests end clients and shift clocks (client/test_hooks.h)" OFF)
 option(SHERD_LTO "with gcc, optimize a release's server and shared library at link time" ON)
@@ -41,7 +42,8 @@ target_compile_options(sherd_flags INTERFACE
 if(SHERD_SANITIZE) # not $<BOOL:...>: the value has commas
   target_compile_options(sherd_flags INTERFACE
     -fsanitize=${SHERD_SANITIZE} -fno-sanitize-recover=all
-    $<$<CONFIG:Debug>:-O1>) # tests take half the time
+    $<$<CONFIG:Debug>:-O1> # tests take half the time
+    $<$<NOT:$<BOOL:${SHERD_DEBUGGER}>>:-g1>) # enough for its reports; compiles a third faster
   target_link_options(sherd_flags INTERFACE -fsanitize=${SHERD_SANITIZE})
 endif()
 
