@@ -366,8 +366,10 @@ struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t k
                           uint64_t timeout_us)
 {
     struct sim_cluster *c = cl->cluster;
-    struct sim_op *o = sim_alloc(&c->world, sizeof(*o));
+    struct sim_op *o = sim_alloc_raw(&c->world, sizeof(*o));
 
+    _Static_assert(offsetof(struct sim_op, op) == 0, "what follows the operation is all the rest");
+    memset((uint8_t *)o + sizeof(o->op), 0, sizeof(*o) - sizeof(o->op));
     o->client = cl;
     o->life = cl->life;
     o->key = key;
