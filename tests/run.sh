@@ -10,7 +10,7 @@
 # Stages; presets build in build/<preset>. A stage that fails does not stop the next. Missing
 # packages are installed first.
 #   dev         address and undefined sanitizers; every test
-#   release     -O2; tidy tests, and those of memory, labelled release
+#   release     -O2; tidy tests, and those labelled release: of memory, or too slow for sanitizers
 #   tsan        thread sanitizer; tests labelled tsan: what has threads
 #   fuzz        libFuzzer, 20 s a target
 #   chaos       two minutes of real faults, and one with the servers' state on disk, in the dev
@@ -115,8 +115,8 @@ end_tree() {
     kill "$1" 2>/dev/null
 }
 
-# What only computes, one after the other, in the time that the other stages leave over: they are
-# mostly about time that passes, and would be slower, or fail, if they had to share it.
+# What only computes runs in the time that the other stages leave over: they are mostly about time
+# that passes, and would be slower, or fail, if they had to share it.
 rest=build/rest
 in_rest() {
     name=$1
@@ -133,8 +133,10 @@ begin_rest() {
     rm -rf "$rest" && mkdir -p "$rest" || exit 2
     (
         chrt --idle --pid 0 "$(exec sh -c 'echo $PPID')" # this shell, and what it starts
+        # Beside the others: it fills the processors that they leave idle.
         # shellcheck disable=SC2086 # an option, or none
-        in_rest simulation tests/simulation/run.sh $long_option
+        in_rest simulation tests/simulation/run.sh $long_option &
+        simulation=$!
         in_rest "build clang" configure_and_build clang
         in_rest model tests/model/run.sh ${long_option:---small}
         if [ -z "$long_option" ]; then
@@ -144,6 +146,7 @@ begin_rest() {
             in_rest "all mutants" tests/mutants/run.sh
             in_rest coverage tests/coverage.sh
         fi
+        wait $simulation
     ) &
     rest_pid=$!
 }
