@@ -74,6 +74,25 @@ function(sherd_add_script label name)
   endif()
 endfunction()
 
+# sherd_add_support(NAME SOURCES... [LINKS...]): what several tests share is compiled once. Each
+# that links NAME gets its objects, all of them: so they may stand in for a library's.
+function(sherd_add_support name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "LINKS")
+  add_library(${name} OBJECT ${arg_UNPARSED_ARGUMENTS})
+  target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(${name} PUBLIC ${arg_LINKS} PRIVATE sherd_flags)
+endfunction()
+
+sherd_add_support(sherd_fake_cluster support/fake_cluster.c support/client_fixture.c
+  LINKS sherd_client_core PkgConfig::CMOCKA)
+# For the background thread's parts: an engine without a network.
+sherd_add_support(sherd_fake_engine support/fake_engine.c
+  ${PROJECT_SOURCE_DIR}/client/clock.c ${PROJECT_SOURCE_DIR}/client/log.c
+  LINKS sherd_server_core PkgConfig::CMOCKA)
+sherd_add_support(sherd_store_model store/store_model.c LINKS sherd_server_core PkgConfig::CMOCKA)
+sherd_add_support(sherd_lmdb_fixture store/lmdb_fixture.c store/store_content.c
+  LINKS sherd_server_core PkgConfig::LMDB PkgConfig::CMOCKA)
+
 # Style and layers, as tests.
 sherd_add_script(tidy layers)
 sherd_add_script(tidy sizes)
@@ -121,8 +140,7 @@ sherd_add_test(unit membership LINKS sherd_coord)
 sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit epochs LINKS sherd_coord)
 foreach(name IN ITEMS client engine flow hedge large listing)
-  sherd_add_test(unit ${name} SOURCES support/fake_cluster.c support/client_fixture.c
-    LINKS sherd_client_core LABELS tsan)
+  sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
 sherd_add_test(unit pieces LINKS sherd_client_core)
 sherd_add_test(unit timers LINKS sherd_client_core)
@@ -145,25 +163,16 @@ endforeach()
 sherd_add_test(unit throttle LINKS sherd_server_core)
 sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
-sherd_add_test(unit notes SOURCES support/fake_engine.c ${PROJECT_SOURCE_DIR}/client/clock.c
-  ${PROJECT_SOURCE_DIR}/client/log.c LINKS sherd_server_core PkgConfig::LMDB)
-# The background thread's parts, over an engine without a network.
-set(background support/fake_engine.c
-  ${PROJECT_SOURCE_DIR}/client/clock.c ${PROJECT_SOURCE_DIR}/client/log.c)
+sherd_add_test(unit notes LINKS sherd_fake_engine PkgConfig::LMDB)
 foreach(name chunks compare heartbeat pass recovery sealed sweep)
-  sherd_add_test(unit ${name} SOURCES ${background} LINKS sherd_server_core)
+  sherd_add_test(unit ${name} LINKS sherd_fake_engine)
 endforeach()
-sherd_add_test(store store TIMEOUT 300 SOURCES store/store_model.c
-  LINKS sherd_server_core -Wl,--wrap=sherd_hash_key)
-foreach(name store_lmdb store_lmdb_damage store_lmdb_faults)
-  sherd_add_test(store ${name} TIMEOUT 300
-    SOURCES store/lmdb_fixture.c store/store_content.c store/store_model.c
-    LINKS sherd_server_core PkgConfig::LMDB)
-endforeach()
-target_link_libraries(test_store_store_lmdb_damage PRIVATE -Wl,--wrap=pread)
-target_sources(test_store_store_lmdb_faults PRIVATE support/io_fault.c)
-target_link_libraries(test_store_store_lmdb_faults PRIVATE
-  ${CMAKE_DL_LIBS} -Wl,--wrap=sherd_clock_now_us)
+sherd_add_test(store store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_hash_key)
+sherd_add_test(store store_lmdb TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model)
+sherd_add_test(store store_lmdb_damage TIMEOUT 300
+  LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
+sherd_add_test(store store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c
+  LINKS sherd_lmdb_fixture sherd_store_model ${CMAKE_DL_LIBS} -Wl,--wrap=sherd_clock_now_us)
 # The same disk that fails, for other processes: LD_PRELOAD, so without a sanitizer of its own.
 add_library(io_fault MODULE support/io_fault.c)
 target_compile_definitions(io_fault PRIVATE _GNU_SOURCE)

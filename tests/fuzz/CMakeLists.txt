@@ -4,6 +4,7 @@
 # sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord): fuzz_wire.c, corpus/wire, fuzz.wire
 #   CORPUS  more files or folders to begin from, from the root     RUNS  made inputs of the test
 add_custom_target(fuzz_targets)
+sherd_add_support(sherd_replay replay.c LINKS sherd_coord)
 function(sherd_add_fuzz name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "RUNS" "SOURCES;LINKS;CORPUS")
   if(NOT arg_RUNS)
@@ -17,7 +18,7 @@ function(sherd_add_fuzz name)
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
     return()
   endif()
-  target_sources(fuzz_${name} PRIVATE replay.c)
+  target_link_libraries(fuzz_${name} PRIVATE sherd_replay)
   add_test(NAME fuzz.${name}
     COMMAND fuzz_${name} --runs ${arg_RUNS} tests/fuzz/corpus/${name} ${arg_CORPUS}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
