@@ -5,12 +5,13 @@
 #   SERIAL   nothing else runs meanwhile: for ports, and for what two processors can just do
 #   WAITS    it mostly waits: no other that does, and has a cluster, runs meanwhile
 #   CALM     ... and no limit of time in it is tight: may run beside one that WAITS
+#   HEAVY    with a sanitizer it gets --small; NAME.full (--long) and the release build run all
 # Each line names a file that exists: a test that is registered is a test that runs.
 add_custom_target(tsan_tests) # those with the label `tsan`, which the preset of that name builds
 # What run.sh needs of the release build: what ships, and what is tested there.
 add_custom_target(release_tests)
 function(sherd_add_test label name)
-  cmake_parse_arguments(PARSE_ARGV 2 arg "LONG;SERIAL;WAITS;CALM" "TIMEOUT"
+  cmake_parse_arguments(PARSE_ARGV 2 arg "LONG;SERIAL;WAITS;CALM;HEAVY" "TIMEOUT"
     "SOURCES;LINKS;ARGS;LABELS")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "sherd_add_test(${label} ${name}): what is ${arg_UNPARSED_ARGUMENTS}?")
@@ -22,6 +23,9 @@ function(sherd_add_test label name)
   if(arg_LONG)
     set(configurations CONFIGURATIONS long)
   endif()
+  if(arg_HEAVY)
+    list(APPEND arg_LABELS release)
+  endif()
   set(target test_${label}_${name})
   add_executable(${target} ${label}/test_${name}.c ${arg_SOURCES})
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
@@ -32,15 +36,22 @@ function(sherd_add_test label name)
   if(release IN_LIST arg_LABELS)
     add_dependencies(release_tests ${target})
   endif()
+  set(tests ${label}.${name})
+  if(arg_HEAVY AND SHERD_SANITIZE)
+    add_test(NAME ${label}.${name}.full CONFIGURATIONS long COMMAND ${target} ${arg_ARGS}
+      WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    list(APPEND tests ${label}.${name}.full)
+    list(APPEND arg_ARGS --small)
+  endif()
   add_test(NAME ${label}.${name} ${configurations} COMMAND ${target} ${arg_ARGS}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  set_tests_properties(${label}.${name} PROPERTIES
+  set_tests_properties(${tests} PROPERTIES
     LABELS "${label};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77
     RUN_SERIAL ${arg_SERIAL})
   if(arg_WAITS)
-    sherd_waits(${label}.${name} cluster)
+    sherd_waits("${tests}" cluster)
   elseif(arg_CALM)
-    sherd_waits(${label}.${name} calm)
+    sherd_waits("${tests}" calm)
   endif()
 endfunction()
 
@@ -138,7 +149,7 @@ sherd_add_test(unit placement LINKS sherd_coord)
 sherd_add_test(unit partition LINKS sherd_coord)
 sherd_add_test(unit membership LINKS sherd_coord)
 sherd_add_test(unit namespaces LINKS sherd_coord)
-sherd_add_test(unit epochs LINKS sherd_coord)
+sherd_add_test(unit epochs HEAVY LINKS sherd_coord)
 foreach(name IN ITEMS client engine flow hedge large listing)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
@@ -169,7 +180,7 @@ foreach(name chunks compare heartbeat pass recovery sealed sweep)
 endforeach()
 sherd_add_test(store store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_hash_key)
 sherd_add_test(store store_lmdb TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_damage TIMEOUT 300
+sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300
   LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
 sherd_add_test(store store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c
   LINKS sherd_lmdb_fixture sherd_store_model ${CMAKE_DL_LIBS} -Wl,--wrap=sherd_clock_now_us)

@@ -26,7 +26,6 @@
 
 enum {
     CHANGES = 400,
-    FLIPS = 1000,
     OLD_FILES = 12,
     PAGE = 4096,
     ALL = 1000,
@@ -174,6 +173,8 @@ static void cut_file_is_refused(void **state)
     free_whole(&w);
 }
 
+static unsigned flips = 1000;
+
 /* A third of them anywhere, a third where pages begin, a third in the two metas. */
 static size_t some_byte(uint64_t *random, size_t size, unsigned number)
 {
@@ -191,7 +192,7 @@ static void flipped_bits_are_noticed(void **state)
     uint64_t random = 99;
     unsigned noticed = 0, all = 0, forgotten = 0;
 
-    for (unsigned i = 0; i < FLIPS; i++) {
+    for (unsigned i = 0; i < flips; i++) {
         size_t at = some_byte(&random, w.size, i);
         unsigned char bit = (unsigned char)(1u << random_next(&random) % 8);
         w.data[at] ^= bit;
@@ -201,9 +202,9 @@ static void flipped_bits_are_noticed(void **state)
         if (at >= 2 * PAGE) all += lost == ALL; /* without the metas there is nothing */
         if (lost != ALL) forgotten += lost;
     }
-    assert_true(noticed > FLIPS / 8);
-    assert_true(forgotten > FLIPS / 20);
-    assert_true(all < FLIPS / 50);
+    assert_true(noticed > flips / 8);
+    assert_true(forgotten > flips / 20);
+    assert_true(all < flips / 50);
     assert_int_equal(is_refused(f, w.data, w.size, &w.content), 0);
     free_whole(&w);
 }
@@ -552,7 +553,7 @@ static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         TEST(cut_file_is_refused),
@@ -567,5 +568,6 @@ int main(void)
         TEST(entry_with_a_damaged_key_is_not_thrown_away),
     };
 
+    if (argc > 1 && strcmp(argv[1], "--small") == 0) flips /= 4;
     return cmocka_run_group_tests_name("store_lmdb_damage", tests, NULL, NULL);
 }

@@ -19,7 +19,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { NODES_MAX = 8, PARTITIONS = 2, MAPS_MAX = 4096, RUNS = 150, STEPS = 400, STEP_MS = 50 };
+enum { NODES_MAX = 8, PARTITIONS = 2, MAPS_MAX = 4096, STEPS = 400, STEP_MS = 50 };
 
 struct node {
     struct sherd_partitions view;
@@ -284,16 +284,19 @@ static void run(const struct code *code, uint64_t seed)
     free(w);
 }
 
+static uint64_t runs = 150;
+
 static void test_code(void **state)
 {
-    for (uint64_t seed = 1; seed <= RUNS; seed++)
+    for (uint64_t seed = 1; seed <= runs; seed++)
         run(*state, seed << 32);
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     struct CMUnitTest tests[LEN(codes)] = {0};
 
+    if (argc > 1 && strcmp(argv[1], "--small") == 0) runs /= 5;
     for (size_t i = 0; i < LEN(codes); i++)
         tests[i] = (struct CMUnitTest){
             .name = codes[i].name, .test_func = test_code, .initial_state = &codes[i]};
