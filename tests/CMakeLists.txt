@@ -266,7 +266,7 @@ set_property(TEST cluster.disk APPEND PROPERTY ENVIRONMENT ASAN_OPTIONS=verify_a
 sherd_add_script(cluster cli CALM TIMEOUT 400) # two minutes, where nothing else runs
 sherd_add_script(cluster ns CALM TIMEOUT 180)
 sherd_add_script(cluster cache WAITS TIMEOUT 400)
-sherd_add_script(cluster bench CALM TIMEOUT 400)
+sherd_add_script(cluster bench CALM TIMEOUT 400 ARGS --small)
 sherd_add_script(cluster report)
 
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on

@@ -5,11 +5,14 @@
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
+# Scans are slow with a sanitizer. But among much fewer operations there might be no insert.
+operations_of_e=1000
+[ "${1-}" != --small ] || operations_of_e=300
 bench() { "$SHERD_BUILD/bench/sherd-bench" "$@"; }
 children_of() { cat "/proc/${1-}/task/${1-}/children" 2>/dev/null; }
 
 # Laid out as YCSB's own, with the line ends of its license's lines.
-workload() { # NAME DISTRIBUTION PROPERTY...
+workload() { # NAME DISTRIBUTION PROPERTY...: of two alike, the last counts
     {
         printf '# %-175s\n\n# Yahoo! Cloud System Benchmark\nrecordcount=1000\noperationcount=1000\n' "$1"
         printf 'workload=site.ycsb.workloads.CoreWorkload\n\nreadallfields=true\n\n'
@@ -51,7 +54,7 @@ for name in a b c d e f; do
     c) workload $name zipfian readproportion=1; kinds='[READ]' ;;
     d) workload $name latest readproportion=0.95 insertproportion=0.05; kinds='[READ][INSERT]' ;;
     e) workload $name zipfian scanproportion=0.95 insertproportion=0.05 maxscanlength=100 \
-        scanlengthdistribution=uniform; kinds='[INSERT][SCAN]' ;;
+        scanlengthdistribution=uniform operationcount=$operations_of_e; kinds='[INSERT][SCAN]' ;;
     f) workload $name zipfian readproportion=0.5 readmodifywriteproportion=0.5
         kinds='[READ][UPDATE][READ-MODIFY-WRITE]' ;;
     esac
@@ -137,9 +140,9 @@ prints '"failed":0'
 expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 "$patience"
 
 # A client that outlives its cluster does not take another one, in the same place, for it: that one
-# does not have what was stored.
+# does not have what was stored. At a rate, or it would keep a processor busy with being refused.
 "$SHERD_BUILD/bench/sherd-bench" run -w read --records 1000 --value 1000 --duration 10s --timeout 300 \
-    --csv "$work/seconds" >"$work/old" 2>&1 &
+    --target 200 --csv "$work/seconds" >"$work/old" 2>&1 &
 old=$!
 await_operations "$work/seconds" # else it would begin as a client of the new one
 cluster_up --nodes 6 --code 4+2 --base-port "$base_port"
