@@ -289,8 +289,9 @@ set_tests_properties(tidy.hooks PROPERTIES LABELS tidy)
 add_test(NAME cluster.chaos.lmdb COMMAND test_cluster_chaos --minutes 1 --seed 1 --store lmdb)
 set_tests_properties(cluster.chaos.lmdb PROPERTIES
   LABELS cluster TIMEOUT 900 SKIP_RETURN_CODE 77) # beside the one before
-sherd_add_test(cluster memory SERIAL TIMEOUT 180 ARGS --small LONG LINKS sherd_cluster_tests)
 # Label `release`: run.sh runs it in the release build too. Under a sanitizer memory says nothing.
+sherd_add_test(cluster memory SERIAL TIMEOUT 180 ARGS --small LONG LINKS sherd_cluster_tests
+  LABELS release)
 if(NOT SHERD_SANITIZE)
   sherd_add_script(cluster held SERIAL TIMEOUT 300 LABELS release)
   sherd_add_script(cluster resident SERIAL TIMEOUT 300 LABELS release)
