@@ -71,6 +71,7 @@ struct sherd_run {
     uint64_t asked_polled_us; /* when the round began, in the time in which its owner polled */
     uint32_t first_silent;    /* slots of its first question that have not answered */
 
+    struct sherd_seen *promised; /* lent to op.finisher; NULL before its first PROMISE */
     struct sherd_pieces pieces;
     struct sherd_shards fresh, old;
     uint64_t evicting_bytes;      /* its part of the engine's */

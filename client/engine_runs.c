@@ -84,6 +84,8 @@ static void drop_bytes(struct sherd_run *run)
     sherd_run_drop_decoded(run);
     free(run->made);
     run->made = NULL;
+    free(run->promised);
+    run->promised = NULL;
 }
 
 void sherd_runs_fini(struct sherd_engine *e)

@@ -229,7 +229,7 @@ static bool fold(struct sherd_listing *l, struct stream *lowest, struct sherd_li
     memset(out->shards, 0, sizeof(out->shards));
     out->key = lowest->key;
     out->key_hash = lowest->hash;
-    sherd_answers_reset(&out->answers);
+    out->answers = sherd_answers_in(out->seen, SHERD_SEEN_MAX);
     for (uint8_t i = 0; i < l->stream_count; i++)
         if (is_at(l->streams[i], lowest)) at[count++] = l->streams[i];
     for (uint8_t i = 0; i < count; i++) {

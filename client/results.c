@@ -78,7 +78,7 @@ static enum sherd_slot_state state_of(const struct sherd_operation *op, uint8_t 
 
     if (!sherd_slots_has(sherd_partition_holders(op->partition), slot)) return SHERD_SLOT_VACANT;
     if (!sherd_slots_has(a->heard, slot)) return SHERD_SLOT_SILENT;
-    for (uint8_t i = 0; i < a->count; i++) {
+    for (uint16_t i = 0; i < a->count; i++) {
         const struct sherd_seen *seen = &a->seen[i];
         if (!sherd_ballot_equal(seen->version, op->version) || !sherd_slots_has(seen->holds, slot))
             continue;

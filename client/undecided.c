@@ -36,7 +36,7 @@ static int take(struct sherd_walk *w, const struct sherd_partition *p,
     (void)p;
     if (!ns) return 0;
     memcpy(key.ns, ns->name, sizeof(key.ns));
-    for (uint8_t i = 0; i < listed->answers.count && rc == 0; i++) {
+    for (uint16_t i = 0; i < listed->answers.count && rc == 0; i++) {
         const struct sherd_seen *seen = &listed->answers.seen[i];
         uint64_t began_ms = sherd_clock_wall_ms(seen->version.clock);
         if (!sherd_seen_is_provisional(seen)) continue;

@@ -4,25 +4,18 @@
 
 #include "coord/assert.h"
 
-void sherd_answers_reset(struct sherd_answers *a)
-{
-    a->heard = 0;
-    a->count = 0;
-    a->overflow = false;
-}
-
 /* The place of `ballot`, made if there is none; NULL when it is lower than all that fit. */
 static struct sherd_seen *place_of(struct sherd_answers *a, const struct sherd_entry *e)
 {
-    uint8_t at = 0;
+    uint16_t at = 0;
 
     while (at < a->count && sherd_ballot_compare(a->seen[at].ballot, e->ballot) > 0)
         at++;
     if (at < a->count && sherd_ballot_equal(a->seen[at].ballot, e->ballot)) return &a->seen[at];
 
-    if (a->count == SHERD_SEEN_MAX) {
+    if (a->count == a->capacity) {
         a->overflow = true;
-        if (at == SHERD_SEEN_MAX) return NULL;
+        if (at == a->capacity) return NULL;
         a->count--; /* the lowest makes room */
     }
     memmove(&a->seen[at + 1], &a->seen[at], (size_t)(a->count - at) * sizeof(a->seen[0]));
@@ -90,7 +83,7 @@ static const struct sherd_epoch *epoch_of(const struct sherd_partition *p, uint3
 /* Shards of one version count together, whatever ballot carried them to a node. */
 static void count_shards(const struct sherd_answers *a, struct sherd_choice *choice)
 {
-    for (uint8_t i = 0; i < a->count; i++) {
+    for (uint16_t i = 0; i < a->count; i++) {
         if (!sherd_ballot_equal(a->seen[i].version, choice->seen->version)) continue;
         choice->shards |= a->seen[i].shards;
         choice->pieces |= a->seen[i].pieces;
@@ -152,7 +145,7 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
     *out = (struct sherd_choice){.verdict = unclear};
     if (!is_fresh(p, a, p->epoch)) return;
 
-    for (uint8_t i = 0; i < a->count; i++) {
+    for (uint16_t i = 0; i < a->count; i++) {
         const struct sherd_seen *seen = &a->seen[i];
         enum standing standing = standing_of(p, a, seen);
 

@@ -28,10 +28,16 @@ struct sherd_seen {
 
 struct sherd_answers {
     uint32_t heard; /* slots that answered in the current epoch */
-    uint8_t count;
-    bool overflow; /* more distinct ballots than fit: the lowest were forgotten */
-    struct sherd_seen seen[SHERD_SEEN_MAX]; /* descending by ballot */
+    uint16_t count, capacity;
+    bool overflow;           /* more distinct ballots than fit: the lowest were forgotten */
+    struct sherd_seen *seen; /* descending by ballot; borrowed */
 };
+
+/* None yet, with room for `capacity` ballots, which need not be initialized. */
+static inline struct sherd_answers sherd_answers_in(struct sherd_seen *room, uint16_t capacity)
+{
+    return (struct sherd_answers){.seen = room, .capacity = capacity};
+}
 
 /* Whether it waits for the decision of a transaction: then it is POSSIBLE as long as it may have
  * its quorum, and never COMPLETE before its COMMIT (PROTOCOL 6). */
@@ -39,8 +45,6 @@ static inline bool sherd_seen_is_provisional(const struct sherd_seen *s)
 {
     return s->committed == 0 && (s->meta.flags & SHERD_META_PROVISIONAL) != 0;
 }
-
-void sherd_answers_reset(struct sherd_answers *a);
 
 /* Folds one node's answer in. A second answer of the same slot is added to the first: what a node
  * has shown once counts, since the node then calls it exposed (participant.h). */

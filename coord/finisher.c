@@ -11,7 +11,7 @@ void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
     f->answered = f->failed = 0;
     f->max = f->forgotten = SHERD_BALLOT_ZERO;
     f->due_us = env->now_us + GIVE_UP_US;
-    sherd_answers_reset(&f->answers);
+    f->answers = sherd_answers_in(f->answers.seen, f->answers.capacity);
     sherd_effects_send(out, SHERD_PROMISE, holders, holders);
 }
 

@@ -9,6 +9,10 @@
 #include "coord/choose.h"
 #include "coord/effects.h"
 
+/* As many ballots as all nodes together can hold of one key. A reader may forget some, and leave
+ * the key to a Finish; a Finish has nobody to leave it to. */
+enum { SHERD_FINISHER_SEEN_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX };
+
 enum sherd_finisher_verdict {
     SHERD_FINISHER_RUNNING,
     SHERD_FINISHER_CLEAN,   /* choice.seen (NULL: no value) is complete, nothing stands above it */
@@ -30,6 +34,13 @@ struct sherd_finisher {
     struct sherd_choice choice;
     uint64_t due_us;
 };
+
+/* The owner lends it room for SHERD_FINISHER_SEEN_MAX ballots before it sends a PROMISE, for all
+ * rounds to come. That is 48 KiB, which most operations never need. */
+static inline void sherd_finisher_lend(struct sherd_finisher *f, struct sherd_seen *room)
+{
+    f->answers = sherd_answers_in(room, SHERD_FINISHER_SEEN_MAX);
+}
 
 void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
                           struct sherd_effects *out);

@@ -190,21 +190,14 @@ static void on_start(struct sherd_turn *t)
         sherd_op_read(t);
 }
 
-static void clear_between(void *from, const void *to)
-{
-    memset(from, 0, (size_t)((const char *)to - (char *)from));
-}
-
-_Static_assert(offsetof(struct sherd_operation, reader) <
-                   offsetof(struct sherd_operation, finisher),
-               "the order in which they are cleared");
-
-/* All but the two lists of what was seen: nothing beyond their counts is ever read. */
+/* All but the reader's list of what was seen: nothing beyond its count is ever read. */
 void sherd_operation_clear(struct sherd_operation *op)
 {
-    clear_between(op, op->reader.answers.seen);
-    clear_between(op->reader.answers.seen + SHERD_SEEN_MAX, op->finisher.answers.seen);
-    clear_between(op->finisher.answers.seen + SHERD_SEEN_MAX, op + 1);
+    size_t list = offsetof(struct sherd_operation, reader.seen);
+    size_t rest = list + sizeof(op->reader.seen);
+
+    memset(op, 0, list);
+    memset((char *)op + rest, 0, sizeof(*op) - rest);
 }
 
 void sherd_operation_step(struct sherd_operation *op, const struct sherd_env *env,

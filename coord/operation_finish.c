@@ -110,7 +110,7 @@ static bool is_at_hand(const struct sherd_turn *t, const struct sherd_seen *seen
     const struct sherd_answers *a = &t->op->finisher.answers;
     uint32_t pieces = 0;
 
-    for (uint8_t i = 0; i < a->count; i++)
+    for (uint16_t i = 0; i < a->count; i++)
         if (sherd_ballot_equal(a->seen[i].version, seen->version)) pieces |= a->seen[i].pieces;
     return sherd_op_is_empty(t, &seen->meta) || sherd_slots_count(pieces) >= t->op->partition->k;
 }

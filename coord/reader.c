@@ -81,7 +81,7 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     if (r->at_once || r->ask_all) others = holders(r) & ~shards;
     r->verdict = SHERD_READER_RUNNING;
     r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = 0;
-    sherd_answers_reset(&r->answers);
+    r->answers = sherd_answers_in(r->seen, SHERD_SEEN_MAX);
     give_up_later(r, env);
     hedge_later(r, env);
     ask(r, shards | others, shards, out);
@@ -153,13 +153,20 @@ static bool is_quorum_coming(const struct sherd_reader *r)
            sherd_slots_count(r->asked & ~r->failed & voters) >= need;
 }
 
+/* Of more ballots than it follows, another read would only forget the same again. */
+static bool needs_finish(const struct sherd_reader *r)
+{
+    return r->choice.verdict == SHERD_CHOICE_POSSIBLE ||
+           (r->choice.verdict == SHERD_CHOICE_WAIT && r->answers.overflow);
+}
+
 /* All have answered, and that does not settle it. LOST is only certain from a PROMISE: nodes
  * answered this at different times. */
 static enum sherd_reader_verdict doubt(const struct sherd_reader *r)
 {
     const struct sherd_seen *seen = r->choice.seen;
 
-    if (r->choice.verdict == SHERD_CHOICE_WAIT) return SHERD_READER_AGAIN;
+    if (r->choice.verdict == SHERD_CHOICE_WAIT && !needs_finish(r)) return SHERD_READER_AGAIN;
     if (seen && seen->committed != 0 && sherd_slots_count(seen->holds) < r->partition->k)
         return SHERD_READER_OVERTAKEN;
     return SHERD_READER_POSSIBLE;
@@ -240,9 +247,9 @@ void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
     if (env->now_us >= r->give_up_us ||
         (r->choice.verdict == SHERD_CHOICE_POSSIBLE && (holders(r) & ~r->asked) == 0)) {
         bool complete = r->choice.verdict == SHERD_CHOICE_COMPLETE && has_pieces(r, env);
-        end(r, complete                                     ? SHERD_READER_COMPLETE
-               : r->choice.verdict == SHERD_CHOICE_POSSIBLE ? SHERD_READER_POSSIBLE
-                                                            : SHERD_READER_AGAIN);
+        end(r, complete          ? SHERD_READER_COMPLETE
+               : needs_finish(r) ? SHERD_READER_POSSIBLE
+                                 : SHERD_READER_AGAIN);
         return;
     }
     if (!all_answered(r) && (silent(r) & ~env->queued) == 0) {

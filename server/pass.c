@@ -156,7 +156,7 @@ static void repair(struct sherd_pass *pass)
     struct sherd_jobs *jobs = pass->turn->jobs;
     uint32_t size = 0;
 
-    for (uint8_t i = 0; i < listed->answers.count; i++)
+    for (uint16_t i = 0; i < listed->answers.count; i++)
         size = sherd_jobs_larger(size, &listed->answers.seen[i].meta);
     if (sherd_jobs_start(jobs, SHERD_OP_REPAIR, listed->key, size, on_repaired, pass) == 0)
         pass->repairing++;
@@ -198,9 +198,9 @@ static bool is_in_flight(const struct sherd_pass *pass, const struct sherd_parti
 static void drop_in_flight(const struct sherd_pass *pass, const struct sherd_partition *p,
                            struct sherd_answers *a)
 {
-    uint8_t kept = 0;
+    uint16_t kept = 0;
 
-    for (uint8_t i = 0; i < a->count; i++)
+    for (uint16_t i = 0; i < a->count; i++)
         if (!is_in_flight(pass, p, &a->seen[i])) a->seen[kept++] = a->seen[i];
     a->count = kept;
 }
@@ -248,7 +248,7 @@ static bool needs_repair(const struct sherd_pass *pass, const struct sherd_parti
 {
     const struct sherd_answers *a = &pass->listed.answers;
 
-    for (uint8_t i = 0; i < a->count; i++) {
+    for (uint16_t i = 0; i < a->count; i++) {
         const struct sherd_seen *seen = &a->seen[i];
         bool is_old = seen->ballot.epoch < p->epoch;
 

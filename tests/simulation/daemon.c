@@ -55,14 +55,9 @@ static bool lists_suffice(const struct sim_node *n, uint16_t index)
 {
     const struct sherd_partition *p = partition_of(n, index);
     const struct sim_job *job = &n->jobs[index];
-    struct sherd_answers answers;
-    struct sherd_choice choice;
 
     if (job->scan && (p->voters & ~job->listed) != 0) return false;
-    sherd_answers_reset(&answers);
-    answers.heard = job->listed;
-    sherd_choose(p, &answers, 0, &choice);
-    return choice.verdict == SHERD_CHOICE_COMPLETE;
+    return sherd_choose_is_absent(p, job->listed, 0);
 }
 
 static void go_on(struct sim_node *n, uint16_t index);

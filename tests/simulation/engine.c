@@ -143,6 +143,10 @@ static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
     struct sherd_request r;
 
     note_loss(o, effect->message);
+    if (effect->message == SHERD_PROMISE && !o->op.finisher.answers.seen)
+        sherd_finisher_lend(&o->op.finisher,
+                            sim_alloc_raw(&cl->cluster->world,
+                                          SHERD_FINISHER_SEEN_MAX * sizeof(struct sherd_seen)));
     sherd_operation_request(&o->op, effect, &r);
     for (uint32_t rest = effect->slots; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);

@@ -249,9 +249,11 @@ void sim_node_judge_loss(const struct sim_op *o)
     struct sim_cluster *c = o->client->cluster;
     const struct sherd_partition *p = o->op.partition;
     struct sherd_answers answers = o->op.finisher.answers;
+    struct sherd_seen seen[SHERD_FINISHER_SEEN_MAX];
     uint32_t unheard = sherd_partition_holders(p) & ~o->op.finisher.answered;
     struct sherd_choice choice;
 
+    answers.seen = memcpy(seen, answers.seen, answers.count * sizeof(*seen));
     for (uint32_t rest = unheard; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         const struct sim_node *n = &c->node[p->node[slot]];

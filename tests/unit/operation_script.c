@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 struct script script;
+static struct sherd_seen promised[SHERD_FINISHER_SEEN_MAX];
 
 /* Two maps, with one partition each; the second is as well aligned as the first. */
 enum { MAP_BYTES = (sizeof(struct sherd_map) + sizeof(struct sherd_partition) + 7) / 8 * 8 };
@@ -288,4 +289,5 @@ void script_begin(uint8_t goal, uint32_t reachable)
         .deadline_us = DEADLINE_US,
         .meta = {.size = 1, .checksum = 1}
     };
+    sherd_finisher_lend(&script.op.finisher, promised);
 }

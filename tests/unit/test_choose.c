@@ -119,11 +119,13 @@ static const char *entry_of(const char *at, struct sherd_entry *e)
     return *at == ',' ? at + 1 : at;
 }
 
+static struct sherd_seen room[SHERD_SEEN_MAX];
+
 static uint8_t fold(const char *slots, struct sherd_answers *a)
 {
     uint8_t slot = 0;
 
-    sherd_answers_reset(a);
+    *a = sherd_answers_in(room, SHERD_SEEN_MAX);
     for (const char *at = slots; *at; slot++) {
         struct sherd_entry entries[4];
         uint8_t count = 0;
@@ -193,7 +195,7 @@ static void an_overflow_is_never_no_value(void **state)
     struct sherd_partition p = partition_of(&row, 3);
 
     (void)state;
-    sherd_answers_reset(&a);
+    a = sherd_answers_in(room, SHERD_SEEN_MAX);
     for (unsigned i = 0; i < SHERD_SEEN_MAX + 3; i++) {
         struct sherd_entry e = {
             .ballot = {.clock = 9 + i, .epoch = 1},

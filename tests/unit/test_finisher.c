@@ -53,6 +53,7 @@ static const struct row {
 /* clang-format on */
 
 static struct sherd_finisher f;
+static struct sherd_seen promised[SHERD_FINISHER_SEEN_MAX];
 static struct sherd_env env;
 
 static const char *parse_entry(const char *word, struct sherd_entry *e)
@@ -133,6 +134,7 @@ static void run_row(void **state)
     env = (struct sherd_env){.now_us = 1};
     memset(&f, 0, sizeof(f));
     f.partition = &partition;
+    sherd_finisher_lend(&f, promised);
     sherd_finisher_start(&f, &env, &out);
     assert_int_equal(out.count, 1); /* everybody, with shards: they may be needed */
     assert_int_equal(out.list[0].message, SHERD_PROMISE);

@@ -129,6 +129,7 @@ static void add_key(struct world *w, const char *const slots[SLOTS])
     struct sherd_listed *listed = &w->engine->listed[w->engine->listed_count++];
 
     listed->key = (struct sherd_bytes){"key", 3};
+    listed->answers = sherd_answers_in(listed->seen, SHERD_SEEN_MAX);
     for (unsigned slot = 0; slot < SLOTS; slot++)
         add_slot(listed, (uint8_t)slot, slots[slot]);
 }

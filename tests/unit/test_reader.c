@@ -238,9 +238,29 @@ static void the_nodes_that_come_first_are_favoured(void **state)
     assert_int_equal(sherd_reader_favoured(&p, 62, 0), p.voters & 62);
 }
 
+/* Else the key could never be read again. Slot 5 answers last, or never. */
+static void more_ballots_than_fit_are_left_to_a_finish(void **state)
+{
+    static const char *const ends[] = {"R5=-", "z"};
+    const struct row row = {.k = 4, .n = 6, .flags = AT_ONCE, .reachable = 63};
+
+    (void)state;
+    for (size_t i = 0; i < LEN(ends); i++) {
+        start(&row, 5000);
+        for (uint8_t slot = 0; slot < 5; slot++) {
+            struct sherd_answer a = {.kind = SHERD_STATE, .entry_count = SHERD_ENTRIES_MAX};
+            for (uint8_t e = 0; e < a.entry_count; e++)
+                a.entries[e].ballot = (struct sherd_ballot){1u + e, slot, 1};
+            sherd_reader_answer(&r, slot, &a, &env, &out);
+        }
+        happen(ends[i]);
+        assert_string_equal(verdict(), "possible 0");
+    }
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 2] = {0};
+    struct CMUnitTest tests[LEN(rows) + 3] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -249,5 +269,7 @@ int main(void)
     tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(a_long_hedge_ends_with_the_round);
     tests[LEN(rows) + 1] =
         (struct CMUnitTest)cmocka_unit_test(the_nodes_that_come_first_are_favoured);
+    tests[LEN(rows) + 2] =
+        (struct CMUnitTest)cmocka_unit_test(more_ballots_than_fit_are_left_to_a_finish);
     return cmocka_run_group_tests_name("reader", tests, NULL, NULL);
 }
