@@ -150,7 +150,7 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
         enum standing standing = standing_of(p, a, seen);
 
         if (standing == SKIP) {
-            out->above = true;
+            out->above++;
             continue;
         }
         out->seen = seen;

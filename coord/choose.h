@@ -65,7 +65,7 @@ struct sherd_choice {
     const struct sherd_seen *settled; /* of both: the newest that is complete, or NULL */
     uint32_t shards;                  /* slots with an intact shard of its version */
     uint32_t pieces;                  /* ... whose bytes came with an answer */
-    bool above;                       /* something undecided stands above it */
+    uint16_t above; /* so many ballots, the highest, were passed over: they are not complete */
 };
 
 /* `wall_ms` decides what is expired. */

@@ -94,3 +94,9 @@ void sherd_finisher_timer(struct sherd_finisher *f, const struct sherd_env *env)
     if (f->verdict != SHERD_FINISHER_RUNNING || env->now_us < f->due_us) return;
     end(f, SHERD_FINISHER_AGAIN);
 }
+
+struct sherd_ballot sherd_finisher_kept(const struct sherd_finisher *f)
+{
+    if (f->choice.above == f->answers.count) return SHERD_BALLOT_ZERO;
+    return f->answers.seen[f->choice.above].ballot;
+}

@@ -49,4 +49,8 @@ void sherd_finisher_answer(struct sherd_finisher *f, uint8_t slot, const struct 
 void sherd_finisher_gone(struct sherd_finisher *f, uint32_t slots, const struct sherd_env *env);
 void sherd_finisher_timer(struct sherd_finisher *f, const struct sherd_env *env);
 
+/* After CLEAN, PROPOSE or LOST: the highest ballot that was not passed over, zero if all were. What
+ * lies between it and `ballot` never was and never will be complete. */
+struct sherd_ballot sherd_finisher_kept(const struct sherd_finisher *f);
+
 #endif

@@ -19,7 +19,7 @@ void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
     w->ballot = ballot;
     w->version = version;
     w->meta = *meta;
-    w->expect = w->finishes ? op->chosen : op->expect;
+    w->expect = w->finishes ? sherd_finisher_kept(&op->finisher) : op->expect;
     w->is_provisional = op->is_provisional && !w->finishes;
     w->quorum = sherd_partition_quorum(op->partition);
     w->voters = op->partition->voters;

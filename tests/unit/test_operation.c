@@ -293,6 +293,22 @@ static void a_decision_record_expects_nothing_before_it(void **state)
     assert_true(sherd_ballot_is_zero(r.expect));
 }
 
+/* Else each failed attempt to mark it would stay, until there is no room for another. */
+static void a_marker_of_a_loss_names_what_it_passed_over(void **state)
+{
+    static const char *const words[] = {"!", "R012=5cx", "M01=5cx", "M2=5cx,6l,7l"};
+    struct sherd_request r;
+
+    (void)state;
+    script_begin(SHERD_GOAL_FINISH, 7);
+    for (size_t i = 0; i < LEN(words); i++)
+        script_happen(words[i]);
+    assert_int_equal(script.out.list[script.out.count - 1].message, SHERD_PREPARE);
+    sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], &r);
+    assert_true(r.meta.flags & SHERD_META_LOST);
+    assert_int_equal(r.expect.clock >> 16, 5);
+}
+
 /* A compare-and-set of a known version may do without reading, and says so; but when it did read it
  * must not. */
 static void what_was_read_is_not_unread(void **state)
@@ -324,7 +340,7 @@ static void a_young_transaction_is_not_ended(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 5] = {0};
+    struct CMUnitTest tests[LEN(rows) + 6] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -337,5 +353,7 @@ int main(void)
     tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(a_young_transaction_is_not_ended);
     tests[LEN(rows) + 4] =
         (struct CMUnitTest)cmocka_unit_test(a_cache_that_stays_full_says_so_in_time);
+    tests[LEN(rows) + 5] =
+        (struct CMUnitTest)cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over);
     return cmocka_run_group_tests_name("operation", tests, NULL, NULL);
 }
