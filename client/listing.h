@@ -30,7 +30,7 @@ struct sherd_listed {
     struct sherd_bytes key;
     uint64_t key_hash;
     struct sherd_answers answers;
-    struct sherd_seen seen[SHERD_SEEN_MAX]; /* of `answers` */
+    struct sherd_seen seen[SHERD_SEEN_MAX]; /* `answers` points here, also in a copy */
     struct sherd_bytes
         shards[SHERD_SLOTS_MAX]; /* of the highest committed entry of each slot, where
                                     asked for and intact; data NULL otherwise */

@@ -90,19 +90,17 @@ static void count_shards(const struct sherd_answers *a, struct sherd_choice *cho
     }
 }
 
-/* Slots that may have held this ballot, and hold only what stands for it: an older entry of its
- * version, and a newer one that is a RUN. They count as if they had not been heard. */
+/* Slots that may have held this ballot, and hold only a RUN that stands for it. They count as if
+ * they had not been heard. */
 static uint32_t maybe_held(const struct sherd_answers *a, const struct sherd_seen *seen)
 {
-    uint32_t above = 0;
-    uint32_t below = a->overflow ? UINT32_MAX : 0; /* the lowest ballots were forgotten */
+    uint32_t slots = 0;
 
-    for (const struct sherd_seen *o = a->seen; o < a->seen + a->count; o++) {
-        if (!sherd_ballot_equal(o->version, seen->version)) continue;
-        if (o < seen && (o->meta.flags & SHERD_META_RUN)) above |= o->holds;
-        if (o > seen) below |= o->holds;
-    }
-    return above & below & ~seen->holds;
+    for (const struct sherd_seen *o = a->seen; o < seen; o++)
+        if ((o->meta.flags & SHERD_META_RUN) && sherd_ballot_equal(o->version, seen->version) &&
+            sherd_may_be_within_run(seen->ballot, seen->version, o->ballot.epoch))
+            slots |= o->holds;
+    return slots & ~seen->holds;
 }
 
 /* How close one ballot came to its quorum. */
@@ -150,7 +148,7 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
         enum standing standing = standing_of(p, a, seen);
 
         if (standing == SKIP) {
-            out->above++;
+            out->passed_over++;
             continue;
         }
         out->seen = seen;

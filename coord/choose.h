@@ -6,9 +6,10 @@
  * learner's incarnation is listed for none.
  *
  * Runs: where many attempts to finish one version failed, a node has no room for all the ballots at
- * which it accepted it. A proposal marked SHERD_META_RUN then takes the place of those between the
- * oldest and itself; for a ballot in between, such a node counts as if it had not been heard: never
- * toward "complete", always toward "possible". */
+ * which it accepted it. A proposal marked SHERD_META_RUN then takes the place of the earlier
+ * proposals of that version in its epoch; for each of them such a node counts as if it had not been
+ * heard: never toward "complete", always toward "possible". If one was complete and is held nowhere
+ * any more, the lowest of the RUNs that replaced it is possible by that count. */
 #ifndef SHERD_COORD_CHOOSE_H
 #define SHERD_COORD_CHOOSE_H
 
@@ -65,7 +66,7 @@ struct sherd_choice {
     const struct sherd_seen *settled; /* of both: the newest that is complete, or NULL */
     uint32_t shards;                  /* slots with an intact shard of its version */
     uint32_t pieces;                  /* ... whose bytes came with an answer */
-    uint16_t above; /* so many ballots, the highest, were passed over: they are not complete */
+    uint16_t passed_over;             /* so many ballots stand above it, and are not complete */
 };
 
 /* `wall_ms` decides what is expired. */

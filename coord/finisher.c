@@ -47,7 +47,7 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
     sherd_choose(f->partition, &f->answers, env->wall_ms, &f->choice);
     switch (f->choice.verdict) {
     case SHERD_CHOICE_COMPLETE:
-        end(f, f->choice.above ? SHERD_FINISHER_PROPOSE : SHERD_FINISHER_CLEAN);
+        end(f, f->choice.passed_over ? SHERD_FINISHER_PROPOSE : SHERD_FINISHER_CLEAN);
         break;
     case SHERD_CHOICE_POSSIBLE: end(f, SHERD_FINISHER_PROPOSE); break;
     case SHERD_CHOICE_LOST: on_lost(f); break;
@@ -97,6 +97,6 @@ void sherd_finisher_timer(struct sherd_finisher *f, const struct sherd_env *env)
 
 struct sherd_ballot sherd_finisher_kept(const struct sherd_finisher *f)
 {
-    if (f->choice.above == f->answers.count) return SHERD_BALLOT_ZERO;
-    return f->answers.seen[f->choice.above].ballot;
+    if (f->choice.passed_over == f->answers.count) return SHERD_BALLOT_ZERO;
+    return f->answers.seen[f->choice.passed_over].ballot;
 }

@@ -9,9 +9,7 @@
 #include "coord/choose.h"
 #include "coord/effects.h"
 
-/* As many ballots as all nodes together can hold of one key. A reader may forget some, and leave
- * the key to a Finish; a Finish has nobody to leave it to. */
-enum { SHERD_FINISHER_SEEN_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX };
+enum { SHERD_FINISHER_ROOM_BYTES = SHERD_FINISHER_SEEN_MAX * sizeof(struct sherd_seen) };
 
 enum sherd_finisher_verdict {
     SHERD_FINISHER_RUNNING,
@@ -35,8 +33,9 @@ struct sherd_finisher {
     uint64_t due_us;
 };
 
-/* The owner lends it room for SHERD_FINISHER_SEEN_MAX ballots before it sends a PROMISE, for all
- * rounds to come. That is 48 KiB, which most operations never need. */
+/* A reader may forget ballots, and leave the key to a Finish; a Finish has nobody to leave it to.
+ * So it needs room for SHERD_FINISHER_SEEN_MAX of them, 48 KiB, which most operations never use:
+ * the owner lends it that before it sends the first PROMISE, and until DONE. */
 static inline void sherd_finisher_lend(struct sherd_finisher *f, struct sherd_seen *room)
 {
     f->answers = sherd_answers_in(room, SHERD_FINISHER_SEEN_MAX);

@@ -3,11 +3,12 @@
 #define SHERD_COORD_LIMITS_H
 
 enum {
-    SHERD_SLOTS_MAX = 32,           /* k + m; a slot set is one uint32_t */
-    SHERD_UNDECIDED_MAX = 8,        /* undecided entries of one key on one node */
-    SHERD_ENTRIES_MAX = 16,         /* entries of one key on one node, the committed one included */
-    SHERD_SEEN_MAX = 32,            /* distinct ballots that one reader follows */
-    SHERD_DEFAULT_PARTITIONS = 256, /* of the namespace `default`; XXH3_64(key) mod 256 */
+    SHERD_SLOTS_MAX = 32,    /* k + m; a slot set is one uint32_t */
+    SHERD_UNDECIDED_MAX = 8, /* undecided entries of one key on one node */
+    SHERD_ENTRIES_MAX = 16,  /* entries of one key on one node, the committed one included */
+    SHERD_SEEN_MAX = 32,     /* distinct ballots that one reader follows */
+    SHERD_FINISHER_SEEN_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX, /* ... and a Finish: all */
+    SHERD_DEFAULT_PARTITIONS = 256,  /* of the namespace `default`; XXH3_64(key) mod 256 */
     SHERD_NAMESPACE_PARTITIONS = 64, /* of any other */
     SHERD_NAMESPACES_MAX = 16,       /* at a time, `default` included */
     SHERD_PARTITIONS =

@@ -1,6 +1,8 @@
 /* operation_finish.c - PROMISING and PROPOSING: an undecided write is decided. PROTOCOL 5. */
 #include "coord/operation_parts.h"
 
+enum { RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2 }; /* shown by all: a node may be half full */
+
 /* Whether the PROMISE is for an own write that can have no other ballot: what comes in its way is
  * its end. */
 static bool is_only_try(const struct sherd_operation *op)
@@ -77,6 +79,13 @@ static void after_finish(struct sherd_turn *t)
     }
 }
 
+/* Attempts to finish one version must not use up the room that those of the next will need. */
+static bool needs_run(const struct sherd_operation *op)
+{
+    if (sherd_ballot_is_zero(op->version)) return false; /* a new one stands for nothing else */
+    return op->crowded || op->finisher.answers.count >= RUN_FROM_BALLOTS;
+}
+
 /* PREPAREs what stands at the promised ballot: an old version again, or a tombstone where there is
  * none, or the marker of a loss. */
 void sherd_op_propose(struct sherd_turn *t)
@@ -85,7 +94,7 @@ void sherd_op_propose(struct sherd_turn *t)
     struct sherd_meta meta = op->found;
 
     meta.flags &= (uint8_t) ~(SHERD_META_CONDITIONAL | SHERD_META_RUN | SHERD_META_PROVISIONAL);
-    if (op->crowded) meta.flags |= SHERD_META_RUN;
+    if (needs_run(op)) meta.flags |= SHERD_META_RUN;
     if (sherd_meta_is_absent(&meta, t->env->wall_ms)) meta.flags |= SHERD_META_TOMBSTONE;
     op->found = meta;
     op->phase = SHERD_PHASE_PROPOSING;
@@ -172,7 +181,7 @@ static void lose(struct sherd_turn *t)
     struct sherd_operation *op = t->op;
 
     op->version = SHERD_BALLOT_ZERO;
-    op->chosen = op->finisher.ballot; /* nothing was passed over: the own attempt may be it */
+    op->chosen = op->finisher.ballot; /* buries nothing: the own attempt may be what is lost */
     op->exists = !sherd_op_is_cached(op);
     op->found = (struct sherd_meta){.flags = op->exists ? SHERD_META_LOST : SHERD_META_TOMBSTONE};
     sherd_op_propose(t);

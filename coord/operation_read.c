@@ -160,7 +160,7 @@ static void shed(struct sherd_turn *t)
     uint32_t all = sherd_slots_below(sherd_partition_slots(op->partition));
     uint32_t data = sherd_slots_below(op->partition->k);
 
-    if (!seen || choice->above || !sherd_ballot_equal(seen->version, op->expected) ||
+    if (!seen || choice->passed_over || !sherd_ballot_equal(seen->version, op->expected) ||
         sherd_op_is_empty(t, &seen->meta) || seen->committed != all ||
         (data & ~seen->shards) != 0) {
         sherd_op_finish(t, SHERD_CONFLICT);
@@ -197,7 +197,7 @@ static void on_read_complete(struct sherd_turn *t)
     switch (op->goal) {
     case SHERD_GOAL_FINISH:
     case SHERD_GOAL_REPAIR:
-        if (choice->above || op->shut_clock != 0) {
+        if (choice->passed_over || op->shut_clock != 0) {
             finish_what_is_shown(t);
         } else if (op->goal == SHERD_GOAL_REPAIR) {
             repair(t);
@@ -210,7 +210,7 @@ static void on_read_complete(struct sherd_turn *t)
         break;
     case SHERD_GOAL_SHED: shed(t); break;
     case SHERD_GOAL_UPDATE:
-        if (choice->above && op->must_finish) {
+        if (choice->passed_over && op->must_finish) {
             finish_what_is_shown(t);
             break;
         }

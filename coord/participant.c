@@ -185,26 +185,24 @@ static bool is_ballot(const struct step *s, const struct sherd_entry *e)
     return sherd_ballot_equal(e->ballot, s->r->ballot);
 }
 
-/* Whether an older entry of the request's version lies below `e`. */
 static bool is_within_run(const struct step *s, const struct sherd_entry *e)
 {
-    const struct sherd_record *record = s->record;
-
-    if (!sherd_ballot_equal(e->version, s->r->version)) return false;
-    for (const struct sherd_entry *o = record->entries; o < record->entries + record->count; o++)
-        if (sherd_ballot_equal(o->version, e->version) &&
-            sherd_ballot_compare(o->ballot, e->ballot) < 0)
-            return true;
-    return false;
+    return (s->r->meta.flags & SHERD_META_RUN) && sherd_ballot_equal(e->version, s->r->version) &&
+           sherd_may_be_within_run(e->ballot, e->version, s->r->ballot.epoch);
 }
 
-/* What a Finish's own proposal makes superfluous here: what lies above the ballot that it chose (q
- * nodes promised, and it was not among what may be complete), and what its RUN stands for. */
+/* Whether q nodes promised, and neither `e` nor anything that it stands for may be complete. */
+static bool is_passed_over(const struct step *s, const struct sherd_entry *e)
+{
+    struct sherd_ballot lowest = (e->meta.flags & SHERD_META_RUN) ? e->version : e->ballot;
+
+    return sherd_ballot_compare(lowest, s->r->expect) > 0;
+}
+
+/* What a Finish's own proposal makes superfluous here. */
 static bool is_spare(const struct step *s, const struct sherd_entry *e)
 {
-    if (e->committed || !is_below(s, e)) return false;
-    if ((s->r->meta.flags & SHERD_META_RUN) && is_within_run(s, e)) return true;
-    return !(e->meta.flags & SHERD_META_RUN) && sherd_ballot_compare(e->ballot, s->r->expect) > 0;
+    return !e->committed && is_below(s, e) && (is_within_run(s, e) || is_passed_over(s, e));
 }
 
 /* A large value whose upload is over by this node's clock: its chunks may be gone. Who finishes one

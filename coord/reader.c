@@ -153,11 +153,13 @@ static bool is_quorum_coming(const struct sherd_reader *r)
            sherd_slots_count(r->asked & ~r->failed & voters) >= need;
 }
 
-/* Of more ballots than it follows, another read would only forget the same again. */
+/* Also when a quorum showed more ballots than are followed: the next read would forget the same. */
 static bool needs_finish(const struct sherd_reader *r)
 {
-    return r->choice.verdict == SHERD_CHOICE_POSSIBLE ||
-           (r->choice.verdict == SHERD_CHOICE_WAIT && r->answers.overflow);
+    uint8_t heard = sherd_slots_count(r->answers.heard & r->partition->voters);
+
+    if (r->choice.verdict != SHERD_CHOICE_WAIT) return r->choice.verdict == SHERD_CHOICE_POSSIBLE;
+    return r->answers.overflow && heard >= sherd_partition_quorum(r->partition).r;
 }
 
 /* All have answered, and that does not settle it. LOST is only certain from a PROMISE: nodes
@@ -246,10 +248,10 @@ void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
     sherd_choose(r->partition, &r->answers, env->wall_ms, &r->choice);
     if (env->now_us >= r->give_up_us ||
         (r->choice.verdict == SHERD_CHOICE_POSSIBLE && (holders(r) & ~r->asked) == 0)) {
-        bool complete = r->choice.verdict == SHERD_CHOICE_COMPLETE && has_pieces(r, env);
-        end(r, complete          ? SHERD_READER_COMPLETE
-               : needs_finish(r) ? SHERD_READER_POSSIBLE
-                                 : SHERD_READER_AGAIN);
+        if (r->choice.verdict == SHERD_CHOICE_COMPLETE && has_pieces(r, env))
+            end(r, SHERD_READER_COMPLETE);
+        else
+            end(r, needs_finish(r) ? SHERD_READER_POSSIBLE : SHERD_READER_AGAIN);
         return;
     }
     if (!all_answered(r) && (silent(r) & ~env->queued) == 0) {

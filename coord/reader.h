@@ -34,7 +34,7 @@ struct sherd_reader {
     struct sherd_answers answers;
     struct sherd_choice choice;
     uint64_t give_up_us, due_us;
-    struct sherd_seen seen[SHERD_SEEN_MAX]; /* of `answers` */
+    struct sherd_seen seen[SHERD_SEEN_MAX]; /* `answers` points here: a reader is not copied */
 };
 
 /* For env.favoured: a read quorum of the `good` slots whose nodes come first, going round from

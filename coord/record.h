@@ -71,6 +71,14 @@ static inline struct sherd_ballot sherd_record_above(const struct sherd_record *
     return above;
 }
 
+/* Whether a higher RUN of that version stands for this ballot (choose.h). Not for the first, which
+ * may be conditional; nor for one of another epoch, whose quorums are not the same. */
+static inline bool sherd_may_be_within_run(struct sherd_ballot ballot, struct sherd_ballot version,
+                                           uint32_t epoch_of_run)
+{
+    return ballot.epoch == epoch_of_run && !sherd_ballot_equal(ballot, version);
+}
+
 /* Whether it never has shards: then a single copy says all there is to know. */
 static inline bool sherd_meta_is_bare(const struct sherd_meta *m)
 {

@@ -118,35 +118,21 @@ void sim_op_set_value(struct sim_op *o, int64_t value)
         (struct sherd_meta){.checksum = sherd_checksum(bytes, size), .size = (uint32_t)size};
 }
 
-/* A cache has no marker of a loss: it proposes that there is no value. */
-static void note_loss(const struct sim_op *o, uint8_t message)
-{
-    struct sim_cluster *c = o->client->cluster;
-
-    if (message != SHERD_PREPARE || !o->op.writer.finishes ||
-        o->op.finisher.verdict != SHERD_FINISHER_LOST)
-        return;
-    sim_node_judge_loss(o);
-    if (!c->cache) return;
-    c->counts->misses++;
-    if (!c->lossy) sim_fail(&c->world, "key %u is lost, and too little was lost for it", o->key);
-    if (o->key < c->keys) history_add(&c->history[o->key], HISTORY_LOSS, c->world.order);
-}
-
 /* Returns the slots to which it could not be sent. */
 static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
 {
     struct sim_client *cl = o->client;
+    struct sim_world *world = &cl->cluster->world;
     const struct sim_shards *shards = o->op.shards_are_old ? &o->old_shards : &o->shards;
     bool with_shard = sherd_operation_has_shard(&o->op, (enum sherd_message_kind)effect->message);
     uint32_t unsent = 0;
     struct sherd_request r;
 
-    note_loss(o, effect->message);
+    if (effect->message == SHERD_PREPARE && o->op.writer.finishes &&
+        o->op.finisher.verdict == SHERD_FINISHER_LOST)
+        sim_node_judge_loss(o);
     if (effect->message == SHERD_PROMISE && !o->op.finisher.answers.seen)
-        sherd_finisher_lend(&o->op.finisher,
-                            sim_alloc_raw(&cl->cluster->world,
-                                          SHERD_FINISHER_SEEN_MAX * sizeof(struct sherd_seen)));
+        sherd_finisher_lend(&o->op.finisher, sim_alloc_raw(world, SHERD_FINISHER_ROOM_BYTES));
     sherd_operation_request(&o->op, effect, &r);
     for (uint32_t rest = effect->slots; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);

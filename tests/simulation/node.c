@@ -244,6 +244,14 @@ static void note_lost(struct sim_node *n, const struct sherd_request *r, int key
     c->markers[c->marker_count++] = (struct sim_marker){r->version, (uint8_t)key, call};
 }
 
+/* A cache has no marker of a loss: it proposes that there is no value. */
+static void note_miss(struct sim_cluster *c, uint8_t key)
+{
+    c->counts->misses++;
+    if (!c->lossy) sim_fail(&c->world, "key %u is lost, and too little was lost for it", key);
+    if (key < c->keys) history_add(&c->history[key], HISTORY_LOSS, c->world.order);
+}
+
 void sim_node_judge_loss(const struct sim_op *o)
 {
     struct sim_cluster *c = o->client->cluster;
@@ -264,6 +272,7 @@ void sim_node_judge_loss(const struct sim_op *o)
     sherd_choose(p, &answers, sim_wall_ms(c, o->client->skew_ms), &choice);
     if (choice.verdict == SHERD_CHOICE_COMPLETE || choice.verdict == SHERD_CHOICE_POSSIBLE)
         sim_fail(&c->world, "key %u is called lost, and who was not asked has it", o->key);
+    if (c->cache) note_miss(c, o->key);
 }
 
 static void note_loss_is_decided(struct sim_cluster *c, const struct sherd_record *record, int key)

@@ -65,9 +65,10 @@ static const struct row {
     {"an old epoch still open must be heard", 4, "vvvvll vvvvnn", "5c 5c 5c 5c . .", "C5"},
     {"a newer epoch's ballot is higher",      1, "vvv vvv", "7 5' 5'",      "C5'"},
     {"only who voted in its epoch counts",    1, "vvn vvv", "5 . 5",        "P5"},
-    {"between the ends of a RUN: as unheard", 1, "", "5,9r 7o -",           "P7+"},
-    {"... but not beyond them",               1, "", "5,6r 7o -",           "C0+"},
-    {"... nor where it has no lower end",     1, "", "9r 7o -",             "C0+"},
+    {"below a RUN: as unheard",               1, "", "9r 7o -",             "P7+"},
+    {"... but not above it",                  1, "", "5,6r 7o -",           "C0+"},
+    {"... nor for the version's first ballot", 1, "", "9r 5 -",             "C0+"},
+    {"... nor in another epoch",              1, "vvv vvv", "9'r 7o -",     "C0+"},
     {"... nor toward complete",               1, "", "5,9r 7o 5,9r",        "C9"},
 };
 /* clang-format on */
@@ -157,7 +158,8 @@ static void run_row(void **state)
     if (says)
         snprintf(verdict + 1, sizeof(verdict) - 1, "%u%s%s",
                  choice.seen ? (unsigned)choice.seen->ballot.clock : 0,
-                 choice.seen && choice.seen->ballot.epoch == 2 ? "'" : "", choice.above ? "+" : "");
+                 choice.seen && choice.seen->ballot.epoch == 2 ? "'" : "",
+                 choice.passed_over ? "+" : "");
     assert_string_equal(verdict, row->verdict);
 }
 

@@ -65,8 +65,10 @@ static const struct row {
     {"... but nothing committed",              "P3+ P5+ C5+ P6+ q73+", "5c7", false},
     {"... and nothing where there is no room", "P3+ P5+ P6+ Q75f", "356",  false},
     {"a RUN takes the place of its version's", "P5+ q65+ q76+ r87+",  "58", false},
+    {"... of all but the first ballot",        "q65+ q76+ r87+",      "8",  false},
     {"... and stays when it is aborted",       "P5+ q65+ q76+ r87+ a8X", "58", false},
     {"... and when a Finish passes it over",   "P5+ q65+ q76+ r87+ M9m q95+", "589", false},
+    {"... unless all of its version is",       "P5+ q65+ q76+ r87+ M9m q94+", "9", false},
     {"outvoted, it goes though exposed",       "P5+ M6m a5X",         "",   false},
     {"a ninth undecided entry",                "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ P9u", "12345678", false},
     {"... but for a Finish",                   "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ p9+", "123456789", false},
@@ -198,6 +200,23 @@ static void run_row(void **state)
             record.entries[i].committed ? "c" : "",
             record.entries[i].has_shard || sherd_meta_is_bare(&record.entries[i].meta) ? "" : "-");
     assert_string_equal(held, row->held);
+}
+
+/* The older entry may be the last trace of a complete write, whose other holders lost their state.
+ */
+static void a_run_stands_for_nothing_of_another_epoch(void **state)
+{
+    struct sherd_participant_env env = {.wall_ms = 100, .voter = true, .room = true};
+    struct sherd_request older = request_of("q65"), run = request_of("r76");
+    struct sherd_record record = {0};
+    struct sherd_change change;
+    struct sherd_answer answer;
+
+    (void)state;
+    run.epoch = run.ballot.epoch = 2;
+    sherd_participant_step(&env, &older, &record, &change, &answer);
+    sherd_participant_step(&env, &run, &record, &change, &answer);
+    assert_int_equal(record.count, 2);
 }
 
 /* While an older epoch is open, the floor says when this one began, not what was forgotten. */
@@ -478,6 +497,7 @@ static void an_expired_value_is_expected_by_its_version(void **state)
 int main(void)
 {
     static const struct CMUnitTest others[] = {
+        cmocka_unit_test(a_run_stands_for_nothing_of_another_epoch),
         cmocka_unit_test(a_promise_says_what_may_be_forgotten),
         cmocka_unit_test(a_large_value_comes_in_time_or_never),
         cmocka_unit_test(a_ballot_far_ahead_is_refused_and_not_kept),
