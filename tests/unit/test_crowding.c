@@ -225,7 +225,7 @@ static uint8_t some_goal(void)
 
 static void storm(void)
 {
-    unsigned reach = 100 / sherd_partition_slots(w.partition);
+    unsigned reach = 100u / sherd_partition_slots(w.partition);
 
     w.weather.prepares = one_of(reach, 35, 65);
     w.weather.aborts = one_of(0, 0, 30);
