@@ -211,6 +211,7 @@ static void act_open(struct life *l)
     if (!open_client(l)) return;
     life_set(l, &l->keys[0]);
     life_get(l, &l->keys[0]);
+    life_finish(l); /* before any phase that meets one only by chance */
 }
 
 static void act_update(struct life *l)

@@ -108,6 +108,7 @@ void life_store(struct life *l);
 
 /* life_transaction.c */
 void life_transaction(struct life *l);
+void life_finish(struct life *l); /* one that always needs its PROMISE */
 
 /* life_watch.c */
 void life_watch(struct life *l);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/client_parts.h"
+#include "coord/decision.h"
 #include "coord/transaction.h"
 #include "tests/allocations/life.h"
 
@@ -63,6 +64,22 @@ static int meet(struct life *l, enum sherd_outcome *outcome)
     if (*outcome == SHERD_NOT_FOUND) *outcome = SHERD_OK;
     return rc;
 }
+
+static int shut_out(struct life *l, enum sherd_outcome *outcome)
+{
+    struct sherd_ballot id = sherd_engine_new_transaction_id(l->client->engine);
+    uint8_t key[SHERD_DECISION_KEY_BYTES];
+    struct sherd_op op = {.kind = SHERD_OP_SHUT,
+                          .key = sherd_decision_key(id, key),
+                          .large = sherd_decision_shut_clock(id)};
+    int rc = sherd_engine_submit(l->client->engine, &op);
+
+    if (rc == 0) rc = sherd_client_wait(l->client, &op);
+    *outcome = op.outcome;
+    return rc;
+}
+
+void life_finish(struct life *l) { life_until_done(l, "a Finish", shut_out); }
 
 void life_transaction(struct life *l)
 {
