@@ -344,9 +344,13 @@ int main(int argc, char **argv)
 {
     struct CMUnitTest tests[LEN(codes)];
 
-    if (argc == 2) seeds /= 10;
+    if (argc == 2) seeds = strcmp(argv[1], "--small") == 0 ? seeds / 10 : 0;
     if (argc == 3) first_seed = (unsigned)strtoul(argv[1], NULL, 10);
     if (argc == 3) seeds = (unsigned)strtoul(argv[2], NULL, 10);
+    if (argc > 3 || seeds == 0) { /* no run at all would pass */
+        print_error("usage: test_unit_crowding [--small | FIRST-SEED SEEDS]\n");
+        return 2;
+    }
     for (size_t i = 0; i < LEN(codes); i++)
         tests[i] = (struct CMUnitTest){.name = codes[i].name,
                                        .test_func = run_code,

@@ -238,23 +238,30 @@ static void the_nodes_that_come_first_are_favoured(void **state)
     assert_int_equal(sherd_reader_favoured(&p, 62, 0), p.voters & 62);
 }
 
-/* Else the key could never be read again. Slot 5 answers last, or never. */
+/* Else the key could never be read again; but not before a quorum was heard. */
 static void more_ballots_than_fit_are_left_to_a_finish(void **state)
 {
-    static const char *const ends[] = {"R5=-", "z"};
+    static const struct {
+        uint8_t full_slots;
+        const char *then, *verdict;
+    } cases[] = {
+        {5, "R5=-", "possible 0"},
+        {5, "z",    "possible 0"},
+        {3, "z",    "again"     },
+    };
     const struct row row = {.k = 4, .n = 6, .flags = AT_ONCE, .reachable = 63};
 
     (void)state;
-    for (size_t i = 0; i < LEN(ends); i++) {
+    for (size_t i = 0; i < LEN(cases); i++) {
         start(&row, 5000);
-        for (uint8_t slot = 0; slot < 5; slot++) {
+        for (uint8_t slot = 0; slot < cases[i].full_slots; slot++) {
             struct sherd_answer a = {.kind = SHERD_STATE, .entry_count = SHERD_ENTRIES_MAX};
             for (uint8_t e = 0; e < a.entry_count; e++)
                 a.entries[e].ballot = (struct sherd_ballot){1u + e, slot, 1};
             sherd_reader_answer(&r, slot, &a, &env, &out);
         }
-        happen(ends[i]);
-        assert_string_equal(verdict(), "possible 0");
+        happen(cases[i].then);
+        assert_string_equal(verdict(), cases[i].verdict);
     }
 }
 
