@@ -131,19 +131,22 @@ static bool admit_promise(struct sherd_engine *e, struct sherd_run *run)
     return true;
 }
 
-static bool has_room_for_promises(struct sherd_run *run)
+static bool has_room_for_promises(struct sherd_engine *e, struct sherd_run *run)
 {
     if (run->promised) return true;
     run->promised = malloc(SHERD_FINISHER_ROOM_BYTES);
-    if (run->promised) sherd_finisher_lend(&run->op.finisher, run->promised);
+    if (run->promised)
+        sherd_finisher_lend(&run->op.finisher, run->promised);
+    else
+        e->peers.no_memory_us = e->now_us;
     return run->promised != NULL;
 }
 
 static void send(struct sherd_engine *e, struct sherd_run *run, const struct sherd_effect *effect)
 {
     uint32_t slots = sherd_hook_send(effect->message, effect->slots), unsent = 0;
-    bool is_admitted =
-        effect->message != SHERD_PROMISE || (admit_promise(e, run) && has_room_for_promises(run));
+    bool is_admitted = effect->message != SHERD_PROMISE ||
+                       (admit_promise(e, run) && has_room_for_promises(e, run));
     struct sherd_request r;
 
     if (run->asked_round != run->op.round) {

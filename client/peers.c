@@ -116,6 +116,7 @@ static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
         p->queued_count = 0; /* some of it may have left */
         forget_session(ps, p);
     } else {
+        if (rc == -ENOMEM) ps->no_memory_us = ps->now_us;
         drop_batch(ps, p);
     }
 }
@@ -129,6 +130,7 @@ static int queue(struct sherd_peers *ps, struct sherd_peer *p, const struct sher
     if (sherd_batch_is_full(&p->batch)) send_batch(ps, p);
     if (p->state == SHERD_PEER_DOWN) return -ENOTCONN;
     rc = sherd_batch_add(&p->batch, r, frame);
+    if (rc == -ENOMEM) ps->no_memory_us = ps->now_us;
     if (rc < 0) return rc;
     if (p->batch.count == 1) p->queued_us = ps->now_us;
     if (r->id == 0) return 0;

@@ -101,7 +101,8 @@ struct sherd_peers {
     uint64_t last_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;
-    uint64_t wave_us; /* when the last wave left; 0: the next waits for nobody */
+    uint64_t wave_us;      /* when the last wave left; 0: the next waits for nobody */
+    uint64_t no_memory_us; /* when a request last stayed unsent for lack of memory; 0: never */
 };
 
 /* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: its

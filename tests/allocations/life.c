@@ -197,6 +197,21 @@ static void get_all(struct life *l)
         life_get(l, &l->keys[i]);
 }
 
+/* Nothing can be sent, and that is not the fault of the nodes. */
+static void look_without_memory(struct life *l)
+{
+    const struct sherd_bytes key = {"k", 1};
+    struct sherd_op op = {.kind = SHERD_OP_LOOK, .key = key, .timeout_ms = OP_MS / 3};
+    int rc;
+
+    alloc_fault_thread(pthread_self());
+    rc = sherd_run(l->client, &op);
+    alloc_fault_off();
+    if (rc != 0 || op.outcome != SHERD_NO_MEMORY)
+        life_fail(l, "a client that can send nothing says %d, %s", rc,
+                  sherd_outcome_name(op.outcome));
+}
+
 static void act_open(struct life *l)
 {
     char path[NODES_PATH_SIZE + 16], error[512] = "";
@@ -212,6 +227,7 @@ static void act_open(struct life *l)
     life_set(l, &l->keys[0]);
     life_get(l, &l->keys[0]);
     life_finish(l); /* before any phase that meets one only by chance */
+    if (!l->armed && !l->failed) look_without_memory(l);
 }
 
 static void act_update(struct life *l)
