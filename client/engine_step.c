@@ -133,10 +133,12 @@ static bool admit_promise(struct sherd_engine *e, struct sherd_run *run)
 
 static bool has_room_for_promises(struct sherd_engine *e, struct sherd_run *run)
 {
+    size_t bytes = sherd_finisher_room_bytes(run->op.partition);
+
     if (run->promised) return true;
-    run->promised = malloc(SHERD_FINISHER_ROOM_BYTES);
+    run->promised = malloc(bytes);
     if (run->promised)
-        sherd_finisher_lend(&run->op.finisher, run->promised);
+        sherd_finisher_lend(&run->op.finisher, run->promised, bytes);
     else
         e->peers.no_memory_us = e->now_us;
     return run->promised != NULL;

@@ -9,8 +9,6 @@
 #include "coord/choose.h"
 #include "coord/effects.h"
 
-enum { SHERD_FINISHER_ROOM_BYTES = SHERD_FINISHER_SEEN_MAX * sizeof(struct sherd_seen) };
-
 enum sherd_finisher_verdict {
     SHERD_FINISHER_RUNNING,
     SHERD_FINISHER_CLEAN,   /* choice.seen (NULL: no value) is complete, nothing stands above it */
@@ -34,11 +32,18 @@ struct sherd_finisher {
 };
 
 /* A reader may forget ballots, and leave the key to a Finish; a Finish has nobody to leave it to.
- * So it needs room for SHERD_FINISHER_SEEN_MAX of them, 48 KiB, which most operations never use:
- * the owner lends it that before it sends the first PROMISE, and until DONE. */
-static inline void sherd_finisher_lend(struct sherd_finisher *f, struct sherd_seen *room)
+ * So it needs room for all that the nodes of its key can hold: 9 KiB at 4+2, 48 KiB at most. */
+static inline size_t sherd_finisher_room_bytes(const struct sherd_partition *p)
 {
-    f->answers = sherd_answers_in(room, SHERD_FINISHER_SEEN_MAX);
+    return (size_t)sherd_partition_slots(p) * SHERD_ENTRIES_MAX * sizeof(struct sherd_seen);
+}
+
+/* Most operations never use that room: the owner lends it before it sends the first PROMISE, and
+ * until DONE. A key never changes its code. */
+static inline void sherd_finisher_lend(struct sherd_finisher *f, struct sherd_seen *room,
+                                       size_t bytes)
+{
+    f->answers = sherd_answers_in(room, (uint16_t)(bytes / sizeof(*room)));
 }
 
 void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,

@@ -7,7 +7,7 @@ enum {
     SHERD_UNDECIDED_MAX = 8, /* undecided entries of one key on one node */
     SHERD_ENTRIES_MAX = 16,  /* entries of one key on one node, the committed one included */
     SHERD_SEEN_MAX = 32,     /* distinct ballots that one reader follows */
-    SHERD_FINISHER_SEEN_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX, /* ... and a Finish: all */
+    SHERD_FINISHER_SEEN_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX, /* ... a Finish, at most */
     SHERD_DEFAULT_PARTITIONS = 256,  /* of the namespace `default`; XXH3_64(key) mod 256 */
     SHERD_NAMESPACE_PARTITIONS = 64, /* of any other */
     SHERD_NAMESPACES_MAX = 16,       /* at a time, `default` included */

@@ -131,8 +131,10 @@ static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
     if (effect->message == SHERD_PREPARE && o->op.writer.finishes &&
         o->op.finisher.verdict == SHERD_FINISHER_LOST)
         sim_node_judge_loss(o);
-    if (effect->message == SHERD_PROMISE && !o->op.finisher.answers.seen)
-        sherd_finisher_lend(&o->op.finisher, sim_alloc_raw(world, SHERD_FINISHER_ROOM_BYTES));
+    if (effect->message == SHERD_PROMISE && !o->op.finisher.answers.seen) {
+        size_t bytes = sherd_finisher_room_bytes(o->op.partition);
+        sherd_finisher_lend(&o->op.finisher, sim_alloc_raw(world, bytes), bytes);
+    }
     sherd_operation_request(&o->op, effect, &r);
     for (uint32_t rest = effect->slots; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);

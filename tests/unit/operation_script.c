@@ -289,5 +289,5 @@ void script_begin(uint8_t goal, uint32_t reachable)
         .deadline_us = DEADLINE_US,
         .meta = {.size = 1, .checksum = 1}
     };
-    sherd_finisher_lend(&script.op.finisher, promised);
+    sherd_finisher_lend(&script.op.finisher, promised, sizeof(promised));
 }

@@ -206,7 +206,7 @@ static bool judge(void)
 static bool call(uint8_t goal)
 {
     sherd_operation_clear(&w.op);
-    sherd_finisher_lend(&w.op.finisher, w.promised);
+    sherd_finisher_lend(&w.op.finisher, w.promised, sherd_finisher_room_bytes(w.partition));
     w.op.goal = goal;
     w.op.tag = 1 << 16;
     w.op.key = (struct sherd_bytes){"k", 1};

@@ -134,7 +134,7 @@ static void run_row(void **state)
     env = (struct sherd_env){.now_us = 1};
     memset(&f, 0, sizeof(f));
     f.partition = &partition;
-    sherd_finisher_lend(&f, promised);
+    sherd_finisher_lend(&f, promised, sizeof(promised));
     sherd_finisher_start(&f, &env, &out);
     assert_int_equal(out.count, 1); /* everybody, with shards: they may be needed */
     assert_int_equal(out.list[0].message, SHERD_PROMISE);
