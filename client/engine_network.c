@@ -343,7 +343,7 @@ static void on_push(void *owner, struct sherd_peer *p, const struct sherd_reques
     if (e->push && p->node != SHERD_NO_PEER_NODE) e->push(e->push_context, (uint16_t)p->node, r);
 }
 
-static void on_unsent(void *owner, uint64_t id, uint8_t slot)
+static void on_unsent(void *owner, uint64_t id, uint8_t slot, int why)
 {
     struct sherd_engine *e = owner;
     struct sherd_call *call = id & SHERD_ID_CALL ? call_of(e, id) : NULL;
@@ -354,6 +354,7 @@ static void on_unsent(void *owner, uint64_t id, uint8_t slot)
     run = sherd_run_of_id(e, id);
     if (!run || run->op.round != (id & UINT16_MAX)) return;
     if (run->asked[slot] > 0) run->asked[slot]--;
+    if (why == -ENOMEM) run->lacked_memory = true;
     sherd_inbox_slots(e, run, sherd_slot(slot), 0);
 }
 

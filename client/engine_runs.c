@@ -62,6 +62,7 @@ static struct sherd_run *take_run(struct sherd_engine *e)
     if (run->generation == 0) run->generation = 1;
     run->active = true;
     run->asked_round = 0;
+    run->lacked_memory = false;
     /* It may still be queued from its last life; then it has nothing to tell. */
     run->inbox = (struct sherd_inbox){.next = run->inbox.next, .queued = run->inbox.queued};
     e->active_runs++;

@@ -1,3 +1,4 @@
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -107,12 +108,15 @@ static bool send_to(struct sherd_engine *e, struct sherd_run *run, struct sherd_
     struct sherd_peer *peer = sherd_peers_of(&e->peers, op->partition->node[r->slot]);
     bool framed = false;
     zmq_msg_t frame;
+    int rc;
 
     if (!peer || peer->state != SHERD_PEER_READY) return false;
     if (sherd_operation_has_shard(op, r->kind))
         framed =
             sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, r->slot, r, &frame);
-    if (sherd_peer_add(&e->peers, peer, r, framed ? &frame : NULL) < 0) {
+    rc = sherd_peer_add(&e->peers, peer, r, framed ? &frame : NULL);
+    if (rc < 0) {
+        if (rc == -ENOMEM) run->lacked_memory = true;
         if (framed) zmq_msg_close(&frame);
         return false;
     }
@@ -131,7 +135,7 @@ static bool admit_promise(struct sherd_engine *e, struct sherd_run *run)
     return true;
 }
 
-static bool has_room_for_promises(struct sherd_engine *e, struct sherd_run *run)
+static bool has_room_for_promises(struct sherd_run *run)
 {
     size_t bytes = sherd_finisher_room_bytes(run->op.partition);
 
@@ -140,15 +144,14 @@ static bool has_room_for_promises(struct sherd_engine *e, struct sherd_run *run)
     if (run->promised)
         sherd_finisher_lend(&run->op.finisher, run->promised, bytes);
     else
-        e->peers.no_memory_us = e->now_us;
+        run->lacked_memory = true;
     return run->promised != NULL;
 }
 
 static void send(struct sherd_engine *e, struct sherd_run *run, const struct sherd_effect *effect)
 {
     uint32_t slots = sherd_hook_send(effect->message, effect->slots), unsent = 0;
-    bool is_admitted = effect->message != SHERD_PROMISE ||
-                       (admit_promise(e, run) && has_room_for_promises(e, run));
+    bool is_admitted;
     struct sherd_request r;
 
     if (run->asked_round != run->op.round) {
@@ -156,12 +159,15 @@ static void send(struct sherd_engine *e, struct sherd_run *run, const struct she
         run->asked_round = run->op.round;
         run->asked_polled_us = e->peers.polled_us;
         run->first_silent = slots;
+        run->lacked_memory = false;
         /* The machine counts what this round brings, so what an earlier one brought is not used. */
         if (effect->message == SHERD_READ || effect->message == SHERD_PROMISE) {
             sherd_pieces_reset(&run->pieces);
             sherd_shards_reset(&run->old);
         }
     }
+    is_admitted =
+        effect->message != SHERD_PROMISE || (admit_promise(e, run) && has_room_for_promises(run));
     sherd_operation_request(&run->op, effect, &r);
     for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
         sherd_operation_address(effect, sherd_slots_first(rest), &r);

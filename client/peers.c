@@ -30,11 +30,11 @@ static uint64_t random_session(void)
 
 /* ---- batches out ---- */
 
-static void drop_batch(struct sherd_peers *ps, struct sherd_peer *p)
+static void drop_batch(struct sherd_peers *ps, struct sherd_peer *p, int why)
 {
     sherd_batch_clear(&p->batch);
     for (size_t i = 0; i < p->queued_count; i++)
-        ps->handlers->unsent(ps->owner, p->queued[i].id, p->queued[i].slot);
+        ps->handlers->unsent(ps->owner, p->queued[i].id, p->queued[i].slot, why);
     p->queued_count = 0;
     p->urgent = false;
 }
@@ -50,7 +50,7 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->peak_us = p->least_us = 0;
     p->wave = (struct sherd_wave){0};
     sherd_outbox_reset(&p->outbox);
-    drop_batch(ps, p);
+    drop_batch(ps, p, -ENOTCONN);
     ps->handlers->gone(ps->owner, p);
 }
 
@@ -116,8 +116,7 @@ static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
         p->queued_count = 0; /* some of it may have left */
         forget_session(ps, p);
     } else {
-        if (rc == -ENOMEM) ps->no_memory_us = ps->now_us;
-        drop_batch(ps, p);
+        drop_batch(ps, p, rc);
     }
 }
 
@@ -130,7 +129,6 @@ static int queue(struct sherd_peers *ps, struct sherd_peer *p, const struct sher
     if (sherd_batch_is_full(&p->batch)) send_batch(ps, p);
     if (p->state == SHERD_PEER_DOWN) return -ENOTCONN;
     rc = sherd_batch_add(&p->batch, r, frame);
-    if (rc == -ENOMEM) ps->no_memory_us = ps->now_us;
     if (rc < 0) return rc;
     if (p->batch.count == 1) p->queued_us = ps->now_us;
     if (r->id == 0) return 0;

@@ -75,7 +75,8 @@ struct sherd_peer_handlers {
     void (*answer)(void *owner, struct sherd_peer *p, struct sherd_answer *a,
                    struct sherd_incoming *in);
     void (*push)(void *owner, struct sherd_peer *p, const struct sherd_request *r);
-    void (*unsent)(void *owner, uint64_t id, uint8_t slot); /* never left this process */
+    /* It never left this process. `why`: a negative errno. */
+    void (*unsent)(void *owner, uint64_t id, uint8_t slot, int why);
     void (*gone)(void *owner, struct sherd_peer *p); /* nothing on the way will be answered */
     void (*ready)(void *owner, struct sherd_peer *p);
     void (*newer_map)(void *owner, struct sherd_peer *p, uint64_t version);
@@ -101,8 +102,7 @@ struct sherd_peers {
     uint64_t last_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;
-    uint64_t wave_us;      /* when the last wave left; 0: the next waits for nobody */
-    uint64_t no_memory_us; /* when a request last stayed unsent for lack of memory; 0: never */
+    uint64_t wave_us; /* when the last wave left; 0: the next waits for nobody */
 };
 
 /* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: its

@@ -5,8 +5,6 @@
 #include "client/engine_parts.h"
 #include "coord/transaction.h"
 
-enum { NO_MEMORY_US = 1000000 }; /* longer than an operation waits between two tries */
-
 static void clear(struct sherd_op *op)
 {
     op->result = (struct sherd_value){0};
@@ -139,14 +137,6 @@ static void note_read(struct sherd_engine *e, size_t size)
     e->feared_bytes /= 2;
 }
 
-/* A request that finds no memory is tried again, as if its node were away. Where that went on to
- * the end, it is not the nodes that are to be looked after. */
-static bool is_for_lack_of_memory(const struct sherd_engine *e, enum sherd_outcome outcome)
-{
-    return (outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT) && e->peers.no_memory_us != 0 &&
-           e->now_us - e->peers.no_memory_us < NO_MEMORY_US;
-}
-
 void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
 {
     struct sherd_op *op = run->user;
@@ -179,7 +169,9 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
     if (op->kind == SHERD_OP_EXPLAIN && run->op.map) fill_slots(run, op);
     if (op->kind == SHERD_OP_GET && op->large != 0) outcome = SHERD_TOO_BIG;
     if (outcome == SHERD_LOST && run->op.partition->k == 0) outcome = SHERD_NO_NAMESPACE;
-    if (is_for_lack_of_memory(e, outcome)) outcome = SHERD_NO_MEMORY;
+    /* It was tried again as if the nodes were away, but it is not they that need looking after. */
+    if (run->lacked_memory && (outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT))
+        outcome = SHERD_NO_MEMORY;
     answer_overtaken(e, run, outcome);
     tell(e, op, outcome);
 }
