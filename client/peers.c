@@ -45,6 +45,7 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->state = SHERD_PEER_DOWN;
     p->session = 0;
     p->ping_count = 0;
+    p->unanswered = 0;
     p->answered_bytes = p->sent_bytes;
     p->late = p->straggling = p->slow = false;
     p->peak_us = p->least_us = 0;
@@ -109,6 +110,7 @@ static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
         count_sent(ps, p, bytes, records);
         if (p->queued_count > 0)
             sherd_wave_sent(&p->wave, p->queued[p->queued_count - 1].id, ps->now_us);
+        p->unanswered += p->queued_count;
         p->queued_count = 0;
         p->urgent = false;
         send_held(ps, p);
@@ -277,6 +279,7 @@ static bool on_answer(struct sherd_peers *ps, struct sherd_peer *p, struct sherd
 {
     ps->stats->records_in++;
     p->heard_us = ps->polled_us;
+    if (p->unanswered > 0) p->unanswered--;
     sherd_wave_answered(&p->wave, a->id, ps->now_us);
     if ((a->id & SHERD_ID_PING) == 0)
         ps->handlers->answer(ps->owner, p, a, &ps->incoming);
@@ -337,6 +340,14 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
         ps->handlers->newer_map(ps->owner, p, e.map_version);
 }
 
+/* A node sends nothing but answers, and credit for what is held (coord/WIRE.md); the keeper does.
+ * Then two system calls are spared, with which ZeroMQ finds that there is nothing more. Its
+ * descriptor stays silent until it has found that: `check` sees to it after the next sending. */
+static bool has_said_all(const struct sherd_peer *p)
+{
+    return p->unanswered == 0 && p->node != SHERD_KEEPER && !sherd_outbox_is_holding(&p->outbox);
+}
+
 static void receive(struct sherd_peers *ps, struct sherd_peer *p)
 {
     int taken = 0, rc = 0;
@@ -351,7 +362,9 @@ static void receive(struct sherd_peers *ps, struct sherd_peer *p)
             break;
         }
         taken++;
+        if (has_said_all(p)) break;
     }
+    sherd_incoming_clear(&ps->incoming);
     p->check = taken == MESSAGES_PER_TURN;
 }
 

@@ -46,6 +46,9 @@ struct sherd_peer {
         uint8_t slot;
     } * queued; /* those of the batch that want an answer */
     size_t queued_count;
+    /* ... and those of this session that have left it. Too many once an answer was lost, which only
+     * costs system calls; a RESERVE is not counted, though it may get a STALE. */
+    size_t unanswered;
     bool urgent;        /* somebody waits for an answer to something in the batch */
     uint64_t queued_us; /* since when the batch has something */
     struct sherd_wave wave;

@@ -32,7 +32,7 @@ static zmq_msg_t *move_frames(zmq_msg_t *frames, size_t count, size_t capacity)
 
 /* ---- in ---- */
 
-static void drop(struct sherd_incoming *in)
+void sherd_incoming_clear(struct sherd_incoming *in)
 {
     for (size_t i = 0; i < in->count; i++)
         zmq_msg_close(&in->frames[i]);
@@ -42,7 +42,7 @@ static void drop(struct sherd_incoming *in)
 
 void sherd_incoming_fini(struct sherd_incoming *in)
 {
-    drop(in);
+    sherd_incoming_clear(in);
     free(in->frames);
     free(in->views);
     *in = (struct sherd_incoming){0};
@@ -101,13 +101,13 @@ int sherd_incoming_receive(struct sherd_incoming *in, void *socket)
 {
     int rc;
 
-    drop(in);
+    sherd_incoming_clear(in);
     do {
         rc = receive_frame(in, socket);
     } while (rc == 0 && zmq_msg_more(&in->frames[in->count - 1]));
     if (rc == 0) return 0;
     if (rc == -EBADMSG || rc == -ENOMEM) skip_rest(socket);
-    drop(in);
+    sherd_incoming_clear(in);
     return rc;
 }
 

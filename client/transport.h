@@ -32,6 +32,8 @@ int sherd_incoming_receive(struct sherd_incoming *in, void *socket);
  * shared if it is a good part. The shard's bytes stay where they are as long as *out lives. False,
  * and *out is not touched: it is to be copied. */
 bool sherd_incoming_take(struct sherd_incoming *in, struct sherd_bytes shard, zmq_msg_t *out);
+/* Lets the message go; the next receive does so, too. */
+void sherd_incoming_clear(struct sherd_incoming *in);
 void sherd_incoming_fini(struct sherd_incoming *in);
 
 /* The next event of a socket's monitor (ZMQ_EVENT_...): 0, or -EAGAIN: none is waiting. */

@@ -1,4 +1,5 @@
 /* When operations start (pace.h, congestion.h), and when their requests leave (wave.h). */
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -482,6 +483,39 @@ static void requests_wait_unless_they_are_many_or_have_waited(void **state)
     assert_int_equal(sherd_peers_gather_until(&ps), 0);
 }
 
+/* As a caller's own loop does, but without the client's timers, which would hide a lost waking. */
+static void wait_on_descriptor(struct fixture *f, const struct sherd_op *op)
+{
+    struct pollfd fd = {.fd = sherd_fd(f->client), .events = POLLIN};
+
+    while (op->internal) {
+        if (sherd_next_timeout_ms(f->client) != 0) assert_int_equal(poll(&fd, 1, 3000), 1);
+        assert_true(sherd_poll(f->client, 0) >= 0);
+    }
+    assert_int_equal(op->outcome, SHERD_OK);
+}
+
+/* Each in messages of its own: a node's second reply may come before its first is taken, or after.
+ */
+static void every_reply_wakes_a_loop_of_the_callers(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op ops[] = {
+        {.kind = SHERD_OP_SET, .key = TEXT("a"), .value = TEXT("1")},
+        {.kind = SHERD_OP_SET, .key = TEXT("b"), .value = TEXT("2")},
+    };
+
+    greet_all(f);
+    for (int round = 0; round < 50; round++) {
+        for (size_t i = 0; i < LEN(ops); i++) {
+            assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
+            assert_true(sherd_poll(f->client, 0) >= 0);
+        }
+        for (size_t i = 0; i < LEN(ops); i++)
+            wait_on_descriptor(f, &ops[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -506,6 +540,7 @@ int main(void)
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
+        ON_CLUSTER(every_reply_wakes_a_loop_of_the_callers),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
     };

@@ -168,7 +168,8 @@ SHERD_API int sherd_submit(struct sherd_client *c, struct sherd_op *op);
 SHERD_API int sherd_poll(struct sherd_client *c, int timeout_ms);
 
 /* A descriptor that becomes readable when sherd_poll(c, 0) should be called, and the time until it
- * must be called anyway (-1: none). For callers with a loop of their own. */
+ * must be called anyway (-1: none). For callers with a loop of their own. Ask for that time anew
+ * before each wait: after something was sent it is mostly 0, and the descriptor alone is silent. */
 SHERD_API int sherd_fd(const struct sherd_client *c);
 SHERD_API int sherd_next_timeout_ms(const struct sherd_client *c);
 
