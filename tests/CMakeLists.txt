@@ -291,6 +291,11 @@ add_test(NAME tidy.hooks
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/hooks.sh $<TARGET_FILE:sherd>
     $<IF:$<BOOL:${SHERD_TEST_HOOKS}>,YES,NO>)
 set_tests_properties(tidy.hooks PROPERTIES LABELS tidy)
+# Hidden, or optimized away, server/getpid.c would only be missed in a benchmark.
+add_test(NAME tidy.getpid COMMAND sherd_server --version)
+set_tests_properties(tidy.getpid PROPERTIES
+  LABELS tidy ENVIRONMENT "LD_BIND_NOW=1;LD_DEBUG=bindings"
+  PASS_REGULAR_EXPRESSION "libzmq[^\n]* to [^\n]*sherd-server[^\n]*`getpid'")
 add_test(NAME cluster.chaos.lmdb COMMAND test_cluster_chaos --minutes 1 --seed 1 --store lmdb)
 set_tests_properties(cluster.chaos.lmdb PROPERTIES
   LABELS cluster TIMEOUT 900 SKIP_RETURN_CODE 77) # beside the one before
