@@ -46,6 +46,7 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->session = 0;
     p->ping_count = 0;
     p->unanswered = 0;
+    p->has_said_more = false;
     p->answered_bytes = p->sent_bytes;
     p->late = p->straggling = p->slow = false;
     p->peak_us = p->least_us = 0;
@@ -265,6 +266,7 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
         bool wanted = ((busy || p->late || p->straggling) && p->node != SHERD_NO_PEER_NODE) ||
                       p->state == SHERD_PEER_GREETING;
         uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? SHERD_LATE_US : PING_US;
+        if (busy) p->check = true; /* an answer may wait behind one too many: has_said_all() */
         sherd_peer_judge(ps, p);
         if (!p->late && p->least_us > ps->round_trip_us) ps->round_trip_us = p->least_us;
         send_held(ps, p);
@@ -279,7 +281,10 @@ static bool on_answer(struct sherd_peers *ps, struct sherd_peer *p, struct sherd
 {
     ps->stats->records_in++;
     p->heard_us = ps->polled_us;
-    if (p->unanswered > 0) p->unanswered--;
+    if (p->unanswered > 0)
+        p->unanswered--;
+    else
+        p->has_said_more = true;
     sherd_wave_answered(&p->wave, a->id, ps->now_us);
     if ((a->id & SHERD_ID_PING) == 0)
         ps->handlers->answer(ps->owner, p, a, &ps->incoming);
@@ -345,7 +350,8 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
  * descriptor stays silent until it has found that: `check` sees to it after the next sending. */
 static bool has_said_all(const struct sherd_peer *p)
 {
-    return p->unanswered == 0 && p->node != SHERD_KEEPER && !sherd_outbox_is_holding(&p->outbox);
+    return p->unanswered == 0 && !p->has_said_more && p->node != SHERD_KEEPER &&
+           !sherd_outbox_is_holding(&p->outbox);
 }
 
 static void receive(struct sherd_peers *ps, struct sherd_peer *p)
