@@ -345,8 +345,8 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
         ps->handlers->newer_map(ps->owner, p, e.map_version);
 }
 
-/* A node sends nothing but answers, and credit for what is held (coord/WIRE.md); the keeper does.
- * Then two system calls are spared, with which ZeroMQ finds that there is nothing more. Its
+/* Only the keeper speaks unasked: nodes send answers, and credit for what is held (coord/WIRE.md).
+ * To stop here spares the two system calls with which ZeroMQ finds that there is nothing more. Its
  * descriptor stays silent until it has found that: `check` sees to it after the next sending. */
 static bool has_said_all(const struct sherd_peer *p)
 {
