@@ -479,13 +479,14 @@ static void crc32c_is_that_of_the_rfc(void **state)
 
 static void xxh3_is_stable(void **state)
 {
-    unsigned char data[1000];
+    unsigned char data[5000];
 
     (void)state;
     for (size_t i = 0; i < sizeof(data); i++)
         data[i] = (unsigned char)i;
     assert_true(sherd_checksum(NULL, 0) == 0x2d06800538d394c2);
-    assert_true(sherd_checksum(data, sizeof(data)) == 0xd33dd80b46f60e50);
+    assert_true(sherd_checksum(data, 1000) == 0xd33dd80b46f60e50);
+    assert_true(sherd_checksum(data, sizeof(data)) == 0x1b74bda2c82a8c7a); /* by AVX2, if there */
     assert_true(sherd_hash_key("", 0) == 0x2d06800538d394c2);
     assert_true(sherd_hash_key("key", 3) == 0xbbea0d63a05165e3);
 }
