@@ -2,15 +2,17 @@
 
 int sherd_codes_prepare(struct sherd_codes *c, const struct sherd_map *map)
 {
-    int rc = 0;
-
-    for (uint16_t i = 0; i < map->namespaces.count && rc == 0; i++) {
+    for (uint16_t i = 0; i < map->namespaces.count; i++) {
         const struct sherd_namespace *ns = &map->namespaces.list[i];
         struct sherd_ecc **ecc = &c->list[ns->k][ns->m];
+        int rc;
 
-        if (ns->k != 0 && !*ecc) rc = sherd_ecc_new(ns->k, ns->m, ecc);
+        if (ns->k == 0 || *ecc) continue;
+        rc = sherd_ecc_new(ns->k, ns->m, ecc);
+        if (rc < 0) return rc;
+        sherd_ecc_spare_clock(*ecc);
     }
-    return rc;
+    return 0;
 }
 
 void sherd_codes_fini(struct sherd_codes *c)

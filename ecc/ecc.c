@@ -19,6 +19,7 @@ enum { CHUNK_MAX = 32 * 1024 };
 
 struct sherd_ecc {
     unsigned k, m;
+    __typeof__(ec_encode_data) *kernel; /* that, or one of those it chooses from */
     struct sherd_plans plans;
     unsigned char matrix[SLOTS_MAX * SLOTS_MAX]; /* row i makes shard i from the k pieces */
     unsigned char tables[];                      /* m * k to encode, then those of the plans */
@@ -59,9 +60,9 @@ __attribute__((target("avx"))) static void clear_upper_halves(void) { __builtin_
 /* ISA-L 2.30 leaves the upper halves of the AVX registers in use. Some processors then take 100 ns
  * over the next SSE instruction (Intel's Optimization Reference Manual, "Mixing AVX Code with SSE
  * Code"). */
-static inline void multiply_chunk(struct product *p, size_t size)
+static inline void multiply_chunk(const struct sherd_ecc *e, struct product *p, size_t size)
 {
-    ec_encode_data((int)size, (int)p->k, (int)p->rows, writable(p->table), p->sources, p->outputs);
+    e->kernel((int)size, (int)p->k, (int)p->rows, writable(p->table), p->sources, p->outputs);
 #ifdef __x86_64__
     if (__builtin_cpu_supports("avx")) clear_upper_halves();
 #endif
@@ -70,14 +71,14 @@ static inline void multiply_chunk(struct product *p, size_t size)
 /* Computes the next bytes of every output. Returns how many the pointers have not moved on by:
  * only join goes on from there, and to move them takes small shards a twentieth of the time; so
  * does not to inline this and choose(). */
-static inline size_t multiply(struct product *p, size_t size)
+static inline size_t multiply(const struct sherd_ecc *e, struct product *p, size_t size)
 {
     if (p->rows == 0 || size == 0) return size;
     for (; size > CHUNK_MAX; size -= CHUNK_MAX) {
-        multiply_chunk(p, CHUNK_MAX);
+        multiply_chunk(e, p, CHUNK_MAX);
         advance(p, CHUNK_MAX);
     }
-    multiply_chunk(p, size);
+    multiply_chunk(e, p, size);
     return size;
 }
 
@@ -107,6 +108,7 @@ int sherd_ecc_new(unsigned k, unsigned m, struct sherd_ecc **out)
 
     e->k = k;
     e->m = m;
+    e->kernel = ec_encode_data;
     make_matrix(e);
     if (m != 0) ec_init_tables((int)k, (int)m, e->matrix + (size_t)k * k, e->tables);
     sherd_plans_init(&e->plans, e->tables + encode_size, plan_size);
@@ -115,6 +117,21 @@ int sherd_ecc_new(unsigned k, unsigned m, struct sherd_ecc **out)
 }
 
 void sherd_ecc_free(struct sherd_ecc *e) { free(e); }
+
+/* After an instruction of 512 bits these keep the core at a lower clock for a while (Gottschlag et
+ * al., "Automatic Core Specialization for AVX-512 Applications", SYSTOR 2020). Later ones hardly
+ * do. */
+void sherd_ecc_spare_clock(struct sherd_ecc *e)
+{
+#ifdef __x86_64__
+    if ((__builtin_cpu_is("skylake-avx512") || __builtin_cpu_is("cascadelake") ||
+         __builtin_cpu_is("cooperlake")) &&
+        __builtin_cpu_supports("avx2"))
+        e->kernel = ec_encode_data_avx2;
+#else
+    (void)e;
+#endif
+}
 
 unsigned sherd_ecc_k(const struct sherd_ecc *e) { return e->k; }
 
@@ -132,7 +149,7 @@ void sherd_ecc_encode(const struct sherd_ecc *e, size_t shard_size, const void *
         p.sources[i] = writable(data[i]);
     for (unsigned i = 0; i < e->m; i++)
         p.outputs[i] = parity[i];
-    multiply(&p, shard_size);
+    multiply(e, &p, shard_size);
 }
 
 /* Makes k of the given shards the sources, but none of the slots in `except`; *slots says which.
@@ -213,7 +230,7 @@ int sherd_ecc_decode(struct sherd_ecc *e, size_t shard_size, const void *const s
     }
     if (wanted == 0) return 0;
     load_plan(e, sources, wanted, &p);
-    multiply(&p, shard_size);
+    multiply(e, &p, shard_size);
     return 0;
 }
 
@@ -230,7 +247,7 @@ int sherd_ecc_rebuild(struct sherd_ecc *e, size_t shard_size, const void *const 
     load_plan(e, sources, 1u << slot, &p);
     p.rows = 1;
     p.outputs[0] = out;
-    multiply(&p, shard_size);
+    multiply(e, &p, shard_size);
     return 0;
 }
 
@@ -257,12 +274,12 @@ int sherd_ecc_join(struct sherd_ecc *e, const void *const shards[], size_t value
     /* A piece cut short is the last output, hence the last row of the table: decode as far as it
      * goes, then go on without it. That needs no scratch. */
     if (s.rest != 0 && (wanted >> s.whole) != 0) {
-        size_t left = multiply(&p, s.rest);
+        size_t left = multiply(e, &p, s.rest);
         advance(&p, left);
         p.rows--;
-        multiply(&p, s.shard_size - s.rest);
+        multiply(e, &p, s.shard_size - s.rest);
     } else {
-        multiply(&p, s.shard_size);
+        multiply(e, &p, s.shard_size);
     }
     return 0;
 }

@@ -279,17 +279,14 @@ static void survives_losses(void **state)
         if (sizes[i] <= row->size_max) check_size(e, sizes[i]);
     for (size_t size = row->k - 1; size <= row->k + 1; size++)
         check_size(e, size);
+    sherd_ecc_spare_clock(e); /* with the plans of before */
+    check_size(e, 4095);
     sherd_ecc_free(e);
 }
 
 /* ISA-L changes its method with the length; here it meets each length near its vector sizes. */
-static void any_length_is_right(void **state)
+static void check_lengths(struct sherd_ecc *e)
 {
-    struct sherd_ecc *e;
-
-    (void)state;
-    random_state = 1;
-    assert_int_equal(sherd_ecc_new(3, 2, &e), 0);
     for (size_t size = 0; size <= 600; size++) {
         struct fixture f;
         fixture_init(&f, e, size);
@@ -297,6 +294,18 @@ static void any_length_is_right(void **state)
         check_losses(&f, 0x1a, 0); /* slots 1, 3, 4 */
         fixture_fini(&f);
     }
+}
+
+static void any_length_is_right(void **state)
+{
+    struct sherd_ecc *e;
+
+    (void)state;
+    random_state = 1;
+    assert_int_equal(sherd_ecc_new(3, 2, &e), 0);
+    check_lengths(e);
+    sherd_ecc_spare_clock(e);
+    check_lengths(e);
     sherd_ecc_free(e);
 }
 

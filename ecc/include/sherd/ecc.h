@@ -30,6 +30,11 @@ int sherd_ecc_new(unsigned k, unsigned m, struct sherd_ecc **out);
 
 void sherd_ecc_free(struct sherd_ecc *e); /* NULL is allowed */
 
+/* For a program that mostly does other things than coding: from now on `e` does without AVX-512 on
+ * processors where that slows down all else on the core. There coding itself takes up to half as
+ * long again; the shards are the same. */
+void sherd_ecc_spare_clock(struct sherd_ecc *e);
+
 unsigned sherd_ecc_k(const struct sherd_ecc *e);
 unsigned sherd_ecc_m(const struct sherd_ecc *e);
 
