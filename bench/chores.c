@@ -42,6 +42,7 @@ struct bench_chores *bench_chores_new(const struct bench_options *o, uint64_t re
         bench_chores_free(c);
         return NULL;
     }
+    sherd_ecc_spare_clock(c->code);
     memset(c->memory, 1, (places + K) * c->message);
     c->scratch = c->memory + places * c->message;
     while (c->places < places)

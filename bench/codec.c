@@ -117,6 +117,7 @@ static void close_bed(struct bed *b)
 
 struct row {
     double encode, decode, isal_encode, isal_decode, encode_memory, decode_memory;
+    double encode_sparing, decode_sparing; /* in the cache */
 };
 
 static int measure_row(unsigned k, unsigned m, size_t size, uint64_t ms, struct row *row)
@@ -133,6 +134,10 @@ static int measure_row(unsigned k, unsigned m, size_t size, uint64_t ms, struct 
     b.stripes = MEMORY_BYTES / (b.shard_size * (k + m));
     row->encode_memory = bench_gb_s(encode, &b, bytes, ms);
     row->decode_memory = bench_gb_s(decode, &b, bytes, ms);
+    b.stripes = 1;
+    sherd_ecc_spare_clock(b.code);
+    row->encode_sparing = bench_gb_s(encode, &b, bytes, ms);
+    row->decode_sparing = bench_gb_s(decode, &b, bytes, ms);
     close_bed(&b);
     return 0;
 }
@@ -143,13 +148,14 @@ static void print_row(const struct bench_options *o, unsigned k, unsigned m, siz
     if (o->json)
         printf("{\"workload\":\"codec\",\"code\":\"%u+%u\",\"value\":%zu,\"encode_gb_s\":%.3f,"
                "\"decode_gb_s\":%.3f,\"isal_encode_gb_s\":%.3f,\"isal_decode_gb_s\":%.3f,"
-               "\"encode_memory_gb_s\":%.3f,\"decode_memory_gb_s\":%.3f}\n",
+               "\"encode_memory_gb_s\":%.3f,\"decode_memory_gb_s\":%.3f,"
+               "\"encode_sparing_gb_s\":%.3f,\"decode_sparing_gb_s\":%.3f}\n",
                k, m, size, r->encode, r->decode, r->isal_encode, r->isal_decode, r->encode_memory,
-               r->decode_memory);
+               r->decode_memory, r->encode_sparing, r->decode_sparing);
     else
-        printf("%2u+%-2u %7zu KiB  %8.2f %8.2f   %8.2f %8.2f   %8.2f %8.2f\n", k, m, size >> 10,
-               r->encode, r->decode, r->isal_encode, r->isal_decode, r->encode_memory,
-               r->decode_memory);
+        printf("%2u+%-2u %7zu KiB  %8.2f %8.2f   %8.2f %8.2f   %8.2f %8.2f   %8.2f %8.2f\n", k, m,
+               size >> 10, r->encode, r->decode, r->isal_encode, r->isal_decode, r->encode_memory,
+               r->decode_memory, r->encode_sparing, r->decode_sparing);
     fflush(stdout);
 }
 
@@ -180,8 +186,10 @@ static int run(const struct bench_options *o)
 
     if (!o->json)
         puts("GB/s of values, one thread; decode: as many data shards lost as may be\n"
-             "                      in the cache        ISA-L alone, there  from memory\n"
-             "code    value        encode   decode     encode   decode     encode   decode");
+             "                      in the cache        ISA-L alone, there  from memory         "
+             "sparing the clock\n"
+             "code    value        encode   decode     encode   decode     encode   decode     "
+             "encode   decode");
     if (o->code != NULL) return run_code(o, o->code);
     for (size_t i = 0; i < LEN(codes) && code == 0; i++)
         code = run_code(o, codes[i]);
@@ -228,7 +236,9 @@ int bench_machine_print(const struct bench_options *o)
 const struct bench_command bench_codec = {
     .name = "codec",
     .summary = "the erasure code alone, beside ISA-L: encode and decode, GB/s",
-    .help = "  sherd-bench codec\n"
+    .help = "'sparing the clock' is in the cache, as clients and servers code: without AVX-512 on\n"
+            "processors where that slows down all else. On others it is the first again.\n\n"
+            "  sherd-bench codec\n"
             "  sherd-bench codec --code 4+2 --json\n",
     .options = BENCH_TAKES(CODE) | BENCH_TAKES(VALUE) | BENCH_TAKES(CELL),
     .run = run,
