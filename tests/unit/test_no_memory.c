@@ -1,0 +1,106 @@
+/* Who is blamed when the client has no memory for a request: it, and only while that lasts. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/engine_parts.h"
+#include "coord/decision.h"
+#include "tests/support/client_fixture.h"
+
+enum { TIMEOUT_MS = 1000 };
+
+/* Of the test's thread; the nodes have another. */
+static _Thread_local bool cannot_grow;
+static _Thread_local size_t lacking_size; /* 0: none */
+static _Thread_local bool has_lacked;
+
+void *__real_malloc(size_t size);
+void *__real_realloc(void *old, size_t size);
+void *__wrap_malloc(size_t size);
+void *__wrap_realloc(void *old, size_t size);
+
+void *__wrap_malloc(size_t size)
+{
+    if (lacking_size == 0 || size != lacking_size) return __real_malloc(size);
+    has_lacked = true;
+    return NULL;
+}
+
+void *__wrap_realloc(void *old, size_t size)
+{
+    return cannot_grow ? NULL : __real_realloc(old, size);
+}
+
+static void a_batch_that_cannot_grow(void **state)
+{
+    static const uint8_t value[4 * SHERD_SHARD_INLINE_MAX];
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .timeout_ms = TIMEOUT_MS};
+    struct fixture *f = *state;
+
+    op.value = (struct sherd_bytes){value, sizeof(value)};
+    assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
+    cannot_grow = true;
+    run(f, &op);
+    cannot_grow = false;
+    assert_string_equal(sherd_outcome_name(op.outcome), "NO_MEMORY");
+    check_value(f, "k", TEXT("old"));
+}
+
+/* Returns when it has found no room for the promises. */
+static void begin_finish(struct fixture *f, struct sherd_op *op)
+{
+    static uint8_t key[SHERD_DECISION_KEY_BYTES];
+    struct sherd_ballot id;
+
+    greet_all(f);
+    id = sherd_engine_new_transaction_id(f->client->engine);
+    *op = (struct sherd_op){.kind = SHERD_OP_SHUT, /* needs a Finish whatever it finds */
+                            .key = sherd_decision_key(id, key),
+                            .large = sherd_decision_shut_clock(id),
+                            .timeout_ms = TIMEOUT_MS};
+    lacking_size = sherd_finisher_room_bytes(&sherd_engine_map(f->client->engine)->partitions[0]);
+    has_lacked = false;
+    assert_int_equal(sherd_engine_submit(f->client->engine, op), 0);
+    while (!has_lacked && op->internal)
+        assert_true(sherd_poll(f->client, 1) >= 0);
+    assert_true(has_lacked);
+}
+
+static void a_finish_without_room(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op op;
+
+    begin_finish(f, &op);
+    assert_int_equal(sherd_client_wait(f->client, &op), 0);
+    lacking_size = 0;
+    assert_string_equal(sherd_outcome_name(op.outcome), "NO_MEMORY");
+}
+
+static void nodes_are_blamed_once_memory_is_back(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op op;
+
+    begin_finish(f, &op);
+    set_modes(f, FAKE_SILENT);
+    lacking_size = 0;
+    assert_int_equal(sherd_client_wait(f->client, &op), 0);
+    assert_true(op.outcome == SHERD_NO_QUORUM || op.outcome == SHERD_TIMEOUT);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        ON_CLUSTER(a_batch_that_cannot_grow),
+        ON_CLUSTER(a_finish_without_room),
+        ON_CLUSTER(nodes_are_blamed_once_memory_is_back),
+    };
+
+    return cmocka_run_group_tests_name("no_memory", tests, NULL, NULL);
+}
