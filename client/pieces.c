@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "coord/wire.h"
 
@@ -168,6 +169,10 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
 
 /* ---- out ---- */
 
+/* So much of each large shard is copied, encoded and checked in one go, while it is in the cache.
+ */
+enum { PART_BYTES = 4096 };
+
 static void drop_frames(struct sherd_shards *s)
 {
     while (s->frame_count > 0)
@@ -204,60 +209,86 @@ static int reserve(struct sherd_shards *s, size_t size)
     return s->buffer ? 0 : -ENOMEM;
 }
 
-/* Both set the data shards, and in `places` where the parity goes, by slot. */
-static int split_small(struct sherd_shards *s, unsigned k, unsigned n, struct sherd_bytes value,
-                       void *places[])
+/* Makes the next `size` bytes of the parity shards, and adds those of all shards to their CRCs. */
+static void encode_parts(struct sherd_shards *s, const struct sherd_ecc *ecc, const void *data[],
+                         void *const parity[], size_t size)
 {
+    unsigned k = sherd_ecc_k(ecc);
+
+    if (s->count > k) sherd_ecc_encode(ecc, size, data, parity);
+    for (unsigned i = 0; i < s->count; i++)
+        s->crc[i] = sherd_crc32c_extend(s->crc[i], i < k ? data[i] : parity[i - k], size);
+}
+
+static int encode_small(struct sherd_shards *s, const struct sherd_ecc *ecc,
+                        struct sherd_bytes value)
+{
+    unsigned k = sherd_ecc_k(ecc), m = s->count - k;
     size_t scratch = sherd_ecc_scratch_size(k, value.size);
-    int rc = reserve(s, scratch + (n - k) * s->size);
+    void *parity[SHERD_SLOTS_MAX];
+    int rc = reserve(s, scratch + m * s->size);
 
     if (rc < 0) return rc;
     sherd_ecc_split(k, value.data, value.size, s->buffer, s->data);
-    for (unsigned i = k; i < n; i++)
-        places[i] = s->buffer + scratch + (i - k) * s->size;
+    for (unsigned i = 0; i < m; i++)
+        s->data[k + i] = parity[i] = s->buffer + scratch + i * s->size;
+    encode_parts(s, ecc, s->data, parity, s->size);
     return 0;
 }
 
-/* ZeroMQ sends from these frames when the caller's value may be gone already; and a node that is
- * slow to take its shard keeps no other one in memory. */
-static int split_large(struct sherd_shards *s, unsigned k, unsigned n, struct sherd_bytes value,
-                       void *places[])
+static int make_frames(struct sherd_shards *s)
 {
-    s->frames = malloc(n * sizeof(*s->frames));
+    s->frames = malloc(s->count * sizeof(*s->frames));
     if (!s->frames) return -ENOMEM;
-    for (; s->frame_count < n; s->frame_count++)
+    for (; s->frame_count < s->count; s->frame_count++)
         if (zmq_msg_init_size(&s->frames[s->frame_count], s->size) < 0) return -ENOMEM;
-    for (unsigned i = 0; i < n; i++)
-        places[i] = zmq_msg_data(&s->frames[i]);
-    for (unsigned i = 0; i < k; i++) {
-        size_t size = i + 1 < k ? s->size : value.size - i * s->size; /* fewer than k bytes short */
-
-        s->data[i] = memcpy(places[i], (const uint8_t *)value.data + i * s->size, size);
-        memset((uint8_t *)places[i] + size, 0, s->size - size);
-    }
+    for (unsigned i = 0; i < s->count; i++)
+        s->data[i] = zmq_msg_data(&s->frames[i]);
     return 0;
+}
+
+/* `size` bytes of the value from `at` on; zeros beyond its end. */
+static void copy_padded(uint8_t *to, struct sherd_bytes value, size_t at, size_t size)
+{
+    size_t there = at < value.size ? MIN(size, value.size - at) : 0;
+
+    if (there > 0) memcpy(to, (const uint8_t *)value.data + at, there);
+    memset(to + there, 0, size - there);
+}
+
+/* ZeroMQ sends from frames when the caller's value may be gone already; and a node that is slow to
+ * take its shard keeps no other one in memory. */
+static int encode_large(struct sherd_shards *s, const struct sherd_ecc *ecc,
+                        struct sherd_bytes value)
+{
+    unsigned k = sherd_ecc_k(ecc);
+    int rc = make_frames(s);
+
+    for (size_t at = 0; at < s->size && rc == 0; at += PART_BYTES) {
+        size_t size = MIN(PART_BYTES, s->size - at);
+        const void *data[SHERD_SLOTS_MAX];
+        void *parts[SHERD_SLOTS_MAX];
+
+        for (unsigned i = 0; i < s->count; i++) {
+            data[i] = parts[i] = (uint8_t *)zmq_msg_data(&s->frames[i]) + at;
+            if (i < k) copy_padded(parts[i], value, i * s->size + at, size);
+        }
+        encode_parts(s, ecc, data, parts + k, size);
+    }
+    return rc;
 }
 
 int sherd_shards_encode(struct sherd_shards *s, const struct sherd_ecc *ecc,
                         struct sherd_bytes value)
 {
-    unsigned k = sherd_ecc_k(ecc), n = k + sherd_ecc_m(ecc);
-    void *places[SHERD_SLOTS_MAX];
-    int rc;
+    unsigned k = sherd_ecc_k(ecc);
 
     drop_frames(s);
     s->size = sherd_ecc_shard_size(k, value.size);
-    if (k == 1) n = 1; /* all shards are the same: one stands for all */
-    s->count = n;
-    rc = sherd_wire_is_framed(s->size) ? split_large(s, k, n, value, places)
-                                       : split_small(s, k, n, value, places);
-    if (rc < 0) return rc;
-    if (n > k) sherd_ecc_encode(ecc, s->size, s->data, places + k);
-    for (unsigned i = k; i < n; i++)
-        s->data[i] = places[i];
-    for (unsigned i = 0; i < n; i++)
-        s->crc[i] = sherd_crc32c(s->data[i], s->size);
-    return 0;
+    s->count = k == 1 ? 1 : k + sherd_ecc_m(ecc); /* copies: one stands for all */
+    memset(s->crc, 0, s->count * sizeof(s->crc[0]));
+    return sherd_wire_is_framed(s->size) ? encode_large(s, ecc, value)
+                                         : encode_small(s, ecc, value);
 }
 
 bool sherd_shards_fill(const struct sherd_shards *s, uint8_t slot, struct sherd_request *r,

@@ -7,14 +7,14 @@
 
 #define CRC_CHUNK ((size_t)1 << 30) /* ISA-L counts bytes in an int */
 
-uint32_t sherd_crc32c(const void *data, size_t size)
+uint32_t sherd_crc32c_extend(uint32_t before, const void *data, size_t size)
 {
     /* ISA-L only reads its input but declares it writable. */
     union {
         const void *in;
         unsigned char *out;
     } bytes = {.in = data};
-    uint32_t crc = UINT32_MAX; /* RFC 3720 inverts before and after, crc32_iscsi does neither */
+    uint32_t crc = ~before; /* RFC 3720 inverts before and after, crc32_iscsi does neither */
 
     for (size_t done = 0; done < size;) {
         size_t chunk = size - done < CRC_CHUNK ? size - done : CRC_CHUNK;
@@ -23,6 +23,8 @@ uint32_t sherd_crc32c(const void *data, size_t size)
     }
     return ~crc;
 }
+
+uint32_t sherd_crc32c(const void *data, size_t size) { return sherd_crc32c_extend(0, data, size); }
 
 #ifdef SHERD_CHECKSUM_WIDE
 #include "ecc/checksum_wide.h"

@@ -104,12 +104,22 @@ static int join(struct fixture *f)
     return sherd_pieces_join(&f->pieces, f->ecc, version, &f->meta, f->joined);
 }
 
+/* Whoever encodes a value again must come to the same shards. */
+static void check_padding(const struct fixture *f, const struct row *row)
+{
+    size_t size = f->shards.size;
+
+    for (size_t at = row->size; at < row->k * size; at++)
+        assert_int_equal(((const uint8_t *)f->shards.data[at / size])[at % size], 0);
+}
+
 static void run_row(void **state)
 {
     const struct row *row = *state;
     struct fixture f;
 
     set_up(&f, row);
+    check_padding(&f, row);
     for (uint32_t lost = 0; lost < UINT32_C(1) << f.n; lost++) {
         sherd_pieces_reset(&f.pieces);
         for (uint8_t slot = 0; slot < f.n; slot++)
