@@ -19,7 +19,7 @@ enum { CHUNK_MAX = 32 * 1024 };
 
 struct sherd_ecc {
     unsigned k, m;
-    __typeof__(ec_encode_data) *kernel; /* that, or one of those it chooses from */
+    __typeof__(ec_encode_data) *kernel; /* ISA-L's choice, or its AVX2 */
     struct sherd_plans plans;
     unsigned char matrix[SLOTS_MAX * SLOTS_MAX]; /* row i makes shard i from the k pieces */
     unsigned char tables[];                      /* m * k to encode, then those of the plans */
@@ -118,15 +118,16 @@ int sherd_ecc_new(unsigned k, unsigned m, struct sherd_ecc **out)
 
 void sherd_ecc_free(struct sherd_ecc *e) { free(e); }
 
-/* After an instruction of 512 bits these keep the core at a lower clock for a while (Gottschlag et
- * al., "Automatic Core Specialization for AVX-512 Applications", SYSTOR 2020). Later ones hardly
- * do. */
+/* The Xeons named here keep a core at a lower clock for a while after an instruction of 512 bits
+ * (Gottschlag et al., "Automatic Core Specialization for AVX-512 Applications", SYSTOR 2020); later
+ * ones hardly do. A hypervisor may give any name, and with GFNI an ISA-L after 2.30 makes tables of
+ * another form, which its AVX2 cannot use. */
 void sherd_ecc_spare_clock(struct sherd_ecc *e)
 {
 #ifdef __x86_64__
     if ((__builtin_cpu_is("skylake-avx512") || __builtin_cpu_is("cascadelake") ||
          __builtin_cpu_is("cooperlake")) &&
-        __builtin_cpu_supports("avx2"))
+        __builtin_cpu_supports("avx2") && !__builtin_cpu_supports("gfni"))
         e->kernel = ec_encode_data_avx2;
 #else
     (void)e;
