@@ -304,7 +304,7 @@ static void any_length_is_right(void **state)
     random_state = 1;
     assert_int_equal(sherd_ecc_new(3, 2, &e), 0);
     check_lengths(e);
-    sherd_ecc_spare_clock(e);
+    sherd_ecc_spare_clock(e); /* another method only on some processors */
     check_lengths(e);
     sherd_ecc_free(e);
 }
@@ -484,6 +484,9 @@ static void crc32c_is_that_of_the_rfc(void **state)
     for (size_t size = 0; size < sizeof(data); size++)
         assert_int_equal(sherd_crc32c(data + 299 - size, size),
                          slow_crc32c(data + 299 - size, size));
+    for (size_t at = 0; at <= sizeof(data); at++)
+        assert_int_equal(sherd_crc32c_extend(sherd_crc32c(data, at), data + at, sizeof(data) - at),
+                         slow_crc32c(data, sizeof(data)));
 }
 
 static void xxh3_is_stable(void **state)

@@ -33,6 +33,7 @@ static const struct row {
     {"copies",             1, 2, 5000                          },
     {"large copies",       1, 2, 300000                        },
     {"no parity",          3, 0, 5000                          },
+    {"large, no parity",   3, 0, 300001                        },
     {"two parities short", 2, 2, 7                             },
 };
 
