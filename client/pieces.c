@@ -169,8 +169,7 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
 
 /* ---- out ---- */
 
-/* So much of each large shard is copied, encoded and checked in one go, while it is in the cache.
- */
+/* Of each large shard: copied, encoded and added to its CRC while they are in the cache. */
 enum { PART_BYTES = 4096 };
 
 static void drop_frames(struct sherd_shards *s)
@@ -264,7 +263,8 @@ static int encode_large(struct sherd_shards *s, const struct sherd_ecc *ecc,
     unsigned k = sherd_ecc_k(ecc);
     int rc = make_frames(s);
 
-    for (size_t at = 0; at < s->size && rc == 0; at += PART_BYTES) {
+    if (rc < 0) return rc;
+    for (size_t at = 0; at < s->size; at += PART_BYTES) {
         size_t size = MIN(PART_BYTES, s->size - at);
         const void *data[SHERD_SLOTS_MAX];
         void *parts[SHERD_SLOTS_MAX];
@@ -275,7 +275,7 @@ static int encode_large(struct sherd_shards *s, const struct sherd_ecc *ecc,
         }
         encode_parts(s, ecc, data, parts + k, size);
     }
-    return rc;
+    return 0;
 }
 
 int sherd_shards_encode(struct sherd_shards *s, const struct sherd_ecc *ecc,
