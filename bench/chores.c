@@ -4,6 +4,7 @@
 #include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "bench/values.h"
 
@@ -11,6 +12,7 @@ enum {
     K = BENCH_CHORES_K,
     N = BENCH_CHORES_SERVERS,
     FRAMED_FROM = 64 << 10, /* such shards stay in their frames, as ours do */
+    PART = 4096,            /* of each shard is encoded at a time, in the cache */
 };
 
 struct bench_chores {
@@ -78,21 +80,32 @@ static unsigned char *any_record(struct bench_chores *c)
     return c->memory + bench_random_next(&c->random) % records * c->record;
 }
 
+static void encode_value(struct bench_chores *c, const unsigned char *value,
+                         unsigned char *const parity[N - K])
+{
+    sherd_checksum(value, K * c->shard);
+    for (size_t at = 0; at < c->shard; at += PART) {
+        size_t size = MIN((size_t)PART, c->shard - at);
+        void *made[N - K] = {parity[0] + at, parity[1] + at};
+        const void *data[K];
+
+        for (size_t i = 0; i < K; i++)
+            data[i] = value + i * c->shard + at;
+        sherd_ecc_encode(c->code, size, data, made);
+        for (size_t i = 0; i < N; i++)
+            sherd_crc32c(i < K ? data[i] : made[i - K], size);
+    }
+}
+
 void bench_chores_encode(struct bench_chores *c, unsigned char *messages[N])
 {
     for (size_t i = 0; i < N; i++)
         messages[i] =
             i < K ? c->memory + next_place(c) * c->message : c->scratch + (i - K) * c->message;
     for (size_t at = 0; at < c->message; at += c->record) {
-        const unsigned char *value = messages[0] + K * at;
-        void *parity[N - K] = {messages[K] + at, messages[K + 1] + at};
-        const void *data[K];
+        unsigned char *parity[N - K] = {messages[K] + at, messages[K + 1] + at};
 
-        sherd_checksum(value, K * c->shard);
-        sherd_ecc_split(K, value, K * c->shard, NULL, data);
-        sherd_ecc_encode(c->code, c->shard, data, parity);
-        for (size_t i = 0; i < N; i++)
-            sherd_crc32c(i < K ? data[i] : parity[i - K], c->shard);
+        encode_value(c, messages[0] + K * at, parity);
     }
 }
 

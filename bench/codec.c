@@ -236,10 +236,11 @@ int bench_machine_print(const struct bench_options *o)
 const struct bench_command bench_codec = {
     .name = "codec",
     .summary = "the erasure code alone, beside ISA-L: encode and decode, GB/s",
-    .help = "'sparing the clock' is in the cache, as clients and servers code: without AVX-512 on\n"
-            "processors where that slows down all else. On others it is the first again.\n\n"
-            "  sherd-bench codec\n"
-            "  sherd-bench codec --code 4+2 --json\n",
+    .help =
+        "Where AVX-512 lowers the processor's clock, clients and servers do without it: that is\n"
+        "'sparing the clock'. Elsewhere those columns measure the same as 'in the cache'.\n\n"
+        "  sherd-bench codec\n"
+        "  sherd-bench codec --code 4+2 --json\n",
     .options = BENCH_TAKES(CODE) | BENCH_TAKES(VALUE) | BENCH_TAKES(CELL),
     .run = run,
 };

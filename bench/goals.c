@@ -39,9 +39,9 @@
      .ours = {BENCH_ALONE, "codec --cell 50 --code " code " --value " size, ""}, AT_LEAST(0.9)}
 
 /* What clients and servers give up for a higher clock: see sherd_ecc_spare_clock(). */
-#define SPARING(size)                                                                              \
-    {1, "encode 4+2, " size ", as clients do, beside ISA-L", "encode_sparing_gb_s",                \
-     "isal_encode_gb_s", .ours = {BENCH_ALONE, "codec --cell 50 --code 4+2 --value " size, ""},    \
+#define SPARING(kind, size)                                                                        \
+    {1, kind " 4+2, " size ", sparing the clock, beside ISA-L", kind "_sparing_gb_s",              \
+     "isal_" kind "_gb_s", .ours = {BENCH_ALONE, "codec --cell 50 --code 4+2 --value " size, ""},  \
      CONTROL}
 
 /* `sets`, `gets`: so many to a message as the client has, by the counters of the nodes. */
@@ -74,10 +74,10 @@
     {4, "get " size ", beside one Redis", "sherd_reads_times",                                     \
      .ours = {BENCH_SIX, "compare --runs 1 --with redis", records}, AT_LEAST(number)}
 
-#define LEAST_BESIDE(goal, kind, size, pattern, rival, field, records)                             \
-    {goal, "the least work of a store: " kind " " size ", beside " rival, "ops_s", field,          \
-     .ours = {BENCH_ALONE, WORK "--" kind " " pattern, records},                                   \
-     .beside = {BENCH_SIX, "compare --runs 1 --with " rival, records}, CONTROL}
+#define LEAST_SET(size, records, batch)                                                            \
+    {3, "the least work of a store: set " size ", beside redis-wait", "ops_s", "write_ops_s",      \
+     .ours = {BENCH_ALONE, WORK "--set --batch " batch, records},                                  \
+     .beside = {BENCH_SIX, "compare --runs 1 --with redis-wait", records}, CONTROL}
 
 #define HELD(size, records)                                                                        \
     {5, "memory of values of " size ", beside redis-wait", "bytes_byte",                           \
@@ -136,19 +136,21 @@ const struct bench_goal bench_goals[] = {
     CODEC("4+2", "4KiB"), CODEC("4+2", "64KiB"), CODEC("4+2", "1MiB"),
     CODEC("8+3", "4KiB"), CODEC("8+3", "64KiB"), CODEC("8+3", "1MiB"),
     CODEC("10+4", "4KiB"), CODEC("10+4", "64KiB"), CODEC("10+4", "1MiB"),
-    SPARING("4KiB"), SPARING("1MiB"),
+    SPARING("encode", "4KiB"), SPARING("decode", "4KiB"),
+    SPARING("encode", "1MiB"), SPARING("decode", "1MiB"),
 
     CEILING("1 KiB", KIB_1, CEILING_1K, 64, 64), CEILING("4 KiB", KIB_4, CEILING_4K, 64, 64),
     CEILING("64 KiB", KIB_64, CEILING_64K, 16, 32), CEILING("1 MiB", MIB_1, CEILING_1M, 4, 2),
 
     REDIS_WAIT("1 KiB", KIB_1, 0.8), REDIS_WAIT("4 KiB", KIB_4, 1.0),
     REDIS_WAIT("64 KiB", KIB_64, 1.5), REDIS_WAIT("1 MiB", MIB_1, 2.0),
-    LEAST_BESIDE(3, "set", "1 KiB", "--batch 64 " CEILING_1K, "redis-wait", "write_ops_s", KIB_1),
-    LEAST_BESIDE(3, "set", "4 KiB", "--batch 64 " CEILING_4K, "redis-wait", "write_ops_s", KIB_4),
-    LEAST_BESIDE(3, "set", "1 MiB", "--batch 4 " CEILING_1M, "redis-wait", "write_ops_s", MIB_1),
+    LEAST_SET("1 KiB", KIB_1, "64 " CEILING_1K), LEAST_SET("4 KiB", KIB_4, "64 " CEILING_4K),
+    LEAST_SET("64 KiB", KIB_64, "16 " CEILING_64K), LEAST_SET("1 MiB", MIB_1, "4 " CEILING_1M),
 
     REDIS("1 KiB", KIB_1, 0.25), REDIS("64 KiB", KIB_64, 0.8), REDIS("1 MiB", MIB_1, 0.6),
-    LEAST_BESIDE(4, "get", "64 KiB", "--batch 32 " CEILING_64K, "redis", "read_ops_s", KIB_64),
+    {4, "the least work of a store: get 64 KiB, beside one Redis", "ops_s", "read_ops_s",
+     .ours = {BENCH_ALONE, WORK "--get --batch 32 " CEILING_64K, KIB_64},
+     .beside = {BENCH_SIX, "compare --runs 1 --with redis", KIB_64}, CONTROL},
 
     HELD("4 KiB", "--value 4KiB --records 20000"), HELD("16 KiB", "--value 16KiB --records 10000"),
     /* Redis's allocator rounds a power of two and its head up by a quarter; this it hardly does. */
