@@ -266,7 +266,6 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
         bool wanted = ((busy || p->late || p->straggling) && p->node != SHERD_NO_PEER_NODE) ||
                       p->state == SHERD_PEER_GREETING;
         uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? SHERD_LATE_US : PING_US;
-        if (busy) p->check = true; /* an answer may wait behind one too many: has_said_all() */
         sherd_peer_judge(ps, p);
         if (!p->late && p->least_us > ps->round_trip_us) ps->round_trip_us = p->least_us;
         send_held(ps, p);
@@ -354,7 +353,8 @@ static bool has_said_all(const struct sherd_peer *p)
            !sherd_outbox_is_holding(&p->outbox);
 }
 
-static void receive(struct sherd_peers *ps, struct sherd_peer *p)
+/* `to_the_end`: also beyond what was asked for. */
+static void receive(struct sherd_peers *ps, struct sherd_peer *p, bool to_the_end)
 {
     int taken = 0, rc = 0;
 
@@ -368,7 +368,7 @@ static void receive(struct sherd_peers *ps, struct sherd_peer *p)
             break;
         }
         taken++;
-        if (has_said_all(p)) break;
+        if (!to_the_end && has_said_all(p)) break;
     }
     sherd_incoming_clear(&ps->incoming);
     p->check = taken == MESSAGES_PER_TURN;
@@ -393,10 +393,14 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 
 void sherd_peers_receive(struct sherd_peers *ps)
 {
+    /* has_said_all() trusts the node. One that says more is found here, once a tick: else it would
+     * fill the memory, or have each of its answers taken for the next. */
+    bool is_tick = ps->now_us >= ps->tick_us;
+
     for (size_t i = 0; i < ps->count; i++) {
         struct sherd_peer *p = ps->list[i];
         /* What arrived before a disconnection counts, so messages come first. */
-        if (p->check) receive(ps, p);
+        if (p->check || is_tick) receive(ps, p, is_tick || p->unanswered == 0);
         if (p->check_monitor) watch_connection(ps, p);
     }
 }

@@ -25,6 +25,8 @@ void set_modes(struct fixture *f, enum fake_mode mode); /* of all nodes */
 enum sherd_outcome set(struct fixture *f, const char *key, struct sherd_bytes value);
 /* Reads the key; it must hold this. */
 void check_value(struct fixture *f, const char *key, struct sherd_bytes value);
+/* Sets "k" to "value", and reads it once while all nodes are so. */
+void get_once_from(struct fixture *f, enum fake_mode mode);
 void run(struct fixture *f, struct sherd_op *op);
 uint8_t *noise(size_t size); /* malloc'ed bytes, the same every time */
 

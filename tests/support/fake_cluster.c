@@ -310,6 +310,12 @@ static void send_identity(struct fake_turn *t)
     send_frame(t, zmq_msg_data(&t->identity), zmq_msg_size(&t->identity), true);
 }
 
+static void send_empty(struct fake_turn *t)
+{
+    send_identity(t);
+    send_frame(t, "", 0, false);
+}
+
 /* What no honest node sends: noise, cut messages, impossible counts, somebody else's ids. */
 static void send_garbage(struct fake_turn *t)
 {
@@ -327,8 +333,15 @@ static void send_garbage(struct fake_turn *t)
     }
     send_identity(t);
     send_frame(t, bytes, size, false);
+    send_empty(t);
+}
+
+static void send_answers(struct fake_turn *t)
+{
     send_identity(t);
-    send_frame(t, "", 0, false);
+    send_frame(t, t->out.data, t->out.size, t->shard_count > 0);
+    for (size_t i = 0; i < t->shard_count; i++)
+        send_frame(t, t->shards[i].data, t->shards[i].size, i + 1 < t->shard_count);
 }
 
 static void answer_message(struct fake_turn *t, const struct sherd_envelope *request)
@@ -346,10 +359,10 @@ static void answer_message(struct fake_turn *t, const struct sherd_envelope *req
     if (t->answers == 0 || t->mode == FAKE_SILENT) return;
     sherd_wire_put_envelope(&head, &e);
     if (t->mode == FAKE_GARBAGE) send_garbage(t);
-    send_identity(t);
-    send_frame(t, t->out.data, t->out.size, t->shard_count > 0);
-    for (size_t i = 0; i < t->shard_count; i++)
-        send_frame(t, t->shards[i].data, t->shards[i].size, i + 1 < t->shard_count);
+    send_answers(t);
+    if (t->mode == FAKE_REPEATING) send_answers(t);
+    for (int i = 0; i < FAKE_BABBLE && t->mode == FAKE_BABBLING; i++)
+        send_empty(t);
 }
 
 static void serve_message(struct fake_turn *t)

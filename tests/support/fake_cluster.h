@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { FAKE_NODES_MAX = 8 };
+enum { FAKE_NODES_MAX = 8, FAKE_BABBLE = 200 };
 
 /* How a node behaves; set from any thread. */
 enum fake_mode {
@@ -19,6 +19,8 @@ enum fake_mode {
     FAKE_PAUSED,    /* does not look at them at all */
     FAKE_BROKEN,    /* a bit of every shard it sends is wrong */
     FAKE_GARBAGE,   /* sends malformed messages before each answer */
+    FAKE_BABBLING,  /* sends FAKE_BABBLE empty messages after each answer */
+    FAKE_REPEATING, /* sends every message twice */
     FAKE_FORGETFUL, /* refuses every second message of a session: STALE(SESSION) */
     FAKE_FULL,      /* NACKs every PREPARE */
     FAKE_LIAR,      /* answers for all slots, whatever it was asked for */

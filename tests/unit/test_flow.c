@@ -516,6 +516,18 @@ static void every_reply_wakes_a_loop_of_the_callers(void **state)
     }
 }
 
+/* What is not taken stays in memory, without a limit. */
+static void an_idle_client_takes_what_comes_unasked(void **state)
+{
+    struct fixture *f = *state;
+    const uint64_t least = f->cluster->k * FAKE_BABBLE;
+
+    get_once_from(f, FAKE_BABBLING);
+    for (int i = 0; i < 300 && stats_of(f)->bad_messages < least; i++)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_in_range(stats_of(f)->bad_messages, least, UINT64_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -541,6 +553,7 @@ int main(void)
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
         ON_CLUSTER(every_reply_wakes_a_loop_of_the_callers),
+        ON_CLUSTER(an_idle_client_takes_what_comes_unasked),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
     };

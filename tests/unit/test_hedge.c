@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -146,6 +147,21 @@ static void a_silent_node_does_not_make_reads_look_long(void **state)
     assert_int_equal(e->congestion.flight_us, 0);
 }
 
+/* The repetition must not be taken for the next answer, and that for the one after it. */
+static void an_answer_that_came_twice_delays_no_later_one(void **state)
+{
+    struct fixture *f = *state;
+
+    get_once_from(f, FAKE_REPEATING);
+    for (int i = 0; i < 20; i++) { /* a busy machine causes hedges too */
+        uint64_t hedges = stats_of(f)->hedges;
+        usleep(60000); /* longer than a tick */
+        check_value(f, "k", TEXT("value"));
+        if (stats_of(f)->hedges == hedges) return;
+    }
+    fail_msg("every read was hedged");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +171,7 @@ int main(void)
         ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
         ON_CLUSTER(on_an_idle_link_no_hedge_is_put_off),
         ON_CLUSTER(a_silent_node_does_not_make_reads_look_long),
+        ON_CLUSTER(an_answer_that_came_twice_delays_no_later_one),
     };
 
     return cmocka_run_group_tests_name("hedge", tests, NULL, NULL);
