@@ -346,7 +346,7 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
 
 /* Only the keeper speaks unasked: nodes send answers, and credit for what is held (coord/WIRE.md).
  * To stop here spares the two system calls with which ZeroMQ finds that there is nothing more. Its
- * descriptor stays silent until it has found that: `check` sees to it after the next sending. */
+ * descriptor stays silent until it has found that: after the next sending, or at the next tick. */
 static bool has_said_all(const struct sherd_peer *p)
 {
     return p->unanswered == 0 && !p->has_said_more && p->node != SHERD_KEEPER &&
@@ -399,8 +399,9 @@ void sherd_peers_receive(struct sherd_peers *ps)
 
     for (size_t i = 0; i < ps->count; i++) {
         struct sherd_peer *p = ps->list[i];
+        bool is_unasked = p->unanswered == 0; /* whatever is there */
         /* What arrived before a disconnection counts, so messages come first. */
-        if (p->check || is_tick) receive(ps, p, is_tick || p->unanswered == 0);
+        if (p->check || is_tick) receive(ps, p, is_tick || is_unasked);
         if (p->check_monitor) watch_connection(ps, p);
     }
 }

@@ -140,7 +140,7 @@ int sherd_peer_add(struct sherd_peers *ps, struct sherd_peer *p, const struct sh
                    zmq_msg_t *frame);
 void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p);
 
-/* Takes what has arrived, a bounded part of it. */
+/* Takes what has arrived, a bounded part of it; while a tick is due, from every socket. */
 void sherd_peers_receive(struct sherd_peers *ps);
 
 /* Sends batches: all, or those that somebody waits for or that have waited a millisecond. Returns

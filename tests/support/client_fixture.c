@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -105,7 +104,6 @@ void get_once_from(struct fixture *f, enum fake_mode mode)
     greet_all(f);
     assert_int_equal(set(f, "k", TEXT("value")), SHERD_OK);
     set_modes(f, mode);
-    usleep(50000); /* until the nodes' thread has seen that */
     check_value(f, "k", TEXT("value"));
     set_modes(f, FAKE_GOOD);
 }

@@ -457,6 +457,7 @@ static void *run(void *cluster)
             t->mode = atomic_load(&c->modes[i]);
             if (is_asleep(t->node, t->mode)) continue;
             while (t->node->socket && receive(t)) {
+                t->mode = atomic_load(&c->modes[i]); /* at least as new as the message */
                 serve_message(t);
                 zmq_msg_close(&t->identity);
                 for (size_t j = 0; j < t->frame_count; j++)

@@ -3,7 +3,6 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -148,14 +147,14 @@ static void a_silent_node_does_not_make_reads_look_long(void **state)
 }
 
 /* The repetition must not be taken for the next answer, and that for the one after it. */
-static void an_answer_that_came_twice_delays_no_later_one(void **state)
+static void a_node_that_answered_twice_does_not_stay_behind(void **state)
 {
     struct fixture *f = *state;
 
     get_once_from(f, FAKE_REPEATING);
     for (int i = 0; i < 20; i++) { /* a busy machine causes hedges too */
         uint64_t hedges = stats_of(f)->hedges;
-        usleep(60000); /* longer than a tick */
+        f->client->engine->peers.tick_us = 0; /* as after a pause */
         check_value(f, "k", TEXT("value"));
         if (stats_of(f)->hedges == hedges) return;
     }
@@ -171,7 +170,7 @@ int main(void)
         ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
         ON_CLUSTER(on_an_idle_link_no_hedge_is_put_off),
         ON_CLUSTER(a_silent_node_does_not_make_reads_look_long),
-        ON_CLUSTER(an_answer_that_came_twice_delays_no_later_one),
+        ON_CLUSTER(a_node_that_answered_twice_does_not_stay_behind),
     };
 
     return cmocka_run_group_tests_name("hedge", tests, NULL, NULL);
