@@ -523,6 +523,9 @@ static void an_idle_client_takes_what_comes_unasked(void **state)
     const uint64_t least = f->cluster->k * FAKE_BABBLE;
 
     get_once_from(f, FAKE_BABBLING);
+    f->client->engine->peers.tick_us = 0;
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    f->client->engine->peers.tick_us = UINT64_MAX; /* one tick is enough, however much there is */
     for (int i = 0; i < 300 && stats_of(f)->bad_messages < least; i++)
         assert_true(sherd_poll(f->client, 10) >= 0);
     assert_in_range(stats_of(f)->bad_messages, least, UINT64_MAX);
