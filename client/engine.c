@@ -207,8 +207,10 @@ static uint64_t due_us(const struct sherd_engine *e)
 {
     uint64_t next_us = sherd_timers_next_us(&e->timers);
     uint64_t paced_us = (e->pace.period + 1) * PACE_US;
+    uint64_t look_us = sherd_peers_look_us(&e->peers);
 
     if (has_work(e)) return e->now_us;
+    if (look_us < next_us) next_us = look_us;
     if (e->flush_us < next_us) next_us = e->flush_us;
     if (e->waiting_first && sherd_pace_is_full(&e->pace) && paced_us < next_us) next_us = paced_us;
     if (e->connect_us != 0 && e->connect_us < next_us) next_us = e->connect_us;

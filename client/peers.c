@@ -358,7 +358,8 @@ static void receive(struct sherd_peers *ps, struct sherd_peer *p, bool to_the_en
 {
     int taken = 0, rc = 0;
 
-    while (taken < MESSAGES_PER_TURN) {
+    p->is_unread = false;
+    while (taken < MESSAGES_PER_TURN && !p->is_unread) {
         rc = sherd_incoming_receive(&ps->incoming, p->dealer.socket);
         if (rc == -EBADMSG || rc == -ENOMEM) {
             ps->stats->bad_messages++;
@@ -368,7 +369,7 @@ static void receive(struct sherd_peers *ps, struct sherd_peer *p, bool to_the_en
             break;
         }
         taken++;
-        if (!to_the_end && has_said_all(p)) break;
+        p->is_unread = !to_the_end && has_said_all(p);
     }
     sherd_incoming_clear(&ps->incoming);
     p->check = taken == MESSAGES_PER_TURN;
@@ -411,6 +412,13 @@ bool sherd_peers_must_check(const struct sherd_peers *ps)
     for (size_t i = 0; i < ps->count; i++)
         if (ps->list[i]->check || ps->list[i]->check_monitor) return true;
     return false;
+}
+
+uint64_t sherd_peers_look_us(const struct sherd_peers *ps)
+{
+    for (size_t i = 0; i < ps->count; i++)
+        if (ps->list[i]->is_unread) return ps->tick_us;
+    return UINT64_MAX;
 }
 
 int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us)

@@ -39,6 +39,7 @@ struct sherd_peer {
 
     struct sherd_dealer dealer;
     bool check, check_monitor; /* look before sleeping */
+    bool is_unread;            /* to its end: the descriptor is silent, look at the next tick */
 
     struct sherd_batch batch;
     struct sherd_unsent {
@@ -172,6 +173,9 @@ bool sherd_peers_are_greeting(const struct sherd_peers *ps);
 
 /* Whether something may be waiting that the epoll descriptor does not show. */
 bool sherd_peers_must_check(const struct sherd_peers *ps);
+
+/* When a tick must look into sockets, even if nothing is under way. UINT64_MAX: never. */
+uint64_t sherd_peers_look_us(const struct sherd_peers *ps);
 
 /* Sleeps until something arrives, at most `wait_us`. 0 or negative errno. */
 int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us);

@@ -531,6 +531,24 @@ static void an_idle_client_takes_what_comes_unasked(void **state)
     assert_in_range(stats_of(f)->bad_messages, least, UINT64_MAX);
 }
 
+/* A socket that was not read to the end leaves the descriptor silent, whatever arrives. */
+static void an_idle_client_wakes_once_for_what_comes_unasked(void **state)
+{
+    struct fixture *f = *state;
+    struct pollfd fd = {.fd = sherd_fd(f->client), .events = POLLIN};
+    const uint64_t least = f->cluster->k * FAKE_BABBLE;
+
+    get_once_from(f, FAKE_BABBLING);
+    for (int turns = 0; turns < 2000; turns++) {
+        int ms = sherd_next_timeout_ms(f->client);
+
+        if (ms < 0 && stats_of(f)->bad_messages >= least) return;
+        if (poll(&fd, 1, ms < 0 ? 3000 : ms) == 0 && ms < 0) fail_msg("it sleeps on messages");
+        assert_true(sherd_poll(f->client, 0) >= 0);
+    }
+    fail_msg("it never sleeps");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -557,6 +575,7 @@ int main(void)
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
         ON_CLUSTER(every_reply_wakes_a_loop_of_the_callers),
         ON_CLUSTER(an_idle_client_takes_what_comes_unasked),
+        ON_CLUSTER(an_idle_client_wakes_once_for_what_comes_unasked),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
     };
