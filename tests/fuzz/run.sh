@@ -96,7 +96,7 @@ fuzz() {
     tmp=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
     for seeds in $(seeds_of "$1"); do
         find "$seeds" -maxdepth 1 -type f ! -name '*.md' ! -name '*.sh' -size -9k \
-            -exec cp -- {} "$folder/corpus/" ';'
+            -exec cp -t "$folder/corpus" -- {} +
     done
     find "$folder/corpus" -type f | wc -l >"$folder/before"
     dict=

@@ -57,15 +57,16 @@ copy_sources() {
     sort -z "$work/files" | comm -z -13 - "$work/copied" | (cd "$src" && xargs -0 -r rm -f --)
     while IFS= read -r -d '' file; do
         [ -f "$root/$file" ] || continue
-        cmp -s "$root/$file" "$src/$file" && continue
-        mkdir -p "$src/$(dirname "$file")"
-        cp "$root/$file" "$src/$file" || die "cannot copy $file"
-    done <"$work/files"
+        [ -f "$src/$file" ] && cmp -s "$root/$file" "$src/$file" && continue
+        printf '%s\0' "$file"
+    done <"$work/files" | (cd "$root" && xargs -0 -r cp --parents -t "$src" --) ||
+        die "cannot copy the sources"
 }
 
 configure() {
     cmake -S "$src" -B "$bld" -G Ninja -Wno-dev -DCMAKE_C_COMPILER=gcc -DBUILD_TESTING=ON \
-        -DCMAKE_BUILD_TYPE=RelWithDebInfo -DSHERD_WERROR=OFF -DSHERD_LTO=OFF >"$log/configure" 2>&1 || {
+        -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_C_FLAGS_RELWITHDEBINFO='-O2 -DNDEBUG' \
+        -DSHERD_WERROR=OFF -DSHERD_LTO=OFF >"$log/configure" 2>&1 || {
         cat "$log/configure"
         die "the copy cannot be configured"
     }
