@@ -103,7 +103,9 @@ static int open_bed(struct bed *b, unsigned k, unsigned m, size_t size)
         sherd_ecc_free(b->code);
         return bench_fail(BENCH_ENVIRONMENT, "no memory");
     }
-    bench_value_fill(1, b->memory, many * stripe_size);
+    bench_value_fill(1, b->memory, stripe_size);
+    for (size_t i = 1; i < many; i++) /* the code takes as long, whatever the bytes */
+        memcpy(b->memory + i * stripe_size, b->memory, stripe_size);
     gf_gen_cauchy1_matrix(matrix, (int)(k + m), (int)k);
     ec_init_tables((int)k, (int)m, matrix + k * k, b->tables);
     return 0;
