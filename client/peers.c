@@ -46,7 +46,6 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->session = 0;
     p->ping_count = 0;
     p->unanswered = 0;
-    p->has_said_more = false;
     p->answered_bytes = p->sent_bytes;
     p->late = p->straggling = p->slow = false;
     p->peak_us = p->least_us = 0;
@@ -280,10 +279,7 @@ static bool on_answer(struct sherd_peers *ps, struct sherd_peer *p, struct sherd
 {
     ps->stats->records_in++;
     p->heard_us = ps->polled_us;
-    if (p->unanswered > 0)
-        p->unanswered--;
-    else
-        p->has_said_more = true;
+    if (p->unanswered > 0) p->unanswered--;
     sherd_wave_answered(&p->wave, a->id, ps->now_us);
     if ((a->id & SHERD_ID_PING) == 0)
         ps->handlers->answer(ps->owner, p, a, &ps->incoming);
@@ -349,8 +345,10 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
  * descriptor stays silent until it has found that: after the next sending, or at the next tick. */
 static bool has_said_all(const struct sherd_peer *p)
 {
-    return p->unanswered == 0 && !p->has_said_more && p->node != SHERD_KEEPER &&
-           !sherd_outbox_is_holding(&p->outbox);
+    /* Neither is enough: an answer may come twice, and a request be sent twice under one id. */
+    bool is_answered = p->unanswered == 0 && p->wave.last_id == 0;
+
+    return is_answered && p->node != SHERD_KEEPER && !sherd_outbox_is_holding(&p->outbox);
 }
 
 /* `to_the_end`: also beyond what was asked for. */
@@ -395,7 +393,7 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 void sherd_peers_receive(struct sherd_peers *ps)
 {
     /* has_said_all() trusts the node. One that says more is found here, once a tick: else it would
-     * fill the memory, or have each of its answers taken for the next. */
+     * fill the memory. */
     bool is_tick = ps->now_us >= ps->tick_us;
 
     for (size_t i = 0; i < ps->count; i++) {

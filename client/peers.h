@@ -50,7 +50,6 @@ struct sherd_peer {
     /* ... and those of this session that have left it. Too many once an answer was lost, which only
      * costs system calls; a RESERVE is not counted, though it may get a STALE. */
     size_t unanswered;
-    bool has_said_more; /* than it was asked, in this session: that count says nothing of it */
     bool urgent;        /* somebody waits for an answer to something in the batch */
     uint64_t queued_us; /* since when the batch has something */
     struct sherd_wave wave;

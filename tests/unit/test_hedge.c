@@ -151,10 +151,11 @@ static void a_node_that_answered_twice_does_not_stay_behind(void **state)
 {
     struct fixture *f = *state;
 
+    greet_all(f);
+    f->client->engine->peers.tick_us = UINT64_MAX; /* only some ticks would find it */
     get_once_from(f, FAKE_REPEATING);
     for (int i = 0; i < 20; i++) { /* a busy machine causes hedges too */
         uint64_t hedges = stats_of(f)->hedges;
-        f->client->engine->peers.tick_us = 0; /* as after a pause */
         check_value(f, "k", TEXT("value"));
         if (stats_of(f)->hedges == hedges) return;
     }
