@@ -108,6 +108,9 @@ static inline uint16_t sherd_namespaces_partition_of(const struct sherd_namespac
     const struct sherd_namespace *ns = sherd_namespaces_of_key(all, key);
 
     if (!ns) return SHERD_NO_PARTITION;
+    /* Mostly a power of two, which spares each request a division of 64 bits. */
+    if ((ns->partitions & (ns->partitions - 1)) == 0)
+        return (uint16_t)(ns->first + (key_hash & (ns->partitions - 1u)));
     return (uint16_t)(ns->first + key_hash % ns->partitions);
 }
 
