@@ -17,7 +17,7 @@ enum {
     DEFAULT_WINDOW_BYTES = 64 << 20,
     AWAY_US = 20000, /* longer between two polls, nobody polled */
     MAP_MISSING_US = 100000,
-    TICK_US = 50000, /* the peers' and ours, while anything is under way */
+    TICK_US = 50000, /* as the peers'; ours only while anything is under way */
     PACE_US = 10000,
     LINGER_US = 150000, /* and at most a tick more */
     DRAINS_MAX = 3,

@@ -345,7 +345,7 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
  * descriptor stays silent until it has found that: after the next sending, or at the next tick. */
 static bool has_said_all(const struct sherd_peer *p)
 {
-    /* Neither is enough: an answer may come twice, and a request be sent twice under one id. */
+    /* A repeated answer fools the count; two requests of one id, as for maps, fool the id. */
     bool is_answered = p->unanswered == 0 && p->wave.last_id == 0;
 
     return is_answered && p->node != SHERD_KEEPER && !sherd_outbox_is_holding(&p->outbox);

@@ -39,7 +39,7 @@ struct sherd_peer {
 
     struct sherd_dealer dealer;
     bool check, check_monitor; /* look before sleeping */
-    bool is_unread;            /* to its end: the descriptor is silent, look at the next tick */
+    bool is_unread;            /* not found empty yet: its descriptor is silent until a tick */
 
     struct sherd_batch batch;
     struct sherd_unsent {
