@@ -20,7 +20,7 @@ set -u
 here=$(cd "$(dirname "$0")" && pwd) || exit 2
 root=$(cd "$here/../.." && pwd) || exit 2
 folder=${MUTANTS_FOLDER:-$here}
-work=${MUTANTS_WORK:-$root/build/mutants}
+work=$(realpath -m "${MUTANTS_WORK:-$root/build/mutants}") || exit 2
 src=$work/src
 bld=$work/build
 log=$work/log
