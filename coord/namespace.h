@@ -101,17 +101,22 @@ sherd_namespaces_of_partition(const struct sherd_namespaces *all, uint16_t parti
     return NULL;
 }
 
+/* The index in the map of the partition that has this hash of a key of `ns`. */
+static inline uint16_t sherd_namespace_partition(const struct sherd_namespace *ns, uint64_t hash)
+{
+    /* Mostly a power of two, which spares each request a division of 64 bits. */
+    if ((ns->partitions & (ns->partitions - 1)) == 0)
+        return (uint16_t)(ns->first + (hash & (ns->partitions - 1u)));
+    return (uint16_t)(ns->first + hash % ns->partitions);
+}
+
 /* The index of a key's partition in the map. SHERD_NO_PARTITION: its namespace is not there. */
 static inline uint16_t sherd_namespaces_partition_of(const struct sherd_namespaces *all,
                                                      struct sherd_bytes key, uint64_t key_hash)
 {
     const struct sherd_namespace *ns = sherd_namespaces_of_key(all, key);
 
-    if (!ns) return SHERD_NO_PARTITION;
-    /* Mostly a power of two, which spares each request a division of 64 bits. */
-    if ((ns->partitions & (ns->partitions - 1)) == 0)
-        return (uint16_t)(ns->first + (key_hash & (ns->partitions - 1u)));
-    return (uint16_t)(ns->first + key_hash % ns->partitions);
+    return ns ? sherd_namespace_partition(ns, key_hash) : SHERD_NO_PARTITION;
 }
 
 /* The name that nodes have for the key `within` a namespace; returns its size. */

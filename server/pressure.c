@@ -180,11 +180,6 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
     return sherd_evict_count(&most->led) >= share - share / 8 ? &most->led : &most->others;
 }
 
-static uint16_t partition_of(const struct sherd_namespace *ns, uint64_t hash)
-{
-    return (uint16_t)(ns->first + hash % ns->partitions);
-}
-
 /* The value of a queued key, if it is still there, and in this queue: nodes come and go. */
 static const struct sherd_entry *queued_value(struct sherd_service *s,
                                               const struct sherd_evict *queue, uint16_t partition,
@@ -249,7 +244,7 @@ static uint64_t shed(struct sherd_service *s, struct sherd_cache *cache,
         if (cache->looks == 0) begin_round(cache);
         cache->looks--;
         if (!sherd_evict_peek(&cache->whole, &hash)) break;
-        uint16_t partition = partition_of(ns, hash);
+        uint16_t partition = sherd_namespace_partition(ns, hash);
         const struct sherd_entry *e = queued_value(s, &cache->led, partition, hash, &record);
         if (e && s->store->ops->heat(e->handle) > cache->goes) {
             sherd_evict_spare(&cache->whole);
@@ -322,7 +317,7 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
 
     for (unsigned i = 0; i < LOOKS_MAX && sherd_evict_count(queue) > 2 * values + LOOKS_MAX; i++) {
         if (!sherd_evict_peek(queue, &hash)) return;
-        if (queued_value(s, queue, partition_of(ns, hash), hash, &record))
+        if (queued_value(s, queue, sherd_namespace_partition(ns, hash), hash, &record))
             sherd_evict_spare(queue);
         else
             sherd_evict_judge(queue, SHERD_HEAT_NONE);
@@ -397,7 +392,8 @@ void sherd_service_relieve(struct sherd_service *s)
         struct sherd_evict *queue = next_queue(s, &ns);
         bool listed = s->victims.count < s->victims.count_max;
         if (!listed || !queue || !sherd_evict_peek(queue, &hash)) return;
-        uint64_t freed = look(s, queue, partition_of(ns, hash), hash, bytes_beside(&stats));
+        uint64_t freed =
+            look(s, queue, sherd_namespace_partition(ns, hash), hash, bytes_beside(&stats));
         if (freed > 0 && s->pressure.going++ == 0) s->pressure.went_ms = s->now_ms;
         enough -= freed < enough ? freed : enough;
     }
