@@ -532,7 +532,7 @@ static void an_idle_client_takes_what_comes_unasked(void **state)
 }
 
 /* A socket that was not read to the end leaves the descriptor silent, whatever arrives. */
-static void an_idle_client_wakes_once_for_what_comes_unasked(void **state)
+static void an_idle_client_wakes_for_what_comes_unasked(void **state)
 {
     struct fixture *f = *state;
     struct pollfd fd = {.fd = sherd_fd(f->client), .events = POLLIN};
@@ -575,7 +575,7 @@ int main(void)
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
         ON_CLUSTER(every_reply_wakes_a_loop_of_the_callers),
         ON_CLUSTER(an_idle_client_takes_what_comes_unasked),
-        ON_CLUSTER(an_idle_client_wakes_once_for_what_comes_unasked),
+        ON_CLUSTER(an_idle_client_wakes_for_what_comes_unasked),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
     };
