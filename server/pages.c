@@ -175,7 +175,7 @@ void sherd_service_drop_decided(struct sherd_service *s)
     struct sherd_queue *q = &s->undecided;
     struct sherd_queue_item item;
 
-    while (q->count > 0 && is_decided(s, &q->items[q->first]))
+    while (q->count > 0 && is_decided(s, sherd_queue_at(q, 0)))
         sherd_queue_pop_due(q, UINT64_MAX, &item);
     /* One that is undecided keeps all behind it there. When they are many, it goes round once. */
     if (!s->store->ops->has_undecided || q->count < q->count_max / 2) return;
@@ -188,7 +188,7 @@ bool sherd_service_has_overdue(const struct sherd_service *s)
     const struct sherd_queue *q = &s->undecided;
 
     for (size_t i = 0; i < q->count; i++) {
-        const struct sherd_queue_item *item = &q->items[(q->first + i) % q->capacity];
+        const struct sherd_queue_item *item = sherd_queue_at(q, i);
         bool is_old = item->is_again || item->due_ms + SWEEP_LATE_MS < s->now_ms;
         if (is_old && !is_decided(s, item)) return true;
     }

@@ -31,6 +31,11 @@ bool sherd_queue_push(struct sherd_queue *q, struct sherd_queue_item item)
     return true;
 }
 
+const struct sherd_queue_item *sherd_queue_at(const struct sherd_queue *q, size_t nth)
+{
+    return &q->items[place_of(q, nth)];
+}
+
 bool sherd_queue_pop_due(struct sherd_queue *q, uint64_t now_ms, struct sherd_queue_item *out)
 {
     if (q->count == 0 || q->items[q->first].due_ms > now_ms) return false;

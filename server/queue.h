@@ -27,6 +27,8 @@ struct sherd_queue {
 
 /* False: full, or no memory; then nothing was added. */
 bool sherd_queue_push(struct sherd_queue *q, struct sherd_queue_item item);
+/* 0 is the oldest; `nth` is less than the count. Valid until the queue changes. */
+const struct sherd_queue_item *sherd_queue_at(const struct sherd_queue *q, size_t nth);
 /* The oldest item if it is due. */
 bool sherd_queue_pop_due(struct sherd_queue *q, uint64_t now_ms, struct sherd_queue_item *out);
 void sherd_queue_fini(struct sherd_queue *q);
