@@ -1,5 +1,4 @@
 /* When operations start (pace.h, congestion.h), and when their requests leave (wave.h). */
-#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -483,72 +482,6 @@ static void requests_wait_unless_they_are_many_or_have_waited(void **state)
     assert_int_equal(sherd_peers_gather_until(&ps), 0);
 }
 
-/* As a caller's own loop does, but without the client's timers, which would hide a lost waking. */
-static void wait_on_descriptor(struct fixture *f, const struct sherd_op *op)
-{
-    struct pollfd fd = {.fd = sherd_fd(f->client), .events = POLLIN};
-
-    while (op->internal) {
-        if (sherd_next_timeout_ms(f->client) != 0) assert_int_equal(poll(&fd, 1, 3000), 1);
-        assert_true(sherd_poll(f->client, 0) >= 0);
-    }
-    assert_int_equal(op->outcome, SHERD_OK);
-}
-
-/* Each in messages of its own: a node's second reply may come before its first is taken, or after.
- */
-static void every_reply_wakes_a_loop_of_the_callers(void **state)
-{
-    struct fixture *f = *state;
-    struct sherd_op ops[] = {
-        {.kind = SHERD_OP_SET, .key = TEXT("a"), .value = TEXT("1")},
-        {.kind = SHERD_OP_SET, .key = TEXT("b"), .value = TEXT("2")},
-    };
-
-    greet_all(f);
-    for (int round = 0; round < 50; round++) {
-        for (size_t i = 0; i < LEN(ops); i++) {
-            assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
-            assert_true(sherd_poll(f->client, 0) >= 0);
-        }
-        for (size_t i = 0; i < LEN(ops); i++)
-            wait_on_descriptor(f, &ops[i]);
-    }
-}
-
-/* What is not taken stays in memory, without a limit. */
-static void an_idle_client_takes_what_comes_unasked(void **state)
-{
-    struct fixture *f = *state;
-    const uint64_t least = f->cluster->k * FAKE_BABBLE;
-
-    get_once_from(f, FAKE_BABBLING);
-    f->client->engine->peers.tick_us = 0;
-    assert_true(sherd_poll(f->client, 0) >= 0);
-    f->client->engine->peers.tick_us = UINT64_MAX; /* one tick is enough, however much there is */
-    for (int i = 0; i < 300 && stats_of(f)->bad_messages < least; i++)
-        assert_true(sherd_poll(f->client, 10) >= 0);
-    assert_in_range(stats_of(f)->bad_messages, least, UINT64_MAX);
-}
-
-/* A socket that was not read to the end leaves the descriptor silent, whatever arrives. */
-static void an_idle_client_wakes_for_what_comes_unasked(void **state)
-{
-    struct fixture *f = *state;
-    struct pollfd fd = {.fd = sherd_fd(f->client), .events = POLLIN};
-    const uint64_t least = f->cluster->k * FAKE_BABBLE;
-
-    get_once_from(f, FAKE_BABBLING);
-    for (int turns = 0; turns < 2000; turns++) {
-        int ms = sherd_next_timeout_ms(f->client);
-
-        if (ms < 0 && stats_of(f)->bad_messages >= least) return;
-        if (poll(&fd, 1, ms < 0 ? 3000 : ms) == 0 && ms < 0) fail_msg("it sleeps on messages");
-        assert_true(sherd_poll(f->client, 0) >= 0);
-    }
-    fail_msg("it never sleeps");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -573,9 +506,6 @@ int main(void)
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),
-        ON_CLUSTER(every_reply_wakes_a_loop_of_the_callers),
-        ON_CLUSTER(an_idle_client_takes_what_comes_unasked),
-        ON_CLUSTER(an_idle_client_wakes_for_what_comes_unasked),
         cmocka_unit_test(only_who_answered_promptly_is_waited_for),
         cmocka_unit_test(requests_wait_unless_they_are_many_or_have_waited),
     };

@@ -146,22 +146,6 @@ static void a_silent_node_does_not_make_reads_look_long(void **state)
     assert_int_equal(e->congestion.flight_us, 0);
 }
 
-/* The repetition must not be taken for the next answer, and that for the one after it. */
-static void a_node_that_answered_twice_does_not_stay_behind(void **state)
-{
-    struct fixture *f = *state;
-
-    greet_all(f);
-    f->client->engine->peers.tick_us = UINT64_MAX; /* only some ticks would find it */
-    get_once_from(f, FAKE_REPEATING);
-    for (int i = 0; i < 20; i++) { /* a busy machine causes hedges too */
-        uint64_t hedges = stats_of(f)->hedges;
-        check_value(f, "k", TEXT("value"));
-        if (stats_of(f)->hedges == hedges) return;
-    }
-    fail_msg("every read was hedged");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,7 +155,6 @@ int main(void)
         ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
         ON_CLUSTER(on_an_idle_link_no_hedge_is_put_off),
         ON_CLUSTER(a_silent_node_does_not_make_reads_look_long),
-        ON_CLUSTER(a_node_that_answered_twice_does_not_stay_behind),
     };
 
     return cmocka_run_group_tests_name("hedge", tests, NULL, NULL);

@@ -1,0 +1,127 @@
+/* When a client stops reading a node's socket, and when it looks again (peers.h). */
+#include <poll.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/call_ids.h"
+#include "client/engine_parts.h"
+#include "tests/support/client_fixture.h"
+
+/* As a caller's own loop does, but without the client's timers, which would hide a lost waking. */
+static void wait_on_descriptor(struct fixture *f, const struct sherd_op *op)
+{
+    struct pollfd fd = {.fd = sherd_fd(f->client), .events = POLLIN};
+
+    while (op->internal) {
+        if (sherd_next_timeout_ms(f->client) != 0) assert_int_equal(poll(&fd, 1, 3000), 1);
+        assert_true(sherd_poll(f->client, 0) >= 0);
+    }
+    assert_int_equal(op->outcome, SHERD_OK);
+}
+
+/* Each in messages of its own: a node's second reply may come before its first is taken, or after.
+ */
+static void every_reply_wakes_a_loop_of_the_callers(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op ops[] = {
+        {.kind = SHERD_OP_SET, .key = TEXT("a"), .value = TEXT("1")},
+        {.kind = SHERD_OP_SET, .key = TEXT("b"), .value = TEXT("2")},
+    };
+
+    greet_all(f);
+    for (int round = 0; round < 50; round++) {
+        for (size_t i = 0; i < LEN(ops); i++) {
+            assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
+            assert_true(sherd_poll(f->client, 0) >= 0);
+        }
+        for (size_t i = 0; i < LEN(ops); i++)
+            wait_on_descriptor(f, &ops[i]);
+    }
+}
+
+/* What is not taken stays in memory, without a limit. */
+static void an_idle_client_takes_what_comes_unasked(void **state)
+{
+    struct fixture *f = *state;
+    const uint64_t least = f->cluster->k * FAKE_BABBLE;
+
+    get_once_from(f, FAKE_BABBLING);
+    f->client->engine->peers.tick_us = 0;
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    f->client->engine->peers.tick_us = UINT64_MAX; /* one tick is enough, however much there is */
+    for (int i = 0; i < 300 && stats_of(f)->bad_messages < least; i++)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_in_range(stats_of(f)->bad_messages, least, UINT64_MAX);
+}
+
+/* A socket that was not read to the end leaves the descriptor silent, whatever arrives. */
+static void an_idle_client_wakes_for_what_comes_unasked(void **state)
+{
+    struct fixture *f = *state;
+    struct pollfd fd = {.fd = sherd_fd(f->client), .events = POLLIN};
+    const uint64_t least = f->cluster->k * FAKE_BABBLE;
+
+    get_once_from(f, FAKE_BABBLING);
+    for (int turns = 0; turns < 2000; turns++) {
+        int ms = sherd_next_timeout_ms(f->client);
+
+        if (ms < 0 && stats_of(f)->bad_messages >= least) return;
+        if (poll(&fd, 1, ms < 0 ? 3000 : ms) == 0 && ms < 0) fail_msg("it sleeps on messages");
+        assert_true(sherd_poll(f->client, 0) >= 0);
+    }
+    fail_msg("it never sleeps");
+}
+
+/* The repetition must not be taken for the next answer, and that for the one after it. */
+static void a_node_that_answered_twice_does_not_stay_behind(void **state)
+{
+    struct fixture *f = *state;
+
+    greet_all(f);
+    f->client->engine->peers.tick_us = UINT64_MAX; /* only some ticks would find it */
+    get_once_from(f, FAKE_REPEATING);
+    for (int i = 0; i < 20; i++) { /* a busy machine causes hedges too */
+        uint64_t hedges = stats_of(f)->hedges;
+        check_value(f, "k", TEXT("value"));
+        if (stats_of(f)->hedges == hedges) return;
+    }
+    fail_msg("every read was hedged");
+}
+
+/* As requests for the map are. The first answer must not be taken for the last. */
+static void two_requests_of_one_id_are_both_heard(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_peers *ps = &f->client->engine->peers;
+    const struct sherd_request r = {.kind = SHERD_GET_MAP, .id = SHERD_ID_MAP, .shard_frame = -1};
+    struct sherd_peer *p;
+
+    greet_all(f);
+    ps->tick_us = UINT64_MAX; /* a tick reads to the end */
+    p = sherd_peers_of(ps, 0);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(sherd_peer_add(ps, p, &r, NULL), 0);
+        sherd_peers_flush(ps, true);
+    }
+    for (int i = 0; i < 300 && p->unanswered > 0; i++)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_int_equal(p->unanswered, 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        ON_CLUSTER(every_reply_wakes_a_loop_of_the_callers),
+        ON_CLUSTER(an_idle_client_takes_what_comes_unasked),
+        ON_CLUSTER(an_idle_client_wakes_for_what_comes_unasked),
+        ON_CLUSTER(a_node_that_answered_twice_does_not_stay_behind),
+        ON_CLUSTER(two_requests_of_one_id_are_both_heard),
+    };
+
+    return cmocka_run_group_tests_name("peers", tests, NULL, NULL);
+}
