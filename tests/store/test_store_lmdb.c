@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -240,6 +241,22 @@ static uint64_t keys_in_file(const struct lmdb_fixture *f)
     return t.records.entries + t.shards.entries;
 }
 
+static void put_shard(struct sherd_store *s, const struct sherd_store_key *key,
+                      struct sherd_bytes shard)
+{
+    struct sherd_record record = {.count = 1};
+    struct sherd_change change = {.put = true};
+
+    record.entries[0] = (struct sherd_entry){
+        .ballot = {1, 2, 3},
+        .version = {1, 2, 3},
+        .has_shard = true,
+        .crc = sherd_crc32c(shard.data, shard.size),
+        .shard = shard
+    };
+    assert_int_equal(s->ops->apply(s, key, &record, &change, NULL), 0);
+}
+
 /* One key of partition 3 with a large shard. */
 static void put_numbered(struct sherd_store *s, unsigned number)
 {
@@ -249,17 +266,8 @@ static void put_numbered(struct sherd_store *s, unsigned number)
     struct sherd_store_key key = {
         3, number * UINT64_C(0x9e3779b97f4a7c15), {text, (size_t)size}
     };
-    struct sherd_record record = {.count = 1};
-    struct sherd_change change = {.put = true};
 
-    record.entries[0] = (struct sherd_entry){
-        .ballot = {1,  2, 3},
-        .version = {1,  2,   3},
-        .has_shard = true,
-        .crc = sherd_crc32c(shard, sizeof(shard)),
-        .shard = {shard, sizeof(shard)}
-    };
-    assert_int_equal(s->ops->apply(s, &key, &record, &change, NULL), 0);
+    put_shard(s, &key, (struct sherd_bytes){shard, sizeof(shard)});
 }
 
 /* However large a partition is, it is gone at once; its bytes go in small portions. */
@@ -457,6 +465,51 @@ static void other_format_is_refused(void **state)
     assert_int_equal(lmdb_try_open(f, 0), -EPROTONOSUPPORT);
 }
 
+/* What was asked for in advance, and how much of it Linux is sure to read. */
+static struct {
+    const uint8_t *first;
+    size_t bytes;
+} advised;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
+int __real_madvise(void *at, size_t size, int advice);
+int __wrap_madvise(void *at, size_t size, int advice);
+
+int __wrap_madvise(void *at, size_t size, int advice)
+{
+    const size_t window = 128 << 10;
+    int rc = __real_madvise(at, size, advice);
+
+    if (rc != 0 || advice != MADV_WILLNEED) return rc;
+    if (!advised.first) advised.first = at;
+    if (at == advised.first + advised.bytes) advised.bytes += size < window ? size : window;
+    return 0;
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
+static void a_large_shard_is_read_from_the_disk_at_once(void **state)
+{
+    static uint8_t shard[300000];
+    struct lmdb_fixture *f = *state;
+    struct sherd_store_key key = {
+        .partition = 3, .key = {"k", 1}
+    };
+    struct sherd_record record;
+
+    memset(shard, 7, sizeof(shard));
+    lmdb_open(f, 0);
+    put_shard(f->store, &key, (struct sherd_bytes){shard, sizeof(shard)});
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    advised.first = NULL;
+    advised.bytes = 0;
+    assert_int_equal(f->store->ops->load(f->store, &key, false, &record), 0);
+    assert_null(advised.first);
+    assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
+    assert_non_null(advised.first);
+    assert_non_null(memmem(advised.first, advised.bytes, shard, sizeof(shard)));
+    assert_true(advised.bytes < sizeof(shard) + (size_t)getpagesize());
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
 
 int main(void)
@@ -475,6 +528,7 @@ int main(void)
         TEST(directories_are_made),
         TEST(map_grows_with_the_file),
         TEST(other_format_is_refused),
+        TEST(a_large_shard_is_read_from_the_disk_at_once),
     };
 
     return cmocka_run_group_tests_name("store_lmdb", tests, NULL, NULL);
