@@ -204,6 +204,7 @@ int sherd_lmdb_begin(struct sherd_lmdb *m)
 
 void sherd_lmdb_end(struct sherd_lmdb *m)
 {
+    sherd_lmdb_journal_end_seeking(&m->pending);
     if (m->txn) mdb_txn_abort(m->txn);
     m->txn = NULL;
     m->changed = false;
@@ -389,6 +390,7 @@ int sherd_lmdb_commit(struct sherd_lmdb *m)
         if (m->touched[p]) rc = put_part(m, p);
     if (rc == 0) rc = put_state(m);
     if (rc != 0) return rc;
+    sherd_lmdb_journal_end_seeking(&m->pending);
     rc = mdb_txn_commit(m->txn);
     m->txn = NULL; /* in any case */
     if (rc != 0) return rc;
@@ -452,6 +454,7 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
     }
     /* Before this turn's changes are committed: if it fails, those at least can be undone. */
     if (is_flush_due(m) && flush(m) != 0) return -ENOTRECOVERABLE;
+    sherd_lmdb_journal_end_seeking(&m->pending);
     rc = sherd_lmdb_begin(m);
     if (rc == 0) ask_room(m);
     if (rc == 0) rc = sherd_lmdb_clean(m);

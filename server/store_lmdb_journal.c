@@ -56,13 +56,11 @@ static int seek_merged(struct sherd_lmdb *m, struct sherd_stored_name *name, MDB
     uint8_t bytes[SHERD_STORED_DB_KEY_BYTES];
     MDB_val key = {sizeof(bytes), bytes};
     struct sherd_stored_name found;
-    MDB_cursor *cursor = NULL;
-    int rc = mdb_cursor_open(m->txn, m->records, &cursor);
+    int rc = m->pending.cursor ? 0 : mdb_cursor_open(m->txn, m->records, &m->pending.cursor);
 
     if (rc != 0) return rc;
     sherd_stored_db_key(*name, bytes);
-    rc = mdb_cursor_get(cursor, &key, value, MDB_SET_RANGE);
-    mdb_cursor_close(cursor);
+    rc = mdb_cursor_get(m->pending.cursor, &key, value, MDB_SET_RANGE);
     if (rc != 0) return rc;
     if (sherd_stored_split(sherd_lmdb_bytes(key), &found) < 0) return MDB_CORRUPTED;
     if (found.partition != name->partition || found.generation != name->generation)
@@ -87,6 +85,12 @@ int sherd_lmdb_journal_seek(struct sherd_lmdb *m, uint16_t partition, uint64_t *
     }
     *hash = name.hash;
     return rc != 0 ? rc : check(name, value, out);
+}
+
+void sherd_lmdb_journal_end_seeking(struct sherd_lmdb_journal *j)
+{
+    if (j->cursor) mdb_cursor_close(j->cursor);
+    j->cursor = NULL;
 }
 
 /* The index */

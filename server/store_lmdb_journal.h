@@ -15,6 +15,8 @@
 #ifndef SHERD_SERVER_STORE_LMDB_JOURNAL_H
 #define SHERD_SERVER_STORE_LMDB_JOURNAL_H
 
+#include <lmdb.h>
+
 #include "server/store_lmdb_index.h"
 #include "server/store_lmdb_record.h"
 
@@ -28,6 +30,7 @@ struct sherd_lmdb_journal {
     uint64_t oldest, next; /* its entries have the numbers from the one to before the other */
     uint64_t bytes_max;    /* above this it is merged faster than it grows */
     uint64_t appended;     /* entries that no merging has made up for yet */
+    MDB_cursor *cursor;    /* of seeking, or NULL: the next key is mostly in the same leaf */
 };
 
 /* Makes the index of what the journal has. */
@@ -44,6 +47,9 @@ int sherd_lmdb_journal_get(struct sherd_lmdb *m, uint16_t partition, uint64_t ha
  * gone, the size is 0. MDB_NOTFOUND: the partition ends before. */
 int sherd_lmdb_journal_seek(struct sherd_lmdb *m, uint16_t partition, uint64_t *hash,
                             struct sherd_bytes *out);
+
+/* Before the transaction ends, or `records` is changed. */
+void sherd_lmdb_journal_end_seeking(struct sherd_lmdb_journal *j);
 
 /* Appends a value, with its CRC. The partition's index must have room. */
 int sherd_lmdb_journal_append(struct sherd_lmdb *m, uint16_t partition, uint64_t hash,
