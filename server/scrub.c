@@ -4,12 +4,15 @@
 
 #include <sherd/ecc.h>
 
+#include "client/clock.h"
 #include "coord/bytes.h"
 #include "server/digest.h"
 #include "server/service_parts.h"
 
 enum {
     SCRUB_RECORDS = 500,    /* a tick, at most */
+    SCRUB_US = 20000,       /* likewise, and one record: requests wait while a disk is waited for */
+    SCRUB_BUSY_US = 5000,   /* ... while clients are served */
     SCRUB_PAUSE_MS = 60000, /* after each whole round */
     RECORD_BYTES = 128,     /* what looking at a record counts beside its shards */
     GIVEN_RECORDS_MAX = 8 * SHERD_DIGEST_RECORDS, /* of a digest: bounds the turn */
@@ -50,8 +53,10 @@ void sherd_service_scrub(struct sherd_service *s)
     struct sherd_scrub *scrub = &s->scrub;
     struct sherd_store_key key;
     struct sherd_record record;
+    uint64_t end_us;
 
     if (scrub->rate.bytes_per_second == 0 || s->now_ms < scrub->again_ms) return;
+    end_us = sherd_clock_now_us() + (s->now_ms < s->busy_until_ms ? SCRUB_BUSY_US : SCRUB_US);
     sherd_rate_fill(&scrub->rate, s->now_ms);
     for (unsigned i = 0; i < SCRUB_RECORDS && sherd_rate_allows(&scrub->rate); i++) {
         int rc = sherd_service_next(s, &scrub->at, true, &key, &record);
@@ -61,6 +66,7 @@ void sherd_service_scrub(struct sherd_service *s)
             uint64_t bytes = check(s, &scrub->at, &record);
             scrub->bytes += bytes;
             sherd_rate_take(&scrub->rate, bytes);
+            if (sherd_clock_now_us() >= end_us) return;
             continue;
         }
         scrub->at = (struct sherd_store_key){
