@@ -19,8 +19,9 @@
 enum {
     RESERVE_PART = 8,
     PAGE_BYTES = 4096,
-    LEAF_SHARD_BYTES_MAX = 2000,  /* LMDB gives a larger value pages of its own */
-    READ_AHEAD_BYTES = 128 << 10, /* of one advice: Linux may ignore what is beyond */
+    LEAF_SHARD_BYTES_MAX = 2000,     /* LMDB gives a larger value pages of its own */
+    PREFETCH_BYTES_MIN = 4096,       /* of a shard: a smaller one mostly lies in one page */
+    PREFETCH_STEP_BYTES = 128 << 10, /* of one advice: Linux may ignore what is beyond */
     PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
 };
 
@@ -89,17 +90,16 @@ static void drop_frames(struct sherd_lmdb *m)
     m->framed = 0;
 }
 
-/* The map is read at random (MDB_NORDAHEAD): what is not in memory would come from the disk page by
- * page, each waited for. Only advice; where it fails, that is what happens. */
-static void read_ahead(MDB_val value)
+/* The file is mapped without read-ahead (MDB_NORDAHEAD): a shard that is not in memory would come
+ * from the disk page by page, each waited for. Advice that fails costs only time. */
+static void prefetch_shard(MDB_val value)
 {
-    size_t before = (uintptr_t)value.mv_data % (size_t)getpagesize();
+    size_t before = (uintptr_t)value.mv_data % (size_t)sysconf(_SC_PAGESIZE);
     size_t size = before + value.mv_size;
     uint8_t *first = (uint8_t *)value.mv_data - before;
 
-    if (value.mv_size < PAGE_BYTES) return;
-    for (size_t at = 0; at < size; at += READ_AHEAD_BYTES)
-        madvise(first + at, MIN(size - at, READ_AHEAD_BYTES), MADV_WILLNEED);
+    for (size_t at = 0; at < size; at += PREFETCH_STEP_BYTES)
+        madvise(first + at, MIN(size - at, PREFETCH_STEP_BYTES), MADV_WILLNEED);
 }
 
 /* Copies a shard to where its view may stay. */
@@ -112,7 +112,7 @@ static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct she
         m->framed |= (uint16_t)(1u << i);
         to = zmq_msg_data(&m->frames[i]);
     }
-    read_ahead(value);
+    if (value.mv_size >= PREFETCH_BYTES_MIN) prefetch_shard(value);
     memcpy(to, value.mv_data, value.mv_size);
     e->shard.data = to;
     return 0;

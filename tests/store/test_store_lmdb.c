@@ -487,7 +487,7 @@ int __wrap_madvise(void *at, size_t size, int advice)
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
-static void a_large_shard_is_read_from_the_disk_at_once(void **state)
+static void a_large_shard_is_read_from_the_disk_as_a_whole(void **state)
 {
     static uint8_t shard[300000];
     struct lmdb_fixture *f = *state;
@@ -507,7 +507,7 @@ static void a_large_shard_is_read_from_the_disk_at_once(void **state)
     assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
     assert_non_null(advised.first);
     assert_non_null(memmem(advised.first, advised.bytes, shard, sizeof(shard)));
-    assert_true(advised.bytes < sizeof(shard) + (size_t)getpagesize());
+    assert_true(advised.bytes < sizeof(shard) + (size_t)sysconf(_SC_PAGESIZE));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
@@ -528,7 +528,7 @@ int main(void)
         TEST(directories_are_made),
         TEST(map_grows_with_the_file),
         TEST(other_format_is_refused),
-        TEST(a_large_shard_is_read_from_the_disk_at_once),
+        TEST(a_large_shard_is_read_from_the_disk_as_a_whole),
     };
 
     return cmocka_run_group_tests_name("store_lmdb", tests, NULL, NULL);
