@@ -50,13 +50,25 @@ int sherd_lmdb_journal_get(struct sherd_lmdb *m, uint16_t partition, uint64_t ha
     return rc != 0 ? rc : check(name, value, out);
 }
 
+/* LMDB looks into the leaf where a cursor is before it asks the branches. So each partition gets a
+ * new one: a damaged key in that leaf would hide all partitions up to the one that it names. */
+static int open_cursor(struct sherd_lmdb *m, uint16_t partition)
+{
+    struct sherd_lmdb_journal *j = &m->pending;
+
+    if (j->cursor && j->cursor_partition == partition) return 0;
+    sherd_lmdb_journal_end_seeking(j);
+    j->cursor_partition = partition;
+    return mdb_cursor_open(m->txn, m->records, &j->cursor);
+}
+
 /* The first of `records` from *name on, in its partition and generation. */
 static int seek_merged(struct sherd_lmdb *m, struct sherd_stored_name *name, MDB_val *value)
 {
     uint8_t bytes[SHERD_STORED_DB_KEY_BYTES];
     MDB_val key = {sizeof(bytes), bytes};
     struct sherd_stored_name found;
-    int rc = m->pending.cursor ? 0 : mdb_cursor_open(m->txn, m->records, &m->pending.cursor);
+    int rc = open_cursor(m, name->partition);
 
     if (rc != 0) return rc;
     sherd_stored_db_key(*name, bytes);

@@ -31,6 +31,7 @@ struct sherd_lmdb_journal {
     uint64_t bytes_max;    /* above this it is merged faster than it grows */
     uint64_t appended;     /* entries that no merging has made up for yet */
     MDB_cursor *cursor;    /* of seeking, or NULL: the next key is mostly in the same leaf */
+    uint16_t cursor_partition;
 };
 
 /* Makes the index of what the journal has. */
@@ -48,7 +49,7 @@ int sherd_lmdb_journal_get(struct sherd_lmdb *m, uint16_t partition, uint64_t ha
 int sherd_lmdb_journal_seek(struct sherd_lmdb *m, uint16_t partition, uint64_t *hash,
                             struct sherd_bytes *out);
 
-/* Before the transaction ends, or `records` is changed. */
+/* Before the transaction ends. */
 void sherd_lmdb_journal_end_seeking(struct sherd_lmdb_journal *j);
 
 /* Appends a value, with its CRC. The partition's index must have room. */

@@ -510,6 +510,58 @@ static void a_large_shard_is_read_from_the_disk_as_a_whole(void **state)
     assert_true(advised.bytes < sizeof(shard) + (size_t)sysconf(_SC_PAGESIZE));
 }
 
+/* As a disk could under an open store: the key of a record in the file names another partition. */
+static void rename_partition(struct sherd_lmdb *m, uint16_t from, uint64_t hash, uint16_t to)
+{
+    uint8_t bytes[SHERD_STORED_DB_KEY_BYTES];
+    MDB_val key = {sizeof(bytes), bytes}, value;
+    MDB_cursor *cursor = NULL;
+    size_t before = 0;
+
+    assert_int_equal(sherd_lmdb_begin(m), 0);
+    assert_int_equal(mdb_cursor_open(m->txn, m->records, &cursor), 0);
+    assert_int_equal(mdb_cursor_get(cursor, &key, &value, MDB_FIRST), 0);
+    sherd_stored_db_key(sherd_lmdb_name(m, from, hash), bytes);
+    while (memcmp(key.mv_data, bytes, sizeof(bytes)) != 0)
+        assert_int_equal(mdb_cursor_get(cursor, &key, &value, MDB_NEXT), 0);
+    mdb_cursor_close(cursor);
+    before = (uintptr_t)key.mv_data % (size_t)sysconf(_SC_PAGESIZE);
+    assert_int_equal(
+        mprotect((uint8_t *)key.mv_data - before, before + sizeof(bytes), PROT_READ | PROT_WRITE),
+        0);
+    sherd_stored_db_key(sherd_lmdb_name(m, to, hash), key.mv_data);
+}
+
+static int next_from(struct sherd_store *s, uint16_t partition, uint64_t hash)
+{
+    struct sherd_store_key cursor = {.partition = partition, .hash = hash}, key;
+    struct sherd_record record;
+
+    return s->ops->next(s, partition, &cursor, false, &key, &record);
+}
+
+static void a_damaged_key_hides_no_partition_in_other_leaves(void **state)
+{
+    const unsigned keys = 200; /* of each partition: several leaves */
+    struct lmdb_fixture *f = *state;
+
+    lmdb_open(f, 0);
+    for (uint16_t partition = 3; partition <= 5; partition++)
+        for (uint64_t hash = 0; hash < keys; hash++)
+            put_shard(f->store,
+                      &(struct sherd_store_key){
+                          partition, hash, {"k", 1}
+            },
+                      (struct sherd_bytes){"x", 1});
+    lmdb_merge_all(f);
+    for (uint64_t hash = 1; hash < keys; hash++) { /* some of them end a leaf */
+        assert_int_equal(next_from(f->store, 3, hash - 1), 1);
+        rename_partition((struct sherd_lmdb *)f->store, 3, hash, 6);
+        assert_int_equal(next_from(f->store, 5, 0), 1);
+        rename_partition((struct sherd_lmdb *)f->store, 6, hash, 3);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
 
 int main(void)
@@ -529,6 +581,7 @@ int main(void)
         TEST(map_grows_with_the_file),
         TEST(other_format_is_refused),
         TEST(a_large_shard_is_read_from_the_disk_as_a_whole),
+        TEST(a_damaged_key_hides_no_partition_in_other_leaves),
     };
 
     return cmocka_run_group_tests_name("store_lmdb", tests, NULL, NULL);
