@@ -11,8 +11,8 @@
 
 enum {
     SCRUB_RECORDS = 500,    /* a tick, at most */
-    SCRUB_US = 20000,       /* likewise, and one record: requests wait while a disk is waited for */
-    SCRUB_BUSY_US = 5000,   /* ... while clients are served */
+    IDLE_US_MAX = 20000,    /* of a tick: after so long no further record is begun */
+    BUSY_US_MAX = 5000,     /* ... while the node serves clients */
     SCRUB_PAUSE_MS = 60000, /* after each whole round */
     RECORD_BYTES = 128,     /* what looking at a record counts beside its shards */
     GIVEN_RECORDS_MAX = 8 * SHERD_DIGEST_RECORDS, /* of a digest: bounds the turn */
@@ -48,34 +48,51 @@ static void keep_place(struct sherd_scrub *scrub, const struct sherd_store_key *
     scrub->at.key = (struct sherd_bytes){scrub->key, key->key.size};
 }
 
-void sherd_service_scrub(struct sherd_service *s)
+/* Anywhere: a round may take longer than the process lives, and must not always miss the same. */
+void sherd_service_begin_scrub(struct sherd_service *s)
+{
+    s->scrub.rate = (struct sherd_rate){.bytes_per_second = s->conf->scrub_rate_bytes,
+                                        .burst_ms = 2 * SHERD_TICK_MS};
+    if (s->conf->scrub_rate_bytes != 0)
+        s->scrub.at.partition = (uint16_t)(s->now_ms % s->partitions.count);
+}
+
+/* Looks at one record, or goes on to the next partition. False: no more in this tick. */
+static bool step(struct sherd_service *s)
 {
     struct sherd_scrub *scrub = &s->scrub;
     struct sherd_store_key key;
     struct sherd_record record;
+    int rc = sherd_service_next(s, &scrub->at, true, &key, &record);
+
+    if (rc < 0) return false; /* here again, in the next tick */
+    if (rc == 1) {
+        keep_place(scrub, &key);
+        uint64_t bytes = check(s, &scrub->at, &record);
+        scrub->bytes += bytes;
+        sherd_rate_take(&scrub->rate, bytes);
+        return true;
+    }
+    scrub->at = (struct sherd_store_key){
+        .partition = (uint16_t)((scrub->at.partition + 1) % s->partitions.count)};
+    if (++scrub->partitions_done < s->partitions.count) return true;
+    scrub->partitions_done = 0;
+    scrub->rounds++;
+    scrub->again_ms = s->now_ms + SCRUB_PAUSE_MS;
+    return false;
+}
+
+/* Requests wait while the disk is waited for: hence the bound on time. */
+void sherd_service_scrub(struct sherd_service *s)
+{
+    struct sherd_scrub *scrub = &s->scrub;
     uint64_t end_us;
 
     if (scrub->rate.bytes_per_second == 0 || s->now_ms < scrub->again_ms) return;
-    end_us = sherd_clock_now_us() + (s->now_ms < s->busy_until_ms ? SCRUB_BUSY_US : SCRUB_US);
+    end_us = sherd_clock_now_us() + (s->now_ms < s->busy_until_ms ? BUSY_US_MAX : IDLE_US_MAX);
     sherd_rate_fill(&scrub->rate, s->now_ms);
-    for (unsigned i = 0; i < SCRUB_RECORDS && sherd_rate_allows(&scrub->rate); i++) {
-        int rc = sherd_service_next(s, &scrub->at, true, &key, &record);
-        if (rc < 0) return; /* here again, in the next tick */
-        if (rc == 1) {
-            keep_place(scrub, &key);
-            uint64_t bytes = check(s, &scrub->at, &record);
-            scrub->bytes += bytes;
-            sherd_rate_take(&scrub->rate, bytes);
-            if (sherd_clock_now_us() >= end_us) return;
-            continue;
-        }
-        scrub->at = (struct sherd_store_key){
-            .partition = (uint16_t)((scrub->at.partition + 1) % s->partitions.count)};
-        if (scrub->at.partition != 0) continue;
-        scrub->rounds++;
-        scrub->again_ms = s->now_ms + SCRUB_PAUSE_MS;
-        return;
-    }
+    for (unsigned i = 0; i < SCRUB_RECORDS && sherd_rate_allows(&scrub->rate); i++)
+        if (!step(s) || sherd_clock_now_us() >= end_us) return;
 }
 
 /* What must be alike on all voters: the newest value that is known to be complete. */

@@ -60,9 +60,8 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
     s->partitions.incarnation = incarnation;
     s->partitions.states = s->states;
     s->partitions.count = (uint16_t)conf->partitions;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = conf->scrub_rate_bytes,
-                                        .burst_ms = 2 * SHERD_TICK_MS};
     rc = sherd_service_open_store(s);
+    if (rc == 0) sherd_service_begin_scrub(s);
     if (rc == 0) rc = open_sockets(s, zmq_context);
     if (rc < 0) {
         sherd_service_close(s);

@@ -76,6 +76,7 @@ struct sherd_damage {
 struct sherd_scrub {
     struct sherd_rate rate; /* 0 bytes a second: it is off */
     uint64_t again_ms, rounds, bytes;
+    unsigned partitions_done; /* of this round */
     struct sherd_store_key at;
     uint8_t key[SHERD_KEY_BYTES_MAX];
 };
@@ -281,7 +282,8 @@ void sherd_service_relieve(struct sherd_service *s);
 /* Whether tombstones take so much room that writes will be refused, unless they are forgotten. */
 bool sherd_service_must_forget_soon(const struct sherd_service *s);
 
-/* As much of the scrub as its rate allows. */
+/* Once the partitions are known; then each tick as much of the scrub as its rate and time allow. */
+void sherd_service_begin_scrub(struct sherd_service *s);
 void sherd_service_scrub(struct sherd_service *s);
 
 /* A bounded part of the walk. */

@@ -178,9 +178,11 @@ sherd_add_test(unit keeper
   LINKS sherd_server_core LABELS tsan)
 sherd_add_test(unit keeper_file LINKS sherd_server_core -Wl,--wrap=fsync,--wrap=rename)
 sherd_add_test(unit service LINKS sherd_server_core sherd_client_core LABELS tsan)
-sherd_add_test(unit upkeep SOURCES unit/upkeep.c
+foreach(name IN ITEMS upkeep pressure)
+  sherd_add_test(unit ${name} SOURCES unit/upkeep.c LINKS sherd_server_core sherd_client_core)
+endforeach()
+sherd_add_test(unit scrub SOURCES unit/upkeep.c
   LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_clock_now_us)
-sherd_add_test(unit pressure SOURCES unit/upkeep.c LINKS sherd_server_core sherd_client_core)
 sherd_add_test(unit throttle LINKS sherd_server_core)
 sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)

@@ -345,123 +345,6 @@ static void a_ballot_below_the_floor_comes_too_late(void **state)
     assert_int_equal(held().count, 1);
 }
 
-/* A committed value "k", whose shard fits its CRC or not. */
-static void hold(bool rotten)
-{
-    struct sherd_request r = request_of(SHERD_PREPARE, 0);
-
-    r.crc = sherd_crc32c(r.shard.data, r.shard.size) + rotten;
-    serve(r);
-    r.kind = SHERD_COMMIT;
-    serve(r);
-}
-
-static void scrub_finds_what_has_rotted(void **state)
-{
-    (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
-    hold(true);
-    sherd_service_scrub(s);
-    assert_int_equal(s->damage.shards, 1);
-    assert_memory_equal(s->damage.key[0], "k", s->damage.size[0]);
-    assert_int_equal(s->repair.count, 1);
-    assert_false(held().entries[0].has_shard); /* so that a good one is taken in its place */
-    s->scrub.again_ms = 0;
-    sherd_service_scrub(s);
-    assert_int_equal(s->damage.shards, 1);
-}
-
-static void scrub_leaves_what_is_whole(void **state)
-{
-    (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
-    hold(false);
-    sherd_service_scrub(s);
-    assert_int_equal(s->scrub.rounds, 1);
-    assert_int_equal(s->damage.shards, 0);
-    assert_int_equal(s->repair.count, 0);
-    assert_true(held().entries[0].has_shard);
-}
-
-static void scrub_keeps_to_its_rate(void **state)
-{
-    static uint8_t shard[64 << 10];
-    char name[2] = "a";
-
-    (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = sizeof(shard), .burst_ms = 100};
-    for (; name[0] < 'k'; name[0]++) {
-        struct sherd_request r = request_of(SHERD_PREPARE, 0);
-        r.key = (struct sherd_bytes){name, 1};
-        r.shard = (struct sherd_bytes){shard, sizeof(shard)};
-        r.crc = sherd_crc32c(shard, sizeof(shard));
-        serve(r);
-    }
-    for (unsigned second = 1; second <= 5; second++) {
-        for (unsigned i = 0; i < 10; i++) {
-            sherd_service_scrub(s);
-            s->now_ms += 100;
-        }
-        assert_in_range(s->scrub.bytes / sizeof(shard), second - 1, second + 1);
-    }
-}
-
-/* A disk that takes `disk_us` for each record; no other time passes. */
-static uint64_t clock_us = 1, disk_us, records_read;
-static const struct sherd_store_ops *quick_ops;
-
-/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes this name */
-uint64_t __wrap_sherd_clock_now_us(void);
-uint64_t __wrap_sherd_clock_now_us(void) { return clock_us; }
-/* NOLINTEND(bugprone-reserved-identifier) */
-
-static int slow_next(struct sherd_store *store, uint16_t partition,
-                     const struct sherd_store_key *cursor, bool with_shards,
-                     struct sherd_store_key *key, struct sherd_record *out)
-{
-    int rc = quick_ops->next(store, partition, cursor, with_shards, key, out);
-
-    clock_us += disk_us;
-    records_read += rc == 1;
-    return rc;
-}
-
-static uint64_t scrubbed_in_a_tick(uint64_t each_us)
-{
-    struct sherd_store_ops slow_ops = *s->store->ops;
-    uint64_t before = records_read;
-
-    quick_ops = s->store->ops;
-    slow_ops.next = slow_next;
-    disk_us = each_us;
-    s->store->ops = &slow_ops;
-    sherd_service_scrub(s);
-    s->store->ops = quick_ops;
-    s->now_ms += SHERD_TICK_MS;
-    return records_read - before;
-}
-
-static void scrub_holds_requests_up_only_briefly(void **state)
-{
-    enum { KEYS = 50 };
-
-    (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
-    for (unsigned i = 0; i < KEYS; i++) {
-        struct sherd_request r = request_of(SHERD_PREPARE, 0);
-        char name = (char)('A' + i);
-        r.key = (struct sherd_bytes){&name, 1};
-        r.crc = sherd_crc32c(r.shard.data, r.shard.size);
-        serve(r);
-    }
-    assert_int_equal(scrubbed_in_a_tick(1000), 5); /* a client has just written */
-    s->now_ms += MINUTE_MS;
-    assert_int_equal(scrubbed_in_a_tick(1000), 20);
-    assert_int_equal(scrubbed_in_a_tick(50000), 1); /* it goes on, however slow the disk */
-    assert_int_equal(scrubbed_in_a_tick(0), KEYS - 5 - 20 - 1);
-    assert_int_equal(s->scrub.rounds, 1);
-}
-
 static struct sherd_digest digest_in(uint64_t first, const struct sherd_digest_range *range)
 {
     struct sherd_request r = {
@@ -561,10 +444,6 @@ int main(void)
         cmocka_unit_test(chunks_are_looked_after_when_their_upload_has_ended),
         ALONE(the_floor_stays_behind_the_clock),
         ALONE(a_ballot_below_the_floor_comes_too_late),
-        ALONE(scrub_finds_what_has_rotted),
-        ALONE(scrub_leaves_what_is_whole),
-        ALONE(scrub_keeps_to_its_rate),
-        ALONE(scrub_holds_requests_up_only_briefly),
         ALONE(a_digest_tells_versions_and_shards),
         ALONE(digests_of_many_keys_are_cut_and_miss_none),
         ALONE(a_digest_leaves_out_a_key_that_is_being_written),
