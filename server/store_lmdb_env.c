@@ -454,6 +454,8 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
     }
     /* Before this turn's changes are committed: if it fails, those at least can be undone. */
     if (is_flush_due(m) && flush(m) != 0) return -ENOTRECOVERABLE;
+    /* Else LMDB would move that cursor along with each change of `records`, for nobody. */
+    sherd_lmdb_journal_end_seeking(&m->pending);
     rc = sherd_lmdb_begin(m);
     if (rc == 0) ask_room(m);
     if (rc == 0) rc = sherd_lmdb_clean(m);
