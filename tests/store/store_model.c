@@ -121,6 +121,22 @@ static void make_frame(zmq_msg_t *frame, struct sherd_bytes shard)
     if (shard.size > 0) memcpy(zmq_msg_data(frame), shard.data, shard.size);
 }
 
+int put_new(struct sherd_store *s, const struct sherd_store_key *key, struct sherd_bytes shard,
+            zmq_msg_t *frame)
+{
+    struct sherd_record record = {.count = 1};
+    struct sherd_change change = {.put = true};
+
+    record.entries[0] = (struct sherd_entry){
+        .ballot = {1, 2, 3},
+        .version = {1, 2, 3},
+        .has_shard = true,
+        .crc = sherd_crc32c(shard.data, shard.size),
+        .shard = shard
+    };
+    return s->ops->apply(s, key, &record, &change, frame);
+}
+
 void forget_key(struct sherd_store *s, const struct sherd_store_key *key)
 {
     struct sherd_record record = {0};

@@ -13,4 +13,8 @@ struct sherd_store_stats stats_of(const struct sherd_store *s);
 void assert_ballot_equal(struct sherd_ballot a, struct sherd_ballot b);
 void forget_key(struct sherd_store *s, const struct sherd_store_key *key);
 
+/* Puts one entry under a key that has no record; asserts nothing, and returns what apply() does. */
+int put_new(struct sherd_store *s, const struct sherd_store_key *key, struct sherd_bytes shard,
+            zmq_msg_t *frame);
+
 #endif

@@ -74,23 +74,6 @@ static struct sherd_store_key key_of(uint16_t partition, const char *text)
     };
 }
 
-/* Puts one entry under a key that has no record. */
-static int put_new(struct sherd_store *s, const struct sherd_store_key *key,
-                   struct sherd_bytes shard, zmq_msg_t *frame)
-{
-    struct sherd_record record = {.count = 1};
-    struct sherd_change change = {.put = true};
-
-    record.entries[0] = (struct sherd_entry){
-        .ballot = {1, 2, 3},
-        .version = {1, 2, 3},
-        .has_shard = true,
-        .crc = sherd_crc32c(shard.data, shard.size),
-        .shard = shard
-    };
-    return s->ops->apply(s, key, &record, &change, frame);
-}
-
 static void equals_model(void **state)
 {
     struct sherd_store *s = open_store(state, 0); /* in memory each sync moves cells then */

@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include <cmocka.h>
-#include <sherd/ecc.h>
 
 #include "server/store_lmdb_pages.h"
 #include "server/store_lmdb_parts.h"
@@ -241,22 +240,6 @@ static uint64_t keys_in_file(const struct lmdb_fixture *f)
     return t.records.entries + t.shards.entries;
 }
 
-static void put_shard(struct sherd_store *s, const struct sherd_store_key *key,
-                      struct sherd_bytes shard)
-{
-    struct sherd_record record = {.count = 1};
-    struct sherd_change change = {.put = true};
-
-    record.entries[0] = (struct sherd_entry){
-        .ballot = {1, 2, 3},
-        .version = {1, 2, 3},
-        .has_shard = true,
-        .crc = sherd_crc32c(shard.data, shard.size),
-        .shard = shard
-    };
-    assert_int_equal(s->ops->apply(s, key, &record, &change, NULL), 0);
-}
-
 /* One key of partition 3 with a large shard. */
 static void put_numbered(struct sherd_store *s, unsigned number)
 {
@@ -267,7 +250,7 @@ static void put_numbered(struct sherd_store *s, unsigned number)
         3, number * UINT64_C(0x9e3779b97f4a7c15), {text, (size_t)size}
     };
 
-    put_shard(s, &key, (struct sherd_bytes){shard, sizeof(shard)});
+    assert_int_equal(put_new(s, &key, (struct sherd_bytes){shard, sizeof(shard)}, NULL), 0);
 }
 
 /* However large a partition is, it is gone at once; its bytes go in small portions. */
@@ -498,7 +481,7 @@ static void a_large_shard_is_read_from_the_disk_as_a_whole(void **state)
 
     memset(shard, 7, sizeof(shard));
     lmdb_open(f, 0);
-    put_shard(f->store, &key, (struct sherd_bytes){shard, sizeof(shard)});
+    assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){shard, sizeof(shard)}, NULL), 0);
     assert_int_equal(f->store->ops->sync(f->store), 0);
     advised.first = NULL;
     advised.bytes = 0;
@@ -544,15 +527,14 @@ static void a_damaged_key_hides_no_partition_in_other_leaves(void **state)
 {
     const unsigned keys = 200; /* of each partition: several leaves */
     struct lmdb_fixture *f = *state;
+    struct sherd_store_key key = {
+        .key = {"k", 1}
+    };
 
     lmdb_open(f, 0);
-    for (uint16_t partition = 3; partition <= 5; partition++)
-        for (uint64_t hash = 0; hash < keys; hash++)
-            put_shard(f->store,
-                      &(struct sherd_store_key){
-                          partition, hash, {"k", 1}
-            },
-                      (struct sherd_bytes){"x", 1});
+    for (key.partition = 3; key.partition <= 5; key.partition++)
+        for (key.hash = 0; key.hash < keys; key.hash++)
+            assert_int_equal(put_new(f->store, &key, key.key, NULL), 0);
     lmdb_merge_all(f);
     for (uint64_t hash = 1; hash < keys; hash++) { /* some of them end a leaf */
         assert_int_equal(next_from(f->store, 3, hash - 1), 1);

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include <cmocka.h>
-#include <sherd/ecc.h>
 
 #include "client/clock.h"
 #include "tests/store/lmdb_fixture.h"
@@ -79,22 +78,6 @@ static const struct sherd_store_key some_key = {
 };
 static const uint8_t zeros[SHARD_MAX];
 
-/* One entry of this size under a key that has no record. */
-static int put_new(struct sherd_store *s, const struct sherd_store_key *key, size_t size)
-{
-    struct sherd_record record = {.count = 1};
-    struct sherd_change change = {.put = true};
-
-    record.entries[0] = (struct sherd_entry){
-        .ballot = {1,  2, 3},
-        .version = {1,  2,   3},
-        .has_shard = true,
-        .crc = sherd_crc32c(zeros, size),
-        .shard = {zeros, size}
-    };
-    return s->ops->apply(s, key, &record, &change, NULL);
-}
-
 static void assert_holds(struct sherd_store *s, const struct content *then)
 {
     struct content now = {0};
@@ -111,7 +94,7 @@ static void assert_refuses(struct sherd_store *s, int rc, const struct content *
 
     assert_int_equal(s->ops->fault(s), rc);
     assert_holds(s, then);
-    assert_int_equal(put_new(s, &some_key, 10), rc);
+    assert_int_equal(put_new(s, &some_key, (struct sherd_bytes){zeros, 10}, NULL), rc);
     assert_int_equal(s->ops->save(s, SHERD_NOTE_MAP, (struct sherd_bytes){"x", 1}), rc);
     assert_false(s->ops->has_room(s, 10, 0, true));
     assert_int_equal(s->ops->load(s, &some_key, true, &record), 0);
@@ -270,7 +253,7 @@ static int fill(struct sherd_store *s, uint32_t *number, bool ask)
         struct sherd_store_key key = numbered(*number, text);
         int rc = 0;
         if (ask && !s->ops->has_room(s, key.key.size, SHARD_MAX, false)) return 0;
-        rc = put_new(s, &key, SHARD_MAX);
+        rc = put_new(s, &key, (struct sherd_bytes){zeros, SHARD_MAX}, NULL);
         if (rc == 0 && *number % 16 == 15) rc = s->ops->sync(s);
         if (rc < 0) return rc;
     }
