@@ -60,7 +60,7 @@ static const struct row {
     [CLI_RECOVERY_RATE] = {"recovery-rate", SIZE, FIELD(recovery_rate_bytes), 0, INT64_MAX, "SIZE",
                            "bytes a second for rebuilding; 0: unlimited (default)"},
     [CLI_SCRUB_RATE] = {"scrub-rate", SIZE, FIELD(scrub_rate_bytes), 0, INT64_MAX, "SIZE",
-                        "bytes a second for reading all shards again; 0: not (default: 8MiB)"},
+                        "most bytes a second to read all shards again; 0: not (default: 8MiB)"},
     [CLI_STORE] = {"store", TEXT, FIELD(store), 0, 0, "KIND",
                    "memory, or lmdb: on disk, for good (default: memory)"},
     [CLI_SYNC] = {"sync", TEXT, FIELD(sync), 0, 0, "WHEN",
