@@ -44,7 +44,8 @@ static int take_fields(struct sherd_bytes_reader *in, struct sherd_node_state *o
     out->incarnation = sherd_bytes_take_u64(in);
     out->live = sherd_bytes_take_u64(in);
     out->seen = sherd_bytes_take_u64(in);
-    sherd_bytes_require(in, out->count <= SHERD_PARTITIONS && out->incarnation != 0);
+    sherd_bytes_require(in, out->count >= 1 && out->count <= SHERD_PARTITIONS);
+    sherd_bytes_require(in, out->incarnation != 0);
     for (uint16_t i = 0; i < out->count && !in->broken; i++) {
         out->floors[i].clock = sherd_bytes_take_u64(in);
         out->floors[i].client = sherd_bytes_take_u64(in);

@@ -12,7 +12,7 @@
 
 struct sherd_node_state {
     uint16_t node;
-    uint16_t count;       /* of partitions */
+    uint16_t count;       /* of partitions; 1 at least */
     uint64_t incarnation; /* of its memory */
     uint64_t live;        /* as struct sherd_partitions */
     uint64_t seen;        /* clock of ballots: nothing older is missing here; 0: not known */

@@ -42,7 +42,7 @@ static void sign(void)
 
 static void comes_back_as_it_was(void **state)
 {
-    const uint16_t counts[] = {0, 1, SHERD_PARTITIONS};
+    const uint16_t counts[] = {1, SHERD_PARTITIONS};
 
     (void)state;
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
@@ -93,6 +93,16 @@ static void limits_hold_even_if_the_hash_is_right(void **state)
     assert_int_equal(decode(&out), -EBADMSG);
 }
 
+/* The scrub and the walk would divide by it. */
+static void no_partitions_are_damage(void **state)
+{
+    struct sherd_node_state in = some_state(0), out;
+
+    (void)state;
+    size = sherd_node_state_encode(&in, bytes);
+    assert_int_equal(decode(&out), -EBADMSG);
+}
+
 static void another_format_is_not_damage(void **state)
 {
     struct sherd_node_state in = some_state(1), out;
@@ -110,6 +120,7 @@ int main(void)
         cmocka_unit_test(comes_back_as_it_was),
         cmocka_unit_test(damage_is_noticed),
         cmocka_unit_test(limits_hold_even_if_the_hash_is_right),
+        cmocka_unit_test(no_partitions_are_damage),
         cmocka_unit_test(another_format_is_not_damage),
     };
 
