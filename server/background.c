@@ -90,7 +90,8 @@ static uint32_t run_turn(struct sherd_background *b)
     uint32_t wait_ms, news_ms;
     bool changed;
 
-    t->now_ms = sherd_clock_now_us() / 1000;
+    t->now_us = sherd_clock_now_us();
+    t->now_ms = t->now_us / 1000;
     t->wall_ms = sherd_clock_wall_ms_now();
     note_absence(b);
     sherd_jobs_turn(&b->jobs, t->now_ms, t->progress);

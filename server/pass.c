@@ -294,9 +294,9 @@ static bool ask(struct sherd_pass *pass, const struct sherd_partition *p)
     struct sherd_throttle *throttle = &pass->tools->throttle;
     unsigned pages;
 
-    if (!sherd_throttle_allows(throttle, pass->kind, pass->turn->now_ms)) return false;
+    if (!sherd_throttle_allows(throttle, pass->kind, pass->turn->now_us)) return false;
     pages = sherd_listing_ask(pass->listing, sherd_throttle_page_records(throttle, pass->kind));
-    pass->round.asked_ms = pass->turn->now_ms;
+    pass->round.asked_us = pass->turn->now_us;
     pass->round.percent = 100 * MIN(pages, p->k) / p->k;
     /* Each voter scans partitions of its own, at the same time and on the same nodes. */
     if (pass->kind == SHERD_PASS_SCAN) pass->round.percent *= sherd_slots_count(p->voters);
@@ -311,7 +311,7 @@ static enum sherd_listing_state next(struct sherd_pass *pass)
 
     if (pass->is_asking && state != SHERD_LISTING_WAIT) {
         sherd_throttle_answered(&pass->tools->throttle, pass->round,
-                                sherd_listing_should_give_way(pass->listing), pass->turn->now_ms);
+                                sherd_listing_should_give_way(pass->listing), pass->turn->now_us);
         pass->is_asking = false;
     }
     return state;

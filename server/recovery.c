@@ -445,7 +445,7 @@ static bool is_urgent(const struct sherd_recovery *r, const struct sherd_map *ma
 
 static uint32_t running_wait_ms(const struct sherd_recovery *r, const struct sherd_turn *t)
 {
-    uint64_t rest_ms = sherd_throttle_rest_ms(&r->tools.throttle, t->now_ms);
+    uint64_t rest_ms = sherd_throttle_rest_ms(&r->tools.throttle, t->now_us);
 
     return rest_ms != 0 && rest_ms < BUSY_MS ? (uint32_t)rest_ms : BUSY_MS;
 }

@@ -8,7 +8,8 @@ enum {
     SCAN_PAGE_BYTES = 8 << 10,  /* with a cap: all nodes scan at once, each with several passes */
     RECORD_BYTES = 1024,        /* to rebuild a shard, however small, is as much work as so many */
     CATCH_UP_TIMES = 8,         /* so many records more: it passes most of them by */
-    SLACK_MS = 1,
+    SLACK_PART = 4,             /* near nodes answer, and are held up, within a millisecond */
+    SLACK_US_MAX = 1000,
     REST_TIMES = 10,
     SLOWEST_TIMES = 16,
 };
@@ -36,46 +37,47 @@ uint16_t sherd_throttle_page_records(const struct sherd_throttle *t, enum sherd_
     return (uint16_t)(kind == SHERD_PASS_CATCH_UP ? records * CATCH_UP_TIMES : records);
 }
 
-uint64_t sherd_throttle_rest_ms(const struct sherd_throttle *t, uint64_t now_ms)
+uint64_t sherd_throttle_rest_ms(const struct sherd_throttle *t, uint64_t now_us)
 {
-    return gives_way(t) && now_ms < t->due_ms ? t->due_ms - now_ms : 0;
+    return gives_way(t) && now_us < t->due_us ? howmany(t->due_us - now_us, 1000) : 0;
 }
 
 bool sherd_throttle_allows(const struct sherd_throttle *t, enum sherd_pass_kind kind,
-                           uint64_t now_ms)
+                           uint64_t now_us)
 {
-    if (sherd_throttle_rest_ms(t, now_ms) > 0) return false;
+    if (sherd_throttle_rest_ms(t, now_us) > 0) return false;
     return kind == SHERD_PASS_CATCH_UP || sherd_rate_allows(&t->rate);
 }
 
 /* The time that so many per cent of a whole round take at the cap. */
-static uint64_t time_ms(const struct sherd_throttle *t, unsigned percent)
+static uint64_t time_us(const struct sherd_throttle *t, unsigned percent)
 {
     uint64_t bytes = (uint64_t)sherd_throttle_page_bytes(t, SHERD_PASS_REBUILD) * percent / 100;
     uint64_t rate = t->rate.bytes_per_second;
 
-    return rate == 0 ? 0 : (bytes * 1000 + rate / 2) / rate;
+    return rate == 0 ? 0 : bytes * 1000000 / rate;
 }
 
 void sherd_throttle_asked(struct sherd_throttle *t, struct sherd_round round)
 {
-    t->due_ms = round.asked_ms + time_ms(t, round.percent * SLOWEST_TIMES);
+    t->due_us = round.asked_us + time_us(t, round.percent * SLOWEST_TIMES);
 }
 
 void sherd_throttle_answered(struct sherd_throttle *t, struct sherd_round round, bool met_clients,
-                             uint64_t now_ms)
+                             uint64_t now_us)
 {
-    uint64_t took_ms = now_ms - round.asked_ms, rest_ms = 0, period_ms;
+    uint64_t took_us = now_us - round.asked_us, rest_us = 0, period_us;
+    uint64_t prompt_us = took_us + MIN(took_us / SLACK_PART, SLACK_US_MAX);
 
     t->is_alone = !met_clients;
-    if (t->prompt_ms == 0 || took_ms + SLACK_MS < t->prompt_ms) t->prompt_ms = took_ms + SLACK_MS;
-    if (took_ms > t->prompt_ms) rest_ms = (took_ms - t->prompt_ms) * REST_TIMES;
-    period_ms = MAX((took_ms + rest_ms) * round.percent / 100, time_ms(t, round.percent));
-    t->due_ms = MIN(t->due_ms, round.asked_ms + period_ms);
+    if (t->prompt_us == 0 || prompt_us < t->prompt_us) t->prompt_us = prompt_us;
+    if (took_us > t->prompt_us) rest_us = (took_us - t->prompt_us) * REST_TIMES;
+    period_us = MAX((took_us + rest_us) * round.percent / 100, time_us(t, round.percent));
+    t->due_us = MIN(t->due_us, round.asked_us + period_us);
 }
 
 void sherd_throttle_forget(struct sherd_throttle *t)
 {
     t->is_alone = false;
-    t->due_ms = t->prompt_ms = 0;
+    t->due_us = t->prompt_us = 0;
 }

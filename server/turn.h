@@ -12,6 +12,7 @@ struct sherd_turn {
     struct sherd_progress *progress;
     uint16_t self;   /* this node's id */
     uint64_t now_ms; /* monotonic */
+    uint64_t now_us; /* the same, finer */
     uint64_t wall_ms;
 };
 

@@ -37,6 +37,7 @@ static struct world *open_world(uint16_t partitions)
                                   .jobs = &w->jobs,
                                   .progress = &w->progress,
                                   .now_ms = 10000,
+                                  .now_us = 10000000,
                                   .wall_ms = WALL_MS};
     sherd_sealed_init(&w->sealed, 0, 1);
     w->sealed.map = fake_map(partitions, SLOTS);
@@ -72,10 +73,16 @@ static void turn(struct world *w, bool changed)
     sherd_recovery_turn(w->recovery, &w->sealed, changed, &w->turn);
 }
 
+static void advance(struct world *w, unsigned ms)
+{
+    w->turn.now_ms += ms;
+    w->turn.now_us = w->turn.now_ms * 1000;
+}
+
 static void pass_time(struct world *w, unsigned ms)
 {
     for (; ms > 0; ms -= 50) {
-        w->turn.now_ms += 50;
+        advance(w, 50);
         turn(w, false);
     }
 }
@@ -440,7 +447,7 @@ static void answer_after(struct world *w, unsigned ms)
 {
     w->engine->listed_count = 1;
     w->engine->listed[0].answers.heard = 7;
-    w->turn.now_ms += ms;
+    advance(w, ms);
     turn(w, false);
 }
 
@@ -449,10 +456,10 @@ static void a_pass_is_not_waited_for_long(void **state)
     struct world *w = *state;
 
     begin_two_passes(w);
-    w->turn.now_ms += 14;
+    advance(w, 14);
     assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 2);
     assert_int_equal(w->engine->pages_asked, 1);
-    w->turn.now_ms += 2;
+    advance(w, 2);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 2);
 }
@@ -483,7 +490,7 @@ static void a_page_of_one_node_is_a_part_of_a_round(void **state)
 
     w->engine->nodes_asked = 1;
     begin_two_passes(w);
-    w->turn.now_ms += 8;
+    advance(w, 8);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 2);
 }
@@ -500,10 +507,10 @@ static void a_scan_goes_before_a_catch_up_and_counts_for_all_voters(void **state
     turn(w, true);
     assert_int_equal(w->engine->listings_open, 2);
     assert_int_equal(w->engine->page_records, 65);
-    w->turn.now_ms += 3 * 16 - 2;
+    advance(w, 3 * 16 - 2);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 1);
-    w->turn.now_ms += 2;
+    advance(w, 2);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 2);
 }

@@ -10,7 +10,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { NOW_MS = 5000, CAP = 64 << 20 };
+enum { NOW_US = 5000000, CAP = 1000 * (64 << 10) }; /* the smallest page each millisecond */
 
 static struct sherd_throttle capped(uint64_t bytes_per_second)
 {
@@ -19,24 +19,25 @@ static struct sherd_throttle capped(uint64_t bytes_per_second)
     };
 }
 
-/* How long after `asked_ms` a pass that gives way may ask again. */
-static unsigned ms_until_next(const struct sherd_throttle *t, uint64_t asked_ms)
+/* How long from now a pass that gives way may ask again. */
+static unsigned us_until_next(const struct sherd_throttle *t)
 {
-    unsigned ms = 0;
+    unsigned us = 0;
 
-    while (!sherd_throttle_allows(t, SHERD_PASS_REBUILD, asked_ms + ms))
-        ms++;
-    return ms;
+    while (!sherd_throttle_allows(t, SHERD_PASS_REBUILD, NOW_US + us))
+        us++;
+    assert_int_equal(sherd_throttle_rest_ms(t, NOW_US), (us + 999) / 1000);
+    return us;
 }
 
-/* ... if the answers took so long. */
-static unsigned period_after(struct sherd_throttle *t, unsigned percent, unsigned took_ms)
+/* ... if it asked now, and the answers took so long. */
+static unsigned period_after(struct sherd_throttle *t, unsigned percent, unsigned took_us)
 {
-    const struct sherd_round round = {NOW_MS, percent};
+    const struct sherd_round round = {NOW_US, percent};
 
     sherd_throttle_asked(t, round);
-    sherd_throttle_answered(t, round, true, NOW_MS + took_ms);
-    return ms_until_next(t, NOW_MS);
+    sherd_throttle_answered(t, round, true, NOW_US + took_us);
+    return us_until_next(t);
 }
 
 /* What comes in one piece holds others up. */
@@ -53,8 +54,8 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
         {200000000,  SHERD_PASS_REBUILD,  200000,    195},
         {UINT32_MAX, SHERD_PASS_REBUILD,  512 << 10, 512},
         {0,          SHERD_PASS_SCAN,     64 << 10,  0  }, /* without shards: always small */
-        {CAP,        SHERD_PASS_SCAN,     8 << 10,   65 },
-        {CAP,        SHERD_PASS_CATCH_UP, 64 << 10,  520},
+        {CAP,        SHERD_PASS_SCAN,     8 << 10,   64 },
+        {CAP,        SHERD_PASS_CATCH_UP, 64 << 10,  512},
     };
 
     (void)state;
@@ -67,31 +68,32 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
     }
 }
 
+/* All of these answers come within a millisecond. */
 static void answers_that_waited_are_followed_by_a_rest(void **state)
 {
     struct sherd_throttle t = capped(CAP);
 
     (void)state;
-    assert_int_equal(period_after(&t, 100, 0), 1); /* small shards count as a whole page */
-    assert_int_equal(period_after(&t, 100, 1), 1);
-    assert_int_equal(period_after(&t, 100, 2), 12);
-    assert_int_equal(period_after(&t, 100, 1), 1);
-    assert_int_equal(period_after(&t, 600, 1), 6);
-    assert_int_equal(period_after(&t, 600, 2), 72);
-    assert_int_equal(period_after(&t, 25, 2), 3);
+    assert_int_equal(period_after(&t, 100, 200), 1000); /* small shards count as a whole page */
+    assert_int_equal(period_after(&t, 100, 250), 1000);
+    assert_int_equal(period_after(&t, 100, 750), 5750);
+    assert_int_equal(period_after(&t, 100, 250), 1000);
+    assert_int_equal(period_after(&t, 600, 250), 6000);
+    assert_int_equal(period_after(&t, 600, 750), 6 * 5750);
+    assert_int_equal(period_after(&t, 50, 750), 5750 / 2);
 }
 
 static void a_sixteenth_of_the_cap_is_always_asked_for(void **state)
 {
-    struct sherd_throttle t = capped(CAP), slow = capped(CAP / 4);
+    struct sherd_throttle t = capped(CAP), slow = capped(CAP / 2);
 
     (void)state;
-    period_after(&t, 100, 0);
-    assert_int_equal(period_after(&t, 100, 9), 16);
-    sherd_throttle_asked(&t, (struct sherd_round){NOW_MS, 100}); /* and no answer comes */
-    assert_int_equal(ms_until_next(&t, NOW_MS), 16);
-    assert_int_equal(period_after(&slow, 100, 0), 4);
-    assert_int_equal(period_after(&slow, 100, 9), 63);
+    period_after(&t, 100, 200);
+    assert_int_equal(period_after(&t, 100, 9000), 16000);
+    sherd_throttle_asked(&t, (struct sherd_round){NOW_US, 100}); /* and no answer comes */
+    assert_int_equal(us_until_next(&t), 16000);
+    assert_int_equal(period_after(&slow, 100, 200), 2000);
+    assert_int_equal(period_after(&slow, 100, 9000), 32000);
 }
 
 static void distance_is_no_sign_of_others(void **state)
@@ -99,26 +101,26 @@ static void distance_is_no_sign_of_others(void **state)
     struct sherd_throttle t = capped(CAP);
 
     (void)state;
-    assert_int_equal(period_after(&t, 100, 3), 3);
-    assert_int_equal(period_after(&t, 100, 4), 4);
-    assert_int_equal(period_after(&t, 100, 5), 15);
-    period_after(&t, 100, 0);
-    assert_int_equal(period_after(&t, 100, 3), 16);
+    assert_int_equal(period_after(&t, 100, 8000), 8000);
+    assert_int_equal(period_after(&t, 100, 9000), 9000);
+    assert_int_equal(period_after(&t, 100, 9500), 14500);
+    period_after(&t, 100, 200);
+    assert_int_equal(period_after(&t, 100, 3000), 16000);
     sherd_throttle_forget(&t);
-    assert_int_equal(period_after(&t, 100, 3), 3);
+    assert_int_equal(period_after(&t, 100, 3000), 3000);
 }
 
 static void without_clients_nobody_rests(void **state)
 {
     struct sherd_throttle t = capped(CAP);
-    const struct sherd_round round = {NOW_MS, 100};
+    const struct sherd_round round = {NOW_US, 100};
 
     (void)state;
-    sherd_throttle_answered(&t, round, false, NOW_MS);
+    sherd_throttle_answered(&t, round, false, NOW_US + 200);
     sherd_throttle_asked(&t, round);
-    assert_int_equal(ms_until_next(&t, NOW_MS), 0);
+    assert_int_equal(us_until_next(&t), 0);
     assert_int_equal(sherd_throttle_page_records(&t, SHERD_PASS_REBUILD), 0);
-    assert_int_equal(period_after(&t, 100, 2), 12);
+    assert_int_equal(period_after(&t, 100, 750), 5750);
 }
 
 static void without_a_cap_nobody_rests(void **state)
@@ -126,8 +128,8 @@ static void without_a_cap_nobody_rests(void **state)
     struct sherd_throttle t = {0};
 
     (void)state;
-    period_after(&t, 100, 0);
-    assert_int_equal(period_after(&t, 100, 9), 0);
+    period_after(&t, 100, 200);
+    assert_int_equal(period_after(&t, 100, 9000), 0);
 }
 
 int main(void)
