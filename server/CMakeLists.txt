@@ -45,6 +45,7 @@ add_library(sherd_server_core STATIC
   store_lmdb_mend.c
   store_lmdb_open.c
   store_lmdb_pages.c
+  store_lmdb_prefetch.c
   store_lmdb_record.c
   store_memory.c
   store_table.c

@@ -384,6 +384,7 @@ static bool names_partition(const struct sherd_request *r)
 void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count)
 {
     struct sherd_store_key keys[SHERD_SERVICE_GROUP];
+    bool with_shards[SHERD_SERVICE_GROUP];
     size_t found = 0;
 
     for (struct sherd_request *r = group; r < group + count; r++) {
@@ -394,9 +395,10 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
         if (r->partition >= s->partitions.count) continue;
         __builtin_prefetch(&s->states[r->partition].floor);
         __builtin_prefetch(&s->states[r->partition].holders);
+        with_shards[found] = needs_shards(r);
         keys[found++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
     }
-    if (s->store->ops->expect) s->store->ops->expect(s->store, keys, found);
+    s->store->ops->expect(s->store, keys, with_shards, found);
 }
 
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,

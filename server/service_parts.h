@@ -194,7 +194,7 @@ void sherd_service_reserve(struct sherd_service *s, uint64_t id, uint64_t credit
 void sherd_service_grant(struct sherd_service *s);
 
 /* Sets key_hash of at most SHERD_SERVICE_GROUP requests, before sherd_service_request gets them,
- * and has memory fetch what they will need. */
+ * and has the store fetch what they will need. */
 void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count);
 
 /* One request of a message. `frame` is the frame of its shard, or NULL; moved from when kept. */

@@ -129,10 +129,12 @@ struct sherd_store_ops {
     /* 0, or the negative errno for which changes are refused at present. */
     int (*fault)(const struct sherd_store *s);
 
-    /* The next five are for stores in memory; NULL: this one has none of them. */
+    /* These keys will be loaded, keys[i] as with_shards[i] says: what they lead to is fetched for
+     * all of them at once, from memory or from the disk. It changes no result. */
+    void (*expect)(struct sherd_store *s, const struct sherd_store_key *keys,
+                   const bool *with_shards, size_t count);
 
-    /* These keys will be loaded: what they lead to is fetched for all of them at once. */
-    void (*expect)(const struct sherd_store *s, const struct sherd_store_key *keys, size_t count);
+    /* The next four are for stores in memory; NULL: this one has none of them. */
 
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);

@@ -3,9 +3,6 @@
 #include <errno.h>
 #include <sherd/ecc.h>
 #include <stdlib.h>
-#include <sys/mman.h>
-#include <sys/param.h>
-#include <unistd.h>
 
 #include "coord/assert.h"
 #include "coord/wire.h"
@@ -19,9 +16,7 @@
 enum {
     RESERVE_PART = 8,
     PAGE_BYTES = 4096,
-    LEAF_SHARD_BYTES_MAX = 2000,     /* LMDB gives a larger value pages of its own */
-    PREFETCH_BYTES_MIN = 4096,       /* of a shard: a smaller one mostly lies in one page */
-    PREFETCH_STEP_BYTES = 128 << 10, /* of one advice: Linux may ignore what is beyond */
+    PREFETCH_BYTES_MIN = 4096, /* of a shard: a smaller one mostly lies in one page */
     PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
 };
 
@@ -90,18 +85,6 @@ static void drop_frames(struct sherd_lmdb *m)
     m->framed = 0;
 }
 
-/* The file is mapped without read-ahead (MDB_NORDAHEAD): a shard that is not in memory would come
- * from the disk page by page, each waited for. Advice that fails costs only time. */
-static void prefetch_shard(MDB_val value)
-{
-    size_t before = (uintptr_t)value.mv_data % (size_t)sysconf(_SC_PAGESIZE);
-    size_t size = before + value.mv_size;
-    uint8_t *first = (uint8_t *)value.mv_data - before;
-
-    for (size_t at = 0; at < size; at += PREFETCH_STEP_BYTES)
-        madvise(first + at, MIN(size - at, PREFETCH_STEP_BYTES), MADV_WILLNEED);
-}
-
 /* Copies a shard to where its view may stay. */
 static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct sherd_entry *e)
 {
@@ -112,7 +95,7 @@ static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct she
         m->framed |= (uint16_t)(1u << i);
         to = zmq_msg_data(&m->frames[i]);
     }
-    if (value.mv_size >= PREFETCH_BYTES_MIN) prefetch_shard(value);
+    if (value.mv_size >= PREFETCH_BYTES_MIN) sherd_lmdb_prefetch_value(value);
     memcpy(to, value.mv_data, value.mv_size);
     e->shard.data = to;
     return 0;
@@ -192,6 +175,12 @@ static int lmdb_load(struct sherd_store *s, const struct sherd_store_key *key, b
                 with_shards, NULL, out);
 }
 
+static void lmdb_expect(struct sherd_store *s, const struct sherd_store_key *keys,
+                        const bool *with_shards, size_t count)
+{
+    sherd_lmdb_prefetch_keys(lmdb_of(s), keys, with_shards, count);
+}
+
 static zmq_msg_t *lmdb_frame(struct sherd_store *s, void *handle)
 {
     struct sherd_lmdb *m = lmdb_of(s);
@@ -245,6 +234,7 @@ static int lmdb_next(struct sherd_store *s, uint16_t partition,
 
     if (rc < 0) return rc;
     if (part_of(m, partition)->damaged) return -EUCLEAN;
+    if (with_shards) sherd_lmdb_prefetch_from(m, partition, cursor->hash + (cursor->key.size != 0));
     rc = seek(m, partition, cursor, &found.hash, &bytes);
     if (rc != 0) return rc == MDB_NOTFOUND ? 0 : read_error(m, rc);
     rc = show(m, sherd_lmdb_name(m, partition, found.hash), bytes, with_shards, &found.key, out);
@@ -495,7 +485,7 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
     if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
     if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
     return need + (use_reserve ? 0 : reserve) <=
-           sherd_lmdb_room(m, shard_size <= LEAF_SHARD_BYTES_MAX);
+           sherd_lmdb_room(m, shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX);
 }
 
 static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_sync(lmdb_of(s)); }
@@ -528,6 +518,7 @@ static void lmdb_close(struct sherd_store *s)
 
 const struct sherd_store_ops sherd_lmdb_ops = {
     .load = lmdb_load,
+    .expect = lmdb_expect,
     .apply = lmdb_apply,
     .frame = lmdb_frame,
     .has_room = lmdb_has_room,

@@ -21,7 +21,8 @@ enum tree {
     TREES
 };
 
-static const char *const names[TREES] = {"records", "shards", "notes", "journal"};
+static const char *const names[TREES] = {SHERD_LMDB_DB_RECORDS, SHERD_LMDB_DB_SHARDS,
+                                         SHERD_LMDB_DB_NOTES, SHERD_LMDB_DB_JOURNAL};
 
 struct check {
     struct sherd_lmdb_totals *totals;

@@ -26,6 +26,12 @@
 #include "server/store.h"
 #include "server/store_lmdb_record.h"
 
+/* The databases of the file. */
+#define SHERD_LMDB_DB_RECORDS "records"
+#define SHERD_LMDB_DB_SHARDS  "shards"
+#define SHERD_LMDB_DB_NOTES   "notes"
+#define SHERD_LMDB_DB_JOURNAL "journal"
+
 enum {
     SHERD_LMDB_FORMAT = 2,
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,

@@ -60,10 +60,11 @@ static int open_databases(struct sherd_lmdb *m, bool create)
     int rc = mdb_txn_begin(m->env, NULL, create ? 0 : MDB_RDONLY, &txn);
 
     if (rc != 0) return rc;
-    rc = mdb_dbi_open(txn, "records", flags, &m->records);
-    if (rc == 0) rc = mdb_dbi_open(txn, "shards", flags, &m->shards);
-    if (rc == 0) rc = mdb_dbi_open(txn, "notes", flags, &m->notes);
-    if (rc == 0) rc = mdb_dbi_open(txn, "journal", flags, &m->journal);
+    rc = mdb_dbi_open(txn, NULL, 0, &m->main);
+    if (rc == 0) rc = mdb_dbi_open(txn, SHERD_LMDB_DB_RECORDS, flags, &m->records);
+    if (rc == 0) rc = mdb_dbi_open(txn, SHERD_LMDB_DB_SHARDS, flags, &m->shards);
+    if (rc == 0) rc = mdb_dbi_open(txn, SHERD_LMDB_DB_NOTES, flags, &m->notes);
+    if (rc == 0) rc = mdb_dbi_open(txn, SHERD_LMDB_DB_JOURNAL, flags, &m->journal);
     if (rc == 0) return mdb_txn_commit(txn);
     mdb_txn_abort(txn);
     return rc;

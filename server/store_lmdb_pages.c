@@ -231,6 +231,31 @@ static int check_nodes(const uint8_t *page, size_t page_size, bool is_leaf, unsi
     return sum == page_size - upper ? 0 : -EUCLEAN;
 }
 
+static const uint8_t *node_at(const uint8_t *page, unsigned index)
+{
+    return page + u16_at(page + HEAD_BYTES + 2 * (size_t)index);
+}
+
+/* Of a node in a branch: 48 bits of page number. */
+static uint64_t child_of(const uint8_t *node)
+{
+    uint64_t child = 0;
+
+    memcpy(&child, node, 6);
+    return child;
+}
+
+/* Whether a page of a tree is the one that was meant, and has its `count` nodes within it. */
+static int check_page(const uint8_t *page, size_t page_size, uint64_t number, bool is_leaf,
+                      unsigned *count)
+{
+    uint64_t own = 0;
+
+    memcpy(&own, page, sizeof(own));
+    if (own != number || u16_at(page + 10) != (is_leaf ? PAGE_LEAF : PAGE_BRANCH)) return -EUCLEAN;
+    return check_nodes(page, page_size, is_leaf, count);
+}
+
 /* Reads the page at this level. Where damage is skipped, a key that was changed spoils no page but
  * its own. */
 static int enter(struct walk *w, uint64_t number)
@@ -238,21 +263,17 @@ static int enter(struct walk *w, uint64_t number)
     struct sherd_lmdb_pages *p = w->pages;
     struct level *l = &w->levels[w->top];
     uint8_t *page = p->levels + (size_t)w->top * p->page_size;
-    uint64_t own = 0;
     int rc = use_pages(p, number, 1, w->how & SHERD_LMDB_USE);
 
     if (rc == 0) rc = read_page(p->fd, page, p->page_size, number * p->page_size);
     if (rc < 0) return rc;
     *l = (struct level){.is_leaf = w->top + 1u == w->tree->depth};
     if (w->how & SHERD_LMDB_SKIP) w->last_size = 0;
-    memcpy(&own, page, sizeof(own));
-    if (own != number || u16_at(page + 10) != (l->is_leaf ? PAGE_LEAF : PAGE_BRANCH))
-        return -EUCLEAN;
     if (l->is_leaf)
         w->leaf_pages++;
     else
         w->branch_pages++;
-    return check_nodes(page, p->page_size, l->is_leaf, &l->count);
+    return check_page(page, p->page_size, number, l->is_leaf, &l->count);
 }
 
 /* Keys */
@@ -369,17 +390,15 @@ static int step(struct walk *w, sherd_lmdb_visit_fn visit, void *context)
 {
     struct level *l = &w->levels[w->top];
     const uint8_t *page = w->pages->levels + (size_t)w->top * w->pages->page_size;
-    const uint8_t *node = page + u16_at(page + HEAD_BYTES + 2 * (size_t)l->index);
-    uint64_t child = 0;
+    const uint8_t *node = node_at(page, l->index);
     int rc;
 
     l->index++;
     if (l->is_leaf) return visit_node(w, node, visit, context);
     rc = check_separator(w, node, l->index == 1);
     if (rc < 0) return rc;
-    memcpy(&child, node, 6); /* 48 bits of page number */
     w->top++;
-    rc = enter(w, child);
+    rc = enter(w, child_of(node));
     if (rc < 0) w->top--; /* the next one is beside it */
     return rc;
 }
@@ -431,6 +450,43 @@ int sherd_lmdb_pages_walk(struct sherd_lmdb_pages *p, const struct sherd_lmdb_tr
 void sherd_lmdb_pages_reset(struct sherd_lmdb_pages *p)
 {
     memset(p->used, 0, p->newest.last_page / 8 + 1);
+}
+
+/* One key */
+
+/* The last node of a branch whose separator is not above the key; the first has none. */
+static const uint8_t *find_node(const uint8_t *page, unsigned count, struct sherd_bytes key)
+{
+    unsigned low = 0, high = count;
+
+    while (high - low > 1) {
+        unsigned middle = (low + high) / 2;
+        const uint8_t *node = node_at(page, middle);
+        if (compare(node + NODE_BYTES, u16_at(node + 6), key.data, key.size) <= 0)
+            low = middle;
+        else
+            high = middle;
+    }
+    return node_at(page, low);
+}
+
+int sherd_lmdb_pages_find_leaf(int fd, uint32_t page_size, const struct sherd_lmdb_tree *tree,
+                               struct sherd_bytes key, uint64_t *out)
+{
+    uint8_t page[PAGE_SIZE_MAX];
+    uint64_t number = tree->root;
+
+    if (number == NO_PAGE) return -ENOENT;
+    if (tree->depth > LEVELS_MAX || page_size > sizeof(page)) return -EUCLEAN;
+    for (unsigned level = 1; level < tree->depth; level++) {
+        unsigned count = 0;
+        int rc = read_page(fd, page, page_size, number * page_size);
+        if (rc == 0) rc = check_page(page, page_size, number, false, &count);
+        if (rc < 0) return rc;
+        number = child_of(find_node(page, count, key));
+    }
+    *out = number;
+    return 0;
 }
 
 /* What is free */

@@ -66,6 +66,11 @@ int sherd_lmdb_pages_walk(struct sherd_lmdb_pages *p, const struct sherd_lmdb_tr
 /* What the value of a node says of another tree. */
 int sherd_lmdb_pages_tree(struct sherd_bytes value, struct sherd_lmdb_tree *out);
 
+/* The number of the leaf where a key belongs, which is not read; only the branches above it are.
+ * Needs nothing to be opened. -ENOENT: the tree is empty. Not for trees of integers. */
+int sherd_lmdb_pages_find_leaf(int fd, uint32_t page_size, const struct sherd_lmdb_tree *tree,
+                               struct sherd_bytes key, uint64_t *out);
+
 /* Before other walks over the same trees: nothing is in use. */
 void sherd_lmdb_pages_reset(struct sherd_lmdb_pages *p);
 

@@ -2,6 +2,7 @@
  *   store_lmdb.c         records and notes: what store.h asks for
  *   store_lmdb_journal.c where changed records lie until they are merged
  *   store_lmdb_index.c   ... and how they are found there
+ *   store_lmdb_prefetch.c has the disk read many pages at once
  *   store_lmdb_clean.c   deletes what dropped partitions left behind
  *   store_lmdb_env.c     the environment of LMDB: transactions, sync, faults
  *   store_lmdb_open.c    the directory: made, opened, looked at, closed, removed
@@ -20,12 +21,16 @@
 #include "server/store.h"
 #include "server/store_lmdb_check.h"
 #include "server/store_lmdb_journal.h"
+#include "server/store_lmdb_prefetch.h"
 #include "server/store_lmdb_record.h"
 
 #define SHERD_LMDB_DATA         "data"
 #define SHERD_LMDB_MARK_UNCLEAN "unclean"
 
-enum { SHERD_LMDB_CHORES_MAX = 512 };
+enum {
+    SHERD_LMDB_CHORES_MAX = 512,
+    SHERD_LMDB_LEAF_SHARD_BYTES_MAX = 2000, /* LMDB gives a larger value pages of its own */
+};
 
 /* A piece of bytes of its own; data NULL: there is none. */
 struct sherd_lmdb_note {
@@ -51,7 +56,7 @@ struct sherd_lmdb {
     uint64_t identity;
 
     MDB_env *env; /* NULL: could not be opened anew after a fault; tried again */
-    MDB_dbi records, shards, notes, journal;
+    MDB_dbi main, records, shards, notes, journal;
     MDB_txn *txn;   /* NULL: none; to be read only during a fault */
     bool changed;   /* in txn */
     bool unclean;   /* the mark is set */
@@ -76,6 +81,7 @@ struct sherd_lmdb {
     int broken; /* 0, or why nothing can be read any more */
     uint64_t retry_us;
     struct sherd_lmdb_room room;
+    struct sherd_lmdb_prefetch prefetch;
 
     /* What views point to. A handle is the address of a byte of `handles`. */
     uint8_t handles[SHERD_ENTRIES_MAX];

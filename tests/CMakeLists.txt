@@ -191,8 +191,9 @@ foreach(name chunks compare heartbeat pass recovery sealed sweep)
   sherd_add_test(unit ${name} LINKS sherd_fake_engine)
 endforeach()
 sherd_add_test(store store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_hash_key)
-sherd_add_test(store store_lmdb TIMEOUT 300
-  LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=madvise)
+sherd_add_test(store store_lmdb TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model)
+sherd_add_test(store store_lmdb_prefetch TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model
+  -Wl,--wrap=madvise,--wrap=posix_fadvise,--wrap=getrusage)
 sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300
   LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
 sherd_add_test(store store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c

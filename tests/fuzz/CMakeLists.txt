@@ -36,7 +36,8 @@ sherd_add_fuzz(store RUNS 1000
     ${server}/store_lmdb_clean.c ${server}/store_lmdb_env.c ${server}/store_lmdb_index.c
     ${server}/store_lmdb_journal.c
     ${server}/store_lmdb_mend.c ${server}/store_lmdb_open.c ${server}/store_lmdb_pages.c
-    ${server}/store_lmdb_record.c ${PROJECT_SOURCE_DIR}/client/clock.c
+    ${server}/store_lmdb_prefetch.c ${server}/store_lmdb_record.c
+    ${PROJECT_SOURCE_DIR}/client/clock.c
   LINKS sherd_coord sherd_ecc PkgConfig::LMDB PkgConfig::ZMQ)
 sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/conf.c ${PROJECT_SOURCE_DIR}/client/conf_values.c
   LINKS sherd_coord PkgConfig::CONFUSE Threads::Threads

@@ -448,51 +448,6 @@ static void other_format_is_refused(void **state)
     assert_int_equal(lmdb_try_open(f, 0), -EPROTONOSUPPORT);
 }
 
-/* What was asked for in advance, and how much of it Linux is sure to read. */
-static struct {
-    const uint8_t *first;
-    size_t bytes;
-} advised;
-
-/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
-int __real_madvise(void *at, size_t size, int advice);
-int __wrap_madvise(void *at, size_t size, int advice);
-
-int __wrap_madvise(void *at, size_t size, int advice)
-{
-    const size_t window = 128 << 10;
-    int rc = __real_madvise(at, size, advice);
-
-    if (rc != 0 || advice != MADV_WILLNEED) return rc;
-    if (!advised.first) advised.first = at;
-    if (at == advised.first + advised.bytes) advised.bytes += size < window ? size : window;
-    return 0;
-}
-/* NOLINTEND(bugprone-reserved-identifier) */
-
-static void a_large_shard_is_read_from_the_disk_as_a_whole(void **state)
-{
-    static uint8_t shard[300000];
-    struct lmdb_fixture *f = *state;
-    struct sherd_store_key key = {
-        .partition = 3, .key = {"k", 1}
-    };
-    struct sherd_record record;
-
-    memset(shard, 7, sizeof(shard));
-    lmdb_open(f, 0);
-    assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){shard, sizeof(shard)}, NULL), 0);
-    assert_int_equal(f->store->ops->sync(f->store), 0);
-    advised.first = NULL;
-    advised.bytes = 0;
-    assert_int_equal(f->store->ops->load(f->store, &key, false, &record), 0);
-    assert_null(advised.first);
-    assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
-    assert_non_null(advised.first);
-    assert_non_null(memmem(advised.first, advised.bytes, shard, sizeof(shard)));
-    assert_true(advised.bytes < sizeof(shard) + (size_t)sysconf(_SC_PAGESIZE));
-}
-
 /* As a disk could under an open store: the key of a record in the file names another partition. */
 static void rename_partition(struct sherd_lmdb *m, uint16_t from, uint64_t hash, uint16_t to)
 {
@@ -562,7 +517,6 @@ int main(void)
         TEST(directories_are_made),
         TEST(map_grows_with_the_file),
         TEST(other_format_is_refused),
-        TEST(a_large_shard_is_read_from_the_disk_as_a_whole),
         TEST(a_damaged_key_hides_no_partition_in_other_leaves),
     };
 

@@ -1,0 +1,316 @@
+/* test_store_lmdb_prefetch.c - what a durable store asks of the disk before it needs it. */
+#include <errno.h>
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "server/store_lmdb_pages.h"
+#include "server/store_lmdb_parts.h"
+#include "tests/store/lmdb_fixture.h"
+#include "tests/store/store_model.h"
+#include "tests/support/random.h"
+
+enum {
+    PARTITION = 3,
+    GROUP = 3,
+    KEY_BYTES = 12,
+    SHARD_BYTES_MAX = 300000,
+    WINDOW_BYTES = 128 << 10, /* of one advice, that Linux is sure to read */
+    SAMPLES_KEYS = 200,       /* after so many a store knows whether it is cold */
+};
+
+static const struct row {
+    const char *name;
+    size_t shard_size;
+    unsigned keys;
+} rows[] = {
+    {"shards in their records",  100,             1500},
+    {"shards that share leaves", 1000,            1500},
+    {"shards of one page",       3000,            300 },
+    {"large shards",             SHARD_BYTES_MAX, 12  },
+};
+
+/* The disk: whether the thread seems to read from it, and the bytes that were asked for. */
+static struct {
+    bool is_read;
+    long blocks;
+    uint8_t asked[16 << 20];
+    size_t size;
+} disk;
+
+/* NULL: no test looks at so much. */
+static uint8_t *more_asked(size_t size)
+{
+    if (size > sizeof(disk.asked) - disk.size) return NULL;
+    disk.size += size;
+    return disk.asked + disk.size - size;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
+int __wrap_getrusage(int who, struct rusage *usage);
+int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice);
+int __wrap_madvise(void *at, size_t size, int advice);
+
+int __wrap_getrusage(int who, struct rusage *usage)
+{
+    assert_int_equal(who, RUSAGE_THREAD);
+    if (disk.is_read) disk.blocks += 8 * SAMPLES_KEYS;
+    *usage = (struct rusage){.ru_inblock = disk.blocks};
+    return 0;
+}
+
+int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice)
+{
+    uint8_t *to = more_asked((size_t)size);
+
+    assert_int_equal(advice, POSIX_FADV_WILLNEED);
+    if (to) assert_int_equal(pread(fd, to, (size_t)size, at), size);
+    return 0;
+}
+
+/* The pages of an open transaction are on the heap: what lies before a value is not ours. */
+__attribute__((no_sanitize("address"))) int __wrap_madvise(void *at, size_t size, int advice)
+{
+    const volatile uint8_t *from = at;
+    uint8_t *to = more_asked(MIN(size, WINDOW_BYTES));
+
+    assert_int_equal(advice, MADV_WILLNEED);
+    assert_int_equal((uintptr_t)at % (size_t)sysconf(_SC_PAGESIZE), 0);
+    for (size_t i = 0; to && i < MIN(size, WINDOW_BYTES); i++)
+        to[i] = from[i];
+    return 0;
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
+static bool was_asked(struct sherd_bytes bytes)
+{
+    return memmem(disk.asked, disk.size, bytes.data, bytes.size) != NULL;
+}
+
+/* In the order of their numbers. The key borrows `text`. */
+static struct sherd_store_key key_of(unsigned number, char text[KEY_BYTES])
+{
+    snprintf(text, KEY_BYTES, "key-%07u", number % 10000000);
+    return (struct sherd_store_key){
+        PARTITION, 1 + (uint64_t)number * 1000, {text, KEY_BYTES - 1}
+    };
+}
+
+/* No other has these bytes. Valid until the next call. */
+static struct sherd_bytes shard_of(const struct row *row, unsigned number)
+{
+    static uint64_t words[SHARD_BYTES_MAX / sizeof(uint64_t)];
+    uint64_t random = 1 + number;
+
+    for (size_t i = 0; i * sizeof(words[0]) < row->shard_size; i++)
+        words[i] = random_next(&random);
+    return (struct sherd_bytes){words, row->shard_size};
+}
+
+/* Shards come in another order than their keys have. */
+static void fill(struct lmdb_fixture *f, const struct row *row)
+{
+    char text[KEY_BYTES];
+
+    disk.is_read = false;
+    lmdb_open(f, 0);
+    for (unsigned i = 0; i < row->keys; i++) {
+        unsigned number = i * 7 % row->keys;
+        struct sherd_store_key key = key_of(number, text);
+        assert_int_equal(put_new(f->store, &key, shard_of(row, number), NULL), 0);
+    }
+    lmdb_merge_all(f);
+}
+
+static void expect_group(struct sherd_store *s, unsigned first, const bool with_shards[GROUP])
+{
+    struct sherd_store_key keys[GROUP];
+    char texts[GROUP][KEY_BYTES];
+
+    for (unsigned i = 0; i < GROUP; i++)
+        keys[i] = key_of(first + i, texts[i]);
+    disk.size = 0;
+    s->ops->expect(s, keys, with_shards, GROUP);
+}
+
+static const bool all_shards[GROUP] = {true, true, true};
+
+static void let_it_notice(struct sherd_store *s, bool is_disk_read)
+{
+    disk.is_read = is_disk_read;
+    for (unsigned i = 0; i < SAMPLES_KEYS; i += GROUP)
+        expect_group(s, 0, (const bool[GROUP]){false});
+    disk.size = 0;
+}
+
+static void for_each_row(struct lmdb_fixture *f,
+                         void (*check)(struct sherd_store *s, const struct row *row))
+{
+    for (const struct row *row = rows; row < rows + sizeof(rows) / sizeof(rows[0]); row++) {
+        print_message("%s\n", row->name);
+        fill(f, row);
+        let_it_notice(f->store, true);
+        check(f->store, row);
+        lmdb_close(f);
+        assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
+    }
+}
+
+static void check_groups(struct sherd_store *s, const struct row *row)
+{
+    const size_t page_size = (size_t)sysconf(_SC_PAGESIZE);
+    char text[KEY_BYTES];
+
+    for (unsigned i = 0; i < row->keys; i++) {
+        if (i % GROUP == 0) expect_group(s, i, all_shards);
+        assert_true(was_asked(key_of(i, text).key));
+        assert_true(was_asked(shard_of(row, i)));
+        assert_true(disk.size <= GROUP * (row->shard_size + 3 * page_size));
+    }
+}
+
+static void expected_keys_are_asked_for_with_their_shards(void **state)
+{
+    for_each_row(*state, check_groups);
+}
+
+static void check_walk(struct sherd_store *s, const struct row *row)
+{
+    const size_t page_size = (size_t)sysconf(_SC_PAGESIZE);
+    struct sherd_store_key cursor = {.partition = PARTITION}, key;
+    struct sherd_record record;
+    unsigned count = MIN(row->keys, 100), unasked = 0;
+
+    for (unsigned i = 0; i < count; i++, cursor = key) {
+        unasked += !was_asked(shard_of(row, i));
+        assert_int_equal(s->ops->next(s, PARTITION, &cursor, true, &key, &record), 1);
+        assert_memory_equal(record.entries[0].shard.data, shard_of(row, i).data, row->shard_size);
+        /* Not much further than it has come, and not again and again. */
+        assert_true(disk.size < (i + 1) * 2 * (row->shard_size + page_size) + (3 << 19));
+    }
+    if (row->shard_size > SHERD_STORED_INLINE_MAX) assert_true(unasked <= count / 4);
+}
+
+static void a_walk_asks_for_the_shards_ahead(void **state) { for_each_row(*state, check_walk); }
+
+static void shards_that_nobody_wants_are_not_asked_for(void **state)
+{
+    const struct row *row = &rows[2];
+    struct lmdb_fixture *f = *state;
+    struct sherd_store_key cursor = {.partition = PARTITION}, key;
+    struct sherd_record record;
+
+    fill(f, row);
+    let_it_notice(f->store, true);
+    assert_int_equal(f->store->ops->next(f->store, PARTITION, &cursor, false, &key, &record), 1);
+    assert_int_equal(f->store->ops->load(f->store, &key, false, &record), 0);
+    assert_int_equal(disk.size, 0);
+    expect_group(f->store, 0, (const bool[GROUP]){false, true, false});
+    for (unsigned i = 0; i < GROUP; i++)
+        assert_int_equal(was_asked(shard_of(row, i)), i == 1);
+}
+
+static void nothing_is_asked_while_the_disk_is_not_needed(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_store_key cursor = {.partition = PARTITION}, key;
+    struct sherd_record record;
+
+    fill(f, &rows[1]);
+    for (unsigned i = 0; i < 3; i++) {
+        let_it_notice(f->store, i == 1);
+        expect_group(f->store, 0, all_shards);
+        assert_int_equal(disk.size != 0, i == 1);
+        disk.size = 0;
+        cursor.hash += 100000;
+        assert_int_equal(f->store->ops->next(f->store, PARTITION, &cursor, true, &key, &record), 1);
+        assert_int_equal(disk.size != 0, i == 1);
+    }
+}
+
+static void a_large_shard_is_always_read_as_a_whole(void **state)
+{
+    const struct row *row = &rows[3];
+    struct lmdb_fixture *f = *state;
+    char text[KEY_BYTES];
+    struct sherd_store_key key = key_of(0, text);
+    struct sherd_record record;
+
+    fill(f, row);
+    disk.size = 0;
+    assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
+    assert_true(was_asked(shard_of(row, 0)));
+    assert_true(disk.size < row->shard_size + (size_t)sysconf(_SC_PAGESIZE));
+}
+
+static void a_cold_store_gives_the_same_results(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    lmdb_open(f, 0);
+    let_it_notice(f->store, true);
+    check_against_model(f->store);
+    assert_true(disk.size > 0);
+}
+
+/* Every bit of a root that is a branch, in turn. */
+static void a_damaged_branch_leads_nowhere_outside_of_it(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_lmdb *m = NULL;
+    MDB_val name = sherd_lmdb_val(SHERD_LMDB_DB_RECORDS, strlen(SHERD_LMDB_DB_RECORDS)), value;
+    const uint32_t page_size = (uint32_t)sysconf(_SC_PAGESIZE);
+    struct sherd_lmdb_tree tree;
+    unsigned refused = 0;
+    int fd = -1;
+
+    fill(f, &rows[2]);
+    m = (struct sherd_lmdb *)f->store;
+    assert_int_equal(mdb_get(m->txn, m->main, &name, &value), 0);
+    assert_int_equal(sherd_lmdb_pages_tree(sherd_lmdb_bytes(value), &tree), 0);
+    lmdb_close(f);
+    fd = open(f->data, O_RDWR | O_CLOEXEC);
+    for (uint32_t bit = 0; tree.depth > 1 && bit < page_size * 8; bit++) {
+        off_t at = (off_t)(tree.root * page_size + bit / 8);
+        uint8_t byte = 0, wrong = 0;
+        uint64_t leaf = 0;
+        assert_int_equal(pread(fd, &byte, 1, at), 1);
+        wrong = (uint8_t)(byte ^ 1u << bit % 8);
+        assert_int_equal(pwrite(fd, &wrong, 1, at), 1);
+        int rc =
+            sherd_lmdb_pages_find_leaf(fd, page_size, &tree, (struct sherd_bytes){"", 1}, &leaf);
+        assert_true(rc == -EUCLEAN || (rc == 0 && bit >= 64)); /* the first say which page it is */
+        refused += rc != 0;
+        assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+    }
+    close(fd);
+    assert_true(refused > 128);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(expected_keys_are_asked_for_with_their_shards),
+        TEST(a_walk_asks_for_the_shards_ahead),
+        TEST(shards_that_nobody_wants_are_not_asked_for),
+        TEST(nothing_is_asked_while_the_disk_is_not_needed),
+        TEST(a_large_shard_is_always_read_as_a_whole),
+        TEST(a_cold_store_gives_the_same_results),
+        TEST(a_damaged_branch_leads_nowhere_outside_of_it),
+    };
+
+    return cmocka_run_group_tests_name("store_lmdb_prefetch", tests, NULL, NULL);
+}
