@@ -8,7 +8,7 @@ enum {
     SCAN_PAGE_BYTES = 8 << 10,  /* with a cap: all nodes scan at once, each with several passes */
     RECORD_BYTES = 1024,        /* to rebuild a shard, however small, is as much work as so many */
     CATCH_UP_TIMES = 8,         /* so many records more: it passes most of them by */
-    SLACK_PART = 4,             /* near nodes answer, and are held up, within a millisecond */
+    SLACK_PART = 4,             /* of the quickest answer: so much longer is no wait */
     SLACK_US_MAX = 1000,
     REST_TIMES = 10,
     SLOWEST_TIMES = 16,
@@ -39,7 +39,7 @@ uint16_t sherd_throttle_page_records(const struct sherd_throttle *t, enum sherd_
 
 uint64_t sherd_throttle_rest_ms(const struct sherd_throttle *t, uint64_t now_us)
 {
-    return gives_way(t) && now_us < t->due_us ? howmany(t->due_us - now_us, 1000) : 0;
+    return gives_way(t) && now_us < t->due_us ? (t->due_us - now_us + 500) / 1000 : 0;
 }
 
 bool sherd_throttle_allows(const struct sherd_throttle *t, enum sherd_pass_kind kind,
@@ -70,7 +70,8 @@ void sherd_throttle_answered(struct sherd_throttle *t, struct sherd_round round,
     uint64_t prompt_us = took_us + MIN(took_us / SLACK_PART, SLACK_US_MAX);
 
     t->is_alone = !met_clients;
-    if (t->prompt_us == 0 || prompt_us < t->prompt_us) t->prompt_us = prompt_us;
+    /* A round that took no time reached nobody. */
+    if (took_us != 0 && (t->prompt_us == 0 || prompt_us < t->prompt_us)) t->prompt_us = prompt_us;
     if (took_us > t->prompt_us) rest_us = (took_us - t->prompt_us) * REST_TIMES;
     period_us = MAX((took_us + rest_us) * round.percent / 100, time_us(t, round.percent));
     t->due_us = MIN(t->due_us, round.asked_us + period_us);

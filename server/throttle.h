@@ -4,7 +4,7 @@
  * and all passes give way while nodes say that they serve clients, who wait behind each page. Then
  * one pass asks at a time, for about a millisecond's worth of the cap. Answers that take longer
  * than the quickest did, beyond a slack of a quarter of that and a millisecond at most, are taken
- * to have waited: all passes rest ten times as long as they have. So delay is the sign of others,
+ * to have waited: all passes rest ten times as long as the excess. So delay is the sign of others,
  * as for LEDBAT (RFC 6817); the time that full pages take on a link or a disk looks the same. Rests
  * end, and another pass may ask, in time for a sixteenth of the cap: there is a least rate and a
  * greatest, as in Linux's RAID (sync_speed_min and _max, md(4)). Nodes that are too slow for that
@@ -35,7 +35,7 @@ uint32_t sherd_throttle_page_bytes(const struct sherd_throttle *t, enum sherd_pa
 /* How many records a node may look at for a page that is asked for now; 0: it decides. */
 uint16_t sherd_throttle_page_records(const struct sherd_throttle *t, enum sherd_pass_kind kind);
 
-/* How long passes still have to give way, rounded up. */
+/* How long passes still have to give way, to the nearest millisecond: no sleep is shorter. */
 uint64_t sherd_throttle_rest_ms(const struct sherd_throttle *t, uint64_t now_us);
 /* Whether a pass may ask for pages now. */
 bool sherd_throttle_allows(const struct sherd_throttle *t, enum sherd_pass_kind kind,

@@ -73,16 +73,16 @@ static void turn(struct world *w, bool changed)
     sherd_recovery_turn(w->recovery, &w->sealed, changed, &w->turn);
 }
 
-static void advance(struct world *w, unsigned ms)
+static void advance_us(struct world *w, unsigned us)
 {
-    w->turn.now_ms += ms;
-    w->turn.now_us = w->turn.now_ms * 1000;
+    w->turn.now_us += us;
+    w->turn.now_ms = w->turn.now_us / 1000;
 }
 
 static void pass_time(struct world *w, unsigned ms)
 {
     for (; ms > 0; ms -= 50) {
-        advance(w, 50);
+        advance_us(w, 50000);
         turn(w, false);
     }
 }
@@ -443,11 +443,11 @@ static void begin_two_passes(struct world *w)
     assert_int_equal(w->engine->page_records, 8 * 65);
 }
 
-static void answer_after(struct world *w, unsigned ms)
+static void answer_after_us(struct world *w, unsigned us)
 {
     w->engine->listed_count = 1;
     w->engine->listed[0].answers.heard = 7;
-    advance(w, ms);
+    advance_us(w, us);
     turn(w, false);
 }
 
@@ -456,10 +456,10 @@ static void a_pass_is_not_waited_for_long(void **state)
     struct world *w = *state;
 
     begin_two_passes(w);
-    advance(w, 14);
+    advance_us(w, 14000);
     assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 2);
     assert_int_equal(w->engine->pages_asked, 1);
-    advance(w, 2);
+    advance_us(w, 2000);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 2);
 }
@@ -469,7 +469,21 @@ static void among_clients_an_answer_lets_one_page_go(void **state)
     struct world *w = *state;
 
     begin_two_passes(w);
-    answer_after(w, 1);
+    answer_after_us(w, 1000);
+    assert_int_equal(w->engine->pages_asked, 2);
+}
+
+/* The second answer has waited for 500 us: the next page is asked for 5.75 ms after it was. */
+static void a_short_wait_is_followed_by_a_rest(void **state)
+{
+    struct world *w = *state;
+
+    begin_two_passes(w);
+    answer_after_us(w, 200);
+    answer_after_us(w, 800);
+    assert_int_equal(w->engine->pages_asked, 2);
+    answer_after_us(w, 750);
+    assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 5);
     assert_int_equal(w->engine->pages_asked, 2);
 }
 
@@ -479,7 +493,7 @@ static void without_clients_all_passes_ask(void **state)
 
     begin_two_passes(w);
     w->engine->clients = false;
-    answer_after(w, 0);
+    answer_after_us(w, 0);
     assert_int_equal(w->engine->pages_asked, 4); /* each has a key, and waits for more */
     assert_int_equal(w->engine->page_records, 0);
 }
@@ -490,7 +504,7 @@ static void a_page_of_one_node_is_a_part_of_a_round(void **state)
 
     w->engine->nodes_asked = 1;
     begin_two_passes(w);
-    advance(w, 8);
+    advance_us(w, 8000);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 2);
 }
@@ -507,10 +521,10 @@ static void a_scan_goes_before_a_catch_up_and_counts_for_all_voters(void **state
     turn(w, true);
     assert_int_equal(w->engine->listings_open, 2);
     assert_int_equal(w->engine->page_records, 65);
-    advance(w, 3 * 16 - 2);
+    advance_us(w, 3 * 16000 - 2000);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 1);
-    advance(w, 2);
+    advance_us(w, 2000);
     turn(w, false);
     assert_int_equal(w->engine->pages_asked, 2);
 }
@@ -566,6 +580,7 @@ int main(void)
         CASE(who_holds_nothing_has_nothing_to_catch_up),
         CASE(a_pass_is_not_waited_for_long),
         CASE(among_clients_an_answer_lets_one_page_go),
+        CASE(a_short_wait_is_followed_by_a_rest),
         CASE(without_clients_all_passes_ask),
         CASE(a_page_of_one_node_is_a_part_of_a_round),
         CASE(a_scan_goes_before_a_catch_up_and_counts_for_all_voters),

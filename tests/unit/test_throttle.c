@@ -19,14 +19,15 @@ static struct sherd_throttle capped(uint64_t bytes_per_second)
     };
 }
 
-/* How long from now a pass that gives way may ask again. */
+/* How long from now a pass that gives way is to ask again: it may half a millisecond before. */
 static unsigned us_until_next(const struct sherd_throttle *t)
 {
     unsigned us = 0;
 
     while (!sherd_throttle_allows(t, SHERD_PASS_REBUILD, NOW_US + us))
         us++;
-    assert_int_equal(sherd_throttle_rest_ms(t, NOW_US), (us + 999) / 1000);
+    if (us != 0) us += 499;
+    assert_int_equal(sherd_throttle_rest_ms(t, NOW_US), (us + 500) / 1000);
     return us;
 }
 
@@ -81,6 +82,9 @@ static void answers_that_waited_are_followed_by_a_rest(void **state)
     assert_int_equal(period_after(&t, 600, 250), 6000);
     assert_int_equal(period_after(&t, 600, 750), 6 * 5750);
     assert_int_equal(period_after(&t, 50, 750), 5750 / 2);
+    assert_int_equal(period_after(&t, 25, 250), 0); /* too short to sleep */
+    period_after(&t, 100, 0);                       /* nobody could be reached */
+    assert_int_equal(period_after(&t, 100, 750), 5750);
 }
 
 static void a_sixteenth_of_the_cap_is_always_asked_for(void **state)
