@@ -381,8 +381,19 @@ static bool names_partition(const struct sherd_request *r)
            r->what == SHERD_LIST_DIGEST;
 }
 
-void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count)
+/* For a request that will be refused the disk is not to read megabytes. */
+static bool will_load_shards(const struct sherd_service *s, const struct sherd_request *r,
+                             const struct sherd_router_reply *reply)
 {
+    return needs_shards(r) && fits_reply(s, r, reply) &&
+           sherd_partitions_check(&s->partitions, r->partition, r->epoch, r->slot) ==
+               SHERD_REASON_NONE;
+}
+
+void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count,
+                          const struct sherd_router_reply *reply)
+{
+    const struct sherd_request *requests[SHERD_SERVICE_GROUP];
     struct sherd_store_key keys[SHERD_SERVICE_GROUP];
     bool with_shards[SHERD_SERVICE_GROUP];
     size_t found = 0;
@@ -395,9 +406,11 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
         if (r->partition >= s->partitions.count) continue;
         __builtin_prefetch(&s->states[r->partition].floor);
         __builtin_prefetch(&s->states[r->partition].holders);
-        with_shards[found] = needs_shards(r);
+        requests[found] = r;
         keys[found++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
     }
+    for (size_t i = 0; i < found; i++) /* only now: the states are on their way */
+        with_shards[i] = will_load_shards(s, requests[i], reply);
     s->store->ops->expect(s->store, keys, with_shards, found);
 }
 

@@ -168,7 +168,7 @@ static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
         while (count < SHERD_SERVICE_GROUP &&
                (rc = sherd_wire_next_request(in, &group[count])) == 0)
             count++;
-        sherd_service_locate(s, group, count);
+        sherd_service_locate(s, group, count, reply);
         for (size_t i = 0; i < count; i++)
             serve_record(s, &group[i], e, is_local, reply);
     }

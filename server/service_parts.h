@@ -195,7 +195,8 @@ void sherd_service_grant(struct sherd_service *s);
 
 /* Sets key_hash of at most SHERD_SERVICE_GROUP requests, before sherd_service_request gets them,
  * and has the store fetch what they will need. */
-void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count);
+void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count,
+                          const struct sherd_router_reply *reply);
 
 /* One request of a message. `frame` is the frame of its shard, or NULL; moved from when kept. */
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,

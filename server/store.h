@@ -130,7 +130,8 @@ struct sherd_store_ops {
     int (*fault)(const struct sherd_store *s);
 
     /* These keys will be loaded, keys[i] as with_shards[i] says: what they lead to is fetched for
-     * all of them at once, from memory or from the disk. It changes no result. */
+     * all of them at once, from memory or from the disk. Views stay valid. It may wait for the
+     * disk; if it finds that the store cannot be read any more, the next call says so. */
     void (*expect)(struct sherd_store *s, const struct sherd_store_key *keys,
                    const bool *with_shards, size_t count);
 

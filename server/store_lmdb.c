@@ -178,7 +178,11 @@ static int lmdb_load(struct sherd_store *s, const struct sherd_store_key *key, b
 static void lmdb_expect(struct sherd_store *s, const struct sherd_store_key *keys,
                         const bool *with_shards, size_t count)
 {
-    sherd_lmdb_prefetch_keys(lmdb_of(s), keys, with_shards, count);
+    struct sherd_lmdb *m = lmdb_of(s);
+
+    if (count == 0 || sherd_lmdb_begin(m) < 0) return; /* load() will say why */
+    int rc = sherd_lmdb_prefetch_keys(m, keys, with_shards, count);
+    if (rc != 0) sherd_lmdb_read_error(m, rc);
 }
 
 static zmq_msg_t *lmdb_frame(struct sherd_store *s, void *handle)
@@ -234,8 +238,8 @@ static int lmdb_next(struct sherd_store *s, uint16_t partition,
 
     if (rc < 0) return rc;
     if (part_of(m, partition)->damaged) return -EUCLEAN;
-    if (with_shards) sherd_lmdb_prefetch_from(m, partition, cursor->hash + (cursor->key.size != 0));
-    rc = seek(m, partition, cursor, &found.hash, &bytes);
+    if (with_shards) rc = sherd_lmdb_prefetch_after(m, partition, cursor);
+    if (rc == 0) rc = seek(m, partition, cursor, &found.hash, &bytes);
     if (rc != 0) return rc == MDB_NOTFOUND ? 0 : read_error(m, rc);
     rc = show(m, sherd_lmdb_name(m, partition, found.hash), bytes, with_shards, &found.key, out);
     if (rc < 0) return rc;

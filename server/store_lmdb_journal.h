@@ -49,7 +49,7 @@ int sherd_lmdb_journal_get(struct sherd_lmdb *m, uint16_t partition, uint64_t ha
 int sherd_lmdb_journal_seek(struct sherd_lmdb *m, uint16_t partition, uint64_t *hash,
                             struct sherd_bytes *out);
 
-/* Before the transaction ends. */
+/* Before the transaction ends, and before seeking goes back. */
 void sherd_lmdb_journal_end_seeking(struct sherd_lmdb_journal *j);
 
 /* Appends a value, with its CRC. The partition's index must have room. */

@@ -199,13 +199,15 @@ static int use_pages(struct sherd_lmdb_pages *p, uint64_t first, uint64_t count,
     return 0;
 }
 
+static size_t key_size_of(const uint8_t *node) { return u16_at(node + 6); }
+
 /* Bytes of a node in its page; 0: it is not within it. */
 static size_t node_bytes(const uint8_t *page, size_t page_size, size_t at, bool is_leaf)
 {
     size_t size = NODE_BYTES;
 
     if (at + NODE_BYTES > page_size) return 0;
-    size += u16_at(page + at + 6);
+    size += key_size_of(page + at);
     if (is_leaf && (u16_at(page + at + 4) & NODE_BIG))
         size += sizeof(uint64_t);
     else if (is_leaf)
@@ -288,7 +290,7 @@ static int compare(const uint8_t *a, size_t a_size, const uint8_t *b, size_t b_s
 /* The key as bytes that memcmp orders. */
 static int key_of(const struct walk *w, const uint8_t *node, uint8_t *out, size_t *size)
 {
-    *size = u16_at(node + 6);
+    *size = key_size_of(node);
     if (*size > KEY_BYTES_MAX) return -EUCLEAN;
     memcpy(out, node + NODE_BYTES, *size);
     if (!(w->tree->flags & TREE_INTEGERS)) return 0;
@@ -367,9 +369,9 @@ static int read_big(struct walk *w, const uint8_t *at, struct sherd_bytes *value
 static int visit_node(struct walk *w, const uint8_t *node, sherd_lmdb_visit_fn visit, void *context)
 {
     uint16_t flags = u16_at(node + 4);
-    const uint8_t *value = node + NODE_BYTES + u16_at(node + 6);
+    const uint8_t *value = node + NODE_BYTES + key_size_of(node);
     struct sherd_lmdb_node out = {
-        .key = {node + NODE_BYTES, u16_at(node + 6)                             },
+        .key = {node + NODE_BYTES, key_size_of(node)                            },
         .value = {NULL,              u16_at(node) | (size_t)u16_at(node + 2) << 16},
         .is_tree = flags == NODE_TREE,
     };
@@ -462,7 +464,7 @@ static const uint8_t *find_node(const uint8_t *page, unsigned count, struct sher
     while (high - low > 1) {
         unsigned middle = (low + high) / 2;
         const uint8_t *node = node_at(page, middle);
-        if (compare(node + NODE_BYTES, u16_at(node + 6), key.data, key.size) <= 0)
+        if (compare(node + NODE_BYTES, key_size_of(node), key.data, key.size) <= 0)
             low = middle;
         else
             high = middle;

@@ -5,7 +5,7 @@
  * that is neither free nor part of a value with pages of its own: whether each says that it is
  * itself, is in use once, has its nodes within it, whether keys ascend and separators part them,
  * and whether the counts are right. The format is that of LMDB 0.9 (data version 1) on a
- * little-endian machine with 64 bits.
+ * little-endian machine with 64 bits. Of an open file it finds leaves, for store_lmdb_prefetch.h.
  *
  * All functions return 0, -EUCLEAN: the file is damaged, or negative errno of reading, or what the
  * visitor returned. */
@@ -67,7 +67,7 @@ int sherd_lmdb_pages_walk(struct sherd_lmdb_pages *p, const struct sherd_lmdb_tr
 int sherd_lmdb_pages_tree(struct sherd_bytes value, struct sherd_lmdb_tree *out);
 
 /* The number of the leaf where a key belongs, which is not read; only the branches above it are.
- * Needs nothing to be opened. -ENOENT: the tree is empty. Not for trees of integers. */
+ * -ENOENT: the tree is empty. Not for trees of integers. */
 int sherd_lmdb_pages_find_leaf(int fd, uint32_t page_size, const struct sherd_lmdb_tree *tree,
                                struct sherd_bytes key, uint64_t *out);
 

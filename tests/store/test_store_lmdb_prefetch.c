@@ -24,27 +24,33 @@
 enum {
     PARTITION = 3,
     GROUP = 3,
+    PAGE_HEAD_BYTES = 16, /* of LMDB */
+    PAGE_PAD_AT = 8,      /* two bytes of that say nothing */
     KEY_BYTES = 12,
     SHARD_BYTES_MAX = 300000,
     WINDOW_BYTES = 128 << 10, /* of one advice, that Linux is sure to read */
-    SAMPLES_KEYS = 200,       /* after so many a store knows whether it is cold */
+    KEYS_TO_NOTICE = 200,     /* after so many a store knows whether it is cold */
+    SAMPLE_KEYS = 66,         /* of whole groups, between two looks at the disk */
+    AHEAD_BYTES_MAX = (1 << 20) + SHARD_BYTES_MAX,
 };
+
+enum { IN_RECORD, IN_LEAF, ONE_PAGE, LARGE };
 
 static const struct row {
     const char *name;
     size_t shard_size;
     unsigned keys;
 } rows[] = {
-    {"shards in their records",  100,             1500},
-    {"shards that share leaves", 1000,            1500},
-    {"shards of one page",       3000,            300 },
-    {"large shards",             SHARD_BYTES_MAX, 12  },
+    [IN_RECORD] = {"shards in their records",  100,             1500},
+    [IN_LEAF] = {"shards that share leaves", 1000,            1500},
+    [ONE_PAGE] = {"shards of one page",       3000,            300 },
+    [LARGE] = {"large shards",             SHARD_BYTES_MAX, 12  },
 };
 
-/* The disk: whether the thread seems to read from it, and the bytes that were asked for. */
+/* The disk: how much the thread seems to read from it, and what was asked for in advance. */
 static struct {
-    bool is_read;
-    long blocks;
+    long blocks, blocks_a_sample;
+    unsigned leaves;
     uint8_t asked[16 << 20];
     size_t size;
 } disk;
@@ -65,7 +71,7 @@ int __wrap_madvise(void *at, size_t size, int advice);
 int __wrap_getrusage(int who, struct rusage *usage)
 {
     assert_int_equal(who, RUSAGE_THREAD);
-    if (disk.is_read) disk.blocks += 8 * SAMPLES_KEYS;
+    disk.blocks += disk.blocks_a_sample;
     *usage = (struct rusage){.ru_inblock = disk.blocks};
     return 0;
 }
@@ -75,7 +81,8 @@ int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice)
     uint8_t *to = more_asked((size_t)size);
 
     assert_int_equal(advice, POSIX_FADV_WILLNEED);
-    if (to) assert_int_equal(pread(fd, to, (size_t)size, at), size);
+    disk.leaves++;
+    if (to) assert_true(pread(fd, to, (size_t)size, at) >= 0);
     return 0;
 }
 
@@ -118,12 +125,12 @@ static struct sherd_bytes shard_of(const struct row *row, unsigned number)
     return (struct sherd_bytes){words, row->shard_size};
 }
 
-/* Shards come in another order than their keys have. */
+/* Shards come in another order than their keys have: 7 divides no row's number of them. */
 static void fill(struct lmdb_fixture *f, const struct row *row)
 {
     char text[KEY_BYTES];
 
-    disk.is_read = false;
+    disk.blocks_a_sample = 0;
     lmdb_open(f, 0);
     for (unsigned i = 0; i < row->keys; i++) {
         unsigned number = i * 7 % row->keys;
@@ -146,12 +153,12 @@ static void expect_group(struct sherd_store *s, unsigned first, const bool with_
 
 static const bool all_shards[GROUP] = {true, true, true};
 
-static void let_it_notice(struct sherd_store *s, bool is_disk_read)
+static void let_it_notice(struct sherd_store *s, long blocks_a_sample)
 {
-    disk.is_read = is_disk_read;
-    for (unsigned i = 0; i < SAMPLES_KEYS; i += GROUP)
+    disk.blocks_a_sample = blocks_a_sample;
+    for (unsigned i = 0; i < KEYS_TO_NOTICE; i += GROUP)
         expect_group(s, 0, (const bool[GROUP]){false});
-    disk.size = 0;
+    disk.size = disk.leaves = 0;
 }
 
 static void for_each_row(struct lmdb_fixture *f,
@@ -160,7 +167,7 @@ static void for_each_row(struct lmdb_fixture *f,
     for (const struct row *row = rows; row < rows + sizeof(rows) / sizeof(rows[0]); row++) {
         print_message("%s\n", row->name);
         fill(f, row);
-        let_it_notice(f->store, true);
+        let_it_notice(f->store, KEYS_TO_NOTICE);
         check(f->store, row);
         lmdb_close(f);
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
@@ -197,7 +204,7 @@ static void check_walk(struct sherd_store *s, const struct row *row)
         assert_int_equal(s->ops->next(s, PARTITION, &cursor, true, &key, &record), 1);
         assert_memory_equal(record.entries[0].shard.data, shard_of(row, i).data, row->shard_size);
         /* Not much further than it has come, and not again and again. */
-        assert_true(disk.size < (i + 1) * 2 * (row->shard_size + page_size) + (3 << 19));
+        assert_true(disk.size < (i + 1) * 2 * (row->shard_size + page_size) + AHEAD_BYTES_MAX);
     }
     if (row->shard_size > SHERD_STORED_INLINE_MAX) assert_true(unasked <= count / 4);
 }
@@ -206,13 +213,13 @@ static void a_walk_asks_for_the_shards_ahead(void **state) { for_each_row(*state
 
 static void shards_that_nobody_wants_are_not_asked_for(void **state)
 {
-    const struct row *row = &rows[2];
+    const struct row *row = &rows[ONE_PAGE];
     struct lmdb_fixture *f = *state;
     struct sherd_store_key cursor = {.partition = PARTITION}, key;
     struct sherd_record record;
 
     fill(f, row);
-    let_it_notice(f->store, true);
+    let_it_notice(f->store, KEYS_TO_NOTICE);
     assert_int_equal(f->store->ops->next(f->store, PARTITION, &cursor, false, &key, &record), 1);
     assert_int_equal(f->store->ops->load(f->store, &key, false, &record), 0);
     assert_int_equal(disk.size, 0);
@@ -221,27 +228,44 @@ static void shards_that_nobody_wants_are_not_asked_for(void **state)
         assert_int_equal(was_asked(shard_of(row, i)), i == 1);
 }
 
-static void nothing_is_asked_while_the_disk_is_not_needed(void **state)
+static void nothing_is_asked_while_the_disk_is_hardly_needed(void **state)
 {
+    static const long blocks[] = {0, SAMPLE_KEYS, SAMPLE_KEYS - 1};
     struct lmdb_fixture *f = *state;
     struct sherd_store_key cursor = {.partition = PARTITION}, key;
     struct sherd_record record;
 
-    fill(f, &rows[1]);
-    for (unsigned i = 0; i < 3; i++) {
-        let_it_notice(f->store, i == 1);
+    fill(f, &rows[IN_LEAF]);
+    for (size_t i = 0; i < sizeof(blocks) / sizeof(blocks[0]); i++) {
+        bool is_cold = blocks[i] >= SAMPLE_KEYS;
+        let_it_notice(f->store, blocks[i]);
         expect_group(f->store, 0, all_shards);
-        assert_int_equal(disk.size != 0, i == 1);
+        assert_int_equal(disk.size != 0, is_cold);
         disk.size = 0;
         cursor.hash += 100000;
         assert_int_equal(f->store->ops->next(f->store, PARTITION, &cursor, true, &key, &record), 1);
-        assert_int_equal(disk.size != 0, i == 1);
+        assert_int_equal(disk.size != 0, is_cold);
     }
+}
+
+static void no_leaf_is_asked_for_one_key_or_for_what_was_just_written(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    char text[KEY_BYTES];
+    struct sherd_store_key key = key_of(1, text);
+
+    fill(f, &rows[IN_RECORD]);
+    let_it_notice(f->store, KEYS_TO_NOTICE);
+    f->store->ops->expect(f->store, &key, all_shards, 1);
+    assert_int_equal(disk.leaves, 0);
+    forget_key(f->store, &key);
+    expect_group(f->store, 0, all_shards);
+    assert_int_equal(disk.leaves, GROUP - 1);
 }
 
 static void a_large_shard_is_always_read_as_a_whole(void **state)
 {
-    const struct row *row = &rows[3];
+    const struct row *row = &rows[LARGE];
     struct lmdb_fixture *f = *state;
     char text[KEY_BYTES];
     struct sherd_store_key key = key_of(0, text);
@@ -259,43 +283,74 @@ static void a_cold_store_gives_the_same_results(void **state)
     struct lmdb_fixture *f = *state;
 
     lmdb_open(f, 0);
-    let_it_notice(f->store, true);
+    let_it_notice(f->store, KEYS_TO_NOTICE);
     check_against_model(f->store);
-    assert_true(disk.size > 0);
+    assert_true(disk.leaves > 1000);
 }
 
-/* Every bit of a root that is a branch, in turn. */
+/* Opens the file beside the store. The root of that database is a branch. */
+static int open_at_root(struct lmdb_fixture *f, const char *database, struct sherd_lmdb_tree *tree)
+{
+    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
+    MDB_val name = sherd_lmdb_val(database, strlen(database)), value;
+    int fd = open(f->data, O_RDWR | O_CLOEXEC);
+
+    assert_true(fd >= 0);
+    assert_int_equal(mdb_get(m->txn, m->main, &name, &value), 0);
+    assert_int_equal(sherd_lmdb_pages_tree(sherd_lmdb_bytes(value), tree), 0);
+    assert_true(tree->depth > 1);
+    return fd;
+}
+
+static void flip(int fd, uint64_t page, unsigned bit)
+{
+    off_t at = (off_t)page * sysconf(_SC_PAGESIZE) + bit / 8;
+    uint8_t byte = 0;
+
+    assert_int_equal(pread(fd, &byte, 1, at), 1);
+    byte ^= (uint8_t)(1u << bit % 8);
+    assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+}
+
+/* Every bit in turn. The sanitizers see where it reads. */
 static void a_damaged_branch_leads_nowhere_outside_of_it(void **state)
 {
     struct lmdb_fixture *f = *state;
-    struct sherd_lmdb *m = NULL;
-    MDB_val name = sherd_lmdb_val(SHERD_LMDB_DB_RECORDS, strlen(SHERD_LMDB_DB_RECORDS)), value;
     const uint32_t page_size = (uint32_t)sysconf(_SC_PAGESIZE);
+    const struct sherd_bytes key = {"", 1};
     struct sherd_lmdb_tree tree;
-    unsigned refused = 0;
     int fd = -1;
 
-    fill(f, &rows[2]);
-    m = (struct sherd_lmdb *)f->store;
-    assert_int_equal(mdb_get(m->txn, m->main, &name, &value), 0);
-    assert_int_equal(sherd_lmdb_pages_tree(sherd_lmdb_bytes(value), &tree), 0);
-    lmdb_close(f);
-    fd = open(f->data, O_RDWR | O_CLOEXEC);
-    for (uint32_t bit = 0; tree.depth > 1 && bit < page_size * 8; bit++) {
-        off_t at = (off_t)(tree.root * page_size + bit / 8);
-        uint8_t byte = 0, wrong = 0;
+    fill(f, &rows[ONE_PAGE]);
+    fd = open_at_root(f, SHERD_LMDB_DB_RECORDS, &tree);
+    for (unsigned bit = 0; bit < page_size * 8; bit++) {
+        bool is_in_head = bit < 8 * PAGE_HEAD_BYTES && bit / 16 != PAGE_PAD_AT / 2;
         uint64_t leaf = 0;
-        assert_int_equal(pread(fd, &byte, 1, at), 1);
-        wrong = (uint8_t)(byte ^ 1u << bit % 8);
-        assert_int_equal(pwrite(fd, &wrong, 1, at), 1);
-        int rc =
-            sherd_lmdb_pages_find_leaf(fd, page_size, &tree, (struct sherd_bytes){"", 1}, &leaf);
-        assert_true(rc == -EUCLEAN || (rc == 0 && bit >= 64)); /* the first say which page it is */
-        refused += rc != 0;
-        assert_int_equal(pwrite(fd, &byte, 1, at), 1);
+        flip(fd, tree.root, bit);
+        int rc = sherd_lmdb_pages_find_leaf(fd, page_size, &tree, key, &leaf);
+        assert_true(rc == -EUCLEAN || (rc == 0 && !is_in_head));
+        flip(fd, tree.root, bit);
     }
     close(fd);
-    assert_true(refused > 128);
+}
+
+/* LMDB refuses all else in that transaction: it must not pass for a fault that goes by. */
+static void damage_that_is_met_in_advance_is_damage(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_lmdb_tree tree;
+    uint16_t first_node = 0;
+    int fd = -1;
+
+    fill(f, &rows[ONE_PAGE]);
+    fd = open_at_root(f, SHERD_LMDB_DB_SHARDS, &tree);
+    assert_int_equal(
+        pread(fd, &first_node, 2, (off_t)tree.root * sysconf(_SC_PAGESIZE) + PAGE_HEAD_BYTES), 2);
+    flip(fd, tree.root, first_node * 8u + 30); /* its child lies far beyond the file */
+    close(fd);
+    let_it_notice(f->store, KEYS_TO_NOTICE);
+    expect_group(f->store, 0, all_shards);
+    assert_int_equal(f->store->ops->sync(f->store), -ENOTRECOVERABLE);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
@@ -306,10 +361,12 @@ int main(void)
         TEST(expected_keys_are_asked_for_with_their_shards),
         TEST(a_walk_asks_for_the_shards_ahead),
         TEST(shards_that_nobody_wants_are_not_asked_for),
-        TEST(nothing_is_asked_while_the_disk_is_not_needed),
+        TEST(nothing_is_asked_while_the_disk_is_hardly_needed),
+        TEST(no_leaf_is_asked_for_one_key_or_for_what_was_just_written),
         TEST(a_large_shard_is_always_read_as_a_whole),
         TEST(a_cold_store_gives_the_same_results),
         TEST(a_damaged_branch_leads_nowhere_outside_of_it),
+        TEST(damage_that_is_met_in_advance_is_damage),
     };
 
     return cmocka_run_group_tests_name("store_lmdb_prefetch", tests, NULL, NULL);

@@ -94,7 +94,7 @@ static void serve(struct sherd_request r, bool is_local)
     struct sherd_router_reply reply = {0};
 
     r.shard_frame = -1;
-    sherd_service_locate(s, &r, 1);
+    sherd_service_locate(s, &r, 1, &reply);
     sherd_service_request(s, &r, is_local, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }

@@ -71,7 +71,7 @@ void serve(struct sherd_request r)
 {
     struct sherd_router_reply reply = {0};
 
-    sherd_service_locate(s, &r, 1);
+    sherd_service_locate(s, &r, 1, &reply);
     sherd_service_request(s, &r, false, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }
