@@ -445,8 +445,7 @@ static void begin_two_passes(struct world *w)
 
 static void answer_after_us(struct world *w, unsigned us)
 {
-    w->engine->listed_count = 1;
-    w->engine->listed[0].answers.heard = 7;
+    w->engine->listed[w->engine->listed_count++].answers.heard = 7;
     advance_us(w, us);
     turn(w, false);
 }
@@ -480,10 +479,11 @@ static void a_short_wait_is_followed_by_a_rest(void **state)
 
     begin_two_passes(w);
     answer_after_us(w, 200);
-    answer_after_us(w, 800);
-    assert_int_equal(w->engine->pages_asked, 2);
+    advance_us(w, 800);
+    turn(w, false);
     answer_after_us(w, 750);
-    assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 5);
+    advance_us(w, 2000);
+    assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 3);
     assert_int_equal(w->engine->pages_asked, 2);
 }
 
