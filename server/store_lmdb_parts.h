@@ -1,15 +1,15 @@
 /* store_lmdb_parts.h - the inside of a durable store, shared by the files that make it up:
- *   store_lmdb.c         records and notes: what store.h asks for
- *   store_lmdb_journal.c where changed records lie until they are merged
- *   store_lmdb_index.c   ... and how they are found there
+ *   store_lmdb.c          records and notes: what store.h asks for
+ *   store_lmdb_journal.c  where changed records lie until they are merged
+ *   store_lmdb_index.c    ... and how they are found there
  *   store_lmdb_prefetch.c has the disk read many pages at once
- *   store_lmdb_clean.c   deletes what dropped partitions left behind
- *   store_lmdb_env.c     the environment of LMDB: transactions, sync, faults
- *   store_lmdb_open.c    the directory: made, opened, looked at, closed, removed
- *   store_lmdb_mend.c    ... and made anew of what is whole of it
- *   store_lmdb_check.c   what is looked at before LMDB opens it, and what is counted
- *   store_lmdb_pages.c   ... page by page
- *   store_lmdb_record.c  the bytes of a record
+ *   store_lmdb_clean.c    deletes what dropped partitions left behind
+ *   store_lmdb_env.c      the environment of LMDB: transactions, sync, faults
+ *   store_lmdb_open.c     the directory: made, opened, looked at, closed, removed
+ *   store_lmdb_mend.c     ... and made anew of what is whole of it
+ *   store_lmdb_check.c    what is looked at before LMDB opens it, and what is counted
+ *   store_lmdb_pages.c    ... page by page
+ *   store_lmdb_record.c   the bytes of a record
  *
  * The directory has `data` (an LMDB file), `identity` (store_lmdb_check.h), `lock`, and a mark,
  * `unclean`, while changes are not made durable at each sync. */
