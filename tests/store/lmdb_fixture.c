@@ -13,19 +13,25 @@
 
 enum { JOURNAL_BYTES = 16 << 10 }; /* so that a test has records that are merged, and others */
 
-int lmdb_setup(void **state)
+static int setup_in(const char *parent, void **state)
 {
     struct lmdb_fixture *f = calloc(1, sizeof(*f));
 
     if (!f) return -1;
     *state = f;
     f->random = 1;
-    snprintf(f->directory, sizeof(f->directory), "%s/sherd-lmdb-XXXXXX",
-             access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp");
+    snprintf(f->directory, sizeof(f->directory), "%s/sherd-lmdb-XXXXXX", parent);
     if (!mkdtemp(f->directory)) return -1;
     snprintf(f->data, sizeof(f->data), "%s/data", f->directory);
     return 0;
 }
+
+int lmdb_setup(void **state)
+{
+    return setup_in(access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", state);
+}
+
+int lmdb_setup_on_disk(void **state) { return setup_in("/var/tmp", state); }
 
 int lmdb_teardown(void **state)
 {

@@ -12,6 +12,7 @@ struct lmdb_fixture {
 
 /* For cmocka. The store is not opened; if it is open in the end, it is closed. */
 int lmdb_setup(void **state);
+int lmdb_setup_on_disk(void **state);
 int lmdb_teardown(void **state);
 
 /* Opens it, which must not be open: the result. */

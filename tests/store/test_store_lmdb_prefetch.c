@@ -49,6 +49,7 @@ static const struct row {
 
 /* The disk: how much the thread seems to read from it, and what was asked for in advance. */
 static struct {
+    bool is_real; /* the kernel is asked, and nothing is noted here */
     long blocks, blocks_a_sample;
     unsigned leaves;
     uint8_t asked[16 << 20];
@@ -67,9 +68,13 @@ static uint8_t *more_asked(size_t size)
 int __wrap_getrusage(int who, struct rusage *usage);
 int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice);
 int __wrap_madvise(void *at, size_t size, int advice);
+int __real_getrusage(int who, struct rusage *usage);
+int __real_posix_fadvise(int fd, off_t at, off_t size, int advice);
+int __real_madvise(void *at, size_t size, int advice);
 
 int __wrap_getrusage(int who, struct rusage *usage)
 {
+    if (disk.is_real) return __real_getrusage(who, usage);
     assert_int_equal(who, RUSAGE_THREAD);
     disk.blocks += disk.blocks_a_sample;
     *usage = (struct rusage){.ru_inblock = disk.blocks};
@@ -78,6 +83,7 @@ int __wrap_getrusage(int who, struct rusage *usage)
 
 int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice)
 {
+    if (disk.is_real) return __real_posix_fadvise(fd, at, size, advice);
     uint8_t *to = more_asked((size_t)size);
 
     assert_int_equal(advice, POSIX_FADV_WILLNEED);
@@ -89,6 +95,7 @@ int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice)
 /* The pages of an open transaction are on the heap: what lies before a value is not ours. */
 __attribute__((no_sanitize("address"))) int __wrap_madvise(void *at, size_t size, int advice)
 {
+    if (disk.is_real) return __real_madvise(at, size, advice);
     const volatile uint8_t *from = at;
     uint8_t *to = more_asked(MIN(size, WINDOW_BYTES));
 
@@ -353,6 +360,63 @@ static void damage_that_is_met_in_advance_is_damage(void **state)
     assert_int_equal(f->store->ops->sync(f->store), -ENOTRECOVERABLE);
 }
 
+/* Since the last call, by this thread. */
+static long blocks_read(void)
+{
+    static long before;
+    struct rusage usage;
+
+    assert_int_equal(getrusage(RUSAGE_THREAD, &usage), 0);
+    long blocks = usage.ru_inblock - before;
+    before = usage.ru_inblock;
+    return blocks;
+}
+
+/* What the store has mapped would stay in memory: so it is opened anew. */
+static void put_out_of_memory(struct lmdb_fixture *f)
+{
+    int fd = open(f->data, O_RDONLY | O_CLOEXEC);
+
+    lmdb_close(f);
+    lmdb_open(f, 0);
+    assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
+    close(fd);
+}
+
+/* The kernel counts a block for the call that asks the disk for it, not for one that waits. */
+static void a_real_disk_is_asked_before_the_keys_are_loaded(void **state)
+{
+    const struct row *row = &rows[ONE_PAGE];
+    struct lmdb_fixture *f = *state;
+    struct sherd_record record;
+    char text[KEY_BYTES];
+    long early = 0, late = 0;
+
+    disk.is_real = true;
+    fill(f, row);
+    put_out_of_memory(f);
+    for (unsigned i = 0; i < row->keys; i++) {
+        struct sherd_store_key key = key_of(i, text);
+        if (i == KEYS_TO_NOTICE) early = late = 0;
+        if (i % GROUP == 0) expect_group(f->store, i, all_shards);
+        early += blocks_read();
+        assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
+        assert_memory_equal(record.entries[0].shard.data, shard_of(row, i).data, row->shard_size);
+        late += blocks_read();
+    }
+    if (early + late < row->keys - KEYS_TO_NOTICE) {
+        print_message("%s is on no disk whose reads are counted\n", f->directory);
+        skip();
+    }
+    assert_in_range(late, 0, early / 10);
+}
+
+static int end_real_disk(void **state)
+{
+    disk.is_real = false;
+    return lmdb_teardown(state);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
 
 int main(void)
@@ -367,6 +431,8 @@ int main(void)
         TEST(a_cold_store_gives_the_same_results),
         TEST(a_damaged_branch_leads_nowhere_outside_of_it),
         TEST(damage_that_is_met_in_advance_is_damage),
+        cmocka_unit_test_setup_teardown(a_real_disk_is_asked_before_the_keys_are_loaded,
+                                        lmdb_setup_on_disk, end_real_disk),
     };
 
     return cmocka_run_group_tests_name("store_lmdb_prefetch", tests, NULL, NULL);
