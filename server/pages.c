@@ -164,10 +164,8 @@ static int put_keys_of(struct sherd_service *s, const struct sherd_queue_item *i
 /* Nearly all that was noted two seconds ago has been decided: none of that is looked up. */
 static bool is_decided(const struct sherd_service *s, const struct sherd_queue_item *item)
 {
-    const struct sherd_store_ops *ops = s->store->ops;
-
-    return ops->has_undecided && !sherd_ballot_is_zero(item->ballot) &&
-           !ops->has_undecided(s->store, item->ballot.clock);
+    return !sherd_ballot_is_zero(item->ballot) &&
+           !s->store->ops->has_undecided(s->store, item->ballot.clock);
 }
 
 void sherd_service_drop_decided(struct sherd_service *s)
@@ -178,7 +176,7 @@ void sherd_service_drop_decided(struct sherd_service *s)
     while (q->count > 0 && is_decided(s, sherd_queue_at(q, 0)))
         sherd_queue_pop_due(q, UINT64_MAX, &item);
     /* One that is undecided keeps all behind it there. When they are many, it goes round once. */
-    if (!s->store->ops->has_undecided || q->count < q->count_max / 2) return;
+    if (q->count < q->count_max / 2) return;
     for (size_t left = q->count; left > 0 && sherd_queue_pop_due(q, UINT64_MAX, &item); left--)
         if (!is_decided(s, &item)) sherd_queue_push(q, item);
 }

@@ -135,10 +135,10 @@ struct sherd_store_ops {
     void (*expect)(struct sherd_store *s, const struct sherd_store_key *keys,
                    const bool *with_shards, size_t count);
 
-    /* The next four are for stores in memory; NULL: this one has none of them. */
-
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);
+
+    /* The next three are for stores in memory; NULL: this one has none of them. */
 
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */
     void (*limit)(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld);

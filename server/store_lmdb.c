@@ -330,8 +330,8 @@ static int replace(struct sherd_lmdb *m, uint16_t partition, const struct place 
 
     if (rc == 0) rc = sherd_lmdb_index_reserve(&m->pending.index[partition]);
     if (rc < 0) return rc;
-    if (p->begin != p->end) sherd_lmdb_count(part, &p->stored, -1);
-    if (sherd_stored_is_any(&after->record)) sherd_lmdb_count(part, after, 1);
+    if (p->begin != p->end) sherd_lmdb_count(&m->now, partition, &p->stored, -1);
+    if (sherd_stored_is_any(&after->record)) sherd_lmdb_count(&m->now, partition, after, 1);
     m->changed = true;
     m->touched[partition] = true;
     /* The record's bytes of before are not needed any more when the database changes. */
@@ -435,6 +435,7 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
         return;
     }
     if (part->stats.shards != 0) m->now.dirt_id = 1;
+    sherd_store_undecided_drop(&m->now.undecided, part->stats.undecided);
     *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
     m->changed = m->touched[partition] = m->dirt[partition] = true;
     sherd_lmdb_index_fini(&m->pending.index[partition]);
@@ -496,6 +497,11 @@ static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_sync(lmdb_of(s))
 
 static int lmdb_fault(const struct sherd_store *s) { return ((const struct sherd_lmdb *)s)->fault; }
 
+static bool lmdb_has_undecided(const struct sherd_store *s, uint64_t clock)
+{
+    return sherd_store_undecided_has(&((const struct sherd_lmdb *)s)->now.undecided, clock);
+}
+
 static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *out)
 {
     const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
@@ -533,6 +539,7 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .fetch = lmdb_fetch,
     .sync = lmdb_sync,
     .fault = lmdb_fault,
+    .has_undecided = lmdb_has_undecided,
     .stats = lmdb_stats,
     .close = lmdb_close,
 };

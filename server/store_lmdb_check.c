@@ -51,9 +51,10 @@ static uint64_t shard_bytes(uint64_t size)
     return (size + 16 + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES + KEY_OVERHEAD_BYTES;
 }
 
-void sherd_lmdb_count(struct sherd_lmdb_part *part, const struct sherd_stored_record *r, int times)
+void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
+                      const struct sherd_stored_record *r, int times)
 {
-    struct sherd_store_stats *s = &part->stats;
+    struct sherd_store_stats *s = &totals->parts[partition].stats;
     uint64_t by = (uint64_t)times; /* sums may wrap on the way */
 
     s->keys += by;
@@ -61,6 +62,7 @@ void sherd_lmdb_count(struct sherd_lmdb_part *part, const struct sherd_stored_re
     for (uint8_t i = 0; i < r->record.count; i++) {
         const struct sherd_entry *e = &r->record.entries[i];
         if (!e->committed) s->undecided += by;
+        if (!e->committed) sherd_store_undecided_count(&totals->undecided, e->ballot.clock, times);
         if (e->committed && (e->meta.flags & SHERD_META_TOMBSTONE)) s->tombstones += by;
         if (!e->has_shard) continue;
         s->shards += by;
@@ -237,7 +239,7 @@ static int count_record(struct check *c, struct sherd_stored_name name)
 {
     const struct sherd_stored_record *r = &c->record;
 
-    sherd_lmdb_count(&c->totals->parts[name.partition], r, 1);
+    sherd_lmdb_count(c->totals, name.partition, r, 1);
     for (uint8_t i = 0; i < r->record.count; i++) {
         if (r->shard_ids[i] == 0) continue;
         if (r->shard_ids[i] >= c->totals->next_id) return -EUCLEAN;

@@ -25,6 +25,7 @@
 
 #include "server/store.h"
 #include "server/store_lmdb_record.h"
+#include "server/store_undecided.h"
 
 /* The databases of the file. */
 #define SHERD_LMDB_DB_RECORDS "records"
@@ -53,13 +54,15 @@ struct sherd_lmdb_part {
 
 struct sherd_lmdb_totals {
     struct sherd_lmdb_part parts[SHERD_PARTITIONS];
+    struct sherd_store_undecided undecided;
     uint32_t note_crcs[SHERD_NOTES];
     uint64_t next_id;
     uint64_t dirt_id; /* shards from this one on may be of dropped partitions; 0: none are */
 };
 
 /* Adds a record, and takes one away again (`times` -1). */
-void sherd_lmdb_count(struct sherd_lmdb_part *part, const struct sherd_stored_record *r, int times);
+void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
+                      const struct sherd_stored_record *r, int times);
 
 /* Adds the records of one hash to the digest, and takes them away again. */
 void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_stored_name name,

@@ -7,6 +7,7 @@
 #include "coord/assert.h"
 #include "server/store.h"
 #include "server/store_table.h"
+#include "server/store_undecided.h"
 
 #define RESERVE_BYTES_MAX (UINT64_C(64) << 20)
 
@@ -15,14 +16,12 @@ enum {
     ROUNDING_BYTES_MAX = 4096,   /* by which an allocator may round one piece up */
     HOLES_SHARE = 64,            /* of the limit: so much may lie unused between cells */
     COMPACTED_BYTES = 256 << 10, /* in one turn, and as much as that has brought */
-    UNDECIDED_PART_MS = 256,     /* ballots of so long share a counter of undecided entries ... */
-    UNDECIDED_PARTS = 64,        /* ... and so do those that are 16 s apart */
 };
 
 struct memory {
     struct sherd_store store; /* first: struct sherd_store * points here */
     struct sherd_store_stats stats;
-    uint32_t undecided[UNDECIDED_PARTS]; /* entries */
+    struct sherd_store_undecided undecided;
     uint64_t table_bytes_max; /* largest table so far; the next growth may take this much again */
     uint64_t grown_bytes;     /* by the entries of this turn */
     struct sherd_slabs slabs;
@@ -44,11 +43,6 @@ static struct sherd_store_table *table_of(struct sherd_store *s, uint16_t partit
     return &memory_of(s)->tables[partition];
 }
 
-static unsigned part_of(uint64_t clock)
-{
-    return (unsigned)(sherd_clock_wall_ms(clock) / UNDECIDED_PART_MS) % UNDECIDED_PARTS;
-}
-
 /* What depends on whether an entry is committed. Unsigned sums may wrap on the way: `times` is 1 or
  * -1. */
 static void count_decision(struct memory *m, const struct sherd_store_cell *c, int times)
@@ -57,7 +51,7 @@ static void count_decision(struct memory *m, const struct sherd_store_cell *c, i
     bool committed = (c->flags & SHERD_CELL_COMMITTED) != 0;
 
     if (!committed) m->stats.undecided += by;
-    if (!committed) m->undecided[part_of(c->clock)] += (uint32_t)by;
+    if (!committed) sherd_store_undecided_count(&m->undecided, c->clock, times);
     if (committed && (c->meta_flags & SHERD_META_TOMBSTONE)) m->stats.tombstones += by;
 }
 
@@ -438,7 +432,7 @@ static uint64_t soft_max(uint64_t bytes_max)
 
 static bool memory_has_undecided(const struct sherd_store *s, uint64_t clock)
 {
-    return ((const struct memory *)s)->undecided[part_of(clock)] != 0;
+    return sherd_store_undecided_has(&((const struct memory *)s)->undecided, clock);
 }
 
 static void memory_limit(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld)

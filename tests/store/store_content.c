@@ -50,6 +50,7 @@ static void read_record(struct sherd_store *s, const struct sherd_store_key *key
         head = mix(mix(head, e->meta.checksum), e->meta.expires_ms);
         head = mix(mix(mix(head, e->meta.size), e->meta.flags), e->crc);
         head = mix(mix(head, e->committed), e->shown);
+        SHERD_ASSERT(e->committed || s->ops->has_undecided(s, e->ballot.clock));
         if (e->has_shard) out->shards[i] = hash_bytes(e->shard);
     }
     out->head = head;

@@ -54,7 +54,7 @@ static bool one_in(unsigned n) { return next_random() % n == 0; }
 static struct sherd_ballot some_ballot(void)
 {
     return (struct sherd_ballot){
-        .clock = next_random() % 50,
+        .clock = next_random() % 50 * 300 << 16, /* 300 ms apart: stores count by the time */
         .client = next_random() % 3,
         .epoch = one_in(4) ? 70000 : 1 + (uint32_t)(next_random() % 2),
     };
@@ -295,7 +295,6 @@ static void drop_some_partition(struct sherd_store *s, struct model *m)
 /* It may say yes too often, but never no of an undecided entry, nor yes if there is none. */
 static void check_undecided(const struct sherd_store *s, const struct sherd_entry *e, bool any)
 {
-    if (!s->ops->has_undecided) return;
     if (!any) assert_false(s->ops->has_undecided(s, e->ballot.clock));
     if (!e->committed) assert_true(s->ops->has_undecided(s, e->ballot.clock));
 }

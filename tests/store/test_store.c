@@ -291,6 +291,38 @@ static void memory_is_bounded(void **state)
     }
 }
 
+static uint64_t clock_at(uint64_t seconds) { return seconds * 1000 << 16; }
+
+static void prepare_at(struct sherd_store *s, const struct sherd_store_key *key, uint64_t seconds)
+{
+    struct sherd_record record = {.count = 1, .entries = {{.ballot.clock = clock_at(seconds)}}};
+
+    assert_int_equal(s->ops->apply(s, key, &record, &(struct sherd_change){.put = true}, NULL), 0);
+}
+
+/* Else the sweep would look every write up again, as long as there are writes. */
+static void decided_is_told_from_undecided(void **state)
+{
+    struct sherd_store *s = open_store(state, 1 << 20);
+    const struct sherd_store_key keys[] = {key_of(0, "one"), key_of(0, "two"), key_of(1, "three")};
+    struct sherd_record record;
+
+    for (unsigned i = 0; i < LEN(keys); i++)
+        prepare_at(s, &keys[i], i);
+    assert_int_equal(s->ops->load(s, &keys[0], false, &record), 0);
+    record.entries[0].committed = true;
+    assert_int_equal(
+        s->ops->apply(s, &keys[0], &record, &(struct sherd_change){.committed = 1}, NULL), 0);
+    assert_false(s->ops->has_undecided(s, clock_at(0)));
+    assert_true(s->ops->has_undecided(s, clock_at(1)));
+    s->ops->drop_partition(s, keys[2].partition);
+    assert_true(s->ops->has_undecided(s, clock_at(1)));
+    forget_key(s, &keys[1]);
+    for (unsigned i = 0; i < LEN(keys); i++)
+        assert_false(s->ops->has_undecided(s, clock_at(i)));
+    s->ops->close(s);
+}
+
 static const struct {
     const char *name;
     CMUnitTestFunction run;
@@ -302,6 +334,7 @@ static const struct {
     {"bounds cost only while they are there", bounds_cost_only_while_there,   false},
     {"a walk begins at a hash",               walk_begins_at_a_hash,          false},
     {"a walk survives changes",               walk_survives_changes,          false},
+    {"decided is told from undecided",        decided_is_told_from_undecided, false},
     {"a frame holds the shard",               frame_holds_the_shard,          false},
     {"a frame is shared and freed once",      frame_is_shared_and_freed_once, true },
     {"memory is bounded",                     memory_is_bounded,              true },
