@@ -56,8 +56,8 @@ int sherd_listing_compare(uint64_t hash, struct sherd_bytes key, uint64_t other_
 int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_options *options,
                        struct sherd_listing **out);
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out);
-/* After HELD. For its page a node looks at so many records at most; 0: it decides. Returns how many
- * nodes were asked: pages need not end at the same key. */
+/* After HELD, or before the first next(). For its page a node looks at so many records at most; 0:
+ * it decides. Returns how many nodes were asked: pages need not end at the same key. */
 unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records);
 /* Whether, by their last pages, one of the nodes serves clients and none is in a hurry. */
 bool sherd_listing_should_give_way(const struct sherd_listing *l);

@@ -6,6 +6,8 @@
 #include "client/clock.h"
 #include "client/walk.h"
 
+enum { FIRST_RECORDS = 128 }; /* many callers stop after a few keys */
+
 struct scan {
     struct sherd_walk walk; /* first */
     bool (*each)(void *context, struct sherd_bytes key, uint64_t size);
@@ -86,8 +88,9 @@ int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix, struct sherd_b
                enum sherd_outcome *outcome)
 {
     struct scan s = {
-        .walk = {.client = c, .take = take},
-          .each = each, .context = context
+        .walk = {.client = c, .first_records = FIRST_RECORDS, .take = take},
+        .each = each,
+        .context = context
     };
     const struct sherd_map *map;
     int rc;
