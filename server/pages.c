@@ -11,7 +11,8 @@
 enum {
     PAGE_BYTES_MAX = 4 << 20,
     PAGE_BYTES_DEFAULT = 1 << 20,
-    VISITS_MAX = 20000, /* records looked at for one page: bounds the turn */
+    VISITS_MAX = 20000,     /* records looked at for one page: bounds the turn */
+    BUSY_VISITS_MAX = 1000, /* ... while clients wait behind it, unless more are asked for */
     QUEUE_VISITS_MAX = 8192,
     UNDECIDED_AGAIN_MS = 2000,
     SWEEP_LATE_MS = 2000, /* so long after an item is due the sweep has asked for it */
@@ -80,6 +81,12 @@ static uint32_t limit_of(const struct sherd_request *r)
     return r->limit ? MIN(r->limit, PAGE_BYTES_MAX) : PAGE_BYTES_DEFAULT;
 }
 
+static unsigned visits_of(const struct sherd_request *r, bool is_busy)
+{
+    if (r->records != 0) return MIN(r->records, VISITS_MAX);
+    return is_busy ? BUSY_VISITS_MAX : VISITS_MAX;
+}
+
 /* Appends to what *out has. */
 static void list_keys(struct sherd_service *s, const struct sherd_request *r,
                       struct sherd_writer_buffer *out, struct sherd_answer *a)
@@ -88,10 +95,11 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     struct sherd_record record;
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
     size_t end = out->size + limit_of(r);
-    unsigned visits = 0, visits_max = r->records ? MIN(r->records, VISITS_MAX) : VISITS_MAX;
+    bool is_busy = s->now_ms < s->busy_until_ms;
+    unsigned visits = 0, visits_max = visits_of(r, is_busy);
     int rc;
 
-    if (s->now_ms < s->busy_until_ms) a->flags |= SHERD_ANSWER_BUSY;
+    if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
     if (sherd_service_must_forget_soon(s)) a->flags |= SHERD_ANSWER_HURRY;
     if (r->key.size != 0) cursor.hash = sherd_hash_key(r->key.data, r->key.size);
     while ((rc = sherd_service_next(s, &cursor, with_shards, &key, &record)) == 1) {

@@ -33,7 +33,7 @@ uint16_t sherd_throttle_page_records(const struct sherd_throttle *t, enum sherd_
 {
     uint32_t records = sherd_throttle_page_bytes(t, SHERD_PASS_REBUILD) / RECORD_BYTES;
 
-    if (!gives_way(t)) return 0;
+    if (!gives_way(t)) return UINT16_MAX;
     return (uint16_t)(kind == SHERD_PASS_CATCH_UP ? records * CATCH_UP_TIMES : records);
 }
 

@@ -265,6 +265,7 @@ set_property(TEST cluster.large APPEND PROPERTY ENVIRONMENT # why: in that file
 foreach(name IN ITEMS bank burst damage dead_clients watch)
   sherd_add_test(cluster ${name} WAITS TIMEOUT 180 ARGS --small LINKS sherd_cluster_tests)
 endforeach()
+sherd_add_test(cluster scan LINKS sherd_cluster_tests sherd_ecc)
 sherd_add_test(cluster rebuild SERIAL TIMEOUT 180 ARGS --small
   LINKS sherd_cluster_tests LABELS tsan) # all threads of servers and clients
 sherd_add_test(cluster garbage SERIAL TIMEOUT 180 ARGS --small

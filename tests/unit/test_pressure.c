@@ -179,6 +179,21 @@ static void a_page_has_the_records_asked_for_and_tells_of_clients(void **state)
     assert_int_equal(keys, 5);
 }
 
+static void a_page_is_short_among_clients_unless_more_is_asked_for(void **state)
+{
+    unsigned keys;
+
+    (void)state;
+    s->states[0].slot = 0;
+    for (unsigned i = 0; i < 1500; i++)
+        change_small(i, 1);
+    assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_BUSY);
+    assert_int_equal(keys, 1000);
+    assert_int_equal(list(UINT16_MAX, &keys).flags, SHERD_ANSWER_BUSY | SHERD_ANSWER_END);
+    s->now_ms += 1000;
+    assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
+}
+
 /* For how long pages tell of clients after so many such requests. */
 static unsigned busy_ms_after(unsigned count, struct sherd_request r)
 {
@@ -298,6 +313,7 @@ int main(void)
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
+        ALONE(a_page_is_short_among_clients_unless_more_is_asked_for),
         ALONE(a_few_reads_make_a_node_busy_for_a_moment),
         ALONE(large_shards_make_it_busy_for_longer),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
