@@ -11,7 +11,7 @@ struct sherd_walk {
     struct sherd_client *client;
     uint8_t what;              /* enum sherd_list_what: KEYS, or LOCKED */
     struct sherd_bytes prefix; /* of keys as nodes know them; borrowed */
-    uint16_t first_records;    /* that nodes look at for the very first page; 0: they decide */
+    uint16_t first_records;    /* at most, for the very first page; then set to 0: nodes decide */
     /* 0, or negative errno: that is the end. */
     int (*take)(struct sherd_walk *w, const struct sherd_partition *p,
                 const struct sherd_listed *key);

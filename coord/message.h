@@ -79,6 +79,8 @@ enum sherd_reason {
     SHERD_REASON_LOCKED,    /* a transaction that is not decided has written to the key */
 };
 
+enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */
+
 /* What a LIST asks for. */
 enum sherd_list_what {
     SHERD_LIST_KEYS,      /* every key of a partition, in the order of (hash, key) */

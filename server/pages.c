@@ -12,7 +12,7 @@ enum {
     PAGE_BYTES_MAX = 4 << 20,
     PAGE_BYTES_DEFAULT = 1 << 20,
     VISITS_MAX = 20000,     /* records looked at for one page: bounds the turn */
-    BUSY_VISITS_MAX = 1000, /* ... while clients wait behind it, unless more are asked for */
+    BUSY_VISITS_MAX = 1000, /* ... while clients are served, if the request names no number */
     QUEUE_VISITS_MAX = 8192,
     UNDECIDED_AGAIN_MS = 2000,
     SWEEP_LATE_MS = 2000, /* so long after an item is due the sweep has asked for it */
@@ -81,7 +81,7 @@ static uint32_t limit_of(const struct sherd_request *r)
     return r->limit ? MIN(r->limit, PAGE_BYTES_MAX) : PAGE_BYTES_DEFAULT;
 }
 
-static unsigned visits_of(const struct sherd_request *r, bool is_busy)
+static unsigned visits_max_of(const struct sherd_request *r, bool is_busy)
 {
     if (r->records != 0) return MIN(r->records, VISITS_MAX);
     return is_busy ? BUSY_VISITS_MAX : VISITS_MAX;
@@ -96,7 +96,7 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
     size_t end = out->size + limit_of(r);
     bool is_busy = s->now_ms < s->busy_until_ms;
-    unsigned visits = 0, visits_max = visits_of(r, is_busy);
+    unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
     int rc;
 
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;

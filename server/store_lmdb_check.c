@@ -61,8 +61,10 @@ void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
     s->bytes += by * (sherd_stored_bytes(r) + KEY_OVERHEAD_BYTES);
     for (uint8_t i = 0; i < r->record.count; i++) {
         const struct sherd_entry *e = &r->record.entries[i];
-        if (!e->committed) s->undecided += by;
-        if (!e->committed) sherd_store_undecided_count(&totals->undecided, e->ballot.clock, times);
+        if (!e->committed) {
+            s->undecided += by;
+            sherd_store_undecided_count(&totals->undecided, e->ballot.clock, times);
+        }
         if (e->committed && (e->meta.flags & SHERD_META_TOMBSTONE)) s->tombstones += by;
         if (!e->has_shard) continue;
         s->shards += by;

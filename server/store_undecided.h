@@ -1,7 +1,8 @@
 /* store_undecided.h - a store's undecided entries, counted by the clocks of their ballots.
  *
  * Every write is noted for the sweep, and nearly all are decided long before that. These counters
- * tell so without looking one of them up. They may say yes too often, but never no. */
+ * tell so without looking one of them up. They may report an undecided entry where there is
+ * none, but never miss one. */
 #ifndef SHERD_SERVER_STORE_UNDECIDED_H
 #define SHERD_SERVER_STORE_UNDECIDED_H
 
@@ -26,14 +27,15 @@ static inline unsigned sherd_store_undecided_span(uint64_t clock)
     return (unsigned)(sherd_clock_wall_ms(clock) / SHERD_UNDECIDED_SPAN_MS % SHERD_UNDECIDED_SPANS);
 }
 
-/* So many are gone whose clocks are not known: their spans say yes until no entry is left. */
+/* So many are gone. If their clocks are not known, their spans stay counted until no entry at all
+ * is undecided, which under steady writes may take long. */
 static inline void sherd_store_undecided_drop(struct sherd_store_undecided *u, uint64_t entries)
 {
     u->entries -= entries;
     if (u->entries == 0) *u = (struct sherd_store_undecided){0};
 }
 
-/* One comes, or is decided or gone (`times` -1). */
+/* One comes (`times` is 1), or is decided or gone (-1). */
 static inline void sherd_store_undecided_count(struct sherd_store_undecided *u, uint64_t clock,
                                                int times)
 {

@@ -2,6 +2,8 @@
 
 #include <sys/param.h>
 
+#include "coord/message.h"
+
 enum {
     PAGE_BYTES_MIN = 64 << 10,
     PAGE_BYTES_MAX = 512 << 10, /* larger ones are copied outside the processor's cache */
@@ -33,7 +35,7 @@ uint16_t sherd_throttle_page_records(const struct sherd_throttle *t, enum sherd_
 {
     uint32_t records = sherd_throttle_page_bytes(t, SHERD_PASS_REBUILD) / RECORD_BYTES;
 
-    if (!gives_way(t)) return UINT16_MAX;
+    if (!gives_way(t)) return SHERD_LIST_RECORDS_MOST;
     return (uint16_t)(kind == SHERD_PASS_CATCH_UP ? records * CATCH_UP_TIMES : records);
 }
 

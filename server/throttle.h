@@ -32,7 +32,7 @@ struct sherd_round {
 };
 
 uint32_t sherd_throttle_page_bytes(const struct sherd_throttle *t, enum sherd_pass_kind kind);
-/* How many records a node may look at for a page that is asked for now; UINT16_MAX: all it will. */
+/* How many records a node may look at for a page that is asked for now. */
 uint16_t sherd_throttle_page_records(const struct sherd_throttle *t, enum sherd_pass_kind kind);
 
 /* How long passes still have to give way, to the nearest millisecond: no sleep is shorter. */

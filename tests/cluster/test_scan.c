@@ -13,6 +13,7 @@ enum { CLIENT_MS = 5000, KEYS = 2500, RARE_KEYS = 3, NAME_BYTES = 24, PORTION = 
 
 static char names[KEYS][NAME_BYTES];
 static atomic_bool is_over;
+static unsigned sets; /* beside the scans */
 
 struct found {
     bool seen[KEYS];
@@ -22,7 +23,7 @@ struct found {
 
 static struct sherd_bytes text(const char *s) { return (struct sherd_bytes){s, strlen(s)}; }
 
-/* "rare/INDEX/..." or "usual/INDEX/...", all of which have one partition. */
+/* "rare/INDEX/..." or "usual/INDEX/...", all in partition 0. */
 static void write_keys(struct sherd_client *client)
 {
     static struct sherd_op ops[KEYS];
@@ -39,12 +40,15 @@ static void write_keys(struct sherd_client *client)
         if (ops[i].outcome != SHERD_OK) test_fail("%s was not written", names[i]);
 }
 
+/* Else a scan whose short pages fail would begin again, and soon get by with long ones. */
 static void *keep_nodes_busy(void *client)
 {
     enum sherd_outcome outcome;
 
-    while (!is_over)
-        sherd_set(client, text(names[0]), text("again"), &outcome);
+    do {
+        if (sherd_set(client, text(names[0]), text("again"), &outcome) == 0)
+            sets += outcome == SHERD_OK;
+    } while (!is_over);
     return NULL;
 }
 
@@ -99,6 +103,7 @@ int main(int argc, char **argv)
     expect_keys(client, "usual/", PORTION, KEYS - RARE_KEYS);
     is_over = true;
     pthread_join(thread, NULL);
+    if (sets == 0) test_fail("the nodes had no other client");
     sherd_close(writer);
     sherd_close(client);
     cluster_down(&c);

@@ -1,4 +1,4 @@
-/* lmdb_fixture.h - a durable store in a folder of its own, in memory if there is some. Asserts. */
+/* lmdb_fixture.h - a durable store in a folder of its own. Asserts. */
 #ifndef SHERD_TESTS_LMDB_FIXTURE_H
 #define SHERD_TESTS_LMDB_FIXTURE_H
 
@@ -11,8 +11,8 @@ struct lmdb_fixture {
 };
 
 /* For cmocka. The store is not opened; if it is open in the end, it is closed. */
-int lmdb_setup(void **state);
-int lmdb_setup_on_disk(void **state);
+int lmdb_setup(void **state);         /* in memory if there is some */
+int lmdb_setup_on_disk(void **state); /* in /var/tmp, which is seldom a tmpfs */
 int lmdb_teardown(void **state);
 
 /* Opens it, which must not be open: the result. */

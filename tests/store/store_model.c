@@ -10,6 +10,8 @@
 #include <cmocka.h>
 #include <sherd/ecc.h>
 
+#include "server/store_undecided.h"
+
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
 enum {
@@ -54,7 +56,7 @@ static bool one_in(unsigned n) { return next_random() % n == 0; }
 static struct sherd_ballot some_ballot(void)
 {
     return (struct sherd_ballot){
-        .clock = next_random() % 50 * 300 << 16, /* 300 ms apart: stores count by the time */
+        .clock = (next_random() % 50 * SHERD_UNDECIDED_SPAN_MS) << 16,
         .client = next_random() % 3,
         .epoch = one_in(4) ? 70000 : 1 + (uint32_t)(next_random() % 2),
     };

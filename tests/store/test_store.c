@@ -291,7 +291,7 @@ static void memory_is_bounded(void **state)
     }
 }
 
-static uint64_t clock_at(uint64_t seconds) { return seconds * 1000 << 16; }
+static uint64_t clock_at(uint64_t seconds) { return (seconds * 1000) << 16; }
 
 static void prepare_at(struct sherd_store *s, const struct sherd_store_key *key, uint64_t seconds)
 {

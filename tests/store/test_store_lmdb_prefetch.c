@@ -373,10 +373,11 @@ static long blocks_read(void)
 }
 
 /* What the store has mapped would stay in memory: so it is opened anew. */
-static void put_out_of_memory(struct lmdb_fixture *f)
+static void drop_from_page_cache(struct lmdb_fixture *f)
 {
     int fd = open(f->data, O_RDONLY | O_CLOEXEC);
 
+    assert_true(fd >= 0);
     lmdb_close(f);
     lmdb_open(f, 0);
     assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
@@ -390,25 +391,25 @@ static void a_real_disk_is_asked_before_the_keys_are_loaded(void **state)
     struct lmdb_fixture *f = *state;
     struct sherd_record record;
     char text[KEY_BYTES];
-    long early = 0, late = 0;
+    long in_advance = 0, on_load = 0;
 
     disk.is_real = true;
     fill(f, row);
-    put_out_of_memory(f);
+    drop_from_page_cache(f);
     for (unsigned i = 0; i < row->keys; i++) {
         struct sherd_store_key key = key_of(i, text);
-        if (i == KEYS_TO_NOTICE) early = late = 0;
+        if (i == KEYS_TO_NOTICE) in_advance = on_load = 0;
         if (i % GROUP == 0) expect_group(f->store, i, all_shards);
-        early += blocks_read();
+        in_advance += blocks_read();
         assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
         assert_memory_equal(record.entries[0].shard.data, shard_of(row, i).data, row->shard_size);
-        late += blocks_read();
+        on_load += blocks_read();
     }
-    if (early + late < row->keys - KEYS_TO_NOTICE) {
+    if (in_advance + on_load < row->keys - KEYS_TO_NOTICE) { /* not even a block a key */
         print_message("%s is on no disk whose reads are counted\n", f->directory);
         skip();
     }
-    assert_in_range(late, 0, early / 10);
+    assert_in_range(on_load, 0, in_advance / 10);
 }
 
 static int end_real_disk(void **state)

@@ -181,7 +181,7 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
     size_t count = 0;
 
     t->page.size = 0;
-    if (r->records != 0) atomic_fetch_add(&t->c->bounded_pages, 1);
+    if (r->records != 0) atomic_fetch_add(&t->c->lists_with_records, 1);
     for (size_t i = 0; i < KEYS_MAX; i++)
         for (struct fake_key *k = t->node->keys[i]; k; k = k->next)
             if (k->hash % PARTITIONS == r->partition) list[count++] = k;

@@ -263,7 +263,8 @@ static void test_scan(void **state)
     all = scan(f, "scan-", 0, "OK");
     assert_int_equal(all.count, 180);
     assert_int_equal(all.sizes, 1800);
-    assert_in_range(f->cluster->bounded_pages, 1, f->cluster->n); /* the very first of each node */
+    assert_in_range(f->cluster->lists_with_records, 1,
+                    f->cluster->n); /* the very first of each node */
     assert_int_equal(scan(f, "scan-19", 0, "OK").count, 10);
     assert_int_equal(scan(f, "scan-", 7, "OK").count, 7);
     atomic_store(&f->cluster->version, 2);

@@ -189,7 +189,8 @@ static void a_page_is_short_among_clients_unless_more_is_asked_for(void **state)
         change_small(i, 1);
     assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_BUSY);
     assert_int_equal(keys, 1000);
-    assert_int_equal(list(UINT16_MAX, &keys).flags, SHERD_ANSWER_BUSY | SHERD_ANSWER_END);
+    assert_int_equal(list(SHERD_LIST_RECORDS_MOST, &keys).flags,
+                     SHERD_ANSWER_BUSY | SHERD_ANSWER_END);
     s->now_ms += 1000;
     assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
 }

@@ -495,7 +495,7 @@ static void without_clients_all_passes_ask(void **state)
     w->engine->clients = false;
     answer_after_us(w, 0);
     assert_int_equal(w->engine->pages_asked, 4); /* each has a key, and waits for more */
-    assert_int_equal(w->engine->page_records, UINT16_MAX);
+    assert_int_equal(w->engine->page_records, SHERD_LIST_RECORDS_MOST);
 }
 
 static void a_page_of_one_node_is_a_part_of_a_round(void **state)

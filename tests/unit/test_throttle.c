@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "coord/message.h"
 #include "server/throttle.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -50,13 +51,13 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
         uint32_t bytes;
         uint16_t records; /* where it gives way */
     } pages[] = {
-        {0,          SHERD_PASS_REBUILD,  512 << 10, UINT16_MAX},
-        {1 << 20,    SHERD_PASS_REBUILD,  64 << 10,  64        },
-        {200000000,  SHERD_PASS_REBUILD,  200000,    195       },
-        {UINT32_MAX, SHERD_PASS_REBUILD,  512 << 10, 512       },
-        {0,          SHERD_PASS_SCAN,     64 << 10,  UINT16_MAX}, /* without shards: always small */
-        {CAP,        SHERD_PASS_SCAN,     8 << 10,   64        },
-        {CAP,        SHERD_PASS_CATCH_UP, 64 << 10,  512       },
+        {0,          SHERD_PASS_REBUILD,  512 << 10, SHERD_LIST_RECORDS_MOST},
+        {1 << 20,    SHERD_PASS_REBUILD,  64 << 10,  64                     },
+        {200000000,  SHERD_PASS_REBUILD,  200000,    195                    },
+        {UINT32_MAX, SHERD_PASS_REBUILD,  512 << 10, 512                    },
+        {0,          SHERD_PASS_SCAN,     64 << 10,  SHERD_LIST_RECORDS_MOST}, /* without shards: always small */
+        {CAP,        SHERD_PASS_SCAN,     8 << 10,   64                     },
+        {CAP,        SHERD_PASS_CATCH_UP, 64 << 10,  512                    },
     };
 
     (void)state;
@@ -123,7 +124,7 @@ static void without_clients_nobody_rests(void **state)
     sherd_throttle_answered(&t, round, false, NOW_US + 200);
     sherd_throttle_asked(&t, round);
     assert_int_equal(us_until_next(&t), 0);
-    assert_int_equal(sherd_throttle_page_records(&t, SHERD_PASS_REBUILD), UINT16_MAX);
+    assert_int_equal(sherd_throttle_page_records(&t, SHERD_PASS_REBUILD), SHERD_LIST_RECORDS_MOST);
     assert_int_equal(period_after(&t, 100, 750), 5750);
 }
 
