@@ -88,6 +88,7 @@ static void catch_signals(void)
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGINT, &action, NULL);
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is a fault of the store like others */
 }
 
 /* Runs the node's threads until a signal; 0 or negative errno. */

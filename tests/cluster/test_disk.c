@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -155,6 +156,19 @@ static void full_disks(struct cluster *c, struct keys *keys, struct sherd_client
              stored - 1, BIG_BYTES);
 }
 
+/* The kernel sends a signal with that error, which would end the server. */
+static void limited_files(struct cluster *c, struct sherd_client *client)
+{
+    struct rlimit before, none;
+
+    if (prlimit(c->pid[1], RLIMIT_FSIZE, NULL, &before) != 0) test_fail("%s", strerror(errno));
+    none = (struct rlimit){0, before.rlim_max};
+    if (prlimit(c->pid[1], RLIMIT_FSIZE, &none, NULL) != 0) test_fail("%s", strerror(errno));
+    if (set(client, "limited", "x", 1) != SHERD_OK) test_fail("five nodes do not take a write");
+    if (prlimit(c->pid[1], RLIMIT_FSIZE, &before, NULL) != 0) test_fail("the server has ended");
+    cluster_wait_healthy(c, CLUSTER_HEALTHY_MS);
+}
+
 /* Mounts that only we see, and what we start. */
 static bool has_own_mounts(void)
 {
@@ -179,6 +193,7 @@ int main(int argc, char **argv)
     keys_init(&keys, 0, test.full ? 2000 : 200, sizes, LEN(sizes));
     keys_write_all(&keys, client);
     failing_disks(&c, &keys, client, test.full ? UINT32_MAX : 1);
+    limited_files(&c, client);
     if (can_mount)
         full_disks(&c, &keys, client);
     else
