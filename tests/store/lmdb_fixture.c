@@ -31,7 +31,10 @@ int lmdb_setup(void **state)
     return setup_in(access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp", state);
 }
 
-int lmdb_setup_on_disk(void **state) { return setup_in("/var/tmp", state); }
+int lmdb_setup_on_disk(void **state)
+{
+    return access("/var/tmp", W_OK) == 0 ? setup_in("/var/tmp", state) : lmdb_setup(state);
+}
 
 int lmdb_teardown(void **state)
 {
