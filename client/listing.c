@@ -283,7 +283,7 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
         if (state != SHERD_LISTING_KEY) return state;
         lowest = lowest_of(l);
         if (!lowest) return is_whole(l) ? SHERD_LISTING_END : SHERD_LISTING_FAILED;
-        if (fold(l, lowest, out)) return SHERD_LISTING_KEY;
+        if (fold(l, lowest, out) || l->options.with_passed) return SHERD_LISTING_KEY;
     }
 }
 

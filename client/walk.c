@@ -12,13 +12,14 @@ void sherd_walk_end(struct sherd_walk *w, enum sherd_outcome outcome)
     w->is_over = true;
 }
 
-static int take(struct sherd_walk *w, uint16_t partition, const struct sherd_listed *key)
+static int take(struct sherd_walk *w, const struct sherd_partition *p,
+                const struct sherd_listed *key)
 {
-    int rc;
+    int rc = 0;
 
     w->last_size = key->key.size;
     memcpy(w->last, key->key.data, key->key.size);
-    rc = w->take(w, &sherd_engine_map(w->client->engine)->partitions[partition], key);
+    if (key->answers.count > 0) rc = w->take(w, p, key);
     w->progress_us = sherd_clock_now_us(); /* however long the caller took */
     return rc;
 }
@@ -39,8 +40,11 @@ static int list(struct sherd_walk *w, struct sherd_listing *l, uint16_t partitio
     *again = false;
     while (rc >= 0 && !w->is_over) {
         enum sherd_listing_state state = sherd_listing_next(l, &key);
-        if (state == SHERD_LISTING_KEY) {
-            rc = take(w, partition, &key);
+        const struct sherd_partition *p = &sherd_engine_map(e)->partitions[partition];
+        /* Nobody goes back behind a key that was taken: so none before it may be missing. */
+        if (state == SHERD_LISTING_KEY &&
+            sherd_choose_is_absent(p, key.answers.heard, sherd_clock_wall_ms_now())) {
+            rc = take(w, p, &key);
         } else if (state == SHERD_LISTING_WAIT) {
             rc = sherd_engine_poll(e, POLL_MS);
         } else {
@@ -58,6 +62,7 @@ static int list_once(struct sherd_walk *w, uint16_t partition, bool *again)
         .what = w->what,
         .after = {w->last, w->last_size},
         .prefix = w->prefix,
+        .with_passed = true,
         .timeout_ms = w->client->timeout_ms,
     };
     struct sherd_listing *l = NULL;

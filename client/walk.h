@@ -19,7 +19,7 @@ struct sherd_walk {
     bool is_over;    /* by sherd_walk_end() */
     bool has_looked; /* for a newer map, since it met a loss */
     enum sherd_outcome outcome;
-    uint64_t progress_us; /* when a key was last taken, or a partition begun */
+    uint64_t progress_us; /* when a key was last taken or passed, or a partition begun */
     size_t last_size;     /* of the key to go on behind; 0: none */
     uint8_t last[SHERD_KEY_BYTES_MAX];
 };

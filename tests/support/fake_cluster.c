@@ -174,6 +174,22 @@ static void put_answer(struct fake_turn *t, struct sherd_answer *a)
     t->answers++;
 }
 
+/* One that is not wanted only moves the cursor. */
+static void put_item(struct fake_turn *t, const struct sherd_request *r, struct fake_key *key,
+                     bool is_wanted)
+{
+    struct sherd_entry entries[SHERD_ENTRIES_MAX];
+    uint8_t count = is_wanted ? key->record.count : 0;
+
+    if (is_wanted) sherd_record_show(&key->record);
+    memcpy(entries, key->record.entries, sizeof(entries));
+    for (uint8_t i = 0; i < count; i++)
+        if (!(r->flags & SHERD_WITH_SHARD)) entries[i].shard.data = NULL;
+    if (sherd_wire_put_item(&t->page, (struct sherd_bytes){key->key, key->size}, entries, count) <
+        0)
+        abort();
+}
+
 static void put_list(struct fake_turn *t, const struct sherd_request *r, struct sherd_answer *a)
 {
     struct fake_key *list[KEYS_MAX], *last = NULL;
@@ -181,6 +197,7 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
     size_t count = 0;
 
     t->page.size = 0;
+    if (++t->c->lists == t->c->new_map_at_list) t->c->version++;
     if (r->records != 0) atomic_fetch_add(&t->c->lists_with_records, 1);
     for (size_t i = 0; i < KEYS_MAX; i++)
         for (struct fake_key *k = t->node->keys[i]; k; k = k->next)
@@ -188,7 +205,7 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
     a->flags |= SHERD_ANSWER_END;
     if (t->mode == FAKE_BUSY) a->flags |= SHERD_ANSWER_BUSY;
     if (t->mode == FAKE_HURRIED) a->flags |= SHERD_ANSWER_HURRY;
-    for (unsigned put = 0;;) {
+    for (unsigned visits = 1;; visits++) {
         struct fake_key *next = NULL;
         for (size_t i = 0; i < count; i++) { /* hashes do not collide in these tests */
             if (r->key.size && list[i]->hash <= cursor_hash) continue;
@@ -197,21 +214,14 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
         }
         if (!next) break;
         last = next;
-        if (put > 0 && (put == t->c->keys_of_page || put == r->records)) {
+        bool is_wanted =
+            r->body.size <= next->size && memcmp(next->key, r->body.data, r->body.size) == 0;
+        bool is_last = visits == t->c->keys_of_page || visits == r->records;
+        if (is_wanted || is_last) put_item(t, r, next, is_wanted);
+        if (is_last) {
             a->flags &= (uint8_t)~SHERD_ANSWER_END;
             break;
         }
-        if (r->body.size > next->size || memcmp(next->key, r->body.data, r->body.size) != 0)
-            continue;
-        struct sherd_entry entries[SHERD_ENTRIES_MAX];
-        sherd_record_show(&next->record);
-        memcpy(entries, next->record.entries, sizeof(entries));
-        for (uint8_t i = 0; i < next->record.count; i++)
-            if (!(r->flags & SHERD_WITH_SHARD)) entries[i].shard.data = NULL;
-        if (sherd_wire_put_item(&t->page, (struct sherd_bytes){next->key, next->size}, entries,
-                                next->record.count) < 0)
-            abort();
-        put++;
     }
     a->kind = SHERD_PAGE;
     a->body = (struct sherd_bytes){t->page.data, t->page.size};

@@ -33,8 +33,9 @@ struct fake_node;
 struct fake_cluster {
     void *context;
     unsigned k, m, n;
-    atomic_uint keys_of_page;       /* of a LIST; 0: all */
-    atomic_uint lists_with_records; /* LISTs that said how many records to look at */
+    atomic_uint keys_of_page;           /* of a LIST; 0: all */
+    atomic_uint lists_with_records;     /* LISTs that said how many records to look at */
+    atomic_uint lists, new_map_at_list; /* all so far; with which `version` rises, 0: none */
     char endpoints[FAKE_NODES_MAX][64];
     atomic_int modes[FAKE_NODES_MAX];
     atomic_int requests[FAKE_NODES_MAX]; /* requests for keys, taken by each node */

@@ -1,4 +1,5 @@
-/* What the owner of a listing can tell it, and learn from it (support/fake_cluster.h). */
+/* What the owner of a listing can tell it and learn from it, and where a scan goes on
+ * (support/fake_cluster.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,17 +11,23 @@
 #include "client/listing.h"
 #include "tests/support/client_fixture.h"
 
+static void write_keys(struct fixture *f, int count)
+{
+    char key[16];
+
+    for (int i = 0; i < count; i++) {
+        snprintf(key, sizeof(key), "k%d", i);
+        assert_int_equal(set(f, key, TEXT("value")), SHERD_OK);
+    }
+}
+
 /* Of partition 0, which has several keys. */
 static struct sherd_listing *open_listing(struct fixture *f)
 {
     const struct sherd_listing_options options = {.paced = true};
     struct sherd_listing *l = NULL;
-    char key[16];
 
-    for (int i = 0; i < 100; i++) {
-        snprintf(key, sizeof(key), "k%d", i);
-        assert_int_equal(set(f, key, TEXT("value")), SHERD_OK);
-    }
+    write_keys(f, 100);
     assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
     return l;
 }
@@ -80,12 +87,63 @@ static void a_silent_node_has_it_give_way_no_more(void **state)
     sherd_listing_close(l);
 }
 
+static bool fail_at_a_key(void *context, struct sherd_bytes key, uint64_t size)
+{
+    (void)context;
+    (void)size;
+    fail_msg("%.*s was handed out", (int)key.size, (const char *)key.data);
+    return false;
+}
+
+static void scan_for_nothing(struct fixture *f, const char *prefix, enum sherd_outcome expected)
+{
+    enum sherd_outcome outcome = SHERD_OUTCOME_COUNT;
+
+    assert_int_equal(sherd_scan(f->client, TEXT(prefix), TEXT(""), fail_at_a_key, NULL, &outcome),
+                     0);
+    assert_int_equal(outcome, expected);
+}
+
+/* Else a long way without a key would also count as time in which nothing moved. */
+static void a_scan_that_found_nothing_goes_on_under_a_new_map(void **state)
+{
+    enum { KEYS = 300, PAGES_BEFORE = 30 }; /* fewer than a partition has keys */
+    struct fixture *f = *state;
+    unsigned undisturbed, before = PAGES_BEFORE * f->cluster->n;
+
+    write_keys(f, KEYS);
+    f->cluster->keys_of_page = 1;
+    scan_for_nothing(f, "none", SHERD_OK);
+    undisturbed = f->cluster->lists;
+    f->cluster->new_map_at_list = undisturbed + before;
+    scan_for_nothing(f, "none", SHERD_OK);
+    assert_in_range(f->cluster->lists - undisturbed, undisturbed + 1, undisturbed + before - 1);
+}
+
+/* All who answer are new since an epoch that is still open: what it had, they may not know. */
+static void a_scan_passes_no_key_that_may_be_missing(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_map *map = NULL;
+
+    f->cluster->version = 2;
+    write_keys(f, 20);
+    map = (struct sherd_map *)(uintptr_t)sherd_engine_map(f->client->engine);
+    for (uint16_t i = 0; i < map->partition_count; i++)
+        for (unsigned slot = 0; slot < f->cluster->n; slot++)
+            map->partitions[i].open[0].incarnation[slot]++;
+    f->client->timeout_ms = 100;
+    scan_for_nothing(f, "", SHERD_NO_QUORUM);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(pages_are_asked_for_as_allowed),
         ON_CLUSTER(one_node_has_it_give_way_or_hurry),
         ON_CLUSTER(a_silent_node_has_it_give_way_no_more),
+        ON_CLUSTER(a_scan_that_found_nothing_goes_on_under_a_new_map),
+        ON_CLUSTER(a_scan_passes_no_key_that_may_be_missing),
     };
 
     return cmocka_run_group_tests_name("listing", tests, NULL, NULL);
