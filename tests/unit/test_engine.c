@@ -392,11 +392,15 @@ static void count_requests(const struct fixture *f, int *sum, int *least)
 /* Gives the number of requests that the nodes had then. */
 static int stop_two_after_a_set(struct fixture *f, enum fake_mode mode)
 {
+    uint64_t end_us = sherd_clock_now_us() + 60000000;
     int sum, least;
 
+    greet_all(f); /* a node that has not answered yet would get nothing of the set */
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    for (count_requests(f, &sum, &least); least < 2; count_requests(f, &sum, &least))
+    for (count_requests(f, &sum, &least); least < 2; count_requests(f, &sum, &least)) {
         assert_true(sherd_poll(f->client, 10) >= 0); /* until the COMMITs are there, too */
+        assert_true(sherd_clock_now_us() < end_us);
+    }
     greet_all(f);
     for (unsigned i = 1; i < 3; i++)
         atomic_store(&f->cluster->modes[i], mode);
