@@ -156,16 +156,27 @@ static void full_disks(struct cluster *c, struct keys *keys, struct sherd_client
              stored - 1, BIG_BYTES);
 }
 
+static bool tells_of_the_limit(void *cluster)
+{
+    static const char *const words[] = {"status", NULL};
+    struct process_result result;
+
+    cluster_run(cluster, words, &result);
+    return strstr(result.out, "File too large") != NULL;
+}
+
 /* The kernel sends a signal with that error, which would end the server. */
 static void limited_files(struct cluster *c, struct sherd_client *client)
 {
     struct rlimit before, none;
 
-    if (prlimit(c->pid[1], RLIMIT_FSIZE, NULL, &before) != 0) test_fail("%s", strerror(errno));
+    TEST_CHECK(prlimit(c->pid[1], RLIMIT_FSIZE, NULL, &before) == 0);
     none = (struct rlimit){0, before.rlim_max};
-    if (prlimit(c->pid[1], RLIMIT_FSIZE, &none, NULL) != 0) test_fail("%s", strerror(errno));
+    TEST_CHECK(prlimit(c->pid[1], RLIMIT_FSIZE, &none, NULL) == 0);
     if (set(client, "limited", "x", 1) != SHERD_OK) test_fail("five nodes do not take a write");
-    if (prlimit(c->pid[1], RLIMIT_FSIZE, &before, NULL) != 0) test_fail("the server has ended");
+    if (!test_wait(tells_of_the_limit, c, SETTLE_MS * test_patience()))
+        test_fail("the server does not tell of its fault");
+    TEST_CHECK(prlimit(c->pid[1], RLIMIT_FSIZE, &before, NULL) == 0);
     cluster_wait_healthy(c, CLUSTER_HEALTHY_MS);
 }
 
