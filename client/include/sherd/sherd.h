@@ -327,7 +327,8 @@ SHERD_API int sherd_txn_resolve(struct sherd_client *c, struct sherd_version txn
  * the same: `after` is the last key of an earlier scan, for the next one to go on (empty: from the
  * beginning; what is no key: -EINVAL). Each is read linearizably, the whole is no snapshot; a key
  * that has a value all the time is there. `each` returns false to stop. Deadline: of each page.
- * LOST: those of the partitions that are lost are missing. */
+ * LOST: those of the partitions that are lost are missing. NO_QUORUM: for twice that time too few
+ * nodes answered to tell that no key is missing; the last key handed out is one to go on after. */
 SHERD_API int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix,
                          struct sherd_bytes after,
                          bool (*each)(void *context, struct sherd_bytes key, uint64_t size),
