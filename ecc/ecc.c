@@ -125,10 +125,12 @@ void sherd_ecc_free(struct sherd_ecc *e) { free(e); }
 void sherd_ecc_spare_clock(struct sherd_ecc *e)
 {
 #ifdef __x86_64__
+    /* GCOVR_EXCL_START: which of these lines run depends on the processor */
     if ((__builtin_cpu_is("skylake-avx512") || __builtin_cpu_is("cascadelake") ||
          __builtin_cpu_is("cooperlake")) &&
         __builtin_cpu_supports("avx2") && !__builtin_cpu_supports("gfni"))
         e->kernel = ec_encode_data_avx2;
+        /* GCOVR_EXCL_STOP */
 #else
     (void)e;
 #endif

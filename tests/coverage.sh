@@ -9,7 +9,8 @@
 # those of histories run nothing of coord/ or ecc/, and a process that is killed counts nothing.
 #
 # Wanted: 95 % of the lines and 90 % of the branches of coord/, every line of ecc/ (which takes a
-# processor with AVX2, where there is AVX2 code). Nothing is left out of these figures but the branches of
+# processor with AVX2, where there is AVX2 code). Nothing is left out of these figures but the four lines of
+# ecc/ecc.c that choose a kernel for three models of Xeon, and the branches of
 # lines that are a SHERD_ASSERT and nothing more: its other side stops the program. Their number is printed.
 # --missing prints every line that never ran, and every one with a branch never taken.
 #
@@ -122,7 +123,7 @@ judge() {
     # shellcheck disable=SC2046 # four words
     set -- $(totals coord "$work/all.csv") $(totals coord "$work/counted.csv") \
         $(totals ecc "$work/counted.csv")
-    echo "left out: $(($3 - $7)) branches of coord/ in lines that are a SHERD_ASSERT; nothing else"
+    echo "left out: $(($3 - $7)) branches of coord/ in lines that are a SHERD_ASSERT; the choice of a kernel in ecc/"
     want "lines of coord/" "$6" "$5" 95
     want "branches of coord/" "$8" "$7" 90
     shift 8
