@@ -264,7 +264,7 @@ static bool is_stale(const struct sherd_listing *l)
 }
 
 /* A key that nobody showed may exist nevertheless, if those who were not heard may hold it. */
-static bool is_whole(const struct sherd_listing *l)
+bool sherd_listing_is_whole(const struct sherd_listing *l)
 {
     const struct sherd_map *map = sherd_engine_map(l->engine);
 
@@ -282,7 +282,7 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
         if (sherd_slots_count(l->heard & l->voters) < l->quorum.r) return SHERD_LISTING_FAILED;
         if (state != SHERD_LISTING_KEY) return state;
         lowest = lowest_of(l);
-        if (!lowest) return is_whole(l) ? SHERD_LISTING_END : SHERD_LISTING_FAILED;
+        if (!lowest) return sherd_listing_is_whole(l) ? SHERD_LISTING_END : SHERD_LISTING_FAILED;
         if (fold(l, lowest, out) || l->options.with_passed) return SHERD_LISTING_KEY;
     }
 }

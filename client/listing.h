@@ -62,6 +62,8 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
 unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records);
 /* Whether, by their last pages, one of the nodes serves clients and none is in a hurry. */
 bool sherd_listing_should_give_way(const struct sherd_listing *l);
+/* After KEY: whether enough nodes have answered to tell that no key is missing so far. */
+bool sherd_listing_is_whole(const struct sherd_listing *l);
 /* Slots that answered every page so far. */
 uint32_t sherd_listing_heard(const struct sherd_listing *l);
 uint32_t sherd_listing_epoch(const struct sherd_listing *l);

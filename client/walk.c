@@ -12,9 +12,9 @@ void sherd_walk_end(struct sherd_walk *w, enum sherd_outcome outcome)
     w->is_over = true;
 }
 
-static int take(struct sherd_walk *w, const struct sherd_partition *p,
-                const struct sherd_listed *key)
+static int take(struct sherd_walk *w, uint16_t partition, const struct sherd_listed *key)
 {
+    const struct sherd_partition *p = &sherd_engine_map(w->client->engine)->partitions[partition];
     int rc = 0;
 
     w->last_size = key->key.size;
@@ -40,11 +40,9 @@ static int list(struct sherd_walk *w, struct sherd_listing *l, uint16_t partitio
     *again = false;
     while (rc >= 0 && !w->is_over) {
         enum sherd_listing_state state = sherd_listing_next(l, &key);
-        const struct sherd_partition *p = &sherd_engine_map(e)->partitions[partition];
         /* Nobody goes back behind a key that was taken: so none before it may be missing. */
-        if (state == SHERD_LISTING_KEY &&
-            sherd_choose_is_absent(p, key.answers.heard, sherd_clock_wall_ms_now())) {
-            rc = take(w, p, &key);
+        if (state == SHERD_LISTING_KEY && sherd_listing_is_whole(l)) {
+            rc = take(w, partition, &key);
         } else if (state == SHERD_LISTING_WAIT) {
             rc = sherd_engine_poll(e, POLL_MS);
         } else {
