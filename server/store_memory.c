@@ -50,7 +50,6 @@ static void count_decision(struct memory *m, const struct sherd_store_cell *c, i
     uint64_t by = (uint64_t)times;
     bool committed = (c->flags & SHERD_CELL_COMMITTED) != 0;
 
-    if (!committed) m->stats.undecided += by;
     if (!committed) sherd_store_undecided_count(&m->undecided, c->clock, times);
     if (committed && (c->meta_flags & SHERD_META_TOMBSTONE)) m->stats.tombstones += by;
 }
@@ -458,7 +457,10 @@ static void memory_set_heat(void *handle, enum sherd_heat heat)
 
 static void memory_stats(const struct sherd_store *s, struct sherd_store_stats *out)
 {
-    *out = ((const struct memory *)s)->stats;
+    const struct memory *m = (const struct memory *)s;
+
+    *out = m->stats;
+    out->undecided = m->undecided.entries;
 }
 
 static void memory_close(struct sherd_store *s)
