@@ -259,13 +259,13 @@ void sherd_peers_tick(struct sherd_peers *ps, bool busy)
     if (ps->now_us < ps->tick_us) return;
     ps->tick_us = ps->now_us + TICK_US;
     ps->round_trip_us = 0;
+    sherd_peers_judge(ps);
     for (size_t i = 0; i < ps->count; i++) {
         struct sherd_peer *p = ps->list[i];
         /* Who was late is asked again in any case: only an answer shows that it is not any more. */
         bool wanted = ((busy || p->late || p->straggling) && p->node != SHERD_NO_PEER_NODE) ||
                       p->state == SHERD_PEER_GREETING;
         uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? SHERD_LATE_US : PING_US;
-        sherd_peer_judge(ps, p);
         if (!p->late && p->least_us > ps->round_trip_us) ps->round_trip_us = p->least_us;
         send_held(ps, p);
         if (wanted && ps->now_us - p->pinged_us >= interval_us) sherd_peer_ping(ps, p);

@@ -34,7 +34,7 @@ static bool is_slow(const struct sherd_peers *ps, const struct sherd_peer *p)
     return faster * 2 > others;
 }
 
-void sherd_peer_judge(struct sherd_peers *ps, struct sherd_peer *p)
+static void note_wait(const struct sherd_peers *ps, struct sherd_peer *p)
 {
     const struct sherd_ping *oldest = &p->pings[p->ping_first];
     uint64_t waited_us = p->ping_count > 0 ? ps->polled_us - oldest->polled_us : 0;
@@ -43,7 +43,16 @@ void sherd_peer_judge(struct sherd_peers *ps, struct sherd_peer *p)
     /* Who still answers what came before has a long queue, but is there: it has twice as long. */
     p->late = waited_us > (is_heard ? 2 * SHERD_LATE_US : SHERD_LATE_US);
     if (waited_us > p->peak_us) sherd_peer_note_round_trip(p, waited_us);
-    p->slow = is_slow(ps, p);
+}
+
+void sherd_peers_judge(struct sherd_peers *ps)
+{
+    /* All waits first: else, when all nodes stall, the first are compared with how quick the last
+     * were before. */
+    for (size_t i = 0; i < ps->count; i++)
+        note_wait(ps, ps->list[i]);
+    for (size_t i = 0; i < ps->count; i++)
+        ps->list[i]->slow = is_slow(ps, ps->list[i]);
 }
 
 bool sherd_peers_are_loaded(const struct sherd_peers *ps)

@@ -174,22 +174,6 @@ static void test_slow_node(void **state)
     assert_true(hedges <= KEYS);
 }
 
-/* ... but what was not read for as long as nobody polled has not come late. */
-static void test_pauses_make_nobody_slow(void **state)
-{
-    enum { GETS = 25, PAUSE_US = 30000 };
-    struct fixture *f = *state;
-    const struct sherd_peers *peers = &f->client->engine->peers;
-
-    assert_int_equal(set(f, "k", TEXT("value")), SHERD_OK);
-    for (int i = 0; i < GETS; i++) {
-        usleep(PAUSE_US);
-        check_value(f, "k", TEXT("value"));
-        for (size_t p = 0; p < peers->count; p++)
-            assert_false(peers->list[p]->slow);
-    }
-}
-
 /* Each answer waits for the next poll, which is not the node's fault. */
 static void test_who_polls_seldom_forgives(void **state)
 {
@@ -567,7 +551,6 @@ int main(void)
         ON_CLUSTER(test_silent_node),
         ON_CLUSTER(test_slow_node),
         ON_CLUSTER(test_what_is_lost_is_asked_again_but_not_what_is_late),
-        ON_CLUSTER(test_pauses_make_nobody_slow),
         ON_CLUSTER(test_who_polls_seldom_forgives),
         ON_CLUSTER(test_a_lost_ping_is_not_the_last),
         ON_CLUSTER(test_broken_shards),

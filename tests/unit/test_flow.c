@@ -247,23 +247,6 @@ static void what_has_waited_too_long_is_not_begun(void **state)
     assert_int_equal(set_after(f, 10), SHERD_OK);
 }
 
-static void who_still_answers_is_late_only_after_twice_as_long(void **state)
-{
-    struct sherd_peer p = {.state = SHERD_PEER_READY, .ping_count = 1};
-    struct sherd_peer *list[] = {&p};
-    struct sherd_peers ps = {.list = list, .count = 1, .polled_us = SHERD_LATE_US + 1};
-
-    (void)state;
-    sherd_peer_judge(&ps, &p);
-    assert_true(p.late);
-    p.heard_us = ps.polled_us;
-    sherd_peer_judge(&ps, &p);
-    assert_false(p.late);
-    p.heard_us = ps.polled_us += SHERD_LATE_US;
-    sherd_peer_judge(&ps, &p);
-    assert_true(p.late);
-}
-
 /* One node looks at its messages only every 100 ms. */
 static void where_all_takes_long_the_last_node_has_as_long(void **state)
 {
@@ -494,7 +477,6 @@ int main(void)
         ON_CLUSTER(who_waits_for_a_quorum_leaves_the_window),
         ON_CLUSTER(reads_start_slowly_until_some_were_small),
         ON_CLUSTER(what_has_waited_too_long_is_not_begun),
-        cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
         ON_CLUSTER(where_all_takes_long_the_last_node_has_as_long),
         cmocka_unit_test(the_wait_for_the_last_node_is_not_the_links),
         ON_CLUSTER(a_silent_node_does_not_make_writes_look_long),

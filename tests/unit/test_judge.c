@@ -1,0 +1,116 @@
+/* Who is late, and who is slow (peers_judge.c); what a pause of the caller counts for. Times are
+ * made up, or measured by the test itself: a busy machine makes nodes slow in earnest. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/engine_parts.h"
+#include "tests/support/client_fixture.h"
+
+enum { NODES = 6, PAUSE_US = 5000000 };
+
+static void who_still_answers_is_late_only_after_twice_as_long(void **state)
+{
+    struct sherd_peer p = {.state = SHERD_PEER_READY, .ping_count = 1};
+    struct sherd_peer *list[] = {&p};
+    struct sherd_peers ps = {.list = list, .count = 1, .polled_us = SHERD_LATE_US + 1};
+
+    (void)state;
+    sherd_peers_judge(&ps);
+    assert_true(p.late);
+    p.heard_us = ps.polled_us;
+    sherd_peers_judge(&ps);
+    assert_false(p.late);
+    p.heard_us = ps.polled_us += SHERD_LATE_US;
+    sherd_peers_judge(&ps);
+    assert_true(p.late);
+}
+
+/* All nodes were quick; now those of `silent` owe a PONG for 100 ms. Sets of nodes, a bit each. */
+static unsigned slow_ones(unsigned silent)
+{
+    struct sherd_peer peers[NODES], *list[NODES];
+    struct sherd_peers ps = {.list = list, .count = NODES, .polled_us = 100000};
+    unsigned slow = 0;
+
+    for (int i = 0; i < NODES; i++) {
+        peers[i] = (struct sherd_peer){
+            .node = i, .state = SHERD_PEER_READY, .peak_us = 1000, .ping_count = silent >> i & 1};
+        list[i] = &peers[i];
+    }
+    sherd_peers_judge(&ps);
+    for (int i = 0; i < NODES; i++)
+        slow |= (unsigned)peers[i].slow << i;
+    return slow;
+}
+
+static void slow_is_who_takes_longer_than_most_wherever_it_is_listed(void **state)
+{
+    (void)state;
+    for (unsigned silent = 0; silent < 1 << NODES; silent++)
+        assert_int_equal(slow_ones(silent), __builtin_popcount(silent) <= NODES / 2 ? silent : 0);
+}
+
+/* The first node, with a PING on its way and nothing else. It answers as `mode` says. */
+static struct sherd_peer *ping_first_node(struct fixture *f, enum fake_mode mode)
+{
+    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peer *p;
+
+    greet_all(f);
+    for (p = sherd_peers_of(ps, 0); p->unanswered > 0;)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    atomic_store(&f->cluster->modes[0], mode);
+    p->peak_us = 0;
+    sherd_peer_ping(ps, p);
+    sherd_peers_flush(ps, true);
+    return p;
+}
+
+/* One poll, as if nobody had polled for PAUSE_US. Returns how long it really took. */
+static uint64_t poll_after_pause(struct fixture *f)
+{
+    uint64_t begun_us = sherd_clock_now_us();
+
+    f->client->engine->now_us -= PAUSE_US;
+    f->client->engine->peers.tick_us = 0;
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    return sherd_clock_now_us() - begun_us;
+}
+
+static void what_came_during_a_pause_took_no_time(void **state)
+{
+    struct sherd_peer *p = ping_first_node(*state, FAKE_GOOD);
+    zmq_pollitem_t pong = {.socket = p->dealer.socket, .events = ZMQ_POLLIN};
+    uint64_t polled_us;
+
+    assert_int_equal(zmq_poll(&pong, 1, -1), 1);
+    polled_us = poll_after_pause(*state);
+    assert_int_equal(p->ping_count, 0);
+    assert_in_range(p->peak_us, 0, polled_us);
+}
+
+/* Not nothing: else who polls seldom would never find a node late. */
+static void who_was_silent_during_a_pause_is_blamed_for_a_little_of_it(void **state)
+{
+    enum { LITTLE_US = 20000 };
+    struct sherd_peer *p = ping_first_node(*state, FAKE_SILENT);
+    uint64_t polled_us = poll_after_pause(*state);
+
+    assert_in_range(p->peak_us, LITTLE_US, LITTLE_US + polled_us);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
+        cmocka_unit_test(slow_is_who_takes_longer_than_most_wherever_it_is_listed),
+        ON_CLUSTER(what_came_during_a_pause_took_no_time),
+        ON_CLUSTER(who_was_silent_during_a_pause_is_blamed_for_a_little_of_it),
+    };
+
+    return cmocka_run_group_tests_name("judge", tests, NULL, NULL);
+}
