@@ -137,15 +137,17 @@ static void test_what_is_lost_is_asked_again_but_not_what_is_late(void **state)
 static void test_silent_node(void **state)
 {
     struct fixture *f = *state;
-    uint64_t start_us;
+    struct sherd_engine *e = f->client->engine;
+    const struct sherd_peer *silent;
 
-    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    greet_all(f);
+    silent = sherd_peers_of(&e->peers, 5);
     atomic_store(&f->cluster->modes[5], FAKE_SILENT);
     assert_int_equal(set(f, "k", TEXT("v1")), SHERD_OK);
-    start_us = sherd_clock_now_us();
-    for (int i = 0; i < 10; i++)
-        assert_int_equal(set(f, "k", TEXT("v2")), SHERD_OK);
-    assert_true(sherd_clock_now_us() - start_us < 150000);
+    assert_true(silent->straggling);
+    e->straggler_us = 2 * SHERD_LATE_US; /* who waited for it now would do so until it is late */
+    assert_int_equal(set(f, "k", TEXT("v2")), SHERD_OK);
+    assert_false(silent->late);
     check_value(f, "k", TEXT("v2"));
 }
 
