@@ -19,9 +19,10 @@
 #   simulation  200 000 schedules of the release build, with their figures
 #   clang       compiled
 #   model       the small configurations of the Promela model, searched to the end
-#   mutants     a sample of the planted mistakes; with --long all, and that a harmless one is not
-#               "found"
-#   coverage    only with --long: lines and branches of coord and ecc
+#   mutants     a sample of the planted mistakes, unless --long
+# Only with --long, beside the hour of chaos:
+#   mutants     all of them, and that a harmless one is not "found"
+#   coverage    lines and branches of coord and ecc
 #
 # An acceptance script finds the binaries in $SHERD_BUILD: build/release, or another preset that it
 # asks for in a line `# preset: NAME`. Exit code 0 is passed, all others are failed.
@@ -139,13 +140,7 @@ begin_rest() {
         simulation=$!
         in_rest "build clang" configure_and_build clang
         in_rest model tests/model/run.sh ${long_option:---small}
-        if [ -z "$long_option" ]; then
-            in_rest "mutants, a sample" tests/mutants/run.sh --sample
-        else
-            in_rest "mutants, self-test" tests/mutants/run.sh --self-test
-            in_rest "all mutants" tests/mutants/run.sh
-            in_rest coverage tests/coverage.sh
-        fi
+        [ -n "$long" ] || in_rest "mutants, a sample" tests/mutants/run.sh --sample
         wait $simulation
     ) &
     rest_pid=$!
@@ -167,6 +162,21 @@ end_rest() {
             note "$name" FAILED "$seconds"
         fi
     done <"$rest/ended"
+}
+
+all_mutants() {
+    step "mutants, self-test" tests/mutants/run.sh --self-test
+    step "all mutants" tests/mutants/run.sh
+}
+
+# Mutants and coverage run tests with deadlines, so not in the time that is left over: there good
+# code would fail, and a mistake be "found" by a test that only starved.
+long_stages() {
+    in_rest "an hour of chaos" tests/cluster/chaos_long.sh &
+    chaos_pid=$!
+    all_mutants
+    step coverage tests/coverage.sh
+    wait "$chaos_pid"
 }
 
 # add_up NAME EXIT-CODE LOG BEGAN: what ctest did.
@@ -247,8 +257,7 @@ echo "commit $(git rev-parse --short HEAD 2>/dev/null || echo unknown)"
 step dependencies conf/install-deps.sh --tests || finish
 [ $acceptance = no ] || run_acceptance "$issue" "$letter"
 if [ $mutants = yes ]; then
-    step "mutants, self-test" tests/mutants/run.sh --self-test
-    step "all mutants" tests/mutants/run.sh
+    all_mutants
     finish
 fi
 chaos_pid=
@@ -268,6 +277,7 @@ if build tsan; then tsan=built; fi
 step fuzz tests/fuzz/run.sh $long_option
 [ -z "$chaos_pid" ] || end_chaos
 [ -z "$tsan" ] || tests tsan
-[ -z "$long" ] || step "an hour of chaos" tests/cluster/chaos_long.sh
-[ -z "$rest_pid" ] || end_rest
+[ -n "$rest_pid" ] || finish
+[ -z "$long" ] || long_stages
+end_rest
 finish
