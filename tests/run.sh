@@ -20,7 +20,7 @@
 #   clang       compiled
 #   model       the small configurations of the Promela model, searched to the end
 #   mutants     a sample of the planted mistakes, unless --long
-# Only with --long, beside the hour of chaos:
+# --long adds, beside its hour of chaos:
 #   mutants     all of them, and that a harmless one is not "found"
 #   coverage    lines and branches of coord and ecc
 #
@@ -109,51 +109,62 @@ end_chaos() {
     add_up chaos $code build/chaos-tests.log "$chaos_began"
 }
 
-# end_tree PID: a process, and all that it started: they do not hear of a Ctrl-C. No PID: nothing.
+# end_tree PID: a process, and all that it started: they do not hear of a Ctrl-C.
 end_tree() {
-    [ $# -eq 1 ] || return
     for child in $(cat "/proc/$1/task/$1/children" 2>/dev/null); do end_tree "$child"; done
     kill "$1" 2>/dev/null
 }
 
-# What only computes runs in the time that the other stages leave over: they are mostly about time
-# that passes, and would be slower, or fail, if they had to share it.
-rest=build/rest
-in_rest() {
+# logged NAME COMMAND...: a stage in the background. end_logged prints and counts it.
+logs=build/logged
+logged() {
     name=$1
     shift
     began=$(date +%s)
     code=0
-    "$@" >"$rest/$name.log" 2>&1 &
+    "$@" >"$logs/$name.log" 2>&1 &
     child=$!
     wait $child || code=$?
-    echo "$code $(($(date +%s) - began)) $name" >>"$rest/ended"
+    echo "$code $(($(date +%s) - began)) $name" >>"$logs/ended"
 }
 
+# What only computes runs in the time that the other stages leave over: they are mostly about time
+# that passes, and would be slower, or fail, if they had to share it.
 begin_rest() {
-    rm -rf "$rest" && mkdir -p "$rest" || exit 2
     (
         chrt --idle --pid 0 "$(exec sh -c 'echo $PPID')" # this shell, and what it starts
         # Beside the others: it fills the processors that they leave idle.
         # shellcheck disable=SC2086 # an option, or none
-        in_rest simulation tests/simulation/run.sh $long_option &
+        logged simulation tests/simulation/run.sh $long_option &
         simulation=$!
-        in_rest "build clang" configure_and_build clang
-        in_rest model tests/model/run.sh ${long_option:---small}
-        [ -n "$long" ] || in_rest "mutants, a sample" tests/mutants/run.sh --sample
+        logged "build clang" configure_and_build clang
+        logged model tests/model/run.sh ${long_option:---small}
+        [ -n "$long" ] || logged "mutants, a sample" tests/mutants/run.sh --sample
         wait $simulation
     ) &
-    rest_pid=$!
+    logged_pids="$logged_pids $!"
 }
 
-end_rest() {
-    if ! wait "$rest_pid"; then # it did not get to the end
-        failed=$((failed + 1))
-        note "what only computes" FAILED 0
-    fi
+# These run tests with deadlines, so not in the time that is left over: there good code would fail,
+# and a mistake be "found" by a test that only starved.
+begin_mutants_and_coverage() {
+    (
+        logged "mutants, self-test" tests/mutants/run.sh --self-test
+        logged "all mutants" tests/mutants/run.sh
+        logged coverage tests/coverage.sh
+    ) &
+    logged_pids="$logged_pids $!"
+}
+
+end_logged() {
+    for pid in $logged_pids; do
+        wait "$pid" && continue
+        failed=$((failed + 1)) # it did not get to the end
+        note "stages in the background" FAILED 0
+    done
     while read -r code seconds name; do
         printf '== %s\n' "$name"
-        cat "$rest/$name.log"
+        cat "$logs/$name.log"
         if [ "$code" -eq 0 ]; then
             passed=$((passed + 1))
             note "$name" ok "$seconds"
@@ -161,22 +172,7 @@ end_rest() {
             failed=$((failed + 1))
             note "$name" FAILED "$seconds"
         fi
-    done <"$rest/ended"
-}
-
-all_mutants() {
-    step "mutants, self-test" tests/mutants/run.sh --self-test
-    step "all mutants" tests/mutants/run.sh
-}
-
-# Mutants and coverage run tests with deadlines, so not in the time that is left over: there good
-# code would fail, and a mistake be "found" by a test that only starved.
-long_stages() {
-    in_rest "an hour of chaos" tests/cluster/chaos_long.sh &
-    chaos_pid=$!
-    all_mutants
-    step coverage tests/coverage.sh
-    wait "$chaos_pid"
+    done <"$logs/ended"
 }
 
 # add_up NAME EXIT-CODE LOG BEGAN: what ctest did.
@@ -257,19 +253,25 @@ echo "commit $(git rev-parse --short HEAD 2>/dev/null || echo unknown)"
 step dependencies conf/install-deps.sh --tests || finish
 [ $acceptance = no ] || run_acceptance "$issue" "$letter"
 if [ $mutants = yes ]; then
-    all_mutants
+    step "mutants, self-test" tests/mutants/run.sh --self-test
+    step "all mutants" tests/mutants/run.sh
     finish
 fi
+rm -rf "$logs" && mkdir -p "$logs" && : >"$logs/ended" || exit 2
 chaos_pid=
-rest_pid=
+logged_pids=
+release=
 dev=
-trap 'end_tree $rest_pid; end_tree $chaos_pid; exit 130' INT TERM
-if build release --target release_tests; then begin_rest; fi
+trap 'for pid in $logged_pids $chaos_pid; do end_tree "$pid"; done; exit 130' INT TERM
+if build release --target release_tests; then
+    release=built
+    begin_rest
+fi
 if build dev; then
     dev=built
     tests dev -E "$chaos"
 fi
-[ -z "$rest_pid" ] || tests release -L '^(tidy|release)$'
+[ -z "$release" ] || tests release -L '^(tidy|release)$'
 [ -z "$dev" ] || begin_chaos # mostly waits: what only computes runs beside it
 tsan=
 if build tsan; then tsan=built; fi
@@ -277,7 +279,9 @@ if build tsan; then tsan=built; fi
 step fuzz tests/fuzz/run.sh $long_option
 [ -z "$chaos_pid" ] || end_chaos
 [ -z "$tsan" ] || tests tsan
-[ -n "$rest_pid" ] || finish
-[ -z "$long" ] || long_stages
-end_rest
+if [ -n "$long" ]; then
+    begin_mutants_and_coverage
+    step "an hour of chaos" tests/cluster/chaos_long.sh
+fi
+end_logged
 finish

@@ -274,6 +274,7 @@ if [ ${#names[@]} -eq 0 ]; then
     done
 fi
 
+trap 'exit 130' INT TERM # under timeout(1) a test does not hear of a Ctrl-C, and ends as usual
 copy_sources
 configure
 check_good "${names[@]}" || finish
