@@ -179,8 +179,8 @@ uint64_t sherd_peers_look_us(const struct sherd_peers *ps);
 /* Sleeps until something arrives, at most `wait_us`. 0 or negative errno. */
 int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us);
 
-/* Of peers_judge.c, for peers.c: a PING took so long; sets `late` and `slow` of all. */
-void sherd_peer_note_round_trip(struct sherd_peer *p, uint64_t us);
-void sherd_peers_judge(struct sherd_peers *ps);
+/* Of peers_judge.c, for peers.c. */
+void sherd_peer_note_round_trip(struct sherd_peer *p, uint64_t us); /* a PING took so long */
+void sherd_peers_judge(struct sherd_peers *ps); /* sets `late` and `slow` of all */
 
 #endif

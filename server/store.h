@@ -28,7 +28,7 @@ enum sherd_store_note { SHERD_NOTE_NODE, SHERD_NOTE_MAP, SHERD_NOTES };
 
 struct sherd_store_stats {
     uint64_t bytes;     /* held, everything counted: records, index, shards, allocator's rounding */
-    uint64_t bytes_max; /* upper bound of `bytes`; on disk: estimated, with what is still free */
+    uint64_t bytes_max; /* upper bound of `bytes`; on disk an estimate: they and the room left */
     uint64_t bytes_soft_max; /* ... for ordinary values; the rest is the reserve */
     uint64_t keys;           /* keys with a record */
     uint64_t shards;         /* entries that hold a shard */

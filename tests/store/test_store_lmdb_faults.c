@@ -294,7 +294,7 @@ static void full_disk_can_be_emptied(void **state)
     assert_int_equal(fill(f->store, &first, true), 0);
     assert_true(first > DISK_MB * 25 / 2); /* 20 000 bytes each, and half of the disk at least */
     assert_int_equal(f->store->ops->sync(f->store), 0);
-    /* An estimate, which depends on when the file system was asked last. */
+    /* Within one percent: an estimate, which depends on when the file system was asked last. */
     assert_in_range(stats_of(f->store).bytes_max, 0, ((uint64_t)DISK_MB << 20) / 100 * 101);
     number = first;
     assert_int_equal(fill(f->store, &number, false), -ENOSPC); /* into the reserve, and beyond */

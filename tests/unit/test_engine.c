@@ -145,7 +145,8 @@ static void test_silent_node(void **state)
     atomic_store(&f->cluster->modes[5], FAKE_SILENT);
     assert_int_equal(set(f, "k", TEXT("v1")), SHERD_OK);
     assert_true(silent->straggling);
-    e->straggler_us = 2 * SHERD_LATE_US; /* who waited for it now would do so until it is late */
+    /* A write that still waited for it would now last until it is late. */
+    e->straggler_us = 2 * SHERD_LATE_US;
     assert_int_equal(set(f, "k", TEXT("v2")), SHERD_OK);
     assert_false(silent->late);
     check_value(f, "k", TEXT("v2"));

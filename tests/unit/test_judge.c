@@ -3,14 +3,13 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <string.h>
 
 #include <cmocka.h>
 
 #include "client/engine_parts.h"
 #include "tests/support/client_fixture.h"
 
-enum { NODES = 6, PAUSE_US = 5000000 };
+enum { NODES = 6, PAUSE_US = 5000000, LIMIT_MS = 20000 };
 
 static void who_still_answers_is_late_only_after_twice_as_long(void **state)
 {
@@ -29,20 +28,21 @@ static void who_still_answers_is_late_only_after_twice_as_long(void **state)
     assert_true(p.late);
 }
 
-/* All nodes were quick; now those of `silent` owe a PONG for 100 ms. Sets of nodes, a bit each. */
-static unsigned slow_ones(unsigned silent)
+/* All of `nodes` answered within `quick_us`; now those in `silent` owe a PONG for `waited_us`.
+ * Returns who is slow. Sets of nodes have a bit for each. */
+static unsigned slow_ones(int nodes, uint64_t quick_us, unsigned silent, uint64_t waited_us)
 {
     struct sherd_peer peers[NODES], *list[NODES];
-    struct sherd_peers ps = {.list = list, .count = NODES, .polled_us = 100000};
+    struct sherd_peers ps = {.list = list, .count = (size_t)nodes, .polled_us = waited_us};
     unsigned slow = 0;
 
-    for (int i = 0; i < NODES; i++) {
-        peers[i] = (struct sherd_peer){
-            .node = i, .state = SHERD_PEER_READY, .peak_us = 1000, .ping_count = silent >> i & 1};
+    for (int i = 0; i < nodes; i++) {
+        peers[i] = (struct sherd_peer){.node = i, .state = SHERD_PEER_READY, .peak_us = quick_us};
+        peers[i].ping_count = (silent >> i) & 1;
         list[i] = &peers[i];
     }
     sherd_peers_judge(&ps);
-    for (int i = 0; i < NODES; i++)
+    for (int i = 0; i < nodes; i++)
         slow |= (unsigned)peers[i].slow << i;
     return slow;
 }
@@ -50,8 +50,21 @@ static unsigned slow_ones(unsigned silent)
 static void slow_is_who_takes_longer_than_most_wherever_it_is_listed(void **state)
 {
     (void)state;
-    for (unsigned silent = 0; silent < 1 << NODES; silent++)
-        assert_int_equal(slow_ones(silent), __builtin_popcount(silent) <= NODES / 2 ? silent : 0);
+    for (int nodes = 1; nodes <= NODES; nodes++) {
+        for (unsigned silent = 0; silent < (1u << nodes); silent++) {
+            bool are_few = __builtin_popcount(silent) <= nodes / 2;
+            assert_int_equal(slow_ones(nodes, 1000, silent, 100000), are_few ? silent : 0);
+        }
+    }
+}
+
+static void slow_is_more_than_20_ms_and_four_times_as_long(void **state)
+{
+    (void)state;
+    assert_int_equal(slow_ones(NODES, 1000, 1, 20000), 0);
+    assert_int_equal(slow_ones(NODES, 1000, 1, 20001), 1);
+    assert_int_equal(slow_ones(NODES, 10000, 1, 40000), 0);
+    assert_int_equal(slow_ones(NODES, 10000, 1, 40001), 1);
 }
 
 /* The first node, with a PING on its way and nothing else. It answers as `mode` says. */
@@ -61,8 +74,10 @@ static struct sherd_peer *ping_first_node(struct fixture *f, enum fake_mode mode
     struct sherd_peer *p;
 
     greet_all(f);
-    for (p = sherd_peers_of(ps, 0); p->unanswered > 0;)
-        assert_true(sherd_poll(f->client, 10) >= 0);
+    p = sherd_peers_of(ps, 0);
+    for (int i = 0; i < LIMIT_MS && p->unanswered > 0; i++)
+        assert_true(sherd_poll(f->client, 1) >= 0);
+    assert_int_equal(p->unanswered, 0);
     atomic_store(&f->cluster->modes[0], mode);
     p->peak_us = 0;
     sherd_peer_ping(ps, p);
@@ -85,22 +100,22 @@ static void what_came_during_a_pause_took_no_time(void **state)
 {
     struct sherd_peer *p = ping_first_node(*state, FAKE_GOOD);
     zmq_pollitem_t pong = {.socket = p->dealer.socket, .events = ZMQ_POLLIN};
-    uint64_t polled_us;
+    uint64_t took_us;
 
-    assert_int_equal(zmq_poll(&pong, 1, -1), 1);
-    polled_us = poll_after_pause(*state);
+    assert_int_equal(zmq_poll(&pong, 1, LIMIT_MS), 1);
+    took_us = poll_after_pause(*state);
     assert_int_equal(p->ping_count, 0);
-    assert_in_range(p->peak_us, 0, polled_us);
+    assert_in_range(p->peak_us, 0, took_us);
 }
 
 /* Not nothing: else who polls seldom would never find a node late. */
 static void who_was_silent_during_a_pause_is_blamed_for_a_little_of_it(void **state)
 {
-    enum { LITTLE_US = 20000 };
+    enum { LITTLE_US = 20000 }; /* AWAY_US of engine.c */
     struct sherd_peer *p = ping_first_node(*state, FAKE_SILENT);
-    uint64_t polled_us = poll_after_pause(*state);
+    uint64_t took_us = poll_after_pause(*state);
 
-    assert_in_range(p->peak_us, LITTLE_US, LITTLE_US + polled_us);
+    assert_in_range(p->peak_us, LITTLE_US, LITTLE_US + took_us);
 }
 
 int main(void)
@@ -108,6 +123,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
         cmocka_unit_test(slow_is_who_takes_longer_than_most_wherever_it_is_listed),
+        cmocka_unit_test(slow_is_more_than_20_ms_and_four_times_as_long),
         ON_CLUSTER(what_came_during_a_pause_took_no_time),
         ON_CLUSTER(who_was_silent_during_a_pause_is_blamed_for_a_little_of_it),
     };
