@@ -139,11 +139,9 @@ const struct cli_command cli_watch = {
         "Those of one key come in their order, and each once. With a *, it was found by "
         "looking,\n"
         "after a failure or because this was too slow: earlier ones of the key may be missing.\n"
-        "Begins when it has looked through all keys, a part of them after the other, mostly "
-        "within\n"
-        "some hundred ms; with --json a line \"change\":\"ready\" says so. With --timeout it ends "
-        "when\n"
-        "nothing has changed for so long.\n\n"
+        "Begins when it has looked through all keys, a part of them after the other: a million\n"
+        "take some seconds. With --json a line \"change\":\"ready\" says so. With --timeout it\n"
+        "ends when nothing has changed for so long.\n\n"
         "  sherd watch user/\n"
         "  sherd watch --existing --json | while read -r line; do ...\n",
     .options = CLI_TAKES(LIMIT) | CLI_TAKES(EXISTING),
