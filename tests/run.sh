@@ -2,7 +2,7 @@
 # run.sh - builds sherd from scratch and runs every test.
 #
 #   tests/run.sh                            what every change must pass
-#   tests/run.sh --long                     the same programs with bigger numbers: two hours
+#   tests/run.sh --long                     the same programs with bigger numbers: one to two hours
 #   tests/run.sh --mutants                  all planted mistakes: shows that the tests find each
 #   tests/run.sh --acceptance ISSUE LETTER  only tests/acceptance/issue-ISSUE/LETTER.sh
 #   tests/run.sh --help
