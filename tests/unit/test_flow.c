@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -356,25 +355,6 @@ static void not_all_are_well_once_a_session_ends(void **state)
     assert_false(e->are_all_well);
 }
 
-static void a_pause_does_not_shorten_the_round_trip(void **state)
-{
-    enum { PAUSE_US = 60000 };
-    struct fixture *f = *state;
-    struct sherd_peers *ps = &f->client->engine->peers;
-    struct sherd_peer *p = NULL;
-
-    greet_all(f);
-    for (p = sherd_peers_of(ps, 0); p->ping_count > 0;)
-        sherd_poll(f->client, 10);
-    p->least_us = 0;
-    sherd_peer_ping(ps, p);
-    sherd_peers_flush(ps, true);
-    usleep(PAUSE_US);
-    while (p->ping_count > 0)
-        sherd_poll(f->client, 10);
-    assert_true(p->least_us >= PAUSE_US);
-}
-
 static void misses_do_not_count_as_large_reads(void **state)
 {
     struct fixture *f = *state;
@@ -484,7 +464,6 @@ int main(void)
         ON_CLUSTER(a_chunk_has_begun_when_its_write_returns),
         ON_CLUSTER(answers_are_heard_and_timed),
         ON_CLUSTER(not_all_are_well_once_a_session_ends),
-        ON_CLUSTER(a_pause_does_not_shorten_the_round_trip),
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
         ON_CLUSTER(an_eviction_that_reads_waits_for_others_that_do),

@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -67,6 +68,13 @@ static void slow_is_more_than_20_ms_and_four_times_as_long(void **state)
     assert_int_equal(slow_ones(NODES, 10000, 1, 40001), 1);
 }
 
+static void wait_for_answers(struct fixture *f, const struct sherd_peer *p)
+{
+    for (int i = 0; i < LIMIT_MS && p->unanswered > 0; i++)
+        assert_true(sherd_poll(f->client, 1) >= 0);
+    assert_int_equal(p->unanswered, 0);
+}
+
 /* The first node, with a PING on its way and nothing else. It answers as `mode` says. */
 static struct sherd_peer *ping_first_node(struct fixture *f, enum fake_mode mode)
 {
@@ -75,9 +83,7 @@ static struct sherd_peer *ping_first_node(struct fixture *f, enum fake_mode mode
 
     greet_all(f);
     p = sherd_peers_of(ps, 0);
-    for (int i = 0; i < LIMIT_MS && p->unanswered > 0; i++)
-        assert_true(sherd_poll(f->client, 1) >= 0);
-    assert_int_equal(p->unanswered, 0);
+    wait_for_answers(f, p);
     atomic_store(&f->cluster->modes[0], mode);
     p->peak_us = 0;
     sherd_peer_ping(ps, p);
@@ -118,6 +124,18 @@ static void who_was_silent_during_a_pause_is_blamed_for_a_little_of_it(void **st
     assert_in_range(p->peak_us, LITTLE_US, LITTLE_US + took_us);
 }
 
+static void a_pause_does_not_shorten_the_round_trip(void **state)
+{
+    enum { REAL_PAUSE_US = 60000 }; /* this round trip is read off the clock */
+    struct fixture *f = *state;
+    struct sherd_peer *p = ping_first_node(f, FAKE_GOOD);
+
+    p->least_us = 0;
+    usleep(REAL_PAUSE_US);
+    wait_for_answers(f, p);
+    assert_true(p->least_us >= REAL_PAUSE_US);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,6 +144,7 @@ int main(void)
         cmocka_unit_test(slow_is_more_than_20_ms_and_four_times_as_long),
         ON_CLUSTER(what_came_during_a_pause_took_no_time),
         ON_CLUSTER(who_was_silent_during_a_pause_is_blamed_for_a_little_of_it),
+        ON_CLUSTER(a_pause_does_not_shorten_the_round_trip),
     };
 
     return cmocka_run_group_tests_name("judge", tests, NULL, NULL);
