@@ -26,7 +26,6 @@ struct stream {
     uint16_t node;
     bool is_voter;
     uint8_t flags; /* of its last page: enum sherd_answer_flags */
-    uint64_t asked_us;
 
     const uint8_t *page;
     size_t size, at;
@@ -130,7 +129,6 @@ static bool keep_page(struct stream *s, struct sherd_bytes body)
 static void on_page(void *context, const struct sherd_answer *a)
 {
     struct stream *s = context;
-    const struct sherd_listing_options *o = &s->listing->options;
     bool refused = a && a->kind == SHERD_STALE && a->reason != SHERD_REASON_SESSION &&
                    a->reason != SHERD_REASON_STRANGER;
 
@@ -141,7 +139,6 @@ static void on_page(void *context, const struct sherd_answer *a)
         return;
     }
     s->flags = a->flags;
-    if (o->on_page) o->on_page(o->context, s->node, s->listing->engine->now_us - s->asked_us);
     /* A page that neither has keys nor is the last one would be asked for again for ever. */
     if (!keep_page(s, a->body) || (s->size == 0 && !(a->flags & SHERD_ANSWER_END)))
         silence(s);
@@ -177,7 +174,6 @@ static void ask(struct stream *s, uint16_t records)
     };
 
     s->state = STREAM_WAITING;
-    s->asked_us = s->listing->engine->now_us;
     drop_frame(s);
     /* A node known to be late is not waited for: all others would wait with it, page by page. */
     if (!sherd_engine_is_reachable(s->listing->engine, s->node) ||
@@ -256,7 +252,7 @@ static enum sherd_listing_state advance(struct sherd_listing *l)
         if (s->state == STREAM_EMPTY) held = true;
         if (s->state == STREAM_WAITING) waits = true;
     }
-    return held ? SHERD_LISTING_HELD : waits ? SHERD_LISTING_WAIT : SHERD_LISTING_KEY;
+    return waits ? SHERD_LISTING_WAIT : held ? SHERD_LISTING_HELD : SHERD_LISTING_KEY;
 }
 
 /* An answer in another epoch cannot be folded with these. */
@@ -363,22 +359,16 @@ int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_option
     return rc;
 }
 
-unsigned sherd_listing_missing(const struct sherd_listing *l)
+unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
 {
     unsigned count = 0;
 
-    for (uint8_t i = 0; i < l->stream_count; i++)
-        count += l->streams[i]->state == STREAM_EMPTY;
-    return count;
-}
-
-void sherd_listing_ask(struct sherd_listing *l, unsigned nodes, uint16_t records)
-{
-    for (uint8_t i = 0; i < l->stream_count && nodes > 0; i++) {
+    for (uint8_t i = 0; i < l->stream_count; i++) {
         if (l->streams[i]->state != STREAM_EMPTY) continue;
         ask(l->streams[i], records);
-        nodes--;
+        count++;
     }
+    return count;
 }
 
 bool sherd_listing_should_give_way(const struct sherd_listing *l)

@@ -1,6 +1,6 @@
 /* listing.h - all keys of one partition, as all its voters know them, key by key.
  *
- * Pages through LIST on every voter, merges the pages by the order that all stores share
+ * Pages through LIST on every voter at once, merges the pages by the order that all stores share
  * (hash, then bytes), and hands out each key with the answers folded: for scans by users, for the
  * rebuild of a learner, for catch-up and the scan that closes an epoch. Driven by the owner's
  * engine polls; bounded memory: one page per voter. */
@@ -12,9 +12,6 @@
 
 struct sherd_listing;
 
-/* A page has come, so long after it was asked for. Called within a poll of the engine. */
-typedef void sherd_page_handler(void *context, uint16_t node, uint64_t took_us);
-
 struct sherd_listing_options {
     uint16_t partition;
     uint8_t what;              /* enum sherd_list_what: KEYS, or LOCKED */
@@ -24,11 +21,8 @@ struct sherd_listing_options {
     struct sherd_bytes prefix; /* copied */
     bool with_shards;          /* ask k of the voters for shards too */
     bool with_passed;          /* also hand out where pages end without a key; no entry is seen */
+    bool paced;                /* the owner says when pages are asked for */
     uint32_t timeout_ms;       /* of a page; a voter that misses it counts as silent from then on */
-
-    bool paced;                  /* the owner says when pages are asked for */
-    sherd_page_handler *on_page; /* or NULL */
-    void *context;               /* for on_page */
 };
 
 /* What the voters (and, when it is one of them, this node itself as learner) hold under one key.
@@ -47,7 +41,7 @@ struct sherd_listed {
 
 enum sherd_listing_state {
     SHERD_LISTING_WAIT,   /* pages are on the way: poll the engine */
-    SHERD_LISTING_HELD,   /* paced: a page is to be asked for; others may be on the way */
+    SHERD_LISTING_HELD,   /* paced: pages are missing until sherd_listing_ask */
     SHERD_LISTING_KEY,    /* *out is the next key */
     SHERD_LISTING_END,    /* every key was handed out; see sherd_listing_heard */
     SHERD_LISTING_STALE,  /* the epoch changed: begin again under the new map */
@@ -63,12 +57,9 @@ int sherd_listing_compare(uint64_t hash, struct sherd_bytes key, uint64_t other_
 int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_options *options,
                        struct sherd_listing **out);
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out);
-/* How many nodes are to be asked for a page: not always all, as pages need not end at the same key.
- */
-unsigned sherd_listing_missing(const struct sherd_listing *l);
-/* After HELD, or before the first next(): asks so many of them at most. For its page a node looks
- * at so many records at most; 0: it decides. */
-void sherd_listing_ask(struct sherd_listing *l, unsigned nodes, uint16_t records);
+/* After HELD, or before the first next(). For its page a node looks at so many records at most; 0:
+ * it decides. Returns how many nodes were asked: pages need not end at the same key. */
+unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records);
 /* Whether, by their last pages, one of the nodes serves clients and none is in a hurry. */
 bool sherd_listing_should_give_way(const struct sherd_listing *l);
 /* After KEY: whether enough nodes have answered to tell that no key is missing so far. */

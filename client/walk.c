@@ -66,7 +66,7 @@ static int list_once(struct sherd_walk *w, uint16_t partition, bool *again)
     struct sherd_listing *l = NULL;
     int rc = sherd_listing_open(w->client->engine, &options, &l);
 
-    if (rc == 0) sherd_listing_ask(l, SHERD_SLOTS_MAX, w->first_records);
+    if (rc == 0) sherd_listing_ask(l, w->first_records);
     w->first_records = 0;
     if (rc == 0) rc = list(w, l, partition, again);
     sherd_listing_close(l);

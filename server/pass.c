@@ -18,23 +18,14 @@ enum {
 
 /* Start and end */
 
-static void on_page(void *context, uint16_t node, uint64_t took_us)
-{
-    struct sherd_pass *pass = context;
-
-    sherd_throttle_page_came(&pass->tools->throttle, &pass->round, node, took_us);
-}
-
 int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_t partition,
                      uint64_t since, const struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
     struct sherd_listing_options options = {.partition = partition,
                                             .since = since,
                                             .with_shards = kind == SHERD_PASS_REBUILD,
-                                            .timeout_ms = PAGE_TIMEOUT_MS,
                                             .paced = true,
-                                            .on_page = on_page,
-                                            .context = pass};
+                                            .timeout_ms = PAGE_TIMEOUT_MS};
     struct sherd_pass_tools *tools = pass->tools;
     int slot = sherd_sealed_own_slot(sealed, partition), rc;
 
@@ -295,46 +286,33 @@ static void end(struct sherd_pass *pass, bool failed)
     pass->heard = sherd_listing_heard(pass->listing);
     sherd_listing_close(pass->listing);
     pass->listing = NULL;
-    pass->round = (struct sherd_round){0};
 }
 
-/* Begins to ask for the pages that are missing. False: the throttle does not allow that yet. */
-static bool begin_round(struct sherd_pass *pass, const struct sherd_partition *p)
-{
-    struct sherd_throttle *throttle = &pass->tools->throttle;
-    struct sherd_round round = {.begun_us = pass->turn->now_us};
-
-    if (!sherd_throttle_allows(throttle, pass->kind, round.begun_us)) return false;
-    round.pages = sherd_listing_missing(pass->listing);
-    round.percent = 100 * MIN(round.pages, p->k) / p->k;
-    /* Each voter scans partitions of its own, at the same time and on the same nodes. */
-    if (pass->kind == SHERD_PASS_SCAN) round.percent *= sherd_slots_count(p->voters);
-    sherd_throttle_begin(throttle, &round);
-    pass->round = round;
-    return true;
-}
-
-/* Asks for one page. False: it is not time for that. */
+/* Asks for the pages that are missing. False: the throttle does not allow that yet. */
 static bool ask(struct sherd_pass *pass, const struct sherd_partition *p)
 {
     struct sherd_throttle *throttle = &pass->tools->throttle;
+    unsigned pages;
 
-    if (pass->round.pages == 0 && !begin_round(pass, p)) return false;
-    if (sherd_throttle_rest_ms(throttle, &pass->round, pass->turn->now_us) > 0) return false;
-    sherd_listing_ask(pass->listing, 1, sherd_throttle_page_records(throttle, pass->kind));
-    pass->round.pages_asked++;
+    if (!sherd_throttle_allows(throttle, pass->kind, pass->turn->now_us)) return false;
+    pages = sherd_listing_ask(pass->listing, sherd_throttle_page_records(throttle, pass->kind));
+    pass->round.asked_us = pass->turn->now_us;
+    pass->round.percent = 100 * MIN(pages, p->k) / p->k;
+    /* Each voter scans partitions of its own, at the same time and on the same nodes. */
+    if (pass->kind == SHERD_PASS_SCAN) pass->round.percent *= sherd_slots_count(p->voters);
+    pass->is_asking = true;
+    sherd_throttle_asked(throttle, pass->round);
     return true;
 }
 
 static enum sherd_listing_state next(struct sherd_pass *pass)
 {
     enum sherd_listing_state state = sherd_listing_next(pass->listing, &pass->listed);
-    struct sherd_round *round = &pass->round;
 
-    if (round->pages != 0 && round->pages_asked == round->pages && state != SHERD_LISTING_WAIT) {
-        sherd_throttle_end(&pass->tools->throttle, round,
-                           sherd_listing_should_give_way(pass->listing));
-        *round = (struct sherd_round){0};
+    if (pass->is_asking && state != SHERD_LISTING_WAIT) {
+        sherd_throttle_answered(&pass->tools->throttle, pass->round,
+                                sherd_listing_should_give_way(pass->listing), pass->turn->now_us);
+        pass->is_asking = false;
     }
     return state;
 }

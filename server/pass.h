@@ -51,9 +51,10 @@ struct sherd_pass {
 
     struct sherd_listing *listing;
     struct sherd_listed listed;
-    struct sherd_round round; /* all zero: none is under way */
-    bool ended;               /* no more keys */
-    bool failed;              /* cannot become DONE any more */
+    struct sherd_round round;
+    bool is_asking; /* its answers are to come */
+    bool ended;     /* no more keys */
+    bool failed;    /* cannot become DONE any more */
     uint32_t unresolved;
     unsigned inserting, repairing; /* in flight */
     size_t insert_bytes;

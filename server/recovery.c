@@ -445,14 +445,9 @@ static bool is_urgent(const struct sherd_recovery *r, const struct sherd_map *ma
 
 static uint32_t running_wait_ms(const struct sherd_recovery *r, const struct sherd_turn *t)
 {
-    uint64_t wait_ms = BUSY_MS;
+    uint64_t rest_ms = sherd_throttle_rest_ms(&r->tools.throttle, t->now_us);
 
-    for (unsigned i = 0; i < PASSES_MAX; i++) {
-        uint64_t ms = sherd_throttle_rest_ms(&r->tools.throttle, &r->passes[i].round, t->now_us);
-
-        if (ms != 0) wait_ms = MIN(wait_ms, ms);
-    }
-    return (uint32_t)wait_ms;
+    return rest_ms != 0 && rest_ms < BUSY_MS ? (uint32_t)rest_ms : BUSY_MS;
 }
 
 uint32_t sherd_recovery_turn(struct sherd_recovery *r, struct sherd_sealed *sealed, bool changed,

@@ -12,8 +12,7 @@ enum {
     CATCH_UP_TIMES = 8,         /* so many records more: it passes most of them by */
     SLACK_PART = 4,             /* of the quickest answer: so much longer is no wait */
     SLACK_US_MAX = 1000,
-    REST_TIMES = 12,
-    SPREAD_US_MAX = 12000, /* a key that is written between the pages of a round needs a repair */
+    REST_TIMES = 10,
     SLOWEST_TIMES = 16,
 };
 
@@ -40,6 +39,18 @@ uint16_t sherd_throttle_page_records(const struct sherd_throttle *t, enum sherd_
     return (uint16_t)(kind == SHERD_PASS_CATCH_UP ? records * CATCH_UP_TIMES : records);
 }
 
+uint64_t sherd_throttle_rest_ms(const struct sherd_throttle *t, uint64_t now_us)
+{
+    return gives_way(t) && now_us < t->due_us ? (t->due_us - now_us + 500) / 1000 : 0;
+}
+
+bool sherd_throttle_allows(const struct sherd_throttle *t, enum sherd_pass_kind kind,
+                           uint64_t now_us)
+{
+    if (sherd_throttle_rest_ms(t, now_us) > 0) return false;
+    return kind == SHERD_PASS_CATCH_UP || sherd_rate_allows(&t->rate);
+}
+
 /* The time that so many per cent of a whole round take at the cap. */
 static uint64_t time_us(const struct sherd_throttle *t, unsigned percent)
 {
@@ -49,64 +60,27 @@ static uint64_t time_us(const struct sherd_throttle *t, unsigned percent)
     return rate == 0 ? 0 : bytes * 1000000 / rate;
 }
 
-/* The time that they take at the present pace. */
-static uint64_t period_us(const struct sherd_throttle *t, unsigned percent)
+void sherd_throttle_asked(struct sherd_throttle *t, struct sherd_round round)
 {
-    return t->period_us == 0 ? time_us(t, percent * SLOWEST_TIMES) : t->period_us * percent / 100;
+    t->due_us = round.asked_us + time_us(t, round.percent * SLOWEST_TIMES);
 }
 
-static uint64_t ms_until(const struct sherd_throttle *t, uint64_t due_us, uint64_t now_us)
+void sherd_throttle_answered(struct sherd_throttle *t, struct sherd_round round, bool met_clients,
+                             uint64_t now_us)
 {
-    return gives_way(t) && now_us < due_us ? (due_us - now_us + 500) / 1000 : 0;
-}
-
-bool sherd_throttle_allows(const struct sherd_throttle *t, enum sherd_pass_kind kind,
-                           uint64_t now_us)
-{
-    if (ms_until(t, t->due_us, now_us) > 0) return false;
-    return kind == SHERD_PASS_CATCH_UP || sherd_rate_allows(&t->rate);
-}
-
-void sherd_throttle_begin(struct sherd_throttle *t, const struct sherd_round *round)
-{
-    t->begun_us = round->begun_us;
-    t->due_us = round->begun_us + time_us(t, round->percent * SLOWEST_TIMES);
-}
-
-uint64_t sherd_throttle_rest_ms(const struct sherd_throttle *t, const struct sherd_round *round,
-                                uint64_t now_us)
-{
-    uint64_t period = period_us(t, round->percent);
-    uint64_t spread_us = MIN(period - MIN(period, t->took_us), SPREAD_US_MAX);
-
-    if (round->pages_asked == round->pages) return ms_until(t, t->due_us, now_us);
-    return ms_until(t, round->begun_us + spread_us * round->pages_asked / round->pages, now_us);
-}
-
-void sherd_throttle_page_came(struct sherd_throttle *t, struct sherd_round *round, uint16_t node,
-                              uint64_t took_us)
-{
-    uint64_t with_slack_us = took_us + MIN(took_us / SLACK_PART, SLACK_US_MAX);
-    uint64_t *prompt_us = &t->prompt_us[node];
-
-    if (*prompt_us == 0 || with_slack_us < *prompt_us) *prompt_us = with_slack_us;
-    round->took_us = MAX(round->took_us, took_us);
-    if (took_us > *prompt_us) round->waited_us = MAX(round->waited_us, took_us - *prompt_us);
-}
-
-void sherd_throttle_end(struct sherd_throttle *t, const struct sherd_round *round, bool met_clients)
-{
-    uint64_t wanted_us = MAX(round->took_us + round->waited_us * REST_TIMES, time_us(t, 100));
+    uint64_t took_us = now_us - round.asked_us, rest_us = 0, period_us;
+    uint64_t prompt_us = took_us + MIN(took_us / SLACK_PART, SLACK_US_MAX);
 
     t->is_alone = !met_clients;
-    /* Half the way only: one round says little. */
-    t->period_us = (period_us(t, 100) + MIN(wanted_us, time_us(t, 100 * SLOWEST_TIMES))) / 2;
-    t->took_us = round->took_us;
-    if (round->begun_us != t->begun_us) return; /* another has begun, and has its time */
-    t->due_us = MIN(t->due_us, round->begun_us + period_us(t, round->percent));
+    /* A round that took no time reached nobody. */
+    if (took_us != 0 && (t->prompt_us == 0 || prompt_us < t->prompt_us)) t->prompt_us = prompt_us;
+    if (took_us > t->prompt_us) rest_us = (took_us - t->prompt_us) * REST_TIMES;
+    period_us = MAX((took_us + rest_us) * round.percent / 100, time_us(t, round.percent));
+    t->due_us = MIN(t->due_us, round.asked_us + period_us);
 }
 
 void sherd_throttle_forget(struct sherd_throttle *t)
 {
-    *t = (struct sherd_throttle){.rate = t->rate};
+    t->is_alone = false;
+    t->due_us = t->prompt_us = 0;
 }

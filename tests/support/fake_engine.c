@@ -14,7 +14,7 @@ struct sherd_engine *fake_engine_new(void)
 
     SHERD_ASSERT(e);
     e->end = SHERD_LISTING_END;
-    e->nodes_asked = 1;
+    e->nodes_asked = 3;
     return e;
 }
 
@@ -88,8 +88,7 @@ bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 struct sherd_listing {
     struct sherd_engine *engine;
     size_t at;
-    struct sherd_listing_options options;
-    unsigned asked; /* nodes, for the next key */
+    bool paced, asked;
 };
 
 int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_options *options,
@@ -99,7 +98,8 @@ int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_option
 
     SHERD_ASSERT(l);
     l->engine = e;
-    l->options = e->options = *options;
+    l->paced = options->paced;
+    e->options = *options;
     e->listings_open++;
     e->listings_opened++;
     *out = l;
@@ -112,25 +112,19 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
     bool has_key = l->at < e->listed_count;
 
     if (!has_key && e->end != SHERD_LISTING_WAIT) return e->end;
-    if (l->options.paced && sherd_listing_missing(l) > 0) return SHERD_LISTING_HELD;
+    if (l->paced && !l->asked) return SHERD_LISTING_HELD;
     if (!has_key) return SHERD_LISTING_WAIT;
-    if (l->options.on_page) l->options.on_page(l->options.context, e->answering, e->took_us);
-    l->asked = 0;
+    l->asked = false;
     *out = e->listed[l->at++];
     return SHERD_LISTING_KEY;
 }
 
-unsigned sherd_listing_missing(const struct sherd_listing *l)
+unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
 {
-    return l->engine->nodes_asked - l->asked;
-}
-
-void sherd_listing_ask(struct sherd_listing *l, unsigned nodes, uint16_t records)
-{
-    SHERD_ASSERT(nodes <= sherd_listing_missing(l));
-    l->asked += nodes;
-    l->engine->pages_asked += nodes;
+    l->asked = true;
+    l->engine->pages_asked++;
     l->engine->page_records = records;
+    return l->engine->nodes_asked;
 }
 
 bool sherd_listing_should_give_way(const struct sherd_listing *l) { return l->engine->clients; }

@@ -35,12 +35,10 @@ struct sherd_engine {
     size_t listed_count;
     enum sherd_listing_state end; /* after the last key: END, STALE, FAILED, or WAIT for ever */
     uint32_t heard, epoch;
-    bool clients;         /* the nodes serve some */
-    unsigned nodes_asked; /* for a page each: for every key, and for the wait for ever */
-    unsigned pages_asked;
+    bool clients;          /* the nodes serve some */
+    unsigned pages_asked;  /* each key is a page of its own; so is the wait for ever */
     uint16_t page_records; /* of the last one */
-    uint16_t answering;    /* with each key on_page is told of this node, ... */
-    uint64_t took_us;      /* ... and this time */
+    unsigned nodes_asked;  /* for each */
     unsigned listings_open, listings_opened;
     struct sherd_listing_options options; /* of the last one opened */
 };

@@ -8,7 +8,6 @@
 
 #include <cmocka.h>
 
-#include "client/engine_parts.h"
 #include "client/listing.h"
 #include "tests/support/client_fixture.h"
 
@@ -22,26 +21,10 @@ static void write_keys(struct fixture *f, int count)
     }
 }
 
-enum { PATIENCE_US = 5000000 };
-
-struct pages_seen {
-    unsigned count;
-    uint16_t node; /* of the last */
-    uint64_t took_us;
-};
-
-static void on_page(void *context, uint16_t node, uint64_t took_us)
-{
-    struct pages_seen *seen = context;
-
-    *seen = (struct pages_seen){seen->count + 1, node, took_us};
-}
-
 /* Of partition 0, which has several keys. */
-static struct sherd_listing *open_listing(struct fixture *f, struct pages_seen *seen)
+static struct sherd_listing *open_listing(struct fixture *f)
 {
-    const struct sherd_listing_options options = {
-        .paced = true, .on_page = seen ? on_page : NULL, .context = seen};
+    const struct sherd_listing_options options = {.paced = true};
     struct sherd_listing *l = NULL;
 
     write_keys(f, 100);
@@ -56,11 +39,8 @@ static unsigned take_page(struct fixture *f, struct sherd_listing *l)
     enum sherd_listing_state state;
     unsigned keys = 0;
 
-    for (int left = 6; left > 0; left -= 2) {
-        assert_int_equal(sherd_listing_next(l, &listed), SHERD_LISTING_HELD);
-        assert_int_equal(sherd_listing_missing(l), left);
-        sherd_listing_ask(l, 2, 2);
-    }
+    assert_int_equal(sherd_listing_next(l, &listed), SHERD_LISTING_HELD);
+    assert_int_equal(sherd_listing_ask(l, 2), 6);
     while ((state = sherd_listing_next(l, &listed)) != SHERD_LISTING_HELD) {
         assert_true(state == SHERD_LISTING_KEY || state == SHERD_LISTING_WAIT);
         keys += state == SHERD_LISTING_KEY;
@@ -71,38 +51,17 @@ static unsigned take_page(struct fixture *f, struct sherd_listing *l)
 
 static void pages_are_asked_for_as_allowed(void **state)
 {
-    struct sherd_listing *l = open_listing(*state, NULL);
+    struct sherd_listing *l = open_listing(*state);
 
     assert_int_equal(take_page(*state, l), 2);
     assert_int_equal(take_page(*state, l), 2);
-    sherd_listing_close(l);
-}
-
-static void each_page_is_timed_from_its_own_question(void **state)
-{
-    struct fixture *f = *state;
-    struct pages_seen pages = {0};
-    struct sherd_listing *l = open_listing(f, &pages);
-    struct sherd_engine *e = f->client->engine;
-    const struct sherd_partition *p = &sherd_engine_map(e)->partitions[0];
-
-    for (unsigned slot = 0; slot < 6; slot++) {
-        uint64_t asked_us = e->now_us;
-
-        sherd_listing_ask(l, 1, 2);
-        while (pages.count == slot && e->now_us < asked_us + PATIENCE_US)
-            assert_true(sherd_engine_poll(e, 10) >= 0);
-        assert_int_equal(pages.count, slot + 1);
-        assert_int_equal(pages.node, p->node[slot]);
-        assert_int_equal(pages.took_us, e->now_us - asked_us);
-    }
     sherd_listing_close(l);
 }
 
 static void one_node_has_it_give_way_or_hurry(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_listing *l = open_listing(f, NULL);
+    struct sherd_listing *l = open_listing(f);
 
     take_page(f, l);
     assert_false(sherd_listing_should_give_way(l));
@@ -118,7 +77,7 @@ static void one_node_has_it_give_way_or_hurry(void **state)
 static void a_silent_node_has_it_give_way_no_more(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_listing *l = open_listing(f, NULL);
+    struct sherd_listing *l = open_listing(f);
 
     atomic_store(&f->cluster->modes[4], FAKE_BUSY);
     take_page(f, l);
@@ -181,7 +140,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(pages_are_asked_for_as_allowed),
-        ON_CLUSTER(each_page_is_timed_from_its_own_question),
         ON_CLUSTER(one_node_has_it_give_way_or_hurry),
         ON_CLUSTER(a_silent_node_has_it_give_way_no_more),
         ON_CLUSTER(a_scan_that_found_nothing_goes_on_under_a_new_map),

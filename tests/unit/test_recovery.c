@@ -431,13 +431,11 @@ static void cap(struct world *w, uint64_t bytes_per_second)
     assert_int_equal(sherd_recovery_new(bytes_per_second, UINT32_MAX, &w->recovery), 0);
 }
 
-/* Two partitions are to be caught up with. One pass has asked one of `nodes`: there may be clients.
- */
-static void begin_two_passes(struct world *w, unsigned nodes)
+/* Two partitions are to be caught up with. One pass has asked: there may be clients. */
+static void begin_two_passes(struct world *w)
 {
     cap(w, 64 << 20);
     w->engine->clients = true;
-    w->engine->nodes_asked = nodes;
     sherd_recovery_catch_up(w->recovery, 0);
     turn(w, true);
     assert_int_equal(w->engine->listings_open, 2);
@@ -445,63 +443,70 @@ static void begin_two_passes(struct world *w, unsigned nodes)
     assert_int_equal(w->engine->page_records, 8 * 65);
 }
 
-/* Lets time pass until one more page is asked for; how much. */
-static unsigned ms_until_asked(struct world *w)
-{
-    unsigned before = w->engine->pages_asked, ms = 0;
-
-    for (; w->engine->pages_asked == before && ms < 100; ms++) {
-        advance_us(w, 1000);
-        turn(w, false);
-    }
-    assert_int_equal(w->engine->pages_asked, before + 1);
-    return ms;
-}
-
-static void answer(struct world *w, uint16_t node, unsigned took_us)
+static void answer_after_us(struct world *w, unsigned us)
 {
     w->engine->listed[w->engine->listed_count++].answers.heard = 7;
-    w->engine->answering = node;
-    w->engine->took_us = took_us;
+    advance_us(w, us);
     turn(w, false);
 }
 
-/* No answer comes: a round takes 16 ms, and the other pass has the next. */
-static void among_clients_one_node_is_asked_at_a_time(void **state)
+static void a_pass_is_not_waited_for_long(void **state)
 {
     struct world *w = *state;
 
-    begin_two_passes(w, SLOTS);
-    assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 4);
-    assert_int_equal(ms_until_asked(w), 4);
-    assert_int_equal(ms_until_asked(w), 4);
-    assert_int_equal(ms_until_asked(w), 8);
+    begin_two_passes(w);
+    advance_us(w, 14000);
+    assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 2);
+    assert_int_equal(w->engine->pages_asked, 1);
+    advance_us(w, 2000);
+    turn(w, false);
+    assert_int_equal(w->engine->pages_asked, 2);
 }
 
-/* One page of k = 2 is half a round: 8 ms at first. */
-static void the_rest_follows_what_each_node_took(void **state)
+static void among_clients_an_answer_lets_one_page_go(void **state)
 {
     struct world *w = *state;
 
-    begin_two_passes(w, 1);
-    answer(w, 1, 200);
-    assert_int_equal(ms_until_asked(w), 4);
-    answer(w, 2, 2500);
-    assert_int_equal(ms_until_asked(w), 3);
-    answer(w, 1, 2500);
-    assert_int_equal(ms_until_asked(w), 5);
+    begin_two_passes(w);
+    answer_after_us(w, 1000);
+    assert_int_equal(w->engine->pages_asked, 2);
 }
 
-static void without_clients_at_any_node_all_passes_ask(void **state)
+/* The second answer has waited for 500 us: the next page is asked for 5.75 ms after it was. */
+static void a_short_wait_is_followed_by_a_rest(void **state)
 {
     struct world *w = *state;
 
-    begin_two_passes(w, 2);
+    begin_two_passes(w);
+    answer_after_us(w, 200);
+    advance_us(w, 800);
+    turn(w, false);
+    answer_after_us(w, 750);
+    advance_us(w, 2000);
+    assert_int_equal(sherd_recovery_turn(w->recovery, &w->sealed, false, &w->turn), 3);
+    assert_int_equal(w->engine->pages_asked, 2);
+}
+
+static void without_clients_all_passes_ask(void **state)
+{
+    struct world *w = *state;
+
+    begin_two_passes(w);
     w->engine->clients = false;
-    ms_until_asked(w);
-    answer(w, 1, 200);
-    assert_int_equal(w->engine->pages_asked, 8); /* each has a key, and waits for more */
+    answer_after_us(w, 0);
+    assert_int_equal(w->engine->pages_asked, 4); /* each has a key, and waits for more */
     assert_int_equal(w->engine->page_records, SHERD_LIST_RECORDS_MOST);
+}
+
+static void a_page_of_one_node_is_a_part_of_a_round(void **state)
+{
+    struct world *w = *state;
+
+    w->engine->nodes_asked = 1;
+    begin_two_passes(w);
+    advance_us(w, 8000);
+    turn(w, false);
+    assert_int_equal(w->engine->pages_asked, 2);
 }
 
 /* The other voters scan at the same time. */
@@ -516,7 +521,12 @@ static void a_scan_goes_before_a_catch_up_and_counts_for_all_voters(void **state
     turn(w, true);
     assert_int_equal(w->engine->listings_open, 2);
     assert_int_equal(w->engine->page_records, 65);
-    assert_int_equal(ms_until_asked(w), SLOTS * 8);
+    advance_us(w, 3 * 16000 - 2000);
+    turn(w, false);
+    assert_int_equal(w->engine->pages_asked, 1);
+    advance_us(w, 2000);
+    turn(w, false);
+    assert_int_equal(w->engine->pages_asked, 2);
 }
 
 /* With 1+2, of which this node learns. */
@@ -568,9 +578,11 @@ int main(void)
         CASE(what_was_forgotten_is_looked_through_no_more),
         CASE(a_catch_up_keeps_the_earliest_clock_and_waits_for_all_voters),
         CASE(who_holds_nothing_has_nothing_to_catch_up),
-        CASE(among_clients_one_node_is_asked_at_a_time),
-        CASE(the_rest_follows_what_each_node_took),
-        CASE(without_clients_at_any_node_all_passes_ask),
+        CASE(a_pass_is_not_waited_for_long),
+        CASE(among_clients_an_answer_lets_one_page_go),
+        CASE(a_short_wait_is_followed_by_a_rest),
+        CASE(without_clients_all_passes_ask),
+        CASE(a_page_of_one_node_is_a_part_of_a_round),
         CASE(a_scan_goes_before_a_catch_up_and_counts_for_all_voters),
         CASE(who_cannot_lose_a_voter_gives_way_to_nobody),
         CASE(a_scan_takes_only_what_a_rebuild_leaves),

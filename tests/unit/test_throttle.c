@@ -20,7 +20,7 @@ static struct sherd_throttle capped(uint64_t bytes_per_second)
     };
 }
 
-/* How long from now the next round is to begin: it may half a millisecond before. */
+/* How long from now a pass that gives way is to ask again: it may half a millisecond before. */
 static unsigned us_until_next(const struct sherd_throttle *t)
 {
     unsigned us = 0;
@@ -28,31 +28,18 @@ static unsigned us_until_next(const struct sherd_throttle *t)
     while (!sherd_throttle_allows(t, SHERD_PASS_REBUILD, NOW_US + us))
         us++;
     if (us != 0) us += 499;
-    assert_int_equal(sherd_throttle_rest_ms(t, &(struct sherd_round){0}, NOW_US),
-                     (us + 500) / 1000);
+    assert_int_equal(sherd_throttle_rest_ms(t, NOW_US), (us + 500) / 1000);
     return us;
 }
 
-/* ... if one began now, in which the nodes 0 and 1 took so long. */
-static unsigned period_after(struct sherd_throttle *t, unsigned percent, unsigned first_us,
-                             unsigned second_us)
+/* ... if it asked now, and the answers took so long. */
+static unsigned period_after(struct sherd_throttle *t, unsigned percent, unsigned took_us)
 {
-    struct sherd_round round = {.begun_us = NOW_US, .percent = percent};
+    const struct sherd_round round = {NOW_US, percent};
 
-    sherd_throttle_begin(t, &round);
-    sherd_throttle_page_came(t, &round, 0, first_us);
-    sherd_throttle_page_came(t, &round, 1, second_us);
-    sherd_throttle_end(t, &round, true);
+    sherd_throttle_asked(t, round);
+    sherd_throttle_answered(t, round, true, NOW_US + took_us);
     return us_until_next(t);
-}
-
-/* ... when it has been so for a while; to the nearest 100 us. */
-static unsigned settled_period(struct sherd_throttle *t, unsigned percent, unsigned first_us,
-                               unsigned second_us)
-{
-    for (int i = 0; i < 20; i++)
-        period_after(t, percent, first_us, second_us);
-    return (period_after(t, percent, first_us, second_us) + 50) / 100 * 100;
 }
 
 /* What comes in one piece holds others up. */
@@ -84,28 +71,21 @@ static void the_lower_the_rate_the_smaller_the_pages(void **state)
 }
 
 /* All of these answers come within a millisecond. */
-static void the_period_follows_the_longest_wait(void **state)
+static void answers_that_waited_are_followed_by_a_rest(void **state)
 {
     struct sherd_throttle t = capped(CAP);
 
     (void)state;
-    assert_int_equal(settled_period(&t, 100, 200, 200), 1000); /* however small the shards */
-    assert_int_equal(settled_period(&t, 100, 250, 250), 1000);
-    assert_int_equal(settled_period(&t, 100, 500, 300), 3500);
-    assert_int_equal(settled_period(&t, 100, 200, 500), 3500);
-    assert_int_equal(settled_period(&t, 600, 500, 500), 6 * 3500);
-    assert_int_equal(settled_period(&t, 40, 500, 500), 1400);
-    assert_int_equal(settled_period(&t, 25, 250, 250), 0); /* too short to sleep */
-}
-
-static void one_round_moves_the_period_half_the_way(void **state)
-{
-    struct sherd_throttle t = capped(CAP);
-
-    (void)state;
-    assert_int_equal(period_after(&t, 100, 200, 200), 8500);
-    settled_period(&t, 100, 200, 200);
-    assert_int_equal(period_after(&t, 100, 900000, 200), 8500);
+    assert_int_equal(period_after(&t, 100, 200), 1000); /* small shards count as a whole page */
+    assert_int_equal(period_after(&t, 100, 250), 1000);
+    assert_int_equal(period_after(&t, 100, 750), 5750);
+    assert_int_equal(period_after(&t, 100, 250), 1000);
+    assert_int_equal(period_after(&t, 600, 250), 6000);
+    assert_int_equal(period_after(&t, 600, 750), 6 * 5750);
+    assert_int_equal(period_after(&t, 50, 750), 5750 / 2);
+    assert_int_equal(period_after(&t, 25, 250), 0); /* too short to sleep */
+    period_after(&t, 100, 0);                       /* nobody could be reached */
+    assert_int_equal(period_after(&t, 100, 750), 5750);
 }
 
 static void a_sixteenth_of_the_cap_is_always_asked_for(void **state)
@@ -113,51 +93,12 @@ static void a_sixteenth_of_the_cap_is_always_asked_for(void **state)
     struct sherd_throttle t = capped(CAP), slow = capped(CAP / 2);
 
     (void)state;
-    settled_period(&t, 100, 200, 200);
-    sherd_throttle_begin(&t, &(struct sherd_round){.begun_us = NOW_US, .percent = 100});
-    assert_int_equal(us_until_next(&t), 16000); /* no answer comes */
-    assert_int_equal(settled_period(&t, 100, 9000, 9000), 16000);
-    assert_int_equal(settled_period(&slow, 100, 200, 200), 2000);
-    assert_int_equal(settled_period(&slow, 100, 9000, 9000), 32000);
-}
-
-static void a_late_answer_does_not_cut_the_next_round_short(void **state)
-{
-    struct sherd_throttle t = capped(CAP);
-    const struct sherd_round late = {.begun_us = NOW_US - 16000, .percent = 100};
-
-    (void)state;
-    sherd_throttle_begin(&t, &late);
-    sherd_throttle_begin(&t, &(struct sherd_round){.begun_us = NOW_US, .percent = 100});
-    sherd_throttle_end(&t, &late, true);
+    period_after(&t, 100, 200);
+    assert_int_equal(period_after(&t, 100, 9000), 16000);
+    sherd_throttle_asked(&t, (struct sherd_round){NOW_US, 100}); /* and no answer comes */
     assert_int_equal(us_until_next(&t), 16000);
-}
-
-static void the_pages_of_a_round_are_spread_but_not_far(void **state)
-{
-    static const struct {
-        uint64_t rate;
-        unsigned quickest_us, took_us, percent;
-        unsigned ms[4]; /* from the round's beginning to each page */
-    } rounds[] = {
-        {CAP,       200,  200,  100, {0, 0, 0, 1}}, /* no waits */
-        {CAP,       200,  900,  100, {0, 2, 4, 6}},
-        {CAP,       200,  900,  50,  {0, 1, 2, 3}},
-        {CAP,       8000, 8000, 100, {0, 0, 0, 0}}, /* the period is spent on the way */
-        {CAP / 100, 200,  200,  100, {0, 3, 6, 9}}, /* a period of 100 ms */
-        {0,         200,  900,  100, {0, 0, 0, 0}},
-    };
-
-    (void)state;
-    for (size_t i = 0; i < LEN(rounds); i++) {
-        struct sherd_throttle t = capped(rounds[i].rate);
-        struct sherd_round r = {.begun_us = NOW_US, .percent = rounds[i].percent, .pages = 4};
-
-        period_after(&t, 100, rounds[i].quickest_us, 200);
-        settled_period(&t, 100, rounds[i].took_us, 200);
-        for (; r.pages_asked < r.pages; r.pages_asked++)
-            assert_int_equal(sherd_throttle_rest_ms(&t, &r, NOW_US), rounds[i].ms[r.pages_asked]);
-    }
+    assert_int_equal(period_after(&slow, 100, 200), 2000);
+    assert_int_equal(period_after(&slow, 100, 9000), 32000);
 }
 
 static void distance_is_no_sign_of_others(void **state)
@@ -165,27 +106,26 @@ static void distance_is_no_sign_of_others(void **state)
     struct sherd_throttle t = capped(CAP);
 
     (void)state;
-    assert_int_equal(settled_period(&t, 100, 200, 8000), 8000);
-    assert_int_equal(settled_period(&t, 100, 200, 9000), 9000);
-    assert_int_equal(settled_period(&t, 100, 200, 9500), 15500);
-    assert_int_equal(settled_period(&t, 100, 3000, 8000), 16000);
+    assert_int_equal(period_after(&t, 100, 8000), 8000);
+    assert_int_equal(period_after(&t, 100, 9000), 9000);
+    assert_int_equal(period_after(&t, 100, 9500), 14500);
+    period_after(&t, 100, 200);
+    assert_int_equal(period_after(&t, 100, 3000), 16000);
     sherd_throttle_forget(&t);
-    assert_int_equal(settled_period(&t, 100, 3000, 8000), 8000);
+    assert_int_equal(period_after(&t, 100, 3000), 3000);
 }
 
 static void without_clients_nobody_rests(void **state)
 {
     struct sherd_throttle t = capped(CAP);
-    const struct sherd_round round = {
-        .begun_us = NOW_US, .percent = 100, .pages = 4, .pages_asked = 3};
+    const struct sherd_round round = {NOW_US, 100};
 
     (void)state;
-    sherd_throttle_end(&t, &round, false);
-    sherd_throttle_begin(&t, &round);
-    assert_int_equal(sherd_throttle_rest_ms(&t, &round, NOW_US), 0);
+    sherd_throttle_answered(&t, round, false, NOW_US + 200);
+    sherd_throttle_asked(&t, round);
     assert_int_equal(us_until_next(&t), 0);
     assert_int_equal(sherd_throttle_page_records(&t, SHERD_PASS_REBUILD), SHERD_LIST_RECORDS_MOST);
-    assert_int_equal(settled_period(&t, 100, 200, 200), 1000);
+    assert_int_equal(period_after(&t, 100, 750), 5750);
 }
 
 static void without_a_cap_nobody_rests(void **state)
@@ -193,19 +133,16 @@ static void without_a_cap_nobody_rests(void **state)
     struct sherd_throttle t = {0};
 
     (void)state;
-    period_after(&t, 100, 200, 200);
-    assert_int_equal(period_after(&t, 100, 9000, 9000), 0);
+    period_after(&t, 100, 200);
+    assert_int_equal(period_after(&t, 100, 9000), 0);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_lower_the_rate_the_smaller_the_pages),
-        cmocka_unit_test(the_period_follows_the_longest_wait),
-        cmocka_unit_test(one_round_moves_the_period_half_the_way),
+        cmocka_unit_test(answers_that_waited_are_followed_by_a_rest),
         cmocka_unit_test(a_sixteenth_of_the_cap_is_always_asked_for),
-        cmocka_unit_test(a_late_answer_does_not_cut_the_next_round_short),
-        cmocka_unit_test(the_pages_of_a_round_are_spread_but_not_far),
         cmocka_unit_test(distance_is_no_sign_of_others),
         cmocka_unit_test(without_clients_nobody_rests),
         cmocka_unit_test(without_a_cap_nobody_rests),
