@@ -5,14 +5,16 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <zmq.h>
 
+#include "client/transport.h"
 #include "coord/limits.h"
 
 enum {
     LINGER_MS = 200,
-    RECONNECT_MS = 50,
-    RECONNECT_MAX_MS = 500,
+    /* Before ZeroMQ tries again by itself. Told never to, it would not tell of every failure. */
+    NEVER_MS = 24 * 3600 * 1000,
     SILENCE_MAX_MS = 10000, /* of an established connection, before TCP gives it up */
 };
 
@@ -40,22 +42,21 @@ static void unwatch(int epoll, void *socket)
     if (fd >= 0) epoll_ctl(epoll, EPOLL_CTL_DEL, fd, NULL);
 }
 
-/* No heartbeats of ZeroMQ's own and no limits on its queues: libzmq 4.3.4 aborts the process when
- * both meet a slow reader. PINGs and the window are ours. IMMEDIATE: nothing is queued for a
+/* No heartbeats of ZeroMQ's own: with a limit on what is unread, libzmq 4.3.4 aborts the process
+ * when they meet a slow reader. PINGs and the window are ours. IMMEDIATE: nothing is queued for a
  * connection that is not there. */
 static void *open_socket(void *context)
 {
     static const struct {
         int option, value;
     } options[] = {
-        {ZMQ_IMMEDIATE,         1               },
-        {ZMQ_SNDHWM,            0               },
-        {ZMQ_RCVHWM,            0               },
-        {ZMQ_LINGER,            LINGER_MS       },
-        {ZMQ_RECONNECT_IVL,     RECONNECT_MS    },
-        {ZMQ_RECONNECT_IVL_MAX, RECONNECT_MAX_MS},
-        {ZMQ_TCP_MAXRT,         SILENCE_MAX_MS  },
-        {ZMQ_TCP_KEEPALIVE,     1               },
+        {ZMQ_IMMEDIATE,     1             },
+        {ZMQ_SNDHWM,        0             },
+        {ZMQ_RCVHWM,        0             },
+        {ZMQ_LINGER,        LINGER_MS     },
+        {ZMQ_RECONNECT_IVL, NEVER_MS      },
+        {ZMQ_TCP_MAXRT,     SILENCE_MAX_MS},
+        {ZMQ_TCP_KEEPALIVE, 1             },
     };
     const int64_t frame_bytes_max = SHERD_MESSAGE_BYTES_MAX;
     void *socket = zmq_socket(context, ZMQ_DEALER);
@@ -92,6 +93,7 @@ int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, cons
     bool local = strncmp(endpoint, "inproc://", strlen("inproc://")) == 0;
     int rc;
 
+    d->endpoint = endpoint;
     d->watches[0] = (struct sherd_watch){owner, false};
     d->watches[1] = (struct sherd_watch){owner, true};
     d->socket = open_socket(zmq_context);
@@ -115,6 +117,28 @@ void sherd_dealer_close(struct sherd_dealer *d, int epoll)
         zmq_close(d->socket);
     }
     *d = (struct sherd_dealer){0};
+}
+
+enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d)
+{
+    uint16_t event;
+
+    if (!d->monitor || sherd_monitor_receive(d->monitor, &event) < 0) return SHERD_DEALER_NO_NEWS;
+    d->is_lost = event != ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    if (d->is_lost) return SHERD_DEALER_LOST;
+    d->pause_us = 0;
+    return SHERD_DEALER_CONNECTED;
+}
+
+bool sherd_dealer_reconnect(struct sherd_dealer *d, uint64_t now_us)
+{
+    if (now_us < sherd_dealer_due_us(d)) return false;
+    d->pause_us = d->pause_us ? MIN(2 * d->pause_us, SHERD_RECONNECT_MAX_US) : SHERD_RECONNECT_US;
+    d->paused_until_us = now_us + d->pause_us + arc4random_uniform(SHERD_RECONNECT_US);
+    /* A signal can make either fail. While ZeroMQ knows the endpoint, to connect does nothing. */
+    if (zmq_disconnect(d->socket, d->endpoint) == 0 || errno == ENOENT)
+        d->is_lost = zmq_connect(d->socket, d->endpoint) < 0;
+    return true;
 }
 
 void *sherd_dealer_owner(const struct epoll_event *event)

@@ -1,4 +1,8 @@
-/* dealer.h - one DEALER socket and the monitor of its connection, both watched by an epoll. */
+/* dealer.h - one DEALER socket and the monitor of its connection, both watched by an epoll.
+ *
+ * A lost connection is made again by sherd_dealer_reconnect(), not by ZeroMQ. That would never try
+ * again after a violation of its protocol; and otherwise for ever, also for a client that nobody
+ * polls, in whose monitor the news of each attempt would stay. */
 #ifndef SHERD_CLIENT_DEALER_H
 #define SHERD_CLIENT_DEALER_H
 
@@ -6,22 +10,49 @@
 #include <stdint.h>
 #include <sys/epoll.h>
 
+enum {
+    /* Between two attempts. It doubles, and up to as much as the first is added by chance. */
+    SHERD_RECONNECT_US = 50000,
+    SHERD_RECONNECT_MAX_US = 500000,
+};
+
+enum sherd_dealer_news {
+    SHERD_DEALER_NO_NEWS,
+    SHERD_DEALER_CONNECTED,
+    SHERD_DEALER_LOST, /* a connection, or an attempt at one; may be told twice */
+};
+
 struct sherd_dealer {
+    const char *endpoint;
     void *socket;
     void *monitor; /* NULL of an inproc endpoint, which has no connection to watch */
     struct sherd_watch {
         void *owner;
         bool is_monitor;
     } watches[2]; /* what the epoll's events point to: a dealer must not be moved */
+    bool is_lost;
+    uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
 
-/* Connects. `owner` comes back with every event. 0, or negative errno: -EINVAL: not an endpoint;
- * -EMFILE; -ENOMEM. Close it also after a failure. */
+/* Connects. `endpoint` is borrowed until the end; `owner` comes back with every event. 0, or
+ * negative errno: -EINVAL: not an endpoint; -EMFILE; -ENOMEM. Close it also after a failure. */
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
                       void *owner);
 
 /* What was sent may still leave for 200 ms. A zeroed one is allowed. */
 void sherd_dealer_close(struct sherd_dealer *d, int epoll);
+
+/* The monitor's descriptor is silent until this has said NO_NEWS. */
+enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d);
+
+/* When to reconnect. UINT64_MAX: there is a connection, or an attempt under way. */
+static inline uint64_t sherd_dealer_due_us(const struct sherd_dealer *d)
+{
+    return d->is_lost ? d->paused_until_us : UINT64_MAX;
+}
+
+/* False: it is not due. Like sending, it may swallow the news that a message has arrived. */
+bool sherd_dealer_reconnect(struct sherd_dealer *d, uint64_t now_us);
 
 void *sherd_dealer_owner(const struct epoll_event *event);
 bool sherd_dealer_is_monitor(const struct epoll_event *event);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/call_ids.h"
@@ -375,15 +376,15 @@ static void receive(struct sherd_peers *ps, struct sherd_peer *p, bool to_the_en
 
 static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 {
-    uint16_t event;
+    enum sherd_dealer_news news;
 
     p->check_monitor = false;
-    while (p->dealer.monitor && sherd_monitor_receive(p->dealer.monitor, &event) == 0) {
-        if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED)
+    while ((news = sherd_dealer_take_news(&p->dealer)) != SHERD_DEALER_NO_NEWS) {
+        if (news == SHERD_DEALER_CONNECTED)
             begin_session(ps, p);
         else
             p->tried = true;
-        if (event == ZMQ_EVENT_DISCONNECTED && p->state != SHERD_PEER_DOWN) {
+        if (news == SHERD_DEALER_LOST && p->state != SHERD_PEER_DOWN) {
             ps->stats->reconnects++;
             forget_session(ps, p);
         }
@@ -402,6 +403,7 @@ void sherd_peers_receive(struct sherd_peers *ps)
         /* What arrived before a disconnection counts, so messages come first. */
         if (p->check || is_tick) receive(ps, p, is_tick || is_unasked);
         if (p->check_monitor) watch_connection(ps, p);
+        if (sherd_dealer_reconnect(&p->dealer, ps->now_us)) p->check = true;
     }
 }
 
@@ -414,9 +416,13 @@ bool sherd_peers_must_check(const struct sherd_peers *ps)
 
 uint64_t sherd_peers_look_us(const struct sherd_peers *ps)
 {
-    for (size_t i = 0; i < ps->count; i++)
-        if (ps->list[i]->is_unread) return ps->tick_us;
-    return UINT64_MAX;
+    uint64_t next_us = UINT64_MAX;
+
+    for (size_t i = 0; i < ps->count; i++) {
+        if (ps->list[i]->is_unread) next_us = MIN(next_us, ps->tick_us);
+        next_us = MIN(next_us, sherd_dealer_due_us(&ps->list[i]->dealer));
+    }
+    return next_us;
 }
 
 int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us)

@@ -140,7 +140,8 @@ int sherd_peer_add(struct sherd_peers *ps, struct sherd_peer *p, const struct sh
                    zmq_msg_t *frame);
 void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p);
 
-/* Takes what has arrived, a bounded part of it; while a tick is due, from every socket. */
+/* Takes what has arrived, a bounded part of it; while a tick is due, from every socket. Makes lost
+ * connections again. */
 void sherd_peers_receive(struct sherd_peers *ps);
 
 /* Sends batches: all, or those that somebody waits for or that have waited a millisecond. Returns
@@ -173,7 +174,7 @@ bool sherd_peers_are_greeting(const struct sherd_peers *ps);
 /* Whether something may be waiting that the epoll descriptor does not show. */
 bool sherd_peers_must_check(const struct sherd_peers *ps);
 
-/* When a tick must look into sockets, even if nothing is under way. UINT64_MAX: never. */
+/* When to receive next, even if nothing is under way or arrives. UINT64_MAX: never. */
 uint64_t sherd_peers_look_us(const struct sherd_peers *ps);
 
 /* Sleeps until something arrives, at most `wait_us`. 0 or negative errno. */

@@ -1,0 +1,217 @@
+/* When a client connects again, and what it keeps while nobody polls it (dealer.h). */
+#include <errno.h>
+#include <poll.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "client/engine_parts.h"
+#include "tests/support/client_fixture.h"
+
+enum {
+    PATIENCE_MS = 5000,
+    QUIET_MS = 300, /* so long nothing happens: it never will */
+};
+
+static const char *new_endpoint(void)
+{
+    static char endpoint[64];
+    static unsigned count;
+
+    snprintf(endpoint, sizeof(endpoint), "ipc://@sherd-dealer-%d-%u", (int)getpid(), count++);
+    return endpoint;
+}
+
+static int listen_at(const char *endpoint)
+{
+    const char *name = strchr(endpoint, '@') + 1;
+    size_t size = offsetof(struct sockaddr_un, sun_path) + 1 + strlen(name);
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    memcpy(address.sun_path + 1, name, strlen(name));
+    assert_int_equal(bind(fd, (struct sockaddr *)&address, (socklen_t)size), 0);
+    assert_int_equal(listen(fd, 8), 0);
+    return fd;
+}
+
+static struct sherd_client *open_with_seed(const char *endpoint)
+{
+    struct sherd_client *client = NULL;
+
+    assert_int_equal(sherd_open(&(struct sherd_options){.seeds = endpoint}, &client, NULL, 0), 0);
+    return client;
+}
+
+static bool is_readable(int fd, int ms)
+{
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ms) == 1;
+}
+
+static int next_connection(int listener, struct sherd_client *polled)
+{
+    for (int ms = 0; ms < PATIENCE_MS && !is_readable(listener, 0); ms += 10)
+        assert_true(sherd_poll(polled, 10) >= 0);
+    assert_true(is_readable(listener, 0));
+    return accept(listener, NULL, NULL);
+}
+
+/* What somebody else at a node's address may say, in ZMTP 3.1 (ZeroMQ RFC 37). */
+#define READY    "\4\34\5READY\13Socket-Type\0\0\0\6ROUTER"
+#define TERABYTE "\2\0\0\1\0\0\0\0\0" /* the head of a frame */
+
+static struct stranger {
+    const char *name;
+    const char *mechanism; /* of its greeting; NULL: it hangs up */
+    struct sherd_bytes then;
+} strangers[] = {
+    {"a seed that hangs up is tried again", NULL,    {NULL, 0}                                   },
+    {"... that wants a password",           "PLAIN", {NULL, 0}                                   },
+    {"... that announces a terabyte",       "NULL",  {READY TERABYTE, sizeof(READY TERABYTE) - 1}},
+};
+
+static void speak_as(const struct stranger *s, int fd)
+{
+    uint8_t greeting[64] = {0xff, [9] = 0x7f, 3, 1};
+
+    if (!s->mechanism) {
+        assert_int_equal(shutdown(fd, SHUT_RDWR), 0);
+        return;
+    }
+    memcpy(greeting + 12, s->mechanism, strlen(s->mechanism));
+    assert_int_equal(write(fd, greeting, sizeof(greeting)), sizeof(greeting));
+    if (s->then.size > 0) assert_int_equal(write(fd, s->then.data, s->then.size), s->then.size);
+}
+
+static void is_tried_again(void **state)
+{
+    const char *endpoint = new_endpoint();
+    int listener = listen_at(endpoint);
+    struct sherd_client *client = open_with_seed(endpoint);
+    int first = next_connection(listener, client);
+
+    speak_as(*state, first);
+    close(next_connection(listener, client));
+    sherd_close(client);
+    close(first);
+    close(listener);
+}
+
+/* Each attempt would leave news in a queue that nobody empties. */
+static void a_client_that_nobody_polls_does_not_connect_again(void **state)
+{
+    const char *endpoint = new_endpoint();
+    int listener = listen_at(endpoint);
+    struct sherd_client *client = open_with_seed(endpoint);
+
+    (void)state;
+    close(next_connection(listener, client));
+    assert_false(is_readable(listener, QUIET_MS));
+    close(next_connection(listener, client));
+    sherd_close(client);
+    close(listener);
+}
+
+/* As a caller's own loop does. With a map, and nothing under way, there is no other timer. */
+static void an_idle_client_wakes_to_connect_again(void **state)
+{
+    struct fixture *f = *state;
+    const struct sherd_dealer *dealer;
+    uint64_t end_us;
+
+    greet_all(f);
+    dealer = &sherd_peers_of(&f->client->engine->peers, 3)->dealer;
+    atomic_store(&f->cluster->modes[3], FAKE_DOWN);
+    end_us = sherd_clock_now_us() + PATIENCE_MS * 1000;
+    while (dealer->pause_us < SHERD_RECONNECT_MAX_US) {
+        int ms = sherd_next_timeout_ms(f->client);
+
+        if (!is_readable(sherd_fd(f->client), ms < 0 ? PATIENCE_MS : ms)) assert_true(ms >= 0);
+        assert_true(sherd_poll(f->client, 0) >= 0);
+        assert_true(sherd_clock_now_us() < end_us);
+    }
+    atomic_store(&f->cluster->modes[3], FAKE_GOOD);
+    while (!sherd_engine_is_reachable(f->client->engine, 3)) {
+        assert_true(sherd_poll(f->client, 10) >= 0);
+        assert_true(sherd_clock_now_us() < end_us + PATIENCE_MS * 1000);
+    }
+}
+
+static void wait_for_news(struct sherd_dealer *d, enum sherd_dealer_news wanted)
+{
+    zmq_pollitem_t item = {.socket = d->monitor, .events = ZMQ_POLLIN};
+
+    assert_int_equal(zmq_poll(&item, 1, PATIENCE_MS), 1);
+    assert_int_equal(sherd_dealer_take_news(d), wanted);
+}
+
+static void *bind_router(void *context, const char *endpoint)
+{
+    void *router = zmq_socket(context, ZMQ_ROUTER);
+
+    zmq_setsockopt(router, ZMQ_LINGER, &(int){0}, sizeof(int));
+    zmq_setsockopt(router, ZMQ_ROUTER_MANDATORY, &(int){1}, sizeof(int));
+    assert_int_equal(zmq_bind(router, endpoint), 0);
+    return router;
+}
+
+static void pauses_grow_until_a_connection_is_made(void **state)
+{
+    static const uint64_t pauses_ms[] = {50, 100, 200, 400, 500, 500};
+    const char *endpoint = new_endpoint();
+    void *context = zmq_ctx_new(), *router;
+    int epoll = epoll_create1(EPOLL_CLOEXEC);
+    struct sherd_dealer d = {0};
+    uint64_t now_us = 1;
+
+    (void)state;
+    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    for (size_t i = 0; i < LEN(pauses_ms); i++) {
+        assert_true(sherd_dealer_reconnect(&d, now_us));
+        assert_int_equal(sherd_dealer_due_us(&d), UINT64_MAX); /* an attempt takes its time */
+        wait_for_news(&d, SHERD_DEALER_LOST);
+        assert_in_range(sherd_dealer_due_us(&d) - now_us, pauses_ms[i] * 1000,
+                        pauses_ms[i] * 1000 + SHERD_RECONNECT_US);
+        now_us = sherd_dealer_due_us(&d);
+        assert_false(sherd_dealer_reconnect(&d, now_us - 1));
+    }
+    router = bind_router(context, endpoint);
+    assert_true(sherd_dealer_reconnect(&d, now_us));
+    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+    assert_int_equal(sherd_dealer_due_us(&d), UINT64_MAX);
+
+    zmq_close(router);
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    now_us = sherd_dealer_due_us(&d);
+    assert_true(sherd_dealer_reconnect(&d, now_us));
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    assert_in_range(sherd_dealer_due_us(&d) - now_us, SHERD_RECONNECT_US, 2 * SHERD_RECONNECT_US);
+
+    sherd_dealer_close(&d, epoll);
+    close(epoll);
+    zmq_ctx_term(context);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_client_that_nobody_polls_does_not_connect_again),
+        ON_CLUSTER(an_idle_client_wakes_to_connect_again),
+        cmocka_unit_test(pauses_grow_until_a_connection_is_made),
+    };
+    struct CMUnitTest rows[LEN(strangers)];
+
+    for (size_t i = 0; i < LEN(strangers); i++)
+        rows[i] = (struct CMUnitTest){
+            .name = strangers[i].name, .test_func = is_tried_again, .initial_state = &strangers[i]};
+    return cmocka_run_group_tests_name("strangers", rows, NULL, NULL) +
+           cmocka_run_group_tests_name("dealer", tests, NULL, NULL);
+}
