@@ -50,13 +50,13 @@ static void *open_socket(void *context)
     static const struct {
         int option, value;
     } options[] = {
-        {ZMQ_IMMEDIATE,     1             },
-        {ZMQ_SNDHWM,        0             },
-        {ZMQ_RCVHWM,        0             },
-        {ZMQ_LINGER,        LINGER_MS     },
-        {ZMQ_RECONNECT_IVL, NEVER_MS      },
-        {ZMQ_TCP_MAXRT,     SILENCE_MAX_MS},
-        {ZMQ_TCP_KEEPALIVE, 1             },
+        {ZMQ_IMMEDIATE,     1                      },
+        {ZMQ_SNDHWM,        0                      },
+        {ZMQ_RCVHWM,        SHERD_DEALER_UNREAD_MAX},
+        {ZMQ_LINGER,        LINGER_MS              },
+        {ZMQ_RECONNECT_IVL, NEVER_MS               },
+        {ZMQ_TCP_MAXRT,     SILENCE_MAX_MS         },
+        {ZMQ_TCP_KEEPALIVE, 1                      },
     };
     const int64_t frame_bytes_max = SHERD_MESSAGE_BYTES_MAX;
     void *socket = zmq_socket(context, ZMQ_DEALER);

@@ -14,6 +14,7 @@ enum {
     /* Between two attempts. It doubles, and up to as much as the first is added by chance. */
     SHERD_RECONNECT_US = 50000,
     SHERD_RECONNECT_MAX_US = 500000,
+    SHERD_DEALER_UNREAD_MAX = 8192, /* messages; further ones wait in the network and the sender */
 };
 
 enum sherd_dealer_news {
