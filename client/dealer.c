@@ -15,6 +15,9 @@ enum {
     LINGER_MS = 200,
     /* Before ZeroMQ tries again by itself. Told never to, it would not tell of every failure. */
     NEVER_MS = 24 * 3600 * 1000,
+    /* Of an attempt. TCP would go on for two minutes, at the end with a minute between its tries:
+     * so long a node would stay away after the network is back. */
+    CONNECT_MAX_MS = 3000,
     SILENCE_MAX_MS = 10000, /* of an established connection, before TCP gives it up */
 };
 
@@ -50,13 +53,14 @@ static void *open_socket(void *context)
     static const struct {
         int option, value;
     } options[] = {
-        {ZMQ_IMMEDIATE,     1                      },
-        {ZMQ_SNDHWM,        0                      },
-        {ZMQ_RCVHWM,        SHERD_DEALER_UNREAD_MAX},
-        {ZMQ_LINGER,        LINGER_MS              },
-        {ZMQ_RECONNECT_IVL, NEVER_MS               },
-        {ZMQ_TCP_MAXRT,     SILENCE_MAX_MS         },
-        {ZMQ_TCP_KEEPALIVE, 1                      },
+        {ZMQ_IMMEDIATE,       1                      },
+        {ZMQ_SNDHWM,          0                      },
+        {ZMQ_RCVHWM,          SHERD_DEALER_UNREAD_MAX},
+        {ZMQ_LINGER,          LINGER_MS              },
+        {ZMQ_RECONNECT_IVL,   NEVER_MS               },
+        {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS         },
+        {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS         },
+        {ZMQ_TCP_KEEPALIVE,   1                      },
     };
     const int64_t frame_bytes_max = SHERD_MESSAGE_BYTES_MAX;
     void *socket = zmq_socket(context, ZMQ_DEALER);

@@ -1,5 +1,5 @@
 /* When a client connects again, and what it keeps while nobody polls it (dealer.h). */
-#include <errno.h>
+#include <arpa/inet.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 #include "tests/support/client_fixture.h"
 
 enum {
-    PATIENCE_MS = 5000,
+    PATIENCE_MS = 10000,
     QUIET_MS = 300, /* so long nothing happens: it never will */
 };
 
@@ -200,6 +200,35 @@ static void pauses_grow_until_a_connection_is_made(void **state)
     zmq_ctx_term(context);
 }
 
+/* A listener whose queue is full drops what asks for a connection, as a cut network does. */
+static void an_attempt_that_nobody_answers_is_given_up(void **state)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int listener = socket(AF_INET, SOCK_STREAM, 0), queued = socket(AF_INET, SOCK_STREAM, 0);
+    int epoll = epoll_create1(EPOLL_CLOEXEC);
+    void *context = zmq_ctx_new();
+    socklen_t size = sizeof(address);
+    struct sherd_dealer d = {0};
+    char endpoint[32];
+
+    (void)state;
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &size), 0);
+    assert_int_equal(listen(listener, 0), 0);
+    assert_int_equal(connect(queued, (struct sockaddr *)&address, size), 0);
+    assert_true(is_readable(listener, PATIENCE_MS));
+    snprintf(endpoint, sizeof(endpoint), "tcp://127.0.0.1:%u", ntohs(address.sin_port));
+
+    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
+    wait_for_news(&d, SHERD_DEALER_LOST);
+
+    sherd_dealer_close(&d, epoll);
+    zmq_ctx_term(context);
+    close(epoll);
+    close(queued);
+    close(listener);
+}
+
 /* How many messages the one client of a router takes, up to `most`. */
 static uint64_t flood(void *router, struct sherd_client *client, uint64_t most)
 {
@@ -252,6 +281,7 @@ int main(void)
         cmocka_unit_test(a_client_that_nobody_polls_does_not_connect_again),
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
+        cmocka_unit_test(an_attempt_that_nobody_answers_is_given_up),
         cmocka_unit_test(a_client_that_nobody_polls_stops_a_flood),
     };
     struct CMUnitTest rows[LEN(strangers)];
