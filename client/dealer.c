@@ -8,6 +8,7 @@
 #include <sys/param.h>
 #include <zmq.h>
 
+#include "client/keepalive.h"
 #include "client/transport.h"
 #include "coord/limits.h"
 
@@ -60,7 +61,6 @@ static void *open_socket(void *context)
         {ZMQ_RECONNECT_IVL,   NEVER_MS               },
         {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS         },
         {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS         },
-        {ZMQ_TCP_KEEPALIVE,   1                      },
     };
     const int64_t frame_bytes_max = SHERD_MESSAGE_BYTES_MAX;
     void *socket = zmq_socket(context, ZMQ_DEALER);
@@ -69,6 +69,7 @@ static void *open_socket(void *context)
     for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
         zmq_setsockopt(socket, options[i].option, &options[i].value, sizeof(int));
     zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &frame_bytes_max, sizeof(frame_bytes_max));
+    sherd_keepalive_set(socket);
     return socket;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/frame.h"
+#include "client/keepalive.h"
 
 enum { FIRST_BYTES = 4096, SEND_HWM = 1000, LINGER_MS = 200 };
 
@@ -258,6 +259,7 @@ int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, 
 
     *out = NULL;
     if (!socket) return -errno;
+    sherd_keepalive_set(socket);
     for (size_t i = 0; i < sizeof(options) / sizeof(options[0]) && rc == 0; i++)
         rc = zmq_setsockopt(socket, options[i].option, &options[i].value, sizeof(int));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &size_max, sizeof(size_max));

@@ -170,6 +170,7 @@ sherd_add_test(unit store_memory LABELS release
   LINKS sherd_server_core -Wl,--wrap=malloc,--wrap=calloc)
 sherd_add_test(unit store_table LINKS sherd_server_core -Wl,--wrap=sherd_hash_key)
 sherd_add_test(unit store_slabs LINKS sherd_server_core)
+sherd_add_test(unit keepalive LINKS sherd_server_core sherd_client_core)
 sherd_add_test(unit credit LINKS sherd_server_core)
 sherd_add_test(unit sessions LINKS sherd_server_core)
 sherd_add_test(unit node_state LINKS sherd_server_core)
