@@ -374,6 +374,6 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
         if (*stop && (served == 0 || s->now_ms >= drain_until_ms)) return 0;
         await_messages(s, *stop ? 0 : SHERD_TICK_MS);
     }
-    log_warn("the service stops: %s", strerror(-served));
+    log_error("the service stops: %s", strerror(-served));
     return served;
 }
