@@ -8,7 +8,7 @@
 #include <sys/param.h>
 #include <zmq.h>
 
-#include "client/keepalive.h"
+#include "client/tcp.h"
 #include "client/transport.h"
 #include "coord/limits.h"
 
@@ -49,7 +49,7 @@ static void unwatch(int epoll, void *socket)
 /* No heartbeats of ZeroMQ's own: with a limit on what is unread, libzmq 4.3.4 aborts the process
  * when they meet a slow reader. PINGs and the window are ours. IMMEDIATE: nothing is queued for a
  * connection that is not there. */
-static void *open_socket(void *context)
+static void *open_socket(void *context, const char *endpoint)
 {
     static const struct {
         int option, value;
@@ -69,7 +69,7 @@ static void *open_socket(void *context)
     for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
         zmq_setsockopt(socket, options[i].option, &options[i].value, sizeof(int));
     zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &frame_bytes_max, sizeof(frame_bytes_max));
-    sherd_keepalive_set(socket);
+    sherd_tcp_set_options(socket, endpoint);
     return socket;
 }
 
@@ -101,7 +101,7 @@ int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, cons
     d->endpoint = endpoint;
     d->watches[0] = (struct sherd_watch){owner, false};
     d->watches[1] = (struct sherd_watch){owner, true};
-    d->socket = open_socket(zmq_context);
+    d->socket = open_socket(zmq_context, endpoint);
     if (!d->socket) return -errno;
     rc = watch(epoll, d->socket, &d->watches[0]);
     if (rc == 0 && !local) rc = open_monitor(d, zmq_context);

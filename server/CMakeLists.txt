@@ -1,5 +1,6 @@
 # The shard server's parts, as a library, so that tests can use them one by one; and the server.
 add_library(sherd_server_core STATIC
+  address.c
   background.c
   budget.c
   changes.c

@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "client/frame.h"
-#include "client/keepalive.h"
+#include "client/tcp.h"
+#include "server/address.h"
 
 enum { FIRST_BYTES = 4096, SEND_HWM = 1000, LINGER_MS = 200 };
 
@@ -259,14 +260,13 @@ int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, 
 
     *out = NULL;
     if (!socket) return -errno;
-    sherd_keepalive_set(socket);
+    sherd_tcp_set_options(socket, endpoint);
     for (size_t i = 0; i < sizeof(options) / sizeof(options[0]) && rc == 0; i++)
         rc = zmq_setsockopt(socket, options[i].option, &options[i].value, sizeof(int));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &size_max, sizeof(size_max));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_RCVHWM, &waiting_max, sizeof(waiting_max));
-    if (rc == 0) rc = zmq_bind(socket, endpoint);
+    rc = rc < 0 ? -errno : sherd_address_bind(socket, endpoint);
     if (rc < 0) {
-        rc = -errno;
         zmq_close(socket);
         return rc;
     }

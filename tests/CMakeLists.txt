@@ -170,7 +170,7 @@ sherd_add_test(unit store_memory LABELS release
   LINKS sherd_server_core -Wl,--wrap=malloc,--wrap=calloc)
 sherd_add_test(unit store_table LINKS sherd_server_core -Wl,--wrap=sherd_hash_key)
 sherd_add_test(unit store_slabs LINKS sherd_server_core)
-sherd_add_test(unit keepalive LINKS sherd_server_core sherd_client_core)
+sherd_add_test(unit tcp LINKS sherd_server_core sherd_client_core)
 sherd_add_test(unit credit LINKS sherd_server_core)
 sherd_add_test(unit sessions LINKS sherd_server_core)
 sherd_add_test(unit node_state LINKS sherd_server_core)
@@ -284,6 +284,7 @@ sherd_add_script(cluster ns CALM TIMEOUT 180)
 sherd_add_script(cluster cache WAITS TIMEOUT 400)
 sherd_add_script(cluster bench CALM TIMEOUT 400 ARGS --small)
 sherd_add_script(cluster report)
+sherd_add_script(cluster addresses)
 
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on
 # disk; chaos_long.sh has an hour.

@@ -1,6 +1,7 @@
 #include "tests/support/alloc_fault.h"
 
 #include <errno.h>
+#include <netdb.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,6 +46,10 @@ void *__wrap_reallocarray(void *block, size_t count, size_t size);
 void *__wrap_aligned_alloc(size_t alignment, size_t size);
 char *__wrap_strdup(const char *text);
 void __wrap_free(void *block);
+int __real_getaddrinfo(const char *host, const char *port, const struct addrinfo *wanted,
+                       struct addrinfo **out);
+int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo *wanted,
+                       struct addrinfo **out);
 int __real_zmq_msg_init_size(zmq_msg_t *m, size_t size);
 int __real_zmq_msg_init_data(zmq_msg_t *m, void *data, size_t size, zmq_free_fn *done, void *hint);
 int __wrap_zmq_msg_init_size(zmq_msg_t *m, size_t size);
@@ -282,6 +287,12 @@ char *__wrap_strdup(const char *text)
 
     note(copy, SITE);
     return copy ? memcpy(copy, text, size) : NULL;
+}
+
+int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo *wanted,
+                       struct addrinfo **out)
+{
+    return alloc_fault_takes(SITE) ? EAI_MEMORY : __real_getaddrinfo(host, port, wanted, out);
 }
 
 void __wrap_free(void *block)

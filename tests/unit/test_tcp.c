@@ -1,4 +1,4 @@
-/* What the kernel is told of both ends of a connection (keepalive.h): to see it act takes minutes.
+/* What the kernel is told of both ends of a connection (client/tcp.h): to see it act takes minutes.
  */
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -80,5 +80,5 @@ int main(void)
         cmocka_unit_test(a_silent_connection_ends_at_the_client_first),
     };
 
-    return cmocka_run_group_tests_name("keepalive", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("tcp", tests, NULL, NULL);
 }

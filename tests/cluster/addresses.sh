@@ -1,0 +1,47 @@
+#!/bin/sh
+# addresses.sh: a cluster whose nodes go by a name, an IPv4 and an IPv6 address; and what a server
+# says of an endpoint that is not its own.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+ipv6='[::1]'
+if ! grep -qs '^0*1 ' /proc/net/if_inet6; then
+    echo "this machine has no IPv6 on its loopback: that is left out"
+    ipv6=127.0.0.1
+fi
+
+# A local cluster gives free ports and the files; its nodes start anew, under other addresses.
+cluster_up --nodes 3 --code 2+1
+for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
+rm -r "${cluster:?}"/keeper/*
+sed -i -e '/^keeper\|^node 1/s/127\.0\.0\.1/localhost/' -e "/^node 2/s/127\\.0\\.0\\.1/$ipv6/" "$SHERD_CONF"
+printf '#!/bin/sh\nexec "%s" "$@" --init\n' "$SHERD_SERVER" >"$work/init" && chmod +x "$work/init"
+starts= # all at once: none is ready before the first map, and that needs all
+for node in 0 1 2; do
+    server=$SHERD_SERVER
+    [ $node != 0 ] || server=$work/init
+    SHERD_SERVER=$server "$sherd" cluster start $node --dir "$cluster" >/dev/null &
+    starts="$starts $!"
+done
+for start in $starts; do wait "$start" || fail "a node did not start"; done
+
+# At 2+1 a write needs all three, and a rebuild the two others.
+expect 0 sherd set fruit cherry
+expect 0 sherd status
+prints "tcp://localhost:$((base_port + 1))"
+prints "tcp://$ipv6:$((base_port + 2))"
+expect 0 sherd cluster kill 1 --dir "$cluster"
+expect 0 sherd cluster start 1 --dir "$cluster"
+expect 0 sherd recover 1 --watch
+expect 0 sherd cluster kill 2 --dir "$cluster"
+expect 0 sherd get fruit
+prints cherry
+
+refuses() { # HOST TEXT: the last line of the log, which `cluster start` shows, has it
+    printf 'code = "1+0"\nnode 0 { endpoint = "tcp://%s:%d" }\n' "$1" $((base_port + 2)) >"$work/one.conf"
+    expect 6 timeout 60 "$SHERD_SERVER" --config "$work/one.conf" --self 0
+    tail -n 1 "$err" | grep -qF -- "$2" || fail "the log does not end with '$2'"
+}
+refuses no..name 'error sherd-server: tcp://no..name:' # so bad that no name server is asked
+grep -qF 'no IPv4 address for no..name' "$err" || fail 'the log does not say why'
+refuses 192.0.2.1 'Cannot assign requested address'
