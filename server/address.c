@@ -20,7 +20,7 @@ static int bind_one(void *socket, const char *endpoint, const struct addrinfo *a
     inet_ntop(AF_INET, &address->sin_addr, host, sizeof(host));
     snprintf(numeric, sizeof(numeric), "%s%s%s", scheme, host, strrchr(endpoint, ':'));
     if (zmq_bind(socket, numeric) < 0) return -errno;
-    /* Debian gives the machine's own name a loopback address, which no other machine reaches. */
+    /* Logged, as a name may stand for a loopback address: on Debian the machine's own does. */
     if (strcmp(numeric, endpoint) != 0) log_info("%s is %s", endpoint, host);
     return 0;
 }
@@ -38,8 +38,10 @@ static int bind_all(void *socket, const char *endpoint, const struct addrinfo *l
     bool is_bound = false;
 
     for (const struct addrinfo *a = list; a; a = a->ai_next) {
-        int rc = is_repeated(list, a) ? -EADDRNOTAVAIL : bind_one(socket, endpoint, a);
+        int rc;
 
+        if (is_repeated(list, a)) continue;
+        rc = bind_one(socket, endpoint, a);
         if (rc < 0 && rc != -EADDRNOTAVAIL) return rc;
         if (rc == 0) is_bound = true;
     }
@@ -56,11 +58,7 @@ static int bind_name(void *socket, const char *endpoint)
 
     snprintf(host, sizeof(host), "%.*s", (int)strcspn(begin, ":"), begin);
     rc = getaddrinfo(host, NULL, &wanted, &list);
-    if (rc == EAI_MEMORY) return -ENOMEM;
-    if (rc != 0) {
-        log_error("no IPv4 address for %s: %s", host, gai_strerror(rc));
-        return -ENXIO;
-    }
+    if (rc != 0) return rc == EAI_MEMORY ? -ENOMEM : -ENXIO;
     rc = bind_all(socket, endpoint, list);
     freeaddrinfo(list);
     return rc;

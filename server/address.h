@@ -5,7 +5,7 @@
 
 /* A name stands for its IPv4 addresses (client/tcp.h); all that this machine has are bound. Blocks
  * while the name is looked up. 0, or negative errno of the bind; -EADDRNOTAVAIL: it has none of
- * them; -ENXIO: the name is not known, and the reason logged. */
+ * them; -ENXIO: no address was found. */
 int sherd_address_bind(void *socket, const char *endpoint);
 
 #endif

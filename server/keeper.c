@@ -279,10 +279,7 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
     uint64_t unique;
     int rc = sherd_router_bind(zmq_context, k->conf->keeper, 0, &k->socket);
 
-    if (rc < 0) {
-        log_error("keeper: %s: %s", k->conf->keeper, zmq_strerror(-rc));
-        return rc;
-    }
+    if (rc < 0) return rc;
     /* An address would not do: ZeroMQ gives a name back only some time after its socket is closed,
      * when another keeper may stand where this one stood. */
     arc4random_buf(&unique, sizeof(unique));
@@ -325,6 +322,7 @@ static int start_thread(struct sherd_keeper *k)
     pthread_sigmask(SIG_SETMASK, &all, &before);
     rc = pthread_create(&k->thread, NULL, run, k);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (rc != 0) log_error("keeper: no thread: %s", strerror(rc));
     return -rc;
 }
 

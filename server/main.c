@@ -105,7 +105,6 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
     while (incarnation == 0)
         arc4random_buf(&incarnation, sizeof(incarnation));
     rc = sherd_service_open(conf, zmq_context, incarnation, &progress, &service);
-    if (rc < 0) log_error("%s: %s", conf->nodes[conf->self].endpoint, zmq_strerror(-rc));
     if (rc == 0 && conf->keeper_dir[0]) rc = sherd_keeper_start(conf, init, zmq_context, &keeper);
     if (rc == 0) {
         sherd_service_life(service, &life);
@@ -180,6 +179,6 @@ int main(int argc, char **argv)
     rc = zmq_context ? run(&conf, a.init, zmq_context) : -ENOMEM;
     if (zmq_context) zmq_ctx_term(zmq_context);
     sherd_conf_fini(&conf);
-    if (rc == 0) log_info("stopped"); /* else the last line is the reason */
+    if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
     return rc < 0 ? EXIT_ENVIRONMENT : 0;
 }

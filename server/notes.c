@@ -78,14 +78,14 @@ static int open_lmdb(struct sherd_service *s)
         if (rc == 0) rc = open_and_restore(s, directory);
     }
     if (rc == -EBUSY)
-        log_warn("%s: another process has it open", directory);
+        log_error("%s: another process has it open", directory);
     else if (rc == -EPROTONOSUPPORT)
-        log_warn("%s: written by another version of sherd-server", directory);
+        log_error("%s: written by another version of sherd-server", directory);
     else if (rc == -ENOSPC)
-        log_warn("%s: no space left; to mend a damaged store takes as much room again as it has",
-                 directory);
+        log_error("%s: no space left; to mend a damaged store takes as much room again as it has",
+                  directory);
     else if (rc < 0)
-        log_warn("%s: %s", directory, strerror(-rc));
+        log_error("%s: %s", directory, strerror(-rc));
     return rc;
 }
 
@@ -107,7 +107,11 @@ int sherd_service_open_store(struct sherd_service *s)
     int rc;
 
     sherd_service_set_budget(s, conf->max_memory_bytes);
-    if (in_memory) return sherd_store_memory_open(s->budget.bytes, &s->store);
+    if (in_memory) {
+        rc = sherd_store_memory_open(s->budget.bytes, &s->store);
+        if (rc < 0) log_error("store: %s", strerror(-rc));
+        return rc;
+    }
     rc = open_lmdb(s);
     if (rc < 0) return rc;
     s->kept = rc == 0;
@@ -121,6 +125,7 @@ int sherd_service_open_store(struct sherd_service *s)
     rc = sherd_service_save_notes(s);
     if (rc == 0) rc = s->store->ops->sync(s->store);
     if (rc == 0) sherd_service_tell_forgotten(s);
+    if (rc < 0) log_error("%s: cannot write: %s", conf->state_dir, strerror(-rc));
     return rc;
 }
 
@@ -221,7 +226,7 @@ int sherd_service_restore(struct sherd_service *s)
     rc = sherd_node_state_decode(note, &state);
     if (rc < 0) return rc;
     if (state.node != s->partitions.node) {
-        log_warn("the store is that of node %u, not of node %u", state.node, s->partitions.node);
+        log_error("the store is that of node %u, not of node %u", state.node, s->partitions.node);
         return -EPROTO;
     }
     memset(s->states, 0, sizeof(s->states));

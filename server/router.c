@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/frame.h"
+#include "client/log.h"
 #include "client/tcp.h"
 #include "server/address.h"
 
@@ -245,7 +246,7 @@ void sherd_router_reply_fini(struct sherd_router_reply *r)
 }
 
 /* Never with ZMQ_HEARTBEAT_IVL: together with a limit on what waits, libzmq 4.3.4 aborts. */
-int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out)
+static int open_router(void *zmq_context, const char *endpoint, int waiting_max, void **out)
 {
     static const struct {
         int option, value;
@@ -272,4 +273,14 @@ int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, 
     }
     *out = socket;
     return 0;
+}
+
+int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out)
+{
+    int rc = open_router(zmq_context, endpoint, waiting_max, out);
+
+    if (rc < 0)
+        log_error("cannot listen on %s: %s", endpoint,
+                  rc == -ENXIO ? "no IPv4 address was found for the name" : zmq_strerror(-rc));
+    return rc;
 }

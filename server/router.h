@@ -49,7 +49,7 @@ void sherd_router_reply_fini(struct sherd_router_reply *r);
 size_t sherd_router_reply_bytes(const struct sherd_router_reply *r);
 
 /* A ROUTER with the options every server socket has. While `waiting_max` messages of a connection
- * wait here, no more are read from it; 0: no limit. 0, or as sherd_address_bind(). */
+ * wait here, no more are read from it; 0: no limit. 0, or negative errno, logged. */
 int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out);
 
 #endif

@@ -39,9 +39,10 @@ static int open_sockets(struct sherd_service *s, void *zmq_context)
     if (rc == 0) rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, 0, &s->inproc.router);
     if (rc < 0) return rc;
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (s->epoll < 0) return -errno;
-    rc = watch(s, &s->tcp);
-    return rc < 0 ? rc : watch(s, &s->inproc);
+    rc = s->epoll < 0 ? -errno : watch(s, &s->tcp);
+    if (rc == 0) rc = watch(s, &s->inproc);
+    if (rc < 0) log_error("epoll: %s", strerror(-rc));
+    return rc;
 }
 
 int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
@@ -51,7 +52,10 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
     int rc;
 
     *out = NULL;
-    if (!s) return -ENOMEM;
+    if (!s) {
+        log_error("no memory left");
+        return -ENOMEM;
+    }
     s->conf = conf;
     s->progress = progress;
     s->epoll = -1;

@@ -26,8 +26,8 @@
 
 struct sherd_service;
 
-/* Opens the store, binds the node's endpoint and SHERD_SERVICE_ENDPOINT. -EADDRINUSE: the port is
- * taken. `incarnation`: random, of a memory that begins now; a store that remembers an earlier one
+/* Opens the store, binds the node's endpoint and SHERD_SERVICE_ENDPOINT. 0, or negative errno,
+ * logged. `incarnation`: random, of a memory that begins now; a store that remembers an earlier one
  * goes on with that. `progress` outlives the service. */
 int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
                        struct sherd_progress *progress, struct sherd_service **out);

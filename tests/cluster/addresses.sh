@@ -15,6 +15,7 @@ cluster_up --nodes 3 --code 2+1
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 rm -r "${cluster:?}"/keeper/*
 sed -i -e '/^keeper\|^node 1/s/127\.0\.0\.1/localhost/' -e "/^node 2/s/127\\.0\\.0\\.1/$ipv6/" "$SHERD_CONF"
+grep -q '^keeper.*localhost' "$SHERD_CONF" || fail "the keeper has no name"
 printf '#!/bin/sh\nexec "%s" "$@" --init\n' "$SHERD_SERVER" >"$work/init" && chmod +x "$work/init"
 starts= # all at once: none is ready before the first map, and that needs all
 for node in 0 1 2; do
@@ -27,7 +28,7 @@ for start in $starts; do wait "$start" || fail "a node did not start"; done
 
 # At 2+1 a write needs all three, and a rebuild the two others.
 expect 0 sherd set fruit cherry
-expect 0 sherd status
+expect 0 sherd status --wait 30
 prints "tcp://localhost:$((base_port + 1))"
 prints "tcp://$ipv6:$((base_port + 2))"
 expect 0 sherd cluster kill 1 --dir "$cluster"
@@ -42,6 +43,5 @@ refuses() { # HOST TEXT: the last line of the log, which `cluster start` shows, 
     expect 6 timeout 60 "$SHERD_SERVER" --config "$work/one.conf" --self 0
     tail -n 1 "$err" | grep -qF -- "$2" || fail "the log does not end with '$2'"
 }
-refuses no..name 'error sherd-server: tcp://no..name:' # so bad that no name server is asked
-grep -qF 'no IPv4 address for no..name' "$err" || fail 'the log does not say why'
-refuses 192.0.2.1 'Cannot assign requested address'
+refuses no..name 'no IPv4 address' # so bad that no name server is asked
+grep -qs 1 /proc/sys/net/ipv4/ip_nonlocal_bind || refuses 192.0.2.1 'Cannot assign requested address'
