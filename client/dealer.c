@@ -14,10 +14,10 @@
 
 enum {
     LINGER_MS = 200,
-    /* Before ZeroMQ tries again by itself. Told never to, it would not tell of every failure. */
-    NEVER_MS = 24 * 3600 * 1000,
-    /* Of an attempt. TCP would go on for two minutes, at the end with a minute between its tries:
-     * so long a node would stay away after the network is back. */
+    /* ZeroMQ's: so long that we come first. With -1 it would not report every failed attempt. */
+    OWN_RETRY_MS = 24 * 3600 * 1000,
+    /* How long an attempt may go unanswered. TCP would go on for two minutes, at the end with a
+     * minute between its tries: so long a node would stay away after the network is back. */
     CONNECT_MAX_MS = 3000,
     SILENCE_MAX_MS = 10000, /* of an established connection, before TCP gives it up */
 };
@@ -58,7 +58,7 @@ static void *open_socket(void *context, const char *endpoint)
         {ZMQ_SNDHWM,          0                      },
         {ZMQ_RCVHWM,          SHERD_DEALER_UNREAD_MAX},
         {ZMQ_LINGER,          LINGER_MS              },
-        {ZMQ_RECONNECT_IVL,   NEVER_MS               },
+        {ZMQ_RECONNECT_IVL,   OWN_RETRY_MS           },
         {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS         },
         {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS         },
     };
@@ -138,9 +138,11 @@ enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d)
 bool sherd_dealer_reconnect(struct sherd_dealer *d, uint64_t now_us)
 {
     if (now_us < sherd_dealer_due_us(d)) return false;
-    d->pause_us = d->pause_us ? MIN(2 * d->pause_us, SHERD_RECONNECT_MAX_US) : SHERD_RECONNECT_US;
-    d->paused_until_us = now_us + d->pause_us + arc4random_uniform(SHERD_RECONNECT_US);
-    /* A signal can make either fail. While ZeroMQ knows the endpoint, to connect does nothing. */
+    d->pause_us =
+        d->pause_us ? MIN(2 * d->pause_us, SHERD_DEALER_PAUSE_MAX_US) : SHERD_DEALER_PAUSE_US;
+    d->paused_until_us = now_us + d->pause_us + arc4random_uniform(SHERD_DEALER_PAUSE_US);
+    /* If a signal interrupts either, it stays lost and is tried again. To connect without the
+     * disconnect would succeed, and do nothing. */
     if (zmq_disconnect(d->socket, d->endpoint) == 0 || errno == ENOENT)
         d->is_lost = zmq_connect(d->socket, d->endpoint) < 0;
     return true;

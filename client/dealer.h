@@ -1,8 +1,8 @@
 /* dealer.h - one DEALER socket and the monitor of its connection, both watched by an epoll.
  *
- * A lost connection is made again by sherd_dealer_reconnect(), not by ZeroMQ. That would never try
- * again after a violation of its protocol; and otherwise for ever, also for a client that nobody
- * polls, in whose monitor the news of each attempt would stay. */
+ * A lost connection is made again by sherd_dealer_reconnect(), not by ZeroMQ. ZeroMQ would never
+ * try again after a violation of its protocol; and otherwise for ever, also for a client that
+ * nobody polls, in whose monitor the news of each attempt would stay. */
 #ifndef SHERD_CLIENT_DEALER_H
 #define SHERD_CLIENT_DEALER_H
 
@@ -11,16 +11,18 @@
 #include <sys/epoll.h>
 
 enum {
-    /* Between two attempts. It doubles, and up to as much as the first is added by chance. */
-    SHERD_RECONNECT_US = 50000,
-    SHERD_RECONNECT_MAX_US = 500000,
-    SHERD_DEALER_UNREAD_MAX = 8192, /* messages; further ones wait in the network and the sender */
+    /* Between two attempts. It doubles up to the maximum; a random 0 to 50 ms is added. */
+    SHERD_DEALER_PAUSE_US = 50000,
+    SHERD_DEALER_PAUSE_MAX_US = 500000,
+    SHERD_DEALER_UNREAD_MAX = 8192, /* messages, of any size; then TCP holds the sender up */
 };
 
 enum sherd_dealer_news {
     SHERD_DEALER_NO_NEWS,
     SHERD_DEALER_CONNECTED,
-    SHERD_DEALER_LOST, /* a connection, or an attempt at one; may be told twice */
+    /* A connection, or an attempt at one. Of a connection it is told twice: if the next attempt
+     * began in between, that counts as lost too, and has only one pause to succeed. */
+    SHERD_DEALER_LOST,
 };
 
 struct sherd_dealer {

@@ -5,9 +5,9 @@
  *
  * Keep-alive (RFC 9293, 3.8.4): whoever loses power, or gives a connection up while the network is
  * cut, says nothing of it. A node would keep that connection, with its descriptor and queues, for
- * ever. It waits for all probes, two minutes. A client has a limit on silence (dealer.c), which
- * ends it after the first: so it does not send its next write into a connection that the node has
- * closed meanwhile. */
+ * ever. It closes an idle one after all probes (120 s). A client closes after the first (70 s,
+ * by SILENCE_MAX_MS in dealer.c), so it does not write into a connection that the node has dropped.
+ */
 #ifndef SHERD_CLIENT_TCP_H
 #define SHERD_CLIENT_TCP_H
 

@@ -17,7 +17,7 @@
 
 enum {
     PATIENCE_MS = 10000,
-    QUIET_MS = 300, /* so long nothing happens: it never will */
+    QUIET_MS = 300, /* longer than ZeroMQ's own retry would take */
 };
 
 static const char *new_endpoint(void)
@@ -130,10 +130,11 @@ static void an_idle_client_wakes_to_connect_again(void **state)
     dealer = &sherd_peers_of(&f->client->engine->peers, 3)->dealer;
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
     end_us = sherd_clock_now_us() + PATIENCE_MS * 1000;
-    while (dealer->pause_us < SHERD_RECONNECT_MAX_US) {
+    while (dealer->pause_us < SHERD_DEALER_PAUSE_MAX_US) {
         int ms = sherd_next_timeout_ms(f->client);
+        bool woke = is_readable(sherd_fd(f->client), ms < 0 ? PATIENCE_MS : ms);
 
-        if (!is_readable(sherd_fd(f->client), ms < 0 ? PATIENCE_MS : ms)) assert_true(ms >= 0);
+        assert_true(woke || ms >= 0);
         assert_true(sherd_poll(f->client, 0) >= 0);
         assert_true(sherd_clock_now_us() < end_us);
     }
@@ -179,7 +180,7 @@ static void pauses_grow_until_a_connection_is_made(void **state)
         assert_int_equal(sherd_dealer_due_us(&d), UINT64_MAX); /* an attempt takes its time */
         wait_for_news(&d, SHERD_DEALER_LOST);
         assert_in_range(sherd_dealer_due_us(&d) - now_us, pauses_ms[i] * 1000,
-                        pauses_ms[i] * 1000 + SHERD_RECONNECT_US);
+                        pauses_ms[i] * 1000 + SHERD_DEALER_PAUSE_US);
         now_us = sherd_dealer_due_us(&d);
         assert_false(sherd_dealer_reconnect(&d, now_us - 1));
     }
@@ -190,10 +191,12 @@ static void pauses_grow_until_a_connection_is_made(void **state)
 
     zmq_close(router);
     wait_for_news(&d, SHERD_DEALER_LOST);
+    wait_for_news(&d, SHERD_DEALER_LOST); /* told twice */
     now_us = sherd_dealer_due_us(&d);
     assert_true(sherd_dealer_reconnect(&d, now_us));
     wait_for_news(&d, SHERD_DEALER_LOST);
-    assert_in_range(sherd_dealer_due_us(&d) - now_us, SHERD_RECONNECT_US, 2 * SHERD_RECONNECT_US);
+    assert_in_range(sherd_dealer_due_us(&d) - now_us, SHERD_DEALER_PAUSE_US,
+                    2 * SHERD_DEALER_PAUSE_US);
 
     sherd_dealer_close(&d, epoll);
     close(epoll);
@@ -209,6 +212,7 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
     void *context = zmq_ctx_new();
     socklen_t size = sizeof(address);
     struct sherd_dealer d = {0};
+    uint64_t begun_us = sherd_clock_now_us();
     char endpoint[32];
 
     (void)state;
@@ -221,6 +225,7 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
 
     assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
     wait_for_news(&d, SHERD_DEALER_LOST);
+    assert_true(sherd_clock_now_us() - begun_us > 2000000); /* it was not refused */
 
     sherd_dealer_close(&d, epoll);
     zmq_ctx_term(context);
@@ -250,7 +255,8 @@ static uint64_t flood(void *router, struct sherd_client *client, uint64_t most)
         } else if (has_waited) {
             break;
         } else {
-            zmq_poll(&(zmq_pollitem_t){.socket = router, .events = ZMQ_POLLOUT}, 1, QUIET_MS);
+            zmq_poll(&(zmq_pollitem_t){.socket = router, .events = ZMQ_POLLOUT}, 1,
+                     sent < SHERD_DEALER_UNREAD_MAX ? PATIENCE_MS : QUIET_MS);
             has_waited = true;
         }
     }
@@ -266,7 +272,7 @@ static void a_client_that_nobody_polls_stops_a_flood(void **state)
     uint64_t sent = flood(router, f.client, most);
 
     (void)state;
-    assert_in_range(sent, 1, most - 1);
+    assert_in_range(sent, SHERD_DEALER_UNREAD_MAX, most - 1);
     for (int ms = 0; ms < PATIENCE_MS && stats_of(&f)->bad_messages < sent; ms += 10)
         assert_true(sherd_poll(f.client, 10) >= 0);
     assert_int_equal(stats_of(&f)->bad_messages, sent); /* none was dropped */
