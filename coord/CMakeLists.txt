@@ -14,6 +14,7 @@ add_library(sherd_coord OBJECT
   membership.c
   namespace.c
   namespaces.c
+  newcomer.c
   operation.c
   operation_common.c
   operation_finish.c

@@ -37,7 +37,9 @@ struct sherd_report {
     uint64_t cluster;     /* of the map it holds; 0: none, and then map_version is 0 too */
     uint64_t map_version; /* the newest map it holds: it has sealed this one */
     uint64_t live;        /* the newest version that it knows to be live */
+    uint64_t endpoint;    /* hash of the one that it listens on (newcomer.h) */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
+    bool may_have_store;  /* if the node had another memory before, that may still be on a disk */
     bool refuses; /* its store takes no changes now: it answers reads, and can seal nothing */
     bool is_full; /* lately it had no room for a shard that it is to hold */
     /* Work finished in the epoch that the partition has in map_version. The node clears both bits

@@ -9,6 +9,7 @@
 
 #include "client/clock.h"
 #include "client/log.h"
+#include "coord/newcomer.h"
 #include "server/compare.h"
 #include "server/heartbeat.h"
 #include "server/recovery.h"
@@ -171,6 +172,8 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
     if (!b) return -ENOMEM;
     b->conf = conf;
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
+    b->sealed.report.endpoint = sherd_newcomer_hash(conf->nodes[conf->self].endpoint);
+    b->sealed.report.may_have_store = life->may_have_store;
     sherd_compare_init(&b->compare, conf->scrub_rate_bytes != 0);
     rc = open_engine(b, zmq_context, life->spare_bytes);
     if (rc == 0)

@@ -1,5 +1,6 @@
 #include "server/heartbeat.h"
 
+#include "client/log.h"
 #include "coord/map_codec.h"
 
 enum {
@@ -43,6 +44,9 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     h->reporting = false;
     if (!answer) return;
     heard_keeper(h);
+    if (answer->kind == SHERD_NACK && !h->is_refused)
+        log_warn("the keeper refuses this node: its log, and 'sherd status', say why");
+    h->is_refused = answer->kind == SHERD_NACK;
     if (answer->kind == SHERD_MAP && answer->body.size != 0)
         sherd_sealed_offer(h->sealed, answer->body);
 }

@@ -18,6 +18,7 @@ struct sherd_heartbeat {
     uint64_t ask_ms;       /* when a peer may be asked for its map (again) */
     uint16_t ask_node;     /* ... and which */
     bool reporting;        /* a report is not answered yet */
+    bool is_refused;       /* the last one was */
     bool asking;
 };
 

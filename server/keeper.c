@@ -230,7 +230,8 @@ static int load(struct sherd_keeper *k, bool init, struct sherd_map **out)
     if (rc == 0) return read_map(k, out);
     if (rc == -ENOENT && init) return 0;
     if (rc == -ENOENT)
-        log_error("keeper: no map in %s; for a new cluster start once with --init",
+        log_error("keeper: no map in %s; for a new cluster start once with --init, one that exists "
+                  "needs the folder that it had",
                   k->conf->keeper_dir);
     else if (rc == -EBADMSG)
         log_error("keeper: %s/map is damaged; bring back a copy, nothing is made anew over it",

@@ -18,16 +18,17 @@ enum {
     SHERD_KEEPER_SEALING_TICK_MS = 10,
     SHERD_KEEPER_TICK_MS = 100,
     SHERD_KEEPER_RETRY_MS = 1000, /* after the disk refused a map */
+    SHERD_KEEPER_REFUSAL_SIZE = 320,
 };
 
 /* What was refused or odd: for STATS. */
-#define SHERD_KEEPER_COUNTER_MAP(X)                                           \
-    X(heartbeats)                                                             \
-    X(reports_refused) /* unknown node, another cluster, a newer map, late */ \
-    X(bad_message)                                                            \
-    X(bad_request)                                                            \
-    X(maps_published)                                                         \
-    X(write_errors)                                                           \
+#define SHERD_KEEPER_COUNTER_MAP(X)                                                 \
+    X(heartbeats)                                                                   \
+    X(reports_refused) /* no such node, another cluster, a newer map, newcomer.h */ \
+    X(bad_message)                                                                  \
+    X(bad_request)                                                                  \
+    X(maps_published)                                                               \
+    X(write_errors)                                                                 \
     X(messages_dropped) /* the peer is gone or does not read */
 
 struct sherd_keeper_peer {
@@ -35,6 +36,8 @@ struct sherd_keeper_peer {
     bool known;
     uint64_t map_version, live; /* as last reported */
     uint64_t warned_ms;         /* last log line about a refused report; 0: none */
+    uint64_t refused_ms;        /* when the last one was refused that somebody must see to ... */
+    char refusal[SHERD_KEEPER_REFUSAL_SIZE]; /* ... and why: follows "node N" */
 };
 
 struct sherd_keeper {

@@ -1,12 +1,14 @@
 /* keeper_serve.c - the keeper's messages. Answers and pushes to a peer that is gone, or does not
  * read, are dropped and counted: it asks again with its next heartbeat. */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/clock.h"
 #include "client/log.h"
 #include "coord/map_codec.h"
+#include "coord/newcomer.h"
 #include "server/keeper_parts.h"
 
 enum { WARN_EVERY_MS = 10000 };
@@ -105,31 +107,55 @@ static void answer_plain(struct sherd_keeper *k, const struct sherd_request *r,
     answer(k, r, kind, (struct sherd_bytes){NULL, 0});
 }
 
-static void warn_of_report(struct sherd_keeper *k, const struct sherd_report *r)
+/* Into the peer's `refusal`. False: the report was only late. */
+static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
+                    enum sherd_newcomer verdict)
 {
     const struct sherd_map *map = k->membership.map;
+    const size_t size = SHERD_KEEPER_REFUSAL_SIZE;
+    char *out = k->peers[r->node].refusal;
 
-    if (r->node >= map->node_count) {
-        log_debug("keeper: a report of node %u, which is not configured", r->node);
+    if (r->cluster != 0 && r->cluster != map->cluster)
+        snprintf(out, size,
+                 "is of another cluster: %016llx, this is %016llx; are its state_dir, and "
+                 "keeper_dir, right?",
+                 (unsigned long long)r->cluster, (unsigned long long)map->cluster);
+    else if (r->map_version > map->version)
+        snprintf(out, size,
+                 "holds map %llu, newer than the keeper's %llu: is keeper_dir an old copy?",
+                 (unsigned long long)r->map_version, (unsigned long long)map->version);
+    else if (verdict == SHERD_NEWCOMER_ELSEWHERE)
+        snprintf(out, size,
+                 "is claimed by a server that is not at %s: stop that; or, if the node has moved, "
+                 "restart the keeper's node with the new file",
+                 map->nodes[r->node].endpoint);
+    else if (verdict == SHERD_NEWCOMER_WAITS)
+        snprintf(out, size,
+                 "has not the store that it had, and too few others are here for a rebuild: start "
+                 "those, or it with the right store and state_dir; if that is gone for good, with "
+                 "--store-lost");
+    else if (r->incarnation != k->membership.members[r->node].incarnation)
+        snprintf(out, size,
+                 "speaks for a memory that it had before: late, or its store was put back; if this "
+                 "is said again, stop it and remove its store");
+    else
+        return false;
+    return true;
+}
+
+static void warn_of_report(struct sherd_keeper *k, const struct sherd_report *r,
+                           enum sherd_newcomer verdict)
+{
+    struct sherd_keeper_peer *peer = &k->peers[r->node];
+
+    if (r->node >= k->membership.map->node_count || !explain(k, r, verdict)) {
+        log_debug("keeper: a report of node %u, which is late or not configured", r->node);
         return;
     }
-    uint64_t *warned_ms = &k->peers[r->node].warned_ms;
-    if (*warned_ms != 0 && k->now_ms - *warned_ms < WARN_EVERY_MS) return;
-    *warned_ms = k->now_ms;
-    if (r->cluster != 0 && r->cluster != map->cluster)
-        log_warn("keeper: node %u is of another cluster and is ignored: %016llx, this is %016llx",
-                 r->node, (unsigned long long)r->cluster, (unsigned long long)map->cluster);
-    else if (r->map_version > map->version)
-        log_warn("keeper: node %u holds map %llu, newer than the keeper's %llu: is %s/map old?",
-                 r->node, (unsigned long long)r->map_version, (unsigned long long)map->version,
-                 k->file.directory);
-    else if (r->incarnation != k->membership.members[r->node].incarnation)
-        log_warn(
-            "keeper: node %u speaks for a memory that it had before: late, or its store was put "
-            "back; if this is said again, stop it and remove its store (sherd cluster wipe %u)",
-            r->node, r->node);
-    else
-        log_debug("keeper: a delayed report of node %u", r->node);
+    peer->refused_ms = k->now_ms;
+    if (peer->warned_ms != 0 && k->now_ms - peer->warned_ms < WARN_EVERY_MS) return;
+    peer->warned_ms = k->now_ms;
+    log_warn("keeper: a report is refused: node %u %s", r->node, peer->refusal);
 }
 
 static void remember_peer(struct sherd_keeper *k, const struct sherd_report *r)
@@ -146,6 +172,7 @@ static void remember_peer(struct sherd_keeper *k, const struct sherd_report *r)
 static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
 {
     struct sherd_report report;
+    enum sherd_newcomer verdict;
 
     k->counters.heartbeats++;
     if (sherd_report_decode(r->body, &report) < 0) {
@@ -153,9 +180,11 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         refuse(k, r, SHERD_REASON_BAD);
         return;
     }
-    if (!sherd_membership_hear(&k->membership, &report, k->now_ms)) {
+    verdict = sherd_newcomer_judge(&k->membership, &report, k->now_ms);
+    if (verdict != SHERD_NEWCOMER_WELCOME ||
+        !sherd_membership_hear(&k->membership, &report, k->now_ms)) {
         k->counters.reports_refused++;
-        warn_of_report(k, &report);
+        warn_of_report(k, &report, verdict);
         refuse(k, r, SHERD_REASON_BAD);
         return;
     }

@@ -23,6 +23,15 @@ static const char *state_of(const struct sherd_keeper *k, const struct sherd_mem
     return member->silent_ms < k->membership.config.vacate_after_ms ? "silent" : "out";
 }
 
+/* Why somebody who speaks as this node is refused at present; NULL: nobody is. */
+static const char *refusal_of(const struct sherd_keeper *k, uint16_t id)
+{
+    const struct sherd_keeper_peer *peer = &k->peers[id];
+
+    return peer->refused_ms != 0 && k->now_ms - peer->refused_ms <= SHERD_ALIVE_MS ? peer->refusal
+                                                                                   : NULL;
+}
+
 static json_t *node_json(const struct sherd_keeper *k, uint16_t id)
 {
     const struct sherd_map *map = k->membership.map;
@@ -39,11 +48,12 @@ static json_t *node_json(const struct sherd_keeper *k, uint16_t id)
         else
             learns++;
     }
-    return json_pack("{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i}", "id", id, "endpoint",
+    return json_pack("{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i,s:s*}", "id", id, "endpoint",
                      node->endpoint, "zone", node->zone, "weight", node->weight, "incarnation",
                      hex(node->incarnation), "state", state_of(k, member), "heard_ms_ago",
                      member->heard_ms ? number(silent_ms) : json_null(), "map_version",
-                     number(member->map_version), "voter_of", votes, "learner_of", learns);
+                     number(member->map_version), "voter_of", votes, "learner_of", learns,
+                     "refused", refusal_of(k, id));
 }
 
 static json_t *nodes_json(const struct sherd_keeper *k)

@@ -29,26 +29,30 @@ static void on_signal(int signal_number)
 
 static int usage(FILE *out, int code)
 {
-    fprintf(out,
-            "usage: sherd-server --config FILE [--self N] [--keeper-dir DIR] [--init] [-n]\n"
-            "\n"
-            "  --config FILE     the configuration (conf/sherd.conf shows every option)\n"
-            "  --self N          which of its nodes this is, instead of `self` in the file\n"
-            "  --keeper-dir DIR  this node carries the keeper, instead of `keeper_dir`\n"
-            "  --init            with the keeper in this node and no map yet: make the first one\n"
-            "  -n                only check the configuration\n"
-            "  --version         print the version\n"
-            "\n"
-            "A cluster by hand, six nodes of one file:\n"
-            "  sherd-server --config conf/local-6.conf --self 0 --keeper-dir /tmp/keeper --init &\n"
-            "  for i in 1 2 3 4 5; do sherd-server --config conf/local-6.conf --self $i & done\n"
-            "  sherd --conf conf/local-6.conf status\n");
+    fprintf(
+        out,
+        "usage: sherd-server --config FILE [--self N] [--keeper-dir DIR] [--init]\n"
+        "                    [--store-lost] [-n]\n"
+        "\n"
+        "  --config FILE     the configuration (conf/sherd.conf shows every option)\n"
+        "  --self N          which of its nodes this is, instead of `self` in the file\n"
+        "  --keeper-dir DIR  this node carries the keeper, instead of `keeper_dir`\n"
+        "  --init            with the keeper in this node and no map yet: make the first one\n"
+        "  --store-lost      if this node had another store, that is gone for good. Without this\n"
+        "                    the keeper waits for it while too few nodes are left for a rebuild\n"
+        "  -n                only check the configuration\n"
+        "  --version         print the version\n"
+        "\n"
+        "A cluster by hand, six nodes of one file:\n"
+        "  sherd-server --config conf/local-6.conf --self 0 --keeper-dir /tmp/keeper --init &\n"
+        "  for i in 1 2 3 4 5; do sherd-server --config conf/local-6.conf --self $i & done\n"
+        "  sherd --conf conf/local-6.conf status\n");
     return code;
 }
 
 struct arguments {
     const char *config, *self, *keeper_dir;
-    bool init, check_only, version, help, bad;
+    bool init, store_lost, check_only, version, help, bad;
 };
 
 static struct arguments parse(int argc, char **argv)
@@ -58,6 +62,7 @@ static struct arguments parse(int argc, char **argv)
         {"self",       required_argument, NULL, 's'},
         {"keeper-dir", required_argument, NULL, 'k'},
         {"init",       no_argument,       NULL, 'i'},
+        {"store-lost", no_argument,       NULL, 'l'},
         {"version",    no_argument,       NULL, 'v'},
         {"help",       no_argument,       NULL, 'h'},
         {NULL,         0,                 NULL, 0  },
@@ -71,6 +76,7 @@ static struct arguments parse(int argc, char **argv)
         case 's': a.self = optarg; break;
         case 'k': a.keeper_dir = optarg; break;
         case 'i': a.init = true; break;
+        case 'l': a.store_lost = true; break;
         case 'n': a.check_only = true; break;
         case 'v': a.version = true; break;
         case 'h': a.help = true; break;
@@ -127,6 +133,7 @@ static bool take_over(const struct arguments *a, struct sherd_conf *conf)
     const char *error = NULL;
     int last = (int)conf->node_count - 1;
 
+    conf->is_store_lost = a->store_lost;
     if (a->self) conf->self = (int)strtonum(a->self, 0, last, &error);
     if (error) {
         fprintf(stderr, "sherd-server: --self %s: %s has nodes 0 to %d\n", a->self, a->config,

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/log.h"
 #include "coord/map_codec.h"
@@ -64,15 +65,14 @@ static void begin_anew(struct sherd_service *s, const struct sherd_partitions *f
 }
 
 /* 0; 1: the store is a new one; or negative errno, logged. */
-static int open_lmdb(struct sherd_service *s)
+static int open_lmdb(struct sherd_service *s, const char *directory)
 {
     const struct sherd_partitions fresh = s->partitions;
-    char directory[PATH_BYTES_MAX];
-    int rc;
+    int rc = open_and_restore(s, directory);
 
-    snprintf(directory, sizeof(directory), "%s/store-%d", s->conf->state_dir, s->conf->self);
-    rc = open_and_restore(s, directory);
+    s->may_have_store = true; /* under another state_dir, or on a disk that is not mounted */
     if (rc == -EUCLEAN || rc == -ESTALE) {
+        s->may_have_store = false; /* it is this one */
         begin_anew(s, &fresh);
         rc = rc == -EUCLEAN ? set_aside(s->conf, directory) : remove_unclean(directory);
         if (rc == 0) rc = open_and_restore(s, directory);
@@ -104,15 +104,18 @@ int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
     bool in_memory = strcmp(conf->store, "lmdb") != 0;
+    char directory[PATH_BYTES_MAX];
     int rc;
 
+    snprintf(directory, sizeof(directory), "%s/store-%d", conf->state_dir, conf->self);
     sherd_service_set_budget(s, conf->max_memory_bytes);
     if (in_memory) {
+        s->may_have_store = access(directory, F_OK) == 0; /* `store` may have been left out */
         rc = sherd_store_memory_open(s->budget.bytes, &s->store);
         if (rc < 0) log_error("store: %s", strerror(-rc));
         return rc;
     }
-    rc = open_lmdb(s);
+    rc = open_lmdb(s, directory);
     if (rc < 0) return rc;
     s->kept = rc == 0;
     s->unsaved = rc == 1; /* a memory that begins now */

@@ -123,7 +123,7 @@ bool cli_node_is_whole(const struct cli_node *node)
 __attribute__((format(printf, 2, 0))) static void add_problem(struct cli_health *h,
                                                               const char *format, va_list args)
 {
-    char text[256];
+    char text[512];
 
     vsnprintf(text, sizeof(text), format, args);
     json_array_append_new(h->problems, json_string(text));
@@ -153,8 +153,10 @@ static void complain_count(struct cli_health *h, size_t node, uint64_t count, co
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
+    const char *refusal = json_string_value(json_object_get(keeper_node(h->keeper, i), "refused"));
     char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
+    if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
     if (node->stats == NULL)
         complain(h, "node %zu (%s) does not answer", i, s->conf.nodes[i].endpoint);
     else if (node->live < cli_health_live(h))

@@ -18,6 +18,7 @@
 
 #include "client/clock.h"
 #include "coord/map_codec.h"
+#include "coord/newcomer.h"
 #include "coord/wire.h"
 #include "server/keeper.h"
 #include "server/keeper_file.h"
@@ -28,7 +29,7 @@ enum { CALL_ID = 7, BEAT_ID = 8 };
 struct node {
     void *socket;
     uint16_t id;
-    uint64_t incarnation, cluster, version, live;
+    uint64_t incarnation, endpoint, cluster, version, live;
     uint8_t map[MAP_BYTES_MAX]; /* as pushed last */
     size_t map_size;
     uint64_t answers; /* to calls; the rest is of the last answer to anything */
@@ -84,6 +85,7 @@ static int setup(void **state)
     for (unsigned i = 0; i <= NODES; i++) {
         w->nodes[i].id = (uint16_t)i;
         w->nodes[i].incarnation = 100u + i;
+        w->nodes[i].endpoint = sherd_newcomer_hash(w->conf_nodes[i].endpoint);
         connect_node(w, &w->nodes[i]);
     }
     *state = w;
@@ -132,14 +134,13 @@ static void ask(struct node *n, enum sherd_message_kind kind)
 
 static void beat(struct node *n)
 {
-    struct sherd_report report = {.node = n->id,
-                                  .incarnation = n->incarnation,
-                                  .cluster = n->cluster,
-                                  .map_version = n->version,
-                                  .live = n->live};
+    struct sherd_report report = {.node = n->id, .incarnation = n->incarnation, .live = n->live};
     uint8_t body[SHERD_REPORT_BYTES_MAX];
     struct sherd_request r = {.id = BEAT_ID, .kind = SHERD_HEARTBEAT, .shard_frame = -1};
 
+    report.endpoint = n->endpoint;
+    report.cluster = n->cluster;
+    report.map_version = n->version;
     r.body = (struct sherd_bytes){body, sherd_report_encode(&report, body, sizeof(body))};
     send_request(n, &r);
 }

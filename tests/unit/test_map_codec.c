@@ -459,7 +459,8 @@ static void reports_round_trip(void **state)
     sent.map_version = next_random();
     sent.live = next_random();
     sent.partitions = SHERD_PARTITIONS;
-    sent.refuses = sent.is_full = true;
+    sent.endpoint = next_random();
+    sent.refuses = sent.is_full = sent.may_have_store = true;
     for (size_t i = 0; i < sizeof(sent.rebuilt); i++) {
         sent.rebuilt[i] = (uint8_t)next_random();
         sent.scanned[i] = (uint8_t)next_random();
@@ -474,7 +475,8 @@ static void reports_round_trip(void **state)
     assert_int_equal(r.cluster, sent.cluster);
     assert_int_equal(r.map_version, sent.map_version);
     assert_int_equal(r.live, sent.live);
-    assert_true(r.refuses && r.is_full);
+    assert_int_equal(r.endpoint, sent.endpoint);
+    assert_true(r.refuses && r.is_full && r.may_have_store);
     assert_memory_equal(r.rebuilt, sent.rebuilt, sizeof(r.rebuilt));
     assert_memory_equal(r.scanned, sent.scanned, sizeof(r.scanned));
     assert_memory_equal(r.forgotten, sent.forgotten, sizeof(r.forgotten));

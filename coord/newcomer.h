@@ -1,0 +1,25 @@
+/* newcomer.h - whether the keeper listens to a life of a node that it does not know yet (PROTOCOL
+ * 7.11). Pure.
+ *
+ * To take one up gives up the life before it, for good: that drops its shards when it hears of it.
+ * So an operator's mistake must not look like a node that lost its state. A report that is refused
+ * here is as one that was lost, and is sent again: no rule of the protocol depends on this. */
+#ifndef SHERD_COORD_NEWCOMER_H
+#define SHERD_COORD_NEWCOMER_H
+
+#include "coord/membership.h"
+
+enum sherd_newcomer {
+    SHERD_NEWCOMER_WELCOME,   /* or no newcomer at all */
+    SHERD_NEWCOMER_ELSEWHERE, /* it is not at the node's endpoint: another server, of the same id */
+    SHERD_NEWCOMER_WAITS,     /* the node's store may still exist, and is needed */
+};
+
+/* What a node reports as its `endpoint`. */
+uint64_t sherd_newcomer_hash(const char *endpoint);
+
+/* Before sherd_membership_hear(). */
+enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
+                                         const struct sherd_report *r, uint64_t now_ms);
+
+#endif

@@ -1,0 +1,73 @@
+#!/bin/sh
+# mistakes.sh: what an operator may do wrong with servers that are started by hand loses nothing,
+# and `sherd status` says what it is.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+pids=
+stop_all() {
+    for pid in $pids; do kill "$pid"; done
+    for pid in $pids; do wait "$pid" || fail "a server did not end in order"; done
+    pids=
+}
+end() {
+    was=$?
+    for pid in $pids; do kill -9 "$pid"; done
+    (exit $was)
+    clean_up
+}
+trap end EXIT
+
+serve() { # NODE SED-SCRIPT [OPTION...]: with its own file, changed so
+    node=$1 file=$(mktemp "$work/XXXXXX.conf")
+    sed '/^include/d' "$SHERD_CONF" "$cluster/node-$node.conf" | sed "$2" >"$file"
+    shift 2
+    "$SHERD_SERVER" --config "$file" "$@" >>"$cluster/by-hand-$node.log" 2>&1 &
+    pids="$pids $!"
+}
+serve_all() { for each in 0 1 2; do serve $each "$@"; done; }
+
+status_says() {
+    deadline=$(($(date +%s) + 60))
+    until sherd status --timeout 300 2>&1 | tee "$out" | grep -F -- "$1" >/dev/null; do
+        [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$1': $(cat "$out")"
+    done
+}
+
+is_whole() {
+    expect 0 sherd status --wait 60
+    expect 0 sherd get fruit
+    prints cherry
+}
+
+cluster_up --nodes 3 --code 2+1 --store lmdb
+expect 0 sherd set fruit cherry
+for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
+
+echo '== the disks are not mounted; the file does not say lmdb'
+for change in 's/\.state"/.other"/' '/^store/d'; do
+    serve_all "$change"
+    for node in 0 1 2; do status_says "node $node has not the store that it had"; done
+    stop_all
+done
+serve_all ''
+is_whole
+
+echo '== another server calls itself node 1'
+serve 1 '/^node 1/s/127.0.0.1/127.0.0.2/; s/\.state"/.other"/' --store-lost
+status_says 'node 1 is claimed by a server that is not at tcp://127.0.0.1:'
+prints 'map 1, live 1'
+stop_all
+
+echo "== the keeper's folder is another"
+serve_all 's/keeper"$/other"/' --init
+status_says 'node 2 is of another cluster'
+stop_all
+serve_all ''
+is_whole
+stop_all
+
+echo '== the stores are really gone'
+serve_all 's/\.state"/.other"/' --store-lost
+status_says '256 of 256 partitions lost'
+stop_all
