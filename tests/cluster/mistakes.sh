@@ -53,6 +53,10 @@ done
 serve_all ''
 is_whole
 
+echo '== a terminal is closed'
+for pid in $pids; do kill -HUP "$pid"; done
+is_whole
+
 echo '== another server calls itself node 1'
 serve 1 '/^node 1/s/127.0.0.1/127.0.0.2/; s/\.state"/.other"/' --store-lost
 status_says 'node 1 is claimed by a server that is not at tcp://127.0.0.1:'
