@@ -22,7 +22,7 @@ serve() { # NODE SED-SCRIPT [OPTION...]: with its own file, changed so
     node=$1 file=$(mktemp "$work/XXXXXX.conf")
     sed '/^include/d' "$SHERD_CONF" "$cluster/node-$node.conf" | sed "$2" >"$file"
     shift 2
-    "$SHERD_SERVER" --config "$file" "$@" >>"$cluster/by-hand-$node.log" 2>&1 &
+    prlimit --nofile=100: "$SHERD_SERVER" --config "$file" "$@" >>"$cluster/by-hand-$node.log" 2>&1 &
     pids="$pids $!"
 }
 serve_all() { for each in 0 1 2; do serve $each "$@"; done; }
@@ -52,6 +52,11 @@ for change in 's/\.state"/.other"/' '/^store/d'; do
 done
 serve_all ''
 is_whole
+
+echo '== the limit of descriptors was not raised'
+for pid in $pids; do
+    awk '/^Max open files/ { exit $4 != $5 }' "/proc/$pid/limits" || fail "it stays below the hard limit"
+done
 
 echo '== a terminal is closed'
 for pid in $pids; do kill -HUP "$pid"; done
