@@ -29,12 +29,13 @@ static void path_of(const struct sherd_keeper_file *f, const char *name, char *o
 
 int sherd_keeper_file_open(struct sherd_keeper_file *f, const char *directory, bool create)
 {
-    int lock = -1;
+    int lock = -1, rc;
 
     f->lock = -1;
     if (strlen(directory) >= sizeof(f->directory)) return -ENAMETOOLONG;
     memcpy(f->directory, directory, strlen(directory) + 1);
-    if (create && mkdir(directory, 0700) < 0 && errno != EEXIST) return -errno;
+    rc = create ? sherd_directory_make(directory) : 0;
+    if (rc < 0) return rc;
 
     lock = sherd_directory_lock(directory);
     if (lock < 0) return lock;

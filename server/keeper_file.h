@@ -16,7 +16,7 @@ struct sherd_keeper_file {
     int lock; /* descriptor of DIR/lock; -1: not open */
 };
 
-/* Takes the directory; `create`: makes it (not its parents) if it is missing.
+/* Takes the directory; `create`: makes it, and its parents, if it is missing.
  * 0, -EBUSY: another process has it, -ENAMETOOLONG, other negative errno. */
 int sherd_keeper_file_open(struct sherd_keeper_file *f, const char *directory, bool create);
 void sherd_keeper_file_close(struct sherd_keeper_file *f);

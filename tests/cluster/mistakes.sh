@@ -69,7 +69,7 @@ prints 'map 1, live 1'
 stop_all
 
 echo "== the keeper's folder is another"
-serve_all 's/keeper"$/other"/' --init
+serve_all 's/keeper"$/new\/keeper"/' --init
 status_says 'node 2 is of another cluster'
 stop_all
 serve_all ''

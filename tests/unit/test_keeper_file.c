@@ -216,8 +216,8 @@ static void test_directory(void **state)
 
     snprintf(path, sizeof(path), "%s/missing", f->parent);
     assert_int_equal(sherd_keeper_file_open(&other, path, false), -ENOENT);
-    snprintf(path, sizeof(path), "%s/missing/missing", f->parent);
-    assert_int_equal(sherd_keeper_file_open(&other, path, true), -ENOENT);
+    snprintf(path, sizeof(path), "%s/lock/missing", f->directory);
+    assert_int_equal(sherd_keeper_file_open(&other, path, true), -ENOTDIR);
     memset(path, 'x', sizeof(path) - 1);
     path[sizeof(path) - 1] = '\0';
     assert_int_equal(sherd_keeper_file_open(&other, path, true), -ENAMETOOLONG);
