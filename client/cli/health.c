@@ -38,7 +38,7 @@ static const char *state_of(const struct cli_node *node)
 {
     const char *task;
 
-    if (node->stats == NULL) return "down";
+    if (node->stats == NULL) return node->awaits_map ? "starting" : "down";
     if (node->live == 0) return "starting";
     task = json_string_value(json_object_get(json_object_get(node->stats, "recovery"), "task"));
     if (node->learning > 0) return task && !strcmp(task, "rebuild") ? "rebuilding" : "learning";
@@ -99,13 +99,25 @@ void cli_node_judge(struct cli_node *node, uint16_t id, const json_t *keeper)
 {
     const json_t *seen = keeper_node(keeper, id);
     uint64_t slots = number(seen, NULL, "voter_of") + number(seen, NULL, "learner_of");
+    const char *state = json_string_value(json_object_get(seen, "state"));
     uint64_t known = node->voting + node->learning + node->sealing + node->kept;
 
     /* What it has just begun to hold, or ceased to, is none of that: nothing else is lost then. */
     if (node->stats != NULL && node->live > 0 && number(keeper, "partitions", "lost") > 0 &&
         slots > known)
         node->forgotten = slots - known;
+    node->awaits_map =
+        state != NULL && !strcmp(state, "up") && number(keeper, NULL, "version") == 0;
     node->state = state_of(node);
+}
+
+const char *cli_health_endpoint(const struct cli_health *h, const struct cli_session *s,
+                                size_t node)
+{
+    const char *mapped =
+        json_string_value(json_object_get(keeper_node(h->keeper, node), "endpoint"));
+
+    return mapped != NULL ? mapped : s->conf.nodes[node].endpoint;
 }
 
 bool cli_node_is_settled(const struct cli_node *node)
@@ -157,8 +169,9 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
+    if (node->awaits_map) return;
     if (node->stats == NULL)
-        complain(h, "node %zu (%s) does not answer", i, s->conf.nodes[i].endpoint);
+        complain(h, "node %zu (%s) does not answer", i, cli_health_endpoint(h, s, i));
     else if (node->live < cli_health_live(h))
         complain(h, "node %zu works under map %llu, the newest is %llu", i, long_of(node->live),
                  long_of(cli_health_live(h)));

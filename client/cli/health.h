@@ -9,6 +9,7 @@ enum { CLI_HEALTH_TIMEOUT_MS = 1000 }; /* for each node */
 struct cli_node {
     json_t *stats;     /* NULL: it does not answer */
     const char *state; /* "up", "down", "starting", "empty", "learning", "sealing", "full", ... */
+    bool awaits_map;   /* the keeper hears it; before the first map no client can ask it */
     uint64_t voting, learning, sealing, unclean; /* partitions */
     uint64_t kept; /* lost partitions whose shards it still has: they alone are too few */
     uint64_t
@@ -51,6 +52,10 @@ uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *
 
 /* Adds what the node alone does not know, and what follows for its state. */
 void cli_node_judge(struct cli_node *node, uint16_t id, const json_t *keeper);
+
+/* Where clients look for a node: the map says it, and may differ from the file. */
+const char *cli_health_endpoint(const struct cli_health *h, const struct cli_session *s,
+                                size_t node);
 
 /* Whether the node votes wherever it holds a slot, and lacks nothing. */
 bool cli_node_is_whole(const struct cli_node *node);

@@ -16,7 +16,7 @@ static json_t *json_of_nodes(const struct cli_health *h, const struct cli_sessio
     for (size_t i = 0; i < h->count; i++)
         json_array_append_new(
             list, json_pack("{s:i, s:s, s:s, s:s, s:I, s:I, s:O?}", "id", (int)i, "endpoint",
-                            s->conf.nodes[i].endpoint, "zone", s->conf.nodes[i].zone, "state",
+                            cli_health_endpoint(h, s, i), "zone", s->conf.nodes[i].zone, "state",
                             h->nodes[i].state, "lost_forgotten", (json_int_t)h->nodes[i].forgotten,
                             "lost_kept", (json_int_t)h->nodes[i].kept, "stats", h->nodes[i].stats));
     return list;
@@ -122,7 +122,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     puts("\nnode  endpoint                   state            keys      used of room       map"
          "  heartbeat");
     for (i = 0; i < h->count; i++)
-        print_node(&h->nodes[i], i, s->conf.nodes[i].endpoint);
+        print_node(&h->nodes[i], i, cli_health_endpoint(h, s, i));
     for (i = 0; i < h->count; i++)
         print_damage(&h->nodes[i], i);
 }

@@ -62,6 +62,11 @@ echo '== a terminal is closed'
 for pid in $pids; do kill -HUP "$pid"; done
 is_whole
 
+echo "== the client's file has an old address"
+sed '/^node 2/s/127.0.0.1/127.0.0.2/' "$SHERD_CONF" >"$work/old.conf"
+expect 0 sherd status --conf "$work/old.conf" --wait 60
+prints "tcp://127.0.0.1:$((base_port + 2))"
+
 echo '== another server calls itself node 1'
 serve 1 '/^node 1/s/127.0.0.1/127.0.0.2/; s/\.state"/.other"/' --store-lost
 status_says 'node 1 is claimed by a server that is not at tcp://127.0.0.1:'
@@ -79,4 +84,11 @@ stop_all
 echo '== the stores are really gone'
 serve_all 's/\.state"/.other"/' --store-lost
 status_says '256 of 256 partitions lost'
+stop_all
+
+echo '== a node of a new cluster was not started'
+for node in 0 1; do serve $node 's/keeper"$/third"/; s/\.state"/.third"/' --init; done
+status_says "$((base_port + 1))      starting"
+prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
+! grep -q 'node 1 .* does not answer' "$out" || fail "a node that runs is blamed"
 stop_all
