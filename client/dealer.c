@@ -46,21 +46,21 @@ static void unwatch(int epoll, void *socket)
     if (fd >= 0) epoll_ctl(epoll, EPOLL_CTL_DEL, fd, NULL);
 }
 
-/* No heartbeats of ZeroMQ's own: with a limit on what is unread, libzmq 4.3.4 aborts the process
- * when they meet a slow reader. PINGs and the window are ours. IMMEDIATE: nothing is queued for a
- * connection that is not there. */
+/* No heartbeats of ZeroMQ's own and no limits on its queues: libzmq 4.3.4 aborts the process when
+ * both meet a slow reader, also if the heartbeat is the other end's. PINGs and the window are ours.
+ * IMMEDIATE: nothing is queued for a connection that is not there. */
 static void *open_socket(void *context, const char *endpoint)
 {
     static const struct {
         int option, value;
     } options[] = {
-        {ZMQ_IMMEDIATE,       1                      },
-        {ZMQ_SNDHWM,          0                      },
-        {ZMQ_RCVHWM,          SHERD_DEALER_UNREAD_MAX},
-        {ZMQ_LINGER,          LINGER_MS              },
-        {ZMQ_RECONNECT_IVL,   OWN_RETRY_MS           },
-        {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS         },
-        {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS         },
+        {ZMQ_IMMEDIATE,       1             },
+        {ZMQ_SNDHWM,          0             },
+        {ZMQ_RCVHWM,          0             },
+        {ZMQ_LINGER,          LINGER_MS     },
+        {ZMQ_RECONNECT_IVL,   OWN_RETRY_MS  },
+        {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS},
+        {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS},
     };
     const int64_t frame_bytes_max = SHERD_MESSAGE_BYTES_MAX;
     void *socket = zmq_socket(context, ZMQ_DEALER);

@@ -14,7 +14,6 @@ enum {
     /* Between two attempts. It doubles up to the maximum; a random 0 to 50 ms is added. */
     SHERD_DEALER_PAUSE_US = 50000,
     SHERD_DEALER_PAUSE_MAX_US = 500000,
-    SHERD_DEALER_UNREAD_MAX = 8192, /* messages, of any size; then TCP holds the sender up */
 };
 
 enum sherd_dealer_news {

@@ -158,7 +158,6 @@ static void *bind_router(void *context, const char *endpoint)
     void *router = zmq_socket(context, ZMQ_ROUTER);
 
     zmq_setsockopt(router, ZMQ_LINGER, &(int){0}, sizeof(int));
-    zmq_setsockopt(router, ZMQ_ROUTER_MANDATORY, &(int){1}, sizeof(int));
     assert_int_equal(zmq_bind(router, endpoint), 0);
     return router;
 }
@@ -234,53 +233,6 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
     close(listener);
 }
 
-/* How many messages the one client of a router takes, up to `most`. */
-static uint64_t flood(void *router, struct sherd_client *client, uint64_t most)
-{
-    static const uint8_t junk[256];
-    uint8_t identity[16];
-    uint64_t sent = 0;
-    int size = -1;
-
-    for (int ms = 0; ms < PATIENCE_MS && size < 0; ms += 10) {
-        assert_true(sherd_poll(client, 10) >= 0);
-        size = zmq_recv(router, identity, sizeof(identity), ZMQ_DONTWAIT);
-    }
-    assert_in_range(size, 1, sizeof(identity));
-    for (bool has_waited = false; sent < most;) {
-        if (zmq_send(router, identity, (size_t)size, ZMQ_SNDMORE | ZMQ_DONTWAIT) >= 0) {
-            assert_int_equal(zmq_send(router, junk, sizeof(junk), 0), sizeof(junk));
-            sent++;
-            has_waited = false;
-        } else if (has_waited) {
-            break;
-        } else {
-            zmq_poll(&(zmq_pollitem_t){.socket = router, .events = ZMQ_POLLOUT}, 1,
-                     sent < SHERD_DEALER_UNREAD_MAX ? PATIENCE_MS : QUIET_MS);
-            has_waited = true;
-        }
-    }
-    return sent;
-}
-
-static void a_client_that_nobody_polls_stops_a_flood(void **state)
-{
-    const uint64_t most = 4 * SHERD_DEALER_UNREAD_MAX; /* the way there holds some, too */
-    const char *endpoint = new_endpoint();
-    void *context = zmq_ctx_new(), *router = bind_router(context, endpoint);
-    struct fixture f = {.client = open_with_seed(endpoint)};
-    uint64_t sent = flood(router, f.client, most);
-
-    (void)state;
-    assert_in_range(sent, SHERD_DEALER_UNREAD_MAX, most - 1);
-    for (int ms = 0; ms < PATIENCE_MS && stats_of(&f)->bad_messages < sent; ms += 10)
-        assert_true(sherd_poll(f.client, 10) >= 0);
-    assert_int_equal(stats_of(&f)->bad_messages, sent); /* none was dropped */
-    sherd_close(f.client);
-    zmq_close(router);
-    zmq_ctx_term(context);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,7 +240,6 @@ int main(void)
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
         cmocka_unit_test(an_attempt_that_nobody_answers_is_given_up),
-        cmocka_unit_test(a_client_that_nobody_polls_stops_a_flood),
     };
     struct CMUnitTest rows[LEN(strangers)];
 
