@@ -92,8 +92,8 @@ static int open_monitor(struct sherd_dealer *d, void *context)
     return zmq_connect(d->monitor, address) < 0 ? -errno : 0;
 }
 
-int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
-                      void *owner)
+static int try_to_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
+                       void *owner)
 {
     bool local = strncmp(endpoint, "inproc://", strlen("inproc://")) == 0;
     int rc;
@@ -107,6 +107,17 @@ int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, cons
     if (rc == 0 && !local) rc = open_monitor(d, zmq_context);
     if (rc == 0 && d->monitor) rc = watch(epoll, d->monitor, &d->watches[1]);
     if (rc == 0 && zmq_connect(d->socket, endpoint) < 0) rc = -errno;
+    return rc;
+}
+
+int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
+                      void *owner)
+{
+    int rc;
+
+    /* To bind and to connect look for what the IO thread has to say: a signal interrupts that. */
+    while ((rc = try_to_open(d, zmq_context, epoll, endpoint, owner)) == -EINTR)
+        sherd_dealer_close(d, epoll);
     return rc;
 }
 

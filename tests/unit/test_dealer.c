@@ -1,5 +1,6 @@
 /* When a client connects again, and what it keeps while nobody polls it (dealer.h). */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,6 +20,34 @@ enum {
     PATIENCE_MS = 10000,
     QUIET_MS = 300, /* longer than ZeroMQ's own retry would take */
 };
+
+static int calls_before_signal = -1; /* of the two functions below; negative: there is none */
+
+static bool is_interrupted(void)
+{
+    if (calls_before_signal < 0 || calls_before_signal-- > 0) return false;
+    errno = EINTR;
+    return true;
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's names */
+#pragma GCC visibility push(default)
+int __real_zmq_connect(void *socket, const char *endpoint);
+int __real_zmq_disconnect(void *socket, const char *endpoint);
+int __wrap_zmq_connect(void *socket, const char *endpoint);
+int __wrap_zmq_disconnect(void *socket, const char *endpoint);
+#pragma GCC visibility pop
+
+int __wrap_zmq_connect(void *socket, const char *endpoint)
+{
+    return is_interrupted() ? -1 : __real_zmq_connect(socket, endpoint);
+}
+
+int __wrap_zmq_disconnect(void *socket, const char *endpoint)
+{
+    return is_interrupted() ? -1 : __real_zmq_disconnect(socket, endpoint);
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
 
 static const char *new_endpoint(void)
 {
@@ -102,6 +131,25 @@ static void is_tried_again(void **state)
     sherd_close(client);
     close(first);
     close(listener);
+}
+
+/* The calls: for the monitor, for the first connection, and two for the second. */
+static void a_signal_at_any_call_does_no_harm(void **state)
+{
+    (void)state;
+    for (int calls = 0; calls < 4; calls++) {
+        const char *endpoint = new_endpoint();
+        int listener = listen_at(endpoint);
+        struct sherd_client *client;
+
+        calls_before_signal = calls;
+        client = open_with_seed(endpoint);
+        close(next_connection(listener, client));
+        close(next_connection(listener, client));
+        assert_int_equal(calls_before_signal, -1);
+        sherd_close(client);
+        close(listener);
+    }
 }
 
 /* Each attempt would leave news in a queue that nobody empties. */
@@ -236,6 +284,7 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_signal_at_any_call_does_no_harm),
         cmocka_unit_test(a_client_that_nobody_polls_does_not_connect_again),
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
