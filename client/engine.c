@@ -185,6 +185,9 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
     if (e->must_connect || (e->connect_us != 0 && e->connect_us <= e->now_us))
         sherd_engine_connect(e);
     sherd_inbox_drain(e);
+    /* A connection changed in the pause. Polled, this would have greeted that node by now. */
+    if (away_us > AWAY_US && e->peers.changed_us == e->now_us && e->active_runs == 0)
+        e->greet_until_us = e->now_us + SHERD_GREET_US;
     run_timers(e);
     sherd_peers_tick(&e->peers, is_busy(e));
     e->are_all_well = sherd_engine_are_all_well(e);

@@ -438,8 +438,8 @@ static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
            is_subject_to_window(e, op);
 }
 
-/* A client that was just opened waits a moment for all nodes: its first write is to reach them all.
- */
+/* A client that was just opened, or finds connections changed after a pause, waits a moment for all
+ * nodes: its first write is to reach them all. */
 bool sherd_runs_can_start(const struct sherd_engine *e)
 {
     if (!e->waiting_first || !e->map || e->must_connect) return false;

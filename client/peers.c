@@ -376,6 +376,7 @@ static void receive(struct sherd_peers *ps, struct sherd_peer *p, bool to_the_en
 
 static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 {
+    uint64_t session = p->session;
     enum sherd_dealer_news news;
 
     p->check_monitor = false;
@@ -389,6 +390,9 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
             forget_session(ps, p);
         }
     }
+    if (p->session == session) return;
+    p->tried = false; /* a PONG, or the next attempt's end, will tell */
+    ps->changed_us = ps->now_us;
 }
 
 void sherd_peers_receive(struct sherd_peers *ps)

@@ -65,7 +65,7 @@ struct sherd_peer {
     uint64_t sent_bytes, answered_bytes;
     bool is_ours;          /* has shown a map of this cluster, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
-    bool tried;      /* was READY once, or a connection was refused: its state is no surprise */
+    bool tried;      /* since a connection began or ended: it was READY, or an attempt failed */
     bool late;       /* does not answer PINGs in time */
     bool straggling; /* missed the straggler deadline last time */
     /* Round trip of PINGs: the longest, which each later one makes a quarter less. */
@@ -106,7 +106,8 @@ struct sherd_peers {
     uint64_t last_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;
-    uint64_t wave_us; /* when the last wave left; 0: the next waits for nobody */
+    uint64_t changed_us; /* the last turn that found a connection begun or ended */
+    uint64_t wave_us;    /* when the last wave left; 0: the next waits for nobody */
 };
 
 /* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: its
@@ -168,7 +169,7 @@ void sherd_peers_withdraw(struct sherd_peers *ps);
 /* Whether something waits for the credit of a node that is not late. */
 bool sherd_peers_are_holding(const struct sherd_peers *ps);
 
-/* Whether some node has neither been reached nor refused a connection yet. */
+/* Whether some node is not `tried` yet. */
 bool sherd_peers_are_greeting(const struct sherd_peers *ps);
 
 /* Whether something may be waiting that the epoll descriptor does not show. */

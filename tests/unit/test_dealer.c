@@ -193,6 +193,37 @@ static void an_idle_client_wakes_to_connect_again(void **state)
     }
 }
 
+/* One turn, the first for a second. Whether what starts now would wait for a node. */
+static bool waits_after_a_pause(struct fixture *f)
+{
+    struct sherd_engine *e = f->client->engine;
+
+    e->greet_until_us = 0;
+    e->now_us -= 1000000;
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    return e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers);
+}
+
+/* It may have been restarted. But a node that stays down must not cost every call time. */
+static void a_node_that_was_lost_in_a_pause_is_waited_for_once(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_peer *p;
+
+    greet_all(f);
+    assert_false(waits_after_a_pause(f));
+    p = sherd_peers_of(&f->client->engine->peers, 3);
+    atomic_store(&f->cluster->modes[3], FAKE_DOWN);
+    assert_int_equal(
+        zmq_poll(&(zmq_pollitem_t){p->dealer.monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    p->check_monitor = true; /* its descriptor has told us instead */
+    assert_true(waits_after_a_pause(f));
+    assert_false(waits_after_a_pause(f));
+    for (int ms = 0; ms < PATIENCE_MS && !p->tried; ms += 10)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_true(p->tried); /* a refusal ends the wait */
+}
+
 static void wait_for_news(struct sherd_dealer *d, enum sherd_dealer_news wanted)
 {
     zmq_pollitem_t item = {.socket = d->monitor, .events = ZMQ_POLLIN};
@@ -287,6 +318,7 @@ int main(void)
         cmocka_unit_test(a_signal_at_any_call_does_no_harm),
         cmocka_unit_test(a_client_that_nobody_polls_does_not_connect_again),
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
+        ON_CLUSTER(a_node_that_was_lost_in_a_pause_is_waited_for_once),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
         cmocka_unit_test(an_attempt_that_nobody_answers_is_given_up),
     };
