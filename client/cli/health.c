@@ -169,7 +169,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
-    if (node->awaits_map) return;
+    if (node->awaits_map || (refusal != NULL && !h->has_info)) return; /* it cannot be asked */
     if (node->stats == NULL)
         complain(h, "node %zu (%s) does not answer", i, cli_health_endpoint(h, s, i));
     else if (node->live < cli_health_live(h))
