@@ -439,14 +439,20 @@ static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
 }
 
 /* A client that was just opened, or finds connections changed after a pause, waits a moment for all
- * nodes: its first write is to reach them all. */
+ * nodes: its first write is to reach them all. But it has half of its time to do without. */
+static bool must_wait_for_greeting(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    return e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers) &&
+           e->now_us + timeout_us_of(e, op) / 2 < deadline_of(op);
+}
+
 bool sherd_runs_can_start(const struct sherd_engine *e)
 {
     if (!e->waiting_first || !e->map || e->must_connect) return false;
     if (!has_place(e) || sherd_engine_is_looking(e)) return false;
     if (sherd_pace_is_full(&e->pace) && !is_urgent(e->waiting_first)) return false;
     if (must_wait_for_link(e, e->waiting_first)) return false;
-    if (e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers)) return false;
+    if (must_wait_for_greeting(e, e->waiting_first)) return false;
     return !sherd_peers_are_full(&e->peers);
 }
 

@@ -193,7 +193,7 @@ static void an_idle_client_wakes_to_connect_again(void **state)
     }
 }
 
-/* One turn, the first for a second. Whether what starts now would wait for a node. */
+/* One turn, the first for a second. Whether it begins a time in which nodes are waited for. */
 static bool waits_after_a_pause(struct fixture *f)
 {
     struct sherd_engine *e = f->client->engine;
@@ -201,7 +201,7 @@ static bool waits_after_a_pause(struct fixture *f)
     e->greet_until_us = 0;
     e->now_us -= 1000000;
     assert_true(sherd_poll(f->client, 0) >= 0);
-    return e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers);
+    return e->greet_until_us != 0;
 }
 
 /* It may have been restarted. But a node that stays down must not cost every call time. */
@@ -218,10 +218,26 @@ static void a_node_that_was_lost_in_a_pause_is_waited_for_once(void **state)
         zmq_poll(&(zmq_pollitem_t){p->dealer.monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
     p->check_monitor = true; /* its descriptor has told us instead */
     assert_true(waits_after_a_pause(f));
-    assert_false(waits_after_a_pause(f));
+    assert_false(p->tried);
     for (int ms = 0; ms < PATIENCE_MS && !p->tried; ms += 10)
-        assert_true(sherd_poll(f->client, 10) >= 0);
+        assert_false(is_readable(sherd_fd(f->client), 10) && waits_after_a_pause(f));
     assert_true(p->tried); /* a refusal ends the wait */
+}
+
+static void who_waits_for_a_greeting_keeps_half_its_time(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 1500};
+    uint64_t begun_us;
+
+    greet_all(f);
+    sherd_peers_of(&e->peers, 3)->tried = false;
+    e->greet_until_us = UINT64_MAX;
+    begun_us = sherd_clock_now_us();
+    run(f, &op);
+    assert_int_equal(op.outcome, SHERD_NOT_FOUND);
+    assert_true(sherd_clock_now_us() - begun_us >= op.timeout_ms * UINT64_C(1000) / 2);
 }
 
 static void wait_for_news(struct sherd_dealer *d, enum sherd_dealer_news wanted)
@@ -319,6 +335,7 @@ int main(void)
         cmocka_unit_test(a_client_that_nobody_polls_does_not_connect_again),
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
         ON_CLUSTER(a_node_that_was_lost_in_a_pause_is_waited_for_once),
+        ON_CLUSTER(who_waits_for_a_greeting_keeps_half_its_time),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
         cmocka_unit_test(an_attempt_that_nobody_answers_is_given_up),
     };
