@@ -39,7 +39,7 @@ struct sherd_report {
     uint64_t live;        /* the newest version that it knows to be live */
     uint64_t endpoint;    /* hash of the one that it listens on (newcomer.h) */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
-    bool may_have_store;  /* if the node had another memory before, that may still be on a disk */
+    bool is_store_lost;   /* the operator says so of the one that it had before (newcomer.h) */
     bool refuses; /* its store takes no changes now: it answers reads, and can seal nothing */
     bool is_full; /* lately it had no room for a shard that it is to hold */
     /* Work finished in the epoch that the partition has in map_version. The node clears both bits

@@ -3,40 +3,50 @@
 #include <string.h>
 
 #include "coord/map_codec.h"
+#include "coord/seal.h"
+#include "coord/succession.h"
+
+static const uint64_t on_disk = UINT64_C(1) << 63; /* of an incarnation */
 
 uint64_t sherd_newcomer_hash(const char *endpoint)
 {
     return sherd_map_hash((struct sherd_bytes){endpoint, strlen(endpoint)});
 }
 
-/* Voters that are heard, with the memory that was given their slot. */
-static uint32_t present_voters(const struct sherd_membership *m, const struct sherd_partition *p,
-                               uint64_t now_ms)
+uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk)
 {
+    return (random & ~on_disk) | (is_on_disk ? on_disk : 0) | 1; /* never 0 */
+}
+
+/* Voters of a partition that are heard, with the memory that was given their slot. */
+static uint32_t present_voters(const struct sherd_membership *m, uint16_t index, uint64_t now_ms)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t present = 0;
 
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        const struct sherd_member *member = &m->members[p->node[slot]];
 
-        if (sherd_member_is_alive(member, now_ms) &&
-            sherd_map_is_same_life(m->map, p->node[slot], p->incarnation[slot],
-                                   member->incarnation))
+        if (sherd_member_is_alive(&m->members[p->node[slot]], now_ms) &&
+            !sherd_seal_is_gone(m, index, p->node[slot], p->incarnation[slot]))
             present |= sherd_slot(slot);
     }
     return present;
 }
 
-/* Only `default` counts, which has the cluster's own code: a namespace that was given less parity,
- * or is a cache, is not to hold up the rebuild of the others. */
+/* Whether some partition would be lost without this node, were those that are not heard gone, too.
+ * A cache may be: it is not to hold up the rebuild of the rest. */
 static bool is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms)
 {
-    for (uint16_t i = 0; i < m->map->namespaces.list[0].partitions; i++) {
+    for (uint16_t i = 0; i < m->map->partition_count; i++) {
+        const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, i);
         const struct sherd_partition *p = &m->map->partitions[i];
         int slot = sherd_partition_slot_of(p, node);
 
-        if (slot < 0 || p->lost || !sherd_slots_has(p->voters, (uint8_t)slot)) continue;
-        if (sherd_slots_count(present_voters(m, p, now_ms) & ~sherd_slot((uint8_t)slot)) < p->k)
+        if (!ns || ns->kind == SHERD_CACHE || p->lost) continue;
+        if (slot < 0 || !sherd_slots_has(p->voters, (uint8_t)slot)) continue;
+        if (!sherd_succession_suffices(m, p,
+                                       present_voters(m, i, now_ms) & ~sherd_slot((uint8_t)slot)))
             return true;
     }
     return false;
@@ -45,11 +55,13 @@ static bool is_needed(const struct sherd_membership *m, uint16_t node, uint64_t 
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
                                          const struct sherd_report *r, uint64_t now_ms)
 {
-    if (r->node >= m->map->node_count || r->incarnation == m->map->nodes[r->node].incarnation ||
-        r->incarnation == m->members[r->node].incarnation)
+    const struct sherd_node *node;
+
+    if (r->node >= m->map->node_count) return SHERD_NEWCOMER_WELCOME; /* and then not heard */
+    node = &m->map->nodes[r->node];
+    if (r->incarnation == node->incarnation || r->incarnation == m->members[r->node].incarnation)
         return SHERD_NEWCOMER_WELCOME;
-    if (r->endpoint != sherd_newcomer_hash(m->map->nodes[r->node].endpoint))
-        return SHERD_NEWCOMER_ELSEWHERE;
-    return r->may_have_store && is_needed(m, r->node, now_ms) ? SHERD_NEWCOMER_WAITS
-                                                              : SHERD_NEWCOMER_WELCOME;
+    if (r->endpoint != sherd_newcomer_hash(node->endpoint)) return SHERD_NEWCOMER_ELSEWHERE;
+    if (r->is_store_lost || (node->incarnation & on_disk) == 0) return SHERD_NEWCOMER_WELCOME;
+    return is_needed(m, r->node, now_ms) ? SHERD_NEWCOMER_WAITS : SHERD_NEWCOMER_WELCOME;
 }

@@ -12,11 +12,16 @@
 enum sherd_newcomer {
     SHERD_NEWCOMER_WELCOME,   /* or no newcomer at all */
     SHERD_NEWCOMER_ELSEWHERE, /* it is not at the node's endpoint: another server, of the same id */
-    SHERD_NEWCOMER_WAITS,     /* the node's store may still exist, and is needed */
+    SHERD_NEWCOMER_WAITS, /* the node had a store on disk, which may still exist, and is needed */
 };
 
 /* What a node reports as its `endpoint`. */
 uint64_t sherd_newcomer_hash(const char *endpoint);
+
+/* That of a life that begins. One bit of it says whether its memory outlives the process, so that
+ * the map says it, too: the next life cannot know, least of all one with the wrong configuration.
+ */
+uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk);
 
 /* Before sherd_membership_hear(). */
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,

@@ -214,6 +214,12 @@ static bool is_traceable(const struct sherd_membership *m, const struct sherd_pa
     return true;
 }
 
+bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
+                               uint32_t voters)
+{
+    return sherd_slots_count(voters) >= p->k && is_traceable(m, p, voters);
+}
+
 /* Whether what is heard now suffices to make an epoch with these voters live. */
 static bool can_be_live(const struct sherd_succession_env *env, const struct sherd_partition *p,
                         uint32_t voters)
@@ -245,8 +251,7 @@ static bool can_be_live(const struct sherd_succession_env *env, const struct she
 static bool can_go_on(const struct sherd_succession_env *env, const struct sherd_partition *p,
                       uint32_t voters)
 {
-    return sherd_slots_count(voters) >= p->k && is_traceable(env->m, p, voters) &&
-           can_be_live(env, p, voters);
+    return sherd_succession_suffices(env->m, p, voters) && can_be_live(env, p, voters);
 }
 
 /* A voter whose store takes no changes still answers reads: it leaves only when the voters change

@@ -49,6 +49,10 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
 bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t index,
                            struct sherd_succession *out);
 
+/* Whether the partition is not lost as long as these of its voters keep their memory. */
+bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
+                               uint32_t voters);
+
 /* Carries the plan out in `next`, a copy of the map that already has its new version and nodes. */
 void sherd_succession_apply(struct sherd_map *next, uint16_t index,
                             const struct sherd_succession *plan);

@@ -173,7 +173,7 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
     b->conf = conf;
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     b->sealed.report.endpoint = sherd_newcomer_hash(conf->nodes[conf->self].endpoint);
-    b->sealed.report.may_have_store = life->may_have_store;
+    b->sealed.report.is_store_lost = conf->is_store_lost;
     sherd_compare_init(&b->compare, conf->scrub_rate_bytes != 0);
     rc = open_engine(b, zmq_context, life->spare_bytes);
     if (rc == 0)

@@ -45,7 +45,7 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     if (!answer) return;
     heard_keeper(h);
     if (answer->kind == SHERD_NACK && !h->is_refused)
-        log_warn("the keeper refuses this node: its log, and 'sherd status', say why");
+        log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;
     if (answer->kind == SHERD_MAP && answer->body.size != 0)
         sherd_sealed_offer(h->sealed, answer->body);

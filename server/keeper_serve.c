@@ -115,7 +115,10 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
     const size_t size = SHERD_KEEPER_REFUSAL_SIZE;
     char *out = k->peers[r->node].refusal;
 
-    if (r->cluster != 0 && r->cluster != map->cluster)
+    if (r->node >= map->node_count)
+        snprintf(out, size,
+                 "is not in the keeper's file: restart the keeper's node with the new one");
+    else if (r->cluster != 0 && r->cluster != map->cluster)
         snprintf(out, size,
                  "is of another cluster: %016llx, this is %016llx; are its state_dir, and "
                  "keeper_dir, right?",
@@ -126,8 +129,8 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
                  (unsigned long long)r->map_version, (unsigned long long)map->version);
     else if (verdict == SHERD_NEWCOMER_ELSEWHERE)
         snprintf(out, size,
-                 "is claimed by a server that is not at %s: stop that; or, if the node has moved, "
-                 "restart the keeper's node with the new file",
+                 "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
+                 "the node has moved, restart the keeper's node with the new file",
                  map->nodes[r->node].endpoint);
     else if (verdict == SHERD_NEWCOMER_WAITS)
         snprintf(out, size,
@@ -148,8 +151,8 @@ static void warn_of_report(struct sherd_keeper *k, const struct sherd_report *r,
 {
     struct sherd_keeper_peer *peer = &k->peers[r->node];
 
-    if (r->node >= k->membership.map->node_count || !explain(k, r, verdict)) {
-        log_debug("keeper: a report of node %u, which is late or not configured", r->node);
+    if (!explain(k, r, verdict)) {
+        log_debug("keeper: a delayed report of node %u", r->node);
         return;
     }
     peer->refused_ms = k->now_ms;

@@ -14,6 +14,7 @@
 #include "client/conf.h"
 #include "client/log.h"
 #include "client/standard.h"
+#include "coord/newcomer.h"
 #include "server/background.h"
 #include "server/keeper.h"
 #include "server/service.h"
@@ -40,7 +41,8 @@ static int usage(FILE *out, int code)
         "  --keeper-dir DIR  this node carries the keeper, instead of `keeper_dir`\n"
         "  --init            with the keeper in this node and no map yet: make the first one\n"
         "  --store-lost      if this node had another store, that is gone for good. Without this\n"
-        "                    the keeper waits for it while too few nodes are left for a rebuild\n"
+        "                    the keeper waits for it while too few nodes are left for a rebuild.\n"
+        "                    For one start: given always, a disk that is not mounted is lost\n"
         "  -n                only check the configuration\n"
         "  --version         print the version\n"
         "\n"
@@ -117,11 +119,11 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
     struct sherd_service *service = NULL;
     struct sherd_background *background = NULL;
     struct sherd_keeper *keeper = NULL;
-    uint64_t incarnation = 0;
+    uint64_t incarnation;
     int rc;
 
-    while (incarnation == 0)
-        arc4random_buf(&incarnation, sizeof(incarnation));
+    arc4random_buf(&incarnation, sizeof(incarnation));
+    incarnation = sherd_newcomer_incarnation(incarnation, strcmp(conf->store, "lmdb") == 0);
     rc = sherd_service_open(conf, zmq_context, incarnation, &progress, &service);
     if (rc == 0 && conf->keeper_dir[0]) rc = sherd_keeper_start(conf, init, zmq_context, &keeper);
     if (rc == 0) {

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "client/log.h"
 #include "coord/map_codec.h"
@@ -65,14 +64,15 @@ static void begin_anew(struct sherd_service *s, const struct sherd_partitions *f
 }
 
 /* 0; 1: the store is a new one; or negative errno, logged. */
-static int open_lmdb(struct sherd_service *s, const char *directory)
+static int open_lmdb(struct sherd_service *s)
 {
     const struct sherd_partitions fresh = s->partitions;
-    int rc = open_and_restore(s, directory);
+    char directory[PATH_BYTES_MAX];
+    int rc;
 
-    s->may_have_store = true; /* under another state_dir, or on a disk that is not mounted */
+    snprintf(directory, sizeof(directory), "%s/store-%d", s->conf->state_dir, s->conf->self);
+    rc = open_and_restore(s, directory);
     if (rc == -EUCLEAN || rc == -ESTALE) {
-        s->may_have_store = false; /* it is this one */
         begin_anew(s, &fresh);
         rc = rc == -EUCLEAN ? set_aside(s->conf, directory) : remove_unclean(directory);
         if (rc == 0) rc = open_and_restore(s, directory);
@@ -104,18 +104,15 @@ int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
     bool in_memory = strcmp(conf->store, "lmdb") != 0;
-    char directory[PATH_BYTES_MAX];
     int rc;
 
-    snprintf(directory, sizeof(directory), "%s/store-%d", conf->state_dir, conf->self);
     sherd_service_set_budget(s, conf->max_memory_bytes);
     if (in_memory) {
-        s->may_have_store = access(directory, F_OK) == 0; /* `store` may have been left out */
         rc = sherd_store_memory_open(s->budget.bytes, &s->store);
         if (rc < 0) log_error("store: %s", strerror(-rc));
         return rc;
     }
-    rc = open_lmdb(s, directory);
+    rc = open_lmdb(s);
     if (rc < 0) return rc;
     s->kept = rc == 0;
     s->unsaved = rc == 1; /* a memory that begins now */

@@ -80,7 +80,6 @@ void sherd_service_life(const struct sherd_service *s, struct sherd_service_life
     *out = (struct sherd_service_life){
         .incarnation = s->partitions.incarnation,
         .kept = s->kept,
-        .may_have_store = s->may_have_store && !s->conf->is_store_lost,
         .live = s->partitions.live,
         .map = {s->map, s->map_size},
         .spare_bytes = s->budget.spare,

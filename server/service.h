@@ -35,9 +35,8 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
 /* Of the memory that the service has. Before sherd_service_run; the map is a view. */
 struct sherd_service_life {
     uint64_t incarnation;
-    bool kept; /* it is older than this process, which may have missed something meanwhile */
-    bool may_have_store; /* see struct sherd_report */
-    uint64_t live;       /* map version */
+    bool kept;     /* it is older than this process, which may have missed something meanwhile */
+    uint64_t live; /* map version */
     struct sherd_bytes map;
     uint64_t spare_bytes; /* for work in the background, beyond the least that it needs */
 };

@@ -141,7 +141,6 @@ struct sherd_service {
 
     struct sherd_store *store;
     bool kept;                 /* it remembers this node from before this process */
-    bool may_have_store;       /* see struct sherd_report */
     bool unsaved, map_unsaved; /* since the note was saved */
     uint64_t seen_ms;          /* when the node's note was saved last ... */
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */

@@ -22,14 +22,17 @@ serve() { # NODE SED-SCRIPT [OPTION...]: with its own file, changed so
     node=$1 file=$(mktemp "$work/XXXXXX.conf")
     sed '/^include/d' "$SHERD_CONF" "$cluster/node-$node.conf" | sed "$2" >"$file"
     shift 2
-    prlimit --nofile=100: "$SHERD_SERVER" --config "$file" "$@" >>"$cluster/by-hand-$node.log" 2>&1 &
+    log=$(mktemp "$cluster/XXXXXX.log")
+    prlimit --nofile=100: "$SHERD_SERVER" --config "$file" "$@" >"$log" 2>&1 &
     pids="$pids $!"
+    # shellcheck disable=SC2016 # for the inner shell
+    timeout 60 sh -c 'until grep -q " serves " "$0"; do sleep 0.05; done' "$log" || fail "$(cat "$log")"
 }
 serve_all() { for each in 0 1 2; do serve $each "$@"; done; }
 
-status_says() {
+status_says() { # PATTERN
     deadline=$(($(date +%s) + 60))
-    until sherd status --timeout 300 2>&1 | tee "$out" | grep -F -- "$1" >/dev/null; do
+    until sherd status --timeout 300 2>&1 | tee "$out" | grep -- "$1" >/dev/null; do
         [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$1': $(cat "$out")"
     done
 }
@@ -45,11 +48,17 @@ expect 0 sherd set fruit cherry
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 
 echo '== the disks are not mounted; the file does not say lmdb'
-for change in 's/\.state"/.other"/' '/^store/d'; do
+for change in 's/\.state"/.other"/' '/^store/d; /^state_dir/d'; do
     serve_all "$change"
     for node in 0 1 2; do status_says "node $node has not the store that it had"; done
     stop_all
 done
+
+echo '== two of them are not, for the second time'
+serve 0 ''
+for node in 1 2; do serve $node 's/\.state"/.other"/'; done
+for node in 1 2; do status_says "node $node has not the store that it had"; done
+stop_all
 serve_all ''
 is_whole
 
@@ -69,7 +78,7 @@ prints "tcp://127.0.0.1:$((base_port + 2))"
 
 echo '== another server calls itself node 1'
 serve 1 '/^node 1/s/127.0.0.1/127.0.0.2/; s/\.state"/.other"/' --store-lost
-status_says 'node 1 is claimed by a server that is not at tcp://127.0.0.1:'
+status_says 'node 1 is claimed by a server whose file does not say tcp://127.0.0.1:'
 prints 'map 1, live 1'
 stop_all
 
@@ -88,7 +97,7 @@ stop_all
 
 echo '== a node of a new cluster was not started'
 for node in 0 1; do serve $node 's/keeper"$/third"/; s/\.state"/.third"/' --init; done
-status_says "$((base_port + 1))      starting"
+status_says ":$((base_port + 1))  *starting"
 prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
 ! grep -q 'node 1 .* does not answer' "$out" || fail "a node that runs is blamed"
 stop_all

@@ -8,6 +8,8 @@
 #include <bsd/stdlib.h>
 #include <zmq.h>
 
+#include "coord/newcomer.h"
+
 static int write_file(const char *dir, const char *name, const char *text)
 {
     char path[NODES_PATH_SIZE + 16];
@@ -87,11 +89,11 @@ static int open_all(struct nodes *n, unsigned node)
 {
     struct nodes_one *one = &n->one[node];
     struct sherd_service_life life;
-    uint64_t incarnation = 0;
+    uint64_t incarnation;
     int rc;
 
-    while (incarnation == 0)
-        arc4random_buf(&incarnation, sizeof(incarnation));
+    arc4random_buf(&incarnation, sizeof(incarnation));
+    incarnation = sherd_newcomer_incarnation(incarnation, strcmp(one->conf.store, "lmdb") == 0);
     one->context = zmq_ctx_new();
     if (!one->context) return -ENOMEM;
     rc = sherd_service_open(&one->conf, one->context, incarnation, &one->progress, &one->service);

@@ -1,9 +1,10 @@
-/* Which new lives the keeper listens to (newcomer.h), in a cluster of six at 4+2. */
+/* Which new lives the keeper listens to (newcomer.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -11,36 +12,60 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { NODES = 6, BOOT_MS = 1000, NOW_MS = 5000, OLD = 100, NEW = 200 };
-enum { MAY_HAVE_STORE = 1, ELSEWHERE = 2, PUBLISHED = 4 };
+enum { BOOT_MS = 1000, NOW_MS = 5000, OLD = 1000, NEW = 2000 };
+enum {
+    IN_MEMORY = 1,   /* the old lives were */
+    STORE_LOST = 2,  /* says the report */
+    ELSEWHERE = 4,   /* is where it comes from */
+    RETURNS = 8,     /* it is of the old life */
+    PUBLISHED = 16,  /* a map has followed `lives` */
+    WEAK_STORE = 32, /* a second namespace has no parity */
+    WEAK_CACHE = 64,
+};
 
-/* `lives`: what each node has reported lately: o its old life, n a new one, - nothing. PUBLISHED: a
- * map has followed. Then node 0 reports the life `life`. */
+/* `lives`: what each node has reported lately: o its old life, f that it has forgotten a partition,
+ * n a new life, - nothing. Then node 0 reports a new life. */
 static struct row {
     const char *name, *lives;
-    uint64_t life;
+    uint8_t k;
     unsigned flags;
     enum sherd_newcomer verdict;
 } rows[] = {
-    {"one that can be rebuilt",          "-ooooo", NEW, MAY_HAVE_STORE,             SHERD_NEWCOMER_WELCOME  },
-    {"... from just k others",           "-oooo-", NEW, MAY_HAVE_STORE,             SHERD_NEWCOMER_WELCOME  },
-    {"one too few are here",             "-ooo--", NEW, MAY_HAVE_STORE,             SHERD_NEWCOMER_WAITS    },
-    {"its own old life is none of them", "oooo--", NEW, MAY_HAVE_STORE,             SHERD_NEWCOMER_WAITS    },
-    {"nor are other new lives",          "-ooonn", NEW, MAY_HAVE_STORE,             SHERD_NEWCOMER_WAITS    },
-    {"... when they are learners",       "-ooonn", NEW, MAY_HAVE_STORE | PUBLISHED, SHERD_NEWCOMER_WAITS    },
-    {"its store is gone for sure",       "------", NEW, 0,                          SHERD_NEWCOMER_WELCOME  },
-    {"all is lost already",              "-oonnn", NEW, MAY_HAVE_STORE | PUBLISHED, SHERD_NEWCOMER_WELCOME  },
-    {"the life that the map names",      "------", OLD, MAY_HAVE_STORE,             SHERD_NEWCOMER_WELCOME  },
-    {"one that was taken up",            "n-----", NEW, MAY_HAVE_STORE,             SHERD_NEWCOMER_WELCOME  },
-    {"a new life at another address",    "oooooo", NEW, ELSEWHERE,                  SHERD_NEWCOMER_ELSEWHERE},
-    {"the old life has moved",           "-ooooo", OLD, ELSEWHERE,                  SHERD_NEWCOMER_WELCOME  },
+    {"one that can be rebuilt",             "-ooooo", 4, 0,                      SHERD_NEWCOMER_WELCOME},
+    {"... from just k others",              "-oooo-", 4, 0,                      SHERD_NEWCOMER_WELCOME},
+    {"one too few are here",                "-ooo--", 4, 0,                      SHERD_NEWCOMER_WAITS  },
+    {"its own old life is none of them",    "oooo--", 4, 0,                      SHERD_NEWCOMER_WAITS  },
+    {"nor is one that has forgotten",       "-ooof-", 4, 0,                      SHERD_NEWCOMER_WAITS  },
+    {"nor are other new lives",             "-ooonn", 4, 0,                      SHERD_NEWCOMER_WAITS  },
+    {"... when they are learners",          "-ooonn", 4, PUBLISHED,              SHERD_NEWCOMER_WAITS  },
+    {"k that cannot tell what was written", "-o-",    1, 0,                      SHERD_NEWCOMER_WAITS  },
+    {"... and enough that can",             "-oo",    1, 0,                      SHERD_NEWCOMER_WELCOME},
+    {"another namespace needs it",          "-ooooo", 4, WEAK_STORE,             SHERD_NEWCOMER_WAITS  },
+    {"... but is a cache",                  "-ooooo", 4, WEAK_CACHE,             SHERD_NEWCOMER_WELCOME},
+    {"the operator gives its store up",     "------", 4, STORE_LOST,             SHERD_NEWCOMER_WELCOME},
+    {"it had none",                         "------", 4, IN_MEMORY,              SHERD_NEWCOMER_WELCOME},
+    {"all is lost already",                 "-oonnn", 4, PUBLISHED,              SHERD_NEWCOMER_WELCOME},
+    {"the life that the map names",         "------", 4, RETURNS,                SHERD_NEWCOMER_WELCOME},
+    {"one that was taken up",               "n-----", 4, 0,                      SHERD_NEWCOMER_WELCOME},
+    {"a new life at another address",       "oooooo", 4, ELSEWHERE | STORE_LOST,
+     SHERD_NEWCOMER_ELSEWHERE                                                                          },
+    {"the old life has moved",              "-ooooo", 4, ELSEWHERE | RETURNS,    SHERD_NEWCOMER_WELCOME},
 };
 
-static void hear_all(struct sherd_membership *m, const char *lives, uint64_t now_ms)
+static uint64_t life_of(const struct row *row, uint16_t node, bool is_new)
 {
-    for (uint16_t i = 0; i < NODES; i++) {
-        struct sherd_report r = {.node = i, .incarnation = (lives[i] == 'o' ? OLD : NEW) + 0u + i};
+    return sherd_newcomer_incarnation((is_new ? NEW : OLD) + 2u * node, !(row->flags & IN_MEMORY));
+}
 
+static void hear_all(struct sherd_membership *m, const struct row *row, const char *lives,
+                     uint64_t now_ms)
+{
+    for (uint16_t i = 0; i < m->map->node_count; i++) {
+        struct sherd_report r = {.node = i, .incarnation = life_of(row, i, lives[i] == 'n')};
+
+        r.cluster = m->map->cluster;
+        r.map_version = m->map->version;
+        r.forgotten[0] = lives[i] == 'f';
         if (lives[i] != '-') assert_true(sherd_membership_hear(m, &r, now_ms));
     }
 }
@@ -52,33 +77,48 @@ static void publish(struct sherd_membership *m, uint64_t now_ms)
     m->map->live = m->map->version;
 }
 
-static void run_row(void **state)
+static void boot(struct sherd_membership *m, const struct row *row)
 {
-    const struct row *row = *state;
     const struct sherd_membership_config config = {
         .vacate_after_ms = 30000, .init = true, .cluster = 7};
-    struct sherd_map *map = calloc(1, sherd_map_size(4)), *next = calloc(1, sherd_map_size(4));
-    struct sherd_membership *m = malloc(sizeof(*m));
-    struct sherd_report r = {.incarnation = row->life,
-                             .may_have_store = row->flags & MAY_HAVE_STORE};
+    struct sherd_map *map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
+    uint8_t n = (uint8_t)strlen(row->lives);
+    struct sherd_namespace_change weak = {
+        SHERD_NAMESPACE_CREATE, {.name = "weak", .k = n}
+    };
 
-    sherd_map_begin(map, 4, 2, 4);
-    map->node_count = NODES;
-    for (uint16_t i = 0; i < NODES; i++) {
+    sherd_map_begin(map, row->k, n - row->k, 4);
+    map->node_count = n;
+    for (uint16_t i = 0; i < n; i++) {
         map->nodes[i] = (struct sherd_node){.id = i, .weight = 1};
         snprintf(map->nodes[i].endpoint, SHERD_ENDPOINT_BYTES_MAX, "tcp://node%u:1", i);
     }
-    sherd_membership_init(m, &config, map, next);
-    hear_all(m, "oooooo", BOOT_MS);
+    sherd_membership_init(m, &config, map, calloc(1, sherd_map_size(SHERD_PARTITIONS)));
+    hear_all(m, row, "oooooo", BOOT_MS);
     publish(m, BOOT_MS);
-    hear_all(m, row->lives, NOW_MS);
-    if (row->flags & PUBLISHED) publish(m, NOW_MS);
+    if (!(row->flags & (WEAK_STORE | WEAK_CACHE))) return;
+    weak.ns.kind = row->flags & WEAK_CACHE ? SHERD_CACHE : SHERD_STORE;
+    assert_int_equal(sherd_membership_change(m, &weak, BOOT_MS), SHERD_REASON_NONE);
+    publish(m, BOOT_MS);
+}
 
-    r.endpoint = sherd_newcomer_hash(row->flags & ELSEWHERE ? "tcp://other:1" : "tcp://node0:1");
+static void run_row(void **state)
+{
+    const struct row *row = *state;
+    struct sherd_membership *m = malloc(sizeof(*m));
+    const struct sherd_report r = {
+        .incarnation = life_of(row, 0, !(row->flags & RETURNS)),
+        .endpoint = sherd_newcomer_hash(row->flags & ELSEWHERE ? "tcp://other:1" : "tcp://node0:1"),
+        .is_store_lost = row->flags & STORE_LOST,
+    };
+
+    boot(m, row);
+    hear_all(m, row, row->lives, NOW_MS);
+    if (row->flags & PUBLISHED) publish(m, NOW_MS);
     assert_int_equal(sherd_newcomer_judge(m, &r, NOW_MS), row->verdict);
+    free(m->next);
+    free(m->map);
     free(m);
-    free(next);
-    free(map);
 }
 
 int main(void)
