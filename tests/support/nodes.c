@@ -4,11 +4,14 @@
 #include <malloc.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <bsd/stdlib.h>
 #include <zmq.h>
 
 #include "coord/newcomer.h"
+
+enum { TCP_PORT = 9499 }; /* below those that other tests draw */
 
 static int write_file(const char *dir, const char *name, const char *text)
 {
@@ -45,6 +48,7 @@ int nodes_write_conf(const char *dir, unsigned k, unsigned m, uint32_t vacate_af
 
 int nodes_load(struct nodes *n, const char *dir, char *error, size_t error_size)
 {
+    unsigned pid = (unsigned)getpid();
     char path[NODES_PATH_SIZE + 16];
     int rc;
 
@@ -57,6 +61,9 @@ int nodes_load(struct nodes *n, const char *dir, char *error, size_t error_size)
     for (unsigned i = 0; i < NODES; i++)
         snprintf(n->conf.nodes[i].endpoint, sizeof(n->conf.nodes[i].endpoint), "ipc://%s/%u",
                  n->dir, i);
+    /* One by TCP, as in the product, at a loopback address that is this process's alone. */
+    snprintf(n->conf.nodes[NODES - 1].endpoint, SHERD_ENDPOINT_BYTES_MAX, "tcp://127.%u.%u.%u:%d",
+             128 + (pid >> 16 & 63), pid >> 8 & 255, pid & 255, TCP_PORT);
     return 0;
 }
 

@@ -1,6 +1,6 @@
 /* nodes.h - a whole small cluster in one process: three nodes of the objects that ship, each with
- * its threads as in server/main.c, the keeper in node 0, over sockets in a folder. Nothing in here
- * allocates, and nothing fails the test: what goes wrong is returned. */
+ * its threads as in server/main.c, the keeper in node 0, mostly over sockets in a folder. Nothing
+ * in here allocates, and nothing fails the test: what goes wrong is returned. */
 #ifndef SHERD_TESTS_NODES_H
 #define SHERD_TESTS_NODES_H
 
