@@ -186,8 +186,7 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
         sherd_engine_connect(e);
     sherd_inbox_drain(e);
     /* A connection changed in the pause. Polled, this would have greeted that node by now. */
-    if (away_us > AWAY_US && e->peers.changed_us == e->now_us && e->active_runs == 0)
-        e->greet_until_us = e->now_us + SHERD_GREET_US;
+    if (e->peers.changed_us == e->now_us) e->greet_until_us = e->now_us + SHERD_GREET_US;
     run_timers(e);
     sherd_peers_tick(&e->peers, is_busy(e));
     e->are_all_well = sherd_engine_are_all_well(e);
@@ -239,6 +238,7 @@ static int poll_until(struct sherd_engine *e, int timeout_ms)
         if (timeout_ms < 0 && !is_busy(e)) next_us = now_us; /* nothing to wait for */
         rc = sherd_peers_wait(&e->peers, next_us > now_us ? next_us - now_us : 0);
         read_clock(e);
+        e->peers.is_back = away_us > AWAY_US && e->active_runs == 0;
         turn(e, away_us);
         away_us = 0;
         if (rc == -EINTR || e->finished > 0 || e->happened) break;

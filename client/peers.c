@@ -390,7 +390,7 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
             forget_session(ps, p);
         }
     }
-    if (p->session == session) return;
+    if (!ps->is_back || p->session == session) return;
     p->tried = false; /* a PONG, or the next attempt's end, will tell */
     ps->changed_us = ps->now_us;
 }

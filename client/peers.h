@@ -65,9 +65,9 @@ struct sherd_peer {
     uint64_t sent_bytes, answered_bytes;
     bool is_ours;          /* has shown a map of this cluster, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
-    bool tried;      /* since a connection began or ended: it was READY, or an attempt failed */
-    bool late;       /* does not answer PINGs in time */
-    bool straggling; /* missed the straggler deadline last time */
+    bool tried;            /* was READY, or an attempt failed; anew when it changed in a pause */
+    bool late;             /* does not answer PINGs in time */
+    bool straggling;       /* missed the straggler deadline last time */
     /* Round trip of PINGs: the longest, which each later one makes a quarter less. */
     uint64_t peak_us;
     uint64_t least_us; /* ... and this session's shortest, in real time; 0: there was none */
@@ -106,7 +106,8 @@ struct sherd_peers {
     uint64_t last_ping_id;
     uint64_t now_us, wall_ms, polled_us; /* of this turn, the owner sets them */
     uint64_t tick_us;
-    uint64_t changed_us; /* the last turn that found a connection begun or ended */
+    bool is_back;        /* this turn follows a pause, with nothing under way; the owner sets it */
+    uint64_t changed_us; /* the last such turn that found a connection begun or ended */
     uint64_t wave_us;    /* when the last wave left; 0: the next waits for nobody */
 };
 

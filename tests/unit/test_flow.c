@@ -192,7 +192,7 @@ static void who_waits_for_a_quorum_leaves_the_window(void **state)
         assert_false(sherd_engine_is_reachable(e, node));
     }
     e->congestion.arrived = (struct sherd_pace){0};
-    e->greet_until_us = 0; /* it is no new client, which would wait for them to come back */
+    e->greet_until_us = 0; /* a busy machine may have made a pause, after which it would wait */
     submit_many(f, SHERD_OP_SET);
     assert_int_equal(sherd_poll(f->client, 0), 0);
     assert_true(e->active_runs > 0);

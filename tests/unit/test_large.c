@@ -156,7 +156,8 @@ static void who_gives_up_leaves_nothing_under_way(void **state)
            sherd_engine_is_reachable(f->client->engine, 1))
         assert_true(sherd_poll(f->client, 10) >= 0);
     add(u, bytes, SIZE);
-    assert_true(sherd_poll(f->client, 0) >= 0);
+    for (int ms = 0; ms < 2000 && f->client->engine->active_runs < 2; ms += 10)
+        assert_true(sherd_poll(f->client, 10) >= 0); /* after a pause it waits for lost nodes */
     assert_int_equal(f->client->engine->active_runs, 2);
     sherd_put_end(u);
     assert_int_equal(f->client->engine->active_runs, 0);
