@@ -1,4 +1,4 @@
-/* When a client connects again, and what it keeps while nobody polls it (dealer.h). */
+/* When a client connects again, and when it waits for that (dealer.h, peers.h). */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>
@@ -204,6 +204,33 @@ static bool waits_after_a_pause(struct fixture *f)
     return e->greet_until_us != 0;
 }
 
+/* Takes a node down, until the client's next turn would hear of it. */
+static struct sherd_peer *lose_a_node(struct fixture *f)
+{
+    struct sherd_peer *p = sherd_peers_of(&f->client->engine->peers, 3);
+
+    atomic_store(&f->cluster->modes[3], FAKE_DOWN);
+    assert_int_equal(
+        zmq_poll(&(zmq_pollitem_t){p->dealer.monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    p->check_monitor = true; /* its descriptor has told us instead */
+    return p;
+}
+
+/* Not by sherd_poll(): on a busy machine any call may follow a pause. */
+static void a_node_that_is_lost_while_polling_is_not_waited_for(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peer *p;
+
+    greet_all(f);
+    p = lose_a_node(f);
+    ps->is_back = false;
+    sherd_peers_receive(ps);
+    assert_int_equal(p->state, SHERD_PEER_DOWN);
+    assert_false(sherd_peers_are_greeting(ps));
+}
+
 /* It may have been restarted. But a node that stays down must not cost every call time. */
 static void a_node_that_was_lost_in_a_pause_is_waited_for_once(void **state)
 {
@@ -212,11 +239,7 @@ static void a_node_that_was_lost_in_a_pause_is_waited_for_once(void **state)
 
     greet_all(f);
     assert_false(waits_after_a_pause(f));
-    p = sherd_peers_of(&f->client->engine->peers, 3);
-    atomic_store(&f->cluster->modes[3], FAKE_DOWN);
-    assert_int_equal(
-        zmq_poll(&(zmq_pollitem_t){p->dealer.monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
-    p->check_monitor = true; /* its descriptor has told us instead */
+    p = lose_a_node(f);
     assert_true(waits_after_a_pause(f));
     assert_false(p->tried);
     for (int ms = 0; ms < PATIENCE_MS && !p->tried; ms += 10)
@@ -334,6 +357,7 @@ int main(void)
         cmocka_unit_test(a_signal_at_any_call_does_no_harm),
         cmocka_unit_test(a_client_that_nobody_polls_does_not_connect_again),
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
+        ON_CLUSTER(a_node_that_is_lost_while_polling_is_not_waited_for),
         ON_CLUSTER(a_node_that_was_lost_in_a_pause_is_waited_for_once),
         ON_CLUSTER(who_waits_for_a_greeting_keeps_half_its_time),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
