@@ -31,7 +31,7 @@ struct sherd_conf_node {
 struct sherd_conf {
     char cluster[SHERD_CONF_CLUSTER_BYTES_MAX];
     unsigned k, m;                         /* 1 <= k, k + m <= SHERD_SLOTS_MAX */
-    char keeper[SHERD_ENDPOINT_BYTES_MAX]; /* "": no keeper, the map never changes */
+    char keeper[SHERD_ENDPOINT_BYTES_MAX]; /* "": none is asked; servers need one */
     struct sherd_conf_node *nodes;         /* in order of id, without gaps */
     size_t node_count;                     /* k + m .. SHERD_NODES_MAX */
     uint32_t partitions;                   /* of `default`: 1..SHERD_DEFAULT_PARTITIONS */

@@ -44,7 +44,7 @@ static void every_reply_wakes_a_loop_of_the_callers(void **state)
     }
 }
 
-/* What is not taken stays in memory. */
+/* What is not taken stays in memory, without a limit. */
 static void an_idle_client_takes_what_comes_unasked(void **state)
 {
     struct fixture *f = *state;
