@@ -29,6 +29,7 @@ add_library(sherd_coord OBJECT
   reader.c
   seal.c
   succession.c
+  takeover.c
   transaction.c
   wire.c
   wire_page.c

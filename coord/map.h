@@ -16,7 +16,10 @@
 #include "coord/namespace.h"
 #include "coord/quorum.h"
 
-enum { SHERD_NO_NODE = UINT16_MAX };
+enum {
+    SHERD_NO_NODE = UINT16_MAX,
+    SHERD_TERM_GAP = 1000000, /* versions that a new term leaves to maps which it never saw */
+};
 
 struct sherd_node {
     uint16_t id; /* index in sherd_map.nodes, and the number users see */
@@ -58,7 +61,8 @@ struct sherd_map {
     uint64_t version;     /* 0: no map */
     uint64_t live;        /* newest version known to be live when this was encoded */
     uint64_t predecessor; /* XXH3_64 of the encoded map before it */
-    uint64_t term;        /* of the keeper */
+    uint32_t term;        /* version of the first map in the keeper's file (takeover.h) */
+    uint32_t term_before; /* 0: there was none */
     uint32_t next_incarnation;
     uint16_t node_count;
     uint16_t partition_count; /* of all namespaces */
@@ -77,6 +81,19 @@ static inline void sherd_map_copy(struct sherd_map *to, const struct sherd_map *
 {
     memcpy(to, from, offsetof(struct sherd_map, nodes) + from->node_count * sizeof(from->nodes[0]));
     memcpy(to->partitions, from->partitions, from->partition_count * sizeof(from->partitions[0]));
+}
+
+/* Whether a version is one of those that were left out when `term` began. */
+static inline bool sherd_term_skips(uint32_t term, uint64_t version)
+{
+    return version < term && version + SHERD_TERM_GAP > term;
+}
+
+/* Whether `map` is known to come from the older map of this term and version (0: none). */
+static inline bool sherd_map_descends(const struct sherd_map *map, uint32_t term, uint64_t version)
+{
+    if (version == 0 || map->term_before == 0 || term == map->term) return true;
+    return term == map->term_before && version + SHERD_TERM_GAP <= map->term;
 }
 
 static inline uint32_t sherd_partition_holders(const struct sherd_partition *p)

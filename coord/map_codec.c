@@ -22,7 +22,7 @@ enum {
     EPOCH_FIXED_BYTES = 8,
     VOTER_BYTES = 6,
     CHECKSUM_BYTES = 8,
-    REPORT_FIXED_BYTES = 2 + 5 * 8 + 2 + 1,
+    REPORT_FIXED_BYTES = 2 + 5 * 8 + 4 + 2 + 1,
 };
 
 /* A map has room for a successor: an epoch is a version in 32 bits, and every slot may be given a
@@ -93,7 +93,8 @@ static uint8_t *put_head(uint8_t *at, const struct sherd_map *map)
     at = sherd_bytes_put_u64(at, map->version);
     at = sherd_bytes_put_u64(at, map->live);
     at = sherd_bytes_put_u64(at, map->predecessor);
-    at = sherd_bytes_put_u64(at, map->term);
+    at = sherd_bytes_put_u32(at, map->term);
+    at = sherd_bytes_put_u32(at, map->term_before);
     at = sherd_bytes_put_u32(at, map->next_incarnation);
     at = sherd_bytes_put_u16(at, map->namespaces.next_id);
     at = sherd_bytes_put_u16(at, map->node_count);
@@ -211,7 +212,8 @@ static void take_head(struct sherd_bytes_reader *b, struct sherd_map *map)
     map->version = sherd_bytes_take_u64(b);
     map->live = sherd_bytes_take_u64(b);
     map->predecessor = sherd_bytes_take_u64(b);
-    map->term = sherd_bytes_take_u64(b);
+    map->term = sherd_bytes_take_u32(b);
+    map->term_before = sherd_bytes_take_u32(b);
     map->next_incarnation = sherd_bytes_take_u32(b);
     map->namespaces.next_id = sherd_bytes_take_u16(b);
     map->node_count = sherd_bytes_take_u16(b);
@@ -447,6 +449,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = sherd_bytes_put_u64(at, r->map_version);
     at = sherd_bytes_put_u64(at, r->live);
     at = sherd_bytes_put_u64(at, r->endpoint);
+    at = sherd_bytes_put_u32(at, r->term);
     at = sherd_bytes_put_u16(at, r->partitions);
     *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
                       (r->is_store_lost ? REPORT_STORE_LOST : 0));
@@ -475,6 +478,7 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->map_version = sherd_bytes_take_u64(&b);
     out->live = sherd_bytes_take_u64(&b);
     out->endpoint = sherd_bytes_take_u64(&b);
+    out->term = sherd_bytes_take_u32(&b);
     out->partitions = sherd_bytes_take_u16(&b);
     uint8_t flags = sherd_bytes_take_u8(&b);
     out->refuses = (flags & REPORT_REFUSES) != 0;

@@ -6,6 +6,7 @@
 #include "coord/namespaces.h"
 #include "coord/seal.h"
 #include "coord/succession.h"
+#include "coord/takeover.h"
 
 enum { SHUNNED_TIMES = 10 }; /* vacate_after: so many other spares can be tried meanwhile */
 
@@ -53,7 +54,8 @@ static bool fits(const struct sherd_map *map, const struct sherd_report *r)
 {
     if (r->node >= map->node_count || r->incarnation == 0) return false;
     if (r->cluster == 0) return r->map_version == 0;
-    return r->cluster == map->cluster && r->map_version <= map->version;
+    return r->cluster == map->cluster && r->map_version <= map->version &&
+           sherd_map_descends(map, r->term, r->map_version);
 }
 
 /* Whatever it had done there, it has nothing of it any more. But a report under an older map may
@@ -136,6 +138,8 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (r->map_version > member->map_version || r->map_version == m->map->version)
         member->behind_ms = 0; /* it can seal */
     member->map_version = r->map_version;
+    if (r->live > m->live_heard && r->live <= r->map_version && !sherd_term_skips(r->term, r->live))
+        m->live_heard = r->live;
     memcpy(member->rebuilt, r->rebuilt, sizeof(member->rebuilt));
     memcpy(member->scanned, r->scanned, sizeof(member->scanned));
     note_forgotten(m, r);
@@ -209,6 +213,16 @@ static uint64_t live_of(const struct sherd_map *map)
     return map->version;
 }
 
+static int take_over(struct sherd_membership *m)
+{
+    if (sherd_takeover_awaited(m) > 0) return 0;
+    if (m->config.provisional) return SHERD_MEMBERSHIP_FENCE;
+    begin_next(m);
+    sherd_takeover_conclude(m);
+    m->next->live = live_of(m->next);
+    return SHERD_MEMBERSHIP_PUBLISH;
+}
+
 int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
 {
     struct sherd_succession_env env;
@@ -216,6 +230,7 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
 
     if (m->batch_ms == 0) m->batch_ms = m->map_ms = now_ms;
     pass_time(m, now_ms);
+    if (sherd_takeover_is_under_way(m)) return take_over(m);
     if (m->map->version == 0) return boot(m);
     if (sherd_membership_is_sealing(m) && sherd_seal_is_live(m)) {
         m->map->live = m->map->version;

@@ -38,6 +38,7 @@ struct sherd_report {
     uint64_t map_version; /* the newest map it holds: it has sealed this one */
     uint64_t live;        /* the newest version that it knows to be live */
     uint64_t endpoint;    /* hash of the one that it listens on (newcomer.h) */
+    uint32_t term;        /* of the map it holds */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
     bool is_store_lost;   /* the operator says so of the one that it had before (newcomer.h) */
     bool refuses; /* its store takes no changes now: it answers reads, and can seal nothing */
@@ -97,6 +98,7 @@ struct sherd_namespace_change {
 struct sherd_membership_config {
     uint32_t vacate_after_ms; /* 30000: PROTOCOL 7.7, and member.silent_ms */
     bool init;                /* no map yet, and told to make the first one */
+    bool provisional;         /* the file is lost: the map, if any, is a node's (takeover.h) */
     bool republish;           /* the owner changed nodes[] of the map it gave (more nodes, other
                                  endpoints, zones, weights): say so in a new map */
     uint64_t cluster;         /* random id for the first map */
@@ -108,6 +110,9 @@ enum sherd_membership_effects {
                                      it to all nodes */
     SHERD_MEMBERSHIP_LIVE = 2,    /* the current map is live (map->live says so already): make that
                                      durable, then tell all */
+    SHERD_MEMBERSHIP_FENCE = 3,   /* the provisional map will do: make the fence of it, as it was
+                                     published (sherd_takeover_fence), make that durable, and init()
+                                     with it, as after a restart */
 };
 
 struct sherd_membership {
@@ -116,6 +121,7 @@ struct sherd_membership {
                                 many partitions as may come */
     struct sherd_map *next;  /* scratch for the map being made */
     uint64_t now_ms, map_ms; /* of the last call, of the last map */
+    uint64_t live_heard;     /* the newest version that a node knew to be live */
     bool is_sealed;          /* by most nodes: who has not cannot */
     uint64_t due_ms;         /* since when the next one is due; 0: it is not */
     uint64_t batch_ms;       /* of the last one that admits or cleans */
@@ -133,7 +139,7 @@ void sherd_membership_init(struct sherd_membership *m, const struct sherd_member
                            struct sherd_map *map, struct sherd_map *next);
 
 /* A heartbeat came in. Reports that do not fit (unknown node, another cluster) are ignored:
- * false. A report with a map_version above the keeper's own map is refused too. */
+ * false. Likewise one of a map that the keeper's does not come from, such as a newer one. */
 bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report *r,
                            uint64_t now_ms);
 

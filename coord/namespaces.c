@@ -5,6 +5,7 @@
 #include "coord/assert.h"
 #include "coord/placement.h"
 #include "coord/succession.h"
+#include "coord/takeover.h"
 
 /* ---- holders ---- */
 
@@ -113,7 +114,8 @@ static enum sherd_reason refuse(struct sherd_membership *m,
         ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_SIEVE ||
         ns->shed_parity > 1)
         return SHERD_REASON_BAD;
-    if (m->map->version == 0 || m->change.action != 0) return SHERD_REASON_SEALING;
+    if (m->map->version == 0 || m->change.action != 0 || sherd_takeover_is_under_way(m))
+        return SHERD_REASON_SEALING;
     old = sherd_namespaces_named(&m->map->namespaces, ns->name);
     if (change->action == SHERD_NAMESPACE_CREATE)
         return old ? SHERD_REASON_EXISTS : refuse_new(m, ns, now_ms);

@@ -9,6 +9,7 @@ static int judge(const struct sherd_partitions *all, const struct sherd_map *map
     if (map->partition_count < all->count) return -EPROTO; /* they never get fewer */
     if (map->version < all->version) return -ESTALE;
     if (map->version == all->version) return hash == all->hash ? 0 : -EPROTO;
+    if (!sherd_map_descends(map, all->term, all->version)) return -EPROTO; /* PROTOCOL 7.12 */
     /* PROTOCOL 7.1: e+1 only on top of what I hold. A map further on passed nodes that hold it. */
     if (all->version != 0 && map->version == all->version + 1 && map->predecessor != all->hash)
         return -EPROTO;
@@ -67,6 +68,7 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
         all->cluster = map->cluster;
         all->version = map->version;
         all->hash = hash;
+        all->term = map->term;
     }
     sherd_partitions_live(all, map->live);
     return 0;
@@ -93,6 +95,7 @@ bool sherd_partitions_is_forgotten(const struct sherd_partition *p, uint16_t nod
 
 void sherd_partitions_live(struct sherd_partitions *all, uint64_t version)
 {
+    if (sherd_term_skips(all->term, version)) return;
     if (version <= all->version && version > all->live) all->live = version;
 }
 

@@ -28,6 +28,7 @@ struct sherd_partitions {
     uint64_t cluster;                     /* 0: none yet */
     uint64_t version;                     /* of the map sealed last; 0: none */
     uint64_t hash;                        /* of that map's encoded form */
+    uint32_t term;                        /* of that map */
     uint64_t live;                        /* highest version known to be live */
     struct sherd_namespaces namespaces;   /* of that map */
     uint16_t count;                       /* of that map; before there is one, at most so many */
@@ -37,7 +38,8 @@ struct sherd_partitions {
 /* SEAL: takes over a newer map. Sets bit p of `drop` for every partition whose data must be dropped
  * first (I start as learner there, or hold no slot any more). Returns 0 (also for the map already
  * held), -ESTALE: older than mine, -EPROTO: another cluster, or another map of the same version,
- * or a successor that does not name mine as predecessor: refused for good. */
+ * or a successor that does not name mine as predecessor, or of a term that does not come from mine:
+ * refused for good. */
 int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *map, uint64_t hash,
                           uint8_t drop[SHERD_PARTITIONS / 8]);
 
@@ -51,7 +53,8 @@ bool sherd_partitions_is_forgotten(const struct sherd_partition *p, uint16_t nod
                                    uint32_t forgotten);
 
 /* LIVE: epochs up to `version` may store. Ignored when `version` is above the map held: the epochs
- * held may be ones that never became live. The keeper tells again after the SEAL. */
+ * held may be ones that never became live. The keeper tells again after the SEAL. Likewise
+ * when it is one that the term of the map skips. */
 void sherd_partitions_live(struct sherd_partitions *all, uint64_t version);
 
 /* Whether a request that names (partition, epoch) may be served: SHERD_REASON_NONE, or why STALE.

@@ -16,6 +16,7 @@ add_library(sherd_server_core STATIC
   jobs.c
   keeper.c
   keeper_file.c
+  keeper_load.c
   keeper_serve.c
   keeper_stats.c
   node_state.c

@@ -44,6 +44,8 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     h->reporting = false;
     if (!answer) return;
     heard_keeper(h);
+    h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
+    if (h->is_map_wanted) return;
     if (answer->kind == SHERD_NACK && !h->is_refused)
         log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;
@@ -66,6 +68,16 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
         h->reporting = true;
         h->sealed->urgent = false;
     }
+}
+
+/* If it is lost on the way, the keeper asks again. */
+static void show_map(struct sherd_heartbeat *h, const struct sherd_turn *t)
+{
+    struct sherd_request r = {.kind = SHERD_SEAL, .shard_frame = -1};
+
+    r.body = (struct sherd_bytes){h->sealed->bytes, h->sealed->size};
+    h->is_map_wanted = false;
+    sherd_engine_call(t->engine, SHERD_KEEPER, &r, BEAT_TIMEOUT_MS, NULL, NULL);
 }
 
 static bool is_due(const struct sherd_heartbeat *h, const struct sherd_turn *t, bool busy)
@@ -113,6 +125,7 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
     uint32_t wait_ms = UINT32_MAX;
 
     h->now_ms = t->now_ms;
+    if (h->is_map_wanted) show_map(h, t);
     if (is_due(h, t, busy))
         report(h, t);
     else if (h->sealed->urgent)

@@ -3,7 +3,7 @@
  * A report goes out every 200 ms, every 100 ms while this node has work or waits for LIVE, and at
  * once when there is news. The keeper pushes SEAL and LIVE unasked, and answers a report with what
  * the node lacks. Without a keeper nothing stops: a newer map that a peer shows is fetched from the
- * peers, and sealed too. */
+ * peers, and sealed too. A keeper that has lost its file is sent the map when it asks. */
 #ifndef SHERD_SERVER_HEARTBEAT_H
 #define SHERD_SERVER_HEARTBEAT_H
 
@@ -19,6 +19,7 @@ struct sherd_heartbeat {
     uint16_t ask_node;     /* ... and which */
     bool reporting;        /* a report is not answered yet */
     bool is_refused;       /* the last one was */
+    bool is_map_wanted;    /* by a keeper that has lost its file */
     bool asking;
 };
 

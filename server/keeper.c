@@ -8,7 +8,9 @@
 
 #include "client/clock.h"
 #include "client/log.h"
+#include "coord/assert.h"
 #include "coord/map_codec.h"
+#include "coord/takeover.h"
 #include "server/keeper_parts.h"
 
 /* Decisions made durable */
@@ -45,29 +47,52 @@ static int make_durable(struct sherd_keeper *k, struct sherd_bytes encoded, uint
     return rc;
 }
 
-static bool publish(struct sherd_keeper *k)
+/* Makes `next` the file's map, and the one that is sent. */
+static bool write_next(struct sherd_keeper *k)
 {
-    struct sherd_membership *m = &k->membership;
-    struct sherd_bytes old = {k->bytes, k->size};
-    uint8_t *bytes = NULL;
-    size_t size = sherd_map_encoded_max(m->next);
+    const struct sherd_map *next = k->membership.next;
+    size_t size = sherd_map_encoded_max(next);
+    uint8_t *bytes = malloc(size);
 
-    m->next->predecessor = k->bytes ? sherd_map_hash(old) : 0;
-    bytes = malloc(size);
     if (!bytes) return false; /* the next turn tries again */
-    size = sherd_map_encode(m->next, bytes, size);
-    if (make_durable(k, (struct sherd_bytes){bytes, size}, m->next->live) < 0) {
+    size = sherd_map_encode(next, bytes, size);
+    if (make_durable(k, (struct sherd_bytes){bytes, size}, next->live) < 0) {
         free(bytes);
         return false;
     }
-    sherd_membership_commit(m);
     free(k->bytes);
     k->bytes = bytes;
     k->size = size;
-    k->live = m->map->live;
+    k->live = next->live;
     k->sealing_ms = k->now_ms;
     k->counters.maps_published++;
+    return true;
+}
+
+static bool publish(struct sherd_keeper *k)
+{
+    struct sherd_membership *m = &k->membership;
+
+    m->next->predecessor = k->bytes ? sherd_map_hash((struct sherd_bytes){k->bytes, k->size}) : 0;
+    if (!write_next(k)) return false;
+    sherd_membership_commit(m);
     log_map(m->map);
+    sherd_keeper_push_all(k);
+    return true;
+}
+
+/* Of the bytes: the machine's map has the nodes as they are configured here. */
+static bool fence(struct sherd_keeper *k)
+{
+    struct sherd_bytes provisional = {k->bytes, k->size};
+    struct sherd_map *next = k->membership.next;
+
+    SHERD_ASSERT(sherd_map_decode(provisional, next) == 0); /* it was before */
+    sherd_takeover_fence(next, sherd_map_hash(provisional));
+    if (!write_next(k)) return false;
+    sherd_keeper_begin(k, (struct sherd_membership_config){0});
+    log_info("keeper: has a file again, and goes on as soon as enough nodes have sealed map %llu",
+             (unsigned long long)k->membership.map->version);
     sherd_keeper_push_all(k);
     return true;
 }
@@ -106,6 +131,7 @@ static void decide(struct sherd_keeper *k)
         switch (sherd_membership_step(&k->membership, k->now_ms)) {
         case SHERD_MEMBERSHIP_PUBLISH: again = publish(k); break;
         case SHERD_MEMBERSHIP_LIVE: again = go_live(k); break;
+        case SHERD_MEMBERSHIP_FENCE: again = fence(k); break;
         default: again = false; break;
         }
     }
@@ -145,134 +171,6 @@ static void *run(void *context)
 }
 
 /* Start and stop */
-
-/* With room for all namespaces that may come. */
-static struct sherd_map *map_new(void) { return calloc(1, sherd_map_size(SHERD_PARTITIONS)); }
-
-/* Takes the nodes as they are configured now; what happened to them stays. Returns whether that
- * changes the map. */
-static bool configure_nodes(struct sherd_map *map, const struct sherd_conf *conf)
-{
-    bool changed = false;
-
-    for (uint16_t i = 0; i < conf->node_count; i++) {
-        struct sherd_node before = map->nodes[i], *node = &map->nodes[i];
-
-        node->id = i;
-        node->weight = conf->nodes[i].weight;
-        memcpy(node->endpoint, conf->nodes[i].endpoint, sizeof(node->endpoint));
-        memcpy(node->zone, conf->nodes[i].zone, sizeof(node->zone));
-        if (before.weight != node->weight || strcmp(before.endpoint, node->endpoint) != 0 ||
-            strcmp(before.zone, node->zone) != 0)
-            changed = true;
-    }
-    map->node_count = (uint16_t)conf->node_count;
-    return changed;
-}
-
-static int fits(const struct sherd_keeper *k, const struct sherd_map *map)
-{
-    const struct sherd_conf *conf = k->conf;
-    const char *directory = k->file.directory;
-    const struct sherd_namespace *ns = &map->namespaces.list[0];
-
-    if (ns->k != conf->k || ns->m != conf->m) {
-        log_error("keeper: %s/map is of a cluster with code %u+%u, configured is %u+%u", directory,
-                  ns->k, ns->m, conf->k, conf->m);
-        return -EINVAL;
-    }
-    if (ns->partitions != conf->partitions) {
-        log_error("keeper: %s/map has %u partitions, configured are %u", directory, ns->partitions,
-                  conf->partitions);
-        return -EINVAL;
-    }
-    if (map->node_count > conf->node_count) {
-        log_error("keeper: %s/map has %u nodes, configured are %zu: nodes cannot be taken out yet",
-                  directory, map->node_count, conf->node_count);
-        return -EINVAL;
-    }
-    return 0;
-}
-
-/* Decodes k->bytes, which are durable, into *out. */
-static int read_map(struct sherd_keeper *k, struct sherd_map **out)
-{
-    struct sherd_bytes encoded = {k->bytes, k->size};
-    uint16_t partitions = sherd_map_peek_partitions(encoded);
-    struct sherd_map *map = partitions ? map_new() : NULL;
-    int rc = map ? sherd_map_decode(encoded, map) : partitions ? -ENOMEM : -EBADMSG;
-
-    if (rc == 0 && k->live > map->version) rc = -EBADMSG;
-    if (rc == -EBADMSG) log_error("keeper: %s/map does not hold a map", k->file.directory);
-    if (rc == -ENOMEM) log_error("keeper: no memory left for %s/map", k->file.directory);
-    if (rc == 0) rc = fits(k, map);
-    if (rc < 0) {
-        free(map);
-        return rc;
-    }
-    map->live = k->live; /* newer than when it was encoded */
-    *out = map;
-    return 0;
-}
-
-/* *out becomes the file's map; it stays NULL if there is none and `init`. */
-static int load(struct sherd_keeper *k, bool init, struct sherd_map **out)
-{
-    int rc = sherd_keeper_file_open(&k->file, k->conf->keeper_dir, init);
-
-    if (rc == -EBUSY)
-        log_error("keeper: another process uses %s", k->conf->keeper_dir);
-    else if (rc < 0)
-        log_error("keeper: %s: %s", k->conf->keeper_dir, strerror(-rc));
-    if (rc < 0) return rc;
-
-    rc = sherd_keeper_file_read(&k->file, &k->bytes, &k->size, &k->live);
-    if (rc == 0) return read_map(k, out);
-    if (rc == -ENOENT && init) return 0;
-    if (rc == -ENOENT)
-        log_error("keeper: no map in %s; for a new cluster start once with --init, one that exists "
-                  "needs the folder that it had",
-                  k->conf->keeper_dir);
-    else if (rc == -EBADMSG)
-        log_error("keeper: %s/map is damaged; bring back a copy, nothing is made anew over it",
-                  k->conf->keeper_dir);
-    else
-        log_error("keeper: %s/map: %s", k->conf->keeper_dir, strerror(-rc));
-    return rc;
-}
-
-static int prepare(struct sherd_keeper *k, bool init)
-{
-    struct sherd_membership_config config = {.vacate_after_ms = k->conf->vacate_after_ms,
-                                             .init = init};
-    struct sherd_map *map = NULL, *next = NULL;
-    int rc = load(k, init, &map);
-
-    if (rc < 0) return rc;
-    if (!map) {
-        map = map_new();
-        if (map)
-            sherd_map_begin(map, (uint8_t)k->conf->k, (uint8_t)k->conf->m,
-                            (uint16_t)k->conf->partitions);
-    }
-    next = map_new();
-    if (!map || !next) {
-        log_error("keeper: no memory left");
-        free(map);
-        free(next);
-        return -ENOMEM;
-    }
-    config.republish = configure_nodes(map, k->conf) && map->version != 0;
-    while (config.cluster == 0)
-        arc4random_buf(&config.cluster, sizeof(config.cluster));
-    sherd_membership_init(&k->membership, &config, map, next);
-    if (map->version != 0)
-        log_info("keeper: map %llu of cluster %016llx, %s", (unsigned long long)map->version,
-                 (unsigned long long)map->cluster, map->live == map->version ? "live" : "sealing");
-    else
-        log_info("keeper: the first map is made when all %zu nodes are heard", k->conf->node_count);
-    return 0;
-}
 
 static int open_sockets(struct sherd_keeper *k, void *zmq_context)
 {
@@ -345,7 +243,7 @@ int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_conte
     k->conf = conf;
     k->file.lock = -1;
     k->now_ms = sherd_clock_now_us() / 1000;
-    rc = prepare(k, init);
+    rc = sherd_keeper_load(k, init);
     if (rc == 0) rc = open_sockets(k, zmq_context);
     if (rc == 0) rc = start_thread(k);
     if (rc < 0) {

@@ -15,11 +15,12 @@
 struct sherd_keeper;
 
 /* Binds conf->keeper, reads keeper_dir, and starts the thread. `init`: if there is no map yet, make
- * the first one as soon as all configured nodes are heard. `conf` must live as long as the keeper.
+ * the first one as soon as all configured nodes are heard. With conf->is_keeper_lost: take it
+ * over from the nodes instead (coord/takeover.h). `conf` must live as long as the keeper.
  * Every failure is logged; *out is set only on success:
  * -EINVAL   no endpoint or directory configured, or the map is of another code, more partitions or
  *           more nodes than configured
- * -ENOENT   no map, and not told to make one
+ * -ENOENT   no map, and not told to make or take one
  * -EBADMSG  the map's file is damaged: never taken for a new cluster
  * -EBUSY    another process uses the directory
  * other     of the file, the socket, memory */

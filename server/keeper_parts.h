@@ -1,5 +1,6 @@
 /* keeper_parts.h - the inside of a keeper, shared by the files that make it up:
  *   keeper.c        start, stop, the thread's turns, what a decision makes durable
+ *   keeper_load.c   the map that it begins with: of its file, of a node, or none
  *   keeper_serve.c  messages: heartbeats, pushes, the small requests
  *   keeper_stats.c  STATS */
 #ifndef SHERD_SERVER_KEEPER_PARTS_H
@@ -48,6 +49,7 @@ struct sherd_keeper {
     size_t size;
     uint64_t live;         /* durably known; membership.map->live may be ahead for a moment */
     uint64_t hold_ms;      /* after a write error: no writing before */
+    uint64_t unfit_ms;     /* after a node's map that does not fit: none is asked for before */
     uint64_t sealing_ms;   /* when the current map was published */
     uint64_t asked_due_ms; /* `due_ms` of the map for which nodes were last asked to report */
     uint64_t now_ms;       /* of the turn, monotonic */
@@ -64,6 +66,17 @@ struct sherd_keeper {
 #undef X
     } counters;
 };
+
+/* Takes the directory, and begins with its map, or without one. Errors: as sherd_keeper_start. */
+int sherd_keeper_load(struct sherd_keeper *k, bool init);
+
+/* Starts the machine anew, with membership.next as its map. Of `config` only `init` and
+ * `provisional` count. */
+void sherd_keeper_begin(struct sherd_keeper *k, struct sherd_membership_config config);
+
+/* A node's map becomes the provisional one, if one is wanted and this is newer. 0, also if it is
+ * not; -EBADMSG, -EINVAL: it does not fit the configuration, -ENOMEM. */
+int sherd_keeper_adopt(struct sherd_keeper *k, struct sherd_bytes encoded);
 
 /* Takes what has arrived, at most SHERD_KEEPER_TURN_MESSAGES_MAX. Returns 0, or negative errno:
  * the socket is broken. */

@@ -4,6 +4,7 @@
 
 #include <jansson.h>
 
+#include "coord/takeover.h"
 #include "server/keeper_parts.h"
 
 static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
@@ -107,6 +108,8 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
     json_object_set_new(out, "version", number(map->version));
     json_object_set_new(out, "live", number(k->live));
     json_object_set_new(out, "sealing", json_boolean(sherd_membership_is_sealing(&k->membership)));
+    if (sherd_takeover_is_under_way(&k->membership))
+        json_object_set_new(out, "takeover_awaits", number(sherd_takeover_awaited(&k->membership)));
     json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
     json_object_set_new(out, "partitions", partitions_json(map));
     json_object_set_new(out, "nodes", nodes_json(k));

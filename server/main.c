@@ -34,12 +34,14 @@ static int usage(FILE *out, int code)
     fprintf(
         out,
         "usage: sherd-server --config FILE [--self N] [--keeper-dir DIR] [--init]\n"
-        "                    [--store-lost] [-n]\n"
+        "                    [--keeper-lost] [--store-lost] [-n]\n"
         "\n"
         "  --config FILE     the configuration (conf/sherd.conf shows every option)\n"
         "  --self N          which of its nodes this is, instead of `self` in the file\n"
         "  --keeper-dir DIR  this node carries the keeper, instead of `keeper_dir`\n"
         "  --init            with the keeper in this node and no map yet: make the first one\n"
+        "  --keeper-lost     likewise, but the cluster exists: take the map over from its nodes.\n"
+        "                    The keeper that was before must not run any more\n"
         "  --store-lost      if this node had another store, that is gone for good. Without this\n"
         "                    the keeper waits for it while too few nodes are left for a rebuild.\n"
         "                    For one start: given always, a disk that is not mounted is lost\n"
@@ -55,20 +57,21 @@ static int usage(FILE *out, int code)
 
 struct arguments {
     const char *config, *self, *keeper_dir;
-    bool init, store_lost, check_only, version, help, bad;
+    bool init, keeper_lost, store_lost, check_only, version, help, bad;
 };
 
 static struct arguments parse(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"config",     required_argument, NULL, 'c'},
-        {"self",       required_argument, NULL, 's'},
-        {"keeper-dir", required_argument, NULL, 'k'},
-        {"init",       no_argument,       NULL, 'i'},
-        {"store-lost", no_argument,       NULL, 'l'},
-        {"version",    no_argument,       NULL, 'v'},
-        {"help",       no_argument,       NULL, 'h'},
-        {NULL,         0,                 NULL, 0  },
+        {"config",      required_argument, NULL, 'c'},
+        {"self",        required_argument, NULL, 's'},
+        {"keeper-dir",  required_argument, NULL, 'k'},
+        {"init",        no_argument,       NULL, 'i'},
+        {"keeper-lost", no_argument,       NULL, 'K'},
+        {"store-lost",  no_argument,       NULL, 'l'},
+        {"version",     no_argument,       NULL, 'v'},
+        {"help",        no_argument,       NULL, 'h'},
+        {NULL,          0,                 NULL, 0  },
     };
     struct arguments a = {0};
     int c;
@@ -79,6 +82,7 @@ static struct arguments parse(int argc, char **argv)
         case 's': a.self = optarg; break;
         case 'k': a.keeper_dir = optarg; break;
         case 'i': a.init = true; break;
+        case 'K': a.keeper_lost = true; break;
         case 'l': a.store_lost = true; break;
         case 'n': a.check_only = true; break;
         case 'v': a.version = true; break;
@@ -142,12 +146,13 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
 }
 
 /* What the command line says goes before the file, so that one file can serve all nodes. */
-static bool take_over(const struct arguments *a, struct sherd_conf *conf)
+static bool apply_arguments(const struct arguments *a, struct sherd_conf *conf)
 {
     const char *error = NULL;
     int last = (int)conf->node_count - 1;
 
     conf->is_store_lost = a->store_lost;
+    conf->is_keeper_lost = a->keeper_lost;
     if (a->self) conf->self = (int)strtonum(a->self, 0, last, &error);
     if (error) {
         fprintf(stderr, "sherd-server: --self %s: %s has nodes 0 to %d\n", a->self, a->config,
@@ -158,6 +163,12 @@ static bool take_over(const struct arguments *a, struct sherd_conf *conf)
                              sizeof(conf->keeper_dir)) {
         fprintf(stderr, "sherd-server: --keeper-dir: longer than %zu bytes\n",
                 sizeof(conf->keeper_dir) - 1);
+        return false;
+    }
+    if (a->keeper_lost && (a->init || conf->keeper_dir[0] == '\0')) {
+        fprintf(stderr, "sherd-server: --keeper-lost %s\n",
+                a->init ? "is for a cluster that exists, --init for a new one"
+                        : "is for the node that carries the keeper: --keeper-dir DIR");
         return false;
     }
     if (conf->self == SHERD_CONF_NO_SELF && !a->check_only)
@@ -185,7 +196,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "sherd-server: %s\n", error);
         return rc == -ENOMEM ? EXIT_ENVIRONMENT : EXIT_USAGE;
     }
-    if (!take_over(&a, &conf)) {
+    if (!apply_arguments(&a, &conf)) {
         sherd_conf_fini(&conf);
         return EXIT_USAGE;
     }

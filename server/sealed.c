@@ -30,7 +30,9 @@ void sherd_sealed_fini(struct sherd_sealed *s)
 {
     drop_next(s);
     free(s->map);
+    free(s->bytes);
     s->map = NULL;
+    s->bytes = NULL;
 }
 
 uint64_t sherd_sealed_newest(const struct sherd_sealed *s)
@@ -64,6 +66,11 @@ int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)
     free(bytes);
     free(map);
     return rc;
+}
+
+void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded)
+{
+    if (sherd_sealed_offer(s, encoded) == 0) s->told_version = sherd_sealed_newest(s);
 }
 
 void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version)
@@ -132,11 +139,16 @@ static void take_next(struct sherd_sealed *s, const struct sherd_turn *t)
     sherd_engine_take_map(t->engine, (struct sherd_bytes){s->next_bytes, s->next_size});
     clear_bits(s, s->next);
     free(s->map);
+    free(s->bytes);
     s->map = s->next;
+    s->bytes = s->next_bytes;
+    s->size = s->next_size;
     s->next = NULL;
+    s->next_bytes = NULL;
     drop_next(s);
     s->report.cluster = s->map->cluster;
     s->report.map_version = s->map->version;
+    s->report.term = s->map->term;
     s->report.partitions = s->map->partition_count;
     s->urgent = true;
     sherd_sealed_offer_live(s, s->map->live);
@@ -157,7 +169,7 @@ static uint64_t live_to_tell(const struct sherd_sealed *s)
 {
     uint64_t live = s->live_offered;
 
-    if (!s->map) return 0;
+    if (!s->map || sherd_term_skips(s->map->term, live)) return 0;
     return live <= s->map->version ? live : 0; /* of a map that is still to come */
 }
 

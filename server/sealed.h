@@ -13,6 +13,8 @@
 struct sherd_sealed {
     struct sherd_report report; /* map_version and live: as sealed */
     struct sherd_map *map;      /* NULL: none yet. Changes only in sherd_sealed_turn */
+    uint8_t *bytes;             /* its encoded form */
+    size_t size;
     bool urgent; /* the keeper is to hear the report soon: it has news, or was asked for; whoever
                     sends it clears this */
 
@@ -32,6 +34,9 @@ void sherd_sealed_fini(struct sherd_sealed *s);
 /* An encoded map; copied, if it is newer than all seen. 0, -EBADMSG, -EPROTO (of another cluster),
  * -ENOMEM. */
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded);
+/* The map that the service has from before a restart, if any. It is not sealed again, so the first
+ * report has it, also where a newer one comes at once and is refused. */
+void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded);
 /* Epochs up to `version` are live. */
 void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version);
 

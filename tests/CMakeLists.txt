@@ -159,6 +159,7 @@ sherd_add_test(unit partition LINKS sherd_coord)
 sherd_add_test(unit membership LINKS sherd_coord)
 sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit newcomer LINKS sherd_coord)
+sherd_add_test(unit takeover LINKS sherd_coord)
 sherd_add_test(unit epochs HEAVY LINKS sherd_coord)
 foreach(name IN ITEMS client engine flow hedge judge large listing peers)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
@@ -289,6 +290,7 @@ sherd_add_script(cluster bench CALM TIMEOUT 400 ARGS --small)
 sherd_add_script(cluster report)
 sherd_add_script(cluster addresses)
 sherd_add_script(cluster mistakes WAITS)
+sherd_add_script(cluster takeover WAITS)
 
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on
 # disk; chaos_long.sh has an hour.

@@ -206,6 +206,11 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
 
+    if (number(h->keeper, NULL, "takeover_awaits") > 0)
+        complain(h,
+                 "the keeper takes the map over from the nodes, and has heard too few for %llu "
+                 "partitions: start those that are down, empty if their state is gone",
+                 long_of(number(h->keeper, NULL, "takeover_awaits")));
     if (!h->has_info) {
         complain(h, "no node knows a cluster map");
         return;

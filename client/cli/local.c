@@ -136,7 +136,9 @@ static int spawn_locked(const char *dir, unsigned node, bool init, int lock_fd, 
     char log_path[CLI_PATH_SIZE], conf_path[CLI_PATH_SIZE], text[16];
     char name[] = "sherd-server", config[] = "--config", init_word[] = "--init";
     char lost[] = "--store-lost"; /* there is one place for it: if it is not there, it is gone */
-    char *argv[] = {name, config, conf_path, lost, init ? init_word : NULL, NULL};
+    char keeper_lost[] = "--keeper-lost"; /* likewise */
+    char *for_keeper = init ? init_word : node == 0 ? keeper_lost : NULL;
+    char *argv[] = {name, config, conf_path, lost, for_keeper, NULL};
     pid_t pid = 0;
     int log_fd, rc, size;
 

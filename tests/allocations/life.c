@@ -303,6 +303,16 @@ static void act_start(struct life *l)
     if (open_everything(l)) wait_until_healthy(l);
 }
 
+static void lose_keeper(struct life *l)
+{
+    char path[sizeof(l->nodes.conf.keeper_dir) + 8];
+
+    nodes_stop(&l->nodes, 0);
+    snprintf(path, sizeof(path), "%s/map", l->nodes.conf.keeper_dir);
+    if (remove(path) < 0) life_fail(l, "%s: %s", path, strerror(errno));
+    l->nodes.conf.is_keeper_lost = true;
+}
+
 void life_prepare(struct life *l)
 {
     if (l->phase == LIFE_store || l->phase == LIFE_start) return;
@@ -318,6 +328,7 @@ void life_prepare(struct life *l)
     if (l->phase == LIFE_degraded) nodes_stop(&l->nodes, 1);
     if (l->phase == LIFE_recover) nodes_stop(&l->nodes, 2);
     if (l->phase == LIFE_keeper) nodes_stop(&l->nodes, 0);
+    if (l->phase == LIFE_takeover) lose_keeper(l);
 }
 
 void life_act(struct life *l)
@@ -337,7 +348,8 @@ void life_act(struct life *l)
     case LIFE_delete: act_delete(l); break;
     case LIFE_scan: act_scan(l); break;
     case LIFE_recover: act_come_back(l, 2); break;
-    case LIFE_keeper: act_come_back(l, 0); break;
+    case LIFE_keeper:
+    case LIFE_takeover: act_come_back(l, 0); break;
     case LIFE_repair: act_repair(l); break;
     case LIFE_sweep: act_sweep(l); break;
     case LIFE_close: stop_all(l); break;

@@ -7,6 +7,7 @@
 #   expect CODE COMMAND...   runs it, output to $out and $err; fails unless it exits with CODE
 #   says TEXT                fails unless the last command's error is one line with TEXT in it
 #   prints TEXT              fails unless the last command's output has TEXT in it
+#   status_says PATTERN      fails unless `sherd status` has a line with PATTERN within a minute
 #   fail TEXT                ends the test
 #
 # sherd and sherd-server come from $SHERD_BUILD.
@@ -97,3 +98,10 @@ says() {
 }
 
 prints() { grep -qF -- "$1" "$out" || fail "the output has no '$1': $(head -c 300 "$out")"; }
+
+status_says() {
+    deadline=$(($(date +%s) + 60))
+    until sherd status --timeout 300 2>&1 | tee "$out" | grep -- "$1" >/dev/null; do
+        [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$1': $(cat "$out")"
+    done
+}

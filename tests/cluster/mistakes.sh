@@ -30,13 +30,6 @@ serve() { # NODE SED-SCRIPT [OPTION...]: with its own file, changed so
 }
 serve_all() { for each in 0 1 2; do serve $each "$@"; done; }
 
-status_says() { # PATTERN
-    deadline=$(($(date +%s) + 60))
-    until sherd status --timeout 300 2>&1 | tee "$out" | grep -- "$1" >/dev/null; do
-        [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$1': $(cat "$out")"
-    done
-}
-
 is_whole() {
     expect 0 sherd status --wait 60
     expect 0 sherd get fruit
@@ -84,7 +77,7 @@ stop_all
 
 echo "== the keeper's folder is another"
 serve_all 's/keeper"$/new\/keeper"/' --init
-status_says 'node 2 is of another cluster'
+status_says 'node 2 is of a cluster that exists'
 stop_all
 serve_all ''
 is_whole

@@ -46,12 +46,19 @@ uint8_t sim_key_add(struct sim_cluster *c, struct sherd_bytes key)
     return c->names++;
 }
 
+const struct sherd_map *sim_map_find(const struct sim_cluster *c, uint64_t version)
+{
+    for (uint32_t i = c->map_count; i-- > 0;)
+        if (c->maps[i].map->version == version) return c->maps[i].map;
+    return NULL;
+}
+
 const struct sim_map *sim_map_of(struct sim_cluster *c, struct sherd_bytes bytes)
 {
     uint16_t partitions = sherd_map_peek_partitions(bytes);
     uint64_t hash = sherd_map_hash(bytes);
 
-    for (size_t i = 1; i < SIM_MAPS_MAX && c->maps[i].map; i++)
+    for (uint32_t i = 0; i < c->map_count; i++)
         if (c->maps[i].hash == hash) return &c->maps[i];
 
     struct sherd_map *map = sim_alloc_raw(&c->world, sherd_map_size(partitions));
@@ -60,17 +67,18 @@ const struct sim_map *sim_map_of(struct sim_cluster *c, struct sherd_bytes bytes
         sim_fail(&c->world, "a map cannot be decoded");
         return NULL;
     }
-    if (map->version >= SIM_MAPS_MAX || c->maps[map->version].map) {
+    const struct sherd_map *twin = sim_map_find(c, map->version);
+    if (c->map_count == SIM_MAPS_MAX || (twin && twin->term == map->term)) {
         sim_fail(&c->world, "map %u: another of this version was published, or too many",
                  (unsigned)map->version);
         return NULL;
     }
     memcpy(copy, bytes.data, bytes.size);
-    c->maps[map->version] = (struct sim_map){
+    c->maps[c->map_count] = (struct sim_map){
         map, {copy, bytes.size},
          hash
     };
-    return &c->maps[map->version];
+    return &c->maps[c->map_count++];
 }
 
 /* ---- start ---- */
@@ -95,7 +103,8 @@ static void draw_sizes(struct sim_cluster *c)
         .pause_us = (125 + sim_below(w, 60)) * (uint64_t)SIM_SECOND, /* tombstones go */
         .storm_ms = sim_below(w, 2) ? 20 + sim_below(w, 160) : 120 + sim_below(w, 1600),
     };
-    c->plan.away = sim_below(w, 4) == 0;
+    c->plan.away = sim_below(w, 4) == 0 && !c->config.takeover; /* which may need them all */
+    if (c->config.takeover) c->plan.storm_ms += 2000;           /* one takes several heartbeats */
     if (!large) return;
     c->plan.first_ms = c->plan.first_ms * 5 / 2;
     c->plan.storm_ms = c->plan.storm_ms * 5 / 2;

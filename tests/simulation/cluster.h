@@ -63,6 +63,7 @@ enum {
     X(keeper, "weight", "the keeper stops")                                             \
     X(keeper_dies, "per million", "the keeper stops between a map's SEAL and its LIVE") \
     X(keeper_slow, "us", "... or says LIVE late")                                       \
+    X(keeper_lost, "per million", "keepers that stop, and lose their file")             \
     X(full, "per million", "PREPAREs that find no room")                                \
     X(no_memory, "per million", "allocations that fail")                                \
     X(rot, "per million", "shards read from one node that come with a flipped bit")     \
@@ -119,7 +120,8 @@ static inline bool sim_has_bit(const uint64_t *bits, uint32_t number)
 struct sim_config {
     uint64_t seed;
     uint8_t k, m;
-    bool large; /* more keys, clients, nodes and partitions, and longer */
+    bool large;    /* more keys, clients, nodes and partitions, and longer */
+    bool takeover; /* keepers lose their file */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     struct sherd_ecc *ecc;         /* of k+m */
@@ -279,8 +281,11 @@ struct sim_keeper {
     uint64_t slow_until_us; /* thinks and hears nothing until then */
     struct sherd_map *map, *next;
     struct sherd_report last[SIM_NODES_MAX]; /* heard from each node */
-    /* its file: survives a crash */
+    const struct sim_map *held;              /* `map` as it was published; NULL: none */
+    /* its file: survives a crash. When it is lost, the judges still go by it until there is another
+     */
     const struct sim_map *file;
+    bool is_file_lost;
     uint64_t file_live;
     struct sherd_membership machine; /* the last: it is large, and its init zeroes it */
 };
@@ -292,50 +297,54 @@ struct sim_network {
 };
 
 /* X(name, what is counted) */
-#define SIM_COUNT_MAP(X)                           \
-    X(schedules, "schedules")                      \
-    X(events, "steps")                             \
-    X(seconds, "seconds of virtual time")          \
-    X(calls, "calls")                              \
-    X(messages, "messages delivered")              \
-    X(lost, "messages lost")                       \
-    X(repeated, "messages repeated")               \
-    X(stops, "servers stopped")                    \
-    X(wipes, "losses of state")                    \
-    X(lost_many, "losses of m states at once")     \
-    X(ruins, "partitions given up")                \
-    X(away, "calms with a bare quorum")            \
-    X(damages, "losses of a partition's state")    \
-    X(pauses, "servers paused")                    \
-    X(cuts, "cuts")                                \
-    X(halves, "networks in two halves")            \
-    X(freezes, "clients and daemons paused")       \
-    X(died, "clients died")                        \
-    X(jumps, "clocks jumped")                      \
-    X(fills, "stores full for a while")            \
-    X(disks, "... that could keep nothing at all") \
-    X(refused, "PREPAREs without room")            \
-    X(crowded, "replies without room")             \
-    X(no_memory, "allocations failed")             \
-    X(rotten, "shards read with a flipped bit")    \
-    X(corrupt, "values with a wrong checksum")     \
-    X(keeper_stops, "keepers stopped")             \
-    X(keeper_died, "... between SEAL and LIVE")    \
-    X(epochs, "maps")                              \
-    X(judged, "judged in all respects")            \
-    X(partly, "judged but for the order of all")   \
-    X(unjudged, "not judged")                      \
-    X(with_many, "judged with transactions")       \
-    X(several, "transactions of several keys")     \
-    X(watched, "keys of which all must be told")   \
-    X(transactions, "transactions committed")      \
-    X(aborted, "... that came to nothing")         \
-    X(resolved, "... that others looked after")    \
-    X(sessions, "sessions refused")                \
-    X(lost_markers, "values lost beyond the code") \
-    X(misses, "values that a cache lost")          \
-    X(shed, "parity shards shed")                  \
-    X(forgotten, "tombstones gone")                \
+#define SIM_COUNT_MAP(X)                                  \
+    X(schedules, "schedules")                             \
+    X(events, "steps")                                    \
+    X(seconds, "seconds of virtual time")                 \
+    X(calls, "calls")                                     \
+    X(messages, "messages delivered")                     \
+    X(lost, "messages lost")                              \
+    X(repeated, "messages repeated")                      \
+    X(stops, "servers stopped")                           \
+    X(wipes, "losses of state")                           \
+    X(lost_many, "losses of m states at once")            \
+    X(ruins, "partitions given up")                       \
+    X(away, "calms with a bare quorum")                   \
+    X(damages, "losses of a partition's state")           \
+    X(pauses, "servers paused")                           \
+    X(cuts, "cuts")                                       \
+    X(halves, "networks in two halves")                   \
+    X(freezes, "clients and daemons paused")              \
+    X(died, "clients died")                               \
+    X(jumps, "clocks jumped")                             \
+    X(fills, "stores full for a while")                   \
+    X(disks, "... that could keep nothing at all")        \
+    X(refused, "PREPAREs without room")                   \
+    X(crowded, "replies without room")                    \
+    X(no_memory, "allocations failed")                    \
+    X(rotten, "shards read with a flipped bit")           \
+    X(corrupt, "values with a wrong checksum")            \
+    X(keeper_stops, "keepers stopped")                    \
+    X(keeper_died, "... between SEAL and LIVE")           \
+    X(keeper_lost, "... that lost their file")            \
+    X(takeovers, "takeovers of the map")                  \
+    X(takeovers_behind, "... that missed the newest")     \
+    X(orphans, "servers wiped for a map that was missed") \
+    X(epochs, "maps")                                     \
+    X(judged, "judged in all respects")                   \
+    X(partly, "judged but for the order of all")          \
+    X(unjudged, "not judged")                             \
+    X(with_many, "judged with transactions")              \
+    X(several, "transactions of several keys")            \
+    X(watched, "keys of which all must be told")          \
+    X(transactions, "transactions committed")             \
+    X(aborted, "... that came to nothing")                \
+    X(resolved, "... that others looked after")           \
+    X(sessions, "sessions refused")                       \
+    X(lost_markers, "values lost beyond the code")        \
+    X(misses, "values that a cache lost")                 \
+    X(shed, "parity shards shed")                         \
+    X(forgotten, "tombstones gone")                       \
     X(too_hard, "histories too hard for the checker")
 
 struct sim_counts {
@@ -390,7 +399,8 @@ struct sim_cluster {
     struct sim_marker markers[SIM_MARKERS_MAX];
     uint8_t marker_count;
     int64_t next_value;
-    struct sim_map maps[SIM_MAPS_MAX]; /* by version */
+    uint32_t map_count;
+    struct sim_map maps[SIM_MAPS_MAX]; /* as they were published */
     struct sim_client client[SIM_CLIENTS_MAX];
     struct history history[SIM_KEYS_MAX];
     struct sim_counts *counts;
@@ -433,7 +443,9 @@ static inline uint16_t sim_partition_of(const struct sim_cluster *c, uint8_t key
 }
 
 /* The one copy of an encoded map; NULL, and a failure, when it is broken or another of the same
- * version was published. */
+ * term and version was published. */
 const struct sim_map *sim_map_of(struct sim_cluster *c, struct sherd_bytes bytes);
+/* The last one that was published under this version; NULL: none. */
+const struct sherd_map *sim_map_find(const struct sim_cluster *c, uint64_t version);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "tests/simulation/engine.h"
 #include "tests/simulation/keeper.h"
+#include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/story.h"
 
@@ -86,10 +87,11 @@ static bool is_intact(const struct sim_cluster *c, uint16_t partition,
     const struct sherd_partition_state *state = &n->states[partition];
 
     if (p->node[slot] != node || p->incarnation[slot] != x->incarnation[slot]) return false;
+    if (!sherd_map_descends(c->keeper.file->map, n->all.term, n->all.version)) return false;
     if (n->all.version >= x->epoch) return state->incarnation == x->incarnation[slot];
     /* It has yet to seal the map that began this epoch, and is still the life that is named there.
      */
-    return c->maps[x->epoch].map->nodes[node].incarnation == n->incarnation &&
+    return sim_map_find(c, x->epoch)->nodes[node].incarnation == n->incarnation &&
            state->forgotten != x->incarnation[slot];
 }
 
@@ -176,13 +178,22 @@ static bool can_be_traced(const struct sim_cluster *c, uint16_t partition,
     return p->open_count == 1 && intact >= quorum.r;
 }
 
+/* Whether a takeover ends here that may have known no live epoch of the partition. */
+static bool was_in_doubt(const struct sim_cluster *c, const struct sherd_map *map,
+                         const struct sherd_partition *p)
+{
+    return map->term_before != 0 && map->version == map->term + 1u &&
+           p->open[0].epoch > sim_map_find(c, map->term)->live;
+}
+
 void sim_faults_judge_map(struct sim_cluster *c, const struct sherd_map *map)
 {
     for (uint16_t i = 0; i < c->partitions; i++) {
         const struct sherd_partition *p = &map->partitions[i];
         for (uint32_t j = 0; j < p->open_count; j++)
             if (to_spare(c, i, p, &p->open[j]) < 0) c->lossy = true;
-        if (p->lost && !c->lost[i] && (!c->lossy || can_be_traced(c, i, p)))
+        if (p->lost && !c->lost[i] &&
+            (!c->lossy || (can_be_traced(c, i, p) && !was_in_doubt(c, map, p))))
             sim_fail(&c->world, "partition %u is given up, and too little was lost for it", i);
         if (p->lost && !c->lost[i]) begin_anew(c, i);
         c->lost[i] = p->lost != 0;
@@ -214,13 +225,25 @@ static uint8_t wipes_max(const struct sim_cluster *c)
     return c->weather.ruin ? RUIN_WIPES_MAX : WIPES_MAX;
 }
 
+/* Without the keeper's file and the last map of its term, nothing says which versions were used
+ * (PROTOCOL 10). A fence is made anew of the map before it. */
+static bool has_another_a_map(const struct sim_cluster *c, uint16_t node)
+{
+    const struct sherd_map *map = c->keeper.file->map;
+    uint32_t term = map->version == map->term ? map->term_before : map->term;
+
+    for (uint8_t i = 0; i < c->nodes; i++)
+        if (i != node && c->node[i].map && c->node[i].all.term >= term) return true;
+    return false;
+}
+
 static void wipe_node(struct sim_cluster *c)
 {
     uint8_t node = (uint8_t)sim_below(&c->world, c->nodes);
     enum danger danger = danger_of(c, node);
 
     if (danger == FORBIDDEN || (danger == LOSSY && c->weather.gentle)) return;
-    if (c->wipes == wipes_max(c)) return;
+    if (c->wipes == wipes_max(c) || (c->keeper.is_file_lost && !has_another_a_map(c, node))) return;
     c->wipes++;
     c->counts->wipes++;
     if (danger == LOSSY) c->lossy = true;
@@ -242,6 +265,15 @@ static void damage_partition(struct sim_cluster *c)
     c->counts->damages++;
     if (danger == LOSSY) c->lossy = true;
     sim_node_forget(n, partition);
+}
+
+void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node)
+{
+    c->counts->orphans++;
+    if (danger_of(c, node) != SAFE) c->lossy = true;
+    sim_node_wipe(&c->node[node]);
+    tell_all(c, node);
+    start_node(c, node);
 }
 
 static bool may_lose(const struct sim_cluster *c, uint32_t nodes, uint8_t losses)
@@ -289,14 +321,6 @@ static uint8_t machine(struct sim_cluster *c)
     return i < c->nodes ? i : (uint8_t)(SIM_KEEPER + i - c->nodes);
 }
 
-static void cut_link(struct sim_cluster *c, uint8_t from, uint8_t to, uint64_t time_us)
-{
-    uint64_t *until_us = &c->network.cut_until_us[from][to];
-    uint64_t mended_us = c->world.now_us + time_us;
-
-    if (from != to && *until_us < mended_us) *until_us = mended_us;
-}
-
 /* One link one way, one link, or all links of a machine but a few. */
 static void cut(struct sim_cluster *c)
 {
@@ -309,12 +333,12 @@ static void cut(struct sim_cluster *c)
     c->counts->cuts++;
     sim_trace(&c->world, "cut: %s does not reach %s%s, for %u us", sim_who(from).text,
               sim_who(to).text, texts[how], (unsigned)time_us);
-    cut_link(c, from, to, time_us);
-    if (how >= 1) cut_link(c, to, from, time_us);
+    sim_network_cut(c, from, to, time_us);
+    if (how >= 1) sim_network_cut(c, to, from, time_us);
     for (uint8_t i = 0; how >= 2 && i < SIM_ADDRESSES; i++) {
         if (sim_below(&c->world, 4) == 0) continue;
-        cut_link(c, from, i, time_us);
-        if (how == 3) cut_link(c, i, from, time_us);
+        sim_network_cut(c, from, i, time_us);
+        if (how == 3) sim_network_cut(c, i, from, time_us);
     }
 }
 
@@ -328,7 +352,7 @@ static void halve(struct sim_cluster *c)
               (unsigned long long)(side & ((1u << SIM_ADDRESSES) - 1)));
     for (uint8_t from = 0; from < SIM_ADDRESSES; from++)
         for (uint8_t to = 0; to < SIM_ADDRESSES; to++)
-            if ((side >> from & 1) != (side >> to & 1)) cut_link(c, from, to, time_us);
+            if ((side >> from & 1) != (side >> to & 1)) sim_network_cut(c, from, to, time_us);
 }
 
 /* ---- clocks ---- */
@@ -414,6 +438,11 @@ static void stop_keeper(struct sim_cluster *c)
     sim_trace(&c->world, "keeper: stops");
     sim_keeper_stop(&c->keeper);
     sim_after(&c->world, duration(c), start_keeper, &c->keeper, 0);
+    if (!c->weather.keeper_lost || !has_another_a_map(c, SHERD_NO_NODE) ||
+        !sim_chance(&c->world, c->weather.keeper_lost))
+        return;
+    sim_keeper_lose_file(&c->keeper);
+    wipe_node(c); /* the one that carried it */
 }
 
 void sim_faults_published(struct sim_cluster *c)

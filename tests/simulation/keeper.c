@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "coord/takeover.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/network.h"
 
@@ -19,7 +20,7 @@ static struct sherd_envelope envelope(const struct sim_keeper *k)
 static void send_map(struct sim_keeper *k, uint8_t node)
 {
     struct sherd_envelope e = envelope(k);
-    struct sherd_request r = {.kind = SHERD_SEAL, .shard_frame = -1, .body = k->file->bytes};
+    struct sherd_request r = {.kind = SHERD_SEAL, .shard_frame = -1, .body = k->held->bytes};
 
     sim_send_request(k->cluster, SIM_KEEPER, node, &e, &r);
 }
@@ -32,22 +33,22 @@ static void send_live(struct sim_keeper *k, uint8_t node)
     sim_send_request(k->cluster, SIM_KEEPER, node, &e, &r);
 }
 
-/* Makes `next` durable, and only then anybody's. The file keeps the bytes as published: their hash
- * is what the successor names. */
-static void publish(struct sim_keeper *k)
+/* Makes `next` durable. The file keeps the bytes as published: their hash is what the successor
+ * names. */
+static bool write_file(struct sim_keeper *k)
 {
     struct sim_cluster *c = k->cluster;
     uint8_t room[SIM_MESSAGE_BYTES_MAX];
     struct sherd_bytes bytes = {room, 0};
 
-    k->next->predecessor = k->file ? k->file->hash : 0;
     SHERD_ASSERT(sherd_map_encoded_max(k->next) <= sizeof(room) - 256);
     bytes.size = sherd_map_encode(k->next, room, sizeof(room));
     SHERD_ASSERT(bytes.size != 0);
     const struct sim_map *map = sim_map_of(c, bytes);
-    if (!map) return;
-    k->file = map;
+    if (!map) return false;
+    k->file = k->held = map;
     k->file_live = k->next->live;
+    k->is_file_lost = false;
     c->counts->epochs++;
     for (uint16_t i = 0; i < map->map->partition_count; i++) {
         const struct sherd_partition *p = &map->map->partitions[i];
@@ -58,10 +59,71 @@ static void publish(struct sim_keeper *k)
                   p->learners, p->open_count, p->lost);
     }
     sim_faults_judge_map(c, map->map);
-    sherd_membership_commit(&k->machine);
+    return true;
+}
+
+/* A keeper that is about to lose its file is to leave behind a map that few have. */
+static void send_to_all(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+    bool to_few = c->weather.keeper_lost && sim_bad_luck(c, 500000);
+
     for (uint8_t i = 0; i < c->nodes; i++)
-        send_map(k, i);
+        if (!to_few || sim_below(&c->world, c->nodes) == 0) send_map(k, i);
     sim_faults_published(c);
+}
+
+static void publish(struct sim_keeper *k)
+{
+    k->next->predecessor = k->held ? k->held->hash : 0;
+    if (!write_file(k)) return;
+    sherd_membership_commit(&k->machine);
+    send_to_all(k);
+}
+
+/* What the keeper's configuration says, before there is a map. */
+static void configure(struct sim_keeper *k)
+{
+    const struct sim_cluster *c = k->cluster;
+
+    memset(k->map, 0, sherd_map_size(c->partitions));
+    sherd_map_begin(k->map, c->config.k, c->config.m, c->partitions);
+    if (c->cache) k->map->namespaces.list[0].kind = SHERD_CACHE;
+    k->map->node_count = c->nodes;
+    for (uint8_t i = 0; i < c->nodes; i++) {
+        struct sherd_node *n = &k->map->nodes[i];
+        n->id = i;
+        n->weight = 1;
+        snprintf(n->endpoint, sizeof(n->endpoint), "sim:%u", i);
+    }
+}
+
+/* Begins anew with this map, or none. */
+static void take_up(struct sim_keeper *k, const struct sim_map *map)
+{
+    struct sherd_membership_config config = {.vacate_after_ms = k->cluster->vacate_ms,
+                                             .init = !k->file,
+                                             .provisional = k->is_file_lost,
+                                             .cluster = 77};
+
+    k->held = map;
+    if (map)
+        sherd_map_copy(k->map, map->map);
+    else
+        configure(k);
+    if (map && !k->is_file_lost) k->map->live = k->file_live;
+    sherd_membership_init(&k->machine, &config, k->map, k->next);
+}
+
+static void fence(struct sim_keeper *k)
+{
+    k->cluster->counts->takeovers++;
+    k->cluster->counts->takeovers_behind += k->held != k->file;
+    sherd_map_copy(k->next, k->held->map);
+    sherd_takeover_fence(k->next, k->held->hash);
+    if (!write_file(k)) return;
+    take_up(k, k->file);
+    send_to_all(k);
 }
 
 static void announce(struct sim_keeper *k)
@@ -82,6 +144,7 @@ static void think(struct sim_keeper *k)
         effect = sherd_membership_step(&k->machine, now_ms(k));
         if (effect == SHERD_MEMBERSHIP_PUBLISH) publish(k);
         if (effect == SHERD_MEMBERSHIP_LIVE) announce(k);
+        if (effect == SHERD_MEMBERSHIP_FENCE) fence(k);
     } while (effect != 0 && k->up && k->slow_until_us <= k->cluster->world.now_us &&
              !k->cluster->world.failed);
 }
@@ -95,47 +158,40 @@ static void tick(void *context, uint64_t started)
     sim_after(&k->cluster->world, k->cluster->idle ? IDLE_TICK_US : TICK_US, tick, k, started);
 }
 
-/* What the keeper's configuration says, before there is a map. */
-static void configure(struct sim_keeper *k)
-{
-    const struct sim_cluster *c = k->cluster;
-
-    memset(k->map, 0, sherd_map_size(c->partitions));
-    sherd_map_begin(k->map, c->config.k, c->config.m, c->partitions);
-    if (c->cache) k->map->namespaces.list[0].kind = SHERD_CACHE;
-    k->map->node_count = c->nodes;
-    for (uint8_t i = 0; i < c->nodes; i++) {
-        struct sherd_node *n = &k->map->nodes[i];
-        n->id = i;
-        n->weight = 1;
-        snprintf(n->endpoint, sizeof(n->endpoint), "sim:%u", i);
-    }
-}
-
 void sim_keeper_start(struct sim_keeper *k)
 {
     struct sim_cluster *c = k->cluster;
-    struct sherd_membership_config config = {.vacate_after_ms = c->vacate_ms, .cluster = 77};
     size_t size = sherd_map_size(c->partitions);
 
     if (!k->map) {
         k->map = sim_alloc(&c->world, size);
         k->next = sim_alloc(&c->world, size);
     }
-    if (k->file) {
-        sherd_map_copy(k->map, k->file->map);
-        k->map->live = k->file_live;
-    } else {
-        configure(k);
-        config.init = true;
-    }
-    sherd_membership_init(&k->machine, &config, k->map, k->next);
+    take_up(k, k->is_file_lost ? NULL : k->file);
     k->up = true;
     k->slow_until_us = 0;
     tick(k, ++k->started);
 }
 
 void sim_keeper_stop(struct sim_keeper *k) { k->up = false; }
+
+void sim_keeper_lose_file(struct sim_keeper *k)
+{
+    k->cluster->counts->keeper_lost++;
+    sim_trace(&k->cluster->world, "keeper: loses its file");
+    k->is_file_lost = true;
+}
+
+/* Of a node that was not heard: the keeper takes its map, or an operator sees to it. */
+static void look_at_map(struct sim_keeper *k, const struct sim_node *n)
+{
+    if (sherd_takeover_wants(&k->machine, n->all.cluster, n->all.version)) {
+        sim_trace(&k->cluster->world, "keeper: takes map %u", (unsigned)n->all.version);
+        take_up(k, n->map);
+    } else if (k->cluster->calm && !sherd_map_descends(k->map, n->all.term, n->all.version)) {
+        sim_faults_wipe_orphan(k->cluster, n->id);
+    }
+}
 
 static bool is_news(struct sim_keeper *k, const struct sherd_report *report)
 {
@@ -166,6 +222,7 @@ void sim_keeper_receive(struct sim_keeper *k, uint8_t from, struct sherd_bytes f
     }
     if (!sherd_membership_hear(&k->machine, &report, now_ms(k))) {
         sim_trace(&k->cluster->world, "keeper: does not hear node %u", from);
+        look_at_map(k, &k->cluster->node[from]);
         return;
     }
     if (is_news(k, &report)) think(k); /* else the next tick will do */

@@ -167,3 +167,11 @@ void sim_send_answer(struct sim_cluster *c, uint8_t from, uint8_t to,
     SHERD_ASSERT(rc == 0);
     post(c, from, to, &bytes, 0);
 }
+
+void sim_network_cut(struct sim_cluster *c, uint8_t from, uint8_t to, uint64_t time_us)
+{
+    uint64_t *until_us = &c->network.cut_until_us[from][to];
+    uint64_t mended_us = c->world.now_us + time_us;
+
+    if (from != to && *until_us < mended_us) *until_us = mended_us;
+}

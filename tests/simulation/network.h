@@ -25,4 +25,7 @@ void sim_send_request(struct sim_cluster *c, uint8_t from, uint8_t to,
 void sim_send_answer(struct sim_cluster *c, uint8_t from, uint8_t to,
                      const struct sherd_envelope *e, const struct sherd_answer *a);
 
+/* One way, for so long at least. */
+void sim_network_cut(struct sim_cluster *c, uint8_t from, uint8_t to, uint64_t time_us);
+
 #endif

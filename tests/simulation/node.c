@@ -347,7 +347,8 @@ static void seal(struct sim_node *n, struct sherd_bytes body)
     if (!map || refuses_changes(n) || sim_bad_luck(c, c->weather.no_memory)) return;
     memcpy(before, n->states, sizeof(before));
     rc = sherd_partitions_seal(&n->all, map->map, map->hash, drop);
-    if (rc == -EPROTO) sim_fail(&c->world, "node %u refuses a map for good", n->id);
+    if (rc == -EPROTO && map->map->term == n->all.term)
+        sim_fail(&c->world, "node %u refuses a map for good", n->id);
     if (rc < 0 || n->all.version == version) return;
     n->map = map;
     sim_trace(&c->world, "node %u: sealed map %u", n->id, (unsigned)n->all.version);
@@ -495,6 +496,7 @@ void sim_node_report(struct sim_node *n)
                                   .cluster = n->all.cluster,
                                   .map_version = n->all.version,
                                   .live = n->all.live,
+                                  .term = n->all.term,
                                   .partitions = n->cluster->partitions,
                                   .refuses = refuses_changes(n),
                                   .is_full = says_full(n)};

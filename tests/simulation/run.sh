@@ -64,14 +64,14 @@ is_count "$jobs" || die "JOBS is a number, not '$jobs'"
 [ -x "$program" ] || die "there is no $program: build the preset release first"
 rm -rf "$logs" && mkdir -p "$logs" || exit 2
 
-# CODE FIRST-SEED SCHEDULES [--large], a line for each piece: first what takes longest.
+# CODE FIRST-SEED SCHEDULES [OPTION], a line for each piece: first what takes longest.
 pieces() {
-    while read -r code schedules large; do
+    while read -r code schedules option; do
         schedules=$((schedules * times * percent / 100))
         first=$seed
         while [ "$schedules" -gt 0 ]; do
             piece=$((schedules < 5000 ? schedules : 5000))
-            echo "$code $first $piece $large"
+            echo "$code $first $piece $option"
             schedules=$((schedules - piece))
             first=$((first + piece))
         done
@@ -82,17 +82,21 @@ pieces() {
 2+2 5000 --large
 2+1 8000 --large
 1+2 8000 --large
+2+4 500 --takeover
+4+2 500 --takeover
+2+2 1000 --takeover
+1+2 2000 --takeover
 8+3 2000
 3+4 4000
 4+2 12000
 3+2 10000
 2+2 27000
-2+1 60000
-1+2 60000
+2+1 58000
+1+2 58000
 LIST
 }
 
-# run_piece CODE SEED COUNT [--large]: passed is what has run so many schedules, and says so.
+# run_piece CODE SEED COUNT [OPTION]: passed is what has run so many schedules, and says so.
 run_piece() {
     log=$logs/$1-$2$4
     # shellcheck disable=SC2086 # an option, or none
@@ -105,9 +109,9 @@ run_piece() {
 worker() {
     trap 'kill "$child" 2>/dev/null; exit 143' TERM
     turn=0
-    while read -r code first count large; do
+    while read -r code first count option; do
         turn=$((turn + 1))
-        [ $((turn % jobs)) -ne "$1" ] || run_piece "$code" "$first" "$count" "$large"
+        [ $((turn % jobs)) -ne "$1" ] || run_piece "$code" "$first" "$count" "$option"
     done <"$logs/pieces"
 }
 

@@ -1,6 +1,7 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
- * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--trace] [--shrink]
+ * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--trace]
+ *                        [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -20,13 +21,13 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, trace, shrink;
+    bool large, takeover, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
-    fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--trace] "
-                "[--shrink]\n");
+    fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
+                "[--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -54,6 +55,7 @@ static bool parse_option(int c, struct options *o)
     case 'r': return parse_number(optarg, &o->runs);
     case 'c': return parse_code(optarg, o);
     case 'l': return o->large = true;
+    case 'o': return o->takeover = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -63,13 +65,14 @@ static bool parse_option(int c, struct options *o)
 static bool parse(int argc, char **argv, struct options *o)
 {
     static const struct option names[] = {
-        {"seed",   required_argument, NULL, 's'},
-        {"runs",   required_argument, NULL, 'r'},
-        {"code",   required_argument, NULL, 'c'},
-        {"large",  no_argument,       NULL, 'l'},
-        {"trace",  no_argument,       NULL, 't'},
-        {"shrink", no_argument,       NULL, 'k'},
-        {NULL,     0,                 NULL, 0  }
+        {"seed",     required_argument, NULL, 's'},
+        {"runs",     required_argument, NULL, 'r'},
+        {"code",     required_argument, NULL, 'c'},
+        {"large",    no_argument,       NULL, 'l'},
+        {"takeover", no_argument,       NULL, 'o'},
+        {"trace",    no_argument,       NULL, 't'},
+        {"shrink",   no_argument,       NULL, 'k'},
+        {NULL,       0,                 NULL, 0  }
     };
     const char *percent = getenv("SHERD_SIMULATION_PERCENT");
     uint64_t percents = 100;
@@ -89,7 +92,7 @@ static void print_counts(const struct sim_counts *n, const struct options *o)
 {
     const char *comma = "";
 
-    printf("%u+%u%s: ", o->k, o->m, o->large ? ", large" : "");
+    printf("%u+%u%s%s: ", o->k, o->m, o->large ? ", large" : "", o->takeover ? ", takeover" : "");
 #define X(name, text)                                  \
     if (n->name) {                                     \
         printf("%s%" PRIu64 " " text, comma, n->name); \
@@ -108,9 +111,9 @@ static void print_counts(const struct sim_counts *n, const struct options *o)
 static void explain(const struct sim_cluster *c, const struct options *o)
 {
     printf("FAILED: seed %" PRIu64 ": %s\n  replay: test_simulation --code %u+%u --seed %" PRIu64
-           " --runs 1%s --trace\n",
-           c->config.seed, c->world.failure, o->k, o->m, c->config.seed,
-           o->large ? " --large" : "");
+           " --runs 1%s%s --trace\n",
+           c->config.seed, c->world.failure, o->k, o->m, c->config.seed, o->large ? " --large" : "",
+           o->takeover ? " --takeover" : "");
 }
 
 /* The same failure with as little as possible, told event by event. */
@@ -141,6 +144,7 @@ static bool run(const struct options *o, struct sherd_ecc *ecc, struct sim_count
                                     .k = (uint8_t)o->k,
                                     .m = (uint8_t)o->m,
                                     .large = o->large,
+                                    .takeover = o->takeover,
                                     .trace = o->trace,
                                     .ecc = ecc,
                                     .checker = checker};

@@ -82,6 +82,11 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     if (c->weather.ruin) c->weather.gentle = false;
     c->weather.crowded = PICK(w, 0, 0, 0, 0, 0, 0, 30000, 400000);
     c->weather.patient = PICK(w, 0, 0, 0, 0, 0, 0, 100000, 1000000);
+    if (c->config.takeover) {
+        c->weather.keeper_lost = PICK(w, 300000, 1000000);
+        c->weather.keeper = PICK(w, 0, 1, 3);
+        c->weather.keeper_dies = PICK(w, 100000, 300000, 600000);
+    }
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }

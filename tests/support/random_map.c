@@ -106,7 +106,8 @@ void random_map(struct sherd_map *map, uint16_t partition_count, uint64_t *seed)
     map->version = 1000 + next_random() % (UINT32_MAX - 2000);
     map->live = map->version - below(3);
     map->predecessor = next_random();
-    map->term = next_random();
+    map->term = (uint32_t)next_random();
+    map->term_before = (uint32_t)next_random();
     map->next_incarnation = (uint32_t)next_random() / 2;
     map->node_count = (uint16_t)(SHERD_SLOTS_MAX + below(SHERD_NODES_MAX + 1U - SHERD_SLOTS_MAX));
     fill_namespaces(map, partition_count);

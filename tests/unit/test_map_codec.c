@@ -105,6 +105,7 @@ static void same_map(const struct sherd_map *a, const struct sherd_map *b)
     assert_int_equal(a->live, b->live);
     assert_int_equal(a->predecessor, b->predecessor);
     assert_int_equal(a->term, b->term);
+    assert_int_equal(a->term_before, b->term_before);
     assert_int_equal(a->next_incarnation, b->next_incarnation);
     assert_int_equal(a->namespaces.next_id, b->namespaces.next_id);
     assert_int_equal(a->namespaces.count, b->namespaces.count);

@@ -183,6 +183,34 @@ static void test_maps_refused(void **state)
     assert_int_equal(seal(f, 200), -ESTALE);
 }
 
+/* The keeper lost its file, and took over map 1 (PROTOCOL 7.12). */
+static void test_new_term(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_partitions held;
+
+    f->map->term = 1;
+    assert_int_equal(seal(f, 100), 0);
+    held = f->all;
+    f->map->version = 2;
+    f->map->predecessor = 100;
+    assert_int_equal(seal(f, 200), 0);
+
+    f->map->version = f->map->term = 1 + SHERD_TERM_GAP;
+    f->map->term_before = 1;
+    assert_int_equal(seal(f, 300), -EPROTO); /* map 2 may have made me drop what this counts on */
+    f->all = held;
+    f->map->term_before = 7;
+    assert_int_equal(seal(f, 300), -EPROTO); /* nothing says that it comes from mine */
+    f->map->term_before = 1;
+    assert_int_equal(seal(f, 300), 0);
+
+    sherd_partitions_live(&f->all, 2); /* said of map 2 */
+    assert_int_equal(check(f, 1, SLOT), SHERD_REASON_SEALING);
+    sherd_partitions_live(&f->all, 1);
+    assert_int_equal(check(f, 1, SLOT), SHERD_REASON_NONE);
+}
+
 /* What the map may say about this node's slot, and what becomes of the data under it. */
 enum change { SAME, LEARNER, VACANT, MOVED, OTHER_SLOT, OTHER_LIFE, EARLIER_LIFE };
 static struct change_row {
@@ -327,12 +355,13 @@ static void test_who_holds_nothing_forgets_nothing(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(changes) + 9] = {
+    struct CMUnitTest tests[LEN(changes) + 10] = {
         WITH_FIXTURE(test_first_map),
         WITH_FIXTURE(test_who_is_turned_away),
         WITH_FIXTURE(test_a_seal_shuts_the_old_epoch),
         WITH_FIXTURE(test_live_is_not_believed_ahead),
         WITH_FIXTURE(test_maps_refused),
+        WITH_FIXTURE(test_new_term),
         WITH_FIXTURE(test_marks_follow_every_map),
         WITH_FIXTURE(test_a_map_without_this_node),
         WITH_FIXTURE(test_what_is_forgotten_answers_no_more),
@@ -340,7 +369,7 @@ int main(void)
     };
 
     for (size_t i = 0; i < LEN(changes); i++)
-        tests[i + 9] = (struct CMUnitTest){
+        tests[i + 10] = (struct CMUnitTest){
             .name = changes[i].name, .test_func = test_change, .initial_state = &changes[i]};
     return cmocka_run_group_tests_name("partition", tests, NULL, NULL);
 }
