@@ -241,20 +241,6 @@ static void judge_undecided(struct cli_health *h)
     }
 }
 
-json_t *cli_keeper_read(struct cli_session *s)
-{
-    enum sherd_outcome outcome = SHERD_NO_QUORUM;
-    char *text = NULL;
-    json_t *keeper = NULL;
-
-    if (s->conf.keeper[0] == '\0') return NULL;
-    if (sherd_node_stats(s->client, SHERD_KEEPER, &outcome, &text) == 0 && outcome == SHERD_OK &&
-        text != NULL)
-        keeper = json_loads(text, 0, NULL);
-    free(text);
-    return keeper;
-}
-
 uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *info)
 {
     return keeper != NULL ? number(keeper, "partitions", "lost") : info->lost;

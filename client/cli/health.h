@@ -44,9 +44,6 @@ struct cli_health {
 void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out);
 void cli_node_fini(struct cli_node *node);
 
-/* What the keeper says of itself; NULL: it does not answer. The caller frees. */
-json_t *cli_keeper_read(struct cli_session *s);
-
 /* How many partitions are lost, as the keeper says, or if it is silent as the map says. */
 uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *info);
 

@@ -66,24 +66,68 @@ int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_o
     }
 }
 
-/* Whether every node answers when it is given time. Ends at the first one that does not. */
-static bool all_answer(const struct cli *cli, const struct cli_session *s)
+json_t *cli_keeper_read(struct cli_session *s)
 {
-    struct cli patient = *cli;
-    struct cli_session other = {0};
+    enum sherd_outcome outcome = SHERD_NO_QUORUM;
+    char *text = NULL;
+    json_t *keeper = NULL;
+
+    if (s->conf.keeper[0] == '\0') return NULL;
+    if (sherd_node_stats(s->client, SHERD_KEEPER, &outcome, &text) == 0 && outcome == SHERD_OK &&
+        text != NULL)
+        keeper = json_loads(text, 0, NULL);
+    free(text);
+    return keeper;
+}
+
+/* Ends at the first one that does not. */
+static bool all_answer(struct cli_session *s)
+{
     bool answers = true;
 
-    patient.options.timeout_ms = 0;
-    if (cli_session_open_at(&patient, &s->place, PATIENCE_MS, &other) != 0) return false;
     for (size_t i = 0; i < s->conf.node_count && answers; i++) {
         enum sherd_outcome outcome = SHERD_NO_QUORUM;
         char *text = NULL;
-        int rc = sherd_node_stats(other.client, (uint16_t)i, &outcome, &text);
+        int rc = sherd_node_stats(s->client, (uint16_t)i, &outcome, &text);
         answers = rc == 0 && outcome == SHERD_OK;
         free(text);
     }
-    cli_session_close(&other);
     return answers;
+}
+
+/* For its first map, for the one that it has lost, or for somebody whom it refuses. */
+static bool is_waiting(const json_t *keeper)
+{
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(keeper, "nodes"), i, node)
+    {
+        if (json_object_get(node, "refused") != NULL) return true;
+    }
+    return json_integer_value(json_object_get(keeper, "version")) == 0 ||
+           json_object_get(keeper, "takeover_awaits") != NULL;
+}
+
+enum cause { CAUSE_UNKNOWN, CAUSE_DEADLINE, CAUSE_KEEPER };
+
+static enum cause cause_of_silence(const struct cli *cli, const struct cli_place *place)
+{
+    struct cli patient = *cli;
+    struct cli_session s = {0};
+    enum cause cause = CAUSE_UNKNOWN;
+    json_t *keeper;
+
+    patient.options.timeout_ms = 0;
+    if (cli_session_open_at(&patient, place, PATIENCE_MS, &s) != 0) return cause;
+    keeper = cli_keeper_read(&s);
+    if (keeper != NULL && is_waiting(keeper))
+        cause = CAUSE_KEEPER;
+    else if ((keeper != NULL || s.conf.keeper[0] == '\0') && all_answer(&s))
+        cause = CAUSE_DEADLINE;
+    json_decref(keeper);
+    cli_session_close(&s);
+    return cause;
 }
 
 int cli_session_fail(const struct cli *cli, const struct cli_session *s, const struct sherd_op *op)
@@ -92,12 +136,15 @@ int cli_session_fail(const struct cli *cli, const struct cli_session *s, const s
     char shown[CLI_SHOWN_SIZE], text[CLI_LINE_SIZE];
     bool is_silence =
         outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER;
+    enum cause cause = is_silence ? cause_of_silence(cli, &s->place) : CAUSE_UNKNOWN;
+    bool is_keeper = cause == CAUSE_KEEPER;
 
-    if (!is_silence || !all_answer(cli, s)) return cli_fail_outcome(cli, op->key, outcome);
-    snprintf(text, sizeof(text),
-             "%s: too few answers within %u ms, though all nodes can be reached%s; raise --timeout",
+    if (cause == CAUSE_UNKNOWN) return cli_fail_outcome(cli, op->key, outcome);
+    snprintf(text, sizeof(text), "%s: too few answers within %u ms, %s%s; %s",
              cli_show(shown, op->key, SHERD_KEY_MAX), s->timeout_ms,
-             cli->command->only_reads ? "" : "; nothing changed");
+             is_keeper ? "and the keeper waits for nodes" : "though all nodes can be reached",
+             cli->command->only_reads ? "" : "; nothing changed",
+             is_keeper ? "'sherd status' says why" : "raise --timeout");
     return cli_report(cli, outcome == SHERD_NO_QUORUM ? outcome : SHERD_TIMEOUT, NULL, text);
 }
 

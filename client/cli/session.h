@@ -28,8 +28,12 @@ void cli_session_close(struct cli_session *s);
  * exit code. The caller frees op->result (sherd_value_fini). */
 int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_op *op, bool again);
 
+/* What the keeper says of itself; NULL: it does not answer. The caller frees. */
+json_t *cli_keeper_read(struct cli_session *s);
+
 /* Reports what became of an operation that is not OK. Returns its exit code. If the cluster
- * did not answer in time although all nodes can be reached, it was the deadline: says so. */
+ * did not answer in time, it is asked again with patience: was it the deadline, or does it wait for
+ * its operator? */
 int cli_session_fail(const struct cli *cli, const struct cli_session *s, const struct sherd_op *op);
 
 /* A whole file of at most SHERD_VALUE_MAX bytes; "-" is standard input. *memory is the caller's to

@@ -30,6 +30,11 @@ serve() { # NODE SED-SCRIPT [OPTION...]: with its own file, changed so
 }
 serve_all() { for each in 0 1 2; do serve $each "$@"; done; }
 
+keeper_is_blamed() {
+    expect 5 sherd get fruit --timeout 300
+    says "the keeper waits for nodes; 'sherd status' says why"
+}
+
 is_whole() {
     expect 0 sherd status --wait 60
     expect 0 sherd get fruit
@@ -44,6 +49,7 @@ echo '== the disks are not mounted; the file does not say lmdb'
 for change in 's/\.state"/.other"/' '/^store/d; /^state_dir/d'; do
     serve_all "$change"
     for node in 0 1 2; do status_says "node $node has not the store that it had"; done
+    keeper_is_blamed
     stop_all
 done
 
@@ -51,6 +57,7 @@ echo '== two of them are not, for the second time'
 serve 0 ''
 for node in 1 2; do serve $node 's/\.state"/.other"/'; done
 for node in 1 2; do status_says "node $node has not the store that it had"; done
+keeper_is_blamed
 stop_all
 serve_all ''
 is_whole
