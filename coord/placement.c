@@ -106,3 +106,22 @@ uint8_t sherd_placement_choose(const struct sherd_node *nodes, uint16_t node_cou
     }
     return filled;
 }
+
+uint32_t sherd_placement_crowded(const struct sherd_node *nodes, const struct sherd_partition *p)
+{
+    struct sherd_quorum quorum = sherd_quorum_of(sherd_partition_slots(p), p->k);
+    uint16_t held[SHERD_SLOTS_MAX];
+    uint32_t crowded = 0;
+
+    if (p->m == 0) return 0;
+    for (uint8_t slot = 0; slot < quorum.n; slot++)
+        held[slot] = sherd_slots_has(sherd_partition_holders(p), slot) ? p->node[slot]
+                                                                       : (uint16_t)SHERD_NO_NODE;
+    for (uint8_t slot = 0; slot < quorum.n; slot++) {
+        if (held[slot] == SHERD_NO_NODE || crowd(nodes, held, slot, &nodes[held[slot]]) > 0)
+            continue;
+        if (crowd(nodes, held, quorum.n, &nodes[held[slot]]) > quorum.n - quorum.r)
+            crowded |= sherd_slot(slot);
+    }
+    return crowded;
+}

@@ -1,9 +1,11 @@
 /* keeper_stats.c - what the keeper knows, as JSON. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include <jansson.h>
 
+#include "coord/placement.h"
 #include "coord/takeover.h"
 #include "server/keeper_parts.h"
 
@@ -86,6 +88,32 @@ static json_t *partitions_json(const struct sherd_map *map)
                      "open_epochs_max", open);
 }
 
+static bool has_zones(const struct sherd_map *map)
+{
+    for (uint16_t i = 1; i < map->node_count; i++)
+        if (strcmp(map->nodes[i].zone, map->nodes[0].zone) != 0) return true;
+    return false;
+}
+
+/* By name of the zone: how many partitions could not be read without it. */
+static json_t *crowded_zones_json(const struct sherd_map *map)
+{
+    json_t *out = json_object();
+
+    if (!has_zones(map)) return out;
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+
+        for (uint32_t rest = sherd_placement_crowded(map->nodes, p); rest != 0; rest &= rest - 1) {
+            const char *zone = map->nodes[p->node[sherd_slots_first(rest)]].zone;
+            json_int_t before = json_integer_value(json_object_get(out, zone));
+
+            json_object_set_new(out, zone, json_integer(before + 1));
+        }
+    }
+    return out;
+}
+
 static json_t *counters_json(const struct sherd_keeper *k)
 {
     json_t *out = json_object();
@@ -112,6 +140,7 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
         json_object_set_new(out, "takeover_awaits", number(sherd_takeover_awaited(&k->membership)));
     json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
     json_object_set_new(out, "partitions", partitions_json(map));
+    json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
     json_object_set_new(out, "nodes", nodes_json(k));
     json_object_set_new(out, "counters", counters_json(k));
     text = json_dumps(out, JSON_COMPACT);

@@ -291,6 +291,7 @@ sherd_add_script(cluster report)
 sherd_add_script(cluster addresses)
 sherd_add_script(cluster mistakes WAITS)
 sherd_add_script(cluster takeover WAITS)
+sherd_add_script(cluster zones WAITS)
 
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on
 # disk; chaos_long.sh has an hour.

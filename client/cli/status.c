@@ -100,6 +100,20 @@ static void print_damage(const struct cli_node *node, size_t id)
     putchar('\n');
 }
 
+/* No problem: nothing is missing, and no waiting would mend it. */
+static void print_crowded_zones(const struct cli_health *h)
+{
+    const char *zone;
+    const json_t *count;
+
+    json_object_foreach(json_object_get(h->keeper, "crowded_zones"), zone, count)
+    {
+        printf("warning: %lld of %u partitions could not be read without the zone '%s': it has too "
+               "many of their shards\n",
+               json_integer_value(count), h->info.partitions, zone);
+    }
+}
+
 static void print_text(const struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
@@ -109,6 +123,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
 
     puts(cli_health_is_good(h) ? "healthy" : "NOT healthy:");
     json_array_foreach(h->problems, i, problem) printf("  %s\n", json_string_value(problem));
+    print_crowded_zones(h);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), s->conf.k, s->conf.m,
            s->conf.keeper[0] == '\0' ? "none" : (h->keeper != NULL ? "answers" : "does not answer"),
@@ -202,7 +217,9 @@ const struct cli_command cli_status = {
         "(an older epoch is open); repairing; full (refuses even small values); read-only\n"
         "(its disk is full or fails); and of\n"
         "lost partitions: empty, lost (forgot all it had, or a part), waiting (kept its shards,\n"
-        "which alone are too few).\n\n"
+        "which alone are too few).\n"
+        "It warns of a zone without which some keys could not be read; that does not change the\n"
+        "exit code (--json: .keeper.crowded_zones). conf/sherd.conf says what to do.\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

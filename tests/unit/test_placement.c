@@ -226,9 +226,37 @@ static void test_known_answers(void **state)
     assert_memory_equal(slots, second, sizeof(second));
 }
 
+/* Slot i is on node i; one of the zone '-' is vacant. */
+static struct crowd_row {
+    const char *name, *zones;
+    uint8_t k;
+    uint32_t crowded;
+} crowds[] = {
+    {"as many in a zone as may be out", "abcabc", 4, 0  },
+    {"one more",                        "bacaba", 4, 0x2},
+    {"two zones that have too many",    "aabbab", 4, 0x5},
+    {"a vacant slot is in no zone",     "aa---b", 4, 0  },
+    {"k copies are no read quorum",     "abb",    1, 0x2},
+    {"no parity",                       "aab",    3, 0  },
+};
+
+static void test_crowded(void **state)
+{
+    const struct crowd_row *row = *state;
+    uint8_t n = (uint8_t)strlen(row->zones);
+    struct cluster c = cluster_of(n, "1", row->zones);
+    struct sherd_partition p = {.k = row->k, .m = n - row->k};
+
+    for (uint8_t slot = 0; slot < n; slot++) {
+        p.node[slot] = slot;
+        if (row->zones[slot] != '-') p.voters |= sherd_slot(slot);
+    }
+    assert_int_equal(sherd_placement_crowded(c.nodes, &p), row->crowded);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[LEN(shares) + LEN(zoned) + 7] = {
+    struct CMUnitTest tests[LEN(shares) + LEN(zoned) + LEN(crowds) + 7] = {
         cmocka_unit_test(test_slots_have_distinct_nodes),
         cmocka_unit_test(test_too_few_nodes),
         cmocka_unit_test(test_a_node_leaves),
@@ -245,5 +273,8 @@ int main(void)
     for (size_t i = 0; i < LEN(zoned); i++)
         tests[count++] = (struct CMUnitTest){
             .name = zoned[i].name, .test_func = test_zones, .initial_state = &zoned[i]};
+    for (size_t i = 0; i < LEN(crowds); i++)
+        tests[count++] = (struct CMUnitTest){
+            .name = crowds[i].name, .test_func = test_crowded, .initial_state = &crowds[i]};
     return cmocka_run_group_tests_name("placement", tests, NULL, NULL);
 }

@@ -1,0 +1,31 @@
+#!/bin/sh
+# zones.sh: `sherd status` warns when shards have come to share a zone, and what conf/sherd.conf
+# advises then helps.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+is_replaced() { # NODE: it is away until its slots are rebuilt elsewhere
+    expect 0 sherd cluster kill "$1" --dir "$cluster"
+    status_says '^partitions 256: 0 degraded, 0 learning, 0 unclean'
+    expect 0 sherd cluster start "$1" --dir "$cluster"
+    expect 0 sherd status --wait 60
+}
+
+no_warning() { ! grep warning "$out" || fail "every zone can be done without"; }
+
+cluster_up --nodes 4 --code 1+2 --zones 3 --store lmdb # nodes 0 and 3 share theirs
+echo 'vacate_after_ms = 2000' >>"$cluster/node-0.conf"
+expect 0 sherd cluster kill 0 --dir "$cluster"
+expect 0 sherd cluster start 0 --dir "$cluster"
+expect 0 sherd set fruit cherry
+expect 0 sherd status --wait 60
+no_warning
+
+is_replaced 2
+prints "warning: 256 of 256 partitions could not be read without the zone 'zone-0'"
+
+is_replaced 3
+no_warning
+for node in 3 0; do expect 0 sherd cluster kill $node --dir "$cluster"; done
+expect 0 sherd get fruit
+prints cherry
