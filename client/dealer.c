@@ -2,10 +2,12 @@
 
 #include <bsd/stdlib.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 #include <zmq.h>
 
 #include "client/tcp.h"
@@ -19,8 +21,22 @@ enum {
     /* How long an attempt may go unanswered. TCP would go on for two minutes, at the end with a
      * minute between its tries: so long a node would stay away after the network is back. */
     CONNECT_MAX_MS = 3000,
-    SILENCE_MAX_MS = 10000, /* of an established connection, before TCP gives it up */
+    SILENCE_MAX_MS = 10000,  /* of an established connection, before TCP gives it up */
+    CONTEXT_DESCRIPTORS = 5, /* three mailboxes, two epolls */
 };
+
+int sherd_dealer_new_context(int epoll, void **out)
+{
+    int taken[CONTEXT_DESCRIPTORS], count = 0;
+
+    while (count < CONTEXT_DESCRIPTORS && (taken[count] = fcntl(epoll, F_DUPFD_CLOEXEC, 0)) >= 0)
+        count++;
+    for (int i = 0; i < count; i++)
+        close(taken[i]);
+    if (count < CONTEXT_DESCRIPTORS) return -EMFILE;
+    *out = zmq_ctx_new();
+    return *out ? 0 : -ENOMEM;
+}
 
 static int descriptor_of(void *socket)
 {

@@ -573,10 +573,10 @@ void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p)
 int sherd_peers_init(struct sherd_peers *ps, void *zmq_context)
 {
     ps->own_context = zmq_context == NULL;
-    ps->zmq_context = zmq_context ? zmq_context : zmq_ctx_new();
+    ps->zmq_context = zmq_context;
     ps->epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (!ps->zmq_context) return -ENOMEM;
-    return ps->epoll < 0 ? -errno : 0;
+    if (ps->epoll < 0) return -errno;
+    return zmq_context ? 0 : sherd_dealer_new_context(ps->epoll, &ps->zmq_context);
 }
 
 void sherd_peers_fini(struct sherd_peers *ps)
