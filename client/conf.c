@@ -152,6 +152,13 @@ static int check_whole(cfg_t *cfg)
                   count - 1);
         return -EINVAL;
     }
+    for (unsigned i = 0; i < count; i++) {
+        cfg_t *node = cfg_getnsec(cfg, "node", i);
+        if (strcmp(cfg_getstr(node, "endpoint"), cfg_getstr(cfg, "keeper")) != 0) continue;
+        cfg_error(cfg, "keeper: node %s has the same endpoint; it needs a port of its own",
+                  cfg_title(node));
+        return -EINVAL;
+    }
     if (sherd_parse_code(cfg_getstr(cfg, "code"), &k, &m) != 0 || count < k + m) {
         cfg_error(cfg, "code %u+%u needs at least %u nodes, there are %u", k, m, k + m, count);
         return -EINVAL;
