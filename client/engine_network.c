@@ -402,9 +402,11 @@ static void on_ready(void *owner, struct sherd_peer *p)
 static void on_newer_map(void *owner, struct sherd_peer *p, uint64_t version)
 {
     struct sherd_engine *e = owner;
+    /* One of a new term at once: who takes a later map of the old one may never find to it. */
+    bool is_new_term = version > e->version_asked + SHERD_TERM_GAP / 2;
 
-    (void)version;
-    if (e->now_us - e->map_asked_us >= NEWER_MAP_AGAIN_US) ask_map_of(e, p);
+    if (!is_new_term && e->now_us - e->map_asked_us < NEWER_MAP_AGAIN_US) return;
+    if (ask_map_of(e, p) && version > e->version_asked) e->version_asked = version;
 }
 
 const struct sherd_peer_handlers sherd_engine_handlers = {

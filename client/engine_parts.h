@@ -107,6 +107,7 @@ struct sherd_engine {
     bool must_connect;                /* to the nodes of a new map */
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
     uint64_t map_asked_us;
+    uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
     uint64_t greet_until_us; /* until then nodes that are not `tried` are waited for */
     size_t map_turn;         /* of the peer asked last */
     /* If so, a step need not look at the nodes of its key. Set in each turn, once stragglers and

@@ -260,7 +260,7 @@ static bool is_stale(const struct sherd_listing *l)
 {
     const struct sherd_map *map = sherd_engine_map(l->engine);
 
-    return l->is_stale || map->partitions[l->options.partition].epoch != l->epoch;
+    return l->is_stale || sherd_map_partition(map, l->options.partition)->epoch != l->epoch;
 }
 
 /* A key that nobody showed may exist nevertheless, if those who were not heard may hold it. */
@@ -268,7 +268,7 @@ bool sherd_listing_is_whole(const struct sherd_listing *l)
 {
     const struct sherd_map *map = sherd_engine_map(l->engine);
 
-    return sherd_choose_is_absent(&map->partitions[l->options.partition], l->heard,
+    return sherd_choose_is_absent(sherd_map_partition(map, l->options.partition), l->heard,
                                   l->engine->wall_ms);
 }
 

@@ -57,7 +57,7 @@ static int search(struct search *s)
     if (rc == 0 && !map) sherd_walk_end(&s->walk, SHERD_NO_CLUSTER);
     for (uint16_t i = 0; rc == 0 && !s->walk.is_over; i++) {
         enum sherd_outcome before = s->walk.outcome;
-        if (i == sherd_engine_map(c->engine)->partition_count) break;
+        if (i >= sherd_engine_map(c->engine)->partition_count) break;
         rc = sherd_walk_partition(&s->walk, i);
         if (s->walk.is_over && s->walk.outcome == SHERD_NO_NAMESPACE) {
             s->walk.is_over = false;

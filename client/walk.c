@@ -14,7 +14,8 @@ void sherd_walk_end(struct sherd_walk *w, enum sherd_outcome outcome)
 
 static int take(struct sherd_walk *w, uint16_t partition, const struct sherd_listed *key)
 {
-    const struct sherd_partition *p = &sherd_engine_map(w->client->engine)->partitions[partition];
+    const struct sherd_partition *p =
+        sherd_map_partition(sherd_engine_map(w->client->engine), partition);
     int rc = 0;
 
     w->last_size = key->key.size;
@@ -98,7 +99,7 @@ int sherd_walk_partition(struct sherd_walk *w, uint16_t partition)
 
     w->progress_us = sherd_clock_now_us();
     while (again && rc >= 0 && !w->is_over) {
-        const struct sherd_partition *p = &sherd_engine_map(e)->partitions[partition];
+        const struct sherd_partition *p = sherd_map_partition(sherd_engine_map(e), partition);
         if (p->k == 0) {
             sherd_walk_end(w, SHERD_NO_NAMESPACE);
             break;

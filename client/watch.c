@@ -24,7 +24,7 @@ bool sherd_watch_has_namespace(const struct sherd_watch *w)
 
 const struct sherd_partition *sherd_watch_partition_of(const struct sherd_watch *w, uint16_t part)
 {
-    return &sherd_engine_map(w->client->engine)->partitions[w->first + part];
+    return sherd_map_partition(sherd_engine_map(w->client->engine), (uint32_t)w->first + part);
 }
 
 struct sherd_watched *sherd_watch_learn(struct sherd_watch *w, uint16_t part, uint64_t hash,
@@ -228,7 +228,7 @@ static void follow_map(struct sherd_watch *w)
     if (w->is_over || map->version == w->map_version) return;
     w->map_version = map->version;
     for (uint16_t i = 0; i < w->part_count; i++) {
-        const struct sherd_partition *p = &map->partitions[w->first + i];
+        const struct sherd_partition *p = sherd_watch_partition_of(w, i);
         struct sherd_watch_partition *part = &w->parts[i];
         if (part->epoch != p->epoch || part->is_lost != (p->lost != 0)) part->looked = 0;
         part->epoch = p->epoch;

@@ -61,7 +61,7 @@ struct sherd_map {
     uint64_t version;     /* 0: no map */
     uint64_t live;        /* newest version known to be live when this was encoded */
     uint64_t predecessor; /* XXH3_64 of the encoded map before it */
-    uint32_t term;        /* version of the first map in the keeper's file (takeover.h) */
+    uint32_t term;        /* version of the map with which it began: 1, or a fence (takeover.h) */
     uint32_t term_before; /* 0: there was none */
     uint32_t next_incarnation;
     uint16_t node_count;
@@ -83,13 +83,14 @@ static inline void sherd_map_copy(struct sherd_map *to, const struct sherd_map *
     memcpy(to->partitions, from->partitions, from->partition_count * sizeof(from->partitions[0]));
 }
 
-/* Whether a version is one of those that were left out when `term` began. */
-static inline bool sherd_term_skips(uint32_t term, uint64_t version)
+/* Whether it is the first map of a keeper that had lost its file (takeover.h). */
+static inline bool sherd_map_is_fence(const struct sherd_map *map)
 {
-    return version < term && version + SHERD_TERM_GAP > term;
+    return map->term_before != 0 && map->version == map->term;
 }
 
-/* Whether `map` is known to come from the older map of this term and version (0: none). */
+/* Whether `map` is known to come from the older map of this term and version (0: none). In the
+ * first term it is: the maps of all others are newer. */
 static inline bool sherd_map_descends(const struct sherd_map *map, uint32_t term, uint64_t version)
 {
     if (version == 0 || map->term_before == 0 || term == map->term) return true;
@@ -128,6 +129,13 @@ void sherd_partition_clear(struct sherd_partition *p);
 /* Gives a map that has none the namespace `default`; its partitions are all there are, and nobody
  * holds them yet. */
 void sherd_map_begin(struct sherd_map *map, uint8_t k, uint8_t m, uint16_t partitions);
+
+/* For who has the index from an earlier map: a takeover may have missed that one's namespace. */
+static inline const struct sherd_partition *sherd_map_partition(const struct sherd_map *map,
+                                                                uint32_t index)
+{
+    return index < map->partition_count ? &map->partitions[index] : &sherd_partition_none;
+}
 
 static inline const struct sherd_partition *
 sherd_map_find(const struct sherd_map *map, struct sherd_bytes key, uint64_t key_hash)

@@ -13,6 +13,7 @@ enum {
     MAP_MAGIC = 0x70616d73, /* "smap" */
     MAP_FORMAT = 2,
     HEAD_BYTES = 58,
+    VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
     NAMESPACE_FIXED_BYTES = 23,
     NODE_FIXED_BYTES = 18,
@@ -192,6 +193,15 @@ uint16_t sherd_map_peek_partitions(struct sherd_bytes in)
     b.at = (const uint8_t *)in.data + PEEK_OFFSET;
     uint16_t count = sherd_bytes_take_u16(&b);
     return is_count(count, SHERD_PARTITIONS) ? count : 0;
+}
+
+uint64_t sherd_map_peek_version(struct sherd_bytes in)
+{
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+
+    if (sherd_map_peek_partitions(in) == 0) return 0;
+    sherd_bytes_take(&b, VERSION_OFFSET);
+    return sherd_bytes_take_u64(&b);
 }
 
 /* Whether the checksum at the end is that of all before it. */

@@ -50,9 +50,10 @@ static void begin_life(struct sherd_member *member, uint64_t incarnation)
     *member = fresh;
 }
 
-static bool fits(const struct sherd_map *map, const struct sherd_report *r)
+bool sherd_membership_knows_map(const struct sherd_membership *m, const struct sherd_report *r)
 {
-    if (r->node >= map->node_count || r->incarnation == 0) return false;
+    const struct sherd_map *map = m->map;
+
     if (r->cluster == 0) return r->map_version == 0;
     return r->cluster == map->cluster && r->map_version <= map->version &&
            sherd_map_descends(map, r->term, r->map_version);
@@ -100,6 +101,7 @@ static void pass_time(struct sherd_membership *m, uint64_t now_ms)
     uint64_t passed_ms = m->now_ms != 0 && now_ms > m->now_ms ? now_ms - m->now_ms : 0;
     unsigned heard = 0, known = 0, sealed = 0;
 
+    if (m->now_ms == 0) m->began_ms = now_ms;
     m->now_ms = now_ms;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         bool alive = sherd_member_is_alive(&m->members[i], now_ms);
@@ -123,7 +125,8 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     struct sherd_member *member = &m->members[r->node < SHERD_NODES_MAX ? r->node : 0];
 
     pass_time(m, now_ms);
-    if (!fits(m->map, r) || is_past(member, r->incarnation)) return false;
+    if (r->node >= m->map->node_count || r->incarnation == 0) return false;
+    if (!sherd_membership_knows_map(m, r) || is_past(member, r->incarnation)) return false;
     if (r->incarnation != member->incarnation) begin_life(member, r->incarnation);
     if (r->map_version < member->map_version) return false; /* overtaken on the way */
 
@@ -138,8 +141,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (r->map_version > member->map_version || r->map_version == m->map->version)
         member->behind_ms = 0; /* it can seal */
     member->map_version = r->map_version;
-    if (r->live > m->live_heard && r->live <= r->map_version && !sherd_term_skips(r->term, r->live))
-        m->live_heard = r->live;
+    if (r->live > m->live_heard && r->live <= r->map_version) m->live_heard = r->live;
     memcpy(member->rebuilt, r->rebuilt, sizeof(member->rebuilt));
     memcpy(member->scanned, r->scanned, sizeof(member->scanned));
     note_forgotten(m, r);

@@ -8,6 +8,9 @@
  *                                          '-------------------------'   a node is out too long,
  *                                                                        a scan is done (no seal)
  *
+ * A keeper that has lost its file does not BOOT: PROVISIONAL, FENCE, then SEALING or LIVE
+ * (takeover.h).
+ *
  * One map may change many partitions at once: several nodes lost, several learners done. A map that
  * never became live may be followed by another; its epochs are then dropped from `open`, since
  * nothing was ever stored in them. */
@@ -122,6 +125,7 @@ struct sherd_membership {
     struct sherd_map *next;  /* scratch for the map being made */
     uint64_t now_ms, map_ms; /* of the last call, of the last map */
     uint64_t live_heard;     /* the newest version that a node knew to be live */
+    uint64_t began_ms;       /* of the first call */
     bool is_sealed;          /* by most nodes: who has not cannot */
     uint64_t due_ms;         /* since when the next one is due; 0: it is not */
     uint64_t batch_ms;       /* of the last one that admits or cleans */
@@ -132,11 +136,14 @@ struct sherd_membership {
     struct sherd_member members[SHERD_NODES_MAX];
 };
 
-/* `map` is the one read from the keeper's file, or one with version 0 that has the configured nodes
- * (id, endpoint, zone, weight) and `default` (sherd_map_begin). map->live says whether it was live.
- *  Both maps stay the owner's. */
+/* `map` is the one read from the keeper's file, or a node's (`provisional`), or one with version 0
+ * that has the configured nodes (id, endpoint, zone, weight) and `default` (sherd_map_begin).
+ * map->live says whether it was live. Both maps stay the owner's. */
 void sherd_membership_init(struct sherd_membership *m, const struct sherd_membership_config *config,
                            struct sherd_map *map, struct sherd_map *next);
+
+/* Whether the node holds no map, or the keeper's, or one that this comes from. */
+bool sherd_membership_knows_map(const struct sherd_membership *m, const struct sherd_report *r);
 
 /* A heartbeat came in. Reports that do not fit (unknown node, another cluster) are ignored:
  * false. Likewise one of a map that the keeper's does not come from, such as a newer one. */
@@ -156,8 +163,8 @@ void sherd_membership_accept_loss(struct sherd_membership *m);
 
 /* Takes up what an operator wants, for the next map. NONE: it will be in there, unless a node that
  * it needs is gone by then. Else nothing changes: BAD (a limit), EXISTS, MISSING (no such
- * namespace), NODES (too few are here for the code), FULL (too many namespaces), SEALING: not now,
- * try again. */
+ * namespace), NODES (too few are here for its code, or of `default`), FULL (too many namespaces),
+ * SEALING: not now, try again. */
 enum sherd_reason sherd_membership_change(struct sherd_membership *m,
                                           const struct sherd_namespace_change *change,
                                           uint64_t now_ms);

@@ -67,7 +67,8 @@ enum sherd_reason {
     SHERD_REASON_CLOCK,     /* the ballot is more than 60 s off the node's clock */
     SHERD_REASON_UNDECIDED, /* eight undecided entries already */
     SHERD_REASON_DIFFERENT, /* the same ballot with another value: a broken client */
-    SHERD_REASON_EPOCH,     /* STALE: the partition is in another epoch: `epoch`, `map_version` */
+    SHERD_REASON_EPOCH,     /* STALE: the partition is in another epoch: `epoch`, `map_version`;
+                               NACK to a HEARTBEAT: send the keeper your map, in a SEAL */
     SHERD_REASON_SEALING,   /* STALE: the epoch is not live yet: try again soon (7.3) */
     SHERD_REASON_STRANGER,  /* STALE: the node has no map yet, or does not hold this slot */
     SHERD_REASON_SESSION,   /* STALE: unknown session, or the node was started anew */

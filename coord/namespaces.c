@@ -86,26 +86,43 @@ static bool are_enough(const struct sherd_map *map, const struct sherd_namespace
     return count >= (unsigned)ns->k + ns->m;
 }
 
-bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *alive)
+/* Whether so many voters of some partition of `default` can seal a map that a takeover would hear
+ * of it (PROTOCOL 7.12). */
+static bool can_be_anchored(const struct sherd_map *map, const bool *alive)
 {
-    return m->change.action != SHERD_NAMESPACE_CREATE || are_enough(m->map, &m->change.ns, alive);
+    for (uint16_t i = 0; i < map->namespaces.list[0].partitions; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        uint8_t silent = 0;
+
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+            if (!alive[p->node[sherd_slots_first(rest)]]) silent++;
+        if (silent < sherd_partition_quorum(p).r) return true;
+    }
+    return false;
 }
 
-static enum sherd_reason refuse_new(struct sherd_membership *m, const struct sherd_namespace *ns,
-                                    uint64_t now_ms)
+static bool have_nodes(const struct sherd_map *map, const struct sherd_namespace_change *change,
+                       const bool *alive)
 {
-    bool alive[SHERD_NODES_MAX];
+    if (change->action == SHERD_NAMESPACE_DROP) return can_be_anchored(map, alive);
+    return change->action != SHERD_NAMESPACE_CREATE ||
+           (can_be_anchored(map, alive) && are_enough(map, &change->ns, alive));
+}
 
+bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *alive)
+{
+    return have_nodes(m->map, &m->change, alive);
+}
+
+static enum sherd_reason refuse_new(struct sherd_membership *m, const struct sherd_namespace *ns)
+{
     if (ns->k < 1 || ns->k + ns->m > SHERD_SLOTS_MAX || ns->shed_parity > (ns->kind == SHERD_CACHE))
         return SHERD_REASON_BAD;
-    for (uint16_t i = 0; i < m->map->node_count; i++)
-        alive[i] = sherd_member_can_seal(&m->members[i], now_ms);
-    if (!are_enough(m->map, ns, alive)) return SHERD_REASON_NODES;
     return find_place(m->map) ? SHERD_REASON_NONE : SHERD_REASON_FULL;
 }
 
 static enum sherd_reason refuse(struct sherd_membership *m,
-                                const struct sherd_namespace_change *change, uint64_t now_ms)
+                                const struct sherd_namespace_change *change)
 {
     const struct sherd_namespace *ns = &change->ns, *old = NULL;
 
@@ -118,21 +135,36 @@ static enum sherd_reason refuse(struct sherd_membership *m,
         return SHERD_REASON_SEALING;
     old = sherd_namespaces_named(&m->map->namespaces, ns->name);
     if (change->action == SHERD_NAMESPACE_CREATE)
-        return old ? SHERD_REASON_EXISTS : refuse_new(m, ns, now_ms);
+        return old ? SHERD_REASON_EXISTS : refuse_new(m, ns);
     if (!old) return SHERD_REASON_MISSING;
     if (ns->shed_parity > (old->kind == SHERD_CACHE)) return SHERD_REASON_BAD;
     return change->action == SHERD_NAMESPACE_DROP && old->id == 0 ? SHERD_REASON_BAD
                                                                   : SHERD_REASON_NONE;
 }
 
+/* Whether the keeper has only just started, and not heard all nodes yet. */
+static bool may_yet_report(const struct sherd_membership *m, uint64_t now_ms)
+{
+    if (m->began_ms != 0 && now_ms > m->began_ms + 2 * SHERD_ALIVE_MS) return false;
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        if (m->members[i].heard_ms == 0) return true;
+    return false;
+}
+
 enum sherd_reason sherd_membership_change(struct sherd_membership *m,
                                           const struct sherd_namespace_change *change,
                                           uint64_t now_ms)
 {
-    enum sherd_reason reason = refuse(m, change, now_ms);
+    enum sherd_reason reason = refuse(m, change);
+    bool alive[SHERD_NODES_MAX] = {false};
 
-    if (reason == SHERD_REASON_NONE) m->change = *change;
-    return reason;
+    if (reason != SHERD_REASON_NONE) return reason;
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        alive[i] = sherd_member_can_seal(&m->members[i], now_ms);
+    if (!have_nodes(m->map, change, alive))
+        return may_yet_report(m, now_ms) ? SHERD_REASON_SEALING : SHERD_REASON_NODES;
+    m->change = *change;
+    return SHERD_REASON_NONE;
 }
 
 static void create(struct sherd_membership *m, const bool *alive)

@@ -34,9 +34,7 @@ static uint32_t present_voters(const struct sherd_membership *m, uint16_t index,
     return present;
 }
 
-/* Whether some partition would be lost without this node, were those that are not heard gone, too.
- * A cache may be: it is not to hold up the rebuild of the rest. */
-static bool is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms)
+bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms)
 {
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, i);
@@ -63,5 +61,6 @@ enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
         return SHERD_NEWCOMER_WELCOME;
     if (r->endpoint != sherd_newcomer_hash(node->endpoint)) return SHERD_NEWCOMER_ELSEWHERE;
     if (r->is_store_lost || (node->incarnation & on_disk) == 0) return SHERD_NEWCOMER_WELCOME;
-    return is_needed(m, r->node, now_ms) ? SHERD_NEWCOMER_WAITS : SHERD_NEWCOMER_WELCOME;
+    return sherd_newcomer_is_needed(m, r->node, now_ms) ? SHERD_NEWCOMER_WAITS
+                                                        : SHERD_NEWCOMER_WELCOME;
 }

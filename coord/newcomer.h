@@ -23,6 +23,10 @@ uint64_t sherd_newcomer_hash(const char *endpoint);
  */
 uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk);
 
+/* Whether some partition would be lost without this node, were those that are not heard gone, too.
+ * A cache may be: it is not to hold up the rebuild of the rest. */
+bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms);
+
 /* Before sherd_membership_hear(). */
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
                                          const struct sherd_report *r, uint64_t now_ms);

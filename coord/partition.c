@@ -95,8 +95,12 @@ bool sherd_partitions_is_forgotten(const struct sherd_partition *p, uint16_t nod
 
 void sherd_partitions_live(struct sherd_partitions *all, uint64_t version)
 {
-    if (sherd_term_skips(all->term, version)) return;
     if (version <= all->version && version > all->live) all->live = version;
+}
+
+void sherd_partitions_hear_live(struct sherd_partitions *all, uint64_t version)
+{
+    if (version >= all->term) sherd_partitions_live(all, version);
 }
 
 enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uint16_t partition,

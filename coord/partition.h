@@ -52,10 +52,13 @@ void sherd_partitions_forget(struct sherd_partitions *all, uint16_t partition);
 bool sherd_partitions_is_forgotten(const struct sherd_partition *p, uint16_t node,
                                    uint32_t forgotten);
 
-/* LIVE: epochs up to `version` may store. Ignored when `version` is above the map held: the epochs
- * held may be ones that never became live. The keeper tells again after the SEAL. Likewise
- * when it is one that the term of the map skips. */
+/* Epochs up to `version` may store. Ignored when `version` is above the map held: the epochs held
+ * may be ones that never became live. The keeper tells again after the SEAL. */
 void sherd_partitions_live(struct sherd_partitions *all, uint64_t version);
+
+/* LIVE: likewise, but not from the keeper of an earlier term. The new one has asked what is live,
+ * and may drop an epoch that nobody knew to be (PROTOCOL 7.12). */
+void sherd_partitions_hear_live(struct sherd_partitions *all, uint64_t version);
 
 /* Whether a request that names (partition, epoch) may be served: SHERD_REASON_NONE, or why STALE.
  */

@@ -22,8 +22,7 @@ uint16_t sherd_placement_replace(const struct sherd_node *nodes, uint16_t node_c
                                  const bool *usable, uint16_t partition, uint8_t n,
                                  const uint16_t *taken);
 
-/* The first holder of `p` in each zone that has so many of its slots that the others are no read
- * quorum, as a set of slots. None if the code bears no loss anyway. */
+/* One slot for each zone without which `p` has no read quorum. None if it has no parity. */
 uint32_t sherd_placement_crowded(const struct sherd_node *nodes, const struct sherd_partition *p);
 
 #endif

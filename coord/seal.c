@@ -77,12 +77,23 @@ static bool is_manned(const struct sherd_membership *m, const struct sherd_parti
     return sealed >= quorum.q || (waited && sealed >= quorum.r && quorum.n - sealed < quorum.r);
 }
 
+/* Whether a takeover must hear of this map, unless it finds `default` lost (PROTOCOL 7.12). */
+static bool is_anchored(const struct sherd_membership *m)
+{
+    for (uint16_t i = 0; i < m->map->namespaces.list[0].partitions; i++)
+        if (sherd_seal_is_shut(m, &m->map->partitions[i])) return true;
+    return false;
+}
+
 bool sherd_seal_is_live(const struct sherd_membership *m)
 {
+    bool begins = false; /* some partition, with no older epoch whose voters would tell of it */
+
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         const struct sherd_partition *p = &m->map->partitions[i];
         if (p->lost || p->epoch <= m->map->live) continue;
         if (!is_manned(m, p) || !sherd_seal_is_retired(m, p)) return false;
+        if (p->open_count == 1) begins = true;
     }
-    return true;
+    return !begins || is_anchored(m);
 }

@@ -2,16 +2,29 @@
 
 #include "coord/seal.h"
 
+enum { INCARNATIONS_LEFT_MIN = 1 << 28 };
+
 bool sherd_takeover_is_under_way(const struct sherd_membership *m)
 {
-    return m->config.provisional || (m->map->term_before != 0 && m->map->version == m->map->term);
+    return m->config.provisional || sherd_map_is_fence(m->map);
 }
 
-bool sherd_takeover_wants(const struct sherd_membership *m, uint64_t cluster, uint64_t version)
+bool sherd_takeover_is_sound(const struct sherd_map *map)
 {
-    if (version > UINT32_MAX - 2 * SHERD_TERM_GAP) return false; /* no room for a term */
-    return m->config.provisional && version > m->map->version &&
-           (m->map->version == 0 || cluster == m->map->cluster);
+    for (uint16_t i = 0; i < map->node_count; i++)
+        if (map->nodes[i].since > map->next_incarnation) return false;
+    return map->term_before < map->term && map->term <= map->version &&
+           map->version <= UINT32_MAX - 2 * SHERD_TERM_GAP && map->next_incarnation != 0 &&
+           map->next_incarnation <= UINT32_MAX - INCARNATIONS_LEFT_MIN;
+}
+
+/* Before the fence that is no promise: one that has gone since may come back with a later map. */
+static bool has_sealed(const struct sherd_membership *m, uint16_t node)
+{
+    const struct sherd_member *member = &m->members[node];
+
+    return member->map_version == m->map->version &&
+           (!m->config.provisional || sherd_member_is_alive(member, m->now_ms));
 }
 
 /* The keeper before may have known more: it told some nodes, or none. */
@@ -29,7 +42,8 @@ static uint8_t witnesses(const struct sherd_membership *m, uint16_t index,
 
     for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        if (sherd_seal_has_sealed(m, index, x->node[slot], x->incarnation[slot], m->map->version))
+        if (has_sealed(m, x->node[slot]) &&
+            !sherd_seal_is_gone(m, index, x->node[slot], x->incarnation[slot]))
             count++;
     }
     return count;
@@ -38,8 +52,7 @@ static uint8_t witnesses(const struct sherd_membership *m, uint16_t index,
 static bool have_all_sealed(const struct sherd_membership *m, const struct sherd_partition *p)
 {
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1)
-        if (m->members[p->node[sherd_slots_first(rest)]].map_version != m->map->version)
-            return false;
+        if (!has_sealed(m, p->node[sherd_slots_first(rest)])) return false;
     return true;
 }
 

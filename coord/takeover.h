@@ -19,8 +19,9 @@
 /* Whether the keeper's map is provisional, or the fence: nothing else is decided meanwhile. */
 bool sherd_takeover_is_under_way(const struct sherd_membership *m);
 
-/* Whether the node that reports is to show its map: the keeper's is provisional, and older. */
-bool sherd_takeover_wants(const struct sherd_membership *m, uint64_t cluster, uint64_t version);
+/* Whether a keeper can have made this map, and another can go on from it for long: anybody may have
+ * sent it. */
+bool sherd_takeover_is_sound(const struct sherd_map *map);
 
 /* Of how many partitions too few nodes have sealed the keeper's map for the next step. */
 uint16_t sherd_takeover_awaited(const struct sherd_membership *m);

@@ -156,8 +156,7 @@ static int open_engine(struct sherd_background *b, void *zmq_context, uint64_t s
 static void take_up(struct sherd_background *b, const struct sherd_service_life *life)
 {
     if (!life->kept) return;
-    sherd_sealed_resume(&b->sealed, life->map);
-    sherd_sealed_offer_live(&b->sealed, life->live);
+    sherd_sealed_resume(&b->sealed, life->map, life->live);
     sherd_recovery_catch_up(b->recovery, atomic_load(&b->turn.progress->seen));
     note_backlog(b); /* nobody is told in the meantime that nothing is missing */
 }

@@ -8,7 +8,8 @@ enum {
     BEAT_BUSY_MS = 100,
     BEAT_GAP_MS = 10, /* between reports with news, but for a seal */
     BEAT_TIMEOUT_MS = 400,
-    ASK_MS = 200, /* between two questions for a newer map */
+    ASK_MS = 200,        /* between two questions for a newer map */
+    ASK_FIRST_MS = 1000, /* after a restart with a map: by then the newest term is known */
     ASK_TIMEOUT_MS = 1000,
 };
 
@@ -99,7 +100,10 @@ static void on_map(void *context, const struct sherd_answer *answer)
     struct sherd_heartbeat *h = context;
 
     h->asking = false;
-    if (answer && answer->kind == SHERD_MAP && answer->body.size != 0)
+    if (!answer || answer->kind != SHERD_MAP) return;
+    /* One of an earlier term may be one that the takeover has missed: there is no way on from it.
+     */
+    if (sherd_map_peek_version(answer->body) >= h->term)
         sherd_sealed_offer(h->sealed, answer->body);
 }
 
@@ -110,6 +114,7 @@ static void ask_for_map(struct sherd_heartbeat *h, const struct sherd_turn *t)
     const struct sherd_map *map = sherd_engine_map(t->engine);
     struct sherd_request r = {.kind = SHERD_GET_MAP, .shard_frame = -1};
 
+    if (map) h->term = map->term;
     if (h->asking || t->now_ms < h->ask_ms) return;
     if (!map || map->version <= sherd_sealed_newest(h->sealed)) return;
 
@@ -125,6 +130,7 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
     uint32_t wait_ms = UINT32_MAX;
 
     h->now_ms = t->now_ms;
+    if (h->sent_ms == 0 && h->sealed->map) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);
     if (is_due(h, t, busy))
         report(h, t);

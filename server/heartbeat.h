@@ -16,6 +16,7 @@ struct sherd_heartbeat {
     uint64_t sent_ms;      /* last report */
     uint64_t sent_version; /* ... of the map that it told of */
     uint64_t ask_ms;       /* when a peer may be asked for its map (again) */
+    uint32_t term;         /* of the newest map that a peer has shown */
     uint16_t ask_node;     /* ... and which */
     bool reporting;        /* a report is not answered yet */
     bool is_refused;       /* the last one was */

@@ -39,6 +39,7 @@ static int make_durable(struct sherd_keeper *k, struct sherd_bytes encoded, uint
 {
     int rc = sherd_keeper_file_write(&k->file, encoded, live);
 
+    k->write_error = rc;
     if (rc == 0) return 0;
     k->counters.write_errors++;
     k->hold_ms = k->now_ms + SHERD_KEEPER_RETRY_MS;
@@ -81,13 +82,15 @@ static bool publish(struct sherd_keeper *k)
     return true;
 }
 
-/* Of the bytes: the machine's map has the nodes as they are configured here. */
+/* Made of the published bytes, not of membership.map, whose nodes are as configured here: every
+ * keeper must make the same fence. */
 static bool fence(struct sherd_keeper *k)
 {
     struct sherd_bytes provisional = {k->bytes, k->size};
     struct sherd_map *next = k->membership.next;
+    int rc = sherd_map_decode(provisional, next);
 
-    SHERD_ASSERT(sherd_map_decode(provisional, next) == 0); /* it was before */
+    SHERD_ASSERT(rc == 0); /* as it did when it was adopted */
     sherd_takeover_fence(next, sherd_map_hash(provisional));
     if (!write_next(k)) return false;
     sherd_keeper_begin(k, (struct sherd_membership_config){0});

@@ -15,8 +15,8 @@
 struct sherd_keeper;
 
 /* Binds conf->keeper, reads keeper_dir, and starts the thread. `init`: if there is no map yet, make
- * the first one as soon as all configured nodes are heard. With conf->is_keeper_lost: take it
- * over from the nodes instead (coord/takeover.h). `conf` must live as long as the keeper.
+ * the first one as soon as all configured nodes are heard. With conf->is_keeper_lost: if there
+ * is none, take it over from the nodes (coord/takeover.h). `conf` must live as long as the keeper.
  * Every failure is logged; *out is set only on success:
  * -EINVAL   no endpoint or directory configured, or the map is of another code, more partitions or
  *           more nodes than configured

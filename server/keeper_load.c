@@ -43,24 +43,41 @@ void sherd_keeper_begin(struct sherd_keeper *k, struct sherd_membership_config c
     sherd_membership_init(&k->membership, &config, map, next);
 }
 
-/* `place` and `name` say in the log which map this is. */
-static bool fits(const struct sherd_conf *conf, const struct sherd_map *map, const char *place,
-                 const char *name)
+static bool fits(const struct sherd_conf *conf, const struct sherd_map *map, const char *whose)
 {
     const struct sherd_namespace *ns = &map->namespaces.list[0];
 
     if (ns->k != conf->k || ns->m != conf->m)
-        log_error("keeper: %s%s is of a cluster with code %u+%u, configured is %u+%u", place, name,
-                  ns->k, ns->m, conf->k, conf->m);
+        log_error("keeper: the map of %s is of a cluster with code %u+%u, configured is %u+%u",
+                  whose, ns->k, ns->m, conf->k, conf->m);
     else if (ns->partitions != conf->partitions)
-        log_error("keeper: %s%s has %u partitions, configured are %u", place, name, ns->partitions,
-                  conf->partitions);
+        log_error("keeper: the map of %s has %u partitions, configured are %u", whose,
+                  ns->partitions, conf->partitions);
     else if (map->node_count > conf->node_count)
-        log_error("keeper: %s%s has %u nodes, configured are %zu: nodes cannot be taken out yet",
-                  place, name, map->node_count, conf->node_count);
+        log_error(
+            "keeper: the map of %s has %u nodes, configured are %zu: nodes cannot be taken out yet",
+            whose, map->node_count, conf->node_count);
     else
         return true;
     return false;
+}
+
+static unsigned nodes_of(const struct sherd_keeper *k, uint64_t cluster)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < k->conf->node_count; i++)
+        count += k->peers[i].cluster == cluster;
+    return count;
+}
+
+bool sherd_keeper_wants(const struct sherd_keeper *k, uint64_t cluster, uint64_t version)
+{
+    const struct sherd_map *map = k->membership.map;
+
+    if (!k->membership.config.provisional || k->now_ms < k->unfit_ms || cluster == 0) return false;
+    if (map->version == 0 || cluster == map->cluster) return version > map->version;
+    return nodes_of(k, cluster) > nodes_of(k, map->cluster);
 }
 
 int sherd_keeper_adopt(struct sherd_keeper *k, struct sherd_bytes encoded)
@@ -68,16 +85,21 @@ int sherd_keeper_adopt(struct sherd_keeper *k, struct sherd_bytes encoded)
     struct sherd_map *map = k->membership.next;
     uint8_t *bytes = NULL;
 
-    if (sherd_map_decode(encoded, map) < 0) return -EBADMSG;
-    if (!sherd_takeover_wants(&k->membership, map->cluster, map->version)) return 0;
-    if (!fits(k->conf, map, "the map", " of the nodes")) return -EINVAL;
+    if (sherd_map_decode(encoded, map) < 0 || !sherd_takeover_is_sound(map)) return -EBADMSG;
+    if (!sherd_keeper_wants(k, map->cluster, map->version)) return 0;
+    if (!fits(k->conf, map, "a node")) {
+        k->unfit_ms = k->now_ms + SHERD_KEEPER_UNFIT_MS;
+        return -EINVAL;
+    }
     bytes = malloc(encoded.size);
     if (!bytes) return -ENOMEM;
     free(k->bytes);
     k->bytes = memcpy(bytes, encoded.data, encoded.size);
     k->size = encoded.size;
     k->live = map->live;
-    log_info("keeper: a node holds map %llu of cluster %016llx; enough others must agree",
+    k->hold_ms = k->now_ms + SHERD_KEEPER_ADOPTED_MS;
+    log_info("keeper: a node holds map %llu of cluster %016llx; "
+             "it is taken over when enough others have it: 'sherd status' says who is missing",
              (unsigned long long)map->version, (unsigned long long)map->cluster);
     sherd_keeper_begin(k, (struct sherd_membership_config){.provisional = true});
     return 0;
@@ -90,10 +112,12 @@ static int begin_with_file(struct sherd_keeper *k)
 
     if (sherd_map_decode((struct sherd_bytes){k->bytes, k->size}, map) < 0 ||
         k->live > map->version) {
-        log_error("keeper: %s/map does not hold a map", k->file.directory);
+        log_error(
+            "keeper: %s/map does not hold a map: move it away, and start once with --keeper-lost",
+            k->file.directory);
         return -EBADMSG;
     }
-    if (!fits(k->conf, map, k->file.directory, "/map")) return -EINVAL;
+    if (!fits(k->conf, map, k->file.directory)) return -EINVAL;
     log_info("keeper: map %llu of cluster %016llx, %s", (unsigned long long)map->version,
              (unsigned long long)map->cluster, k->live == map->version ? "live" : "sealing");
     sherd_keeper_begin(k, (struct sherd_membership_config){0});

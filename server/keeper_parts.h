@@ -18,7 +18,9 @@ enum {
     SHERD_KEEPER_TURN_MESSAGES_MAX = 256,
     SHERD_KEEPER_SEALING_TICK_MS = 10,
     SHERD_KEEPER_TICK_MS = 100,
-    SHERD_KEEPER_RETRY_MS = 1000, /* after the disk refused a map */
+    SHERD_KEEPER_RETRY_MS = 1000,   /* after the disk refused a map */
+    SHERD_KEEPER_ADOPTED_MS = 2000, /* so long other nodes have to show a newer map than one did */
+    SHERD_KEEPER_UNFIT_MS = 10000,  /* none is asked for after one that did not fit */
     SHERD_KEEPER_REFUSAL_SIZE = 320,
 };
 
@@ -36,6 +38,7 @@ struct sherd_keeper_peer {
     zmq_msg_t identity; /* of the connection of the last heartbeat */
     bool known;
     uint64_t map_version, live; /* as last reported */
+    uint64_t cluster;           /* likewise, also if that was refused */
     uint64_t warned_ms;         /* last log line about a refused report; 0: none */
     uint64_t refused_ms;        /* when the last one was refused that somebody must see to ... */
     char refusal[SHERD_KEEPER_REFUSAL_SIZE]; /* ... and why: follows "node N" */
@@ -48,8 +51,9 @@ struct sherd_keeper {
     uint8_t *bytes; /* the current map as published; NULL: none */
     size_t size;
     uint64_t live;         /* durably known; membership.map->live may be ahead for a moment */
-    uint64_t hold_ms;      /* after a write error: no writing before */
-    uint64_t unfit_ms;     /* after a node's map that does not fit: none is asked for before */
+    uint64_t hold_ms;      /* after a write error, or a node's map: no decision before */
+    int write_error;       /* negative errno of the last attempt, or 0 */
+    uint64_t unfit_ms;     /* no map is asked for before this: the last did not fit */
     uint64_t sealing_ms;   /* when the current map was published */
     uint64_t asked_due_ms; /* `due_ms` of the map for which nodes were last asked to report */
     uint64_t now_ms;       /* of the turn, monotonic */
@@ -74,8 +78,12 @@ int sherd_keeper_load(struct sherd_keeper *k, bool init);
  * `provisional` count. */
 void sherd_keeper_begin(struct sherd_keeper *k, struct sherd_membership_config config);
 
-/* A node's map becomes the provisional one, if one is wanted and this is newer. 0, also if it is
- * not; -EBADMSG, -EINVAL: it does not fit the configuration, -ENOMEM. */
+/* Whether such a map of a node is to become the provisional one: it is newer, or more nodes are of
+ * its cluster. */
+bool sherd_keeper_wants(const struct sherd_keeper *k, uint64_t cluster, uint64_t version);
+
+/* Makes it that, if it is wanted. 0, also if it is not; -EBADMSG, -ENOMEM, -EINVAL: it does not fit
+ * the configuration (logged). */
 int sherd_keeper_adopt(struct sherd_keeper *k, struct sherd_bytes encoded);
 
 /* Takes what has arrived, at most SHERD_KEEPER_TURN_MESSAGES_MAX. Returns 0, or negative errno:

@@ -9,7 +9,6 @@
 #include "client/log.h"
 #include "coord/map_codec.h"
 #include "coord/newcomer.h"
-#include "coord/takeover.h"
 #include "server/keeper_parts.h"
 
 enum { WARN_EVERY_MS = 10000 };
@@ -108,9 +107,10 @@ static void answer_plain(struct sherd_keeper *k, const struct sherd_request *r,
     answer(k, r, kind, (struct sherd_bytes){NULL, 0});
 }
 
-/* Why a node that holds a map is refused for that; false: it is not. */
-static bool explain_map(const struct sherd_membership *m, const struct sherd_report *r, char *out)
+/* Of one that holds a map which the keeper's does not come from. */
+static void explain_map(const struct sherd_keeper *k, const struct sherd_report *r, char *out)
 {
+    const struct sherd_membership *m = &k->membership;
     const struct sherd_map *map = m->map;
     const size_t size = SHERD_KEEPER_REFUSAL_SIZE;
 
@@ -118,26 +118,27 @@ static bool explain_map(const struct sherd_membership *m, const struct sherd_rep
         snprintf(out, size,
                  "is of a cluster that exists: start the keeper's node with the keeper_dir that it "
                  "had; if that is gone for good, with --keeper-lost instead of --init");
-    else if (map->version != 0 && r->cluster != map->cluster)
+    else if (k->now_ms < k->unfit_ms && m->config.provisional)
+        snprintf(out, size,
+                 "is not heard: a node's map has another code, or other nodes or partitions, than "
+                 "the configuration of the keeper's node, whose log says more");
+    else if (r->cluster != map->cluster)
         snprintf(out, size,
                  "is of another cluster: %016llx, this is %016llx; are its state_dir, and "
                  "keeper_dir, right?",
                  (unsigned long long)r->cluster, (unsigned long long)map->cluster);
-    else if (r->map_version > map->version && m->config.provisional)
-        snprintf(out, size, "holds a map that does not fit the keeper's file: its log says why");
     else if (r->map_version > map->version)
         snprintf(out, size,
-                 "holds map %llu, newer than the keeper's %llu: if keeper_dir is an old copy, move "
-                 "it away and start once with --keeper-lost",
+                 "holds map %llu, newer than the keeper's %llu: unless another keeper has taken "
+                 "over, keeper_dir is an old copy; move it away, and start once with --keeper-lost",
                  (unsigned long long)r->map_version, (unsigned long long)map->version);
-    else if (!sherd_map_descends(map, r->term, r->map_version))
-        snprintf(out, size,
-                 "holds map %llu of a keeper that was lost, which this one does not know: when the "
-                 "others can do without it, stop it and remove its store",
-                 (unsigned long long)r->map_version);
     else
-        return false;
-    return true;
+        snprintf(out, size,
+                 "holds map %llu of a keeper that was lost, which this one does not know: %s",
+                 (unsigned long long)r->map_version,
+                 sherd_newcomer_is_needed(m, r->node, k->now_ms)
+                     ? "keep it as it is, too few others are heard to do without it"
+                     : "stop it and remove its store");
 }
 
 /* Into the peer's `refusal`. False: the report was only late. */
@@ -147,18 +148,17 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
     const struct sherd_map *map = k->membership.map;
     const size_t size = SHERD_KEEPER_REFUSAL_SIZE;
     char *out = k->peers[r->node].refusal;
-    bool is_elsewhere = verdict == SHERD_NEWCOMER_ELSEWHERE;
 
     if (r->node >= map->node_count)
         snprintf(out, size,
                  "is not in the keeper's file: restart the keeper's node with the new one");
-    else if (!is_elsewhere && r->cluster != 0 && explain_map(&k->membership, r, out))
-        return true;
-    else if (is_elsewhere)
+    else if (verdict == SHERD_NEWCOMER_ELSEWHERE)
         snprintf(out, size,
                  "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
                  "the node has moved, restart the keeper's node with the new file",
                  map->nodes[r->node].endpoint);
+    else if (r->cluster != 0 && !sherd_membership_knows_map(&k->membership, r))
+        explain_map(k, r, out);
     else if (verdict == SHERD_NEWCOMER_WAITS)
         snprintf(out, size,
                  "has not the store that it had, and too few others are here for a rebuild: start "
@@ -211,10 +211,12 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         return;
     }
     verdict = sherd_newcomer_judge(&k->membership, &report, k->now_ms);
-    if (verdict != SHERD_NEWCOMER_ELSEWHERE && k->now_ms >= k->unfit_ms &&
-        sherd_takeover_wants(&k->membership, report.cluster, report.map_version)) {
-        refuse(k, r, SHERD_REASON_EPOCH); /* which it answers with a SEAL */
-        return;
+    if (verdict != SHERD_NEWCOMER_ELSEWHERE) {
+        k->peers[report.node].cluster = report.cluster;
+        if (sherd_keeper_wants(k, report.cluster, report.map_version)) {
+            refuse(k, r, SHERD_REASON_EPOCH); /* which it answers with a SEAL */
+            return;
+        }
     }
     if (verdict != SHERD_NEWCOMER_WELCOME ||
         !sherd_membership_hear(&k->membership, &report, k->now_ms)) {
@@ -232,12 +234,11 @@ static void on_seal(struct sherd_keeper *k, const struct sherd_request *r)
 {
     int rc = sherd_keeper_adopt(k, r->body);
 
-    if (rc == -EINVAL) k->unfit_ms = k->now_ms + WARN_EVERY_MS;
     if (rc == -EBADMSG) k->counters.bad_request++;
     if (rc < 0)
         refuse(k, r, rc == -ENOMEM ? SHERD_REASON_FULL : SHERD_REASON_BAD);
     else
-        answer_plain(k, r, SHERD_ACK);
+        answer_plain(k, r, SHERD_SEALED);
 }
 
 static void on_stats(struct sherd_keeper *k, const struct sherd_request *r)

@@ -160,6 +160,7 @@ static int save_node(struct sherd_service *s)
     }
     s->seen_ms = s->now_ms;
     s->seen_saved = state.seen;
+    s->live_saved = state.live;
     return s->store->ops->save(s->store, SHERD_NOTE_NODE,
                                (struct sherd_bytes){bytes, sherd_node_state_encode(&state, bytes)});
 }
@@ -173,10 +174,12 @@ static bool is_seen_too_much(const struct sherd_service *s)
 int sherd_service_save_notes(struct sherd_service *s)
 {
     const struct sherd_store_ops *ops = s->store->ops;
-    bool idle = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s);
+    /* What is live can wait while nothing can be stored, but no longer (PROTOCOL 7.12). */
+    bool is_wanted = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s) ||
+                     s->partitions.live != s->live_saved;
     int rc = 0;
 
-    if (!s->unsaved && !s->map_unsaved && (!idle || ops->fault(s->store) < 0)) return 0;
+    if (!s->unsaved && !s->map_unsaved && (!is_wanted || ops->fault(s->store) < 0)) return 0;
     if (s->map_unsaved)
         rc = ops->save(s->store, SHERD_NOTE_MAP, (struct sherd_bytes){s->map, s->map_size});
     if (rc == 0) rc = save_node(s);
@@ -251,5 +254,6 @@ int sherd_service_restore(struct sherd_service *s)
     for (uint16_t i = 0; i < state.count; i++)
         s->states[i].floor = sherd_ballot_max(s->states[i].floor, state.floors[i]);
     s->seen_saved = state.seen;
+    s->live_saved = state.live;
     return rc;
 }

@@ -68,9 +68,11 @@ int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)
     return rc;
 }
 
-void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded)
+void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded, uint64_t live)
 {
-    if (sherd_sealed_offer(s, encoded) == 0) s->told_version = sherd_sealed_newest(s);
+    if (sherd_sealed_offer(s, encoded) < 0) return;
+    s->told_version = sherd_sealed_newest(s);
+    s->report.live = live;
 }
 
 void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version)
@@ -169,8 +171,8 @@ static uint64_t live_to_tell(const struct sherd_sealed *s)
 {
     uint64_t live = s->live_offered;
 
-    if (!s->map || sherd_term_skips(s->map->term, live)) return 0;
-    return live <= s->map->version ? live : 0; /* of a map that is still to come */
+    if (!s->map || live < s->map->term) return 0; /* the service would not hear of it */
+    return live <= s->map->version ? live : 0;    /* of a map that is still to come */
 }
 
 static void tell_live(struct sherd_sealed *s, const struct sherd_turn *t, uint64_t live)

@@ -34,9 +34,9 @@ void sherd_sealed_fini(struct sherd_sealed *s);
 /* An encoded map; copied, if it is newer than all seen. 0, -EBADMSG, -EPROTO (of another cluster),
  * -ENOMEM. */
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded);
-/* The map that the service has from before a restart, if any. It is not sealed again, so the first
- * report has it, also where a newer one comes at once and is refused. */
-void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded);
+/* The map that the service has from before a restart, if any, and what it knows to be live. Neither
+ * is told again, so the first report has both, also where a newer map comes at once. */
+void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded, uint64_t live);
 /* Epochs up to `version` are live. */
 void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version);
 

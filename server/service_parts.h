@@ -144,6 +144,7 @@ struct sherd_service {
     bool unsaved, map_unsaved; /* since the note was saved */
     uint64_t seen_ms;          /* when the node's note was saved last ... */
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
+    uint64_t live_saved;       /* ... and `live` */
     int broken;                /* negative errno: the store cannot be read any more */
     int fault;                 /* its fault, as of the last turn */
     struct sherd_partitions partitions;

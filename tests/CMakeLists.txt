@@ -239,13 +239,17 @@ target_include_directories(test_simulation PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_simulation PRIVATE
   sherd_flags sherd_coord sherd_ecc sherd_history_tests)
 add_dependencies(release_tests test_simulation sherd_cli sherd_server sherd_bench)
-foreach(code IN ITEMS 1+2 2+1 2+2 3+2 4+2 3+4 8+3)
-  add_test(NAME sim.${code} COMMAND test_simulation --code ${code} --runs 2000)
-  set_tests_properties(sim.${code} PROPERTIES LABELS sim TIMEOUT 400)
+function(sherd_add_simulation name)
+  add_test(NAME sim.${name} COMMAND test_simulation ${ARGN})
+  set_tests_properties(sim.${name} PROPERTIES LABELS sim TIMEOUT 400)
   if(SHERD_SANITIZE)
-    set_tests_properties(sim.${code} PROPERTIES ENVIRONMENT SHERD_SIMULATION_PERCENT=3)
+    set_tests_properties(sim.${name} PROPERTIES ENVIRONMENT SHERD_SIMULATION_PERCENT=3)
   endif()
+endfunction()
+foreach(code IN ITEMS 1+2 1+3 2+1 2+2 3+2 4+2 3+4 8+3)
+  sherd_add_simulation(${code} --code ${code} --runs 2000)
 endforeach()
+sherd_add_simulation(takeover --code 1+2 --takeover --runs 1000)
 
 # cluster: real servers, real faults; the same programs in full size are the acceptance of their
 # issue (acceptance/). They find the executable as SHERD_CLI, and clean up after themselves.

@@ -99,15 +99,13 @@ void cli_node_judge(struct cli_node *node, uint16_t id, const json_t *keeper)
 {
     const json_t *seen = keeper_node(keeper, id);
     uint64_t slots = number(seen, NULL, "voter_of") + number(seen, NULL, "learner_of");
-    const char *state = json_string_value(json_object_get(seen, "state"));
     uint64_t known = node->voting + node->learning + node->sealing + node->kept;
 
     /* What it has just begun to hold, or ceased to, is none of that: nothing else is lost then. */
     if (node->stats != NULL && node->live > 0 && number(keeper, "partitions", "lost") > 0 &&
         slots > known)
         node->forgotten = slots - known;
-    node->awaits_map =
-        state != NULL && !strcmp(state, "up") && number(keeper, NULL, "version") == 0;
+    node->awaits_map = cli_keeper_hears(seen) && number(keeper, NULL, "version") == 0;
     node->state = state_of(node);
 }
 
@@ -162,6 +160,11 @@ static void complain_count(struct cli_health *h, size_t node, uint64_t count, co
     if (count > 0) complain(h, "node %zu: %s %s", node, cli_show_count(text, count, noun), what);
 }
 
+static bool is_taking_over(const struct cli_health *h)
+{
+    return json_object_get(h->keeper, "takeover_awaits") != NULL;
+}
+
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
@@ -169,6 +172,10 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
+    if (refusal == NULL && node->stats != NULL && is_taking_over(h) &&
+        !cli_keeper_hears(keeper_node(h->keeper, i)))
+        complain(h, "node %zu runs, but does not report to %s: was it started with another keeper?",
+                 i, s->conf.keeper);
     if (node->awaits_map || (refusal != NULL && !h->has_info)) return; /* it cannot be asked */
     if (node->stats == NULL)
         complain(h, "node %zu (%s) does not answer", i, cli_health_endpoint(h, s, i));
@@ -202,15 +209,30 @@ static void judge_degraded(struct cli_health *h)
                  long_of(h->degraded), h->info.partitions, why);
 }
 
+static void judge_keeper(struct cli_health *h)
+{
+    const char *fault = json_string_value(json_object_get(h->keeper, "fault"));
+    uint64_t awaited = number(h->keeper, NULL, "takeover_awaits");
+    char text[CLI_COUNT_TEXT];
+
+    if (fault != NULL)
+        complain(h, "the keeper cannot write its map: %s; epochs do not move", fault);
+    if (!is_taking_over(h)) return;
+    complain(
+        h, "the keeper takes the map over from the nodes: stop none, nothing is rebuilt meanwhile");
+    if (number(h->keeper, NULL, "version") == 0)
+        complain(h, "no node has given it a map; if none has one any more, only --init is left");
+    else if (awaited > 0)
+        complain(h,
+                 "it hears too few for %s: start those that are down, empty if their state is gone",
+                 cli_show_count(text, awaited, "partition"));
+}
+
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
 
-    if (number(h->keeper, NULL, "takeover_awaits") > 0)
-        complain(h,
-                 "the keeper takes the map over from the nodes, and has heard too few for %llu "
-                 "partitions: start those that are down, empty if their state is gone",
-                 long_of(number(h->keeper, NULL, "takeover_awaits")));
+    judge_keeper(h);
     if (!h->has_info) {
         complain(h, "no node knows a cluster map");
         return;

@@ -137,8 +137,8 @@ static int spawn_locked(const char *dir, unsigned node, bool init, int lock_fd, 
     char name[] = "sherd-server", config[] = "--config", init_word[] = "--init";
     char lost[] = "--store-lost"; /* there is one place for it: if it is not there, it is gone */
     char keeper_lost[] = "--keeper-lost"; /* likewise */
-    char *for_keeper = init ? init_word : node == 0 ? keeper_lost : NULL;
-    char *argv[] = {name, config, conf_path, lost, for_keeper, NULL};
+    char *for_keeper = init ? init_word : keeper_lost;
+    char *argv[] = {name, config, conf_path, lost, node == 0 ? for_keeper : NULL, NULL};
     pid_t pid = 0;
     int log_fd, rc, size;
 

@@ -80,7 +80,14 @@ json_t *cli_keeper_read(struct cli_session *s)
     return keeper;
 }
 
-/* Ends at the first one that does not. */
+bool cli_keeper_hears(const json_t *node)
+{
+    const char *state = json_string_value(json_object_get(node, "state"));
+
+    return state != NULL && strcmp(state, "up") == 0;
+}
+
+/* Whether every node answers; ends at the first that does not. */
 static bool all_answer(struct cli_session *s)
 {
     bool answers = true;
@@ -95,7 +102,7 @@ static bool all_answer(struct cli_session *s)
     return answers;
 }
 
-/* For its first map, for the one that it has lost, or for somebody whom it refuses. */
+/* For its first map, for the one that it has lost, or for a node that it refuses. */
 static bool is_waiting(const json_t *keeper)
 {
     const json_t *node;
@@ -103,7 +110,7 @@ static bool is_waiting(const json_t *keeper)
 
     json_array_foreach(json_object_get(keeper, "nodes"), i, node)
     {
-        if (json_object_get(node, "refused") != NULL) return true;
+        if (json_object_get(node, "refused") != NULL && !cli_keeper_hears(node)) return true;
     }
     return json_integer_value(json_object_get(keeper, "version")) == 0 ||
            json_object_get(keeper, "takeover_awaits") != NULL;

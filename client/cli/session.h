@@ -31,6 +31,9 @@ int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_o
 /* What the keeper says of itself; NULL: it does not answer. The caller frees. */
 json_t *cli_keeper_read(struct cli_session *s);
 
+/* Of one of its "nodes". */
+bool cli_keeper_hears(const json_t *node);
+
 /* Reports what became of an operation that is not OK. Returns its exit code. If the cluster
  * did not answer in time, it is asked again with patience: was it the deadline, or does it wait for
  * its operator? */

@@ -100,17 +100,18 @@ static void print_damage(const struct cli_node *node, size_t id)
     putchar('\n');
 }
 
-/* No problem: nothing is missing, and no waiting would mend it. */
+/* A warning, not a problem: nothing is missing, and no waiting would mend it. */
 static void print_crowded_zones(const struct cli_health *h)
 {
     const char *zone;
     const json_t *count;
 
+    if (!h->has_info) return;
     json_object_foreach(json_object_get(h->keeper, "crowded_zones"), zone, count)
     {
-        printf("warning: %lld of %u partitions could not be read without the zone '%s': it has too "
-               "many of their shards\n",
-               json_integer_value(count), h->info.partitions, zone);
+        printf("warning: %lld of %u partitions could not be read without the nodes of %s%s\n",
+               json_integer_value(count), h->info.partitions, zone[0] ? "the zone " : "no zone",
+               zone);
     }
 }
 
@@ -218,8 +219,9 @@ const struct cli_command cli_status = {
         "(its disk is full or fails); and of\n"
         "lost partitions: empty, lost (forgot all it had, or a part), waiting (kept its shards,\n"
         "which alone are too few).\n"
-        "It warns of a zone without which some keys could not be read; that does not change the\n"
-        "exit code (--json: .keeper.crowded_zones). conf/sherd.conf says what to do.\n\n"
+        "Where there are several zones, it warns of one without which keys that have parity could\n"
+        "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
+        "conf/sherd.conf says what to do.\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

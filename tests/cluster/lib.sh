@@ -7,7 +7,7 @@
 #   expect CODE COMMAND...   runs it, output to $out and $err; fails unless it exits with CODE
 #   says TEXT                fails unless the last command's error is one line with TEXT in it
 #   prints TEXT              fails unless the last command's output has TEXT in it
-#   status_says PATTERN      fails unless `sherd status` has a line with PATTERN within a minute
+#   status_says PATTERN [OPTION...]  fails unless `sherd status` has such a line within a minute
 #   fail TEXT                ends the test
 #
 # sherd and sherd-server come from $SHERD_BUILD.
@@ -100,8 +100,10 @@ says() {
 prints() { grep -qF -- "$1" "$out" || fail "the output has no '$1': $(head -c 300 "$out")"; }
 
 status_says() {
+    pattern=$1
+    shift
     deadline=$(($(date +%s) + 60))
-    until sherd status --timeout 300 2>&1 | tee "$out" | grep -- "$1" >/dev/null; do
-        [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$1': $(cat "$out")"
+    until sherd status --timeout 300 "$@" 2>&1 | tee "$out" | grep -- "$pattern" >/dev/null; do
+        [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$pattern': $(cat "$out")"
     done
 }

@@ -31,7 +31,10 @@ serve() { # NODE SED-SCRIPT [OPTION...]: with its own file, changed so
 serve_all() { for each in 0 1 2; do serve $each "$@"; done; }
 
 keeper_is_blamed() {
-    expect 5 sherd get fruit --timeout 300
+    for _ in 1 2 3 4 5 6 7 8; do # it has only half a second to answer
+        expect 5 sherd get fruit --timeout 300
+        ! grep -q 'the keeper' "$err" || break
+    done
     says "the keeper waits for nodes; 'sherd status' says why"
 }
 
@@ -100,4 +103,34 @@ for node in 0 1; do serve $node 's/keeper"$/third"/; s/\.state"/.third"/' --init
 status_says ":$((base_port + 1))  *starting"
 prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
 ! grep -q 'node 1 .* does not answer' "$out" || fail "a node that runs is blamed"
+serve 2 's/\.state"/.third"/'
+status_says 'map 1, live 1'
+stop_all
+
+echo "== the keeper's folder is lost: the options, then the files are wrong"
+expect 2 "$SHERD_SERVER" --config "$cluster/node-0.conf" --keeper-lost --init
+says '--init for a new one'
+expect 2 "$SHERD_SERVER" --config "$cluster/node-1.conf" --keeper-lost
+says 'the node that carries the keeper'
+serve 0 's/keeper"$/fourth"/; s/2+1/1+2/' --keeper-lost
+serve 1 ''
+serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
+status_says 'node 1 is not heard: .* another code'
+status_says 'node 2 runs, but does not report to'
+stop_all
+
+echo '== ... the first store that it hears of is of another cluster, and it cannot write'
+mkdir "$cluster/fourth/map.new"
+serve 0 's/keeper"$/fourth"/; s/\.state"/.third"/' --keeper-lost
+status_says 'it hears too few'
+for node in 1 2; do serve $node ''; done
+status_says 'node 0 is of another cluster'
+status_says 'the keeper cannot write its map'
+rmdir "$cluster/fourth/map.new"
+status_says '"version":1000002' --json
+stop_all
+
+echo '== ... and the old one is found again'
+serve_all ''
+status_says 'node 1 holds map 100000., newer than .* an old copy'
 stop_all

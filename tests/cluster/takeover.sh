@@ -14,6 +14,16 @@ lose_machine() {
     rm -r "$cluster/keeper" || fail "the keeper had no folder"
 }
 
+miss_a_map() { # NODE OTHER...: all of them are down afterwards, and only the first has map 2
+    holder=$1
+    shift
+    nodes kill "$@"
+    expect 0 sherd ns set default --max-value 1MiB
+    status_says ":$((base_port + holder)) .* 2  *[0-9.]* s"
+    nodes kill "$holder"
+    lose_machine
+}
+
 is_whole() {
     expect 0 sherd status --wait 60
     expect 0 sherd get fruit
@@ -24,15 +34,11 @@ cluster_up --nodes 6 --code 4+2 --store lmdb
 expect 0 sherd set fruit cherry
 
 echo '== it goes on without a node, which has a map that nobody else has seen'
-nodes kill 1 2 3 4
-expect 0 sherd ns set default --max-value 1MiB
-status_says ":$((base_port + 5)) .* 2  *[0-9.]* s"
-nodes kill 5
-lose_machine
+miss_a_map 5 1 2 3 4
 nodes start 1 2 3 4 0
 status_says 'map 100000[2-9], live'
 nodes start 5
-status_says 'node 5 holds map 2 of a keeper that was lost'
+status_says 'node 5 holds map 2 of a keeper that was lost.*remove its store'
 nodes wipe 5
 nodes start 5
 is_whole
@@ -44,11 +50,12 @@ expect 0 sherd -n pantry set salt coarse
 nodes kill 1 2 3 4
 lose_machine
 nodes start 5
-"$sherd" cluster start 0 --dir "$cluster" >/dev/null 2>&1 & # not ready before the keeper is
-status_says 'takes the map over from the nodes, and has heard too few for 256 partitions'
+"$sherd" cluster start 0 --dir "$cluster" --timeout 100000 & # not ready before the keeper is
+starting=$!
+status_says 'it hears too few for 256 partitions'
 [ ! -e "$cluster/keeper/map" ] || fail "it has written a map that too few agree to"
 nodes start 1 2 3 4
-wait
+wait "$starting" || fail "node 0 did not start"
 is_whole
 expect 0 sherd -n pantry get salt
 prints coarse
@@ -57,4 +64,17 @@ echo '== the new folder serves as the old one did'
 nodes kill 0
 nodes start 0
 expect 0 sherd ns drop pantry
-is_whole
+expect 0 sherd status --wait 60
+prints 'map 20000' # and not that of a third takeover
+
+echo '== who returns while the keeper is down finds the new map, not the one that was missed'
+cluster_down
+rm -r "$work/cluster"
+cluster_up --nodes 7 --code 1+6 --store lmdb
+miss_a_map 1 2 3 4 5 6
+nodes start 2 3 4 5 0
+status_says 'map 100000[2-9], live'
+nodes start 1
+nodes kill 0
+nodes start 6
+status_says ":$((base_port + 6)) .* 100000[2-9] "

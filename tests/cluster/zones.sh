@@ -4,17 +4,17 @@
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-is_replaced() { # NODE: it is away until its slots are rebuilt elsewhere
+is_replaced() { # NODE: it is away until its slots are given to others
     expect 0 sherd cluster kill "$1" --dir "$cluster"
-    status_says '^partitions 256: 0 degraded, 0 learning, 0 unclean'
+    status_says "\"id\":$1,[^}]*\"voter_of\":0," --json
     expect 0 sherd cluster start "$1" --dir "$cluster"
     expect 0 sherd status --wait 60
 }
 
-no_warning() { ! grep warning "$out" || fail "every zone can be done without"; }
+no_warning() { ! grep warning "$out" || fail "status warns of a zone that is not crowded"; }
 
 cluster_up --nodes 4 --code 1+2 --zones 3 --store lmdb # nodes 0 and 3 share theirs
-echo 'vacate_after_ms = 2000' >>"$cluster/node-0.conf"
+echo 'vacate_after_ms = 5000' >>"$cluster/node-0.conf"
 expect 0 sherd cluster kill 0 --dir "$cluster"
 expect 0 sherd cluster start 0 --dir "$cluster"
 expect 0 sherd set fruit cherry
@@ -22,7 +22,7 @@ expect 0 sherd status --wait 60
 no_warning
 
 is_replaced 2
-prints "warning: 256 of 256 partitions could not be read without the zone 'zone-0'"
+prints "warning: 256 of 256 partitions could not be read without the nodes of the zone zone-0"
 
 is_replaced 3
 no_warning

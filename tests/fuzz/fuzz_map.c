@@ -7,9 +7,16 @@
 
 #include "coord/map_codec.h"
 #include "coord/membership.h"
+#include "coord/takeover.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { NODE_BYTES_MIN = 18, PARTITION_BYTES_MIN = 16, STEPS = 4, STEP_MS = 20000 };
+enum {
+    NODE_BYTES_MIN = 18,
+    PARTITION_BYTES_MIN = 16,
+    STEPS = 4,
+    TAKEOVER_STEPS_MAX = 100,
+    STEP_MS = 20000
+};
 
 static uint32_t slots_of(const struct sherd_partition *p)
 {
@@ -158,6 +165,32 @@ static void check_keeper(struct sherd_map *map)
     free(next);
 }
 
+/* Any node may show it to a keeper that has lost its file. With all nodes there as the map knows
+ * them, it must come to rest. */
+static void check_takeover(struct sherd_map *map)
+{
+    static struct sherd_membership m;
+    const struct sherd_membership_config config = {.vacate_after_ms = 30000};
+    struct sherd_map *next = malloc(sherd_map_size(map->partition_count));
+    int effect = SHERD_MEMBERSHIP_PUBLISH;
+
+    SHERD_ASSERT(next != NULL);
+    sherd_takeover_fence(map, 1);
+    sherd_membership_init(&m, &config, map, next);
+    for (int step = 0; effect != 0; step++) {
+        SHERD_ASSERT(step < TAKEOVER_STEPS_MAX);
+        for (uint16_t i = 0; i < map->node_count; i++) {
+            struct sherd_report r = {.node = i, .cluster = map->cluster, .term = map->term};
+            r.incarnation = map->nodes[i].incarnation | 1;
+            r.map_version = map->version;
+            sherd_membership_hear(&m, &r, STEP_MS);
+        }
+        effect = sherd_membership_step(&m, STEP_MS);
+        if (effect == SHERD_MEMBERSHIP_PUBLISH) sherd_membership_commit(&m);
+    }
+    free(next);
+}
+
 static void check_encoded(uint8_t *data, size_t size, uint16_t partitions)
 {
     struct sherd_bytes encoded = {data, size};
@@ -173,7 +206,10 @@ static void check_encoded(uint8_t *data, size_t size, uint16_t partitions)
     if (rc == 0) {
         check_map(map, size);
         check_again(map, encoded);
+        SHERD_ASSERT(sherd_map_peek_version(encoded) == map->version);
         if (has_successors(map)) check_keeper(map);
+        SHERD_ASSERT(sherd_map_decode(encoded, map) == 0);
+        if (sherd_takeover_is_sound(map)) check_takeover(map);
     }
     free(map);
 }

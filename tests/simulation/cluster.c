@@ -103,8 +103,8 @@ static void draw_sizes(struct sim_cluster *c)
         .pause_us = (125 + sim_below(w, 60)) * (uint64_t)SIM_SECOND, /* tombstones go */
         .storm_ms = sim_below(w, 2) ? 20 + sim_below(w, 160) : 120 + sim_below(w, 1600),
     };
-    c->plan.away = sim_below(w, 4) == 0 && !c->config.takeover; /* which may need them all */
-    if (c->config.takeover) c->plan.storm_ms += 2000;           /* one takes several heartbeats */
+    c->plan.away = sim_below(w, 4) == 0 && !c->config.takeover; /* that may need all nodes */
+    if (c->config.takeover) c->plan.storm_ms += 2000;           /* it takes several heartbeats */
     if (!large) return;
     c->plan.first_ms = c->plan.first_ms * 5 / 2;
     c->plan.storm_ms = c->plan.storm_ms * 5 / 2;

@@ -1,6 +1,7 @@
 #include "tests/simulation/faults.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "tests/simulation/engine.h"
 #include "tests/simulation/keeper.h"
@@ -96,12 +97,13 @@ static bool is_intact(const struct sim_cluster *c, uint16_t partition,
 }
 
 /* How many more voters of `x` may lose their state before a value that q of them hold has fewer
- * than k shards; negative: too many have. A value without parity needs them all. */
+ * than k shards, or a conditional write cannot be judged (PROTOCOL 9.2); negative: too many have. A
+ * value without parity needs them all. */
 static int to_spare(const struct sim_cluster *c, uint16_t partition,
                     const struct sherd_partition *p, const struct sherd_epoch *x)
 {
     struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), c->config.k);
-    int left = c->shed ? 0 : quorum.q - quorum.k;
+    int left = c->shed ? 0 : MIN(quorum.q - quorum.k, quorum.f + quorum.q - quorum.n - 1);
 
     for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
@@ -230,7 +232,7 @@ static uint8_t wipes_max(const struct sim_cluster *c)
 static bool has_another_a_map(const struct sim_cluster *c, uint16_t node)
 {
     const struct sherd_map *map = c->keeper.file->map;
-    uint32_t term = map->version == map->term ? map->term_before : map->term;
+    uint32_t term = sherd_map_is_fence(map) ? map->term_before : map->term;
 
     for (uint8_t i = 0; i < c->nodes; i++)
         if (i != node && c->node[i].map && c->node[i].all.term >= term) return true;

@@ -62,8 +62,8 @@ static bool write_file(struct sim_keeper *k)
     return true;
 }
 
-/* A keeper that is about to lose its file is to leave behind a map that few have. */
-static void send_to_all(struct sim_keeper *k)
+/* Where keepers lose their file, often to a few only: the others get it when they report. */
+static void send_maps(struct sim_keeper *k)
 {
     struct sim_cluster *c = k->cluster;
     bool to_few = c->weather.keeper_lost && sim_bad_luck(c, 500000);
@@ -78,7 +78,7 @@ static void publish(struct sim_keeper *k)
     k->next->predecessor = k->held ? k->held->hash : 0;
     if (!write_file(k)) return;
     sherd_membership_commit(&k->machine);
-    send_to_all(k);
+    send_maps(k);
 }
 
 /* What the keeper's configuration says, before there is a map. */
@@ -123,7 +123,7 @@ static void fence(struct sim_keeper *k)
     sherd_takeover_fence(k->next, k->held->hash);
     if (!write_file(k)) return;
     take_up(k, k->file);
-    send_to_all(k);
+    send_maps(k);
 }
 
 static void announce(struct sim_keeper *k)
@@ -185,8 +185,9 @@ void sim_keeper_lose_file(struct sim_keeper *k)
 /* Of a node that was not heard: the keeper takes its map, or an operator sees to it. */
 static void look_at_map(struct sim_keeper *k, const struct sim_node *n)
 {
-    if (sherd_takeover_wants(&k->machine, n->all.cluster, n->all.version)) {
+    if (k->is_file_lost && n->all.version > k->map->version) {
         sim_trace(&k->cluster->world, "keeper: takes map %u", (unsigned)n->all.version);
+        SHERD_ASSERT(sherd_takeover_is_sound(n->map->map));
         take_up(k, n->map);
     } else if (k->cluster->calm && !sherd_map_descends(k->map, n->all.term, n->all.version)) {
         sim_faults_wipe_orphan(k->cluster, n->id);

@@ -394,7 +394,7 @@ static void serve_node(struct sim_node *n, uint8_t from, const struct sherd_enve
         a.kind = SHERD_SEALED;
         break;
     case SHERD_LIVE:
-        sherd_partitions_live(&n->all, r->since);
+        sherd_partitions_hear_live(&n->all, r->since);
         a.kind = SHERD_SEALED;
         break;
     case SHERD_GET_MAP:

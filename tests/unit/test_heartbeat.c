@@ -221,6 +221,50 @@ static void a_peers_newer_map_is_fetched_as_it_is(void **state)
     assert_null(fake_call(w->engine, SHERD_GET_MAP)); /* nothing newer is known */
 }
 
+/* The peer that is asked first may hold one that a takeover has missed. */
+static void a_map_of_an_earlier_term_is_not_taken(void **state)
+{
+    struct world *w = *state;
+    struct sherd_answer answer = {.kind = SHERD_MAP, .body = w->encoded};
+
+    w->map->version = w->map->term = SHERD_TERM_GAP;
+    w->engine->map = w->map;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    fake_answer(fake_call(w->engine, SHERD_GET_MAP), &answer);
+    assert_int_equal(sherd_sealed_newest(&w->sealed), 0);
+}
+
+static void after_a_restart_all_peers_are_heard_first(void **state)
+{
+    struct world *w = *state;
+
+    sherd_sealed_resume(&w->sealed, w->encoded, 1);
+    sherd_sealed_turn(&w->sealed, &w->turn);
+    w->map->version++;
+    w->engine->map = w->map;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_null(fake_call(w->engine, SHERD_GET_MAP));
+    w->turn.now_ms += 1000;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_non_null(fake_call(w->engine, SHERD_GET_MAP));
+}
+
+static void the_first_report_has_what_was_kept(void **state)
+{
+    struct world *w = *state;
+    struct sherd_report r;
+
+    w->map->live = 0;
+    free(w->bytes);
+    sherd_sealed_resume(&w->sealed, fake_encode(w->map, &w->bytes), 1);
+    sherd_sealed_turn(&w->sealed, &w->turn);
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_int_equal(sherd_report_decode(fake_call(w->engine, SHERD_HEARTBEAT)->request.body, &r),
+                     0);
+    assert_int_equal(r.map_version, 1);
+    assert_int_equal(r.live, 1);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -234,6 +278,9 @@ int main(void)
         CASE(only_the_keeper_may_push),
         CASE(the_keeper_may_ask_for_a_report),
         CASE(a_peers_newer_map_is_fetched_as_it_is),
+        CASE(a_map_of_an_earlier_term_is_not_taken),
+        CASE(after_a_restart_all_peers_are_heard_first),
+        CASE(the_first_report_has_what_was_kept),
     };
     struct CMUnitTest table[sizeof(rows) / sizeof(rows[0])] = {0};
 

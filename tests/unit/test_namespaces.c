@@ -264,6 +264,41 @@ static void one_whose_nodes_are_gone_does_not_come(void **state)
     assert_null(find("images"));
 }
 
+/* Else a takeover that hears the others could miss it, and bring back what was dropped. */
+static void few_nodes_cannot_make_or_drop_one(void **state)
+{
+    (void)state;
+    create("images", 1, 1);
+    w.up = 1; /* 2+1 reads with two, so two of three must seal */
+    w.now_ms += 5000;
+    beat();
+    assert_int_equal(ask(SHERD_NAMESPACE_CREATE, "thumbs", 1, 0), SHERD_REASON_NODES);
+    assert_int_equal(ask(SHERD_NAMESPACE_DROP, "images", 0, 0), SHERD_REASON_NODES);
+    assert_int_equal(ask(SHERD_NAMESPACE_SET, "images", 0, 0), SHERD_REASON_NONE);
+
+    sherd_membership_init(&w.m, &(struct sherd_membership_config){0}, w.map, w.next);
+    beat(); /* a keeper that has just started does not know yet */
+    assert_int_equal(ask(SHERD_NAMESPACE_DROP, "images", 0, 0), SHERD_REASON_SEALING);
+    w.now_ms += 5000;
+    assert_int_equal(ask(SHERD_NAMESPACE_DROP, "images", 0, 0), SHERD_REASON_NODES);
+}
+
+static void one_is_not_live_before_others_know_of_it(void **state)
+{
+    (void)state;
+    for (uint16_t i = 1; i < NODES; i++)
+        w.map->nodes[i].weight = 0; /* it is on node 0 alone */
+    assert_int_equal(ask(SHERD_NAMESPACE_CREATE, "thumbs", 1, 0), SHERD_REASON_NONE);
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_PUBLISH);
+    sherd_membership_commit(&w.m);
+    w.up = 1;
+    beat();
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), 0);
+    w.up = NODES;
+    beat();
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_LIVE);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -275,6 +310,8 @@ int main(void)
         CASE(only_caches_shed_parity),
         CASE(there_are_sixteen_at_most),
         CASE(one_whose_nodes_are_gone_does_not_come),
+        CASE(few_nodes_cannot_make_or_drop_one),
+        CASE(one_is_not_live_before_others_know_of_it),
     };
 #undef CASE
 

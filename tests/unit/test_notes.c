@@ -222,9 +222,7 @@ static void what_is_live_stays_live(void **state)
     assert_int_equal(s->partitions.live, map->version);
     assert_int_equal(sherd_service_restore(s), 0); /* as after a sync that failed */
     assert_int_equal(s->partitions.live, map->version);
-    serve((struct sherd_request){.kind = SHERD_LIVE, .since = map->version}, true);
-    s->unsaved = true;
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sync_all(), 0); /* the next turn, which may store a write of that epoch */
     again(LIFE + 1);
     assert_int_equal(s->partitions.live, map->version);
 }

@@ -205,9 +205,9 @@ static void test_new_term(void **state)
     f->map->term_before = 1;
     assert_int_equal(seal(f, 300), 0);
 
-    sherd_partitions_live(&f->all, 2); /* said of map 2 */
+    sherd_partitions_hear_live(&f->all, 1); /* late, of the keeper before */
     assert_int_equal(check(f, 1, SLOT), SHERD_REASON_SEALING);
-    sherd_partitions_live(&f->all, 1);
+    sherd_partitions_hear_live(&f->all, f->map->version);
     assert_int_equal(check(f, 1, SLOT), SHERD_REASON_NONE);
 }
 

@@ -12,37 +12,37 @@
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
 enum { NOW_MS = 1000, OLD = 1000, NEW = 2000, CLUSTER = 7, PARTITIONS = 4, GAP = SHERD_TERM_GAP };
-enum end { WAITS, GOES_ON, LOST };
+enum end { WAITS, GOES_ON, GOES_ON_SEALING, LOST };
 
 /* Map 1 is made of as many nodes as `lives` has letters. With `before` it becomes live, and these
  * lives lead to map 2. Then the file is lost, and the nodes report on the newest map:
- *   o  the life of map 1, which knows that map to be live      u  ... which does not
- *   f  ... which has forgotten everything                      b  ... which has not sealed it
+ *   o  the life of map 1, which knows the newest to be live    u  ... which does not
+ *   f  ... which has forgotten everything                      b  ... which has only map 1
  *   n  a new life                                              -  nothing */
 static struct row {
     const char *name, *before, *lives;
     uint8_t k;
     enum end end;
 } rows[] = {
-    {"all are there",                        NULL,     "oooooo", 4, GOES_ON},
-    {"a read quorum is",                     NULL,     "-oooo-", 4, GOES_ON},
-    {"one too few",                          NULL,     "-ooo--", 4, WAITS  },
-    {"a new life is no witness",             NULL,     "nooo--", 4, WAITS  },
-    {"nor is one that has forgotten",        NULL,     "fooo--", 4, WAITS  },
-    {"nor one that is behind",               "nooooo", "-booo-", 4, WAITS  },
-    {"another read quorum could miss these", NULL,     "ooo---", 2, WAITS  },
-    {"... but not these",                    NULL,     "oooo--", 2, GOES_ON},
-    {"... and no other is left",             NULL,     "ooonnn", 2, GOES_ON},
-    {"too few have their state",             NULL,     "ooonnn", 4, LOST   },
-    {"one knows that it is live",            "nooooo", "-uuuo-", 4, GOES_ON},
-    {"a silent one may know",                "nooooo", "nuuuu-", 4, WAITS  },
-    {"none knows",                           "nooooo", "nuuuuu", 4, GOES_ON},
-    {"those may have known who are gone",    "nooooo", "nnnuuu", 4, LOST   },
-    {"... and have left the epoch before",   "noo",    "nnu",    1, LOST   },
-    {"no epoch is known to be live",         NULL,     "nuuuuu", 4, GOES_ON},
-    {"... and k may have gone on alone",     NULL,     "nuu",    1, LOST   },
-    {"a loss may have been accepted",        "nnnooo", "nnnoo-", 4, WAITS  },
-    {"... and has not",                      "nnnooo", "nnnooo", 4, LOST   },
+    {"all are there",                        NULL,     "oooooo", 4, GOES_ON        },
+    {"a read quorum is",                     NULL,     "-oooo-", 4, GOES_ON        },
+    {"one too few",                          NULL,     "-ooo--", 4, WAITS          },
+    {"a new life is no witness",             NULL,     "nooo--", 4, WAITS          },
+    {"nor is one that has forgotten",        NULL,     "fooo--", 4, WAITS          },
+    {"nor one that is behind",               "nooooo", "-booo-", 4, WAITS          },
+    {"another read quorum could miss these", NULL,     "ooo---", 2, WAITS          },
+    {"... but not these",                    NULL,     "oooo--", 2, GOES_ON        },
+    {"... and no other is left",             NULL,     "ooonnn", 2, GOES_ON        },
+    {"too few have their state",             NULL,     "ooonnn", 4, LOST           },
+    {"one knows that it is live",            "nooooo", "-uuuo-", 4, GOES_ON        },
+    {"a silent one may know",                "nooooo", "nuuuu-", 4, WAITS          },
+    {"none knows",                           "nooooo", "nuuuuu", 4, GOES_ON_SEALING},
+    {"those may have known who are gone",    "nooooo", "nnnuuu", 4, LOST           },
+    {"... and have left the epoch before",   "noo",    "nnu",    1, LOST           },
+    {"no epoch is known to be live",         NULL,     "nuuuuu", 4, GOES_ON_SEALING},
+    {"... and k may have gone on alone",     NULL,     "nuu",    1, LOST           },
+    {"a loss may have been accepted",        "nnnooo", "nnnoo-", 4, WAITS          },
+    {"... and has not",                      "nnnooo", "nnnooo", 4, LOST           },
 };
 
 static bool hear(struct sherd_membership *m, uint16_t node, char life)
@@ -50,10 +50,11 @@ static bool hear(struct sherd_membership *m, uint16_t node, char life)
     struct sherd_report r = {.node = node,
                              .incarnation = (life == 'n' ? NEW : OLD) + (uint64_t)node,
                              .cluster = m->map->cluster,
-                             .map_version = m->map->version - (life == 'b'),
+                             .map_version = m->map->version,
                              .term = m->map->term};
 
-    if (life == 'o') r.live = r.map_version % GAP;
+    if (life == 'o') r.live = r.map_version % GAP; /* under the fence: the map before it */
+    if (life == 'b') r.map_version = r.term = 1;
     r.forgotten[0] = life == 'f' ? UINT8_MAX : 0;
     return sherd_membership_hear(m, &r, NOW_MS);
 }
@@ -121,21 +122,20 @@ static void run_row(void **state)
     const struct row *row = *state;
     struct sherd_membership *m = keeper_new(row);
     uint64_t version = m->map->version;
-    bool is_live = strchr(row->lives, 'o') != NULL || row->end == LOST;
 
     assert_int_equal(step_after(m, row->lives), row->end == WAITS ? 0 : SHERD_MEMBERSHIP_FENCE);
     fence(m);
     assert_int_equal(sherd_membership_step(m, NOW_MS), 0);
-    if (row->end != WAITS) {
+    if (row->end == WAITS) {
+        assert_int_equal(step_after(m, row->lives), 0);
+        assert_int_equal(sherd_takeover_awaited(m), PARTITIONS);
+    } else {
         publish_after(m, row->lives);
         assert_false(sherd_takeover_is_under_way(m));
         assert_int_equal(m->map->version, version + GAP + 1);
-        assert_int_equal(m->map->live, is_live ? m->map->version : version - 1);
+        assert_int_equal(m->map->live, row->end == GOES_ON_SEALING ? version - 1 : m->map->version);
         for (uint16_t i = 0; i < PARTITIONS; i++)
             assert_int_equal(m->map->partitions[i].lost, row->end == LOST);
-    } else if (strchr(row->lives, 'b') == NULL) {
-        assert_int_equal(step_after(m, row->lives), 0);
-        assert_int_equal(sherd_takeover_awaited(m), PARTITIONS);
     }
     keeper_free(m);
 }
@@ -153,17 +153,40 @@ static void test_a_loss_needs_all_holders(void **state)
     keeper_free(m);
 }
 
-static void test_whose_map_is_wanted(void **state)
+static void test_a_report_is_no_promise(void **state)
+{
+    struct sherd_membership *m = keeper_new(&rows[0]);
+    const uint64_t later_ms = NOW_MS + 2 * SHERD_ALIVE_MS;
+
+    (void)state;
+    assert_int_equal(step_after(m, "oooooo"), SHERD_MEMBERSHIP_FENCE);
+    assert_int_equal(sherd_membership_step(m, later_ms), 0);
+    fence(m); /* to seal that is one */
+    assert_int_equal(step_after(m, "oooooo"), SHERD_MEMBERSHIP_PUBLISH);
+    assert_int_equal(sherd_membership_step(m, later_ms), SHERD_MEMBERSHIP_PUBLISH);
+    keeper_free(m);
+}
+
+static void test_maps_that_no_keeper_made(void **state)
 {
     struct sherd_membership *m = keeper_new(&rows[0]);
 
     (void)state;
-    assert_true(sherd_takeover_wants(m, CLUSTER, 2));
-    assert_false(sherd_takeover_wants(m, CLUSTER, 1));
-    assert_false(sherd_takeover_wants(m, CLUSTER + 1, 2));
-    assert_false(sherd_takeover_wants(m, CLUSTER, UINT32_MAX - GAP));
-    fence(m);
-    assert_false(sherd_takeover_wants(m, CLUSTER, 2 * GAP));
+    assert_true(sherd_takeover_is_sound(m->map));
+    for (int flaw = 0; flaw < 6; flaw++) {
+        struct sherd_map *map = m->next;
+
+        sherd_map_copy(map, m->map);
+        switch (flaw) {
+        case 0: map->term = 0; break;
+        case 1: map->term = 2; break;
+        case 2: map->version = UINT32_MAX - GAP; break;
+        case 3: map->next_incarnation = UINT32_MAX - GAP; break;
+        case 4: map->next_incarnation = 0; break;
+        default: map->nodes[5].since = UINT32_MAX; break; /* it would be gone in every map */
+        }
+        assert_false(sherd_takeover_is_sound(map));
+    }
     keeper_free(m);
 }
 
@@ -177,11 +200,6 @@ static void test_maps_that_were_missed(void **state)
     assert_false(sherd_membership_hear(m, &r, NOW_MS));
     r.map_version = 1;
     assert_true(sherd_membership_hear(m, &r, NOW_MS));
-
-    r.map_version = r.term = GAP + 1;
-    r.live = 2; /* it was told so, and never sealed that map */
-    assert_true(sherd_membership_hear(m, &r, NOW_MS));
-    assert_int_equal(step_after(m, "uuuuu-"), 0);
 
     publish_after(m, "oooooo");
     r.map_version = r.term = GAP + 2; /* another keeper's fence, under the number of this map */
@@ -205,15 +223,16 @@ static void test_namespaces_wait(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[4 + LEN(rows)] = {
+    struct CMUnitTest tests[5 + LEN(rows)] = {
         cmocka_unit_test(test_a_loss_needs_all_holders),
-        cmocka_unit_test(test_whose_map_is_wanted),
+        cmocka_unit_test(test_a_report_is_no_promise),
+        cmocka_unit_test(test_maps_that_no_keeper_made),
         cmocka_unit_test(test_maps_that_were_missed),
         cmocka_unit_test(test_namespaces_wait),
     };
 
     for (size_t i = 0; i < LEN(rows); i++)
-        tests[4 + i] = (struct CMUnitTest){
+        tests[5 + i] = (struct CMUnitTest){
             .name = rows[i].name, .test_func = run_row, .initial_state = &rows[i]};
     return cmocka_run_group_tests_name("takeover", tests, NULL, NULL);
 }
