@@ -402,7 +402,7 @@ static void on_ready(void *owner, struct sherd_peer *p)
 static void on_newer_map(void *owner, struct sherd_peer *p, uint64_t version)
 {
     struct sherd_engine *e = owner;
-    /* One of a new term at once: who takes a later map of the old one may never find to it. */
+    /* A new term is asked for at once: a server must know of it before it seals a peer's map. */
     bool is_new_term = version > e->version_asked + SHERD_TERM_GAP / 2;
 
     if (!is_new_term && e->now_us - e->map_asked_us < NEWER_MAP_AGAIN_US) return;

@@ -130,7 +130,7 @@ void sherd_partition_clear(struct sherd_partition *p);
  * holds them yet. */
 void sherd_map_begin(struct sherd_map *map, uint8_t k, uint8_t m, uint16_t partitions);
 
-/* For who has the index from an earlier map: a takeover may have missed that one's namespace. */
+/* An index from an earlier map may be out of range after a takeover. */
 static inline const struct sherd_partition *sherd_map_partition(const struct sherd_map *map,
                                                                 uint32_t index)
 {

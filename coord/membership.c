@@ -31,6 +31,7 @@ void sherd_membership_init(struct sherd_membership *m, const struct sherd_member
     m->config = *config;
     m->map = map;
     m->next = next;
+    m->created = map->version;
     if (map->version == 0) map->next_incarnation = 1; /* 0 names no memory */
     note_holders(m);
 }
@@ -268,6 +269,7 @@ void sherd_membership_commit(struct sherd_membership *m)
     m->due_ms = 0;
     if (m->is_batch) m->batch_ms = m->now_ms;
     m->config.republish = false;
+    if (m->change.action == SHERD_NAMESPACE_CREATE) m->created = m->map->version;
     m->change.action = 0;
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (!m->map->partitions[i].lost) m->accepted[i / 8] &= (uint8_t) ~(1u << i % 8);

@@ -95,5 +95,5 @@ bool sherd_seal_is_live(const struct sherd_membership *m)
         if (!is_manned(m, p) || !sherd_seal_is_retired(m, p)) return false;
         if (p->open_count == 1) begins = true;
     }
-    return !begins || is_anchored(m);
+    return !begins || m->created <= m->map->live || is_anchored(m);
 }

@@ -26,13 +26,13 @@ bool sherd_seal_can_answer(const struct sherd_membership *m, uint16_t index,
  * m->map, before its newest. */
 bool sherd_seal_is_retired(const struct sherd_membership *m, const struct sherd_partition *p);
 
-/* Likewise, and fewer than that have not sealed the current map, of those of its newest epoch. If
- * that map says that it is lost, the others answer LOST. */
+/* Whether it is retired, and fewer than min(q, r) voters of its newest epoch have not sealed the
+ * current map. If that says that it is lost, the others answer LOST. */
 bool sherd_seal_is_shut(const struct sherd_membership *m, const struct sherd_partition *p);
 
 /* Whether the current map is live: every partition in it whose epoch is above map->live has enough
- * voters sealed, and its older epochs are retired. Lost partitions hold up nobody. If one begins
- * empty, some partition of `default` must be shut, too. */
+ * voters sealed, and its older epochs are retired. Lost partitions hold up nobody. If a namespace
+ * begins, some partition of `default` must be shut, too. */
 bool sherd_seal_is_live(const struct sherd_membership *m);
 
 #endif

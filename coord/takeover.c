@@ -18,7 +18,7 @@ bool sherd_takeover_is_sound(const struct sherd_map *map)
            map->next_incarnation <= UINT32_MAX - INCARNATIONS_LEFT_MIN;
 }
 
-/* Before the fence that is no promise: one that has gone since may come back with a later map. */
+/* To seal a provisional map is no promise: a node that has gone may come back with a later one. */
 static bool has_sealed(const struct sherd_membership *m, uint16_t node)
 {
     const struct sherd_member *member = &m->members[node];

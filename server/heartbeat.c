@@ -9,7 +9,7 @@ enum {
     BEAT_GAP_MS = 10, /* between reports with news, but for a seal */
     BEAT_TIMEOUT_MS = 400,
     ASK_MS = 200,        /* between two questions for a newer map */
-    ASK_FIRST_MS = 1000, /* after a restart with a map: by then the newest term is known */
+    ASK_FIRST_MS = 1000, /* after the start: by then the newest term is known */
     ASK_TIMEOUT_MS = 1000,
 };
 
@@ -101,8 +101,7 @@ static void on_map(void *context, const struct sherd_answer *answer)
 
     h->asking = false;
     if (!answer || answer->kind != SHERD_MAP) return;
-    /* One of an earlier term may be one that the takeover has missed: there is no way on from it.
-     */
+    /* One of an earlier term may be one that a takeover has missed: a dead end. */
     if (sherd_map_peek_version(answer->body) >= h->term)
         sherd_sealed_offer(h->sealed, answer->body);
 }
@@ -130,7 +129,7 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
     uint32_t wait_ms = UINT32_MAX;
 
     h->now_ms = t->now_ms;
-    if (h->sent_ms == 0 && h->sealed->map) h->ask_ms = t->now_ms + ASK_FIRST_MS;
+    if (h->sent_ms == 0) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);
     if (is_due(h, t, busy))
         report(h, t);

@@ -53,6 +53,8 @@ static void push(struct sherd_keeper *k, uint16_t node, bool asks)
     int rc;
 
     if (!peer->known || !k->bytes || (!asks && !lacks_any)) return;
+    /* It may yet turn out to be another cluster's, which an empty node would keep for good. */
+    if (k->membership.config.provisional && k->now_ms < k->hold_ms) return;
     e.incarnation = k->membership.members[node].incarnation;
     seal.body = (struct sherd_bytes){k->bytes, k->size};
     rc = sherd_router_begin(&k->push, &e);

@@ -174,7 +174,7 @@ static bool is_seen_too_much(const struct sherd_service *s)
 int sherd_service_save_notes(struct sherd_service *s)
 {
     const struct sherd_store_ops *ops = s->store->ops;
-    /* What is live can wait while nothing can be stored, but no longer (PROTOCOL 7.12). */
+    /* `live` is saved with the first write after it, at the latest (PROTOCOL 7.12). */
     bool is_wanted = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s) ||
                      s->partitions.live != s->live_saved;
     int rc = 0;

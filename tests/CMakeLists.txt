@@ -293,8 +293,8 @@ sherd_add_script(cluster cache WAITS TIMEOUT 400)
 sherd_add_script(cluster bench CALM TIMEOUT 400 ARGS --small)
 sherd_add_script(cluster report)
 sherd_add_script(cluster addresses)
-sherd_add_script(cluster mistakes WAITS)
-sherd_add_script(cluster takeover WAITS)
+sherd_add_script(cluster mistakes WAITS TIMEOUT 300)
+sherd_add_script(cluster takeover WAITS TIMEOUT 300)
 sherd_add_script(cluster zones WAITS)
 
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on

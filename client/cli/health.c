@@ -218,10 +218,11 @@ static void judge_keeper(struct cli_health *h)
     if (fault != NULL)
         complain(h, "the keeper cannot write its map: %s; epochs do not move", fault);
     if (!is_taking_over(h)) return;
-    complain(
-        h, "the keeper takes the map over from the nodes: stop none, nothing is rebuilt meanwhile");
+    complain(h, "the keeper takes the map over from the nodes: nothing that is stopped meanwhile "
+                "is rebuilt");
     if (number(h->keeper, NULL, "version") == 0)
-        complain(h, "no node has given it a map; if none has one any more, only --init is left");
+        complain(h, "it has no map yet: start a node that has its store; --init only if all have "
+                    "lost theirs");
     else if (awaited > 0)
         complain(h,
                  "it hears too few for %s: start those that are down, empty if their state is gone",

@@ -109,9 +109,9 @@ static void print_crowded_zones(const struct cli_health *h)
     if (!h->has_info) return;
     json_object_foreach(json_object_get(h->keeper, "crowded_zones"), zone, count)
     {
-        printf("warning: %lld of %u partitions could not be read without the nodes of %s%s\n",
-               json_integer_value(count), h->info.partitions, zone[0] ? "the zone " : "no zone",
-               zone);
+        printf("warning: %lld of %u partitions could not be read without the nodes %s%s\n",
+               json_integer_value(count), h->info.partitions,
+               zone[0] ? "of the zone " : "that have no zone", zone);
     }
 }
 

@@ -201,12 +201,21 @@ static void the_keeper_may_ask_for_a_report(void **state)
     assert_true(w->sealed.urgent);
 }
 
+/* No peer is asked before it has had the time to hear them all. */
+static void be_started(struct world *w)
+{
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_null(fake_call(w->engine, SHERD_GET_MAP));
+    w->turn.now_ms += 1000;
+}
+
 static void a_peers_newer_map_is_fetched_as_it_is(void **state)
 {
     struct world *w = *state;
     struct sherd_answer answer = {.kind = SHERD_MAP, .body = w->encoded};
 
     w->engine->map = w->map;
+    be_started(w);
     w->engine->silent[1] = true; /* asked in vain, so to say */
     for (int i = 0; i < 4; i++) {
         w->turn.now_ms += 10;
@@ -229,24 +238,10 @@ static void a_map_of_an_earlier_term_is_not_taken(void **state)
 
     w->map->version = w->map->term = SHERD_TERM_GAP;
     w->engine->map = w->map;
+    be_started(w);
     sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
     fake_answer(fake_call(w->engine, SHERD_GET_MAP), &answer);
     assert_int_equal(sherd_sealed_newest(&w->sealed), 0);
-}
-
-static void after_a_restart_all_peers_are_heard_first(void **state)
-{
-    struct world *w = *state;
-
-    sherd_sealed_resume(&w->sealed, w->encoded, 1);
-    sherd_sealed_turn(&w->sealed, &w->turn);
-    w->map->version++;
-    w->engine->map = w->map;
-    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
-    assert_null(fake_call(w->engine, SHERD_GET_MAP));
-    w->turn.now_ms += 1000;
-    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
-    assert_non_null(fake_call(w->engine, SHERD_GET_MAP));
 }
 
 static void the_first_report_has_what_was_kept(void **state)
@@ -279,7 +274,6 @@ int main(void)
         CASE(the_keeper_may_ask_for_a_report),
         CASE(a_peers_newer_map_is_fetched_as_it_is),
         CASE(a_map_of_an_earlier_term_is_not_taken),
-        CASE(after_a_restart_all_peers_are_heard_first),
         CASE(the_first_report_has_what_was_kept),
     };
     struct CMUnitTest table[sizeof(rows) / sizeof(rows[0])] = {0};

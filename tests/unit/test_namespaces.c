@@ -299,6 +299,28 @@ static void one_is_not_live_before_others_know_of_it(void **state)
     assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_LIVE);
 }
 
+/* While it waited, no other map would become live either. */
+static void a_cache_begins_anew_whatever_default_does(void **state)
+{
+    const struct sherd_namespace_change cache = {
+        SHERD_NAMESPACE_CREATE, {.name = "c", .k = 1, .kind = SHERD_CACHE}
+    };
+
+    (void)state;
+    for (uint16_t i = 1; i < NODES; i++)
+        w.map->nodes[i].weight = 0; /* it is on node 0 alone */
+    assert_int_equal(sherd_membership_change(&w.m, &cache, w.now_ms), SHERD_REASON_NONE);
+    expect_map();
+    w.up = 1;
+    w.now_ms += 5000;
+    w.map->partitions[PARTITIONS].lost = 1;
+    beat();
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_PUBLISH);
+    sherd_membership_commit(&w.m);
+    beat();
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_LIVE);
+}
+
 int main(void)
 {
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -312,6 +334,7 @@ int main(void)
         CASE(one_whose_nodes_are_gone_does_not_come),
         CASE(few_nodes_cannot_make_or_drop_one),
         CASE(one_is_not_live_before_others_know_of_it),
+        CASE(a_cache_begins_anew_whatever_default_does),
     };
 #undef CASE
 

@@ -423,8 +423,8 @@ SHERD_API int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *
  * once the nodes are told. `set` takes over what may change. What is in a
  * namespace that is dropped is gone at once and for good; `default` stays.
  * CONFLICT: there is one of this name; NO_NAMESPACE: there is none; NO_QUORUM: fewer nodes are up
- * than the code needs, or the keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may
- * still come. -EINVAL: the name is too long. */
+ * than the code needs, or too few of `default` (to create or drop), or the keeper is not; FULL:
+ * there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come. -EINVAL: the name is too long. */
 SHERD_API int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns,
                               enum sherd_outcome *outcome);
 SHERD_API int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns,
