@@ -16,7 +16,8 @@ for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 rm -r "${cluster:?}"/keeper/*
 sed -i -e '/^keeper\|^node 1/s/127\.0\.0\.1/localhost/' -e "/^node 2/s/127\\.0\\.0\\.1/$ipv6/" "$SHERD_CONF"
 grep -q '^keeper.*localhost' "$SHERD_CONF" || fail "the keeper has no name"
-printf '#!/bin/sh\nexec "%s" "$@" --init\n' "$SHERD_SERVER" >"$work/init" && chmod +x "$work/init"
+# shellcheck disable=SC2016 # for that script: --config FILE, and not --keeper-lost
+printf '#!/bin/sh\nexec "%s" "$1" "$2" --init\n' "$SHERD_SERVER" >"$work/init" && chmod +x "$work/init"
 starts= # all at once: none is ready before the first map, and that needs all
 for node in 0 1 2; do
     server=$SHERD_SERVER
