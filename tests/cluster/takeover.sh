@@ -53,6 +53,7 @@ nodes start 5
 "$sherd" cluster start 0 --dir "$cluster" --timeout 100000 & # not ready before the keeper is
 starting=$!
 status_says 'it hears too few for 256 partitions'
+expect 5 sherd status --wait 3 --timeout 300 # for two seconds it would write nothing anyway
 [ ! -e "$cluster/keeper/map" ] || fail "it has written a map that too few agree to"
 nodes start 1 2 3 4
 wait "$starting" || fail "node 0 did not start"
