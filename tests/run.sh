@@ -273,10 +273,10 @@ if build dev; then
 fi
 [ -z "$release" ] || tests release -L '^(tidy|release)$'
 [ -z "$dev" ] || begin_chaos # mostly waits: what only computes runs beside it
-tsan=
-if build tsan; then tsan=built; fi
 # shellcheck disable=SC2086
 step fuzz tests/fuzz/run.sh $long_option
+tsan=
+if build tsan; then tsan=built; fi
 [ -z "$chaos_pid" ] || end_chaos
 [ -z "$tsan" ] || tests tsan
 if [ -n "$long" ]; then
