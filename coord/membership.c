@@ -66,7 +66,7 @@ static void note_forgotten(struct sherd_membership *m, const struct sherd_report
 {
     struct sherd_member *member = &m->members[r->node];
 
-    for (size_t i = 0; i < sizeof(r->forgotten); i++) {
+    for (size_t i = 0; 8 * i < m->map->partition_count; i++) {
         member->rebuilt[i] &= (uint8_t)~r->forgotten[i];
         member->scanned[i] &= (uint8_t)~r->forgotten[i];
     }
