@@ -23,3 +23,13 @@ void sherd_map_begin(struct sherd_map *map, uint8_t k, uint8_t m, uint16_t parti
         map->partitions[i].lost = 0;
     }
 }
+
+bool sherd_map_is_needed(const struct sherd_map *map, uint32_t term, uint64_t version)
+{
+    if (map->version <= version) return false;
+    if (version == 0 || map->term > term) return true;
+    for (uint16_t i = 0; i < map->partition_count; i++)
+        if (map->partitions[i].epoch > version && map->partitions[i].epoch <= map->live)
+            return true;
+    return false;
+}

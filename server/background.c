@@ -153,12 +153,14 @@ static int open_engine(struct sherd_background *b, void *zmq_context, uint64_t s
 }
 
 /* A memory from before this process has a map already, and missed what came meanwhile. */
-static void take_up(struct sherd_background *b, const struct sherd_service_life *life)
+static int take_up(struct sherd_background *b, const struct sherd_service_life *life)
 {
-    if (!life->kept) return;
-    sherd_sealed_resume(&b->sealed, life->map, life->live);
+    int rc = sherd_sealed_resume(&b->sealed, life->map, life->live);
+
+    if (rc < 0) return rc;
     sherd_recovery_catch_up(b->recovery, atomic_load(&b->turn.progress->seen));
     note_backlog(b); /* nobody is told in the meantime that nothing is missing */
+    return 0;
 }
 
 int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
@@ -185,9 +187,9 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
         b->turn.progress = progress;
         b->turn.self = (uint16_t)conf->self;
         sherd_heartbeat_init(&b->heartbeat, b->turn.engine, &b->sealed, progress);
-        take_up(b, life);
-        rc = -pthread_create(&b->thread, NULL, run, b);
+        if (life->kept) rc = take_up(b, life);
     }
+    if (rc == 0) rc = -pthread_create(&b->thread, NULL, run, b);
     b->started = rc == 0;
     if (rc < 0)
         sherd_background_stop(b);

@@ -50,8 +50,6 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     if (answer->kind == SHERD_NACK && !h->is_refused)
         log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;
-    if (answer->kind == SHERD_MAP && answer->body.size != 0)
-        sherd_sealed_offer(h->sealed, answer->body);
 }
 
 static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
@@ -101,21 +99,20 @@ static void on_map(void *context, const struct sherd_answer *answer)
 
     h->asking = false;
     if (!answer || answer->kind != SHERD_MAP) return;
-    /* One of an earlier term may be one that a takeover has missed: a dead end. */
-    if (sherd_map_peek_version(answer->body) >= h->term)
+    /* Another may be one that a takeover has missed: a dead end. */
+    if (sherd_map_peek_version(answer->body) == h->needed)
         sherd_sealed_offer(h->sealed, answer->body);
 }
 
-/* The engine met a newer map than the one sealed here. Its encoded form is what must be sealed,
+/* The engine met a map that this node needs. Its encoded form is what must be sealed,
  * since a successor names its hash: so it is fetched as it is, from one node after the other. */
 static void ask_for_map(struct sherd_heartbeat *h, const struct sherd_turn *t)
 {
     const struct sherd_map *map = sherd_engine_map(t->engine);
     struct sherd_request r = {.kind = SHERD_GET_MAP, .shard_frame = -1};
 
-    if (map) h->term = map->term;
-    if (h->asking || t->now_ms < h->ask_ms) return;
-    if (!map || map->version <= sherd_sealed_newest(h->sealed)) return;
+    h->needed = map && sherd_sealed_needs(h->sealed, map) ? map->version : 0;
+    if (h->needed == 0 || h->asking || t->now_ms < h->ask_ms) return;
 
     h->ask_node = (uint16_t)((h->ask_node + 1) % map->node_count);
     if (h->ask_node == t->self || !sherd_engine_is_reachable(t->engine, h->ask_node)) return;

@@ -2,8 +2,9 @@
  *
  * A report goes out every 200 ms, every 100 ms while this node has work or waits for LIVE, and at
  * once when there is news. The keeper pushes SEAL and LIVE unasked, and answers a report with what
- * the node lacks. Without a keeper nothing stops: a newer map that a peer shows is fetched from the
- * peers, and sealed too. A keeper that has lost its file is sent the map when it asks. */
+ * the node lacks. Without a keeper nothing stops: a map that a peer shows is fetched from the
+ * peers, if this node needs it, and sealed too. A keeper that has lost its file is sent the map
+ * when it asks. */
 #ifndef SHERD_SERVER_HEARTBEAT_H
 #define SHERD_SERVER_HEARTBEAT_H
 
@@ -16,11 +17,11 @@ struct sherd_heartbeat {
     uint64_t sent_ms;      /* last report */
     uint64_t sent_version; /* ... of the map that it told of */
     uint64_t ask_ms;       /* when a peer may be asked for its map (again) */
-    uint32_t term;         /* of the newest map that a peer has shown */
     uint16_t ask_node;     /* ... and which */
-    bool reporting;        /* a report is not answered yet */
-    bool is_refused;       /* the last one was */
-    bool is_map_wanted;    /* by a keeper that has lost its file */
+    uint64_t needed;    /* version of the newest map that a peer has shown; 0: it is not needed */
+    bool reporting;     /* a report is not answered yet */
+    bool is_refused;    /* the last one was */
+    bool is_map_wanted; /* by a keeper that has lost its file */
     bool asking;
 };
 

@@ -41,6 +41,13 @@ uint64_t sherd_sealed_newest(const struct sherd_sealed *s)
     return s->map ? s->map->version : 0;
 }
 
+bool sherd_sealed_needs(const struct sherd_sealed *s, const struct sherd_map *map)
+{
+    const struct sherd_map *newest = s->next ? s->next : s->map;
+
+    return !newest || sherd_map_is_needed(map, newest->term, newest->version);
+}
+
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)
 {
     uint16_t partitions = encoded.size ? sherd_map_peek_partitions(encoded) : 0;
@@ -68,11 +75,14 @@ int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)
     return rc;
 }
 
-void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded, uint64_t live)
+int sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded, uint64_t live)
 {
-    if (sherd_sealed_offer(s, encoded) < 0) return;
+    int rc = encoded.size != 0 ? sherd_sealed_offer(s, encoded) : 0;
+
+    if (rc < 0) return rc;
     s->told_version = sherd_sealed_newest(s);
     s->report.live = live;
+    return 0;
 }
 
 void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version)

@@ -35,8 +35,9 @@ void sherd_sealed_fini(struct sherd_sealed *s);
  * -ENOMEM. */
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded);
 /* The map that the service has from before a restart, if any, and what it knows to be live. Neither
- * is told again, so the first report has both, also where a newer map comes at once. */
-void sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded, uint64_t live);
+ * is told again, so the first report has both, also where a newer map comes at once. Errors: as
+ * sherd_sealed_offer. */
+int sherd_sealed_resume(struct sherd_sealed *s, struct sherd_bytes encoded, uint64_t live);
 /* Epochs up to `version` are live. */
 void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version);
 
@@ -49,6 +50,8 @@ bool sherd_sealed_note_forgotten(struct sherd_sealed *s, const struct sherd_prog
 
 /* The newest version known here, sealed or about to be. 0: none. */
 uint64_t sherd_sealed_newest(const struct sherd_sealed *s);
+/* Whether a peer's map is to follow that (sherd_map_is_needed). */
+bool sherd_sealed_needs(const struct sherd_sealed *s, const struct sherd_map *map);
 
 /* The own slot in partition `index` of the sealed map, or -1: none, or one given to an earlier life
  * of this node, or to a memory that it has forgotten. */

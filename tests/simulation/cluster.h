@@ -286,6 +286,7 @@ struct sim_keeper {
      */
     const struct sim_map *file;
     bool is_file_lost;
+    bool may_split; /* its takeover, in a way that PROTOCOL 10 admits */
     uint64_t file_live;
     struct sherd_membership machine; /* the last: it is large, and its init zeroes it */
 };

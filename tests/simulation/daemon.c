@@ -355,10 +355,30 @@ static bool is_due(const struct sim_node *n, uint8_t key)
     return false;
 }
 
+/* As server/heartbeat.c. Only a takeover can tell a peer's map from a late one of the keeper. */
+static void look_at_peer(struct sim_node *n)
+{
+    struct sim_cluster *c = n->cluster;
+    const struct sim_node *peer = &c->node[sim_below(&c->world, c->nodes)];
+    struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1};
+    struct sherd_request r = {.kind = SHERD_SEAL, .shard_frame = -1};
+
+    if (!peer->up || !peer->map || c->network.cut_until_us[peer->id][n->id] > c->world.now_us)
+        return;
+    sim_client_take_map(&n->daemon, peer->map);
+    if (n->daemon.map != peer->map ||
+        !sherd_map_is_needed(peer->map->map, n->all.term, n->all.version))
+        return;
+    sim_trace(&c->world, "node %u: fetches the map of node %u", n->id, peer->id);
+    r.body = peer->map->bytes;
+    sim_send_request(c, n->id, n->id, &e, &r);
+}
+
 void sim_daemon_tick(struct sim_node *n)
 {
     struct sim_cluster *c = n->cluster;
 
+    if (c->config.takeover) look_at_peer(n);
     if (!n->map) return;
     for (uint16_t i = 0; i < c->partitions; i++) {
         if (n->jobs[i].active)

@@ -7,7 +7,7 @@
 #include "tests/simulation/faults.h"
 #include "tests/simulation/network.h"
 
-enum { TICK_US = 40 * SIM_MS, IDLE_TICK_US = 1000 * SIM_MS };
+enum { TICK_US = 40 * SIM_MS, IDLE_TICK_US = 1000 * SIM_MS, HIDDEN_US = 2000 * SIM_MS };
 
 static uint64_t now_ms(const struct sim_keeper *k) { return k->cluster->world.now_us / 1000; }
 
@@ -115,8 +115,29 @@ static void take_up(struct sim_keeper *k, const struct sim_map *map)
     sherd_membership_init(&k->machine, &config, k->map, k->next);
 }
 
+/* The worst for a takeover: who has the newest map is not heard until the fence is made ... */
+static void hide_newest(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+
+    for (uint8_t from = 0; from < c->nodes; from++)
+        for (uint8_t to = 0; to <= SIM_KEEPER && c->node[from].map == k->file; to++)
+            sim_network_cut(c, from, to, HIDDEN_US);
+}
+
+/* ... and then by the other nodes, before they hear of that. */
+static void hide_fence(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+
+    memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
+    for (uint8_t to = 0; to < c->nodes; to++)
+        sim_network_cut(c, SIM_KEEPER, to, sim_below(&c->world, HIDDEN_US));
+}
+
 static void fence(struct sim_keeper *k)
 {
+    if (k->held != k->file && sim_bad_luck(k->cluster, 500000)) hide_fence(k);
     k->cluster->counts->takeovers++;
     k->cluster->counts->takeovers_behind += k->held != k->file;
     sherd_map_copy(k->next, k->held->map);
@@ -179,7 +200,16 @@ void sim_keeper_lose_file(struct sim_keeper *k)
 {
     k->cluster->counts->keeper_lost++;
     sim_trace(&k->cluster->world, "keeper: loses its file");
+    k->may_split |= k->is_file_lost || sherd_map_is_fence(k->file->map);
     k->is_file_lost = true;
+    if (sim_chance(&k->cluster->world, 300000)) hide_newest(k);
+}
+
+/* An operator removes a store when `status` tells him to; to end a takeover he must not have to. */
+static bool may_wipe_orphan(const struct sim_keeper *k)
+{
+    if (!k->cluster->calm) return false;
+    return !sherd_takeover_is_under_way(&k->machine) || k->may_split || k->cluster->lossy;
 }
 
 /* Of a node that was not heard: the keeper takes its map, or an operator sees to it. */
@@ -189,7 +219,7 @@ static void look_at_map(struct sim_keeper *k, const struct sim_node *n)
         sim_trace(&k->cluster->world, "keeper: takes map %u", (unsigned)n->all.version);
         SHERD_ASSERT(sherd_takeover_is_sound(n->map->map));
         take_up(k, n->map);
-    } else if (k->cluster->calm && !sherd_map_descends(k->map, n->all.term, n->all.version)) {
+    } else if (may_wipe_orphan(k) && !sherd_map_descends(k->map, n->all.term, n->all.version)) {
         sim_faults_wipe_orphan(k->cluster, n->id);
     }
 }

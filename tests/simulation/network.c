@@ -44,6 +44,8 @@ static void dispatch(struct sim_cluster *c, const struct sim_message *m)
 {
     struct sherd_bytes frame = {m->bytes, m->size};
 
+    /* A connection would have ended with that keeper. */
+    if (m->from == SIM_KEEPER && m->lives != lives_of(c, m->from)) c->keeper.may_split = true;
     if (m->to >= SIM_DAEMON)
         sim_client_receive(&c->node[m->to - SIM_DAEMON].daemon, m->from, frame);
     else if (m->to >= SIM_CLIENT)

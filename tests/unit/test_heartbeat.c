@@ -159,17 +159,6 @@ static void news_say_when_they_are_due(void **state)
     assert_int_equal(fake_call_count(w->engine, SHERD_HEARTBEAT), 2);
 }
 
-static void the_keepers_answer_may_be_a_map(void **state)
-{
-    struct world *w = *state;
-    struct sherd_answer answer = {.kind = SHERD_MAP, .body = w->encoded};
-
-    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
-    fake_answer(fake_call(w->engine, SHERD_HEARTBEAT), &answer);
-    assert_int_equal(sherd_sealed_newest(&w->sealed), 1);
-    assert_int_equal(w->progress.keeper_heard_ms, 1000);
-}
-
 static void only_the_keeper_may_push(void **state)
 {
     struct world *w = *state;
@@ -244,6 +233,28 @@ static void a_map_of_an_earlier_term_is_not_taken(void **state)
     assert_int_equal(sherd_sealed_newest(&w->sealed), 0);
 }
 
+/* It was needed when it was asked for; then the keeper sent what made it so. */
+static void a_map_that_is_not_needed_is_not_taken(void **state)
+{
+    struct world *w = *state;
+    struct sherd_answer answer = {.kind = SHERD_MAP};
+    uint8_t *bytes = NULL;
+
+    w->map->version = w->map->live = 2;
+    answer.body = fake_encode(w->map, &bytes);
+    w->engine->map = w->map;
+    be_started(w);
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_int_equal(sherd_sealed_offer(&w->sealed, w->encoded), 0);
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    fake_answer(fake_call(w->engine, SHERD_GET_MAP), &answer);
+    assert_int_equal(sherd_sealed_newest(&w->sealed), 1);
+    w->turn.now_ms += 1000;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_null(fake_call(w->engine, SHERD_GET_MAP));
+    free(bytes);
+}
+
 static void the_first_report_has_what_was_kept(void **state)
 {
     struct world *w = *state;
@@ -251,7 +262,7 @@ static void the_first_report_has_what_was_kept(void **state)
 
     w->map->live = 0;
     free(w->bytes);
-    sherd_sealed_resume(&w->sealed, fake_encode(w->map, &w->bytes), 1);
+    assert_int_equal(sherd_sealed_resume(&w->sealed, fake_encode(w->map, &w->bytes), 1), 0);
     sherd_sealed_turn(&w->sealed, &w->turn);
     sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
     assert_int_equal(sherd_report_decode(fake_call(w->engine, SHERD_HEARTBEAT)->request.body, &r),
@@ -269,11 +280,11 @@ int main(void)
         CASE(news_stay_news_while_the_keeper_is_gone),
         CASE(a_seal_is_reported_at_once),
         CASE(news_say_when_they_are_due),
-        CASE(the_keepers_answer_may_be_a_map),
         CASE(only_the_keeper_may_push),
         CASE(the_keeper_may_ask_for_a_report),
         CASE(a_peers_newer_map_is_fetched_as_it_is),
         CASE(a_map_of_an_earlier_term_is_not_taken),
+        CASE(a_map_that_is_not_needed_is_not_taken),
         CASE(the_first_report_has_what_was_kept),
     };
     struct CMUnitTest table[sizeof(rows) / sizeof(rows[0])] = {0};

@@ -183,6 +183,31 @@ static void test_maps_refused(void **state)
     assert_int_equal(seal(f, 200), -ESTALE);
 }
 
+/* Of a node with map 2 of the first term. */
+static void test_maps_of_peers(void **state)
+{
+    static const struct {
+        uint32_t term, version, live, epoch;
+        bool is_needed;
+    } rows[] = {
+        {1,                  3,                  3, 3, true },
+        {1,                  3,                  2, 3, false},
+        {1,                  3,                  3, 2, false},
+        {1,                  2,                  2, 2, false},
+        {2 + SHERD_TERM_GAP, 2 + SHERD_TERM_GAP, 2, 2, true },
+    };
+    struct sherd_map *map = ((struct fixture *)*state)->map;
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        map->term = rows[i].term;
+        map->version = rows[i].version;
+        map->live = rows[i].live;
+        map->partitions[map->partition_count - 1].epoch = rows[i].epoch;
+        assert_int_equal(sherd_map_is_needed(map, 1, 2), rows[i].is_needed);
+        assert_true(sherd_map_is_needed(map, 0, 0));
+    }
+}
+
 /* The keeper lost its file, and took over map 1 (PROTOCOL 7.12). */
 static void test_new_term(void **state)
 {
@@ -361,6 +386,7 @@ int main(void)
         WITH_FIXTURE(test_a_seal_shuts_the_old_epoch),
         WITH_FIXTURE(test_live_is_not_believed_ahead),
         WITH_FIXTURE(test_maps_refused),
+        WITH_FIXTURE(test_maps_of_peers),
         WITH_FIXTURE(test_new_term),
         WITH_FIXTURE(test_marks_follow_every_map),
         WITH_FIXTURE(test_a_map_without_this_node),
