@@ -12,7 +12,8 @@
 
 #include "tests/cluster/chaos_events.h"
 
-#define STATE "state" /* the servers' state_dir, in our folder */
+#define STATE  "state"  /* the servers' state_dir, in our folder */
+#define KEEPER "keeper" /* keeper_dir */
 
 enum {
     PATH_SIZE = PROCESS_ROOT_SIZE + 64,
@@ -135,12 +136,13 @@ void chaos_start_node(struct chaos *c, unsigned node)
     const char *argv[] = {SHERD_SERVER, "--config", conf, "--self", number, NULL, NULL, NULL, NULL};
 
     snprintf(conf, sizeof(conf), "%s/chaos.conf", process_root());
-    snprintf(keeper, sizeof(keeper), "%s/keeper", process_root());
+    snprintf(keeper, sizeof(keeper), "%s/" KEEPER, process_root());
     snprintf(number, sizeof(number), "%u", node);
     if (node == 0) {
         argv[5] = "--keeper-dir";
         argv[6] = keeper;
         if (c->processes[0].starts == 0) argv[7] = "--init";
+        if (c->keepers_lost > 0) argv[7] = "--keeper-lost";
     }
     start(c, node, argv, NULL);
 }
@@ -190,15 +192,30 @@ void chaos_kill_set(struct chaos *c, uint32_t hosts)
 
 void chaos_kill(struct chaos *c, unsigned host) { chaos_kill_set(c, 1u << host); }
 
+static void remove_folder(const char *path)
+{
+    TEST_CHECK(access(path, F_OK) == 0);
+    process_remove(path);
+    if (access(path, F_OK) == 0) test_fail("%s cannot be removed", path);
+}
+
 void chaos_wipe(struct chaos *c, unsigned node)
 {
     char path[PATH_SIZE];
 
     TEST_CHECK(c->processes[node].pid == 0);
     path_of(STATE "/store-", node, path);
-    TEST_CHECK(access(path, F_OK) == 0);
-    process_remove(path);
-    if (access(path, F_OK) == 0) test_fail("%s cannot be removed", path);
+    remove_folder(path);
+}
+
+void chaos_wipe_keeper(struct chaos *c)
+{
+    char path[PATH_SIZE];
+
+    TEST_CHECK(c->processes[0].pid == 0);
+    snprintf(path, sizeof(path), "%s/" KEEPER, process_root());
+    remove_folder(path);
+    c->keepers_lost++;
 }
 
 /* A server moves a damaged store aside (server/notes.c). */
@@ -298,6 +315,7 @@ static void look(struct chaos *c, struct cluster *cluster)
         whole = whole && s->repair_list + s->undecided + s->undecided_queue == 0;
     }
     c->weak = weak;
+    c->map_version = version;
     c->looked_us = began_us;
     if (heard) c->heard_us = began_us;
     if (clean) c->clean_us = began_us;

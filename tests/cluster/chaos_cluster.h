@@ -31,6 +31,7 @@ struct chaos {
     struct chaos_process processes[NET_HOSTS_MAX]; /* servers, then clients */
     _Atomic int64_t *clocks[NET_HOSTS_MAX];        /* offsets in ms */
     uint32_t next_process;                         /* of the history */
+    unsigned keepers_lost;
 
     /* What the watching thread found last: of a look that began then. */
     pthread_t watcher;
@@ -41,6 +42,7 @@ struct chaos {
         clean_us; /* every node votes, all it lost is rebuilt, no older epoch is open */
     _Atomic uint64_t whole_us; /* and nobody lacks anything, and nothing is undecided */
     _Atomic unsigned weak;     /* nodes that do not vote everywhere under the newest map */
+    _Atomic uint64_t map_version;
 };
 
 static inline bool chaos_is_up(const struct chaos *c, unsigned host)
@@ -55,7 +57,8 @@ void chaos_start_node(struct chaos *c, unsigned node); /* with what is on its di
 void chaos_start_worker(struct chaos *c, unsigned worker, const char *die_at); /* NULL: not */
 void chaos_kill_set(struct chaos *c, uint32_t hosts); /* before any knows of another's end */
 void chaos_kill(struct chaos *c, unsigned host);
-void chaos_wipe(struct chaos *c, unsigned node);               /* what a dead one has on its disk */
+void chaos_wipe(struct chaos *c, unsigned node); /* what a dead one has on its disk */
+void chaos_wipe_keeper(struct chaos *c);         /* its folder, while node 0 is dead */
 void chaos_signal(struct chaos *c, unsigned host, int number); /* SIGSTOP, SIGCONT */
 
 /* Fails if somebody has ended by himself. A client that was told to has its pid set to 0. */

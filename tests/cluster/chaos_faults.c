@@ -106,11 +106,21 @@ bool faults_allow_silence(struct faults *f, struct fault *x, uint32_t nodes, uin
 
 /* ---- Beginning ---- */
 
-/* Who is dead by now comes back with nothing. */
+/* Only where no map is due: a node that alone had one would need an operator (PROTOCOL 10). */
+static bool may_lose_keeper(const struct faults *f)
+{
+    return !f->losing && f->chaos->clean_us + FRESH_US > test_now_us();
+}
+
+/* Who is dead by now comes back with nothing; every other time, the keeper too. */
 static void lose_nodes(struct faults *f, struct fault *x)
 {
     struct chaos *c = f->chaos;
 
+    if ((x->a & bit(0)) && may_lose_keeper(f) && f->keeper_turns++ % 2 == 0) {
+        chaos_say(c, "the keeper's folder is lost");
+        chaos_wipe_keeper(c);
+    }
     lose(f, x);
     for (unsigned i = 0; i < c->nodes; i++)
         if (c->durable && (x->a & bit(i))) chaos_wipe(c, i);
@@ -500,6 +510,7 @@ void faults_say(const struct faults *f)
     for (unsigned i = 0; i < FAULT_KINDS; i++)
         if (f->counts[i] > 0)
             test_say("fault: %-33s %llu times", kinds[i].text, (unsigned long long)f->counts[i]);
+    test_say("fault: %-33s %u times", "the keeper's folder lost", f->chaos->keepers_lost);
     if (f->chaos->durable)
         test_say("killed one at a time, %llu servers came back with their state",
                  (unsigned long long)f->kept);

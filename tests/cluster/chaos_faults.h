@@ -7,7 +7,8 @@
  * (m: or q - 1.) A node that is out for so long that its slots may go to others counts as one that
  * lost its state. Anything else (stops, cuts, delays, clocks, deaths of clients) may come at any
  * time, several at once. With a store on disk the state of two killed servers in three stays: they
- * were only silent; and all may be killed at once.
+ * were only silent; and all may be killed at once. The keeper's folder is lost with its node's
+ * state only, and while the cluster is clean.
  *
  * Step i draws from (seed, i) alone, and every other one prefers a kind that has not come yet, so
  * that two minutes see all; a step that is not allowed at that moment is left out, so two
@@ -68,6 +69,7 @@ struct faults {
     uint64_t wipe_until_us; /* m servers are to be killed, as soon as it is calm */
     uint64_t counts[FAULT_KINDS];
     uint64_t kept; /* of the servers killed one at a time: they came back with their state */
+    unsigned keeper_turns; /* in which its folder could have been lost */
     uint32_t recoveries_ms[FAULT_RECOVERIES_MAX];
     unsigned recovery_count;
 };

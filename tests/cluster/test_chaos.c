@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "coord/map.h"
 #include "tests/cluster/bank.h"
 #include "tests/cluster/chaos_events.h"
 #include "tests/cluster/chaos_faults.h"
@@ -287,6 +288,7 @@ static void end_all(void)
     cluster_expect_quiet_in(&cluster, RECORDS_MS);
     sherd_close(cluster.client);
     chaos_unwatch(&chaos);
+    TEST_CHECK(chaos.map_version / SHERD_TERM_GAP == chaos.keepers_lost); /* a takeover each */
     chaos_check(&chaos);
     for (unsigned i = 0; i < chaos.nodes; i++)
         chaos_end(&chaos, i);
