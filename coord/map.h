@@ -98,8 +98,8 @@ static inline bool sherd_map_descends(const struct sherd_map *map, uint32_t term
 }
 
 /* Whether a node that holds the map of this term and version (0: none) takes `map` from a peer: if
- * it lacks a term, or an epoch that is live. Any other may be one that a takeover misses, and the
- * node one of those that it counts on (PROTOCOL 7.12). */
+ * it lacks a term, or an epoch that is live. Any other could be one that a takeover has missed,
+ * and would cost it a witness (PROTOCOL 7.12). */
 bool sherd_map_is_needed(const struct sherd_map *map, uint32_t term, uint64_t version);
 
 static inline uint32_t sherd_partition_holders(const struct sherd_partition *p)

@@ -99,8 +99,8 @@ static void on_map(void *context, const struct sherd_answer *answer)
 
     h->asking = false;
     if (!answer || answer->kind != SHERD_MAP) return;
-    /* Another may be one that a takeover has missed: a dead end. */
-    if (sherd_map_peek_version(answer->body) == h->needed)
+    /* Any but the needed one may be a map that a takeover has missed: a dead end. */
+    if (sherd_map_peek_version(answer->body) == h->needed_version)
         sherd_sealed_offer(h->sealed, answer->body);
 }
 
@@ -111,8 +111,8 @@ static void ask_for_map(struct sherd_heartbeat *h, const struct sherd_turn *t)
     const struct sherd_map *map = sherd_engine_map(t->engine);
     struct sherd_request r = {.kind = SHERD_GET_MAP, .shard_frame = -1};
 
-    h->needed = map && sherd_sealed_needs(h->sealed, map) ? map->version : 0;
-    if (h->needed == 0 || h->asking || t->now_ms < h->ask_ms) return;
+    h->needed_version = map && sherd_sealed_needs(h->sealed, map) ? map->version : 0;
+    if (h->needed_version == 0 || h->asking || t->now_ms < h->ask_ms) return;
 
     h->ask_node = (uint16_t)((h->ask_node + 1) % map->node_count);
     if (h->ask_node == t->self || !sherd_engine_is_reachable(t->engine, h->ask_node)) return;

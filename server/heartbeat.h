@@ -1,8 +1,8 @@
 /* heartbeat.h - the exchange with the keeper: reports out, maps in.
  *
  * A report goes out every 200 ms, every 100 ms while this node has work or waits for LIVE, and at
- * once when there is news. The keeper pushes SEAL and LIVE unasked, and answers a report with what
- * the node lacks. Without a keeper nothing stops: a map that a peer shows is fetched from the
+ * once when there is news. The keeper pushes SEAL and LIVE, and again at each report of a node that
+ * lacks them. Without a keeper nothing stops: a map that a peer shows is fetched from the
  * peers, if this node needs it, and sealed too. A keeper that has lost its file is sent the map
  * when it asks. */
 #ifndef SHERD_SERVER_HEARTBEAT_H
@@ -13,15 +13,15 @@
 struct sherd_heartbeat {
     struct sherd_sealed *sealed;
     struct sherd_progress *progress;
-    uint64_t now_ms;       /* of the turn */
-    uint64_t sent_ms;      /* last report */
-    uint64_t sent_version; /* ... of the map that it told of */
-    uint64_t ask_ms;       /* when a peer may be asked for its map (again) */
-    uint16_t ask_node;     /* ... and which */
-    uint64_t needed;    /* version of the newest map that a peer has shown; 0: it is not needed */
-    bool reporting;     /* a report is not answered yet */
-    bool is_refused;    /* the last one was */
-    bool is_map_wanted; /* by a keeper that has lost its file */
+    uint64_t now_ms;         /* of the turn */
+    uint64_t sent_ms;        /* last report */
+    uint64_t sent_version;   /* ... of the map that it told of */
+    uint64_t ask_ms;         /* when a peer may be asked for its map (again) */
+    uint16_t ask_node;       /* ... and which */
+    uint64_t needed_version; /* of the map to fetch from a peer; 0: none */
+    bool reporting;          /* a report is not answered yet */
+    bool is_refused;         /* the last one was */
+    bool is_map_wanted;      /* by a keeper that has lost its file */
     bool asking;
 };
 

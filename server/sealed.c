@@ -45,7 +45,7 @@ bool sherd_sealed_needs(const struct sherd_sealed *s, const struct sherd_map *ma
 {
     const struct sherd_map *newest = s->next ? s->next : s->map;
 
-    return !newest || sherd_map_is_needed(map, newest->term, newest->version);
+    return sherd_map_is_needed(map, newest ? newest->term : 0, sherd_sealed_newest(s));
 }
 
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)

@@ -6,13 +6,14 @@
 #   WAITS    it mostly waits: no other that does, and has a cluster, runs meanwhile
 #   CALM     ... and no limit of time in it is tight: may run beside one that WAITS
 #   HEAVY    with a sanitizer it gets --small; NAME.full (--long) and the release build run all
+#   LONG_ARGS  with these it is NAME.long, which `run.sh --long` runs without a sanitizer
 # Each line names a file that exists: a test that is registered is a test that runs.
 add_custom_target(tsan_tests) # those with the label `tsan`, which the preset of that name builds
 # What run.sh needs of the release build: what ships, and what is tested there.
 add_custom_target(release_tests)
 function(sherd_add_test label name)
   cmake_parse_arguments(PARSE_ARGV 2 arg "LONG;SERIAL;WAITS;CALM;HEAVY" "TIMEOUT"
-    "SOURCES;LINKS;ARGS;LABELS")
+    "SOURCES;LINKS;ARGS;LONG_ARGS;LABELS")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "sherd_add_test(${label} ${name}): what is ${arg_UNPARSED_ARGUMENTS}?")
   endif()
@@ -52,6 +53,10 @@ function(sherd_add_test label name)
   set_tests_properties(${tests} PROPERTIES
     LABELS "${label};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77
     RUN_SERIAL ${arg_SERIAL})
+  if(arg_LONG_ARGS AND NOT SHERD_SANITIZE)
+    add_test(NAME ${label}.${name}.long CONFIGURATIONS long COMMAND ${target} ${arg_LONG_ARGS})
+    set_tests_properties(${label}.${name}.long PROPERTIES LABELS "${label};release" TIMEOUT 1200)
+  endif()
   if(arg_WAITS)
     sherd_waits("${tests}" cluster)
   elseif(arg_CALM)
@@ -140,11 +145,7 @@ sherd_add_test(unit decision LINKS sherd_coord)
 sherd_add_test(unit feed LINKS sherd_coord)
 sherd_add_test(unit finisher LINKS sherd_coord)
 sherd_add_test(unit operation SOURCES unit/operation_script.c LINKS sherd_coord)
-sherd_add_test(unit crowding HEAVY LINKS sherd_coord)
-if(NOT SHERD_SANITIZE)
-  add_test(NAME unit.crowding.long CONFIGURATIONS long COMMAND test_unit_crowding 1 20000)
-  set_tests_properties(unit.crowding.long PROPERTIES LABELS "unit;release" TIMEOUT 1200)
-endif()
+sherd_add_test(unit crowding HEAVY LONG_ARGS 1 20000 LINKS sherd_coord)
 sherd_add_test(unit waits LINKS sherd_coord)
 sherd_add_test(unit reader LINKS sherd_coord)
 sherd_add_test(unit transaction LINKS sherd_coord)
@@ -160,11 +161,7 @@ sherd_add_test(unit membership LINKS sherd_coord)
 sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit newcomer LINKS sherd_coord)
 sherd_add_test(unit takeover LINKS sherd_coord)
-sherd_add_test(unit epochs HEAVY LINKS sherd_coord)
-if(NOT SHERD_SANITIZE)
-  add_test(NAME unit.epochs.long CONFIGURATIONS long COMMAND test_unit_epochs 1000 6000)
-  set_tests_properties(unit.epochs.long PROPERTIES LABELS "unit;release" TIMEOUT 1200)
-endif()
+sherd_add_test(unit epochs HEAVY LONG_ARGS 1000 6000 LINKS sherd_coord)
 foreach(name IN ITEMS client engine flow hedge judge large listing peers)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()

@@ -106,7 +106,7 @@ bool faults_allow_silence(struct faults *f, struct fault *x, uint32_t nodes, uin
 
 /* ---- Beginning ---- */
 
-/* Only where no map is due: a node that alone had one would need an operator (PROTOCOL 10). */
+/* Only while no new map is on its way: a node that alone had it would need an operator. */
 static bool may_lose_keeper(const struct faults *f)
 {
     return !f->losing && f->chaos->clean_us + FRESH_US > test_now_us();
@@ -117,7 +117,7 @@ static void lose_nodes(struct faults *f, struct fault *x)
 {
     struct chaos *c = f->chaos;
 
-    if ((x->a & bit(0)) && may_lose_keeper(f) && f->keeper_turns++ % 2 == 0) {
+    if ((x->a & bit(0)) && may_lose_keeper(f) && f->keeper_loss_chances++ % 2 == 0) {
         chaos_say(c, "the keeper's folder is lost");
         chaos_wipe_keeper(c);
     }

@@ -69,7 +69,7 @@ struct faults {
     uint64_t wipe_until_us; /* m servers are to be killed, as soon as it is calm */
     uint64_t counts[FAULT_KINDS];
     uint64_t kept; /* of the servers killed one at a time: they came back with their state */
-    unsigned keeper_turns; /* in which its folder could have been lost */
+    unsigned keeper_loss_chances;
     uint32_t recoveries_ms[FAULT_RECOVERIES_MAX];
     unsigned recovery_count;
 };

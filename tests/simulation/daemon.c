@@ -355,7 +355,7 @@ static bool is_due(const struct sim_node *n, uint8_t key)
     return false;
 }
 
-/* As server/heartbeat.c. Only a takeover can tell a peer's map from a late one of the keeper. */
+/* As server/heartbeat.c. */
 static void look_at_peer(struct sim_node *n)
 {
     struct sim_cluster *c = n->cluster;
@@ -378,7 +378,7 @@ void sim_daemon_tick(struct sim_node *n)
 {
     struct sim_cluster *c = n->cluster;
 
-    if (c->config.takeover) look_at_peer(n);
+    if (c->config.takeover) look_at_peer(n); /* else its map is just a late one of the keeper */
     if (!n->map) return;
     for (uint16_t i = 0; i < c->partitions; i++) {
         if (n->jobs[i].active)

@@ -115,17 +115,19 @@ static void take_up(struct sim_keeper *k, const struct sim_map *map)
     sherd_membership_init(&k->machine, &config, k->map, k->next);
 }
 
-/* The worst for a takeover: who has the newest map is not heard until the fence is made ... */
+/* The worst for a takeover: who has the newest map is not heard for a while. */
 static void hide_newest(struct sim_keeper *k)
 {
     struct sim_cluster *c = k->cluster;
 
-    for (uint8_t from = 0; from < c->nodes; from++)
-        for (uint8_t to = 0; to <= SIM_KEEPER && c->node[from].map == k->file; to++)
+    for (uint8_t from = 0; from < c->nodes; from++) {
+        if (c->node[from].map != k->file) continue;
+        for (uint8_t to = 0; to <= SIM_KEEPER; to++)
             sim_network_cut(c, from, to, HIDDEN_US);
+    }
 }
 
-/* ... and then by the other nodes, before they hear of that. */
+/* All cuts end, but the keeper's: the nodes meet the missed map before the fence. */
 static void hide_fence(struct sim_keeper *k)
 {
     struct sim_cluster *c = k->cluster;
@@ -196,11 +198,19 @@ void sim_keeper_start(struct sim_keeper *k)
 
 void sim_keeper_stop(struct sim_keeper *k) { k->up = false; }
 
+static bool is_any_orphan(const struct sim_keeper *k)
+{
+    for (const struct sim_node *n = k->cluster->node; n < k->cluster->node + k->cluster->nodes; n++)
+        if (!sherd_map_descends(k->file->map, n->all.term, n->all.version)) return true;
+    return false;
+}
+
 void sim_keeper_lose_file(struct sim_keeper *k)
 {
     k->cluster->counts->keeper_lost++;
     sim_trace(&k->cluster->world, "keeper: loses its file");
-    k->may_split |= k->is_file_lost || sherd_map_is_fence(k->file->map);
+    k->lost_start = k->started;
+    k->may_hang = k->is_file_lost || sherd_map_is_fence(k->file->map) || is_any_orphan(k);
     k->is_file_lost = true;
     if (sim_chance(&k->cluster->world, 300000)) hide_newest(k);
 }
@@ -209,7 +219,7 @@ void sim_keeper_lose_file(struct sim_keeper *k)
 static bool may_wipe_orphan(const struct sim_keeper *k)
 {
     if (!k->cluster->calm) return false;
-    return !sherd_takeover_is_under_way(&k->machine) || k->may_split || k->cluster->lossy;
+    return !sherd_takeover_is_under_way(&k->machine) || k->may_hang || k->cluster->lossy;
 }
 
 /* Of a node that was not heard: the keeper takes its map, or an operator sees to it. */

@@ -85,7 +85,8 @@ pieces() {
 2+4 500 --takeover
 4+2 500 --takeover
 2+2 1000 --takeover
-1+2 2000 --takeover
+1+4 500 --takeover
+1+2 1500 --takeover
 8+3 2000
 3+4 4000
 4+2 12000

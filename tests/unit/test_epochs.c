@@ -1,14 +1,15 @@
 /* The keeper's decisions against nodes that run the real partition.c, under random schedules: nodes
- * lose their memory, fall silent, seal late or a peer's map, the keeper is started anew. In *rough*
- * ones it also loses its file, and namespaces are made and dropped. There are no values: that one
- * could have been written is enough.
+ * lose their memory, fall silent, seal late, take a peer's map, the keeper is started anew. In
+ * *rough* ones it also loses its file, and namespaces are made and dropped. There are no values:
+ * that one could have been written is enough.
  *
  * What must hold after every step, for the first partitions of every namespace: once an epoch is
  * live, fewer than min(q, r) voters answer in any epoch before it; no incarnation is given twice; a
  * takeover misses no epoch that q voters have answered in, or says that something is lost. And when
- * the weather clears, every partition becomes clean with all slots voting.
+ * the weather clears, every partition becomes clean with all slots voting; for that an operator
+ * removes any store that the keeper refuses. That a takeover ends without him the simulator shows.
  *
- *   test_unit_epochs [--small | FIRST-SEED RUNS] */
+ *   test_unit_epochs [--small | FIRST-SEED RUNS]      of the rough ones a third of RUNS */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,7 +28,8 @@
 
 enum {
     NODES_MAX = 8,
-    WATCHED = 2, /* partitions of a namespace; `default` has no more */
+    WATCHED = 2,               /* partitions of a namespace; `default` has no more */
+    WATCHED_ALL = 2 * WATCHED, /* those of `default`, then the first of the other namespace */
     PARTITIONS_MAX = WATCHED + SHERD_NAMESPACE_PARTITIONS,
     MAPS_MAX = 4096,
     STEPS = 400,
@@ -40,7 +42,7 @@ struct published {
     struct sherd_map *map;
     uint64_t hash;
     struct published *before;     /* NULL: it is the first */
-    bool is_written[2 * WATCHED]; /* the epoch that a partition begins here */
+    bool is_written[WATCHED_ALL]; /* q voters have answered in the epoch that begins here */
 };
 
 struct node {
@@ -207,16 +209,16 @@ static void keeper_turn(struct world *w)
 
 /* Without the keeper's file and any map of its term, nothing says which versions were used
  * (PROTOCOL 10). */
-static bool has_another_a_map(const struct world *w, uint16_t id)
+static bool is_term_held(const struct world *w, uint16_t except)
 {
     for (uint16_t i = 0; i < w->code->nodes; i++)
-        if (i != id && w->nodes[i].held && w->nodes[i].view.term >= w->term) return true;
+        if (i != except && w->nodes[i].held && w->nodes[i].view.term >= w->term) return true;
     return false;
 }
 
 static void lose_file(struct world *w)
 {
-    if (!has_another_a_map(w, SHERD_NO_NODE)) return;
+    if (!is_term_held(w, SHERD_NO_NODE)) return;
     w->m.config.init = false;
     w->m.config.provisional = true;
     start_keeper(w, NULL);
@@ -289,8 +291,9 @@ static void beat(struct world *w, uint16_t id, bool calm)
         wipe(w, id);
 }
 
-/* What the keeper has sent: the newest map, or one that is late. It tells none whom it refuses. */
-static void listen(struct world *w, struct node *n, bool calm)
+/* What the keeper has sent: the newest map, or one that is late. LIVE only if it knows the
+ * node's map. */
+static void hear_keeper(struct world *w, struct node *n, bool calm)
 {
     if (calm || below(w, w->take_of) == 0)
         seal(w, n, calm || below(w, 4) || !w->held ? w->held : w->held->before);
@@ -298,6 +301,7 @@ static void listen(struct world *w, struct node *n, bool calm)
         sherd_partitions_hear_live(&n->view, w->m.map->live);
 }
 
+/* Many partitions share a draw: else there would be a map for each. */
 static void work(struct world *w, struct node *n, bool calm)
 {
     bool rebuilds[WATCHED], scans[WATCHED];
@@ -321,7 +325,7 @@ static void node_turn(struct world *w, uint16_t id, bool calm)
     if (n->silent && !calm) return;
     if (shown && below(w, 8) == 0 && sherd_map_is_needed(shown->map, n->view.term, n->view.version))
         seal(w, n, shown);
-    listen(w, n, calm);
+    hear_keeper(w, n, calm);
     work(w, n, calm);
     if (calm || below(w, 4)) beat(w, id, calm);
 }
@@ -382,13 +386,13 @@ static bool is_said_to_be_lost(const struct world *w, struct published *x, uint1
     bool is_known = owner_of(fork->map, partition) == owner_of(x->map, partition);
 
     for (const struct published *y = w->held; y != fork; y = y->before)
-        for (uint16_t i = 0; i < 2 * WATCHED; i++)
+        for (uint16_t i = 0; i < WATCHED_ALL; i++)
             if ((is_known ? i == partition : i < WATCHED) && sherd_map_partition(y->map, i)->lost)
                 return true;
     return false;
 }
 
-static void check(struct world *w, uint16_t partition)
+static void check_partition(struct world *w, uint16_t partition)
 {
     for (uint16_t i = 0; i < w->code->nodes; i++)
         if (w->nodes[i].held) note_writes(w, w->nodes[i].held, partition);
@@ -419,7 +423,7 @@ static void weather(struct world *w)
     switch (below(w, w->calm_of)) {
     case 0:
     case 1:
-        if (below(w, w->wipe_of) == 0 && (!w->m.config.provisional || has_another_a_map(w, id)))
+        if (below(w, w->wipe_of) == 0 && (!w->m.config.provisional || is_term_held(w, id)))
             wipe(w, id);
         break;
     case 2:
@@ -455,6 +459,7 @@ static void rough_weather(struct world *w)
         if (act == RETURN) n->silent = false;
         if (act == HALVE) n->silent = below(w, 2);
         if (act == LEAVE) n->silent |= below(w, 4) == 0;
+        /* Who has the newest map mostly falls silent; all others return. */
         if (act == LOSE) n->silent = n->held == &w->maps[w->map_count - 1] && below(w, 8);
     }
 }
@@ -467,8 +472,8 @@ static void step(struct world *w, bool calm)
     for (uint16_t i = 0; i < w->code->nodes; i++)
         node_turn(w, i, calm);
     keeper_turn(w);
-    for (uint16_t i = 0; w->map_count > 0 && i < 2 * WATCHED; i++)
-        check(w, i);
+    for (uint16_t i = 0; w->map_count > 0 && i < WATCHED_ALL; i++)
+        check_partition(w, i);
 }
 
 static void run(const struct code *code, uint64_t seed)
@@ -478,7 +483,7 @@ static void run(const struct code *code, uint64_t seed)
     assert_non_null(w);
     w->code = code;
     w->seed = seed;
-    w->random = seed << 32;
+    w->random = seed;
     w->now_ms = 1000;
     w->calm_of = 30u << below(w, 4);
     w->work_of = 2u << below(w, 4);

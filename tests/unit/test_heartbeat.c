@@ -159,6 +159,15 @@ static void news_say_when_they_are_due(void **state)
     assert_int_equal(fake_call_count(w->engine, SHERD_HEARTBEAT), 2);
 }
 
+static void an_answer_shows_that_the_keeper_is_there(void **state)
+{
+    struct world *w = *state;
+
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_SEALED);
+    assert_int_equal(w->progress.keeper_heard_ms, 1000);
+}
+
 static void only_the_keeper_may_push(void **state)
 {
     struct world *w = *state;
@@ -233,7 +242,7 @@ static void a_map_of_an_earlier_term_is_not_taken(void **state)
     assert_int_equal(sherd_sealed_newest(&w->sealed), 0);
 }
 
-/* It was needed when it was asked for; then the keeper sent what made it so. */
+/* It was needed when it was asked for; then the keeper sent one with the same epochs. */
 static void a_map_that_is_not_needed_is_not_taken(void **state)
 {
     struct world *w = *state;
@@ -280,6 +289,7 @@ int main(void)
         CASE(news_stay_news_while_the_keeper_is_gone),
         CASE(a_seal_is_reported_at_once),
         CASE(news_say_when_they_are_due),
+        CASE(an_answer_shows_that_the_keeper_is_there),
         CASE(only_the_keeper_may_push),
         CASE(the_keeper_may_ask_for_a_report),
         CASE(a_peers_newer_map_is_fetched_as_it_is),

@@ -187,14 +187,15 @@ static void test_maps_refused(void **state)
 static void test_maps_of_peers(void **state)
 {
     static const struct {
+        const char *name;
         uint32_t term, version, live, epoch;
         bool is_needed;
     } rows[] = {
-        {1,                  3,                  3, 3, true },
-        {1,                  3,                  2, 3, false},
-        {1,                  3,                  3, 2, false},
-        {1,                  2,                  2, 2, false},
-        {2 + SHERD_TERM_GAP, 2 + SHERD_TERM_GAP, 2, 2, true },
+        {"a live epoch",          1, 3, 3, 3, true },
+        {"not live yet",          1, 3, 2, 3, false},
+        {"no new epoch",          1, 3, 3, 2, false},
+        {"a later term",          3, 3, 2, 2, true },
+        {"... that is not newer", 2, 2, 2, 2, false},
     };
     struct sherd_map *map = ((struct fixture *)*state)->map;
 
@@ -203,7 +204,7 @@ static void test_maps_of_peers(void **state)
         map->version = rows[i].version;
         map->live = rows[i].live;
         map->partitions[map->partition_count - 1].epoch = rows[i].epoch;
-        assert_int_equal(sherd_map_is_needed(map, 1, 2), rows[i].is_needed);
+        if (sherd_map_is_needed(map, 1, 2) != rows[i].is_needed) fail_msg("%s", rows[i].name);
         assert_true(sherd_map_is_needed(map, 0, 0));
     }
 }
