@@ -188,7 +188,10 @@ static struct row {
     {"room is kept for the losses that may follow", 2, 4, 6, 1,
      "x2 +30000 ! b2!r2! x2+30000!b2!r2! x2+30000!b2!r2! x2+30000! =VV.VVV11"
      "b2 - w3 ! =VV.LVV12 w4 ! =VV...V13 w5 P =VV...?13lost"},
-    {"... for eight at most, however many slots", 1, 11, 12, 1,
+    {"... and a learner is admitted without any, if it takes that to have k", 4, 2, 6, 1,
+     "x2 +30000 ! b2!r2! w2!r2! w2!r2! w2!r2! w2!r2! w2! =VVLVVV13"
+     "r2 w3w4 ! =VVV..V14 c0c1c2c5 P =VVV..V1 P =VVVLLV2"},
+    {"room is kept for eight losses at most, however many slots", 1, 11, 12, 1,
      "x2 +30000 ! b2!r2! x2+30000! b2 P =VVLVVVVVVVVV6"},
     {"after which the scan makes room again", 2, 4, 6, 1,
      "x2 +30000 ! b2!r2! x2+30000!b2!r2! x2+30000!b2!r2! x2+30000! b2 w3 ! w4 ! =VV...V13"

@@ -62,8 +62,8 @@ struct world {
     uint32_t term; /* the last in which a keeper has decided anything */
     struct node nodes[NODES_MAX];
     uint64_t seed, now_ms, lives, random;
-    uint32_t calm_of, work_of, take_of, wipe_of; /* this run's weather: one in so many */
-    unsigned act;                                /* of rough weather, the next */
+    uint32_t calm_of, work_of, scan_of, take_of, wipe_of; /* this run's weather: one in so many */
+    unsigned act;                                         /* of rough weather, the next */
 };
 
 static struct code {
@@ -308,7 +308,7 @@ static void work(struct world *w, struct node *n, bool calm)
 
     for (unsigned i = 0; i < WATCHED; i++) {
         rebuilds[i] = calm || below(w, w->work_of) == 0;
-        scans[i] = calm || below(w, 4 * w->work_of) == 0;
+        scans[i] = calm || below(w, w->scan_of) == 0;
     }
     for (unsigned i = 0; i < n->view.count; i++) {
         if (n->states[i].epoch > n->view.live || n->states[i].epoch == 0) continue;
@@ -487,6 +487,7 @@ static void run(const struct code *code, uint64_t seed)
     w->now_ms = 1000;
     w->calm_of = 30u << below(w, 4);
     w->work_of = 2u << below(w, 4);
+    w->scan_of = w->work_of << (2 + below(w, 7)); /* where none ends, the open epochs fill up */
     w->take_of = 1 + below(w, code->is_rough ? 3 : 8);
     w->wipe_of = code->is_rough ? 1u << below(w, 6) : 1;
     w->m.config =
