@@ -444,7 +444,7 @@ static uint8_t *put_bits(uint8_t *at, const uint8_t *bits, uint16_t partitions)
     return sherd_bytes_put(at, (struct sherd_bytes){bits, (partitions + 7u) / 8});
 }
 
-enum { REPORT_REFUSES = 1, REPORT_FULL = 2, REPORT_STORE_LOST = 4 };
+enum { REPORT_REFUSES = 1, REPORT_FULL = 2, REPORT_STORE_LOST = 4, REPORT_SEALING = 8 };
 
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
 {
@@ -462,7 +462,8 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = sherd_bytes_put_u32(at, r->term);
     at = sherd_bytes_put_u16(at, r->partitions);
     *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
-                      (r->is_store_lost ? REPORT_STORE_LOST : 0));
+                      (r->is_store_lost ? REPORT_STORE_LOST : 0) |
+                      (r->is_sealing ? REPORT_SEALING : 0));
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);
     put_bits(at, r->forgotten, r->partitions);
@@ -494,7 +495,9 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->refuses = (flags & REPORT_REFUSES) != 0;
     out->is_full = (flags & REPORT_FULL) != 0;
     out->is_store_lost = (flags & REPORT_STORE_LOST) != 0;
-    sherd_bytes_require(&b, flags <= (REPORT_REFUSES | REPORT_FULL | REPORT_STORE_LOST));
+    out->is_sealing = (flags & REPORT_SEALING) != 0;
+    sherd_bytes_require(
+        &b, flags <= (REPORT_REFUSES | REPORT_FULL | REPORT_STORE_LOST | REPORT_SEALING));
     sherd_bytes_require(&b, out->node < SHERD_NODES_MAX && out->partitions <= SHERD_PARTITIONS);
     if (b.broken) return -EBADMSG;
     take_bits(&b, out->rebuilt, out->partitions);

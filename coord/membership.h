@@ -44,8 +44,9 @@ struct sherd_report {
     uint32_t term;        /* of the map it holds */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
     bool is_store_lost;   /* the operator says so of the one that it had before (newcomer.h) */
-    bool refuses; /* its store takes no changes now: it answers reads, and can seal nothing */
-    bool is_full; /* lately it had no room for a shard that it is to hold */
+    bool refuses;    /* its store takes no changes now: it answers reads, and can seal nothing */
+    bool is_sealing; /* it has been given a newer map, and may yet seal that */
+    bool is_full;    /* lately it had no room for a shard that it is to hold */
     /* Work finished in the epoch that the partition has in map_version. The node clears both bits
      * of a partition when it seals a map in which the partition has another epoch, or gives the
      * node another incarnation there; a map that changes neither leaves them. */
@@ -63,7 +64,8 @@ struct sherd_member {
                              its disk fails, or hangs */
     uint64_t incarnation; /* as last reported; 0: never heard */
     uint64_t map_version; /* sealed */
-    bool refuses;         /* as last reported ... */
+    bool is_sealing;      /* as last reported */
+    bool refuses;         /* likewise ... */
     uint64_t refuses_ms;  /* ... for so long */
     bool is_full;         /* likewise */
     uint64_t full_ms;

@@ -57,6 +57,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     uint8_t body[SHERD_REPORT_BYTES_MAX];
     struct sherd_request r = {.kind = SHERD_HEARTBEAT, .shard_frame = -1};
 
+    h->sealed->report.is_sealing = h->sealed->next != NULL;
     h->sealed->report.refuses = atomic_load(&h->progress->refuses);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->progress->full_until_ms);
     r.body.data = body;

@@ -61,6 +61,10 @@ int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)
     if (!map || !bytes) rc = -ENOMEM;
     if (rc == 0) rc = sherd_map_decode(encoded, map);
     if (rc == 0 && s->report.cluster != 0 && map->cluster != s->report.cluster) rc = -EPROTO;
+    /* The service may have sealed `next` already: then that is what must be reported. */
+    if (rc == 0 && s->next && map->version > s->next->version &&
+        !sherd_map_descends(map, s->next->term, s->next->version))
+        rc = -EPROTO;
     if (rc == 0 && map->version > sherd_sealed_newest(s)) {
         memcpy(bytes, encoded.data, encoded.size);
         drop_next(s);

@@ -31,8 +31,8 @@ struct sherd_sealed {
 void sherd_sealed_init(struct sherd_sealed *s, uint16_t self, uint64_t incarnation);
 void sherd_sealed_fini(struct sherd_sealed *s);
 
-/* An encoded map; copied, if it is newer than all seen. 0, -EBADMSG, -EPROTO (of another cluster),
- * -ENOMEM. */
+/* An encoded map; copied, if it is newer than all seen. 0, -EBADMSG, -EPROTO (of another cluster,
+ * or of a takeover that has missed the one offered before), -ENOMEM. */
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded);
 /* The map that the service has from before a restart, if any, and what it knows to be live. Neither
  * is told again, so the first report has both, also where a newer map comes at once. Errors: as

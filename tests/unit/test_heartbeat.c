@@ -168,6 +168,18 @@ static void an_answer_shows_that_the_keeper_is_there(void **state)
     assert_int_equal(w->progress.keeper_heard_ms, 1000);
 }
 
+static void a_map_that_waits_is_told_of(void **state)
+{
+    struct world *w = *state;
+    struct sherd_report r;
+
+    assert_int_equal(sherd_sealed_offer(&w->sealed, w->encoded), 0);
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_int_equal(sherd_report_decode(fake_call(w->engine, SHERD_HEARTBEAT)->request.body, &r),
+                     0);
+    assert_true(r.is_sealing);
+}
+
 static void only_the_keeper_may_push(void **state)
 {
     struct world *w = *state;
@@ -290,6 +302,7 @@ int main(void)
         CASE(a_seal_is_reported_at_once),
         CASE(news_say_when_they_are_due),
         CASE(an_answer_shows_that_the_keeper_is_there),
+        CASE(a_map_that_waits_is_told_of),
         CASE(only_the_keeper_may_push),
         CASE(the_keeper_may_ask_for_a_report),
         CASE(a_peers_newer_map_is_fetched_as_it_is),

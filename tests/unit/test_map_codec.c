@@ -461,7 +461,7 @@ static void reports_round_trip(void **state)
     sent.live = next_random();
     sent.partitions = SHERD_PARTITIONS;
     sent.endpoint = next_random();
-    sent.refuses = sent.is_full = sent.is_store_lost = true;
+    sent.refuses = sent.is_full = sent.is_store_lost = sent.is_sealing = true;
     for (size_t i = 0; i < sizeof(sent.rebuilt); i++) {
         sent.rebuilt[i] = (uint8_t)next_random();
         sent.scanned[i] = (uint8_t)next_random();
@@ -477,7 +477,7 @@ static void reports_round_trip(void **state)
     assert_int_equal(r.map_version, sent.map_version);
     assert_int_equal(r.live, sent.live);
     assert_int_equal(r.endpoint, sent.endpoint);
-    assert_true(r.refuses && r.is_full && r.is_store_lost);
+    assert_true(r.refuses && r.is_full && r.is_store_lost && r.is_sealing);
     assert_memory_equal(r.rebuilt, sent.rebuilt, sizeof(r.rebuilt));
     assert_memory_equal(r.scanned, sent.scanned, sizeof(r.scanned));
     assert_memory_equal(r.forgotten, sent.forgotten, sizeof(r.forgotten));

@@ -87,6 +87,23 @@ static void reports_only_what_is_sealed(void **state)
     assert_int_equal(w->engine->taken, 1);
 }
 
+/* The disk was slow, and the keeper was lost meanwhile. */
+static void a_fence_does_not_hide_the_map_that_it_missed(void **state)
+{
+    struct world *w = *state;
+
+    w->map->term = 1;
+    w->map->version = 2;
+    assert_int_equal(offer(w), 0);
+    sherd_sealed_turn(&w->sealed, &w->turn);
+    w->map->term_before = 1;
+    w->map->version = w->map->term = 1 + SHERD_TERM_GAP;
+    assert_int_equal(offer(w), -EPROTO);
+    answer_seal(w, 2);
+    assert_true(sherd_sealed_turn(&w->sealed, &w->turn));
+    assert_int_equal(w->sealed.report.map_version, 2);
+}
+
 static void asks_again_when_no_answer_came(void **state)
 {
     struct world *w = *state;
@@ -286,6 +303,7 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         CASE(reports_only_what_is_sealed),
+        CASE(a_fence_does_not_hide_the_map_that_it_missed),
         CASE(asks_again_when_no_answer_came),
         CASE(drops_what_the_service_refuses),
         CASE(asks_again_after_a_while_when_the_service_has_no_memory),
