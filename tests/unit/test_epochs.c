@@ -1,7 +1,7 @@
 /* The keeper's decisions against nodes that run the real partition.c, under random schedules: nodes
- * lose their memory, fall silent, seal late, take a peer's map, the keeper is started anew. In
- * *rough* ones it also loses its file, and namespaces are made and dropped. There are no values:
- * that one could have been written is enough.
+ * lose their memory or a part, fall silent, have full disks, seal late, take a peer's map, the
+ * keeper is started anew. In *rough* ones it also loses its file, and namespaces are made and
+ * dropped. There are no values: that one could have been written is enough.
  *
  * What must hold after every step, for the first partitions of every namespace: once an epoch is
  * live, fewer than min(q, r) voters answer in any epoch before it; no incarnation is given twice; a
@@ -50,7 +50,7 @@ struct node {
     struct sherd_partition_state states[PARTITIONS_MAX];
     struct published *held; /* NULL: none */
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
-    bool silent;
+    bool silent, refuses, is_full;
 };
 
 struct world {
@@ -253,7 +253,7 @@ static void seal(struct world *w, struct node *n, struct published *x)
     struct sherd_partition_state before[PARTITIONS_MAX];
     uint8_t drop[SHERD_PARTITIONS / 8];
 
-    if (!x || x->map->version <= n->view.version) return;
+    if (!x || n->refuses || x->map->version <= n->view.version) return;
     memcpy(before, n->states, sizeof(before));
     if (sherd_partitions_seal(&n->view, x->map, x->hash, drop) < 0) {
         CHECK(w, x->map->term != n->view.term);
@@ -279,8 +279,13 @@ static void beat(struct world *w, uint16_t id, bool calm)
                              .cluster = n->view.cluster,
                              .map_version = n->view.version,
                              .live = n->view.live,
-                             .term = n->view.term};
+                             .term = n->view.term,
+                             .refuses = n->refuses,
+                             .is_full = n->is_full};
 
+    for (uint16_t i = 0; n->held && i < WATCHED; i++)
+        if (sherd_partitions_is_forgotten(&n->held->map->partitions[i], id, n->states[i].forgotten))
+            r.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
     memcpy(r.rebuilt, n->rebuilt, sizeof(r.rebuilt));
     memcpy(r.scanned, n->scanned, sizeof(r.scanned));
     if (sherd_membership_hear(&w->m, &r, w->now_ms)) return;
@@ -307,11 +312,11 @@ static void work(struct world *w, struct node *n, bool calm)
     bool rebuilds[WATCHED], scans[WATCHED];
 
     for (unsigned i = 0; i < WATCHED; i++) {
-        rebuilds[i] = calm || below(w, w->work_of) == 0;
+        rebuilds[i] = calm || (!n->is_full && below(w, w->work_of) == 0);
         scans[i] = calm || below(w, w->scan_of) == 0;
     }
     for (unsigned i = 0; i < n->view.count; i++) {
-        if (n->states[i].epoch > n->view.live || n->states[i].epoch == 0) continue;
+        if (n->states[i].epoch > n->view.live || n->states[i].incarnation == 0) continue;
         if (rebuilds[i % WATCHED]) n->rebuilt[i / 8] |= (uint8_t)(1u << i % 8);
         if (scans[i % WATCHED]) n->scanned[i / 8] |= (uint8_t)(1u << i % 8);
     }
@@ -322,7 +327,8 @@ static void node_turn(struct world *w, uint16_t id, bool calm)
     struct node *n = &w->nodes[id];
     struct published *shown = w->nodes[below(w, w->code->nodes)].held;
 
-    if (n->silent && !calm) return;
+    if (calm) n->silent = n->refuses = n->is_full = false;
+    if (n->silent) return;
     if (shown && below(w, 8) == 0 && sherd_map_is_needed(shown->map, n->view.term, n->view.version))
         seal(w, n, shown);
     hear_keeper(w, n, calm);
@@ -419,6 +425,7 @@ static void check_healed(const struct world *w)
 static void weather(struct world *w)
 {
     uint16_t id = (uint16_t)below(w, w->code->nodes);
+    struct node *n = &w->nodes[id];
 
     switch (below(w, w->calm_of)) {
     case 0:
@@ -427,12 +434,18 @@ static void weather(struct world *w)
             wipe(w, id);
         break;
     case 2:
-    case 3: w->nodes[id].silent = true; break;
+    case 3: n->silent = true; break;
     case 4:
     case 5:
-    case 6: w->nodes[id].silent = false; break;
+    case 6: n->silent = n->refuses = n->is_full = false; break;
     case 7: restart_keeper(w); break;
     case 8: w->now_ms += 20000; break;
+    case 9: n->refuses = below(w, w->wipe_of) == 0; break;
+    case 10: n->is_full = true; break;
+    case 11:
+        if (below(w, w->wipe_of) == 0)
+            sherd_partitions_forget(&n->view, (uint16_t)below(w, WATCHED));
+        break;
     default:
         if (below(w, 4) == 0) sherd_membership_accept_loss(&w->m);
         break;
