@@ -17,7 +17,7 @@
 #               build, beside fuzz and what is built; with --long an hour after it (cluster/chaos_long.sh)
 # What only computes runs beside all of them, in the time that they leave over:
 #   simulation  200 000 schedules of the release build, with their figures
-#   clang       compiled
+#   clang       what ships is compiled; with --long the tests too
 #   model       the small configurations of the Promela model, searched to the end
 #   mutants     a sample of the planted mistakes, unless --long
 # --long adds, beside its hour of chaos:
@@ -137,7 +137,10 @@ begin_rest() {
         # shellcheck disable=SC2086 # an option, or none
         logged simulation tests/simulation/run.sh $long_option &
         simulation=$!
-        logged "build clang" configure_and_build clang
+        shipped="--target sherd_cli sherd_server sherd_bench"
+        [ -z "$long" ] || shipped=
+        # shellcheck disable=SC2086
+        logged "build clang" configure_and_build clang $shipped
         logged model tests/model/run.sh ${long_option:---small}
         [ -n "$long" ] || logged "mutants, a sample" tests/mutants/run.sh --sample
         wait $simulation
@@ -272,9 +275,11 @@ if build dev; then
     tests dev -E "$chaos"
 fi
 [ -z "$release" ] || tests release -L '^(tidy|release)$'
-[ -z "$dev" ] || begin_chaos # mostly waits: what only computes runs beside it
+fuzz=
+if build fuzz; then fuzz=built; fi
+[ -z "$dev" ] || begin_chaos # it and fuzz last as long as they are told to: they share that time
 # shellcheck disable=SC2086
-step fuzz tests/fuzz/run.sh $long_option
+[ -z "$fuzz" ] || step fuzz tests/fuzz/run.sh $long_option
 tsan=
 if build tsan; then tsan=built; fi
 [ -z "$chaos_pid" ] || end_chaos
