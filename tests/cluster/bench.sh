@@ -142,7 +142,7 @@ expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 "$patien
 # A client that outlives its cluster does not take another one, in the same place, for it: that one
 # does not have what was stored. At a rate, or it would keep a processor busy with being refused.
 "$SHERD_BUILD/bench/sherd-bench" run -w read --records 1000 --value 1000 --duration 10s --timeout 300 \
-    --target 200 --csv "$work/seconds" >"$work/old" 2>&1 &
+    --target 20 --csv "$work/seconds" >"$work/old" 2>&1 &
 old=$!
 await_operations "$work/seconds" # else it would begin as a client of the new one
 cluster_up --nodes 6 --code 4+2 --base-port "$base_port"
