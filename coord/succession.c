@@ -356,16 +356,15 @@ static bool has_room(const struct sherd_map *map, const struct sherd_partition *
     return room >= now + losses;
 }
 
-/* Keeps to the room in `open`: without it nobody begins to learn, or is admitted unless it takes
- * that to have k, and the learners leave their slots, so that the partition can be scanned; the
- * slots are filled again afterwards. */
+/* Keeps to the room in `open`: without it nobody begins to learn, and the learners leave their
+ * slots, so that the partition can be scanned; the slots are filled again afterwards. For who is
+ * admitted, room was kept. */
 static void fit(const struct sherd_succession_env *env, const struct sherd_partition *p,
                 struct sherd_succession *out)
 {
     const struct sherd_map *map = env->m->map;
 
     if (!has_room(map, p, out->voters, out->learners)) {
-        if (sherd_slots_count(out->voters & p->voters) >= p->k) out->voters &= p->voters;
         out->learners = 0;
         out->fresh = 0;
         memcpy(out->node, p->node, sizeof(out->node));

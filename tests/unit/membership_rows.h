@@ -191,6 +191,8 @@ static struct row {
     {"... and a learner is admitted without any, if it takes that to have k", 4, 2, 6, 1,
      "x2 +30000 ! b2!r2! w2!r2! w2!r2! w2!r2! w2!r2! w2! =VVLVVV13"
      "r2 w3w4 ! =VVV..V14 c0c1c2c5 P =VVV..V1 P =VVVLLV2"},
+    {"... or to have a write quorum", 2, 3, 5, 1,
+     "w2!r2! w2!r2! w2!r2! w2!r2! w2!r2! w2! =VVLVV12 r2 u0 w3 ! =VVV.V13"},
     {"room is kept for eight losses at most, however many slots", 1, 11, 12, 1,
      "x2 +30000 ! b2!r2! x2+30000! b2 P =VVLVVVVVVVVV6"},
     {"after which the scan makes room again", 2, 4, 6, 1,
