@@ -28,8 +28,9 @@ bool sherd_map_is_needed(const struct sherd_map *map, uint32_t term, uint64_t ve
 {
     if (map->version <= version) return false;
     if (version == 0 || map->term > term) return true;
-    for (uint16_t i = 0; i < map->partition_count; i++)
-        if (map->partitions[i].epoch > version && map->partitions[i].epoch <= map->live)
-            return true;
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        if (!p->lost && p->epoch > version && p->epoch <= map->live) return true;
+    }
     return false;
 }

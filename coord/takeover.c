@@ -19,14 +19,15 @@ bool sherd_takeover_is_sound(const struct sherd_map *map)
 }
 
 /* To seal a provisional map is no promise: a node that has gone may come back with a later one,
- * and one whose disk is slow may have got a later one already. */
+ * and one whose disk is slow may have got a later one already. One whose disk is full could not
+ * seal the fence. */
 static bool has_sealed(const struct sherd_membership *m, uint16_t node)
 {
     const struct sherd_member *member = &m->members[node];
 
     if (member->map_version != m->map->version) return false;
     return !m->config.provisional ||
-           (sherd_member_is_alive(member, m->now_ms) && !member->is_sealing);
+           (sherd_member_can_seal(member, m->now_ms) && !member->is_sealing);
 }
 
 /* The keeper before may have known more: it told some nodes, or none. */

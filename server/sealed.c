@@ -62,7 +62,7 @@ int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)
     if (rc == 0) rc = sherd_map_decode(encoded, map);
     if (rc == 0 && s->report.cluster != 0 && map->cluster != s->report.cluster) rc = -EPROTO;
     /* The service may have sealed `next` already: then that is what must be reported. */
-    if (rc == 0 && s->next && map->version > s->next->version &&
+    if (rc == 0 && s->next && s->seals_in_doubt > 0 && map->version > s->next->version &&
         !sherd_map_descends(map, s->next->term, s->next->version))
         rc = -EPROTO;
     if (rc == 0 && map->version > sherd_sealed_newest(s)) {
@@ -102,6 +102,7 @@ static void on_sealed(void *context, const struct sherd_answer *answer)
 
     s->seal_asked = false;
     if (!answer) return; /* asked again */
+    if (answer->kind != SHERD_SEALED && s->seals_in_doubt > 0) s->seals_in_doubt--;
     if (answer->kind == SHERD_SEALED)
         s->told_version = answer->map_version;
     else if (answer->reason == SHERD_REASON_FULL)
@@ -115,10 +116,12 @@ static void ask_to_seal(struct sherd_sealed *s, const struct sherd_turn *t)
     struct sherd_request r = {.kind = SHERD_SEAL, .shard_frame = -1};
 
     r.body = (struct sherd_bytes){s->next_bytes, s->next_size};
-    if (sherd_engine_call(t->engine, t->self, &r, OWN_TIMEOUT_MS, on_sealed, s) == 0)
+    if (sherd_engine_call(t->engine, t->self, &r, OWN_TIMEOUT_MS, on_sealed, s) == 0) {
         s->seal_asked = true;
-    else
+        s->seals_in_doubt++;
+    } else {
         s->seal_retry_ms = t->now_ms + RETRY_MS;
+    }
 }
 
 static uint32_t own_incarnation(const struct sherd_map *map, uint16_t self, uint16_t index)
@@ -162,6 +165,7 @@ static void take_next(struct sherd_sealed *s, const struct sherd_turn *t)
     s->next = NULL;
     s->next_bytes = NULL;
     drop_next(s);
+    s->seals_in_doubt = 0;
     s->report.cluster = s->map->cluster;
     s->report.map_version = s->map->version;
     s->report.term = s->map->term;

@@ -21,7 +21,8 @@ struct sherd_sealed {
     struct sherd_map *next; /* offered, not yet sealed; NULL: none */
     uint8_t *next_bytes;    /* its encoded form */
     size_t next_size;
-    uint64_t told_version; /* newest that the own service said to have sealed */
+    uint64_t told_version;   /* newest that the own service said to have sealed */
+    uint32_t seals_in_doubt; /* asked for since `map`, and not refused */
     uint64_t live_offered, live_told;
     bool seal_asked, live_asked; /* requests to the own service in flight */
     uint64_t now_ms;             /* of the turn */
@@ -32,7 +33,7 @@ void sherd_sealed_init(struct sherd_sealed *s, uint16_t self, uint64_t incarnati
 void sherd_sealed_fini(struct sherd_sealed *s);
 
 /* An encoded map; copied, if it is newer than all seen. 0, -EBADMSG, -EPROTO (of another cluster,
- * or of a takeover that has missed the one offered before), -ENOMEM. */
+ * or of a takeover that has missed one which may be sealed), -ENOMEM. */
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded);
 /* The map that the service has from before a restart, if any, and what it knows to be live. Neither
  * is told again, so the first report has both, also where a newer map comes at once. Errors: as

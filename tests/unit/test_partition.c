@@ -207,6 +207,10 @@ static void test_maps_of_peers(void **state)
         if (sherd_map_is_needed(map, 1, 2) != rows[i].is_needed) fail_msg("%s", rows[i].name);
         assert_true(sherd_map_is_needed(map, 0, 0));
     }
+    map->term = 1;
+    map->version = map->live = map->partitions[0].epoch = 3;
+    map->partitions[0].lost = 1; /* so that epoch need not have been live */
+    assert_false(sherd_map_is_needed(map, 1, 2));
 }
 
 /* The keeper lost its file, and took over map 1 (PROTOCOL 7.12). */

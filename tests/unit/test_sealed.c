@@ -87,21 +87,37 @@ static void reports_only_what_is_sealed(void **state)
     assert_int_equal(w->engine->taken, 1);
 }
 
-/* The disk was slow, and the keeper was lost meanwhile. */
-static void a_fence_does_not_hide_the_map_that_it_missed(void **state)
+/* The service is asked to seal map 2; the next to offer is the fence of map 1. */
+static void miss_a_map(struct world *w)
 {
-    struct world *w = *state;
-
     w->map->term = 1;
     w->map->version = 2;
     assert_int_equal(offer(w), 0);
     sherd_sealed_turn(&w->sealed, &w->turn);
     w->map->term_before = 1;
     w->map->version = w->map->term = 1 + SHERD_TERM_GAP;
+}
+
+static void a_fence_does_not_hide_the_map_that_it_missed(void **state)
+{
+    struct world *w = *state;
+
+    miss_a_map(w);
     assert_int_equal(offer(w), -EPROTO);
     answer_seal(w, 2);
     assert_true(sherd_sealed_turn(&w->sealed, &w->turn));
     assert_int_equal(w->sealed.report.map_version, 2);
+}
+
+static void a_fence_replaces_a_map_that_found_no_room(void **state)
+{
+    struct world *w = *state;
+    struct sherd_answer full = {.kind = SHERD_NACK, .reason = SHERD_REASON_FULL};
+
+    miss_a_map(w);
+    fake_answer(fake_call(w->engine, SHERD_SEAL), &full);
+    assert_int_equal(offer(w), 0);
+    assert_int_equal(sherd_sealed_newest(&w->sealed), w->map->version);
 }
 
 static void asks_again_when_no_answer_came(void **state)
@@ -304,6 +320,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(reports_only_what_is_sealed),
         CASE(a_fence_does_not_hide_the_map_that_it_missed),
+        CASE(a_fence_replaces_a_map_that_found_no_room),
         CASE(asks_again_when_no_answer_came),
         CASE(drops_what_the_service_refuses),
         CASE(asks_again_after_a_while_when_the_service_has_no_memory),

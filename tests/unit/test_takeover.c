@@ -18,7 +18,7 @@ enum end { WAITS, GOES_ON, GOES_ON_SEALING, LOST };
  * lives lead to map 2. Then the file is lost, and the nodes report on the newest map:
  *   o  the life of map 1, which knows the newest to be live    u  ... which does not
  *   f  ... which has forgotten everything                      b  ... which has only map 1
- *   s  ... which is about to seal a later one
+ *   s  ... which is about to seal a later one                  r  ... whose disk is full
  *   n  a new life                                              -  nothing */
 static struct row {
     const char *name, *before, *lives;
@@ -56,6 +56,7 @@ static bool hear(struct sherd_membership *m, uint16_t node, char life)
 
     if (life == 'o') r.live = r.map_version % GAP; /* under the fence: the map before it */
     if (life == 'b') r.map_version = r.term = 1;
+    r.refuses = life == 'r';
     r.is_sealing = life == 's';
     r.forgotten[0] = life == 'f' ? UINT8_MAX : 0;
     return sherd_membership_hear(m, &r, NOW_MS);
@@ -162,6 +163,7 @@ static void test_a_report_is_no_promise(void **state)
 
     (void)state;
     assert_int_equal(step_after(m, "ooosss"), 0);
+    assert_int_equal(step_after(m, "ooorrr"), 0);
     assert_int_equal(step_after(m, "oooooo"), SHERD_MEMBERSHIP_FENCE);
     assert_int_equal(sherd_membership_step(m, later_ms), 0);
     fence(m); /* to seal that is one */
