@@ -46,7 +46,7 @@ static void dispatch(struct sim_cluster *c, const struct sim_message *m)
 
     /* Of the keeper that was lost: it cannot come so late where its connection has ended. */
     if (m->from == SIM_KEEPER && m->lives >> 32 <= c->keeper.lost_start &&
-        c->keeper.started > c->keeper.lost_start)
+        m->lives != lives_of(c, m->from))
         c->keeper.may_hang = true;
     if (m->to >= SIM_DAEMON)
         sim_client_receive(&c->node[m->to - SIM_DAEMON].daemon, m->from, frame);
