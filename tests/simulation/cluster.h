@@ -287,7 +287,7 @@ struct sim_keeper {
     const struct sim_map *file;
     bool is_file_lost;
     uint64_t lost_start; /* `started` of the last one that lost it */
-    bool may_hang;      /* the takeover since then, in a way that PROTOCOL 10 admits */
+    bool may_hang;       /* the takeover since then, in a way that PROTOCOL 10 admits */
     uint64_t file_live;
     struct sherd_membership machine; /* the last: it is large, and its init zeroes it */
 };

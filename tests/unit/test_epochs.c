@@ -544,6 +544,7 @@ int main(int argc, char **argv)
         first = strtoull(argv[1], NULL, 10);
         runs = strtoull(argv[2], NULL, 10);
     }
+    if (runs == 0) return 2; /* not a number: it would pass, and have run nothing */
     for (size_t i = 0; i < LEN(codes); i++)
         tests[i] = (struct CMUnitTest){
             .name = codes[i].name, .test_func = test_code, .initial_state = &codes[i]};
