@@ -61,6 +61,7 @@ static int read_node(const char *text, struct bench_node *out)
                      (uint64_t)json_integer_value(json_object_get(json, "repair_list")),
         .rebuilt_keys = number_at(json, "recovery", "rebuilt_keys"),
         .rebuilt_bytes = number_at(json, "recovery", "rebuilt_bytes"),
+        .uptime_ms = (uint64_t)json_integer_value(json_object_get(json, "uptime_ms")),
         .cpu_us = (uint64_t)json_integer_value(json_object_get(json, "cpu_us")),
         .bytes_in = number_at(json, "counters", "bytes_in"),
         .bytes_out = number_at(json, "counters", "bytes_out"),
@@ -83,13 +84,14 @@ int bench_node_look(struct sherd_client *client, unsigned node, struct bench_nod
     return rc;
 }
 
-bool bench_node_costs(struct sherd_client *client, unsigned nodes, struct bench_cost *out)
+bool bench_node_costs(struct sherd_client *client, unsigned nodes, uint64_t span_ms,
+                      struct bench_cost *out)
 {
     struct bench_node node = {0};
 
     *out = (struct bench_cost){0};
     for (unsigned i = 0; i < nodes; i++) {
-        if (bench_node_look(client, i, &node) != 0) return false;
+        if (bench_node_look(client, i, &node) != 0 || node.uptime_ms < span_ms) return false;
         out->cpu_us += node.cpu_us;
         out->bytes_in += node.bytes_in;
         out->bytes_out += node.bytes_out;

@@ -10,7 +10,7 @@ struct bench_node {
     uint64_t bytes, shards, shard_bytes, undecided;
     uint64_t to_repair; /* keys and partitions that it knows of */
     uint64_t rebuilt_keys, rebuilt_bytes;
-    uint64_t cpu_us, bytes_in, bytes_out; /* since it began */
+    uint64_t uptime_ms, cpu_us, bytes_in, bytes_out; /* since it began */
 };
 
 /* What all nodes together have spent. */
@@ -30,7 +30,8 @@ bool bench_node_is_whole(const struct bench_node *now, const struct bench_node *
 /* 0; -EAGAIN: the node does not answer now; other negative errno. */
 int bench_node_look(struct sherd_client *client, unsigned node, struct bench_node *out);
 
-/* False: one does not answer now. */
-bool bench_node_costs(struct sherd_client *client, unsigned nodes, struct bench_cost *out);
+/* False: one does not answer now, or began to count less than `span_ms` ago. */
+bool bench_node_costs(struct sherd_client *client, unsigned nodes, uint64_t span_ms,
+                      struct bench_cost *out);
 
 #endif

@@ -11,8 +11,7 @@ static void begin(void *context)
 {
     struct bench_progress *p = context;
 
-    /* A server that begins anew counts from zero. */
-    p->cost_known = !p->faults && bench_node_costs(p->client, p->nodes, &p->cost);
+    p->cost_known = !p->faults && bench_node_costs(p->client, p->nodes, 0, &p->cost);
     memset(p->second, 0, sizeof(*p->second));
     p->began_ns = p->second_ns = bench_now_ns();
     bench_faults_tell(p->faults, 0);
@@ -51,11 +50,12 @@ static void end(void *context)
 {
     struct bench_progress *p = context;
     struct bench_cost before = p->cost;
+    uint64_t run_ms = (bench_now_ns() - p->began_ns) / 1000000;
 
     /* Of a moment alone no rate can be told. */
     if (bench_now_ns() - p->second_ns >= 200000000) end_second(p, bench_now_ns());
     if (p->is_live) fputc('\n', stderr);
-    if (p->cost_known && bench_node_costs(p->client, p->nodes, &p->cost))
+    if (p->cost_known && bench_node_costs(p->client, p->nodes, run_ms, &p->cost))
         p->cost =
             (struct bench_cost){p->cost.cpu_us - before.cpu_us, p->cost.bytes_in - before.bytes_in,
                                 p->cost.bytes_out - before.bytes_out};

@@ -138,6 +138,18 @@ expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --durati
     --at 0% slow:3:20ms
 prints '"failed":0'
 expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 "$patience"
+prints "of all servers'"
+
+# A server that somebody else starts again counts from zero: what the run cost it is not known.
+bench run -w read --records 1000 --value 1000 --duration 2s --target 100 --warmup 0 "$patience" \
+    --csv "$work/restart" >"$work/costs" &
+load=$!
+await_operations "$work/restart"
+expect 0 sherd cluster kill 3 --dir "$cluster"
+too_late=$(cat "$work/costs")
+expect 0 sherd cluster start 3 --dir "$cluster"
+wait $load || fail "reads failed with one server away"
+[ -n "$too_late" ] || ! grep "of all servers'" "$work/costs" || fail "costs of a server that began anew"
 
 # A client that outlives its cluster does not take another one, in the same place, for it: that one
 # does not have what was stored. At a rate, or it would keep a processor busy with being refused.
