@@ -53,14 +53,25 @@ uint64_t sherd_op_backoff_us(struct sherd_turn *t)
     return t->env->random % max_us + 1;
 }
 
-/* An epoch is being sealed, which takes some ms, or nodes are coming back: a millisecond, about,
- * and each time twice as long, up to 16. */
+/* Mostly an epoch is being sealed, which takes some ms. What takes longer is an outage, in which
+ * operations pile up: they must not swamp the nodes that are left, nor be much late at its end. */
+static unsigned longer_pause_ms(unsigned before_ms)
+{
+    unsigned next_ms = before_ms < PAUSE_BEAT_MS ? 2 * before_ms : before_ms + before_ms / 8;
+
+    if (before_ms == 0) return 1;
+    return next_ms < PAUSE_MS_MAX ? next_ms : PAUSE_MS_MAX;
+}
+
+/* It ends on the nearest beat, not at random: what is tried again together shares its messages. */
 void sherd_op_pause(struct sherd_turn *t, enum sherd_phase resume)
 {
-    uint64_t about_us = (uint64_t)MS << t->op->pauses;
+    unsigned pause_ms = longer_pause_ms(t->op->pause_ms);
+    uint64_t beat_us = (uint64_t)MS * (pause_ms < PAUSE_BEAT_MS ? pause_ms : PAUSE_BEAT_MS);
+    uint64_t longest_us = (uint64_t)MS * pause_ms + beat_us / 2;
 
-    if (t->op->pauses < PAUSE_SHIFT_MAX) t->op->pauses++;
-    sherd_op_wait(t, resume, about_us / 2 + t->env->random % about_us);
+    t->op->pause_ms = (uint8_t)pause_ms;
+    sherd_op_wait(t, resume, longest_us - (t->env->now_us + longest_us) % beat_us);
 }
 
 /* A newer map ends the wait. */
