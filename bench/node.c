@@ -84,14 +84,14 @@ int bench_node_look(struct sherd_client *client, unsigned node, struct bench_nod
     return rc;
 }
 
-bool bench_node_costs(struct sherd_client *client, unsigned nodes, uint64_t span_ms,
-                      struct bench_cost *out)
+bool bench_node_costs(struct sherd_client *client, unsigned nodes, struct bench_cost *out)
 {
     struct bench_node node = {0};
 
     *out = (struct bench_cost){0};
     for (unsigned i = 0; i < nodes; i++) {
-        if (bench_node_look(client, i, &node) != 0 || node.uptime_ms < span_ms) return false;
+        if (bench_node_look(client, i, &node) != 0) return false;
+        if (i == 0 || node.uptime_ms < out->uptime_ms) out->uptime_ms = node.uptime_ms;
         out->cpu_us += node.cpu_us;
         out->bytes_in += node.bytes_in;
         out->bytes_out += node.bytes_out;

@@ -16,6 +16,7 @@ struct bench_node {
 /* What all nodes together have spent. */
 struct bench_cost {
     uint64_t cpu_us, bytes_in, bytes_out;
+    uint64_t uptime_ms; /* of the one that began last */
 };
 
 /* A client for asking nodes; the caller's, for sherd_close. 0, or an exit code after a report. */
@@ -30,8 +31,7 @@ bool bench_node_is_whole(const struct bench_node *now, const struct bench_node *
 /* 0; -EAGAIN: the node does not answer now; other negative errno. */
 int bench_node_look(struct sherd_client *client, unsigned node, struct bench_node *out);
 
-/* False: one does not answer now, or began to count less than `span_ms` ago. */
-bool bench_node_costs(struct sherd_client *client, unsigned nodes, uint64_t span_ms,
-                      struct bench_cost *out);
+/* False: one does not answer now. */
+bool bench_node_costs(struct sherd_client *client, unsigned nodes, struct bench_cost *out);
 
 #endif

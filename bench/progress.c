@@ -11,7 +11,7 @@ static void begin(void *context)
 {
     struct bench_progress *p = context;
 
-    p->cost_known = !p->faults && bench_node_costs(p->client, p->nodes, 0, &p->cost);
+    p->cost_known = !p->faults && bench_node_costs(p->client, p->nodes, &p->cost);
     memset(p->second, 0, sizeof(*p->second));
     p->began_ns = p->second_ns = bench_now_ns();
     bench_faults_tell(p->faults, 0);
@@ -46,21 +46,28 @@ static void go_on(void *context, const struct bench_tally *lately, double done)
     if (now - p->second_ns >= 1000000000) end_second(p, now);
 }
 
+/* Nothing is known if a server began anew meanwhile: it counts from zero. */
+static struct bench_cost cost_of_run(const struct bench_progress *p)
+{
+    struct bench_cost cost;
+
+    if (!p->cost_known || !bench_node_costs(p->client, p->nodes, &cost) ||
+        cost.uptime_ms < (bench_now_ns() - p->began_ns) / 1000000)
+        return (struct bench_cost){0};
+    cost.cpu_us -= p->cost.cpu_us;
+    cost.bytes_in -= p->cost.bytes_in;
+    cost.bytes_out -= p->cost.bytes_out;
+    return cost;
+}
+
 static void end(void *context)
 {
     struct bench_progress *p = context;
-    struct bench_cost before = p->cost;
-    uint64_t run_ms = (bench_now_ns() - p->began_ns) / 1000000;
 
     /* Of a moment alone no rate can be told. */
     if (bench_now_ns() - p->second_ns >= 200000000) end_second(p, bench_now_ns());
     if (p->is_live) fputc('\n', stderr);
-    if (p->cost_known && bench_node_costs(p->client, p->nodes, run_ms, &p->cost))
-        p->cost =
-            (struct bench_cost){p->cost.cpu_us - before.cpu_us, p->cost.bytes_in - before.bytes_in,
-                                p->cost.bytes_out - before.bytes_out};
-    else
-        p->cost = (struct bench_cost){0};
+    p->cost = cost_of_run(p);
 }
 
 struct bench_watcher bench_progress_watcher(struct bench_progress *p)

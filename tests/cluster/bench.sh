@@ -141,15 +141,15 @@ expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 "$patien
 prints "of all servers'"
 
 # A server that somebody else starts again counts from zero: what the run cost it is not known.
-bench run -w read --records 1000 --value 1000 --duration 2s --target 100 --warmup 0 "$patience" \
-    --csv "$work/restart" >"$work/costs" &
+"$SHERD_BUILD/bench/sherd-bench" run -w read --records 1000 --value 1000 --duration 2s --target 100 \
+    --warmup 0 "$patience" --csv "$work/restart" >"$work/costs" &
 load=$!
-await_operations "$work/restart"
-expect 0 sherd cluster kill 3 --dir "$cluster"
-too_late=$(cat "$work/costs")
-expect 0 sherd cluster start 3 --dir "$cluster"
+await_operations "$work/restart" || { kill $load; fail "no load"; }
+sherd cluster kill 3 --dir "$cluster" >/dev/null
+killed_at=$(tail -n 1 "$work/restart" | cut -d, -f2) # on a slow machine the run may be over
+sherd cluster start 3 --dir "$cluster" >/dev/null || { kill $load; fail "node 3 does not start"; }
 wait $load || fail "reads failed with one server away"
-[ -n "$too_late" ] || ! grep "of all servers'" "$work/costs" || fail "costs of a server that began anew"
+if [ "$killed_at" = 1.0 ] && grep "of all servers'" "$work/costs"; then fail "costs of a server that began anew"; fi
 
 # A client that outlives its cluster does not take another one, in the same place, for it: that one
 # does not have what was stored. At a rate, or it would keep a processor busy with being refused.
