@@ -133,7 +133,8 @@ struct sherd_operation {
     /* The machine's own. */
     uint8_t phase, resume;
     uint16_t round, prepare_round; /* they differ once a writer's ABORT or COMMIT is out */
-    uint8_t attempts, quick_retries, possible_reads, overtaken_reads, corrupt_reads, pause_ms;
+    uint16_t pause_ms;             /* the last one under this map; 0: none */
+    uint8_t attempts, quick_retries, possible_reads, overtaken_reads, corrupt_reads;
     bool alive;   /* an own attempt may still take effect */
     bool unread;  /* what is to be replaced is `expected`, and was not read */
     bool encoded; /* ENCODE_NEW was done for this meta */

@@ -5,6 +5,7 @@ void sherd_op_bind(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
 
+    if (op->map != t->env->map) op->pause_ms = 0; /* it may end the outage, once it is live */
     op->map = t->env->map;
     op->partition = sherd_map_find(op->map, op->key, op->key_hash);
 }
@@ -54,24 +55,26 @@ uint64_t sherd_op_backoff_us(struct sherd_turn *t)
 }
 
 /* Mostly an epoch is being sealed, which takes some ms. What takes longer is an outage, in which
- * operations pile up: they must not swamp the nodes that are left, nor be much late at its end. */
-static unsigned longer_pause_ms(unsigned before_ms)
+ * operations pile up: they must not swamp the nodes that are left, nor be very late at its end. */
+static uint16_t longer_pause_ms(uint16_t ms)
 {
-    unsigned next_ms = before_ms < PAUSE_BEAT_MS ? 2 * before_ms : before_ms + before_ms / 8;
-
-    if (before_ms == 0) return 1;
-    return next_ms < PAUSE_MS_MAX ? next_ms : PAUSE_MS_MAX;
+    if (ms == 0) return 1;
+    if (ms >= PAUSE_MS_MAX) return ms;
+    return (uint16_t)(ms + (ms < PAUSE_BEAT_MS ? ms : ms / 8));
 }
 
-/* It ends on the nearest beat, not at random: what is tried again together shares its messages. */
+/* PROTOCOL 7.3. It ends on the nearest beat of its client, not at random: what is tried again
+ * together shares its messages. */
 void sherd_op_pause(struct sherd_turn *t, enum sherd_phase resume)
 {
-    unsigned pause_ms = longer_pause_ms(t->op->pause_ms);
-    uint64_t beat_us = (uint64_t)MS * (pause_ms < PAUSE_BEAT_MS ? pause_ms : PAUSE_BEAT_MS);
-    uint64_t longest_us = (uint64_t)MS * pause_ms + beat_us / 2;
+    uint16_t pause_ms = longer_pause_ms(t->op->pause_ms);
+    uint64_t pause_us = (uint64_t)MS * pause_ms;
+    uint64_t beat_us = pause_ms < PAUSE_BEAT_MS ? pause_us : PAUSE_BEAT_MS * MS;
+    uint64_t own_us = t->env->now_us + t->env->client % beat_us; /* others have other beats */
+    uint64_t end_us = (own_us + pause_us + beat_us / 2) / beat_us * beat_us;
 
-    t->op->pause_ms = (uint8_t)pause_ms;
-    sherd_op_wait(t, resume, longest_us - (t->env->now_us + longest_us) % beat_us);
+    t->op->pause_ms = pause_ms;
+    sherd_op_wait(t, resume, end_us - own_us);
 }
 
 /* A newer map ends the wait. */

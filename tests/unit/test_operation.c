@@ -260,31 +260,6 @@ static void attempts_are_counted_to_the_end(void **state)
     }
 }
 
-/* All reads of an outage wait at once, and each round is work for the nodes that are left. */
-static void a_read_without_a_quorum_asks_less_and_less_often(void **state)
-{
-    unsigned rounds = 0;
-
-    (void)state;
-    script_begin(SHERD_GOAL_GET, 7);
-    const uint64_t began_us = script.env.now_us;
-
-    script_happen("!");
-    for (; script.op.phase != SHERD_PHASE_DONE; rounds++) {
-        script.at = script.trace;
-        script_happen("R0=5c");
-        script_happen("g12");
-        assert_int_equal(script.op.phase, SHERD_PHASE_WAITING);
-
-        uint64_t due_us = script.op.phase_due_us, waited_us = script.env.now_us - began_us;
-
-        assert_in_range(due_us - script.env.now_us, 500, 24000 + waited_us / 8);
-        if (rounds >= 4) assert_int_equal(due_us % 16000, 0); /* as that of any other read */
-        script_happen("t");
-    }
-    assert_in_range(rounds, 40, 60);
-}
-
 static void a_cache_that_stays_full_says_so_in_time(void **state)
 {
     static const char *const words[] = {"F01", "B2", "t"};
@@ -365,7 +340,7 @@ static void a_young_transaction_is_not_ended(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 7] = {0};
+    struct CMUnitTest tests[LEN(rows) + 6] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -380,7 +355,5 @@ int main(void)
         (struct CMUnitTest)cmocka_unit_test(a_cache_that_stays_full_says_so_in_time);
     tests[LEN(rows) + 5] =
         (struct CMUnitTest)cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over);
-    tests[LEN(rows) + 6] =
-        (struct CMUnitTest)cmocka_unit_test(a_read_without_a_quorum_asks_less_and_less_often);
     return cmocka_run_group_tests_name("operation", tests, NULL, NULL);
 }

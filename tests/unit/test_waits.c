@@ -10,6 +10,7 @@
 #include "coord/operation.h"
 
 enum { EPOCH = 3, MAP_BYTES = sizeof(struct sherd_map) + sizeof(struct sherd_partition) };
+enum { OUTAGE_US = 1500000, BEAT_US = 16000 };
 
 static _Alignas(struct sherd_map) unsigned char memory[MAP_BYTES];
 static struct sherd_operation op;
@@ -40,25 +41,75 @@ static uint64_t begin(uint8_t goal, uint8_t k, bool lost)
     return op.due_us - env.now_us;
 }
 
+/* All three answer its READ with STALE. Returns how long it then waits, and lets that time pass. */
+static uint64_t meet_seal(void)
+{
+    const struct sherd_answer stale = {
+        .kind = SHERD_STALE, .reason = SHERD_REASON_SEALING, .epoch = EPOCH, .id = op.round};
+    uint64_t wait_us;
+
+    for (uint8_t slot = 0; slot < 3; slot++) {
+        const struct sherd_event refused = {
+            .kind = SHERD_EVENT_ANSWER, .slot = slot, .answer = &stale};
+        sherd_operation_step(&op, &env, &refused, &out);
+    }
+    wait_us = op.due_us - env.now_us;
+    env.now_us = op.due_us;
+    sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+    return wait_us;
+}
+
 static void who_meets_a_seal_waits_longer_each_time(void **state)
 {
-    static const uint64_t about_us[] = {1000, 2000, 4000, 8000, 16000, 16000};
-    struct sherd_answer stale = {
-        .kind = SHERD_STALE, .reason = SHERD_REASON_SEALING, .epoch = EPOCH};
+    static const uint64_t about_us[] = {1000, 2000, 4000, 8000, 16000};
 
     (void)state;
     begin(SHERD_GOAL_GET, 1, false);
     for (size_t i = 0; i < sizeof(about_us) / sizeof(about_us[0]); i++) {
-        stale.id = op.round;
-        for (uint8_t slot = 0; slot < 3; slot++) {
-            const struct sherd_event refused = {
-                .kind = SHERD_EVENT_ANSWER, .slot = slot, .answer = &stale};
-            sherd_operation_step(&op, &env, &refused, &out);
-        }
-        assert_in_range(op.due_us - env.now_us, about_us[i] / 2, about_us[i] * 3 / 2);
-        env.now_us = op.due_us;
-        sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+        uint64_t wait_us = meet_seal();
+        assert_in_range(wait_us, about_us[i] / 2, about_us[i] * 3 / 2);
     }
+    while (env.now_us < OUTAGE_US)
+        meet_seal();
+    assert_int_equal(meet_seal(), 8 * BEAT_US);
+}
+
+/* When a get whose first answers came at `answered_us` asks for the sixth time after that. */
+static uint64_t sixth_retry_us(uint64_t client, uint64_t answered_us)
+{
+    begin(SHERD_GOAL_GET, 1, false);
+    env.client = client;
+    env.now_us = answered_us;
+    for (unsigned i = 0; i < 6; i++)
+        meet_seal();
+    return env.now_us;
+}
+
+static void who_waits_long_asks_together_with_the_rest_of_its_client(void **state)
+{
+    const uint64_t first_us = sixth_retry_us(7, 100);
+
+    (void)state;
+    for (uint64_t answered_us = 200; answered_us < 4000; answered_us += 100)
+        assert_int_equal((sixth_retry_us(7, answered_us) - first_us) % BEAT_US, 0);
+    assert_int_not_equal((sixth_retry_us(1007, 100) + BEAT_US - first_us) % BEAT_US, 0);
+}
+
+/* Its seal takes a few ms. */
+static void the_map_that_ends_an_outage_is_not_waited_for_long(void **state)
+{
+    static _Alignas(struct sherd_map) unsigned char newer[MAP_BYTES];
+    struct sherd_map *map = (struct sherd_map *)(void *)newer;
+
+    (void)state;
+    begin(SHERD_GOAL_GET, 1, false);
+    while (env.now_us < OUTAGE_US)
+        meet_seal();
+    memcpy(newer, memory, sizeof(newer));
+    map->version++;
+    env.map = map;
+    meet_seal(); /* of the round that was under way */
+    assert_true(meet_seal() <= 1500);
 }
 
 /* A newer map may say that the loss was accepted, and takes its time to come. */
@@ -170,6 +221,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(who_meets_a_seal_waits_longer_each_time),
+        cmocka_unit_test(who_waits_long_asks_together_with_the_rest_of_its_client),
+        cmocka_unit_test(the_map_that_ends_an_outage_is_not_waited_for_long),
         cmocka_unit_test(a_loss_is_not_believed_at_once),
         cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
         cmocka_unit_test(a_sweep_that_was_overtaken_finishes),
