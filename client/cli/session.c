@@ -149,7 +149,7 @@ int cli_session_fail(const struct cli *cli, const struct cli_session *s, const s
     if (cause == CAUSE_UNKNOWN) return cli_fail_outcome(cli, op->key, outcome);
     snprintf(text, sizeof(text), "%s: too few answers within %u ms, %s%s; %s",
              cli_show(shown, op->key, SHERD_KEY_MAX), s->timeout_ms,
-             is_keeper ? "and the keeper waits for nodes" : "though all nodes can be reached",
+             is_keeper ? "and the keeper waits for nodes" : "though all nodes can be reached now",
              cli->command->only_reads ? "" : "; nothing changed",
              is_keeper ? "'sherd status' says why" : "raise --timeout");
     return cli_report(cli, outcome == SHERD_NO_QUORUM ? outcome : SHERD_TIMEOUT, NULL, text);

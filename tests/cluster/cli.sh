@@ -98,7 +98,7 @@ expect 2 sherd recover 77;                    says "unknown node"
 # ---- Values ----
 expect 1 sherd get k;                         says "k: no value under this key"
 expect 1 sherd get "$(printf 'k\377y')" --json; prints '"error":"k\\xffy: no value'; one_object
-expect 5 hurried;                             says "all nodes can be reached; raise --timeout"
+expect 5 hurried;                             says "all nodes can be reached now; raise --timeout"
 expect 1 sherd exists k
 expect 1 sherd del k
 expect 0 sherd set k 'Guten Morgen';          prints "6 of 6 shards"
