@@ -14,7 +14,6 @@
 enum {
     MS = 1000,
     REREAD_US = 10 * MS, /* an undecided write is given this long before it is finished */
-    REACH_US = 10 * MS,  /* how often to look whether enough nodes are back */
     INSERT_PATIENCE_US = 2000 * MS,
     CORRUPT_READS_MAX = 3,
     OVERTAKEN_READS_MAX = 3,

@@ -83,7 +83,7 @@ void sherd_op_write(struct sherd_turn *t)
     }
     if (reachable < quorum.q) {
         /* Nothing is sent that could only become uncertain. */
-        sherd_op_wait(t, SHERD_PHASE_WRITING, REACH_US);
+        sherd_op_pause(t, SHERD_PHASE_WRITING);
         return;
     }
     if (op->goal == SHERD_GOAL_UPDATE && reachable < quorum.f) {

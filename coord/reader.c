@@ -73,7 +73,10 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
                         struct sherd_effects *out)
 {
     struct sherd_quorum quorum = sherd_partition_quorum(r->partition);
-    uint32_t shards = r->want_value ? pick(r, r->partition->voters, r->partition->k, env) : 0;
+    bool is_in_vain =
+        r->is_retry && sherd_slots_count(r->partition->voters & env->reachable) < quorum.r;
+    uint32_t shards =
+        r->want_value && !is_in_vain ? pick(r, r->partition->voters, r->partition->k, env) : 0;
     uint8_t more = (uint8_t)(quorum.r - sherd_slots_count(shards));
     uint32_t others = pick(r, r->partition->voters & ~shards, more, env);
 

@@ -130,6 +130,26 @@ static void hold(uint8_t slot, uint64_t clock, bool committed)
     sherd_operation_step(&op, &env, &event, &out);
 }
 
+/* Nodes that cannot be reached may only be late. */
+static void shards_are_not_fetched_again_until_there_is_a_quorum(void **state)
+{
+    (void)state;
+    begin(SHERD_GOAL_GET, 1, false);
+    env.reachable = 1;
+    meet_seal();
+    assert_int_equal(out.list[0].slots, 3);
+    assert_int_equal(out.list[0].with_shard, 0);
+    hold(0, 5, true);
+    hold(1, 5, true);
+    assert_int_equal(out.list[0].message, SHERD_READ);
+    assert_int_equal(out.list[0].with_shard, 1);
+
+    begin(SHERD_GOAL_GET, 1, false);
+    env.reachable = 3;
+    meet_seal();
+    assert_int_equal(out.list[0].with_shard, 1);
+}
+
 /* Returns how long the get then waits. */
 static uint64_t overtake(void)
 {
@@ -217,6 +237,23 @@ static void an_update_that_was_overtaken_waits(void **state)
     assert_in_range(refuse(SHERD_REASON_BALLOT), 1, 1000);
 }
 
+static void a_write_without_a_quorum_looks_less_and_less_often(void **state)
+{
+    unsigned looks = 0;
+
+    (void)state;
+    begin(SHERD_GOAL_SET, 4, false);
+    refuse(SHERD_REASON_BALLOT);
+    env.reachable = 0;
+    refuse(SHERD_REASON_BALLOT);
+    for (; env.now_us < OUTAGE_US; looks++) {
+        assert_int_equal(out.count, 0);
+        env.now_us = op.due_us;
+        sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+    }
+    assert_true(looks < OUTAGE_US / BEAT_US / 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -224,6 +261,8 @@ int main(void)
         cmocka_unit_test(who_waits_long_asks_together_with_the_rest_of_its_client),
         cmocka_unit_test(the_map_that_ends_an_outage_is_not_waited_for_long),
         cmocka_unit_test(a_loss_is_not_believed_at_once),
+        cmocka_unit_test(shards_are_not_fetched_again_until_there_is_a_quorum),
+        cmocka_unit_test(a_write_without_a_quorum_looks_less_and_less_often),
         cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
         cmocka_unit_test(a_sweep_that_was_overtaken_finishes),
         cmocka_unit_test(a_set_that_was_overtaken_tries_again_at_once_but_not_for_ever),
