@@ -148,22 +148,22 @@ int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned
     return run(lab, lab->sherd, place, command, stderr);
 }
 
-/* The proxy takes the node's port; the node alone is told of another one, and rebuilt there. */
+/* The map gets the proxy's port for the node, which runs on: a new life at another endpoint than
+ * the map's would be refused (PROTOCOL 7.11). To read that, the keeper starts anew, with node 0. */
 int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node, unsigned ms)
 {
-    uint16_t port = port_of(place, node), hidden = port_of(place, PORTS_EACH - 1);
+    uint16_t port = port_of(place, node), front = port_of(place, PORTS_EACH - 1);
     char command[COMMAND_SIZE];
-    int code = bench_lab_kill(lab, place, node), rc;
+    int code = bench_lab_kill(lab, place, 0), rc;
 
     if (code != 0) return code;
-    rc = bench_delay_start(port, hidden, ms, &lab->proxies[place]);
-    if (rc < 0) return bench_fail(BENCH_ENVIRONMENT, "no proxy at %u: %s", port, strerror(-rc));
+    rc = bench_delay_start(front, port, ms, &lab->proxies[place]);
+    if (rc < 0) return bench_fail(BENCH_ENVIRONMENT, "no proxy at %u: %s", front, strerror(-rc));
     snprintf(command, sizeof(command),
-             "n=%u; sed s/:%u/:%u/ \"$1/cluster.conf\" >\"$1/far.conf\" && "
-             "sed -i s/cluster.conf/far.conf/ \"$1/node-$n.conf\" && "
-             "\"$0\" cluster start $n --dir \"$1\" >/dev/null && "
-             "exec \"$0\" recover $n --watch --json --dir \"$1\" >/dev/null",
-             node, port, hidden);
+             "sed -i s/:%u/:%u/ \"$1/cluster.conf\" && "
+             "\"$0\" cluster start 0 --dir \"$1\" >/dev/null && "
+             "\"$0\" status --wait 120 --dir \"$1\" >\"$1/status\" && grep -q :%u \"$1/status\"",
+             port, front, front);
     return run(lab, lab->sherd, place, command, stderr);
 }
 

@@ -22,8 +22,8 @@ void bench_lab_stop(struct bench_lab *lab, enum bench_place place);
 /* 0, or an exit code after a report. */
 int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned node);
 
-/* From now on the node's answers come so much later; once a cluster. 0, or an exit code after a
- * report. */
+/* From now on the node's answers come so much later; once a cluster, and not for node 0. 0, or an
+ * exit code after a report. */
 int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node, unsigned ms);
 
 /* The last line that a command printed: the caller's. NULL after a report: it failed. Where only

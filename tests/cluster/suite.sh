@@ -1,0 +1,10 @@
+#!/bin/sh
+# suite.sh: sherd-bench suite gets through goal 8, for which it kills, stops and delays nodes of its
+# own clusters. Whether the goal is met does not matter here.
+# shellcheck disable=SC2154 # out and err are lib.sh's
+set -u
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+timeout 600 "$SHERD_BUILD/bench/sherd-bench" suite --goal 8 --runs 1 >"$out" 2>"$err"
+[ "$(grep -cE ' (met|missed)$' "$out")" = 3 ] || fail "not three rows: $(cat "$out")"
