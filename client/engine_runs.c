@@ -214,7 +214,11 @@ void sherd_run_release(struct sherd_engine *e, struct sherd_run *run)
                          run->op.answered && run->op.outcome == SHERD_OK);
     e->evicting_bytes -= run->evicting_bytes;
     run->evicting_bytes = 0;
-    if (run->is_write) hand_over(e, run);
+    if (run->is_follower)
+        leave_queue(e, run);
+    else if (run->is_write)
+        hand_over(e, run);
+    e->active_writes -= run->is_write;
     drop_bytes(run);
     sherd_map_ref_release(run->bound);
     run->bound = NULL;
@@ -229,8 +233,6 @@ struct sherd_op *sherd_run_drop_follower(struct sherd_engine *e, struct sherd_ru
 {
     struct sherd_op *user = run->user;
 
-    leave_queue(e, run);
-    run->is_write = false; /* it leads nobody */
     sherd_run_release(e, run);
     return user;
 }
@@ -293,6 +295,7 @@ static void remove_waiting(struct sherd_engine *e, struct sherd_op *op, struct s
     else
         e->waiting_first = next;
     if (e->waiting_last == op) e->waiting_last = before;
+    if (e->passed_last == op) e->passed_last = before;
     e->waiting_count--;
 }
 
@@ -327,10 +330,7 @@ void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
     for (uint32_t i = 0; i < e->chunk_count * SHERD_RUNS_CHUNK; i++) {
         struct sherd_run *run = sherd_run_of(e, i);
         if (run->user != op) continue;
-        if (run->is_follower)
-            sherd_run_drop_follower(e, run);
-        else
-            sherd_run_release(e, run); /* it may still want to look at the value */
+        sherd_run_release(e, run); /* it may still want to look at the value */
         break;
     }
     op->internal = NULL;
@@ -383,6 +383,7 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
 
     run->user = user;
     run->is_write = plan.is_write;
+    e->active_writes += run->is_write;
     run->value = user->value;
     run->share = sherd_pace_take(&e->pace, weight_of(e, user));
     /* What is sherd's own (a chunk of a value) has no rules: its value has. */
@@ -411,11 +412,31 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
 }
 
 /* The places of the last chunk are for what is urgent. */
-static bool has_place(const struct sherd_engine *e)
+static bool has_place(const struct sherd_engine *e, const struct sherd_op *op)
 {
-    uint32_t chunks = SHERD_RUNS_CHUNKS_MAX - !is_urgent(e->waiting_first);
+    uint32_t chunks = SHERD_RUNS_CHUNKS_MAX - !is_urgent(op);
 
     return e->active_runs < chunks * SHERD_RUNS_CHUNK;
+}
+
+static bool is_write_too_many(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    return e->active_writes >= SHERD_WRITES_MAX && sherd_plan_of(op->kind).is_write &&
+           !is_urgent(op);
+}
+
+/* Writes may wait for a quorum that reads do not need: once they have taken all their places, reads
+ * pass those that are left waiting. Returns the one before the next to start; NULL: the first is.
+ */
+static struct sherd_op *last_passed(const struct sherd_engine *e)
+{
+    return is_write_too_many(e, e->waiting_first) ? e->passed_last : NULL;
+}
+
+static struct sherd_op *next_to_start(const struct sherd_engine *e)
+{
+    if (!e->waiting_first) return NULL;
+    return last_passed(e) ? next_of(last_passed(e)) : e->waiting_first;
 }
 
 static bool is_subject_to_window(const struct sherd_engine *e, const struct sherd_op *op)
@@ -448,11 +469,13 @@ static bool must_wait_for_greeting(const struct sherd_engine *e, const struct sh
 
 bool sherd_runs_can_start(const struct sherd_engine *e)
 {
-    if (!e->waiting_first || !e->map || e->must_connect) return false;
-    if (!has_place(e) || sherd_engine_is_looking(e)) return false;
-    if (sherd_pace_is_full(&e->pace) && !is_urgent(e->waiting_first)) return false;
-    if (must_wait_for_link(e, e->waiting_first)) return false;
-    if (must_wait_for_greeting(e, e->waiting_first)) return false;
+    const struct sherd_op *op = next_to_start(e);
+
+    if (!op || !e->map || e->must_connect) return false;
+    if (!has_place(e, op) || sherd_engine_is_looking(e)) return false;
+    if (sherd_pace_is_full(&e->pace) && !is_urgent(op)) return false;
+    if (must_wait_for_link(e, op)) return false;
+    if (must_wait_for_greeting(e, op)) return false;
     return !sherd_peers_are_full(&e->peers);
 }
 
@@ -474,22 +497,22 @@ void sherd_runs_start_waiting(struct sherd_engine *e)
     uint64_t bytes = 0;
 
     for (; left > 0 && bytes < TURN_BYTES && sherd_runs_can_start(e); left--) {
-        struct sherd_op *user = e->waiting_first;
-        enum sherd_outcome refused = refuse(e, user);
-        struct sherd_run *run = refused == SHERD_OK ? take_run(e) : NULL;
+        struct sherd_op *user = next_to_start(e);
+        enum sherd_outcome refused;
+        struct sherd_run *run;
 
-        if (refused != SHERD_OK) {
-            remove_waiting(e, user, NULL);
-            sherd_op_end(e, user, refused);
+        if (is_write_too_many(e, user)) {
+            e->passed_last = user;
             continue;
         }
+        refused = refuse(e, user);
+        run = refused == SHERD_OK ? take_run(e) : NULL;
+        if (!run && refused == SHERD_OK && e->active_runs > 0) return; /* one of them will end */
+        remove_waiting(e, user, last_passed(e));
         if (!run) {
-            if (e->active_runs > 0) return; /* one of them will end */
-            remove_waiting(e, user, NULL);
-            sherd_op_end(e, user, SHERD_NO_MEMORY);
+            sherd_op_end(e, user, refused != SHERD_OK ? refused : SHERD_NO_MEMORY);
             continue;
         }
-        remove_waiting(e, user, NULL);
         fill_run(e, run, user);
         bytes += run->share.bytes;
         sherd_timers_set(&e->timers, &run->timer, run->op.deadline_us);

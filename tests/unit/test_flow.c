@@ -201,6 +201,53 @@ static void who_waits_for_a_quorum_leaves_the_window(void **state)
     forget_many(e);
 }
 
+/* More sets than a client has places; all of one key, so that their order shows. */
+static struct sherd_op crowd[SHERD_RUNS_CHUNKS_MAX * SHERD_RUNS_CHUNK + 100];
+static size_t crowd_done;
+
+static void on_crowd_done(struct sherd_op *op)
+{
+    assert_int_equal(op->outcome, SHERD_OK);
+    assert_ptr_equal(op, &crowd[crowd_done++]);
+}
+
+static void submit_crowd(struct fixture *f, size_t from, size_t to)
+{
+    for (size_t i = from; i < to; i++) {
+        crowd[i] = (struct sherd_op){.kind = SHERD_OP_SET,
+                                     .key = TEXT("crowded"),
+                                     .timeout_ms = 30000,
+                                     .done = on_crowd_done};
+        assert_int_equal(sherd_submit(f->client, &crowd[i]), 0);
+    }
+}
+
+/* At 4+2 a read needs four nodes, a write five. */
+static void reads_pass_writes_that_wait_for_a_quorum(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    size_t last = LEN(crowd) - 1;
+
+    greet_all(f);
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    atomic_store(&f->cluster->modes[4], FAKE_PAUSED);
+    atomic_store(&f->cluster->modes[5], FAKE_PAUSED);
+    submit_crowd(f, 0, last);
+    check_value(f, "k", TEXT("v"));
+    submit_crowd(f, last, last + 1);
+    check_value(f, "k", TEXT("v"));
+    sherd_engine_forget(e, &crowd[last]); /* the last that was passed */
+    check_value(f, "k", TEXT("v"));
+    assert_false(sherd_runs_can_start(e)); /* else it would never sleep */
+
+    set_modes(f, FAKE_GOOD);
+    for (crowd_done = 0; crowd_done < SHERD_WRITES_MAX; crowd_done++)
+        sherd_engine_forget(e, &crowd[crowd_done]); /* they would only take time */
+    while (crowd_done < last)                       /* each has a deadline */
+        assert_true(sherd_poll(f->client, 10) >= 0);
+}
+
 static void reads_start_slowly_until_some_were_small(void **state)
 {
     struct fixture *f = *state;
@@ -456,6 +503,7 @@ int main(void)
         ON_CLUSTER(while_nothing_arrives_no_more_than_the_base_is_sent),
         ON_CLUSTER(a_full_window_stops_neither_small_values_nor_an_idle_link),
         ON_CLUSTER(who_waits_for_a_quorum_leaves_the_window),
+        ON_CLUSTER(reads_pass_writes_that_wait_for_a_quorum),
         ON_CLUSTER(reads_start_slowly_until_some_were_small),
         ON_CLUSTER(what_has_waited_too_long_is_not_begun),
         ON_CLUSTER(where_all_takes_long_the_last_node_has_as_long),
