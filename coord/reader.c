@@ -80,7 +80,7 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     uint8_t more = (uint8_t)(quorum.r - sherd_slots_count(shards));
     uint32_t others = pick(r, r->partition->voters & ~shards, more, env);
 
-    if (r->at_once && r->want_value) shards = holders(r);
+    if (r->at_once && r->want_value && !is_in_vain) shards = holders(r);
     if (r->at_once || r->ask_all) others = holders(r) & ~shards;
     r->verdict = SHERD_READER_RUNNING;
     r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = 0;

@@ -173,6 +173,19 @@ static void who_was_overtaken_asks_all_at_once_but_not_for_ever(void **state)
     assert_int_equal(op.phase, SHERD_PHASE_PROMISING);
 }
 
+static void who_was_overtaken_fetches_no_shards_without_a_quorum_either(void **state)
+{
+    (void)state;
+    begin(SHERD_GOAL_GET, 4, false);
+    overtake();
+    op.pause_ms = 1;
+    env.reachable = 1;
+    env.now_us = op.due_us;
+    sherd_operation_step(&op, &env, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &out);
+    assert_int_equal(out.list[0].slots, 63);
+    assert_int_equal(out.list[0].with_shard, 0);
+}
+
 static void a_sweep_that_was_overtaken_finishes(void **state)
 {
     (void)state;
@@ -264,6 +277,7 @@ int main(void)
         cmocka_unit_test(shards_are_not_fetched_again_until_there_is_a_quorum),
         cmocka_unit_test(a_write_without_a_quorum_looks_less_and_less_often),
         cmocka_unit_test(who_was_overtaken_asks_all_at_once_but_not_for_ever),
+        cmocka_unit_test(who_was_overtaken_fetches_no_shards_without_a_quorum_either),
         cmocka_unit_test(a_sweep_that_was_overtaken_finishes),
         cmocka_unit_test(a_set_that_was_overtaken_tries_again_at_once_but_not_for_ever),
         cmocka_unit_test(a_large_set_that_was_overtaken_waits),
