@@ -252,12 +252,14 @@ static void begin(struct bench_worker *w, uint64_t started_ns)
     }
 }
 
-/* The time is over. What was due meanwhile would have waited longest of all. */
+/* The time is over. What was due meanwhile would have waited longest of all; but who keeps up wakes
+ * a little late, too. */
 static void stop(struct bench_worker *w)
 {
+    enum { WAKING_NS = 10000000 };
     uint64_t gap_ns = bench_gap_ns(w->work);
 
-    if (gap_ns != 0 && w->due_ns < w->until_ns)
+    if (gap_ns != 0 && w->due_ns + WAKING_NS < w->until_ns)
         count_event(w, BENCH_NOT_BEGUN, (w->until_ns - w->due_ns - 1) / gap_ns + 1);
     w->left = 0;
 }
