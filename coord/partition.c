@@ -64,6 +64,7 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
             const struct sherd_partition *p = &map->partitions[i];
             if (take_over(&all->states[i], p, slot_of(all, map, p)))
                 drop[i / 8] |= (uint8_t)(1u << i % 8);
+            all->states[i].named = sherd_partition_slot_of(p, all->node) >= 0;
         }
         all->cluster = map->cluster;
         all->version = map->version;

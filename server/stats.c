@@ -20,11 +20,14 @@ static json_t *hex(uint64_t n)
 
 static json_t *partitions_json(const struct sherd_service *s)
 {
-    unsigned voting = 0, learning = 0, sealing = 0, unclean = 0, lost = 0;
+    unsigned voting = 0, learning = 0, sealing = 0, unclean = 0, lost = 0, pending = 0;
 
     for (uint16_t p = 0; p < s->partitions.count; p++) {
         const struct sherd_partition_state *state = &s->states[p];
-        if (state->incarnation == 0) continue;
+        if (state->incarnation == 0) {
+            if (state->named && !state->lost) pending++; /* it is not a learner yet */
+            continue;
+        }
         if (state->lost)
             lost++;
         else if (state->epoch > s->partitions.live)
@@ -35,8 +38,8 @@ static json_t *partitions_json(const struct sherd_service *s)
             learning++;
         if (!state->clean) unclean++;
     }
-    return json_pack("{s:i,s:i,s:i,s:i,s:i}", "voting", voting, "learning", learning, "sealing",
-                     sealing, "unclean", unclean, "lost", lost);
+    return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i}", "voting", voting, "learning", learning, "sealing",
+                     sealing, "unclean", unclean, "lost", lost, "pending", pending);
 }
 
 /* As it is within its namespace, or in hexadecimal when it is no text. */

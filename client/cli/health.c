@@ -43,6 +43,7 @@ static const char *state_of(const struct cli_node *node)
     task = json_string_value(json_object_get(json_object_get(node->stats, "recovery"), "task"));
     if (node->learning > 0) return task && !strcmp(task, "rebuild") ? "rebuilding" : "learning";
     if (node->sealing > 0) return "sealing";
+    if (node->pending > 0) return "pending";
     if (node->forgotten > 0) return node->voting + node->kept == 0 ? "empty" : "lost";
     if (node->kept > 0) return "waiting"; /* for the loss to be accepted */
     if (node->unclean > 0) return "unclean";
@@ -66,6 +67,7 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
     out->learning = number(stats, "partitions", "learning");
     out->sealing = number(stats, "partitions", "sealing");
     out->unclean = number(stats, "partitions", "unclean");
+    out->pending = number(stats, "partitions", "pending");
     out->kept = number(stats, "partitions", "lost");
     out->bytes = number(stats, "store", "bytes");
     out->bytes_max = number(stats, "store", "bytes_max");
@@ -99,7 +101,7 @@ void cli_node_judge(struct cli_node *node, uint16_t id, const json_t *keeper)
 {
     const json_t *seen = keeper_node(keeper, id);
     uint64_t slots = number(seen, NULL, "voter_of") + number(seen, NULL, "learner_of");
-    uint64_t known = node->voting + node->learning + node->sealing + node->kept;
+    uint64_t known = node->voting + node->learning + node->sealing + node->pending + node->kept;
 
     /* What it has just begun to hold, or ceased to, is none of that: nothing else is lost then. */
     if (node->stats != NULL && node->live > 0 && number(keeper, "partitions", "lost") > 0 &&
@@ -121,7 +123,8 @@ const char *cli_health_endpoint(const struct cli_health *h, const struct cli_ses
 bool cli_node_is_settled(const struct cli_node *node)
 {
     return node->stats != NULL && node->live > 0 && node->learning == 0 && node->sealing == 0 &&
-           node->unclean <= node->kept && node->repairs == 0 && node->rescans == 0;
+           node->pending == 0 && node->unclean <= node->kept && node->repairs == 0 &&
+           node->rescans == 0;
 }
 
 bool cli_node_is_whole(const struct cli_node *node)
@@ -184,6 +187,8 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
                  long_of(cli_health_live(h)));
     complain_count(h, i, node->forgotten, "lost partition", "forgotten: it came back empty");
     complain_count(h, i, node->kept, "lost partition", "kept, but others forgot theirs");
+    complain_count(h, i, node->pending, "partition",
+                   "without its shards: the rebuild may wait until silent nodes are back, or out");
     complain_count(h, i, node->learning, "partition", "to be rebuilt");
     complain_count(h, i, node->sealing, "partition", "to get a new epoch");
     if (node->learning == 0 && node->kept == 0)

@@ -11,7 +11,8 @@ struct cli_node {
     const char *state; /* "up", "down", "starting", "empty", "learning", "sealing", "full", ... */
     bool awaits_map;   /* the keeper hears it; before the first map no client can ask it */
     uint64_t voting, learning, sealing, unclean; /* partitions */
-    uint64_t kept; /* lost partitions whose shards it still has: they alone are too few */
+    uint64_t pending; /* partitions whose shards it has lost, and cannot begin to rebuild yet */
+    uint64_t kept;    /* lost partitions whose shards it still has: they alone are too few */
     uint64_t
         forgotten; /* lost partitions that it held once, and knows no more; see cli_node_judge */
     uint64_t bytes, bytes_max, keys, undecided;

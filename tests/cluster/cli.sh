@@ -294,6 +294,9 @@ expect 0 sherd cluster kill 1 --dir "$cluster"
 expect 0 sherd cluster kill 2 --dir "$cluster"
 expect 0 sherd cluster start 1 --dir "$cluster"
 expect 0 sherd get during;                    prints one-down
+# Its rebuild waits for the other: it is not whole for having nothing to do.
+status_says 'node 1: 256 partitions without its shards'; prints pending
+expect 124 timeout 1 "$sherd" recover 1 --watch
 expect 0 sherd cluster start 2 --dir "$cluster"
 expect 0 sherd recover 1 --watch
 expect 0 sherd recover 2 --watch
