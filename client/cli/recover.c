@@ -9,6 +9,7 @@ enum {
     PAUSE_MS = 100,
     LINE_EVERY_MS = 2000,
     SILENCE_MS_MAX = 30000,
+    IDLE_MS = 3000,    /* a node that has nothing to do for so long waits for somebody */
     ACCEPT_MS = 10000, /* until an accepted loss must show */
 };
 
@@ -17,11 +18,13 @@ struct watch {
     char incarnation[32];  /* of the node's memory when it was asked */
     uint64_t asked;        /* its count of requests, the one of this command included */
     uint64_t heard_ms;     /* monotonic, as the next */
+    uint64_t busy_ms;      /* when it last had a task */
+    uint64_t refusal_ms;   /* when the keeper was last asked whether it refuses the node */
     uint64_t lost_from_ms; /* before it, lost partitions may be about to begin anew */
     uint64_t rebuilt_keys, rebuilt_bytes;
     struct cli_bar bar;
     uint64_t lost;  /* partitions of the cluster */
-    char label[48]; /* of the bar: the node and its task */
+    char label[60]; /* of the bar: the node and its task */
 };
 
 static uint64_t rebuilt(const struct cli_node *node, const char *what)
@@ -36,6 +39,22 @@ static const char *incarnation_of(const struct cli_node *node)
     return text != NULL ? text : "";
 }
 
+/* 0, or an exit code, reported: the keeper refuses the node, and waiting would not change that. */
+static int check_refusal(const struct cli *cli, struct cli_session *s, struct watch *w)
+{
+    json_t *keeper = cli_keeper_read(s);
+    const char *why = cli_keeper_refusal(json_array_get(json_object_get(keeper, "nodes"), w->node));
+    int code = 0;
+
+    w->refusal_ms = cli_now_ms();
+    if (why != NULL) {
+        cli_bar_clear(&w->bar);
+        code = cli_fail(cli, CLI_UNHEALTHY, "the keeper says: node %u %s", w->node, why);
+    }
+    json_decref(keeper);
+    return code;
+}
+
 static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
@@ -45,7 +64,10 @@ static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
     if (rc != 0) return cli_fail_errno(cli, rc);
     cli_node_read(s, w->node, &node);
     if (outcome != SHERD_OK || node.stats == NULL) {
+        int code = check_refusal(cli, s, w); /* without a map it cannot be asked */
+
         cli_node_fini(&node);
+        if (code != 0) return code;
         return cli_fail(cli, CLI_UNHEALTHY, "node %u (%s) does not answer; is it running?", w->node,
                         s->conf.nodes[w->node].endpoint);
     }
@@ -91,6 +113,8 @@ static int report_lost(const struct cli *cli, const struct watch *w)
         text);
 }
 
+static bool is_stalled(const struct watch *w) { return cli_now_ms() - w->busy_ms >= IDLE_MS; }
+
 /* A task has its own count of what there is to do. */
 static void show(struct watch *w, const struct cli_node *node)
 {
@@ -99,7 +123,9 @@ static void show(struct watch *w, const struct cli_node *node)
     bool is_idle = task == NULL || strcmp(task, "idle") == 0;
     char label[sizeof(w->label)];
 
-    snprintf(label, sizeof(label), "node %u %-8.20s", w->node, is_idle ? "waits" : task);
+    if (!is_idle) w->busy_ms = cli_now_ms();
+    if (is_idle) task = is_stalled(w) ? "waits; 'sherd status' says why" : "waits";
+    snprintf(label, sizeof(label), "node %u %-8.40s", w->node, task);
     if (strcmp(label, w->label) != 0) {
         memcpy(w->label, label, sizeof(label));
         cli_bar_restart(&w->bar, w->label);
@@ -138,6 +164,8 @@ static int look(const struct cli *cli, struct cli_session *s, struct watch *w)
         cli_bar_clear(&w->bar);
         result = -report_lost(cli, w);
     }
+    if (result == 0 && is_stalled(w) && cli_now_ms() - w->refusal_ms >= IDLE_MS)
+        result = -check_refusal(cli, s, w);
     w->rebuilt_keys = rebuilt(&node, "rebuilt_keys");
     w->rebuilt_bytes = rebuilt(&node, "rebuilt_bytes");
     cli_node_fini(&node);
@@ -151,7 +179,7 @@ static int watch(const struct cli *cli, struct cli_session *s, struct watch *w)
     int result = 0;
 
     cli_bar_init(&w->bar, cli, w->label, LINE_EVERY_MS);
-    w->heard_ms = began_ms;
+    w->heard_ms = w->busy_ms = began_ms;
     w->lost_from_ms = began_ms + (cli->options.accept_loss ? ACCEPT_MS : 0);
     while ((result = look(cli, s, w)) == 0)
         cli_sleep_ms(PAUSE_MS);
@@ -235,9 +263,11 @@ const struct cli_command cli_recover = {
     .help =
         "A node that comes back empty is rebuilt by itself; this looks through all of its\n"
         "partitions at once. With --watch it returns when the node votes everywhere and its\n"
-        "partitions are clean; exit code 7: partitions are lost. --accept-loss: partitions that\n"
-        "more nodes forgot than the code can rebuild begin anew, empty; all keys in them are\n"
-        "gone for good, also if a node with their shards came back later.\n\n"
+        "partitions are clean, which may wait for other nodes, or the keeper. Exit code 5: it is\n"
+        "silent, or the keeper refuses it; 7: partitions are lost.\n"
+        "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
+        "empty; all keys in them are gone for good, also if a node with their shards came back\n"
+        "later.\n\n"
         "  sherd recover 3 --watch\n"
         "  sherd recover --accept-loss\n",
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),

@@ -87,6 +87,11 @@ bool cli_keeper_hears(const json_t *node)
     return state != NULL && strcmp(state, "up") == 0;
 }
 
+const char *cli_keeper_refusal(const json_t *node)
+{
+    return cli_keeper_hears(node) ? NULL : json_string_value(json_object_get(node, "refused"));
+}
+
 /* Whether every node answers; ends at the first that does not. */
 static bool all_answer(struct cli_session *s)
 {
@@ -110,7 +115,7 @@ static bool is_waiting(const json_t *keeper)
 
     json_array_foreach(json_object_get(keeper, "nodes"), i, node)
     {
-        if (json_object_get(node, "refused") != NULL && !cli_keeper_hears(node)) return true;
+        if (cli_keeper_refusal(node) != NULL) return true;
     }
     return json_integer_value(json_object_get(keeper, "version")) == 0 ||
            json_object_get(keeper, "takeover_awaits") != NULL;

@@ -33,6 +33,8 @@ json_t *cli_keeper_read(struct cli_session *s);
 
 /* Of one of its "nodes". */
 bool cli_keeper_hears(const json_t *node);
+/* Why it refuses the node, to follow "node N "; NULL: it does not, or only an impostor. */
+const char *cli_keeper_refusal(const json_t *node);
 
 /* Reports what became of an operation that is not OK. Returns its exit code. If the cluster
  * did not answer in time, it is asked again with patience: was it the deadline, or does it wait for

@@ -61,6 +61,8 @@ serve 0 ''
 for node in 1 2; do serve $node 's/\.state"/.other"/'; done
 for node in 1 2; do status_says "node $node has not the store that it had"; done
 keeper_is_blamed
+expect 5 timeout 60 "$sherd" recover 1 --watch
+grep -q 'the keeper says: node 1 has not the store' "$err" || fail "recover does not say why"
 stop_all
 serve_all ''
 is_whole
