@@ -25,8 +25,8 @@
 enum {
     SHERD_RUNS_CHUNK = 64,
     SHERD_RUNS_CHUNKS_MAX = 64, /* operations beyond 4032 at once wait, see is_urgent() */
-    SHERD_WRITES_MAX = 3520,    /* of these; 512 places are left for reads, see next_to_start() */
-    SHERD_BUCKETS = 1024,       /* of keys being written */
+    SHERD_WRITES_MAX = 55 * SHERD_RUNS_CHUNK, /* of these, see next_to_start() */
+    SHERD_BUCKETS = 1024,                     /* of keys being written */
     SHERD_CALLS_MAX = 4096,
     SHERD_GREET_US = 200000,
     SHERD_BULKY_BYTES = 8 << 10, /* a turn of such values is too much for the nearest caches */
@@ -127,7 +127,9 @@ struct sherd_engine {
     struct sherd_run *inbox_first, *inbox_last;
     size_t active_runs, active_writes;
     struct sherd_op *waiting_first, *waiting_last; /* submitted, not started */
-    struct sherd_op *passed_last; /* up to this one they are writes that found no place; or NULL */
+    /* Up to this one they are writes that found no place, or urgent: those are at the head, and
+     * never passed. NULL: none are. */
+    struct sherd_op *passed_last;
     size_t waiting_count;
     uint64_t waiting_checked_us;
     /* With more under way than a processor's cache holds, each copy comes from memory, and answers

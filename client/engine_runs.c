@@ -5,6 +5,7 @@
 
 #include "client/clock.h"
 #include "client/engine_parts.h"
+#include "coord/assert.h"
 #include "coord/chunk.h"
 #include "coord/decision.h"
 #include "coord/prefetch.h"
@@ -233,6 +234,7 @@ struct sherd_op *sherd_run_drop_follower(struct sherd_engine *e, struct sherd_ru
 {
     struct sherd_op *user = run->user;
 
+    SHERD_ASSERT(run->is_follower);
     sherd_run_release(e, run);
     return user;
 }
@@ -425,18 +427,18 @@ static bool is_write_too_many(const struct sherd_engine *e, const struct sherd_o
            !is_urgent(op);
 }
 
-/* Writes may wait for a quorum that reads do not need: once they have taken all their places, reads
- * pass those that are left waiting. Returns the one before the next to start; NULL: the first is.
- */
-static struct sherd_op *last_passed(const struct sherd_engine *e)
+/* NULL: the first is next. Somebody must be waiting. */
+static struct sherd_op *before_next(const struct sherd_engine *e)
 {
     return is_write_too_many(e, e->waiting_first) ? e->passed_last : NULL;
 }
 
+/* Writes may wait for a quorum that reads do not need: once they have taken all their places, reads
+ * pass those that are left waiting. */
 static struct sherd_op *next_to_start(const struct sherd_engine *e)
 {
     if (!e->waiting_first) return NULL;
-    return last_passed(e) ? next_of(last_passed(e)) : e->waiting_first;
+    return before_next(e) ? next_of(before_next(e)) : e->waiting_first;
 }
 
 static bool is_subject_to_window(const struct sherd_engine *e, const struct sherd_op *op)
@@ -472,6 +474,7 @@ bool sherd_runs_can_start(const struct sherd_engine *e)
     const struct sherd_op *op = next_to_start(e);
 
     if (!op || !e->map || e->must_connect) return false;
+    if (is_write_too_many(e, op)) return true; /* to be passed, which takes nothing */
     if (!has_place(e, op) || sherd_engine_is_looking(e)) return false;
     if (sherd_pace_is_full(&e->pace) && !is_urgent(op)) return false;
     if (must_wait_for_link(e, op)) return false;
@@ -491,6 +494,31 @@ static enum sherd_outcome refuse(const struct sherd_engine *e, const struct sher
     return is_too_late(e, op) ? SHERD_TIMEOUT : SHERD_OK;
 }
 
+/* Starts the next operation, or ends it, and adds its weight to *bytes. False: it has to wait. */
+static bool start_next(struct sherd_engine *e, struct sherd_op *user, uint64_t *bytes)
+{
+    enum sherd_outcome refused = refuse(e, user);
+    struct sherd_run *run = refused == SHERD_OK ? take_run(e) : NULL;
+
+    if (refused == SHERD_OK && !run) {
+        if (e->active_runs > 0) return false; /* one of them will end */
+        refused = SHERD_NO_MEMORY;
+    }
+    remove_waiting(e, user, before_next(e));
+    if (!run) {
+        sherd_op_end(e, user, refused);
+        return true;
+    }
+    fill_run(e, run, user);
+    *bytes += run->share.bytes;
+    sherd_timers_set(&e->timers, &run->timer, run->op.deadline_us);
+    if (!run->is_write || lead(e, run)) start(e, run);
+    /* Its checksum has just brought it into the cache: it is encoded now, and so passes smaller
+     * operations before it. Only the writes of one key have an order. */
+    if (run->value.size >= SHERD_BULKY_BYTES) sherd_run_tell(e, run);
+    return true;
+}
+
 void sherd_runs_start_waiting(struct sherd_engine *e)
 {
     size_t left = e->waiting_count; /* who is refused may come again, and be refused again */
@@ -498,27 +526,10 @@ void sherd_runs_start_waiting(struct sherd_engine *e)
 
     for (; left > 0 && bytes < TURN_BYTES && sherd_runs_can_start(e); left--) {
         struct sherd_op *user = next_to_start(e);
-        enum sherd_outcome refused;
-        struct sherd_run *run;
 
-        if (is_write_too_many(e, user)) {
+        if (is_write_too_many(e, user))
             e->passed_last = user;
-            continue;
-        }
-        refused = refuse(e, user);
-        run = refused == SHERD_OK ? take_run(e) : NULL;
-        if (!run && refused == SHERD_OK && e->active_runs > 0) return; /* one of them will end */
-        remove_waiting(e, user, last_passed(e));
-        if (!run) {
-            sherd_op_end(e, user, refused != SHERD_OK ? refused : SHERD_NO_MEMORY);
-            continue;
-        }
-        fill_run(e, run, user);
-        bytes += run->share.bytes;
-        sherd_timers_set(&e->timers, &run->timer, run->op.deadline_us);
-        if (!run->is_write || lead(e, run)) start(e, run);
-        /* Its checksum has just brought it into the cache: it is encoded now, and so passes smaller
-         * operations before it. Only the writes of one key have an order. */
-        if (run->value.size >= SHERD_BULKY_BYTES) sherd_run_tell(e, run);
+        else if (!start_next(e, user, &bytes))
+            return;
     }
 }

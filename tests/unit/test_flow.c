@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "client/engine_parts.h"
+#include "coord/decision.h"
 #include "tests/support/client_fixture.h"
 
 static void bytes_count_for_two_periods_or_until_given_back(void **state)
@@ -222,6 +223,20 @@ static void submit_crowd(struct fixture *f, size_t from, size_t to)
     }
 }
 
+/* What ends a transaction starts, though it is a write. */
+static void check_decision_passes(struct fixture *f)
+{
+    struct sherd_engine *e = f->client->engine;
+    uint8_t key[SHERD_DECISION_KEY_BYTES];
+    struct sherd_op op = {.kind = SHERD_OP_SET,
+                          .key = sherd_decision_key(sherd_engine_new_transaction_id(e), key)};
+
+    assert_int_equal(sherd_engine_submit(e, &op), 0);
+    sherd_runs_start_waiting(e);
+    assert_int_equal(e->active_writes, SHERD_WRITES_MAX + 1);
+    sherd_engine_forget(e, &op);
+}
+
 /* At 4+2 a read needs four nodes, a write five. */
 static void reads_pass_writes_that_wait_for_a_quorum(void **state)
 {
@@ -240,11 +255,13 @@ static void reads_pass_writes_that_wait_for_a_quorum(void **state)
     sherd_engine_forget(e, &crowd[last]); /* the last that was passed */
     check_value(f, "k", TEXT("v"));
     assert_false(sherd_runs_can_start(e)); /* else it would never sleep */
+    check_decision_passes(f);
 
     set_modes(f, FAKE_GOOD);
-    for (crowd_done = 0; crowd_done < SHERD_WRITES_MAX; crowd_done++)
-        sherd_engine_forget(e, &crowd[crowd_done]); /* they would only take time */
-    while (crowd_done < last)                       /* each has a deadline */
+    for (size_t i = 0; i < SHERD_WRITES_MAX; i++)
+        sherd_engine_forget(e, &crowd[i]); /* they would only take time */
+    crowd_done = SHERD_WRITES_MAX;
+    while (crowd_done < last) /* each has a deadline */
         assert_true(sherd_poll(f->client, 10) >= 0);
 }
 

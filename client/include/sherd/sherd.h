@@ -159,7 +159,7 @@ struct sherd_op {
 
 /* Queues an operation. 0, -EINVAL (key empty, longer than SHERD_KEY_MAX, or with a zero as its
  * first byte; bad kind), -EMSGSIZE (value above SHERD_VALUE_MAX), -ENOMEM: then `done` is not
- * called. */
+ * called. Only writes of one key keep their order: a get may pass a set that has not ended. */
 SHERD_API int sherd_submit(struct sherd_client *c, struct sherd_op *op);
 
 /* Moves operations; waits up to timeout_ms for something to happen (0: not at all; -1: until
