@@ -30,6 +30,14 @@ static int slot_of(const struct sherd_partitions *all, const struct sherd_map *m
     return slot;
 }
 
+/* A vacant slot still names who had it last, and goes back to that node. */
+static bool is_named(const struct sherd_partition *p, uint16_t node)
+{
+    for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++)
+        if (p->node[slot] == node) return true;
+    return false;
+}
+
 /* Returns whether the data held so far must go: they belong to a memory that is not mine now. */
 static bool take_over(struct sherd_partition_state *mine, const struct sherd_partition *p, int slot)
 {
@@ -64,7 +72,7 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
             const struct sherd_partition *p = &map->partitions[i];
             if (take_over(&all->states[i], p, slot_of(all, map, p)))
                 drop[i / 8] |= (uint8_t)(1u << i % 8);
-            all->states[i].named = sherd_partition_slot_of(p, all->node) >= 0;
+            all->states[i].named = is_named(p, all->node);
         }
         all->cluster = map->cluster;
         all->version = map->version;

@@ -15,7 +15,7 @@ struct sherd_partition_state {
     uint32_t incarnation;      /* of my memory of this partition; 0: I hold no slot of it */
     uint32_t forgotten;        /* incarnation of a memory that was damaged: it answers no more */
     uint8_t slot;              /* meaningful when incarnation is not 0 */
-    bool named;                /* the map gives this node a slot, maybe for a memory it has lost */
+    bool named; /* a slot is this node's, though maybe vacant, or of an earlier life */
     bool voter;
     bool clean;
     bool lost;

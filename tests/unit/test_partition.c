@@ -110,6 +110,21 @@ static void test_first_map(void **state)
     assert_int_equal(check(f, 1, SLOT), SHERD_REASON_NONE);
 }
 
+static void test_a_slot_stays_named_until_another_has_it(void **state)
+{
+    struct fixture *f = *state;
+
+    f->map->nodes[ME].since = 100; /* its slots are of an earlier life */
+    f->map->partitions[1].voters &= ~sherd_slot(SLOT);
+    assert_int_equal(seal(f, 100), 0);
+    assert_true(f->states[0].named && f->states[0].incarnation == 0);
+    assert_true(f->states[1].named && f->states[1].incarnation == 0);
+    next_map(f);
+    f->map->partitions[1].node[SLOT] = 0;
+    assert_int_equal(seal(f, 200), 0);
+    assert_false(f->states[1].named);
+}
+
 static void test_who_is_turned_away(void **state)
 {
     struct fixture *f = *state;
@@ -387,6 +402,7 @@ int main(void)
 {
     struct CMUnitTest tests[LEN(changes) + 10] = {
         WITH_FIXTURE(test_first_map),
+        WITH_FIXTURE(test_a_slot_stays_named_until_another_has_it),
         WITH_FIXTURE(test_who_is_turned_away),
         WITH_FIXTURE(test_a_seal_shuts_the_old_epoch),
         WITH_FIXTURE(test_live_is_not_believed_ahead),
