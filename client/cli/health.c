@@ -43,12 +43,12 @@ static const char *state_of(const struct cli_node *node)
     task = json_string_value(json_object_get(json_object_get(node->stats, "recovery"), "task"));
     if (node->learning > 0) return task && !strcmp(task, "rebuild") ? "rebuilding" : "learning";
     if (node->sealing > 0) return "sealing";
-    if (node->pending > 0) return "pending";
     if (node->forgotten > 0) return node->voting + node->kept == 0 ? "empty" : "lost";
     if (node->kept > 0) return "waiting"; /* for the loss to be accepted */
     if (node->unclean > 0) return "unclean";
     if (node->fault != NULL) return "read-only";
     if (is_full(node)) return "full";
+    if (node->pending > 0) return "pending";
     return node->repairs + node->rescans > 0 ? "repairing" : "up";
 }
 
@@ -92,14 +92,9 @@ void cli_node_fini(struct cli_node *node)
     node->stats = NULL;
 }
 
-static const json_t *keeper_node(const json_t *keeper, size_t id)
-{
-    return json_array_get(json_object_get(keeper, "nodes"), id);
-}
-
 void cli_node_judge(struct cli_node *node, uint16_t id, const json_t *keeper)
 {
-    const json_t *seen = keeper_node(keeper, id);
+    const json_t *seen = cli_keeper_node(keeper, id);
     uint64_t slots = number(seen, NULL, "voter_of") + number(seen, NULL, "learner_of");
     uint64_t known = node->voting + node->learning + node->sealing + node->pending + node->kept;
 
@@ -115,7 +110,7 @@ const char *cli_health_endpoint(const struct cli_health *h, const struct cli_ses
                                 size_t node)
 {
     const char *mapped =
-        json_string_value(json_object_get(keeper_node(h->keeper, node), "endpoint"));
+        json_string_value(json_object_get(cli_keeper_node(h->keeper, node), "endpoint"));
 
     return mapped != NULL ? mapped : s->conf.nodes[node].endpoint;
 }
@@ -123,14 +118,13 @@ const char *cli_health_endpoint(const struct cli_health *h, const struct cli_ses
 bool cli_node_is_settled(const struct cli_node *node)
 {
     return node->stats != NULL && node->live > 0 && node->learning == 0 && node->sealing == 0 &&
-           node->pending == 0 && node->unclean <= node->kept && node->repairs == 0 &&
-           node->rescans == 0;
+           node->unclean <= node->kept && node->repairs == 0 && node->rescans == 0;
 }
 
 bool cli_node_is_whole(const struct cli_node *node)
 {
     return cli_node_is_settled(node) && node->unclean == 0 && node->kept == 0 &&
-           node->forgotten == 0;
+           node->forgotten == 0 && node->pending == 0;
 }
 
 __attribute__((format(printf, 2, 0))) static void add_problem(struct cli_health *h,
@@ -171,12 +165,13 @@ static bool is_taking_over(const struct cli_health *h)
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
-    const char *refusal = json_string_value(json_object_get(keeper_node(h->keeper, i), "refused"));
+    const char *refusal =
+        json_string_value(json_object_get(cli_keeper_node(h->keeper, i), "refused"));
     char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
     if (refusal == NULL && node->stats != NULL && is_taking_over(h) &&
-        !cli_keeper_hears(keeper_node(h->keeper, i)))
+        !cli_keeper_hears(cli_keeper_node(h->keeper, i)))
         complain(h, "node %zu runs, but does not report to %s: was it started with another keeper?",
                  i, s->conf.keeper);
     if (node->awaits_map || (refusal != NULL && !h->has_info)) return; /* it cannot be asked */
@@ -188,12 +183,12 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     complain_count(h, i, node->forgotten, "lost partition", "forgotten: it came back empty");
     complain_count(h, i, node->kept, "lost partition", "kept, but others forgot theirs");
     complain_count(h, i, node->pending, "partition",
-                   "without its shards: the rebuild may wait until silent nodes are back, or out");
+                   "whose rebuild has not begun: it waits for silent nodes, or for the keeper");
     complain_count(h, i, node->learning, "partition", "to be rebuilt");
     complain_count(h, i, node->sealing, "partition", "to get a new epoch");
     if (node->learning == 0 && node->kept == 0)
         complain_count(h, i, node->unclean, "partition", "with an older epoch open");
-    complain_count(h, i, node->repairs, "key", "to be repaired");
+    complain_count(h, i, node->repairs, "repair", "to be done, of keys or whole partitions");
     complain_count(h, i, node->rescans, "partition", "to be looked through for repairs");
     if (node->fault != NULL)
         complain(h, "node %zu refuses writes: its store says '%s'; reads go on", i, node->fault);
@@ -280,7 +275,7 @@ static void count_degraded(struct cli_health *h, const struct cli_session *s)
 {
     h->degraded = h->info.degraded;
     for (size_t i = 0; i < h->count; i++) {
-        uint64_t slots = number(keeper_node(h->keeper, i), NULL, "voter_of");
+        uint64_t slots = number(cli_keeper_node(h->keeper, i), NULL, "voter_of");
         if (h->nodes[i].stats != NULL) continue;
         h->silent++;
         if (h->keeper == NULL && s->conf.node_count == s->conf.k + s->conf.m)

@@ -11,13 +11,13 @@ struct cli_node {
     const char *state; /* "up", "down", "starting", "empty", "learning", "sealing", "full", ... */
     bool awaits_map;   /* the keeper hears it; before the first map no client can ask it */
     uint64_t voting, learning, sealing, unclean; /* partitions */
-    uint64_t pending; /* partitions whose shards it has lost, and cannot begin to rebuild yet */
+    uint64_t pending; /* partitions of which it is to have shards, and is no learner yet */
     uint64_t kept;    /* lost partitions whose shards it still has: they alone are too few */
     uint64_t
         forgotten; /* lost partitions that it held once, and knows no more; see cli_node_judge */
     uint64_t bytes, bytes_max, keys, undecided;
     bool is_overdue;           /* some of `undecided` may be no writes under way, but left behind */
-    uint64_t repairs, rescans; /* keys to repair, partitions to look through */
+    uint64_t repairs, rescans; /* of keys or partitions; partitions to look through */
     uint64_t disowned;         /* partitions of which something was damaged, since it started */
     uint64_t damaged;          /* shards that did not fit their CRC, since it started */
     const char *fault;         /* why its store refuses changes, or NULL; a part of `stats` */
@@ -58,7 +58,7 @@ const char *cli_health_endpoint(const struct cli_health *h, const struct cli_ses
 /* Whether the node votes wherever it holds a slot, and lacks nothing. */
 bool cli_node_is_whole(const struct cli_node *node);
 
-/* The same, but for partitions that are lost. */
+/* The same, but for partitions that are lost or pending. */
 bool cli_node_is_settled(const struct cli_node *node);
 
 /* Asks all nodes and the keeper. 0, or an exit code; the caller frees with cli_health_fini. */

@@ -9,7 +9,7 @@ enum {
     PAUSE_MS = 100,
     LINE_EVERY_MS = 2000,
     SILENCE_MS_MAX = 30000,
-    IDLE_MS = 3000,    /* a node that has nothing to do for so long waits for somebody */
+    IDLE_MS = 3000,    /* a node that does not get on for so long waits for somebody */
     ACCEPT_MS = 10000, /* until an accepted loss must show */
 };
 
@@ -18,12 +18,14 @@ struct watch {
     char incarnation[32];  /* of the node's memory when it was asked */
     uint64_t asked;        /* its count of requests, the one of this command included */
     uint64_t heard_ms;     /* monotonic, as the next */
-    uint64_t busy_ms;      /* when it last had a task */
+    uint64_t moved_ms;     /* when it last got on with a task */
     uint64_t refusal_ms;   /* when the keeper was last asked whether it refuses the node */
     uint64_t lost_from_ms; /* before it, lost partitions may be about to begin anew */
     uint64_t rebuilt_keys, rebuilt_bytes;
     struct cli_bar bar;
-    uint64_t lost;  /* partitions of the cluster */
+    uint64_t lost; /* partitions of the cluster */
+    uint64_t done; /* of the node's task, at the last look */
+    char task[24];
     char label[60]; /* of the bar: the node and its task */
 };
 
@@ -39,11 +41,11 @@ static const char *incarnation_of(const struct cli_node *node)
     return text != NULL ? text : "";
 }
 
-/* 0, or an exit code, reported: the keeper refuses the node, and waiting would not change that. */
+/* 0, or an exit code, reported: the keeper refuses the node, which mostly takes the operator. */
 static int check_refusal(const struct cli *cli, struct cli_session *s, struct watch *w)
 {
     json_t *keeper = cli_keeper_read(s);
-    const char *why = cli_keeper_refusal(json_array_get(json_object_get(keeper, "nodes"), w->node));
+    const char *why = cli_keeper_refusal(cli_keeper_node(keeper, w->node));
     int code = 0;
 
     w->refusal_ms = cli_now_ms();
@@ -85,13 +87,16 @@ static enum progress judge(struct cli_session *s, struct watch *w, struct cli_no
     struct sherd_cluster_info info;
     enum sherd_outcome outcome;
     json_t *keeper;
+    bool is_refused;
 
     if (!cli_node_is_settled(node) || node->recover_done < w->asked) return GOES_ON;
     if (sherd_cluster_info(s->client, &outcome, &info) != 0 || outcome != SHERD_OK) return GOES_ON;
     keeper = cli_keeper_read(s);
     cli_node_judge(node, w->node, keeper);
     w->lost = cli_keeper_lost(keeper, &info);
+    is_refused = cli_keeper_refusal(cli_keeper_node(keeper, w->node)) != NULL;
     json_decref(keeper);
+    if (is_refused) return GOES_ON; /* until check_refusal() */
     if (w->lost > 0 && (node->kept + node->forgotten > 0 || node->voting == 0))
         return cli_now_ms() >= w->lost_from_ms ? IS_LOST : GOES_ON;
     if (!cli_node_is_whole(node)) return GOES_ON;
@@ -113,7 +118,7 @@ static int report_lost(const struct cli *cli, const struct watch *w)
         text);
 }
 
-static bool is_stalled(const struct watch *w) { return cli_now_ms() - w->busy_ms >= IDLE_MS; }
+static bool is_stalled(const struct watch *w) { return cli_now_ms() - w->moved_ms >= IDLE_MS; }
 
 /* A task has its own count of what there is to do. */
 static void show(struct watch *w, const struct cli_node *node)
@@ -121,15 +126,16 @@ static void show(struct watch *w, const struct cli_node *node)
     json_t *recovery = json_object_get(node->stats, "recovery");
     const char *task = json_string_value(json_object_get(recovery, "task"));
     bool is_idle = task == NULL || strcmp(task, "idle") == 0;
-    char label[sizeof(w->label)];
+    const char *name = is_idle ? "waits" : task;
 
-    if (!is_idle) w->busy_ms = cli_now_ms();
-    if (is_idle) task = is_stalled(w) ? "waits; 'sherd status' says why" : "waits";
-    snprintf(label, sizeof(label), "node %u %-8.40s", w->node, task);
-    if (strcmp(label, w->label) != 0) {
-        memcpy(w->label, label, sizeof(label));
+    if (strcmp(name, w->task) != 0) {
+        snprintf(w->task, sizeof(w->task), "%s", name);
         cli_bar_restart(&w->bar, w->label);
     }
+    if (!is_idle && node->done != w->done) w->moved_ms = cli_now_ms();
+    w->done = node->done;
+    snprintf(w->label, sizeof(w->label), "node %u %-8s", w->node,
+             is_stalled(w) ? "waits; 'sherd status' says why" : w->task);
     if (is_idle)
         cli_bar_set(&w->bar, 0, 0, 0); /* its numbers are those of its last task */
     else
@@ -179,7 +185,7 @@ static int watch(const struct cli *cli, struct cli_session *s, struct watch *w)
     int result = 0;
 
     cli_bar_init(&w->bar, cli, w->label, LINE_EVERY_MS);
-    w->heard_ms = w->busy_ms = began_ms;
+    w->heard_ms = w->moved_ms = began_ms;
     w->lost_from_ms = began_ms + (cli->options.accept_loss ? ACCEPT_MS : 0);
     while ((result = look(cli, s, w)) == 0)
         cli_sleep_ms(PAUSE_MS);

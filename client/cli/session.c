@@ -80,6 +80,11 @@ json_t *cli_keeper_read(struct cli_session *s)
     return keeper;
 }
 
+const json_t *cli_keeper_node(const json_t *keeper, size_t id)
+{
+    return json_array_get(json_object_get(keeper, "nodes"), id);
+}
+
 bool cli_keeper_hears(const json_t *node)
 {
     const char *state = json_string_value(json_object_get(node, "state"));

@@ -31,7 +31,8 @@ int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_o
 /* What the keeper says of itself; NULL: it does not answer. The caller frees. */
 json_t *cli_keeper_read(struct cli_session *s);
 
-/* Of one of its "nodes". */
+/* One of its "nodes", or NULL; and what it says of that. */
+const json_t *cli_keeper_node(const json_t *keeper, size_t id);
 bool cli_keeper_hears(const json_t *node);
 /* Why it refuses the node, to follow "node N "; NULL: it does not, or only an impostor. */
 const char *cli_keeper_refusal(const json_t *node);

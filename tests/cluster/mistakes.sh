@@ -38,6 +38,11 @@ keeper_is_blamed() {
     says "the keeper waits for nodes; 'sherd status' says why"
 }
 
+recover_is_refused() { # WHY
+    expect 5 timeout 60 "$sherd" recover 1 --watch
+    grep -q "the keeper says: node 1 $1" "$err" || fail "recover does not say why"
+}
+
 is_whole() {
     expect 0 sherd status --wait 60
     expect 0 sherd get fruit
@@ -53,6 +58,7 @@ for change in 's/\.state"/.other"/' '/^store/d; /^state_dir/d'; do
     serve_all "$change"
     for node in 0 1 2; do status_says "node $node has not the store that it had"; done
     keeper_is_blamed
+    case $change in s*) recover_is_refused 'has not the store' ;; esac # without a map none is asked
     stop_all
 done
 
@@ -61,8 +67,7 @@ serve 0 ''
 for node in 1 2; do serve $node 's/\.state"/.other"/'; done
 for node in 1 2; do status_says "node $node has not the store that it had"; done
 keeper_is_blamed
-expect 5 timeout 60 "$sherd" recover 1 --watch
-grep -q 'the keeper says: node 1 has not the store' "$err" || fail "recover does not say why"
+recover_is_refused 'has not the store'
 stop_all
 serve_all ''
 is_whole
@@ -90,6 +95,7 @@ stop_all
 echo "== the keeper's folder is another"
 serve_all 's/keeper"$/new\/keeper"/' --init
 status_says 'node 2 is of a cluster that exists'
+recover_is_refused 'is of a cluster that exists' # though it has all its shards
 stop_all
 serve_all ''
 is_whole
