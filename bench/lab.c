@@ -148,8 +148,8 @@ int bench_lab_kill(const struct bench_lab *lab, enum bench_place place, unsigned
     return run(lab, lab->sherd, place, command, stderr);
 }
 
-/* The map gets the proxy's port for the node, which runs on: a new life at another endpoint than
- * the map's would be refused (PROTOCOL 7.11). To read that, the keeper starts anew, with node 0. */
+/* The node runs on, and the map gets the proxy's port for it. The keeper reads endpoints only when
+ * it starts: so node 0, which carries it, is restarted, and rebuilt. */
 int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node, unsigned ms)
 {
     uint16_t port = port_of(place, node), front = port_of(place, PORTS_EACH - 1);
@@ -162,9 +162,11 @@ int bench_lab_delay(struct bench_lab *lab, enum bench_place place, unsigned node
     snprintf(command, sizeof(command),
              "sed -i s/:%u/:%u/ \"$1/cluster.conf\" && "
              "\"$0\" cluster start 0 --dir \"$1\" >/dev/null && "
-             "\"$0\" status --wait 120 --dir \"$1\" >\"$1/status\" && grep -q :%u \"$1/status\"",
+             "\"$0\" status --wait 120 --dir \"$1\" >\"$1/status\" && "
+             "grep -q :%u \"$1/status\" || { cat \"$1/status\"; exit 1; }",
              port, front, front);
-    return run(lab, lab->sherd, place, command, stderr);
+    if (run(lab, lab->sherd, place, command, stderr) == 0) return 0;
+    return bench_fail(BENCH_FAILED, "node %u is not healthy behind its proxy", node);
 }
 
 /* ---- Its life ---- */

@@ -7,4 +7,5 @@ set -u
 . "$(dirname "$0")/lib.sh"
 
 timeout 600 "$SHERD_BUILD/bench/sherd-bench" suite --goal 8 --runs 1 >"$out" 2>"$err"
+[ $? -le 1 ] || fail "it did not end in order" # 1: a goal is missed
 [ "$(grep -cE ' (met|missed)$' "$out")" = 3 ] || fail "not three rows: $(cat "$out")"
