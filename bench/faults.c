@@ -234,16 +234,19 @@ static int do_fault(struct bench_faults *f, const struct fault *fault)
     return code;
 }
 
-/* Who is paused does not answer. */
+/* Who is paused does not answer. Votes count together: slots may have gone to a spare. */
 static bool is_protected(struct bench_faults *f)
 {
+    uint64_t voting = 0, voting_before = 0;
+
     for (unsigned i = 0; i < f->node_count; i++) {
         struct bench_node now = {0};
         if (bench_node_look(f->client, i, &now) != 0) return false;
-        if (!bench_node_is_whole(&now, &f->before[i]) || now.unclean > 0 || now.to_repair > 0)
-            return false;
+        if (now.learning + now.sealing + now.unclean + now.to_repair > 0) return false;
+        voting += now.voting;
+        voting_before += f->before[i].voting;
     }
-    return true;
+    return voting >= voting_before;
 }
 
 /* From `since_ns` until all is well, and stays so for a moment. */

@@ -29,11 +29,6 @@ int bench_node_map(struct sherd_client *client, struct sherd_cluster_info *out)
     return bench_fail(BENCH_ENVIRONMENT, "no map of the cluster");
 }
 
-bool bench_node_is_whole(const struct bench_node *now, const struct bench_node *before)
-{
-    return now->learning == 0 && now->sealing == 0 && now->voting >= before->voting;
-}
-
 static uint64_t number_at(const json_t *object, const char *group, const char *name)
 {
     return (uint64_t)json_integer_value(json_object_get(json_object_get(object, group), name));

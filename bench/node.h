@@ -25,9 +25,6 @@ int bench_node_client(const char *conf, struct sherd_client **out);
 /* The newest map; waits for one. 0, or an exit code after a report. */
 int bench_node_map(struct sherd_client *client, struct sherd_cluster_info *out);
 
-/* Whether it votes wherever it did. */
-bool bench_node_is_whole(const struct bench_node *now, const struct bench_node *before);
-
 /* 0; -EAGAIN: the node does not answer now; other negative errno. */
 int bench_node_look(struct sherd_client *client, unsigned node, struct bench_node *out);
 

@@ -35,7 +35,8 @@ static void show_progress(const struct bench_node *now, const struct bench_node 
 /* Whether the node that now answers is another life of it, and votes wherever it did. */
 static bool is_rebuilt(const struct bench_node *now, const struct bench_node *before)
 {
-    return strcmp(now->incarnation, before->incarnation) != 0 && bench_node_is_whole(now, before);
+    return strcmp(now->incarnation, before->incarnation) != 0 && now->learning == 0 &&
+           now->sealing == 0 && now->voting >= before->voting;
 }
 
 /* Watches the node, started at `started`, until it votes everywhere. `before`: its state before it
@@ -105,6 +106,7 @@ static int rebuild_once(const struct bench_options *o, struct sherd_client *clie
     if (before.voting == 0)
         return bench_fail(BENCH_ENVIRONMENT, "node %u votes nowhere: nothing to rebuild", node);
     code = bench_cluster_run(o, "kill", node);
+    if (code == 0) code = bench_cluster_run(o, "wipe", node);
     started = bench_now_ns();
     if (code == 0) code = bench_cluster_run(o, "start", node);
     if (code == 0) code = watch(client, node, &before, started, out);
