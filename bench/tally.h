@@ -15,7 +15,7 @@ enum bench_event {
     BENCH_REISSUED,  /* a write ended UNCERTAIN and was submitted anew */
     BENCH_EXPOSED,   /* a write ended well with fewer shards than there should be */
     BENCH_DEGRADED,  /* a read ended well while a node of its key was out, late or learning */
-    BENCH_NOT_BEGUN, /* it was due, but the time was over before it could begin */
+    BENCH_NOT_BEGUN, /* it was due, but the time was over; not where the lag is 10 ms or less */
     BENCH_EVENTS,
 };
 
