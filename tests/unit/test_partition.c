@@ -400,7 +400,7 @@ static void test_who_holds_nothing_forgets_nothing(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(changes) + 10] = {
+    const struct CMUnitTest others[] = {
         WITH_FIXTURE(test_first_map),
         WITH_FIXTURE(test_a_slot_stays_named_until_another_has_it),
         WITH_FIXTURE(test_who_is_turned_away),
@@ -414,9 +414,11 @@ int main(void)
         WITH_FIXTURE(test_what_is_forgotten_answers_no_more),
         WITH_FIXTURE(test_who_holds_nothing_forgets_nothing),
     };
+    struct CMUnitTest tests[LEN(others) + LEN(changes)] = {0};
 
+    memcpy(tests, others, sizeof(others));
     for (size_t i = 0; i < LEN(changes); i++)
-        tests[i + 10] = (struct CMUnitTest){
+        tests[LEN(others) + i] = (struct CMUnitTest){
             .name = changes[i].name, .test_func = test_change, .initial_state = &changes[i]};
     return cmocka_run_group_tests_name("partition", tests, NULL, NULL);
 }
