@@ -20,11 +20,13 @@ static json_t *hex(uint64_t n)
 
 static json_t *partitions_json(const struct sherd_service *s)
 {
-    unsigned voting = 0, learning = 0, sealing = 0, unclean = 0, lost = 0, pending = 0;
+    unsigned voting = 0, learning = 0, sealing = 0, unclean = 0, lost = 0, pending = 0,
+             forgotten = 0;
 
     for (uint16_t p = 0; p < s->partitions.count; p++) {
         const struct sherd_partition_state *state = &s->states[p];
         if (state->incarnation == 0) {
+            if (state->named && state->lost) forgotten++;
             if (state->named && !state->lost) pending++; /* it is not a learner yet */
             continue;
         }
@@ -38,8 +40,9 @@ static json_t *partitions_json(const struct sherd_service *s)
             learning++;
         if (!state->clean) unclean++;
     }
-    return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i}", "voting", voting, "learning", learning, "sealing",
-                     sealing, "unclean", unclean, "lost", lost, "pending", pending);
+    return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:i}", "voting", voting, "learning", learning,
+                     "sealing", sealing, "unclean", unclean, "lost", lost, "pending", pending,
+                     "forgotten", forgotten);
 }
 
 /* As it is within its namespace, or in hexadecimal when it is no text. */

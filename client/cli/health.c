@@ -68,6 +68,7 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
     out->sealing = number(stats, "partitions", "sealing");
     out->unclean = number(stats, "partitions", "unclean");
     out->pending = number(stats, "partitions", "pending");
+    out->forgotten = number(stats, "partitions", "forgotten");
     out->kept = number(stats, "partitions", "lost");
     out->bytes = number(stats, "store", "bytes");
     out->bytes_max = number(stats, "store", "bytes_max");
@@ -92,16 +93,11 @@ void cli_node_fini(struct cli_node *node)
     node->stats = NULL;
 }
 
-void cli_node_judge(struct cli_node *node, uint16_t id, const json_t *keeper)
+/* Before the first map only the keeper knows that a node is there. */
+static void ask_keeper_of(struct cli_node *node, size_t id, const json_t *keeper)
 {
     const json_t *seen = cli_keeper_node(keeper, id);
-    uint64_t slots = number(seen, NULL, "voter_of") + number(seen, NULL, "learner_of");
-    uint64_t known = node->voting + node->learning + node->sealing + node->pending + node->kept;
 
-    /* What it has just begun to hold, or ceased to, is none of that: nothing else is lost then. */
-    if (node->stats != NULL && node->live > 0 && number(keeper, "partitions", "lost") > 0 &&
-        slots > known)
-        node->forgotten = slots - known;
     node->awaits_map = cli_keeper_hears(seen) && number(keeper, NULL, "version") == 0;
     node->state = state_of(node);
 }
@@ -302,7 +298,7 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
     }
     h.keeper = cli_keeper_read(s);
     for (size_t i = 0; i < h.count; i++)
-        cli_node_judge(&h.nodes[i], (uint16_t)i, h.keeper);
+        ask_keeper_of(&h.nodes[i], i, h.keeper);
     h.has_info = sherd_cluster_info(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
     count_degraded(&h, s);
     judge_cluster(&h, s);

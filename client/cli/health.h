@@ -11,10 +11,9 @@ struct cli_node {
     const char *state; /* "up", "down", "starting", "empty", "learning", "sealing", "full", ... */
     bool awaits_map;   /* the keeper hears it; before the first map no client can ask it */
     uint64_t voting, learning, sealing, unclean; /* partitions */
-    uint64_t pending; /* partitions of which it is to have shards, and is no learner yet */
-    uint64_t kept;    /* lost partitions whose shards it still has: they alone are too few */
-    uint64_t
-        forgotten; /* lost partitions that it held once, and knows no more; see cli_node_judge */
+    uint64_t pending;   /* partitions of which it is to have shards, and is no learner yet */
+    uint64_t kept;      /* lost partitions whose shards it still has: they alone are too few */
+    uint64_t forgotten; /* lost partitions that it held once, and knows no more */
     uint64_t bytes, bytes_max, keys, undecided;
     bool is_overdue;           /* some of `undecided` may be no writes under way, but left behind */
     uint64_t repairs, rescans; /* of keys or partitions; partitions to look through */
@@ -47,9 +46,6 @@ void cli_node_fini(struct cli_node *node);
 
 /* How many partitions are lost, as the keeper says, or if it is silent as the map says. */
 uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *info);
-
-/* Adds what the node alone does not know, and what follows for its state. */
-void cli_node_judge(struct cli_node *node, uint16_t id, const json_t *keeper);
 
 /* Where clients look for a node: the map says it, and may differ from the file. */
 const char *cli_health_endpoint(const struct cli_health *h, const struct cli_session *s,

@@ -82,7 +82,7 @@ static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
 enum progress { GOES_ON, IS_WHOLE, IS_LOST };
 
 /* A node without any slot is whole too: then nothing in the map is without a voter. */
-static enum progress judge(struct cli_session *s, struct watch *w, struct cli_node *node)
+static enum progress judge(struct cli_session *s, struct watch *w, const struct cli_node *node)
 {
     struct sherd_cluster_info info;
     enum sherd_outcome outcome;
@@ -92,12 +92,11 @@ static enum progress judge(struct cli_session *s, struct watch *w, struct cli_no
     if (!cli_node_is_settled(node) || node->recover_done < w->asked) return GOES_ON;
     if (sherd_cluster_info(s->client, &outcome, &info) != 0 || outcome != SHERD_OK) return GOES_ON;
     keeper = cli_keeper_read(s);
-    cli_node_judge(node, w->node, keeper);
     w->lost = cli_keeper_lost(keeper, &info);
     is_refused = cli_keeper_refusal(cli_keeper_node(keeper, w->node)) != NULL;
     json_decref(keeper);
     if (is_refused) return GOES_ON; /* until check_refusal() */
-    if (w->lost > 0 && (node->kept + node->forgotten > 0 || node->voting == 0))
+    if (w->lost > 0 && (node->kept + node->forgotten > 0 || node->voting + node->pending == 0))
         return cli_now_ms() >= w->lost_from_ms ? IS_LOST : GOES_ON;
     if (!cli_node_is_whole(node)) return GOES_ON;
     return node->voting > 0 || (info.degraded == 0 && info.learning == 0) ? IS_WHOLE : GOES_ON;

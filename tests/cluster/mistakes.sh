@@ -94,7 +94,7 @@ stop_all
 
 echo "== the keeper's folder is another"
 serve_all 's/keeper"$/new\/keeper"/' --init
-status_says 'node 2 is of a cluster that exists'
+for node in 1 2; do status_says "node $node is of a cluster that exists"; done
 recover_is_refused 'is of a cluster that exists' # though it has all its shards
 stop_all
 serve_all ''
