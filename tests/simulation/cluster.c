@@ -230,7 +230,8 @@ static bool is_partition_settled(const struct sim_cluster *c, uint16_t i, const 
 }
 
 /* One committed entry, the same for all, and its shard. */
-static bool is_key_settled(const struct sim_cluster *c, uint8_t key, const char **why)
+static bool is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_lack,
+                           const char **why)
 {
     const struct sherd_partition *p = &c->keeper.map->partitions[sim_partition_of(c, key)];
     const struct sherd_entry *first = NULL;
@@ -247,7 +248,7 @@ static bool is_key_settled(const struct sim_cluster *c, uint8_t key, const char 
         if (rest == p->voters) first = e;
         *why = "a holder lacks a value";
         if (!e != !first)
-            return c->undone; /* it had not heard of the decision: compare.h finds it */
+            return may_lack; /* it had not heard of the decision: compare.h finds it */
         if (e && !sherd_ballot_equal(e->version, first->version)) return false;
         if (e && !is_empty && !e->has_shard) return false;
     }
@@ -274,7 +275,7 @@ static bool is_settled(const struct sim_cluster *c, const char **why)
     for (uint16_t i = 0; i < c->partitions; i++)
         if (!is_partition_settled(c, i, why)) return false;
     for (uint8_t key = 0; key < c->names; key++)
-        if (!is_key_settled(c, key, why)) return false;
+        if (!is_key_settled(c, key, c->undone, why)) return false;
     *why = "the record of a transaction stays";
     for (uint8_t key = c->keys; key < c->names; key++)
         if (sim_record_is_there(c, key)) return false;
@@ -407,16 +408,19 @@ static bool is_told_of(const struct sim_cluster *c, uint8_t key)
  * of what a dead client sent long before: whether that can be, the history tells. */
 static void lose_many(struct sim_cluster *c)
 {
-    bool was_lost[SIM_KEYS_MAX];
+    bool may_go[SIM_KEYS_MAX];
     uint64_t misses = 0;
+    const char *why;
 
+    for (uint8_t key = 0; key < c->keys; key++) /* where `undone`, settle() did not wait for all */
+        may_go[key] = !is_key_settled(c, key, false, &why);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
-        was_lost[key] = get(c, key) == SHERD_LOST;
+        may_go[key] |= get(c, key) == SHERD_LOST;
     misses = c->counts->misses;
     if (c->world.failed || !sim_faults_lose_many(c)) return;
     settle(c);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
-        if ((get(c, key) == SHERD_LOST && !was_lost[key]) || c->counts->misses != misses)
+        if ((get(c, key) == SHERD_LOST && !may_go[key]) || c->counts->misses != misses)
             sim_fail(&c->world, "key %u: all held it, and as many as may were lost, and it is gone",
                      key);
 }
