@@ -94,7 +94,7 @@ void cli_node_fini(struct cli_node *node)
 }
 
 /* Before the first map only the keeper knows that a node is there. */
-static void ask_keeper_of(struct cli_node *node, size_t id, const json_t *keeper)
+static void note_keepers_view(struct cli_node *node, size_t id, const json_t *keeper)
 {
     const json_t *seen = cli_keeper_node(keeper, id);
 
@@ -298,7 +298,7 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
     }
     h.keeper = cli_keeper_read(s);
     for (size_t i = 0; i < h.count; i++)
-        ask_keeper_of(&h.nodes[i], i, h.keeper);
+        note_keepers_view(&h.nodes[i], i, h.keeper);
     h.has_info = sherd_cluster_info(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
     count_degraded(&h, s);
     judge_cluster(&h, s);
