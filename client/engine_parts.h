@@ -126,6 +126,7 @@ struct sherd_engine {
     struct sherd_run *leaders[SHERD_BUCKETS];
     struct sherd_run *inbox_first, *inbox_last;
     size_t active_runs, active_writes;
+    bool lacks_run; /* this turn found no memory for another; the next one tries again */
     struct sherd_op *waiting_first, *waiting_last; /* submitted, not started */
     /* Up to this one they are writes that found no place, or urgent: those are at the head, and
      * never passed. NULL: none are. */

@@ -476,6 +476,7 @@ bool sherd_runs_can_start(const struct sherd_engine *e)
     if (!op || !e->map || e->must_connect) return false;
     if (is_write_too_many(e, op)) return true; /* to be passed, which takes nothing */
     if (!has_place(e, op) || sherd_engine_is_looking(e)) return false;
+    if (e->lacks_run && !e->free_runs) return false;
     if (sherd_pace_is_full(&e->pace) && !is_urgent(op)) return false;
     if (must_wait_for_link(e, op)) return false;
     if (must_wait_for_greeting(e, op)) return false;
@@ -501,7 +502,8 @@ static bool start_next(struct sherd_engine *e, struct sherd_op *user, uint64_t *
     struct sherd_run *run = refused == SHERD_OK ? take_run(e) : NULL;
 
     if (refused == SHERD_OK && !run) {
-        if (e->active_runs > 0) return false; /* one of them will end */
+        e->lacks_run = e->active_runs > 0; /* one of them will end */
+        if (e->lacks_run) return false;
         refused = SHERD_NO_MEMORY;
     }
     remove_waiting(e, user, before_next(e));
@@ -524,6 +526,7 @@ void sherd_runs_start_waiting(struct sherd_engine *e)
     size_t left = e->waiting_count; /* who is refused may come again, and be refused again */
     uint64_t bytes = 0;
 
+    e->lacks_run = false;
     for (; left > 0 && bytes < TURN_BYTES && sherd_runs_can_start(e); left--) {
         struct sherd_op *user = next_to_start(e);
 

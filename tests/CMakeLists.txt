@@ -167,7 +167,8 @@ foreach(name IN ITEMS client engine flow hedge judge large listing peers)
 endforeach()
 sherd_add_test(unit dealer LABELS tsan
   LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect)
-sherd_add_test(unit no_memory LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=realloc)
+sherd_add_test(unit no_memory
+  LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 sherd_add_test(unit pieces LINKS sherd_client_core)
 sherd_add_test(unit timers LINKS sherd_client_core)
 sherd_add_test(unit transport LINKS sherd_client_core)

@@ -20,8 +20,10 @@ static _Thread_local size_t lacking_size; /* 0: none */
 static _Thread_local bool has_lacked;
 
 void *__real_malloc(size_t size);
+void *__real_calloc(size_t count, size_t size);
 void *__real_realloc(void *old, size_t size);
 void *__wrap_malloc(size_t size);
+void *__wrap_calloc(size_t count, size_t size);
 void *__wrap_realloc(void *old, size_t size);
 
 void *__wrap_malloc(size_t size)
@@ -29,6 +31,11 @@ void *__wrap_malloc(size_t size)
     if (lacking_size == 0 || size != lacking_size) return __real_malloc(size);
     has_lacked = true;
     return NULL;
+}
+
+void *__wrap_calloc(size_t count, size_t size)
+{
+    return cannot_grow ? NULL : __real_calloc(count, size);
 }
 
 void *__wrap_realloc(void *old, size_t size)
@@ -49,6 +56,28 @@ static void a_batch_that_cannot_grow(void **state)
     cannot_grow = false;
     assert_string_equal(sherd_outcome_name(op.outcome), "NO_MEMORY");
     check_value(f, "k", TEXT("old"));
+}
+
+static void an_operation_without_a_run_waits_for_the_next_turn(void **state)
+{
+    static struct sherd_op ops[SHERD_RUNS_CHUNK + 1];
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    greet_all(f);
+    for (size_t i = 0; i < LEN(ops); i++) {
+        ops[i] = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("k")};
+        assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
+        cannot_grow = i == SHERD_RUNS_CHUNK;
+        sherd_runs_start_waiting(e);
+    }
+    cannot_grow = false;
+    assert_int_equal(e->waiting_count, 1);
+    assert_false(sherd_runs_can_start(e));
+    sherd_runs_start_waiting(e); /* memory is back */
+    assert_int_equal(e->waiting_count, 0);
+    assert_int_equal(sherd_client_wait(f->client, &ops[SHERD_RUNS_CHUNK]), 0);
+    assert_int_equal(ops[SHERD_RUNS_CHUNK].outcome, SHERD_OK);
 }
 
 /* Returns when it has found no room for the promises. */
@@ -98,6 +127,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(a_batch_that_cannot_grow),
+        ON_CLUSTER(an_operation_without_a_run_waits_for_the_next_turn),
         ON_CLUSTER(a_finish_without_room),
         ON_CLUSTER(nodes_are_blamed_once_memory_is_back),
     };
