@@ -103,6 +103,11 @@ prints "1000 arrive a second"
 awk -F, 'NR > 1 { count += $3 * ($2 - before); before = $2; if (count > 1000 * $2 + 100 || $7 != 0) exit 1 }
     END { exit count < 900 }' "$work/series" || fail "not 1 000 a second: $(cat "$work/series")"
 
+# Who cannot keep up says so.
+expect 0 bench run -w read --records 1000 --value 1000 --target 1000000 --depth 1 --duration 200ms --warmup 0 \
+    --json "$patience"
+grep -q '"not_begun":[1-9]' "$out" || fail "all were begun: $(cat "$out")"
+
 # That there is always a write under way is no fault. (A repair may be due, on a busy machine.)
 "$SHERD_BUILD/bench/sherd-bench" run -w write --records 1000 --value 1000 --depth 1 --duration 90s "$patience" \
     --warmup 0 --csv "$work/busy" >/dev/null &
@@ -141,15 +146,19 @@ expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 "$patien
 prints "of all servers'"
 
 # A server that somebody else starts again counts from zero: what the run cost it is not known.
-"$SHERD_BUILD/bench/sherd-bench" run -w read --records 1000 --value 1000 --duration 2s --target 100 \
-    --warmup 0 "$patience" --csv "$work/restart" >"$work/costs" &
-load=$!
-await_operations "$work/restart" || { kill $load; fail "no load"; }
-sherd cluster kill 3 --dir "$cluster" >/dev/null
-killed_at=$(tail -n 1 "$work/restart" | cut -d, -f2) # on a slow machine the run may be over
-sherd cluster start 3 --dir "$cluster" >/dev/null || { kill $load; fail "node 3 does not start"; }
-wait $load || fail "reads failed with one server away"
-if [ "$killed_at" = 1.0 ] && grep "of all servers'" "$work/costs"; then fail "costs of a server that began anew"; fi
+restart_within_a_run() { # SECONDS; false: the run may have been over, on a slow machine
+    "$SHERD_BUILD/bench/sherd-bench" run -w read --records 1000 --value 1000 --duration "$1s" --target 100 \
+        --warmup 0 "$patience" --csv "$work/restart-$1" >"$work/costs" &
+    load=$!
+    await_operations "$work/restart-$1" || { kill $load; fail "no load"; }
+    sherd cluster kill 3 --dir "$cluster" >/dev/null
+    killed_after=$(tail -n 1 "$work/restart-$1" | cut -d, -f2)
+    sherd cluster start 3 --dir "$cluster" >/dev/null || { kill $load; fail "node 3 does not start"; }
+    wait $load || fail "reads failed with one server away"
+    [ "${killed_after%.*}" -lt "$1" ]
+}
+restart_within_a_run 2 || restart_within_a_run 20 || fail "no kill within 20 s"
+! grep "of all servers'" "$work/costs" || fail "costs of a server that began anew"
 
 # A client that outlives its cluster does not take another one, in the same place, for it: that one
 # does not have what was stored. At a rate, or it would keep a processor busy with being refused.
