@@ -272,6 +272,18 @@ bool sherd_listing_is_whole(const struct sherd_listing *l)
                                   l->engine->wall_ms);
 }
 
+static bool hears_too_few(const struct sherd_listing *l)
+{
+    if (l->options.slots != 0) return l->heard != l->options.slots;
+    return sherd_slots_count(l->heard & l->voters) < l->quorum.r;
+}
+
+static enum sherd_listing_state end_of(const struct sherd_listing *l)
+{
+    return l->options.slots != 0 || sherd_listing_is_whole(l) ? SHERD_LISTING_END
+                                                              : SHERD_LISTING_FAILED;
+}
+
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out)
 {
     for (;;) {
@@ -279,10 +291,10 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
         struct stream *lowest;
 
         if (is_stale(l)) return SHERD_LISTING_STALE;
-        if (sherd_slots_count(l->heard & l->voters) < l->quorum.r) return SHERD_LISTING_FAILED;
+        if (hears_too_few(l)) return SHERD_LISTING_FAILED;
         if (state != SHERD_LISTING_KEY) return state;
         lowest = lowest_of(l);
-        if (!lowest) return sherd_listing_is_whole(l) ? SHERD_LISTING_END : SHERD_LISTING_FAILED;
+        if (!lowest) return end_of(l);
         if (fold(l, lowest, out) || l->options.with_passed) return SHERD_LISTING_KEY;
     }
 }
@@ -307,15 +319,20 @@ static int add_stream(struct sherd_listing *l, const struct sherd_partition *p, 
     return 0;
 }
 
-/* All voters, and this node itself if it is learner. */
+/* Unless others are named: all voters, and this node itself if it is learner. */
+static bool is_asked(const struct sherd_listing *l, const struct sherd_partition *p, uint8_t slot)
+{
+    if (l->options.slots != 0) return sherd_slots_has(l->options.slots, slot);
+    return sherd_slots_has(p->voters, slot) || p->node[slot] == l->engine->self_node;
+}
+
 static int add_streams(struct sherd_listing *l, const struct sherd_partition *p)
 {
     int rc = 0;
 
     for (uint32_t rest = sherd_partition_holders(p); rest != 0 && rc == 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        if (sherd_slots_has(p->voters, slot) || p->node[slot] == l->engine->self_node)
-            rc = add_stream(l, p, slot);
+        if (is_asked(l, p, slot)) rc = add_stream(l, p, slot);
     }
     return rc;
 }

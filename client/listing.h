@@ -15,6 +15,7 @@ struct sherd_listing;
 struct sherd_listing_options {
     uint16_t partition;
     uint8_t what;              /* enum sherd_list_what: KEYS, or LOCKED */
+    uint32_t slots;            /* 0: the voters. Else these holders, and it fails without any one */
     struct sherd_bytes after;  /* begins behind this key; empty: at the first. Copied */
     uint32_t page_bytes;       /* 0: 1 MiB */
     uint64_t since;            /* only keys with an entry whose clock is at least this */

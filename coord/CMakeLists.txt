@@ -3,6 +3,7 @@
 # OBJECT, not STATIC: libsherd must contain all of it, also what only its users call.
 add_library(sherd_coord OBJECT
   assert.c
+  audit.c
   ballot.c
   choose.c
   chunk.c

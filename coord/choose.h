@@ -52,6 +52,17 @@ static inline bool sherd_seen_is_provisional(const struct sherd_seen *s)
 void sherd_answers_add(struct sherd_answers *a, uint8_t slot, const struct sherd_entry *entries,
                        uint8_t count);
 
+/* Slots with an intact shard of a version, whatever ballot carried it there. */
+static inline uint32_t sherd_answers_shards(const struct sherd_answers *a,
+                                            struct sherd_ballot version)
+{
+    uint32_t slots = 0;
+
+    for (uint16_t i = 0; i < a->count; i++)
+        if (sherd_ballot_equal(a->seen[i].version, version)) slots |= a->seen[i].shards;
+    return slots;
+}
+
 enum sherd_verdict {
     SHERD_CHOICE_WAIT,     /* more answers are needed */
     SHERD_CHOICE_COMPLETE, /* `seen` is the newest complete value, or NULL: the key has none */

@@ -186,6 +186,44 @@ static int boot(struct sherd_membership *m)
                                                                         : 0;
 }
 
+/* A verdict is void once other slots are to stay, or the same ones again after a pause: who was
+ * back may have taken writes. */
+static void note_audits(struct sherd_membership *m, const struct sherd_succession_env *env)
+{
+    struct sherd_succession plan;
+
+    if (!env->may_vacate && m->audit_count == 0) return;
+    m->audit_count = 0;
+    for (uint16_t i = 0; i < m->map->partition_count; i++) {
+        struct sherd_audit *a = &m->audits[i];
+        uint32_t epoch = m->map->partitions[i].epoch;
+
+        sherd_succession_plan(env, i, &plan);
+        if (plan.audit == 0)
+            *a = (struct sherd_audit){0};
+        else if (a->slots != plan.audit || a->epoch != epoch)
+            *a = (struct sherd_audit){SHERD_AUDIT_WANTED, ++m->last_audit, epoch, plan.audit, 0};
+        if (plan.audit != 0) m->audit_count++;
+    }
+}
+
+void sherd_membership_audited(struct sherd_membership *m, uint16_t index, bool has_passed)
+{
+    struct sherd_audit *a = &m->audits[index];
+
+    a->state = has_passed ? SHERD_AUDIT_PASSED : SHERD_AUDIT_FAILED;
+    a->due_ms = m->now_ms + SHERD_AUDIT_AGAIN_MS;
+}
+
+unsigned sherd_membership_failed_audits(const struct sherd_membership *m)
+{
+    unsigned count = 0;
+
+    for (uint16_t i = 0; m->audit_count != 0 && i < m->map->partition_count; i++)
+        count += m->audits[i].state == SHERD_AUDIT_FAILED;
+    return count;
+}
+
 static bool is_due(const struct sherd_succession_env *env)
 {
     const struct sherd_membership *m = env->m;
@@ -242,6 +280,7 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
     }
     sherd_succession_look(m, &env);
     if (!sherd_namespaces_can_change(m, env.alive)) m->change.action = 0;
+    note_audits(m, &env);
     if (!is_due(&env)) {
         m->due_ms = 0;
         return 0;
@@ -278,8 +317,10 @@ void sherd_membership_commit(struct sherd_membership *m)
 
 void sherd_membership_accept_loss(struct sherd_membership *m)
 {
-    for (uint16_t i = 0; i < m->map->partition_count; i++)
+    for (uint16_t i = 0; i < m->map->partition_count; i++) {
         if (m->map->partitions[i].lost) m->accepted[i / 8] |= (uint8_t)(1u << i % 8);
+        if (m->audits[i].state == SHERD_AUDIT_FAILED) m->audits[i].state = SHERD_AUDIT_PASSED;
+    }
 }
 
 bool sherd_membership_is_sealing(const struct sherd_membership *m)

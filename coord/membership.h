@@ -19,6 +19,7 @@
 
 #include <sherd/base.h>
 
+#include "coord/audit.h"
 #include "coord/map.h"
 #include "coord/message.h"
 
@@ -136,6 +137,9 @@ struct sherd_membership {
     uint8_t accepted[SHERD_PARTITIONS / 8]; /* losses that the operator accepted */
     struct sherd_namespace_change change;   /* to be in the next map */
     bool holds[SHERD_NODES_MAX];            /* a slot in `map` */
+    uint16_t audit_count;                   /* of `audits`, that are not NONE */
+    uint64_t last_audit;                    /* id */
+    struct sherd_audit audits[SHERD_PARTITIONS];
     struct sherd_member members[SHERD_NODES_MAX];
 };
 
@@ -161,7 +165,15 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms);
 /* The published map is durable: it becomes current. */
 void sherd_membership_commit(struct sherd_membership *m);
 
-/* The operator accepts the loss: partitions marked lost begin anew, empty, at the next step. */
+/* The verdict of m->audits[index], which must have been the same audit since the first key was
+ * looked at. One that could not be carried out has not passed. */
+void sherd_membership_audited(struct sherd_membership *m, uint16_t index, bool has_passed);
+
+/* In how many partitions nobody is vacated because an audit has failed. */
+unsigned sherd_membership_failed_audits(const struct sherd_membership *m);
+
+/* The operator accepts the loss: partitions marked lost begin anew, empty, at the next step, and
+ * audits that have failed count as passed. */
 void sherd_membership_accept_loss(struct sherd_membership *m);
 
 /* Takes up what an operator wants, for the next map. NONE: it will be in there, unless a node that

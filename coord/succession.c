@@ -1,6 +1,7 @@
 #include "coord/succession.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "coord/assert.h"
 #include "coord/placement.h"
@@ -90,6 +91,7 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
                       m->members[i].behind_ms >= m->config.vacate_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
+        env->may_vacate |= env->out[i] || env->refuses[i];
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
         env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
         env->roomy[i] =
@@ -254,22 +256,66 @@ static bool can_go_on(const struct sherd_succession_env *env, const struct sherd
     return sherd_succession_suffices(env->m, p, voters) && can_be_live(env, p, voters);
 }
 
+static bool is_cache(const struct sherd_membership *m, uint16_t index)
+{
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
+
+    return ns && ns->kind == SHERD_CACHE;
+}
+
+/* Whether the quorums alone say that every value can be read from these slots (PROTOCOL 9.2). */
+static bool holds_all_values(const struct sherd_partition *p, uint32_t slots)
+{
+    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
+        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        int to_spare = MIN(quorum.q - quorum.k, quorum.f + quorum.q - quorum.n - 1);
+
+        if (quorum.n - survivors(p, x, slots) > to_spare) return false;
+    }
+    return true;
+}
+
+/* A cache rather goes on. In an epoch that is not live no keys can be listed, and no later map
+ * would be live while the keeper waited for that. */
+static bool needs_audit(const struct sherd_membership *m, uint16_t index, uint32_t stay)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    return !is_cache(m, index) && p->epoch <= m->map->live && !holds_all_values(p, stay);
+}
+
+/* Audits end one after the other: those that have passed share a map. */
+static bool has_passed_audit(const struct sherd_succession_env *env, uint16_t index, uint32_t stay)
+{
+    const struct sherd_audit *a = &env->m->audits[index];
+
+    return a->state == SHERD_AUDIT_PASSED && a->slots == stay &&
+           a->epoch == env->m->map->partitions[index].epoch && env->paced_urgent;
+}
+
 /* A voter whose store takes no changes still answers reads: it leaves only when the voters change
  * anyway, and the new epoch could not be live with it. */
-static void vacate(const struct sherd_succession_env *env, const struct sherd_partition *p,
+static uint32_t staying_voters(const struct sherd_succession_env *env,
+                               const struct sherd_partition *p, uint32_t voters)
+{
+    uint32_t kept = voters & ~slots_where(p, voters, env->out);
+    uint32_t able = kept & ~slots_where(p, kept, env->refuses);
+
+    if (kept == p->voters) return voters;
+    if (can_go_on(env, p, kept)) return kept;
+    return can_go_on(env, p, able) ? able : voters;
+}
+
+static void vacate(const struct sherd_succession_env *env, uint16_t index,
                    struct sherd_succession *out)
 {
-    uint32_t kept = out->voters & ~slots_where(p, out->voters, env->out);
-    uint32_t able = kept & ~slots_where(p, kept, env->refuses);
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t stay = staying_voters(env, p, out->voters);
 
     out->learners &= ~slots_where(p, out->learners, env->out);
     out->learners &= ~slots_where(p, out->learners, env->refuses);
-    if (kept != p->voters) {
-        if (can_go_on(env, p, kept))
-            out->voters = kept;
-        else if (can_go_on(env, p, able))
-            out->voters = able;
-    }
+    if (stay != out->voters && needs_audit(env->m, index, stay)) out->audit = stay;
+    if (out->audit == 0 || has_passed_audit(env, index, stay)) out->voters = stay;
     out->fresh &= out->voters | out->learners;
 }
 
@@ -337,7 +383,10 @@ static bool has_new_holders(const struct sherd_partition *p, const struct sherd_
 static void stay(const struct sherd_membership *m, const struct sherd_partition *p,
                  struct sherd_succession *out)
 {
+    uint32_t audit = out->audit;
+
     *out = as_is(p);
+    out->audit = audit;
     out->fresh = gone_slots(m, p, p->learners);
 }
 
@@ -377,9 +426,7 @@ static void fit(const struct sherd_succession_env *env, const struct sherd_parti
 /* Of a cache nobody is asked. */
 static bool is_accepted(const struct sherd_membership *m, uint16_t index)
 {
-    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
-
-    return bit_of(m->accepted, index) || (ns && ns->kind == SHERD_CACHE);
+    return bit_of(m->accepted, index) || is_cache(m, index);
 }
 
 /* The operator accepted the loss: those who are here begin anew with nothing (PROTOCOL 7.8). */
@@ -417,7 +464,7 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
         out->lost = true;
         return true;
     }
-    vacate(env, p, out);
+    vacate(env, index, out);
     struct sherd_succession filled = *out;
     fill(env, index, &filled);
     if (has_room(m->map, p, filled.voters, filled.learners)) *out = filled;

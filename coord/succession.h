@@ -7,7 +7,8 @@
  * - lost: fewer than k voters with their state, or too few of an open epoch for any answer to be
  *   fresh: nothing changes but the mark, until accept-loss.
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
- *   is full or fails go with it, where nobody could write otherwise.
+ *   is full or fails go with it, where nobody could write otherwise. Where so many leave that a
+ *   value might go with them, only after an audit (audit.h).
  * - fill: a vacant slot goes back to its node, or to a spare one, as learner.
  * - clean: a scanned partition forgets its older epochs.
  *
@@ -27,6 +28,7 @@ struct sherd_succession_env {
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
     bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms */
     bool done[SHERD_NODES_MAX];    /* learner somewhere, and rebuilt everywhere */
+    bool may_vacate;               /* some node is `out`, or `refuses` */
     bool scanned;                  /* no partition that could be scanned is without its scan */
     bool sealing;      /* the last map is not live yet, or only for reads and soon for writes */
     bool paced;        /* it is time for what is done in part */
@@ -36,6 +38,7 @@ struct sherd_succession_env {
 struct sherd_succession {
     uint32_t voters, learners;
     uint32_t fresh; /* slots whose holder gets a new incarnation */
+    uint32_t audit; /* slots that must pass an audit for the other voters to leave; 0: none */
     uint16_t node[SHERD_SLOTS_MAX];
     bool lost;
     bool epoch; /* holders or voters change: a new epoch, to be sealed */

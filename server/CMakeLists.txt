@@ -15,6 +15,7 @@ add_library(sherd_server_core STATIC
   heartbeat.c
   jobs.c
   keeper.c
+  keeper_audit.c
   keeper_file.c
   keeper_load.c
   keeper_serve.c

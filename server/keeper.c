@@ -141,6 +141,20 @@ static void decide(struct sherd_keeper *k)
     ask_for_word(k);
 }
 
+/* While no decision is taken, the audits that the machine wants may be those of an older map. */
+static void audit(struct sherd_keeper *k)
+{
+    struct sherd_bytes map = {k->bytes, k->size};
+    bool had_failed = k->has_failed_audits;
+
+    k->is_auditing =
+        k->now_ms >= k->hold_ms && sherd_auditor_turn(&k->auditor, &k->membership, map, k->now_ms);
+    k->has_failed_audits = sherd_membership_failed_audits(&k->membership) > 0;
+    if (k->has_failed_audits && !had_failed)
+        log_warn("keeper: nodes that are out keep their slots where values may be lost without "
+                 "them; 'sherd status' says more");
+}
+
 /* The thread */
 
 /* The only place that blocks, and the only one that reads the monotonic clock. */
@@ -150,8 +164,8 @@ static bool wait_for_work(struct sherd_keeper *k)
         {.socket = k->socket,  .events = ZMQ_POLLIN},
         {.socket = k->stop_in, .events = ZMQ_POLLIN},
     };
-    bool sealing = sherd_membership_is_sealing(&k->membership);
-    long wait_ms = sealing ? SHERD_KEEPER_SEALING_TICK_MS : SHERD_KEEPER_TICK_MS;
+    bool is_busy = sherd_membership_is_sealing(&k->membership) || k->is_auditing;
+    long wait_ms = is_busy ? SHERD_KEEPER_BUSY_TICK_MS : SHERD_KEEPER_TICK_MS;
     bool broken = zmq_poll(items, 2, wait_ms) < 0 && errno != EINTR;
 
     k->now_ms = sherd_clock_now_us() / 1000;
@@ -169,7 +183,9 @@ static void *run(void *context)
             break;
         }
         decide(k);
+        audit(k);
     }
+    sherd_auditor_reset(&k->auditor);
     return NULL;
 }
 

@@ -1,5 +1,6 @@
 /* keeper_parts.h - the inside of a keeper, shared by the files that make it up:
  *   keeper.c        start, stop, the thread's turns, what a decision makes durable
+ *   keeper_audit.c  whether those who stay hold every value, before others are vacated
  *   keeper_load.c   the map that it begins with: of its file, of a node, or none
  *   keeper_serve.c  messages: heartbeats, pushes, the small requests
  *   keeper_stats.c  STATS */
@@ -11,12 +12,13 @@
 #include "coord/ballot.h"
 #include "coord/membership.h"
 #include "server/keeper.h"
+#include "server/keeper_audit.h"
 #include "server/keeper_file.h"
 #include "server/router.h"
 
 enum {
     SHERD_KEEPER_TURN_MESSAGES_MAX = 256,
-    SHERD_KEEPER_SEALING_TICK_MS = 10,
+    SHERD_KEEPER_BUSY_TICK_MS = 10, /* while a map is sealed, or an audit runs */
     SHERD_KEEPER_TICK_MS = 100,
     SHERD_KEEPER_RETRY_MS = 1000,   /* after the disk refused a map */
     SHERD_KEEPER_ADOPTED_MS = 2000, /* so long other nodes have to show a newer map than one did */
@@ -58,6 +60,8 @@ struct sherd_keeper {
     uint64_t asked_due_ms; /* `due_ms` of the map for which nodes were last asked to report */
     uint64_t now_ms;       /* of the turn, monotonic */
     struct sherd_hlc clock;
+    struct sherd_auditor auditor;
+    bool is_auditing, has_failed_audits;
 
     pthread_t thread;
     void *socket, *stop_in, *stop_out; /* ROUTER; PAIR in the thread, PAIR of who stops it */

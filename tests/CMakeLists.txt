@@ -231,8 +231,8 @@ sherd_add_test(history random TIMEOUT 300 SOURCES history/brute.c history/genera
 # sim: whole clusters on virtual time. simulation/run.sh runs 200 000 schedules of the release build,
 # these are a few for each build; one with sanitizers takes a part of them.
 add_executable(test_simulation
-  simulation/cluster.c simulation/daemon.c simulation/engine.c simulation/faults.c
-  simulation/feed.c
+  simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
+  simulation/faults.c simulation/feed.c
   simulation/keeper.c simulation/load.c simulation/network.c
   simulation/node.c simulation/shrink.c simulation/story.c simulation/test_simulation.c
   simulation/transactions.c simulation/value.c simulation/weather.c
@@ -252,6 +252,7 @@ foreach(code IN ITEMS 1+2 1+3 2+1 2+2 3+2 4+2 3+4 8+3)
   sherd_add_simulation(${code} --code ${code} --runs 2000)
 endforeach()
 sherd_add_simulation(takeover --code 1+2 --takeover --runs 1000)
+sherd_add_simulation(rack --code 4+2 --rack --runs 500)
 
 # cluster: real servers, real faults; the same programs in full size are the acceptance of their
 # issue (acceptance/). They find the executable as SHERD_CLI, and clean up after themselves.
@@ -295,6 +296,7 @@ sherd_add_script(cluster cache WAITS TIMEOUT 400)
 sherd_add_script(cluster bench CALM TIMEOUT 400 ARGS --small)
 sherd_add_script(cluster report)
 sherd_add_script(cluster suite SERIAL TIMEOUT 660 LONG)
+sherd_add_script(cluster audit WAITS TIMEOUT 400)
 sherd_add_script(cluster verdicts WAITS TIMEOUT 400 LONG)
 sherd_add_script(cluster addresses)
 sherd_add_script(cluster mistakes WAITS TIMEOUT 300)

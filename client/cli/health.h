@@ -47,6 +47,9 @@ void cli_node_fini(struct cli_node *node);
 /* How many partitions are lost, as the keeper says, or if it is silent as the map says. */
 uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *info);
 
+/* In how many partitions nodes that are out keep their slots, lest values be lost with them. */
+uint64_t cli_keeper_failed_audits(const json_t *keeper);
+
 /* Where clients look for a node: the map says it, and may differ from the file. */
 const char *cli_health_endpoint(const struct cli_health *h, const struct cli_session *s,
                                 size_t node);

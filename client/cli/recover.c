@@ -209,10 +209,14 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     struct sherd_cluster_info info = {0};
+    json_t *keeper = cli_keeper_read(s);
+    uint64_t held = cli_keeper_failed_audits(keeper);
     int rc = sherd_cluster_info(s->client, &outcome, &info);
+    bool is_none_lost = rc == 0 && outcome == SHERD_OK && info.lost == 0;
 
-    if (rc == 0 && outcome == SHERD_OK && info.lost == 0) {
-        if (!cli->options.json) puts("nothing is lost, and nothing changed");
+    json_decref(keeper);
+    if (is_none_lost && held == 0) {
+        if (!cli->options.json) puts("no partition is lost, and nothing changed");
         return 0;
     }
     rc = sherd_accept_loss(s->client, &outcome);
@@ -220,7 +224,9 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
     if (rc != 0) return cli_fail_errno(cli, rc);
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", 6}, outcome);
-    if (!cli->options.json)
+    if (!cli->options.json && held > 0)
+        puts("the nodes that are out lose their slots: values that needed their shards are LOST");
+    if (!cli->options.json && !is_none_lost)
         puts(
             "lost partitions begin anew, empty, once enough servers are here: all keys in them are "
             "gone");
@@ -272,7 +278,8 @@ const struct cli_command cli_recover = {
         "silent, or the keeper refuses it; 7: partitions are lost.\n"
         "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
         "empty; all keys in them are gone for good, also if a node with their shards came back\n"
-        "later.\n\n"
+        "later. And nodes that are out lose the slots that they were left because some values\n"
+        "need their shards: those values are LOST.\n\n"
         "  sherd recover 3 --watch\n"
         "  sherd recover --accept-loss\n",
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/simulation/audit.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/feed.h"
@@ -105,6 +106,10 @@ static void draw_sizes(struct sim_cluster *c)
     };
     c->plan.away = sim_below(w, 4) == 0 && !c->config.takeover; /* that may need all nodes */
     if (c->config.takeover) c->plan.storm_ms += 2000;           /* it takes several heartbeats */
+    if (c->config.rack) {
+        c->plan.away = false;
+        c->plan.storm_ms += SIM_RACK_MS;
+    }
     if (!large) return;
     c->plan.first_ms = c->plan.first_ms * 5 / 2;
     c->plan.storm_ms = c->plan.storm_ms * 5 / 2;
@@ -378,6 +383,7 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
     c->calm = false;
     call(c, 0);
     sim_faults_start(c);
+    if (c->config.rack) sim_audit_cut_rack(c);
     run_for(c, time_ms * SIM_MS);
     sim_faults_end(c);
     if (c->away) ask_few(c);

@@ -122,6 +122,7 @@ struct sim_config {
     uint8_t k, m;
     bool large;    /* more keys, clients, nodes and partitions, and longer */
     bool takeover; /* keepers lose their file */
+    bool rack;     /* several nodes are cut off until they may be vacated (audit.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     struct sherd_ecc *ecc;         /* of k+m */
@@ -343,6 +344,8 @@ struct sim_network {
     X(aborted, "... that came to nothing")                \
     X(resolved, "... that others looked after")           \
     X(sessions, "sessions refused")                       \
+    X(audits, "audits")                                   \
+    X(audits_failed, "... that failed")                   \
     X(lost_markers, "values lost beyond the code")        \
     X(misses, "values that a cache lost")                 \
     X(shed, "parity shards shed")                         \

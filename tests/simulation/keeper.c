@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "coord/takeover.h"
+#include "tests/simulation/audit.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/network.h"
 
@@ -76,6 +77,7 @@ static void send_maps(struct sim_keeper *k)
 static void publish(struct sim_keeper *k)
 {
     k->next->predecessor = k->held ? k->held->hash : 0;
+    sim_audit_judge_next(k);
     if (!write_file(k)) return;
     sherd_membership_commit(&k->machine);
     send_maps(k);
@@ -164,6 +166,7 @@ static void think(struct sim_keeper *k)
     if (k->slow_until_us > k->cluster->world.now_us) return;
     if (k->cluster->calm) sherd_membership_accept_loss(&k->machine); /* an operator comes */
     do {
+        sim_audit_all(k);
         effect = sherd_membership_step(&k->machine, now_ms(k));
         if (effect == SHERD_MEMBERSHIP_PUBLISH) publish(k);
         if (effect == SHERD_MEMBERSHIP_LIVE) announce(k);

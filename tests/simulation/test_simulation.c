@@ -1,7 +1,7 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
- * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--trace]
- *                        [--shrink]
+ * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
+ *                        [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -21,13 +21,13 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, trace, shrink;
+    bool large, takeover, rack, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
-                "[--trace] [--shrink]\n");
+                "[--rack] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -56,6 +56,7 @@ static bool parse_option(int c, struct options *o)
     case 'c': return parse_code(optarg, o);
     case 'l': return o->large = true;
     case 'o': return o->takeover = true;
+    case 'a': return o->rack = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -70,6 +71,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"code",     required_argument, NULL, 'c'},
         {"large",    no_argument,       NULL, 'l'},
         {"takeover", no_argument,       NULL, 'o'},
+        {"rack",     no_argument,       NULL, 'a'},
         {"trace",    no_argument,       NULL, 't'},
         {"shrink",   no_argument,       NULL, 'k'},
         {NULL,       0,                 NULL, 0  }
@@ -92,7 +94,8 @@ static void print_counts(const struct sim_counts *n, const struct options *o)
 {
     const char *comma = "";
 
-    printf("%u+%u%s%s: ", o->k, o->m, o->large ? ", large" : "", o->takeover ? ", takeover" : "");
+    printf("%u+%u%s%s%s: ", o->k, o->m, o->large ? ", large" : "", o->takeover ? ", takeover" : "",
+           o->rack ? ", rack" : "");
 #define X(name, text)                                  \
     if (n->name) {                                     \
         printf("%s%" PRIu64 " " text, comma, n->name); \
@@ -111,9 +114,9 @@ static void print_counts(const struct sim_counts *n, const struct options *o)
 static void explain(const struct sim_cluster *c, const struct options *o)
 {
     printf("FAILED: seed %" PRIu64 ": %s\n  replay: test_simulation --code %u+%u --seed %" PRIu64
-           " --runs 1%s%s --trace\n",
+           " --runs 1%s%s%s --trace\n",
            c->config.seed, c->world.failure, o->k, o->m, c->config.seed, o->large ? " --large" : "",
-           o->takeover ? " --takeover" : "");
+           o->takeover ? " --takeover" : "", o->rack ? " --rack" : "");
 }
 
 /* The same failure with as little as possible, told event by event. */
@@ -145,6 +148,7 @@ static bool run(const struct options *o, struct sherd_ecc *ecc, struct sim_count
                                     .m = (uint8_t)o->m,
                                     .large = o->large,
                                     .takeover = o->takeover,
+                                    .rack = o->rack,
                                     .trace = o->trace,
                                     .ecc = ecc,
                                     .checker = checker};

@@ -77,6 +77,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     if (storm != 0) c->weather.sessions = c->node[0].sessions != NULL;
     c->vacate_ms = PICK(w, 30000, 30000, 1500, 4000);
     if (c->plan.away) c->vacate_ms = 30000; /* else those who are only late would be missing, too */
+    if (c->config.rack) c->vacate_ms = 1500;
     c->weather.damage = PICK(w, 0, 0, 2, 6);
     c->weather.ruin = sim_below(w, 32) == 0;
     if (c->weather.ruin) c->weather.gentle = false;

@@ -6,6 +6,8 @@
  *   uN     its store refuses changes, until bN         TMS    the keeper is stopped for so long
  *   fN/P   node N forgot what it had of partition P     oN     it has no room, until bN
  *   K      the keeper is started anew from its file    !      the same as "PSL": publish and seal
+ *   lP hP  audits of partition P fail, pass again      H      audits take for ever, or no more
+ *   C      it is a cache
  *   =...   what partition 0 looks like: one letter a node (V voter, L learner, . neither, ? what it
  *          held is gone), then how many epochs are open, then "lost"
  * Nodes that are not silent send heartbeats before each step. A script begins with a cluster that
@@ -74,6 +76,24 @@ static struct row {
      "w2 ! =VVLVVV2 x2 +30000 P =VV.VVV3 S L c0c1c3c4c5 P =VV.VVV1"},
     {"two of 4+2 out leave k", 4, 2, 6, 3,
      "x4x5 +30000 P =VVVV..2 S L"},
+    {"... but not before an audit", 4, 2, 6, 3, "H x4x5 +30000 - +90000 - A - H P =VVVV..2"},
+    {"... nor where it fails", 4, 2, 6, 3,
+     "l0 x4x5 +30000 ! =VVVVVV1 +90000 - b4b5 ! =VVVVVV1"},
+    {"... until it passes", 4, 2, 6, 1, "l0 x4x5 +30000 - h0 +2900 - +100 P =VVVV..2"},
+    {"... or the operator accepts the loss", 4, 2, 6, 1, "l0 x4x5 +30000 - A P =VVVV..2"},
+    {"... which does not cover the next absence", 4, 2, 6, 1,
+     "l0 x4x5 +30000 - A b4b5 - x4x5 +30000 - =VVVVVV1"},
+    {"... nor that of others", 4, 2, 6, 1,
+     "l0 x4x5 +30000 - A b4 x3 +30000 - =VVVVVV1"},
+    {"... or it is a cache", 4, 2, 6, 1, "C l0 x4x5 +30000 P =VVVV..2"},
+    {"audits that pass soon after a map share the next", 4, 2, 6, 2,
+     "l0 x4x5 +30000 ! A - +500 P =VVVV..2"},
+    {"one of 4+2 out needs no audit", 4, 2, 6, 1, "H x4 +30000 P =VVVV.V2"},
+    {"... unless another has lost its state", 4, 2, 6, 1, "l0 x1 +2000 w5 P S +30000 - =VVVVV?1"},
+    {"... or left an epoch that is still open", 4, 2, 6, 1,
+     "l0 x4 +30000 ! x5 +30000 - c0 P =VVVV.V1 P =VVVV..2"},
+    {"an epoch that is not live waits for no audit", 2, 4, 6, 1,
+     "H w5 P s0s1s2 x3x4 +30000 P =VVV..L2"},
     {"three of 4+2 out: nobody is vacated", 4, 2, 6, 3,
      "x3x4x5 +60000 - =VVVVVV1 b3 +29000 - +1000 P =VVVV..2"},
     {"two of 1+2 out: their data are needed to be fresh", 1, 2, 3, 2,

@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "coord/audit.h"
 #include "coord/choose.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -163,6 +164,36 @@ static void run_row(void **state)
     assert_string_equal(verdict, row->verdict);
 }
 
+/* Those who answer are to stay. */
+static void an_audit_passes_what_can_be_read_afterwards(void **state)
+{
+    static const struct row audits[] = {
+        {"k hold it",                          4, "",              "5c 5c 5c 5c . .",             "passes"},
+        {"one missed it",                      4, "",              "5c 5c 5c 3c . .",             "fails" },
+        {"... and its COMMIT is to come",      4, "",              "3c,5 3c,5 3c,5 3c . .",       "fails" },
+        {"too few have it to be acknowledged", 4, "",              "3c,5 3c,5 3c 3c . .",         "passes"},
+        {"a shard is broken",                  4, "",              "5c 5c 5c 5cx . .",            "fails" },
+        {"one missed a delete",                4, "",              "5tc 5tc 5tc 3c . .",          "passes"},
+        {"a learner is to stay",               4, "vvvvvl vvvvvn", "5c 5c 5c . . 5c",             "passes"},
+        {"a transaction, either way",          4, "",              "3c,5p 3c,5p 3c,5p 3c,5p . .", "passes"},
+        {"... of a new key",                   4, "",              "5p 5p 5p 5p . .",             "passes"},
+        {"... that deletes",                   4, "",              "3c,5tp 3c,5tp 3c,5tp 3c . .", "passes"},
+        {"... not if it commits",              4, "",              "3c,5p 3c,5p 3c,5p 3c . .",    "fails" },
+        {"... not if it aborts",               4, "",              "3c,5p 3c,5p 3c,5p 5p . .",    "fails" },
+    };
+
+    (void)state;
+    for (const struct row *row = audits; row < audits + LEN(audits); row++) {
+        struct sherd_answers answers;
+        struct sherd_partition p = partition_of(row, fold(row->slots, &answers)), foreseen;
+        const char *verdict;
+
+        sherd_audit_foresee(&p, answers.heard, &foreseen);
+        verdict = sherd_audit_key_survives(&foreseen, &answers, WALL_MS) ? "passes" : "fails";
+        if (strcmp(verdict, row->verdict) != 0) fail_msg("%s: it %s", row->name, verdict);
+    }
+}
+
 static void quorums_are_those_of_the_protocol(void **state)
 {
     static const struct {
@@ -221,7 +252,7 @@ static void an_overflow_is_never_no_value(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 2] = {0};
+    struct CMUnitTest tests[LEN(rows) + 3] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -229,5 +260,7 @@ int main(void)
                                        .initial_state = (void *)(uintptr_t)&rows[i]};
     tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(quorums_are_those_of_the_protocol);
     tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(an_overflow_is_never_no_value);
+    tests[LEN(rows) + 2] =
+        (struct CMUnitTest)cmocka_unit_test(an_audit_passes_what_can_be_read_afterwards);
     return cmocka_run_group_tests_name("choose", tests, NULL, NULL);
 }

@@ -87,6 +87,33 @@ static void a_silent_node_has_it_give_way_no_more(void **state)
     sherd_listing_close(l);
 }
 
+static enum sherd_listing_state list_slots(struct fixture *f, uint32_t slots)
+{
+    const struct sherd_listing_options options = {.slots = slots, .timeout_ms = 1000};
+    struct sherd_listing *l = NULL;
+    struct sherd_listed listed;
+    enum sherd_listing_state state;
+
+    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    while ((state = sherd_listing_next(l, &listed)) == SHERD_LISTING_WAIT ||
+           state == SHERD_LISTING_KEY) { /* each page has a deadline */
+        if (state == SHERD_LISTING_KEY) assert_int_equal(listed.answers.heard, slots);
+        assert_true(sherd_engine_poll(f->client->engine, 10) >= 0);
+    }
+    sherd_listing_close(l);
+    return state;
+}
+
+static void slots_that_are_named_are_enough_and_all_needed(void **state)
+{
+    struct fixture *f = *state;
+
+    write_keys(f, 100);
+    assert_int_equal(list_slots(f, 0x0b), SHERD_LISTING_END);
+    atomic_store(&f->cluster->modes[4], FAKE_DOWN);
+    assert_int_equal(list_slots(f, 0x3f), SHERD_LISTING_FAILED);
+}
+
 static bool fail_at_a_key(void *context, struct sherd_bytes key, uint64_t size)
 {
     (void)context;
@@ -142,6 +169,7 @@ int main(void)
         ON_CLUSTER(pages_are_asked_for_as_allowed),
         ON_CLUSTER(one_node_has_it_give_way_or_hurry),
         ON_CLUSTER(a_silent_node_has_it_give_way_no_more),
+        ON_CLUSTER(slots_that_are_named_are_enough_and_all_needed),
         ON_CLUSTER(a_scan_that_found_nothing_goes_on_under_a_new_map),
         ON_CLUSTER(a_scan_passes_no_key_that_may_be_missing),
     };

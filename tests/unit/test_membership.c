@@ -30,6 +30,8 @@ struct world {
     struct sherd_map *held; /* what the nodes saw last, to know which epochs changed */
     struct node nodes[SHERD_NODES_MAX];
     uint64_t now_ms, lives;
+    uint32_t lacking; /* partitions whose audits fail */
+    bool audits_hang;
 };
 
 static struct sherd_map *map_new(const struct row *row)
@@ -63,11 +65,27 @@ static void beat(struct world *w, uint16_t id)
     assert_true(sherd_membership_hear(&w->m, &r, w->now_ms));
 }
 
+/* Whether there were any. */
+static bool do_audits(struct world *w)
+{
+    bool any = false;
+
+    for (uint16_t i = 0; !w->audits_hang && i < w->map->partition_count; i++) {
+        if (!sherd_audit_is_due(&w->m.audits[i], w->now_ms)) continue;
+        sherd_membership_audited(&w->m, i, !(w->lacking >> i & 1));
+        any = true;
+    }
+    return any;
+}
+
 static int step(struct world *w)
 {
+    int effect;
+
     for (uint16_t i = 0; i < w->row->nodes; i++)
         beat(w, i);
-    return sherd_membership_step(&w->m, w->now_ms);
+    effect = sherd_membership_step(&w->m, w->now_ms);
+    return effect == 0 && do_audits(w) ? sherd_membership_step(&w->m, w->now_ms) : effect;
 }
 
 static void check_voter(const struct sherd_partition *p, uint8_t slot)
@@ -225,7 +243,7 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbuosrcf", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbuosrcflh", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
@@ -241,6 +259,10 @@ static const char *run_verb(struct world *w, const char *at)
     case 'r': at = set_bits(n->rebuilt, at); break;
     case 'c': at = set_bits(n->scanned, at); break;
     case 'f': at = set_bits(n->forgotten, at); break;
+    case 'l': w->lacking |= 1u << id; break;
+    case 'h': w->lacking &= ~(1u << id); break;
+    case 'H': w->audits_hang = !w->audits_hang; break;
+    case 'C': w->map->namespaces.list[0].kind = SHERD_CACHE; break;
     case 'A': sherd_membership_accept_loss(&w->m); break;
     case 'K': restart_keeper(w); break;
     case 'P': expect(w, SHERD_MEMBERSHIP_PUBLISH, at - 1); break;

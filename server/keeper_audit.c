@@ -1,0 +1,121 @@
+#include "server/keeper_audit.h"
+
+#include "client/clock.h"
+
+enum {
+    CONNECT_MS = 2000, /* who cannot be reached by then fails the audits that need it */
+    PAGE_BYTES = 64 << 10,
+    KEYS_A_TURN = 1024, /* of one walk: heartbeats wait meanwhile */
+};
+
+static void end_walk(struct sherd_audit_walk *w)
+{
+    sherd_listing_close(w->listing);
+    w->listing = NULL;
+}
+
+void sherd_auditor_reset(struct sherd_auditor *a)
+{
+    for (unsigned i = 0; i < SHERD_AUDITOR_WALKS; i++)
+        end_walk(&a->walks[i]);
+    if (a->engine) sherd_engine_close(a->engine);
+    a->engine = NULL;
+}
+
+static void conclude(struct sherd_audit_walk *w, struct sherd_membership *m, bool has_passed)
+{
+    sherd_membership_audited(m, w->partition, has_passed);
+    end_walk(w);
+}
+
+static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m)
+{
+    const struct sherd_audit *audit = &m->audits[w->partition];
+    uint64_t wall_ms = sherd_clock_wall_ms_now();
+
+    if (audit->id != w->id || audit->state == SHERD_AUDIT_PASSED) end_walk(w);
+    for (unsigned keys = 0; w->listing && keys < KEYS_A_TURN; keys++) {
+        enum sherd_listing_state state = sherd_listing_next(w->listing, &a->listed);
+
+        if (state == SHERD_LISTING_WAIT) return;
+        if (state != SHERD_LISTING_KEY)
+            conclude(w, m, state == SHERD_LISTING_END);
+        else if (!sherd_audit_key_survives(&w->foreseen, &a->listed.answers, wall_ms))
+            conclude(w, m, false);
+    }
+}
+
+static bool is_walked(const struct sherd_auditor *a, uint16_t partition)
+{
+    for (unsigned i = 0; i < SHERD_AUDITOR_WALKS; i++)
+        if (a->walks[i].listing && a->walks[i].partition == partition) return true;
+    return false;
+}
+
+static bool is_connecting(const struct sherd_auditor *a, const struct sherd_partition *p,
+                          uint32_t slots, uint64_t now_ms)
+{
+    if (now_ms - a->opened_ms >= CONNECT_MS) return false;
+    for (uint32_t rest = slots; rest != 0; rest &= rest - 1)
+        if (!sherd_engine_is_reachable(a->engine, p->node[sherd_slots_first(rest)])) return true;
+    return false;
+}
+
+/* False: none can begin now. */
+static bool begin_walk(struct sherd_auditor *a, struct sherd_audit_walk *w,
+                       const struct sherd_membership *m, uint64_t now_ms)
+{
+    uint16_t count = m->map->partition_count;
+
+    for (uint16_t i = 0; i < count; i++) {
+        uint16_t index = (uint16_t)((a->next + i) % count);
+        const struct sherd_partition *p = &m->map->partitions[index];
+        const struct sherd_audit *audit = &m->audits[index];
+        struct sherd_listing_options options = {
+            .partition = index, .slots = audit->slots, .page_bytes = PAGE_BYTES};
+
+        if (!sherd_audit_is_due(audit, now_ms) || is_walked(a, index)) continue;
+        if (is_connecting(a, p, audit->slots, now_ms)) continue;
+        if (sherd_listing_open(a->engine, &options, &w->listing) < 0) return false;
+        w->partition = index;
+        w->id = audit->id;
+        sherd_audit_foresee(p, audit->slots, &w->foreseen);
+        a->next = (uint16_t)((index + 1) % count);
+        return true;
+    }
+    return false;
+}
+
+/* Whether there is an engine, and it has the keeper's map. */
+static bool has_engine(struct sherd_auditor *a, const struct sherd_membership *m,
+                       struct sherd_bytes map, uint64_t now_ms)
+{
+    const struct sherd_engine_config config = {.self_node = -1};
+    const struct sherd_map *known;
+
+    if (!a->engine) {
+        if (sherd_engine_open(&config, &a->engine) < 0) return false;
+        a->opened_ms = now_ms;
+    }
+    known = sherd_engine_map(a->engine);
+    return (known && known->version >= m->map->version) ||
+           sherd_engine_take_map(a->engine, map) == 0;
+}
+
+bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, struct sherd_bytes map,
+                        uint64_t now_ms)
+{
+    bool may_begin = true, is_walking = false;
+
+    if (m->audit_count == 0 || !has_engine(a, m, map, now_ms) ||
+        sherd_engine_poll(a->engine, 0) < 0) {
+        sherd_auditor_reset(a);
+        return false;
+    }
+    for (struct sherd_audit_walk *w = a->walks; w < a->walks + SHERD_AUDITOR_WALKS; w++) {
+        if (w->listing) walk(a, w, m);
+        if (!w->listing && may_begin) may_begin = begin_walk(a, w, m, now_ms);
+        is_walking |= w->listing != NULL;
+    }
+    return is_walking || now_ms - a->opened_ms < CONNECT_MS;
+}

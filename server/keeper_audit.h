@@ -1,0 +1,38 @@
+/* keeper_audit.h - carries out the audits that the keeper's machine wants (coord/audit.h).
+ *
+ * For as long as there are any, the keeper's thread is a client of the nodes: it lists the keys of
+ * a few partitions at a time, without shards, and changes nothing. It never blocks. */
+#ifndef SHERD_SERVER_KEEPER_AUDIT_H
+#define SHERD_SERVER_KEEPER_AUDIT_H
+
+#include "client/listing.h"
+#include "coord/membership.h"
+
+enum { SHERD_AUDITOR_WALKS = 8 };
+
+/* One partition that is being listed. */
+struct sherd_audit_walk {
+    struct sherd_listing *listing; /* NULL: none is */
+    uint16_t partition;
+    uint64_t id; /* of the audit */
+    struct sherd_partition foreseen;
+};
+
+/* All zero to begin with. */
+struct sherd_auditor {
+    struct sherd_engine *engine; /* NULL: no audit is wanted */
+    uint64_t opened_ms;
+    uint16_t next; /* partition to look at first */
+    struct sherd_audit_walk walks[SHERD_AUDITOR_WALKS];
+    struct sherd_listed listed;
+};
+
+/* Moves on by a bounded number of keys, and tells `m` the verdicts. `map` is m->map as published.
+ * What fails for lack of memory is tried again. Returns whether the next turn should come soon. */
+bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, struct sherd_bytes map,
+                        uint64_t now_ms);
+
+/* Ends all that is under way; the next turn begins anew. */
+void sherd_auditor_reset(struct sherd_auditor *a);
+
+#endif

@@ -1,0 +1,47 @@
+#!/bin/sh
+# audit.sh: two of six are away for too long, with shards of a value that a third has missed.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+node() { expect 0 sherd cluster "$1" "$2" --dir "$cluster"; }
+
+keeper_waits() { # MS
+    sed -i '/^vacate_after_ms/d' "$cluster/node-0.conf"
+    echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"
+    node kill 0
+    node start 0
+}
+
+leave_three_shards() { # KEY; its partition alone keeps the slots of nodes 4 and 5
+    node kill 3
+    expect 0 sherd set "$1" precious --timeout 30000
+    prints '5 of 6 shards held'
+    node kill 4
+    node kill 5
+    node start 3
+    keeper_waits 1000
+    status_says '"failed_audits":1,.*"vacant":255,' --json
+}
+
+cluster_up --nodes 6 --code 4+2 --store lmdb
+expect 0 sherd set whole held --timeout 30000
+
+echo '== the others go on without them, and nothing is lost when they are back'
+leave_three_shards first
+status_says '1 partition may hold values that would be lost without the nodes that are out'
+expect 0 sherd set whole again --timeout 30000
+keeper_waits 600000
+node start 4
+node start 5
+expect 0 sherd status --wait 60
+expect 0 sherd get first
+prints precious
+
+echo '== an operator does without them: that value is LOST, and no other'
+leave_three_shards second
+expect 0 sherd recover --accept-loss
+prints 'the nodes that are out lose their slots'
+status_says '"failed_audits":0,.*"vacant":256,' --json
+expect 7 sherd get second --timeout 30000
+expect 0 sherd get first --timeout 30000
+prints precious
