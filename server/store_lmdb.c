@@ -15,6 +15,7 @@
 
 enum {
     RESERVE_PART = 8,
+    KEPT_PART = 4, /* of the reserve, that no shard may take: the keeper's file may need it */
     PAGE_BYTES = 4096,
     PREFETCH_BYTES_MIN = 4096, /* of a shard: a smaller one mostly lies in one page */
     PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
@@ -489,8 +490,8 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
     if (m->fault) return false;
     if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
     if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
-    return need + (use_reserve ? 0 : reserve) <=
-           sherd_lmdb_room(m, shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX);
+    if (use_reserve) reserve = shard_size == 0 ? 0 : reserve / KEPT_PART;
+    return need + reserve <= sherd_lmdb_room(m, shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX);
 }
 
 static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_sync(lmdb_of(s)); }

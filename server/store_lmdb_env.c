@@ -126,20 +126,23 @@ static void grow_map(struct sherd_lmdb *m)
 
 /* What the file has of the file system, and none of its trees uses: after a transaction that failed
  * that may be behind the last page, too. */
-static uint64_t free_in_file(struct sherd_lmdb *m)
+static void measure_file(struct sherd_lmdb *m)
 {
+    struct sherd_lmdb_room *r = &m->room;
     struct stat file;
     MDB_stat tree;
     uint64_t pages = 2, bytes = 0;
     int fd = -1;
 
+    r->file_free_bytes = 0;
     for (MDB_dbi i = 0; i < DATABASES + 2; i++) { /* the first two are LMDB's own */
-        if (mdb_stat(m->txn, i, &tree) != 0) return 0;
+        if (mdb_stat(m->txn, i, &tree) != 0) return;
         pages += tree.ms_branch_pages + tree.ms_leaf_pages + tree.ms_overflow_pages;
     }
-    if (mdb_env_get_fd(m->env, &fd) != 0 || fstat(fd, &file) < 0) return 0;
+    if (mdb_env_get_fd(m->env, &fd) != 0 || fstat(fd, &file) < 0) return;
     bytes = (uint64_t)file.st_blocks * BLOCK_BYTES;
-    return pages * tree.ms_psize < bytes ? bytes - pages * tree.ms_psize : 0;
+    r->file_used_bytes = pages * tree.ms_psize;
+    if (r->file_used_bytes < bytes) r->file_free_bytes = bytes - r->file_used_bytes;
 }
 
 /* Not all the time, unless much of what there was is gone. */
@@ -161,7 +164,8 @@ static void ask_room(struct sherd_lmdb *m)
     r->system_bytes = (uint64_t)system.f_blocks * system.f_frsize;
     r->system_free_bytes = (uint64_t)system.f_bavail * system.f_frsize;
     r->put_bytes = 0;
-    r->file_free_bytes = free_in_file(m);
+    measure_file(m);
+    if (r->file_used_bytes < r->failed_at_bytes / 2) r->useless_bytes = 0; /* pieces have joined */
     if (r->useless_bytes > r->file_free_bytes) r->useless_bytes = r->file_free_bytes;
 }
 
@@ -269,7 +273,10 @@ int sherd_lmdb_fail(struct sherd_lmdb *m, int rc)
     if (!m->fault) m->expected = m->transaction;
     m->fault = m->undone = rc;
     /* What is free in the file lies in pieces too small: only what becomes so later counts. */
-    if (rc == -ENOSPC) m->room.useless_bytes = UINT64_MAX;
+    if (rc == -ENOSPC) {
+        m->room.useless_bytes = UINT64_MAX;
+        m->room.failed_at_bytes = m->room.file_used_bytes;
+    }
     m->room.asked_us = 0;
     m->chores_max = m->chores_max / 4 + 1;
     m->retry_us = sherd_clock_now_us() + RETRY_US;

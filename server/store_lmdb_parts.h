@@ -45,7 +45,9 @@ struct sherd_lmdb_room {
     uint64_t system_free_bytes;
     uint64_t file_free_bytes; /* of pages of the file that are not in use */
     uint64_t useless_bytes;   /* ... of which so many did not help when space was needed */
-    uint64_t put_bytes;       /* since then */
+    uint64_t file_used_bytes; /* of pages that are in use */
+    uint64_t failed_at_bytes; /* ... when space was needed */
+    uint64_t put_bytes;       /* since it was asked */
 };
 
 struct sherd_lmdb {

@@ -13,6 +13,7 @@
 #include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -276,11 +277,8 @@ static uint32_t empty(struct sherd_store *s, uint32_t count)
     return (uint32_t)stats_of(s).keys;
 }
 
-/* A full store refuses, can be emptied, and takes as much again. */
-static void full_disk_can_be_emptied(void **state)
+static void open_on_small_disk(struct lmdb_fixture *f)
 {
-    struct lmdb_fixture *f = *state;
-    uint32_t first = 0, second = 0, number = 0;
     char options[32];
 
     /* A namespace of its own: whatever becomes of this process, the mount is gone with it. */
@@ -291,6 +289,15 @@ static void full_disk_can_be_emptied(void **state)
     if (mount("sherd", f->directory, "tmpfs", 0, options) < 0) skip();
     is_mounted = true;
     lmdb_open(f, 0);
+}
+
+/* A full store refuses, can be emptied, and takes as much again. */
+static void full_disk_can_be_emptied(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    uint32_t first = 0, second = 0, number = 0;
+
+    open_on_small_disk(f);
     assert_int_equal(fill(f->store, &first, true), 0);
     assert_true(first > DISK_MB * 25 / 2); /* 20 000 bytes each, and half of the disk at least */
     assert_int_equal(f->store->ops->sync(f->store), 0);
@@ -312,6 +319,56 @@ static void full_disk_can_be_emptied(void **state)
     lmdb_open(f, 0);
     ahead_us += retry_us;
     assert_int_equal(fill(f->store, &second, true), 0);
+    assert_true(second >= first / 10 * 9);
+    lmdb_close(f);
+}
+
+/* The keeper's file may be on the same disk. */
+static void repairs_leave_some_of_the_disk(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_store *s;
+    unsigned char text[16];
+    struct statvfs system;
+    uint32_t number = 0;
+
+    open_on_small_disk(f);
+    s = f->store;
+    assert_int_equal(fill(s, &number, true), 0);
+    assert_true(s->ops->has_room(s, 16, SHARD_MAX, true));
+    for (; s->ops->has_room(s, 16, SHARD_MAX, true); number++) {
+        struct sherd_store_key key = numbered(number, text);
+        assert_int_equal(put_new(s, &key, (struct sherd_bytes){zeros, SHARD_MAX}, NULL), 0);
+        assert_int_equal(s->ops->sync(s), 0);
+    }
+    assert_int_equal(statvfs(f->directory, &system), 0);
+    assert_true(system.f_bavail * system.f_frsize >= 2 << 20);
+    assert_true(s->ops->has_room(s, 16, 0, true));
+    lmdb_close(f);
+}
+
+static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_store *s;
+    uint32_t first = 0, second = 0;
+
+    open_on_small_disk(f);
+    s = f->store;
+    assert_int_equal(fill(s, &first, true), 0);
+    empty(s, first / 10 * 9);
+    ahead_us += retry_us;
+    assert_int_equal(put_new(s, &some_key, (struct sherd_bytes){zeros, 10}, NULL), 0);
+    fail_with("ENOSPC");
+    assert_int_equal(s->ops->sync(s), -ENOSPC);
+    fail_no_more();
+    assert_recovers(s, -ENOSPC);
+    empty(s, first / 100 * 91);
+    assert_false(s->ops->has_room(s, 16, (size_t)DISK_MB << 19, false));
+    empty(s, first);
+    ahead_us += retry_us;
+    assert_int_equal(empty(s, 1), 0); /* a read has it look at its room anew */
+    assert_int_equal(fill(s, &second, true), 0);
     assert_true(second >= first / 10 * 9);
     lmdb_close(f);
 }
@@ -354,9 +411,14 @@ static void largest_file_is_a_fault(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(fault_undoes_and_is_over_again), TEST(closed_in_a_fault_keeps_what_was_synced),
-        TEST(failed_flush_ends_the_store),    TEST(flush_comes_in_its_time),
-        TEST(cannot_be_made_on_a_bad_disk),   TEST(full_disk_can_be_emptied),
+        TEST(fault_undoes_and_is_over_again),
+        TEST(closed_in_a_fault_keeps_what_was_synced),
+        TEST(failed_flush_ends_the_store),
+        TEST(flush_comes_in_its_time),
+        TEST(cannot_be_made_on_a_bad_disk),
+        TEST(full_disk_can_be_emptied),
+        TEST(repairs_leave_some_of_the_disk),
+        TEST(pages_that_were_of_no_use_count_again_when_most_is_gone),
         TEST(largest_file_is_a_fault),
     };
 
