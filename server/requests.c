@@ -132,6 +132,13 @@ static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
     if (r->kind == SHERD_INSERT) atomic_store(&s->progress->full_until_ms, s->now_ms + FULL_MS);
 }
 
+/* Not a marker that is proposed again, or handed on. */
+static bool is_new_loss(const struct sherd_request *r)
+{
+    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_LOST) &&
+           sherd_ballot_equal(r->ballot, r->version);
+}
+
 static bool is_read_or_write(const struct sherd_request *r)
 {
     return r->kind == SHERD_READ || r->kind == SHERD_PREPARE;
@@ -228,6 +235,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     note_follow_ups(s, r, &key, &change);
     note_shards(s, r, &answer);
     if (answer.kind == SHERD_NACK) count_nack(s, answer.reason);
+    if (answer.kind == SHERD_ACK && is_new_loss(r)) s->counters.lost_values++;
     answer.epoch = state->epoch;
     if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > s->budget.copied)
         answer.flags |= SHERD_ANSWER_FRAMED;

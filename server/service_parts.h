@@ -44,6 +44,7 @@ enum {
     X(stale_sealing)                                                                       \
     X(stranger)                                                                            \
     X(lost_partition)                                                                      \
+    X(lost_values) /* markers of a loss that were stored (PROTOCOL 7.8) */                 \
     X(nack_ballot)                                                                         \
     X(nack_version)                                                                        \
     X(full)                                                                                \

@@ -125,7 +125,8 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
     case SHERD_TIMEOUT: return "; 'sherd status' says which nodes are missing";
     case SHERD_NO_CLUSTER: return ": is it running? 'sherd cluster list' shows local clusters";
     case SHERD_LOST:
-        return "; 'sherd status' shows what is lost, 'sherd recover --accept-loss' gives it up";
+        return "; set or delete it anew, or if 'sherd status' shows lost partitions, give them up "
+               "with 'sherd recover --accept-loss'";
     case SHERD_TOO_BIG: return " of 4 MiB, or than its namespace allows";
     case SHERD_UNCERTAIN: return "; read the key to see";
     case SHERD_CONFLICT: return "; 'sherd explain KEY' shows its version";

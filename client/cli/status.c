@@ -77,6 +77,20 @@ static void print_node(const struct cli_node *node, size_t id, const char *endpo
     putchar('\n');
 }
 
+/* No repair mends them, so status cannot wait for that. Each is counted by several nodes. */
+static void print_lost_values(const struct cli_health *h)
+{
+    char text[CLI_COUNT_TEXT];
+    uint64_t most = 0;
+
+    for (size_t i = 0; i < h->count; i++)
+        if (h->nodes[i].lost_values > most) most = h->nodes[i].lost_values;
+    if (most > 0)
+        printf("LOST since the nodes started: %s or more, with too few shards left; such a key "
+               "reads as LOST until it is set or deleted\n",
+               cli_show_count(text, most, "value"));
+}
+
 /* Damage is no problem once it is repaired; but somebody should look at that disk. */
 static void print_damage(const struct cli_node *node, size_t id)
 {
@@ -141,6 +155,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
         print_node(&h->nodes[i], i, cli_health_endpoint(h, s, i));
     for (i = 0; i < h->count; i++)
         print_damage(&h->nodes[i], i);
+    print_lost_values(h);
 }
 
 static void show_progress(struct cli_bar *bar, const struct cli_health *h)

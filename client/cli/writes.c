@@ -58,6 +58,10 @@ static int write_key(const struct cli *cli, struct sherd_op *op)
     op->ttl_ms = cli_ttl_ms(cli);
     /* Only the plain set may be tried again: its effect is the same twice (PROTOCOL 3.4). */
     code = cli_session_run(cli, &session, op, op->kind == SHERD_OP_SET);
+    if (code == 0 && op->kind == SHERD_OP_REMOVE && op->outcome == SHERD_LOST) {
+        *op = (struct sherd_op){.kind = SHERD_OP_DELETE, .key = op->key}; /* it does not look */
+        code = cli_session_run(cli, &session, op, false);
+    }
     if (code == 0) {
         if (op->outcome == SHERD_OK)
             code = print_written(cli, op);
@@ -278,7 +282,7 @@ const struct cli_command cli_del = {
     .name = "del",
     .arguments = "KEY",
     .summary = "deletes a value",
-    .help = "Exit code 1: there was none.\n\n"
+    .help = "Also one that is LOST. Exit code 1: there was none.\n\n"
             "  sherd del greeting\n",
     .words_min = 1,
     .words_max = 1,

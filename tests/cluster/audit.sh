@@ -43,5 +43,8 @@ expect 0 sherd recover --accept-loss
 prints 'the nodes that are out lose their slots'
 status_says '"failed_audits":0,.*"vacant":256,' --json
 expect 7 sherd get second --timeout 30000
+status_says 'LOST since the nodes started: [1-9]'
+expect 0 sherd del second --timeout 30000
+expect 1 sherd get second --timeout 30000
 expect 0 sherd get first --timeout 30000
 prints precious
