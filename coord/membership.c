@@ -202,25 +202,32 @@ static void note_audits(struct sherd_membership *m, const struct sherd_successio
         if (plan.audit == 0)
             *a = (struct sherd_audit){0};
         else if (a->slots != plan.audit || a->epoch != epoch)
-            *a = (struct sherd_audit){SHERD_AUDIT_WANTED, ++m->last_audit, epoch, plan.audit, 0};
+            *a = (struct sherd_audit){.state = SHERD_AUDIT_WANTED,
+                                      .id = ++m->last_audit,
+                                      .epoch = epoch,
+                                      .slots = plan.audit};
         if (plan.audit != 0) m->audit_count++;
     }
 }
 
-void sherd_membership_audited(struct sherd_membership *m, uint16_t index, bool has_passed)
+void sherd_membership_put_off_audit(struct sherd_membership *m, uint16_t index)
 {
-    struct sherd_audit *a = &m->audits[index];
-
-    a->state = has_passed ? SHERD_AUDIT_PASSED : SHERD_AUDIT_FAILED;
-    a->due_ms = m->now_ms + SHERD_AUDIT_AGAIN_MS;
+    m->audits[index].due_ms = m->now_ms + SHERD_AUDIT_AGAIN_MS;
 }
 
-unsigned sherd_membership_failed_audits(const struct sherd_membership *m)
+void sherd_membership_audited(struct sherd_membership *m, uint16_t index, bool has_passed)
+{
+    m->audits[index].state = has_passed ? SHERD_AUDIT_PASSED : SHERD_AUDIT_FAILED;
+    sherd_membership_put_off_audit(m, index);
+}
+
+unsigned sherd_membership_count_audits(const struct sherd_membership *m,
+                                       enum sherd_audit_state state)
 {
     unsigned count = 0;
 
     for (uint16_t i = 0; m->audit_count != 0 && i < m->map->partition_count; i++)
-        count += m->audits[i].state == SHERD_AUDIT_FAILED;
+        count += m->audits[i].state == state;
     return count;
 }
 

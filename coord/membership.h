@@ -166,11 +166,15 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms);
 void sherd_membership_commit(struct sherd_membership *m);
 
 /* The verdict of m->audits[index], which must have been the same audit since the first key was
- * looked at. One that could not be carried out has not passed. */
+ * looked at. */
 void sherd_membership_audited(struct sherd_membership *m, uint16_t index, bool has_passed);
 
-/* In how many partitions nobody is vacated because an audit has failed. */
-unsigned sherd_membership_failed_audits(const struct sherd_membership *m);
+/* It could not be carried out, and is tried again later; its state stays. */
+void sherd_membership_put_off_audit(struct sherd_membership *m, uint16_t index);
+
+/* How many are in this state, which is not NONE. */
+unsigned sherd_membership_count_audits(const struct sherd_membership *m,
+                                       enum sherd_audit_state state);
 
 /* The operator accepts the loss: partitions marked lost begin anew, empty, at the next step, and
  * audits that have failed count as passed. */

@@ -23,6 +23,15 @@ static inline struct sherd_quorum sherd_quorum_of(uint8_t n, uint8_t k)
     return (struct sherd_quorum){n, k, q, r, f};
 }
 
+/* How many voters may lose their state, and every write that was acknowledged can still be judged
+ * and read (PROTOCOL 9.2). */
+static inline int sherd_quorum_losses(struct sherd_quorum quorum)
+{
+    int plain = quorum.q - quorum.k, conditional = quorum.f + quorum.q - quorum.n - 1;
+
+    return plain < conditional ? plain : conditional;
+}
+
 /* Sets of slots: bit i is slot i. */
 static inline uint8_t sherd_slots_count(uint32_t slots)
 {

@@ -1,7 +1,6 @@
 #include "coord/succession.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 #include "coord/assert.h"
 #include "coord/placement.h"
@@ -263,34 +262,30 @@ static bool is_cache(const struct sherd_membership *m, uint16_t index)
     return ns && ns->kind == SHERD_CACHE;
 }
 
-/* Whether the quorums alone say that every value can be read from these slots (PROTOCOL 9.2). */
+/* Whether the quorums alone say that every value can be read from these slots. */
 static bool holds_all_values(const struct sherd_partition *p, uint32_t slots)
 {
     for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
         struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
-        int to_spare = MIN(quorum.q - quorum.k, quorum.f + quorum.q - quorum.n - 1);
 
-        if (quorum.n - survivors(p, x, slots) > to_spare) return false;
+        if (quorum.n - survivors(p, x, slots) > sherd_quorum_losses(quorum)) return false;
     }
     return true;
 }
 
-/* A cache rather goes on. In an epoch that is not live no keys can be listed, and no later map
- * would be live while the keeper waited for that. */
-static bool needs_audit(const struct sherd_membership *m, uint16_t index, uint32_t stay)
+/* Whether all voters but `stay` may go now. *audit: the slots that must pass one for that. */
+static bool may_leave(const struct sherd_succession_env *env, uint16_t index, uint32_t stay,
+                      uint32_t *audit)
 {
-    const struct sherd_partition *p = &m->map->partitions[index];
-
-    return !is_cache(m, index) && p->epoch <= m->map->live && !holds_all_values(p, stay);
-}
-
-/* Audits end one after the other: those that have passed share a map. */
-static bool has_passed_audit(const struct sherd_succession_env *env, uint16_t index, uint32_t stay)
-{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
     const struct sherd_audit *a = &env->m->audits[index];
 
-    return a->state == SHERD_AUDIT_PASSED && a->slots == stay &&
-           a->epoch == env->m->map->partitions[index].epoch && env->paced_urgent;
+    if (is_cache(env->m, index) || holds_all_values(p, stay)) return true;
+    /* No key can be listed before the epoch is live; if it cannot be, no later map is either. */
+    if (p->epoch > env->m->map->live) return !can_be_live(env, p, p->voters);
+    *audit = stay;
+    if (a->state != SHERD_AUDIT_PASSED || a->slots != stay || a->epoch != p->epoch) return false;
+    return env->paced_urgent; /* audits end one after the other, and share maps */
 }
 
 /* A voter whose store takes no changes still answers reads: it leaves only when the voters change
@@ -314,8 +309,7 @@ static void vacate(const struct sherd_succession_env *env, uint16_t index,
 
     out->learners &= ~slots_where(p, out->learners, env->out);
     out->learners &= ~slots_where(p, out->learners, env->refuses);
-    if (stay != out->voters && needs_audit(env->m, index, stay)) out->audit = stay;
-    if (out->audit == 0 || has_passed_audit(env, index, stay)) out->voters = stay;
+    if (stay != out->voters && may_leave(env, index, stay, &out->audit)) out->voters = stay;
     out->fresh &= out->voters | out->learners;
 }
 

@@ -149,7 +149,7 @@ static void audit(struct sherd_keeper *k)
 
     k->is_auditing =
         k->now_ms >= k->hold_ms && sherd_auditor_turn(&k->auditor, &k->membership, map, k->now_ms);
-    k->has_failed_audits = sherd_membership_failed_audits(&k->membership) > 0;
+    k->has_failed_audits = sherd_membership_count_audits(&k->membership, SHERD_AUDIT_FAILED) > 0;
     if (k->has_failed_audits && !had_failed)
         log_warn("keeper: nodes that are out keep their slots where values may be lost without "
                  "them; 'sherd status' says more");
@@ -157,7 +157,7 @@ static void audit(struct sherd_keeper *k)
 
 /* The thread */
 
-/* The only place that blocks, and the only one that reads the monotonic clock. */
+/* The only place that waits, and that reads the monotonic clock, but for the auditor's engine. */
 static bool wait_for_work(struct sherd_keeper *k)
 {
     zmq_pollitem_t items[] = {

@@ -3,7 +3,7 @@
 #include "client/clock.h"
 
 enum {
-    CONNECT_MS = 2000, /* who cannot be reached by then fails the audits that need it */
+    CONNECT_MS = 2000, /* audits that need a node which is not reached by then are put off */
     PAGE_BYTES = 64 << 10,
     KEYS_A_TURN = 1024, /* of one walk: heartbeats wait meanwhile */
 };
@@ -22,12 +22,6 @@ void sherd_auditor_reset(struct sherd_auditor *a)
     a->engine = NULL;
 }
 
-static void conclude(struct sherd_audit_walk *w, struct sherd_membership *m, bool has_passed)
-{
-    sherd_membership_audited(m, w->partition, has_passed);
-    end_walk(w);
-}
-
 static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m)
 {
     const struct sherd_audit *audit = &m->audits[w->partition];
@@ -38,10 +32,14 @@ static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct she
         enum sherd_listing_state state = sherd_listing_next(w->listing, &a->listed);
 
         if (state == SHERD_LISTING_WAIT) return;
-        if (state != SHERD_LISTING_KEY)
-            conclude(w, m, state == SHERD_LISTING_END);
-        else if (!sherd_audit_key_survives(&w->foreseen, &a->listed.answers, wall_ms))
-            conclude(w, m, false);
+        if (state == SHERD_LISTING_KEY &&
+            sherd_audit_key_survives(&w->foreseen, &a->listed.answers, wall_ms))
+            continue;
+        if (state == SHERD_LISTING_KEY || state == SHERD_LISTING_END)
+            sherd_membership_audited(m, w->partition, state == SHERD_LISTING_END);
+        else
+            sherd_membership_put_off_audit(m, w->partition);
+        end_walk(w);
     }
 }
 

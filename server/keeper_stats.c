@@ -88,6 +88,12 @@ static json_t *partitions_json(const struct sherd_map *map)
                      "open_epochs_max", open);
 }
 
+static json_t *audits_json(const struct sherd_membership *m)
+{
+    return json_pack("{s:i,s:i}", "wanted", sherd_membership_count_audits(m, SHERD_AUDIT_WANTED),
+                     "failed", sherd_membership_count_audits(m, SHERD_AUDIT_FAILED));
+}
+
 static bool has_zones(const struct sherd_map *map)
 {
     for (uint16_t i = 1; i < map->node_count; i++)
@@ -140,8 +146,7 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
         json_object_set_new(out, "takeover_awaits", number(sherd_takeover_awaited(&k->membership)));
     if (k->write_error < 0 && k->now_ms < k->hold_ms + SHERD_KEEPER_RETRY_MS) /* it still tries */
         json_object_set_new(out, "fault", json_string(strerror(-k->write_error)));
-    json_object_set_new(out, "failed_audits",
-                        number(sherd_membership_failed_audits(&k->membership)));
+    json_object_set_new(out, "audits", audits_json(&k->membership));
     json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
     json_object_set_new(out, "partitions", partitions_json(map));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));

@@ -15,7 +15,7 @@
 
 enum {
     RESERVE_PART = 8,
-    KEPT_PART = 4, /* of the reserve, that no shard may take: the keeper's file may need it */
+    KEPT_PART = 4, /* of the reserve, that no shard may take: for deletes, and others' files */
     PAGE_BYTES = 4096,
     PREFETCH_BYTES_MIN = 4096, /* of a shard: a smaller one mostly lies in one page */
     PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */

@@ -210,17 +210,10 @@ static void judge_keeper(struct cli_health *h)
 {
     const char *fault = json_string_value(json_object_get(h->keeper, "fault"));
     uint64_t awaited = number(h->keeper, NULL, "takeover_awaits");
-    uint64_t held = cli_keeper_failed_audits(h->keeper);
     char text[CLI_COUNT_TEXT];
 
     if (fault != NULL)
         complain(h, "the keeper cannot write its map: %s; epochs do not move", fault);
-    if (held > 0)
-        complain(h,
-                 "%s may hold values that would be lost without the nodes that are out, which keep "
-                 "their slots there: start them, with their stores; if those are gone, 'sherd "
-                 "recover --accept-loss' goes on without those values",
-                 cli_show_count(text, held, "partition"));
     if (!is_taking_over(h)) return;
     complain(h, "the keeper takes the map over from the nodes: nothing that is stopped meanwhile "
                 "is rebuilt");
@@ -233,11 +226,31 @@ static void judge_keeper(struct cli_health *h)
                  cli_show_count(text, awaited, "partition"));
 }
 
+static void judge_audits(struct cli_health *h)
+{
+    uint64_t wanted = number(h->keeper, "audits", "wanted");
+    uint64_t held = cli_keeper_failed_audits(h->keeper);
+    char text[CLI_COUNT_TEXT];
+
+    if (wanted > 0)
+        complain(h,
+                 "the keeper checks the keys of %s before the nodes that are out lose their slots "
+                 "there; it must reach all others for that",
+                 cli_show_count(text, wanted, "partition"));
+    if (held > 0)
+        complain(h,
+                 "%s may hold values that would be lost without the nodes that are out, which keep "
+                 "their slots there: start them, with their stores; if those are gone, 'sherd "
+                 "recover --accept-loss' goes on without those values",
+                 cli_show_count(text, held, "partition"));
+}
+
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
 
     judge_keeper(h);
+    judge_audits(h);
     if (!h->has_info) {
         complain(h, "no node knows a cluster map");
         return;
@@ -275,7 +288,7 @@ uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *
 
 uint64_t cli_keeper_failed_audits(const json_t *keeper)
 {
-    return number(keeper, NULL, "failed_audits");
+    return number(keeper, "audits", "failed");
 }
 
 /* The map still counts nodes that fell silent a moment ago. The keeper knows how much each has; if

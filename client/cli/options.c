@@ -68,7 +68,7 @@ static const struct row {
     [CLI_PURGE] = {"purge", FLAG, FIELD(purge), 0, 0, "", "remove what is kept on disk, too"},
     [CLI_WATCH] = {"watch", FLAG, FIELD(watch), 0, 0, "", "show progress until it is done"},
     [CLI_ACCEPT_LOSS] = {"accept-loss", FLAG, FIELD(accept_loss), 0, 0, "",
-                         "give up what more nodes lost than the code can rebuild"},
+                         "give up what the nodes that are left cannot rebuild"},
     [CLI_WAIT] = {"wait", NUMBER, FIELD(wait_s), 1, WAIT_S_MAX, "SECONDS",
                   "wait so long for the cluster to be healthy"},
     [CLI_MAX_VALUE] = {"max-value", SIZE, FIELD(max_value_bytes), 0, SHERD_LARGE_MAX, "SIZE",

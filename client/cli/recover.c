@@ -213,9 +213,11 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
     uint64_t held = cli_keeper_failed_audits(keeper);
     int rc = sherd_cluster_info(s->client, &outcome, &info);
     bool is_none_lost = rc == 0 && outcome == SHERD_OK && info.lost == 0;
+    bool is_none_held = keeper != NULL && held == 0;
+    char text[CLI_COUNT_TEXT];
 
     json_decref(keeper);
-    if (is_none_lost && held == 0) {
+    if (is_none_lost && is_none_held) {
         if (!cli->options.json) puts("no partition is lost, and nothing changed");
         return 0;
     }
@@ -225,7 +227,9 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", 6}, outcome);
     if (!cli->options.json && held > 0)
-        puts("the nodes that are out lose their slots: values that needed their shards are LOST");
+        printf("the nodes that are out lose their slots in %s: values that needed their shards are "
+               "LOST; 'sherd status' says whether more wait\n",
+               cli_show_count(text, held, "partition"));
     if (!cli->options.json && !is_none_lost)
         puts(
             "lost partitions begin anew, empty, once enough servers are here: all keys in them are "
@@ -278,8 +282,8 @@ const struct cli_command cli_recover = {
         "silent, or the keeper refuses it; 7: partitions are lost.\n"
         "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
         "empty; all keys in them are gone for good, also if a node with their shards came back\n"
-        "later. And nodes that are out lose the slots that they were left because some values\n"
-        "need their shards: those values are LOST.\n\n"
+        "later. Nodes that are out, and kept slots because values need their shards, lose\n"
+        "them: those values are LOST.\n\n"
         "  sherd recover 3 --watch\n"
         "  sherd recover --accept-loss\n",
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),

@@ -86,7 +86,7 @@ static void print_lost_values(const struct cli_health *h)
     for (size_t i = 0; i < h->count; i++)
         if (h->nodes[i].lost_values > most) most = h->nodes[i].lost_values;
     if (most > 0)
-        printf("LOST since the nodes started: %s or more, with too few shards left; such a key "
+        printf("LOST since the nodes started: about %s, with too few shards left; such a key "
                "reads as LOST until it is set or deleted\n",
                cli_show_count(text, most, "value"));
 }

@@ -20,10 +20,11 @@ leave_three_shards() { # KEY; its partition alone keeps the slots of nodes 4 and
     node kill 5
     node start 3
     keeper_waits 1000
-    status_says '"failed_audits":1,.*"vacant":255,' --json
+    status_says '"audits":{"wanted":0,"failed":1},.*"vacant":255,' --json
 }
 
 cluster_up --nodes 6 --code 4+2 --store lmdb
+keeper_waits 600000
 expect 0 sherd set whole held --timeout 30000
 
 echo '== the others go on without them, and nothing is lost when they are back'
@@ -39,11 +40,14 @@ prints precious
 
 echo '== an operator does without them: that value is LOST, and no other'
 leave_three_shards second
-expect 0 sherd recover --accept-loss
-prints 'the nodes that are out lose their slots'
-status_says '"failed_audits":0,.*"vacant":256,' --json
+end=$(($(date +%s) + 60)) # a node that is late for a moment voids what was accepted
+until sherd status --timeout 300 --json | grep '"vacant":256,' >/dev/null; do
+    [ "$(date +%s)" -lt $end ] || fail "the loss is not accepted"
+    sherd recover --accept-loss >>"$work/accepted"
+done
+grep -q 'lose their slots in 1 partition' "$work/accepted" || fail "it says: $(cat "$work/accepted")"
 expect 7 sherd get second --timeout 30000
-status_says 'LOST since the nodes started: [1-9]'
+status_says 'LOST since the nodes started: about [1-9]'
 expect 0 sherd del second --timeout 30000
 expect 1 sherd get second --timeout 30000
 expect 0 sherd get first --timeout 30000

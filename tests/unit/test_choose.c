@@ -168,18 +168,20 @@ static void run_row(void **state)
 static void an_audit_passes_what_can_be_read_afterwards(void **state)
 {
     static const struct row audits[] = {
-        {"k hold it",                          4, "",              "5c 5c 5c 5c . .",             "passes"},
-        {"one missed it",                      4, "",              "5c 5c 5c 3c . .",             "fails" },
-        {"... and its COMMIT is to come",      4, "",              "3c,5 3c,5 3c,5 3c . .",       "fails" },
-        {"too few have it to be acknowledged", 4, "",              "3c,5 3c,5 3c 3c . .",         "passes"},
-        {"a shard is broken",                  4, "",              "5c 5c 5c 5cx . .",            "fails" },
-        {"one missed a delete",                4, "",              "5tc 5tc 5tc 3c . .",          "passes"},
-        {"a learner is to stay",               4, "vvvvvl vvvvvn", "5c 5c 5c . . 5c",             "passes"},
-        {"a transaction, either way",          4, "",              "3c,5p 3c,5p 3c,5p 3c,5p . .", "passes"},
-        {"... of a new key",                   4, "",              "5p 5p 5p 5p . .",             "passes"},
-        {"... that deletes",                   4, "",              "3c,5tp 3c,5tp 3c,5tp 3c . .", "passes"},
-        {"... not if it commits",              4, "",              "3c,5p 3c,5p 3c,5p 3c . .",    "fails" },
-        {"... not if it aborts",               4, "",              "3c,5p 3c,5p 3c,5p 5p . .",    "fails" },
+        {"k hold it",                          4, "",              "5c 5c 5c 5c . .",               "passes"},
+        {"one missed it",                      4, "",              "5c 5c 5c 3c . .",               "fails" },
+        {"... and its COMMIT is to come",      4, "",              "3c,5 3c,5 3c,5 3c . .",         "fails" },
+        {"too few have it to be acknowledged", 4, "",              "3c,5 3c,5 3c 3c . .",           "passes"},
+        {"what may be aborted hides nothing",  4, "",              "3c,5 3c,5 3c,5 5 . .",          "fails" },
+        {"... nor what is undecided below",    4, "",              "3c,5,7 3c,5,7 3c,5,7 3c,7 . .", "fails" },
+        {"a shard is broken",                  4, "",              "5c 5c 5c 5cx . .",              "fails" },
+        {"one missed a delete",                4, "",              "5tc 5tc 5tc 3c . .",            "passes"},
+        {"a learner is to stay",               4, "vvvvvl vvvvvn", "5c 5c 5c . . 5c",               "passes"},
+        {"a transaction, either way",          4, "",              "3c,5p 3c,5p 3c,5p 3c,5p . .",   "passes"},
+        {"... of a new key",                   4, "",              "5p 5p 5p 5p . .",               "passes"},
+        {"... that deletes",                   4, "",              "3c,5tp 3c,5tp 3c,5tp 3c . .",   "passes"},
+        {"... not if it commits",              4, "",              "3c,5p 3c,5p 3c,5p 3c . .",      "fails" },
+        {"... not if it aborts",               4, "",              "3c,5p 3c,5p 3c,5p 5p . .",      "fails" },
     };
 
     (void)state;

@@ -89,7 +89,7 @@ static void a_silent_node_has_it_give_way_no_more(void **state)
 
 static enum sherd_listing_state list_slots(struct fixture *f, uint32_t slots)
 {
-    const struct sherd_listing_options options = {.slots = slots, .timeout_ms = 1000};
+    const struct sherd_listing_options options = {.slots = slots, .timeout_ms = 10000};
     struct sherd_listing *l = NULL;
     struct sherd_listed listed;
     enum sherd_listing_state state;

@@ -385,7 +385,8 @@ SHERD_API int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd
 /* Asks a node to look through all its partitions and repair what it lacks, now. */
 SHERD_API int sherd_node_recover(struct sherd_client *c, uint16_t node,
                                  enum sherd_outcome *outcome);
-/* Partitions that lost more than the code can rebuild begin anew, empty. */
+/* Partitions that lost more than the code can rebuild begin anew, empty. And nodes that are out,
+ * and kept slots because values need their shards, lose them: those values are LOST. */
 SHERD_API int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome);
 
 /* ---- Namespaces: keys of their own, with a code and rules of their own ---- */
