@@ -19,13 +19,14 @@ enum sherd_audit_state {
     SHERD_AUDIT_PASSED
 };
 
-/* Of one partition. It lasts while the same slots are to stay in the same epoch. */
+/* Of one partition. It lasts for one epoch and one absence, unless other slots are to stay. */
 struct sherd_audit {
     enum sherd_audit_state state;
-    uint64_t id;     /* a keeper's machine gives none twice */
-    uint32_t epoch;  /* of the partition */
-    uint32_t slots;  /* that are to be the voters; a learner among them is rebuilt */
-    uint64_t due_ms; /* it is not tried before */
+    uint64_t id;      /* a keeper's machine gives none twice */
+    uint32_t epoch;   /* of the partition */
+    uint32_t slots;   /* that are to be the voters; a learner among them is rebuilt */
+    uint32_t leaving; /* voters that are to be vacated */
+    uint64_t due_ms;  /* it is not tried before */
 };
 
 static inline bool sherd_audit_is_due(const struct sherd_audit *a, uint64_t now_ms)

@@ -186,27 +186,34 @@ static int boot(struct sherd_membership *m)
                                                                         : 0;
 }
 
-/* A verdict is void once other slots are to stay, or the same ones again after a pause: who was
- * back may have taken writes. */
-static void note_audits(struct sherd_membership *m, const struct sherd_succession_env *env)
+/* An audit is void once somebody is back, who may take writes. It outlasts a moment in which the
+ * others cannot go on: a full disk refuses changes now and then, and no long audit would end. */
+static void note_audit(struct sherd_membership *m, const struct sherd_succession_env *env,
+                       uint16_t index)
 {
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t leavers = sherd_succession_leavers(env, p);
+    struct sherd_audit *a = &m->audits[index];
     struct sherd_succession plan;
 
+    if (a->epoch != p->epoch || p->lost || (a->leaving & ~leavers) != 0)
+        *a = (struct sherd_audit){0};
+    sherd_succession_plan(env, index, &plan);
+    if (plan.audit == 0 || plan.audit == a->slots) return;
+    *a = (struct sherd_audit){.state = SHERD_AUDIT_WANTED,
+                              .id = ++m->last_audit,
+                              .epoch = p->epoch,
+                              .slots = plan.audit,
+                              .leaving = leavers & ~plan.audit};
+}
+
+static void note_audits(struct sherd_membership *m, const struct sherd_succession_env *env)
+{
     if (!env->may_vacate && m->audit_count == 0) return;
     m->audit_count = 0;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
-        struct sherd_audit *a = &m->audits[i];
-        uint32_t epoch = m->map->partitions[i].epoch;
-
-        sherd_succession_plan(env, i, &plan);
-        if (plan.audit == 0)
-            *a = (struct sherd_audit){0};
-        else if (a->slots != plan.audit || a->epoch != epoch)
-            *a = (struct sherd_audit){.state = SHERD_AUDIT_WANTED,
-                                      .id = ++m->last_audit,
-                                      .epoch = epoch,
-                                      .slots = plan.audit};
-        if (plan.audit != 0) m->audit_count++;
+        note_audit(m, env, i);
+        if (m->audits[i].state != SHERD_AUDIT_NONE) m->audit_count++;
     }
 }
 

@@ -60,13 +60,18 @@ bool sherd_seal_is_shut(const struct sherd_membership *m, const struct sherd_par
            is_over(m, index_of(m, p), &p->open[p->open_count - 1], m->map->version);
 }
 
-/* Whether enough voters have sealed to write; or, after a while, to read: one may have died just
- * then. Not if r or more are missing: the next epoch would need their seals, and could not vacate
- * them. */
+/* Enough to write; or, after a while, to read: one may have died just then. Not if r or more are
+ * missing: the next epoch would need their seals, and could not vacate them. */
+bool sherd_seal_are_enough(const struct sherd_partition *p, uint8_t sealed, bool waited)
+{
+    struct sherd_quorum quorum = sherd_partition_quorum(p);
+
+    return sealed >= quorum.q || (waited && sealed >= quorum.r && quorum.n - sealed < quorum.r);
+}
+
 static bool is_manned(const struct sherd_membership *m, const struct sherd_partition *p)
 {
     bool waited = m->now_ms >= m->map_ms + SHERD_READABLE_MS;
-    struct sherd_quorum quorum = sherd_partition_quorum(p);
     uint8_t sealed = 0;
 
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
@@ -74,7 +79,7 @@ static bool is_manned(const struct sherd_membership *m, const struct sherd_parti
         if (sherd_seal_has_sealed(m, index_of(m, p), p->node[slot], p->incarnation[slot], p->epoch))
             sealed++;
     }
-    return sealed >= quorum.q || (waited && sealed >= quorum.r && quorum.n - sealed < quorum.r);
+    return sherd_seal_are_enough(p, sealed, waited);
 }
 
 /* Whether a takeover must hear of this map, unless it finds `default` lost (PROTOCOL 7.12). */

@@ -30,6 +30,9 @@ bool sherd_seal_is_retired(const struct sherd_membership *m, const struct sherd_
  * current map. If that says that it is lost, the others answer LOST. */
 bool sherd_seal_is_shut(const struct sherd_membership *m, const struct sherd_partition *p);
 
+/* Whether the seals of so many voters of `p` will do; `waited`: for SHERD_READABLE_MS. */
+bool sherd_seal_are_enough(const struct sherd_partition *p, uint8_t sealed, bool waited);
+
 /* Whether the current map is live: every partition in it whose epoch is above map->live has enough
  * voters sealed, and its older epochs are retired. Lost partitions hold up nobody. If a namespace
  * begins, some partition of `default` must be shut, too. */

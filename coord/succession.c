@@ -147,6 +147,12 @@ static uint32_t slots_where(const struct sherd_partition *p, uint32_t slots, con
     return where;
 }
 
+uint32_t sherd_succession_leavers(const struct sherd_succession_env *env,
+                                  const struct sherd_partition *p)
+{
+    return slots_where(p, p->voters, env->out) | slots_where(p, p->voters, env->refuses);
+}
+
 static void lose(const struct sherd_membership *m, const struct sherd_partition *p,
                  struct sherd_succession *out)
 {
@@ -279,10 +285,11 @@ static bool may_leave(const struct sherd_succession_env *env, uint16_t index, ui
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
     const struct sherd_audit *a = &env->m->audits[index];
+    uint8_t alive = sherd_slots_count(slots_where(p, p->voters, env->alive));
 
     if (is_cache(env->m, index) || holds_all_values(p, stay)) return true;
     /* No key can be listed before the epoch is live; if it cannot be, no later map is either. */
-    if (p->epoch > env->m->map->live) return !can_be_live(env, p, p->voters);
+    if (p->epoch > env->m->map->live) return !sherd_seal_are_enough(p, alive, true);
     *audit = stay;
     if (a->state != SHERD_AUDIT_PASSED || a->slots != stay || a->epoch != p->epoch) return false;
     return env->paced_urgent; /* audits end one after the other, and share maps */

@@ -52,6 +52,10 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
 bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t index,
                            struct sherd_succession *out);
 
+/* The voters of `p` that are `out`, or `refuses`. */
+uint32_t sherd_succession_leavers(const struct sherd_succession_env *env,
+                                  const struct sherd_partition *p);
+
 /* Whether the partition is not lost as long as these of its voters keep their memory. */
 bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
                                uint32_t voters);
