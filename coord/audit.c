@@ -17,7 +17,15 @@ static bool lacks_shards(const struct sherd_partition *p, const struct sherd_ans
            sherd_slots_count(sherd_answers_shards(a, seen->version)) < p->k;
 }
 
-/* What is undecided may be finished or aborted: so each is looked at, down to what is complete. */
+static bool may_be_aborted(const struct sherd_seen *seen, uint64_t wall_ms)
+{
+    return sherd_seen_is_provisional(seen) ||
+           sherd_clock_wall_ms(seen->ballot.clock) + SHERD_AUDIT_ABANDONED_MS > wall_ms;
+}
+
+/* Below what may yet be aborted, the next is looked at too. Else it is finished, and buries all
+ * that is lower: a key that was written by many at once mostly has some of that, with too few
+ * shards. */
 bool sherd_audit_key_survives(const struct sherd_partition *foreseen, const struct sherd_answers *a,
                               uint64_t wall_ms)
 {
@@ -27,5 +35,6 @@ bool sherd_audit_key_survives(const struct sherd_partition *foreseen, const stru
         sherd_choose(foreseen, &rest, wall_ms, &choice);
         if (lacks_shards(foreseen, &rest, choice.seen, wall_ms)) return false;
         if (choice.verdict != SHERD_CHOICE_POSSIBLE) return choice.verdict == SHERD_CHOICE_COMPLETE;
+        if (!may_be_aborted(choice.seen, wall_ms)) return true;
     }
 }

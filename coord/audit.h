@@ -10,7 +10,11 @@
 
 #include "coord/choose.h"
 
-enum { SHERD_AUDIT_AGAIN_MS = 3000 }; /* after one that failed: repairs may have got on */
+enum {
+    SHERD_AUDIT_AGAIN_MS = 3000, /* after one that failed: repairs may have got on */
+    SHERD_AUDIT_ABANDONED_MS =
+        10000, /* age of a write whose writer is taken to have left: twice the default deadline */
+};
 
 enum sherd_audit_state {
     SHERD_AUDIT_NONE,

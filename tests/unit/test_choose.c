@@ -168,30 +168,33 @@ static void run_row(void **state)
 static void an_audit_passes_what_can_be_read_afterwards(void **state)
 {
     static const struct row audits[] = {
-        {"k hold it",                          4, "",              "5c 5c 5c 5c . .",               "passes"},
-        {"one missed it",                      4, "",              "5c 5c 5c 3c . .",               "fails" },
-        {"... and its COMMIT is to come",      4, "",              "3c,5 3c,5 3c,5 3c . .",         "fails" },
-        {"too few have it to be acknowledged", 4, "",              "3c,5 3c,5 3c 3c . .",           "passes"},
-        {"what may be aborted hides nothing",  4, "",              "3c,5 3c,5 3c,5 5 . .",          "fails" },
-        {"... nor what is undecided below",    4, "",              "3c,5,7 3c,5,7 3c,5,7 3c,7 . .", "fails" },
-        {"a shard is broken",                  4, "",              "5c 5c 5c 5cx . .",              "fails" },
-        {"one missed a delete",                4, "",              "5tc 5tc 5tc 3c . .",            "passes"},
-        {"a learner is to stay",               4, "vvvvvl vvvvvn", "5c 5c 5c . . 5c",               "passes"},
-        {"a transaction, either way",          4, "",              "3c,5p 3c,5p 3c,5p 3c,5p . .",   "passes"},
-        {"... of a new key",                   4, "",              "5p 5p 5p 5p . .",               "passes"},
-        {"... that deletes",                   4, "",              "3c,5tp 3c,5tp 3c,5tp 3c . .",   "passes"},
-        {"... not if it commits",              4, "",              "3c,5p 3c,5p 3c,5p 3c . .",      "fails" },
-        {"... not if it aborts",               4, "",              "3c,5p 3c,5p 3c,5p 5p . .",      "fails" },
+        {"k hold it",                          4, "",              "5c 5c 5c 5c . .",               "passes"      },
+        {"one missed it",                      4, "",              "5c 5c 5c 3c . .",               "fails"       },
+        {"... and its COMMIT is to come",      4, "",              "3c,5 3c,5 3c,5 3c . .",         "fails"       },
+        {"too few have it to be acknowledged", 4, "",              "3c,5 3c,5 3c 3c . .",           "passes"      },
+        {"what may be aborted hides nothing",  4, "",              "3c,5 3c,5 3c,5 5 . .",          "passes later"},
+        {"... nor what is undecided below",    4, "",              "3c,5,7 3c,5,7 3c,5,7 3c,7 . .", "passes later"},
+        {"a shard is broken",                  4, "",              "5c 5c 5c 5cx . .",              "fails"       },
+        {"one missed a delete",                4, "",              "5tc 5tc 5tc 3c . .",            "passes"      },
+        {"a learner is to stay",               4, "vvvvvl vvvvvn", "5c 5c 5c . . 5c",               "passes"      },
+        {"a transaction, either way",          4, "",              "3c,5p 3c,5p 3c,5p 3c,5p . .",   "passes"      },
+        {"... of a new key",                   4, "",              "5p 5p 5p 5p . .",               "passes"      },
+        {"... that deletes",                   4, "",              "3c,5tp 3c,5tp 3c,5tp 3c . .",   "passes"      },
+        {"... not if it commits",              4, "",              "3c,5p 3c,5p 3c,5p 3c . .",      "fails"       },
+        {"... not if it aborts",               4, "",              "3c,5p 3c,5p 3c,5p 5p . .",      "fails"       },
     };
 
     (void)state;
     for (const struct row *row = audits; row < audits + LEN(audits); row++) {
         struct sherd_answers answers;
         struct sherd_partition p = partition_of(row, fold(row->slots, &answers)), foreseen;
-        const char *verdict;
+        const char *verdict = "fails";
 
         sherd_audit_foresee(&p, answers.heard, &foreseen);
-        verdict = sherd_audit_key_survives(&foreseen, &answers, WALL_MS) ? "passes" : "fails";
+        if (sherd_audit_key_survives(&foreseen, &answers, WALL_MS))
+            verdict = "passes";
+        else if (sherd_audit_key_survives(&foreseen, &answers, WALL_MS + SHERD_AUDIT_ABANDONED_MS))
+            verdict = "passes later";
         if (strcmp(verdict, row->verdict) != 0) fail_msg("%s: it %s", row->name, verdict);
     }
 }
