@@ -44,7 +44,7 @@ enum {
     X(stale_sealing)                                                                       \
     X(stranger)                                                                            \
     X(lost_partition)                                                                      \
-    X(lost_values) /* markers of a loss that were stored (PROTOCOL 7.8) */                 \
+    X(lost_values) /* markers of a loss (PROTOCOL 7.8); a retry counts again */            \
     X(nack_ballot)                                                                         \
     X(nack_version)                                                                        \
     X(full)                                                                                \

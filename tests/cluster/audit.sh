@@ -40,7 +40,7 @@ prints precious
 
 echo '== an operator does without them: that value is LOST, and no other'
 leave_three_shards second
-end=$(($(date +%s) + 60)) # a node that is late for a moment voids what was accepted
+end=$(($(date +%s) + 60)) # on a slow machine the keeper may not answer in time
 until sherd status --timeout 300 --json | grep '"vacant":256,' >/dev/null; do
     [ "$(date +%s)" -lt $end ] || fail "the loss is not accepted"
     sherd recover --accept-loss >>"$work/accepted"
