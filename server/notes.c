@@ -13,6 +13,7 @@
 
 enum {
     SEEN_EVERY_MS = 10000, /* an idle node says so often that it has missed nothing */
+    MAP_GROWTH = 2,        /* how many times as large the next map is taken to be */
     PATH_BYTES_MAX = SHERD_CONF_PATH_BYTES_MAX + 32,
 };
 
@@ -100,6 +101,14 @@ static void find_lost_shards(struct sherd_service *s, uint16_t partition)
         cursor = key;
 }
 
+/* After a sync: what has been forgotten is so for good, and the background may say it. */
+static void tell_forgotten(struct sherd_service *s)
+{
+    for (uint16_t i = 0; i < s->partitions.count; i++)
+        if (atomic_load(&s->progress->forgotten_slots[i]) != s->states[i].forgotten)
+            atomic_store(&s->progress->forgotten_slots[i], s->states[i].forgotten);
+}
+
 int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
@@ -122,9 +131,8 @@ int sherd_service_open_store(struct sherd_service *s)
         if (s->store->lacking[i / 8] >> i % 8 & 1) find_lost_shards(s, i);
     }
     /* Nobody may hear of it before it is sure to be remembered. */
-    rc = sherd_service_save_notes(s);
-    if (rc == 0) rc = s->store->ops->sync(s->store);
-    if (rc == 0) sherd_service_tell_forgotten(s);
+    rc = sherd_service_sync(s);
+    if (rc == 0) tell_forgotten(s);
     if (rc < 0) log_error("%s: cannot write: %s", conf->state_dir, strerror(-rc));
     return rc;
 }
@@ -171,7 +179,7 @@ static bool is_seen_too_much(const struct sherd_service *s)
     return s->seen_saved != 0 && has_repairs(s);
 }
 
-int sherd_service_save_notes(struct sherd_service *s)
+static int save_notes(struct sherd_service *s)
 {
     const struct sherd_store_ops *ops = s->store->ops;
     /* `live` is saved with the first write after it, at the latest (PROTOCOL 7.12). */
@@ -187,11 +195,34 @@ int sherd_service_save_notes(struct sherd_service *s)
     return rc;
 }
 
-void sherd_service_tell_forgotten(struct sherd_service *s)
+int sherd_service_sync(struct sherd_service *s)
 {
-    for (uint16_t i = 0; i < s->partitions.count; i++)
-        if (atomic_load(&s->progress->forgotten_slots[i]) != s->states[i].forgotten)
-            atomic_store(&s->progress->forgotten_slots[i], s->states[i].forgotten);
+    bool has_new_map = s->map_unsaved, may_have_forgotten = s->unsaved || s->map_unsaved;
+    int saved = save_notes(s), rc = s->store->ops->sync(s->store); /* in either case */
+
+    if (rc == 0) rc = saved;
+    if (has_new_map) s->map_error = rc;
+    if (rc == 0 && may_have_forgotten) tell_forgotten(s);
+    return rc;
+}
+
+bool sherd_service_may_seal(const struct sherd_service *s, size_t map_size)
+{
+    const struct sherd_store_ops *ops = s->store->ops;
+
+    if (ops->fault(s->store) < 0) return false;
+    /* Once in any case: it may fit though the estimate says no, and partitions may wait for it. */
+    return s->map_error == 0 || ops->has_room_for_note(s->store, map_size);
+}
+
+int sherd_service_refusal(const struct sherd_service *s)
+{
+    const struct sherd_store_ops *ops = s->store->ops;
+    int fault = ops->fault(s->store);
+
+    if (fault < 0) return fault;
+    if (s->map_error < 0) return s->map_error;
+    return ops->has_room_for_note(s->store, MAP_GROWTH * s->map_size) ? 0 : -ENOSPC;
 }
 
 int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,

@@ -27,7 +27,7 @@ struct sherd_progress {
     _Atomic uint64_t swept, repaired, forgotten, evicted, shed; /* keys, since start */
     _Atomic uint64_t unshed;          /* keys whose parity could not go, since start */
     _Atomic uint64_t keeper_heard_ms; /* monotonic; 0: never */
-    _Atomic bool refuses;             /* the store takes no changes; set by the service */
+    _Atomic bool refuses;             /* sherd_service_refusal(); set by the service */
     _Atomic uint32_t lately_size;   /* of the largest value that came lately; set by the service */
     _Atomic bool is_tight;          /* the process is near `max_memory`; set by the service */
     _Atomic uint64_t full_until_ms; /* monotonic: an INSERT found no room; set by the service */

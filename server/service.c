@@ -284,15 +284,15 @@ static void tick(struct sherd_service *s)
 }
 
 /* Said when it begins and when it is over, not each turn. */
-static void report_fault(struct sherd_service *s)
+static void report_refusal(struct sherd_service *s)
 {
-    int fault = s->store->ops->fault(s->store);
+    int refusal = sherd_service_refusal(s);
 
-    if (fault == s->fault) return;
-    s->fault = fault;
-    atomic_store(&s->progress->refuses, fault < 0);
-    if (fault < 0)
-        log_warn("the store refuses changes: %s; reads go on", strerror(-fault));
+    if (refusal == s->refusal) return;
+    s->refusal = refusal;
+    atomic_store(&s->progress->refuses, refusal < 0);
+    if (refusal < 0)
+        log_warn("the store refuses changes: %s; reads go on", strerror(-refusal));
     else
         log_info("the store takes changes again");
 }
@@ -300,18 +300,15 @@ static void report_fault(struct sherd_service *s)
 /* Everything of this turn, or nothing of it, becomes durable; only then may anyone hear of it. */
 static int sync_turn(struct sherd_service *s)
 {
-    bool may_have_forgotten = s->unsaved || s->map_unsaved;
-    int saved = sherd_service_save_notes(s), rc = s->store->ops->sync(s->store);
+    int rc = sherd_service_sync(s);
 
-    if (rc == 0) rc = saved;
     end_replies(s, rc == 0);
     if (rc == -ENOTRECOVERABLE) {
         log_error("what the disk has can be trusted no more: this server ends; when it is started "
                   "again it is rebuilt from the others");
         return rc;
     }
-    report_fault(s);
-    if (rc == 0 && may_have_forgotten) sherd_service_tell_forgotten(s);
+    report_refusal(s);
     if (rc == 0) return 0;
     s->counters.store_fault++;
     sherd_changes_reset(&s->changes);

@@ -147,7 +147,8 @@ struct sherd_service {
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
     uint64_t live_saved;       /* ... and `live` */
     int broken;                /* negative errno: the store cannot be read any more */
-    int fault;                 /* its fault, as of the last turn */
+    int map_error;             /* negative errno: why the map that came last was not kept */
+    int refusal;               /* sherd_service_refusal(), as of the last turn */
     struct sherd_partitions partitions;
     struct sherd_partition_state states[SHERD_PARTITIONS];
     uint8_t *map; /* encoded, as sealed last; NULL: none */
@@ -311,12 +312,17 @@ int sherd_service_restore(struct sherd_service *s);
 int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
                            uint8_t drop[SHERD_PARTITIONS / 8]);
 
-/* Before a sync, which must be called in either case: saves what has changed. 0, or negative errno:
- * nothing of this turn counts. */
-int sherd_service_save_notes(struct sherd_service *s);
+/* Saves the notes that have changed, and syncs the store. 0, or negative errno: nothing of this
+ * turn counts. */
+int sherd_service_sync(struct sherd_service *s);
 
-/* After a sync: what has been forgotten is so for good, and the background may say it. */
-void sherd_service_tell_forgotten(struct sherd_service *s);
+/* Whether to try to keep a map of this size. A try that fails undoes its whole turn. */
+bool sherd_service_may_seal(const struct sherd_service *s, size_t map_size);
+
+/* 0, or the negative errno for which the keeper must not count on this node to seal the next map.
+ * The store's fault alone will not do: it ends with a small write, for which even a full disk has
+ * room. */
+int sherd_service_refusal(const struct sherd_service *s);
 
 /* JSON text, malloc'ed; NULL: no memory. */
 char *sherd_service_stats(struct sherd_service *s);

@@ -76,7 +76,7 @@ static json_t *store_json(const struct sherd_service *s)
 {
     bool has_room = s->store->ops->has_room(s->store, SMALL_KEY_BYTES, SMALL_SHARD_BYTES, false);
     struct sherd_store_stats stats;
-    int fault = s->store->ops->fault(s->store);
+    int fault = sherd_service_refusal(s);
 
     s->store->ops->stats(s->store, &stats);
     return json_pack("{s:s,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "kind", s->conf->store,

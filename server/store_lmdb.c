@@ -478,6 +478,14 @@ static struct sherd_bytes lmdb_fetch(struct sherd_store *s, enum sherd_store_not
     return (struct sherd_bytes){now->data, now->size};
 }
 
+/* Each piece is kept twice, and may come to lie alone in its page. */
+static bool lmdb_has_room_for_note(const struct sherd_store *s, size_t size)
+{
+    uint64_t pages = UINT64_C(2) * sherd_lmdb_pieces((uint32_t)size) + PUT_PAGES;
+
+    return pages * PAGE_BYTES <= sherd_lmdb_room((const struct sherd_lmdb *)s, true);
+}
+
 /* The rest */
 
 static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t shard_size,
@@ -538,6 +546,7 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .drop_partition = lmdb_drop_partition,
     .save = lmdb_save,
     .fetch = lmdb_fetch,
+    .has_room_for_note = lmdb_has_room_for_note,
     .sync = lmdb_sync,
     .fault = lmdb_fault,
     .has_undecided = lmdb_has_undecided,

@@ -373,6 +373,33 @@ static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state
     lmdb_close(f);
 }
 
+/* Somebody else has filled the disk, and gives it back page by page. */
+static void a_note_fits_when_the_store_says_so(void **state)
+{
+    const struct sherd_bytes note = {zeros, SHARD_MAX};
+    struct lmdb_fixture *f = *state;
+    struct statvfs system;
+    off_t size = 0;
+    int other = -1;
+
+    open_on_small_disk(f);
+    other = open(f->directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    assert_int_equal(statvfs(f->directory, &system), 0);
+    size = (off_t)(system.f_bavail * system.f_frsize);
+    assert_int_equal(posix_fallocate(other, 0, size), 0);
+    for (off_t given = 0;; given += (off_t)system.f_frsize) {
+        assert_true(given < 8 * (off_t)note.size);
+        assert_int_equal(ftruncate(other, size - given), 0);
+        ahead_us += retry_us;
+        assert_int_equal(f->store->ops->sync(f->store), 0);
+        if (f->store->ops->has_room_for_note(f->store, note.size)) break;
+    }
+    assert_int_equal(f->store->ops->save(f->store, SHERD_NOTE_MAP, note), 0);
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    close(other);
+    lmdb_close(f);
+}
+
 /* A file that may not become larger is a full disk that needs no root. */
 static void largest_file_is_a_fault(void **state)
 {
@@ -419,6 +446,7 @@ int main(void)
         TEST(full_disk_can_be_emptied),
         TEST(repairs_leave_some_of_the_disk),
         TEST(pages_that_were_of_no_use_count_again_when_most_is_gone),
+        TEST(a_note_fits_when_the_store_says_so),
         TEST(largest_file_is_a_fault),
     };
 

@@ -108,13 +108,12 @@ static void seal(void)
     free(bytes);
 }
 
-static int sync_all(void)
+static void make_next_map(void)
 {
-    int saved = sherd_service_save_notes(s), rc = s->store->ops->sync(s->store);
-
-    if (rc == 0) rc = saved;
-    if (rc == 0) sherd_service_tell_forgotten(s);
-    return rc;
+    map->version++;
+    map->partitions[0].epoch++;
+    map->partitions[0].open[0].epoch++;
+    map->predecessor = s->partitions.hash;
 }
 
 static void a_memory_keeps_its_name(void **state)
@@ -136,7 +135,7 @@ static void the_map_that_was_sealed_is_there_again(void **state)
     seal();
     size = s->map_size;
     assert_true(size > 0);
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
     assert_int_equal(s->map_size, size);
     assert_int_equal(s->partitions.version, map->version);
@@ -164,7 +163,7 @@ static void a_floor_never_sinks(void **state)
     seal();
     floor.epoch = s->states[1].epoch;
     assert_true(sherd_ballot_equal(sherd_service_raise_floor(s, 1, floor), floor));
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
     assert_true(sherd_ballot_equal(s->states[1].floor, floor));
     assert_int_equal(s->states[0].floor.clock, 0);
@@ -179,7 +178,7 @@ static void what_was_forgotten_stays_forgotten(void **state)
     incarnation = s->states[0].incarnation;
     sherd_service_forget(s, 0);
     assert_int_equal(progress.forgotten_slots[0], 0); /* the keeper may not hear of it yet */
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     assert_int_equal(progress.forgotten_slots[0], incarnation);
     again(LIFE + 1);
     assert_int_equal(s->states[0].incarnation, 0);
@@ -196,12 +195,9 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
 
     (void)state;
     seal();
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     version = s->partitions.version;
-    map->version++;
-    map->partitions[0].epoch++;
-    map->partitions[0].open[0].epoch++;
-    map->predecessor = s->partitions.hash;
+    make_next_map();
     seal();
     sherd_service_raise_floor(s, 1, (struct sherd_ballot){.clock = 1, .epoch = s->states[1].epoch});
     assert_int_equal(s->partitions.version, version + 1);
@@ -212,17 +208,86 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
     assert_false(s->unsaved || s->map_unsaved);
 }
 
+/* A disk on which a small write succeeds, so that the store has no fault. */
+static size_t note_room;
+static int map_error;
+
+static bool has_room_for_note(const struct sherd_store *store, size_t size)
+{
+    (void)store;
+    return size <= note_room;
+}
+
+static int save(struct sherd_store *store, enum sherd_store_note note, struct sherd_bytes bytes)
+{
+    if (note == SHERD_NOTE_MAP && map_error < 0) return map_error;
+    return sherd_lmdb_ops.save(store, note, bytes);
+}
+
+static void seal_first_map_on_that_disk(void)
+{
+    static struct sherd_store_ops ops;
+
+    ops = sherd_lmdb_ops;
+    ops.has_room_for_note = has_room_for_note;
+    ops.save = save;
+    s->store->ops = &ops;
+    note_room = SIZE_MAX;
+    map_error = 0;
+    seal();
+    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_service_refusal(s), 0);
+    make_next_map();
+}
+
+static void who_lacks_room_for_a_map_says_so_and_tries_nevertheless(void **state)
+{
+    (void)state;
+    seal_first_map_on_that_disk();
+    note_room = s->map_size; /* the next may be larger */
+    assert_int_equal(sherd_service_refusal(s), -ENOSPC);
+    note_room = 0;
+    seal();
+    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(s->partitions.version, map->version);
+    note_room = SIZE_MAX;
+    assert_int_equal(sherd_service_refusal(s), 0);
+}
+
+static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
+{
+    (void)state;
+    seal_first_map_on_that_disk();
+    map_error = -EDQUOT;
+    seal();
+    assert_int_equal(sherd_service_sync(s), -EDQUOT);
+    assert_int_equal(sherd_service_restore(s), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_service_refusal(s), -EDQUOT);
+    note_room = 0;
+    seal(); /* no other turn is undone for it */
+    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(s->partitions.version, map->version - 1);
+    note_room = SIZE_MAX;
+    map_error = 0;
+    seal();
+    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(s->partitions.version, map->version);
+    assert_int_equal(sherd_service_refusal(s), 0);
+}
+
 static void what_is_live_stays_live(void **state)
 {
     (void)state;
     map->live = 0;
     seal();
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     serve((struct sherd_request){.kind = SHERD_LIVE, .since = map->version}, true);
     assert_int_equal(s->partitions.live, map->version);
     assert_int_equal(sherd_service_restore(s), 0); /* as after a sync that failed */
     assert_int_equal(s->partitions.live, map->version);
-    assert_int_equal(sync_all(), 0); /* the next turn, which may store a write of that epoch */
+    assert_int_equal(sherd_service_sync(s),
+                     0); /* the next turn, which may store a write of that epoch */
     again(LIFE + 1);
     assert_int_equal(s->partitions.live, map->version);
 }
@@ -230,7 +295,7 @@ static void what_is_live_stays_live(void **state)
 static uint64_t seen_after_restart(void)
 {
     s->unsaved = true;
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
     return progress.seen;
 }
@@ -261,14 +326,14 @@ static void an_idle_node_says_now_and_then_that_it_missed_nothing(void **state)
 {
     (void)state;
     progress.seen = 1;
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     progress.seen = 2;
-    assert_int_equal(sync_all(), 0); /* too early for that alone */
+    assert_int_equal(sherd_service_sync(s), 0); /* too early for that alone */
     s->now_ms += 10000;
     progress.seen = 3;
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     progress.seen = 4;
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
     assert_int_equal(progress.seen, 3);
 }
@@ -307,7 +372,7 @@ static void a_memory_without_its_map_is_another_one(void **state)
 {
     (void)state;
     seal();
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     assert_int_equal(
         s->store->ops->save(s->store, SHERD_NOTE_MAP, (struct sherd_bytes){"no map", 6}), 0);
     assert_int_equal(s->store->ops->sync(s->store), 0);
@@ -335,7 +400,7 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
         s->store->ops->apply(s->store, &key, &record, &(struct sherd_change){.put = true}, NULL),
         0);
     assert_int_equal(mdb_drop(m->txn, m->shards, 0), 0);
-    assert_int_equal(sync_all(), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
     assert_int_equal(s->damage.partitions, 0);
     assert_int_equal(s->repair.count, 1);
@@ -353,6 +418,8 @@ int main(void)
         TEST(a_floor_never_sinks),
         TEST(what_was_forgotten_stays_forgotten),
         TEST(what_was_undone_is_forgotten_in_memory_too),
+        TEST(who_lacks_room_for_a_map_says_so_and_tries_nevertheless),
+        TEST(who_could_not_keep_a_map_says_so_until_it_keeps_one),
         TEST(what_is_live_stays_live),
         TEST(who_had_repairs_to_do_looks_at_everything),
         TEST(an_idle_node_says_now_and_then_that_it_missed_nothing),
