@@ -1,6 +1,9 @@
 #include "server/keeper_audit.h"
 
+#include <string.h>
+
 #include "client/clock.h"
+#include "client/log.h"
 
 enum {
     CONNECT_MS = 2000, /* audits that need a node which is not reached by then are put off */
@@ -20,6 +23,16 @@ void sherd_auditor_reset(struct sherd_auditor *a)
         end_walk(&a->walks[i]);
     if (a->engine) sherd_engine_close(a->engine);
     a->engine = NULL;
+}
+
+static bool has_failed(struct sherd_auditor *a, int rc)
+{
+    if (rc >= 0) return false;
+    if (rc != a->logged_error)
+        log_warn("keeper: cannot check keys: %s; nodes that are out keep their slots until it can",
+                 strerror(-rc));
+    a->logged_error = rc;
+    return true;
 }
 
 static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m)
@@ -74,7 +87,7 @@ static bool begin_walk(struct sherd_auditor *a, struct sherd_audit_walk *w,
 
         if (!sherd_audit_is_due(audit, now_ms) || is_walked(a, index)) continue;
         if (is_connecting(a, p, audit->slots, now_ms)) continue;
-        if (sherd_listing_open(a->engine, &options, &w->listing) < 0) return false;
+        if (has_failed(a, sherd_listing_open(a->engine, &options, &w->listing))) return false;
         w->partition = index;
         w->id = audit->id;
         sherd_audit_foresee(p, audit->slots, &w->foreseen);
@@ -84,20 +97,22 @@ static bool begin_walk(struct sherd_auditor *a, struct sherd_audit_walk *w,
     return false;
 }
 
-/* Whether there is an engine, and it has the keeper's map. */
-static bool has_engine(struct sherd_auditor *a, const struct sherd_membership *m,
+/* Polls an engine that has the keeper's map. Negative errno: there is none. */
+static int poll_engine(struct sherd_auditor *a, const struct sherd_membership *m,
                        struct sherd_bytes map, uint64_t now_ms)
 {
     const struct sherd_engine_config config = {.self_node = -1};
     const struct sherd_map *known;
+    int rc = 0;
 
     if (!a->engine) {
-        if (sherd_engine_open(&config, &a->engine) < 0) return false;
+        rc = sherd_engine_open(&config, &a->engine);
+        if (rc < 0) return rc;
         a->opened_ms = now_ms;
     }
     known = sherd_engine_map(a->engine);
-    return (known && known->version >= m->map->version) ||
-           sherd_engine_take_map(a->engine, map) == 0;
+    if (!known || known->version < m->map->version) rc = sherd_engine_take_map(a->engine, map);
+    return rc < 0 ? rc : sherd_engine_poll(a->engine, 0);
 }
 
 bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, struct sherd_bytes map,
@@ -105,8 +120,8 @@ bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, str
 {
     bool may_begin = true, is_walking = false;
 
-    if (m->audit_count == 0 || !has_engine(a, m, map, now_ms) ||
-        sherd_engine_poll(a->engine, 0) < 0) {
+    if (m->audit_count == 0) a->logged_error = 0;
+    if (m->audit_count == 0 || has_failed(a, poll_engine(a, m, map, now_ms))) {
         sherd_auditor_reset(a);
         return false;
     }

@@ -23,13 +23,15 @@ struct sherd_audit_walk {
 struct sherd_auditor {
     struct sherd_engine *engine; /* NULL: no audit is wanted */
     uint64_t opened_ms;
-    uint16_t next; /* partition to look at first */
+    int logged_error; /* negative errno, since audits are wanted: it is not said each turn */
+    uint16_t next;    /* partition to look at first */
     struct sherd_audit_walk walks[SHERD_AUDITOR_WALKS];
     struct sherd_listed listed;
 };
 
 /* Moves on by a bounded number of keys, and tells `m` the verdicts. `map` is m->map as published.
- * What fails for lack of memory is tried again. Returns whether the next turn should come soon. */
+ * What fails for lack of memory or descriptors is logged, and tried again. Returns whether the next
+ * turn should come soon. */
 bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, struct sherd_bytes map,
                         uint64_t now_ms);
 
