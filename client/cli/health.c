@@ -28,12 +28,6 @@ static void read_progress(struct cli_node *node)
     node->done = number(stats, "recovery", "partitions_done");
 }
 
-/* Whether it refuses even small values. */
-static bool is_full(const struct cli_node *node)
-{
-    return json_is_true(json_object_get(json_object_get(node->stats, "store"), "full"));
-}
-
 static const char *state_of(const struct cli_node *node)
 {
     const char *task;
@@ -47,7 +41,7 @@ static const char *state_of(const struct cli_node *node)
     if (node->kept > 0) return "waiting"; /* for the loss to be accepted */
     if (node->unclean > 0) return "unclean";
     if (node->fault != NULL) return "read-only";
-    if (is_full(node)) return "full";
+    if (node->is_full) return "full";
     if (node->pending > 0) return "pending";
     return node->repairs + node->rescans > 0 ? "repairing" : "up";
 }
@@ -80,6 +74,7 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
     out->disowned = number(json_object_get(stats, "store"), "damaged", "partitions");
     out->damaged = number(json_object_get(stats, "store"), "damaged", "shards");
     out->lost_values = number(json_object_get(stats, "counters"), "refused", "lost_values");
+    out->is_full = json_is_true(json_object_get(json_object_get(stats, "store"), "full"));
     out->fault = json_string_value(json_object_get(json_object_get(stats, "store"), "fault"));
     out->live = number(stats, NULL, "live");
     if (json_object_get(stats, "keeper_heard_ms_ago") != NULL)
@@ -189,7 +184,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     complain_count(h, i, node->rescans, "partition", "to be looked through for repairs");
     if (node->fault != NULL)
         complain(h, "node %zu refuses writes: its store says '%s'; reads go on", i, node->fault);
-    if (is_full(node))
+    if (node->is_full)
         complain(h, "node %zu is full: %s of %s used; writes fail", i,
                  cli_show_size(used, node->bytes), cli_show_size(limit, node->bytes_max));
 }

@@ -20,6 +20,7 @@ struct cli_node {
     uint64_t disowned;         /* partitions of which something was damaged, since it started */
     uint64_t damaged;          /* shards that did not fit their CRC, since it started */
     uint64_t lost_values;      /* that were marked LOST there, since it started */
+    bool is_full;              /* it refuses even small values */
     const char *fault;         /* why its store refuses changes, or NULL; a part of `stats` */
     uint64_t live, recover_asked, recover_done;
     uint64_t done, total, done_bytes; /* of the recovery's task: keys, or partitions */

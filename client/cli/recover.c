@@ -119,6 +119,13 @@ static int report_lost(const struct cli *cli, const struct watch *w)
 
 static bool is_stalled(const struct watch *w) { return cli_now_ms() - w->moved_ms >= IDLE_MS; }
 
+static const char *why_it_waits(const struct cli_node *node)
+{
+    if (node->is_full) return "waits: it has no room for its shards";
+    return node->fault != NULL ? "waits: its store refuses changes"
+                               : "waits; 'sherd status' says why";
+}
+
 /* A task has its own count of what there is to do. */
 static void show(struct watch *w, const struct cli_node *node)
 {
@@ -134,7 +141,7 @@ static void show(struct watch *w, const struct cli_node *node)
     if (!is_idle && node->done != w->done) w->moved_ms = cli_now_ms();
     w->done = node->done;
     snprintf(w->label, sizeof(w->label), "node %u %-8s", w->node,
-             is_stalled(w) ? "waits; 'sherd status' says why" : w->task);
+             is_stalled(w) ? why_it_waits(node) : w->task);
     if (is_idle)
         cli_bar_set(&w->bar, 0, 0, 0); /* its numbers are those of its last task */
     else
@@ -213,11 +220,11 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
     uint64_t held = cli_keeper_failed_audits(keeper);
     int rc = sherd_cluster_info(s->client, &outcome, &info);
     bool is_none_lost = rc == 0 && outcome == SHERD_OK && info.lost == 0;
-    bool is_none_held = keeper != NULL && held == 0;
+    bool is_held_known = keeper != NULL;
     char text[CLI_COUNT_TEXT];
 
     json_decref(keeper);
-    if (is_none_lost && is_none_held) {
+    if (is_none_lost && is_held_known && held == 0) {
         if (!cli->options.json) puts("no partition is lost, and nothing changed");
         return 0;
     }
@@ -226,11 +233,16 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
     if (rc != 0) return cli_fail_errno(cli, rc);
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", 6}, outcome);
-    if (!cli->options.json && held > 0)
+    if (cli->options.json) return 0;
+    if (!is_held_known)
+        puts(
+            "the keeper has accepted, but did not say in time what waited for that: nodes that are "
+            "out may lose their slots; 'sherd status' says whether values are LOST");
+    if (held > 0)
         printf("the nodes that are out lose their slots in %s: values that needed their shards are "
                "LOST; 'sherd status' says whether more wait\n",
                cli_show_count(text, held, "partition"));
-    if (!cli->options.json && !is_none_lost)
+    if (!is_none_lost)
         puts(
             "lost partitions begin anew, empty, once enough servers are here: all keys in them are "
             "gone");
