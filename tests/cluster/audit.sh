@@ -3,15 +3,6 @@
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-node() { expect 0 sherd cluster "$1" "$2" --dir "$cluster"; }
-
-keeper_waits() { # MS
-    sed -i '/^vacate_after_ms/d' "$cluster/node-0.conf"
-    echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"
-    node kill 0
-    node start 0
-}
-
 leave_three_shards() { # KEY; its partition alone keeps the slots of nodes 4 and 5
     node kill 3
     expect 0 sherd set "$1" precious --timeout 30000

@@ -8,6 +8,9 @@
 #   says TEXT                fails unless the last command's error is one line with TEXT in it
 #   prints TEXT              fails unless the last command's output has TEXT in it
 #   status_says PATTERN [OPTION...]  fails unless `sherd status` has such a line within a minute
+#   file_says FILE TEXT      fails unless FILE has TEXT in it within a minute
+#   node VERB N              kill, start or wipe; fails unless that succeeds
+#   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
 #   fail TEXT                ends the test
 #
 # sherd and sherd-server come from $SHERD_BUILD.
@@ -106,4 +109,21 @@ status_says() {
     until sherd status --timeout 300 "$@" 2>&1 | tee "$out" | grep -- "$pattern" >/dev/null; do
         [ "$(date +%s)" -lt $deadline ] || fail "status does not say '$pattern': $(cat "$out")"
     done
+}
+
+file_says() {
+    deadline=$(($(date +%s) + 60))
+    until grep -qF -- "$2" "$1"; do
+        [ "$(date +%s)" -lt $deadline ] || fail "$1 does not say '$2': $(tail -n 5 "$1")"
+        sleep 0.1
+    done
+}
+
+node() { expect 0 sherd cluster "$1" "$2" --dir "$cluster"; }
+
+keeper_waits() {
+    sed -i '/^vacate_after_ms/d' "$cluster/node-0.conf"
+    echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"
+    node kill 0
+    node start 0
 }
