@@ -23,9 +23,9 @@ static bool may_be_aborted(const struct sherd_seen *seen, uint64_t wall_ms)
            sherd_clock_wall_ms(seen->ballot.clock) + SHERD_AUDIT_ABANDONED_MS > wall_ms;
 }
 
-/* Below what may yet be aborted, the next is looked at too. Else it is finished, and buries all
- * that is lower: a key that was written by many at once mostly has some of that, with too few
- * shards. */
+/* Below what may yet be aborted, the next is looked at too. An older one is taken to be finished,
+ * though its writer may have a longer deadline (PROTOCOL 10), and to bury all that is lower: a key
+ * that was written by many at once mostly has some of that, with too few shards. */
 bool sherd_audit_key_survives(const struct sherd_partition *foreseen, const struct sherd_answers *a,
                               uint64_t wall_ms)
 {

@@ -25,14 +25,15 @@ void sherd_auditor_reset(struct sherd_auditor *a)
     a->engine = NULL;
 }
 
-static bool has_failed(struct sherd_auditor *a, int rc)
+/* Returns `rc`. */
+static int log_error_once(struct sherd_auditor *a, int rc)
 {
-    if (rc >= 0) return false;
+    if (rc >= 0) return rc;
     if (rc != a->logged_error)
         log_warn("keeper: cannot check keys: %s; nodes that are out keep their slots until it can",
                  strerror(-rc));
     a->logged_error = rc;
-    return true;
+    return rc;
 }
 
 static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m)
@@ -87,7 +88,8 @@ static bool begin_walk(struct sherd_auditor *a, struct sherd_audit_walk *w,
 
         if (!sherd_audit_is_due(audit, now_ms) || is_walked(a, index)) continue;
         if (is_connecting(a, p, audit->slots, now_ms)) continue;
-        if (has_failed(a, sherd_listing_open(a->engine, &options, &w->listing))) return false;
+        if (log_error_once(a, sherd_listing_open(a->engine, &options, &w->listing)) < 0)
+            return false;
         w->partition = index;
         w->id = audit->id;
         sherd_audit_foresee(p, audit->slots, &w->foreseen);
@@ -121,7 +123,7 @@ bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, str
     bool may_begin = true, is_walking = false;
 
     if (m->audit_count == 0) a->logged_error = 0;
-    if (m->audit_count == 0 || has_failed(a, poll_engine(a, m, map, now_ms))) {
+    if (m->audit_count == 0 || log_error_once(a, poll_engine(a, m, map, now_ms)) < 0) {
         sherd_auditor_reset(a);
         return false;
     }

@@ -13,7 +13,6 @@
 
 enum {
     SEEN_EVERY_MS = 10000, /* an idle node says so often that it has missed nothing */
-    MAP_GROWTH = 2,        /* how many times as large the next map is taken to be */
     PATH_BYTES_MAX = SHERD_CONF_PATH_BYTES_MAX + 32,
 };
 
@@ -132,7 +131,7 @@ int sherd_service_open_store(struct sherd_service *s)
     }
     /* Nobody may hear of it before it is sure to be remembered. */
     rc = sherd_service_sync(s);
-    if (rc == 0) tell_forgotten(s);
+    if (rc == 0) tell_forgotten(s); /* also what was so before this process */
     if (rc < 0) log_error("%s: cannot write: %s", conf->state_dir, strerror(-rc));
     return rc;
 }
@@ -206,23 +205,11 @@ int sherd_service_sync(struct sherd_service *s)
     return rc;
 }
 
-bool sherd_service_may_seal(const struct sherd_service *s, size_t map_size)
-{
-    const struct sherd_store_ops *ops = s->store->ops;
-
-    if (ops->fault(s->store) < 0) return false;
-    /* Once in any case: it may fit though the estimate says no, and partitions may wait for it. */
-    return s->map_error == 0 || ops->has_room_for_note(s->store, map_size);
-}
-
 int sherd_service_refusal(const struct sherd_service *s)
 {
-    const struct sherd_store_ops *ops = s->store->ops;
-    int fault = ops->fault(s->store);
+    int fault = s->store->ops->fault(s->store);
 
-    if (fault < 0) return fault;
-    if (s->map_error < 0) return s->map_error;
-    return ops->has_room_for_note(s->store, MAP_GROWTH * s->map_size) ? 0 : -ENOSPC;
+    return fault < 0 ? fault : s->map_error;
 }
 
 int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,

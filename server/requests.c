@@ -268,7 +268,7 @@ static void on_seal(struct sherd_service *s, const struct sherd_request *r,
                     struct sherd_router_reply *reply)
 {
     uint8_t drop[SHERD_PARTITIONS / 8] = {0};
-    int rc = sherd_service_may_seal(s, r->body.size) ? 0 : -ENOSPC;
+    int rc = s->store->ops->fault(s->store) < 0 ? -ENOSPC : 0; /* it could not be kept */
 
     if (rc == 0) rc = sherd_service_take_map(s, r->body, drop);
     if (rc == 0) {

@@ -316,9 +316,6 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
  * turn counts. */
 int sherd_service_sync(struct sherd_service *s);
 
-/* Whether to try to keep a map of this size. A try that fails undoes its whole turn. */
-bool sherd_service_may_seal(const struct sherd_service *s, size_t map_size);
-
 /* 0, or the negative errno for which the keeper must not count on this node to seal the next map.
  * The store's fault alone will not do: it ends with a small write, for which even a full disk has
  * room. */

@@ -121,9 +121,6 @@ struct sherd_store_ops {
     int (*save)(struct sherd_store *s, enum sherd_store_note note, struct sherd_bytes bytes);
     struct sherd_bytes (*fetch)(struct sherd_store *s, enum sherd_store_note note);
 
-    /* Whether there is room to save a note of this size: an estimate, on the safe side. */
-    bool (*has_room_for_note)(const struct sherd_store *s, size_t size);
-
     /* Makes everything since the last sync() durable; called once a turn, also when there was
      * nothing. Negative errno: all of that is undone, notes too, and no answer that tells of it may
      * leave; -ENOTRECOVERABLE: nothing can be read any more, either. In memory: closes gaps. */

@@ -478,14 +478,6 @@ static struct sherd_bytes lmdb_fetch(struct sherd_store *s, enum sherd_store_not
     return (struct sherd_bytes){now->data, now->size};
 }
 
-/* Each piece is kept twice, and may come to lie alone in its page. */
-static bool lmdb_has_room_for_note(const struct sherd_store *s, size_t size)
-{
-    uint64_t pages = UINT64_C(2) * sherd_lmdb_pieces((uint32_t)size) + PUT_PAGES;
-
-    return pages * PAGE_BYTES <= sherd_lmdb_room((const struct sherd_lmdb *)s, true);
-}
-
 /* The rest */
 
 static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t shard_size,
@@ -498,7 +490,8 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
     if (m->fault) return false;
     if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
     if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
-    if (use_reserve) reserve = shard_size == 0 ? 0 : reserve / KEPT_PART;
+    if (use_reserve)
+        reserve = shard_size == 0 ? 0 : reserve / KEPT_PART + SHERD_LMDB_HEADROOM_BYTES;
     return need + reserve <= sherd_lmdb_room(m, shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX);
 }
 
@@ -546,7 +539,6 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .drop_partition = lmdb_drop_partition,
     .save = lmdb_save,
     .fetch = lmdb_fetch,
-    .has_room_for_note = lmdb_has_room_for_note,
     .sync = lmdb_sync,
     .fault = lmdb_fault,
     .has_undecided = lmdb_has_undecided,

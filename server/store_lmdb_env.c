@@ -1,5 +1,6 @@
 /* store_lmdb_env.c - the environment of LMDB: one transaction a turn, and what becomes of it. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -16,8 +17,9 @@ enum {
     BLOCK_BYTES = 512,      /* of stat() */
     CHORE_BYTES = 32 << 10, /* more than the pages that the change of one key copies */
     FULL_BYTES = 64 << 10,
-    RETRY_US = 1000000,   /* of a write, during a fault */
-    ROOM_AGE_US = 100000, /* of what is known of the file system */
+    HEADROOM_BYTES_MIN = 2 << 20, /* some maps of 16 namespaces, each kept twice */
+    RETRY_US = 1000000,           /* of a write, during a fault */
+    ROOM_AGE_US = 100000,         /* of what is known of the file system */
 };
 
 int sherd_lmdb_errno(int rc)
@@ -167,6 +169,26 @@ static void ask_room(struct sherd_lmdb *m)
     measure_file(m);
     if (r->file_used_bytes < r->failed_at_bytes / 2) r->useless_bytes = 0; /* pieces have joined */
     if (r->useless_bytes > r->file_free_bytes) r->useless_bytes = r->file_free_bytes;
+}
+
+/* Allocates blocks behind the last page, which nobody else who fills the disk can take. With them a
+ * node can still seal a map, delete, and start: one that cannot seal holds up its partitions, for
+ * reads too, or loses its slots. Where the file system cannot do this, it goes without. */
+static void keep_headroom(struct sherd_lmdb *m)
+{
+    MDB_envinfo info;
+    MDB_stat stat;
+    uint64_t end = 0;
+    int fd = -1;
+
+    if (mdb_env_info(m->env, &info) != 0 || mdb_env_stat(m->env, &stat) != 0) return;
+    end = ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
+    if (end + HEADROOM_BYTES_MIN <= m->room.allocated_to || mdb_env_get_fd(m->env, &fd) != 0)
+        return;
+    if (fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, SHERD_LMDB_HEADROOM_BYTES) == 0)
+        m->room.allocated_to = end + SHERD_LMDB_HEADROOM_BYTES;
+    else
+        m->room.asked_us = 0; /* before shards take what is left of it */
 }
 
 uint64_t sherd_lmdb_room(const struct sherd_lmdb *m, bool single)
@@ -472,6 +494,7 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
         rc = sherd_lmdb_commit(m);
         if (rc == 0) {
             keep(m);
+            keep_headroom(m);
             grow_map(m);
         }
     }

@@ -30,6 +30,7 @@
 enum {
     SHERD_LMDB_CHORES_MAX = 512,
     SHERD_LMDB_LEAF_SHARD_BYTES_MAX = 2000, /* LMDB gives a larger value pages of its own */
+    SHERD_LMDB_HEADROOM_BYTES = 3 << 20,    /* behind the last page, at most */
 };
 
 /* A piece of bytes of its own; data NULL: there is none. */
@@ -48,6 +49,7 @@ struct sherd_lmdb_room {
     uint64_t file_used_bytes; /* of pages that are in use */
     uint64_t failed_at_bytes; /* ... when space was needed */
     uint64_t put_bytes;       /* since it was asked */
+    uint64_t allocated_to;    /* offset in the file: where the headroom ends */
 };
 
 struct sherd_lmdb {

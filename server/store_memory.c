@@ -415,13 +415,6 @@ static int memory_sync(struct sherd_store *s)
     return 0;
 }
 
-static bool memory_has_room_for_note(const struct sherd_store *s, size_t size)
-{
-    (void)s;
-    (void)size;
-    return true;
-}
-
 static int memory_fault(const struct sherd_store *s)
 {
     (void)s;
@@ -489,7 +482,6 @@ static const struct sherd_store_ops memory_ops = {
     .drop_partition = memory_drop_partition,
     .save = memory_save,
     .fetch = memory_fetch,
-    .has_room_for_note = memory_has_room_for_note,
     .sync = memory_sync,
     .fault = memory_fault,
     .limit = memory_limit,

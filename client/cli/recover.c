@@ -119,11 +119,11 @@ static int report_lost(const struct cli *cli, const struct watch *w)
 
 static bool is_stalled(const struct watch *w) { return cli_now_ms() - w->moved_ms >= IDLE_MS; }
 
+/* A store that has a fault calls itself full, too. */
 static const char *why_it_waits(const struct cli_node *node)
 {
-    if (node->is_full) return "waits: it has no room for its shards";
-    return node->fault != NULL ? "waits: its store refuses changes"
-                               : "waits; 'sherd status' says why";
+    if (node->fault != NULL) return node->fault;
+    return node->is_full ? "it has no room for its shards" : "'sherd status' says why";
 }
 
 /* A task has its own count of what there is to do. */
@@ -140,8 +140,10 @@ static void show(struct watch *w, const struct cli_node *node)
     }
     if (!is_idle && node->done != w->done) w->moved_ms = cli_now_ms();
     w->done = node->done;
-    snprintf(w->label, sizeof(w->label), "node %u %-8s", w->node,
-             is_stalled(w) ? why_it_waits(node) : w->task);
+    if (is_stalled(w))
+        snprintf(w->label, sizeof(w->label), "node %u waits; %s", w->node, why_it_waits(node));
+    else
+        snprintf(w->label, sizeof(w->label), "node %u %-8s", w->node, w->task);
     if (is_idle)
         cli_bar_set(&w->bar, 0, 0, 0); /* its numbers are those of its last task */
     else

@@ -9,13 +9,13 @@ fi
 . "$(dirname "$0")/lib.sh"
 
 watcher=
-end() {
+let_go() {
     result=$?
     [ -z "$watcher" ] || kill "$watcher"
     umount -lq "$cluster"/node-[34].state
     return $result
 }
-trap 'end; clean_up' EXIT
+trap 'let_go; clean_up' EXIT
 
 give_disk() { # NODE SIZE; it does not run, and keeps what it has
     state=$cluster/node-$1.state
@@ -25,35 +25,34 @@ give_disk() { # NODE SIZE; it does not run, and keeps what it has
 }
 
 cluster_up --nodes 6 --code 4+2 --store lmdb
-keeper_waits 600000
 node kill 3
 give_disk 3 32m
 node start 3
+keeper_waits 4000
 expect 0 sherd status --wait 60
-expect 0 sherd set key precious --timeout 30000
-prints '6 of 6 shards held'
+end=$(($(date +%s) + 60)) # a writer does not wait long for the last server
+until sherd set key precious --timeout 30000 | grep '6 of 6 shards held' >/dev/null; do
+    [ "$(date +%s)" -lt $end ] || fail "not all servers take the value"
+done
 
-echo '== no map counts on a full disk, and reads go on'
 cat /dev/zero >"$cluster/node-3.state/junk" 2>/dev/null
-status_says "node 3 refuses writes: its store says 'No space left"
-keeper_waits 2000
-status_says '"id":5,[^}]*"state":"up","heard_ms_ago"' --json
-kill -KILL "$(cat "$cluster/node-4.pid")" "$(cat "$cluster/node-5.pid")" # at once
-status_says '"id":5,[^}]*"state":"out"' --json
-expect 0 sherd get key --timeout 30000
-prints precious
+status_says 'node 3 is full'
 
-echo '== a keeper that cannot check the keys says why, and does so when it can'
+echo '== a keeper that cannot check the keys says why, once'
 keeper=$(cat "$cluster/node-0.pid")
 limit=$(prlimit --pid "$keeper" --nofile --output SOFT --noheadings --raw)
-status_says '"keeper":{[^}]*"version":1,' --json
 prlimit --pid "$keeper" --nofile=8:
-rm "$cluster/node-3.state/junk"
+kill -KILL "$(cat "$cluster/node-4.pid")" "$(cat "$cluster/node-5.pid")"
 file_says "$cluster/node-0.log" 'cannot check keys: Too many open files'
 prlimit --pid "$keeper" --nofile="$limit:"
-status_says '"vacant":256,' --json
-expect 0 sherd set key again --timeout 30000
+
+echo '== the node with the full disk seals the map without two others, and starts again: reads go on'
+status_says '"sealing":false,"audits".*"vacant":256,' --json
 [ "$(grep -c 'cannot check keys' "$cluster/node-0.log")" -eq 1 ] || fail "it is said again and again"
+node kill 3
+node start 3
+expect 0 sherd get key --timeout 30000
+prints precious
 
 echo '== who watches a rebuild is told that the disk is too small'
 keeper_waits 600000
@@ -61,4 +60,4 @@ give_disk 4 3m
 node start 4
 "$sherd" recover 4 --watch >"$work/watched" 2>&1 &
 watcher=$!
-file_says "$work/watched" 'node 4 waits: it has no room'
+file_says "$work/watched" 'node 4 waits; it has no room'

@@ -26,7 +26,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { SHARD_MAX = 20000, DISK_MB = 48 };
+enum { SHARD_MAX = 20000, DISK_MB = 48, MAP_BYTES = 140000 /* of 16 namespaces at 4+2 */ };
 
 /* The clock goes on by itself, and by what a test says. */
 
@@ -373,29 +373,27 @@ static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state
     lmdb_close(f);
 }
 
-/* Somebody else has filled the disk, and gives it back page by page. */
-static void a_note_fits_when_the_store_says_so(void **state)
+/* Just while shards come, and faster than the store asks for its room. */
+static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
 {
-    const struct sherd_bytes note = {zeros, SHARD_MAX};
+    static const uint8_t map[MAP_BYTES];
     struct lmdb_fixture *f = *state;
     struct statvfs system;
-    off_t size = 0;
+    uint32_t number = 0;
     int other = -1;
 
     open_on_small_disk(f);
+    assert_int_equal(put_new(f->store, &some_key, (struct sherd_bytes){zeros, 10}, NULL), 0);
+    assert_int_equal(f->store->ops->sync(f->store), 0);
     other = open(f->directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     assert_int_equal(statvfs(f->directory, &system), 0);
-    size = (off_t)(system.f_bavail * system.f_frsize);
-    assert_int_equal(posix_fallocate(other, 0, size), 0);
-    for (off_t given = 0;; given += (off_t)system.f_frsize) {
-        assert_true(given < 8 * (off_t)note.size);
-        assert_int_equal(ftruncate(other, size - given), 0);
-        ahead_us += retry_us;
+    assert_int_equal(posix_fallocate(other, 0, (off_t)(system.f_bavail * system.f_frsize)), 0);
+    assert_int_equal(fill(f->store, &number, true), 0);
+    for (unsigned i = 0; i < 10; i++) {
+        struct sherd_bytes note = {map, sizeof(map)};
+        assert_int_equal(f->store->ops->save(f->store, SHERD_NOTE_MAP, note), 0);
         assert_int_equal(f->store->ops->sync(f->store), 0);
-        if (f->store->ops->has_room_for_note(f->store, note.size)) break;
     }
-    assert_int_equal(f->store->ops->save(f->store, SHERD_NOTE_MAP, note), 0);
-    assert_int_equal(f->store->ops->sync(f->store), 0);
     close(other);
     lmdb_close(f);
 }
@@ -446,7 +444,7 @@ int main(void)
         TEST(full_disk_can_be_emptied),
         TEST(repairs_leave_some_of_the_disk),
         TEST(pages_that_were_of_no_use_count_again_when_most_is_gone),
-        TEST(a_note_fits_when_the_store_says_so),
+        TEST(maps_fit_on_a_disk_that_somebody_else_has_filled),
         TEST(largest_file_is_a_fault),
     };
 

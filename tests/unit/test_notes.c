@@ -108,14 +108,6 @@ static void seal(void)
     free(bytes);
 }
 
-static void make_next_map(void)
-{
-    map->version++;
-    map->partitions[0].epoch++;
-    map->partitions[0].open[0].epoch++;
-    map->predecessor = s->partitions.hash;
-}
-
 static void a_memory_keeps_its_name(void **state)
 {
     (void)state;
@@ -197,7 +189,10 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
     seal();
     assert_int_equal(sherd_service_sync(s), 0);
     version = s->partitions.version;
-    make_next_map();
+    map->version++;
+    map->partitions[0].epoch++;
+    map->partitions[0].open[0].epoch++;
+    map->predecessor = s->partitions.hash;
     seal();
     sherd_service_raise_floor(s, 1, (struct sherd_ballot){.clock = 1, .epoch = s->states[1].epoch});
     assert_int_equal(s->partitions.version, version + 1);
@@ -209,67 +204,27 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
 }
 
 /* A disk on which a small write succeeds, so that the store has no fault. */
-static size_t note_room;
-static int map_error;
-
-static bool has_room_for_note(const struct sherd_store *store, size_t size)
+static int save_no_map(struct sherd_store *store, enum sherd_store_note note,
+                       struct sherd_bytes bytes)
 {
-    (void)store;
-    return size <= note_room;
-}
-
-static int save(struct sherd_store *store, enum sherd_store_note note, struct sherd_bytes bytes)
-{
-    if (note == SHERD_NOTE_MAP && map_error < 0) return map_error;
-    return sherd_lmdb_ops.save(store, note, bytes);
-}
-
-static void seal_first_map_on_that_disk(void)
-{
-    static struct sherd_store_ops ops;
-
-    ops = sherd_lmdb_ops;
-    ops.has_room_for_note = has_room_for_note;
-    ops.save = save;
-    s->store->ops = &ops;
-    note_room = SIZE_MAX;
-    map_error = 0;
-    seal();
-    assert_int_equal(sherd_service_sync(s), 0);
-    assert_int_equal(sherd_service_refusal(s), 0);
-    make_next_map();
-}
-
-static void who_lacks_room_for_a_map_says_so_and_tries_nevertheless(void **state)
-{
-    (void)state;
-    seal_first_map_on_that_disk();
-    note_room = s->map_size; /* the next may be larger */
-    assert_int_equal(sherd_service_refusal(s), -ENOSPC);
-    note_room = 0;
-    seal();
-    assert_int_equal(sherd_service_sync(s), 0);
-    assert_int_equal(s->partitions.version, map->version);
-    note_room = SIZE_MAX;
-    assert_int_equal(sherd_service_refusal(s), 0);
+    return note == SHERD_NOTE_MAP ? -EDQUOT : sherd_lmdb_ops.save(store, note, bytes);
 }
 
 static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
 {
+    static struct sherd_store_ops ops;
+
     (void)state;
-    seal_first_map_on_that_disk();
-    map_error = -EDQUOT;
+    ops = sherd_lmdb_ops;
+    ops.save = save_no_map;
+    s->store->ops = &ops;
+    assert_int_equal(sherd_service_refusal(s), 0);
     seal();
     assert_int_equal(sherd_service_sync(s), -EDQUOT);
     assert_int_equal(sherd_service_restore(s), 0);
     assert_int_equal(sherd_service_sync(s), 0);
     assert_int_equal(sherd_service_refusal(s), -EDQUOT);
-    note_room = 0;
-    seal(); /* no other turn is undone for it */
-    assert_int_equal(sherd_service_sync(s), 0);
-    assert_int_equal(s->partitions.version, map->version - 1);
-    note_room = SIZE_MAX;
-    map_error = 0;
+    s->store->ops = &sherd_lmdb_ops;
     seal();
     assert_int_equal(sherd_service_sync(s), 0);
     assert_int_equal(s->partitions.version, map->version);
@@ -286,8 +241,8 @@ static void what_is_live_stays_live(void **state)
     assert_int_equal(s->partitions.live, map->version);
     assert_int_equal(sherd_service_restore(s), 0); /* as after a sync that failed */
     assert_int_equal(s->partitions.live, map->version);
-    assert_int_equal(sherd_service_sync(s),
-                     0); /* the next turn, which may store a write of that epoch */
+    /* The next turn, which may store a write of that epoch. */
+    assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
     assert_int_equal(s->partitions.live, map->version);
 }
@@ -418,7 +373,6 @@ int main(void)
         TEST(a_floor_never_sinks),
         TEST(what_was_forgotten_stays_forgotten),
         TEST(what_was_undone_is_forgotten_in_memory_too),
-        TEST(who_lacks_room_for_a_map_says_so_and_tries_nevertheless),
         TEST(who_could_not_keep_a_map_says_so_until_it_keeps_one),
         TEST(what_is_live_stays_live),
         TEST(who_had_repairs_to_do_looks_at_everything),
