@@ -492,6 +492,7 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
     if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
     if (use_reserve)
         reserve = shard_size == 0 ? 0 : reserve / KEPT_PART + SHERD_LMDB_HEADROOM_BYTES;
+    reserve += sherd_lmdb_room_for_map(m);
     return need + reserve <= sherd_lmdb_room(m, shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX);
 }
 

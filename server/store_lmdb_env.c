@@ -17,6 +17,7 @@ enum {
     BLOCK_BYTES = 512,      /* of stat() */
     CHORE_BYTES = 32 << 10, /* more than the pages that the change of one key copies */
     FULL_BYTES = 64 << 10,
+    MAP_ROOM_TIMES = 8, /* a map is kept twice, in pages that may be half empty, and may double */
     HEADROOM_BYTES_MIN = 2 << 20, /* some maps of 16 namespaces, each kept twice */
     RETRY_US = 1000000,           /* of a write, during a fault */
     ROOM_AGE_US = 100000,         /* of what is known of the file system */
@@ -171,6 +172,14 @@ static void ask_room(struct sherd_lmdb *m)
     if (r->useless_bytes > r->file_free_bytes) r->useless_bytes = r->file_free_bytes;
 }
 
+static bool has_less_free(const struct sherd_lmdb *m, uint64_t bytes)
+{
+    struct statvfs system;
+
+    return statvfs(m->directory, &system) == 0 &&
+           (uint64_t)system.f_bavail * system.f_frsize < bytes;
+}
+
 /* Allocates blocks behind the last page, which nobody else who fills the disk can take. With them a
  * node can still seal a map, delete, and start: one that cannot seal holds up its partitions, for
  * reads too, or loses its slots. Where the file system cannot do this, it goes without. */
@@ -185,7 +194,9 @@ static void keep_headroom(struct sherd_lmdb *m)
     end = ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
     if (end + HEADROOM_BYTES_MIN <= m->room.allocated_to || mdb_env_get_fd(m->env, &fd) != 0)
         return;
-    if (fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, SHERD_LMDB_HEADROOM_BYTES) == 0)
+    /* Never the last blocks, which ext4 takes even if they are too few: a keeper may need them. */
+    if (!has_less_free(m, UINT64_C(2) * SHERD_LMDB_HEADROOM_BYTES) &&
+        fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, SHERD_LMDB_HEADROOM_BYTES) == 0)
         m->room.allocated_to = end + SHERD_LMDB_HEADROOM_BYTES;
     else
         m->room.asked_us = 0; /* before shards take what is left of it */
@@ -199,6 +210,11 @@ uint64_t sherd_lmdb_room(const struct sherd_lmdb *m, bool single)
         r->system_free_bytes + (useless < r->file_free_bytes ? r->file_free_bytes - useless : 0);
 
     return bytes > r->put_bytes ? bytes - r->put_bytes : 0;
+}
+
+uint64_t sherd_lmdb_room_for_map(const struct sherd_lmdb *m)
+{
+    return (uint64_t)MAP_ROOM_TIMES * m->note_now[SHERD_NOTE_MAP].size;
 }
 
 unsigned sherd_lmdb_chores(const struct sherd_lmdb *m)
@@ -277,20 +293,12 @@ int sherd_lmdb_read_error(struct sherd_lmdb *m, int rc)
     return rc == -EUCLEAN ? sherd_lmdb_damaged(m) : rc;
 }
 
-/* LMDB says EIO when only a part of what it wrote found room. */
-static bool is_full(const struct sherd_lmdb *m)
-{
-    struct statvfs system;
-
-    return statvfs(m->directory, &system) == 0 &&
-           (uint64_t)system.f_bavail * system.f_frsize < FULL_BYTES;
-}
-
 int sherd_lmdb_fail(struct sherd_lmdb *m, int rc)
 {
     rc = sherd_lmdb_errno(rc);
     if (rc == -EUCLEAN) return sherd_lmdb_damaged(m);
-    if (rc == -EIO && is_full(m)) rc = -ENOSPC;
+    /* LMDB says EIO when only a part of what it wrote found room. */
+    if (rc == -EIO && has_less_free(m, FULL_BYTES)) rc = -ENOSPC;
     undo(m);
     if (!m->fault) m->expected = m->transaction;
     m->fault = m->undone = rc;

@@ -274,7 +274,7 @@ int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
     if (m->changed)
         steps = take_steps(m);
     else if (sherd_clock_now_us() - m->committed_us >= QUIET_US &&
-             sherd_lmdb_room(m, true) > SPARED_BYTES)
+             sherd_lmdb_room(m, true) > SPARED_BYTES + sherd_lmdb_room_for_map(m))
         steps = sherd_lmdb_chores(m);
     if (steps == 0) return 0;
     rc = mdb_cursor_open(m->txn, m->journal, &cursor);

@@ -146,6 +146,9 @@ int sherd_lmdb_reserve(struct sherd_lmdb *m, size_t size);
 /* Bytes that there is room for; of `single` pages, or of several that lie together. */
 uint64_t sherd_lmdb_room(const struct sherd_lmdb *m, bool single);
 
+/* Of that room, what only the next map may take, and the cleaning that gives room back. */
+uint64_t sherd_lmdb_room_for_map(const struct sherd_lmdb *m);
+
 /* How many keys a turn may change that no request has named: to merge, or to clean. */
 unsigned sherd_lmdb_chores(const struct sherd_lmdb *m);
 

@@ -373,27 +373,66 @@ static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state
     lmdb_close(f);
 }
 
-/* Just while shards come, and faster than the store asks for its room. */
-static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
+/* Somebody else takes all of the disk but `left` bytes, until the descriptor is closed. */
+static int take_disk(const struct lmdb_fixture *f, off_t left)
+{
+    int other = open(f->directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    struct statvfs system;
+
+    assert_int_equal(statvfs(f->directory, &system), 0);
+    assert_int_equal(posix_fallocate(other, 0, (off_t)(system.f_bavail * system.f_frsize) - left),
+                     0);
+    return other;
+}
+
+static void save_map(struct sherd_store *s)
 {
     static const uint8_t map[MAP_BYTES];
+
+    assert_int_equal(s->ops->save(s, SHERD_NOTE_MAP, (struct sherd_bytes){map, sizeof(map)}), 0);
+    assert_int_equal(s->ops->sync(s), 0);
+}
+
+/* Shards come faster than the store asks for its room; then deletes that free nothing. */
+static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
+{
     struct lmdb_fixture *f = *state;
-    struct statvfs system;
+    struct sherd_store *s;
+    unsigned char text[16];
     uint32_t number = 0;
     int other = -1;
 
     open_on_small_disk(f);
-    assert_int_equal(put_new(f->store, &some_key, (struct sherd_bytes){zeros, 10}, NULL), 0);
-    assert_int_equal(f->store->ops->sync(f->store), 0);
-    other = open(f->directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    assert_int_equal(statvfs(f->directory, &system), 0);
-    assert_int_equal(posix_fallocate(other, 0, (off_t)(system.f_bavail * system.f_frsize)), 0);
-    assert_int_equal(fill(f->store, &number, true), 0);
-    for (unsigned i = 0; i < 10; i++) {
-        struct sherd_bytes note = {map, sizeof(map)};
-        assert_int_equal(f->store->ops->save(f->store, SHERD_NOTE_MAP, note), 0);
-        assert_int_equal(f->store->ops->sync(f->store), 0);
+    s = f->store;
+    save_map(s);
+    other = take_disk(f, 0);
+    assert_int_equal(fill(s, &number, true), 0);
+    assert_int_equal(s->ops->sync(s), 0);
+    assert_true(s->ops->has_room(s, sizeof(text), 0, true));
+    for (; s->ops->has_room(s, sizeof(text), 0, true); number++) {
+        struct sherd_store_key key = numbered(number, text);
+        assert_int_equal(put_new(s, &key, (struct sherd_bytes){zeros, 0}, NULL), 0);
+        assert_int_equal(s->ops->sync(s), 0);
+        ahead_us += retry_us;
     }
+    for (unsigned i = 0; i < 10; i++)
+        save_map(s);
+    close(other);
+    lmdb_close(f);
+}
+
+static void headroom_is_not_made_of_the_last_blocks(void **state)
+{
+    const off_t left = 4 << 20;
+    struct lmdb_fixture *f = *state;
+    struct statvfs system;
+    int other = -1;
+
+    open_on_small_disk(f);
+    other = take_disk(f, left);
+    save_map(f->store);
+    assert_int_equal(statvfs(f->directory, &system), 0);
+    assert_true((off_t)(system.f_bavail * system.f_frsize) > left / 2);
     close(other);
     lmdb_close(f);
 }
@@ -445,6 +484,7 @@ int main(void)
         TEST(repairs_leave_some_of_the_disk),
         TEST(pages_that_were_of_no_use_count_again_when_most_is_gone),
         TEST(maps_fit_on_a_disk_that_somebody_else_has_filled),
+        TEST(headroom_is_not_made_of_the_last_blocks),
         TEST(largest_file_is_a_fault),
     };
 
