@@ -390,14 +390,18 @@ static void a_chunk_has_begun_when_its_write_returns(void **state)
     struct sherd_upload *u = NULL;
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    assert_int_equal(sherd_put_begin(f->client, TEXT("k"), 0, 0, &u), 0);
-    assert_int_equal(sherd_put_write(u, (struct sherd_bytes){chunk, sizeof(chunk)}, &outcome), 0);
-    sherd_poll(f->client, 0);
-    sherd_pace_take(&e->pace, SHERD_PACE_BYTES);
-    assert_int_equal(sherd_put_write(u, TEXT("one more"), &outcome), 0);
-    assert_int_equal(outcome, SHERD_OK);
-    assert_false(sherd_engine_has_waiting(e));
-    sherd_put_end(u);
+    /* Several times: a pause of this process may empty the pace, and the chunk need not wait. */
+    for (int i = 0; i < 8; i++) {
+        assert_int_equal(sherd_put_begin(f->client, TEXT("k"), 0, 0, &u), 0);
+        assert_int_equal(sherd_put_write(u, (struct sherd_bytes){chunk, sizeof(chunk)}, &outcome),
+                         0);
+        sherd_poll(f->client, 0);
+        sherd_pace_take(&e->pace, SHERD_PACE_BYTES);
+        assert_int_equal(sherd_put_write(u, TEXT("one more"), &outcome), 0);
+        assert_int_equal(outcome, SHERD_OK);
+        assert_false(sherd_engine_has_waiting(e));
+        sherd_put_end(u);
+    }
 }
 
 static void answers_are_heard_and_timed(void **state)
