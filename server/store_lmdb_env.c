@@ -111,14 +111,20 @@ void sherd_lmdb_close_env(struct sherd_lmdb *m)
     m->env = NULL;
 }
 
-/* A larger map before the file fills it. */
-static void grow_map(struct sherd_lmdb *m)
+/* The offset in the file behind its last page; 0: not known. */
+static uint64_t end_of_pages(const struct sherd_lmdb *m)
 {
     MDB_envinfo info;
     MDB_stat stat;
 
-    if (mdb_env_info(m->env, &info) != 0 || mdb_env_stat(m->env, &stat) != 0) return;
-    if ((uint64_t)info.me_last_pgno * stat.ms_psize < m->map_bytes / 8 * 7) return;
+    if (mdb_env_info(m->env, &info) != 0 || mdb_env_stat(m->env, &stat) != 0) return 0;
+    return ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
+}
+
+/* A larger map before the file fills it. */
+static void grow_map(struct sherd_lmdb *m)
+{
+    if (end_of_pages(m) <= m->map_bytes / 8 * 7) return;
     if (mdb_env_set_mapsize(m->env, m->map_bytes * 2) == 0)
         m->map_bytes *= 2;
     else
@@ -185,13 +191,9 @@ static bool has_less_free(const struct sherd_lmdb *m, uint64_t bytes)
  * reads too, or loses its slots. Where the file system cannot do this, it goes without. */
 static void keep_headroom(struct sherd_lmdb *m)
 {
-    MDB_envinfo info;
-    MDB_stat stat;
-    uint64_t end = 0;
+    uint64_t end = end_of_pages(m);
     int fd = -1;
 
-    if (mdb_env_info(m->env, &info) != 0 || mdb_env_stat(m->env, &stat) != 0) return;
-    end = ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
     if (end + HEADROOM_BYTES_MIN <= m->room.allocated_to || mdb_env_get_fd(m->env, &fd) != 0)
         return;
     /* Never the last blocks, which ext4 takes even if they are too few: a keeper may need them. */

@@ -146,7 +146,7 @@ int sherd_lmdb_reserve(struct sherd_lmdb *m, size_t size);
 /* Bytes that there is room for; of `single` pages, or of several that lie together. */
 uint64_t sherd_lmdb_room(const struct sherd_lmdb *m, bool single);
 
-/* Of that room, what only the next map may take, and the cleaning that gives room back. */
+/* Of that room, what has_room() and the merges of a pause leave to the next map. */
 uint64_t sherd_lmdb_room_for_map(const struct sherd_lmdb *m);
 
 /* How many keys a turn may change that no request has named: to merge, or to clean. */
