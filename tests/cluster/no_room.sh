@@ -44,6 +44,7 @@ limit=$(prlimit --pid "$keeper" --nofile --output SOFT --noheadings --raw)
 prlimit --pid "$keeper" --nofile=8:
 kill -KILL "$(cat "$cluster/node-4.pid")" "$(cat "$cluster/node-5.pid")"
 file_says "$cluster/node-0.log" 'cannot check keys: Too many open files'
+sleep 1 # further turns of the keeper: nothing tells of them, if it is silent as it should be
 prlimit --pid "$keeper" --nofile="$limit:"
 
 echo '== the node with the full disk seals the map without two others, and starts again: reads go on'
