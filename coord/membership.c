@@ -238,6 +238,20 @@ unsigned sherd_membership_count_audits(const struct sherd_membership *m,
     return count;
 }
 
+unsigned sherd_membership_count_read_only(const struct sherd_membership *m)
+{
+    struct sherd_succession_env env;
+    struct sherd_succession plan;
+    unsigned count = 0;
+
+    sherd_succession_look(m, &env);
+    for (uint16_t i = 0; env.may_vacate && i < m->map->partition_count; i++) {
+        sherd_succession_plan(&env, i, &plan);
+        count += plan.read_only;
+    }
+    return count;
+}
+
 static bool is_due(const struct sherd_succession_env *env)
 {
     const struct sherd_membership *m = env->m;

@@ -176,6 +176,9 @@ void sherd_membership_put_off_audit(struct sherd_membership *m, uint16_t index);
 unsigned sherd_membership_count_audits(const struct sherd_membership *m,
                                        enum sherd_audit_state state);
 
+/* How many partitions take no writes, rather than go on with k holders (PROTOCOL 7.7). */
+unsigned sherd_membership_count_read_only(const struct sherd_membership *m);
+
 /* The operator accepts the loss: partitions marked lost begin anew, empty, at the next step, and
  * audits that have failed count as passed. */
 void sherd_membership_accept_loss(struct sherd_membership *m);

@@ -87,8 +87,8 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         since(m->now_ms, m->map_ms) >= (uint64_t)(env->sealing ? SHERD_SEAL_MS : SHERD_URGENT_MS);
     env->paced = env->paced_urgent && since(m->now_ms, m->batch_ms) >= SHERD_BATCH_MS;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
-        env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
-                      m->members[i].behind_ms >= m->config.vacate_after_ms;
+        env->present[i] = m->members[i].silent_ms < m->config.vacate_after_ms;
+        env->out[i] = !env->present[i] || m->members[i].behind_ms >= m->config.vacate_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
         env->may_vacate |= env->out[i] || env->refuses[i];
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
@@ -308,18 +308,6 @@ static uint32_t staying_voters(const struct sherd_succession_env *env,
     return can_go_on(env, p, able) ? able : voters;
 }
 
-static void vacate(const struct sherd_succession_env *env, uint16_t index,
-                   struct sherd_succession *out)
-{
-    const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t stay = staying_voters(env, p, out->voters);
-
-    out->learners &= ~slots_where(p, out->learners, env->out);
-    out->learners &= ~slots_where(p, out->learners, env->refuses);
-    if (stay != out->voters && may_leave(env, index, stay, &out->audit)) out->voters = stay;
-    out->fresh &= out->voters | out->learners;
-}
-
 static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
 {
     for (uint8_t i = 0; i < n; i++)
@@ -384,11 +372,12 @@ static bool has_new_holders(const struct sherd_partition *p, const struct sherd_
 static void stay(const struct sherd_membership *m, const struct sherd_partition *p,
                  struct sherd_succession *out)
 {
-    uint32_t audit = out->audit;
+    struct sherd_succession same = as_is(p);
 
-    *out = as_is(p);
-    out->audit = audit;
-    out->fresh = gone_slots(m, p, p->learners);
+    same.audit = out->audit;
+    same.read_only = out->read_only;
+    same.fresh = gone_slots(m, p, p->learners);
+    *out = same;
 }
 
 /* Whether `open` has room for an epoch with these voters and learners, and for what may have to
@@ -404,6 +393,37 @@ static bool has_room(const struct sherd_map *map, const struct sherd_partition *
 
     if (losses > SHERD_OPEN_EPOCHS_MAX / 2) losses = SHERD_OPEN_EPOCHS_MAX / 2;
     return room >= now + losses;
+}
+
+/* Whether, with only `stay` as voters, a node that is present would give up its shards for nothing
+ * but writes: k are left, and nobody to rebuild on. An epoch that is not live cannot even be read,
+ * and holds up all later maps. */
+static bool wastes_redundancy(const struct sherd_succession_env *env, uint16_t index, uint32_t stay,
+                              const struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    struct sherd_succession after = *out;
+
+    if (sherd_slots_count(stay) > p->k || slots_where(p, out->voters & ~stay, env->present) == 0)
+        return false;
+    if (is_cache(env->m, index) || p->epoch > env->m->map->live) return false;
+    after.voters = stay;
+    fill(env, index, &after);
+    return after.learners == 0 || !has_room(env->m->map, p, after.voters, after.learners);
+}
+
+static void vacate(const struct sherd_succession_env *env, uint16_t index,
+                   struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t stay = staying_voters(env, p, out->voters);
+
+    out->learners &= ~slots_where(p, out->learners, env->out);
+    out->learners &= ~slots_where(p, out->learners, env->refuses);
+    out->read_only = wastes_redundancy(env, index, stay, out);
+    if (stay != out->voters && !out->read_only && may_leave(env, index, stay, &out->audit))
+        out->voters = stay;
+    out->fresh &= out->voters | out->learners;
 }
 
 /* Keeps to the room in `open`: without it nobody begins to learn, and the learners leave their
