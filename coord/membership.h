@@ -137,6 +137,7 @@ struct sherd_membership {
     uint8_t accepted[SHERD_PARTITIONS / 8]; /* losses that the operator accepted */
     struct sherd_namespace_change change;   /* to be in the next map */
     bool holds[SHERD_NODES_MAX];            /* a slot in `map` */
+    uint16_t read_only_count;               /* partitions, rather than with k holders (7.7) */
     uint16_t audit_count;                   /* of `audits`, that are not NONE */
     uint64_t last_audit;                    /* id */
     struct sherd_audit audits[SHERD_PARTITIONS];
@@ -175,9 +176,6 @@ void sherd_membership_put_off_audit(struct sherd_membership *m, uint16_t index);
 /* How many are in this state, which is not NONE. */
 unsigned sherd_membership_count_audits(const struct sherd_membership *m,
                                        enum sherd_audit_state state);
-
-/* How many partitions take no writes, rather than go on with k holders (PROTOCOL 7.7). */
-unsigned sherd_membership_count_read_only(const struct sherd_membership *m);
 
 /* The operator accepts the loss: partitions marked lost begin anew, empty, at the next step, and
  * audits that have failed count as passed. */

@@ -22,7 +22,7 @@
 /* What holds for the whole step. */
 struct sherd_succession_env {
     const struct sherd_membership *m;
-    bool present[SHERD_NODES_MAX]; /* heard within vacate_after_ms */
+    bool silent[SHERD_NODES_MAX];  /* for vacate_after_ms */
     bool alive[SHERD_NODES_MAX];   /* heard within SHERD_ALIVE_MS, not out, and able to seal */
     bool full[SHERD_NODES_MAX];    /* for vacate_after_ms */
     bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */

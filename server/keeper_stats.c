@@ -86,7 +86,7 @@ static json_t *partitions_json(const struct sherd_membership *m)
     }
     return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:i,s:i}", "total", total, "clean", clean, "sealing",
                      sealing, "learning", learning, "vacant", vacant, "lost", lost,
-                     "open_epochs_max", open, "read_only", sherd_membership_count_read_only(m));
+                     "open_epochs_max", open, "kept_read_only", m->read_only_count);
 }
 
 static json_t *audits_json(const struct sherd_membership *m)

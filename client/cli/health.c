@@ -242,14 +242,17 @@ static void judge_audits(struct cli_health *h)
 
 static void judge_read_only(struct cli_health *h)
 {
-    uint64_t count = number(h->keeper, "partitions", "read_only");
+    uint64_t count = number(h->keeper, "partitions", "kept_read_only");
     char text[CLI_COUNT_TEXT];
 
     if (count > 0)
-        complain(h,
-                 "no writes in %s, which could go on only without redundancy: mend the node that "
-                 "cannot write, or start one that is down; to write all the same, stop the former",
-                 cli_show_count(text, count, "partition"));
+        complain(
+            h,
+            "no writes in %s, rather than writes without redundancy: mend the node that cannot "
+            "write, or start another that has room; to write all the same, stop that node for "
+            "%llu ms (not the keeper's)",
+            cli_show_count(text, count, "partition"),
+            long_of(number(h->keeper, NULL, "vacate_after_ms")));
 }
 
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)

@@ -3,21 +3,13 @@
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-cat >"$work/server" <<SCRIPT
-#!/bin/sh
-export LD_PRELOAD=$SHERD_BUILD/tests/libio_fault.so SHERD_IO_FAULT=$work/fault
-export ASAN_OPTIONS=verify_asan_link_order=0
-exec $SHERD_SERVER "\$@"
-SCRIPT
-chmod +x "$work/server"
-
 set_up() { # node 3 has a disk that fails from now on, though it does not know yet
     cluster_down
     rm -rf "$work/cluster" "$work/fault"
     cluster_up --nodes 6 --code 4+2 --store lmdb
     keeper_waits 600000
     node kill 3
-    expect 0 env SHERD_SERVER="$work/server" "$sherd" cluster start 3 --dir "$cluster"
+    expect 0 env SHERD_SERVER="$(faulty_server)" "$sherd" cluster start 3 --dir "$cluster"
     expect 0 sherd set key precious --timeout 30000
     expect 0 sherd status --wait 60
     echo EIO >"$work/fault"
@@ -27,6 +19,7 @@ node_5_stays_away() {
     node kill 5
     keeper_waits 2000
     status_says 'no writes in 256 partitions'
+    ! sherd set key other --timeout 1000 >"$out" 2>&1 || fail "a write is taken"
     expect 0 sherd get key --timeout 30000
     prints precious
 }
@@ -48,7 +41,7 @@ status_says 'node 3 refuses writes'
 node_5_stays_away
 one_more_loss_is_borne
 
-echo '== the disk fails at the map that does without node 5'
+echo '== the disk fails at the map that does without node 5' # unless an idle node's note is first
 set_up
 node_5_stays_away
 one_more_loss_is_borne

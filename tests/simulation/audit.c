@@ -1,5 +1,6 @@
 #include "tests/simulation/audit.h"
 
+#include "coord/seal.h"
 #include "tests/simulation/network.h"
 
 static void cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
@@ -27,7 +28,7 @@ static void cut_others(void *context, uint64_t first)
     for (uint64_t i = 1; i <= count && !c->calm; i++) {
         uint8_t node = (uint8_t)((first + i) % c->nodes);
 
-        if (i == 2 && first % 3 == 0)
+        if (i == 2 && sim_below(&c->world, 3) == 0)
             fail_disk(c, node, SIM_RACK_MS * SIM_MS);
         else
             cut_off(c, node, SIM_RACK_MS * SIM_MS);
@@ -131,8 +132,11 @@ static void judge_leavers(struct sim_keeper *k, uint16_t index)
     uint32_t stay = sherd_partition_holders(&k->next->partitions[index]);
 
     if (p->lost || p->epoch > k->map->live || sherd_slots_count(stay) > p->k) return;
-    for (uint32_t rest = intact_of(k->cluster, index, p->voters & ~stay); rest; rest &= rest - 1) {
-        uint16_t node = p->node[sherd_slots_first(rest)];
+    for (uint32_t rest = p->voters & ~stay; rest; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        uint16_t node = p->node[slot];
+
+        if (sherd_seal_is_gone(&k->machine, index, node, p->incarnation[slot])) continue;
         if (k->machine.members[node].silent_ms < k->machine.config.vacate_after_ms)
             sim_fail(&k->cluster->world, "node %u is heard, and vacated so that k are left", node);
     }

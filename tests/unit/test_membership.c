@@ -264,7 +264,7 @@ static const char *run_verb(struct world *w, const char *at)
     case 'H': w->audits_hang = !w->audits_hang; break;
     case 'C': w->map->namespaces.list[0].kind = SHERD_CACHE; break;
     case 'A': sherd_membership_accept_loss(&w->m); break;
-    case 'R': assert_int_equal(sherd_membership_count_read_only(&w->m), id); break;
+    case 'R': assert_int_equal(w->m.read_only_count, id); break;
     case 'K': restart_keeper(w); break;
     case 'P': expect(w, SHERD_MEMBERSHIP_PUBLISH, at - 1); break;
     case 'L': expect(w, SHERD_MEMBERSHIP_LIVE, at - 1); break;
