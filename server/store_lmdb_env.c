@@ -18,7 +18,7 @@ enum {
     CHORE_BYTES = 32 << 10, /* more than the pages that the change of one key copies */
     FULL_BYTES = 64 << 10,
     MAP_ROOM_TIMES = 8, /* a map is kept twice, in pages that may be half empty, and may double */
-    HEADROOM_BYTES_MIN = 2 << 20, /* some maps of 16 namespaces, each kept twice */
+    HEADROOM_BYTES_MIN = 2 << 20, /* besides the room for a map: for deletes and merges */
     RETRY_US = 1000000,           /* of a write, during a fault */
     ROOM_AGE_US = 100000,         /* of what is known of the file system */
 };
@@ -191,15 +191,16 @@ static bool has_less_free(const struct sherd_lmdb *m, uint64_t bytes)
  * reads too, or loses its slots. Where the file system cannot do this, it goes without. */
 static void keep_headroom(struct sherd_lmdb *m)
 {
-    uint64_t end = end_of_pages(m);
+    uint64_t end = end_of_pages(m), for_map = sherd_lmdb_room_for_map(m);
+    uint64_t bytes = for_map + SHERD_LMDB_HEADROOM_BYTES;
     int fd = -1;
 
-    if (end + HEADROOM_BYTES_MIN <= m->room.allocated_to || mdb_env_get_fd(m->env, &fd) != 0)
-        return;
+    if (end + for_map + HEADROOM_BYTES_MIN <= m->room.allocated_to) return;
+    if (mdb_env_get_fd(m->env, &fd) != 0) return;
     /* Never the last blocks, which ext4 takes even if they are too few: a keeper may need them. */
-    if (!has_less_free(m, UINT64_C(2) * SHERD_LMDB_HEADROOM_BYTES) &&
-        fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, SHERD_LMDB_HEADROOM_BYTES) == 0)
-        m->room.allocated_to = end + SHERD_LMDB_HEADROOM_BYTES;
+    if (!has_less_free(m, bytes + SHERD_LMDB_HEADROOM_BYTES) &&
+        fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, (off_t)bytes) == 0)
+        m->room.allocated_to = end + bytes;
     else
         m->room.asked_us = 0; /* before shards take what is left of it */
 }

@@ -30,7 +30,7 @@
 enum {
     SHERD_LMDB_CHORES_MAX = 512,
     SHERD_LMDB_LEAF_SHARD_BYTES_MAX = 2000, /* LMDB gives a larger value pages of its own */
-    SHERD_LMDB_HEADROOM_BYTES = 3 << 20,    /* behind the last page, at most */
+    SHERD_LMDB_HEADROOM_BYTES = 3 << 20,    /* at most, besides the room for a map */
 };
 
 /* A piece of bytes of its own; data NULL: there is none. */

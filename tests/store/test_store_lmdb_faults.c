@@ -26,7 +26,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { SHARD_MAX = 20000, DISK_MB = 48, MAP_BYTES = 140000 /* of 16 namespaces at 4+2 */ };
+enum { SHARD_MAX = 20000, DISK_MB = 48, MAP_BYTES = 500000 /* 16 namespaces, wide codes */ };
 
 /* The clock goes on by itself, and by what a test says. */
 
@@ -342,7 +342,7 @@ static void repairs_leave_some_of_the_disk(void **state)
         assert_int_equal(s->ops->sync(s), 0);
     }
     assert_int_equal(statvfs(f->directory, &system), 0);
-    assert_true(system.f_bavail * system.f_frsize >= 2 << 20);
+    assert_true(system.f_bavail * system.f_frsize >= 4 << 20);
     assert_true(s->ops->has_room(s, 16, 0, true));
     lmdb_close(f);
 }
@@ -423,7 +423,7 @@ static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
 
 static void headroom_is_not_made_of_the_last_blocks(void **state)
 {
-    const off_t left = 4 << 20;
+    const off_t left = 9 << 20; /* the headroom would fit */
     struct lmdb_fixture *f = *state;
     struct statvfs system;
     int other = -1;
