@@ -186,11 +186,10 @@ static int boot(struct sherd_membership *m)
                                                                         : 0;
 }
 
-/* What keeps voters from leaving: an audit, or that the partition is better read-only.
- * An audit is void once somebody is back, who may take writes. It outlasts a moment in which the
+/* An audit is void once somebody is back, who may take writes. It outlasts a moment in which the
  * others cannot go on: a full disk refuses changes now and then, and no long audit would end. */
-static void note_wait(struct sherd_membership *m, const struct sherd_succession_env *env,
-                      uint16_t index)
+static void note_audit(struct sherd_membership *m, const struct sherd_succession_env *env,
+                       uint16_t index)
 {
     const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t leavers = sherd_succession_leavers(env, p);
@@ -200,10 +199,6 @@ static void note_wait(struct sherd_membership *m, const struct sherd_succession_
     if (a->epoch != p->epoch || p->lost || (a->leaving & ~leavers) != 0)
         *a = (struct sherd_audit){0};
     sherd_succession_plan(env, index, &plan);
-    if (plan.read_only) {
-        m->read_only_count++;
-        *a = (struct sherd_audit){0};
-    }
     if (plan.audit == 0 || plan.audit == a->slots) return;
     *a = (struct sherd_audit){.state = SHERD_AUDIT_WANTED,
                               .id = ++m->last_audit,
@@ -212,13 +207,12 @@ static void note_wait(struct sherd_membership *m, const struct sherd_succession_
                               .leaving = leavers & ~plan.audit};
 }
 
-static void note_waits(struct sherd_membership *m, const struct sherd_succession_env *env)
+static void note_audits(struct sherd_membership *m, const struct sherd_succession_env *env)
 {
-    m->read_only_count = 0;
     if (!env->may_vacate && m->audit_count == 0) return;
     m->audit_count = 0;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
-        note_wait(m, env, i);
+        note_audit(m, env, i);
         if (m->audits[i].state != SHERD_AUDIT_NONE) m->audit_count++;
     }
 }
@@ -300,7 +294,7 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
     }
     sherd_succession_look(m, &env);
     if (!sherd_namespaces_can_change(m, env.alive)) m->change.action = 0;
-    note_waits(m, &env);
+    note_audits(m, &env);
     if (!is_due(&env)) {
         m->due_ms = 0;
         return 0;

@@ -137,7 +137,6 @@ struct sherd_membership {
     uint8_t accepted[SHERD_PARTITIONS / 8]; /* losses that the operator accepted */
     struct sherd_namespace_change change;   /* to be in the next map */
     bool holds[SHERD_NODES_MAX];            /* a slot in `map` */
-    uint16_t read_only_count;               /* partitions, rather than with k holders (7.7) */
     uint16_t audit_count;                   /* of `audits`, that are not NONE */
     uint64_t last_audit;                    /* id */
     struct sherd_audit audits[SHERD_PARTITIONS];

@@ -87,8 +87,8 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         since(m->now_ms, m->map_ms) >= (uint64_t)(env->sealing ? SHERD_SEAL_MS : SHERD_URGENT_MS);
     env->paced = env->paced_urgent && since(m->now_ms, m->batch_ms) >= SHERD_BATCH_MS;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
-        env->silent[i] = m->members[i].silent_ms >= m->config.vacate_after_ms;
-        env->out[i] = env->silent[i] || m->members[i].behind_ms >= m->config.vacate_after_ms;
+        env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
+                      m->members[i].behind_ms >= m->config.vacate_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
         env->may_vacate |= env->out[i] || env->refuses[i];
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
@@ -295,6 +295,31 @@ static bool may_leave(const struct sherd_succession_env *env, uint16_t index, ui
     return env->paced_urgent; /* audits end one after the other, and share maps */
 }
 
+/* A voter whose store takes no changes still answers reads: it leaves only when the voters change
+ * anyway, and the new epoch could not be live with it. */
+static uint32_t staying_voters(const struct sherd_succession_env *env,
+                               const struct sherd_partition *p, uint32_t voters)
+{
+    uint32_t kept = voters & ~slots_where(p, voters, env->out);
+    uint32_t able = kept & ~slots_where(p, kept, env->refuses);
+
+    if (kept == p->voters) return voters;
+    if (can_go_on(env, p, kept)) return kept;
+    return can_go_on(env, p, able) ? able : voters;
+}
+
+static void vacate(const struct sherd_succession_env *env, uint16_t index,
+                   struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t stay = staying_voters(env, p, out->voters);
+
+    out->learners &= ~slots_where(p, out->learners, env->out);
+    out->learners &= ~slots_where(p, out->learners, env->refuses);
+    if (stay != out->voters && may_leave(env, index, stay, &out->audit)) out->voters = stay;
+    out->fresh &= out->voters | out->learners;
+}
+
 static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
 {
     for (uint8_t i = 0; i < n; i++)
@@ -359,12 +384,11 @@ static bool has_new_holders(const struct sherd_partition *p, const struct sherd_
 static void stay(const struct sherd_membership *m, const struct sherd_partition *p,
                  struct sherd_succession *out)
 {
-    struct sherd_succession same = as_is(p);
+    uint32_t audit = out->audit;
 
-    same.audit = out->audit;
-    same.read_only = out->read_only;
-    same.fresh = gone_slots(m, p, p->learners);
-    *out = same;
+    *out = as_is(p);
+    out->audit = audit;
+    out->fresh = gone_slots(m, p, p->learners);
 }
 
 /* Whether `open` has room for an epoch with these voters and learners, and for what may have to
@@ -380,69 +404,6 @@ static bool has_room(const struct sherd_map *map, const struct sherd_partition *
 
     if (losses > SHERD_OPEN_EPOCHS_MAX / 2) losses = SHERD_OPEN_EPOCHS_MAX / 2;
     return room >= now + losses;
-}
-
-/* Whether the partition would have a learner with these voters, and one that can get done. */
-static bool would_rebuild(const struct sherd_succession_env *env, uint16_t index, uint32_t voters,
-                          const struct sherd_succession *plan)
-{
-    const struct sherd_map *map = env->m->map;
-    struct sherd_succession after = *plan;
-
-    after.voters = voters;
-    fill(env, index, &after);
-    if (!has_room(map, &map->partitions[index], after.voters, after.learners)) return false;
-    for (uint32_t rest = after.learners; rest != 0; rest &= rest - 1) {
-        uint16_t node = after.node[sherd_slots_first(rest)];
-        if (env->alive[node] && !env->m->members[node].is_full) return true;
-    }
-    return false;
-}
-
-/* A voter whose store takes no changes still answers reads: it leaves only when the holders are to
- * change anyway, and the new epoch could not be live with it. */
-static uint32_t staying_voters(const struct sherd_succession_env *env, uint16_t index,
-                               const struct sherd_succession *plan)
-{
-    const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t kept = plan->voters & ~slots_where(p, plan->voters, env->out);
-    uint32_t able = kept & ~slots_where(p, kept, env->refuses);
-
-    if (kept == p->voters &&
-        (able == kept || plan->learners != 0 || !would_rebuild(env, index, kept, plan)))
-        return plan->voters;
-    if (can_go_on(env, p, kept)) return kept;
-    return can_go_on(env, p, able) ? able : plan->voters;
-}
-
-/* Whether, with only these voters, a node that is still heard would give up its shards for nothing
- * but writes: k are left, and nobody to rebuild on. A cache prefers writes. And an epoch that is
- * not live must be left at any price: it cannot even be read, and holds up all later maps. */
-static bool wastes_redundancy(const struct sherd_succession_env *env, uint16_t index,
-                              uint32_t voters, const struct sherd_succession *plan)
-{
-    const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t leavers = plan->voters & ~voters;
-
-    if (sherd_slots_count(voters) > p->k || slots_where(p, leavers, env->silent) == leavers)
-        return false;
-    if (is_cache(env->m, index) || p->epoch > env->m->map->live) return false;
-    return !would_rebuild(env, index, voters, plan);
-}
-
-static void vacate(const struct sherd_succession_env *env, uint16_t index,
-                   struct sherd_succession *out)
-{
-    const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t voters = 0;
-
-    out->learners &= ~slots_where(p, out->learners, env->out);
-    out->learners &= ~slots_where(p, out->learners, env->refuses);
-    voters = staying_voters(env, index, out);
-    out->read_only = wastes_redundancy(env, index, voters, out);
-    if (voters != out->voters && !out->read_only && may_leave(env, index, voters, &out->audit))
-        out->voters = voters;
-    out->fresh &= out->voters | out->learners;
 }
 
 /* Keeps to the room in `open`: without it nobody begins to learn, and the learners leave their

@@ -7,8 +7,8 @@
  * - lost: fewer than k voters with their state, or too few of an open epoch for any answer to be
  *   fresh: nothing changes but the mark, until accept-loss.
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
- *   fails go with it, where nobody could write otherwise, but not if only k holders would be left.
- *   Where so many leave that a value might go with them, only after an audit (audit.h).
+ *   is full or fails go with it, where nobody could write otherwise. Where so many leave that a
+ *   value might go with them, only after an audit (audit.h).
  * - fill: a vacant slot goes back to its node, or to a spare one, as learner.
  * - clean: a scanned partition forgets its older epochs.
  *
@@ -22,7 +22,6 @@
 /* What holds for the whole step. */
 struct sherd_succession_env {
     const struct sherd_membership *m;
-    bool silent[SHERD_NODES_MAX];  /* for vacate_after_ms */
     bool alive[SHERD_NODES_MAX];   /* heard within SHERD_ALIVE_MS, not out, and able to seal */
     bool full[SHERD_NODES_MAX];    /* for vacate_after_ms */
     bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */
@@ -42,10 +41,9 @@ struct sherd_succession {
     uint32_t audit; /* slots that must pass an audit for the other voters to leave; 0: none */
     uint16_t node[SHERD_SLOTS_MAX];
     bool lost;
-    bool read_only; /* voters that cannot write stay, lest only k be left */
-    bool epoch;     /* holders or voters change: a new epoch, to be sealed */
-    bool reset;     /* the older epochs are forgotten with all they held */
-    bool clean;     /* the older epochs are forgotten */
+    bool epoch; /* holders or voters change: a new epoch, to be sealed */
+    bool reset; /* the older epochs are forgotten with all they held */
+    bool clean; /* the older epochs are forgotten */
 };
 
 void sherd_succession_look(const struct sherd_membership *m, struct sherd_succession_env *env);

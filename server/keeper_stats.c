@@ -68,9 +68,8 @@ static json_t *nodes_json(const struct sherd_keeper *k)
     return out;
 }
 
-static json_t *partitions_json(const struct sherd_membership *m)
+static json_t *partitions_json(const struct sherd_map *map)
 {
-    const struct sherd_map *map = m->map;
     unsigned total = 0, clean = 0, sealing = 0, learning = 0, vacant = 0, lost = 0, open = 0;
 
     for (uint16_t i = 0; i < map->partition_count && map->version != 0; i++) {
@@ -84,9 +83,9 @@ static json_t *partitions_json(const struct sherd_membership *m)
         if (sherd_partition_holders(p) != sherd_slots_below(sherd_partition_slots(p))) vacant++;
         if (p->open_count > open) open = p->open_count;
     }
-    return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:i,s:i}", "total", total, "clean", clean, "sealing",
+    return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:i}", "total", total, "clean", clean, "sealing",
                      sealing, "learning", learning, "vacant", vacant, "lost", lost,
-                     "open_epochs_max", open, "kept_read_only", m->read_only_count);
+                     "open_epochs_max", open);
 }
 
 static json_t *audits_json(const struct sherd_membership *m)
@@ -149,7 +148,7 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
         json_object_set_new(out, "fault", json_string(strerror(-k->write_error)));
     json_object_set_new(out, "audits", audits_json(&k->membership));
     json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
-    json_object_set_new(out, "partitions", partitions_json(&k->membership));
+    json_object_set_new(out, "partitions", partitions_json(map));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
     json_object_set_new(out, "nodes", nodes_json(k));
     json_object_set_new(out, "counters", counters_json(k));

@@ -240,28 +240,12 @@ static void judge_audits(struct cli_health *h)
                  cli_show_count(text, held, "partition"));
 }
 
-static void judge_read_only(struct cli_health *h)
-{
-    uint64_t count = number(h->keeper, "partitions", "kept_read_only");
-    char text[CLI_COUNT_TEXT];
-
-    if (count > 0)
-        complain(
-            h,
-            "no writes in %s, rather than writes without redundancy: mend the node that cannot "
-            "write, or start another that has room; to write all the same, stop that node for "
-            "%llu ms (not the keeper's)",
-            cli_show_count(text, count, "partition"),
-            long_of(number(h->keeper, NULL, "vacate_after_ms")));
-}
-
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
 
     judge_keeper(h);
     judge_audits(h);
-    judge_read_only(h);
     if (!h->has_info) {
         complain(h, "no node knows a cluster map");
         return;

@@ -27,7 +27,7 @@ expect 0 bench rebuild --node 3 --runs 1
 echo '== its slots are vacant, but for those that nobody else could fill; the keeper is away'
 expect 0 sherd ns create bare --code 1+0
 expect 0 sherd cluster kill 3 --dir "$cluster"
-status_says '"vacant":256,"lost":0,"open_epochs_max":1,' --json # only now peers pass that map on
+status_says '"vacant":256,"lost":0,"open_epochs_max":1}' --json # only now peers pass that map on
 expect 0 sherd cluster kill 0 --dir "$cluster"
 expect 0 sherd cluster start 3 --dir "$cluster"
 status_says 'node 3: 256 partitions whose rebuild has not begun'

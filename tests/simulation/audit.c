@@ -1,6 +1,5 @@
 #include "tests/simulation/audit.h"
 
-#include "coord/seal.h"
 #include "tests/simulation/network.h"
 
 static void cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
@@ -12,27 +11,13 @@ static void cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
     }
 }
 
-static void fail_disk(struct sim_cluster *c, uint8_t node, uint64_t time_us)
-{
-    sim_trace(&c->world, "node %u cannot write for %u us", node, (unsigned)time_us);
-    c->node[node].full_until_us = c->world.now_us + time_us;
-    c->node[node].cannot_write = true;
-    c->counts->disks++;
-}
-
 static void cut_others(void *context, uint64_t first)
 {
     struct sim_cluster *c = context;
     uint64_t count = c->config.m - sim_below(&c->world, (c->config.m + 1u) / 2);
 
-    for (uint64_t i = 1; i <= count && !c->calm; i++) {
-        uint8_t node = (uint8_t)((first + i) % c->nodes);
-
-        if (i == 2 && sim_below(&c->world, 3) == 0)
-            fail_disk(c, node, SIM_RACK_MS * SIM_MS);
-        else
-            cut_off(c, node, SIM_RACK_MS * SIM_MS);
-    }
+    for (uint64_t i = 1; i <= count && !c->calm; i++)
+        cut_off(c, (uint8_t)((first + i) % c->nodes), SIM_RACK_MS * SIM_MS);
 }
 
 void sim_audit_cut_rack(struct sim_cluster *c)
@@ -126,30 +111,11 @@ static void judge_key(struct sim_cluster *c, uint8_t key)
         sim_fail(&c->world, "key %u: nodes are vacated without which it is lost", key);
 }
 
-static void judge_leavers(struct sim_keeper *k, uint16_t index)
-{
-    const struct sherd_partition *p = &k->map->partitions[index];
-    uint32_t stay = sherd_partition_holders(&k->next->partitions[index]);
-
-    if (p->lost || p->epoch > k->map->live || sherd_slots_count(stay) > p->k) return;
-    for (uint32_t rest = p->voters & ~stay; rest; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        uint16_t node = p->node[slot];
-
-        if (sherd_seal_is_gone(&k->machine, index, node, p->incarnation[slot])) continue;
-        if (k->machine.members[node].silent_ms < k->machine.config.vacate_after_ms)
-            sim_fail(&k->cluster->world, "node %u is heard, and vacated so that k are left", node);
-    }
-}
-
 void sim_audit_judge_next(struct sim_keeper *k)
 {
     struct sim_cluster *c = k->cluster;
 
-    if (c->cache || k->map->version == 0) return;
-    for (uint16_t index = 0; index < k->map->partition_count; index++)
-        judge_leavers(k, index);
-    if (c->lossy || c->shed || c->weather.rot != 0) return;
+    if (c->lossy || c->cache || c->shed || c->weather.rot != 0 || k->map->version == 0) return;
     for (uint8_t key = 0; key < c->keys; key++)
         judge_key(c, key);
 }

@@ -6,16 +6,14 @@
 
 enum { SIM_RACK_MS = 2500 };
 
-/* One node is cut off now, and misses writes. As it comes back, up to m others are, for so long;
- * one of them may have a disk that fails instead. */
+/* One node is cut off now, and misses writes. As it comes back, up to m others are, for so long. */
 void sim_audit_cut_rack(struct sim_cluster *c);
 
 /* Stands in for server/keeper_audit.c: looks into the nodes, without messages, and anew before each
  * step of the machine. So what is written between a real audit and its map is not simulated. */
 void sim_audit_all(struct sim_keeper *k);
 
-/* Fails the schedule if k->next takes the k-th shard of a committed value away, or leaves k holders
- * by vacating a node that is heard. */
+/* Fails the schedule if k->next takes the k-th shard of a committed value away. */
 void sim_audit_judge_next(struct sim_keeper *k);
 
 #endif

@@ -7,7 +7,7 @@
  *   fN/P   node N forgot what it had of partition P     oN     it has no room, until bN
  *   K      the keeper is started anew from its file    !      the same as "PSL": publish and seal
  *   lP hP  audits of partition P fail, pass again      H      audits take for ever, or no more
- *   C      it is a cache                               RN     so many partitions are read-only
+ *   C      it is a cache
  *   =...   what partition 0 looks like: one letter a node (V voter, L learner, . neither, ? what it
  *          held is gone), then how many epochs are open, then "lost"
  * Nodes that are not silent send heartbeats before each step. A script begins with a cluster that
@@ -112,14 +112,10 @@ static struct row {
     {"who fell silent a moment ago is not counted on", 4, 2, 6, 3,
      "x1 +100 w5 - +800 - +200 P =VVVVV?1 S - b1 P =VVVVVL2 S L"},
     {"... nor waited for, if it is heard again", 4, 2, 6, 3, "x1 +100 w5 - b1 P =VVVVVL2 S L"},
-    {"who is heard and does not seal is vacated, too: in a cache whatever is left", 4, 2, 6, 3,
-     "C x1 +30000 P =V.VVVV2 s0s2s3s4 - +500 L +29400 - +200 P =V.VVV.3 s0s2s3s4 L +61000 -"},
-    {"... in a store when more than k holders are left", 4, 2, 6, 3,
-     "x1 +30000 P s0s2s3s4 +500 L +90000 - R3 b1s1 P =VLVVV.3"},
-    {"... and not if it seals after all", 4, 2, 6, 3,
-     "x1 +30000 P s0s2s3s4 +500 L +90000 - R3 s5 - R0 =V.VVVV2"},
-    {"who was vacated for that learns once it seals", 4, 2, 6, 3,
-     "C x1 +30000 P s0s2s3s4 +500 L +29600 P s0s2s3s4 L +1000 - s5 P =V.VVVL4 S L"},
+    {"who is heard and does not seal is vacated, too", 4, 2, 6, 3,
+     "x1 +30000 P =V.VVVV2 s0s2s3s4 - +500 L +29400 - +200 P =V.VVV.3 s0s2s3s4 L +1000 - +60000 -"},
+    {"... until it does", 4, 2, 6, 3,
+     "x1 +30000 P s0s2s3s4 +500 L +29600 P s0s2s3s4 L +1000 - s5 P =V.VVVL4 S L"},
     {"... whatever other maps come meanwhile", 2, 4, 6, 1,
      "x1 +30000 P s0s2s3s4 L +20000 w4 P s0s2s3s4 L +10100 P =V.VVL.4"},
     {"k-1 voters with state: lost until accepted", 4, 2, 6, 3,
@@ -213,28 +209,8 @@ static struct row {
     {"full disks alone move no voter", 4, 2, 6, 1, "u4u5 +90000 - =VVVVVV1"},
     {"two full disks and a dead node: who is left goes on reading", 4, 2, 6, 1,
      "u4u5x1 +30000 - +90000 - =VVVVVV1"},
-    {"a failing disk and a dead node: no writes, rather than no redundancy", 4, 2, 6, 1,
-     "u4x1 +30200 - +90000 - R1 =VVVVVV1"},
-    {"... so that one more loss is borne", 4, 2, 6, 1,
-     "u4x1 +30200 - w0 b1b4 P =LVVVVV2"},
-    {"... until the disk is mended", 4, 2, 6, 1, "u4x1 +30200 - b4 P =V.VVVV2"},
-    {"... or its node is stopped, for longer than a restart takes", 4, 2, 6, 1,
-     "u4x1 +30200 - x4 +29000 - +1100 P =V.VV.V2"},
-    {"... or the dead one is back, empty", 4, 2, 6, 1, "u4x1 +30200 - w1b1 P S +500 P =VLVV.V2"},
-    {"... also if a voter has lost its memory before it died", 4, 2, 6, 1,
-     "u4w1 P S x1 +30200 - R1"},
-    {"... or if the only learner has no room", 4, 2, 6, 1,
-     "u4w1o1 P S +30200 - R1 b1 +100 P =VLVV.V2"},
-    {"... or has fallen silent", 4, 2, 6, 1, "u4w1 P S +5000 x1 +25200 - R1"},
-    {"... and no audit of before is left", 4, 2, 6, 1,
-     "l0 u4x1 +30200 - x4 +30100 - b4u4 - R1 A - x4 +30100 - - =VVVVVV1"},
-    {"a disk fails after a node was vacated: that takes its place when it is back", 4, 2, 6, 1,
-     "x1 +30000 ! u4 +90000 - =V.VVVV2 b1 P =VLVV.V3"},
-    {"with a spare the others write without both", 4, 2, 7, 1, "u4x1 +30200 P =V.VL.VV2"},
-    {"... and in a cache", 4, 2, 6, 1, "C u4x1 +30200 P =V.VV.V2 s0s2s3s5 L b4 P =V.VVLV3"},
-    {"... and where no map would be live otherwise", 2, 2, 4, 1,
-     "w1 ! r1 P x1u2 S +30200 P =V..V3 S L"},
-    {"... and where more than k are left", 4, 4, 8, 1, "u3u4x1 +30200 P =V.V..VVV2"},
+    {"one full disk and a dead node: the others write without both", 4, 2, 6, 1,
+     "u4x1 +30200 P =V.VV.V2 s0s2s3s5 L b4 P =V.VVLV3"},
     {"room is kept for the losses that may follow", 2, 4, 6, 1,
      "x2 +30000 ! b2!r2! x2+30000!b2!r2! x2+30000!b2!r2! x2+30000! =VV.VVV11"
      "b2 - w3 ! =VV.LVV12 w4 ! =VV...V13 w5 P =VV...?13lost"},

@@ -243,7 +243,7 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbuosrcflhR", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbuosrcflh", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
@@ -264,7 +264,6 @@ static const char *run_verb(struct world *w, const char *at)
     case 'H': w->audits_hang = !w->audits_hang; break;
     case 'C': w->map->namespaces.list[0].kind = SHERD_CACHE; break;
     case 'A': sherd_membership_accept_loss(&w->m); break;
-    case 'R': assert_int_equal(w->m.read_only_count, id); break;
     case 'K': restart_keeper(w); break;
     case 'P': expect(w, SHERD_MEMBERSHIP_PUBLISH, at - 1); break;
     case 'L': expect(w, SHERD_MEMBERSHIP_LIVE, at - 1); break;
