@@ -295,31 +295,6 @@ static bool may_leave(const struct sherd_succession_env *env, uint16_t index, ui
     return env->paced_urgent; /* audits end one after the other, and share maps */
 }
 
-/* A voter whose store takes no changes still answers reads: it leaves only when the voters change
- * anyway, and the new epoch could not be live with it. */
-static uint32_t staying_voters(const struct sherd_succession_env *env,
-                               const struct sherd_partition *p, uint32_t voters)
-{
-    uint32_t kept = voters & ~slots_where(p, voters, env->out);
-    uint32_t able = kept & ~slots_where(p, kept, env->refuses);
-
-    if (kept == p->voters) return voters;
-    if (can_go_on(env, p, kept)) return kept;
-    return can_go_on(env, p, able) ? able : voters;
-}
-
-static void vacate(const struct sherd_succession_env *env, uint16_t index,
-                   struct sherd_succession *out)
-{
-    const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t stay = staying_voters(env, p, out->voters);
-
-    out->learners &= ~slots_where(p, out->learners, env->out);
-    out->learners &= ~slots_where(p, out->learners, env->refuses);
-    if (stay != out->voters && may_leave(env, index, stay, &out->audit)) out->voters = stay;
-    out->fresh &= out->voters | out->learners;
-}
-
 static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
 {
     for (uint8_t i = 0; i < n; i++)
@@ -404,6 +379,45 @@ static bool has_room(const struct sherd_map *map, const struct sherd_partition *
 
     if (losses > SHERD_OPEN_EPOCHS_MAX / 2) losses = SHERD_OPEN_EPOCHS_MAX / 2;
     return room >= now + losses;
+}
+
+/* Whether a vacant slot would get a learner. */
+static bool would_fill(const struct sherd_succession_env *env, uint16_t index,
+                       const struct sherd_succession *plan)
+{
+    const struct sherd_map *map = env->m->map;
+    struct sherd_succession filled = *plan;
+
+    fill(env, index, &filled);
+    return filled.learners != plan->learners &&
+           has_room(map, &map->partitions[index], filled.voters, filled.learners);
+}
+
+/* A voter whose store takes no changes still answers reads: it leaves only when the voters change
+ * anyway, or a learner is to begin, and the new epoch could not be live with it. */
+static uint32_t staying_voters(const struct sherd_succession_env *env, uint16_t index,
+                               const struct sherd_succession *plan)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t kept = plan->voters & ~slots_where(p, plan->voters, env->out);
+    uint32_t able = kept & ~slots_where(p, kept, env->refuses);
+
+    if (kept == p->voters && (able == kept || !would_fill(env, index, plan))) return plan->voters;
+    if (can_go_on(env, p, kept)) return kept;
+    return can_go_on(env, p, able) ? able : plan->voters;
+}
+
+static void vacate(const struct sherd_succession_env *env, uint16_t index,
+                   struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t voters = 0;
+
+    out->learners &= ~slots_where(p, out->learners, env->out);
+    out->learners &= ~slots_where(p, out->learners, env->refuses);
+    voters = staying_voters(env, index, out);
+    if (voters != out->voters && may_leave(env, index, voters, &out->audit)) out->voters = voters;
+    out->fresh &= out->voters | out->learners;
 }
 
 /* Keeps to the room in `open`: without it nobody begins to learn, and the learners leave their

@@ -368,16 +368,9 @@ expect 0 sherd get k;                         prints kept
 
 # ---- On disk, and not at once ----
 # Killed, such a server would have lost all that it kept: it has the time to write it.
-cat >"$work/server" <<SCRIPT
-#!/bin/sh
-export LD_PRELOAD=$SHERD_BUILD/tests/libio_fault.so SHERD_IO_FAULT=$work/fault
-export ASAN_OPTIONS=verify_asan_link_order=0
-exec $SHERD_SERVER "\$@"
-SCRIPT
-chmod +x "$work/server"
 expect 0 sherd cluster down --purge --dir "$cluster"; prints "3 nodes stopped"
 real_server=$SHERD_SERVER
-SHERD_SERVER=$work/server
+SHERD_SERVER=$(faulty_server)
 cluster_up --nodes 2 --code 1+1 --store lmdb --sync 100ms
 SHERD_SERVER=$real_server
 expect 0 sherd set k kept

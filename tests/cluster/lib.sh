@@ -11,6 +11,7 @@
 #   file_says FILE TEXT      fails unless FILE has TEXT in it within a minute
 #   node VERB N              kill, start or wipe; fails unless that succeeds
 #   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
+#   faulty_server            prints the path of a server whose disk does as $work/fault says (io_fault.h)
 #   fail TEXT                ends the test
 #
 # sherd and sherd-server come from $SHERD_BUILD.
@@ -126,4 +127,15 @@ keeper_waits() {
     echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"
     node kill 0
     node start 0
+}
+
+faulty_server() {
+    cat >"$work/server" <<SCRIPT
+#!/bin/sh
+export LD_PRELOAD=$SHERD_BUILD/tests/libio_fault.so SHERD_IO_FAULT=$work/fault
+export ASAN_OPTIONS=verify_asan_link_order=0
+exec $SHERD_SERVER "\$@"
+SCRIPT
+    chmod +x "$work/server"
+    echo "$work/server"
 }

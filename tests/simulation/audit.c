@@ -11,13 +11,27 @@ static void cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
     }
 }
 
+static void fail_disk(struct sim_cluster *c, uint8_t node, uint64_t time_us)
+{
+    sim_trace(&c->world, "node %u cannot write for %llu us", node, (unsigned long long)time_us);
+    c->node[node].full_until_us = c->world.now_us + time_us;
+    c->node[node].cannot_write = true;
+    c->counts->disks++;
+}
+
 static void cut_others(void *context, uint64_t first)
 {
     struct sim_cluster *c = context;
     uint64_t count = c->config.m - sim_below(&c->world, (c->config.m + 1u) / 2);
 
-    for (uint64_t i = 1; i <= count && !c->calm; i++)
-        cut_off(c, (uint8_t)((first + i) % c->nodes), SIM_RACK_MS * SIM_MS);
+    for (uint64_t i = 1; i <= count && !c->calm; i++) {
+        uint8_t node = (uint8_t)((first + i) % c->nodes);
+
+        if (i == 2 && sim_below(&c->world, 3) == 0)
+            fail_disk(c, node, SIM_RACK_MS * SIM_MS);
+        else
+            cut_off(c, node, SIM_RACK_MS * SIM_MS);
+    }
 }
 
 void sim_audit_cut_rack(struct sim_cluster *c)
@@ -27,6 +41,21 @@ void sim_audit_cut_rack(struct sim_cluster *c)
 
     cut_off(c, first, time_us);
     sim_after(&c->world, time_us, cut_others, c, first);
+}
+
+static void fail_for_good(void *context, uint64_t node)
+{
+    fail_disk(context, (uint8_t)node, 3600 * (uint64_t)SIM_SECOND);
+}
+
+uint8_t sim_audit_fail_in_turn(struct sim_cluster *c)
+{
+    uint8_t first = (uint8_t)sim_below(&c->world, c->nodes);
+    uint8_t next = (uint8_t)((first + 1) % c->nodes);
+
+    cut_off(c, first, 2 * SIM_RACK_MS * SIM_MS);
+    sim_after(&c->world, SIM_RACK_MS * SIM_MS, fail_for_good, c, next);
+    return next;
 }
 
 static const struct sherd_record *

@@ -6,8 +6,13 @@
 
 enum { SIM_RACK_MS = 2500 };
 
-/* One node is cut off now, and misses writes. As it comes back, up to m others are, for so long. */
+/* One node is cut off now, and misses writes. As it comes back, up to m others are, for so long;
+ * one of them may have a disk that fails instead. */
 void sim_audit_cut_rack(struct sim_cluster *c);
+
+/* One node is cut off for twice that time. Halfway, when it is vacated, the disk of another fails,
+ * until the caller mends it. Returns that one. */
+uint8_t sim_audit_fail_in_turn(struct sim_cluster *c);
 
 /* Stands in for server/keeper_audit.c: looks into the nodes, without messages, and anew before each
  * step of the machine. So what is written between a real audit and its map is not simulated. */

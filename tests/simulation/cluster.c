@@ -391,6 +391,20 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
     settle(c);
 }
 
+/* With all nodes there, and one disk that fails, keys can be written: though one of the others
+ * was vacated before. Not so where m is 1, nor at 1+2 (PROTOCOL 10). */
+static void fail_in_turn(struct sim_cluster *c)
+{
+    uint8_t failing = 0;
+
+    if (c->config.m < 2 || c->config.k + c->config.m == 3) return;
+    failing = sim_audit_fail_in_turn(c);
+    run_for(c, 2 * SIM_RACK_MS * SIM_MS);
+    ask_few(c);
+    c->node[failing].full_until_us = 0;
+    settle(c);
+}
+
 static void pause(struct sim_cluster *c, uint64_t time_us)
 {
     for (int i = 0; i < 8; i++)
@@ -494,6 +508,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
         sim_weather_trace(c);
     }
     if (!c->world.failed) storm(c, c->plan.storm_ms);
+    if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
     if (!c->world.failed) last_look(c);
     counts->seconds += (c->world.now_us - began_us) / SIM_SECOND;
     if (c->world.failed && c->world.trace) print_records(c);

@@ -211,6 +211,11 @@ static struct row {
      "u4u5x1 +30000 - +90000 - =VVVVVV1"},
     {"one full disk and a dead node: the others write without both", 4, 2, 6, 1,
      "u4x1 +30200 P =V.VV.V2 s0s2s3s5 L b4 P =V.VVLV3"},
+    {"the disk fails after the dead node was vacated: that comes back all the same", 4, 2, 6, 1,
+     "x1 +30000 ! u4 +90000 - =V.VVVV2 b1 P =VLVV.V3"},
+    {"... unless a value needs that disk", 4, 2, 6, 1, "x1 +30000 ! l0 u4 +90000 b1 - =V.VVVV2"},
+    {"... which stays where the others can write with it", 4, 4, 8, 1,
+     "x1 +30000 ! u4 +90000 b1 P =VLVVVVVV3"},
     {"room is kept for the losses that may follow", 2, 4, 6, 1,
      "x2 +30000 ! b2!r2! x2+30000!b2!r2! x2+30000!b2!r2! x2+30000! =VV.VVV11"
      "b2 - w3 ! =VV.LVV12 w4 ! =VV...V13 w5 P =VV...?13lost"},

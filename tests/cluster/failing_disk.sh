@@ -1,0 +1,28 @@
+#!/bin/sh
+# failing_disk.sh: of six nodes at 4+2 one is vacated, then the disk of another fails.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+cluster_up --nodes 6 --code 4+2 --store lmdb
+node kill 3
+expect 0 env SHERD_SERVER="$(faulty_server)" "$sherd" cluster start 3 --dir "$cluster"
+expect 0 sherd set key precious --timeout 30000
+expect 0 sherd status --wait 60
+node kill 5
+keeper_waits 2000
+status_says '"vacant":256,"lost":0,"open_epochs_max":1}' --json
+
+echo '== no writes, but reads'
+echo EIO >"$work/fault"
+status_says 'node 3 refuses writes'
+! sherd set other value --timeout 1000 >"$out" 2>&1 || fail "a write is taken"
+expect 0 sherd get key --timeout 30000
+prints precious
+
+echo '== the vacated node comes back: it is rebuilt, and writes go on'
+node start 5
+expect 0 timeout 60 "$sherd" recover 5 --watch
+status_says '"learning":0,"vacant":256,"lost":0,"open_epochs_max":1}' --json
+expect 0 sherd set other value --timeout 30000
+expect 0 sherd get key
+prints precious
