@@ -214,40 +214,44 @@ static int watch(const struct cli *cli, struct cli_session *s, struct watch *w)
     return CLI_OK;
 }
 
-static int accept_loss(const struct cli *cli, struct cli_session *s)
+static void print_accepted(uint64_t lost, uint64_t held)
 {
-    enum sherd_outcome outcome = SHERD_NO_QUORUM;
-    struct sherd_cluster_info info = {0};
-    json_t *keeper = cli_keeper_read(s);
-    uint64_t held = cli_keeper_failed_audits(keeper);
-    int rc = sherd_cluster_info(s->client, &outcome, &info);
-    bool is_none_lost = rc == 0 && outcome == SHERD_OK && info.lost == 0;
-    bool is_held_known = keeper != NULL;
     char text[CLI_COUNT_TEXT];
 
+    if (held > 0)
+        printf("the nodes that are out lose their slots in %s, once enough others are here: values "
+               "that needed their shards are LOST; 'sherd status' says whether more wait\n",
+               cli_show_count(text, held, "partition"));
+    if (lost > 0)
+        puts("lost partitions begin anew, empty, once enough servers are here: all keys in them "
+             "are gone");
+}
+
+static int accept_loss(const struct cli *cli, struct cli_session *s)
+{
+    const struct sherd_cluster_info no_map = {0};
+    enum sherd_outcome outcome = SHERD_NO_QUORUM;
+    json_t *keeper = cli_keeper_read(s);
+    uint64_t lost = cli_keeper_lost(keeper, &no_map), held = cli_keeper_failed_audits(keeper);
+    bool is_known = keeper != NULL;
+    int rc;
+
     json_decref(keeper);
-    if (is_none_lost && is_held_known && held == 0) {
+    if (is_known && lost == 0 && held == 0) {
         if (!cli->options.json) puts("no partition is lost, and nothing changed");
         return 0;
     }
     rc = sherd_accept_loss(s->client, &outcome);
-
     if (rc != 0) return cli_fail_errno(cli, rc);
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", 6}, outcome);
     if (cli->options.json) return 0;
-    if (!is_held_known)
-        puts(
-            "the keeper has accepted, but did not say in time what waited for that: nodes that are "
-            "out may lose their slots; 'sherd status' says whether values are LOST");
-    if (held > 0)
-        printf("the nodes that are out lose their slots in %s: values that needed their shards are "
-               "LOST; 'sherd status' says whether more wait\n",
-               cli_show_count(text, held, "partition"));
-    if (!is_none_lost)
-        puts(
-            "lost partitions begin anew, empty, once enough servers are here: all keys in them are "
-            "gone");
+    if (is_known)
+        print_accepted(lost, held);
+    else
+        puts("the keeper has accepted, but did not say in time what waited for that: lost "
+             "partitions begin anew, and nodes that are out may lose their slots; 'sherd status' "
+             "says whether values are LOST");
     return 0;
 }
 

@@ -329,7 +329,9 @@ expect 0 sherd watch --timeout 500            # lost partitions are in nobody's 
 expect 5 sherd status;                        prints "node 3: 256 lost partitions forgotten"
                                               prints "node 1: 256 lost partitions kept"
 expect 0 sherd recover 3 --accept-loss --watch; prints "node 3 votes everywhere"
+                                              prints "lost partitions begin anew"
 expect 0 sherd status --wait 20;              prints "healthy"
+expect 0 sherd recover --accept-loss;         prints "no partition is lost"
 expect 1 sherd get during
 
 # ---- A read quorum of two, one shard ----
