@@ -184,7 +184,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     complain_count(h, i, node->rescans, "partition", "to be looked through for repairs");
     if (node->fault != NULL)
         complain(h, "node %zu refuses writes: its store says '%s'; reads go on", i, node->fault);
-    if (node->is_full)
+    else if (node->is_full)
         complain(h, "node %zu is full: %s of %s used; writes fail", i,
                  cli_show_size(used, node->bytes), cli_show_size(limit, node->bytes_max));
 }

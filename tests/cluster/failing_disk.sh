@@ -15,6 +15,7 @@ status_says '"vacant":256,"lost":0,"open_epochs_max":1}' --json
 echo '== no writes, but reads'
 echo EIO >"$work/fault"
 status_says 'node 3 refuses writes'
+! grep 'is full' "$out" || fail "a disk that fails is not full"
 ! sherd set other value --timeout 1000 >"$out" 2>&1 || fail "a write is taken"
 expect 0 sherd get key --timeout 30000
 prints precious
