@@ -8,10 +8,19 @@ static bool has_failed(const struct sherd_operation *op)
     return op->own_clock != 0 && !op->alive && !sherd_ballot_is_zero(op->attempt);
 }
 
+/* Whether no rival ended it: nodes were silent, gone, full or in another epoch. */
+static bool lacked_nodes(const struct sherd_operation *op)
+{
+    const struct sherd_writer *w = &op->writer;
+
+    return sherd_ballot_equal(w->ballot, op->attempt) && w->verdict == SHERD_WRITER_DEAD &&
+           w->reason == SHERD_REASON_NONE;
+}
+
 static void restart(struct sherd_turn *t, enum sherd_phase phase)
 {
     if (phase != SHERD_PHASE_PROMISING && has_failed(t->op))
-        sherd_op_finish(t, SHERD_CONFLICT);
+        sherd_op_finish(t, lacked_nodes(t->op) ? SHERD_NO_QUORUM : SHERD_CONFLICT);
     else if (phase == SHERD_PHASE_READING)
         sherd_op_read(t);
     else if (phase == SHERD_PHASE_WRITING)

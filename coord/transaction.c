@@ -102,6 +102,14 @@ static void fail(struct sherd_transaction *t, uint16_t index, enum sherd_outcome
     t->failed_index = index;
 }
 
+/* A write has one attempt, and the nodes that missed it may take the next. One that made none has
+ * waited for them as long as it could. */
+static bool may_go_better(enum sherd_outcome outcome, struct sherd_ballot attempt)
+{
+    return outcome == SHERD_CONFLICT ||
+           (outcome == SHERD_NO_QUORUM && !sherd_ballot_is_zero(attempt));
+}
+
 static void on_validated(struct sherd_transaction *t, uint16_t index, enum sherd_outcome outcome,
                          struct sherd_ballot version)
 {
@@ -116,19 +124,20 @@ static void on_validated(struct sherd_transaction *t, uint16_t index, enum sherd
 
 /* UNCERTAIN: not yet known. Whatever else it is, the decision was not written, and never will be.
  */
-static void on_decided(struct sherd_transaction *t, enum sherd_outcome outcome)
+static void on_decided(struct sherd_transaction *t, enum sherd_outcome outcome,
+                       struct sherd_ballot attempt)
 {
     t->committed = outcome == SHERD_OK;
     t->outcome = outcome;
     if (outcome != SHERD_OK && outcome != SHERD_UNCERTAIN)
-        fail(t, t->count, outcome, outcome == SHERD_CONFLICT);
+        fail(t, t->count, outcome, may_go_better(outcome, attempt));
 }
 
 /* A decision record that is gone may have been there: others may have applied it everywhere, and
  * taken it away. So the caller learns nothing, but nothing needs it any more. */
 static void on_resolved(struct sherd_transaction *t, enum sherd_outcome outcome)
 {
-    if (outcome == SHERD_OK) on_decided(t, SHERD_OK);
+    if (outcome == SHERD_OK) on_decided(t, SHERD_OK, SHERD_BALLOT_ZERO);
     t->unresolved = outcome != SHERD_OK && outcome != SHERD_NOT_FOUND;
 }
 
@@ -143,10 +152,10 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
         if (outcome == SHERD_NOT_FOUND) /* what was read */
             fail(t, index, SHERD_CONFLICT, false);
         else if (outcome != SHERD_OK)
-            fail(t, index, outcome, outcome == SHERD_CONFLICT);
+            fail(t, index, outcome, may_go_better(outcome, ballot));
         break;
     case SHERD_TRANSACTION_VALIDATING: on_validated(t, index, outcome, ballot); break;
-    case SHERD_TRANSACTION_DECIDING: on_decided(t, outcome); break;
+    case SHERD_TRANSACTION_DECIDING: on_decided(t, outcome, ballot); break;
     case SHERD_TRANSACTION_RESOLVING: on_resolved(t, outcome); break;
     case SHERD_TRANSACTION_APPLYING: t->untold = t->untold || outcome != SHERD_OK; break;
     default: break;

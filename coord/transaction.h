@@ -50,7 +50,7 @@ struct sherd_transaction {
     uint16_t waiting;           /* tasks that have not ended */
     enum sherd_outcome outcome; /* once the phase is APPLYING or later */
     uint16_t failed_index;      /* the key that it failed for; count: none of them */
-    bool again;                 /* CONFLICT, but what it read may still be so: worth another try */
+    bool again;                 /* it failed, but what it read may still be so: worth another try */
     bool failed, committed;
     bool unresolved; /* RESOLVING did not find out */
     bool untold;     /* some holder has not heard of the COMMIT */

@@ -177,6 +177,9 @@ static int run_commit(struct script *s, struct sherd_bytes key, struct sherd_byt
     (void)key, (void)rest;
     if (rc < 0) outcome = SHERD_UNCERTAIN; /* it may have been decided before that */
     if (outcome == SHERD_OK) return end_well(s, true);
+    if (outcome == SHERD_CONFLICT && failed_key.size == 0)
+        return cli_report(s->cli, outcome, NULL,
+                          "nothing changed: it was ended before it was decided; begin again");
     if (outcome == SHERD_CONFLICT) return fail_conflict(s, failed_key);
     return cli_fail_outcome(s->cli, failed_key, outcome);
 }

@@ -2,7 +2,7 @@
  *   keys   r only read   w read and written   b written blindly   n read, and there was nothing
  *   tasks  O ok   C conflict, after an attempt   c conflict, before one   G what was read is gone
  *          N no value   n none, and another tombstone than before   V another version
- *          Q no quorum   U uncertain   L lost
+ *          Q no quorum, for an attempt   q for none   U uncertain   L lost
  * The phases that have tasks: P preparing, C validating, D deciding, R resolving, S applying (of
  * what was committed: s), X clearing; each is followed by how many there are. */
 #include <setjmp.h>
@@ -36,7 +36,9 @@ static const struct row {
     {"an older transaction is in the way",   "wb", "cO O",         "P2 S1", SHERD_CONFLICT, true, 0},
     {"... and a key has changed for good",   "bw", "CG O",         "P2 S1", SHERD_CONFLICT, false, 1},
     {"... in the other order",               "wb", "GC O",         "P2 S1", SHERD_CONFLICT, false, 0},
-    {"too few nodes",                        "bb", "OQ OO",        "P2 S2", SHERD_NO_QUORUM, false, 1},
+    {"too few nodes",                        "bb", "Oq O",         "P2 S1", SHERD_NO_QUORUM, false, 1},
+    {"... took the one attempt",             "bb", "OQ OO",        "P2 S2", SHERD_NO_QUORUM, true, 1},
+    {"... or that of the record",            "bb", "OO Q OO",      "P2 D1 S2", SHERD_NO_QUORUM, true, 2},
     {"what was read has another version",    "br", "O V O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
     {"... is gone",                          "br", "O N O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
     {"... had come, and has gone again",     "bn", "O n O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
@@ -64,10 +66,11 @@ static struct sherd_transaction_key key_of(char c)
 
 static enum sherd_outcome outcome_of(char c)
 {
-    static const char letters[] = "OCcGNnVQUL";
-    static const enum sherd_outcome outcomes[] = {
-        SHERD_OK,        SHERD_CONFLICT, SHERD_CONFLICT,  SHERD_NOT_FOUND, SHERD_NOT_FOUND,
-        SHERD_NOT_FOUND, SHERD_OK,       SHERD_NO_QUORUM, SHERD_UNCERTAIN, SHERD_LOST};
+    static const char letters[] = "OCcGNnVQqUL";
+    static const enum sherd_outcome outcomes[] = {SHERD_OK,        SHERD_CONFLICT,  SHERD_CONFLICT,
+                                                  SHERD_NOT_FOUND, SHERD_NOT_FOUND, SHERD_NOT_FOUND,
+                                                  SHERD_OK,        SHERD_NO_QUORUM, SHERD_NO_QUORUM,
+                                                  SHERD_UNCERTAIN, SHERD_LOST};
 
     return outcomes[strchr(letters, c) - letters];
 }
@@ -77,7 +80,7 @@ static void tell(struct sherd_transaction *t, uint16_t i, char c)
     struct sherd_ballot ballot = {.clock = CLOCK, .client = 1, .epoch = EPOCH};
 
     if (t->phase == SHERD_TRANSACTION_VALIDATING) ballot = keys[i].read;
-    if (c == 'c' || c == 'G') ballot = SHERD_BALLOT_ZERO;
+    if (c == 'c' || c == 'q' || c == 'G') ballot = SHERD_BALLOT_ZERO;
     if (c == 'V' || c == 'n') ballot.clock++;
     sherd_transaction_told(t, i, outcome_of(c), ballot, 1);
 }
