@@ -193,12 +193,13 @@ static void keep_headroom(struct sherd_lmdb *m)
 {
     uint64_t end = end_of_pages(m), for_map = sherd_lmdb_room_for_map(m);
     uint64_t bytes = for_map + SHERD_LMDB_HEADROOM_BYTES;
+    uint64_t held = m->room.allocated_to > end ? m->room.allocated_to - end : 0;
     int fd = -1;
 
-    if (end + for_map + HEADROOM_BYTES_MIN <= m->room.allocated_to) return;
+    if (held >= for_map + HEADROOM_BYTES_MIN) return;
     if (mdb_env_get_fd(m->env, &fd) != 0) return;
     /* Never the last blocks, which ext4 takes even if they are too few: a keeper may need them. */
-    if (!has_less_free(m, bytes + SHERD_LMDB_HEADROOM_BYTES) &&
+    if (!has_less_free(m, bytes - held + SHERD_LMDB_HEADROOM_BYTES) &&
         fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)end, (off_t)bytes) == 0)
         m->room.allocated_to = end + bytes;
     else

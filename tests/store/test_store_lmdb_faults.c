@@ -324,29 +324,6 @@ static void full_disk_can_be_emptied(void **state)
 }
 
 /* The keeper's file may be on the same disk. */
-static void repairs_leave_some_of_the_disk(void **state)
-{
-    struct lmdb_fixture *f = *state;
-    struct sherd_store *s;
-    unsigned char text[16];
-    struct statvfs system;
-    uint32_t number = 0;
-
-    open_on_small_disk(f);
-    s = f->store;
-    assert_int_equal(fill(s, &number, true), 0);
-    assert_true(s->ops->has_room(s, 16, SHARD_MAX, true));
-    for (; s->ops->has_room(s, 16, SHARD_MAX, true); number++) {
-        struct sherd_store_key key = numbered(number, text);
-        assert_int_equal(put_new(s, &key, (struct sherd_bytes){zeros, SHARD_MAX}, NULL), 0);
-        assert_int_equal(s->ops->sync(s), 0);
-    }
-    assert_int_equal(statvfs(f->directory, &system), 0);
-    assert_true(system.f_bavail * system.f_frsize >= 4 << 20);
-    assert_true(s->ops->has_room(s, 16, 0, true));
-    lmdb_close(f);
-}
-
 static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state)
 {
     struct lmdb_fixture *f = *state;
@@ -391,6 +368,35 @@ static void save_map(struct sherd_store *s)
 
     assert_int_equal(s->ops->save(s, SHERD_NOTE_MAP, (struct sherd_bytes){map, sizeof(map)}), 0);
     assert_int_equal(s->ops->sync(s), 0);
+}
+
+static void repairs_leave_some_of_the_disk(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_store *s;
+    unsigned char text[16];
+    struct statvfs system;
+    uint32_t number = 0;
+    int other = -1;
+
+    open_on_small_disk(f);
+    s = f->store;
+    save_map(s);
+    assert_int_equal(fill(s, &number, true), 0);
+    assert_true(s->ops->has_room(s, 16, SHARD_MAX, true));
+    for (; s->ops->has_room(s, 16, SHARD_MAX, true); number++) {
+        struct sherd_store_key key = numbered(number, text);
+        assert_int_equal(put_new(s, &key, (struct sherd_bytes){zeros, SHARD_MAX}, NULL), 0);
+        assert_int_equal(s->ops->sync(s), 0);
+    }
+    assert_int_equal(statvfs(f->directory, &system), 0);
+    assert_true(system.f_bavail * system.f_frsize >= 4 << 20);
+    other = take_disk(f, 0); /* and the headroom is whole */
+    ahead_us += retry_us;
+    save_map(s);
+    assert_true(s->ops->has_room(s, 16, 0, true));
+    close(other);
+    lmdb_close(f);
 }
 
 /* Shards come faster than the store asks for its room; then deletes that free nothing. */
