@@ -151,8 +151,8 @@ static void audit(struct sherd_keeper *k)
         k->now_ms >= k->hold_ms && sherd_auditor_turn(&k->auditor, &k->membership, map, k->now_ms);
     k->has_failed_audits = sherd_membership_count_audits(&k->membership, SHERD_AUDIT_FAILED) > 0;
     if (k->has_failed_audits && !had_failed)
-        log_warn("keeper: nodes that are out keep their slots where values may be lost without "
-                 "them; 'sherd status' says more");
+        log_warn("keeper: nodes that are out or cannot write keep their slots where values may be "
+                 "lost without them; 'sherd status' says more");
 }
 
 /* The thread */

@@ -234,9 +234,9 @@ static void judge_audits(struct cli_health *h)
                  cli_show_count(text, wanted, "partition"));
     if (held > 0)
         complain(h,
-                 "%s may hold values that would be lost without the nodes that are out, which keep "
-                 "their slots there: start them, with their stores; if those are gone, 'sherd "
-                 "recover --accept-loss' goes on without those values",
+                 "%s may hold values that would be lost without the nodes that are out or cannot "
+                 "write, which keep their slots there: start or mend them, with their stores; if "
+                 "those are gone, 'sherd recover --accept-loss' goes on without those values",
                  cli_show_count(text, held, "partition"));
 }
 

@@ -219,8 +219,9 @@ static void print_accepted(uint64_t lost, uint64_t held)
     char text[CLI_COUNT_TEXT];
 
     if (held > 0)
-        printf("the nodes that are out lose their slots in %s, once enough others are here: values "
-               "that needed their shards are LOST; 'sherd status' says whether more wait\n",
+        printf("the nodes that are out or cannot write lose their slots in %s, once enough others "
+               "are here: values that needed their shards are LOST; 'sherd status' says whether "
+               "more wait\n",
                cli_show_count(text, held, "partition"));
     if (lost > 0)
         puts("lost partitions begin anew, empty, once enough servers are here: all keys in them "
@@ -229,14 +230,17 @@ static void print_accepted(uint64_t lost, uint64_t held)
 
 static int accept_loss(const struct cli *cli, struct cli_session *s)
 {
-    const struct sherd_cluster_info no_map = {0};
+    struct sherd_cluster_info info = {0};
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     json_t *keeper = cli_keeper_read(s);
-    uint64_t lost = cli_keeper_lost(keeper, &no_map), held = cli_keeper_failed_audits(keeper);
+    uint64_t lost = cli_keeper_lost(keeper, &info), held = cli_keeper_failed_audits(keeper);
     bool is_known = keeper != NULL;
     int rc;
 
     json_decref(keeper);
+    /* A keeper that takes the map over may not know yet what the nodes do. */
+    if (lost == 0 && sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK)
+        lost = info.lost;
     if (is_known && lost == 0 && held == 0) {
         if (!cli->options.json) puts("no partition is lost, and nothing changed");
         return 0;
