@@ -381,7 +381,7 @@ static bool has_room(const struct sherd_map *map, const struct sherd_partition *
     return room >= now + losses;
 }
 
-/* Whether a vacant slot would get a learner. */
+/* Whether a learner would begin: in a vacant slot, or in that of one without room. */
 static bool would_fill(const struct sherd_succession_env *env, uint16_t index,
                        const struct sherd_succession *plan)
 {
@@ -389,7 +389,7 @@ static bool would_fill(const struct sherd_succession_env *env, uint16_t index,
     struct sherd_succession filled = *plan;
 
     fill(env, index, &filled);
-    return filled.learners != plan->learners &&
+    return (filled.learners != plan->learners || filled.fresh != plan->fresh) &&
            has_room(map, &map->partitions[index], filled.voters, filled.learners);
 }
 
@@ -401,8 +401,9 @@ static uint32_t staying_voters(const struct sherd_succession_env *env, uint16_t 
     const struct sherd_partition *p = &env->m->map->partitions[index];
     uint32_t kept = plan->voters & ~slots_where(p, plan->voters, env->out);
     uint32_t able = kept & ~slots_where(p, kept, env->refuses);
+    bool is_in_the_way = able != kept && would_fill(env, index, plan);
 
-    if (kept == p->voters && (able == kept || !would_fill(env, index, plan))) return plan->voters;
+    if (kept == p->voters && !is_in_the_way) return plan->voters;
     if (can_go_on(env, p, kept)) return kept;
     return can_go_on(env, p, able) ? able : plan->voters;
 }

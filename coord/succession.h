@@ -7,8 +7,8 @@
  * - lost: fewer than k voters with their state, or too few of an open epoch for any answer to be
  *   fresh: nothing changes but the mark, until accept-loss.
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
- *   is full or fails go with it, where nobody could write otherwise. Where so many leave that a
- *   value might go with them, only after an audit (audit.h).
+ *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
+ *   many leave that a value might go with them, only after an audit (audit.h).
  * - fill: a vacant slot goes back to its node, or to a spare one, as learner.
  * - clean: a scanned partition forgets its older epochs.
  *

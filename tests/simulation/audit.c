@@ -27,7 +27,7 @@ static void cut_others(void *context, uint64_t first)
     for (uint64_t i = 1; i <= count && !c->calm; i++) {
         uint8_t node = (uint8_t)((first + i) % c->nodes);
 
-        if (i == 2 && sim_below(&c->world, 3) == 0)
+        if (i == 2 && sim_below(&c->world, 3) == 0) /* the first is always out */
             fail_disk(c, node, SIM_RACK_MS * SIM_MS);
         else
             cut_off(c, node, SIM_RACK_MS * SIM_MS);
@@ -45,7 +45,7 @@ void sim_audit_cut_rack(struct sim_cluster *c)
 
 static void fail_for_good(void *context, uint64_t node)
 {
-    fail_disk(context, (uint8_t)node, 3600 * (uint64_t)SIM_SECOND);
+    fail_disk(context, (uint8_t)node, UINT64_MAX / 2);
 }
 
 uint8_t sim_audit_fail_in_turn(struct sim_cluster *c)

@@ -392,12 +392,12 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
 }
 
 /* With all nodes there, and one disk that fails, keys can be written: though one of the others
- * was vacated before. Not so where m is 1, nor at 1+2 (PROTOCOL 10). */
+ * was vacated before. With m = 1 too few are left; for 1+2 see PROTOCOL 10. */
 static void fail_in_turn(struct sim_cluster *c)
 {
     uint8_t failing = 0;
 
-    if (c->config.m < 2 || c->config.k + c->config.m == 3) return;
+    if (c->config.m < 2 || (c->config.k == 1 && c->config.m == 2)) return;
     failing = sim_audit_fail_in_turn(c);
     run_for(c, 2 * SIM_RACK_MS * SIM_MS);
     ask_few(c);

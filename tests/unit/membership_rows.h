@@ -214,7 +214,9 @@ static struct row {
     {"the disk fails after the dead node was vacated: that comes back all the same", 4, 2, 6, 1,
      "x1 +30000 ! u4 +90000 - =V.VVVV2 b1 P =VLVV.V3"},
     {"... unless a value needs that disk", 4, 2, 6, 1, "x1 +30000 ! l0 u4 +90000 b1 - =V.VVVV2"},
-    {"... which stays where the others can write with it", 4, 4, 8, 1,
+    {"... also in the place of a spare without room", 4, 2, 7, 1,
+     "o3 x1 +30000 ! u4 +90000 - =V.VLVVV2 b1 P =VLVL.VV3"},
+    {"a failing disk stays where the others can write with it", 4, 4, 8, 1,
      "x1 +30000 ! u4 +90000 b1 P =VLVVVVVV3"},
     {"room is kept for the losses that may follow", 2, 4, 6, 1,
      "x2 +30000 ! b2!r2! x2+30000!b2!r2! x2+30000!b2!r2! x2+30000! =VV.VVV11"
