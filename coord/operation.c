@@ -8,13 +8,12 @@ static bool has_failed(const struct sherd_operation *op)
     return op->own_clock != 0 && !op->alive && !sherd_ballot_is_zero(op->attempt);
 }
 
-/* Whether no rival ended it: nodes were silent, gone, full or in another epoch. */
+/* Whether its PREPAREs met no rival, but nodes that were silent, gone, full or STALE. */
 static bool lacked_nodes(const struct sherd_operation *op)
 {
     const struct sherd_writer *w = &op->writer;
 
-    return sherd_ballot_equal(w->ballot, op->attempt) && w->verdict == SHERD_WRITER_DEAD &&
-           w->reason == SHERD_REASON_NONE;
+    return sherd_ballot_equal(w->ballot, op->attempt) && w->reason == SHERD_REASON_NONE;
 }
 
 static void restart(struct sherd_turn *t, enum sherd_phase phase)

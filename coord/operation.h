@@ -107,9 +107,9 @@ struct sherd_operation {
      * first. One of the present epoch is not read before an UPDATE: a round less. */
     struct sherd_ballot expected;
     /* For transactions (transaction.h); 0 or false elsewhere. */
-    uint64_t own_clock;   /* SET, UPDATE: of the only attempt. If that fails: CONFLICT, or without a
-                             rival NO_QUORUM, and `attempt` is not zero */
-    uint32_t own_epoch;   /* SET: ... which is made in this epoch or never */
+    uint64_t own_clock; /* SET, UPDATE: of the only attempt. If that fails: CONFLICT, or for lack of
+                           nodes NO_QUORUM, and `attempt` is not zero */
+    uint32_t own_epoch; /* SET: ... which is made in this epoch or never */
     uint64_t asker_clock; /* of the transaction that asks: it does not wait for an older one */
     bool is_provisional;  /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
     bool committed;       /* APPLY: what became of the write with the ballot `expected`, which the

@@ -194,9 +194,9 @@ void sherd_op_on_promise(struct sherd_turn *t)
 
     op->phase_due_us = op->finisher.due_us;
     if (op->finisher.verdict > SHERD_FINISHER_PROPOSE && is_only_try(op)) {
-        bool has_rival = op->finisher.verdict == SHERD_FINISHER_LOST ||
-                         sherd_ballot_compare(op->finisher.max, op->finisher.ballot) >= 0;
-        sherd_op_finish(t, has_rival ? SHERD_CONFLICT : SHERD_NO_QUORUM);
+        bool lacked_nodes = op->finisher.verdict != SHERD_FINISHER_LOST &&
+                            sherd_ballot_compare(op->finisher.max, op->finisher.ballot) < 0;
+        sherd_op_finish(t, lacked_nodes ? SHERD_NO_QUORUM : SHERD_CONFLICT);
         return;
     }
     if (op->finisher.verdict == SHERD_FINISHER_PROPOSE &&

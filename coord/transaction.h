@@ -52,8 +52,9 @@ struct sherd_transaction {
     uint16_t failed_index;      /* the key that it failed for; count: none of them */
     bool again;                 /* it failed, but what it read may still be so: worth another try */
     bool failed, committed;
-    bool unresolved; /* RESOLVING did not find out */
-    bool untold;     /* some holder has not heard of the COMMIT */
+    bool met_conflict, follows_conflict; /* this try; the one before did */
+    bool unresolved;                     /* RESOLVING did not find out */
+    bool untold;                         /* some holder has not heard of the COMMIT */
 };
 
 /* What an operation is to do: the fields of struct sherd_operation of these names. Task `count` is

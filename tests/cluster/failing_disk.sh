@@ -1,5 +1,5 @@
 #!/bin/sh
-# failing_disk.sh: of six nodes at 4+2 one is vacated, then the disk of another fails.
+# failing_disk.sh: of six nodes at 4+2 one is down, and the disk of another fails.
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -8,15 +8,25 @@ node kill 3
 expect 0 env SHERD_SERVER="$(faulty_server)" "$sherd" cluster start 3 --dir "$cluster"
 expect 0 sherd set key precious --timeout 30000
 expect 0 sherd status --wait 60
+keeper_waits 600000
 node kill 5
+
+echo '== one is down and one cannot write: a transaction lacks nodes, and has no rival'
+echo EIO >"$work/fault"
+printf 'set a 1\nset b 1\ncommit\n' >"$work/script"
+expect 5 sherd txn --timeout 2000 <"$work/script"
+rm "$work/fault"
+expect 0 sherd txn --timeout 30000 <"$work/script"
+
 keeper_waits 2000
 status_says '"vacant":256,"lost":0,"open_epochs_max":1}' --json
 
-echo '== no writes, but reads'
+echo '== the disk fails after the other was vacated: no writes, but reads'
 echo EIO >"$work/fault"
+sherd set first value --timeout 1000 >"$out" 2>&1 # finds the fault; node 3 may not answer this one
 status_says 'node 3 refuses writes'
 ! grep 'is full' "$out" || fail "a disk that fails is not full"
-! sherd set other value --timeout 1000 >"$out" 2>&1 || fail "a write is taken"
+expect 3 sherd set other value --timeout 30000
 expect 0 sherd get key --timeout 30000
 prints precious
 

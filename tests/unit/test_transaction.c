@@ -118,6 +118,26 @@ static void run_row(void **state)
     if (row->failed_index >= 0) assert_int_equal(t.failed_index, row->failed_index);
 }
 
+static enum sherd_outcome try_with(struct sherd_transaction *t, char c)
+{
+    sherd_transaction_begin(t, (struct sherd_ballot){.clock = CLOCK, .client = 1, .epoch = EPOCH});
+    tell(t, 0, c);
+    return t->outcome;
+}
+
+static void a_try_that_is_cut_short_does_not_hide_the_rivals(void **state)
+{
+    struct sherd_transaction t = {.keys = keys, .count = 1};
+
+    (void)state;
+    keys[0] = key_of('b');
+    assert_int_equal(try_with(&t, 'C'), SHERD_CONFLICT);
+    assert_int_equal(try_with(&t, 'Q'), SHERD_CONFLICT);
+    assert_int_equal(try_with(&t, 'Q'), SHERD_NO_QUORUM);
+    assert_int_equal(try_with(&t, 'C'), SHERD_CONFLICT);
+    assert_int_equal(try_with(&t, 'q'), SHERD_NO_QUORUM);
+}
+
 static struct sherd_operation given(const struct sherd_transaction *t, uint16_t part)
 {
     struct sherd_operation op = {0};
@@ -208,7 +228,7 @@ static void what_was_read_is_known_again(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 4] = {0};
+    struct CMUnitTest tests[LEN(rows) + 5] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -219,5 +239,7 @@ int main(void)
     tests[LEN(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(what_was_read_is_known_again);
     tests[LEN(rows) + 3] =
         (struct CMUnitTest)cmocka_unit_test(what_was_read_is_looked_at_by_somebody);
+    tests[LEN(rows) + 4] =
+        (struct CMUnitTest)cmocka_unit_test(a_try_that_is_cut_short_does_not_hide_the_rivals);
     return cmocka_run_group_tests_name("transaction", tests, NULL, NULL);
 }

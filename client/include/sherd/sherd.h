@@ -281,9 +281,10 @@ SHERD_API int sherd_txn_delete(struct sherd_txn *t, struct sherd_bytes key);
 
 /* May be called once (-EINVAL afterwards); takes up to two seconds more than `within_ms` where too
  * few nodes answer to tell what became of it. CONFLICT: what was read has changed, or others were
- * faster until the time was over. UNCERTAIN: all of it may have taken effect, or none; so it is
- * after a negative errno. *failed_key (may be NULL): the key for which it failed, of whichever
- * namespace, empty if there is none; it belongs to the transaction. */
+ * faster until the time was over. NO_QUORUM: too few nodes took its writes. UNCERTAIN: all of it
+ * may have taken effect, or none; so it is after a negative errno. *failed_key (may be NULL): the
+ * key for which it failed, of whichever namespace, empty if there is none; it belongs to the
+ * transaction. */
 SHERD_API int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
                                struct sherd_bytes *failed_key);
 
