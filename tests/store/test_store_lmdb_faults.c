@@ -323,7 +323,6 @@ static void full_disk_can_be_emptied(void **state)
     lmdb_close(f);
 }
 
-/* The keeper's file may be on the same disk. */
 static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state)
 {
     struct lmdb_fixture *f = *state;
@@ -370,6 +369,7 @@ static void save_map(struct sherd_store *s)
     assert_int_equal(s->ops->sync(s), 0);
 }
 
+/* The keeper's file may be on the same disk. */
 static void repairs_leave_some_of_the_disk(void **state)
 {
     struct lmdb_fixture *f = *state;

@@ -206,6 +206,8 @@ static const struct row {
     {"txn: refused: one attempt is all", SHERD_GOAL_SET, "T7 ! N01 t", "- np - !.", SHERD_CONFLICT, 7},
     {"txn: one is full, one gone: no conflict", SHERD_GOAL_SET, "T7 ! F0 g1 t", "- np - - !.", SHERD_NO_QUORUM, 7},
     {"txn: ... nor if they are silent", SHERD_GOAL_SET, "T7 ! A0 t t", "- np - - !.", SHERD_NO_QUORUM, 7},
+    {"txn: what others left is finished: they were rivals", SHERD_GOAL_SET, "T7 ! U01 t M0=5t M1=- A012 t",
+     "- np - m - p c !.", SHERD_CONFLICT, 7},
     {"txn: locked by another one",    SHERD_GOAL_SET, "T7 ! Q01", "- np !.", SHERD_CONFLICT, 7},
     {"txn: a known version",          SHERD_GOAL_UPDATE, "T7 y5 ! k A012", "- - k np !.", SHERD_OK, 7},
     {"txn: what was read has changed", SHERD_GOAL_UPDATE, "T7 ! R01=5c c", "- r k !.", SHERD_CONFLICT, 7},
