@@ -11,7 +11,8 @@
 #include "coord/choose.h"
 
 enum {
-    SHERD_AUDIT_AGAIN_MS = 3000, /* after one that failed: repairs may have got on */
+    SHERD_AUDIT_AGAIN_MS = 3000,  /* after one that failed: repairs may have got on */
+    SHERD_AUDIT_LAPSE_MS = 30000, /* a verdict that no plan has needed for so long is void */
     SHERD_AUDIT_ABANDONED_MS =
         10000, /* age of a write whose writer is taken to have left: twice the default deadline */
 };
@@ -23,14 +24,16 @@ enum sherd_audit_state {
     SHERD_AUDIT_PASSED
 };
 
-/* Of one partition. It lasts for one epoch and one absence, unless other slots are to stay. */
+/* Of one partition. It lasts for one epoch and one absence, unless other slots are to stay, or it
+ * lapses. */
 struct sherd_audit {
     enum sherd_audit_state state;
-    uint64_t id;      /* a keeper's machine gives none twice */
-    uint32_t epoch;   /* of the partition */
-    uint32_t slots;   /* that are to be the voters; a learner among them is rebuilt */
-    uint32_t leaving; /* voters that are to be vacated */
-    uint64_t due_ms;  /* it is not tried before */
+    uint64_t id;        /* a keeper's machine gives none twice */
+    uint32_t epoch;     /* of the partition */
+    uint32_t slots;     /* that are to be the voters; a learner among them is rebuilt */
+    uint32_t leaving;   /* voters that are to be vacated */
+    uint64_t due_ms;    /* it is not tried before */
+    uint64_t needed_ms; /* when a plan last depended on it */
 };
 
 static inline bool sherd_audit_is_due(const struct sherd_audit *a, uint64_t now_ms)

@@ -187,24 +187,28 @@ static int boot(struct sherd_membership *m)
 }
 
 /* An audit is void once somebody is back, who may take writes. It outlasts a moment in which the
- * others cannot go on: a full disk refuses changes now and then, and no long audit would end. */
+ * others cannot go on: a full disk refuses changes now and then, and no long audit would end. But
+ * only a moment: weeks later other values may depend on who is to leave. */
 static void note_audit(struct sherd_membership *m, const struct sherd_succession_env *env,
                        uint16_t index)
 {
     const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t leavers = sherd_succession_leavers(env, p);
     struct sherd_audit *a = &m->audits[index];
+    bool has_lapsed = m->now_ms > a->needed_ms + SHERD_AUDIT_LAPSE_MS;
     struct sherd_succession plan;
 
-    if (a->epoch != p->epoch || p->lost || (a->leaving & ~leavers) != 0)
+    if (a->epoch != p->epoch || p->lost || (a->leaving & ~leavers) != 0 || has_lapsed)
         *a = (struct sherd_audit){0};
     sherd_succession_plan(env, index, &plan);
-    if (plan.audit == 0 || plan.audit == a->slots) return;
-    *a = (struct sherd_audit){.state = SHERD_AUDIT_WANTED,
-                              .id = ++m->last_audit,
-                              .epoch = p->epoch,
-                              .slots = plan.audit,
-                              .leaving = leavers & ~plan.audit};
+    if (plan.audit == 0) return;
+    if (plan.audit != a->slots)
+        *a = (struct sherd_audit){.state = SHERD_AUDIT_WANTED,
+                                  .id = ++m->last_audit,
+                                  .epoch = p->epoch,
+                                  .slots = plan.audit,
+                                  .leaving = leavers & ~plan.audit};
+    a->needed_ms = m->now_ms;
 }
 
 static void note_audits(struct sherd_membership *m, const struct sherd_succession_env *env)
