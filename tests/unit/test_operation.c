@@ -205,6 +205,7 @@ static const struct row {
     {"txn: nor when its time is over", SHERD_GOAL_SET, "T7 ! A01 z", "- np - !.", SHERD_OK, 7},
     {"txn: refused: one attempt is all", SHERD_GOAL_SET, "T7 ! N01 t", "- np - !.", SHERD_CONFLICT, 7},
     {"txn: one is full, one gone: no conflict", SHERD_GOAL_SET, "T7 ! F0 g1 t", "- np - - !.", SHERD_NO_QUORUM, 7},
+    {"txn: ... nor if a cache must make room", SHERD_GOAL_SET, "h T7 ! F01 t", "- - np - !.", SHERD_NO_QUORUM, 7},
     {"txn: ... nor if they are silent", SHERD_GOAL_SET, "T7 ! A0 t t", "- np - - !.", SHERD_NO_QUORUM, 7},
     {"txn: what others left is finished: they were rivals", SHERD_GOAL_SET, "T7 ! U01 t M0=5t M1=- A012 t",
      "- np - m - p c !.", SHERD_CONFLICT, 7},
