@@ -11,7 +11,11 @@
 #include "coord/decision.h"
 #include "coord/transaction.h"
 
-enum { BACKOFF_US = 2000, BACKOFF_SHIFT_MAX = 6 };
+enum {
+    BACKOFF_US = 2000,
+    BACKOFF_SHIFT_MAX = 6,
+    HURRIED_PART = 4, /* a try that begins in the last quarter of the time is hurried */
+};
 
 /* One key, and what the present phase does with it. The decision record is the last. */
 struct item {
@@ -29,7 +33,7 @@ struct item {
 struct sherd_txn {
     struct sherd_client *client;
     struct sherd_txn *next, **link;
-    uint64_t end_us;
+    uint64_t end_us, hurried_us;
     uint32_t ns;        /* of the keys that are named now */
     size_t bytes;       /* of keys and values */
     bool commit_called; /* nothing can be added any more */
@@ -54,6 +58,11 @@ static uint32_t left_ms(uint64_t end_us)
     return now_us < end_us ? (uint32_t)((end_us - now_us) / 1000 + 1) : 1;
 }
 
+static uint64_t hurried_from(uint64_t end_us)
+{
+    return end_us - left_ms(end_us) * UINT64_C(1000) / HURRIED_PART;
+}
+
 static bool is_late(uint64_t end_us) { return sherd_clock_now_us() >= end_us; }
 
 /* For one operation of it. */
@@ -72,6 +81,7 @@ int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn
     if (!t) return -ENOMEM;
     t->client = c;
     t->end_us = end_of(within_ms);
+    t->hurried_us = hurried_from(t->end_us);
     t->machine.keys = t->keys;
     t->next = c->txns;
     t->link = &c->txns;
@@ -376,6 +386,7 @@ static int try_once(struct sherd_txn *t)
     }
     rc = fill_decision(t, id);
     if (rc < 0) return rc;
+    t->machine.is_hurried = is_late(t->hurried_us);
     sherd_transaction_begin(&t->machine, id);
     run_tasks(t);
     return poll_until(t, SHERD_TRANSACTION_APPLYING);
@@ -479,17 +490,23 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
                   enum sherd_outcome (*work)(void *context, struct sherd_txn *t), void *context,
                   enum sherd_outcome *outcome)
 {
-    uint64_t end_us = end_of(within_ms);
+    uint64_t end_us = end_of(within_ms), hurried_us = hurried_from(end_us);
     unsigned tries = 0;
     int rc = 0;
 
     do {
+        bool is_hurried = tries > 0 && is_late(hurried_us);
         struct sherd_txn *t = NULL;
+
         rc = sherd_txn_begin(c, left_ms(end_us), &t);
         if (rc < 0) return rc;
         *outcome = work(context, t);
         if (*outcome == SHERD_OK) rc = sherd_txn_commit(t, outcome, NULL);
         sherd_txn_end(t);
+        if (rc == 0 && is_hurried && sherd_transaction_may_lack_time(*outcome)) {
+            *outcome = SHERD_CONFLICT;
+            break;
+        }
         if (rc == 0 && *outcome == SHERD_CONFLICT) rc = back_off(c, ++tries);
     } while (rc == 0 && *outcome == SHERD_CONFLICT && !is_late(end_us));
     return rc;

@@ -13,10 +13,10 @@ static void enter(struct sherd_transaction *t, enum sherd_transaction_phase phas
 void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id)
 {
     t->id = id;
+    t->earlier_outcome = t->outcome;
+    t->earlier_index = t->failed_index;
     t->outcome = SHERD_OK;
     t->failed_index = t->count;
-    t->follows_conflict = t->met_conflict;
-    t->met_conflict = false;
     t->again = t->failed = t->committed = t->unresolved = t->untold = false;
     if (t->tries < UINT8_MAX) t->tries++;
     for (uint16_t i = 0; i < t->count; i++) {
@@ -93,17 +93,17 @@ void sherd_transaction_fill_operation(const struct sherd_transaction_task *task,
     op->held = task->held;
 }
 
-/* What is for good says more than what may go better next time. The last try before a deadline is
- * too short for any node: that must not hide the rivals of the one before. */
+/* What is for good says more than what may go better next time. */
 static void fail(struct sherd_transaction *t, uint16_t index, enum sherd_outcome outcome,
                  bool again)
 {
-    if (outcome == SHERD_CONFLICT) t->met_conflict = true;
+    bool is_cut_short = t->is_hurried && t->tries > 1 && sherd_transaction_may_lack_time(outcome);
+
     if (t->failed && (!t->again || again)) return;
     t->failed = true;
     t->again = again;
-    t->outcome = again && t->follows_conflict ? SHERD_CONFLICT : outcome;
-    t->failed_index = index;
+    t->outcome = is_cut_short ? t->earlier_outcome : outcome;
+    t->failed_index = is_cut_short ? t->earlier_index : index;
 }
 
 /* A write has one attempt, and the nodes that missed it may take the next. One that made none has

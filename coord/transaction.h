@@ -52,9 +52,12 @@ struct sherd_transaction {
     uint16_t failed_index;      /* the key that it failed for; count: none of them */
     bool again;                 /* it failed, but what it read may still be so: worth another try */
     bool failed, committed;
-    bool met_conflict, follows_conflict; /* this try; the one before did */
-    bool unresolved;                     /* RESOLVING did not find out */
-    bool untold;                         /* some holder has not heard of the COMMIT */
+    bool unresolved; /* RESOLVING did not find out */
+    bool untold;     /* some holder has not heard of the COMMIT */
+
+    bool is_hurried; /* the owner's, before each begin: little time is left for this try */
+    enum sherd_outcome earlier_outcome; /* of the try before, as the next */
+    uint16_t earlier_index;
 };
 
 /* What an operation is to do: the fields of struct sherd_operation of these names. Task `count` is
@@ -70,6 +73,13 @@ struct sherd_transaction_task {
 
     struct sherd_ballot ballot; /* for the owner, to keep what it is to tell at the end */
 };
+
+/* What any operation ends with that has too little time. Of a hurried try it says nothing about the
+ * nodes, so the outcome of the try before stands. Nothing has changed either way. */
+static inline bool sherd_transaction_may_lack_time(enum sherd_outcome outcome)
+{
+    return outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT;
+}
 
 /* Begins, or tries again. The clock is above all that was seen and used before; the epoch is that
  * of the decision record's partition now, before anybody can have heard of the transaction: the

@@ -2,7 +2,7 @@
  *   keys   r only read   w read and written   b written blindly   n read, and there was nothing
  *   tasks  O ok   C conflict, after an attempt   c conflict, before one   G what was read is gone
  *          N no value   n none, and another tombstone than before   V another version
- *          Q no quorum, for an attempt   q for none   U uncertain   L lost
+ *          Q no quorum, for an attempt   q for none   U uncertain   L lost   T timeout
  * The phases that have tasks: P preparing, C validating, D deciding, R resolving, S applying (of
  * what was committed: s), X clearing; each is followed by how many there are. */
 #include <setjmp.h>
@@ -66,11 +66,11 @@ static struct sherd_transaction_key key_of(char c)
 
 static enum sherd_outcome outcome_of(char c)
 {
-    static const char letters[] = "OCcGNnVQqUL";
+    static const char letters[] = "OCcGNnVQqULT";
     static const enum sherd_outcome outcomes[] = {SHERD_OK,        SHERD_CONFLICT,  SHERD_CONFLICT,
                                                   SHERD_NOT_FOUND, SHERD_NOT_FOUND, SHERD_NOT_FOUND,
                                                   SHERD_OK,        SHERD_NO_QUORUM, SHERD_NO_QUORUM,
-                                                  SHERD_UNCERTAIN, SHERD_LOST};
+                                                  SHERD_UNCERTAIN, SHERD_LOST,      SHERD_TIMEOUT};
 
     return outcomes[strchr(letters, c) - letters];
 }
@@ -118,24 +118,32 @@ static void run_row(void **state)
     if (row->failed_index >= 0) assert_int_equal(t.failed_index, row->failed_index);
 }
 
-static enum sherd_outcome try_with(struct sherd_transaction *t, char c)
+/* One try of two keys, whose PREPAREs end as `ends` says. */
+static void expect_of_try(struct sherd_transaction *t, bool is_hurried, const char *ends,
+                          enum sherd_outcome outcome, uint16_t failed_index)
 {
+    t->is_hurried = is_hurried;
     sherd_transaction_begin(t, (struct sherd_ballot){.clock = CLOCK, .client = 1, .epoch = EPOCH});
-    tell(t, 0, c);
-    return t->outcome;
+    tell(t, 0, ends[0]);
+    tell(t, 1, ends[1]);
+    assert_int_equal(t->outcome, outcome);
+    assert_int_equal(t->failed_index, failed_index);
 }
 
-static void a_try_that_is_cut_short_does_not_hide_the_rivals(void **state)
+static void a_hurried_try_says_nothing_of_the_nodes(void **state)
 {
-    struct sherd_transaction t = {.keys = keys, .count = 1};
+    struct sherd_transaction t = {.keys = keys, .count = 2};
 
     (void)state;
-    keys[0] = key_of('b');
-    assert_int_equal(try_with(&t, 'C'), SHERD_CONFLICT);
-    assert_int_equal(try_with(&t, 'Q'), SHERD_CONFLICT);
-    assert_int_equal(try_with(&t, 'Q'), SHERD_NO_QUORUM);
-    assert_int_equal(try_with(&t, 'C'), SHERD_CONFLICT);
-    assert_int_equal(try_with(&t, 'q'), SHERD_NO_QUORUM);
+    keys[0] = keys[1] = key_of('w');
+    expect_of_try(&t, true, "OQ", SHERD_NO_QUORUM, 1); /* but for the first */
+    expect_of_try(&t, false, "CO", SHERD_CONFLICT, 0);
+    expect_of_try(&t, false, "OQ", SHERD_NO_QUORUM, 1);
+    expect_of_try(&t, true, "CO", SHERD_CONFLICT, 0);
+    expect_of_try(&t, true, "OQ", SHERD_CONFLICT, 0);
+    expect_of_try(&t, true, "Oq", SHERD_CONFLICT, 0);
+    expect_of_try(&t, true, "OT", SHERD_CONFLICT, 0);
+    expect_of_try(&t, true, "OL", SHERD_LOST, 1);
 }
 
 static struct sherd_operation given(const struct sherd_transaction *t, uint16_t part)
@@ -240,6 +248,6 @@ int main(void)
     tests[LEN(rows) + 3] =
         (struct CMUnitTest)cmocka_unit_test(what_was_read_is_looked_at_by_somebody);
     tests[LEN(rows) + 4] =
-        (struct CMUnitTest)cmocka_unit_test(a_try_that_is_cut_short_does_not_hide_the_rivals);
+        (struct CMUnitTest)cmocka_unit_test(a_hurried_try_says_nothing_of_the_nodes);
     return cmocka_run_group_tests_name("transaction", tests, NULL, NULL);
 }

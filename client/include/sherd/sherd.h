@@ -281,10 +281,10 @@ SHERD_API int sherd_txn_delete(struct sherd_txn *t, struct sherd_bytes key);
 
 /* May be called once (-EINVAL afterwards); takes up to two seconds more than `within_ms` where too
  * few nodes answer to tell what became of it. CONFLICT: what was read has changed, or others were
- * faster until the time was over. NO_QUORUM: too few nodes took its writes. UNCERTAIN: all of it
- * may have taken effect, or none; so it is after a negative errno. *failed_key (may be NULL): the
- * key for which it failed, of whichever namespace, empty if there is none; it belongs to the
- * transaction. */
+ * faster until the last quarter of the time. NO_QUORUM, TIMEOUT: too few nodes answered, or it
+ * waited for another too long; nothing changed. UNCERTAIN: all of it may have taken effect, or
+ * none; so it is after a negative errno. *failed_key (may be NULL): the key for which it failed, of
+ * whichever namespace, empty if there is none; it belongs to the transaction. */
 SHERD_API int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
                                struct sherd_bytes *failed_key);
 
@@ -296,7 +296,8 @@ SHERD_API void sherd_txn_end(struct sherd_txn *t);
 /* Begins, calls `work`, commits; all of it again after a CONFLICT, a little later each time, until
  * `within_ms` are over. So `work` must have no other effects, and bear with reads that do not fit
  * together. It returns OK to commit, CONFLICT to be called again, and anything else to give up with
- * that outcome. 0, or a negative errno as of the others. */
+ * that outcome. But where a repetition in the last quarter of the time ends as NO_QUORUM or
+ * TIMEOUT, the CONFLICT before it is told. 0, or a negative errno as of the others. */
 SHERD_API int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
                             enum sherd_outcome (*work)(void *context, struct sherd_txn *t),
                             void *context, enum sherd_outcome *outcome);
