@@ -333,12 +333,14 @@ void sherd_membership_commit(struct sherd_membership *m)
         if (!m->map->partitions[i].lost) m->accepted[i / 8] &= (uint8_t) ~(1u << i % 8);
 }
 
-void sherd_membership_accept_loss(struct sherd_membership *m)
+bool sherd_membership_accept_loss(struct sherd_membership *m)
 {
+    if (sherd_takeover_is_under_way(m)) return false;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         if (m->map->partitions[i].lost) m->accepted[i / 8] |= (uint8_t)(1u << i % 8);
         if (m->audits[i].state == SHERD_AUDIT_FAILED) m->audits[i].state = SHERD_AUDIT_PASSED;
     }
+    return true;
 }
 
 bool sherd_membership_is_sealing(const struct sherd_membership *m)

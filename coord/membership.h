@@ -177,8 +177,9 @@ unsigned sherd_membership_count_audits(const struct sherd_membership *m,
                                        enum sherd_audit_state state);
 
 /* The operator accepts the loss: partitions marked lost begin anew, empty, at the next step, and
- * audits that have failed count as passed. */
-void sherd_membership_accept_loss(struct sherd_membership *m);
+ * audits that have failed count as passed. False, and nothing changes, during a takeover: what is
+ * lost is known only at its end. */
+bool sherd_membership_accept_loss(struct sherd_membership *m);
 
 /* Takes up what an operator wants, for the next map. NONE: it will be in there, unless a node that
  * it needs is gone by then. Else nothing changes: BAD (a limit), EXISTS, MISSING (no such

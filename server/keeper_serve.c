@@ -270,6 +270,16 @@ static void on_namespace(struct sherd_keeper *k, const struct sherd_request *r)
     answer_plain(k, r, SHERD_ACK);
 }
 
+static void on_accept_loss(struct sherd_keeper *k, const struct sherd_request *r)
+{
+    if (!sherd_membership_accept_loss(&k->membership)) {
+        refuse(k, r, SHERD_REASON_SEALING);
+        return;
+    }
+    log_warn("keeper: the operator accepts the loss of what cannot be rebuilt");
+    answer_plain(k, r, SHERD_ACK);
+}
+
 static void on_request(struct sherd_keeper *k, const struct sherd_request *r)
 {
     switch (r->kind) {
@@ -282,11 +292,7 @@ static void on_request(struct sherd_keeper *k, const struct sherd_request *r)
     case SHERD_GET_MAP: answer(k, r, SHERD_MAP, (struct sherd_bytes){k->bytes, k->size}); return;
     case SHERD_STATS: on_stats(k, r); return;
     case SHERD_PING: answer_plain(k, r, SHERD_PONG); return;
-    case SHERD_ACCEPT_LOSS:
-        log_warn("keeper: the operator accepts the loss of what cannot be rebuilt");
-        sherd_membership_accept_loss(&k->membership);
-        answer_plain(k, r, SHERD_ACK);
-        return;
+    case SHERD_ACCEPT_LOSS: on_accept_loss(k, r); return;
     default: break;
     }
     k->counters.bad_request++;

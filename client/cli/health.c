@@ -149,9 +149,9 @@ static void complain_count(struct cli_health *h, size_t node, uint64_t count, co
     if (count > 0) complain(h, "node %zu: %s %s", node, cli_show_count(text, count, noun), what);
 }
 
-static bool is_taking_over(const struct cli_health *h)
+bool cli_keeper_is_taking_over(const json_t *keeper)
 {
-    return json_object_get(h->keeper, "takeover_awaits") != NULL;
+    return json_object_get(keeper, "takeover_awaits") != NULL;
 }
 
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
@@ -162,7 +162,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
-    if (refusal == NULL && node->stats != NULL && is_taking_over(h) &&
+    if (refusal == NULL && node->stats != NULL && cli_keeper_is_taking_over(h->keeper) &&
         !cli_keeper_hears(cli_keeper_node(h->keeper, i)))
         complain(h, "node %zu runs, but does not report to %s: was it started with another keeper?",
                  i, s->conf.keeper);
@@ -209,7 +209,7 @@ static void judge_keeper(struct cli_health *h)
 
     if (fault != NULL)
         complain(h, "the keeper cannot write its map: %s; epochs do not move", fault);
-    if (!is_taking_over(h)) return;
+    if (!cli_keeper_is_taking_over(h->keeper)) return;
     complain(h, "the keeper takes the map over from the nodes: nothing that is stopped meanwhile "
                 "is rebuilt");
     if (number(h->keeper, NULL, "version") == 0)
@@ -229,8 +229,8 @@ static void judge_audits(struct cli_health *h)
 
     if (wanted > 0)
         complain(h,
-                 "the keeper checks the keys of %s before the nodes that are out lose their slots "
-                 "there; it must reach all others for that",
+                 "the keeper checks the keys of %s before the nodes that are out or cannot write "
+                 "lose their slots there; it must reach all others for that",
                  cli_show_count(text, wanted, "partition"));
     if (held > 0)
         complain(h,
@@ -276,10 +276,7 @@ static void judge_undecided(struct cli_health *h)
     }
 }
 
-uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *info)
-{
-    return keeper != NULL ? number(keeper, "partitions", "lost") : info->lost;
-}
+uint64_t cli_keeper_lost(const json_t *keeper) { return number(keeper, "partitions", "lost"); }
 
 uint64_t cli_keeper_failed_audits(const json_t *keeper)
 {

@@ -46,10 +46,13 @@ struct cli_health {
 void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out);
 void cli_node_fini(struct cli_node *node);
 
-/* How many partitions are lost, as the keeper says, or if it is silent as the map says. */
-uint64_t cli_keeper_lost(const json_t *keeper, const struct sherd_cluster_info *info);
+/* Whether it has lost its file, and takes the map over from the nodes (PROTOCOL 7.12). */
+bool cli_keeper_is_taking_over(const json_t *keeper);
 
-/* In how many partitions nodes that are out keep their slots, lest values be lost with them. */
+/* How many partitions are lost. */
+uint64_t cli_keeper_lost(const json_t *keeper);
+
+/* In how many partitions nodes that are to leave keep their slots, lest values go with them. */
 uint64_t cli_keeper_failed_audits(const json_t *keeper);
 
 /* Where clients look for a node: the map says it, and may differ from the file. */

@@ -92,7 +92,7 @@ static enum progress judge(struct cli_session *s, struct watch *w, const struct 
     if (!cli_node_is_settled(node) || node->recover_done < w->asked) return GOES_ON;
     if (sherd_cluster_info(s->client, &outcome, &info) != 0 || outcome != SHERD_OK) return GOES_ON;
     keeper = cli_keeper_read(s);
-    w->lost = cli_keeper_lost(keeper, &info);
+    w->lost = keeper != NULL ? cli_keeper_lost(keeper) : info.lost;
     is_refused = cli_keeper_refusal(cli_keeper_node(keeper, w->node)) != NULL;
     json_decref(keeper);
     if (is_refused) return GOES_ON; /* until check_refusal() */
@@ -230,23 +230,23 @@ static void print_accepted(uint64_t lost, uint64_t held)
 
 static int accept_loss(const struct cli *cli, struct cli_session *s)
 {
-    struct sherd_cluster_info info = {0};
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     json_t *keeper = cli_keeper_read(s);
-    uint64_t lost = cli_keeper_lost(keeper, &info), held = cli_keeper_failed_audits(keeper);
-    bool is_known = keeper != NULL;
+    uint64_t lost = cli_keeper_lost(keeper), held = cli_keeper_failed_audits(keeper);
+    bool is_known = keeper != NULL && !cli_keeper_is_taking_over(keeper);
     int rc;
 
     json_decref(keeper);
-    /* A keeper that takes the map over may not know yet what the nodes do. */
-    if (lost == 0 && sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK)
-        lost = info.lost;
     if (is_known && lost == 0 && held == 0) {
         if (!cli->options.json) puts("no partition is lost, and nothing changed");
         return 0;
     }
     rc = sherd_accept_loss(s->client, &outcome);
     if (rc != 0) return cli_fail_errno(cli, rc);
+    if (outcome == SHERD_DENIED)
+        return cli_fail(cli, CLI_UNHEALTHY,
+                        "nothing changed: the keeper takes the map over from the nodes, and does "
+                        "not know yet what is lost; 'sherd status' says what it waits for");
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", 6}, outcome);
     if (cli->options.json) return 0;
@@ -254,8 +254,8 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
         print_accepted(lost, held);
     else
         puts("the keeper has accepted, but did not say in time what waited for that: lost "
-             "partitions begin anew, and nodes that are out may lose their slots; 'sherd status' "
-             "says whether values are LOST");
+             "partitions begin anew, and nodes that are out or cannot write may lose their slots; "
+             "'sherd status' says whether values are LOST");
     return 0;
 }
 
@@ -304,8 +304,9 @@ const struct cli_command cli_recover = {
         "silent, or the keeper refuses it; 7: partitions are lost.\n"
         "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
         "empty; all keys in them are gone for good, also if a node with their shards came back\n"
-        "later. Nodes that are out, and kept slots because values need their shards, lose\n"
-        "them: those values are LOST.\n\n"
+        "later. Nodes that are out, or that run and cannot write, and kept slots because values\n"
+        "need their shards, lose them if the others can go on within 30 s: those values are\n"
+        "LOST. Exit code 5 while the keeper takes the map over from the nodes.\n\n"
         "  sherd recover 3 --watch\n"
         "  sherd recover --accept-loss\n",
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),

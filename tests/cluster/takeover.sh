@@ -54,6 +54,8 @@ nodes start 5
 starting=$!
 status_says 'it hears too few for 256 partitions'
 expect 5 sherd status --wait 3 --timeout 300 # for two seconds it would write nothing anyway
+expect 5 sherd recover --accept-loss --timeout 30000
+says 'does not know yet what is lost'
 [ ! -e "$cluster/keeper/map" ] || fail "it has written a map that too few agree to"
 nodes start 1 2 3 4
 wait "$starting" || fail "node 0 did not start"
