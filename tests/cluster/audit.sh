@@ -31,11 +31,7 @@ prints precious
 
 echo '== an operator does without them: that value is LOST, and no other'
 leave_three_shards second
-end=$(($(date +%s) + 60)) # on a slow machine the keeper may not answer in time
-until sherd status --timeout 300 --json | grep '"vacant":256,' >/dev/null; do
-    [ "$(date +%s)" -lt $end ] || fail "the loss is not accepted"
-    sherd recover --accept-loss >>"$work/accepted"
-done
+accept_loss_until '"vacant":256,'
 grep -q 'lose their slots in 1 partition' "$work/accepted" || fail "it says: $(cat "$work/accepted")"
 expect 7 sherd get second --timeout 30000
 status_says 'LOST since the nodes started: about [1-9]'

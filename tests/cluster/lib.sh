@@ -11,6 +11,7 @@
 #   file_says FILE TEXT      fails unless FILE has TEXT in it within a minute
 #   node VERB N              kill, start or wipe; fails unless that succeeds
 #   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
+#   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
 #   faulty_server            prints the path of a server whose disk does as $work/fault says (io_fault.h)
 #   fail TEXT                ends the test
 #
@@ -127,6 +128,15 @@ keeper_waits() {
     echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"
     node kill 0
     node start 0
+}
+
+# On a slow machine the keeper may not answer in time.
+accept_loss_until() {
+    deadline=$(($(date +%s) + 60))
+    until sherd status --timeout 300 --json | grep -- "$1" >/dev/null; do
+        [ "$(date +%s)" -lt $deadline ] || fail "the loss is not accepted"
+        sherd recover --accept-loss >>"$work/accepted"
+    done
 }
 
 faulty_server() {
