@@ -33,7 +33,8 @@ struct item {
 struct sherd_txn {
     struct sherd_client *client;
     struct sherd_txn *next, **link;
-    uint64_t end_us, hurried_us;
+    uint64_t end_us;
+    uint32_t within_ms;
     uint32_t ns;        /* of the keys that are named now */
     size_t bytes;       /* of keys and values */
     bool commit_called; /* nothing can be added any more */
@@ -45,10 +46,12 @@ struct sherd_txn {
     uint8_t decision_key[SHERD_DECISION_KEY_BYTES];
 };
 
-static uint64_t end_of(uint32_t within_ms)
+static uint64_t within_us(uint32_t within_ms)
 {
-    return sherd_clock_now_us() + (within_ms ? within_ms : SHERD_TXN_WITHIN_MS) * UINT64_C(1000);
+    return (within_ms ? within_ms : SHERD_TXN_WITHIN_MS) * UINT64_C(1000);
 }
+
+static uint64_t end_of(uint32_t within_ms) { return sherd_clock_now_us() + within_us(within_ms); }
 
 /* At least one: there is no time-out of 0. */
 static uint32_t left_ms(uint64_t end_us)
@@ -58,12 +61,12 @@ static uint32_t left_ms(uint64_t end_us)
     return now_us < end_us ? (uint32_t)((end_us - now_us) / 1000 + 1) : 1;
 }
 
-static uint64_t hurried_from(uint64_t end_us)
-{
-    return end_us - left_ms(end_us) * UINT64_C(1000) / HURRIED_PART;
-}
-
 static bool is_late(uint64_t end_us) { return sherd_clock_now_us() >= end_us; }
+
+static bool is_hurried(uint64_t end_us, uint32_t within_ms)
+{
+    return is_late(end_us - within_us(within_ms) / HURRIED_PART);
+}
 
 /* For one operation of it. */
 static uint32_t time_left_ms(const struct sherd_txn *t)
@@ -81,7 +84,7 @@ int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn
     if (!t) return -ENOMEM;
     t->client = c;
     t->end_us = end_of(within_ms);
-    t->hurried_us = hurried_from(t->end_us);
+    t->within_ms = within_ms;
     t->machine.keys = t->keys;
     t->next = c->txns;
     t->link = &c->txns;
@@ -373,6 +376,18 @@ static int back_off(struct sherd_client *c, unsigned tries)
     return rc < 0 ? rc : 0;
 }
 
+static void note_caches(struct sherd_txn *t)
+{
+    const struct sherd_namespaces *all = &sherd_engine_map(t->client->engine)->namespaces;
+
+    for (uint16_t i = 0; i < t->machine.count; i++) {
+        const struct sherd_namespace *ns =
+            sherd_namespaces_numbered(all, (uint16_t)(t->items[i]->ns - 1));
+
+        t->keys[i].is_cached = ns && ns->kind == SHERD_CACHE;
+    }
+}
+
 static int try_once(struct sherd_txn *t)
 {
     struct sherd_ballot id = sherd_engine_new_transaction_id(t->client->engine);
@@ -386,18 +401,18 @@ static int try_once(struct sherd_txn *t)
     }
     rc = fill_decision(t, id);
     if (rc < 0) return rc;
-    t->machine.is_hurried = is_late(t->hurried_us);
-    sherd_transaction_begin(&t->machine, id);
+    note_caches(t);
+    sherd_transaction_begin(&t->machine, id, is_hurried(t->end_us, t->within_ms));
     run_tasks(t);
     return poll_until(t, SHERD_TRANSACTION_APPLYING);
 }
 
 /* Whoever was in the way may be dead, and no transaction ends another one: a plain look does, when
- * that one has had its time. */
+ * that one has had its time. Half is left for another try, which tells if the nodes have gone. */
 static int look_at_failed(struct sherd_txn *t)
 {
     const struct item *item = NULL;
-    struct sherd_op op = {.kind = SHERD_OP_LOOK, .timeout_ms = time_left_ms(t)};
+    struct sherd_op op = {.kind = SHERD_OP_LOOK, .timeout_ms = time_left_ms(t) / 2 + 1};
 
     if (t->machine.failed_index == t->machine.count) return 0;
     item = t->items[t->machine.failed_index];
@@ -490,12 +505,12 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
                   enum sherd_outcome (*work)(void *context, struct sherd_txn *t), void *context,
                   enum sherd_outcome *outcome)
 {
-    uint64_t end_us = end_of(within_ms), hurried_us = hurried_from(end_us);
+    uint64_t end_us = end_of(within_ms);
     unsigned tries = 0;
     int rc = 0;
 
     do {
-        bool is_hurried = tries > 0 && is_late(hurried_us);
+        bool is_hurried_repetition = tries > 0 && is_hurried(end_us, within_ms);
         struct sherd_txn *t = NULL;
 
         rc = sherd_txn_begin(c, left_ms(end_us), &t);
@@ -503,8 +518,8 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
         *outcome = work(context, t);
         if (*outcome == SHERD_OK) rc = sherd_txn_commit(t, outcome, NULL);
         sherd_txn_end(t);
-        if (rc == 0 && is_hurried && sherd_transaction_may_lack_time(*outcome)) {
-            *outcome = SHERD_CONFLICT;
+        if (rc == 0 && is_hurried_repetition && sherd_transaction_may_lack_time(*outcome)) {
+            *outcome = SHERD_CONFLICT; /* of the one before, which had time enough */
             break;
         }
         if (rc == 0 && *outcome == SHERD_CONFLICT) rc = back_off(c, ++tries);

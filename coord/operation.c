@@ -13,8 +13,7 @@ static bool lacked_nodes(const struct sherd_operation *op)
 {
     const struct sherd_writer *w = &op->writer;
 
-    return sherd_ballot_equal(w->ballot, op->attempt) &&
-           (w->reason == SHERD_REASON_NONE || w->reason == SHERD_REASON_FULL);
+    return sherd_ballot_equal(w->ballot, op->attempt) && w->reason == SHERD_REASON_NONE;
 }
 
 static void restart(struct sherd_turn *t, enum sherd_phase phase)

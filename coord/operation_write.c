@@ -103,12 +103,13 @@ static uint64_t room_backoffs(const struct sherd_operation *op)
     return sherd_meta_is_bare(&op->meta) ? 1 : 1 + op->meta.size / ROOM_BYTES;
 }
 
-/* Not until the time is up: the caller is to hear FULL, not that nodes are missing. */
+/* Not until the time is up: the caller is to hear FULL, not that nodes are missing. A transaction's
+ * write has one attempt, and the transaction waits instead. */
 static bool may_wait_for_room(const struct sherd_turn *t)
 {
     const struct sherd_operation *op = t->op;
 
-    return sherd_op_is_cached(op) && op->attempts < ROOM_ATTEMPTS &&
+    return sherd_op_is_cached(op) && op->own_clock == 0 && op->attempts < ROOM_ATTEMPTS &&
            t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
 }
 

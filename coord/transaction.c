@@ -10,11 +10,12 @@ static void enter(struct sherd_transaction *t, enum sherd_transaction_phase phas
         t->waiting = (uint16_t)(t->waiting + sherd_transaction_get_task(t, i, &task));
 }
 
-void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id)
+void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id, bool is_hurried)
 {
     t->id = id;
+    t->is_hurried = is_hurried;
     t->earlier_outcome = t->outcome;
-    t->earlier_index = t->failed_index;
+    t->earlier_failed_index = t->failed_index;
     t->outcome = SHERD_OK;
     t->failed_index = t->count;
     t->again = t->failed = t->committed = t->unresolved = t->untold = false;
@@ -93,7 +94,9 @@ void sherd_transaction_fill_operation(const struct sherd_transaction_task *task,
     op->held = task->held;
 }
 
-/* What is for good says more than what may go better next time. */
+/* What is for good says more than what may go better next time. A hurried try that runs out of time
+ * says nothing about the nodes, so the outcome of the one before stands: neither changed anything.
+ */
 static void fail(struct sherd_transaction *t, uint16_t index, enum sherd_outcome outcome,
                  bool again)
 {
@@ -103,7 +106,7 @@ static void fail(struct sherd_transaction *t, uint16_t index, enum sherd_outcome
     t->failed = true;
     t->again = again;
     t->outcome = is_cut_short ? t->earlier_outcome : outcome;
-    t->failed_index = is_cut_short ? t->earlier_index : index;
+    t->failed_index = is_cut_short ? t->earlier_failed_index : index;
 }
 
 /* A write has one attempt, and the nodes that missed it may take the next. One that made none has
@@ -155,6 +158,8 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
         t->keys[index].held = held;
         if (outcome == SHERD_NOT_FOUND) /* what was read */
             fail(t, index, SHERD_CONFLICT, false);
+        else if (outcome == SHERD_FULL)
+            fail(t, index, outcome, t->keys[index].is_cached);
         else if (outcome != SHERD_OK)
             fail(t, index, outcome, may_go_better(outcome, ballot));
         break;

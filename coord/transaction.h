@@ -28,9 +28,10 @@ enum sherd_transaction_phase {
     SHERD_TRANSACTION_DONE,
 };
 
-/* The first four are the owner's to fill in. */
+/* The first five are the owner's to fill in. */
 struct sherd_transaction_key {
     bool reads, writes;
+    bool is_cached;           /* its namespace makes room by itself */
     bool existed;             /* there was a value when it was read */
     struct sherd_ballot read; /* ... the version then, a tombstone's too; zero: there was nothing */
 
@@ -55,9 +56,10 @@ struct sherd_transaction {
     bool unresolved; /* RESOLVING did not find out */
     bool untold;     /* some holder has not heard of the COMMIT */
 
-    bool is_hurried; /* the owner's, before each begin: little time is left for this try */
-    enum sherd_outcome earlier_outcome; /* of the try before, as the next */
-    uint16_t earlier_index;
+    bool is_hurried; /* as begin was told */
+    /* What the try before ended with. */
+    enum sherd_outcome earlier_outcome;
+    uint16_t earlier_failed_index;
 };
 
 /* What an operation is to do: the fields of struct sherd_operation of these names. Task `count` is
@@ -74,8 +76,7 @@ struct sherd_transaction_task {
     struct sherd_ballot ballot; /* for the owner, to keep what it is to tell at the end */
 };
 
-/* What any operation ends with that has too little time. Of a hurried try it says nothing about the
- * nodes, so the outcome of the try before stands. Nothing has changed either way. */
+/* Whether an operation may have ended so on a healthy cluster, only because its time was short. */
 static inline bool sherd_transaction_may_lack_time(enum sherd_outcome outcome)
 {
     return outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT;
@@ -84,8 +85,8 @@ static inline bool sherd_transaction_may_lack_time(enum sherd_outcome outcome)
 /* Begins, or tries again. The clock is above all that was seen and used before; the epoch is that
  * of the decision record's partition now, before anybody can have heard of the transaction: the
  * record is written in that epoch or never, so that whoever decides without it does so under a
- * higher ballot. */
-void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id);
+ * higher ballot. `is_hurried`: little time is left for this try. */
+void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id, bool is_hurried);
 
 /* Whether there is a task in this phase. RESOLVING: the decision record's is to ask for what became
  * of it, as SHERD_EFFECT_RESOLVE does with must_end. */

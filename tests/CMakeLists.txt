@@ -162,11 +162,13 @@ sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit newcomer LINKS sherd_coord)
 sherd_add_test(unit takeover LINKS sherd_coord)
 sherd_add_test(unit epochs HEAVY LONG_ARGS 1000 6000 LINKS sherd_coord)
-foreach(name IN ITEMS client engine flow hedge judge large listing peers txn_run)
+foreach(name IN ITEMS client engine flow hedge judge large listing peers)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
 sherd_add_test(unit dealer LABELS tsan
   LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect)
+sherd_add_test(unit txn_deadline
+  LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run)
 sherd_add_test(unit no_memory
   LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 sherd_add_test(unit pieces LINKS sherd_client_core)

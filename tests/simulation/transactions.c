@@ -334,7 +334,7 @@ static void begin_try(void *context, uint64_t life)
     id.epoch = cl->map->map->partitions[sim_partition_of(c, x->record)].epoch;
     sim_trace(&c->world, "%s: transaction %s begins", sim_who(cl->address).text,
               sim_ballot_name(id).text);
-    sherd_transaction_begin(&x->t, id);
+    sherd_transaction_begin(&x->t, id, false);
     run_tasks(x);
 }
 

@@ -1,8 +1,9 @@
 /* A transaction as a table: its keys, and in each phase what becomes of every task, in order.
  *   keys   r only read   w read and written   b written blindly   n read, and there was nothing
+ *          h written blindly, to a cache
  *   tasks  O ok   C conflict, after an attempt   c conflict, before one   G what was read is gone
  *          N no value   n none, and another tombstone than before   V another version
- *          Q no quorum, for an attempt   q for none   U uncertain   L lost   T timeout
+ *          Q no quorum, for an attempt   q for none   U uncertain   L lost   T timeout   F full
  * The phases that have tasks: P preparing, C validating, D deciding, R resolving, S applying (of
  * what was committed: s), X clearing; each is followed by how many there are. */
 #include <setjmp.h>
@@ -19,6 +20,8 @@
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
 enum { KEYS_MAX = 4, CLOCK = 7, EPOCH = 3 };
+
+#define ID ((struct sherd_ballot){.clock = CLOCK, .client = 1, .epoch = EPOCH})
 
 /* clang-format off */
 static const struct row {
@@ -39,6 +42,8 @@ static const struct row {
     {"too few nodes",                        "bb", "Oq O",         "P2 S1", SHERD_NO_QUORUM, false, 1},
     {"... took the one attempt",             "bb", "OQ OO",        "P2 S2", SHERD_NO_QUORUM, true, 1},
     {"... or that of the record",            "bb", "OO Q OO",      "P2 D1 S2", SHERD_NO_QUORUM, true, 2},
+    {"no room",                              "hb", "OF OO",        "P2 S2", SHERD_FULL, false, 1},
+    {"... but a cache makes some",           "bh", "OF OO",        "P2 S2", SHERD_FULL, true, 1},
     {"what was read has another version",    "br", "O V O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
     {"... is gone",                          "br", "O N O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
     {"... had come, and has gone again",     "bn", "O n O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
@@ -57,7 +62,8 @@ static struct sherd_transaction_key keys[KEYS_MAX];
 
 static struct sherd_transaction_key key_of(char c)
 {
-    struct sherd_transaction_key p = {.reads = c != 'b', .writes = c == 'w' || c == 'b'};
+    struct sherd_transaction_key p = {
+        .reads = strchr("rwn", c), .writes = strchr("wbh", c), .is_cached = c == 'h'};
 
     p.existed = p.reads && c != 'n';
     if (p.reads) p.read = (struct sherd_ballot){.clock = 1, .client = 1, .epoch = EPOCH};
@@ -66,11 +72,11 @@ static struct sherd_transaction_key key_of(char c)
 
 static enum sherd_outcome outcome_of(char c)
 {
-    static const char letters[] = "OCcGNnVQqULT";
-    static const enum sherd_outcome outcomes[] = {SHERD_OK,        SHERD_CONFLICT,  SHERD_CONFLICT,
-                                                  SHERD_NOT_FOUND, SHERD_NOT_FOUND, SHERD_NOT_FOUND,
-                                                  SHERD_OK,        SHERD_NO_QUORUM, SHERD_NO_QUORUM,
-                                                  SHERD_UNCERTAIN, SHERD_LOST,      SHERD_TIMEOUT};
+    static const char letters[] = "OCcGNnVQqULTF";
+    static const enum sherd_outcome outcomes[] = {
+        SHERD_OK,        SHERD_CONFLICT, SHERD_CONFLICT,  SHERD_NOT_FOUND, SHERD_NOT_FOUND,
+        SHERD_NOT_FOUND, SHERD_OK,       SHERD_NO_QUORUM, SHERD_NO_QUORUM, SHERD_UNCERTAIN,
+        SHERD_LOST,      SHERD_TIMEOUT,  SHERD_FULL};
 
     return outcomes[strchr(letters, c) - letters];
 }
@@ -99,7 +105,7 @@ static void run_row(void **state)
 
     for (uint16_t i = 0; i < t.count; i++)
         keys[i] = key_of(row->keys[i]);
-    sherd_transaction_begin(&t, (struct sherd_ballot){.clock = CLOCK, .client = 1, .epoch = EPOCH});
+    sherd_transaction_begin(&t, ID, false);
     while (t.phase != SHERD_TRANSACTION_DONE) {
         uint8_t phase = t.phase;
         struct sherd_transaction_task unused;
@@ -122,8 +128,7 @@ static void run_row(void **state)
 static void expect_of_try(struct sherd_transaction *t, bool is_hurried, const char *ends,
                           enum sherd_outcome outcome, uint16_t failed_index)
 {
-    t->is_hurried = is_hurried;
-    sherd_transaction_begin(t, (struct sherd_ballot){.clock = CLOCK, .client = 1, .epoch = EPOCH});
+    sherd_transaction_begin(t, ID, is_hurried);
     tell(t, 0, ends[0]);
     tell(t, 1, ends[1]);
     assert_int_equal(t->outcome, outcome);
@@ -166,7 +171,7 @@ static void tasks_say_what_to_do(void **state)
     (void)state;
     keys[0] = key_of('w');
     keys[1] = key_of('b');
-    sherd_transaction_begin(&t, id);
+    sherd_transaction_begin(&t, id, false);
     op = given(&t, 0);
     assert_int_equal(op.goal, SHERD_GOAL_UPDATE);
     assert_true(op.is_provisional && op.own_clock == CLOCK && op.own_epoch == 0);
@@ -193,7 +198,7 @@ static void what_was_read_is_looked_at_by_somebody(void **state)
     (void)state;
     keys[0] = key_of('w');
     keys[1] = key_of('r');
-    sherd_transaction_begin(&t, (struct sherd_ballot){.clock = CLOCK, .client = 1, .epoch = EPOCH});
+    sherd_transaction_begin(&t, ID, false);
     tell(&t, 0, 'O');
     sherd_transaction_next(&t);
     assert_int_equal(t.phase, SHERD_TRANSACTION_VALIDATING);
@@ -208,14 +213,14 @@ static void a_second_try_reads_again(void **state)
 
     (void)state;
     keys[0] = key_of('w');
-    sherd_transaction_begin(&t, id);
+    sherd_transaction_begin(&t, id, false);
     tell(&t, 0, 'C');
     sherd_transaction_next(&t);
     tell(&t, 0, 'O');
     sherd_transaction_next(&t);
     assert_int_equal(t.phase, SHERD_TRANSACTION_DONE);
     id.clock++;
-    sherd_transaction_begin(&t, id);
+    sherd_transaction_begin(&t, id, false);
     assert_false(t.failed);
     assert_true(sherd_ballot_is_zero(given(&t, 0).expected));
     assert_int_equal(given(&t, 0).own_clock, CLOCK + 1);
