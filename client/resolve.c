@@ -2,14 +2,17 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/engine_parts.h"
 #include "coord/decision.h"
 
 enum { TIMEOUT_MS = 1000 };
 
+/* One that is in the engine's list asks; those who joined it only wait for what it finds. */
 struct sherd_resolver {
     struct sherd_resolver *next, **link;
+    struct sherd_resolver *joined;
     struct sherd_engine *engine;
     struct sherd_op op;
     bool must_end;
@@ -23,8 +26,11 @@ static void end(struct sherd_resolver *r, enum sherd_outcome outcome)
 {
     *r->link = r->next;
     if (r->next) r->next->link = r->link;
-    r->told(r->context, r->tag, outcome);
-    free(r);
+    for (struct sherd_resolver *joined; r; r = joined) {
+        joined = r->joined;
+        r->told(r->context, r->tag, outcome);
+        free(r);
+    }
 }
 
 static void on_looked(struct sherd_op *op)
@@ -62,6 +68,20 @@ static int shut(struct sherd_resolver *r, struct sherd_ballot id)
     return sherd_engine_submit(r->engine, &r->op);
 }
 
+/* Whatever is found stays true, so it does not matter that the asking began before. If each key of
+ * a transaction asked for itself, clients would outbid each other's Finish without a pause. */
+static bool join(struct sherd_resolver *r)
+{
+    for (struct sherd_resolver *asks = r->engine->resolvers; asks; asks = asks->next) {
+        if (asks->must_end != r->must_end || memcmp(asks->key, r->key, sizeof(r->key)) != 0)
+            continue;
+        r->joined = asks->joined;
+        asks->joined = r;
+        return true;
+    }
+    return false;
+}
+
 int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
                   sherd_resolve_handler *told, void *context, uint64_t tag)
 {
@@ -78,6 +98,7 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
     r->op.tell_deletion = true;
     r->op.key = sherd_decision_key(id, r->key);
     r->op.timeout_ms = TIMEOUT_MS;
+    if (join(r)) return 0;
     rc = must_end ? shut(r, id) : look(r);
     if (rc < 0) {
         free(r);
@@ -94,7 +115,10 @@ void sherd_resolvers_fini(struct sherd_resolver **first)
 {
     for (struct sherd_resolver *r = *first, *next; r; r = next) {
         next = r->next;
-        free(r);
+        for (struct sherd_resolver *joined; r; r = joined) {
+            joined = r->joined;
+            free(r);
+        }
     }
     *first = NULL;
 }

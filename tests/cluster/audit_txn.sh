@@ -1,16 +1,14 @@
 #!/bin/sh
-# audit_txn.sh: as audit.sh, but the value is a transaction's, whose client died once it was decided
-# (in a build with test hooks; else it tells the nodes itself).
+# audit_txn.sh: as audit.sh, but the value is a transaction's, whose client died once it was decided.
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
+needs_hooks
 
 set_both() { printf 'set a %s\nset b %s\ncommit\n' "$1" "$1" | sherd txn --timeout 30000; }
 
 leave_three_shards() { # VALUE
     node kill 3
-    (export SHERD_DIE_AT=before_commit; set_both "$1") >"$out" 2>"$err"
-    code=$?
-    [ $code -eq 0 ] || [ $code -eq 137 ] || fail "the transaction ended with $code"
+    dies_at before_commit set_both "$1"
     node kill 4
     node kill 5
     node start 3

@@ -13,6 +13,8 @@
 #   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
 #   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
 #   faulty_server            prints the path of a server whose disk does as $work/fault says (io_fault.h)
+#   needs_hooks              skips the test in a build without them (client/test_hooks.h)
+#   dies_at STEP COMMAND...  fails unless its client dies at this step
 #   fail TEXT                ends the test
 #
 # sherd and sherd-server come from $SHERD_BUILD.
@@ -137,6 +139,19 @@ accept_loss_until() {
         [ "$(date +%s)" -lt $deadline ] || fail "the loss is not accepted"
         sherd recover --accept-loss >>"$work/accepted"
     done
+}
+
+needs_hooks() {
+    grep -q SHERD_DIE_AT "$SHERD_BUILD/client/libsherd.so" && return
+    echo "no test hooks in $SHERD_BUILD"
+    exit 77
+}
+
+dies_at() {
+    export SHERD_DIE_AT="$1"
+    shift
+    expect 137 "$@"
+    unset SHERD_DIE_AT
 }
 
 faulty_server() {

@@ -1,0 +1,103 @@
+/* Many of one client ask what became of a transaction (client/resolve.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "client/resolve.h"
+#include "coord/decision.h"
+#include "coord/transaction.h"
+#include "tests/support/client_fixture.h"
+
+enum { ASKERS = 100, LIMIT_US = 20000000 };
+
+struct answers {
+    unsigned count;
+    enum sherd_outcome of[ASKERS];
+};
+
+static void on_told(void *context, uint64_t tag, enum sherd_outcome outcome)
+{
+    struct answers *a = context;
+
+    a->count++;
+    a->of[tag] = outcome;
+}
+
+static void ask(struct fixture *f, struct sherd_ballot id, bool must_end, struct answers *a,
+                unsigned tag)
+{
+    assert_int_equal(sherd_resolve(f->client->engine, id, must_end, on_told, a, tag), 0);
+}
+
+static void await(struct fixture *f, const struct answers *a, unsigned count)
+{
+    uint64_t end_us = sherd_clock_now_us() + LIMIT_US;
+
+    while (a->count < count && sherd_clock_now_us() < end_us)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_int_equal(a->count, count);
+}
+
+static struct sherd_ballot new_id(struct fixture *f)
+{
+    greet_all(f);
+    return sherd_engine_new_transaction_id(f->client->engine);
+}
+
+static void test_one_finish_serves_all(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_ballot id = new_id(f);
+    struct answers a = {0};
+
+    for (unsigned i = 0; i < ASKERS; i++)
+        ask(f, id, true, &a, i);
+    await(f, &a, ASKERS);
+    for (unsigned i = 0; i < ASKERS; i++)
+        assert_int_equal(a.of[i], SHERD_NOT_FOUND);
+    assert_in_range(f->cluster->requests[0], 1, ASKERS / 2);
+}
+
+static void test_others_ask_for_themselves(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_ballot id = new_id(f), committed = new_id(f);
+    uint8_t key[SHERD_DECISION_KEY_BYTES];
+    struct sherd_transaction_task task = {.goal = SHERD_GOAL_SET};
+    struct sherd_op record = {
+        .kind = SHERD_OP_TXN_SET, .key = sherd_decision_key(committed, key), .context = &task};
+    struct answers a = {0};
+
+    assert_int_equal(sherd_engine_submit(f->client->engine, &record), 0);
+    assert_int_equal(sherd_client_wait(f->client, &record), 0);
+    ask(f, id, false, &a, 0);
+    ask(f, id, true, &a, 1);
+    ask(f, committed, true, &a, 2);
+    await(f, &a, 3);
+    assert_int_equal(a.of[1], SHERD_NOT_FOUND);
+    assert_int_equal(a.of[2], SHERD_OK);
+}
+
+/* The sanitizer finds what is not freed. */
+static void test_closed_while_they_wait(void **state)
+{
+    struct sherd_ballot id = new_id(*state);
+    static struct answers a;
+
+    ask(*state, id, true, &a, 0);
+    ask(*state, id, true, &a, 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        ON_CLUSTER(test_one_finish_serves_all),
+        ON_CLUSTER(test_others_ask_for_themselves),
+        ON_CLUSTER(test_closed_while_they_wait),
+    };
+
+    return cmocka_run_group_tests_name("resolve", tests, NULL, NULL);
+}
