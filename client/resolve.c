@@ -7,7 +7,10 @@
 #include "client/engine_parts.h"
 #include "coord/decision.h"
 
-enum { TIMEOUT_MS = 1000 };
+enum {
+    TIMEOUT_MS = 1000,
+    RIVALS_MS = 8000, /* to end another's: a new Finish would begin with short pauses again */
+};
 
 /* One that is in the engine's list asks; those who joined it only wait for what it finds. */
 struct sherd_resolver {
@@ -48,6 +51,7 @@ static int look(struct sherd_resolver *r)
 {
     r->op.kind = SHERD_OP_LOOK;
     r->op.done = on_looked;
+    r->op.timeout_ms = TIMEOUT_MS;
     return sherd_engine_submit(r->engine, &r->op);
 }
 
@@ -65,6 +69,7 @@ static int shut(struct sherd_resolver *r, struct sherd_ballot id)
     r->op.kind = SHERD_OP_SHUT;
     r->op.large = sherd_decision_shut_clock(id);
     r->op.done = on_shut;
+    r->op.timeout_ms = id.client == r->engine->client ? TIMEOUT_MS : RIVALS_MS;
     return sherd_engine_submit(r->engine, &r->op);
 }
 
@@ -97,7 +102,6 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
     r->op.context = r;
     r->op.tell_deletion = true;
     r->op.key = sherd_decision_key(id, r->key);
-    r->op.timeout_ms = TIMEOUT_MS;
     if (join(r)) return 0;
     rc = must_end ? shut(r, id) : look(r);
     if (rc < 0) {

@@ -10,10 +10,6 @@ set_all() { { seq -f "set k%g $1" 200; echo commit; } | sherd txn --timeout 3000
 cluster_up --nodes 6 --code 4+2 --store lmdb
 expect 0 set_all old
 dies_at quorum:200 set_all new
-deadline=$(($(date +%s) + 15))
-until sherd txn ls | awk '$2 >= 2 { old = 1 } END { exit !old }'; do # now all may end it at once
-    [ "$(date +%s)" -lt $deadline ] || fail "no key waits for two seconds"
-done
 readers=
 for reader in $(seq 10); do
     # shellcheck disable=SC2086 # one word for each key

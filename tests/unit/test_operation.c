@@ -284,6 +284,27 @@ static void a_cache_that_stays_full_says_so_in_time(void **state)
     assert_true(script.op.attempts > 0);
 }
 
+static uint64_t pause_of_finish_after(const char *words)
+{
+    script_begin(SHERD_GOAL_FINISH, 7);
+    script.env.random = 900; /* each step adds one: nearly the longest first pause, 1 ms */
+    for (; words; words = strchr(words, ' ')) {
+        words += *words == ' ';
+        script_happen(words);
+    }
+    assert_int_equal(script.op.phase, SHERD_PHASE_WAITING);
+    return script.op.phase_due_us - script.env.now_us;
+}
+
+static void who_is_outbid_in_ending_a_transaction_stays_away(void **state)
+{
+    (void)state;
+    assert_true(pause_of_finish_after("q8 ! R0=5 R12=- N01") > 20000);
+    assert_true(pause_of_finish_after("q8 ! R0=5 R12=- M01=- N01 B2") > 20000);
+    assert_true(pause_of_finish_after("q8 ! R0=5 R12=- g01") < 7000);
+    assert_true(pause_of_finish_after("! R0=5 R12=- N01") < 7000);
+}
+
 /* Else it would be accepted above the tombstone of who decided without it. */
 static void a_decision_record_expects_nothing_before_it(void **state)
 {
@@ -346,7 +367,7 @@ static void a_young_transaction_is_not_ended(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 6] = {0};
+    struct CMUnitTest tests[LEN(rows) + 7] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -361,5 +382,7 @@ int main(void)
         (struct CMUnitTest)cmocka_unit_test(a_cache_that_stays_full_says_so_in_time);
     tests[LEN(rows) + 5] =
         (struct CMUnitTest)cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over);
+    tests[LEN(rows) + 6] =
+        (struct CMUnitTest)cmocka_unit_test(who_is_outbid_in_ending_a_transaction_stays_away);
     return cmocka_run_group_tests_name("operation", tests, NULL, NULL);
 }

@@ -41,10 +41,15 @@ static void await(struct fixture *f, const struct answers *a, unsigned count)
     assert_int_equal(a->count, count);
 }
 
+/* Of another client. */
 static struct sherd_ballot new_id(struct fixture *f)
 {
+    struct sherd_ballot id;
+
     greet_all(f);
-    return sherd_engine_new_transaction_id(f->client->engine);
+    id = sherd_engine_new_transaction_id(f->client->engine);
+    id.client++;
+    return id;
 }
 
 static void test_one_finish_serves_all(void **state)
