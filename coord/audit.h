@@ -33,7 +33,7 @@ struct sherd_audit {
     uint32_t slots;     /* that are to be the voters; a learner among them is rebuilt */
     uint32_t leaving;   /* voters that are to be vacated */
     uint64_t due_ms;    /* it is not tried before */
-    uint64_t needed_ms; /* when a plan last depended on it */
+    uint64_t needed_ms; /* when a plan last depended on it, or the operator spoke */
 };
 
 static inline bool sherd_audit_is_due(const struct sherd_audit *a, uint64_t now_ms)

@@ -188,7 +188,7 @@ static int boot(struct sherd_membership *m)
 
 /* An audit is void once somebody is back, who may take writes. It outlasts a moment in which the
  * others cannot go on: a full disk refuses changes now and then, and no long audit would end. But
- * only a moment: weeks later other values may depend on who is to leave. */
+ * not SHERD_AUDIT_LAPSE_MS: later, other values may depend on who is to leave (PROTOCOL 7.7). */
 static void note_audit(struct sherd_membership *m, const struct sherd_succession_env *env,
                        uint16_t index)
 {
@@ -338,7 +338,9 @@ bool sherd_membership_accept_loss(struct sherd_membership *m)
     if (sherd_takeover_is_under_way(m)) return false;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         if (m->map->partitions[i].lost) m->accepted[i / 8] |= (uint8_t)(1u << i % 8);
-        if (m->audits[i].state == SHERD_AUDIT_FAILED) m->audits[i].state = SHERD_AUDIT_PASSED;
+        if (m->audits[i].state != SHERD_AUDIT_FAILED) continue;
+        m->audits[i].state = SHERD_AUDIT_PASSED;
+        m->audits[i].needed_ms = m->now_ms;
     }
     return true;
 }
