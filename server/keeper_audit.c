@@ -30,9 +30,9 @@ static int log_error_once(struct sherd_auditor *a, int rc)
 {
     if (rc >= 0) return rc;
     if (rc != a->logged_error)
-        log_warn(
-            "keeper: cannot check keys: %s; those who are to leave keep their slots until it can",
-            strerror(-rc));
+        log_warn("keeper: cannot check keys: %s; nodes that are out or cannot write keep their "
+                 "slots until it can",
+                 strerror(-rc));
     a->logged_error = rc;
     return rc;
 }

@@ -94,8 +94,8 @@ struct sherd_store_ops {
 
     /* Whether a shard of this size fits below bytes_max, or below the part of it that is not
      * reserved for deletes, ABORTs and Finish. A delete (no shard, from the reserve) may pass
-     * bytes_max by an eighth. On disk, a part of the reserve is for deletes alone, and room for the
-     * next map does not count. */
+     * bytes_max by an eighth. On disk, a part of the reserve is for deletes alone, and the room
+     * that the next map needs is never given away. */
     bool (*has_room)(const struct sherd_store *s, size_t key_size, size_t shard_size,
                      bool use_reserve);
 
