@@ -7,10 +7,7 @@
 #include "client/engine_parts.h"
 #include "coord/decision.h"
 
-enum {
-    TIMEOUT_MS = 1000,
-    RIVALS_MS = 8000, /* to end another's: a new Finish would begin with short pauses again */
-};
+enum { TIMEOUT_MS = 1000 }; /* short: who waits does not see meanwhile that its key is free */
 
 /* One that is in the engine's list asks; those who joined it only wait for what it finds. */
 struct sherd_resolver {
@@ -51,7 +48,6 @@ static int look(struct sherd_resolver *r)
 {
     r->op.kind = SHERD_OP_LOOK;
     r->op.done = on_looked;
-    r->op.timeout_ms = TIMEOUT_MS;
     return sherd_engine_submit(r->engine, &r->op);
 }
 
@@ -69,12 +65,13 @@ static int shut(struct sherd_resolver *r, struct sherd_ballot id)
     r->op.kind = SHERD_OP_SHUT;
     r->op.large = sherd_decision_shut_clock(id);
     r->op.done = on_shut;
-    r->op.timeout_ms = id.client == r->engine->client ? TIMEOUT_MS : RIVALS_MS;
     return sherd_engine_submit(r->engine, &r->op);
 }
 
-/* Whatever is found stays true, so it does not matter that the asking began before. If each key of
- * a transaction asked for itself, clients would outbid each other's Finish without a pause. */
+/* If each key of a transaction asked for itself, their Finishes would outbid each other. That the
+ * asking began before is like an answer that comes late: a decision stays true, and "not yet" only
+ * costs a round. But only after a Finish does "nothing there" mean ABORTED: must_end has to match.
+ */
 static bool join(struct sherd_resolver *r)
 {
     for (struct sherd_resolver *asks = r->engine->resolvers; asks; asks = asks->next) {
@@ -102,6 +99,7 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
     r->op.context = r;
     r->op.tell_deletion = true;
     r->op.key = sherd_decision_key(id, r->key);
+    r->op.timeout_ms = TIMEOUT_MS;
     if (join(r)) return 0;
     rc = must_end ? shut(r, id) : look(r);
     if (rc < 0) {

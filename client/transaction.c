@@ -408,7 +408,7 @@ static int try_once(struct sherd_txn *t)
 }
 
 /* Whoever was in the way may be dead, and no transaction ends another one: a plain look does, when
- * that one has had its time. Half is left for another try, which tells if the nodes have gone. */
+ * that one has had its time. It leaves time for another try, which tells if nodes have gone. */
 static int look_at_failed(struct sherd_txn *t)
 {
     const struct item *item = NULL;

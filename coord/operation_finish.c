@@ -1,10 +1,18 @@
 /* operation_finish.c - PROMISING and PROPOSING: an undecided write is decided. PROTOCOL 5. */
+#include "coord/decision.h"
 #include "coord/operation_parts.h"
 
 enum {
     RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2, /* shown by all: a node may be half full */
     SHUT_BACKOFF_TIMES = 32,                  /* up to two seconds */
 };
+
+static bool ends_transaction(const struct sherd_operation *op)
+{
+    struct sherd_ballot id;
+
+    return op->shut_clock != 0 && sherd_decision_parse(op->key, &id);
+}
 
 /* All who wait for a transaction try to end it at the same moment, and each PROMISE undoes the
  * attempts of the others. So who was outbid there stays away for longer than a writer would. */
@@ -13,7 +21,7 @@ static uint64_t backoff_us(struct sherd_turn *t, struct sherd_ballot refused_for
     const struct sherd_operation *op = t->op;
     bool is_outbid = sherd_ballot_compare(refused_for, op->finisher.ballot) > 0;
 
-    return sherd_op_backoff_us(t) * (op->shut_clock != 0 && is_outbid ? SHUT_BACKOFF_TIMES : 1);
+    return sherd_op_backoff_us(t) * (is_outbid && ends_transaction(op) ? SHUT_BACKOFF_TIMES : 1);
 }
 
 /* Whether the PROMISE is for an own write that can have no other ballot: what comes in its way is

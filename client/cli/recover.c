@@ -221,8 +221,7 @@ static void print_accepted(uint64_t lost, uint64_t held)
     if (held > 0)
         printf("the nodes that are out or cannot write lose their slots in %s, if enough others "
                "can go on within 30 s: values that needed their shards are LOST; 'sherd status' "
-               "says whether "
-               "more wait\n",
+               "says whether more wait\n",
                cli_show_count(text, held, "partition"));
     if (lost > 0)
         puts("lost partitions begin anew, empty, once enough servers are here: all keys in them "

@@ -51,7 +51,7 @@ struct resolving {
     void *context;
 };
 
-/* As client/resolve.c. */
+/* As client/resolve.c, but each asks for itself. */
 static void on_looked(struct sim_op *o)
 {
     const struct resolving *r = o->context;

@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "coord/decision.h"
 #include "tests/unit/operation_script.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -284,9 +285,10 @@ static void a_cache_that_stays_full_says_so_in_time(void **state)
     assert_true(script.op.attempts > 0);
 }
 
-static uint64_t pause_of_finish_after(const char *words)
+static uint64_t pause_of_finish_after(struct sherd_bytes key, const char *words)
 {
     script_begin(SHERD_GOAL_FINISH, 7);
+    script.op.key = key;
     script.env.random = 900; /* each step adds one: nearly the longest first pause, 1 ms */
     for (; words; words = strchr(words, ' ')) {
         words += *words == ' ';
@@ -298,11 +300,15 @@ static uint64_t pause_of_finish_after(const char *words)
 
 static void who_is_outbid_in_ending_a_transaction_stays_away(void **state)
 {
+    uint8_t bytes[SHERD_DECISION_KEY_BYTES];
+    struct sherd_bytes record = sherd_decision_key(SHERD_BALLOT_ZERO, bytes), upload = {"k", 1};
+
     (void)state;
-    assert_true(pause_of_finish_after("q8 ! R0=5 R12=- N01") > 20000);
-    assert_true(pause_of_finish_after("q8 ! R0=5 R12=- M01=- N01 B2") > 20000);
-    assert_true(pause_of_finish_after("q8 ! R0=5 R12=- g01") < 7000);
-    assert_true(pause_of_finish_after("! R0=5 R12=- N01") < 7000);
+    assert_true(pause_of_finish_after(record, "q8 ! R0=5 R12=- N01") > 20000);
+    assert_true(pause_of_finish_after(record, "q8 ! R0=5 R12=- M01=- N01 B2") > 20000);
+    assert_true(pause_of_finish_after(record, "q8 ! R0=5 R12=- g01") < 7000);
+    assert_true(pause_of_finish_after(record, "! R0=5 R12=- N01") < 7000);
+    assert_true(pause_of_finish_after(upload, "q8 ! R0=5 R12=- N01") < 7000);
 }
 
 /* Else it would be accepted above the tombstone of who decided without it. */
