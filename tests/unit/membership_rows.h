@@ -222,7 +222,7 @@ static struct row {
      "x1 +30000 ! l0 u4 +90000 b1 - x1 +20000 - A +20000 - b1 P =VLVV.V3"},
     {"a failing disk stays for a value that needs it since an audit passed", 4, 2, 6, 1,
      "x1 +30000 ! H u4 +90000 b1 - x1 +2000 H - l0 +31000 - b1 - =V.VVVV2"},
-    {"... also if a spare without room has its slot", 4, 2, 7, 1,
+    {"a vacated node comes back past a failing disk and a spare without room", 4, 2, 7, 1,
      "o3 x1 +30000 ! u4 +90000 - =V.VLVVV2 b1 P =VLVL.VV3"},
     {"a failing disk stays where the others can write with it", 4, 4, 8, 1,
      "x1 +30000 ! u4 +90000 b1 P =VLVVVVVV3"},
