@@ -346,7 +346,7 @@ static void on_resolved(void *context, uint64_t tag, enum sherd_outcome outcome)
 
 static void on_resolve(struct sherd_engine *e, struct sherd_run *run)
 {
-    if (sherd_resolve(e, run->op.blocker, run->op.must_end, on_resolved, e, sherd_run_tag(run)) < 0)
+    if (sherd_resolve(e, run->op.blocker, run->op.asking, on_resolved, e, sherd_run_tag(run)) < 0)
         follow(e, run, SHERD_EVENT_RESOLVED, SHERD_NO_MEMORY); /* tried again */
 }
 

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "client/engine_parts.h"
-#include "coord/decision.h"
 
 enum { TIMEOUT_MS = 1000 }; /* short: who waits does not see meanwhile that its key is free */
 
@@ -15,7 +14,7 @@ struct sherd_resolver {
     struct sherd_resolver *joined;
     struct sherd_engine *engine;
     struct sherd_op op;
-    bool must_end;
+    enum sherd_asking how;
     sherd_resolve_handler *told;
     void *context;
     uint64_t tag;
@@ -39,7 +38,7 @@ static void on_looked(struct sherd_op *op)
     enum sherd_outcome outcome = op->outcome;
 
     /* Nothing was ever written there: it may still come. */
-    if (outcome == SHERD_NOT_FOUND && !r->must_end && op->result.version.clock == 0)
+    if (outcome == SHERD_NOT_FOUND && r->how == SHERD_ASK_ONLY && op->result.version.clock == 0)
         outcome = SHERD_TIMEOUT;
     end(r, outcome);
 }
@@ -55,14 +54,16 @@ static void on_shut(struct sherd_op *op)
 {
     struct sherd_resolver *r = op->context;
 
-    if ((op->outcome != SHERD_OK && op->outcome != SHERD_LOST) || look(r) < 0)
+    if (op->outcome == SHERD_CONFLICT)
+        end(r, SHERD_CONFLICT);
+    else if ((op->outcome != SHERD_OK && op->outcome != SHERD_LOST) || look(r) < 0)
         end(r, SHERD_TIMEOUT);
 }
 
 /* After this, nothing that the transaction's own client may still send can count any more. */
 static int shut(struct sherd_resolver *r, struct sherd_ballot id)
 {
-    r->op.kind = SHERD_OP_SHUT;
+    r->op.kind = r->how == SHERD_ASK_END ? SHERD_OP_SHUT : SHERD_OP_TXN_END;
     r->op.large = sherd_decision_shut_clock(id);
     r->op.done = on_shut;
     return sherd_engine_submit(r->engine, &r->op);
@@ -70,13 +71,11 @@ static int shut(struct sherd_resolver *r, struct sherd_ballot id)
 
 /* If each key of a transaction asked for itself, their Finishes would outbid each other. That the
  * asking began before is like an answer that comes late: a decision stays true, and "not yet" only
- * costs a round. But only after a Finish does "nothing there" mean ABORTED: must_end has to match.
- */
+ * costs a round. But only after a Finish does "nothing there" mean ABORTED: `how` has to match. */
 static bool join(struct sherd_resolver *r)
 {
     for (struct sherd_resolver *asks = r->engine->resolvers; asks; asks = asks->next) {
-        if (asks->must_end != r->must_end || memcmp(asks->key, r->key, sizeof(r->key)) != 0)
-            continue;
+        if (asks->how != r->how || memcmp(asks->key, r->key, sizeof(r->key)) != 0) continue;
         r->joined = asks->joined;
         asks->joined = r;
         return true;
@@ -84,7 +83,7 @@ static bool join(struct sherd_resolver *r)
     return false;
 }
 
-int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
+int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_asking how,
                   sherd_resolve_handler *told, void *context, uint64_t tag)
 {
     struct sherd_resolver *r = calloc(1, sizeof(*r));
@@ -92,7 +91,7 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
 
     if (!r) return -ENOMEM;
     r->engine = e;
-    r->must_end = must_end;
+    r->how = how;
     r->told = told;
     r->context = context;
     r->tag = tag;
@@ -101,7 +100,7 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
     r->op.key = sherd_decision_key(id, r->key);
     r->op.timeout_ms = TIMEOUT_MS;
     if (join(r)) return 0;
-    rc = must_end ? shut(r, id) : look(r);
+    rc = how == SHERD_ASK_ONLY ? look(r) : shut(r, id);
     if (rc < 0) {
         free(r);
         return rc;

@@ -4,16 +4,18 @@
 #define SHERD_CLIENT_RESOLVE_H
 
 #include "client/engine.h"
+#include "coord/decision.h"
 
 struct sherd_resolver;
 
 /* OK: COMMITTED; NOT_FOUND: ABORTED, or all that it wrote is known to be committed; LOST: nobody
- * will ever know; others: not decided, or nobody could be asked. `tag` is what was given. */
+ * will ever know; CONFLICT: it gave way; others: not decided, or nobody could be asked. `tag` is
+ * what was given. */
 typedef void sherd_resolve_handler(void *context, uint64_t tag, enum sherd_outcome outcome);
 
-/* `must_end`: if it is not decided it is ABORTED by this. `told` is called from a later poll,
- * exactly once, unless the engine is closed before. 0, -ENOMEM: it is not called. */
-int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, bool must_end,
+/* `told` is called from a later poll, exactly once, unless the engine is closed before. 0, -ENOMEM:
+ * it is not called. */
+int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_asking how,
                   sherd_resolve_handler *told, void *context, uint64_t tag);
 
 /* What was under way when the engine ended. */

@@ -293,7 +293,8 @@ static int submit(struct sherd_txn *t, struct item *item)
     bool is_decided = t->machine.phase >= SHERD_TRANSACTION_APPLYING;
 
     if (t->machine.phase == SHERD_TRANSACTION_RESOLVING)
-        return sherd_resolve(t->client->engine, t->machine.id, true, on_resolved, t, item->index);
+        return sherd_resolve(t->client->engine, t->machine.id, SHERD_ASK_END, on_resolved, t,
+                             item->index);
     item->op = (struct sherd_op){
         .kind = deletes ? SHERD_OP_TXN_DELETE : SHERD_OP_TXN_SET,
         .ns = item->ns,

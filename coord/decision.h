@@ -24,6 +24,13 @@ enum {
                                          that long over a slow network */
 };
 
+/* How somebody asks what became of a transaction. */
+enum sherd_asking {
+    SHERD_ASK_ONLY,
+    SHERD_ASK_END_OR_GIVE_WAY, /* if it is not decided it is ABORTED, unless a rival is at that */
+    SHERD_ASK_END,             /* ... whoever else is: for its own client */
+};
+
 /* The key of the decision record of the transaction with such ballots. */
 struct sherd_bytes sherd_decision_key(struct sherd_ballot b, uint8_t out[SHERD_DECISION_KEY_BYTES]);
 

@@ -16,8 +16,8 @@ enum sherd_effect_kind {
                                 value; event COMPUTED or REFUSED */
     SHERD_EFFECT_REFRESH,    /* fetch a newer map, from the node of one slot of `slots` first; event
                                 MAP when it is there */
-    SHERD_EFFECT_RESOLVE,    /* ask what became of the transaction operation.blocker, and end it if
-                                operation.must_end (decision.h); event RESOLVED */
+    SHERD_EFFECT_RESOLVE,    /* ask what became of the transaction operation.blocker, as
+                                operation.asking says (decision.h); event RESOLVED */
     SHERD_EFFECT_ANSWER,     /* operation.outcome is final: tell the caller */
     SHERD_EFFECT_DONE, /* nothing more will be asked; after ANSWER, in the same list or later */
 };
@@ -64,9 +64,11 @@ static inline void sherd_effects_tell(struct sherd_effects *out, enum sherd_mess
 /* Transactions that a client met undecided, and since when: an operation with little time goes on
  * waiting where the one before it gave up. Zero it before first use. */
 struct sherd_met {
-    struct {
+    struct sherd_meeting {
         uint64_t clock, client, since_us;
-    } list[16]; /* the oldest makes room */
+        uint64_t away_until_us; /* it was outbid in ending it, and leaves that to others so long */
+        uint32_t away_ms;       /* the most that this could be, the last time; 0: never */
+    } list[16];                 /* the oldest makes room */
     uint8_t next;
 };
 

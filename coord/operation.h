@@ -78,7 +78,8 @@ enum sherd_event_kind {
     SHERD_EVENT_REFUSED,  /* no new value: the outcome is `outcome` */
     SHERD_EVENT_MAP,      /* env.map is newer than before */
     SHERD_EVENT_RESOLVED, /* of the transaction: `outcome` OK: COMMITTED, NOT_FOUND: ABORTED, LOST:
-                             nobody will ever know; other: not decided yet */
+                             nobody will ever know; CONFLICT: another is ending it; other: not
+                             decided yet */
 };
 
 struct sherd_event {
@@ -112,6 +113,8 @@ struct sherd_operation {
     uint32_t own_epoch; /* SET: ... which is made in this epoch or never */
     uint64_t asker_clock; /* of the transaction that asks: it does not wait for an older one */
     bool is_provisional;  /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
+    bool gives_way;       /* FINISH of a decision record, with shut_clock, by one of many who wait:
+                             OK if anything is complete there, CONFLICT if it is outbid */
     bool committed;       /* APPLY: what became of the write with the ballot `expected`, which the
                              slots in `held` are known to hold */
 
@@ -125,7 +128,7 @@ struct sherd_operation {
     bool exists;                 /* COMPUTE: there is a current value */
     uint32_t held;               /* after a write: slots that are known to hold it */
     struct sherd_ballot blocker; /* RESOLVE: the transaction that is in the way ... */
-    bool must_end;               /* ... which has had its time */
+    uint8_t asking;              /* ... enum sherd_asking: it is ended if it has had its time */
     bool shards_are_old;         /* PREPARE and INSERT carry what ENCODE_OLD made */
     const struct sherd_map *map; /* bound to; NULL before START */
     const struct sherd_partition *partition;

@@ -1,27 +1,15 @@
 /* operation_finish.c - PROMISING and PROPOSING: an undecided write is decided. PROTOCOL 5. */
-#include "coord/decision.h"
 #include "coord/operation_parts.h"
 
-enum {
-    RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2, /* shown by all: a node may be half full */
-    SHUT_BACKOFF_TIMES = 32,                  /* up to two seconds */
-};
+enum { RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2 }; /* shown by all: a node may be half full */
 
-static bool ends_transaction(const struct sherd_operation *op)
+/* `max`: the highest ballot that a node refused it for. */
+static void try_again(struct sherd_turn *t, struct sherd_ballot max, uint64_t least_us)
 {
-    struct sherd_ballot id;
-
-    return op->shut_clock != 0 && sherd_decision_parse(op->key, &id);
-}
-
-/* All who wait for a transaction try to end it at the same moment, and each PROMISE undoes the
- * attempts of the others. So who was outbid there stays away for longer than a writer would. */
-static uint64_t backoff_us(struct sherd_turn *t, struct sherd_ballot refused_for)
-{
-    const struct sherd_operation *op = t->op;
-    bool is_outbid = sherd_ballot_compare(refused_for, op->finisher.ballot) > 0;
-
-    return sherd_op_backoff_us(t) * (is_outbid && ends_transaction(op) ? SHUT_BACKOFF_TIMES : 1);
+    if (t->op->gives_way && sherd_ballot_compare(max, t->op->finisher.ballot) > 0)
+        sherd_op_finish(t, SHERD_CONFLICT);
+    else
+        sherd_op_wait(t, SHERD_PHASE_PROMISING, least_us + sherd_op_backoff_us(t));
 }
 
 /* Whether the PROMISE is for an own write that can have no other ballot: what comes in its way is
@@ -238,7 +226,7 @@ void sherd_op_on_promise(struct sherd_turn *t)
             sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_CLOCK);
             break;
         }
-        sherd_op_wait(t, SHERD_PHASE_PROMISING, backoff_us(t, op->finisher.max) + 5 * MS);
+        try_again(t, op->finisher.max, 5 * MS);
         break;
     case SHERD_FINISHER_STALE: sherd_op_refresh(t, SHERD_PHASE_PROMISING, 0); break;
     }
@@ -265,6 +253,6 @@ void sherd_op_on_propose(struct sherd_turn *t)
         if (w->stale | w->abort_stale)
             sherd_op_refresh(t, SHERD_PHASE_PROMISING, w->stale | w->abort_stale);
         else
-            sherd_op_wait(t, SHERD_PHASE_PROMISING, backoff_us(t, w->max));
+            try_again(t, w->max, 0);
     }
 }

@@ -189,6 +189,16 @@ static void finish_what_is_shown(struct sherd_turn *t)
     sherd_op_promise(t);
 }
 
+/* Of a FINISH or REPAIR whose read is complete. Whatever is complete in a decision record has
+ * decided its transaction: who came to end that need outbid nobody, and needs no write quorum. */
+static bool has_more_to_decide(const struct sherd_operation *op)
+{
+    const struct sherd_choice *choice = &op->reader.choice;
+
+    if (op->gives_way && choice->seen) return false;
+    return choice->passed_over || op->shut_clock != 0;
+}
+
 static void on_read_complete(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -198,7 +208,7 @@ static void on_read_complete(struct sherd_turn *t)
     switch (op->goal) {
     case SHERD_GOAL_FINISH:
     case SHERD_GOAL_REPAIR:
-        if (choice->passed_over || op->shut_clock != 0) {
+        if (has_more_to_decide(op)) {
             finish_what_is_shown(t);
         } else if (op->goal == SHERD_GOAL_REPAIR) {
             repair(t);

@@ -89,7 +89,7 @@ static inline bool sherd_transaction_may_lack_time(enum sherd_outcome outcome)
 void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id, bool is_hurried);
 
 /* Whether there is a task in this phase. RESOLVING: the decision record's is to ask for what became
- * of it, as SHERD_EFFECT_RESOLVE does with must_end. */
+ * of it, with SHERD_ASK_END (decision.h). */
 bool sherd_transaction_get_task(const struct sherd_transaction *t, uint16_t index,
                                 struct sherd_transaction_task *out);
 

@@ -46,7 +46,7 @@ struct resolving {
     struct sim_client *client;
     uint64_t life, shut_clock;
     uint8_t record;
-    bool must_end;
+    enum sherd_asking how;
     void (*told)(void *context, enum sherd_outcome outcome);
     void *context;
 };
@@ -58,7 +58,8 @@ static void on_looked(struct sim_op *o)
     enum sherd_outcome outcome = o->op.outcome;
 
     if (!o->over) return;
-    if (outcome == SHERD_NOT_FOUND && !r->must_end && sherd_ballot_is_zero(o->op.version))
+    if (outcome == SHERD_NOT_FOUND && r->how == SHERD_ASK_ONLY &&
+        sherd_ballot_is_zero(o->op.version))
         outcome = SHERD_TIMEOUT; /* not yet */
     r->told(r->context, outcome);
 }
@@ -80,7 +81,7 @@ static void on_shut(struct sim_op *o)
     if (o->op.outcome == SHERD_OK || o->op.outcome == SHERD_LOST)
         look(r);
     else
-        r->told(r->context, SHERD_TIMEOUT);
+        r->told(r->context, o->op.outcome == SHERD_CONFLICT ? SHERD_CONFLICT : SHERD_TIMEOUT);
 }
 
 static void begin_resolving(void *context, uint64_t life)
@@ -89,19 +90,20 @@ static void begin_resolving(void *context, uint64_t life)
     struct sim_op *o = NULL;
 
     if (r->client->life != life) return;
-    if (!r->must_end) {
+    if (r->how == SHERD_ASK_ONLY) {
         look(r);
         return;
     }
     r->client->cluster->counts->resolved++;
     o = sim_op_new(r->client, SHERD_GOAL_FINISH, r->record, RESOLVE_US);
     o->op.shut_clock = r->shut_clock;
+    o->op.gives_way = r->how == SHERD_ASK_END_OR_GIVE_WAY;
     o->context = r;
     o->done = on_shut;
     sim_op_submit(o);
 }
 
-static void resolve(struct sim_client *cl, struct sherd_ballot id, bool must_end,
+static void resolve(struct sim_client *cl, struct sherd_ballot id, enum sherd_asking how,
                     void (*told)(void *, enum sherd_outcome), void *context)
 {
     struct resolving *r = sim_alloc(&cl->cluster->world, sizeof(*r));
@@ -109,8 +111,8 @@ static void resolve(struct sim_client *cl, struct sherd_ballot id, bool must_end
     int record = sim_key_of(cl->cluster, sherd_decision_key(id, key));
 
     SHERD_ASSERT(record >= 0);
-    *r = (struct resolving){
-        cl, cl->life, sherd_decision_shut_clock(id), (uint8_t)record, must_end, told, context};
+    *r = (struct resolving){cl,   cl->life, sherd_decision_shut_clock(id), (uint8_t)record, how,
+                            told, context};
     sim_after(&cl->cluster->world, 0, begin_resolving, r, cl->life);
 }
 
@@ -124,7 +126,7 @@ static void on_resolved_for(void *context, enum sherd_outcome outcome)
 
 void sim_resolve_for(struct sim_op *o)
 {
-    resolve(o->client, o->op.blocker, o->op.must_end, on_resolved_for, o);
+    resolve(o->client, o->op.blocker, o->op.asking, on_resolved_for, o);
 }
 
 /* ---- the order of all calls ---- */
@@ -293,7 +295,7 @@ static void run_task(struct sim_transaction *x, uint16_t part,
     struct sim_op *o = NULL;
 
     if (x->t.phase == SHERD_TRANSACTION_RESOLVING) {
-        resolve(x->client, x->t.id, true, on_resolved, x);
+        resolve(x->client, x->t.id, SHERD_ASK_END, on_resolved, x);
         return;
     }
     o = sim_op_new(x->client, (enum sherd_goal)task->goal, key, OP_US);

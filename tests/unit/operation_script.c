@@ -209,10 +209,10 @@ static void make_cache(void)
 static void resolve(char what)
 {
     static const enum sherd_outcome outcomes[] = {SHERD_OK, SHERD_NOT_FOUND, SHERD_TIMEOUT,
-                                                  SHERD_LOST};
+                                                  SHERD_LOST, SHERD_CONFLICT};
 
     step((struct sherd_event){.kind = SHERD_EVENT_RESOLVED,
-                              .outcome = outcomes[strchr("caol", what) - "caol"]});
+                              .outcome = outcomes[strchr("caolg", what) - "caolg"]});
 }
 
 static void make_provisional(const char *word)
@@ -236,6 +236,7 @@ void script_happen(const char *word)
     case 'J': resolve(word[1]); break;
     case 'T': make_provisional(word); break;
     case 'O': script.op.own_epoch = (uint32_t)(word[1] - '0'); break;
+    case 'W': script.op.gives_way = true; break;
     case 'P': script.op.committed = true; break;
     case 'G': script.forgotten = script.op.attempt; break;
     case 'I': script.forgotten = (struct sherd_ballot){.epoch = script.op.attempt.epoch + 1}; break;

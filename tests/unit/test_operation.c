@@ -7,7 +7,6 @@
 
 #include <cmocka.h>
 
-#include "coord/decision.h"
 #include "tests/unit/operation_script.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -196,6 +195,7 @@ static const struct row {
     {"... it cannot be whole: passed over", SHERD_GOAL_GET, "! R0=5p R12=-", "r - r!.", SHERD_NOT_FOUND, 7},
     {"... a sweep asks at once",       SHERD_GOAL_FINISH, "! R012=5p Ja t R012=-", "r q a r !.", SHERD_OK, 7},
     {"... and comes back",             SHERD_GOAL_FINISH, "! R012=5p Jo", "r q !.", SHERD_TIMEOUT, 7},
+    {"... also if another ends it",    SHERD_GOAL_FINISH, "! R012=5p Jg", "r q !.", SHERD_TIMEOUT, 7},
     {"... what comes late is none",    SHERD_GOAL_GET, "! Jc R01=5c d", "r - d !.", SHERD_OK, 7},
     {"... met by a PROMISE",           SHERD_GOAL_SET, "! U01 B2 t M01=5p t M01=5p Ja t M01=- t A012",
      "np a - m - m q a m - p c!.", SHERD_OK, 7},
@@ -223,6 +223,14 @@ static const struct row {
     {"check: a younger one is",        SHERD_GOAL_LOOK, "T4 ! R01=5p R2=5p", "- r r -", SHERD_OUTCOME_COUNT, 7},
     {"record: in its epoch",           SHERD_GOAL_SET, "O3 ! A012", "- np c!.", SHERD_OK, 7},
     {"record: ... or never",           SHERD_GOAL_SET, "O2 !", "- !.", SHERD_CONFLICT, 7},
+    {"ending: nothing there",          SHERD_GOAL_FINISH, "W q8 ! R012=- M01=- A012", "- - r m p c!.", SHERD_OK, 7},
+    {"ending: a decision in part",     SHERD_GOAL_FINISH, "W q8 ! R0=5 R12=- M01=- A012", "- - r - m p c!.", SHERD_OK, 7},
+    {"ending: committed already",      SHERD_GOAL_FINISH, "W q8 ! R012=5c", "- - r c!.", SHERD_OK, 7},
+    {"ending: aborted already",        SHERD_GOAL_FINISH, "W q8 ! R0=5tc,6t R12=5tc", "- - r - c!.", SHERD_OK, 7},
+    {"ending: gives way at the PROMISE", SHERD_GOAL_FINISH, "W q8 ! R012=- N01", "- - r m !.", SHERD_CONFLICT, 7},
+    {"ending: ... at the proposal",    SHERD_GOAL_FINISH, "W q8 ! R012=- M01=- N01 B2", "- - r m p a !.", SHERD_CONFLICT, 7},
+    {"ending: ... to no absent node",  SHERD_GOAL_FINISH, "W q8 ! R012=- g01 t", "- - r m - m", SHERD_OUTCOME_COUNT, 7},
+    {"ending: ... and not its own client", SHERD_GOAL_FINISH, "q8 ! R012=- N01 t", "- r m - m", SHERD_OUTCOME_COUNT, 7},
     {"apply: committed",              SHERD_GOAL_APPLY, "P v5 ! A012", "- - c !.", SHERD_OK, 7},
     {"apply: aborted",                SHERD_GOAL_APPLY, "v5 !", "- a!.", SHERD_OK, 7},
     {"apply: somebody is not told",   SHERD_GOAL_APPLY, "P v5 ! A01 g2", "- - c - !.", SHERD_NO_QUORUM, 7},
@@ -285,32 +293,6 @@ static void a_cache_that_stays_full_says_so_in_time(void **state)
     assert_true(script.op.attempts > 0);
 }
 
-static uint64_t pause_of_finish_after(struct sherd_bytes key, const char *words)
-{
-    script_begin(SHERD_GOAL_FINISH, 7);
-    script.op.key = key;
-    script.env.random = 900; /* each step adds one: nearly the longest first pause, 1 ms */
-    for (; words; words = strchr(words, ' ')) {
-        words += *words == ' ';
-        script_happen(words);
-    }
-    assert_int_equal(script.op.phase, SHERD_PHASE_WAITING);
-    return script.op.phase_due_us - script.env.now_us;
-}
-
-static void who_is_outbid_in_ending_a_transaction_stays_away(void **state)
-{
-    uint8_t bytes[SHERD_DECISION_KEY_BYTES];
-    struct sherd_bytes record = sherd_decision_key(SHERD_BALLOT_ZERO, bytes), upload = {"k", 1};
-
-    (void)state;
-    assert_true(pause_of_finish_after(record, "q8 ! R0=5 R12=- N01") > 20000);
-    assert_true(pause_of_finish_after(record, "q8 ! R0=5 R12=- M01=- N01 B2") > 20000);
-    assert_true(pause_of_finish_after(record, "q8 ! R0=5 R12=- g01") < 7000);
-    assert_true(pause_of_finish_after(record, "! R0=5 R12=- N01") < 7000);
-    assert_true(pause_of_finish_after(upload, "q8 ! R0=5 R12=- N01") < 7000);
-}
-
 /* Else it would be accepted above the tombstone of who decided without it. */
 static void a_decision_record_expects_nothing_before_it(void **state)
 {
@@ -359,36 +341,21 @@ static void what_was_read_is_not_unread(void **state)
     }
 }
 
-static void a_young_transaction_is_not_ended(void **state)
-{
-    static const char *const words[] = {"!", "R01=5p", "R2=5p", "t", "R01=5p", "R2=5p"};
-
-    (void)state;
-    script_begin(SHERD_GOAL_GET, 7);
-    for (size_t i = 0; i < LEN(words); i++)
-        script_happen(words[i]);
-    assert_int_equal(script.op.phase, SHERD_PHASE_RESOLVING);
-    assert_false(script.op.must_end);
-}
-
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 7] = {0};
+    static const struct CMUnitTest others[] = {
+        cmocka_unit_test(attempts_are_counted_to_the_end),
+        cmocka_unit_test(a_decision_record_expects_nothing_before_it),
+        cmocka_unit_test(what_was_read_is_not_unread),
+        cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
+        cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),
+    };
+    struct CMUnitTest tests[LEN(rows) + LEN(others)] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
                                        .test_func = run_row,
                                        .initial_state = (void *)(uintptr_t)&rows[i]};
-    tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(attempts_are_counted_to_the_end);
-    tests[LEN(rows) + 1] =
-        (struct CMUnitTest)cmocka_unit_test(a_decision_record_expects_nothing_before_it);
-    tests[LEN(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(what_was_read_is_not_unread);
-    tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(a_young_transaction_is_not_ended);
-    tests[LEN(rows) + 4] =
-        (struct CMUnitTest)cmocka_unit_test(a_cache_that_stays_full_says_so_in_time);
-    tests[LEN(rows) + 5] =
-        (struct CMUnitTest)cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over);
-    tests[LEN(rows) + 6] =
-        (struct CMUnitTest)cmocka_unit_test(who_is_outbid_in_ending_a_transaction_stays_away);
+    memcpy(tests + LEN(rows), others, sizeof(others));
     return cmocka_run_group_tests_name("operation", tests, NULL, NULL);
 }

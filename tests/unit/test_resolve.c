@@ -7,7 +7,6 @@
 #include <cmocka.h>
 
 #include "client/resolve.h"
-#include "coord/decision.h"
 #include "coord/transaction.h"
 #include "tests/support/client_fixture.h"
 
@@ -26,10 +25,10 @@ static void on_told(void *context, uint64_t tag, enum sherd_outcome outcome)
     a->of[tag] = outcome;
 }
 
-static void ask(struct fixture *f, struct sherd_ballot id, bool must_end, struct answers *a,
+static void ask(struct fixture *f, struct sherd_ballot id, enum sherd_asking how, struct answers *a,
                 unsigned tag)
 {
-    assert_int_equal(sherd_resolve(f->client->engine, id, must_end, on_told, a, tag), 0);
+    assert_int_equal(sherd_resolve(f->client->engine, id, how, on_told, a, tag), 0);
 }
 
 static void await(struct fixture *f, const struct answers *a, unsigned count)
@@ -59,7 +58,7 @@ static void test_one_finish_serves_all(void **state)
     struct answers a = {0};
 
     for (unsigned i = 0; i < ASKERS; i++)
-        ask(f, id, true, &a, i);
+        ask(f, id, SHERD_ASK_END_OR_GIVE_WAY, &a, i);
     await(f, &a, ASKERS);
     for (unsigned i = 0; i < ASKERS; i++)
         assert_int_equal(a.of[i], SHERD_NOT_FOUND);
@@ -78,12 +77,47 @@ static void test_others_ask_for_themselves(void **state)
 
     assert_int_equal(sherd_engine_submit(f->client->engine, &record), 0);
     assert_int_equal(sherd_client_wait(f->client, &record), 0);
-    ask(f, id, false, &a, 0);
-    ask(f, id, true, &a, 1);
-    ask(f, committed, true, &a, 2);
+    ask(f, id, SHERD_ASK_ONLY, &a, 0);
+    ask(f, id, SHERD_ASK_END_OR_GIVE_WAY, &a, 1);
+    ask(f, committed, SHERD_ASK_END_OR_GIVE_WAY, &a, 2);
     await(f, &a, 3);
     assert_int_equal(a.of[1], SHERD_NOT_FOUND);
     assert_int_equal(a.of[2], SHERD_OK);
+}
+
+static void test_a_decision_is_found_without_a_write_quorum(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_ballot aborted = new_id(f), undecided = new_id(f);
+    struct answers a = {0};
+
+    ask(f, aborted, SHERD_ASK_END_OR_GIVE_WAY, &a, 0);
+    await(f, &a, 1);
+    assert_int_equal(set(f, "k", TEXT("takes its COMMIT along")), SHERD_OK);
+    f->cluster->modes[0] = f->cluster->modes[1] = FAKE_SILENT;
+    ask(f, aborted, SHERD_ASK_END_OR_GIVE_WAY, &a, 1);
+    ask(f, undecided, SHERD_ASK_END_OR_GIVE_WAY, &a, 2);
+    await(f, &a, 3);
+    assert_int_equal(a.of[1], SHERD_NOT_FOUND);
+    assert_int_equal(a.of[2], SHERD_TIMEOUT);
+}
+
+/* Two at once share their messages, so one PROMISE follows on the other; both orders are tried. */
+static void test_only_who_waits_gives_way(void **state)
+{
+    static const enum sherd_asking hows[] = {SHERD_ASK_END, SHERD_ASK_END_OR_GIVE_WAY};
+    unsigned gave_way = 0;
+
+    for (unsigned round = 0; round < 10; round++) {
+        struct sherd_ballot id = new_id(*state);
+        struct answers a = {0};
+        for (unsigned i = round; i < round + 2; i++)
+            ask(*state, id, hows[i % 2], &a, i % 2);
+        await(*state, &a, 2);
+        assert_int_equal(a.of[0], SHERD_NOT_FOUND);
+        gave_way += a.of[1] == SHERD_CONFLICT;
+    }
+    assert_true(gave_way > 0);
 }
 
 /* The sanitizer finds what is not freed. */
@@ -92,8 +126,8 @@ static void test_closed_while_they_wait(void **state)
     struct sherd_ballot id = new_id(*state);
     static struct answers a;
 
-    ask(*state, id, true, &a, 0);
-    ask(*state, id, true, &a, 1);
+    ask(*state, id, SHERD_ASK_END_OR_GIVE_WAY, &a, 0);
+    ask(*state, id, SHERD_ASK_END_OR_GIVE_WAY, &a, 1);
 }
 
 int main(void)
@@ -101,6 +135,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(test_one_finish_serves_all),
         ON_CLUSTER(test_others_ask_for_themselves),
+        ON_CLUSTER(test_a_decision_is_found_without_a_write_quorum),
+        ON_CLUSTER(test_only_who_waits_gives_way),
         ON_CLUSTER(test_closed_while_they_wait),
     };
 

@@ -1,0 +1,161 @@
+/* Operations of one client that wait for a transaction: when they look, and when they end it. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "coord/decision.h"
+#include "tests/unit/operation_script.h"
+
+enum { MS = 1000, SECOND = 1000 * MS };
+
+static struct sherd_met met;
+
+static int forget(void **state)
+{
+    (void)state;
+    met = (struct sherd_met){0};
+    return 0;
+}
+
+static void happen(const char *word)
+{
+    script.at = script.trace;
+    script_happen(word);
+}
+
+static void read_provisional(void)
+{
+    happen("R01=5p");
+    happen("R2=5p");
+}
+
+static uint64_t wait_us(void)
+{
+    assert_int_equal(script.op.phase, SHERD_PHASE_WAITING);
+    return script.op.due_us - script.env.now_us;
+}
+
+/* A new get meets the transaction, and reads again. Returns how long it waited in between. */
+static uint64_t get_at(uint64_t now_us)
+{
+    uint64_t waited_us;
+
+    script_begin(SHERD_GOAL_GET, 7);
+    script.env.met = &met;
+    script.env.now_us = now_us;
+    script.op.deadline_us = now_us + DEADLINE_US;
+    happen("!");
+    read_provisional();
+    waited_us = wait_us();
+    happen("t");
+    read_provisional();
+    return waited_us;
+}
+
+static bool ends_it(void)
+{
+    return script.op.phase == SHERD_PHASE_RESOLVING &&
+           script.op.asking == SHERD_ASK_END_OR_GIVE_WAY;
+}
+
+/* The operation under way hears it, and draws a time away of `us` if it may be that long. */
+static void outbid(uint64_t us)
+{
+    script.env.random = us - 2; /* the step adds one, and so does the draw */
+    happen("Jg");
+}
+
+static void a_young_transaction_is_not_ended(void **state)
+{
+    (void)state;
+    get_at(0);
+    assert_int_equal(script.op.phase, SHERD_PHASE_RESOLVING);
+    assert_int_equal(script.op.asking, SHERD_ASK_ONLY);
+}
+
+/* Else operations with little time would never get to end it. */
+static void a_new_operation_asks_soon_however_long_others_waited(void **state)
+{
+    (void)state;
+    get_at(0);
+    assert_in_range(get_at(60 * SECOND), 1, MS);
+    assert_true(ends_it());
+}
+
+static void looks_become_rarer_up_to_a_limit(void **state)
+{
+    static const struct {
+        uint64_t at_ms, pause_ms;
+    } looks[] = {
+        {0,     0  },
+        {1600,  200},
+        {60000, 500}
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(looks) / sizeof(looks[0]); i++) {
+        get_at(looks[i].at_ms * MS);
+        happen("Jo");
+        assert_in_range(wait_us(), looks[i].pause_ms * MS, (looks[i].pause_ms + 3) * MS);
+    }
+}
+
+static void who_is_outbid_stays_away_longer_each_time(void **state)
+{
+    static const uint64_t away_s[] = {1, 4, 16, 16};
+
+    (void)state;
+    get_at(0);
+    get_at(2 * SECOND);
+    for (size_t i = 0; i < sizeof(away_s) / sizeof(away_s[0]); i++) {
+        uint64_t back_us = script.env.now_us + away_s[i] * SECOND;
+        outbid(2 * away_s[i] * SECOND); /* twice the longest is the longest again */
+        get_at(back_us - 2 * MS);
+        assert_in_range(wait_us(), 250 * MS, 503 * MS);
+        get_at(back_us);
+        assert_true(ends_it());
+    }
+}
+
+static void many_operations_are_outbid_as_one(void **state)
+{
+    struct sherd_operation other;
+
+    (void)state;
+    get_at(0);
+    get_at(2 * SECOND);
+    other = script.op;
+    outbid(SECOND);
+    script.op = other;
+    outbid(4 * SECOND);
+    get_at(script.env.now_us + SECOND);
+    assert_true(ends_it());
+}
+
+static void an_outage_keeps_nobody_away(void **state)
+{
+    (void)state;
+    get_at(0);
+    get_at(2 * SECOND);
+    script.env.random = SECOND / 2;
+    happen("Jo");
+    get_at(script.env.now_us);
+    assert_true(ends_it());
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_young_transaction_is_not_ended, forget),
+        cmocka_unit_test_setup(a_new_operation_asks_soon_however_long_others_waited, forget),
+        cmocka_unit_test_setup(looks_become_rarer_up_to_a_limit, forget),
+        cmocka_unit_test_setup(who_is_outbid_stays_away_longer_each_time, forget),
+        cmocka_unit_test_setup(many_operations_are_outbid_as_one, forget),
+        cmocka_unit_test_setup(an_outage_keeps_nobody_away, forget),
+    };
+
+    return cmocka_run_group_tests_name("blocked", tests, NULL, NULL);
+}
