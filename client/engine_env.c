@@ -4,7 +4,7 @@
 enum { FAVOUR_US = 10000, SMALL_BYTES = 128 << 10 };
 
 /* splitmix64 (Steele, Lea and Flood 2014): for backing off, nothing secret. */
-static uint64_t next_random(struct sherd_engine *e)
+uint64_t sherd_engine_random(struct sherd_engine *e)
 {
     uint64_t z = (e->random_state += UINT64_C(0x9e3779b97f4a7c15));
 
@@ -135,7 +135,7 @@ void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
         .client = e->client,
         .now_us = e->now_us,
         .wall_ms = e->wall_ms,
-        .random = next_random(e),
+        .random = sherd_engine_random(e),
         .hedge_us = e->hedge.delay_us,
         .straggler_us = (uint32_t)e->peers.straggler_us,
     };

@@ -408,7 +408,7 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
     if (op->goal == SHERD_GOAL_SET) sherd_run_pack(run);
     if (user->kind == SHERD_OP_JOIN) op->before_clock = sherd_chunk_before(user->large);
     op->gives_way = user->kind == SHERD_OP_TXN_END;
-    if (user->kind == SHERD_OP_SHUT || op->gives_way)
+    if (user->kind == SHERD_OP_SHUT || user->kind == SHERD_OP_TXN_END)
         op->shut_clock = sherd_chunk_before(user->large);
     if (user->kind == SHERD_OP_CAS || user->kind == SHERD_OP_SHED || user->kind == SHERD_OP_EVICT ||
         (user->kind == SHERD_OP_REMOVE && user->use_expect))

@@ -14,6 +14,7 @@ struct sherd_resolver {
     struct sherd_resolver *joined;
     struct sherd_engine *engine;
     struct sherd_op op;
+    struct sherd_ballot id;
     enum sherd_asking how;
     sherd_resolve_handler *told;
     void *context;
@@ -53,18 +54,20 @@ static int look(struct sherd_resolver *r)
 static void on_shut(struct sherd_op *op)
 {
     struct sherd_resolver *r = op->context;
+    struct sherd_engine *e = r->engine;
 
+    /* Here, since who asked may have run out of time meanwhile. */
     if (op->outcome == SHERD_CONFLICT)
-        end(r, SHERD_CONFLICT);
-    else if ((op->outcome != SHERD_OK && op->outcome != SHERD_LOST) || look(r) < 0)
+        sherd_met_stay_away(&e->met, r->id, e->now_us, sherd_engine_random(e));
+    if ((op->outcome != SHERD_OK && op->outcome != SHERD_LOST) || look(r) < 0)
         end(r, SHERD_TIMEOUT);
 }
 
 /* After this, nothing that the transaction's own client may still send can count any more. */
-static int shut(struct sherd_resolver *r, struct sherd_ballot id)
+static int shut(struct sherd_resolver *r)
 {
     r->op.kind = r->how == SHERD_ASK_END ? SHERD_OP_SHUT : SHERD_OP_TXN_END;
-    r->op.large = sherd_decision_shut_clock(id);
+    r->op.large = sherd_decision_shut_clock(r->id);
     r->op.done = on_shut;
     return sherd_engine_submit(r->engine, &r->op);
 }
@@ -91,6 +94,7 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_ask
 
     if (!r) return -ENOMEM;
     r->engine = e;
+    r->id = id;
     r->how = how;
     r->told = told;
     r->context = context;
@@ -100,7 +104,7 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_ask
     r->op.key = sherd_decision_key(id, r->key);
     r->op.timeout_ms = TIMEOUT_MS;
     if (join(r)) return 0;
-    rc = how == SHERD_ASK_ONLY ? look(r) : shut(r, id);
+    rc = how == SHERD_ASK_ONLY ? look(r) : shut(r);
     if (rc < 0) {
         free(r);
         return rc;

@@ -9,8 +9,7 @@
 struct sherd_resolver;
 
 /* OK: COMMITTED; NOT_FOUND: ABORTED, or all that it wrote is known to be committed; LOST: nobody
- * will ever know; CONFLICT: it gave way; others: not decided, or nobody could be asked. `tag` is
- * what was given. */
+ * will ever know; others: not decided, or nobody could be asked. `tag` is what was given. */
 typedef void sherd_resolve_handler(void *context, uint64_t tag, enum sherd_outcome outcome);
 
 /* `told` is called from a later poll, exactly once, unless the engine is closed before. 0, -ENOMEM:

@@ -13,6 +13,7 @@ add_library(sherd_coord OBJECT
   map.c
   map_codec.c
   membership.c
+  met.c
   namespace.c
   namespaces.c
   newcomer.c

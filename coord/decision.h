@@ -27,8 +27,8 @@ enum {
 /* How somebody asks what became of a transaction. */
 enum sherd_asking {
     SHERD_ASK_ONLY,
-    SHERD_ASK_END_OR_GIVE_WAY, /* if it is not decided it is ABORTED, unless a rival is at that */
-    SHERD_ASK_END,             /* ... whoever else is: for its own client */
+    SHERD_ASK_END_OR_GIVE_WAY, /* if it is not decided, abort it; stop if a rival outbids that */
+    SHERD_ASK_END,             /* its own client: abort it then, and outbid rivals in turn */
 };
 
 /* The key of the decision record of the transaction with such ballots. */

@@ -5,6 +5,7 @@
 #include "coord/assert.h"
 #include "coord/map.h"
 #include "coord/message.h"
+#include "coord/met.h"
 
 enum sherd_effect_kind {
     SHERD_EFFECT_SEND,       /* `message` to every slot of `slots` */
@@ -60,17 +61,6 @@ static inline void sherd_effects_tell(struct sherd_effects *out, enum sherd_mess
     sherd_effects_add(out,
                       (struct sherd_effect){SHERD_EFFECT_SEND, (uint8_t)message, slots, 0, true});
 }
-
-/* Transactions that a client met undecided, and since when: an operation with little time goes on
- * waiting where the one before it gave up. Zero it before first use. */
-struct sherd_met {
-    struct sherd_meeting {
-        uint64_t clock, client, since_us;
-        uint64_t away_until_us; /* it was outbid in ending it, and leaves that to others so long */
-        uint32_t away_ms;       /* the most that this could be, the last time; 0: never */
-    } list[16];                 /* the oldest makes room */
-    uint8_t next;
-};
 
 /* What the owner knows when it steps a machine. */
 struct sherd_env {

@@ -78,8 +78,7 @@ enum sherd_event_kind {
     SHERD_EVENT_REFUSED,  /* no new value: the outcome is `outcome` */
     SHERD_EVENT_MAP,      /* env.map is newer than before */
     SHERD_EVENT_RESOLVED, /* of the transaction: `outcome` OK: COMMITTED, NOT_FOUND: ABORTED, LOST:
-                             nobody will ever know; CONFLICT: another is ending it; other: not
-                             decided yet */
+                             nobody will ever know; other: not decided yet */
 };
 
 struct sherd_event {

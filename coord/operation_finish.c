@@ -3,13 +3,19 @@
 
 enum { RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2 }; /* shown by all: a node may be half full */
 
-/* `max`: the highest ballot that a node refused it for. */
-static void try_again(struct sherd_turn *t, struct sherd_ballot max, uint64_t least_us)
+/* `max`: the highest ballot that a node refused it for. Where the read before heard no write
+ * quorum the rival cannot win either: that is no reason to leave it to others. */
+static void on_refused(struct sherd_turn *t, struct sherd_ballot max, uint64_t least_us)
 {
-    if (t->op->gives_way && sherd_ballot_compare(max, t->op->finisher.ballot) > 0)
-        sherd_op_finish(t, SHERD_CONFLICT);
-    else
+    const struct sherd_operation *op = t->op;
+    uint8_t heard = sherd_slots_count(op->reader.answers.heard & op->partition->voters);
+
+    if (!op->gives_way || sherd_ballot_compare(max, op->finisher.ballot) <= 0)
         sherd_op_wait(t, SHERD_PHASE_PROMISING, least_us + sherd_op_backoff_us(t));
+    else if (heard < sherd_partition_quorum(op->partition).q)
+        sherd_op_finish(t, SHERD_NO_QUORUM);
+    else
+        sherd_op_finish(t, SHERD_CONFLICT);
 }
 
 /* Whether the PROMISE is for an own write that can have no other ballot: what comes in its way is
@@ -226,7 +232,7 @@ void sherd_op_on_promise(struct sherd_turn *t)
             sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_CLOCK);
             break;
         }
-        try_again(t, op->finisher.max, 5 * MS);
+        on_refused(t, op->finisher.max, 5 * MS);
         break;
     case SHERD_FINISHER_STALE: sherd_op_refresh(t, SHERD_PHASE_PROMISING, 0); break;
     }
@@ -253,6 +259,6 @@ void sherd_op_on_propose(struct sherd_turn *t)
         if (w->stale | w->abort_stale)
             sherd_op_refresh(t, SHERD_PHASE_PROMISING, w->stale | w->abort_stale);
         else
-            try_again(t, w->max, 0);
+            on_refused(t, w->max, 0);
     }
 }

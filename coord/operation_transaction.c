@@ -2,56 +2,7 @@
 #include "coord/decision.h"
 #include "coord/operation_parts.h"
 
-enum {
-    AWAY_FIRST_MS = 1000, /* who was outbid stays away for up to so long ... */
-    AWAY_GROWTH = 4,      /* ... times this for each further time */
-    AWAY_MAX_MS = 16000,
-    LOOK_SHARE = 8, /* between two looks lies this part of the time waited so far */
-    LOOK_MAX_US = 500 * MS,
-};
-
-/* What this client remembers of the transaction, or NULL. */
-static struct sherd_meeting *find_meeting(struct sherd_met *met, struct sherd_ballot by)
-{
-    for (size_t i = 0; met && i < sizeof(met->list) / sizeof(met->list[0]); i++)
-        if (met->list[i].clock == by.clock && met->list[i].client == by.client)
-            return &met->list[i];
-    return NULL;
-}
-
-/* ... from now on, if it did not. NULL: it remembers nothing. */
-static struct sherd_meeting *meet(const struct sherd_env *env, struct sherd_ballot by)
-{
-    struct sherd_met *met = env->met;
-    struct sherd_meeting *m = find_meeting(met, by);
-
-    if (m || !met) return m;
-    m = &met->list[met->next];
-    *m = (struct sherd_meeting){.clock = by.clock, .client = by.client, .since_us = env->now_us};
-    met->next = (uint8_t)((met->next + 1U) % (sizeof(met->list) / sizeof(met->list[0])));
-    return m;
-}
-
-static bool is_away(const struct sherd_turn *t)
-{
-    const struct sherd_meeting *m = find_meeting(t->env->met, t->op->blocker);
-
-    return m && t->env->now_us < m->away_until_us;
-}
-
-/* All who wait for a transaction try to end it, and each PROMISE undoes the attempts of the others:
- * one gets through only while all the rest keep still. Nobody knows how many they are, so a client
- * stays away longer each time, with all its operations (exponential backoff: Metcalfe and Boggs
- * 1976). */
-static void stay_away(struct sherd_turn *t)
-{
-    struct sherd_meeting *m = meet(t->env, t->op->blocker);
-
-    if (!m || is_away(t)) return; /* another operation was told the same */
-    if (m->away_ms < AWAY_MAX_MS)
-        m->away_ms = m->away_ms ? m->away_ms * AWAY_GROWTH : AWAY_FIRST_MS;
-    m->away_until_us = t->env->now_us + 1 + t->env->random % ((uint64_t)m->away_ms * MS);
-}
+enum { LOOK_SHARE = 8, LOOK_PAUSE_MAX_US = 500 * MS };
 
 /* Whether the transaction has had its time: by its clock, since who waits may have to begin again
  * and again; or as long as this client has waited, since clocks differ. What servers do of
@@ -69,11 +20,12 @@ static bool is_over(const struct sherd_turn *t)
 }
 
 /* The longer it lasts, the more are waiting: they must leave the nodes time for who ends it. */
-static uint64_t until_next_look_us(struct sherd_turn *t)
+static void look_later(struct sherd_turn *t, enum sherd_phase resume)
 {
-    uint64_t share_us = (t->env->now_us - t->op->blocked_us) / LOOK_SHARE;
+    uint64_t pause_us = (t->env->now_us - t->op->blocked_us) / LOOK_SHARE;
 
-    return sherd_op_backoff_us(t) + (share_us < LOOK_MAX_US ? share_us : LOOK_MAX_US);
+    if (pause_us > LOOK_PAUSE_MAX_US) pause_us = LOOK_PAUSE_MAX_US;
+    sherd_op_wait(t, resume, pause_us + sherd_op_backoff_us(t));
 }
 
 static void resolve(struct sherd_turn *t, enum sherd_phase resume)
@@ -91,6 +43,7 @@ void sherd_op_on_blocked(struct sherd_turn *t, struct sherd_ballot by, enum sher
 {
     struct sherd_operation *op = t->op;
     bool is_new = !sherd_ballot_equal(op->blocker, by);
+    bool waits = op->goal != SHERD_GOAL_FINISH; /* a sweep comes back instead */
 
     /* Wait-die: of two transactions the older one waits, so no two wait for each other. */
     if (op->asker_clock != 0 && by.clock <= op->asker_clock) {
@@ -98,14 +51,16 @@ void sherd_op_on_blocked(struct sherd_turn *t, struct sherd_ballot by, enum sher
         return;
     }
     if (is_new) {
-        const struct sherd_meeting *m = meet(t->env, by);
         op->blocker = by;
-        op->blocked_us = m ? m->since_us : t->env->now_us;
+        op->blocked_us = sherd_met_since(t->env->met, by, t->env->now_us);
     }
-    if (op->goal == SHERD_GOAL_FINISH || (!is_new && !is_away(t)))
+    /* Mostly it is decided a moment later, and then the key just has another value. */
+    if (waits && is_new)
+        sherd_op_wait(t, resume, sherd_op_backoff_us(t));
+    else if (waits && sherd_met_is_away(t->env->met, by, t->env->now_us))
+        look_later(t, resume);
+    else
         resolve(t, resume);
-    else /* mostly it is decided a moment later, and then the key just has another value */
-        sherd_op_wait(t, resume, is_new ? sherd_op_backoff_us(t) : until_next_look_us(t));
 }
 
 /* What became of a write of a transaction, for the requests that follow: sherd_operation_request()
@@ -120,22 +75,16 @@ static enum sherd_message_kind prepare_verdict(struct sherd_operation *op,
     return committed ? SHERD_COMMIT : SHERD_ABORT;
 }
 
-static void on_undecided(struct sherd_turn *t, enum sherd_outcome outcome)
-{
-    if (outcome == SHERD_CONFLICT) stay_away(t);
-    if (t->op->goal == SHERD_GOAL_FINISH)
-        sherd_op_finish(t, SHERD_TIMEOUT); /* the sweep comes back */
-    else
-        sherd_op_wait(t, (enum sherd_phase)t->op->resume, until_next_look_us(t));
-}
-
 void sherd_op_on_resolved(struct sherd_turn *t, enum sherd_outcome outcome)
 {
     struct sherd_operation *op = t->op;
 
     if (op->phase != SHERD_PHASE_RESOLVING) return;
-    if (outcome == SHERD_TIMEOUT || outcome == SHERD_CONFLICT) {
-        on_undecided(t, outcome);
+    if (outcome == SHERD_TIMEOUT) { /* not decided yet */
+        if (op->goal == SHERD_GOAL_FINISH)
+            sherd_op_finish(t, SHERD_TIMEOUT);
+        else
+            look_later(t, (enum sherd_phase)op->resume);
         return;
     }
     if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND)

@@ -44,7 +44,8 @@ void sim_transactions_begin(struct sim_cluster *c)
 
 struct resolving {
     struct sim_client *client;
-    uint64_t life, shut_clock;
+    uint64_t life;
+    struct sherd_ballot id;
     uint8_t record;
     enum sherd_asking how;
     void (*told)(void *context, enum sherd_outcome outcome);
@@ -76,12 +77,15 @@ static void look(struct resolving *r)
 static void on_shut(struct sim_op *o)
 {
     struct resolving *r = o->context;
+    struct sim_world *w = &r->client->cluster->world;
 
     if (!o->over) return;
+    if (o->op.outcome == SHERD_CONFLICT)
+        sherd_met_stay_away(&r->client->met, r->id, w->now_us, sim_random(w));
     if (o->op.outcome == SHERD_OK || o->op.outcome == SHERD_LOST)
         look(r);
     else
-        r->told(r->context, o->op.outcome == SHERD_CONFLICT ? SHERD_CONFLICT : SHERD_TIMEOUT);
+        r->told(r->context, SHERD_TIMEOUT);
 }
 
 static void begin_resolving(void *context, uint64_t life)
@@ -96,7 +100,7 @@ static void begin_resolving(void *context, uint64_t life)
     }
     r->client->cluster->counts->resolved++;
     o = sim_op_new(r->client, SHERD_GOAL_FINISH, r->record, RESOLVE_US);
-    o->op.shut_clock = r->shut_clock;
+    o->op.shut_clock = sherd_decision_shut_clock(r->id);
     o->op.gives_way = r->how == SHERD_ASK_END_OR_GIVE_WAY;
     o->context = r;
     o->done = on_shut;
@@ -111,8 +115,7 @@ static void resolve(struct sim_client *cl, struct sherd_ballot id, enum sherd_as
     int record = sim_key_of(cl->cluster, sherd_decision_key(id, key));
 
     SHERD_ASSERT(record >= 0);
-    *r = (struct resolving){cl,   cl->life, sherd_decision_shut_clock(id), (uint8_t)record, how,
-                            told, context};
+    *r = (struct resolving){cl, cl->life, id, (uint8_t)record, how, told, context};
     sim_after(&cl->cluster->world, 0, begin_resolving, r, cl->life);
 }
 

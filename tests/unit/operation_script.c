@@ -209,10 +209,10 @@ static void make_cache(void)
 static void resolve(char what)
 {
     static const enum sherd_outcome outcomes[] = {SHERD_OK, SHERD_NOT_FOUND, SHERD_TIMEOUT,
-                                                  SHERD_LOST, SHERD_CONFLICT};
+                                                  SHERD_LOST};
 
     step((struct sherd_event){.kind = SHERD_EVENT_RESOLVED,
-                              .outcome = outcomes[strchr("caolg", what) - "caolg"]});
+                              .outcome = outcomes[strchr("caol", what) - "caol"]});
 }
 
 static void make_provisional(const char *word)

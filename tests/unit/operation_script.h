@@ -23,7 +23,7 @@
  *   T7 the write of a transaction, at clock 7; of a look: who asks
  *   O2 only in epoch 2                         G  nodes may have forgotten what was as old as this
  *   I  ... all of its epoch
- *   J  what became of a transaction: c committed, a aborted, o neither yet, l lost, g gave way
+ *   J  what became of a transaction: c committed, a aborted, o neither yet, l lost
  *   W  a FINISH that gives way
  *
  * Held: - nothing; 5 prepared, 5c committed, 5t a tombstone, 5l the marker of a loss, 5g a large

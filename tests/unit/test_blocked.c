@@ -61,13 +61,6 @@ static bool ends_it(void)
            script.op.asking == SHERD_ASK_END_OR_GIVE_WAY;
 }
 
-/* The operation under way hears it, and draws a time away of `us` if it may be that long. */
-static void outbid(uint64_t us)
-{
-    script.env.random = us - 2; /* the step adds one, and so does the draw */
-    happen("Jg");
-}
-
 static void a_young_transaction_is_not_ended(void **state)
 {
     (void)state;
@@ -106,44 +99,20 @@ static void looks_become_rarer_up_to_a_limit(void **state)
 static void who_is_outbid_stays_away_longer_each_time(void **state)
 {
     static const uint64_t away_s[] = {1, 4, 16, 16};
+    const uint64_t longest = 64 * SECOND - 1; /* as a draw: the last microsecond of each limit */
 
     (void)state;
     get_at(0);
     get_at(2 * SECOND);
     for (size_t i = 0; i < sizeof(away_s) / sizeof(away_s[0]); i++) {
         uint64_t back_us = script.env.now_us + away_s[i] * SECOND;
-        outbid(2 * away_s[i] * SECOND); /* twice the longest is the longest again */
+        sherd_met_stay_away(&met, script.op.blocker, script.env.now_us, longest);
+        sherd_met_stay_away(&met, script.op.blocker, script.env.now_us, longest); /* no more */
         get_at(back_us - 2 * MS);
         assert_in_range(wait_us(), 250 * MS, 503 * MS);
         get_at(back_us);
         assert_true(ends_it());
     }
-}
-
-static void many_operations_are_outbid_as_one(void **state)
-{
-    struct sherd_operation other;
-
-    (void)state;
-    get_at(0);
-    get_at(2 * SECOND);
-    other = script.op;
-    outbid(SECOND);
-    script.op = other;
-    outbid(4 * SECOND);
-    get_at(script.env.now_us + SECOND);
-    assert_true(ends_it());
-}
-
-static void an_outage_keeps_nobody_away(void **state)
-{
-    (void)state;
-    get_at(0);
-    get_at(2 * SECOND);
-    script.env.random = SECOND / 2;
-    happen("Jo");
-    get_at(script.env.now_us);
-    assert_true(ends_it());
 }
 
 int main(void)
@@ -153,8 +122,6 @@ int main(void)
         cmocka_unit_test_setup(a_new_operation_asks_soon_however_long_others_waited, forget),
         cmocka_unit_test_setup(looks_become_rarer_up_to_a_limit, forget),
         cmocka_unit_test_setup(who_is_outbid_stays_away_longer_each_time, forget),
-        cmocka_unit_test_setup(many_operations_are_outbid_as_one, forget),
-        cmocka_unit_test_setup(an_outage_keeps_nobody_away, forget),
     };
 
     return cmocka_run_group_tests_name("blocked", tests, NULL, NULL);

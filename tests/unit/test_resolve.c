@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "client/engine_parts.h"
 #include "client/resolve.h"
 #include "coord/transaction.h"
 #include "tests/support/client_fixture.h"
@@ -93,6 +94,7 @@ static void test_a_decision_is_found_without_a_write_quorum(void **state)
 
     ask(f, aborted, SHERD_ASK_END_OR_GIVE_WAY, &a, 0);
     await(f, &a, 1);
+    assert_int_equal(a.of[0], SHERD_NOT_FOUND);
     assert_int_equal(set(f, "k", TEXT("takes its COMMIT along")), SHERD_OK);
     f->cluster->modes[0] = f->cluster->modes[1] = FAKE_SILENT;
     ask(f, aborted, SHERD_ASK_END_OR_GIVE_WAY, &a, 1);
@@ -102,22 +104,37 @@ static void test_a_decision_is_found_without_a_write_quorum(void **state)
     assert_int_equal(a.of[2], SHERD_TIMEOUT);
 }
 
-/* Two at once share their messages, so one PROMISE follows on the other; both orders are tried. */
-static void test_only_who_waits_gives_way(void **state)
+/* Whether one of two enders had to stay away. They share their messages, so one PROMISE follows on
+ * the other; both orders are tried. */
+static bool duel_keeps_away(struct fixture *f, unsigned rounds)
 {
     static const enum sherd_asking hows[] = {SHERD_ASK_END, SHERD_ASK_END_OR_GIVE_WAY};
-    unsigned gave_way = 0;
 
-    for (unsigned round = 0; round < 10; round++) {
-        struct sherd_ballot id = new_id(*state);
+    for (unsigned round = 0; round < rounds; round++) {
+        struct sherd_ballot id = sherd_engine_new_transaction_id(f->client->engine);
         struct answers a = {0};
+        uint64_t began_us = f->client->engine->now_us;
         for (unsigned i = round; i < round + 2; i++)
-            ask(*state, id, hows[i % 2], &a, i % 2);
-        await(*state, &a, 2);
-        assert_int_equal(a.of[0], SHERD_NOT_FOUND);
-        gave_way += a.of[1] == SHERD_CONFLICT;
+            ask(f, id, hows[i % 2], &a, i % 2);
+        await(f, &a, 2);
+        if (sherd_met_is_away(&f->client->engine->met, id, began_us)) return true;
     }
-    assert_true(gave_way > 0);
+    return false;
+}
+
+static void test_who_is_outbid_stays_away(void **state)
+{
+    greet_all(*state);
+    assert_true(duel_keeps_away(*state, 10));
+}
+
+static void test_an_outage_keeps_nobody_away(void **state)
+{
+    struct fixture *f = *state;
+
+    greet_all(f);
+    f->cluster->modes[0] = f->cluster->modes[1] = FAKE_SILENT;
+    assert_false(duel_keeps_away(f, 2));
 }
 
 /* The sanitizer finds what is not freed. */
@@ -136,7 +153,8 @@ int main(void)
         ON_CLUSTER(test_one_finish_serves_all),
         ON_CLUSTER(test_others_ask_for_themselves),
         ON_CLUSTER(test_a_decision_is_found_without_a_write_quorum),
-        ON_CLUSTER(test_only_who_waits_gives_way),
+        ON_CLUSTER(test_who_is_outbid_stays_away),
+        ON_CLUSTER(test_an_outage_keeps_nobody_away),
         ON_CLUSTER(test_closed_while_they_wait),
     };
 
