@@ -31,8 +31,9 @@ static void look_later(struct sherd_turn *t, enum sherd_phase resume)
 static void resolve(struct sherd_turn *t, enum sherd_phase resume)
 {
     struct sherd_operation *op = t->op;
+    bool ends = is_over(t) && !sherd_met_is_away(t->env->met, op->blocker, t->env->now_us);
 
-    op->asking = is_over(t) ? SHERD_ASK_END_OR_GIVE_WAY : SHERD_ASK_ONLY;
+    op->asking = ends ? SHERD_ASK_END_OR_GIVE_WAY : SHERD_ASK_ONLY;
     op->phase = SHERD_PHASE_RESOLVING;
     op->resume = (uint8_t)resume;
     op->phase_due_us = UINT64_MAX;
@@ -43,7 +44,6 @@ void sherd_op_on_blocked(struct sherd_turn *t, struct sherd_ballot by, enum sher
 {
     struct sherd_operation *op = t->op;
     bool is_new = !sherd_ballot_equal(op->blocker, by);
-    bool waits = op->goal != SHERD_GOAL_FINISH; /* a sweep comes back instead */
 
     /* Wait-die: of two transactions the older one waits, so no two wait for each other. */
     if (op->asker_clock != 0 && by.clock <= op->asker_clock) {
@@ -55,10 +55,8 @@ void sherd_op_on_blocked(struct sherd_turn *t, struct sherd_ballot by, enum sher
         op->blocked_us = sherd_met_since(t->env->met, by, t->env->now_us);
     }
     /* Mostly it is decided a moment later, and then the key just has another value. */
-    if (waits && is_new)
+    if (is_new && op->goal != SHERD_GOAL_FINISH)
         sherd_op_wait(t, resume, sherd_op_backoff_us(t));
-    else if (waits && sherd_met_is_away(t->env->met, by, t->env->now_us))
-        look_later(t, resume);
     else
         resolve(t, resume);
 }

@@ -199,6 +199,14 @@ static void close_older_epoch(void)
     p->open_count = 1;
 }
 
+static void make_two_plus_one(void)
+{
+    struct sherd_partition *p = &((struct sherd_map *)(void *)memory[0])->partitions[0];
+
+    p->k = 2;
+    p->m = 1;
+}
+
 static void make_cache(void)
 {
     struct sherd_map *map = (struct sherd_map *)(void *)memory[0];
@@ -236,6 +244,7 @@ void script_happen(const char *word)
     case 'J': resolve(word[1]); break;
     case 'T': make_provisional(word); break;
     case 'O': script.op.own_epoch = (uint32_t)(word[1] - '0'); break;
+    case 'j': make_two_plus_one(); break;
     case 'W': script.op.gives_way = true; break;
     case 'P': script.op.committed = true; break;
     case 'G': script.forgotten = script.op.attempt; break;

@@ -24,7 +24,7 @@
  *   O2 only in epoch 2                         G  nodes may have forgotten what was as old as this
  *   I  ... all of its epoch
  *   J  what became of a transaction: c committed, a aborted, o neither yet, l lost
- *   W  a FINISH that gives way
+ *   W  a FINISH that gives way                 j  the code is 2+1 (q 3, r 2)
  *
  * Held: - nothing; 5 prepared, 5c committed, 5t a tombstone, 5l the marker of a loss, 5g a large
  * value, 5p provisional, 5x without an intact shard, 5s without since it was shed; by commas. A

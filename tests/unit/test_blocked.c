@@ -55,6 +55,11 @@ static uint64_t get_at(uint64_t now_us)
     return waited_us;
 }
 
+static bool only_asks(void)
+{
+    return script.op.phase == SHERD_PHASE_RESOLVING && script.op.asking == SHERD_ASK_ONLY;
+}
+
 static bool ends_it(void)
 {
     return script.op.phase == SHERD_PHASE_RESOLVING &&
@@ -65,8 +70,7 @@ static void a_young_transaction_is_not_ended(void **state)
 {
     (void)state;
     get_at(0);
-    assert_int_equal(script.op.phase, SHERD_PHASE_RESOLVING);
-    assert_int_equal(script.op.asking, SHERD_ASK_ONLY);
+    assert_true(only_asks());
 }
 
 /* Else operations with little time would never get to end it. */
@@ -109,7 +113,7 @@ static void who_is_outbid_stays_away_longer_each_time(void **state)
         sherd_met_stay_away(&met, script.op.blocker, script.env.now_us, longest);
         sherd_met_stay_away(&met, script.op.blocker, script.env.now_us, longest); /* no more */
         get_at(back_us - 2 * MS);
-        assert_in_range(wait_us(), 250 * MS, 503 * MS);
+        assert_true(only_asks());
         get_at(back_us);
         assert_true(ends_it());
     }

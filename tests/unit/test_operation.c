@@ -229,6 +229,7 @@ static const struct row {
     {"ending: lost already",           SHERD_GOAL_FINISH, "W q8 ! R012=5lc", "- - r c!.", SHERD_OK, 7},
     {"ending: gives way at the PROMISE", SHERD_GOAL_FINISH, "W q8 ! R012=- N01", "- - r m !.", SHERD_CONFLICT, 7},
     {"ending: ... at the proposal",    SHERD_GOAL_FINISH, "W q8 ! R012=- M01=- N01 B2", "- - r m p a !.", SHERD_CONFLICT, 7},
+    {"ending: ... to no rival in an outage", SHERD_GOAL_FINISH, "j W q8 ! g2 R01=- N01", "- - - r - m !.", SHERD_NO_QUORUM, 7},
     {"ending: ... to no absent node",  SHERD_GOAL_FINISH, "W q8 ! R012=- g01 t", "- - r m - m", SHERD_OUTCOME_COUNT, 7},
     {"ending: ... and not its own client", SHERD_GOAL_FINISH, "q8 ! R012=- N01 t", "- r m - m", SHERD_OUTCOME_COUNT, 7},
     {"apply: committed",              SHERD_GOAL_APPLY, "P v5 ! A012", "- - c !.", SHERD_OK, 7},

@@ -104,37 +104,24 @@ static void test_a_decision_is_found_without_a_write_quorum(void **state)
     assert_int_equal(a.of[2], SHERD_TIMEOUT);
 }
 
-/* Whether one of two enders had to stay away. They share their messages, so one PROMISE follows on
- * the other; both orders are tried. */
-static bool duel_keeps_away(struct fixture *f, unsigned rounds)
+/* Two share their messages, so one PROMISE follows on the other; both orders are tried. */
+static void test_who_is_outbid_stays_away(void **state)
 {
     static const enum sherd_asking hows[] = {SHERD_ASK_END, SHERD_ASK_END_OR_GIVE_WAY};
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    bool is_away = false;
 
-    for (unsigned round = 0; round < rounds; round++) {
-        struct sherd_ballot id = sherd_engine_new_transaction_id(f->client->engine);
+    for (unsigned round = 0; round < 10 && !is_away; round++) {
+        struct sherd_ballot id = new_id(f);
         struct answers a = {0};
-        uint64_t began_us = f->client->engine->now_us;
+        uint64_t began_us = e->now_us;
         for (unsigned i = round; i < round + 2; i++)
             ask(f, id, hows[i % 2], &a, i % 2);
         await(f, &a, 2);
-        if (sherd_met_is_away(&f->client->engine->met, id, began_us)) return true;
+        is_away = sherd_met_is_away(&e->met, id, began_us);
     }
-    return false;
-}
-
-static void test_who_is_outbid_stays_away(void **state)
-{
-    greet_all(*state);
-    assert_true(duel_keeps_away(*state, 10));
-}
-
-static void test_an_outage_keeps_nobody_away(void **state)
-{
-    struct fixture *f = *state;
-
-    greet_all(f);
-    f->cluster->modes[0] = f->cluster->modes[1] = FAKE_SILENT;
-    assert_false(duel_keeps_away(f, 2));
+    assert_true(is_away);
 }
 
 /* The sanitizer finds what is not freed. */
@@ -154,7 +141,6 @@ int main(void)
         ON_CLUSTER(test_others_ask_for_themselves),
         ON_CLUSTER(test_a_decision_is_found_without_a_write_quorum),
         ON_CLUSTER(test_who_is_outbid_stays_away),
-        ON_CLUSTER(test_an_outage_keeps_nobody_away),
         ON_CLUSTER(test_closed_while_they_wait),
     };
 
