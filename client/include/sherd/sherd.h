@@ -250,7 +250,7 @@ SHERD_API void sherd_get_end(struct sherd_download *d);
  * changed, and else none does. Strictly serializable, also with operations on single keys. Before
  * the commit nothing is isolated: two reads may show states that never existed together, and only a
  * commit that ends with OK says that they did. What a client that dies leaves behind is in others'
- * way for about three seconds (longer for a hundred clients at once: PROTOCOL 10); likewise a
+ * way for about three seconds (longer for hundreds of clients at once: PROTOCOL 10); likewise a
  * commit that takes longer than two seconds to reach all nodes is ended by whoever meets one of its
  * keys, and begins anew. Functions that wait move the client's other operations on, and must not be
  * called from `done`. */
