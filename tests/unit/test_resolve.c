@@ -52,6 +52,21 @@ static struct sherd_ballot new_id(struct fixture *f)
     return id;
 }
 
+/* As its own client does it. */
+static struct sherd_ballot new_committed(struct fixture *f)
+{
+    struct sherd_ballot id = new_id(f);
+    uint8_t key[SHERD_DECISION_KEY_BYTES];
+    struct sherd_transaction_task task = {.goal = SHERD_GOAL_SET};
+    struct sherd_op record = {
+        .kind = SHERD_OP_TXN_SET, .key = sherd_decision_key(id, key), .context = &task};
+
+    assert_int_equal(sherd_engine_submit(f->client->engine, &record), 0);
+    assert_int_equal(sherd_client_wait(f->client, &record), 0);
+    assert_int_equal(record.outcome, SHERD_OK);
+    return id;
+}
+
 static void test_one_finish_serves_all(void **state)
 {
     struct fixture *f = *state;
@@ -69,15 +84,9 @@ static void test_one_finish_serves_all(void **state)
 static void test_others_ask_for_themselves(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_ballot id = new_id(f), committed = new_id(f);
-    uint8_t key[SHERD_DECISION_KEY_BYTES];
-    struct sherd_transaction_task task = {.goal = SHERD_GOAL_SET};
-    struct sherd_op record = {
-        .kind = SHERD_OP_TXN_SET, .key = sherd_decision_key(committed, key), .context = &task};
+    struct sherd_ballot id = new_id(f), committed = new_committed(f);
     struct answers a = {0};
 
-    assert_int_equal(sherd_engine_submit(f->client->engine, &record), 0);
-    assert_int_equal(sherd_client_wait(f->client, &record), 0);
     ask(f, id, SHERD_ASK_ONLY, &a, 0);
     ask(f, id, SHERD_ASK_END_OR_GIVE_WAY, &a, 1);
     ask(f, committed, SHERD_ASK_END_OR_GIVE_WAY, &a, 2);
@@ -89,7 +98,7 @@ static void test_others_ask_for_themselves(void **state)
 static void test_a_decision_is_found_without_a_write_quorum(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_ballot aborted = new_id(f), undecided = new_id(f);
+    struct sherd_ballot aborted = new_id(f), undecided = new_id(f), committed = new_committed(f);
     struct answers a = {0};
 
     ask(f, aborted, SHERD_ASK_END_OR_GIVE_WAY, &a, 0);
@@ -99,29 +108,32 @@ static void test_a_decision_is_found_without_a_write_quorum(void **state)
     f->cluster->modes[0] = f->cluster->modes[1] = FAKE_SILENT;
     ask(f, aborted, SHERD_ASK_END_OR_GIVE_WAY, &a, 1);
     ask(f, undecided, SHERD_ASK_END_OR_GIVE_WAY, &a, 2);
-    await(f, &a, 3);
+    ask(f, committed, SHERD_ASK_END_OR_GIVE_WAY, &a, 3);
+    await(f, &a, 4);
     assert_int_equal(a.of[1], SHERD_NOT_FOUND);
     assert_int_equal(a.of[2], SHERD_TIMEOUT);
+    assert_int_equal(a.of[3], SHERD_OK);
 }
 
 /* Two share their messages, so one PROMISE follows on the other; both orders are tried. */
-static void test_who_is_outbid_stays_away(void **state)
+static void test_who_is_outbid_stays_away_but_not_its_own_client(void **state)
 {
     static const enum sherd_asking hows[] = {SHERD_ASK_END, SHERD_ASK_END_OR_GIVE_WAY};
     struct fixture *f = *state;
     struct sherd_engine *e = f->client->engine;
-    bool is_away = false;
+    bool was_away = false;
 
-    for (unsigned round = 0; round < 10 && !is_away; round++) {
+    for (unsigned round = 0; round < 10; round++) {
         struct sherd_ballot id = new_id(f);
         struct answers a = {0};
         uint64_t began_us = e->now_us;
         for (unsigned i = round; i < round + 2; i++)
             ask(f, id, hows[i % 2], &a, i % 2);
         await(f, &a, 2);
-        is_away = sherd_met_is_away(&e->met, id, began_us);
+        assert_int_equal(a.of[0], SHERD_NOT_FOUND);
+        was_away = was_away || sherd_met_is_away(&e->met, id, began_us);
     }
-    assert_true(is_away);
+    assert_true(was_away);
 }
 
 /* The sanitizer finds what is not freed. */
@@ -140,7 +152,7 @@ int main(void)
         ON_CLUSTER(test_one_finish_serves_all),
         ON_CLUSTER(test_others_ask_for_themselves),
         ON_CLUSTER(test_a_decision_is_found_without_a_write_quorum),
-        ON_CLUSTER(test_who_is_outbid_stays_away),
+        ON_CLUSTER(test_who_is_outbid_stays_away_but_not_its_own_client),
         ON_CLUSTER(test_closed_while_they_wait),
     };
 
