@@ -9,7 +9,6 @@
 #include "client/clock.h"
 #include "client/engine_parts.h"
 #include "client/test_hooks.h"
-#include "coord/decision.h"
 
 enum {
     DEFAULT_TIMEOUT_MS = 5000,
@@ -317,14 +316,9 @@ uint64_t sherd_engine_client(const struct sherd_engine *e) { return e->client; }
 
 struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e)
 {
-    struct sherd_ballot id = {.client = e->client};
-    uint8_t bytes[SHERD_DECISION_KEY_BYTES];
-    struct sherd_bytes key;
+    uint64_t clock = sherd_hlc_next(&e->clock, sherd_clock_wall_ms_now());
 
-    id.clock = sherd_hlc_next(&e->clock, sherd_clock_wall_ms_now());
-    key = sherd_decision_key(id, bytes);
-    id.epoch = sherd_map_find(e->map->map, key, sherd_hash_key(key.data, key.size))->epoch;
-    return id;
+    return (struct sherd_ballot){.clock = clock, .client = e->client};
 }
 
 uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms)

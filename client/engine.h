@@ -83,7 +83,7 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
 uint64_t sherd_engine_client(const struct sherd_engine *e);
 uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms);
 
-/* The name of a new transaction (coord/transaction.h). There must be a map. */
+/* The name of a new transaction (coord/transaction.h). */
 struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e);
 
 /* Whether this is called from what a poll tells: then no other one may be begun. */

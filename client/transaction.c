@@ -1,6 +1,7 @@
 /* transaction.c - many keys at once: runs the tasks that coord/transaction.h asks for. */
 #include <bsd/stdlib.h>
 #include <errno.h>
+#include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -389,6 +390,14 @@ static void note_caches(struct sherd_txn *t)
     }
 }
 
+static const struct sherd_partition *home_of_decision(const struct sherd_txn *t)
+{
+    struct sherd_bytes key = t->decision.key;
+
+    return sherd_map_find(sherd_engine_map(t->client->engine), key,
+                          sherd_hash_key(key.data, key.size));
+}
+
 static int try_once(struct sherd_txn *t)
 {
     struct sherd_ballot id = sherd_engine_new_transaction_id(t->client->engine);
@@ -403,7 +412,8 @@ static int try_once(struct sherd_txn *t)
     rc = fill_decision(t, id);
     if (rc < 0) return rc;
     note_caches(t);
-    sherd_transaction_begin(&t->machine, id, is_hurried(t->end_us, t->within_ms));
+    sherd_transaction_begin(&t->machine, id, home_of_decision(t),
+                            is_hurried(t->end_us, t->within_ms));
     run_tasks(t);
     return poll_until(t, SHERD_TRANSACTION_APPLYING);
 }

@@ -110,6 +110,7 @@ struct sherd_operation {
     uint64_t own_clock; /* SET, UPDATE: of the only attempt. If that fails: CONFLICT, or for lack of
                            nodes NO_QUORUM, and `attempt` is not zero */
     uint32_t own_epoch; /* SET: ... which is made in this epoch or never */
+    bool promises_first;  /* SET, with own_clock: ... after a PROMISE that finds nothing there */
     uint64_t asker_clock; /* of the transaction that asks: it does not wait for an older one */
     bool is_provisional;  /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
     bool gives_way;       /* FINISH of a decision record, with shut_clock, by one of many who wait:
@@ -141,7 +142,7 @@ struct sherd_operation {
     bool unread;  /* what is to be replaced is `expected`, and was not read */
     bool encoded; /* ENCODE_NEW was done for this meta */
     bool answered;
-    bool promise_write;  /* the PROMISE is for an own conditional write */
+    bool promise_write;  /* the PROMISE is for an own write, which is made if it finds `expect` */
     bool must_finish;    /* a conditional PREPARE met something that a read does not show */
     bool heard_quorum;   /* some read round heard r voters */
     bool asked_map;      /* whether a newer one takes the loss of the partition back */

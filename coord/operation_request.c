@@ -18,8 +18,7 @@ static void fill_prepare(const struct sherd_operation *op, struct sherd_request 
     out->version = w->version;
     out->meta = w->meta;
     out->expect = w->expect;
-    /* A decision record is the first thing under its key, or others have decided without it. */
-    bool has_expect = w->conditional || w->finishes || op->own_epoch != 0;
+    bool has_expect = w->conditional || w->finishes;
     out->flags =
         (uint8_t)((has_expect ? SHERD_WITH_EXPECT : 0) |
                   (w->from_reserve ? SHERD_FROM_RESERVE : 0) | (w->finishes ? SHERD_ONE_SHOT : 0) |

@@ -86,7 +86,7 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_pause(t, SHERD_PHASE_WRITING);
         return;
     }
-    if (op->goal == SHERD_GOAL_UPDATE && reachable < quorum.f) {
+    if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && reachable < quorum.f)) {
         op->promise_write = true;
         sherd_op_promise(t);
         return;

@@ -10,9 +10,12 @@ static void enter(struct sherd_transaction *t, enum sherd_transaction_phase phas
         t->waiting = (uint16_t)(t->waiting + sherd_transaction_get_task(t, i, &task));
 }
 
-void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id, bool is_hurried)
+void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id,
+                             const struct sherd_partition *home, bool is_hurried)
 {
     t->id = id;
+    t->id.epoch = home->epoch;
+    t->had_older_epochs = home->open_count > 1;
     t->is_hurried = is_hurried;
     t->earlier_outcome = t->outcome;
     t->earlier_failed_index = t->failed_index;
@@ -40,11 +43,15 @@ static void fill_prepare(const struct sherd_transaction *t, struct sherd_transac
     if (key->reads && key->existed && t->tries == 1) out->expected = key->read;
 }
 
+/* PROTOCOL 6.3. Whoever ends the transaction in this epoch, or a later one, has the higher ballot.
+ * In an older one that can be done only if this was not live yet at the beginning; then the older
+ * one was still open, and a PROMISE finds out. */
 static void fill_decision(const struct sherd_transaction *t, struct sherd_transaction_task *out)
 {
     out->goal = SHERD_GOAL_SET;
     out->own_clock = t->id.clock;
     out->own_epoch = t->id.epoch;
+    out->promises_first = t->had_older_epochs;
 }
 
 static void fill_apply(const struct sherd_transaction *t, struct sherd_transaction_task *out)
@@ -90,6 +97,7 @@ void sherd_transaction_fill_operation(const struct sherd_transaction_task *task,
     op->own_clock = task->own_clock;
     op->asker_clock = task->asker_clock;
     op->own_epoch = task->own_epoch;
+    op->promises_first = task->promises_first;
     op->expected = task->expected;
     op->held = task->held;
 }

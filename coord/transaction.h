@@ -45,6 +45,7 @@ struct sherd_transaction {
     uint16_t count;
     struct sherd_ballot id; /* clock and client of its ballots, which name the decision record, and
                                the epoch that this is written in */
+    bool had_older_epochs;  /* open ones, in that partition, when this try began */
 
     uint8_t phase;
     uint8_t tries;
@@ -67,7 +68,7 @@ struct sherd_transaction {
 struct sherd_transaction_task {
     const struct sherd_transaction_key *key; /* NULL: the decision record */
     uint8_t goal;
-    bool is_provisional, committed;
+    bool is_provisional, promises_first, committed;
     uint64_t own_clock, asker_clock;
     uint32_t own_epoch;
     struct sherd_ballot expected;
@@ -82,11 +83,11 @@ static inline bool sherd_transaction_may_lack_time(enum sherd_outcome outcome)
     return outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT;
 }
 
-/* Begins, or tries again. The clock is above all that was seen and used before; the epoch is that
- * of the decision record's partition now, before anybody can have heard of the transaction: the
- * record is written in that epoch or never, so that whoever decides without it does so under a
- * higher ballot. `is_hurried`: little time is left for this try. */
-void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id, bool is_hurried);
+/* Begins, or tries again. `id`: the client, and a clock above all that was seen and used before.
+ * `home`: the decision record's partition now, before anybody can have heard of the transaction;
+ * not kept. `is_hurried`: little time is left for this try. */
+void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id,
+                             const struct sherd_partition *home, bool is_hurried);
 
 /* Whether there is a task in this phase. RESOLVING: the decision record's is to ask for what became
  * of it, with SHERD_ASK_END (decision.h). */

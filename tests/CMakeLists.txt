@@ -237,8 +237,8 @@ add_executable(test_simulation
   simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
   simulation/faults.c simulation/feed.c
   simulation/keeper.c simulation/load.c simulation/network.c
-  simulation/node.c simulation/shrink.c simulation/story.c simulation/test_simulation.c
-  simulation/transactions.c simulation/value.c simulation/weather.c
+  simulation/node.c simulation/shrink.c simulation/story.c simulation/straddle.c
+  simulation/test_simulation.c simulation/transactions.c simulation/value.c simulation/weather.c
   simulation/world.c ${PROJECT_SOURCE_DIR}/server/sessions.c)
 target_include_directories(test_simulation PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_simulation PRIVATE
@@ -256,6 +256,7 @@ foreach(code IN ITEMS 1+2 1+3 2+1 2+2 3+2 4+2 3+4 8+3)
 endforeach()
 sherd_add_simulation(takeover --code 1+2 --takeover --runs 1000)
 sherd_add_simulation(rack --code 4+2 --rack --runs 500)
+sherd_add_simulation(straddle --code 1+2 --straddle --runs 1000)
 
 # cluster: real servers, real faults; the same programs in full size are the acceptance of their
 # issue (acceptance/). They find the executable as SHERD_CLI, and clean up after themselves.

@@ -13,6 +13,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/story.h"
+#include "tests/simulation/straddle.h"
 #include "tests/simulation/transactions.h"
 #include "tests/simulation/weather.h"
 
@@ -109,6 +110,11 @@ static void draw_sizes(struct sim_cluster *c)
     if (c->config.rack) {
         c->plan.away = false;
         c->plan.storm_ms += SIM_RACK_MS;
+    }
+    if (c->config.straddle) {
+        c->partitions = SIM_PARTITIONS_MAX; /* so that the record's may be another than the keys' */
+        if (c->clients < 2) c->clients = 2;
+        c->plan.storm_ms += SIM_STRADDLE_STORM_MS;
     }
     if (!large) return;
     c->plan.first_ms = c->plan.first_ms * 5 / 2;

@@ -123,6 +123,7 @@ struct sim_config {
     bool large;    /* more keys, clients, nodes and partitions, and longer */
     bool takeover; /* keepers lose their file */
     bool rack;     /* several nodes are cut off until they may be vacated (audit.h) */
+    bool straddle; /* transactions begin with maps that are not live yet (straddle.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     struct sherd_ecc *ecc;         /* of k+m */
@@ -432,6 +433,11 @@ static inline uint64_t sim_wall_ms(const struct sim_cluster *c, int64_t skew_ms)
 static inline bool sim_bad_luck(struct sim_cluster *c, uint32_t per_million)
 {
     return !c->calm && sim_chance(&c->world, per_million);
+}
+
+static inline bool sim_client_is_running(const struct sim_client *cl)
+{
+    return cl->up && cl->map && cl->frozen_until_us <= cl->cluster->world.now_us;
 }
 
 /* The number of a key, or -1. */

@@ -7,6 +7,7 @@
 #include "tests/simulation/audit.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/network.h"
+#include "tests/simulation/straddle.h"
 
 enum { TICK_US = 40 * SIM_MS, IDLE_TICK_US = 1000 * SIM_MS, HIDDEN_US = 2000 * SIM_MS };
 
@@ -71,6 +72,7 @@ static void send_maps(struct sim_keeper *k)
 
     for (uint8_t i = 0; i < c->nodes; i++)
         if (!to_few || sim_below(&c->world, c->nodes) == 0) send_map(k, i);
+    if (c->config.straddle && !c->calm) sim_straddle_published(c);
     sim_faults_published(c);
 }
 

@@ -204,6 +204,11 @@ bool sim_load_is_over(const struct sim_cluster *c)
     return true;
 }
 
+static bool may_call(const struct sim_client *cl, uint8_t key)
+{
+    return sim_client_is_running(cl) && !is_busy(cl, key) && !is_full(&cl->cluster->history[key]);
+}
+
 /* What this call is to be, if it may be; NULL: it may not now. */
 static struct sim_op *draw(struct sim_cluster *c)
 {
@@ -216,9 +221,7 @@ static struct sim_op *draw(struct sim_cluster *c)
     enum history_kind kind = kinds[sim_below(&c->world, sizeof(kinds))];
     uint64_t timeout_us = TIMEOUT_MIN_US + sim_below(&c->world, TIMEOUT_MAX_US - TIMEOUT_MIN_US);
 
-    if (!cl->up || !cl->map || is_busy(cl, key)) return NULL;
-    if (cl->frozen_until_us > c->world.now_us || is_full(&c->history[key])) return NULL;
-    return make(cl, kind, key, timeout_us);
+    return may_call(cl, key) ? make(cl, kind, key, timeout_us) : NULL;
 }
 
 static void begin(struct sim_op *o)
@@ -266,4 +269,9 @@ const struct sim_op *sim_load_ask(struct sim_client *cl, enum history_kind kind,
 
     if (o) begin(o);
     return o;
+}
+
+void sim_load_get(struct sim_client *cl, uint8_t key, uint64_t timeout_us)
+{
+    if (may_call(cl, key)) sim_load_ask(cl, HISTORY_GET, key, timeout_us);
 }

@@ -1,7 +1,7 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
- *                        [--trace] [--shrink]
+ *                        [--straddle] [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -21,13 +21,13 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, trace, shrink;
+    bool large, takeover, rack, straddle, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
-                "[--rack] [--trace] [--shrink]\n");
+                "[--rack] [--straddle] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -57,6 +57,7 @@ static bool parse_option(int c, struct options *o)
     case 'l': return o->large = true;
     case 'o': return o->takeover = true;
     case 'a': return o->rack = true;
+    case 'd': return o->straddle = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -72,6 +73,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"large",    no_argument,       NULL, 'l'},
         {"takeover", no_argument,       NULL, 'o'},
         {"rack",     no_argument,       NULL, 'a'},
+        {"straddle", no_argument,       NULL, 'd'},
         {"trace",    no_argument,       NULL, 't'},
         {"shrink",   no_argument,       NULL, 'k'},
         {NULL,       0,                 NULL, 0  }
@@ -90,12 +92,22 @@ static bool parse(int argc, char **argv, struct options *o)
            o->k + o->m <= SIM_SLOTS_MAX;
 }
 
+/* The kinds of schedule that were asked for, each after `before`. */
+static void print_modes(const struct options *o, const char *before)
+{
+    if (o->large) printf("%slarge", before);
+    if (o->takeover) printf("%stakeover", before);
+    if (o->rack) printf("%srack", before);
+    if (o->straddle) printf("%sstraddle", before);
+}
+
 static void print_counts(const struct sim_counts *n, const struct options *o)
 {
     const char *comma = "";
 
-    printf("%u+%u%s%s%s: ", o->k, o->m, o->large ? ", large" : "", o->takeover ? ", takeover" : "",
-           o->rack ? ", rack" : "");
+    printf("%u+%u", o->k, o->m);
+    print_modes(o, ", ");
+    printf(": ");
 #define X(name, text)                                  \
     if (n->name) {                                     \
         printf("%s%" PRIu64 " " text, comma, n->name); \
@@ -114,9 +126,10 @@ static void print_counts(const struct sim_counts *n, const struct options *o)
 static void explain(const struct sim_cluster *c, const struct options *o)
 {
     printf("FAILED: seed %" PRIu64 ": %s\n  replay: test_simulation --code %u+%u --seed %" PRIu64
-           " --runs 1%s%s%s --trace\n",
-           c->config.seed, c->world.failure, o->k, o->m, c->config.seed, o->large ? " --large" : "",
-           o->takeover ? " --takeover" : "", o->rack ? " --rack" : "");
+           " --runs 1",
+           c->config.seed, c->world.failure, o->k, o->m, c->config.seed);
+    print_modes(o, " --");
+    printf(" --trace\n");
 }
 
 /* The same failure with as little as possible, told event by event. */
@@ -149,6 +162,7 @@ static bool run(const struct options *o, struct sherd_ecc *ecc, struct sim_count
                                     .large = o->large,
                                     .takeover = o->takeover,
                                     .rack = o->rack,
+                                    .straddle = o->straddle,
                                     .trace = o->trace,
                                     .ecc = ecc,
                                     .checker = checker};

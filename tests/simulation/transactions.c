@@ -36,7 +36,7 @@ static struct sim_cluster *cluster_of(const struct sim_transaction *x)
 
 void sim_transactions_begin(struct sim_cluster *c)
 {
-    c->has_transactions = c->config.seed % 4 != 0;
+    c->has_transactions = c->config.seed % 4 != 0 || c->config.straddle;
     order_clear(&c->order);
 }
 
@@ -336,10 +336,10 @@ static void begin_try(void *context, uint64_t life)
     }
     id.clock = sherd_hlc_next(&cl->clock, sim_wall_ms(c, cl->skew_ms));
     x->record = sim_key_add(c, sherd_decision_key(id, key));
-    id.epoch = cl->map->map->partitions[sim_partition_of(c, x->record)].epoch;
+    sherd_transaction_begin(&x->t, id, &cl->map->map->partitions[sim_partition_of(c, x->record)],
+                            false);
     sim_trace(&c->world, "%s: transaction %s begins", sim_who(cl->address).text,
-              sim_ballot_name(id).text);
-    sherd_transaction_begin(&x->t, id, false);
+              sim_ballot_name(x->t.id).text);
     run_tasks(x);
 }
 
@@ -410,17 +410,30 @@ void sim_transaction_start(struct sim_transaction *x)
     if (reads == 0) commit(x);
 }
 
-/* One in four is only read, one in four written blindly. */
-static void draw_part(struct sim_transaction *x, uint8_t key)
+static void add_part(struct sim_transaction *x, uint8_t key, bool reads, bool writes)
 {
-    struct sim_cluster *c = cluster_of(x);
     uint8_t i = (uint8_t)x->t.count++;
-    uint64_t what = sim_below(&c->world, 4);
 
     x->key[i] = key;
-    x->value[i] = ++c->next_value;
-    x->keys[i] = (struct sherd_transaction_key){.reads = what != 0, .writes = what != 1};
-    if (x->keys[i].reads) x->reading++;
+    x->value[i] = ++cluster_of(x)->next_value;
+    x->keys[i] = (struct sherd_transaction_key){.reads = reads, .writes = writes};
+    if (reads) x->reading++;
+}
+
+/* Without keys; NULL: this client cannot begin one now. */
+static struct sim_transaction *new_transaction(struct sim_client *cl)
+{
+    struct sim_cluster *c = cl->cluster;
+    struct sim_transaction *x = NULL;
+
+    if (!sim_client_is_running(cl) || c->names + 1 >= SIM_NAMES_MAX) return NULL;
+    for (uint8_t i = 0; i < c->keys; i++)
+        if (!has_room(c, i)) return NULL;
+    x = sim_alloc(&c->world, sizeof(*x));
+    x->client = cl;
+    x->life = cl->life;
+    x->t.keys = x->keys;
+    return x;
 }
 
 struct sim_transaction *sim_transaction_draw(struct sim_cluster *c)
@@ -428,19 +441,23 @@ struct sim_transaction *sim_transaction_draw(struct sim_cluster *c)
     struct sim_client *cl = &c->client[sim_below(&c->world, c->clients)];
     uint8_t first = (uint8_t)sim_below(&c->world, c->keys);
     uint8_t count = (uint8_t)(1 + sim_below(&c->world, c->keys));
-    struct sim_transaction *x = NULL;
+    struct sim_transaction *x = new_transaction(cl);
 
-    if (!cl->up || !cl->map || cl->frozen_until_us > c->world.now_us) return NULL;
-    if (c->names + 1 >= SIM_NAMES_MAX) return NULL;
-    for (uint8_t i = 0; i < c->keys; i++)
-        if (!has_room(c, i)) return NULL;
-    x = sim_alloc(&c->world, sizeof(*x));
-    x->client = cl;
-    x->life = cl->life;
-    x->t.keys = x->keys;
-    for (uint8_t i = 0; i < count; i++)
-        draw_part(x, (uint8_t)((first + i) % c->keys));
+    for (uint8_t i = 0; x && i < count; i++) {
+        uint64_t what = sim_below(&c->world, 4); /* one is written blindly, one only read */
+        add_part(x, (uint8_t)((first + i) % c->keys), what != 0, what != 1);
+    }
     return x;
+}
+
+void sim_transaction_set_all(struct sim_client *cl)
+{
+    struct sim_transaction *x = new_transaction(cl);
+
+    if (!x) return;
+    for (uint8_t key = 0; key < cl->cluster->keys; key++)
+        add_part(x, key, false, true);
+    sim_transaction_start(x);
 }
 
 /* ---- records that stay (server/decisions.c) ---- */

@@ -5,7 +5,7 @@
 
 #include "tests/simulation/cluster.h"
 
-/* Every other schedule has some. */
+/* Three schedules of four have some. */
 void sim_transactions_begin(struct sim_cluster *c);
 
 struct sim_transaction;
@@ -13,6 +13,9 @@ struct sim_transaction;
 /* What some client is to do, drawn now; NULL: nothing. */
 struct sim_transaction *sim_transaction_draw(struct sim_cluster *c);
 void sim_transaction_start(struct sim_transaction *x);
+
+/* Begins one that writes every key blindly, if the client can now: its PREPAREs leave at once. */
+void sim_transaction_set_all(struct sim_client *cl);
 
 /* A caller's operation on one key has ended well. */
 void sim_order_note(const struct sim_op *o, uint64_t start);

@@ -54,6 +54,17 @@ static void people(struct sim_world *w, struct sim_weather *weather)
     weather->gentle = sim_below(w, 3) != 0;
 }
 
+/* Few faults, mostly new epochs of one partition alone; and few calls, so that the histories have
+ * room until the end. A decision that was refused stays where its ABORT is lost. */
+static void make_way_for_straddling(struct sim_weather *weather)
+{
+    weather->damage = 24;
+    weather->fault_us = 1000 * SIM_MS;
+    weather->gap_us = 200 * SIM_MS;
+    weather->bad_kind = SHERD_ABORT;
+    weather->bad = 700000;
+}
+
 static void turn_off(struct sim_weather *w, uint32_t kinds)
 {
 #define X(name, unit, text) \
@@ -88,6 +99,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
         c->weather.keeper = PICK(w, 0, 1, 3);
         c->weather.keeper_dies = PICK(w, 100000, 300000, 600000);
     }
+    if (c->config.straddle) make_way_for_straddling(&c->weather);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }

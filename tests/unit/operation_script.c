@@ -231,6 +231,12 @@ static void make_provisional(const char *word)
     script.op.is_provisional = true;
 }
 
+static void promise_first(void)
+{
+    script.op.own_clock = UINT64_C(7) << 16;
+    script.op.promises_first = true;
+}
+
 void script_happen(const char *word)
 {
     switch (*word) {
@@ -244,6 +250,7 @@ void script_happen(const char *word)
     case 'J': resolve(word[1]); break;
     case 'T': make_provisional(word); break;
     case 'O': script.op.own_epoch = (uint32_t)(word[1] - '0'); break;
+    case 'p': promise_first(); break;
     case 'j': make_two_plus_one(); break;
     case 'W': script.op.gives_way = true; break;
     case 'P': script.op.committed = true; break;

@@ -22,7 +22,7 @@
  *   v5 SHED or APPLY is for version 5          P  APPLY: its transaction was committed
  *   T7 the write of a transaction, at clock 7; of a look: who asks
  *   O2 only in epoch 2                         G  nodes may have forgotten what was as old as this
- *   I  ... all of its epoch
+ *   I  ... all of its epoch                    p  one attempt, at clock 7, after a PROMISE
  *   J  what became of a transaction: c committed, a aborted, o neither yet, l lost
  *   W  a FINISH that gives way                 j  the code is 2+1 (q 3, r 2)
  *

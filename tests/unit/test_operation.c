@@ -222,6 +222,11 @@ static const struct row {
     {"check: a younger one is",        SHERD_GOAL_LOOK, "T4 ! R01=5p R2=5p", "- r r -", SHERD_OUTCOME_COUNT, 7},
     {"record: in its epoch",           SHERD_GOAL_SET, "O3 ! A012", "- np c!.", SHERD_OK, 7},
     {"record: ... or never",           SHERD_GOAL_SET, "O2 !", "- !.", SHERD_CONFLICT, 7},
+    {"record: promised first",         SHERD_GOAL_SET, "O3 p ! M01=- A012", "- - m np c!.", SHERD_OK, 7},
+    {"record: ... it was ended",       SHERD_GOAL_SET, "O3 p ! M01=5tc", "- - m !.", SHERD_CONFLICT, 7},
+    {"record: ... or may have been",   SHERD_GOAL_SET, "O3 p ! M0=- M1=5t", "- - m - !.", SHERD_CONFLICT, 7},
+    {"record: ... or is being",        SHERD_GOAL_SET, "O3 p ! N01", "- - m !.", SHERD_CONFLICT, 7},
+    {"record: ... or nodes have gone", SHERD_GOAL_SET, "O3 p ! g01", "- - m !.", SHERD_NO_QUORUM, 7},
     {"ending: nothing there",          SHERD_GOAL_FINISH, "W q8 ! R012=- M01=- A012", "- - r m p c!.", SHERD_OK, 7},
     {"ending: a decision in part",     SHERD_GOAL_FINISH, "W q8 ! R0=5 R12=- M01=- A012", "- - r - m p c!.", SHERD_OK, 7},
     {"ending: committed already",      SHERD_GOAL_FINISH, "W q8 ! R012=5c", "- - r c!.", SHERD_OK, 7},
@@ -294,21 +299,6 @@ static void a_cache_that_stays_full_says_so_in_time(void **state)
     assert_true(script.op.attempts > 0);
 }
 
-/* Else it would be accepted above the tombstone of who decided without it. */
-static void a_decision_record_expects_nothing_before_it(void **state)
-{
-    struct sherd_request r;
-
-    (void)state;
-    script_begin(SHERD_GOAL_SET, 7);
-    script.op.own_epoch = EPOCH;
-    script_happen("!");
-    assert_int_equal(script.out.list[script.out.count - 1].message, SHERD_PREPARE);
-    sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], &r);
-    assert_true(r.flags & SHERD_WITH_EXPECT);
-    assert_true(sherd_ballot_is_zero(r.expect));
-}
-
 /* Else each failed attempt to mark it would stay, until there is no room for another. */
 static void a_marker_of_a_loss_names_what_it_passed_over(void **state)
 {
@@ -346,7 +336,6 @@ int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(attempts_are_counted_to_the_end),
-        cmocka_unit_test(a_decision_record_expects_nothing_before_it),
         cmocka_unit_test(what_was_read_is_not_unread),
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
         cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),

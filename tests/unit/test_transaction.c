@@ -21,7 +21,7 @@
 
 enum { KEYS_MAX = 4, CLOCK = 7, EPOCH = 3 };
 
-#define ID ((struct sherd_ballot){.clock = CLOCK, .client = 1, .epoch = EPOCH})
+#define ID ((struct sherd_ballot){.clock = CLOCK, .client = 1})
 
 /* clang-format off */
 static const struct row {
@@ -59,6 +59,7 @@ static const struct row {
 /* clang-format on */
 
 static struct sherd_transaction_key keys[KEYS_MAX];
+static const struct sherd_partition clean = {.epoch = EPOCH, .open_count = 1};
 
 static struct sherd_transaction_key key_of(char c)
 {
@@ -105,7 +106,7 @@ static void run_row(void **state)
 
     for (uint16_t i = 0; i < t.count; i++)
         keys[i] = key_of(row->keys[i]);
-    sherd_transaction_begin(&t, ID, false);
+    sherd_transaction_begin(&t, ID, &clean, false);
     while (t.phase != SHERD_TRANSACTION_DONE) {
         uint8_t phase = t.phase;
         struct sherd_transaction_task unused;
@@ -128,7 +129,7 @@ static void run_row(void **state)
 static void expect_of_try(struct sherd_transaction *t, bool is_hurried, const char *ends,
                           enum sherd_outcome outcome, uint16_t failed_index)
 {
-    sherd_transaction_begin(t, ID, is_hurried);
+    sherd_transaction_begin(t, ID, &clean, is_hurried);
     tell(t, 0, ends[0]);
     tell(t, 1, ends[1]);
     assert_int_equal(t->outcome, outcome);
@@ -171,7 +172,7 @@ static void tasks_say_what_to_do(void **state)
     (void)state;
     keys[0] = key_of('w');
     keys[1] = key_of('b');
-    sherd_transaction_begin(&t, id, false);
+    sherd_transaction_begin(&t, id, &clean, false);
     op = given(&t, 0);
     assert_int_equal(op.goal, SHERD_GOAL_UPDATE);
     assert_true(op.is_provisional && op.own_clock == CLOCK && op.own_epoch == 0);
@@ -190,6 +191,25 @@ static void tasks_say_what_to_do(void **state)
     assert_true(op.committed && op.held == 1 && op.expected.clock == CLOCK);
 }
 
+/* Whatever the map says by then: somebody may have ended it before the epoch was live. */
+static void a_decision_is_promised_first_if_epochs_were_open(void **state)
+{
+    (void)state;
+    for (uint32_t open_count = 1; open_count <= 2; open_count++) {
+        struct sherd_transaction t = {.keys = keys, .count = 1};
+        struct sherd_partition home = {.epoch = EPOCH, .open_count = open_count};
+
+        keys[0] = key_of('b');
+        sherd_transaction_begin(&t, ID, &home, false);
+        home = clean;
+        assert_false(given(&t, 0).promises_first);
+        tell(&t, 0, 'O');
+        sherd_transaction_next(&t);
+        assert_int_equal(given(&t, 1).own_epoch, EPOCH);
+        assert_int_equal(given(&t, 1).promises_first, open_count == 2);
+    }
+}
+
 /* Who is younger gives way (wait-die): for that the other one must know who asks. */
 static void what_was_read_is_looked_at_by_somebody(void **state)
 {
@@ -198,7 +218,7 @@ static void what_was_read_is_looked_at_by_somebody(void **state)
     (void)state;
     keys[0] = key_of('w');
     keys[1] = key_of('r');
-    sherd_transaction_begin(&t, ID, false);
+    sherd_transaction_begin(&t, ID, &clean, false);
     tell(&t, 0, 'O');
     sherd_transaction_next(&t);
     assert_int_equal(t.phase, SHERD_TRANSACTION_VALIDATING);
@@ -213,14 +233,14 @@ static void a_second_try_reads_again(void **state)
 
     (void)state;
     keys[0] = key_of('w');
-    sherd_transaction_begin(&t, id, false);
+    sherd_transaction_begin(&t, id, &clean, false);
     tell(&t, 0, 'C');
     sherd_transaction_next(&t);
     tell(&t, 0, 'O');
     sherd_transaction_next(&t);
     assert_int_equal(t.phase, SHERD_TRANSACTION_DONE);
     id.clock++;
-    sherd_transaction_begin(&t, id, false);
+    sherd_transaction_begin(&t, id, &clean, false);
     assert_false(t.failed);
     assert_true(sherd_ballot_is_zero(given(&t, 0).expected));
     assert_int_equal(given(&t, 0).own_clock, CLOCK + 1);
@@ -241,18 +261,20 @@ static void what_was_read_is_known_again(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 5] = {0};
+    static const struct CMUnitTest others[] = {
+        cmocka_unit_test(tasks_say_what_to_do),
+        cmocka_unit_test(a_decision_is_promised_first_if_epochs_were_open),
+        cmocka_unit_test(a_second_try_reads_again),
+        cmocka_unit_test(what_was_read_is_known_again),
+        cmocka_unit_test(what_was_read_is_looked_at_by_somebody),
+        cmocka_unit_test(a_hurried_try_says_nothing_of_the_nodes),
+    };
+    struct CMUnitTest tests[LEN(rows) + LEN(others)] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
                                        .test_func = run_row,
                                        .initial_state = (void *)(uintptr_t)&rows[i]};
-    tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(tasks_say_what_to_do);
-    tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(a_second_try_reads_again);
-    tests[LEN(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(what_was_read_is_known_again);
-    tests[LEN(rows) + 3] =
-        (struct CMUnitTest)cmocka_unit_test(what_was_read_is_looked_at_by_somebody);
-    tests[LEN(rows) + 4] =
-        (struct CMUnitTest)cmocka_unit_test(a_hurried_try_says_nothing_of_the_nodes);
+    memcpy(tests + LEN(rows), others, sizeof(others));
     return cmocka_run_group_tests_name("transaction", tests, NULL, NULL);
 }

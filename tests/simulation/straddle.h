@@ -1,0 +1,15 @@
+/* straddle.h - a transaction that begins in an epoch which is not live yet, and is ended in the one
+ * before (PROTOCOL 6). Too much has to come together for the weather to do that by itself. */
+#ifndef SHERD_TESTS_SIMULATION_STRADDLE_H
+#define SHERD_TESTS_SIMULATION_STRADDLE_H
+
+#include "tests/simulation/cluster.h"
+
+enum { SIM_STRADDLE_STORM_MS = 2000 }; /* more of it: time for several maps */
+
+/* A map was just published. If it admits a node, then for a while only that node gets it, and one
+ * client, which prepares a transaction and is paused. Another client, which does not hear that
+ * node, and whose clock is ahead from now on, ends the transaction. */
+void sim_straddle_published(struct sim_cluster *c);
+
+#endif
