@@ -35,13 +35,7 @@ static void end(struct sherd_resolver *r, enum sherd_outcome outcome)
 
 static void on_looked(struct sherd_op *op)
 {
-    struct sherd_resolver *r = op->context;
-    enum sherd_outcome outcome = op->outcome;
-
-    /* Nothing was ever written there: it may still come. */
-    if (outcome == SHERD_NOT_FOUND && r->how == SHERD_ASK_ONLY && op->result.version.clock == 0)
-        outcome = SHERD_TIMEOUT;
-    end(r, outcome);
+    end(op->context, sherd_decision_seen(op->outcome, sherd_ballot_of(op->result.version)));
 }
 
 static int look(struct sherd_resolver *r)
@@ -56,7 +50,7 @@ static void on_shut(struct sherd_op *op)
     struct sherd_resolver *r = op->context;
     struct sherd_engine *e = r->engine;
 
-    /* Here, since who asked may have run out of time meanwhile. */
+    /* This is noted here because who asked may have run out of time meanwhile. */
     if (op->outcome == SHERD_CONFLICT)
         sherd_met_stay_away(&e->met, r->id, e->now_us, sherd_engine_random(e));
     if ((op->outcome != SHERD_OK && op->outcome != SHERD_LOST) || look(r) < 0)
@@ -74,7 +68,7 @@ static int shut(struct sherd_resolver *r)
 
 /* If each key of a transaction asked for itself, their Finishes would outbid each other. That the
  * asking began before is like an answer that comes late: a decision stays true, and "not yet" only
- * costs a round. But only after a Finish does "nothing there" mean ABORTED: `how` has to match. */
+ * costs a round. But who only looks ends nothing: `how` has to match. */
 static bool join(struct sherd_resolver *r)
 {
     for (struct sherd_resolver *asks = r->engine->resolvers; asks; asks = asks->next) {

@@ -140,7 +140,7 @@ static int decide(struct sherd_client *c, struct sherd_version txn, enum sherd_o
         op.kind = SHERD_OP_LOOK;
         rc = run(c, &op);
     }
-    *outcome = op.outcome;
+    *outcome = sherd_decision_seen(op.outcome, sherd_ballot_of(op.result.version));
     return rc;
 }
 

@@ -44,6 +44,15 @@ static inline uint64_t sherd_decision_shut_clock(struct sherd_ballot id)
     return (id.clock | UINT16_MAX) + 1;
 }
 
+/* What became of the transaction, from the outcome of a look at its record and the version found.
+ * Only a tombstone says ABORTED. Where nothing is, the record may still come, even after an attempt
+ * to end it: if that met a loss it wrote nothing, and the partition may have begun anew. */
+static inline enum sherd_outcome sherd_decision_seen(enum sherd_outcome look,
+                                                     struct sherd_ballot version)
+{
+    return look == SHERD_NOT_FOUND && sherd_ballot_is_zero(version) ? SHERD_TIMEOUT : look;
+}
+
 /* Its value: each key, as nodes know it, after its size. */
 static inline size_t sherd_decision_item_bytes(struct sherd_bytes key) { return 2 + key.size; }
 static inline uint8_t *sherd_decision_put(uint8_t *at, struct sherd_bytes key)

@@ -72,7 +72,7 @@ static void send_maps(struct sim_keeper *k)
 
     for (uint8_t i = 0; i < c->nodes; i++)
         if (!to_few || sim_below(&c->world, c->nodes) == 0) send_map(k, i);
-    if (c->config.straddle && !c->calm) sim_straddle_published(c);
+    if (c->config.straddle) sim_straddle_published(c);
     sim_faults_published(c);
 }
 

@@ -14,7 +14,7 @@ bool sim_load_is_over(const struct sim_cluster *c);
 const struct sim_op *sim_load_ask(struct sim_client *cl, enum history_kind kind, uint8_t key,
                                   uint64_t timeout_us);
 
-/* In a storm: left out if the client, or the history, cannot take it now. */
+/* Left out if the client, or the history, cannot take it now. */
 void sim_load_get(struct sim_client *cl, uint8_t key, uint64_t timeout_us);
 
 #endif

@@ -90,7 +90,7 @@ pieces() {
 8+3 250 --rack
 4+2 500 --rack
 4+4 250 --rack
-1+4 500 --straddle
+4+2 500 --straddle
 1+2 1000 --straddle
 8+3 2000
 3+4 4000

@@ -9,7 +9,11 @@ enum { SIM_STRADDLE_STORM_MS = 2000 }; /* more of it: time for several maps */
 
 /* A map was just published. If it admits a node, then for a while only that node gets it, and one
  * client, which prepares a transaction and is paused. Another client, which does not hear that
- * node, and whose clock is ahead from now on, ends the transaction. */
+ * node, and whose clock is ahead from now on, ends the transaction. Alike if the map
+ * accepts a loss: the other client still has the one that tells of it. */
 void sim_straddle_published(struct sim_cluster *c);
+
+/* All nodes forget one partition, so that there is a loss to accept. */
+void sim_straddle_ruin(struct sim_cluster *c);
 
 #endif

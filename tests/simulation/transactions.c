@@ -56,13 +56,8 @@ struct resolving {
 static void on_looked(struct sim_op *o)
 {
     const struct resolving *r = o->context;
-    enum sherd_outcome outcome = o->op.outcome;
 
-    if (!o->over) return;
-    if (outcome == SHERD_NOT_FOUND && r->how == SHERD_ASK_ONLY &&
-        sherd_ballot_is_zero(o->op.version))
-        outcome = SHERD_TIMEOUT; /* not yet */
-    r->told(r->context, outcome);
+    if (o->over) r->told(r->context, sherd_decision_seen(o->op.outcome, o->op.version));
 }
 
 static void look(struct resolving *r)
