@@ -125,7 +125,8 @@ static int run(struct sherd_client *c, struct sherd_op *op)
     return rc < 0 ? rc : sherd_client_wait(c, op);
 }
 
-/* As resolve.c. OK: it took effect; NOT_FOUND: it did not, or all its keys know. */
+/* As resolve.c. OK: it took effect; NOT_FOUND: it did not, or all its keys know;
+ * others: it is not known. */
 static int decide(struct sherd_client *c, struct sherd_version txn, enum sherd_outcome *outcome)
 {
     struct sherd_ballot id = sherd_ballot_of(txn);

@@ -45,8 +45,9 @@ static inline uint64_t sherd_decision_shut_clock(struct sherd_ballot id)
 }
 
 /* What became of the transaction, from the outcome of a look at its record and the version found.
- * Only a tombstone says ABORTED. Where nothing is, the record may still come, even after an attempt
- * to end it: if that met a loss it wrote nothing, and the partition may have begun anew. */
+ * TIMEOUT: not decided. Only a tombstone says ABORTED. Where nothing is, the record may still come,
+ * even after an attempt to end it: if that met a loss it wrote nothing, and the partition may have
+ * begun anew. */
 static inline enum sherd_outcome sherd_decision_seen(enum sherd_outcome look,
                                                      struct sherd_ballot version)
 {

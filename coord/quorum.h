@@ -32,6 +32,17 @@ static inline int sherd_quorum_losses(struct sherd_quorum quorum)
     return plain < conditional ? plain : conditional;
 }
 
+/* How many of n must hold a write of a transaction, so that every write quorum meets it, also of
+ * those who are left after q - k losses (PROTOCOL 6.1). That is q unless n - q >= 2k: at 1+4 it is
+ * four. */
+static inline uint8_t sherd_quorum_of_lock(uint8_t n, uint8_t k)
+{
+    uint8_t q = sherd_quorum_of(n, k).q;
+    uint8_t later_q = sherd_quorum_of((uint8_t)(n - (q - k)), k).q;
+
+    return n - q < later_q ? q : (uint8_t)(n - later_q + 1);
+}
+
 /* Sets of slots: bit i is slot i. */
 static inline uint8_t sherd_slots_count(uint32_t slots)
 {

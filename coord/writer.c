@@ -18,14 +18,17 @@ static void end(struct sherd_writer *w, enum sherd_writer_verdict verdict)
     w->due_us = UINT64_MAX;
 }
 
-/* What a transaction wrote must be met by every later quorum, also when those who are learning now
- * have become voters (PROTOCOL 6). */
+static bool locks(const struct sherd_writer *w, uint32_t slots, uint32_t among)
+{
+    return sherd_slots_count(slots & among) >=
+           sherd_quorum_of_lock(sherd_slots_count(among), w->quorum.k);
+}
+
+/* What a transaction wrote must be met by every later quorum: of fewer voters, and when those who
+ * are learning now have become voters (PROTOCOL 6). */
 static bool meets_later_quorums(const struct sherd_writer *w, uint32_t slots)
 {
-    uint8_t holders = sherd_slots_count(w->holders);
-
-    return !w->is_provisional ||
-           sherd_slots_count(slots & w->holders) >= sherd_quorum_of(holders, w->quorum.k).q;
+    return !w->is_provisional || (locks(w, slots, w->voters) && locks(w, slots, w->holders));
 }
 
 /* Whether these slots are enough for it to be complete. */

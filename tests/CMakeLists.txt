@@ -236,7 +236,7 @@ sherd_add_test(history random TIMEOUT 300 SOURCES history/brute.c history/genera
 add_executable(test_simulation
   simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
   simulation/faults.c simulation/feed.c
-  simulation/keeper.c simulation/load.c simulation/network.c
+  simulation/keeper.c simulation/load.c simulation/losses.c simulation/network.c
   simulation/node.c simulation/shrink.c simulation/story.c simulation/straddle.c
   simulation/test_simulation.c simulation/transactions.c simulation/value.c simulation/weather.c
   simulation/world.c ${PROJECT_SOURCE_DIR}/server/sessions.c)

@@ -390,7 +390,7 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
     call(c, 0);
     sim_faults_start(c);
     if (c->config.rack) sim_audit_cut_rack(c);
-    if (c->config.straddle && sim_below(&c->world, 4) == 0) sim_straddle_ruin(c);
+    if (c->config.straddle) sim_straddle_storm(c);
     run_for(c, time_ms * SIM_MS);
     sim_faults_end(c);
     if (c->away) ask_few(c);

@@ -123,7 +123,7 @@ struct sim_config {
     bool large;    /* more keys, clients, nodes and partitions, and longer */
     bool takeover; /* keepers lose their file */
     bool rack;     /* several nodes are cut off until they may be vacated (audit.h) */
-    bool straddle; /* transactions begin with maps that are not live yet (straddle.h) */
+    bool straddle; /* transactions are under way when epochs begin (straddle.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     struct sherd_ecc *ecc;         /* of k+m */

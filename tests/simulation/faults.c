@@ -1,10 +1,10 @@
 #include "tests/simulation/faults.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 #include "tests/simulation/engine.h"
 #include "tests/simulation/keeper.h"
+#include "tests/simulation/losses.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/story.h"
@@ -79,129 +79,6 @@ static void stop_node(struct sim_cluster *c)
     sim_after(&c->world, duration(c), start_later, c, node);
 }
 
-/* Whether this voter of `x` still has the memory that it voted with. */
-static bool is_intact(const struct sim_cluster *c, uint16_t partition,
-                      const struct sherd_partition *p, const struct sherd_epoch *x, uint8_t slot)
-{
-    uint16_t node = x->node[slot];
-    const struct sim_node *n = &c->node[node];
-    const struct sherd_partition_state *state = &n->states[partition];
-
-    if (p->node[slot] != node || p->incarnation[slot] != x->incarnation[slot]) return false;
-    if (!sherd_map_descends(c->keeper.file->map, n->all.term, n->all.version)) return false;
-    if (n->all.version >= x->epoch) return state->incarnation == x->incarnation[slot];
-    /* It has yet to seal the map that began this epoch, and is still the life that is named there.
-     */
-    return sim_map_find(c, x->epoch)->nodes[node].incarnation == n->incarnation &&
-           state->forgotten != x->incarnation[slot];
-}
-
-/* How many more voters of `x` may lose their state before a value that q of them hold has fewer
- * than k shards, or a conditional write cannot be judged (PROTOCOL 9.2); negative: too many have. A
- * value without parity needs them all. */
-static int to_spare(const struct sim_cluster *c, uint16_t partition,
-                    const struct sherd_partition *p, const struct sherd_epoch *x)
-{
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), c->config.k);
-    int left = c->shed ? 0 : MIN(quorum.q - quorum.k, quorum.f + quorum.q - quorum.n - 1);
-
-    for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        bool rots = c->weather.rot != 0 && x->node[slot] == c->weather.rotten;
-        if (rots || !is_intact(c, partition, p, x, slot)) left--;
-    }
-    return left;
-}
-
-static bool is_voter(const struct sherd_epoch *x, uint8_t node)
-{
-    for (uint32_t rest = x->voters; rest; rest &= rest - 1)
-        if (x->node[sherd_slots_first(rest)] == node) return true;
-    return false;
-}
-
-enum danger { SAFE, LOSSY, FORBIDDEN };
-
-/* What may be lost when this node loses what it has of a partition now. */
-static enum danger danger_there(const struct sim_cluster *c, uint16_t partition, uint8_t node)
-{
-    const struct sherd_partition *p = &c->keeper.file->map->partitions[partition];
-    enum danger danger = SAFE;
-    uint8_t intact = 0;
-
-    for (uint32_t j = 0; j < p->open_count; j++)
-        if (is_voter(&p->open[j], node) && to_spare(c, partition, p, &p->open[j]) < 1)
-            danger = LOSSY;
-    for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        if (p->node[slot] != node && is_intact(c, partition, p, &p->open[p->open_count - 1], slot))
-            intact++;
-    }
-    if (intact >= c->config.k) return danger;
-    return c->weather.ruin ? LOSSY : FORBIDDEN;
-}
-
-/* ... its state. */
-static enum danger danger_of(const struct sim_cluster *c, uint8_t node)
-{
-    enum danger worst = SAFE;
-
-    for (uint16_t i = 0; i < c->partitions; i++) {
-        enum danger danger = danger_there(c, i, node);
-        if (danger > worst) worst = danger;
-    }
-    return worst;
-}
-
-/* Nothing that was written before may be read once the loss is accepted; when that is, nobody says.
- */
-static void begin_anew(struct sim_cluster *c, uint16_t partition)
-{
-    c->lossy = true;
-    c->counts->ruins++;
-    for (uint8_t key = 0; key < c->keys; key++)
-        if (sim_partition_of(c, key) == partition)
-            history_add(&c->history[key], HISTORY_LOSS, c->world.order);
-    for (uint8_t record = c->keys; record < c->names; record++)
-        if (sim_partition_of(c, record) == partition) c->undone = true;
-}
-
-/* Whether, in a clean partition, so many voters have their memory that each value that q of them
- * hold is met, and k shards are there. */
-static bool can_be_traced(const struct sim_cluster *c, uint16_t partition,
-                          const struct sherd_partition *p)
-{
-    const struct sherd_epoch *x = &p->open[0];
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), c->config.k);
-    uint8_t intact = 0;
-
-    for (uint32_t rest = x->voters; rest; rest &= rest - 1)
-        intact = (uint8_t)(intact + is_intact(c, partition, p, x, sherd_slots_first(rest)));
-    return p->open_count == 1 && intact >= quorum.r;
-}
-
-/* Whether a takeover ends here that may have known no live epoch of the partition. */
-static bool was_in_doubt(const struct sim_cluster *c, const struct sherd_map *map,
-                         const struct sherd_partition *p)
-{
-    return map->term_before != 0 && map->version == map->term + 1u &&
-           p->open[0].epoch > sim_map_find(c, map->term)->live;
-}
-
-void sim_faults_judge_map(struct sim_cluster *c, const struct sherd_map *map)
-{
-    for (uint16_t i = 0; i < c->partitions; i++) {
-        const struct sherd_partition *p = &map->partitions[i];
-        for (uint32_t j = 0; j < p->open_count; j++)
-            if (to_spare(c, i, p, &p->open[j]) < 0) c->lossy = true;
-        if (p->lost && !c->lost[i] &&
-            (!c->lossy || (can_be_traced(c, i, p) && !was_in_doubt(c, map, p))))
-            sim_fail(&c->world, "partition %u is given up, and too little was lost for it", i);
-        if (p->lost && !c->lost[i]) begin_anew(c, i);
-        c->lost[i] = p->lost != 0;
-    }
-}
-
 static void pause_node(struct sim_cluster *c)
 {
     struct sim_node *n = &c->node[sim_below(&c->world, c->nodes)];
@@ -242,37 +119,43 @@ static bool has_another_a_map(const struct sim_cluster *c, uint16_t node)
 static void wipe_node(struct sim_cluster *c)
 {
     uint8_t node = (uint8_t)sim_below(&c->world, c->nodes);
-    enum danger danger = danger_of(c, node);
+    enum sim_danger danger = sim_losses_danger_of(c, node);
 
-    if (danger == FORBIDDEN || (danger == LOSSY && c->weather.gentle)) return;
+    if (danger == SIM_FORBIDDEN || (danger == SIM_LOSSY && c->weather.gentle)) return;
     if (c->wipes == wipes_max(c) || (c->keeper.is_file_lost && !has_another_a_map(c, node))) return;
     c->wipes++;
     c->counts->wipes++;
-    if (danger == LOSSY) c->lossy = true;
+    if (danger == SIM_LOSSY) c->lossy = true;
     sim_node_wipe(&c->node[node]);
     tell_all(c, node);
     sim_after(&c->world, duration(c), start_later, c, node);
 }
 
 /* Whether it runs or not: what is on a disk may rot at any time. */
-static void damage_partition(struct sim_cluster *c)
+void sim_faults_damage(struct sim_cluster *c, uint16_t node, uint16_t partition)
 {
-    struct sim_node *n = &c->node[sim_below(&c->world, c->nodes)];
-    uint16_t partition = (uint16_t)sim_below(&c->world, c->partitions);
-    enum danger danger = danger_there(c, partition, n->id);
+    struct sim_node *n = &c->node[node];
+    enum sim_danger danger = sim_losses_danger_there(c, partition, n->id);
 
-    if (danger == FORBIDDEN || (danger == LOSSY && c->weather.gentle)) return;
+    if (danger == SIM_FORBIDDEN || (danger == SIM_LOSSY && c->weather.gentle)) return;
     if (c->wipes == wipes_max(c) || n->states[partition].incarnation == 0) return;
     c->wipes++;
     c->counts->damages++;
-    if (danger == LOSSY) c->lossy = true;
+    if (danger == SIM_LOSSY) c->lossy = true;
     sim_node_forget(n, partition);
+}
+
+static void damage_partition(struct sim_cluster *c)
+{
+    uint16_t node = (uint16_t)sim_below(&c->world, c->nodes);
+
+    sim_faults_damage(c, node, (uint16_t)sim_below(&c->world, c->partitions));
 }
 
 void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node)
 {
     c->counts->orphans++;
-    if (danger_of(c, node) != SAFE) c->lossy = true;
+    if (sim_losses_danger_of(c, node) != SIM_SAFE) c->lossy = true;
     sim_node_wipe(&c->node[node]);
     tell_all(c, node);
     start_node(c, node);
@@ -523,8 +406,8 @@ static bool can_do_without(const struct sim_cluster *c, uint32_t nodes)
             uint8_t left = 0;
             for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
                 uint8_t slot = sherd_slots_first(rest);
-                left = (uint8_t)(left +
-                                 (is_intact(c, i, p, x, slot) && !(nodes >> x->node[slot] & 1)));
+                left = (uint8_t)(left + (sim_losses_is_intact(c, i, p, x, slot) &&
+                                         !(nodes >> x->node[slot] & 1)));
             }
             if (left < sherd_quorum_of(sherd_slots_count(x->voters), c->config.k).q) return false;
         }

@@ -14,6 +14,8 @@ void sim_faults_return(struct sim_cluster *c);
 /* min(m, q - 1) of the nodes lose their state at once, but none where fewer than k voters would
  * keep theirs: false. */
 bool sim_faults_lose_many(struct sim_cluster *c);
+/* A node forgets a partition, unless that is more than the weather allows. */
+void sim_faults_damage(struct sim_cluster *c, uint16_t node, uint16_t partition);
 /* The operator removes the store of a node whose map the keeper's does not come from. */
 void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node);
 /* A map was just published: the keeper may die or be slow before its LIVE. */
@@ -24,7 +26,5 @@ void sim_faults_set_clocks(struct sim_cluster *c);
 /* Minutes in which nothing happens, with one client stopped in the midst of what it does, and
  * another that starts anew with a clock that is behind. */
 void sim_faults_pause(struct sim_cluster *c, uint64_t time_us);
-/* A node that is vacated loses its state too: notes whether a value may be lost by that. */
-void sim_faults_judge_map(struct sim_cluster *c, const struct sherd_map *map);
 
 #endif

@@ -6,6 +6,7 @@
 #include "coord/takeover.h"
 #include "tests/simulation/audit.h"
 #include "tests/simulation/faults.h"
+#include "tests/simulation/losses.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/straddle.h"
 
@@ -60,7 +61,7 @@ static bool write_file(struct sim_keeper *k)
                   (unsigned)map->map->version, (unsigned)map->map->live, i, p->epoch, p->voters,
                   p->learners, p->open_count, p->lost);
     }
-    sim_faults_judge_map(c, map->map);
+    sim_losses_judge_map(c, map->map);
     return true;
 }
 

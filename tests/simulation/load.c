@@ -271,7 +271,7 @@ const struct sim_op *sim_load_ask(struct sim_client *cl, enum history_kind kind,
     return o;
 }
 
-void sim_load_get(struct sim_client *cl, uint8_t key, uint64_t timeout_us)
+void sim_load_offer(struct sim_client *cl, enum history_kind kind, uint8_t key, uint64_t timeout_us)
 {
-    if (may_call(cl, key)) sim_load_ask(cl, HISTORY_GET, key, timeout_us);
+    if (may_call(cl, key)) sim_load_ask(cl, kind, key, timeout_us);
 }

@@ -15,6 +15,7 @@ const struct sim_op *sim_load_ask(struct sim_client *cl, enum history_kind kind,
                                   uint64_t timeout_us);
 
 /* Left out if the client, or the history, cannot take it now. */
-void sim_load_get(struct sim_client *cl, uint8_t key, uint64_t timeout_us);
+void sim_load_offer(struct sim_client *cl, enum history_kind kind, uint8_t key,
+                    uint64_t timeout_us);
 
 #endif

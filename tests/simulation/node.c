@@ -6,8 +6,8 @@
 
 #include "tests/simulation/daemon.h"
 #include "tests/simulation/engine.h"
-#include "tests/simulation/faults.h"
 #include "tests/simulation/feed.h"
+#include "tests/simulation/losses.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/story.h"
 
@@ -198,7 +198,7 @@ static void note_shed(struct sim_cluster *c)
 {
     c->counts->shed++;
     c->shed = true;
-    sim_faults_judge_map(c, c->keeper.file->map);
+    sim_losses_judge_map(c, c->keeper.file->map);
 }
 
 static struct sherd_participant_env env_of(struct sim_node *n, const struct sherd_request *r)

@@ -2,6 +2,7 @@
 
 #include "coord/decision.h"
 #include "tests/simulation/engine.h"
+#include "tests/simulation/faults.h"
 #include "tests/simulation/load.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
@@ -15,9 +16,15 @@ enum {
     LIVE_WITHIN_US = 600 * SIM_MS, /* after that, mostly; the PREPAREs still have time then */
     HELD_BACK_US = 100 * SIM_MS,
     MEET_AFTER_US = 20 * SIM_MS,
+    PASS_AFTER_US = 600 * SIM_MS, /* the losses: time for a new epoch */
+    READ_AFTER_US = 700 * SIM_MS,
+    LATE_US = 800 * SIM_MS,
 };
 
-static void meet(void *context, uint64_t key) { sim_load_get(context, (uint8_t)key, APART_US); }
+static void meet(void *context, uint64_t key)
+{
+    sim_load_offer(context, HISTORY_GET, (uint8_t)key, APART_US);
+}
 
 static void keep_apart(struct sim_cluster *c, uint8_t first)
 {
@@ -40,17 +47,23 @@ static uint16_t find_admitted(const struct sherd_map *map)
     return SHERD_NO_NODE;
 }
 
+static void pause_daemons(struct sim_cluster *c, uint64_t least_until_us)
+{
+    for (uint8_t node = 0; node < c->nodes; node++)
+        c->node[node].daemon.frozen_until_us = least_until_us + sim_below(&c->world, APART_US);
+}
+
 /* The daemons too, and for longer: their scan would hand the tombstone to who lacks it. */
 static void pause_owner(struct sim_cluster *c)
 {
     uint64_t until_us = c->world.now_us + APART_US + sim_below(&c->world, LIVE_WITHIN_US);
 
     c->client[OWNER].frozen_until_us = until_us;
-    for (uint8_t node = 0; node < c->nodes; node++)
-        c->node[node].daemon.frozen_until_us = until_us + sim_below(&c->world, APART_US);
+    pause_daemons(c, until_us);
 }
 
-/* Whether this map begins a partition anew, whose loss was accepted. */
+/* Whether this map begins a partition anew, whose loss was accepted: the simulator makes no
+ * namespaces. */
 static bool is_reset(const struct sherd_map *map)
 {
     for (uint16_t i = 0; map->version > 1 && i < map->partition_count; i++)
@@ -75,7 +88,7 @@ static void begin_and_meet(struct sim_cluster *c)
     struct sim_client *owner = &c->client[OWNER], *ender = &c->client[ENDER];
 
     sim_client_take_map(owner, c->keeper.file);
-    sim_transaction_set_all(owner);
+    sim_transaction_set_all(owner, 0);
     pause_owner(c);
     ender->skew_ms = owner->skew_ms + 2 * SHERD_DECIDE_WITHIN_MS; /* so it does not wait */
     sim_after(&c->world, MEET_AFTER_US, meet, ender, sim_below(&c->world, c->keys));
@@ -95,7 +108,8 @@ void sim_straddle_published(struct sim_cluster *c)
     }
 }
 
-void sim_straddle_ruin(struct sim_cluster *c)
+/* All nodes forget one partition, so that there is a loss to accept. */
+static void ruin(struct sim_cluster *c)
 {
     uint16_t partition = (uint16_t)sim_below(&c->world, c->partitions);
 
@@ -103,4 +117,45 @@ void sim_straddle_ruin(struct sim_cluster *c)
     for (uint8_t node = 0; node < c->nodes; node++)
         if (c->node[node].states[partition].incarnation != 0)
             sim_node_forget(&c->node[node], partition);
+}
+
+/* As many of the lowest slots as may, without the loss of a value, forget the partition of key 0.
+ */
+static void lose_holders(void *context, uint64_t argument)
+{
+    struct sim_cluster *c = context;
+    uint16_t index = sim_partition_of(c, 0);
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[index];
+
+    (void)argument;
+    for (int slot = 0; slot < sherd_quorum_losses(sherd_partition_quorum(p)); slot++)
+        sim_faults_damage(c, p->node[slot], index);
+}
+
+static void pass_lock(void *context, uint64_t key)
+{
+    sim_load_offer(context, HISTORY_SET, (uint8_t)key, APART_US);
+}
+
+/* Key 0 is prepared on a bare quorum, of which some lose it. In the next epoch another client sets
+ * it, and reads key 1, before that is prepared. The daemons would end the transaction. */
+static void thin_out_lock(struct sim_cluster *c)
+{
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
+
+    for (uint8_t slot = sherd_partition_quorum(p).q; slot < sherd_partition_slots(p); slot++)
+        sim_network_cut(c, SIM_CLIENT + OWNER, (uint8_t)p->node[slot], MEET_AFTER_US);
+    sim_transaction_set_all(&c->client[OWNER], LATE_US);
+    pause_daemons(c, c->world.now_us + LATE_US);
+    sim_after(&c->world, MEET_AFTER_US, lose_holders, c, 0);
+    sim_after(&c->world, PASS_AFTER_US, pass_lock, &c->client[ENDER], 0);
+    sim_after(&c->world, READ_AFTER_US, meet, &c->client[ENDER], 1);
+}
+
+void sim_straddle_storm(struct sim_cluster *c)
+{
+    uint64_t what = sim_below(&c->world, 4);
+
+    if (what == 0) ruin(c);
+    if (what == 1) thin_out_lock(c);
 }

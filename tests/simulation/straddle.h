@@ -1,5 +1,5 @@
-/* straddle.h - a transaction that begins in an epoch which is not live yet, and is ended in the one
- * before (PROTOCOL 6). Too much has to come together for the weather to do that by itself. */
+/* straddle.h - transactions that straddle the beginning of an epoch (PROTOCOL 6). Too much has to
+ * come together for the weather to do that by itself. */
 #ifndef SHERD_TESTS_SIMULATION_STRADDLE_H
 #define SHERD_TESTS_SIMULATION_STRADDLE_H
 
@@ -13,7 +13,8 @@ enum { SIM_STRADDLE_STORM_MS = 2000 }; /* more of it: time for several maps */
  * accepts a loss: the other client still has the one that tells of it. */
 void sim_straddle_published(struct sim_cluster *c);
 
-/* All nodes forget one partition, so that there is a loss to accept. */
-void sim_straddle_ruin(struct sim_cluster *c);
+/* A storm begins. In one of four a partition is lost; in another a transaction prepares one key
+ * before some of its holders lose their state, and the others after that. */
+void sim_straddle_storm(struct sim_cluster *c);
 
 #endif

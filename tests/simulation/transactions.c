@@ -24,7 +24,8 @@ struct sim_transaction {
     uint8_t key[SIM_KEYS_MAX];
     int64_t seen[SIM_KEYS_MAX], value[SIM_KEYS_MAX];
     struct history_call *call[SIM_KEYS_MAX];
-    uint32_t order; /* its call there */
+    uint32_t order;   /* its call there */
+    uint64_t late_us; /* all keys but the first are prepared so much later */
     uint8_t record, reading;
     bool failed, told;
 };
@@ -286,6 +287,13 @@ static int64_t value_of(const struct sim_transaction *x, uint16_t part)
     return x->t.phase == SHERD_TRANSACTION_DECIDING ? value_of_record(x) : 0;
 }
 
+static void submit_late(void *context, uint64_t life)
+{
+    struct sim_op *o = context;
+
+    if (o->client->life == life) sim_op_submit(o);
+}
+
 static void run_task(struct sim_transaction *x, uint16_t part,
                      const struct sherd_transaction_task *task)
 {
@@ -303,7 +311,10 @@ static void run_task(struct sim_transaction *x, uint16_t part,
     o->delta = part;
     o->compute = compute;
     o->done = on_task;
-    sim_op_submit(o);
+    if (x->late_us != 0 && part != 0 && x->t.phase == SHERD_TRANSACTION_PREPARING)
+        sim_after(&cluster_of(x)->world, x->late_us, submit_late, o, x->life);
+    else
+        sim_op_submit(o);
 }
 
 static void run_tasks(struct sim_transaction *x)
@@ -445,11 +456,12 @@ struct sim_transaction *sim_transaction_draw(struct sim_cluster *c)
     return x;
 }
 
-void sim_transaction_set_all(struct sim_client *cl)
+void sim_transaction_set_all(struct sim_client *cl, uint64_t late_us)
 {
     struct sim_transaction *x = new_transaction(cl);
 
     if (!x) return;
+    x->late_us = late_us;
     for (uint8_t key = 0; key < cl->cluster->keys; key++)
         add_part(x, key, false, true);
     sim_transaction_start(x);

@@ -14,8 +14,9 @@ struct sim_transaction;
 struct sim_transaction *sim_transaction_draw(struct sim_cluster *c);
 void sim_transaction_start(struct sim_transaction *x);
 
-/* Begins one that writes every key blindly, if the client can now: its PREPAREs leave at once. */
-void sim_transaction_set_all(struct sim_client *cl);
+/* Begins one that writes every key blindly, if the client can now. The PREPAREs of key 0 leave at
+ * once, those of the others `late_us` later. */
+void sim_transaction_set_all(struct sim_client *cl, uint64_t late_us);
 
 /* A caller's operation on one key has ended well. */
 void sim_order_note(const struct sim_op *o, uint64_t start);

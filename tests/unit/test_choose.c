@@ -224,6 +224,22 @@ static void quorums_are_those_of_the_protocol(void **state)
     }
 }
 
+/* Those who lack it are no quorum, whichever q - k nodes are lost. */
+static void a_lock_meets_every_later_quorum(void **state)
+{
+    (void)state;
+    for (uint8_t n = 1; n <= SHERD_SLOTS_MAX; n++) {
+        for (uint8_t k = 1; k <= n; k++) {
+            uint8_t q = sherd_quorum_of(n, k).q, lock = sherd_quorum_of_lock(n, k);
+
+            assert_in_range(lock, q, n);
+            assert_int_equal(lock > q, n - q >= 2 * k);
+            for (uint8_t lost = 0; lost <= q - k; lost++)
+                assert_true(n - lock < sherd_quorum_of((uint8_t)(n - lost), k).q);
+        }
+    }
+}
+
 /* More ballots than are followed: what was forgotten may be the answer. */
 static void an_overflow_is_never_no_value(void **state)
 {
@@ -257,7 +273,7 @@ static void an_overflow_is_never_no_value(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 3] = {0};
+    struct CMUnitTest tests[LEN(rows) + 4] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -267,5 +283,6 @@ int main(void)
     tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(an_overflow_is_never_no_value);
     tests[LEN(rows) + 2] =
         (struct CMUnitTest)cmocka_unit_test(an_audit_passes_what_can_be_read_afterwards);
+    tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(a_lock_meets_every_later_quorum);
     return cmocka_run_group_tests_name("choose", tests, NULL, NULL);
 }

@@ -1,0 +1,125 @@
+#include "tests/simulation/losses.h"
+
+#include <sys/param.h>
+
+bool sim_losses_is_intact(const struct sim_cluster *c, uint16_t partition,
+                          const struct sherd_partition *p, const struct sherd_epoch *x,
+                          uint8_t slot)
+{
+    uint16_t node = x->node[slot];
+    const struct sim_node *n = &c->node[node];
+    const struct sherd_partition_state *state = &n->states[partition];
+
+    if (p->node[slot] != node || p->incarnation[slot] != x->incarnation[slot]) return false;
+    if (!sherd_map_descends(c->keeper.file->map, n->all.term, n->all.version)) return false;
+    if (n->all.version >= x->epoch) return state->incarnation == x->incarnation[slot];
+    /* It has yet to seal the map that began this epoch, and is still the life that is named there.
+     */
+    return sim_map_find(c, x->epoch)->nodes[node].incarnation == n->incarnation &&
+           state->forgotten != x->incarnation[slot];
+}
+
+/* How many more voters of `x` may lose their state before a value that q of them hold has fewer
+ * than k shards, or a conditional write cannot be judged (PROTOCOL 9.2); negative: too many have. A
+ * value without parity needs them all. */
+static int to_spare(const struct sim_cluster *c, uint16_t partition,
+                    const struct sherd_partition *p, const struct sherd_epoch *x)
+{
+    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), c->config.k);
+    int left = c->shed ? 0 : MIN(quorum.q - quorum.k, quorum.f + quorum.q - quorum.n - 1);
+
+    for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        bool rots = c->weather.rot != 0 && x->node[slot] == c->weather.rotten;
+        if (rots || !sim_losses_is_intact(c, partition, p, x, slot)) left--;
+    }
+    return left;
+}
+
+static bool is_voter(const struct sherd_epoch *x, uint8_t node)
+{
+    for (uint32_t rest = x->voters; rest; rest &= rest - 1)
+        if (x->node[sherd_slots_first(rest)] == node) return true;
+    return false;
+}
+
+enum sim_danger sim_losses_danger_there(const struct sim_cluster *c, uint16_t partition,
+                                        uint8_t node)
+{
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[partition];
+    enum sim_danger danger = SIM_SAFE;
+    uint8_t intact = 0;
+
+    for (uint32_t j = 0; j < p->open_count; j++)
+        if (is_voter(&p->open[j], node) && to_spare(c, partition, p, &p->open[j]) < 1)
+            danger = SIM_LOSSY;
+    for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        if (p->node[slot] != node &&
+            sim_losses_is_intact(c, partition, p, &p->open[p->open_count - 1], slot))
+            intact++;
+    }
+    if (intact >= c->config.k) return danger;
+    return c->weather.ruin ? SIM_LOSSY : SIM_FORBIDDEN;
+}
+
+enum sim_danger sim_losses_danger_of(const struct sim_cluster *c, uint8_t node)
+{
+    enum sim_danger worst = SIM_SAFE;
+
+    for (uint16_t i = 0; i < c->partitions; i++) {
+        enum sim_danger danger = sim_losses_danger_there(c, i, node);
+        if (danger > worst) worst = danger;
+    }
+    return worst;
+}
+
+/* Nothing that was written before may be read once the loss is accepted; when that is, nobody says.
+ */
+static void begin_anew(struct sim_cluster *c, uint16_t partition)
+{
+    c->lossy = true;
+    c->counts->ruins++;
+    for (uint8_t key = 0; key < c->keys; key++)
+        if (sim_partition_of(c, key) == partition)
+            history_add(&c->history[key], HISTORY_LOSS, c->world.order);
+    for (uint8_t record = c->keys; record < c->names; record++)
+        if (sim_partition_of(c, record) == partition) c->undone = true;
+}
+
+/* Whether, in a clean partition, so many voters have their memory that each value that q of them
+ * hold is met, and k shards are there. */
+static bool can_be_traced(const struct sim_cluster *c, uint16_t partition,
+                          const struct sherd_partition *p)
+{
+    const struct sherd_epoch *x = &p->open[0];
+    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), c->config.k);
+    uint8_t intact = 0;
+
+    for (uint32_t rest = x->voters; rest; rest &= rest - 1)
+        intact =
+            (uint8_t)(intact + sim_losses_is_intact(c, partition, p, x, sherd_slots_first(rest)));
+    return p->open_count == 1 && intact >= quorum.r;
+}
+
+/* Whether a takeover ends here that may have known no live epoch of the partition. */
+static bool was_in_doubt(const struct sim_cluster *c, const struct sherd_map *map,
+                         const struct sherd_partition *p)
+{
+    return map->term_before != 0 && map->version == map->term + 1u &&
+           p->open[0].epoch > sim_map_find(c, map->term)->live;
+}
+
+void sim_losses_judge_map(struct sim_cluster *c, const struct sherd_map *map)
+{
+    for (uint16_t i = 0; i < c->partitions; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        for (uint32_t j = 0; j < p->open_count; j++)
+            if (to_spare(c, i, p, &p->open[j]) < 0) c->lossy = true;
+        if (p->lost && !c->lost[i] &&
+            (!c->lossy || (can_be_traced(c, i, p) && !was_in_doubt(c, map, p))))
+            sim_fail(&c->world, "partition %u is given up, and too little was lost for it", i);
+        if (p->lost && !c->lost[i]) begin_anew(c, i);
+        c->lost[i] = p->lost != 0;
+    }
+}
