@@ -129,7 +129,8 @@ static void init(struct sim_cluster *c)
     for (uint8_t i = 0; i < c->nodes; i++)
         memset(&c->node[i], 0, offsetof(struct sim_node, cells));
     for (uint8_t i = 0; i < c->keys; i++) {
-        const char text[] = {'k', (char)('0' + i)};
+        /* Other names for other seeds: only so do keys lie in one partition, and in several. */
+        const char text[] = {(char)('a' + c->config.seed / 4 % 26), (char)('0' + i)};
         sim_key_add(c, (struct sherd_bytes){text, sizeof(text)});
         c->history[i] = (struct history){.calls = c->history_room[i], .room = SIM_HISTORY_MAX};
     }
