@@ -140,10 +140,8 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
  * could succeed do. */
 static void judge_reason(struct sherd_writer *w)
 {
-    uint8_t spare = (uint8_t)(w->quorum.n - need_of(w));
-
-    if (sherd_slots_count(w->full & w->voters) > spare) w->reason = SHERD_REASON_FULL;
-    if (sherd_slots_count(w->ahead & w->voters) > spare) w->reason = SHERD_REASON_CLOCK;
+    if (!is_enough(w, ~(w->full & w->voters))) w->reason = SHERD_REASON_FULL;
+    if (!is_enough(w, ~(w->ahead & w->voters))) w->reason = SHERD_REASON_CLOCK;
 }
 
 static void on_prepare_answer(struct sherd_writer *w, uint32_t bit, const struct sherd_answer *a)

@@ -16,7 +16,9 @@ enum {
     LIVE_WITHIN_US = 600 * SIM_MS, /* after that, mostly; the PREPAREs still have time then */
     HELD_BACK_US = 100 * SIM_MS,
     MEET_AFTER_US = 20 * SIM_MS,
-    PASS_AFTER_US = 600 * SIM_MS, /* the losses: time for a new epoch */
+    /* What thin_out_lock() does, in this order. */
+    LOSE_AFTER_US = 20 * SIM_MS,
+    PASS_AFTER_US = 600 * SIM_MS, /* a new epoch is live by then */
     READ_AFTER_US = 700 * SIM_MS,
     LATE_US = 800 * SIM_MS,
 };
@@ -119,8 +121,7 @@ static void ruin(struct sim_cluster *c)
             sim_node_forget(&c->node[node], partition);
 }
 
-/* As many of the lowest slots as may, without the loss of a value, forget the partition of key 0.
- */
+/* The lowest slots forget the partition of key 0: as many as lose no value by that. */
 static void lose_holders(void *context, uint64_t argument)
 {
     struct sim_cluster *c = context;
@@ -144,10 +145,10 @@ static void thin_out_lock(struct sim_cluster *c)
     const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
 
     for (uint8_t slot = sherd_partition_quorum(p).q; slot < sherd_partition_slots(p); slot++)
-        sim_network_cut(c, SIM_CLIENT + OWNER, (uint8_t)p->node[slot], MEET_AFTER_US);
+        sim_network_cut(c, SIM_CLIENT + OWNER, (uint8_t)p->node[slot], LOSE_AFTER_US);
     sim_transaction_set_all(&c->client[OWNER], LATE_US);
     pause_daemons(c, c->world.now_us + LATE_US);
-    sim_after(&c->world, MEET_AFTER_US, lose_holders, c, 0);
+    sim_after(&c->world, LOSE_AFTER_US, lose_holders, c, 0);
     sim_after(&c->world, PASS_AFTER_US, pass_lock, &c->client[ENDER], 0);
     sim_after(&c->world, READ_AFTER_US, meet, &c->client[ENDER], 1);
 }

@@ -239,20 +239,28 @@ static void what_a_learner_holds_is_not_dead(void **state)
     assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
 }
 
+/* The write of a transaction at k = 1; the lowest slots vote. */
+static struct sherd_writer start_provisional(uint8_t voters, uint8_t holders)
+{
+    struct sherd_writer w = {.is_provisional = true,
+                             .quorum = sherd_quorum_of(voters, 1),
+                             .voters = sherd_slots_below(voters),
+                             .holders = sherd_slots_below(holders),
+                             .abort_at_us = ABORT_AT_US};
+
+    env = (struct sherd_env){.now_us = 1, .straggler_us = STRAGGLER_US};
+    out.count = 0;
+    sherd_writer_start(&w, &env, &out);
+    return w;
+}
+
 /* Of three holders one votes: what a transaction writes must be met by two, who may be the voters
  * of the next epoch. */
 static void a_part_is_held_by_a_later_quorum(void **state)
 {
-    struct sherd_writer w = {.is_provisional = true,
-                             .quorum = sherd_quorum_of(1, 1),
-                             .voters = 1,
-                             .holders = 7,
-                             .abort_at_us = ABORT_AT_US};
+    struct sherd_writer w = start_provisional(1, 3);
 
     (void)state;
-    env = (struct sherd_env){.now_us = 1, .reachable = 3, .straggler_us = STRAGGLER_US};
-    out.count = 0;
-    sherd_writer_start(&w, &env, &out);
     feed(&w, 'A', 0);
     assert_int_equal(w.state, SHERD_WRITER_PREPARING);
     feed(&w, 'A', 1);
@@ -260,19 +268,49 @@ static void a_part_is_held_by_a_later_quorum(void **state)
     assert_int_equal(out.count, 0); /* no COMMIT: that is for its record to say */
 }
 
+/* The two learners may never vote. */
+static void a_lock_needs_four_of_five_voters(void **state)
+{
+    struct sherd_writer w = start_provisional(5, 7);
+
+    (void)state;
+    for (uint8_t slot = 2; slot < 7; slot++)
+        feed(&w, 'A', slot);
+    assert_int_equal(w.state, SHERD_WRITER_PREPARING);
+    feed(&w, 'A', 1);
+    assert_int_equal(w.verdict, SHERD_WRITER_COMPLETE);
+}
+
+static void no_room_for_a_lock_is_called_full(void **state)
+{
+    struct sherd_writer w = start_provisional(5, 5);
+
+    (void)state;
+    feed(&w, 'F', 0);
+    assert_int_equal(w.reason, SHERD_REASON_NONE);
+    feed(&w, 'F', 1);
+    assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
+    assert_int_equal(w.reason, SHERD_REASON_FULL);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 6] = {0};
+    static const struct CMUnitTest others[] = {
+        cmocka_unit_test(a_tombstone_is_dead_only_without_a_copy),
+        cmocka_unit_test(so_is_what_may_expire),
+        cmocka_unit_test(a_part_is_held_by_a_later_quorum),
+        cmocka_unit_test(a_lock_needs_four_of_five_voters),
+        cmocka_unit_test(no_room_for_a_lock_is_called_full),
+        cmocka_unit_test(a_learner_outvotes_nobody),
+        cmocka_unit_test(what_a_learner_holds_is_not_dead),
+        cmocka_unit_test(a_full_learner_hurries_nobody),
+    };
+    struct CMUnitTest tests[LEN(rows) + LEN(others)] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
                                        .test_func = run_row,
                                        .initial_state = (void *)(uintptr_t)&rows[i]};
-    tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(a_tombstone_is_dead_only_without_a_copy);
-    tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(so_is_what_may_expire);
-    tests[LEN(rows) + 2] = (struct CMUnitTest)cmocka_unit_test(a_part_is_held_by_a_later_quorum);
-    tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(a_learner_outvotes_nobody);
-    tests[LEN(rows) + 4] = (struct CMUnitTest)cmocka_unit_test(what_a_learner_holds_is_not_dead);
-    tests[LEN(rows) + 5] = (struct CMUnitTest)cmocka_unit_test(a_full_learner_hurries_nobody);
+    memcpy(tests + LEN(rows), others, sizeof(others));
     return cmocka_run_group_tests_name("writer", tests, NULL, NULL);
 }
