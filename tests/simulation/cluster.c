@@ -388,10 +388,10 @@ static void judge(struct sim_cluster *c)
 static void storm(struct sim_cluster *c, uint64_t time_ms)
 {
     c->calm = false;
+    if (c->config.straddle) run_for(c, sim_straddle_storm(c));
     call(c, 0);
     sim_faults_start(c);
     if (c->config.rack) sim_audit_cut_rack(c);
-    if (c->config.straddle) sim_straddle_storm(c);
     run_for(c, time_ms * SIM_MS);
     sim_faults_end(c);
     if (c->away) ask_few(c);

@@ -153,10 +153,12 @@ static void thin_out_lock(struct sim_cluster *c)
     sim_after(&c->world, READ_AFTER_US, meet, &c->client[ENDER], 1);
 }
 
-void sim_straddle_storm(struct sim_cluster *c)
+uint64_t sim_straddle_storm(struct sim_cluster *c)
 {
     uint64_t what = sim_below(&c->world, 4);
 
     if (what == 0) ruin(c);
-    if (what == 1) thin_out_lock(c);
+    if (what != 1) return 0;
+    thin_out_lock(c);
+    return LATE_US;
 }

@@ -14,7 +14,8 @@ enum { SIM_STRADDLE_STORM_MS = 2000 }; /* more of it: time for several maps */
 void sim_straddle_published(struct sim_cluster *c);
 
 /* A storm begins. In one of four a partition is lost; in another a transaction prepares one key
- * before some of its holders lose their state, and the others after that. */
-void sim_straddle_storm(struct sim_cluster *c);
+ * before some of its holders lose their state, and the others after that. Returns for how many
+ * microseconds other calls and faults are to wait, since they would mostly spoil that. */
+uint64_t sim_straddle_storm(struct sim_cluster *c);
 
 #endif
