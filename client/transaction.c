@@ -390,12 +390,12 @@ static void note_caches(struct sherd_txn *t)
     }
 }
 
-static const struct sherd_partition *home_of_decision(const struct sherd_txn *t)
+static uint16_t home_of_decision(const struct sherd_txn *t)
 {
     struct sherd_bytes key = t->decision.key;
 
-    return sherd_map_find(sherd_engine_map(t->client->engine), key,
-                          sherd_hash_key(key.data, key.size));
+    return sherd_map_partition_of(sherd_engine_map(t->client->engine), key,
+                                  sherd_hash_key(key.data, key.size));
 }
 
 static int try_once(struct sherd_txn *t)
@@ -412,8 +412,8 @@ static int try_once(struct sherd_txn *t)
     rc = fill_decision(t, id);
     if (rc < 0) return rc;
     note_caches(t);
-    sherd_transaction_begin(&t->machine, id, home_of_decision(t),
-                            is_hurried(t->end_us, t->within_ms));
+    sherd_transaction_begin(&t->machine, id, sherd_engine_map(t->client->engine),
+                            home_of_decision(t), is_hurried(t->end_us, t->within_ms));
     run_tasks(t);
     return poll_until(t, SHERD_TRANSACTION_APPLYING);
 }

@@ -10,6 +10,7 @@ void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
     f->verdict = SHERD_FINISHER_RUNNING;
     f->answered = f->failed = 0;
     f->max = f->forgotten = SHERD_BALLOT_ZERO;
+    f->map_version = 0;
     f->due_us = env->now_us + GIVE_UP_US;
     f->answers = sherd_answers_in(f->answers.seen, f->answers.capacity);
     sherd_effects_send(out, SHERD_PROMISE, holders, holders);
@@ -68,6 +69,7 @@ void sherd_finisher_answer(struct sherd_finisher *f, uint8_t slot, const struct 
         f->answered |= bit;
         if (a->max.epoch > f->forgotten.epoch) f->forgotten.epoch = a->max.epoch;
         if (a->max.clock > f->forgotten.clock) f->forgotten.clock = a->max.clock;
+        if (a->map_version > f->map_version) f->map_version = a->map_version;
         sherd_answers_add(&f->answers, slot, a->entries, a->entry_count);
     } else {
         f->failed |= bit;

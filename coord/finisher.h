@@ -26,6 +26,7 @@ struct sherd_finisher {
     uint32_t answered, failed;
     struct sherd_ballot max;       /* highest ballot that a NACK named */
     struct sherd_ballot forgotten; /* highest epoch, and highest clock, of what may be forgotten */
+    uint64_t map_version;          /* the newest map of a node that promised */
     struct sherd_answers answers;
     struct sherd_choice choice;
     uint64_t due_us;

@@ -78,6 +78,7 @@ enum sherd_reason {
     SHERD_REASON_MISSING,   /* ... there is none */
     SHERD_REASON_NODES,     /* ... too few nodes are here for the code */
     SHERD_REASON_LOCKED,    /* a transaction that is not decided has written to the key */
+    SHERD_REASON_HOME_LOST, /* STALE: as LOST, of the partition where its transaction is decided */
 };
 
 enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */
@@ -95,6 +96,12 @@ enum sherd_list_what {
     SHERD_LIST_SHED,      /* ... whose parity is to go, with its version */
     SHERD_LIST_CHANGES,   /* of all partitions: what has changed (server/changes.h) */
     SHERD_LIST_LOCKED,    /* as KEYS, but only those that wait for the decision of a transaction */
+};
+
+/* Where a transaction is decided, as its client knows (PROTOCOL 6.1). */
+struct sherd_home {
+    uint32_t since;     /* version of a map that has all that the client knows of losses there */
+    uint16_t partition; /* of its decision record */
 };
 
 /* One request. Only what its kind names is on the wire. */
@@ -116,11 +123,17 @@ struct sherd_request {
     struct sherd_bytes key; /* LIST: the cursor, the last key of the page before; empty: start */
     struct sherd_ballot ballot, version, expect;
     struct sherd_meta meta;
+    struct sherd_home home; /* PREPARE of what is provisional */
     uint32_t crc;
     struct sherd_bytes shard;
     int shard_frame;         /* decoded: the frame that `shard` is all of, or -1: inline */
     struct sherd_bytes body; /* SEAL, HEARTBEAT: encoded map or report; LIST: key prefix to match */
 };
+
+static inline bool sherd_request_has_home(const struct sherd_request *r)
+{
+    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_PROVISIONAL) != 0;
+}
 
 enum sherd_answer_flags {
     SHERD_ANSWER_VOTE = 1, /* the node votes in this epoch; a learner's answer is never counted */
@@ -138,7 +151,7 @@ struct sherd_answer {
     uint8_t slot; /* as the request said */
     uint8_t reason;
     uint32_t epoch;          /* the node's epoch of the partition */
-    uint64_t map_version;    /* STALE, PONG, SEALED: the newest map the node has */
+    uint64_t map_version;    /* STALE, PROMISED, PONG, SEALED: the newest map the node has */
     struct sherd_ballot max; /* NACK: the highest ballot promised, held or refused; PROMISED: up to
                                 its epoch, and its clock, tombstones may have been forgotten */
     uint8_t entry_count;     /* STATE, PROMISED */

@@ -110,14 +110,15 @@ struct sherd_operation {
     uint64_t own_clock; /* SET, UPDATE: of the only attempt. If that fails: CONFLICT, or for lack of
                            nodes NO_QUORUM, and `attempt` is not zero */
     uint32_t own_epoch; /* SET: ... which is made in this epoch or never */
-    bool promises_first;  /* SET, with own_clock: ... after a PROMISE that finds nothing there */
-    uint64_t asker_clock; /* of the transaction that asks: it does not wait for an older one */
-    bool is_provisional;  /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
-    bool gives_way;       /* FINISH of a decision record, with shut_clock, by one of many who wait:
-                             OK if anything is complete there, CONFLICT if it is outbid, but
-                             NO_QUORUM if it had heard no write quorum either */
-    bool committed;       /* APPLY: what became of the write with the ballot `expected`, which the
-                             slots in `held` are known to hold */
+    bool promises_first;    /* SET, with own_clock: ... after a PROMISE that finds nothing there */
+    uint64_t asker_clock;   /* of the transaction that asks: it does not wait for an older one */
+    bool is_provisional;    /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
+    struct sherd_home home; /* ... there */
+    bool gives_way; /* FINISH of a decision record, with shut_clock, by one of many who wait:
+                       OK if anything is complete there, CONFLICT if it is outbid, but
+                       NO_QUORUM if it had heard no write quorum either */
+    bool committed; /* APPLY: what became of the write with the ballot `expected`, which the
+                       slots in `held` are known to hold */
 
     /* For the owner to read. */
     uint64_t due_us;            /* step with TIMER then */
@@ -151,6 +152,7 @@ struct sherd_operation {
     bool making_room;    /* INSERTING is for that, and PROMISING follows */
     uint64_t blocked_us; /* since when `blocker` is */
     struct sherd_ballot lost_transaction; /* whose decision is lost: so is what it wrote */
+    uint64_t resolve_version;             /* of the map when `blocker` was last asked about */
     uint32_t expect_epoch;                /* in which `expect` was read */
     struct sherd_ballot expect, attempt, bury, above;
     struct sherd_ballot shown;  /* highest entry that a read showed: the Finish must bury it */

@@ -202,6 +202,14 @@ static void lose(struct sherd_turn *t)
     sherd_op_propose(t);
 }
 
+/* A node with a newer map may have taken this write when the loss was accepted already, and then
+ * its record is yet to come (PROTOCOL 6). */
+static bool is_decision_lost(const struct sherd_operation *op, struct sherd_ballot ballot)
+{
+    return sherd_ballot_equal(ballot, op->lost_transaction) &&
+           op->finisher.map_version <= op->resolve_version;
+}
+
 void sherd_op_on_promise(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -216,7 +224,7 @@ void sherd_op_on_promise(struct sherd_turn *t)
     }
     if (op->finisher.verdict == SHERD_FINISHER_PROPOSE &&
         choice->verdict == SHERD_CHOICE_POSSIBLE && sherd_seen_is_provisional(choice->seen)) {
-        if (sherd_ballot_equal(choice->seen->ballot, op->lost_transaction))
+        if (is_decision_lost(op, choice->seen->ballot))
             lose(t);
         else
             sherd_op_on_blocked(t, choice->seen->ballot, SHERD_PHASE_PROMISING);

@@ -18,6 +18,7 @@ static void fill_prepare(const struct sherd_operation *op, struct sherd_request 
     out->version = w->version;
     out->meta = w->meta;
     out->expect = w->expect;
+    out->home = op->home;
     bool has_expect = w->conditional || w->finishes;
     out->flags =
         (uint8_t)((has_expect ? SHERD_WITH_EXPECT : 0) |

@@ -34,6 +34,8 @@ static void resolve(struct sherd_turn *t, enum sherd_phase resume)
     bool ends = is_over(t) && !sherd_met_is_away(t->env->met, op->blocker, t->env->now_us);
 
     op->asking = ends ? SHERD_ASK_END_OR_GIVE_WAY : SHERD_ASK_ONLY;
+    op->resolve_version = t->env->map->version;
+    op->lost_transaction = SHERD_BALLOT_ZERO;
     op->phase = SHERD_PHASE_RESOLVING;
     op->resume = (uint8_t)resume;
     op->phase_due_us = UINT64_MAX;

@@ -125,3 +125,14 @@ enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uin
     if (mine->epoch > all->live) return SHERD_REASON_SEALING;
     return SHERD_REASON_NONE;
 }
+
+enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *all,
+                                                 const struct sherd_request *r)
+{
+    enum sherd_reason reason = sherd_partitions_check(all, r->partition, r->epoch, r->slot);
+
+    if (reason != SHERD_REASON_NONE || !sherd_request_has_home(r)) return reason;
+    if (r->home.partition >= all->count) return SHERD_REASON_STRANGER;
+    if (all->version < r->home.since) return SHERD_REASON_SEALING;
+    return all->states[r->home.partition].lost ? SHERD_REASON_HOME_LOST : SHERD_REASON_NONE;
+}

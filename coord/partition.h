@@ -66,4 +66,10 @@ void sherd_partitions_hear_live(struct sherd_partitions *all, uint64_t version);
 enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uint16_t partition,
                                          uint32_t epoch, uint8_t slot);
 
+/* The same, of a request whose `partition` is set. The write of a transaction is also refused if
+ * its home is lost, or may have been in a map that this node has yet to get: who believes in that
+ * loss would mark the key as lost (PROTOCOL 6.1). */
+enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *all,
+                                                 const struct sherd_request *r);
+
 #endif

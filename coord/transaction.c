@@ -10,12 +10,22 @@ static void enter(struct sherd_transaction *t, enum sherd_transaction_phase phas
         t->waiting = (uint16_t)(t->waiting + sherd_transaction_get_task(t, i, &task));
 }
 
-void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id,
-                             const struct sherd_partition *home, bool is_hurried)
+/* To accept a loss leaves one epoch open, which begins then. A later one would be as safe, but shut
+ * out nodes that are a moment behind. */
+static uint32_t since_of(const struct sherd_map *map, const struct sherd_partition *p)
 {
+    return p->lost ? (uint32_t)map->version : p->open[0].epoch;
+}
+
+void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id,
+                             const struct sherd_map *map, uint16_t home, bool is_hurried)
+{
+    const struct sherd_partition *p = &map->partitions[home];
+
     t->id = id;
-    t->id.epoch = home->epoch;
-    t->had_older_epochs = home->open_count > 1;
+    t->id.epoch = p->epoch;
+    t->home = (struct sherd_home){.since = since_of(map, p), .partition = home};
+    t->had_older_epochs = p->open_count > 1;
     t->is_hurried = is_hurried;
     t->earlier_outcome = t->outcome;
     t->earlier_failed_index = t->failed_index;
@@ -39,6 +49,7 @@ static void fill_prepare(const struct sherd_transaction *t, struct sherd_transac
 
     out->goal = key->reads ? SHERD_GOAL_UPDATE : SHERD_GOAL_SET;
     out->is_provisional = true;
+    out->home = t->home;
     out->own_clock = out->asker_clock = t->id.clock;
     if (key->reads && key->existed && t->tries == 1) out->expected = key->read;
 }
@@ -97,6 +108,7 @@ void sherd_transaction_fill_operation(const struct sherd_transaction_task *task,
     op->own_clock = task->own_clock;
     op->asker_clock = task->asker_clock;
     op->own_epoch = task->own_epoch;
+    op->home = task->home;
     op->promises_first = task->promises_first;
     op->expected = task->expected;
     op->held = task->held;
@@ -123,6 +135,20 @@ static bool may_go_better(enum sherd_outcome outcome, struct sherd_ballot attemp
 {
     return outcome == SHERD_CONFLICT ||
            (outcome == SHERD_NO_QUORUM && !sherd_ballot_is_zero(attempt));
+}
+
+static void on_prepared(struct sherd_transaction *t, uint16_t index, enum sherd_outcome outcome)
+{
+    const struct sherd_transaction_key *key = &t->keys[index];
+
+    if (outcome == SHERD_NOT_FOUND) /* what was read */
+        fail(t, index, SHERD_CONFLICT, false);
+    else if (outcome == SHERD_FULL)
+        fail(t, index, outcome, key->is_cached);
+    else if (outcome == SHERD_LOST && !sherd_ballot_is_zero(key->ballot))
+        fail(t, t->count, outcome, false); /* its home: to a key that is lost nothing is sent */
+    else if (outcome != SHERD_OK)
+        fail(t, index, outcome, may_go_better(outcome, key->ballot));
 }
 
 static void on_validated(struct sherd_transaction *t, uint16_t index, enum sherd_outcome outcome,
@@ -164,12 +190,7 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
     case SHERD_TRANSACTION_PREPARING:
         t->keys[index].ballot = ballot;
         t->keys[index].held = held;
-        if (outcome == SHERD_NOT_FOUND) /* what was read */
-            fail(t, index, SHERD_CONFLICT, false);
-        else if (outcome == SHERD_FULL)
-            fail(t, index, outcome, t->keys[index].is_cached);
-        else if (outcome != SHERD_OK)
-            fail(t, index, outcome, may_go_better(outcome, ballot));
+        on_prepared(t, index, outcome);
         break;
     case SHERD_TRANSACTION_VALIDATING: on_validated(t, index, outcome, ballot); break;
     case SHERD_TRANSACTION_DECIDING: on_decided(t, outcome, ballot); break;

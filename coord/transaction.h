@@ -45,7 +45,9 @@ struct sherd_transaction {
     uint16_t count;
     struct sherd_ballot id; /* clock and client of its ballots, which name the decision record, and
                                the epoch that this is written in */
-    bool had_older_epochs;  /* open ones, in that partition, when this try began */
+    /* Of that partition, when this try began. */
+    struct sherd_home home;
+    bool had_older_epochs; /* open ones */
 
     uint8_t phase;
     uint8_t tries;
@@ -71,6 +73,7 @@ struct sherd_transaction_task {
     bool is_provisional, promises_first, committed;
     uint64_t own_clock, asker_clock;
     uint32_t own_epoch;
+    struct sherd_home home;
     struct sherd_ballot expected;
     uint32_t held;
 
@@ -84,10 +87,10 @@ static inline bool sherd_transaction_may_lack_time(enum sherd_outcome outcome)
 }
 
 /* Begins, or tries again. `id`: the client, and a clock above all that was seen and used before.
- * `home`: the decision record's partition now, before anybody can have heard of the transaction;
- * not kept. `is_hurried`: little time is left for this try. */
+ * `map`: the newest now, before anybody can have heard of the transaction; not kept. `home`: the
+ * decision record's partition in it. `is_hurried`: little time is left for this try. */
 void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id,
-                             const struct sherd_partition *home, bool is_hurried);
+                             const struct sherd_map *map, uint16_t home, bool is_hurried);
 
 /* Whether there is a task in this phase. RESOLVING: the decision record's is to ask for what became
  * of it, with SHERD_ASK_END (decision.h). */

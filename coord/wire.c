@@ -11,7 +11,7 @@ enum request_field {
     EPOCH = 2,
     BALLOT = 4,
     ACKED = 8,
-    VALUE = 16, /* version, expect, meta, crc; the shard comes after the key */
+    VALUE = 16, /* version, expect, meta, crc, home; the shard comes after the key */
     LIST = 32,  /* partition, what, limit, records */
     SINCE = 64,
     KEY = 128,
@@ -45,7 +45,7 @@ enum answer_field { MAP_VERSION = 2, MAX = 4, ENTRIES = 8, ANSWER_BODY = 16 };
 static const uint8_t answer_fields[] = {
     [SHERD_ACK] = KNOWN,
     [SHERD_NACK] = KNOWN | MAX,
-    [SHERD_PROMISED] = KNOWN | MAX | ENTRIES,
+    [SHERD_PROMISED] = KNOWN | MAP_VERSION | MAX | ENTRIES,
     [SHERD_STATE] = KNOWN | ENTRIES,
     [SHERD_ABORTED] = KNOWN,
     [SHERD_STALE] = KNOWN | MAP_VERSION,
@@ -60,13 +60,14 @@ enum {
     REQUEST_HEAD_BYTES = 12,
     ANSWER_HEAD_BYTES = 16,
     LIST_BYTES = 9,
+    HOME_BYTES = 6,
     /* All eight are taken: the next one needs a wider field. */
     REQUEST_FLAGS_ALL = SHERD_WITH_SHARD | SHERD_WITH_EXPECT | SHERD_FROM_RESERVE |
                         SHERD_COMMITTED | SHERD_ONE_SHOT | SHERD_OUTVOTED | SHERD_UNNOTICED |
                         SHERD_UNREAD,
     ANSWER_FLAGS_ALL = SHERD_ANSWER_VOTE | SHERD_ANSWER_EXPOSED | SHERD_ANSWER_END |
                        SHERD_ANSWER_FRAMED | SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY,
-    REASON_LAST = SHERD_REASON_LOCKED,
+    REASON_LAST = SHERD_REASON_HOME_LOST,
     LIST_LAST = SHERD_LIST_LOCKED,
 };
 
@@ -173,8 +174,9 @@ static uint8_t request_form(const struct sherd_request *r)
 static size_t value_bytes(const struct sherd_request *r)
 {
     size_t expect = r->flags & SHERD_WITH_EXPECT ? BALLOT_BYTES : 0;
+    size_t home = sherd_request_has_home(r) ? HOME_BYTES : 0;
 
-    return META_BYTES + sizeof(r->crc) + version_bytes(r->version, r->ballot) + expect +
+    return META_BYTES + sizeof(r->crc) + version_bytes(r->version, r->ballot) + expect + home +
            shard_bytes(r->shard, SHERD_SHARD_INLINE_MAX);
 }
 
@@ -199,7 +201,10 @@ static uint8_t *put_value(uint8_t *at, const struct sherd_request *r)
     if (!sherd_ballot_equal(r->ballot, r->version)) at = put_ballot(at, r->version);
     if (r->flags & SHERD_WITH_EXPECT) at = put_ballot(at, r->expect);
     at = put_meta(at, &r->meta);
-    return sherd_bytes_put_u32(at, r->crc);
+    at = sherd_bytes_put_u32(at, r->crc);
+    if (!sherd_request_has_home(r)) return at;
+    at = sherd_bytes_put_u16(at, r->home.partition);
+    return sherd_bytes_put_u32(at, r->home.since);
 }
 
 static uint8_t *put_list(uint8_t *at, const struct sherd_request *r)
@@ -245,6 +250,9 @@ static void take_value(struct sherd_bytes_reader *b, uint8_t form, struct sherd_
     if (r->flags & SHERD_WITH_EXPECT) r->expect = take_ballot(b);
     r->meta = take_meta(b);
     r->crc = sherd_bytes_take_u32(b);
+    if (!sherd_request_has_home(r)) return;
+    r->home.partition = sherd_bytes_take_u16(b);
+    r->home.since = sherd_bytes_take_u32(b);
 }
 
 static void take_list(struct sherd_bytes_reader *b, struct sherd_request *r)

@@ -159,6 +159,7 @@ static void on_prepare_answer(struct sherd_writer *w, uint32_t bit, const struct
         w->refusing |= bit;
         w->dead |= bit; /* in another epoch for good */
         w->stale |= bit;
+        if (a->reason == SHERD_REASON_HOME_LOST) note_reason(w, bit, a->reason);
     }
 }
 

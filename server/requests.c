@@ -37,7 +37,8 @@ static void count_stale(struct sherd_service *s, enum sherd_reason reason)
     switch (reason) {
     case SHERD_REASON_EPOCH: s->counters.stale_epoch++; break;
     case SHERD_REASON_SEALING: s->counters.stale_sealing++; break;
-    case SHERD_REASON_LOST: s->counters.lost_partition++; break;
+    case SHERD_REASON_LOST:
+    case SHERD_REASON_HOME_LOST: s->counters.lost_partition++; break;
     default: s->counters.stranger++; break;
     }
 }
@@ -317,8 +318,7 @@ static void on_list(struct sherd_service *s, const struct sherd_request *r,
 static bool is_current(struct sherd_service *s, const struct sherd_request *r,
                        struct sherd_router_reply *reply)
 {
-    enum sherd_reason reason =
-        sherd_partitions_check(&s->partitions, r->partition, r->epoch, r->slot);
+    enum sherd_reason reason = sherd_partitions_check_request(&s->partitions, r);
 
     if (reason == SHERD_REASON_NONE) return true;
     count_stale(s, reason);
@@ -385,8 +385,7 @@ static bool will_load_shards(const struct sherd_service *s, const struct sherd_r
                              const struct sherd_router_reply *reply)
 {
     return needs_shards(r) && fits_reply(s, r, reply) &&
-           sherd_partitions_check(&s->partitions, r->partition, r->epoch, r->slot) ==
-               SHERD_REASON_NONE;
+           sherd_partitions_check_request(&s->partitions, r) == SHERD_REASON_NONE;
 }
 
 void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count,

@@ -81,6 +81,7 @@ static struct sherd_request request_of(struct sherd_bytes_reader *b, uint8_t kin
     r.expect = ballot_of(b);
     r.meta = meta_of(b);
     r.crc = sherd_bytes_take_u32(b);
+    r.home = (struct sherd_home){r.acked, r.partition};
     if (kind == SHERD_PREPARE || kind == SHERD_INSERT) r.shard = shard_of(b);
     r.key = bytes_of(b, kind == SHERD_LIST ? 0 : 1, SHERD_KEY_BYTES_MAX);
     r.body = bytes_of(b, 0, kind == SHERD_LIST ? SHERD_KEY_BYTES_MAX : UINT16_MAX - 1);

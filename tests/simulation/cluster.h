@@ -144,6 +144,9 @@ struct sim_key {
     uint8_t size;
     uint16_t partition;
     uint64_t hash;
+    /* Of a decision record. */
+    uint64_t known_version; /* a loss up to this map was known when its transaction began */
+    bool is_marked;         /* as lost */
 };
 
 /* What one node has of one key. Shards lie in `room`. */
@@ -169,6 +172,7 @@ struct sim_client {
     struct sherd_met met;
     int64_t skew_ms;
     uint64_t frozen_until_us;
+    uint64_t no_map_until_us; /* answers that bring one are lost */
     const struct sim_map *map;
     uint64_t map_asked_us;                                  /* because a newer one was told of */
     bool connected[SIM_NODES_MAX];                          /* and greeted: its PONG came */
@@ -391,13 +395,14 @@ struct sim_cluster {
     uint64_t calm_us; /* ... since then */
     bool idle;        /* and nothing happens for minutes */
     uint8_t wipes;
-    uint32_t away;                      /* nodes that are not back yet, in the calm */
-    uint32_t call_count, fault_count;   /* drawn so far: their numbers */
-    uint64_t begun[SIM_SKIPS_MAX / 64]; /* calls that came to something */
-    bool lost[SIM_PARTITIONS_MAX];      /* told so by the map */
-    bool lossy;                         /* state was lost beyond what can lose no value */
-    bool shed;                          /* parity has gone: any loss of state may lose a value */
-    bool cache;                         /* what is lost is a miss */
+    uint32_t away;                             /* nodes that are not back yet, in the calm */
+    uint32_t call_count, fault_count;          /* drawn so far: their numbers */
+    uint64_t begun[SIM_SKIPS_MAX / 64];        /* calls that came to something */
+    bool lost[SIM_PARTITIONS_MAX];             /* told so by the map */
+    uint64_t lost_version[SIM_PARTITIONS_MAX]; /* the map that last began to tell so */
+    bool lossy;                                /* state was lost beyond what can lose no value */
+    bool shed;  /* parity has gone: any loss of state may lose a value */
+    bool cache; /* what is lost is a miss */
     bool has_transactions;
     bool undone; /* records were given up with their partition: what was committed under them, and
                     not known to be everywhere, is as if it had not been */

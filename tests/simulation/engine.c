@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/simulation/daemon.h"
+#include "tests/simulation/losses.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/story.h"
@@ -118,6 +119,14 @@ void sim_op_set_value(struct sim_op *o, int64_t value)
         (struct sherd_meta){.checksum = sherd_checksum(bytes, size), .size = (uint32_t)size};
 }
 
+static void judge_proposal(const struct sim_op *o)
+{
+    if (o->op.finisher.verdict == SHERD_FINISHER_LOST)
+        sim_node_judge_loss(o);
+    else if (sherd_ballot_equal(o->op.chosen, o->op.finisher.ballot)) /* lost all the same */
+        sim_losses_judge_transaction(o->client->cluster, o->key, o->op.lost_transaction);
+}
+
 /* Returns the slots to which it could not be sent. */
 static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
 {
@@ -128,9 +137,7 @@ static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
     uint32_t unsent = 0;
     struct sherd_request r;
 
-    if (effect->message == SHERD_PREPARE && o->op.writer.finishes &&
-        o->op.finisher.verdict == SHERD_FINISHER_LOST)
-        sim_node_judge_loss(o);
+    if (effect->message == SHERD_PREPARE && o->op.writer.finishes) judge_proposal(o);
     if (effect->message == SHERD_PROMISE && !o->op.finisher.answers.seen) {
         size_t bytes = sherd_finisher_room_bytes(o->op.partition);
         sherd_finisher_lend(&o->op.finisher, sim_alloc_raw(world, bytes), bytes);
@@ -443,7 +450,7 @@ static void take_answer(struct sim_client *cl, struct sherd_answer *a)
 
     if (a->kind == SHERD_MAP) {
         const struct sim_map *map = sim_map_of(cl->cluster, a->body);
-        if (map) sim_client_take_map(cl, map);
+        if (map && cl->no_map_until_us <= cl->cluster->world.now_us) sim_client_take_map(cl, map);
         return;
     }
     o = find(cl, a->id);

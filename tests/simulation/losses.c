@@ -2,6 +2,8 @@
 
 #include <sys/param.h>
 
+#include "coord/decision.h"
+
 bool sim_losses_is_intact(const struct sim_cluster *c, uint16_t partition,
                           const struct sherd_partition *p, const struct sherd_epoch *x,
                           uint8_t slot)
@@ -76,9 +78,10 @@ enum sim_danger sim_losses_danger_of(const struct sim_cluster *c, uint8_t node)
 
 /* Nothing that was written before may be read once the loss is accepted; when that is, nobody says.
  */
-static void begin_anew(struct sim_cluster *c, uint16_t partition)
+static void begin_anew(struct sim_cluster *c, uint16_t partition, uint64_t version)
 {
     c->lossy = true;
+    c->lost_version[partition] = version;
     c->counts->ruins++;
     for (uint8_t key = 0; key < c->keys; key++)
         if (sim_partition_of(c, key) == partition)
@@ -119,7 +122,28 @@ void sim_losses_judge_map(struct sim_cluster *c, const struct sherd_map *map)
         if (p->lost && !c->lost[i] &&
             (!c->lossy || (can_be_traced(c, i, p) && !was_in_doubt(c, map, p))))
             sim_fail(&c->world, "partition %u is given up, and too little was lost for it", i);
-        if (p->lost && !c->lost[i]) begin_anew(c, i);
+        if (p->lost && !c->lost[i]) begin_anew(c, i, map->version);
         c->lost[i] = p->lost != 0;
     }
+}
+
+void sim_losses_note_transaction(struct sim_cluster *c, uint8_t record, const struct sherd_map *map)
+{
+    uint64_t of_nodes = UINT64_MAX;
+
+    for (uint8_t node = 0; node < c->nodes; node++)
+        of_nodes = MIN(of_nodes, c->node[node].all.version);
+    c->key[record].known_version = MAX(map->version, of_nodes);
+}
+
+void sim_losses_judge_transaction(struct sim_cluster *c, uint8_t key, struct sherd_ballot id)
+{
+    uint8_t name[SHERD_DECISION_KEY_BYTES];
+    int record = sim_key_of(c, sherd_decision_key(id, name));
+
+    SHERD_ASSERT(record >= 0);
+    const struct sim_key *k = &c->key[record];
+    if (!k->is_marked && c->lost_version[k->partition] <= k->known_version)
+        sim_fail(&c->world, "key %u is called lost, for a transaction that began after the loss",
+                 key);
 }

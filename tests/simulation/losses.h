@@ -19,4 +19,12 @@ enum sim_danger sim_losses_danger_of(const struct sim_cluster *c, uint8_t node);
 /* A node that is vacated loses its state too: notes whether a value may be lost by that. */
 void sim_losses_judge_map(struct sim_cluster *c, const struct sherd_map *map);
 
+/* A transaction begins, whose client has `map`. */
+void sim_losses_note_transaction(struct sim_cluster *c, uint8_t record,
+                                 const struct sherd_map *map);
+
+/* `key` is being marked as lost with the record of that transaction. Fails if nothing happened to
+ * that record but a loss which its client, or every node, knew of when the transaction began. */
+void sim_losses_judge_transaction(struct sim_cluster *c, uint8_t key, struct sherd_ballot id);
+
 #endif

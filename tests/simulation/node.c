@@ -235,6 +235,7 @@ static void note_lost(struct sim_node *n, const struct sherd_request *r, int key
     if (r->kind != SHERD_PREPARE || !(r->meta.flags & SHERD_META_LOST)) return;
     if (!c->lossy)
         sim_fail(&c->world, "key %d is called lost, and too little was lost for it", key);
+    c->key[key].is_marked = true;
     if (key >= c->keys || marker_of(c, key, r->version)) return;
     c->counts->lost_markers++;
     struct history_call *call = history_add(&c->history[key], HISTORY_LOSS, c->world.order);
@@ -441,7 +442,7 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         r->key_hash = c->key[key].hash;
         r->partition = sim_partition_of(c, (uint8_t)key);
     }
-    reason = sherd_partitions_check(&n->all, r->partition, r->epoch, r->slot);
+    reason = sherd_partitions_check_request(&n->all, r);
     if (reason != SHERD_REASON_NONE)
         refuse(n, from, e, r, reason);
     else if (r->kind == SHERD_LIST)

@@ -16,6 +16,8 @@ enum {
     LIVE_WITHIN_US = 600 * SIM_MS, /* after that, mostly; the PREPAREs still have time then */
     HELD_BACK_US = 100 * SIM_MS,
     MEET_AFTER_US = 20 * SIM_MS,
+    SEALED_AFTER_US = 10 * SIM_MS, /* all nodes have a map by then, mostly */
+    LEFT_BEHIND_US = 2 * SHERD_ALIVE_MS * SIM_MS,
     /* What thin_out_lock() does, in this order. */
     LOSE_AFTER_US = 20 * SIM_MS,
     PASS_AFTER_US = 600 * SIM_MS, /* a new epoch is live by then */
@@ -74,21 +76,45 @@ static bool is_reset(const struct sherd_map *map)
     return false;
 }
 
-/* The ender believes in the loss for a little longer: about as long as it waits for a newer map. */
-static void hold_back(struct sim_cluster *c)
+static bool tells_of_loss(const struct sim_cluster *c, const struct sherd_map *map)
 {
-    uint64_t time_us = sim_below(&c->world, HELD_BACK_US);
-
-    sim_trace(&c->world, "no node hears the keeper, for %u us", (unsigned)time_us);
-    for (uint8_t node = 0; node < c->nodes; node++)
-        sim_network_cut(c, SIM_KEEPER, node, time_us);
-    if (c->client[ENDER].up) sim_client_take_map(&c->client[ENDER], &c->maps[c->map_count - 2]);
+    for (uint16_t i = 0; i < c->partitions; i++)
+        if (c->lost_version[i] == map->version) return true;
+    return false;
 }
 
-static void begin_and_meet(struct sim_cluster *c)
+/* The ender believes in the loss for a little longer: about as long as it waits for a newer map.
+ * Half of the time the nodes do, too. */
+static void hold_back(struct sim_cluster *c)
 {
+    struct sim_client *ender = &c->client[ENDER];
+    uint64_t time_us = sim_below(&c->world, HELD_BACK_US);
+    bool with_nodes = sim_below(&c->world, 2) == 0;
+
+    sim_trace(&c->world, "%s gets no map%s, for %u us", sim_who(ender->address).text,
+              with_nodes ? ", nor does any node" : "", (unsigned)time_us);
+    for (uint8_t node = 0; with_nodes && node < c->nodes; node++)
+        sim_network_cut(c, SIM_KEEPER, node, time_us);
+    if (ender->up) sim_client_take_map(ender, &c->maps[c->map_count - 2]);
+    ender->no_map_until_us = c->world.now_us + time_us;
+}
+
+/* For so long that the keeper makes its next map without it. */
+static void leave_behind(struct sim_cluster *c)
+{
+    uint8_t node = (uint8_t)sim_below(&c->world, c->nodes);
+
+    sim_trace(&c->world, "node %u does not hear the keeper, for %u us", node, LEFT_BEHIND_US);
+    sim_network_cut(c, SIM_KEEPER, node, LEFT_BEHIND_US);
+}
+
+static void begin_and_meet(void *context, uint64_t argument)
+{
+    struct sim_cluster *c = context;
     struct sim_client *owner = &c->client[OWNER], *ender = &c->client[ENDER];
 
+    (void)argument;
+    if (!sim_client_is_running(owner)) return;
     sim_client_take_map(owner, c->keeper.file);
     sim_transaction_set_all(owner, 0);
     pause_owner(c);
@@ -98,15 +124,23 @@ static void begin_and_meet(struct sim_cluster *c)
 
 void sim_straddle_published(struct sim_cluster *c)
 {
-    uint16_t admitted = find_admitted(c->keeper.file->map);
+    const struct sherd_map *map = c->keeper.file->map;
+    uint16_t admitted = find_admitted(map);
 
     if (!sim_client_is_running(&c->client[OWNER])) return;
-    if (is_reset(c->keeper.file->map)) { /* the operator comes in the calm */
+    if (is_reset(map)) { /* the operator comes in the calm */
         hold_back(c);
-        begin_and_meet(c);
+        sim_after(&c->world, SEALED_AFTER_US, begin_and_meet, c, 0);
+    } else if (tells_of_loss(c, map) && !c->calm) {
+        bool is_accepted = sim_below(&c->world, 2) == 0;
+        if (is_accepted || sim_below(&c->world, 2) == 0) leave_behind(c);
+        if (is_accepted)
+            sherd_membership_accept_loss(&c->keeper.machine);
+        else
+            sim_after(&c->world, SEALED_AFTER_US, begin_and_meet, c, 0);
     } else if (admitted != SHERD_NO_NODE && !c->calm) {
         keep_apart(c, (uint8_t)admitted);
-        begin_and_meet(c);
+        begin_and_meet(c, 0);
     }
 }
 

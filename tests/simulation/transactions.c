@@ -6,6 +6,7 @@
 #include "coord/transaction.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/feed.h"
+#include "tests/simulation/losses.h"
 #include "tests/simulation/story.h"
 
 enum {
@@ -342,8 +343,8 @@ static void begin_try(void *context, uint64_t life)
     }
     id.clock = sherd_hlc_next(&cl->clock, sim_wall_ms(c, cl->skew_ms));
     x->record = sim_key_add(c, sherd_decision_key(id, key));
-    sherd_transaction_begin(&x->t, id, &cl->map->map->partitions[sim_partition_of(c, x->record)],
-                            false);
+    sim_losses_note_transaction(c, x->record, cl->map->map);
+    sherd_transaction_begin(&x->t, id, cl->map->map, sim_partition_of(c, x->record), false);
     sim_trace(&c->world, "%s: transaction %s begins", sim_who(cl->address).text,
               sim_ballot_name(x->t.id).text);
     run_tasks(x);

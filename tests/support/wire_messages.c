@@ -103,6 +103,8 @@ static void fill_keyed(struct sherd_request *r, bool small)
     if (r->flags & SHERD_WITH_EXPECT) r->expect = random_ballot();
     r->meta = random_meta();
     r->crc = (uint32_t)wire_random();
+    if (sherd_request_has_home(r))
+        r->home = (struct sherd_home){r->crc, (uint16_t)(r->epoch % SHERD_PARTITIONS)};
     r->shard = random_shard(small);
 }
 
@@ -139,7 +141,7 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
     a.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
     a.reason = (uint8_t)wire_below(SHERD_REASON_NODES + 1);
     a.epoch = (uint32_t)wire_random();
-    if (kind == SHERD_STALE || kind == SHERD_PONG || kind == SHERD_SEALED)
+    if (kind == SHERD_STALE || kind == SHERD_PROMISED || kind == SHERD_PONG || kind == SHERD_SEALED)
         a.map_version = wire_random();
     if (kind == SHERD_NACK || kind == SHERD_PROMISED) a.max = random_ballot();
     if (kind == SHERD_STATE || kind == SHERD_PROMISED)

@@ -106,7 +106,7 @@ static void step(struct sherd_event event)
 
 static uint16_t round_of(char letter)
 {
-    bool to_prepare = strchr("NVFUSKDHYQ", letter) ||
+    bool to_prepare = strchr("NVFUSKDHYQZ", letter) ||
                       (letter == 'A' && script.op.writer.state < SHERD_WRITER_COMMITTING);
     bool writes =
         script.op.phase == SHERD_PHASE_WRITING || script.op.phase == SHERD_PHASE_PROPOSING;
@@ -116,7 +116,7 @@ static uint16_t round_of(char letter)
 
 static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held)
 {
-    static const char letters[] = "ANVFUSsBXRMKDHYQ";
+    static const char letters[] = "ANVFUSsBXRMKDHYQZ";
     static const struct {
         uint8_t kind, reason;
     } answers[] = {
@@ -135,7 +135,8 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
         {SHERD_NACK,     SHERD_REASON_DIFFERENT},
         {SHERD_NACK,     SHERD_REASON_BALLOT   },
         {SHERD_NACK,     SHERD_REASON_BAD      },
-        {SHERD_NACK,     SHERD_REASON_LOCKED   }
+        {SHERD_NACK,     SHERD_REASON_LOCKED   },
+        {SHERD_STALE,    SHERD_REASON_HOME_LOST}
     };
     size_t which = (size_t)(strchr(letters, letter) - letters);
     struct sherd_answer a = {.kind = answers[which].kind,
@@ -152,6 +153,7 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
         a.max = script.max;
     }
     if (a.kind == SHERD_PROMISED) a.max = script.forgotten;
+    a.map_version = EPOCH + (uint64_t)sherd_slots_has(script.ahead, slot);
     while (held && *held && *held != ' ' && *held != '-')
         held = parse_entry(held, &a.entries[a.entry_count++]);
     return a;
@@ -253,6 +255,7 @@ void script_happen(const char *word)
     case 'p': promise_first(); break;
     case 'j': make_two_plus_one(); break;
     case 'W': script.op.gives_way = true; break;
+    case 'n': script.ahead = sherd_slot((uint8_t)(word[1] - '0')); break;
     case 'P': script.op.committed = true; break;
     case 'G': script.forgotten = script.op.attempt; break;
     case 'I': script.forgotten = (struct sherd_ballot){.epoch = script.op.attempt.epoch + 1}; break;

@@ -11,12 +11,13 @@
  *   U  nack(undecided)  Q  nack(locked)        K  nack(clock)       D  nack(different)
  *   Y  nack(bad)        H  nack(ballot of a clock that is too far ahead)
  *   S  STALE to the PREPARE, s to the ABORT (or to a READ or PROMISE): of a newer epoch
+ *   Z  STALE(home lost)
  *   B  aborted          X  aborted, exposed
  *   R  state            M  promised; both with =, what they hold
  *   e  encoded          d  decoded             x  corrupt
  *   k  computed         c  refused             m  a newer map
  *   L  the newest map says that the partition is lost
- *   o  the older epoch is closed
+ *   o  the older epoch is closed               n0 the node of slot 0 has the newer map
  *   h  the namespace is a cache                q8 shut out what is below 8
  *   b10 no ballot from 10 on                   y5 version 5 is known
  *   v5 SHED or APPLY is for version 5          P  APPLY: its transaction was committed
@@ -50,6 +51,7 @@ extern struct script {
     struct sherd_ballot prepared; /* by the PREPARE before */
     struct sherd_ballot max;      /* the highest that a NACK named */
     struct sherd_ballot forgotten;
+    uint32_t ahead; /* slots with the newer map */
     char trace[128], *at;
 } script;
 

@@ -341,6 +341,30 @@ static void test_marks_follow_every_map(void **state)
     assert_int_equal(sherd_partitions_check(&f->all, 1, 1, SLOT), SHERD_REASON_LOST);
 }
 
+static enum sherd_reason check_write(const struct fixture *f, uint8_t flags, uint16_t home,
+                                     uint32_t since)
+{
+    struct sherd_request r = {.kind = SHERD_PREPARE, .slot = SLOT, .epoch = 1};
+
+    r.meta.flags = flags;
+    r.home = (struct sherd_home){.since = since, .partition = home};
+    return sherd_partitions_check_request(&f->all, &r);
+}
+
+static void test_a_transaction_needs_its_home(void **state)
+{
+    struct fixture *f = *state;
+
+    f->map->live = 1;
+    f->map->partitions[1].lost = 1;
+    assert_int_equal(seal(f, 100), 0);
+    assert_int_equal(check_write(f, SHERD_META_PROVISIONAL, 0, 1), SHERD_REASON_NONE);
+    assert_int_equal(check_write(f, SHERD_META_PROVISIONAL, 1, 1), SHERD_REASON_HOME_LOST);
+    assert_int_equal(check_write(f, SHERD_META_PROVISIONAL, 0, 2), SHERD_REASON_SEALING);
+    assert_int_equal(check_write(f, SHERD_META_PROVISIONAL, PARTITIONS, 1), SHERD_REASON_STRANGER);
+    assert_int_equal(check_write(f, 0, 1, 2), SHERD_REASON_NONE);
+}
+
 /* A map that knows fewer nodes: this one is not among them. */
 static void test_a_map_without_this_node(void **state)
 {
@@ -410,6 +434,7 @@ int main(void)
         WITH_FIXTURE(test_maps_of_peers),
         WITH_FIXTURE(test_new_term),
         WITH_FIXTURE(test_marks_follow_every_map),
+        WITH_FIXTURE(test_a_transaction_needs_its_home),
         WITH_FIXTURE(test_a_map_without_this_node),
         WITH_FIXTURE(test_what_is_forgotten_answers_no_more),
         WITH_FIXTURE(test_who_holds_nothing_forgets_nothing),

@@ -3,7 +3,8 @@
  *          h written blindly, to a cache
  *   tasks  O ok   C conflict, after an attempt   c conflict, before one   G what was read is gone
  *          N no value   n none, and another tombstone than before   V another version
- *          Q no quorum, for an attempt   q for none   U uncertain   L lost   T timeout   F full
+ *          Q no quorum, for an attempt   q for none   U uncertain   T timeout   F full
+ *          L lost   H lost, after an attempt
  * The phases that have tasks: P preparing, C validating, D deciding, R resolving, S applying (of
  * what was committed: s), X clearing; each is followed by how many there are. */
 #include <setjmp.h>
@@ -19,7 +20,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { KEYS_MAX = 4, CLOCK = 7, EPOCH = 3 };
+enum { KEYS_MAX = 4, CLOCK = 7, EPOCH = 3, VERSION = 5, HOME = 1 };
 
 #define ID ((struct sherd_ballot){.clock = CLOCK, .client = 1})
 
@@ -44,6 +45,8 @@ static const struct row {
     {"... or that of the record",            "bb", "OO Q OO",      "P2 D1 S2", SHERD_NO_QUORUM, true, 2},
     {"no room",                              "hb", "OF OO",        "P2 S2", SHERD_FULL, false, 1},
     {"... but a cache makes some",           "bh", "OF OO",        "P2 S2", SHERD_FULL, true, 1},
+    {"a key is lost",                        "bb", "OL O",         "P2 S1", SHERD_LOST, false, 1},
+    {"... or the place of the record",       "bb", "HH OO",        "P2 S2", SHERD_LOST, false, 2},
     {"what was read has another version",    "br", "O V O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
     {"... is gone",                          "br", "O N O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
     {"... had come, and has gone again",     "bn", "O n O",        "P1 C1 S1", SHERD_CONFLICT, false, 1},
@@ -59,7 +62,20 @@ static const struct row {
 /* clang-format on */
 
 static struct sherd_transaction_key keys[KEYS_MAX];
-static const struct sherd_partition clean = {.epoch = EPOCH, .open_count = 1};
+static const struct sherd_partition clean = {
+    .epoch = EPOCH, .open_count = 1, .open[0].epoch = EPOCH};
+
+/* The map is gone afterwards. */
+static void begin(struct sherd_transaction *t, struct sherd_ballot id,
+                  const struct sherd_partition *home, bool is_hurried)
+{
+    struct sherd_map *map = test_calloc(1, sherd_map_size(HOME + 1));
+
+    map->version = VERSION;
+    map->partitions[HOME] = *home;
+    sherd_transaction_begin(t, id, map, HOME, is_hurried);
+    test_free(map);
+}
 
 static struct sherd_transaction_key key_of(char c)
 {
@@ -73,11 +89,11 @@ static struct sherd_transaction_key key_of(char c)
 
 static enum sherd_outcome outcome_of(char c)
 {
-    static const char letters[] = "OCcGNnVQqULTF";
+    static const char letters[] = "OCcGNnVQqULTFH";
     static const enum sherd_outcome outcomes[] = {
         SHERD_OK,        SHERD_CONFLICT, SHERD_CONFLICT,  SHERD_NOT_FOUND, SHERD_NOT_FOUND,
         SHERD_NOT_FOUND, SHERD_OK,       SHERD_NO_QUORUM, SHERD_NO_QUORUM, SHERD_UNCERTAIN,
-        SHERD_LOST,      SHERD_TIMEOUT,  SHERD_FULL};
+        SHERD_LOST,      SHERD_TIMEOUT,  SHERD_FULL,      SHERD_LOST};
 
     return outcomes[strchr(letters, c) - letters];
 }
@@ -88,6 +104,7 @@ static void tell(struct sherd_transaction *t, uint16_t i, char c)
 
     if (t->phase == SHERD_TRANSACTION_VALIDATING) ballot = keys[i].read;
     if (c == 'c' || c == 'q' || c == 'G') ballot = SHERD_BALLOT_ZERO;
+    if (c == 'L') ballot = SHERD_BALLOT_ZERO;
     if (c == 'V' || c == 'n') ballot.clock++;
     sherd_transaction_told(t, i, outcome_of(c), ballot, 1);
 }
@@ -106,7 +123,7 @@ static void run_row(void **state)
 
     for (uint16_t i = 0; i < t.count; i++)
         keys[i] = key_of(row->keys[i]);
-    sherd_transaction_begin(&t, ID, &clean, false);
+    begin(&t, ID, &clean, false);
     while (t.phase != SHERD_TRANSACTION_DONE) {
         uint8_t phase = t.phase;
         struct sherd_transaction_task unused;
@@ -129,7 +146,7 @@ static void run_row(void **state)
 static void expect_of_try(struct sherd_transaction *t, bool is_hurried, const char *ends,
                           enum sherd_outcome outcome, uint16_t failed_index)
 {
-    sherd_transaction_begin(t, ID, &clean, is_hurried);
+    begin(t, ID, &clean, is_hurried);
     tell(t, 0, ends[0]);
     tell(t, 1, ends[1]);
     assert_int_equal(t->outcome, outcome);
@@ -172,7 +189,7 @@ static void tasks_say_what_to_do(void **state)
     (void)state;
     keys[0] = key_of('w');
     keys[1] = key_of('b');
-    sherd_transaction_begin(&t, id, &clean, false);
+    begin(&t, id, &clean, false);
     op = given(&t, 0);
     assert_int_equal(op.goal, SHERD_GOAL_UPDATE);
     assert_true(op.is_provisional && op.own_clock == CLOCK && op.own_epoch == 0);
@@ -200,14 +217,29 @@ static void a_decision_is_promised_first_if_epochs_were_open(void **state)
         struct sherd_partition home = {.epoch = EPOCH, .open_count = open_count};
 
         keys[0] = key_of('b');
-        sherd_transaction_begin(&t, ID, &home, false);
-        home = clean;
+        begin(&t, ID, &home, false);
         assert_false(given(&t, 0).promises_first);
         tell(&t, 0, 'O');
         sherd_transaction_next(&t);
         assert_int_equal(given(&t, 1).own_epoch, EPOCH);
         assert_int_equal(given(&t, 1).promises_first, open_count == 2);
     }
+}
+
+/* Not its present epoch: a node that has yet to hear of that may take them. */
+static void writes_name_their_home(void **state)
+{
+    struct sherd_transaction t = {.keys = keys, .count = 1};
+    struct sherd_partition home = {.epoch = EPOCH, .open_count = 2, .open[0].epoch = EPOCH - 1};
+
+    (void)state;
+    keys[0] = key_of('b');
+    begin(&t, ID, &home, false);
+    assert_int_equal(given(&t, 0).home.partition, HOME);
+    assert_int_equal(given(&t, 0).home.since, EPOCH - 1);
+    home.lost = 1;
+    begin(&t, ID, &home, false);
+    assert_int_equal(given(&t, 0).home.since, VERSION);
 }
 
 /* Who is younger gives way (wait-die): for that the other one must know who asks. */
@@ -218,7 +250,7 @@ static void what_was_read_is_looked_at_by_somebody(void **state)
     (void)state;
     keys[0] = key_of('w');
     keys[1] = key_of('r');
-    sherd_transaction_begin(&t, ID, &clean, false);
+    begin(&t, ID, &clean, false);
     tell(&t, 0, 'O');
     sherd_transaction_next(&t);
     assert_int_equal(t.phase, SHERD_TRANSACTION_VALIDATING);
@@ -233,14 +265,14 @@ static void a_second_try_reads_again(void **state)
 
     (void)state;
     keys[0] = key_of('w');
-    sherd_transaction_begin(&t, id, &clean, false);
+    begin(&t, id, &clean, false);
     tell(&t, 0, 'C');
     sherd_transaction_next(&t);
     tell(&t, 0, 'O');
     sherd_transaction_next(&t);
     assert_int_equal(t.phase, SHERD_TRANSACTION_DONE);
     id.clock++;
-    sherd_transaction_begin(&t, id, &clean, false);
+    begin(&t, id, &clean, false);
     assert_false(t.failed);
     assert_true(sherd_ballot_is_zero(given(&t, 0).expected));
     assert_int_equal(given(&t, 0).own_clock, CLOCK + 1);
@@ -264,6 +296,7 @@ int main(void)
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(tasks_say_what_to_do),
         cmocka_unit_test(a_decision_is_promised_first_if_epochs_were_open),
+        cmocka_unit_test(writes_name_their_home),
         cmocka_unit_test(a_second_try_reads_again),
         cmocka_unit_test(what_was_read_is_known_again),
         cmocka_unit_test(what_was_read_is_looked_at_by_somebody),
