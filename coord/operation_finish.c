@@ -25,6 +25,16 @@ static bool is_only_try(const struct sherd_operation *op)
     return op->promise_write && op->own_clock != 0;
 }
 
+/* Attempts that nobody has shown yet are buried like those that were. For each PROMISE anew: not
+ * all follow a read, and those of a later epoch are above whatever was complete before. */
+static void aim_above_shut(struct sherd_operation *op)
+{
+    struct sherd_ballot shut = {.epoch = op->partition->epoch, .clock = op->shut_clock};
+
+    op->shown = sherd_ballot_max(op->shown, shut);
+    op->above = sherd_ballot_max(op->above, shut);
+}
+
 void sherd_op_promise(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -34,6 +44,7 @@ void sherd_op_promise(struct sherd_turn *t)
     op->phase = SHERD_PHASE_PROMISING;
     op->round++;
     op->finisher.partition = op->partition;
+    if (op->shut_clock != 0) aim_above_shut(op);
     if (!sherd_op_raise_above(t, op->above)) {
         sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_CLOCK);
         return;

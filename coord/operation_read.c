@@ -176,15 +176,12 @@ static void shed(struct sherd_turn *t)
 }
 
 /* A quorum may promise without the one node that holds an entry nobody else knows: the proposal
- * must be made all the same, or the entry would stay undecided there. So must the one that shuts
- * out attempts which nobody has shown yet. */
+ * must be made all the same, or the entry would stay undecided there. */
 static void finish_what_is_shown(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
-    struct sherd_ballot shut = {.epoch = op->partition->epoch, .clock = op->shut_clock};
 
     op->shown = op->reader.answers.count ? op->reader.answers.seen[0].ballot : SHERD_BALLOT_ZERO;
-    if (op->shut_clock != 0) op->shown = sherd_ballot_max(op->shown, shut);
     op->above = sherd_ballot_max(op->above, op->shown);
     sherd_op_promise(t);
 }
