@@ -69,8 +69,10 @@ enum sherd_reason {
     SHERD_REASON_DIFFERENT, /* the same ballot with another value: a broken client */
     SHERD_REASON_EPOCH,     /* STALE: the partition is in another epoch: `epoch`, `map_version`;
                                NACK to a HEARTBEAT: send the keeper your map, in a SEAL */
-    SHERD_REASON_SEALING,   /* STALE: the epoch is not live yet: try again soon (7.3) */
-    SHERD_REASON_STRANGER,  /* STALE: the node has no map yet, or does not hold this slot */
+    SHERD_REASON_SEALING, /* STALE: the epoch is not live yet (7.3), or the map is older than `home`
+                             asks: try again soon */
+    SHERD_REASON_STRANGER,  /* STALE: the node has no map yet, does not hold this slot, or knows no
+                               such home */
     SHERD_REASON_SESSION,   /* STALE: unknown session, or the node was started anew */
     SHERD_REASON_BAD,       /* NACK: the request breaks a limit */
     SHERD_REASON_LOST,      /* STALE: the partition is lost until the loss is accepted */
@@ -100,8 +102,8 @@ enum sherd_list_what {
 
 /* Where a transaction is decided, as its client knows (PROTOCOL 6.1). */
 struct sherd_home {
-    uint32_t since;     /* version of a map that has all that the client knows of losses there */
-    uint16_t partition; /* of its decision record */
+    uint32_t map_version; /* from this one on, maps have all losses there that the client knows */
+    uint16_t partition;   /* of its decision record */
 };
 
 /* One request. Only what its kind names is on the wire. */

@@ -16,10 +16,22 @@ static bool lacked_nodes(const struct sherd_operation *op)
     return sherd_ballot_equal(w->ballot, op->attempt) && w->reason == SHERD_REASON_NONE;
 }
 
+/* Either of the two maps may be old: to try again finds that out. */
+static bool is_home_lost(const struct sherd_turn *t)
+{
+    return t->op->writer.is_home_lost && t->env->map->partitions[t->op->home.partition].lost;
+}
+
+static enum sherd_outcome outcome_of_failure(const struct sherd_turn *t)
+{
+    if (!lacked_nodes(t->op)) return SHERD_CONFLICT;
+    return is_home_lost(t) ? SHERD_LOST : SHERD_NO_QUORUM;
+}
+
 static void restart(struct sherd_turn *t, enum sherd_phase phase)
 {
     if (phase != SHERD_PHASE_PROMISING && has_failed(t->op))
-        sherd_op_finish(t, lacked_nodes(t->op) ? SHERD_NO_QUORUM : SHERD_CONFLICT);
+        sherd_op_finish(t, outcome_of_failure(t));
     else if (phase == SHERD_PHASE_READING)
         sherd_op_read(t);
     else if (phase == SHERD_PHASE_WRITING)

@@ -107,12 +107,12 @@ struct sherd_operation {
      * first. One of the present epoch is not read before an UPDATE: a round less. */
     struct sherd_ballot expected;
     /* For transactions (transaction.h); 0 or false elsewhere. */
-    uint64_t own_clock; /* SET, UPDATE: of the only attempt. If that fails: CONFLICT, or for lack of
-                           nodes NO_QUORUM, and `attempt` is not zero */
-    uint32_t own_epoch; /* SET: ... which is made in this epoch or never */
-    bool promises_first;    /* SET, with own_clock: ... after a PROMISE that finds nothing there */
-    uint64_t asker_clock;   /* of the transaction that asks: it does not wait for an older one */
-    bool is_provisional;    /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
+    uint64_t own_clock;   /* SET, UPDATE: of the only attempt. If that fails: CONFLICT, for lack of
+                             nodes NO_QUORUM, of its `home` LOST; and `attempt` is not zero */
+    uint32_t own_epoch;   /* SET: ... which is made in this epoch or never */
+    bool promises_first;  /* SET, with own_clock: ... after a PROMISE that finds nothing there */
+    uint64_t asker_clock; /* of the transaction that asks: it does not wait for an older one */
+    bool is_provisional;  /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
     struct sherd_home home; /* ... there */
     bool gives_way; /* FINISH of a decision record, with shut_clock, by one of many who wait:
                        OK if anything is complete there, CONFLICT if it is outbid, but
@@ -155,7 +155,7 @@ struct sherd_operation {
     uint64_t resolve_version;             /* of the map when `blocker` was last asked about */
     uint32_t expect_epoch;                /* in which `expect` was read */
     struct sherd_ballot expect, attempt, bury, above;
-    struct sherd_ballot shown;  /* highest entry that a read showed: the Finish must bury it */
+    struct sherd_ballot shown; /* highest entry that a read showed, or `shut_clock`: to be buried */
     struct sherd_ballot chosen; /* ballot that the last Finish chose */
     struct sherd_ballot commit_ballot;
     uint32_t commit_mask;

@@ -26,7 +26,7 @@ static bool is_only_try(const struct sherd_operation *op)
 }
 
 /* Attempts that nobody has shown yet are buried like those that were. For each PROMISE anew: not
- * all follow a read, and those of a later epoch are above whatever was complete before. */
+ * all follow a read, and attempts of a later epoch are above whatever was complete before. */
 static void aim_above_shut(struct sherd_operation *op)
 {
     struct sherd_ballot shut = {.epoch = op->partition->epoch, .clock = op->shut_clock};

@@ -132,8 +132,6 @@ static void on_write_dead(struct sherd_turn *t)
     op->promise_write = false;
     if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
-    } else if (w->reason == SHERD_REASON_HOME_LOST) {
-        sherd_op_finish(t, SHERD_LOST);
     } else if (w->reason == SHERD_REASON_BAD || w->reason == SHERD_REASON_DIFFERENT) {
         sherd_op_finish(t, SHERD_BAD_ARGUMENT);
     } else if (w->reason == SHERD_REASON_CLOCK || !sherd_op_raise_above(t, w->max)) {

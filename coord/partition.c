@@ -133,6 +133,6 @@ enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *
 
     if (reason != SHERD_REASON_NONE || !sherd_request_has_home(r)) return reason;
     if (r->home.partition >= all->count) return SHERD_REASON_STRANGER;
-    if (all->version < r->home.since) return SHERD_REASON_SEALING;
+    if (all->version < r->home.map_version) return SHERD_REASON_SEALING;
     return all->states[r->home.partition].lost ? SHERD_REASON_HOME_LOST : SHERD_REASON_NONE;
 }

@@ -67,8 +67,8 @@ enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uin
                                          uint32_t epoch, uint8_t slot);
 
 /* The same, of a request whose `partition` is set. The write of a transaction is also refused if
- * its home is lost, or may have been in a map that this node has yet to get: who believes in that
- * loss would mark the key as lost (PROTOCOL 6.1). */
+ * its home is lost, or may have been lost in a map that this node has yet to get: who believes in
+ * that loss would mark the key as lost (PROTOCOL 6.1). */
 enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *all,
                                                  const struct sherd_request *r);
 

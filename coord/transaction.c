@@ -10,21 +10,21 @@ static void enter(struct sherd_transaction *t, enum sherd_transaction_phase phas
         t->waiting = (uint16_t)(t->waiting + sherd_transaction_get_task(t, i, &task));
 }
 
-/* To accept a loss leaves one epoch open, which begins then. A later one would be as safe, but shut
- * out nodes that are a moment behind. */
-static uint32_t since_of(const struct sherd_map *map, const struct sherd_partition *p)
+/* An accepted loss leaves one open epoch, numbered as the map that accepted it. The present epoch
+ * would be as safe, but would shut out nodes that are a moment behind. */
+static uint32_t least_version(const struct sherd_map *map, const struct sherd_partition *p)
 {
     return p->lost ? (uint32_t)map->version : p->open[0].epoch;
 }
 
 void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id,
-                             const struct sherd_map *map, uint16_t home, bool is_hurried)
+                             const struct sherd_map *map, uint16_t home_index, bool is_hurried)
 {
-    const struct sherd_partition *p = &map->partitions[home];
+    const struct sherd_partition *p = &map->partitions[home_index];
 
     t->id = id;
     t->id.epoch = p->epoch;
-    t->home = (struct sherd_home){.since = since_of(map, p), .partition = home};
+    t->home = (struct sherd_home){.map_version = least_version(map, p), .partition = home_index};
     t->had_older_epochs = p->open_count > 1;
     t->is_hurried = is_hurried;
     t->earlier_outcome = t->outcome;
@@ -146,7 +146,7 @@ static void on_prepared(struct sherd_transaction *t, uint16_t index, enum sherd_
     else if (outcome == SHERD_FULL)
         fail(t, index, outcome, key->is_cached);
     else if (outcome == SHERD_LOST && !sherd_ballot_is_zero(key->ballot))
-        fail(t, t->count, outcome, false); /* its home: to a key that is lost nothing is sent */
+        fail(t, t->count, outcome, false); /* its home: a lost key is seldom sent anything */
     else if (outcome != SHERD_OK)
         fail(t, index, outcome, may_go_better(outcome, key->ballot));
 }

@@ -45,7 +45,7 @@ struct sherd_transaction {
     uint16_t count;
     struct sherd_ballot id; /* clock and client of its ballots, which name the decision record, and
                                the epoch that this is written in */
-    /* Of that partition, when this try began. */
+    /* Of the decision record's partition, when this try began. */
     struct sherd_home home;
     bool had_older_epochs; /* open ones */
 
@@ -87,10 +87,10 @@ static inline bool sherd_transaction_may_lack_time(enum sherd_outcome outcome)
 }
 
 /* Begins, or tries again. `id`: the client, and a clock above all that was seen and used before.
- * `map`: the newest now, before anybody can have heard of the transaction; not kept. `home`: the
- * decision record's partition in it. `is_hurried`: little time is left for this try. */
+ * `map`: the newest now, before anybody can have heard of the transaction; not kept. `home_index`:
+ * the decision record's partition in it. `is_hurried`: little time is left for this try. */
 void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id,
-                             const struct sherd_map *map, uint16_t home, bool is_hurried);
+                             const struct sherd_map *map, uint16_t home_index, bool is_hurried);
 
 /* Whether there is a task in this phase. RESOLVING: the decision record's is to ask for what became
  * of it, with SHERD_ASK_END (decision.h). */

@@ -204,7 +204,7 @@ static uint8_t *put_value(uint8_t *at, const struct sherd_request *r)
     at = sherd_bytes_put_u32(at, r->crc);
     if (!sherd_request_has_home(r)) return at;
     at = sherd_bytes_put_u16(at, r->home.partition);
-    return sherd_bytes_put_u32(at, r->home.since);
+    return sherd_bytes_put_u32(at, r->home.map_version);
 }
 
 static uint8_t *put_list(uint8_t *at, const struct sherd_request *r)
@@ -252,7 +252,8 @@ static void take_value(struct sherd_bytes_reader *b, uint8_t form, struct sherd_
     r->crc = sherd_bytes_take_u32(b);
     if (!sherd_request_has_home(r)) return;
     r->home.partition = sherd_bytes_take_u16(b);
-    r->home.since = sherd_bytes_take_u32(b);
+    r->home.map_version = sherd_bytes_take_u32(b);
+    sherd_bytes_require(b, r->home.partition < SHERD_PARTITIONS);
 }
 
 static void take_list(struct sherd_bytes_reader *b, struct sherd_request *r)

@@ -118,7 +118,7 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
     w->state = SHERD_WRITER_PREPARING;
     w->verdict = SHERD_WRITER_RUNNING;
     w->acked = w->refusing = w->dead = w->stale = w->abort_stale = w->confirmed = 0;
-    w->outvoted = false;
+    w->outvoted = w->is_home_lost = false;
     w->reason = SHERD_REASON_NONE;
     w->full = w->ahead = 0;
     w->max = SHERD_BALLOT_ZERO;
@@ -159,7 +159,7 @@ static void on_prepare_answer(struct sherd_writer *w, uint32_t bit, const struct
         w->refusing |= bit;
         w->dead |= bit; /* in another epoch for good */
         w->stale |= bit;
-        if (a->reason == SHERD_REASON_HOME_LOST) note_reason(w, bit, a->reason);
+        if (a->reason == SHERD_REASON_HOME_LOST) w->is_home_lost = true;
     }
 }
 

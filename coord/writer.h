@@ -55,6 +55,7 @@ struct sherd_writer {
     uint32_t confirmed;      /* answered the COMMIT */
     uint32_t full, ahead;    /* refused for want of room, for their clock */
     bool outvoted;           /* ABORTING: so many voters refused it that it never was complete */
+    bool is_home_lost;       /* some node said so */
     uint8_t reason;          /* of the most telling NACK: enum sherd_reason */
     struct sherd_ballot max; /* highest ballot that a NACK named */
     uint64_t due_us;

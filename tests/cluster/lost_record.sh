@@ -7,6 +7,13 @@ needs_hooks
 
 set_both() { printf 'set a %s\nset b %s\ncommit\n' "$1" "$1" | sherd -n copies txn --timeout 30000; }
 
+both_give() {
+    for key in a b; do
+        expect 0 sherd -n copies get $key --timeout 30000
+        prints "$1"
+    done
+}
+
 cluster_up --nodes 6 --code 5+1
 expect 0 sherd ns create copies --code 1+5
 expect 0 set_both first
@@ -19,12 +26,10 @@ status_says '256 of [0-9]* partitions lost'
 echo '== while it is lost'
 expect 7 set_both second
 dies_at prepare_sent set_both third
-expect 0 sherd -n copies get a --timeout 30000
-prints first
+both_give first
 
 echo '== once that is accepted'
 expect 0 sherd recover --accept-loss
 expect 0 sherd status --wait 60
 expect 0 set_both fourth
-expect 0 sherd -n copies get a --timeout 30000
-prints fourth
+both_give fourth

@@ -123,7 +123,7 @@ static void judge_proposal(const struct sim_op *o)
 {
     if (o->op.finisher.verdict == SHERD_FINISHER_LOST)
         sim_node_judge_loss(o);
-    else if (sherd_ballot_equal(o->op.chosen, o->op.finisher.ballot)) /* lost all the same */
+    else if (sherd_ballot_equal(o->op.chosen, o->op.finisher.ballot)) /* for its transaction */
         sim_losses_judge_transaction(o->client->cluster, o->key, o->op.lost_transaction);
 }
 

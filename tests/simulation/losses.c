@@ -119,7 +119,7 @@ void sim_losses_judge_map(struct sim_cluster *c, const struct sherd_map *map)
         const struct sherd_partition *p = &map->partitions[i];
         for (uint32_t j = 0; j < p->open_count; j++)
             if (to_spare(c, i, p, &p->open[j]) < 0) c->lossy = true;
-        if (p->lost && !c->lost[i] &&
+        if (p->lost && !c->lost[i] && !sherd_map_is_fence(map) && /* that only repeats a map */
             (!c->lossy || (can_be_traced(c, i, p) && !was_in_doubt(c, map, p))))
             sim_fail(&c->world, "partition %u is given up, and too little was lost for it", i);
         if (p->lost && !c->lost[i]) begin_anew(c, i, map->version);

@@ -83,8 +83,9 @@ const char *sim_reason_name(uint8_t reason)
         [SHERD_REASON_SESSION] = " (unknown session)",
         [SHERD_REASON_BAD] = " (bad)",
         [SHERD_REASON_LOST] = " (lost)",
+        [SHERD_REASON_LOCKED] = " (locked)",
         [SHERD_REASON_HOME_LOST] = " (home lost)",
     };
 
-    return reason < sizeof(names) / sizeof(names[0]) ? names[reason] : " (?)";
+    return reason < sizeof(names) / sizeof(names[0]) && names[reason] ? names[reason] : " (?)";
 }

@@ -54,7 +54,7 @@ static struct sherd_ballot random_version(struct sherd_ballot ballot)
 static struct sherd_meta random_meta(void)
 {
     return (struct sherd_meta){wire_random(), wire_random(), wire_below(SHERD_VALUE_BYTES_MAX + 1),
-                               (uint8_t)wire_below(8)};
+                               (uint8_t)(wire_below(128) & (7 | SHERD_META_PROVISIONAL))};
 }
 
 /* None, empty, small, at both sides of the border. `small`: none that makes a long frame 0. */
@@ -139,7 +139,7 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
     struct sherd_answer a = {.id = wire_random(), .kind = kind, .flags = (uint8_t)wire_below(16)};
 
     a.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
-    a.reason = (uint8_t)wire_below(SHERD_REASON_NODES + 1);
+    a.reason = (uint8_t)wire_below(SHERD_REASON_HOME_LOST + 1);
     a.epoch = (uint32_t)wire_random();
     if (kind == SHERD_STALE || kind == SHERD_PROMISED || kind == SHERD_PONG || kind == SHERD_SEALED)
         a.map_version = wire_random();

@@ -342,12 +342,12 @@ static void test_marks_follow_every_map(void **state)
 }
 
 static enum sherd_reason check_write(const struct fixture *f, uint8_t flags, uint16_t home,
-                                     uint32_t since)
+                                     uint32_t version)
 {
     struct sherd_request r = {.kind = SHERD_PREPARE, .slot = SLOT, .epoch = 1};
 
     r.meta.flags = flags;
-    r.home = (struct sherd_home){.since = since, .partition = home};
+    r.home = (struct sherd_home){.map_version = version, .partition = home};
     return sherd_partitions_check_request(&f->all, &r);
 }
 

@@ -236,10 +236,10 @@ static void writes_name_their_home(void **state)
     keys[0] = key_of('b');
     begin(&t, ID, &home, false);
     assert_int_equal(given(&t, 0).home.partition, HOME);
-    assert_int_equal(given(&t, 0).home.since, EPOCH - 1);
+    assert_int_equal(given(&t, 0).home.map_version, EPOCH - 1);
     home.lost = 1;
     begin(&t, ID, &home, false);
-    assert_int_equal(given(&t, 0).home.since, VERSION);
+    assert_int_equal(given(&t, 0).home.map_version, VERSION);
 }
 
 /* Who is younger gives way (wait-die): for that the other one must know who asks. */

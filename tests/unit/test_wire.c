@@ -79,7 +79,7 @@ static void same_request(const struct sherd_request *a, const struct sherd_reque
     same_ballot(a->expect, b->expect);
     same_meta(&a->meta, &b->meta);
     assert_int_equal(a->home.partition, b->home.partition);
-    assert_int_equal(a->home.since, b->home.since);
+    assert_int_equal(a->home.map_version, b->home.map_version);
     assert_int_equal(a->crc, b->crc);
     same_shard(a->shard, b->shard);
     same_bytes(a->body, b->body);

@@ -85,7 +85,7 @@ static struct limit {
     {"slot 32 of an answer",     SHERD_ACK,       R + 10, 1, 32,                         BAD },
     {"form without a value",     ANY,             R + 11, 1, 1,                          BAD },
     {"form 4",                   SHERD_PREPARE,   R + 11, 1, 6,                          BAD },
-    {"last reason",              SHERD_NACK,      R + 11, 1, SHERD_REASON_NODES,         GOOD},
+    {"last reason",              SHERD_NACK,      R + 11, 1, SHERD_REASON_HOME_LOST,     GOOD},
     {"unknown reason",           SHERD_NACK,      R + 11, 1, SHERD_REASON_HOME_LOST + 1, BAD },
     {"largest value",            SHERD_PREPARE,   R + 52, 4, SHERD_VALUE_BYTES_MAX,      GOOD},
     {"value too large",          SHERD_PREPARE,   R + 52, 4, SHERD_VALUE_BYTES_MAX + 1,  BAD },
@@ -138,6 +138,21 @@ static void limit_holds(void **state)
     for (size_t i = 0; i < row->width; i++)
         m.out.data[row->offset + i] = (uint8_t)(row->value >> 8 * i);
     assert_int_equal(wire_read_all(m.frames, m.frame_count), row->rc);
+}
+
+static void a_home_is_a_partition(void **state)
+{
+    struct sherd_request r = {.kind = SHERD_PREPARE, .meta.flags = SHERD_META_PROVISIONAL};
+    struct wire_message m;
+
+    (void)state;
+    r.key = (struct sherd_bytes){"k", 1};
+    for (uint16_t beyond = 0; beyond < 2; beyond++) {
+        r.home.partition = (uint16_t)(SHERD_PARTITIONS - 1 + beyond);
+        wire_begin(&m, SHERD_REQUESTS, 1);
+        wire_send_request(&m, &r);
+        assert_int_equal(wire_read_all(m.frames, m.frame_count), beyond ? BAD : GOOD);
+    }
 }
 
 /* What the table cannot say: sizes at their limit are read, and one byte more, though it is there,
@@ -327,6 +342,7 @@ int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test_setup(frames_stand_in_the_order_of_records, wire_start_over),
+        cmocka_unit_test_setup(a_home_is_a_partition, wire_start_over),
         cmocka_unit_test_setup(sizes_end_at_their_limits, wire_start_over),
         cmocka_unit_test_setup(entries_end_at_their_limit, wire_start_over),
         cmocka_unit_test_setup(a_message_must_fit, wire_start_over),

@@ -283,10 +283,11 @@ SHERD_API int sherd_txn_delete(struct sherd_txn *t, struct sherd_bytes key);
 
 /* May be called once (-EINVAL afterwards); takes up to two seconds more than `within_ms` where too
  * few nodes answer to tell what became of it. CONFLICT: what was read has changed, or others were
- * faster; nodes may have gone since. NO_QUORUM, TIMEOUT: too few nodes answered, or it
- * waited for another too long; nothing changed. UNCERTAIN: all of it may have taken effect, or
- * none; so it is after a negative errno. *failed_key (may be NULL): the key for which it failed, of
- * whichever namespace, empty if there is none; it belongs to the transaction. */
+ * faster; nodes may have gone since. NO_QUORUM, TIMEOUT: too few nodes answered, or it waited for
+ * another too long; nothing changed. LOST: a key is, or the partition of `default` where it would
+ * be decided; nothing changed. UNCERTAIN: all of it may have taken effect, or none; so it is after
+ * a negative errno. *failed_key (may be NULL): the key for which it failed, of whichever namespace,
+ * empty if there is none; it belongs to the transaction. */
 SHERD_API int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
                                struct sherd_bytes *failed_key);
 
