@@ -28,15 +28,14 @@
 
 enum { SHARD_MAX = 20000, DISK_MB = 48, MAP_BYTES = 500000 /* 16 namespaces, wide codes */ };
 
-/* The clock goes on by itself, and by what a test says. */
+/* Only tests move the clock: else, on a busy machine, the store asks for its room more often. */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
-uint64_t __real_sherd_clock_now_us(void);
 uint64_t __wrap_sherd_clock_now_us(void);
 
-static uint64_t ahead_us;
+static uint64_t clock_us = 1;
 
-uint64_t __wrap_sherd_clock_now_us(void) { return __real_sherd_clock_now_us() + ahead_us; }
+uint64_t __wrap_sherd_clock_now_us(void) { return clock_us; }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 static const uint64_t retry_us = 1100000;
@@ -109,7 +108,7 @@ static void assert_recovers(struct sherd_store *s, int rc)
 {
     assert_int_equal(s->ops->sync(s), 0);
     assert_int_equal(s->ops->fault(s), rc); /* it is not tried all the time */
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(s->ops->sync(s), 0);
     assert_int_equal(s->ops->fault(s), 0);
 }
@@ -141,7 +140,7 @@ static void fault_undoes_and_is_over_again(void **state)
         fail_with(rows[i].how);
         assert_int_equal(f->store->ops->sync(f->store), rows[i].rc);
         assert_refuses(f->store, rows[i].rc, &synced);
-        ahead_us += retry_us;
+        clock_us += retry_us;
         assert_int_equal(f->store->ops->sync(f->store), 0); /* tried in vain */
         assert_refuses(f->store, rows[i].rc, &synced);
         f->store->ops->drop_partition(f->store, 0); /* fails when it is synced */
@@ -197,10 +196,10 @@ static void failed_flush_ends_the_store(void **state)
     lmdb_change(f, 20, 1000);
     fail_with("EIO fdatasync");
     assert_int_equal(f->store->ops->fault(f->store), 0);
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(f->store->ops->sync(f->store), -ENOTRECOVERABLE);
     fail_no_more();
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(f->store->ops->sync(f->store), -ENOTRECOVERABLE);
     assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), -EIO);
     lmdb_close(f);
@@ -215,7 +214,7 @@ static void flush_comes_in_its_time(void **state)
     lmdb_open(f, 500);
     lmdb_change(f, 20, 1);
     fail_with("EIO fdatasync");
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(f->store->ops->sync(f->store),
                      -ENOTRECOVERABLE); /* also when nothing changed */
     fail_no_more();
@@ -307,17 +306,17 @@ static void full_disk_can_be_emptied(void **state)
     assert_int_equal(fill(f->store, &number, false), -ENOSPC); /* into the reserve, and beyond */
     f->store->ops->sync(f->store);
     assert_int_equal(f->store->ops->fault(f->store), -ENOSPC);
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(f->store->ops->sync(f->store), 0);
     assert_int_equal(f->store->ops->fault(f->store), 0); /* a small write fits */
     assert_int_equal(f->store->ops->sync(f->store), 0);
     assert_true(f->store->ops->has_room(f->store, 16, 0, true));
     assert_false(f->store->ops->has_room(f->store, 16, SHARD_MAX, true));
-    ahead_us += retry_us; /* the file system is asked anew */
+    clock_us += retry_us; /* the file system is asked anew */
     assert_int_equal(empty(f->store, number + 16), 0);
     lmdb_close(f);
     lmdb_open(f, 0);
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(fill(f->store, &second, true), 0);
     assert_true(second >= first / 10 * 9);
     lmdb_close(f);
@@ -333,7 +332,7 @@ static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state
     s = f->store;
     assert_int_equal(fill(s, &first, true), 0);
     empty(s, first / 10 * 9);
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(put_new(s, &some_key, (struct sherd_bytes){zeros, 10}, NULL), 0);
     fail_with("ENOSPC");
     assert_int_equal(s->ops->sync(s), -ENOSPC);
@@ -342,7 +341,7 @@ static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state
     empty(s, first / 100 * 91);
     assert_false(s->ops->has_room(s, 16, (size_t)DISK_MB << 19, false));
     empty(s, first);
-    ahead_us += retry_us;
+    clock_us += retry_us;
     assert_int_equal(empty(s, 1), 0); /* a read has it look at its room anew */
     assert_int_equal(fill(s, &second, true), 0);
     assert_true(second >= first / 10 * 9);
@@ -392,7 +391,7 @@ static void repairs_leave_some_of_the_disk(void **state)
     assert_int_equal(statvfs(f->directory, &system), 0);
     assert_true(system.f_bavail * system.f_frsize >= 4 << 20);
     other = take_disk(f, 0); /* and the headroom is whole */
-    ahead_us += retry_us;
+    clock_us += retry_us;
     save_map(s);
     assert_true(s->ops->has_room(s, 16, 0, true));
     close(other);
@@ -419,7 +418,7 @@ static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
         struct sherd_store_key key = numbered(number, text);
         assert_int_equal(put_new(s, &key, (struct sherd_bytes){zeros, 0}, NULL), 0);
         assert_int_equal(s->ops->sync(s), 0);
-        ahead_us += retry_us;
+        clock_us += retry_us;
     }
     for (unsigned i = 0; i < 10; i++)
         save_map(s);
