@@ -103,8 +103,7 @@ static void tell(struct sherd_transaction *t, uint16_t i, char c)
     struct sherd_ballot ballot = {.clock = CLOCK, .client = 1, .epoch = EPOCH};
 
     if (t->phase == SHERD_TRANSACTION_VALIDATING) ballot = keys[i].read;
-    if (c == 'c' || c == 'q' || c == 'G') ballot = SHERD_BALLOT_ZERO;
-    if (c == 'L') ballot = SHERD_BALLOT_ZERO;
+    if (strchr("cqGL", c)) ballot = SHERD_BALLOT_ZERO;
     if (c == 'V' || c == 'n') ballot.clock++;
     sherd_transaction_told(t, i, outcome_of(c), ballot, 1);
 }
