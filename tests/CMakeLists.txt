@@ -235,7 +235,7 @@ sherd_add_test(history random TIMEOUT 300 SOURCES history/brute.c history/genera
 # these are a few for each build; one with sanitizers takes a part of them.
 add_executable(test_simulation
   simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
-  simulation/faults.c simulation/feed.c
+  simulation/faults.c simulation/feed.c simulation/locks.c
   simulation/keeper.c simulation/load.c simulation/losses.c simulation/network.c
   simulation/node.c simulation/shrink.c simulation/story.c simulation/straddle.c
   simulation/test_simulation.c simulation/transactions.c simulation/value.c simulation/weather.c

@@ -388,7 +388,9 @@ static void judge(struct sim_cluster *c)
 static void storm(struct sim_cluster *c, uint64_t time_ms)
 {
     c->calm = false;
+    c->is_staged = true;
     if (c->config.straddle) run_for(c, sim_straddle_storm(c));
+    c->is_staged = false;
     call(c, 0);
     sim_faults_start(c);
     if (c->config.rack) sim_audit_cut_rack(c);

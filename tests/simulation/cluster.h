@@ -394,6 +394,7 @@ struct sim_cluster {
     bool calm;        /* faults are over ... */
     uint64_t calm_us; /* ... since then */
     bool idle;        /* and nothing happens for minutes */
+    bool is_staged;   /* a scene is played, which bad luck and other scenes would spoil */
     uint8_t wipes;
     uint32_t away;                             /* nodes that are not back yet, in the calm */
     uint32_t call_count, fault_count;          /* drawn so far: their numbers */
@@ -434,10 +435,10 @@ static inline uint64_t sim_wall_ms(const struct sim_cluster *c, int64_t skew_ms)
     return (uint64_t)((int64_t)(SIM_WALL_BASE_MS + c->world.now_us / 1000) + skew_ms);
 }
 
-/* Whether the next chance of this kind comes true, outside the calm. */
+/* Whether the next chance of this kind comes true, outside the calm and scenes. */
 static inline bool sim_bad_luck(struct sim_cluster *c, uint32_t per_million)
 {
-    return !c->calm && sim_chance(&c->world, per_million);
+    return !c->calm && !c->is_staged && sim_chance(&c->world, per_million);
 }
 
 static inline bool sim_client_is_running(const struct sim_client *cl)

@@ -332,7 +332,7 @@ static void stop_keeper(struct sim_cluster *c)
 
 void sim_faults_published(struct sim_cluster *c)
 {
-    if (c->calm) return;
+    if (c->calm || c->is_staged) return;
     if (c->weather.keeper_slow)
         c->keeper.slow_until_us = c->world.now_us + sim_below(&c->world, c->weather.keeper_slow);
     if (!sim_chance(&c->world, c->weather.keeper_dies)) return;

@@ -92,14 +92,15 @@ static uint64_t delay_of(struct sim_cluster *c, const struct sim_message *m)
     return 20 + sim_below(&c->world, 2 * w->delay_us);
 }
 
-/* A connection delivers in order: what is late holds up what comes after it. */
-static uint64_t in_order(struct sim_cluster *c, const struct sim_message *m, uint64_t delay_us)
+/* Where there are sessions a connection delivers in order: what is late holds up what comes after
+ * it. */
+static uint64_t wait_for_link(struct sim_cluster *c, const struct sim_message *m, uint64_t delay_us)
 {
     uint64_t *busy_until_us = &c->network.busy_until_us[m->from][m->to];
     uint64_t at_us = c->world.now_us + delay_us;
 
     if (at_us < *busy_until_us) at_us = *busy_until_us;
-    *busy_until_us = at_us;
+    if (c->weather.sessions) *busy_until_us = at_us;
     return at_us - c->world.now_us;
 }
 
@@ -107,7 +108,6 @@ static void post_one(struct sim_cluster *c, uint8_t from, uint8_t to,
                      const struct sherd_writer_buffer *bytes)
 {
     struct sim_message *m = take(c, bytes->size);
-    uint64_t delay_us = 0;
 
     *m = (struct sim_message){.cluster = c,
                               .is_large = bytes->size > SMALL_BYTES,
@@ -116,9 +116,7 @@ static void post_one(struct sim_cluster *c, uint8_t from, uint8_t to,
                               .lives = lives_of(c, from),
                               .size = bytes->size};
     memcpy(m->bytes, bytes->data, bytes->size);
-    delay_us = delay_of(c, m);
-    if (c->weather.sessions) delay_us = in_order(c, m, delay_us);
-    sim_after(&c->world, delay_us, deliver, m, 0);
+    sim_after(&c->world, wait_for_link(c, m, delay_of(c, m)), deliver, m, 0);
 }
 
 static bool is_lost(struct sim_cluster *c, uint8_t kind)
@@ -178,4 +176,11 @@ void sim_network_cut(struct sim_cluster *c, uint8_t from, uint8_t to, uint64_t t
     uint64_t mended_us = c->world.now_us + time_us;
 
     if (from != to && *until_us < mended_us) *until_us = mended_us;
+}
+
+void sim_network_hold(struct sim_cluster *c, uint8_t from, uint8_t to, uint64_t time_us)
+{
+    uint64_t *until_us = &c->network.busy_until_us[from][to];
+
+    if (*until_us < c->world.now_us + time_us) *until_us = c->world.now_us + time_us;
 }

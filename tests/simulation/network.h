@@ -27,5 +27,7 @@ void sim_send_answer(struct sim_cluster *c, uint8_t from, uint8_t to,
 
 /* One way, for so long at least. */
 void sim_network_cut(struct sim_cluster *c, uint8_t from, uint8_t to, uint64_t time_us);
+/* One way: what is sent from now on arrives no sooner than after this time. */
+void sim_network_hold(struct sim_cluster *c, uint8_t from, uint8_t to, uint64_t time_us);
 
 #endif

@@ -2,8 +2,8 @@
 
 #include "coord/decision.h"
 #include "tests/simulation/engine.h"
-#include "tests/simulation/faults.h"
 #include "tests/simulation/load.h"
+#include "tests/simulation/locks.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/story.h"
@@ -18,11 +18,6 @@ enum {
     MEET_AFTER_US = 20 * SIM_MS,
     SEALED_AFTER_US = 10 * SIM_MS, /* all nodes have a map by then, mostly */
     LEFT_BEHIND_US = 2 * SHERD_ALIVE_MS * SIM_MS,
-    /* What thin_out_lock() does, in this order. */
-    LOSE_AFTER_US = 20 * SIM_MS,
-    PASS_AFTER_US = 600 * SIM_MS, /* a new epoch is live by then */
-    READ_AFTER_US = 700 * SIM_MS,
-    LATE_US = 800 * SIM_MS,
 };
 
 static void meet(void *context, uint64_t key)
@@ -127,7 +122,7 @@ void sim_straddle_published(struct sim_cluster *c)
     const struct sherd_map *map = c->keeper.file->map;
     uint16_t admitted = find_admitted(map);
 
-    if (!sim_client_is_running(&c->client[OWNER])) return;
+    if (c->is_staged || !sim_client_is_running(&c->client[OWNER])) return;
     if (is_reset(map)) { /* the operator comes in the calm */
         hold_back(c);
         sim_after(&c->world, SEALED_AFTER_US, begin_and_meet, c, 0);
@@ -155,44 +150,10 @@ static void ruin(struct sim_cluster *c)
             sim_node_forget(&c->node[node], partition);
 }
 
-/* The lowest slots forget the partition of key 0: as many as lose no value by that. */
-static void lose_holders(void *context, uint64_t argument)
-{
-    struct sim_cluster *c = context;
-    uint16_t index = sim_partition_of(c, 0);
-    const struct sherd_partition *p = &c->keeper.file->map->partitions[index];
-
-    (void)argument;
-    for (int slot = 0; slot < sherd_quorum_losses(sherd_partition_quorum(p)); slot++)
-        sim_faults_damage(c, p->node[slot], index);
-}
-
-static void pass_lock(void *context, uint64_t key)
-{
-    sim_load_offer(context, HISTORY_SET, (uint8_t)key, APART_US);
-}
-
-/* Key 0 is prepared on a bare quorum, of which some lose it. In the next epoch another client sets
- * it, and reads key 1, before that is prepared. The daemons would end the transaction. */
-static void thin_out_lock(struct sim_cluster *c)
-{
-    const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
-
-    for (uint8_t slot = sherd_partition_quorum(p).q; slot < sherd_partition_slots(p); slot++)
-        sim_network_cut(c, SIM_CLIENT + OWNER, (uint8_t)p->node[slot], LOSE_AFTER_US);
-    sim_transaction_set_all(&c->client[OWNER], LATE_US);
-    pause_daemons(c, c->world.now_us + LATE_US);
-    sim_after(&c->world, LOSE_AFTER_US, lose_holders, c, 0);
-    sim_after(&c->world, PASS_AFTER_US, pass_lock, &c->client[ENDER], 0);
-    sim_after(&c->world, READ_AFTER_US, meet, &c->client[ENDER], 1);
-}
-
 uint64_t sim_straddle_storm(struct sim_cluster *c)
 {
     uint64_t what = sim_below(&c->world, 4);
 
     if (what == 0) ruin(c);
-    if (what != 1) return 0;
-    thin_out_lock(c);
-    return LATE_US;
+    return what == 1 ? sim_locks_thin_out(c) : 0;
 }

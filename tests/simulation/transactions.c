@@ -152,10 +152,20 @@ void sim_order_note(const struct sim_op *o, uint64_t start)
     if (o->op.goal != SHERD_GOAL_GET) order_touch(&c->order, call, o->key, true, o->op.version);
 }
 
+/* The order knows of no losses. */
+static bool was_any_value_lost(const struct sim_cluster *c)
+{
+    for (uint16_t i = 0; i < c->partitions; i++)
+        if (c->lost_version[i] != 0) return true;
+    for (uint8_t key = 0; key < c->names; key++)
+        if (c->key[key].is_marked) return true;
+    return false;
+}
+
 void sim_transactions_judge(struct sim_cluster *c)
 {
     c->counts->with_many += c->has_transactions;
-    if (!c->has_transactions || c->lossy || order_check(&c->order)) return;
+    if (!c->has_transactions || was_any_value_lost(c) || order_check(&c->order)) return;
     sim_fail(&c->world, "what was done to several keys fits no order");
     if (!c->config.quiet) order_print_left(&c->order, stdout);
 }
@@ -305,7 +315,7 @@ static void run_task(struct sim_transaction *x, uint16_t part,
         resolve(x->client, x->t.id, SHERD_ASK_END, on_resolved, x);
         return;
     }
-    o = sim_op_new(x->client, (enum sherd_goal)task->goal, key, OP_US);
+    o = sim_op_new(x->client, (enum sherd_goal)task->goal, key, OP_US + x->late_us);
     sherd_transaction_fill_operation(task, &o->op);
     sim_op_set_value(o, value_of(x, part));
     o->context = x;
