@@ -53,6 +53,15 @@ void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool pr
     sherd_op_begin_writer(t, ballot, ballot, &meta);
 }
 
+/* The fewest voters that an attempt needs, promised or not. */
+static uint8_t least_voters(const struct sherd_operation *op)
+{
+    struct sherd_quorum quorum = sherd_partition_quorum(op->partition);
+    uint8_t holders = sherd_slots_count(sherd_partition_holders(op->partition));
+
+    return op->is_provisional ? sherd_quorum_of_lock(quorum, holders) : quorum.q;
+}
+
 void sherd_op_write(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -81,7 +90,7 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_READING, 1);
         return;
     }
-    if (reachable < quorum.q) {
+    if (reachable < least_voters(op)) {
         /* Nothing is sent that could only become uncertain. */
         sherd_op_pause(t, SHERD_PHASE_WRITING);
         return;

@@ -32,15 +32,14 @@ static inline int sherd_quorum_losses(struct sherd_quorum quorum)
     return plain < conditional ? plain : conditional;
 }
 
-/* How many of n must hold a write of a transaction, so that every write quorum meets it, also of
- * those who are left after q - k losses (PROTOCOL 6.1). That is q unless n - q >= 2k: at 1+4 it is
- * four. */
-static inline uint8_t sherd_quorum_of_lock(uint8_t n, uint8_t k)
+/* How many voters must hold a write of a transaction, so that those who lack it are no write quorum
+ * of a later epoch (PROTOCOL 6.1). `holders` counts the learners too, who may all lack it. That is
+ * q unless m > q; it is more than n where too many are learning. */
+static inline uint8_t sherd_quorum_of_lock(struct sherd_quorum quorum, uint8_t holders)
 {
-    uint8_t q = sherd_quorum_of(n, k).q;
-    uint8_t later_q = sherd_quorum_of((uint8_t)(n - (q - k)), k).q;
+    uint8_t lock = (uint8_t)((holders + quorum.q - quorum.k + 1) / 2);
 
-    return n - q < later_q ? q : (uint8_t)(n - later_q + 1);
+    return lock > quorum.q ? lock : quorum.q;
 }
 
 /* Sets of slots: bit i is slot i. */

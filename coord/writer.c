@@ -18,23 +18,14 @@ static void end(struct sherd_writer *w, enum sherd_writer_verdict verdict)
     w->due_us = UINT64_MAX;
 }
 
-static bool locks(const struct sherd_writer *w, uint32_t slots, uint32_t among)
-{
-    return sherd_slots_count(slots & among) >=
-           sherd_quorum_of_lock(sherd_slots_count(among), w->quorum.k);
-}
-
-/* What a transaction wrote must be met by every later quorum: of fewer voters, and when those who
- * are learning now have become voters (PROTOCOL 6). */
-static bool meets_later_quorums(const struct sherd_writer *w, uint32_t slots)
-{
-    return !w->is_provisional || (locks(w, slots, w->voters) && locks(w, slots, w->holders));
-}
-
 /* Whether these slots are enough for it to be complete. */
 static bool is_enough(const struct sherd_writer *w, uint32_t slots)
 {
-    return sherd_slots_count(slots & w->voters) >= need_of(w) && meets_later_quorums(w, slots);
+    uint8_t count = sherd_slots_count(slots & w->voters);
+
+    if (w->is_provisional && count < sherd_quorum_of_lock(w->quorum, sherd_slots_count(w->holders)))
+        return false;
+    return count >= need_of(w);
 }
 
 /* Nobody will ever find enough of it to finish it, whatever is lost later (PROTOCOL 3.3): k shards,
@@ -140,6 +131,7 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
  * could succeed do. */
 static void judge_reason(struct sherd_writer *w)
 {
+    if (!is_enough(w, w->voters)) return; /* a lock for which too many are learning */
     if (!is_enough(w, ~(w->full & w->voters))) w->reason = SHERD_REASON_FULL;
     if (!is_enough(w, ~(w->ahead & w->voters))) w->reason = SHERD_REASON_CLOCK;
 }

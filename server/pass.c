@@ -186,22 +186,18 @@ static void give_own(struct sherd_pass *pass, const struct sherd_seen *seen)
 }
 
 /* What is undecided in this epoch goes to the learner too, and is its writer's affair, or the
- * sweep's; interfering here would only disturb a writer. But what a transaction wrote must be met
- * by later quorums: it may count on this node as it was before it lost its memory. */
-static bool is_in_flight(const struct sherd_pass *pass, const struct sherd_partition *p,
-                         const struct sherd_seen *seen)
+ * sweep's; interfering here would only disturb a writer. */
+static bool is_in_flight(const struct sherd_partition *p, const struct sherd_seen *seen)
 {
-    if (sherd_seen_is_provisional(seen) && !sherd_slots_has(seen->holds, pass->slot)) return false;
     return seen->committed == 0 && seen->ballot.epoch == p->epoch;
 }
 
-static void drop_in_flight(const struct sherd_pass *pass, const struct sherd_partition *p,
-                           struct sherd_answers *a)
+static void drop_in_flight(const struct sherd_partition *p, struct sherd_answers *a)
 {
     uint16_t kept = 0;
 
     for (uint16_t i = 0; i < a->count; i++)
-        if (!is_in_flight(pass, p, &a->seen[i])) a->seen[kept++] = a->seen[i];
+        if (!is_in_flight(p, &a->seen[i])) a->seen[kept++] = a->seen[i];
     a->count = kept;
 }
 
@@ -213,8 +209,8 @@ static void rebuild_key(struct sherd_pass *pass, const struct sherd_partition *p
     struct sherd_choice choice;
 
     sherd_choose(p, answers, pass->turn->wall_ms, &choice);
-    if (choice.seen && is_in_flight(pass, p, choice.seen)) {
-        drop_in_flight(pass, p, answers);
+    if (choice.seen && is_in_flight(p, choice.seen)) {
+        drop_in_flight(p, answers);
         sherd_choose(p, answers, pass->turn->wall_ms, &choice);
     }
     if (choice.verdict != SHERD_CHOICE_COMPLETE)

@@ -209,6 +209,14 @@ static void make_two_plus_one(void)
     p->m = 1;
 }
 
+static void leave_one_voter(void)
+{
+    struct sherd_partition *p = &((struct sherd_map *)(void *)memory[0])->partitions[0];
+
+    p->voters = p->open[0].voters = 1;
+    p->learners = 6;
+}
+
 static void make_cache(void)
 {
     struct sherd_map *map = (struct sherd_map *)(void *)memory[0];
@@ -254,6 +262,7 @@ void script_happen(const char *word)
     case 'O': script.op.own_epoch = (uint32_t)(word[1] - '0'); break;
     case 'p': promise_first(); break;
     case 'j': make_two_plus_one(); break;
+    case 'l': leave_one_voter(); break;
     case 'W': script.op.gives_way = true; break;
     case 'n': script.ahead = sherd_slot((uint8_t)(word[1] - '0')); break;
     case 'P': script.op.committed = true; break;

@@ -224,18 +224,36 @@ static void quorums_are_those_of_the_protocol(void **state)
     }
 }
 
-/* Those who lack it are no quorum, whichever q - k nodes are lost. */
-static void a_lock_meets_every_later_quorum(void **state)
+/* Whether those who lack a write can be a quorum, when any learners are admitted and any voters
+ * lost, as long as the partition goes on: while k vote, and answers can be fresh (7.8). */
+static bool can_be_passed(struct sherd_quorum quorum, int learners, int held)
+{
+    for (int lost = 0; lost < quorum.q; lost++) {
+        for (int admitted = 0; admitted <= learners; admitted++) {
+            int voters = quorum.n - lost + admitted;
+
+            if (voters >= quorum.k &&
+                voters - (held - lost) >= sherd_quorum_of((uint8_t)voters, quorum.k).q)
+                return true;
+        }
+    }
+    return false;
+}
+
+static void a_lock_is_the_fewest_that_meet_every_later_quorum(void **state)
 {
     (void)state;
-    for (uint8_t n = 1; n <= SHERD_SLOTS_MAX; n++) {
-        for (uint8_t k = 1; k <= n; k++) {
-            uint8_t q = sherd_quorum_of(n, k).q, lock = sherd_quorum_of_lock(n, k);
+    for (uint8_t holders = 1; holders <= SHERD_SLOTS_MAX; holders++) {
+        for (uint8_t n = 1; n <= holders; n++) {
+            for (uint8_t k = 1; k <= n; k++) {
+                struct sherd_quorum quorum = sherd_quorum_of(n, k);
+                int fewest = quorum.q, lock = sherd_quorum_of_lock(quorum, holders);
 
-            assert_in_range(lock, q, n);
-            assert_int_equal(lock > q, n - q >= 2 * k);
-            for (uint8_t lost = 0; lost <= q - k; lost++)
-                assert_true(n - lock < sherd_quorum_of((uint8_t)(n - lost), k).q);
+                while (fewest <= n && can_be_passed(quorum, holders - n, fewest))
+                    fewest++;
+                assert_int_equal(lock > n ? n + 1 : lock, fewest);
+                if (holders <= 2 * k) assert_int_equal(lock, quorum.q);
+            }
         }
     }
 }
@@ -283,6 +301,7 @@ int main(void)
     tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(an_overflow_is_never_no_value);
     tests[LEN(rows) + 2] =
         (struct CMUnitTest)cmocka_unit_test(an_audit_passes_what_can_be_read_afterwards);
-    tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(a_lock_meets_every_later_quorum);
+    tests[LEN(rows) + 3] =
+        (struct CMUnitTest)cmocka_unit_test(a_lock_is_the_fewest_that_meet_every_later_quorum);
     return cmocka_run_group_tests_name("choose", tests, NULL, NULL);
 }

@@ -94,8 +94,7 @@ static void close_world(struct world *w)
 
 /* What one slot shows, as words of a letter and a ballot's clock:
  *   c committed   p undecided   t committed tombstone   e committed, expired, no shard
- *   n committed, its shard is broken   C P as c and p, of epoch 2   Y as C, of just now
- *   X as P, of a transaction */
+ *   n committed, its shard is broken   C P as c and p, of epoch 2   Y as C, of just now */
 static void add_slot(struct sherd_listed *listed, uint8_t slot, const char *words)
 {
     struct sherd_entry entries[4] = {0};
@@ -106,15 +105,14 @@ static void add_slot(struct sherd_listed *listed, uint8_t slot, const char *word
         struct sherd_entry *e = &entries[count++];
         char what = words[0];
 
-        e->ballot.epoch = strchr("CPXY", what) ? EPOCH : 1;
+        e->ballot.epoch = strchr("CPY", what) ? EPOCH : 1;
         e->ballot.clock = (uint64_t)(words[1] - '0');
         if (what == 'Y') e->ballot.clock += (uint64_t)(WALL_MS - 500) << 16;
         e->version = e->ballot;
         e->meta.size = sizeof(value) - 1;
-        e->committed = strchr("pPX", what) == NULL;
+        e->committed = strchr("pP", what) == NULL;
         e->has_shard = what != 't' && what != 'e' && what != 'n';
         if (what == 't') e->meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
-        if (what == 'X') e->meta.flags = SHERD_META_PROVISIONAL;
         if (what == 'e') e->meta.expires_ms = WALL_MS - 1;
         if (!e->has_shard || !e->committed) continue;
         e->shard = (struct sherd_bytes){shards[slot], 2};
@@ -148,8 +146,6 @@ static struct row {
     {"... held by all, committed nowhere",    SHERD_PASS_REBUILD,  {"", "p1", "p1"},       "R"},
     {"... beneath one in flight",             SHERD_PASS_REBUILD,  {"", "c1 P2", "c1 P2"}, "I"},
     {"in flight: its writer's affair",        SHERD_PASS_REBUILD,  {"", "P1", "P1"},       "" },
-    {"... a transaction's, not held here",    SHERD_PASS_REBUILD,  {"", "X1", "X1"},       "R"},
-    {"... held here",                         SHERD_PASS_REBUILD,  {"X1", "X1", "X1"},     "" },
     {"committed in this epoch",               SHERD_PASS_REBUILD,  {"", "C1", "C1"},       "I"},
     {"... above an older one",                SHERD_PASS_REBUILD,  {"c1", "c2", "c2"},     "I"},
     {"... beneath an undecided one",          SHERD_PASS_REBUILD,  {"", "c1 P2", "c1"},    "I"},

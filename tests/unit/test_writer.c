@@ -254,31 +254,28 @@ static struct sherd_writer start_provisional(uint8_t voters, uint8_t holders)
     return w;
 }
 
-/* Of three holders one votes: what a transaction writes must be met by two, who may be the voters
- * of the next epoch. */
-static void a_part_is_held_by_a_later_quorum(void **state)
+/* Two of three voters would do without the learners, who may lose it and be admitted. */
+static void learners_do_not_hold_a_lock(void **state)
 {
-    struct sherd_writer w = start_provisional(1, 3);
+    struct sherd_writer w = start_provisional(3, 5);
 
     (void)state;
-    feed(&w, 'A', 0);
+    for (uint8_t slot = 1; slot < 5; slot++)
+        feed(&w, 'A', slot);
     assert_int_equal(w.state, SHERD_WRITER_PREPARING);
-    feed(&w, 'A', 1);
+    feed(&w, 'A', 0);
     assert_int_equal(w.verdict, SHERD_WRITER_COMPLETE);
     assert_int_equal(out.count, 0); /* no COMMIT: that is for its record to say */
 }
 
-/* The two learners may never vote. */
-static void a_lock_needs_four_of_five_voters(void **state)
+static void too_many_learners_are_no_matter_of_room_or_clocks(void **state)
 {
-    struct sherd_writer w = start_provisional(5, 7);
+    struct sherd_writer w = start_provisional(1, 3);
 
     (void)state;
-    for (uint8_t slot = 2; slot < 7; slot++)
-        feed(&w, 'A', slot);
-    assert_int_equal(w.state, SHERD_WRITER_PREPARING);
-    feed(&w, 'A', 1);
-    assert_int_equal(w.verdict, SHERD_WRITER_COMPLETE);
+    feed(&w, 'N', 1);
+    assert_int_equal(w.verdict, SHERD_WRITER_DEAD);
+    assert_int_equal(w.reason, SHERD_REASON_BALLOT);
 }
 
 static void no_room_for_a_lock_is_called_full(void **state)
@@ -298,8 +295,8 @@ int main(void)
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(a_tombstone_is_dead_only_without_a_copy),
         cmocka_unit_test(so_is_what_may_expire),
-        cmocka_unit_test(a_part_is_held_by_a_later_quorum),
-        cmocka_unit_test(a_lock_needs_four_of_five_voters),
+        cmocka_unit_test(learners_do_not_hold_a_lock),
+        cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
         cmocka_unit_test(no_room_for_a_lock_is_called_full),
         cmocka_unit_test(a_learner_outvotes_nobody),
         cmocka_unit_test(what_a_learner_holds_is_not_dead),
