@@ -56,6 +56,8 @@ enum sherd_request_flags {
     SHERD_UNNOTICED = 64,   /* READ: no user asks, so the value gets no warmer (server/evict.h) */
     SHERD_UNREAD = 128, /* PREPARE with `expect`: the sender knows that version and did not read it
                            now: it must be the newest here, and a value */
+    /* PREPARE with `expect`: that version was read as deleted or expired. The bit is an ABORT's. */
+    SHERD_READ_ABSENT = SHERD_OUTVOTED,
 };
 
 /* Why a NACK or a STALE. Append only. */

@@ -23,7 +23,8 @@ static void fill_prepare(const struct sherd_operation *op, struct sherd_request 
     out->flags =
         (uint8_t)((has_expect ? SHERD_WITH_EXPECT : 0) |
                   (w->from_reserve ? SHERD_FROM_RESERVE : 0) | (w->finishes ? SHERD_ONE_SHOT : 0) |
-                  (w->conditional && op->unread ? SHERD_UNREAD : 0));
+                  (w->conditional && op->unread ? SHERD_UNREAD : 0) |
+                  (w->conditional && !op->exists ? SHERD_READ_ABSENT : 0));
 }
 
 static void fill_insert(const struct sherd_operation *op, struct sherd_request *out)

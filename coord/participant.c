@@ -119,7 +119,8 @@ static bool is_expected_value(const struct step *s, const struct sherd_entry *e)
  * out to be dead. Who lacks that version may accept, unless nobody read it just now (UNREAD): what
  * matters is that no other write came in between. A tombstone that was forgotten may have, where
  * nothing is held and the version is not above the floor; tombstones are forgotten in clean epochs
- * alone, in which all voters hold all. */
+ * alone, in which all voters hold all values. That is nothing to who has read none: he may have
+ * read the very tombstone, at a node that has yet to forget it. */
 static bool meets_expect(const struct step *s)
 {
     const struct sherd_entry *e = highest(s);
@@ -127,8 +128,8 @@ static bool meets_expect(const struct step *s)
     /* A learner may not have it yet, and is never counted. */
     if ((s->r->flags & SHERD_UNREAD) && s->env->voter) return e && is_expected_value(s, e);
     if (!e)
-        return sherd_ballot_is_zero(s->r->expect) || !s->env->clean ||
-               sherd_ballot_compare(s->r->expect, s->env->floor) > 0;
+        return sherd_ballot_is_zero(s->r->expect) || (s->r->flags & SHERD_READ_ABSENT) ||
+               !s->env->clean || sherd_ballot_compare(s->r->expect, s->env->floor) > 0;
     return sherd_ballot_equal(e->version, s->r->expect) ||
            sherd_ballot_compare(e->ballot, s->r->expect) < 0;
 }

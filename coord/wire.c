@@ -61,7 +61,7 @@ enum {
     ANSWER_HEAD_BYTES = 16,
     LIST_BYTES = 9,
     HOME_BYTES = 6,
-    /* All eight are taken: the next one needs a wider field. */
+    /* All eight are taken: the next one shares a bit with a flag of another kind. */
     REQUEST_FLAGS_ALL = SHERD_WITH_SHARD | SHERD_WITH_EXPECT | SHERD_FROM_RESERVE |
                         SHERD_COMMITTED | SHERD_ONE_SHOT | SHERD_OUTVOTED | SHERD_UNNOTICED |
                         SHERD_UNREAD,

@@ -476,6 +476,7 @@ static void last_look(struct sim_cluster *c)
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++) {
         if (!is_told_of(c, key)) continue;
         ask(c, HISTORY_GET, key, 0);
+        ask(c, HISTORY_INCREMENT, key, 0);
         ask(c, HISTORY_SET, key, 0);
         ask(c, HISTORY_GET, key, 0);
     }

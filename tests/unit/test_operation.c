@@ -347,11 +347,27 @@ static void what_was_read_is_not_unread(void **state)
     }
 }
 
+static void a_write_says_whether_it_read_a_value(void **state)
+{
+    struct sherd_request r;
+
+    (void)state;
+    for (int is_deleted = 0; is_deleted <= 1; is_deleted++) {
+        script_begin(SHERD_GOAL_UPDATE, 7);
+        script_happen("!");
+        script_happen(is_deleted ? "R01=5tc" : "R01=5c");
+        script_happen("k");
+        sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], &r);
+        assert_int_equal((r.flags & SHERD_READ_ABSENT) != 0, is_deleted);
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(attempts_are_counted_to_the_end),
         cmocka_unit_test(what_was_read_is_not_unread),
+        cmocka_unit_test(a_write_says_whether_it_read_a_value),
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
         cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),
     };

@@ -9,6 +9,7 @@
  *   D prepare of a transaction's write
  *   S shed    s shed, where there is room enough    U  as E, by who did not read what is expected
  *   e, g  as E, while the floor is at the digit after that, in a clean epoch (e) or not (g)
+ *   n  as e, by who has read that version as deleted
  * Answers: + ack   b nack(ballot)  v nack(version)  u nack(undecided)  f nack(full)  l nack(locked)
  *          m promised  s state  x aborted  X aborted, exposed
  * What is held: ballots ascending, each with c when committed, - without its shard. */
@@ -60,6 +61,8 @@ static const struct row {
     {"... no value, too",                      "e705+",              "7",  false},
     {"... what is not may be forgotten since", "e755v P7b e805+",   "8",  false},
     {"... but in no epoch that is not clean",  "g755+",              "7",  false},
+    {"... and a deletion that was read may be", "n755+",             "7",  false},
+    {"... where nothing else is held",         "T6+ C6+ n755v",      "6c", false},
     {"a Finish drops what it passed over",     "P3+ P5+ P6+ M7m q75+", "357", false},
     {"... and all, when it chose nothing",     "P3+ P5+ q70+",        "7",  false},
     {"... but nothing committed",              "P3+ P5+ C5+ P6+ q73+", "5c7", false},
@@ -122,13 +125,13 @@ static struct sherd_ballot ballot(unsigned clock)
 
 static struct sherd_request request_of(const char *step)
 {
-    static const char letters[] = "PpqrETMRCAaIFfluLQiegSsUD";
+    static const char letters[] = "PpqrETMRCAaIFfluLQiegSsUDn";
     static const uint8_t kinds[] = {
-        SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE,
-        SHERD_PREPARE, SHERD_PROMISE, SHERD_READ,    SHERD_COMMIT,  SHERD_ABORT,
-        SHERD_ABORT,   SHERD_INSERT,  SHERD_FORGET,  SHERD_FORGET,  SHERD_PREPARE,
-        SHERD_FORGET,  SHERD_PREPARE, SHERD_PREPARE, SHERD_INSERT,  SHERD_PREPARE,
-        SHERD_PREPARE, SHERD_SHED,    SHERD_SHED,    SHERD_PREPARE, SHERD_PREPARE};
+        SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE,
+        SHERD_PROMISE, SHERD_READ,    SHERD_COMMIT,  SHERD_ABORT,   SHERD_ABORT,   SHERD_INSERT,
+        SHERD_FORGET,  SHERD_FORGET,  SHERD_PREPARE, SHERD_FORGET,  SHERD_PREPARE, SHERD_PREPARE,
+        SHERD_INSERT,  SHERD_PREPARE, SHERD_PREPARE, SHERD_SHED,    SHERD_SHED,    SHERD_PREPARE,
+        SHERD_PREPARE, SHERD_PREPARE};
     struct sherd_request r = {
         .kind = kinds[strchr(letters, *step) - letters], .epoch = 1, .shard_frame = -1};
 
@@ -148,8 +151,9 @@ static struct sherd_request request_of(const char *step)
         if (*step == 'r') r.meta.flags = SHERD_META_RUN;
         if (step[2] != '0') r.expect = ballot((unsigned)(step[2] - '0'));
     }
-    if (strchr("EegU", *step)) {
+    if (strchr("EegUn", *step)) {
         r.flags = *step == 'U' ? SHERD_WITH_EXPECT | SHERD_UNREAD : SHERD_WITH_EXPECT;
+        if (*step == 'n') r.flags |= SHERD_READ_ABSENT;
         if (step[2] != '0') r.expect = ballot((unsigned)(step[2] - '0'));
     }
     return r;
@@ -185,7 +189,7 @@ static void run_row(void **state)
         r = request_of(step);
         env.floor = r.kind == SHERD_FORGET ? ballot(50) : SHERD_BALLOT_ZERO;
         if (strchr("fl", *step)) env.floor = ballot((unsigned)(step[2] - '0'));
-        if (strchr("eg", *step)) env.floor = ballot((unsigned)(step[3] - '0'));
+        if (strchr("egn", *step)) env.floor = ballot((unsigned)(step[3] - '0'));
         env.clean = *step != 'u' && *step != 'g';
         env.room = !row->full && *step != 'Q';
         env.sheds = *step == 'S';
