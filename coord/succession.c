@@ -439,6 +439,21 @@ static void fit(const struct sherd_succession_env *env, const struct sherd_parti
         stay(env->m, p, out);
 }
 
+/* Whether learners that are not heard now would make up k voters, if they are rebuilt: a keeper
+ * that has just started knows of none that is. A loss is for good, so a store waits until they are
+ * heard, or out. */
+static bool may_be_saved(const struct sherd_succession_env *env, uint16_t index,
+                         const struct sherd_succession *plan)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t awaited = plan->learners & ~plan->fresh;
+
+    awaited &= ~slots_where(p, awaited, env->alive) & ~slots_where(p, awaited, env->out) &
+               ~slots_where(p, awaited, env->refuses);
+    return !is_cache(m, index) && sherd_succession_suffices(m, p, plan->voters | awaited);
+}
+
 /* Of a cache nobody is asked. */
 static bool is_accepted(const struct sherd_membership *m, uint16_t index)
 {
@@ -476,9 +491,11 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
     lose(m, p, out);
     admit(env, index, out);
     if (sherd_slots_count(out->voters) < p->k || !is_traceable(m, p, ~out->fresh)) {
+        bool is_lost = !may_be_saved(env, index, out);
+
         *out = as_is(p);
-        out->lost = true;
-        return true;
+        out->lost = is_lost;
+        return is_lost;
     }
     vacate(env, index, out);
     struct sherd_succession filled = *out;
