@@ -36,6 +36,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     pass->partition = partition;
     pass->slot = (uint8_t)slot;
     pass->epoch = sealed->map->partitions[partition].epoch;
+    pass->incarnation = sealed->map->partitions[partition].incarnation[slot];
     /* A page of each holder is in memory at once, for each pass. */
     options.page_bytes = sherd_throttle_page_bytes(&tools->throttle, kind);
     pass->ecc = sherd_codes_of(&tools->codes, &sealed->map->partitions[partition]);
@@ -337,10 +338,12 @@ static bool is_whole(const struct sherd_pass *pass, const struct sherd_partition
            sherd_choose_is_absent(p, pass->heard, pass->turn->wall_ms);
 }
 
+/* A learner that has forgotten the partition begins anew in the same epoch and slot. */
 static bool is_current(const struct sherd_pass *pass, const struct sherd_sealed *sealed)
 {
     return pass->partition < sealed->map->partition_count &&
            sealed->map->partitions[pass->partition].epoch == pass->epoch &&
+           sealed->map->partitions[pass->partition].incarnation[pass->slot] == pass->incarnation &&
            sherd_sealed_own_slot(sealed, pass->partition) == pass->slot;
 }
 

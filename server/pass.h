@@ -46,7 +46,7 @@ struct sherd_pass {
     enum sherd_pass_state state;
     uint16_t partition;
     uint8_t slot; /* own */
-    uint32_t epoch;
+    uint32_t epoch, incarnation;
     uint32_t heard; /* voters that answered every page; at the end */
 
     struct sherd_listing *listing;

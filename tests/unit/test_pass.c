@@ -320,6 +320,22 @@ static void a_new_map_ends_it_but_not_before_what_is_in_flight(void **state)
     close_world(w);
 }
 
+/* It has forgotten the partition, and begins anew in the same epoch. */
+static void another_incarnation_has_not_done_it(void **state)
+{
+    struct world *w = open_world(true);
+
+    (void)state;
+    add_key(w, (const char *const[]){"", "c1", "c1"});
+    sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn);
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    w->sealed.map->partitions[0].incarnation[0]++;
+    check_insert(w, true);
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    assert_int_equal(w->pass.state, SHERD_PASS_AGAIN);
+    close_world(w);
+}
+
 static void the_rate_is_kept(void **state)
 {
     struct world *w = open_world(true);
@@ -411,6 +427,7 @@ int main(void)
         cmocka_unit_test(a_silent_voter_is_no_obstacle_where_the_rest_is_fresh),
         cmocka_unit_test(answers_of_another_epoch_are_not_looked_at),
         cmocka_unit_test(a_new_map_ends_it_but_not_before_what_is_in_flight),
+        cmocka_unit_test(another_incarnation_has_not_done_it),
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(parts_of_a_byte_add_up),
         cmocka_unit_test(a_scan_keeps_to_the_rate_and_a_catch_up_does_not),
