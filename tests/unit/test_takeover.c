@@ -226,18 +226,34 @@ static void test_namespaces_wait(void **state)
     keeper_free(m);
 }
 
+/* A client may have learnt the number from a map that only the lost keeper's node had. */
+static void test_numbers_of_missed_namespaces_are_not_given(void **state)
+{
+    struct sherd_membership *m = keeper_new(&rows[0]);
+    uint16_t missed = m->map->namespaces.next_id + SHERD_NAMESPACES_MAX;
+
+    (void)state;
+    fence(m);
+    assert_true(m->map->namespaces.next_id > missed);
+    m->map->namespaces.next_id = UINT16_MAX - 1;
+    fence(m);
+    assert_int_equal(m->map->namespaces.next_id, UINT16_MAX);
+    keeper_free(m);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[5 + LEN(rows)] = {
+    struct CMUnitTest tests[6 + LEN(rows)] = {
         cmocka_unit_test(test_a_loss_needs_all_holders),
         cmocka_unit_test(test_a_report_is_no_promise),
         cmocka_unit_test(test_maps_that_no_keeper_made),
         cmocka_unit_test(test_maps_that_were_missed),
         cmocka_unit_test(test_namespaces_wait),
+        cmocka_unit_test(test_numbers_of_missed_namespaces_are_not_given),
     };
 
     for (size_t i = 0; i < LEN(rows); i++)
-        tests[5 + i] = (struct CMUnitTest){
+        tests[6 + i] = (struct CMUnitTest){
             .name = rows[i].name, .test_func = run_row, .initial_state = &rows[i]};
     return cmocka_run_group_tests_name("takeover", tests, NULL, NULL);
 }
