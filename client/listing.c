@@ -50,7 +50,7 @@ struct sherd_listing {
     uint8_t prefix[SHERD_KEY_BYTES_MAX];
     struct sherd_quorum quorum;
     uint8_t k;
-    uint32_t epoch, voters, heard;
+    uint32_t epoch, oldest_epoch, voters, heard;
     bool is_stale;
     uint8_t stream_count;
     struct stream *streams[SHERD_SLOTS_MAX];
@@ -255,12 +255,14 @@ static enum sherd_listing_state advance(struct sherd_listing *l)
     return waits ? SHERD_LISTING_WAIT : held ? SHERD_LISTING_HELD : SHERD_LISTING_KEY;
 }
 
-/* An answer in another epoch cannot be folded with these. */
+/* An answer in another epoch cannot be folded with these. Nor be judged once older epochs are
+ * closed: what it shows as undecided in them would count as never complete. */
 static bool is_stale(const struct sherd_listing *l)
 {
-    const struct sherd_map *map = sherd_engine_map(l->engine);
+    const struct sherd_partition *p =
+        sherd_map_partition(sherd_engine_map(l->engine), l->options.partition);
 
-    return l->is_stale || sherd_map_partition(map, l->options.partition)->epoch != l->epoch;
+    return l->is_stale || p->epoch != l->epoch || p->open[0].epoch != l->oldest_epoch;
 }
 
 /* A key that nobody showed may exist nevertheless, if those who were not heard may hold it. */
@@ -367,6 +369,7 @@ int sherd_listing_open(struct sherd_engine *e, const struct sherd_listing_option
     l->k = p->k;
     l->quorum = sherd_partition_quorum(p);
     l->epoch = p->epoch;
+    l->oldest_epoch = p->open[0].epoch;
     l->voters = p->voters;
     rc = add_streams(l, p);
     if (rc < 0)

@@ -45,7 +45,7 @@ enum sherd_listing_state {
     SHERD_LISTING_HELD,   /* paced: pages are missing until sherd_listing_ask */
     SHERD_LISTING_KEY,    /* *out is the next key */
     SHERD_LISTING_END,    /* every key was handed out; see sherd_listing_heard */
-    SHERD_LISTING_STALE,  /* the epoch changed: begin again under the new map */
+    SHERD_LISTING_STALE,  /* the epoch changed, or became clean: begin again */
     SHERD_LISTING_FAILED, /* too few voters answer: fewer than r, or than tell what does not exist
                            */
 };

@@ -163,6 +163,24 @@ static void a_scan_passes_no_key_that_may_be_missing(void **state)
     scan_for_nothing(f, "", SHERD_NO_QUORUM);
 }
 
+/* What they show as undecided would be passed over, though a scan has committed it since. */
+static void pages_from_before_an_epoch_was_clean_are_stale(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_partition *p = NULL;
+    struct sherd_listing *l = NULL;
+    struct sherd_listed listed;
+
+    f->cluster->version = 2;
+    l = open_listing(f);
+    take_page(f, l);
+    p = ((struct sherd_map *)(uintptr_t)sherd_engine_map(f->client->engine))->partitions;
+    p->open[0] = p->open[1];
+    p->open_count = 1;
+    assert_int_equal(sherd_listing_next(l, &listed), SHERD_LISTING_STALE);
+    sherd_listing_close(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -172,6 +190,7 @@ int main(void)
         ON_CLUSTER(slots_that_are_named_are_enough_and_all_needed),
         ON_CLUSTER(a_scan_that_found_nothing_goes_on_under_a_new_map),
         ON_CLUSTER(a_scan_passes_no_key_that_may_be_missing),
+        ON_CLUSTER(pages_from_before_an_epoch_was_clean_are_stale),
     };
 
     return cmocka_run_group_tests_name("listing", tests, NULL, NULL);
