@@ -38,7 +38,8 @@ struct sherd_question {
     bool done;
     enum sherd_outcome outcome; /* DENIED: another answer; `reason` says why */
     uint8_t reason;
-    char *text; /* of STATS_ARE; malloc'ed, the caller's */
+    uint64_t map_version; /* of SEALED */
+    char *text;           /* of STATS_ARE; malloc'ed, the caller's */
 };
 
 /* Waits for the connection first, then for the answer. NO_QUORUM: neither came in time. 0, or

@@ -87,21 +87,22 @@ static enum sherd_outcome outcome_of(uint8_t reason)
     }
 }
 
-/* Until the keeper takes it up: it may be busy with another one. */
+/* Until the keeper takes it up: it may be busy with another one. *before: its last map without. */
 static int ask(struct sherd_client *c, const struct sherd_namespace_change *change, uint64_t end_us,
-               enum sherd_outcome *outcome)
+               uint64_t *before, enum sherd_outcome *outcome)
 {
     uint8_t body[SHERD_NAMESPACE_CHANGE_BYTES_MAX];
     struct sherd_question q;
     int rc = 0;
 
     do {
-        q = (struct sherd_question){.kind = SHERD_NAMESPACE, .want = SHERD_ACK};
+        q = (struct sherd_question){.kind = SHERD_NAMESPACE, .want = SHERD_SEALED};
         q.body = (struct sherd_bytes){body, sherd_namespace_change_encode(change, body)};
         rc = sherd_client_ask(c, SHERD_KEEPER, &q);
         if (rc == 0 && q.reason == SHERD_REASON_SEALING)
             rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
     } while (rc >= 0 && q.reason == SHERD_REASON_SEALING && sherd_clock_now_us() < end_us);
+    *before = q.map_version;
     *outcome = q.outcome == SHERD_DENIED ? outcome_of(q.reason) : q.outcome;
     if (q.outcome == SHERD_NO_QUORUM && q.done) *outcome = SHERD_UNCERTAIN; /* no answer */
     return rc < 0 ? rc : 0;
@@ -112,10 +113,11 @@ static int change(struct sherd_client *c, const struct sherd_namespace_change *w
 {
     uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
     const struct sherd_map *map = NULL;
-    int rc = ask(c, wanted, end_us, outcome);
+    uint64_t before = 0;
+    int rc = ask(c, wanted, end_us, &before, outcome);
 
     while (rc >= 0 && *outcome == SHERD_OK &&
-           !((map = sherd_engine_map(c->engine)) && is_in(map, wanted))) {
+           !((map = sherd_engine_map(c->engine)) && map->version > before && is_in(map, wanted))) {
         if (sherd_clock_now_us() >= end_us) *outcome = SHERD_UNCERTAIN;
         sherd_engine_refresh(c->engine);
         rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);

@@ -14,6 +14,7 @@ static void on_call_done(void *context, const struct sherd_answer *a)
     if (!a) return;
     q->outcome = a->kind == q->want ? SHERD_OK : SHERD_DENIED;
     q->reason = a->reason;
+    q->map_version = a->map_version;
     if (q->outcome != SHERD_OK || q->want != SHERD_STATS_ARE) return;
     q->text = malloc(a->body.size + 1);
     if (!q->text) {

@@ -267,7 +267,7 @@ static void on_namespace(struct sherd_keeper *k, const struct sherd_request *r)
              : change.action == SHERD_NAMESPACE_SET  ? "changes"
                                                      : "drops",
              change.ns.name);
-    answer_plain(k, r, SHERD_ACK);
+    answer_plain(k, r, SHERD_SEALED);
 }
 
 static void on_accept_loss(struct sherd_keeper *k, const struct sherd_request *r)

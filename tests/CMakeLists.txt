@@ -278,7 +278,7 @@ foreach(name IN ITEMS usage large)
 endforeach()
 set_property(TEST cluster.large APPEND PROPERTY ENVIRONMENT # why: in that file
   LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp)
-foreach(name IN ITEMS bank burst damage dead_clients watch)
+foreach(name IN ITEMS bank burst damage dead_clients stale_map watch)
   sherd_add_test(cluster ${name} WAITS TIMEOUT 180 ARGS --small LINKS sherd_cluster_tests)
 endforeach()
 sherd_add_test(cluster scan LINKS sherd_cluster_tests sherd_ecc)
