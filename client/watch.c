@@ -89,7 +89,7 @@ int sherd_watch_take(struct sherd_watch *w, struct sherd_watched *k,
     set_timer(w, k, state->expires_ms);
     if (k->exists) return tell(w, k, SHERD_WATCH_SET, state);
     /* A value that came and went is told as gone, if it is known that there was one. */
-    if (!existed && !(state->found && k->feed && sherd_feed_has_value(k->feed))) {
+    if (!existed && !(state->found && k->feed && sherd_feed_has_value(k->feed, k->last.version))) {
         k->has_missed = k->has_missed || state->found;
         return 0;
     }
@@ -174,6 +174,7 @@ static int ask_about_old(struct sherd_watch *w)
         if (w->parts[k->part].looked == 0 || now_us - k->heard_us < DOUBT_US) continue;
         k->heard_us = now_us; /* if it cannot be told now: later */
         rc = sherd_watch_look_at(w, k);
+        if (w->has_waited) w->check_us = sherd_clock_now_us() + CHECK_US; /* expiry has a turn */
         return rc == -EAGAIN ? 0 : rc; /* the queue has changed */
     }
     w->check_us = now_us + CHECK_US;
@@ -207,6 +208,7 @@ static int expire(struct sherd_watch *w)
             (struct sherd_watched *)((char *)timer - offsetof(struct sherd_watched, timer));
         if (k->exists) {
             rc = expire_one(w, k, wall_ms);
+            if (rc == -EAGAIN && !w->has_waited) rc = 0;
         } else if (k->feed) {
             set_timer(w, k, 0);
         } else {
@@ -255,9 +257,10 @@ static int advance(struct sherd_watch *w)
         return 1;
     }
     rc = judge_fresh(w);
-    if (rc == 0 && !w->has_waited) rc = expire(w);
-    if (rc == 0 && !w->has_waited) rc = ask_about_old(w);
+    /* The first two pause after a wait in vain; expire() could take every turn. */
     if (rc == 0 && !w->has_waited) rc = sherd_watch_look_on(w);
+    if (rc == 0 && !w->has_waited) rc = ask_about_old(w);
+    if (rc == 0 && !w->has_waited) rc = expire(w);
     if (rc == 0) rc = tell_whether_ready(w);
     if (rc == 0) sherd_watch_ask(w);
     return rc;

@@ -10,27 +10,53 @@ enum {
     LOOK_MS = 200,    /* at one key, for which the caller has to wait */
 };
 
-int sherd_watch_look_at(struct sherd_watch *w, struct sherd_watched *k)
+static bool can_be_read(const struct sherd_watch *w, uint16_t part)
+{
+    const struct sherd_partition *p = sherd_watch_partition_of(w, part);
+    uint8_t reachable = 0;
+
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+        reachable += sherd_engine_is_reachable(w->client->engine, p->node[sherd_slots_first(rest)]);
+    return p->lost || reachable >= sherd_partition_quorum(p).r;
+}
+
+static int look(struct sherd_watch *w, struct sherd_watched *k, struct sherd_watch_state *out)
 {
     struct sherd_op op = {.kind = SHERD_OP_LOOK,
                           .ns = w->ns + 1U,
                           .key = sherd_key_within(sherd_watched_key(k)),
                           .timeout_ms = LOOK_MS,
                           .tell_deletion = true};
-    struct sherd_watch_state state = {.found = true};
-    int rc = sherd_run(w->client, &op);
+    int rc = can_be_read(w, k->part) ? sherd_run(w->client, &op) : -EAGAIN;
 
     if (rc < 0) return rc;
     k->heard_us = sherd_clock_now_us();
-    state.mark.ballot = state.mark.version = sherd_ballot_of(op.result.version);
-    state.size = op.size;
-    state.expires_ms = op.result.expires_ms;
     if (op.outcome != SHERD_OK && op.outcome != SHERD_NOT_FOUND && op.outcome != SHERD_LOST) {
         w->has_waited = true;
         return -EAGAIN;
     }
-    if (op.outcome == SHERD_NOT_FOUND) state.flags = SHERD_META_TOMBSTONE;
-    if (op.outcome == SHERD_LOST) state.flags = SHERD_META_LOST;
+    *out = (struct sherd_watch_state){
+        .size = op.size, .expires_ms = op.result.expires_ms, .found = true};
+    out->mark.ballot = out->mark.version = sherd_ballot_of(op.result.version);
+    if (op.outcome == SHERD_NOT_FOUND) out->flags = SHERD_META_TOMBSTONE;
+    if (op.outcome == SHERD_LOST) out->flags = SHERD_META_LOST;
+    return 0;
+}
+
+/* What stood before a look that finds no version any more must not be told after it. */
+static void pass_by(struct sherd_watched *k, struct sherd_feed_mark stood)
+{
+    if (sherd_ballot_compare(stood.version, k->last.version) > 0) k->last = stood;
+}
+
+int sherd_watch_look_at(struct sherd_watch *w, struct sherd_watched *k)
+{
+    struct sherd_feed_mark stood = k->feed ? sherd_feed_last_stood(k->feed) : k->last;
+    struct sherd_watch_state state;
+    int rc = look(w, k, &state);
+
+    if (rc < 0) return rc;
+    if (sherd_ballot_is_zero(state.mark.version)) pass_by(k, stood);
     if (k->feed) k->feed->overflow = false;
     sherd_watch_freshen(w, k);
     return sherd_watch_take(w, k, &state);
@@ -120,6 +146,9 @@ static void note_done(struct sherd_watch_look *l, uint64_t hash, struct sherd_by
     memcpy(l->key, key.data, key.size);
 }
 
+/* Whether a value of it was told, or may be about to. */
+static bool may_have_value(const struct sherd_watched *k) { return k && (k->exists || k->feed); }
+
 /* A key that the nodes list. */
 static int take_listed(struct sherd_watch *w, struct sherd_listed *listed)
 {
@@ -136,13 +165,15 @@ static int take_listed(struct sherd_watch *w, struct sherd_listed *listed)
         bool is_none = !choice.seen || sherd_meta_is_absent(&choice.seen->meta, wall_ms);
         /* A deletion since the last look: there was a value that was never told. */
         bool is_news = choice.seen && w->parts[w->look.part].is_known;
-        if (is_none && !is_news && (!k || !k->exists)) return 0;
+        if (is_none && !is_news && !may_have_value(k)) return 0;
     }
     if (!k) k = sherd_watch_learn(w, w->look.part, listed->key_hash, listed->key);
     if (!k) return -ENOMEM;
     if (choice.verdict != SHERD_CHOICE_COMPLETE || !choice.seen) return sherd_watch_look_at(w, k);
     state.mark = (struct sherd_feed_mark){choice.seen->ballot, choice.seen->version};
     state.flags = choice.seen->meta.flags;
+    if (!may_have_value(k) && sherd_meta_is_absent(&choice.seen->meta, wall_ms))
+        state.flags |= SHERD_META_TOMBSTONE; /* it may have expired before the watch began */
     state.size = choice.seen->meta.size;
     state.expires_ms = choice.seen->meta.expires_ms;
     return sherd_watch_take(w, k, &state);
@@ -159,9 +190,10 @@ static int step(struct sherd_watch *w)
     if (known && (l->is_at_end || sherd_listing_compare(known->hash, sherd_watched_key(known),
                                                         l->at.key_hash, l->at.key) < 0)) {
         note_done(l, known->hash, sherd_watched_key(known));
-        if (!known->exists) return 0; /* it is not listed */
-        return w->parts[l->part].is_lost ? sherd_watch_take(w, known, &lost)
-                                         : sherd_watch_look_at(w, known);
+        if (!may_have_value(known)) return 0; /* it is not listed */
+        if (!w->parts[l->part].is_lost) return sherd_watch_look_at(w, known);
+        if (known->feed) pass_by(known, sherd_feed_last_stood(known->feed));
+        return sherd_watch_take(w, known, &lost);
     }
     if (l->is_at_end) {
         end(w, true);

@@ -13,7 +13,7 @@ enum {
     PAGE_BYTES = 256 << 10,
     ANSWER_MS = 2000,
     SILENT_US = 60 * 1000000, /* then what it says may be long known and forgotten here */
-    FEEDS_MAX = 1 << 16,      /* keys with something not told yet; then nobody is asked */
+    FEEDS_MAX = 1 << 16,      /* keys with something not told yet; then no more are asked for */
     HEAD_BYTES = 16,
 };
 
@@ -127,7 +127,9 @@ void sherd_watch_ask(struct sherd_watch *w)
             s->watch = w;
             s->node = i;
         }
-        if (!s->asked && s->next_us <= now_us && w->feeds < FEEDS_MAX) ask(s, now_us);
+        /* The first answer brings no changes, and looks wait for it: they make room. */
+        bool has_room = w->feeds < FEEDS_MAX || s->position == 0;
+        if (!s->asked && s->next_us <= now_us && has_room) ask(s, now_us);
     }
 }
 

@@ -130,3 +130,11 @@ enum sherd_feed_verdict sherd_feed_next(struct sherd_feed *f, const struct sherd
     }
     return SHERD_FEED_NONE;
 }
+
+struct sherd_feed_mark sherd_feed_last_stood(const struct sherd_feed *f)
+{
+    for (uint8_t i = f->count; i-- > 0;)
+        if (f->list[i].stood != 0)
+            return (struct sherd_feed_mark){f->list[i].ballot, f->list[i].version};
+    return (struct sherd_feed_mark){0};
+}

@@ -36,11 +36,13 @@ uint8_t sherd_feed_describe(const struct sherd_record *before, const struct sher
 void sherd_feed_add(struct sherd_feed *f, uint8_t slot, const struct sherd_entry *entries,
                     uint8_t count);
 
-/* Whether some of it is a value, not a deletion. */
-static inline bool sherd_feed_has_value(const struct sherd_feed *f)
+/* Whether some of it, up to this version, is a value, not a deletion. */
+static inline bool sherd_feed_has_value(const struct sherd_feed *f, struct sherd_ballot up_to)
 {
     for (uint8_t i = 0; i < f->count; i++)
-        if ((f->list[i].meta.flags & SHERD_META_TOMBSTONE) == 0) return true;
+        if ((f->list[i].meta.flags & SHERD_META_TOMBSTONE) == 0 &&
+            sherd_ballot_compare(f->list[i].version, up_to) <= 0)
+            return true;
     return false;
 }
 
@@ -48,6 +50,9 @@ static inline bool sherd_feed_has_value(const struct sherd_feed *f)
 struct sherd_feed_mark {
     struct sherd_ballot ballot, version; /* ballot: the version, where no more is known */
 };
+
+/* The newest of them that some node says stood. Zero: none. */
+struct sherd_feed_mark sherd_feed_last_stood(const struct sherd_feed *f);
 
 enum sherd_feed_verdict {
     SHERD_FEED_NONE,  /* nothing waits */

@@ -1,0 +1,202 @@
+/* test_watch_gaps.c - a watch whose first look through the partitions is not over: when it falls
+ * behind, when too much waits, and when some of them cannot be read. It looks only while it is
+ * asked, at partition 1 first and at 0 last. */
+#include <sherd/ecc.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "coord/limits.h"
+#include "server/changes.h"
+#include "tests/cluster/cluster.h"
+
+enum { CLIENT_MS = 20000, NAME_SIZE = 16, BATCH = 1000, TURN_MS = 10 };
+
+struct scene {
+    struct sherd_client *writer, *client;
+    struct sherd_watch *watch;
+};
+
+static struct sherd_bytes text(const char *s) { return (struct sherd_bytes){s, strlen(s)}; }
+
+static bool is_of(const struct sherd_watch_event *event, const char *name)
+{
+    return event->key.size == strlen(name) && memcmp(event->key.data, name, event->key.size) == 0;
+}
+
+/* A key of that partition of `default`. */
+static void name_in(unsigned partition, const char *prefix, char name[NAME_SIZE])
+{
+    unsigned salt = 0;
+
+    do {
+        snprintf(name, NAME_SIZE, "%s%u", prefix, salt++);
+    } while (sherd_hash_key(name, strlen(name)) % SHERD_DEFAULT_PARTITIONS != partition);
+}
+
+static void write_one(struct scene *s, enum sherd_op_kind kind, const char *name, uint32_t ttl_ms)
+{
+    struct sherd_op op = {.kind = kind, .key = text(name), .ttl_ms = ttl_ms};
+
+    TEST_CHECK(sherd_run(s->writer, &op) == 0 && op.outcome == SHERD_OK);
+}
+
+/* Keys of `width` bytes: the letter, and a number. */
+static void write_many(struct scene *s, char letter, unsigned count, int width, uint32_t ttl_ms)
+{
+    static char names[BATCH][SHERD_KEY_MAX + 1];
+    static struct sherd_op ops[BATCH];
+
+    for (unsigned done = 0; done < count; done += BATCH) {
+        unsigned batch = count - done < BATCH ? count - done : BATCH;
+
+        for (unsigned i = 0; i < batch; i++) {
+            snprintf(names[i], sizeof(names[i]), "%c%0*u", letter, width - 1, done + i);
+            ops[i] =
+                (struct sherd_op){.kind = SHERD_OP_SET, .key = text(names[i]), .ttl_ms = ttl_ms};
+        }
+        TEST_CHECK(sherd_run_all(s->writer, ops, batch) == 0);
+        for (unsigned i = 0; i < batch; i++)
+            TEST_CHECK(ops[i].outcome == SHERD_OK);
+    }
+}
+
+static struct scene open_scene(const struct cluster *c, const char *ns)
+{
+    return (struct scene){.writer = cluster_client_of(c, ns, CLIENT_MS),
+                          .client = cluster_client_of(c, ns, CLIENT_MS)};
+}
+
+static void close_scene(struct scene *s)
+{
+    sherd_watch_end(s->watch);
+    sherd_close(s->client);
+    sherd_close(s->writer);
+}
+
+static void begin_watch(struct scene *s, const char *prefix)
+{
+    enum sherd_outcome outcome = SHERD_LOST;
+
+    TEST_CHECK(sherd_watch_begin(s->client, text(prefix), &s->watch, &outcome) == 0);
+    TEST_CHECK(outcome == SHERD_OK);
+}
+
+static struct sherd_watch_event next_event(struct scene *s)
+{
+    struct sherd_watch_event event;
+
+    if (sherd_watch_next(s->watch, (int)(CLIENT_MS * test_patience()), &event) != 1)
+        test_fail("the watch is silent");
+    return event;
+}
+
+/* The nodes are asked for their changes, and few partitions are looked through. */
+static void take_turns(struct scene *s, unsigned turns)
+{
+    struct sherd_watch_event event;
+
+    for (unsigned i = 0; i < turns; i++) {
+        test_pause_ms(TURN_MS);
+        TEST_CHECK(sherd_watch_next(s->watch, 0, &event) >= 0);
+    }
+}
+
+/* It has heard that a key was set, and misses that it was deleted. Another one had expired before
+ * it began, and is listed in a second look too. */
+static void what_is_gone_is_not_told_as_set(const struct cluster *c)
+{
+    char expired[NAME_SIZE], first[NAME_SIZE], deleted[NAME_SIZE];
+    struct scene s = open_scene(c, NULL);
+    struct sherd_watch_event event;
+
+    name_in(1, "g-expired", expired);
+    name_in(2, "g-first", first);
+    name_in(0, "g-deleted", deleted);
+    write_one(&s, SHERD_OP_SET, expired, 1);
+    write_one(&s, SHERD_OP_SET, first, 0);
+    begin_watch(&s, "g-");
+    event = next_event(&s);
+    TEST_CHECK(is_of(&event, first));
+    write_one(&s, SHERD_OP_SET, deleted, 0);
+    write_one(&s, SHERD_OP_SET, "other", 0); /* the COMMITs have left */
+    take_turns(&s, 20);
+    write_one(&s, SHERD_OP_DELETE, deleted, 0);
+    write_many(&s, 'x', SHERD_CHANGES_BYTES / SHERD_KEY_MAX, SHERD_KEY_MAX, 0);
+    do {
+        event = next_event(&s);
+        if (event.kind == SHERD_WATCH_READY) write_one(&s, SHERD_OP_SET, first, 0);
+        if (event.kind == SHERD_WATCH_SET && !is_of(&event, first))
+            test_fail("%.*s is told as set", (int)event.key.size, (const char *)event.key.data);
+    } while (!is_of(&event, first));
+    close_scene(&s);
+}
+
+/* No partition is looked through before a node that is back has begun to tell, and no node is
+ * asked for changes while 65536 keys wait for such a look. */
+static void a_node_comes_back_while_too_much_waits(struct cluster *c)
+{
+    enum { KEYS = 80000 };
+    enum sherd_outcome outcome = SHERD_LOST;
+    char *stats = NULL;
+    struct scene s;
+
+    cluster_stop(c, 5);
+    s = open_scene(c, NULL);
+    write_one(&s, SHERD_OP_SET, "w", 0);
+    begin_watch(&s, "w");
+    take_turns(&s, 10);
+    write_many(&s, 'w', KEYS, 6, 0);
+    for (unsigned i = 0; i < KEYS / 10; i++) /* meanwhile it hears of all the others */
+        next_event(&s);
+    cluster_continue(c, 5);
+    TEST_CHECK(sherd_node_stats(s.client, 5, &outcome, &stats) == 0 && outcome == SHERD_OK);
+    free(stats); /* the watch's client has heard it now */
+    while (next_event(&s).kind != SHERD_WATCH_READY) {
+    }
+    close_scene(&s);
+}
+
+/* At 1+2 on six nodes a fifth of the partitions has both of two nodes. Whether values there have
+ * expired is asked in vain, again and again. */
+static void what_cannot_be_read_holds_up_nothing(struct cluster *c)
+{
+    enum { KEYS = 200 };
+    static const char *const create[] = {"ns", "create", "few", "--code", "1+2", NULL};
+    uint32_t expire_ms = 1000 * test_patience();
+    struct process_result result;
+    unsigned lasting = 0;
+    struct scene s;
+
+    TEST_CHECK(cluster_run(c, create, &result) == 0);
+    s = open_scene(c, "few");
+    write_many(&s, 'l', KEYS, 4, 0);
+    write_many(&s, 'e', KEYS, 4, expire_ms);
+    begin_watch(&s, "");
+    while (lasting < KEYS / 2) {
+        struct sherd_watch_event event = next_event(&s);
+        lasting += event.kind == SHERD_WATCH_SET && event.expires_ms == 0;
+    }
+    cluster_kill(c, 1);
+    cluster_kill(c, 2);
+    test_pause_ms(expire_ms);
+    while (lasting < KEYS * 3 / 4) {
+        struct sherd_watch_event event = next_event(&s);
+        lasting += event.kind == SHERD_WATCH_SET && event.expires_ms == 0;
+    }
+    close_scene(&s);
+}
+
+int main(int argc, char **argv)
+{
+    struct test test;
+    struct cluster c;
+
+    test_begin(&test, "watch_gaps", argc, argv);
+    cluster_up(&c, "4+2", NULL);
+    what_is_gone_is_not_told_as_set(&c);
+    a_node_comes_back_while_too_much_waits(&c);
+    what_cannot_be_read_holds_up_nothing(&c);
+    cluster_down(&c);
+    return test_end(&test);
+}
