@@ -87,7 +87,8 @@ static enum sherd_outcome outcome_of(uint8_t reason)
     }
 }
 
-/* Until the keeper takes it up: it may be busy with another one. *before: its last map without. */
+/* Until the keeper takes it up: it may be busy with another one. *before: the version of the
+ * last map without the change. */
 static int ask(struct sherd_client *c, const struct sherd_namespace_change *change, uint64_t end_us,
                uint64_t *before, enum sherd_outcome *outcome)
 {

@@ -257,7 +257,7 @@ static int advance(struct sherd_watch *w)
         return 1;
     }
     rc = judge_fresh(w);
-    /* The first two pause after a wait in vain; expire() could take every turn. */
+    /* expire() comes last: it alone does not pause after a wait in vain. */
     if (rc == 0 && !w->has_waited) rc = sherd_watch_look_on(w);
     if (rc == 0 && !w->has_waited) rc = ask_about_old(w);
     if (rc == 0 && !w->has_waited) rc = expire(w);

@@ -44,7 +44,7 @@ static int look(struct sherd_watch *w, struct sherd_watched *k, struct sherd_wat
 }
 
 /* What stood before a look that finds no version any more must not be told after it. */
-static void pass_by(struct sherd_watched *k, struct sherd_feed_mark stood)
+static void skip_up_to(struct sherd_watched *k, struct sherd_feed_mark stood)
 {
     if (sherd_ballot_compare(stood.version, k->last.version) > 0) k->last = stood;
 }
@@ -56,7 +56,7 @@ int sherd_watch_look_at(struct sherd_watch *w, struct sherd_watched *k)
     int rc = look(w, k, &state);
 
     if (rc < 0) return rc;
-    if (sherd_ballot_is_zero(state.mark.version)) pass_by(k, stood);
+    if (sherd_ballot_is_zero(state.mark.version)) skip_up_to(k, stood);
     if (k->feed) k->feed->overflow = false;
     sherd_watch_freshen(w, k);
     return sherd_watch_take(w, k, &state);
@@ -192,7 +192,7 @@ static int step(struct sherd_watch *w)
         note_done(l, known->hash, sherd_watched_key(known));
         if (!may_have_value(known)) return 0; /* it is not listed */
         if (!w->parts[l->part].is_lost) return sherd_watch_look_at(w, known);
-        if (known->feed) pass_by(known, sherd_feed_last_stood(known->feed));
+        if (known->feed) skip_up_to(known, sherd_feed_last_stood(known->feed));
         return sherd_watch_take(w, known, &lost);
     }
     if (l->is_at_end) {

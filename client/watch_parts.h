@@ -110,7 +110,8 @@ uint32_t sherd_watch_told_slots(const struct sherd_watch *w, const struct sherd_
 
 /* watch_look.c */
 int sherd_watch_look_on(struct sherd_watch *w);
-/* Asks the cluster what stands under a key. -EAGAIN: it cannot tell now. */
+/* Asks the cluster what stands under a key. -EAGAIN: it cannot tell now; `has_waited` is set,
+ * unless that was clear at once. */
 int sherd_watch_look_at(struct sherd_watch *w, struct sherd_watched *k);
 
 #endif

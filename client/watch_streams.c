@@ -128,8 +128,8 @@ void sherd_watch_ask(struct sherd_watch *w)
             s->node = i;
         }
         /* The first answer brings no changes, and looks wait for it: they make room. */
-        bool has_room = w->feeds < FEEDS_MAX || s->position == 0;
-        if (!s->asked && s->next_us <= now_us && has_room) ask(s, now_us);
+        bool may_ask = w->feeds < FEEDS_MAX || s->position == 0;
+        if (!s->asked && s->next_us <= now_us && may_ask) ask(s, now_us);
     }
 }
 

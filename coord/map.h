@@ -19,6 +19,7 @@
 enum {
     SHERD_NO_NODE = UINT16_MAX,
     SHERD_TERM_GAP = 1000000, /* versions that a new term leaves to maps which it never saw */
+    SHERD_NAMESPACE_GAP = 64, /* ... and numbers of namespaces: clients may know them */
 };
 
 struct sherd_node {

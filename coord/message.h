@@ -30,7 +30,7 @@ enum sherd_message_kind {
     /* to the keeper */
     SHERD_HEARTBEAT = 24, /* body: struct sherd_report; answer SEALED or NACK; maps are pushed */
     SHERD_ACCEPT_LOSS = 25,
-    SHERD_NAMESPACE = 26, /* body: struct sherd_namespace_change; answer ACK or NACK */
+    SHERD_NAMESPACE = 26, /* body: struct sherd_namespace_change; answer SEALED or NACK */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,

@@ -5,7 +5,8 @@
  * - lose: a voter whose memory is gone becomes learner; a learner whose memory is gone starts anew.
  * - admit: a learner that holds every shard becomes voter.
  * - lost: fewer than k voters with their state, or too few of an open epoch for any answer to be
- *   fresh: nothing changes but the mark, until accept-loss.
+ *   fresh: nothing changes but the mark, until accept-loss. A store first waits for learners that
+ *   are not heard, and would make up k voters.
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
  *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
  *   many leave that a value might go with them, only after an audit (audit.h).

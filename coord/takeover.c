@@ -2,10 +2,7 @@
 
 #include "coord/seal.h"
 
-enum {
-    INCARNATIONS_LEFT_MIN = 1 << 28,
-    NAMESPACE_GAP = 64, /* numbers that maps which are missed may have given, and clients know */
-};
+enum { INCARNATIONS_LEFT_MIN = 1 << 28 };
 
 bool sherd_takeover_is_under_way(const struct sherd_membership *m)
 {
@@ -87,7 +84,7 @@ uint16_t sherd_takeover_awaited(const struct sherd_membership *m)
 
 void sherd_takeover_fence(struct sherd_map *map, uint64_t hash)
 {
-    int next_id = map->namespaces.next_id + NAMESPACE_GAP;
+    int next_id = map->namespaces.next_id + SHERD_NAMESPACE_GAP;
 
     map->namespaces.next_id = next_id < UINT16_MAX ? (uint16_t)next_id : UINT16_MAX;
     map->version += SHERD_TERM_GAP;

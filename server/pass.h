@@ -20,7 +20,7 @@ enum sherd_pass_state {
     SHERD_PASS_IDLE,
     SHERD_PASS_RUNNING,
     SHERD_PASS_DONE,
-    SHERD_PASS_AGAIN, /* the epoch changed, a voter was silent, a key stayed in doubt */
+    SHERD_PASS_AGAIN, /* epoch or incarnation changed, a voter was silent, a key stayed in doubt */
 };
 
 /* What passes share. */

@@ -63,8 +63,8 @@ static void write_many(struct scene *s, char letter, unsigned count, int width, 
 
 static struct scene open_scene(const struct cluster *c, const char *ns)
 {
-    return (struct scene){.writer = cluster_client_of(c, ns, CLIENT_MS),
-                          .client = cluster_client_of(c, ns, CLIENT_MS)};
+    return (struct scene){.writer = cluster_client_of(c, ns, CLIENT_MS * test_patience()),
+                          .client = cluster_client_of(c, ns, CLIENT_MS * test_patience())};
 }
 
 static void close_scene(struct scene *s)
@@ -136,7 +136,7 @@ static void what_is_gone_is_not_told_as_set(const struct cluster *c)
  * asked for changes while 65536 keys wait for such a look. */
 static void a_node_comes_back_while_too_much_waits(struct cluster *c)
 {
-    enum { KEYS = 80000 };
+    enum { KEYS = 65536 * 5 / 4 };
     enum sherd_outcome outcome = SHERD_LOST;
     char *stats = NULL;
     struct scene s;
@@ -157,15 +157,26 @@ static void a_node_comes_back_while_too_much_waits(struct cluster *c)
     close_scene(&s);
 }
 
+/* Until so many that last are told; counts the others. */
+static void take_values(struct scene *s, unsigned lasting, unsigned *expiring)
+{
+    while (lasting > 0) {
+        struct sherd_watch_event event = next_event(s);
+
+        lasting -= event.kind == SHERD_WATCH_SET && event.expires_ms == 0;
+        *expiring += event.kind == SHERD_WATCH_SET && event.expires_ms != 0;
+    }
+}
+
 /* At 1+2 on six nodes a fifth of the partitions has both of two nodes. Whether values there have
  * expired is asked in vain, again and again. */
 static void what_cannot_be_read_holds_up_nothing(struct cluster *c)
 {
     enum { KEYS = 200 };
     static const char *const create[] = {"ns", "create", "few", "--code", "1+2", NULL};
-    uint32_t expire_ms = 1000 * test_patience();
+    uint32_t expire_ms = 2000 * test_patience();
     struct process_result result;
-    unsigned lasting = 0;
+    unsigned expiring = 0;
     struct scene s;
 
     TEST_CHECK(cluster_run(c, create, &result) == 0);
@@ -173,17 +184,12 @@ static void what_cannot_be_read_holds_up_nothing(struct cluster *c)
     write_many(&s, 'l', KEYS, 4, 0);
     write_many(&s, 'e', KEYS, 4, expire_ms);
     begin_watch(&s, "");
-    while (lasting < KEYS / 2) {
-        struct sherd_watch_event event = next_event(&s);
-        lasting += event.kind == SHERD_WATCH_SET && event.expires_ms == 0;
-    }
+    take_values(&s, KEYS / 2, &expiring);
+    if (expiring < KEYS / 4) test_fail("only %u were seen before they expired", expiring);
     cluster_kill(c, 1);
     cluster_kill(c, 2);
     test_pause_ms(expire_ms);
-    while (lasting < KEYS * 3 / 4) {
-        struct sherd_watch_event event = next_event(&s);
-        lasting += event.kind == SHERD_WATCH_SET && event.expires_ms == 0;
-    }
+    take_values(&s, KEYS / 4, &expiring);
     close_scene(&s);
 }
 

@@ -131,25 +131,25 @@ static void wipe_node(struct sim_cluster *c)
     sim_after(&c->world, duration(c), start_later, c, node);
 }
 
-/* Whether it runs or not: what is on a disk may rot at any time. */
-void sim_faults_damage(struct sim_cluster *c, uint16_t node, uint16_t partition)
+void sim_faults_forget(struct sim_cluster *c, uint8_t node, uint16_t partition)
 {
-    struct sim_node *n = &c->node[node];
-    enum sim_danger danger = sim_losses_danger_there(c, partition, n->id);
-
-    if (danger == SIM_FORBIDDEN || (danger == SIM_LOSSY && c->weather.gentle)) return;
-    if (c->wipes == wipes_max(c) || n->states[partition].incarnation == 0) return;
-    c->wipes++;
+    if (c->node[node].states[partition].incarnation == 0) return;
+    if (sim_losses_danger_there(c, partition, node) != SIM_SAFE) c->lossy = true;
     c->counts->damages++;
-    if (danger == SIM_LOSSY) c->lossy = true;
-    sim_node_forget(n, partition);
+    sim_node_forget(&c->node[node], partition);
 }
 
+/* Whether it runs or not: what is on a disk may rot at any time. */
 static void damage_partition(struct sim_cluster *c)
 {
-    uint16_t node = (uint16_t)sim_below(&c->world, c->nodes);
+    uint8_t node = (uint8_t)sim_below(&c->world, c->nodes);
+    uint16_t partition = (uint16_t)sim_below(&c->world, c->partitions);
+    enum sim_danger danger = sim_losses_danger_there(c, partition, node);
 
-    sim_faults_damage(c, node, (uint16_t)sim_below(&c->world, c->partitions));
+    if (danger == SIM_FORBIDDEN || (danger == SIM_LOSSY && c->weather.gentle)) return;
+    if (c->wipes == wipes_max(c) || c->node[node].states[partition].incarnation == 0) return;
+    c->wipes++;
+    sim_faults_forget(c, node, partition);
 }
 
 void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node)

@@ -14,8 +14,8 @@ void sim_faults_return(struct sim_cluster *c);
 /* min(m, q - 1) of the nodes lose their state at once, but none where fewer than k voters would
  * keep theirs: false. */
 bool sim_faults_lose_many(struct sim_cluster *c);
-/* A node forgets a partition, unless that is more than the weather allows. */
-void sim_faults_damage(struct sim_cluster *c, uint16_t node, uint16_t partition);
+/* A node forgets a partition, whatever the weather allows. */
+void sim_faults_forget(struct sim_cluster *c, uint8_t node, uint16_t partition);
 /* The operator removes the store of a node whose map the keeper's does not come from. */
 void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node);
 /* A map was just published: the keeper may die or be slow before its LIVE. */

@@ -1,10 +1,9 @@
 #include "tests/simulation/locks.h"
 
 #include "tests/simulation/engine.h"
+#include "tests/simulation/faults.h"
 #include "tests/simulation/load.h"
-#include "tests/simulation/losses.h"
 #include "tests/simulation/network.h"
-#include "tests/simulation/node.h"
 #include "tests/simulation/transactions.h"
 
 enum {
@@ -12,8 +11,9 @@ enum {
     PASSER = 1,
     MOMENT_US = 20 * SIM_MS,
     CALL_US = 100 * SIM_MS,
-    EPOCH_US = 400 * SIM_MS, /* from a loss to the epoch that follows it, mostly */
-    LEARN_US = 600 * SIM_MS, /* ... to the map that admits the learner */
+    EPOCH_US = 400 * SIM_MS,          /* from a loss to the epoch that follows it, mostly */
+    LEARN_US = 600 * SIM_MS,          /* ... to the map that admits the learner */
+    PASS_US = EPOCH_US + 2 * CALL_US, /* ... until the set and the get are over */
 };
 
 static const struct sherd_partition *partition_of(const struct sim_cluster *c)
@@ -21,24 +21,13 @@ static const struct sherd_partition *partition_of(const struct sim_cluster *c)
     return &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
 }
 
-static struct sim_node *holder_of(struct sim_cluster *c, uint8_t slot)
-{
-    return &c->node[partition_of(c)->node[slot]];
-}
-
 static void forget(struct sim_cluster *c, uint8_t slot)
 {
-    struct sim_node *n = holder_of(c, slot);
-    uint16_t index = sim_partition_of(c, 0);
-
-    if (n->states[index].incarnation == 0) return;
-    if (sim_losses_danger_there(c, index, n->id) != SIM_SAFE) c->lossy = true;
-    c->counts->damages++;
-    sim_node_forget(n, index);
+    sim_faults_forget(c, (uint8_t)partition_of(c)->node[slot], sim_partition_of(c, 0));
 }
 
 /* They would rebuild, or end the transaction. */
-static void pause_daemons(struct sim_cluster *c, uint64_t time_us)
+static void pause_daemons_for(struct sim_cluster *c, uint64_t time_us)
 {
     for (uint8_t node = 0; node < c->nodes; node++)
         c->node[node].daemon.frozen_until_us = c->world.now_us + time_us;
@@ -66,7 +55,7 @@ static void lose_and_pass(void *context, uint64_t losses)
 {
     struct sim_cluster *c = context;
 
-    pause_daemons(c, EPOCH_US + 2 * CALL_US);
+    pause_daemons_for(c, PASS_US);
     for (uint8_t slot = 0; slot < losses; slot++)
         forget(c, slot);
     sim_after(&c->world, EPOCH_US, set, &c->client[PASSER], 0);
@@ -78,7 +67,7 @@ static void learn(void *context, uint64_t slot)
     struct sim_cluster *c = context;
 
     forget(c, (uint8_t)slot);
-    holder_of(c, (uint8_t)slot)->daemon.frozen_until_us = 0;
+    c->node[partition_of(c)->node[slot]].daemon.frozen_until_us = 0;
 }
 
 /* Voters get the PREPARE when learners have been rebuilt, and just before the map that admits
@@ -103,7 +92,7 @@ static uint64_t late_us_of(bool has_learners)
 {
     uint64_t prepared_us = has_learners ? LEARN_US + CALL_US : MOMENT_US;
 
-    return prepared_us + EPOCH_US + 2 * CALL_US;
+    return prepared_us + PASS_US;
 }
 
 /* The highest voters do not get it. */
@@ -119,11 +108,10 @@ static void prepare(void *context, uint64_t has_learners)
     sim_client_take_map(&c->client[OWNER], c->keeper.file);
     for (uint64_t slot = held; slot < quorum.n; slot++)
         sim_network_cut(c, SIM_CLIENT + OWNER, (uint8_t)p->node[slot], late_us - CALL_US);
-    pause_daemons(c, late_us);
+    pause_daemons_for(c, late_us);
     if (has_learners) hasten_learners(c);
     sim_transaction_set_all(&c->client[OWNER], late_us);
-    sim_after(&c->world, late_us - EPOCH_US - 2 * CALL_US, lose_and_pass, c,
-              sim_below(&c->world, quorum.q));
+    sim_after(&c->world, late_us - PASS_US, lose_and_pass, c, sim_below(&c->world, quorum.q));
 }
 
 uint64_t sim_locks_thin_out(struct sim_cluster *c)
@@ -132,7 +120,7 @@ uint64_t sim_locks_thin_out(struct sim_cluster *c)
     uint8_t learners = sim_below(&c->world, 2) == 0 ? 0 : draw_learners(c, quorum);
     uint64_t before_us = learners != 0 ? EPOCH_US : 0;
 
-    pause_daemons(c, before_us + MOMENT_US);
+    pause_daemons_for(c, before_us + MOMENT_US);
     for (uint8_t slot = quorum.n - learners; slot < quorum.n; slot++)
         forget(c, slot);
     sim_after(&c->world, before_us, prepare, c, learners != 0);

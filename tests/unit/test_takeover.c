@@ -230,11 +230,11 @@ static void test_namespaces_wait(void **state)
 static void test_numbers_of_missed_namespaces_are_not_given(void **state)
 {
     struct sherd_membership *m = keeper_new(&rows[0]);
-    uint16_t missed = m->map->namespaces.next_id + SHERD_NAMESPACES_MAX;
+    uint16_t before = m->map->namespaces.next_id;
 
     (void)state;
     fence(m);
-    assert_true(m->map->namespaces.next_id > missed);
+    assert_int_equal(m->map->namespaces.next_id, before + SHERD_NAMESPACE_GAP);
     m->map->namespaces.next_id = UINT16_MAX - 1;
     fence(m);
     assert_int_equal(m->map->namespaces.next_id, UINT16_MAX);

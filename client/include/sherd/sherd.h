@@ -252,8 +252,9 @@ SHERD_API void sherd_get_end(struct sherd_download *d);
  * commit that ends with OK says that they did. What a client that dies leaves behind is in others'
  * way for about three seconds (longer for hundreds of clients at once: PROTOCOL 10); likewise a
  * commit that takes longer than two seconds to reach all nodes is ended by whoever meets one of its
- * keys, and begins anew. Functions that wait move the client's other operations on, and must not be
- * called from `done`. */
+ * keys, and begins anew. With m > k one that writes may need more nodes than a set (1+4: four), and
+ * waits while too many are being rebuilt (PROTOCOL 6.1). Functions that wait move the client's
+ * other operations on, and must not be called from `done`. */
 struct sherd_txn;
 
 enum {
