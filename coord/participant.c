@@ -114,6 +114,15 @@ static bool is_expected_value(const struct step *s, const struct sherd_entry *e)
            !sherd_meta_is_absent(&e->meta, sherd_clock_wall_ms(s->r->ballot.clock));
 }
 
+/* Whether other nodes may have forgotten it, by the clock of the request's ballot. */
+static bool is_old_deletion(const struct step *s, const struct sherd_entry *e)
+{
+    uint64_t wall_ms = sherd_clock_wall_ms(s->r->ballot.clock);
+
+    return e->committed && sherd_meta_is_absent(&e->meta, wall_ms) &&
+           sherd_clock_wall_ms(e->ballot.clock) + SHERD_CLOCK_BEHIND_MAX_MS < wall_ms;
+}
+
 /* Whether nothing newer is here than the version that a conditional PREPARE expects. A tombstone is
  * expected by its own version, too: two of them are not the same, and an undecided one may yet turn
  * out to be dead. Who lacks that version may accept, unless nobody read it just now (UNREAD): what
@@ -130,6 +139,7 @@ static bool meets_expect(const struct step *s)
     if (!e)
         return sherd_ballot_is_zero(s->r->expect) || (s->r->flags & SHERD_READ_ABSENT) ||
                !s->env->clean || sherd_ballot_compare(s->r->expect, s->env->floor) > 0;
+    if (sherd_ballot_is_zero(s->r->expect)) return is_old_deletion(s, e);
     return sherd_ballot_equal(e->version, s->r->expect) ||
            sherd_ballot_compare(e->ballot, s->r->expect) < 0;
 }

@@ -336,6 +336,40 @@ static void nothing_long_past_is_accepted(void **state)
     assert_int_equal(answer.kind, SHERD_ACK);
 }
 
+/* Who has read no version may have asked nodes that have forgotten it. */
+static void an_old_tombstone_is_as_good_as_none(void **state)
+{
+    static const struct {
+        const char *steps[2];
+        uint64_t age_ms;
+        uint8_t answer;
+    } cases[] = {
+        {{"T5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_ACK },
+        {{"T5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS,     SHERD_NACK},
+        {{"T5", "R"},  SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_NACK},
+        {{"P5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_NACK},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < LEN(cases); i++) {
+        struct sherd_participant_env env = {.wall_ms = 5, .room = true};
+        struct sherd_record record = {0};
+        struct sherd_answer answer;
+        struct sherd_change change;
+        struct sherd_request r;
+
+        for (size_t j = 0; j < LEN(cases[i].steps); j++) {
+            r = request_of(cases[i].steps[j]);
+            sherd_participant_step(&env, &r, &record, &change, &answer);
+        }
+        env.wall_ms += cases[i].age_ms;
+        r = request_of("E70");
+        r.ballot.clock = r.version.clock = env.wall_ms << 16;
+        sherd_participant_step(&env, &r, &record, &change, &answer);
+        assert_int_equal(answer.kind, cases[i].answer);
+    }
+}
+
 /* The clocks were ahead when it was written, and are right now: a node that comes back empty needs
  * it nevertheless. */
 static void what_stands_is_inserted_whatever_its_clock(void **state)
@@ -503,6 +537,7 @@ int main(void)
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(a_run_stands_for_nothing_of_another_epoch),
         cmocka_unit_test(a_promise_says_what_may_be_forgotten),
+        cmocka_unit_test(an_old_tombstone_is_as_good_as_none),
         cmocka_unit_test(a_large_value_comes_in_time_or_never),
         cmocka_unit_test(a_ballot_far_ahead_is_refused_and_not_kept),
         cmocka_unit_test(nothing_far_ahead_is_kept),
