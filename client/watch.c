@@ -112,6 +112,13 @@ void sherd_watch_freshen(struct sherd_watch *w, struct sherd_watched *k)
     TAILQ_INSERT_TAIL(&w->fresh, k, waits);
 }
 
+static void wait_at_end(struct sherd_watch *w, struct sherd_watched *k)
+{
+    leave_queue(w, k);
+    k->is_fresh = false;
+    TAILQ_INSERT_TAIL(&w->waiting, k, waits);
+}
+
 static void drop_feed(struct sherd_watch *w, struct sherd_watched *k)
 {
     leave_queue(w, k);
@@ -145,9 +152,7 @@ static int judge(struct sherd_watch *w, struct sherd_watched *k)
         drop_feed(w, k);
         return 0;
     }
-    leave_queue(w, k);
-    k->is_fresh = false;
-    TAILQ_INSERT_TAIL(&w->waiting, k, waits);
+    wait_at_end(w, k);
     return 0;
 }
 
@@ -175,6 +180,7 @@ static int ask_about_old(struct sherd_watch *w)
         k->heard_us = now_us; /* if it cannot be told now: later */
         rc = sherd_watch_look_at(w, k);
         if (w->has_waited) w->check_us = sherd_clock_now_us() + CHECK_US; /* expiry has a turn */
+        if (rc == -EAGAIN && !k->is_fresh) wait_at_end(w, k);
         return rc == -EAGAIN ? 0 : rc; /* the queue has changed */
     }
     w->check_us = now_us + CHECK_US;

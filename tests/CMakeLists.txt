@@ -38,7 +38,7 @@ function(sherd_add_test label name)
   if(tsan IN_LIST arg_LABELS)
     add_dependencies(tsan_tests ${target})
   endif()
-  if(release IN_LIST arg_LABELS)
+  if(release IN_LIST arg_LABELS OR arg_LONG_ARGS)
     add_dependencies(release_tests ${target})
   endif()
   set(tests ${label}.${name})
@@ -282,7 +282,8 @@ foreach(name IN ITEMS bank burst damage dead_clients stale_map watch)
   sherd_add_test(cluster ${name} WAITS TIMEOUT 180 ARGS --small LINKS sherd_cluster_tests)
 endforeach()
 sherd_add_test(cluster scan LINKS sherd_cluster_tests sherd_ecc)
-sherd_add_test(cluster watch_gaps WAITS TIMEOUT 400 LINKS sherd_cluster_tests sherd_ecc)
+sherd_add_test(cluster watch_gaps WAITS TIMEOUT 400 LONG_ARGS --full
+  LINKS sherd_cluster_tests sherd_ecc)
 sherd_add_test(cluster rebuild SERIAL TIMEOUT 180 ARGS --small
   LINKS sherd_cluster_tests LABELS tsan) # all threads of servers and clients
 sherd_add_test(cluster garbage SERIAL TIMEOUT 180 ARGS --small

@@ -102,9 +102,20 @@ static void take_turns(struct scene *s, unsigned turns)
     }
 }
 
+static void overflow_changes(struct scene *s)
+{
+    write_many(s, 'x', SHERD_CHANGES_BYTES / SHERD_KEY_MAX, SHERD_KEY_MAX, 0);
+}
+
+static void let_tombstones_go(struct scene *s)
+{
+    (void)s;
+    test_pause_ms(SHERD_FLOOR_BEHIND_MS + 20000);
+}
+
 /* It has heard that a key was set, and misses that it was deleted. Another one had expired before
  * it began, and is listed in a second look too. */
-static void what_is_gone_is_not_told_as_set(const struct cluster *c)
+static void what_is_gone_is_not_told_as_set(const struct cluster *c, void (*gap)(struct scene *))
 {
     char expired[NAME_SIZE], first[NAME_SIZE], deleted[NAME_SIZE];
     struct scene s = open_scene(c, NULL);
@@ -122,7 +133,7 @@ static void what_is_gone_is_not_told_as_set(const struct cluster *c)
     write_one(&s, SHERD_OP_SET, "other", 0); /* the COMMITs have left */
     take_turns(&s, 20);
     write_one(&s, SHERD_OP_DELETE, deleted, 0);
-    write_many(&s, 'x', SHERD_CHANGES_BYTES / SHERD_KEY_MAX, SHERD_KEY_MAX, 0);
+    gap(&s);
     do {
         event = next_event(&s);
         if (event.kind == SHERD_WATCH_READY) write_one(&s, SHERD_OP_SET, first, 0);
@@ -200,8 +211,9 @@ int main(int argc, char **argv)
 
     test_begin(&test, "watch_gaps", argc, argv);
     cluster_up(&c, "4+2", NULL);
-    what_is_gone_is_not_told_as_set(&c);
-    a_node_comes_back_while_too_much_waits(&c);
+    if (test.full) what_is_gone_is_not_told_as_set(&c, let_tombstones_go);
+    what_is_gone_is_not_told_as_set(&c, overflow_changes);
+    if (test.full) a_node_comes_back_while_too_much_waits(&c);
     what_cannot_be_read_holds_up_nothing(&c);
     cluster_down(&c);
     return test_end(&test);
