@@ -114,10 +114,21 @@ static int run_set(struct cli *cli)
     return write_value(cli, &(struct sherd_op){.kind = SHERD_OP_SET}, 1);
 }
 
-/* One that may or may not have happened is tried again, as by a set. */
-static int end_one(const struct cli *cli, struct cli_session *s, struct sherd_op *op)
+static bool is_set_later(const struct sherd_op *op, const struct sherd_op *end)
 {
-    bool again = op->outcome == SHERD_UNCERTAIN && cli_now_ms() < s->deadline_ms;
+    for (const struct sherd_op *later = op + 1; later < end; later++)
+        if (later->key.size == op->key.size &&
+            memcmp(later->key.data, op->key.data, op->key.size) == 0)
+            return true;
+    return false;
+}
+
+/* One that may or may not have happened is tried again, as by a set; but not over a later one. */
+static int end_one(const struct cli *cli, struct cli_session *s, struct sherd_op *op,
+                   const struct sherd_op *end)
+{
+    bool again =
+        op->outcome == SHERD_UNCERTAIN && cli_now_ms() < s->deadline_ms && !is_set_later(op, end);
     int code = again ? cli_session_run(cli, s, op, true) : 0;
 
     if (again && op->outcome != SHERD_OK)
@@ -139,7 +150,7 @@ static int set_all(const struct cli *cli, struct cli_session *s, struct sherd_op
     rc = sherd_run_all(s->client, ops, (size_t)count);
     if (rc < 0) return cli_fail_errno(cli, rc);
     for (int i = 0; i < count; i++) {
-        int code = end_one(cli, s, &ops[i]);
+        int code = end_one(cli, s, &ops[i], ops + count);
         done += code == 0;
         if (first == 0) first = code;
     }
