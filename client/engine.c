@@ -104,6 +104,7 @@ static void wait_for_credit(struct sherd_engine *e)
 void sherd_engine_close(struct sherd_engine *e)
 {
     if (!e) return;
+    sherd_runs_end_answered(e);
     wait_for_credit(e);
     sherd_peers_fini(&e->peers);
     sherd_runs_fini(e);
@@ -173,6 +174,17 @@ static void start_and_flush(struct sherd_engine *e)
     sherd_calls_fail(e);
 }
 
+/* No node refuses what is written by a namespace's old rules. So the first operation after a pause
+ * waits for a PONG, which tells of a newer map. Servers write by no rules. */
+static void wake_up(struct sherd_engine *e)
+{
+    if (!e->waiting_first || e->active_runs > 0 || e->self_node >= 0 || !sherd_engine_was_idle(e))
+        return;
+    if (e->now_us < e->wake_until_us + SHERD_IDLE_US) return; /* nobody answered last time */
+    e->wake_until_us = e->now_us + SHERD_GREET_US;
+    e->peers.tick_us = 0;
+}
+
 /* `away_us`: what passed since the last turn while nobody polled. It is not held against nodes:
  * only a part of it counts, and nothing for what they have sent meanwhile. */
 static void turn(struct sherd_engine *e, uint64_t away_us)
@@ -187,6 +199,7 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
     /* A connection changed in the pause. Polled, this would have greeted that node by now. */
     if (e->peers.changed_us == e->now_us) e->greet_until_us = e->now_us + SHERD_GREET_US;
     run_timers(e);
+    wake_up(e);
     sherd_peers_tick(&e->peers, is_busy(e));
     e->are_all_well = sherd_engine_are_all_well(e);
     if (e->waiting_first) sherd_runs_expire_waiting(e);

@@ -29,6 +29,7 @@ enum {
     SHERD_BUCKETS = 1024,                     /* of keys being written */
     SHERD_CALLS_MAX = 4096,
     SHERD_GREET_US = 200000,
+    SHERD_IDLE_US = 1000000, /* a map that no node has confirmed for so long may be an old one */
     SHERD_BULKY_BYTES = 8 << 10, /* a turn of such values is too much for the nearest caches */
 };
 
@@ -109,6 +110,8 @@ struct sherd_engine {
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
     uint64_t map_asked_us;
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
+    uint64_t version_told;   /* ... asked for or not */
+    uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
     uint64_t greet_until_us; /* until then nodes that are not `tried` are waited for */
     size_t map_turn;         /* of the peer asked last */
     /* If so, a step need not look at the nodes of its key. Set in each turn, once stragglers and
@@ -180,6 +183,8 @@ void sherd_run_release(struct sherd_engine *e, struct sherd_run *run);
 /* Frees the run. Returns its operation, which is still to be ended. */
 struct sherd_op *sherd_run_drop_follower(struct sherd_engine *e, struct sherd_run *run);
 void sherd_run_drop_decoded(struct sherd_run *run);
+/* Writes that were answered at q wait no more for the other nodes: their COMMITs are queued. */
+void sherd_runs_end_answered(struct sherd_engine *e);
 void sherd_runs_fini(struct sherd_engine *e);
 
 /* engine_env.c */
@@ -207,6 +212,11 @@ bool sherd_inbox_drain(struct sherd_engine *e); /* whether there was anything */
 static inline bool sherd_engine_lacks_namespace(const struct sherd_engine *e)
 {
     return e->ns_name[0] != '\0' && e->map && !e->ns;
+}
+
+static inline bool sherd_engine_was_idle(const struct sherd_engine *e)
+{
+    return e->now_us > e->peers.ponged_us + SHERD_IDLE_US;
 }
 
 /* engine_network.c */

@@ -90,6 +90,17 @@ static void drop_bytes(struct sherd_run *run)
     run->promised = NULL;
 }
 
+void sherd_runs_end_answered(struct sherd_engine *e)
+{
+    for (uint32_t i = 0; i < e->chunk_count * SHERD_RUNS_CHUNK; i++) {
+        struct sherd_run *run = sherd_run_of(e, i);
+
+        if (!run->active || !run->op.answered) continue;
+        run->op.deadline_us = e->now_us;
+        sherd_run_timer(e, run);
+    }
+}
+
 void sherd_runs_fini(struct sherd_engine *e)
 {
     for (uint32_t i = 0; i < e->chunk_count * SHERD_RUNS_CHUNK; i++) {
@@ -463,12 +474,20 @@ static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
            is_subject_to_window(e, op);
 }
 
+static bool is_waking_up(const struct sherd_engine *e)
+{
+    return e->now_us < e->wake_until_us &&
+           (sherd_engine_was_idle(e) || e->version_told > e->map->map->version);
+}
+
 /* A client that was just opened, or finds connections changed after a pause, waits a moment for all
- * nodes: its first write is to reach them all. But it has half of its time to do without. */
+ * nodes: its first write is to reach them all. One that was idle waits for the newest map. But it
+ * has half of its time to do without. */
 static bool must_wait_for_greeting(const struct sherd_engine *e, const struct sherd_op *op)
 {
-    return e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers) &&
-           e->now_us + timeout_us_of(e, op) / 2 < deadline_of(op);
+    bool greets = e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers);
+
+    return (greets || is_waking_up(e)) && e->now_us + timeout_us_of(e, op) / 2 < deadline_of(op);
 }
 
 bool sherd_runs_can_start(const struct sherd_engine *e)

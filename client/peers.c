@@ -240,6 +240,7 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
         uint64_t real_us = ps->now_us - ping->now_us; /* a pause of the owner cannot shorten this */
         if (ping->id != a->id) continue;
         p->answered_bytes = ping->bytes;
+        if (ping->now_us > ps->ponged_us) ps->ponged_us = ping->now_us;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
         sherd_peer_note_round_trip(p, took_us);
         if (p->least_us == 0 || real_us < p->least_us) p->least_us = real_us;

@@ -337,7 +337,8 @@ const struct cli_command cli_ns_set = {
     .arguments = "NAME",
     .summary = "changes the rules of a namespace, for what is written from now on",
     .help = "  sherd ns set sessions --default-ttl 600\n"
-            "  sherd ns set sessions --default-ttl 0\n",
+            "  sherd ns set sessions --default-ttl 0\n"
+            "Clients that are open follow within about a second.\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
                CLI_TAKES(SHED_PARITY),
     .words_min = 1,

@@ -1,4 +1,5 @@
 /* When operations start (pace.h, congestion.h), and when their requests leave (wave.h). */
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -514,6 +515,25 @@ static void requests_wait_unless_they_are_many_or_have_waited(void **state)
     assert_int_equal(sherd_peers_gather_until(&ps), 0);
 }
 
+/* It was answered at q, and still waits for the last node. */
+static void a_commit_leaves_when_the_client_is_closed(void **state)
+{
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .ack_quorum = true};
+    struct fixture *f = *state;
+    uint64_t end_us = sherd_clock_now_us() + 5000000;
+
+    greet_all(f);
+    f->client->engine->straggler_us = 5000000;
+    atomic_store(&f->cluster->modes[1], FAKE_SILENT);
+    run(f, &op);
+    assert_int_equal(op.outcome, SHERD_OK);
+    sherd_close(f->client);
+    f->client = NULL;
+    while (f->cluster->requests[0] < 2 && sherd_clock_now_us() < end_us)
+        sched_yield();
+    assert_int_equal(f->cluster->requests[0], 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -533,6 +553,7 @@ int main(void)
         ON_CLUSTER(a_value_of_a_transaction_arrives_once),
         ON_CLUSTER(a_chunk_has_begun_when_its_write_returns),
         ON_CLUSTER(answers_are_heard_and_timed),
+        ON_CLUSTER(a_commit_leaves_when_the_client_is_closed),
         ON_CLUSTER(not_all_are_well_once_a_session_ends),
         ON_CLUSTER(reads_that_fail_do_not_count_as_small),
         ON_CLUSTER(misses_do_not_count_as_large_reads),
