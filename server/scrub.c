@@ -103,7 +103,7 @@ static uint64_t mark_of(const struct sherd_store_key *key, const struct sherd_re
 
     while (i > 0 && !record->entries[i - 1].committed)
         i--;
-    if (i == 0 || sherd_meta_is_empty(&record->entries[i - 1].meta, wall_ms)) return 0;
+    if (i == 0 || sherd_meta_is_absent(&record->entries[i - 1].meta, wall_ms)) return 0;
 
     const struct sherd_entry *e = &record->entries[i - 1];
     at = sherd_bytes_put_u64(at, key->hash);

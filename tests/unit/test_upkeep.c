@@ -390,6 +390,22 @@ static void a_digest_tells_versions_and_shards(void **state)
     assert_true(digest_of(0, NULL).sum != digest.sum);
 }
 
+static void a_digest_has_what_is_without_shards_unless_it_is_deleted(void **state)
+{
+    static const uint8_t flags[] = {SHERD_META_LOST, SHERD_META_TOMBSTONE};
+
+    (void)state;
+    for (size_t i = 0; i < LEN(flags); i++) {
+        struct sherd_request r = request_of(SHERD_PREPARE, LEN(flags) - i);
+
+        r.meta = (struct sherd_meta){.flags = flags[i]};
+        r.shard = (struct sherd_bytes){NULL, 0};
+        serve(r);
+        serve(request_of(SHERD_COMMIT, LEN(flags) - i));
+        assert_int_equal(digest_of(0, NULL).count, flags[i] != SHERD_META_TOMBSTONE);
+    }
+}
+
 static void digests_of_many_keys_are_cut_and_miss_none(void **state)
 {
     enum { MORE = 10 };
@@ -445,6 +461,7 @@ int main(void)
         ALONE(the_floor_stays_behind_the_clock),
         ALONE(a_ballot_below_the_floor_comes_too_late),
         ALONE(a_digest_tells_versions_and_shards),
+        ALONE(a_digest_has_what_is_without_shards_unless_it_is_deleted),
         ALONE(digests_of_many_keys_are_cut_and_miss_none),
         ALONE(a_digest_leaves_out_a_key_that_is_being_written),
     };
