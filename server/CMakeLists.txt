@@ -43,6 +43,7 @@ add_library(sherd_server_core STATIC
   store_lmdb_check.c
   store_lmdb_clean.c
   store_lmdb_env.c
+  store_lmdb_fault.c
   store_lmdb_index.c
   store_lmdb_journal.c
   store_lmdb_mend.c

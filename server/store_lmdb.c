@@ -6,6 +6,7 @@
 
 #include "coord/assert.h"
 #include "coord/wire.h"
+#include "server/store_lmdb_fault.h"
 #include "server/store_lmdb_parts.h"
 
 #define RESERVE_BYTES_MIN                                                  \
@@ -86,7 +87,7 @@ static void drop_frames(struct sherd_lmdb *m)
     m->framed = 0;
 }
 
-/* Copies a shard to where its view may stay. */
+/* Copies a shard to where its view may stay. One that the disk does not give stays without. */
 static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct sherd_entry *e)
 {
     void *to = m->shard_bytes[i];
@@ -97,8 +98,7 @@ static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct she
         to = zmq_msg_data(&m->frames[i]);
     }
     if (value.mv_size >= PREFETCH_BYTES_MIN) sherd_lmdb_prefetch_value(value);
-    memcpy(to, value.mv_data, value.mv_size);
-    e->shard.data = to;
+    if (sherd_lmdb_try_copy(to, value.mv_data, value.mv_size)) e->shard.data = to;
     return 0;
 }
 

@@ -11,6 +11,7 @@
 
 #include "client/clock.h"
 #include "server/directory.h"
+#include "server/store_lmdb_fault.h"
 #include "server/store_lmdb_parts.h"
 
 #define IDENTITY "identity"
@@ -336,6 +337,7 @@ int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct s
     int rc;
 
     if (!m) return -ENOMEM;
+    sherd_lmdb_catch_faults();
     m->store.ops = &sherd_lmdb_ops;
     m->lock = -1;
     m->sync_ms = config->sync_ms;

@@ -3,6 +3,7 @@
  *   store_lmdb_journal.c  where changed records lie until they are merged
  *   store_lmdb_index.c    ... and how they are found there
  *   store_lmdb_prefetch.c has the disk read many pages at once
+ *   store_lmdb_fault.c    copies what the disk may not give
  *   store_lmdb_clean.c    deletes what dropped partitions left behind
  *   store_lmdb_env.c      the environment of LMDB: transactions, sync, faults
  *   store_lmdb_open.c     the directory: made, opened, looked at, closed, removed

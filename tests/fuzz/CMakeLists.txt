@@ -33,7 +33,8 @@ sherd_add_fuzz(keeper LINKS sherd_coord
 set(server ${PROJECT_SOURCE_DIR}/server)
 sherd_add_fuzz(store RUNS 1000
   SOURCES ${server}/directory.c ${server}/store_lmdb.c ${server}/store_lmdb_check.c
-    ${server}/store_lmdb_clean.c ${server}/store_lmdb_env.c ${server}/store_lmdb_index.c
+    ${server}/store_lmdb_clean.c ${server}/store_lmdb_env.c ${server}/store_lmdb_fault.c
+    ${server}/store_lmdb_index.c
     ${server}/store_lmdb_journal.c
     ${server}/store_lmdb_mend.c ${server}/store_lmdb_open.c ${server}/store_lmdb_pages.c
     ${server}/store_lmdb_prefetch.c ${server}/store_lmdb_record.c

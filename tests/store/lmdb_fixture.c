@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -124,4 +125,14 @@ void write_whole(const char *path, const void *data, size_t size)
     assert_non_null(file);
     assert_int_equal(fwrite(data, 1, size, file), size);
     assert_int_equal(fclose(file), 0);
+}
+
+void spoil_next_page(void *address)
+{
+    size_t size = (size_t)sysconf(_SC_PAGESIZE);
+    char *page = (char *)address + (size - (uintptr_t)address % size);
+    int empty = memfd_create("empty", MFD_CLOEXEC);
+
+    assert_ptr_equal(mmap(page, size, PROT_READ, MAP_SHARED | MAP_FIXED, empty, 0), page);
+    close(empty);
 }

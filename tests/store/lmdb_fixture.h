@@ -35,4 +35,7 @@ uint64_t lmdb_journal_entries(struct lmdb_fixture *f);
 unsigned char *read_whole(const char *path, size_t *size);
 void write_whole(const char *path, const void *data, size_t size);
 
+/* To read the page of a mapping that follows this address is a SIGBUS from now on. */
+void spoil_next_page(void *address);
+
 #endif

@@ -551,6 +551,27 @@ static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
     assert_true(f->store->forgotten[0] >> some_key.partition & 1);
 }
 
+/* As with a bad sector: its second page is a SIGBUS. */
+static void unreadable_shard_is_not_shown(void **state)
+{
+    static uint8_t shard[32 * PAGE];
+    struct lmdb_fixture *f = *state;
+    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
+    MDB_val key = {sizeof(bytes), bytes}, value;
+    struct sherd_record record;
+
+    lmdb_open(f, 0);
+    put(f->store, shard, sizeof(shard), 1);
+    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
+    sherd_stored_numbered_key(m->now.next_id - 1, some_name, bytes);
+    assert_true(sherd_lmdb_begin(m) == 0 && mdb_get(m->txn, m->shards, &key, &value) == 0);
+    spoil_next_page(value.mv_data);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), 0);
+        assert_true(f->store->damaged == 1 && !record.entries[0].has_shard);
+    }
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
 
 int main(int argc, char **argv)
@@ -561,6 +582,7 @@ int main(int argc, char **argv)
         TEST(lost_writes_are_noticed),
         TEST(what_does_not_add_up_is_noticed),
         TEST(damaged_shard_is_not_shown),
+        TEST(unreadable_shard_is_not_shown),
         TEST(damage_while_open_costs_the_partition),
         TEST(page_in_use_is_not_free),
         TEST(what_cannot_be_read_is_damage),
