@@ -114,13 +114,16 @@ static bool is_expected_value(const struct step *s, const struct sherd_entry *e)
            !sherd_meta_is_absent(&e->meta, sherd_clock_wall_ms(s->r->ballot.clock));
 }
 
-/* Whether other nodes may have forgotten it, by the clock of the request's ballot. */
+/* Whether it was deleted, or expired, so long before the request's ballot that every clock agrees,
+ * and other nodes may have forgotten it: then it meets the expectation of no version. */
 static bool is_old_deletion(const struct step *s, const struct sherd_entry *e)
 {
     uint64_t wall_ms = sherd_clock_wall_ms(s->r->ballot.clock);
+    uint64_t gone_ms = sherd_clock_wall_ms(e->ballot.clock);
 
-    return e->committed && sherd_meta_is_absent(&e->meta, wall_ms) &&
-           sherd_clock_wall_ms(e->ballot.clock) + SHERD_CLOCK_BEHIND_MAX_MS < wall_ms;
+    if (e->meta.expires_ms > gone_ms) gone_ms = e->meta.expires_ms;
+    return e->committed && sherd_meta_is_absent(&e->meta, wall_ms) && gone_ms < wall_ms &&
+           wall_ms - gone_ms > SHERD_CLOCK_BEHIND_MAX_MS;
 }
 
 /* Whether nothing newer is here than the version that a conditional PREPARE expects. A tombstone is

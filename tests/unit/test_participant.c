@@ -343,11 +343,14 @@ static void an_old_tombstone_is_as_good_as_none(void **state)
         const char *steps[2];
         uint64_t age_ms;
         uint8_t answer;
+        uint64_t expires_ms;
     } cases[] = {
-        {{"T5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_ACK },
-        {{"T5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS,     SHERD_NACK},
-        {{"T5", "R"},  SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_NACK},
-        {{"P5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_NACK},
+        {{"T5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_ACK,  0},
+        {{"T5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS,     SHERD_NACK, 0},
+        {{"T5", "R"},  SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_NACK, 0},
+        {{"P5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_NACK, 0},
+        {{"P5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 1, SHERD_NACK, 6},
+        {{"P5", "C5"}, SHERD_CLOCK_BEHIND_MAX_MS + 2, SHERD_ACK,  6},
     };
 
     (void)state;
@@ -360,6 +363,7 @@ static void an_old_tombstone_is_as_good_as_none(void **state)
 
         for (size_t j = 0; j < LEN(cases[i].steps); j++) {
             r = request_of(cases[i].steps[j]);
+            r.meta.expires_ms = cases[i].expires_ms;
             sherd_participant_step(&env, &r, &record, &change, &answer);
         }
         env.wall_ms += cases[i].age_ms;
