@@ -75,7 +75,9 @@ static void note_forgotten(struct sherd_membership *m, const struct sherd_report
         int slot = -1;
         if (r->forgotten[i / 8] >> i % 8 & 1)
             slot = sherd_partition_slot_of(&m->map->partitions[i], r->node);
-        if (slot >= 0) member->forgotten[i] = m->map->partitions[i].incarnation[slot];
+        if (slot < 0 || member->forgotten[i] == m->map->partitions[i].incarnation[slot]) continue;
+        member->forgotten[i] = m->map->partitions[i].incarnation[slot];
+        m->loss_ms = m->now_ms;
     }
 }
 
@@ -128,7 +130,10 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     pass_time(m, now_ms);
     if (r->node >= m->map->node_count || r->incarnation == 0) return false;
     if (!sherd_membership_knows_map(m, r) || is_past(member, r->incarnation)) return false;
-    if (r->incarnation != member->incarnation) begin_life(member, r->incarnation);
+    if (r->incarnation != member->incarnation) {
+        begin_life(member, r->incarnation);
+        m->loss_ms = now_ms;
+    }
     if (r->map_version < member->map_version) return false; /* overtaken on the way */
 
     member->heard_ms = now_ms != 0 ? now_ms : 1;

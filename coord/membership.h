@@ -129,6 +129,7 @@ struct sherd_membership {
     uint64_t now_ms, map_ms; /* of the last call, of the last map */
     uint64_t live_heard;     /* the newest version that a node knew to be live */
     uint64_t began_ms;       /* of the first call */
+    uint64_t loss_ms;        /* when it last heard of a new life, or of something forgotten */
     uint64_t created;        /* the last map that made a namespace, or may have */
     bool is_sealed;          /* by most nodes: who has not cannot */
     uint64_t due_ms;         /* since when the next one is due; 0: it is not */

@@ -1,7 +1,6 @@
 #include "coord/succession.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 #include "coord/assert.h"
 #include "coord/placement.h"
@@ -93,9 +92,7 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
         env->may_vacate |= env->out[i] || env->refuses[i];
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
-        env->awaited[i] =
-            !env->alive[i] && !env->out[i] && !env->refuses[i] &&
-            since(m->now_ms, MAX(m->members[i].heard_ms, m->began_ms)) < m->config.vacate_after_ms;
+        env->awaited[i] = !env->alive[i] && !env->out[i] && !env->refuses[i];
         env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
         env->roomy[i] =
             env->alive[i] && !m->members[i].is_full && m->now_ms >= m->members[i].shunned_until_ms;
@@ -445,7 +442,7 @@ static void fit(const struct sherd_succession_env *env, const struct sherd_parti
 
 /* Whether learners that are not heard now would make up k voters, if they are rebuilt: a keeper
  * that has just started knows of none that is. A loss is for good, so a store waits for them. None
- * is rebuilt in an epoch that is not live. */
+ * is rebuilt in an epoch that is not live; and where the keeper hears few, none is ever out. */
 static bool may_be_saved(const struct sherd_succession_env *env, uint16_t index,
                          const struct sherd_succession *plan)
 {
@@ -453,8 +450,9 @@ static bool may_be_saved(const struct sherd_succession_env *env, uint16_t index,
     const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t awaited = slots_where(p, plan->learners & ~plan->fresh, env->awaited);
 
-    return p->epoch <= m->map->live && !is_cache(m, index) &&
-           sherd_succession_suffices(m, p, plan->voters | awaited);
+    if (p->epoch > m->map->live || since(m->now_ms, m->loss_ms) >= m->config.vacate_after_ms)
+        return false;
+    return !is_cache(m, index) && sherd_succession_suffices(m, p, plan->voters | awaited);
 }
 
 /* Of a cache nobody is asked. */

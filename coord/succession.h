@@ -28,7 +28,7 @@ struct sherd_succession_env {
     bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
     bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms */
-    bool awaited[SHERD_NODES_MAX]; /* not alive, and not for vacate_after_ms by the clock either */
+    bool awaited[SHERD_NODES_MAX]; /* not `alive`, and not yet `out` or `refuses` */
     bool done[SHERD_NODES_MAX];    /* learner somewhere, and rebuilt everywhere */
     bool may_vacate;               /* some node is `out`, or `refuses` */
     bool scanned;                  /* no partition that could be scanned is without its scan */
