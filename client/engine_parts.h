@@ -110,7 +110,7 @@ struct sherd_engine {
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
     uint64_t map_asked_us;
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
-    uint64_t version_told;   /* ... asked for or not */
+    uint64_t version_told;   /* ... asked for or not, since it last woke up */
     uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
     uint64_t greet_until_us; /* until then nodes that are not `tried` are waited for */
     size_t map_turn;         /* of the peer asked last */

@@ -60,7 +60,8 @@ SHERD_API int sherd_open(const struct sherd_options *options, struct sherd_clien
 
 /* Sends what must still be sent (COMMITs of finished writes and, if nothing is under way, large
  * shards that a straggler had no room for yet; at most 400 ms), then closes. Operations in flight
- * are abandoned: their outcome stays unknown, `done` is not called. NULL is allowed. */
+ * are abandoned: their outcome stays unknown, `done` is not called; they must be there until this
+ * returns. NULL is allowed. */
 SHERD_API void sherd_close(struct sherd_client *c);
 
 enum sherd_op_kind {
