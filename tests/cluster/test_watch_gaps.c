@@ -147,7 +147,7 @@ static void what_is_gone_is_not_told_as_set(const struct cluster *c, void (*gap)
  * asked for changes while 65536 keys wait for such a look. */
 static void a_node_comes_back_while_too_much_waits(struct cluster *c)
 {
-    enum { KEYS = 65536 * 5 / 4 };
+    enum { KEYS = 2 * 65536 };
     enum sherd_outcome outcome = SHERD_LOST;
     char *stats = NULL;
     struct scene s;
@@ -157,8 +157,8 @@ static void a_node_comes_back_while_too_much_waits(struct cluster *c)
     write_one(&s, SHERD_OP_SET, "w", 0);
     begin_watch(&s, "w");
     take_turns(&s, 10);
-    write_many(&s, 'w', KEYS, 6, 0);
-    for (unsigned i = 0; i < KEYS / 10; i++) /* meanwhile it hears of all the others */
+    write_many(&s, 'w', KEYS, 7, 0);
+    for (unsigned i = 0; i < KEYS / 4; i++) /* meanwhile it hears of all the others */
         next_event(&s);
     cluster_continue(c, 5);
     TEST_CHECK(sherd_node_stats(s.client, 5, &outcome, &stats) == 0 && outcome == SHERD_OK);
