@@ -175,6 +175,18 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
         out->verdict = SHERD_CHOICE_COMPLETE;
 }
 
+uint64_t sherd_choose_lost_until_ms(const struct sherd_partition *p, const struct sherd_answers *a,
+                                    const struct sherd_choice *choice)
+{
+    struct sherd_choice then;
+
+    if (choice->verdict != SHERD_CHOICE_LOST || !choice->seen) return 0;
+    sherd_choose(p, a, choice->seen->meta.expires_ms, &then);
+    return then.verdict != SHERD_CHOICE_LOST && then.seen == choice->seen
+               ? choice->seen->meta.expires_ms
+               : 0;
+}
+
 bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uint64_t wall_ms)
 {
     const struct sherd_answers nothing = {.heard = heard};

@@ -87,4 +87,9 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
 /* Whether a key under which none of these slots holds anything has no value. */
 bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uint64_t wall_ms);
 
+/* Of a `choice` that these answers gave: the expiry of what is LOST, if from then on they would
+ * show no loss. Else 0: it never expires, or it cannot be told what is lost (PROTOCOL 7.8). */
+uint64_t sherd_choose_lost_until_ms(const struct sherd_partition *p, const struct sherd_answers *a,
+                                    const struct sherd_choice *choice);
+
 #endif

@@ -31,9 +31,12 @@ enum {
     SHERD_ZONE_BYTES_MAX = 32,          /* with the closing zero */
     SHERD_CLOCK_AHEAD_MAX_MS = 60000,   /* a ballot further ahead is refused */
     SHERD_CLOCK_BEHIND_MAX_MS = 60000,  /* a write further behind is refused */
-    SHERD_FLOOR_BEHIND_MS = 120000,     /* the floor stays this far behind the clock */
-    SHERD_SWEEP_AFTER_MS = 2000,        /* an undecided entry this old is finished by its holder */
-    SHERD_SWEEP_PER_SLOT_MS = 200,      /* ... plus this for each slot */
+    /* A reader whose clock is behind takes an expired value for valid, and without its shards for
+     * lost. Further behind than this he cannot write that down. 10 s more: nodes' clocks differ. */
+    SHERD_EXPIRED_GRACE_MS = SHERD_CLOCK_BEHIND_MAX_MS + 10000,
+    SHERD_FLOOR_BEHIND_MS = 120000, /* the floor stays this far behind the clock */
+    SHERD_SWEEP_AFTER_MS = 2000,    /* an undecided entry this old is finished by its holder */
+    SHERD_SWEEP_PER_SLOT_MS = 200,  /* ... plus this for each slot */
 };
 
 #endif

@@ -139,6 +139,15 @@ static inline bool sherd_request_has_home(const struct sherd_request *r)
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_PROVISIONAL) != 0;
 }
 
+/* Of a PREPARE or INSERT. Who repairs a value that has expired by his clock makes no shards of it.
+ */
+static inline bool sherd_request_brings_shard(const struct sherd_request *r)
+{
+    bool is_left_out = r->meta.expires_ms != 0 && r->meta.size != 0 && r->shard.size == 0;
+
+    return !sherd_meta_is_bare(&r->meta) && !(r->kind == SHERD_INSERT && is_left_out);
+}
+
 enum sherd_answer_flags {
     SHERD_ANSWER_VOTE = 1, /* the node votes in this epoch; a learner's answer is never counted */
     SHERD_ANSWER_EXPOSED = 2, /* ABORTED: somebody may be finishing it */

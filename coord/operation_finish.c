@@ -121,7 +121,8 @@ void sherd_op_propose(struct sherd_turn *t)
 
     meta.flags &= (uint8_t) ~(SHERD_META_CONDITIONAL | SHERD_META_RUN | SHERD_META_PROVISIONAL);
     if (needs_run(op)) meta.flags |= SHERD_META_RUN;
-    if (sherd_meta_is_absent(&meta, t->env->wall_ms)) meta.flags |= SHERD_META_TOMBSTONE;
+    if (sherd_meta_is_absent(&meta, t->env->wall_ms))
+        meta.flags = (uint8_t)((meta.flags & ~SHERD_META_LOST) | SHERD_META_TOMBSTONE);
     op->found = meta;
     op->phase = SHERD_PHASE_PROPOSING;
     op->writer.conditional = false;
@@ -210,6 +211,9 @@ static void lose(struct sherd_turn *t)
     op->chosen = op->finisher.ballot; /* buries nothing: the own attempt may be what is lost */
     op->exists = !sherd_op_is_cached(op);
     op->found = (struct sherd_meta){.flags = op->exists ? SHERD_META_LOST : SHERD_META_TOMBSTONE};
+    if (op->exists)
+        op->found.expires_ms =
+            sherd_choose_lost_until_ms(op->partition, &op->finisher.answers, &op->finisher.choice);
     sherd_op_propose(t);
 }
 

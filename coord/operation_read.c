@@ -57,7 +57,7 @@ static void compute(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
 
-    if (op->found.flags & SHERD_META_LOST) {
+    if (op->exists && (op->found.flags & SHERD_META_LOST)) {
         sherd_op_finish(t, SHERD_LOST);
         return;
     }

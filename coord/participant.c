@@ -153,7 +153,7 @@ static struct sherd_entry entry_of_request(const struct sherd_request *r)
         .ballot = r->ballot,
         .version = r->version,
         .meta = r->meta,
-        .has_shard = !sherd_meta_is_bare(&r->meta),
+        .has_shard = sherd_request_brings_shard(r),
         .crc = r->crc,
         .shard = r->shard,
     };
@@ -489,7 +489,7 @@ static void on_insert(struct step *s)
         return;
     }
     s->answer->kind = SHERD_ACK;
-    if (e && (e->has_shard || sherd_meta_is_bare(&s->r->meta))) {
+    if (e && (e->has_shard || !sherd_request_brings_shard(s->r))) {
         if (committed && !e->committed) on_commit(s);
         return;
     }

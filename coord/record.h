@@ -110,11 +110,18 @@ static inline void sherd_record_mark_shed(struct sherd_record *r)
         e->shed = e->committed && !e->has_shard && !sherd_meta_is_bare(&e->meta);
 }
 
-/* Whether `expect` zero matches this: a tombstone or an expired value, but not a lost one. */
+/* Whether `expect` zero matches this: a tombstone or what has expired, but not a lost value. */
 static inline bool sherd_meta_is_absent(const struct sherd_meta *m, uint64_t wall_ms)
 {
-    return (m->flags & SHERD_META_LOST) == 0 &&
-           ((m->flags & SHERD_META_TOMBSTONE) != 0 || sherd_meta_is_expired(m, wall_ms));
+    return (m->flags & (SHERD_META_TOMBSTONE | SHERD_META_LOST)) == SHERD_META_TOMBSTONE ||
+           sherd_meta_is_expired(m, wall_ms);
+}
+
+/* Whether it was deleted, or expired so long ago that nobody needs its shard, or its version. */
+static inline bool sherd_entry_is_gone(const struct sherd_entry *e, uint64_t wall_ms)
+{
+    return e->committed && wall_ms >= SHERD_EXPIRED_GRACE_MS &&
+           sherd_meta_is_absent(&e->meta, wall_ms - SHERD_EXPIRED_GRACE_MS);
 }
 
 #endif

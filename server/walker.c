@@ -13,9 +13,6 @@ enum {
     WALK_MORE = 3500,      /* up to so many more, as large a part as was gone of the last ones */
     WALK_PAUSE_MS = 5000,  /* after each whole walk: what it found is being worked on */
     FIND_PAUSE_MS = 10000, /* what was found is listed before it is found again */
-    /* A reader whose clock is behind takes an expired value for valid, and without its shards for
-     * lost. Further behind than this he cannot write that down. 10 s more: nodes' clocks differ. */
-    EXPIRED_GRACE_MS = SHERD_CLOCK_BEHIND_MAX_MS + 10000,
     DECISION_MS =
         SHERD_DECIDE_WITHIN_MS + 1000, /* mostly, clients remove decision records before */
     CHUNKS_ALL_MS = 300000,            /* so often all chunks are looked after ... */
@@ -47,8 +44,7 @@ static bool strip_expired(struct sherd_service *s, const struct sherd_store_key 
 
     for (uint8_t i = 0; i < record->count; i++) {
         const struct sherd_entry *e = &record->entries[i];
-        if (e->committed && e->has_shard && s->wall_ms >= EXPIRED_GRACE_MS &&
-            sherd_meta_is_expired(&e->meta, s->wall_ms - EXPIRED_GRACE_MS)) {
+        if (e->has_shard && sherd_entry_is_gone(e, s->wall_ms)) {
             s->store->ops->strip(s->store, key, e->handle);
             stripped = true;
         }
@@ -61,16 +57,8 @@ static bool is_forgettable(const struct sherd_service *s, const struct sherd_rec
 {
     const struct sherd_entry *e = &record->entries[0];
 
-    return record->count == 1 && e->committed && !e->has_shard &&
-           sherd_meta_is_absent(&e->meta, s->wall_ms) &&
+    return record->count == 1 && !e->has_shard && sherd_entry_is_gone(e, s->wall_ms) &&
            sherd_clock_wall_ms(e->ballot.clock) + SHERD_FLOOR_BEHIND_MS < s->wall_ms;
-}
-
-/* Deleted, or expired so long ago that its shard can go. */
-static bool is_gone(const struct sherd_service *s, const struct sherd_record *record)
-{
-    return record->count == 1 && record->entries[0].committed && s->wall_ms >= EXPIRED_GRACE_MS &&
-           sherd_meta_is_absent(&record->entries[0].meta, s->wall_ms - EXPIRED_GRACE_MS);
 }
 
 /* Most of the uploads that came to nothing are found soon after they could have ended. */
@@ -188,7 +176,7 @@ void sherd_service_walk(struct sherd_service *s)
         s->walk.hash = key.hash;
         s->walk.key = (struct sherd_bytes){s->walk_key, key.key.size};
         s->walk_visited++;
-        s->walk_gone += is_gone(s, &record);
+        s->walk_gone += record.count == 1 && sherd_entry_is_gone(&record.entries[0], s->wall_ms);
         visit(s, &s->walk, &record);
         left--;
     }

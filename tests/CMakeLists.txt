@@ -235,10 +235,11 @@ sherd_add_test(history random TIMEOUT 300 SOURCES history/brute.c history/genera
 # these are a few for each build; one with sanitizers takes a part of them.
 add_executable(test_simulation
   simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
-  simulation/faults.c simulation/feed.c simulation/locks.c
-  simulation/keeper.c simulation/load.c simulation/losses.c simulation/network.c
-  simulation/node.c simulation/shrink.c simulation/story.c simulation/straddle.c
-  simulation/test_simulation.c simulation/transactions.c simulation/value.c simulation/weather.c
+  simulation/expiry.c simulation/faults.c simulation/feed.c simulation/keeper.c simulation/load.c
+  simulation/locks.c simulation/losses.c simulation/markers.c simulation/network.c
+  simulation/node.c simulation/pieces.c simulation/shrink.c simulation/story.c
+  simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
+  simulation/weather.c
   simulation/world.c ${PROJECT_SOURCE_DIR}/server/sessions.c)
 target_include_directories(test_simulation PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_simulation PRIVATE
@@ -257,6 +258,7 @@ endforeach()
 sherd_add_simulation(takeover --code 1+2 --takeover --runs 1000)
 sherd_add_simulation(rack --code 4+2 --rack --runs 500)
 sherd_add_simulation(straddle --code 1+2 --straddle --runs 1000)
+sherd_add_simulation(expiry --code 2+1 --expiry --runs 500)
 
 # cluster: real servers, real faults; the same programs in full size are the acceptance of their
 # issue (acceptance/). They find the executable as SHERD_CLI, and clean up after themselves.

@@ -6,6 +6,7 @@
 
 #include "tests/simulation/audit.h"
 #include "tests/simulation/engine.h"
+#include "tests/simulation/expiry.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/feed.h"
 #include "tests/simulation/keeper.h"
@@ -99,7 +100,7 @@ static void draw_sizes(struct sim_cluster *c)
     if (c->has_transactions && c->keys < 2) c->keys = 2;
     c->clients = (uint8_t)(1 + sim_below(w, large ? SIM_CLIENTS_MAX : 3));
     c->plan = (struct sim_plan){
-        .pause = sim_below(w, large ? 8 : 32) == 0,
+        .pause = sim_below(w, large || c->config.expiry ? 8 : 32) == 0,
         .lose = sim_below(w, 8) == 0,
         .first_ms = 120 + sim_below(w, 400),
         .pause_us = (125 + sim_below(w, 60)) * (uint64_t)SIM_SECOND, /* tombstones go */
@@ -247,16 +248,18 @@ static bool is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_la
 {
     const struct sherd_partition *p = &c->keeper.map->partitions[sim_partition_of(c, key)];
     const struct sherd_entry *first = NULL;
+    uint64_t wall_ms = sim_wall_ms(c, c->ahead_ms);
 
     for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
         uint16_t node = p->node[sherd_slots_first(rest)];
         const struct sherd_record *r = &c->node[node].cells[key].record;
         const struct sherd_entry *e = r->count ? &r->entries[0] : NULL;
-        bool is_empty = e && sherd_meta_is_empty(&e->meta, 0);
+        bool is_empty = e && sherd_meta_is_empty(&e->meta, wall_ms);
 
         *why = "an entry is undecided";
         if (r->count > 1 || (e && !e->committed)) return false;
-        if (e && sherd_meta_is_absent(&e->meta, 0)) e = NULL; /* others may have forgotten it */
+        if (e && sherd_meta_is_absent(&e->meta, wall_ms))
+            e = NULL; /* others may have forgotten it */
         if (rest == p->voters) first = e;
         *why = "a holder lacks a value";
         if (!e != !first)
@@ -319,19 +322,23 @@ static void settle(struct sim_cluster *c)
     sim_feed_begin(c);
 }
 
-/* A call of the first client, in the calm. */
-static enum sherd_outcome call_and_wait(struct sim_cluster *c, enum history_kind kind, uint8_t key)
+/* A call of the first client, in the calm. NULL: the history has no room for it. */
+static const struct sim_op *call_and_wait(struct sim_cluster *c, enum history_kind kind,
+                                          uint8_t key)
 {
     const struct sim_op *o = sim_load_ask(&c->client[0], kind, key, LAST_CALL_US);
 
     while (o && !o->over && !c->world.failed)
         run_for(c, SIM_MS);
-    return o ? o->op.outcome : SHERD_OK;
+    return o;
 }
 
-static enum sherd_outcome get(struct sim_cluster *c, uint8_t key)
+/* Whether a get says LOST, and not of a value that has expired for others. */
+static bool is_lost(struct sim_cluster *c, uint8_t key)
 {
-    return call_and_wait(c, HISTORY_GET, key);
+    const struct sim_op *o = call_and_wait(c, HISTORY_GET, key);
+
+    return o && o->op.outcome == SHERD_LOST && !sim_expiry_is_due(c, &o->op.found);
 }
 
 /* `until_us`: it may be asked again so long. */
@@ -340,9 +347,12 @@ static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint
     enum sherd_outcome outcome;
 
     do {
-        outcome = call_and_wait(c, kind, key);
+        const struct sim_op *o = call_and_wait(c, kind, key);
+        outcome = o ? o->op.outcome : SHERD_OK;
         if (outcome == SHERD_OK || (kind == HISTORY_GET && outcome == SHERD_NOT_FOUND)) return;
-        if (kind != HISTORY_SET && outcome == SHERD_LOST && c->lossy) return;
+        if (kind != HISTORY_SET && outcome == SHERD_LOST &&
+            (c->lossy || sim_expiry_is_due(c, &o->op.found)))
+            return;
     } while (!c->world.failed && c->world.now_us < until_us);
     sim_fail(&c->world, "after the calm, key %u: call %d ends with %s", key, kind,
              sherd_outcome_name(outcome));
@@ -445,12 +455,12 @@ static void lose_many(struct sim_cluster *c)
     for (uint8_t key = 0; key < c->keys; key++) /* where `undone`, settle() did not wait for all */
         may_go[key] = !is_key_settled(c, key, false, &why);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
-        may_go[key] |= get(c, key) == SHERD_LOST;
+        may_go[key] |= is_lost(c, key);
     misses = c->counts->misses;
     if (c->world.failed || !sim_faults_lose_many(c)) return;
     settle(c);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
-        if ((get(c, key) == SHERD_LOST && !may_go[key]) || c->counts->misses != misses)
+        if ((is_lost(c, key) && !may_go[key]) || c->counts->misses != misses)
             sim_fail(&c->world, "key %u: all held it, and as many as may were lost, and it is gone",
                      key);
 }
@@ -510,6 +520,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     began_us = c->world.now_us;
     boot(c);
     sim_feed_open(c);
+    sim_expiry_open(c);
     if (!c->world.failed) start_clients(c);
     if (!c->world.failed && (c->plan.pause || c->plan.lose)) {
         storm(c, c->plan.first_ms);

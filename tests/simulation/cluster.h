@@ -124,6 +124,7 @@ struct sim_config {
     bool takeover; /* keepers lose their file */
     bool rack;     /* several nodes are cut off until they may be vacated (audit.h) */
     bool straddle; /* transactions are under way when epochs begin (straddle.h) */
+    bool expiry;   /* values expire (expiry.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     struct sherd_ecc *ecc;         /* of k+m */
@@ -160,6 +161,7 @@ struct sim_cell {
 struct sim_cluster;
 struct sim_op;
 struct sim_feed;
+struct sim_expiry;
 
 /* A client handle: of a caller, or of a node's daemon. */
 struct sim_client {
@@ -227,6 +229,7 @@ struct sim_op {
     int64_t expect_value;
     struct sherd_ballot expect;
     struct history_call *call;
+    uint64_t began_order, began_ms; /* world.order, and by its client's clock */
     bool answered, told;
     /* daemons */
     uint8_t task;
@@ -354,6 +357,8 @@ struct sim_network {
     X(lost_markers, "values lost beyond the code")        \
     X(misses, "values that a cache lost")                 \
     X(shed, "parity shards shed")                         \
+    X(expired, "calls that found a value expired")        \
+    X(stripped, "shards of expired values freed")         \
     X(forgotten, "tombstones gone")                       \
     X(too_hard, "histories too hard for the checker")
 
@@ -407,7 +412,9 @@ struct sim_cluster {
     bool has_transactions;
     bool undone; /* records were given up with their partition: what was committed under them, and
                     not known to be everywhere, is as if it had not been */
-    struct sim_feed *feed; /* NULL: nobody watches */
+    struct sim_feed *feed;     /* NULL: nobody watches */
+    struct sim_expiry *expiry; /* NULL: nothing expires */
+    int64_t ahead_ms;          /* no clock has been further ahead */
     struct sim_marker markers[SIM_MARKERS_MAX];
     uint8_t marker_count;
     int64_t next_value;

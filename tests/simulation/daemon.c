@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/simulation/engine.h"
+#include "tests/simulation/expiry.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/transactions.h"
@@ -191,8 +192,8 @@ static bool may_go(const struct sim_node *n, uint8_t key)
     const struct sherd_partition_state *mine = &n->states[sim_partition_of(n->cluster, key)];
     uint64_t wall_ms = sim_wall_ms(n->cluster, n->skew_ms);
 
-    return mine->voter && mine->clean && r->count == 1 && r->entries[0].committed &&
-           sherd_meta_is_absent(&r->entries[0].meta, 0) &&
+    return mine->voter && mine->clean && r->count == 1 && !r->entries[0].has_shard &&
+           sherd_entry_is_gone(&r->entries[0], wall_ms) &&
            sherd_clock_wall_ms(r->entries[0].ballot.clock) + SHERD_FLOOR_BEHIND_MS < wall_ms;
 }
 
@@ -303,7 +304,10 @@ static const struct sherd_entry *value_of(const struct sim_node *n, uint8_t key)
     const struct sherd_record *record = &n->cells[key].record;
     const struct sherd_entry *e = &record->entries[0];
 
-    return record->count == 1 && e->committed && !sherd_meta_is_bare(&e->meta) ? e : NULL;
+    return record->count == 1 && e->committed &&
+                   !sherd_meta_is_empty(&e->meta, sim_wall_ms(n->cluster, n->skew_ms))
+               ? e
+               : NULL;
 }
 
 /* The holder of the lowest slot may let the parity of the key's value go; whether it began to. In
@@ -388,6 +392,7 @@ void sim_daemon_tick(struct sim_node *n)
     }
     for (uint8_t key = 0; key < c->names; key++) {
         const struct sim_cell *cell = &n->cells[key];
+        sim_expiry_strip(n, key);
         look_for_tombstone(n, key);
         if (is_busy(n, key) || try_shed(n, key)) continue;
         if (key >= c->keys) sim_record_sweep(n, key);

@@ -4,8 +4,10 @@
 
 #include "tests/simulation/daemon.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/markers.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/pieces.h"
 #include "tests/simulation/story.h"
 #include "tests/simulation/transactions.h"
 #include "tests/simulation/value.h"
@@ -122,7 +124,7 @@ void sim_op_set_value(struct sim_op *o, int64_t value)
 static void judge_proposal(const struct sim_op *o)
 {
     if (o->op.finisher.verdict == SHERD_FINISHER_LOST)
-        sim_node_judge_loss(o);
+        sim_markers_judge(o);
     else if (sherd_ballot_equal(o->op.chosen, o->op.finisher.ballot)) /* for its transaction */
         sim_losses_judge_transaction(o->client->cluster, o->key, o->op.lost_transaction);
 }
@@ -142,13 +144,14 @@ static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
         size_t bytes = sherd_finisher_room_bytes(o->op.partition);
         sherd_finisher_lend(&o->op.finisher, sim_alloc_raw(world, bytes), bytes);
     }
+    if (effect->message == SHERD_READ || effect->message == SHERD_PROMISE) o->old_shards.size = 0;
     sherd_operation_request(&o->op, effect, &r);
     for (uint32_t rest = effect->slots; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         uint16_t node = o->op.partition->node[slot];
 
         sherd_operation_address(effect, slot, &r);
-        if (with_shard) {
+        if (with_shard && shards->size != 0) { /* none are made of what has expired */
             r.crc = shards->crc[slot];
             r.shard = (struct sherd_bytes){shards->bytes[slot], shards->size};
         }
@@ -169,30 +172,6 @@ static void refresh(struct sim_op *o, uint32_t slots)
 
     if (slots) node = (uint8_t)o->op.partition->node[sherd_slots_first(slots)];
     if (cl->connected[node]) send(cl, node, &r);
-}
-
-static void gather(const struct sim_op *o, const void *pieces[SIM_SLOTS_MAX])
-{
-    size_t size = sherd_ecc_shard_size(o->client->cluster->config.k, o->op.found.size);
-
-    memset(pieces, 0, SIM_SLOTS_MAX * sizeof(pieces[0]));
-    for (const struct sim_piece *p = o->pieces; p; p = p->next) {
-        if (sherd_ballot_equal(p->version, o->op.version) && p->size == size)
-            pieces[p->slot] = p->bytes;
-    }
-}
-
-/* The value of op.version from the pieces; false: they do not give it. */
-static bool join(struct sim_op *o, uint8_t *bytes)
-{
-    struct sim_cluster *c = o->client->cluster;
-    const void *pieces[SIM_SLOTS_MAX];
-    size_t size = o->op.found.size;
-
-    gather(o, pieces);
-    if (size > SIM_VALUE_BYTES_MAX) return false;
-    if (sherd_ecc_join(c->config.ecc, pieces, size, bytes) < 0) return false;
-    return sherd_checksum(bytes, size) == o->op.found.checksum;
 }
 
 /* Where client/engine_step.c asks for memory, and there is none. */
@@ -227,7 +206,7 @@ static struct sherd_event decode(struct sim_op *o)
 
     if (has_no_memory(o, &refusal)) return refusal;
     if (comes_out_wrong(o)) return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
-    if (join(o, bytes) && sim_value_read(bytes, o->op.found.size, &o->current))
+    if (sim_pieces_join(o, bytes) && sim_value_read(bytes, o->op.found.size, &o->current))
         return (struct sherd_event){.kind = SHERD_EVENT_DECODED};
     sim_fail(&o->client->cluster->world, "key %u: the shards do not give the value", o->key);
     return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
@@ -240,7 +219,7 @@ static struct sherd_event encode_old(struct sim_op *o)
 
     if (has_no_memory(o, &refusal)) return refusal;
     if (comes_out_wrong(o)) return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
-    if (join(o, bytes)) {
+    if (sim_pieces_join(o, bytes)) {
         sim_value_encode(o->client->cluster, bytes, o->op.found.size, &o->old_shards);
         return (struct sherd_event){.kind = SHERD_EVENT_ENCODED};
     }
@@ -399,51 +378,6 @@ static struct sim_op *find(struct sim_client *cl, uint64_t id)
     return NULL;
 }
 
-/* The place for a slot's shard of one version: nodes show it once for each ballot that carried it.
- */
-static struct sim_piece *piece_of(struct sim_op *o, uint8_t slot, struct sherd_ballot version)
-{
-    struct sim_piece *p = o->pieces;
-
-    while (p && (p->slot != slot || !sherd_ballot_equal(p->version, version)))
-        p = p->next;
-    if (p) return p;
-    p = sim_alloc(&o->client->cluster->world, sizeof(*p));
-    p->next = o->pieces;
-    return o->pieces = p;
-}
-
-/* As the client does (client/pieces.h): a shard that its CRC does not fit is none. */
-static bool is_intact(const struct sim_op *o, struct sherd_entry *e)
-{
-    if (sherd_crc32c(e->shard.data, e->shard.size) == e->crc) return true;
-    sim_trace(&o->client->cluster->world, "%s: a shard of key %u is broken",
-              sim_who(o->client->address).text, o->key);
-    e->has_shard = false;
-    e->shard = (struct sherd_bytes){NULL, 0};
-    return false;
-}
-
-/* Keeps the shards that come with an answer of the current round, until another round brings some:
- * what a PROMISE brought is still decoded after the PREPARE that proposed it again. */
-static void keep_pieces(struct sim_op *o, struct sherd_answer *a)
-{
-    if ((a->id & UINT16_MAX) != o->op.round) return;
-    if (a->kind != SHERD_STATE && a->kind != SHERD_PROMISED) return;
-    if (o->pieces_round != o->op.round) o->pieces = NULL;
-    o->pieces_round = o->op.round;
-    for (uint8_t i = 0; i < a->entry_count; i++) {
-        struct sherd_entry *e = &a->entries[i];
-        if (!e->shard.data || !is_intact(o, e)) continue;
-        struct sim_piece *p = piece_of(o, a->slot, e->version);
-        SHERD_ASSERT(e->shard.size <= SIM_VALUE_BYTES_MAX);
-        p->slot = a->slot;
-        p->version = e->version;
-        p->size = (uint8_t)e->shard.size;
-        memcpy(p->bytes, e->shard.data, e->shard.size);
-    }
-}
-
 static void take_answer(struct sim_client *cl, struct sherd_answer *a)
 {
     struct sim_op *o = NULL;
@@ -458,7 +392,7 @@ static void take_answer(struct sim_client *cl, struct sherd_answer *a)
         if (cl->address >= SIM_DAEMON) sim_daemon_answer(cl, a);
         return;
     }
-    keep_pieces(o, a);
+    sim_pieces_keep(o, a);
     sim_op_step(o, (struct sherd_event){.kind = SHERD_EVENT_ANSWER, .slot = a->slot, .answer = a});
 }
 

@@ -247,6 +247,14 @@ static int64_t within(struct sim_world *w, uint64_t limit)
     return (int64_t)sim_below(w, 2 * limit + 1) - (int64_t)limit;
 }
 
+static int64_t draw_skew(struct sim_cluster *c, uint64_t limit_ms)
+{
+    int64_t skew_ms = within(&c->world, limit_ms);
+
+    if (skew_ms > c->ahead_ms) c->ahead_ms = skew_ms;
+    return skew_ms;
+}
+
 static void set_clock(struct sim_node *n, int64_t skew_ms)
 {
     n->skew_ms = n->daemon.skew_ms = skew_ms;
@@ -255,7 +263,7 @@ static void set_clock(struct sim_node *n, int64_t skew_ms)
 static void jump(struct sim_cluster *c)
 {
     uint64_t i = sim_below(&c->world, (uint64_t)c->clients + c->nodes);
-    int64_t skew_ms = within(&c->world, c->weather.jump_ms);
+    int64_t skew_ms = draw_skew(c, c->weather.jump_ms);
 
     c->counts->jumps++;
     sim_trace(&c->world, "the clock of %s %u jumps to %+d ms", i < c->clients ? "client" : "node",
@@ -269,9 +277,9 @@ static void jump(struct sim_cluster *c)
 void sim_faults_set_clocks(struct sim_cluster *c)
 {
     for (uint8_t i = 0; i < c->nodes; i++)
-        set_clock(&c->node[i], within(&c->world, c->weather.skew_ms));
+        set_clock(&c->node[i], draw_skew(c, c->weather.skew_ms));
     for (uint8_t i = 0; i < c->clients; i++)
-        c->client[i].skew_ms = within(&c->world, c->weather.skew_ms);
+        c->client[i].skew_ms = draw_skew(c, c->weather.skew_ms);
 }
 
 /* ---- clients and the keeper ---- */

@@ -1,6 +1,7 @@
 #include "tests/simulation/load.h"
 
 #include "tests/simulation/engine.h"
+#include "tests/simulation/expiry.h"
 #include "tests/simulation/feed.h"
 #include "tests/simulation/story.h"
 #include "tests/simulation/transactions.h"
@@ -15,6 +16,7 @@ enum {
 static struct sherd_event computed(struct sim_op *o, int64_t value)
 {
     sim_op_set_value(o, value);
+    sim_expiry_give(o);
     return (struct sherd_event){.kind = SHERD_EVENT_COMPUTED};
 }
 
@@ -23,7 +25,7 @@ static struct sherd_event refused(enum sherd_outcome outcome)
     return (struct sherd_event){.kind = SHERD_EVENT_REFUSED, .outcome = outcome};
 }
 
-static struct sherd_event compute(struct sim_op *o)
+static struct sherd_event decide(struct sim_op *o)
 {
     struct sherd_ballot version = o->op.exists ? o->op.version : SHERD_BALLOT_ZERO;
 
@@ -40,6 +42,24 @@ static struct sherd_event compute(struct sim_op *o)
 /* As the history has it. */
 static int64_t value_of(int64_t value) { return value > 0 ? value : HISTORY_NONE; }
 
+/* Who finds a value expired has replaced just that one, or looked at it (expiry.h). Only the last
+ * attempt can take effect, so the history has what that found. */
+static struct sherd_event compute(struct sim_op *o)
+{
+    struct sherd_event event = decide(o);
+    int64_t expired = sim_expiry_look(o);
+    struct history_call *call = o->call;
+
+    call->kind = o->kind;
+    call->value = value_of(o->delta);
+    call->expect = value_of(o->expect_value);
+    call->seen = HISTORY_NONE;
+    if (expired == HISTORY_NONE) return event;
+    call->kind = event.kind == SHERD_EVENT_COMPUTED ? HISTORY_CAS : HISTORY_GET;
+    call->expect = call->seen = expired;
+    return event;
+}
+
 static void learn(struct sim_op *o, int64_t value)
 {
     o->client->known[o->key] = value > 0 ? o->op.version : SHERD_BALLOT_ZERO;
@@ -50,10 +70,14 @@ static void close_read(struct sim_op *o, struct history_call *call)
 {
     switch (o->op.outcome) {
     case SHERD_OK:
+        sim_expiry_look(o);
         call->seen = value_of(o->current);
         learn(o, o->current);
         break;
-    case SHERD_NOT_FOUND: learn(o, 0); break;
+    case SHERD_NOT_FOUND:
+        call->seen = sim_expiry_look(o);
+        learn(o, 0);
+        break;
     case SHERD_LOST:
         call->seen = HISTORY_LOST;
         if (o->op.found.flags & SHERD_META_LOST) break;
@@ -92,7 +116,8 @@ static void on_done(struct sim_op *o)
               history_kind_name((enum history_kind)o->kind), o->key,
               (long long)(o->kind == HISTORY_GET ? o->current : o->value),
               sherd_outcome_name(o->op.outcome));
-    if (o->op.outcome == SHERD_LOST && !c->lossy && !o->op.corrupt_reads)
+    if (o->op.outcome == SHERD_LOST && !c->lossy && !o->op.corrupt_reads &&
+        !sim_expiry_is_due(c, &o->op.found))
         sim_fail(&c->world, "key %u: LOST was said, and too little was lost for it", o->key);
     if (o->kind == HISTORY_GET)
         close_read(o, call);
@@ -149,6 +174,7 @@ static void describe(struct sim_op *o, struct history_call *call)
     case HISTORY_SET:
         call->value = ++c->next_value;
         sim_op_set_value(o, call->value);
+        sim_expiry_give(o);
         break;
     default: o->delta = call->value = ++c->next_value; break;
     }
@@ -166,6 +192,8 @@ static struct sim_op *make(struct sim_client *cl, enum history_kind kind, uint8_
     o = sim_op_new(cl, goal_of(kind), key, timeout_us);
     o->kind = (uint8_t)kind;
     o->call = call;
+    o->began_order = call->start;
+    o->began_ms = sim_wall_ms(c, cl->skew_ms);
     call->process = cl->address;
     o->compute = compute;
     o->done = on_done;

@@ -8,6 +8,7 @@
 #include "tests/simulation/engine.h"
 #include "tests/simulation/feed.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/markers.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/story.h"
 
@@ -50,7 +51,7 @@ static void carry_out(const struct sherd_change *change, const struct sherd_requ
                                                    .version = r->version,
                                                    .meta = r->meta,
                                                    .committed = change->put_committed,
-                                                   .has_shard = !sherd_meta_is_bare(&r->meta),
+                                                   .has_shard = sherd_request_brings_shard(r),
                                                    .crc = r->crc,
                                                    .shard = r->shard};
     }
@@ -218,74 +219,6 @@ static struct sherd_participant_env env_of(struct sim_node *n, const struct sher
     };
 }
 
-static struct sim_marker *marker_of(struct sim_cluster *c, int key, struct sherd_ballot version)
-{
-    for (uint8_t i = 0; i < c->marker_count; i++)
-        if (c->markers[i].key == key && sherd_ballot_equal(c->markers[i].version, version))
-            return &c->markers[i];
-    return NULL;
-}
-
-/* The value is lost at one moment, from the first node that has the marker to the first that has it
- * committed, or never. */
-static void note_lost(struct sim_node *n, const struct sherd_request *r, int key)
-{
-    struct sim_cluster *c = n->cluster;
-
-    if (r->kind != SHERD_PREPARE || !(r->meta.flags & SHERD_META_LOST)) return;
-    if (!c->lossy)
-        sim_fail(&c->world, "key %d is called lost, and too little was lost for it", key);
-    c->key[key].is_marked = true;
-    if (key >= c->keys || marker_of(c, key, r->version)) return;
-    c->counts->lost_markers++;
-    struct history_call *call = history_add(&c->history[key], HISTORY_LOSS, c->world.order);
-    if (!call) return;
-    call->value = HISTORY_LOST;
-    if (c->marker_count == SIM_MARKERS_MAX) return; /* open for ever: it excuses more, not less */
-    c->markers[c->marker_count++] = (struct sim_marker){r->version, (uint8_t)key, call};
-}
-
-/* A cache has no marker of a loss: it proposes that there is no value. */
-static void note_miss(struct sim_cluster *c, uint8_t key)
-{
-    c->counts->misses++;
-    if (!c->lossy) sim_fail(&c->world, "key %u is lost, and too little was lost for it", key);
-    if (key < c->keys) history_add(&c->history[key], HISTORY_LOSS, c->world.order);
-}
-
-void sim_node_judge_loss(const struct sim_op *o)
-{
-    struct sim_cluster *c = o->client->cluster;
-    const struct sherd_partition *p = o->op.partition;
-    struct sherd_answers answers = o->op.finisher.answers;
-    struct sherd_seen seen[SHERD_FINISHER_SEEN_MAX];
-    uint32_t unheard = sherd_partition_holders(p) & ~o->op.finisher.answered;
-    struct sherd_choice choice;
-
-    answers.seen = memcpy(seen, answers.seen, answers.count * sizeof(*seen));
-    for (uint32_t rest = unheard; rest; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        const struct sim_node *n = &c->node[p->node[slot]];
-        const struct sherd_record *record = &n->cells[o->key].record;
-        if (n->states[sim_partition_of(c, o->key)].incarnation == p->incarnation[slot])
-            sherd_answers_add(&answers, slot, record->entries, record->count);
-    }
-    sherd_choose(p, &answers, sim_wall_ms(c, o->client->skew_ms), &choice);
-    if (choice.verdict == SHERD_CHOICE_COMPLETE || choice.verdict == SHERD_CHOICE_POSSIBLE)
-        sim_fail(&c->world, "key %u is called lost, and who was not asked has it", o->key);
-    if (c->cache) note_miss(c, o->key);
-}
-
-static void note_loss_is_decided(struct sim_cluster *c, const struct sherd_record *record, int key)
-{
-    for (uint8_t i = 0; i < record->count; i++) {
-        const struct sherd_entry *e = &record->entries[i];
-        if (!e->committed || !(e->meta.flags & SHERD_META_LOST)) continue;
-        struct sim_marker *marker = marker_of(c, key, e->version);
-        if (marker && history_is_open(marker->call)) marker->call->end = c->world.order;
-    }
-}
-
 /* As a store that cannot take a change: nothing is kept, and nothing answered. */
 static bool has_no_memory(struct sim_node *n, const struct sherd_change *change)
 {
@@ -319,8 +252,8 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     if (has_no_memory(n, &change)) return;
     if (a.kind == SHERD_NACK && a.reason == SHERD_REASON_DIFFERENT)
         sim_fail(&c->world, "two values under one ballot of key %d", key);
-    if (change.put) note_lost(n, r, key);
-    if (change.committed || change.put_committed) note_loss_is_decided(c, &record, key);
+    if (change.put) sim_markers_note(n, r, key);
+    if (change.committed || change.put_committed) sim_markers_note_decided(c, &record, key);
     if (change.stripped) note_shed(c);
     c->counts->forgotten += change.forget;
     sherd_hlc_merge(&n->clock, r->ballot.clock, env.wall_ms);

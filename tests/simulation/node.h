@@ -10,10 +10,6 @@ void sim_node_wipe(struct sim_node *n);  /* its state is gone; a new incarnation
 void sim_node_forget(struct sim_node *n, uint16_t partition); /* what it has of it is damaged */
 void sim_node_receive(struct sim_node *n, uint8_t from, struct sherd_bytes frame);
 
-/* Fails the schedule if a value that is called lost could be rebuilt with what unheard holders
- * have. */
-void sim_node_judge_loss(const struct sim_op *o);
-
 /* Tells the keeper what is. */
 void sim_node_report(struct sim_node *n);
 

@@ -1,7 +1,7 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
- *                        [--straddle] [--trace] [--shrink]
+ *                        [--straddle] [--expiry] [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -21,13 +21,13 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, trace, shrink;
+    bool large, takeover, rack, straddle, expiry, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
-                "[--rack] [--straddle] [--trace] [--shrink]\n");
+                "[--rack] [--straddle] [--expiry] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -58,6 +58,7 @@ static bool parse_option(int c, struct options *o)
     case 'o': return o->takeover = true;
     case 'a': return o->rack = true;
     case 'd': return o->straddle = true;
+    case 'e': return o->expiry = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -74,6 +75,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"takeover", no_argument,       NULL, 'o'},
         {"rack",     no_argument,       NULL, 'a'},
         {"straddle", no_argument,       NULL, 'd'},
+        {"expiry",   no_argument,       NULL, 'e'},
         {"trace",    no_argument,       NULL, 't'},
         {"shrink",   no_argument,       NULL, 'k'},
         {NULL,       0,                 NULL, 0  }
@@ -88,6 +90,7 @@ static bool parse(int argc, char **argv, struct options *o)
     if (percent && (!parse_number(percent, &percents) || percents > 10000)) return false;
     if (o->runs < 1 || o->runs > RUNS_MAX) return false;
     if (percent && o->runs > 1) o->runs = o->runs * percents / 100 + 1;
+    if (o->expiry && o->straddle) return false; /* the order of transactions knows of no expiry */
     return optind == argc && o->k >= 1 && o->k <= SIM_SLOTS_MAX && o->m <= SIM_SLOTS_MAX &&
            o->k + o->m <= SIM_SLOTS_MAX;
 }
@@ -99,6 +102,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->takeover) printf("%stakeover", before);
     if (o->rack) printf("%srack", before);
     if (o->straddle) printf("%sstraddle", before);
+    if (o->expiry) printf("%sexpiry", before);
 }
 
 static void print_counts(const struct sim_counts *n, const struct options *o)
@@ -163,6 +167,7 @@ static bool run(const struct options *o, struct sherd_ecc *ecc, struct sim_count
                                     .takeover = o->takeover,
                                     .rack = o->rack,
                                     .straddle = o->straddle,
+                                    .expiry = o->expiry,
                                     .trace = o->trace,
                                     .ecc = ecc,
                                     .checker = checker};

@@ -64,6 +64,8 @@ static const char *parse_entry(const char *at, struct sherd_entry *e)
         if (*at == 'p') is_provisional = true;
         if (*at == 'x' || *at == 's') e->has_shard = false;
         if (*at == 's') e->shed = true;
+        if (*at == 'e') e->meta.expires_ms = script.env.wall_ms;
+        if (*at == 'f') e->meta.expires_ms = script.env.wall_ms + 1;
     }
     if (e->meta.flags) e->has_shard = false;
     if (e->meta.flags) e->shard = (struct sherd_bytes){NULL, 0};

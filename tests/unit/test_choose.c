@@ -164,6 +164,28 @@ static void run_row(void **state)
     assert_string_equal(verdict, row->verdict);
 }
 
+static void a_loss_ends_only_if_it_is_known_what_is_lost(void **state)
+{
+    static const struct row losses[] = {
+        {"too few shards",                 4, "",        "5cg 5cg 5cg 5cxg - -", "ends" },
+        {"... of what never expires",      4, "",        "5c 5c 5c 5cx - -",     "stays"},
+        {"what was passed over expires",   4, "",        "5g 5g 5g 3c 3c 3c",    "stays"},
+        {"a newer one may have been lost", 1, "vll vnn", "5cg . .",              "stays"},
+    };
+
+    (void)state;
+    for (const struct row *row = losses; row < losses + LEN(losses); row++) {
+        struct sherd_answers answers;
+        struct sherd_partition p = partition_of(row, fold(row->slots, &answers));
+        struct sherd_choice choice;
+
+        sherd_choose(&p, &answers, WALL_MS - 2, &choice);
+        assert_int_equal(choice.verdict, SHERD_CHOICE_LOST);
+        assert_int_equal(sherd_choose_lost_until_ms(&p, &answers, &choice),
+                         strcmp(row->verdict, "ends") == 0 ? WALL_MS - 1 : 0);
+    }
+}
+
 /* Those who answer are to stay. */
 static void an_audit_passes_what_can_be_read_afterwards(void **state)
 {
@@ -291,7 +313,7 @@ static void an_overflow_is_never_no_value(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 4] = {0};
+    struct CMUnitTest tests[LEN(rows) + 5] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -303,5 +325,7 @@ int main(void)
         (struct CMUnitTest)cmocka_unit_test(an_audit_passes_what_can_be_read_afterwards);
     tests[LEN(rows) + 3] =
         (struct CMUnitTest)cmocka_unit_test(a_lock_is_the_fewest_that_meet_every_later_quorum);
+    tests[LEN(rows) + 4] =
+        (struct CMUnitTest)cmocka_unit_test(a_loss_ends_only_if_it_is_known_what_is_lost);
     return cmocka_run_group_tests_name("choose", tests, NULL, NULL);
 }

@@ -23,6 +23,7 @@ static const struct row {
     {"get: no value",                  SHERD_GOAL_GET, "! R01=-", "r !.", SHERD_NOT_FOUND, 7},
     {"get: a tombstone",               SHERD_GOAL_GET, "! R01=5tc", "r !.", SHERD_NOT_FOUND, 7},
     {"get: the marker of a loss",      SHERD_GOAL_GET, "! R01=5lc", "r !.", SHERD_LOST, 7},
+    {"get: ... that has expired",      SHERD_GOAL_GET, "! R01=5lce", "r !.", SHERD_NOT_FOUND, 7},
     {"get: a large value has no bytes here", SHERD_GOAL_GET, "! R01=5gc", "r !.", SHERD_OK, 7},
     {"look needs no bytes",            SHERD_GOAL_LOOK, "! R01=5c", "r !.", SHERD_OK, 7},
     {"get: one lost connection",       SHERD_GOAL_GET, "! g0 R12=5c d", "r r d !.", SHERD_OK, 7},
@@ -124,6 +125,7 @@ static const struct row {
      "! R01=5c k M012=5cx A01 t R01=6c a k N01 X2 t M01=6c",
      "r k m p c r k - np a - m co", SHERD_OUTCOME_COUNT, 3},
     {"update: of a lost value",        SHERD_GOAL_UPDATE, "! R01=5lc", "r !.", SHERD_LOST, 7},
+    {"update: ... that has expired",   SHERD_GOAL_UPDATE, "! R01=5lce k", "r k np", SHERD_OUTCOME_COUNT, 7},
 
     {"finish: complete: COMMIT",       SHERD_GOAL_FINISH, "! R012=5", "r c!.", SHERD_OK, 7},
     {"finish: no value",               SHERD_GOAL_FINISH, "! R012=-", "r !.", SHERD_OK, 7},
@@ -330,6 +332,30 @@ static void a_marker_of_a_loss_names_what_it_passed_over(void **state)
     assert_int_equal(r.expect.clock >> 16, 5);
 }
 
+/* The PREPARE of a Finish to which all three nodes show this. */
+static struct sherd_meta proposed_for(const char *promised)
+{
+    struct sherd_request r;
+
+    script_begin(SHERD_GOAL_FINISH, 7);
+    script_happen("!");
+    script_happen("R012=5cx");
+    script_happen(promised);
+    sherd_operation_request(&script.op, &script.out.list[script.out.count - 1], &r);
+    assert_int_equal(r.kind, SHERD_PREPARE);
+    return r.meta;
+}
+
+static void a_loss_ends_when_the_value_would_have(void **state)
+{
+    struct sherd_meta meta = proposed_for("M012=5cxf");
+
+    (void)state;
+    assert_int_equal(meta.flags, SHERD_META_LOST);
+    assert_int_equal(meta.expires_ms, script.env.wall_ms + 1);
+    assert_int_equal(proposed_for("M012=5cx").expires_ms, 0);
+}
+
 /* A compare-and-set of a known version may do without reading, and says so; but when it did read it
  * must not. */
 static void what_was_read_is_not_unread(void **state)
@@ -370,6 +396,7 @@ int main(void)
         cmocka_unit_test(a_write_says_whether_it_read_a_value),
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
         cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),
+        cmocka_unit_test(a_loss_ends_when_the_value_would_have),
     };
     struct CMUnitTest tests[LEN(rows) + LEN(others)] = {0};
 

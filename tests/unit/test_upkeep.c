@@ -185,7 +185,14 @@ static void the_others_leave_it_to_it(void **state)
 }
 
 /* The walk, over one entry. */
-enum what { VALUE, TOMBSTONE, EXPIRING, UNDECIDED, UNDECIDED_TOMBSTONE };
+enum what {
+    VALUE,
+    TOMBSTONE,
+    EXPIRING,
+    REPAIRED /* when it had expired */,
+    UNDECIDED,
+    UNDECIDED_TOMBSTONE
+};
 enum { UNCLEAN = 1, FOLLOWS = 2 };
 /* clang-format off */
 static struct row {
@@ -204,6 +211,8 @@ static struct row {
     {"an expired value's shard is freed",    EXPIRING,    3 * MINUTE_MS,  GRACE_MS,      0, "f"},
     {"... after a while, not before",        EXPIRING,    3 * MINUTE_MS,  GRACE_MS - 1,  0, "s"},
     {"... nor at the end of time",           EXPIRING,    3 * MINUTE_MS,  WALL_MS + 1,   0, "s"},
+    {"a repair of it brings no shard",       REPAIRED,    3 * MINUTE_MS,  GRACE_MS,      0, "f"},
+    {"... and it stays as long as with one", REPAIRED,    3 * MINUTE_MS,  GRACE_MS - 1,  0, "" },
     {"what is undecided does not expire",    UNDECIDED,   3 * MINUTE_MS,  GRACE_MS,      0, "s"},
 };
 /* clang-format on */
@@ -216,8 +225,12 @@ static void put(const struct row *row)
         r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
         r.shard = (struct sherd_bytes){NULL, 0};
     }
-    if (row->what == EXPIRING || row->what == UNDECIDED)
+    if (row->what == EXPIRING || row->what == REPAIRED || row->what == UNDECIDED)
         r.meta.expires_ms = WALL_MS - row->expired_ms;
+    if (row->what == REPAIRED) {
+        r.kind = SHERD_INSERT;
+        r.shard = (struct sherd_bytes){NULL, 0};
+    }
     serve_then(r);
     r.kind = SHERD_COMMIT;
     if (row->what != UNDECIDED && row->what != UNDECIDED_TOMBSTONE) serve_then(r);
