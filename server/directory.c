@@ -46,17 +46,18 @@ int sherd_directory_make(const char *path)
 int sherd_directory_lock(const char *path)
 {
     char name[PATH_BYTES_MAX];
-    int lock = -1;
+    int lock = -1, rc;
 
     if (snprintf(name, sizeof(name), "%s/lock", path) >= (int)sizeof(name)) return -ENAMETOOLONG;
     lock = open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock < 0) return -errno;
-    if (flock(lock, LOCK_EX | LOCK_NB) < 0) {
-        int rc = errno == EWOULDBLOCK ? -EBUSY : -errno;
-        close(lock);
-        return rc;
-    }
-    return lock;
+    if (flock(lock, LOCK_EX | LOCK_NB) < 0)
+        rc = errno == EWOULDBLOCK ? -EBUSY : -errno;
+    else /* who had it before may have ended between a rename and its sync */
+        rc = sherd_directory_sync(path);
+    if (rc == 0) return lock;
+    close(lock);
+    return rc;
 }
 
 int sherd_directory_sync(const char *path)

@@ -6,8 +6,8 @@
 /* Makes the directory, and those above it, unless they are there. */
 int sherd_directory_make(const char *path);
 
-/* Takes the directory by the file `lock` in it, until the descriptor is closed. -EBUSY: another
- * process has it; -ENAMETOOLONG. */
+/* Takes the directory by the file `lock` in it, until the descriptor is closed, and syncs it.
+ * -EBUSY: another process has it; -ENAMETOOLONG. */
 int sherd_directory_lock(const char *path);
 
 /* Makes durable which names there are in it. */

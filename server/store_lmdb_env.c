@@ -489,13 +489,13 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
     int rc = m->broken ? -ENOTRECOVERABLE : m->undone;
 
     m->undone = 0;
+    /* Before this turn's changes are committed: if it fails, those at least can be undone. */
+    if (!m->broken && is_flush_due(m) && flush(m) != 0) return -ENOTRECOVERABLE;
     if (rc < 0 || m->fault) {
         sherd_lmdb_end(m);
         if (rc == 0) try_again(m);
         return rc;
     }
-    /* Before this turn's changes are committed: if it fails, those at least can be undone. */
-    if (is_flush_due(m) && flush(m) != 0) return -ENOTRECOVERABLE;
     /* Else LMDB would move that cursor along with each change of `records`, for nobody. */
     sherd_lmdb_journal_end_seeking(&m->pending);
     rc = sherd_lmdb_begin(m);

@@ -370,9 +370,11 @@ int sherd_store_lmdb_remove(const char *directory)
 
     if (lock == -ENOENT) return 0;
     if (lock < 0) return lock;
-    for (size_t i = 0; rc == 0 && i < sizeof(names) / sizeof(names[0]); i++)
+    for (size_t i = 0; rc == 0 && i < sizeof(names) / sizeof(names[0]); i++) {
         rc = remove_file(directory, names[i]);
-    if (rc == 0) rc = sherd_directory_sync(directory);
+        /* In this order on the disk, too: the data must not outlast the mark that condemns it. */
+        if (rc == 0) rc = sherd_directory_sync(directory);
+    }
     close(lock);
     /* What else is in there is not ours. */
     if (rc == 0 && rmdir(directory) < 0 && errno != ENOTEMPTY && errno != EEXIST) rc = -errno;

@@ -146,8 +146,10 @@ static int choose_meta(struct sherd_lmdb_pages *p, const struct sherd_lmdb_meta 
     if (p->newest.transaction % 2 != newest || p->newest.transaction == 0 ||
         p->newest.transaction - p->older.transaction != 1)
         return -EUCLEAN;
-    if (p->older.page_size != p->newest.page_size ||
-        p->newest.last_page > 2 * p->page_count + 1024 || p->newest.last_page < FIRST_PAGE)
+    /* Pages that were freed before they were written may lie beyond the file's end: as many as it
+     * has room to list. */
+    if (p->older.page_size != p->newest.page_size || p->newest.last_page < FIRST_PAGE ||
+        p->newest.last_page > p->page_count * (1 + p->page_size / sizeof(uint64_t)))
         return -EUCLEAN;
     return 0;
 }
@@ -510,6 +512,11 @@ static int visit_free(void *context, const struct sherd_lmdb_node *node)
 
 int sherd_lmdb_pages_check_free(struct sherd_lmdb_pages *p)
 {
-    return sherd_lmdb_pages_walk(p, &p->newest.free, SHERD_LMDB_USE | SHERD_LMDB_VALUES, visit_free,
-                                 p);
+    int rc = sherd_lmdb_pages_walk(p, &p->newest.free, SHERD_LMDB_USE | SHERD_LMDB_VALUES,
+                                   visit_free, p);
+
+    /* What the file does not have must be free; else the number of its last page is wrong. */
+    for (uint64_t i = p->page_count; rc == 0 && i <= p->newest.last_page; i++)
+        if (!(p->used[i / 8] >> i % 8 & 1)) rc = -EUCLEAN;
+    return rc;
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -428,6 +429,41 @@ static void map_grows_with_the_file(void **state)
     content_free(&synced);
 }
 
+/* LMDB counts the pages of a shard that comes and goes between two syncs, and never writes them. */
+static void a_file_may_be_far_shorter_than_its_pages(void **state)
+{
+    static const uint8_t shard[1 << 20];
+    struct lmdb_fixture *f = *state;
+    struct sherd_store_key key = {
+        3, 0, {"some", 4}
+    };
+    struct stat before, after;
+
+    lmdb_open(f, 0);
+    for (unsigned i = 0; i < 200; i++) { /* so that there are free pages for what else is written */
+        put_numbered(f->store, i);
+        if (i % 10 == 9) assert_int_equal(f->store->ops->sync(f->store), 0);
+    }
+    for (key.hash = 0; key.hash < 8; key.hash++)
+        assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){shard, sizeof(shard)}, NULL),
+                         0);
+    for (key.hash = 0; key.hash < 8; key.hash++) {
+        struct sherd_record record;
+        assert_int_equal(f->store->ops->load(f->store, &key, false, &record), 0);
+        record.count = 0;
+        assert_int_equal(f->store->ops->apply(f->store, &key, &record,
+                                              &(struct sherd_change){.dropped = 1}, NULL),
+                         0);
+    }
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    lmdb_close(f);
+    assert_int_equal(stat(f->data, &before), 0);
+    lmdb_open(f, 0);
+    assert_int_equal(stats_of(f->store).keys, 200);
+    assert_int_equal(stat(f->data, &after), 0);
+    assert_int_equal(after.st_ino, before.st_ino); /* not even mended */
+}
+
 /* A store that another version has written, with other databases. */
 static void other_format_is_refused(void **state)
 {
@@ -516,6 +552,7 @@ int main(void)
         TEST(one_process_at_a_time),
         TEST(directories_are_made),
         TEST(map_grows_with_the_file),
+        TEST(a_file_may_be_far_shorter_than_its_pages),
         TEST(other_format_is_refused),
         TEST(a_damaged_key_hides_no_partition_in_other_leaves),
     };

@@ -220,6 +220,33 @@ static void flush_comes_in_its_time(void **state)
     fail_no_more();
 }
 
+static void flush_comes_while_writes_fail_too(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    lmdb_open(f, 500);
+    lmdb_change(f, 20, 1);
+    fail_with("EIO");
+    assert_int_equal(put_new(f->store, &some_key, (struct sherd_bytes){zeros, 10}, NULL), 0);
+    assert_int_equal(f->store->ops->sync(f->store), -EIO);
+    clock_us += retry_us;
+    assert_int_equal(f->store->ops->sync(f->store), -ENOTRECOVERABLE);
+    fail_no_more();
+}
+
+/* Who had it before may have been killed between a rename and the sync of the directory. */
+static void its_name_is_made_durable_before_it_is_used(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    lmdb_open(f, 0);
+    lmdb_close(f);
+    fail_with("EIO fsync");
+    assert_int_equal(lmdb_try_open(f, 0), -EIO);
+    fail_no_more();
+    lmdb_open(f, 0);
+}
+
 static void cannot_be_made_on_a_bad_disk(void **state)
 {
     struct lmdb_fixture *f = *state;
@@ -484,6 +511,8 @@ int main(void)
         TEST(closed_in_a_fault_keeps_what_was_synced),
         TEST(failed_flush_ends_the_store),
         TEST(flush_comes_in_its_time),
+        TEST(flush_comes_while_writes_fail_too),
+        TEST(its_name_is_made_durable_before_it_is_used),
         TEST(cannot_be_made_on_a_bad_disk),
         TEST(full_disk_can_be_emptied),
         TEST(repairs_leave_some_of_the_disk),
