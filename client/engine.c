@@ -174,17 +174,19 @@ static void start_and_flush(struct sherd_engine *e)
     sherd_calls_fail(e);
 }
 
-/* No node refuses what is written by a namespace's old rules. So the first operation after a pause
+/* No node refuses what is written by a namespace's old rules. So the first write after a pause
  * waits for a PONG, which tells of a newer map. Servers write by no rules. */
 static void wake_up(struct sherd_engine *e)
 {
     if (!e->waiting_first || e->active_runs > 0 || e->self_node >= 0) return;
     /* PINGs leave with this one: ticks may all fall between the operations of a light load. */
     if (e->now_us > e->peers.ponged_us + SHERD_IDLE_US / 2) e->peers.tick_us = 0;
+    if (e->has_woken) return;
     /* Not for each operation, where nobody answers. */
     if (!sherd_engine_was_idle(e) || e->now_us < e->wake_until_us + SHERD_IDLE_US) return;
     e->wake_until_us = e->now_us + SHERD_GREET_US;
     e->version_told = 0;
+    e->has_woken = true;
 }
 
 /* `away_us`: what passed since the last turn while nobody polled. It is not held against nodes:

@@ -112,6 +112,7 @@ struct sherd_engine {
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
     uint64_t version_told;   /* ... asked for or not, since it last woke up */
     uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
+    bool has_woken;          /* ... for what waits now: who polls rarely is always idle again */
     uint64_t greet_until_us; /* until then nodes that are not `tried` are waited for */
     size_t map_turn;         /* of the peer asked last */
     /* If so, a step need not look at the nodes of its key. Set in each turn, once stragglers and

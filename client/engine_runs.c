@@ -310,6 +310,7 @@ static void remove_waiting(struct sherd_engine *e, struct sherd_op *op, struct s
     if (e->waiting_last == op) e->waiting_last = before;
     if (e->passed_last == op) e->passed_last = before;
     e->waiting_count--;
+    e->has_woken = false;
 }
 
 void sherd_runs_expire_waiting(struct sherd_engine *e)
@@ -474,10 +475,13 @@ static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
            is_subject_to_window(e, op);
 }
 
-static bool is_waking_up(const struct sherd_engine *e)
+/* Reads go by no rules; and the write must still have time for its own round trip. */
+static bool is_waking_up(const struct sherd_engine *e, const struct sherd_op *op)
 {
     return e->now_us < e->wake_until_us &&
-           (sherd_engine_was_idle(e) || e->version_told > e->map->map->version);
+           (sherd_engine_was_idle(e) || e->version_told > e->map->map->version) &&
+           sherd_plan_of(op->kind).is_write &&
+           e->now_us + 2 * e->peers.round_trip_us < deadline_of(op);
 }
 
 /* A client that was just opened, or finds connections changed after a pause, waits a moment for all
@@ -487,7 +491,8 @@ static bool must_wait_for_greeting(const struct sherd_engine *e, const struct sh
 {
     bool greets = e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers);
 
-    return (greets || is_waking_up(e)) && e->now_us + timeout_us_of(e, op) / 2 < deadline_of(op);
+    return (greets || is_waking_up(e, op)) &&
+           e->now_us + timeout_us_of(e, op) / 2 < deadline_of(op);
 }
 
 bool sherd_runs_can_start(const struct sherd_engine *e)

@@ -60,6 +60,7 @@ static void drop_first(struct sherd_outbox *o)
 
     o->first = held->next;
     o->reserve_us = 0;
+    o->has_withdrawn = false;
     sherd_batch_fini(&held->batch);
     free(held);
 }
@@ -93,6 +94,8 @@ int sherd_outbox_advance(struct sherd_outbox *o, void *socket, struct sherd_enve
 
 void sherd_outbox_withdraw(struct sherd_outbox *o, void *socket, struct sherd_envelope *e)
 {
+    if (o->has_withdrawn) return;
+    o->has_withdrawn = true;
     o->reserve_us = 0;
     reserve(o, socket, e, 0); /* if that is lost, the grant ends by itself */
 }

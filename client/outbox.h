@@ -13,6 +13,7 @@ struct sherd_outbox {
     uint64_t number;       /* of the last message that left */
     uint64_t used, credit; /* bytes since the session began; credit 0: the node sets no limit */
     uint64_t reserve_us;   /* when credit for the first one is asked for, or asked for again */
+    bool has_withdrawn;    /* what it asked for the first one */
     struct sherd_held *first, *last;
 };
 
@@ -24,7 +25,8 @@ int sherd_outbox_put(struct sherd_outbox *o, void *socket, struct sherd_envelope
 int sherd_outbox_advance(struct sherd_outbox *o, void *socket, struct sherd_envelope *e,
                          uint64_t now_us);
 
-/* Takes back what was asked for, until the next advance. */
+/* Takes back what was asked for, until the next advance. Once for a message: who went to the end of
+ * the node's queue with each short call would never get to its head. */
 void sherd_outbox_withdraw(struct sherd_outbox *o, void *socket, struct sherd_envelope *e);
 
 /* Drops what is held, and begins anew. */

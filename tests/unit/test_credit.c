@@ -136,6 +136,8 @@ static void nothing_passes_what_waits_for_credit(void **state)
     sherd_outbox_withdraw(&l->outbox, l->client, &l->envelope);
     assert_int_equal(arrival(l, 1000000).since, 0);
     assert_int_equal(arrival(l, 1000000).since, 2 * bytes);
+    sherd_outbox_withdraw(&l->outbox, l->client, &l->envelope); /* not its place a second time */
+    assert_int_equal(arrival(l, 1000000).kind, 0);
     sherd_outbox_raise_credit(&l->outbox, 2 * bytes);
     sherd_outbox_raise_credit(&l->outbox, bytes); /* an answer to something earlier */
     assert_int_equal(arrival(l, 1000000).kind, SHERD_PREPARE);

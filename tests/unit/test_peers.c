@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <cmocka.h>
 
@@ -113,6 +114,59 @@ static void two_requests_of_one_id_are_both_heard(void **state)
     assert_int_equal(p->unanswered, 0);
 }
 
+/* As if the last PONG, and the last wait for one, were so much longer ago. */
+static void let_pass(struct sherd_engine *e, uint64_t time_us)
+{
+    e->peers.ponged_us -= MIN(e->peers.ponged_us, time_us);
+    e->wake_until_us -= MIN(e->wake_until_us, time_us);
+}
+
+/* Whether the operation, submitted after a pause, is held back. No PONG comes. */
+static bool waits_after_a_pause(struct fixture *f, struct sherd_op *op)
+{
+    set_modes(f, FAKE_SILENT);
+    f->client->engine->peers.ponged_us = f->client->engine->wake_until_us = 0;
+    assert_int_equal(sherd_submit(f->client, op), 0);
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    return sherd_engine_has_waiting(f->client->engine);
+}
+
+/* Who polls rarely reads every PONG when it is old already. */
+static void a_write_waits_for_a_pong_only_once(void **state)
+{
+    static struct sherd_op op;
+    struct fixture *f = *state;
+
+    op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a")};
+    greet_all(f);
+    assert_true(waits_after_a_pause(f, &op));
+    let_pass(f->client->engine, 2 * SHERD_IDLE_US);
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    assert_false(sherd_engine_has_waiting(f->client->engine));
+}
+
+static void a_read_waits_for_no_pong(void **state)
+{
+    static struct sherd_op op;
+
+    op = (struct sherd_op){.kind = SHERD_OP_GET, .key = TEXT("a")};
+    greet_all(*state);
+    assert_false(waits_after_a_pause(*state, &op));
+}
+
+static void nor_does_a_write_that_has_no_time_for_it(void **state)
+{
+    static struct sherd_op op;
+    struct fixture *f = *state;
+    struct sherd_peers *ps = &f->client->engine->peers;
+
+    op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a"), .timeout_ms = 1000};
+    greet_all(f);
+    for (size_t i = 0; i < ps->count; i++)
+        ps->list[i]->least_us = 600000;
+    assert_false(waits_after_a_pause(f, &op));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +175,9 @@ int main(void)
         ON_CLUSTER(an_idle_client_wakes_for_what_comes_unasked),
         ON_CLUSTER(a_node_that_answered_twice_does_not_stay_behind),
         ON_CLUSTER(two_requests_of_one_id_are_both_heard),
+        ON_CLUSTER(a_write_waits_for_a_pong_only_once),
+        ON_CLUSTER(a_read_waits_for_no_pong),
+        ON_CLUSTER(nor_does_a_write_that_has_no_time_for_it),
     };
 
     return cmocka_run_group_tests_name("peers", tests, NULL, NULL);
