@@ -315,6 +315,7 @@ sherd_add_script(cluster addresses)
 sherd_add_script(cluster mistakes WAITS TIMEOUT 300)
 sherd_add_script(cluster takeover WAITS TIMEOUT 300)
 sherd_add_script(cluster zones WAITS)
+sherd_add_script(cluster places WAITS)
 
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on
 # disk; chaos_long.sh has an hour.

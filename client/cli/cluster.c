@@ -26,10 +26,41 @@ struct local {
     struct sherd_conf conf;
 };
 
+static int load_local(const struct cli *cli, struct local *local)
+{
+    int code = cli_place_load(cli, &local->place, &local->conf);
+
+    if (code != 0) return code;
+    code = cli_layout_check_origin(cli, &local->place);
+    if (code != 0) sherd_conf_fini(&local->conf);
+    return code;
+}
+
 static int open_local(const struct cli *cli, struct local *out)
 {
     int code = cli_place_find_local(cli, &out->place);
-    return code != 0 ? code : cli_place_load(cli, &out->place, &out->conf);
+    return code != 0 ? code : load_local(cli, out);
+}
+
+/* Whether a node that is stopped would be this cluster's: what it keeps, and who answers for it. */
+static int check_start(const struct cli *cli, const struct local *local, unsigned node)
+{
+    if (cli_local_pid(local->place.dir, node) != 0) return 0;
+    if (!cli_layout_is_elsewhere(&local->place, node))
+        return cli_layout_check_port_of(cli, &local->conf, node);
+    return cli_fail(cli, CLI_ENVIRONMENT,
+                    "%s/node-%u.conf names another folder: if the cluster was copied or moved, "
+                    "correct state_dir and keeper_dir",
+                    local->place.dir, node);
+}
+
+static int check_start_all(const struct cli *cli, const struct local *local)
+{
+    int code = 0;
+
+    for (unsigned i = 0; i < local->conf.node_count && code == 0; i++)
+        code = check_start(cli, local, i);
+    return code;
 }
 
 static unsigned count_running(const struct local *local)
@@ -161,6 +192,14 @@ static bool is_kept(const struct cli_place *place, unsigned count)
     return false;
 }
 
+/* ... here, or maybe where somebody has moved it. */
+static bool may_be_kept(const struct local *local)
+{
+    for (unsigned i = 0; i < local->conf.node_count && strcmp(local->conf.store, "lmdb") == 0; i++)
+        if (cli_layout_is_elsewhere(&local->place, i)) return true;
+    return is_kept(&local->place, (unsigned)local->conf.node_count);
+}
+
 /* Whether servers that are killed lose what they keep on disk: what they write only now and then.
  */
 static bool would_lose(const struct cli *cli, const struct cli_place *place, unsigned count)
@@ -192,7 +231,7 @@ static int look_at_old(const struct cli *cli, const struct cli_place *place, uns
                         "cluster.conf: choose another --dir, or remove it",
                         place->dir);
     }
-    code = cli_place_load(cli, place, &old.conf);
+    code = load_local(cli, &old);
     if (code != 0) return code;
     running = count_running(&old);
     if (running > 0)
@@ -202,7 +241,7 @@ static int look_at_old(const struct cli *cli, const struct cli_place *place, uns
             "starts the others, 'sherd cluster down%s' stops it; or choose another --dir or "
             "--name",
             place->dir, running, old.conf.node_count, again, again);
-    else if (!is_kept(place, (unsigned)old.conf.node_count))
+    else if (!may_be_kept(&old))
         cli_layout_remove(place, (unsigned)old.conf.node_count);
     else if ((cli->options.given & SHAPE) != 0 && !cli_layout_is_written(cli, place))
         code =
@@ -212,6 +251,7 @@ static int look_at_old(const struct cli *cli, const struct cli_place *place, uns
                      place->dir, again, again);
     else
         *nodes = (unsigned)old.conf.node_count;
+    if (*nodes > 0) code = check_start_all(cli, &old);
     sherd_conf_fini(&old.conf);
     return code;
 }
@@ -295,7 +335,7 @@ static int run_down(struct cli *cli)
     if (code != 0) return code;
     count = (unsigned)local.conf.node_count;
     running = count_running(&local);
-    kept = is_kept(&local.place, count) && !cli->options.purge;
+    kept = may_be_kept(&local) && !cli->options.purge;
     may_kill = !kept || !would_lose(cli, &local.place, count);
     sherd_conf_fini(&local.conf);
     if (!end_all(local.place.dir, count, may_kill))
@@ -380,6 +420,7 @@ static int start_stopped(struct cli *cli)
     unsigned started = 0;
 
     if (code != 0) return code;
+    code = check_start_all(cli, &local);
     for (unsigned i = 0; i < local.conf.node_count && code == 0; i++) {
         if (cli_local_pid(local.place.dir, i) != 0) continue;
         code = cli_local_spawn(cli, local.place.dir, i, false);
@@ -402,7 +443,8 @@ static int run_start(struct cli *cli)
     int code = cli->count == 0 ? start_stopped(cli) : open_node(cli, &local, &node);
 
     if (code != 0 || cli->count == 0) return code;
-    code = cli_local_spawn(cli, local.place.dir, node, false);
+    code = check_start(cli, &local, node);
+    if (code == 0) code = cli_local_spawn(cli, local.place.dir, node, false);
     if (code == 0) {
         code = wait_ready(cli, &local.place, node, node, false);
         if (code != 0 && !would_lose(cli, &local.place, (unsigned)local.conf.node_count))
@@ -448,6 +490,7 @@ const struct cli_command cli_cluster_up = {
         "  sherd cluster up --store lmdb\n"
         "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",
     .options = SHAPE,
+    .is_of_all = true,
     .run = run_up,
 };
 
@@ -462,6 +505,7 @@ const struct cli_command cli_cluster_down = {
         "  sherd cluster down --purge\n"
         "  sherd cluster down --dir /tmp/eleven\n",
     .options = CLI_TAKES(PURGE),
+    .is_of_all = true,
     .run = run_down,
 };
 
@@ -473,6 +517,7 @@ const struct cli_command cli_cluster_kill = {
             "  sherd cluster kill 2\n",
     .words_min = 1,
     .words_max = 1,
+    .is_of_all = true,
     .run = run_kill,
 };
 
@@ -486,6 +531,7 @@ const struct cli_command cli_cluster_start = {
         "  sherd cluster start 2\n"
         "  sherd cluster start\n",
     .words_max = 1,
+    .is_of_all = true,
     .run = run_start,
 };
 
@@ -496,5 +542,6 @@ const struct cli_command cli_cluster_wipe = {
     .help = "  sherd cluster wipe 2 && sherd cluster start 2\n",
     .words_min = 1,
     .words_max = 1,
+    .is_of_all = true,
     .run = run_wipe,
 };

@@ -6,13 +6,20 @@
 #include "client/cli/commands.h"
 #include "client/cli/pump.h"
 
+/* A file may be called "-". */
+static int read_named(const struct cli *cli, const char *name, struct sherd_bytes *out,
+                      void **memory)
+{
+    return cli_read_file(cli, strcmp(name, "-") == 0 ? "./-" : name, out, memory);
+}
+
 /* ---- import ---- */
 
 static int prepare_set(struct cli_pump *pump, struct cli_pump_slot *slot)
 {
     slot->op.kind = SHERD_OP_SET;
     slot->op.ttl_ms = cli_ttl_ms(pump->cli);
-    return cli_read_file(pump->cli, slot->file->name, &slot->op.value, &slot->memory);
+    return read_named(pump->cli, slot->file->name, &slot->op.value, &slot->memory);
 }
 
 static int judge_set(struct cli_pump *pump, struct cli_pump_slot *slot)
@@ -35,7 +42,7 @@ static int sum_of_file(struct cli_pump *pump, const struct cli_file *file, char 
         memcpy(sum, file->sum, CLI_SUM_SIZE);
         return 0;
     }
-    code = cli_read_file(pump->cli, file->name, &bytes, &memory);
+    code = read_named(pump->cli, file->name, &bytes, &memory);
     if (code == 0) SHA256Data(bytes.data, bytes.size, sum);
     free(memory);
     return code;

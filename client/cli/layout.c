@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -10,6 +11,8 @@
 
 #include "client/cli/local.h"
 #include "client/cli/registry.h"
+
+static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
 
 int cli_layout_check(const struct cli *cli)
 {
@@ -61,22 +64,42 @@ static int try_port(uint16_t port)
     return rc;
 }
 
+static int check_port(const struct cli *cli, unsigned port, const char *advice)
+{
+    int rc = try_port((uint16_t)port);
+
+    if (rc == -EADDRINUSE)
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "port %u is in use, by a local cluster ('sherd cluster list' shows "
+                        "yours) or another program: %s",
+                        port, advice);
+    return rc == 0 ? 0
+                   : cli_fail(cli, CLI_ENVIRONMENT, "port %u: %s; %s", port, strerror(-rc), advice);
+}
+
 int cli_layout_check_ports(const struct cli *cli)
 {
-    unsigned long long first = cli->options.base_port, last = first + cli->options.nodes;
+    unsigned first = (unsigned)cli->options.base_port, last = first + (unsigned)cli->options.nodes;
+    int code = 0;
 
-    for (unsigned long long port = first; port <= last; port++) { /* the last one is the keeper's */
-        int rc = try_port((uint16_t)port);
-        if (rc == -EADDRINUSE)
-            return cli_fail(cli, CLI_ENVIRONMENT,
-                            "port %llu is in use, by a local cluster ('sherd cluster list' shows "
-                            "yours) or another program: choose others with --base-port",
-                            port);
-        if (rc != 0)
-            return cli_fail(cli, CLI_ENVIRONMENT, "port %llu: %s; choose others with --base-port",
-                            port, strerror(-rc));
-    }
-    return 0;
+    for (unsigned port = first; port <= last && code == 0; port++) /* the last is the keeper's */
+        code = check_port(cli, port, "choose others with --base-port");
+    return code;
+}
+
+int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *conf, unsigned node)
+{
+    return check_port(cli, cli_layout_port(conf->nodes[node].endpoint), "stop that first");
+}
+
+bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf)
+{
+    for (unsigned i = 0; i < conf->node_count; i++)
+        if (cli_local_pid(dir, i) != 0) return false;
+    for (unsigned i = 0; i < conf->node_count; i++)
+        if (try_port((uint16_t)cli_layout_port(conf->nodes[i].endpoint)) == -EADDRINUSE)
+            return true;
+    return false;
 }
 
 /* ---- the files: cluster.conf is file 0, node-N.conf file N + 1 ---- */
@@ -100,8 +123,7 @@ static void print_cluster(FILE *file, const struct cli_options *o, const struct 
     char name[SHERD_CONF_CLUSTER_BYTES_MAX];
 
     name_of(place->dir, name);
-    fprintf(file, "# Written by 'sherd cluster up'; for servers and clients.\ncluster = \"%s\"\n",
-            name);
+    fprintf(file, "%scluster = \"%s\"\n", first_line, name);
     fprintf(file, "code = \"%s\"\nstore = \"%s\"\nsync = \"%s\"\n", o->code, o->store, o->sync);
     fprintf(file, "keeper = \"tcp://127.0.0.1:%llu\"\n", port + o->nodes);
     for (uint64_t i = 0; i < o->nodes; i++) {
@@ -140,6 +162,11 @@ static void path_of(const struct cli_place *place, unsigned index, char out[CLI_
         cli_place_file(place->dir, index - 1, "conf", out);
 }
 
+static void keeper_of(const struct cli_place *place, char out[CLI_PATH_SIZE])
+{
+    snprintf(out, CLI_PATH_SIZE, "%.1000s/keeper", place->dir);
+}
+
 /* 0 or negative errno. */
 static int write_file(const struct cli_options *o, const struct cli_place *place, unsigned index)
 {
@@ -157,8 +184,13 @@ static int write_file(const struct cli_options *o, const struct cli_place *place
 
 int cli_layout_write(const struct cli *cli, const struct cli_place *place)
 {
+    char keeper[CLI_PATH_SIZE];
     int rc;
 
+    keeper_of(place, keeper);
+    if (access(keeper, F_OK) == 0) /* it would go with the cluster */
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "%s is there already: choose another --dir, or remove it", keeper);
     if (strpbrk(place->dir, "\"\\$\n\r") != NULL)
         return cli_fail(cli, CLI_USAGE,
                         "the folder's name has a quote, a backslash or a '$', which configuration "
@@ -204,6 +236,42 @@ bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place)
     return same;
 }
 
+int cli_layout_check_origin(const struct cli *cli, const struct cli_place *place)
+{
+    char line[sizeof(first_line)];
+    FILE *file = fopen(place->conf, "re");
+    bool is_ours = file != NULL && fgets(line, sizeof(line), file) && strcmp(line, first_line) == 0;
+
+    if (file != NULL) fclose(file);
+    if (is_ours) return 0;
+    return cli_fail(cli, CLI_ENVIRONMENT,
+                    "%s was not written by 'sherd cluster up': it is left alone", place->conf);
+}
+
+/* By whatever path they are named. */
+static bool lies_in(char *path, const char *dir)
+{
+    struct stat a, b;
+
+    return stat(dirname(path), &a) == 0 && stat(dir, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
+{
+    char path[CLI_PATH_SIZE], error[1];
+    struct sherd_conf conf;
+    bool is_here;
+
+    cli_place_file(place->dir, node, "conf", path);
+    if (sherd_conf_load(path, &conf, error, sizeof(error)) != 0)
+        return false; /* its server says why */
+    is_here = lies_in(conf.state_dir, place->dir) &&
+              (conf.keeper_dir[0] == '\0' || lies_in(conf.keeper_dir, place->dir));
+    sherd_conf_fini(&conf);
+    return !is_here;
+}
+
 void cli_layout_remove(const struct cli_place *place, unsigned node_count)
 {
     static const char *const suffixes[] = {"conf", "pid", "state"};
@@ -214,7 +282,7 @@ void cli_layout_remove(const struct cli_place *place, unsigned node_count)
             cli_place_file(place->dir, i, suffixes[j], path);
             cli_local_remove(path);
         }
-    snprintf(path, sizeof(path), "%.1000s/keeper", place->dir);
+    keeper_of(place, path);
     cli_local_remove(path);
     cli_local_remove(place->conf);
 }

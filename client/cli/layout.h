@@ -1,4 +1,4 @@
-/* layout.h - the files of a new local cluster, and whether its ports are free. */
+/* layout.h - the files of a local cluster, and whether its ports are free. */
 #ifndef SHERD_CLI_LAYOUT_H
 #define SHERD_CLI_LAYOUT_H
 
@@ -10,11 +10,23 @@ int cli_layout_check(const struct cli *cli);
 /* Whether all ports of the nodes and the keeper can be bound now. 0, or an exit code. */
 int cli_layout_check_ports(const struct cli *cli);
 
+/* The same for one node of a cluster that is there. */
+int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *conf, unsigned node);
+
+/* Whether none of its servers runs, and others would answer on their ports. */
+bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf);
+
 /* Makes the folder and writes cluster.conf and node-N.conf. 0, or an exit code. */
 int cli_layout_write(const struct cli *cli, const struct cli_place *place);
 
 /* Whether those files are there, as it would write them for these options. */
 bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place);
+
+/* Whether `cluster up` wrote its cluster.conf, edited since or not. 0, or an exit code. */
+int cli_layout_check_origin(const struct cli *cli, const struct cli_place *place);
+
+/* Whether node-N.conf has the node keep something in another folder, as that of a copy does. */
+bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node);
 
 /* Removes what cli_layout_write and servers made, but the logs. */
 void cli_layout_remove(const struct cli_place *place, unsigned node_count);

@@ -41,7 +41,7 @@ pid_t cli_local_pid(const char *dir, unsigned node)
     int fd;
 
     cli_place_file(dir, node, "pid", path);
-    fd = open(path, O_RDWR | O_CLOEXEC);
+    fd = open(path, O_RDONLY | O_CLOEXEC); /* also of another user */
     if (fd < 0) return 0;
     pid = holder_of(fd);
     close(fd);
@@ -174,6 +174,18 @@ int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node, bool 
 
 /* ---- Stopping ---- */
 
+/* The number may be of another PID namespace, where the folder is shared with a container. */
+static bool has_pid_file_open(pid_t pid, const char *dir, unsigned node)
+{
+    char path[CLI_PATH_SIZE];
+    struct stat its, ours;
+
+    snprintf(path, sizeof(path), "/proc/%ld/fd/%d", (long)pid, LOCK_FD);
+    if (stat(path, &its) != 0) return errno == EACCES; /* cannot be told */
+    cli_place_file(dir, node, "pid", path);
+    return stat(path, &ours) == 0 && its.st_dev == ours.st_dev && its.st_ino == ours.st_ino;
+}
+
 void cli_local_signal(const char *dir, unsigned node, int number)
 {
     pid_t pid = cli_local_pid(dir, node);
@@ -181,7 +193,8 @@ void cli_local_signal(const char *dir, unsigned node, int number)
 
     if (process < 0) return;
     /* Asked again: now the number cannot pass to another process any more. */
-    if (cli_local_pid(dir, node) == pid) pidfd_send_signal(process, number, NULL, 0);
+    if (cli_local_pid(dir, node) == pid && has_pid_file_open(pid, dir, node))
+        pidfd_send_signal(process, number, NULL, 0);
     close(process);
 }
 

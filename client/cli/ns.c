@@ -316,7 +316,7 @@ const struct cli_command cli_ns_create = {
     .arguments = "NAME",
     .summary = "makes a namespace: keys of their own, with a code and rules of their own",
     .help =
-        "What is not said is as in 'default'. The code stays as it is; there must be as many\n"
+        "Without --code it has that of 'default'. The code stays as it is; there must be as many\n"
         "nodes as it has shards. There may be 16 namespaces.\n\n"
         "A cache with --shed-parity on keeps more values. One without its parity cannot be read\n"
         "while a server that holds a part of it is out, and is gone if that server is. Only in\n"

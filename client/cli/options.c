@@ -198,11 +198,20 @@ static int take_next(struct cli *cli, int argc, char **argv, const struct option
     return 0;
 }
 
+/* A mistake before it is to be reported in JSON, too. */
+static bool may_want_json(int argc, char **argv)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        if (strcmp(argv[i], "--json") == 0) return true;
+    return false;
+}
+
 int cli_options_parse(struct cli *cli, int argc, char **argv)
 {
     struct option longs[LEN(rows) + 1];
 
     cli->options = (struct cli_options){
+        .json = may_want_json(argc, argv),
         .nodes = 6,
         .code = "4+2",
         .store = "memory",
@@ -220,6 +229,7 @@ int cli_options_parse(struct cli *cli, int argc, char **argv)
         int code = take_next(cli, argc, argv, longs);
         if (code != 0) return code;
     }
+    cli->options.json = (cli->options.given & CLI_TAKES(JSON)) != 0; /* it may have been a value */
     return 0;
 }
 
@@ -229,11 +239,14 @@ int cli_options_check(const struct cli *cli)
     uint64_t refused = given & ~(GLOBAL | cli->command->options);
     uint64_t where = given & (CLI_TAKES(DIR) | CLI_TAKES(CONF) | CLI_TAKES(NAME));
 
+    if (cli->command->is_of_all) refused |= given & CLI_TAKES(NS);
     if (refused != 0)
         return cli_fail(cli, CLI_USAGE, "takes no --%s; see 'sherd %s --help'",
                         rows[__builtin_ctzll(refused)].name, cli->command->name);
     if ((where & (where - 1)) != 0)
         return cli_fail(cli, CLI_USAGE, "--dir, --conf and --name name the cluster: give only one");
+    if (cli->options.conf != NULL && cli->options.conf[0] == '\0')
+        return cli_fail(cli, CLI_USAGE, "--conf must not be empty");
     return 0;
 }
 

@@ -39,8 +39,10 @@ static FILE *open_file(const char *home, int flags)
     return file;
 }
 
-/* Calls `each` for the folders that are still there, and writes them to `kept`. */
-static void read_all(FILE *file, FILE *kept, cli_registry_each_fn *each, void *context)
+/* Calls `each` for the folders that are still there, `but` one or NULL, and writes them to `kept`.
+ */
+static void read_all(FILE *file, FILE *kept, const char *but, cli_registry_each_fn *each,
+                     void *context)
 {
     char *line = NULL;
     size_t capacity = 0;
@@ -48,7 +50,7 @@ static void read_all(FILE *file, FILE *kept, cli_registry_each_fn *each, void *c
 
     while ((size = getline(&line, &capacity, file)) > 0) {
         if (line[size - 1] == '\n') line[size - 1] = '\0';
-        if (line[0] != '/' || !is_there(line)) continue;
+        if (line[0] != '/' || !is_there(line) || (but != NULL && strcmp(line, but) == 0)) continue;
         fprintf(kept, "%s\n", line);
         each(context, line);
     }
@@ -62,7 +64,7 @@ static void update(FILE *file, const char *added, cli_registry_each_fn *each, vo
     FILE *kept = open_memstream(&text, &size);
 
     if (kept == NULL) return;
-    read_all(file, kept, each, context);
+    read_all(file, kept, added, each, context);
     if (added != NULL) fprintf(kept, "%s\n", added);
     if (fclose(kept) == 0) {
         rewind(file);

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/layout.h"
+
 enum { PATIENCE_MS = 500 }; /* for each node, when the deadline may have been too short */
 
 int cli_session_open_at(const struct cli *cli, const struct cli_place *place, uint32_t timeout_ms,
@@ -18,6 +20,13 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
     options.timeout_ms = s.timeout_ms;
     code = cli_place_load(cli, &s.place, &s.conf);
     if (code != 0) return code;
+    if (place->dir[0] != '\0' && cli_layout_is_displaced(place->dir, &s.conf)) {
+        sherd_conf_fini(&s.conf);
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "the cluster in %s is stopped, and others have its ports; --conf names "
+                        "servers that were started by hand",
+                        place->dir);
+    }
     rc = sherd_open(&options, &s.client, error, sizeof(error));
     if (rc != 0) {
         sherd_conf_fini(&s.conf);

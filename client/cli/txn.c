@@ -19,6 +19,7 @@ struct script {
     unsigned line; /* of the script */
     bool is_begun; /* something came since the last commit or rollback */
     uint32_t within_ms;
+    uint32_t ns; /* of the last `use`: it lasts beyond a commit */
 };
 
 /* Where a mistake is, for a report. */
@@ -125,7 +126,7 @@ static int run_del(struct script *s, struct sherd_bytes key, struct sherd_bytes 
 }
 
 /* 0, or an exit code. */
-static int use(const struct script *s, struct sherd_bytes name)
+static int use(struct script *s, struct sherd_bytes name)
 {
     enum sherd_outcome outcome = SHERD_NO_CLUSTER;
     char text[SHERD_NS_NAME_SIZE];
@@ -136,6 +137,7 @@ static int use(const struct script *s, struct sherd_bytes name)
     rc = sherd_ns_find(s->client, name.size < sizeof(text) ? text : "", &ns, &outcome);
     if (rc < 0) return cli_fail_errno(s->cli, rc);
     if (outcome != SHERD_OK) return cli_fail_outcome(s->cli, name, outcome);
+    s->ns = ns;
     sherd_txn_use(s->txn, ns);
     return 0;
 }
@@ -258,7 +260,9 @@ static int begin_next(struct script *s)
     s->txn = NULL;
     s->is_begun = false;
     rc = sherd_txn_begin(s->client, s->within_ms, &s->txn);
-    return rc < 0 ? cli_fail_errno(s->cli, rc) : GO_ON;
+    if (rc < 0) return cli_fail_errno(s->cli, rc);
+    sherd_txn_use(s->txn, s->ns);
+    return GO_ON;
 }
 
 static int run_script(struct script *s)
@@ -350,7 +354,8 @@ static int run_step(struct script *s)
     if (cli->count > 2) key = (struct sherd_bytes){cli->words[2], strlen(cli->words[2])};
     if (cli->count > 3) value = (struct sherd_bytes){cli->words[3], strlen(cli->words[3])};
     /* It is committed once: whoever is interrupted here does not know whether it was. */
-    if (code == 0 && cli->count == 2 && strcmp(cli->words[1], "commit") == 0) s->is_over = true;
+    if (code == 0 && key.size == 0 && value.data == NULL && strcmp(cli->words[1], "commit") == 0)
+        s->is_over = true;
     if (s->is_over) remove(cli->words[0]);
     if (code == 0) code = run_verb(s, cli->words[1], key, value);
     /* Else what follows would be written to another namespace. */

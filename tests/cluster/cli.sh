@@ -41,6 +41,7 @@ expect 2 sherd get k --dir /a --conf /b;      says "give only one"
 expect 2 sherd incr k 1x;                     says "DELTA must be a number"
 expect 2 sherd cas k nonsense v;              says "VERSION must be"
 expect 2 sherd recover;                       says "NODE is missing"
+expect 2 sherd set k v --ttl x --json;        prints '"exit_code":2'
 expect 2 sherd import;                        says "no files"
 expect 2 sherd cluster up --code 0+2;         says "--code must be K+M"
 expect 2 sherd cluster up --code 30+10;       says "K+M at most 32"
@@ -186,7 +187,7 @@ expect 2 sherd txn "$t" set from;             says "usage: set KEY VALUE"
 expect 0 sherd txn "$t" set to ' 50 '
 expect 0 sherd txn "$t" get from;             prints 150
 expect 0 sherd get from;                      prints 200
-expect 0 sherd txn "$t" commit;               prints "ok: committed"
+expect 0 sherd txn "$t" commit "";            prints "ok: committed" # no word is none
 expect 0 sherd get to;                        prints ' 50 '
 expect 2 sherd txn "$t" commit;               says "no transaction"
 t=$(sherd txn begin) || fail "txn begin"
@@ -247,6 +248,8 @@ expect 0 sherd verify "$work/tree" --prefix p: --json; prints '"skipped":2'; one
 ln -s tree "$work/tree-link"                 # as a word it is what it leads to
 expect 0 sherd import "$work/tree-link" --prefix l:; prints "stored: 9 files"
 expect 6 sherd import "$work/none" "$work/tree" --prefix p:; prints "stored: 9 files"; prints "FAILED: 1"; says "cannot read"
+import_dash() { (cd "$work" && echo real >./- && echo - | "$sherd" import --list - --prefix d:); }
+expect 0 import_dash;                         expect 0 sherd get d:-; prints real
 expect 2 sherd import "$work/value";          grep -q "limit of 4 MiB" "$err" || fail "import of a big file"
 expect 0 sherd scan p: --limit 2;             [ "$(wc -l <"$out")" -eq 2 ] || fail "scan --limit"
 (cd "$work/tree" && find sub -type f -exec sha256sum {} +) >"$work/sums"

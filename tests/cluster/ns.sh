@@ -55,6 +55,9 @@ expect 0 txn 'set both 1\nuse wide\nset both 2\nget k\nuse default\nget both\nco
 prints broad; prints 1
 expect 0 sherd get both;                      prints 1
 expect 0 sherd -n wide get both;              prints 2
+expect 0 txn 'use wide\nset once 1\ncommit\nset twice 2\ncommit\n'
+expect 0 sherd -n wide del twice;             expect 1 sherd get twice
+expect 0 sherd -n wide del once
 expect 2 txn 'use none\nset both 3\ncommit\n'; says "no such namespace"
 t=$(sherd txn begin) || fail "txn begin"
 expect 0 sherd txn "$t" use wide
