@@ -20,6 +20,7 @@ enum bench_exit {
 
 enum {
     BENCH_FAULTS_MAX = 16,
+    BENCH_PROPERTIES_MAX = 8,
     BENCH_RECORDS_MAX = 1000000000,
     BENCH_RUNS_MAX = 99,
     BENCH_GOAL_MAX = 12,
@@ -30,7 +31,8 @@ struct bench_options {
     uint64_t given; /* BENCH_TAKES() of what was given */
     bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work, rebuild;
     const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
-    const char *workload, *properties, *wanted, *format, *csv, *with;
+    const char *workload, *wanted, *format, *csv, *with;
+    const char *properties[BENCH_PROPERTIES_MAX + 1]; /* up to the first NULL */
     const char *at[BENCH_FAULTS_MAX], *faults[BENCH_FAULTS_MAX];
     size_t fault_count;
     uint64_t value_size, key_size, records, operations, duration_ms, target;

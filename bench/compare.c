@@ -76,9 +76,10 @@ static void print_one(const struct comparison *c, size_t i)
     if (o->json)
         printf("{\"workload\":\"compare\",\"system\":\"%s\",\"value\":%llu,\"depth\":%llu,\"write_"
                "ops_s\":%.0f,"
-               "\"read_ops_s\":%.0f,\"sherd_writes_times\":%.3f,\"sherd_reads_times\":%.3f}\n",
+               "\"read_ops_s\":%.0f,\"sherd_writes_times\":%.3f,\"sherd_reads_times\":%.3f,"
+               "\"quorum\":%s}\n",
                name, (unsigned long long)o->value_size, (unsigned long long)o->depth, writes, reads,
-               times_writes, times_reads);
+               times_writes, times_reads, o->quorum ? "true" : "false");
     else
         printf("%-12s %10.0f %10.0f %12.2f %12.2f\n", name, writes, reads, times_writes,
                times_reads);

@@ -214,24 +214,45 @@ static void end_slow(struct bench_faults *f)
     }
 }
 
+/* No operation would meet it, and the run would seem to have survived it. */
+static int check_in_time(const struct bench_faults *f, const struct fault *fault)
+{
+    if (atomic_load(&f->done) < MILLION || fault->when == MILLION) return 0;
+    return bench_fail(BENCH_FAILED, "the run was over before %s", fault->text);
+}
+
+/* `how`: kill or wipe. That takes a moment, in which a short run may end. */
+static int end_node(struct bench_faults *f, const struct fault *fault, const char *how)
+{
+    int code = bench_cluster_run(f->options, how, fault->node);
+
+    if (code != 0) return code;
+    f->dead[fault->node] = true;
+    return check_in_time(f, fault);
+}
+
+static int start_node(struct bench_faults *f, const struct fault *fault)
+{
+    int code = bench_cluster_run(f->options, "start", fault->node);
+
+    if (code == 0) f->dead[fault->node] = false;
+    return code;
+}
+
 static int do_fault(struct bench_faults *f, const struct fault *fault)
 {
-    int code = 0;
+    int code = check_in_time(f, fault);
 
-    if (atomic_load(&f->ended) && fault->when < MILLION)
-        return bench_fail(BENCH_FAILED, "the run was over before %s", fault->text);
+    if (code != 0) return code;
     switch (fault->what) {
-    case KILL: code = bench_cluster_run(f->options, "kill", fault->node); break;
-    case START: code = bench_cluster_run(f->options, "start", fault->node); break;
+    case KILL: return end_node(f, fault, "kill");
+    case START: return start_node(f, fault);
     case START_EMPTY:
-        code = bench_cluster_run(f->options, "wipe", fault->node);
-        if (code == 0) code = bench_cluster_run(f->options, "start", fault->node);
-        break;
+        code = end_node(f, fault, "wipe");
+        return code != 0 ? code : start_node(f, fault);
     case PAUSE: return pause_node(f, fault);
-    case SLOW: return slow_node(f, fault);
+    default: return slow_node(f, fault);
     }
-    if (code == 0) f->dead[fault->node] = fault->what == KILL;
-    return code;
 }
 
 /* Who is paused does not answer. Votes count together: slots may have gone to a spare. */

@@ -25,12 +25,12 @@ static uint64_t top_of(unsigned bucket)
     return ((high + 1) << shift) - 1; /* of the last bucket: 0 - 1, as it should be */
 }
 
-void bench_histogram_record(struct bench_histogram *h, uint64_t value)
+void bench_histogram_record_times(struct bench_histogram *h, uint64_t value, uint64_t times)
 {
     if (h->total == 0 || value < h->min) h->min = value;
-    h->counts[bucket_of(value)]++;
-    h->total++;
-    h->sum += value;
+    h->counts[bucket_of(value)] += times;
+    h->total += times;
+    h->sum += value * times;
     if (value > h->max) h->max = value;
 }
 

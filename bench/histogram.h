@@ -20,7 +20,12 @@ struct bench_histogram {
     uint64_t counts[BENCH_HISTOGRAM_BUCKETS];
 };
 
-void bench_histogram_record(struct bench_histogram *h, uint64_t value);
+void bench_histogram_record_times(struct bench_histogram *h, uint64_t value, uint64_t times);
+
+static inline void bench_histogram_record(struct bench_histogram *h, uint64_t value)
+{
+    bench_histogram_record_times(h, value, 1);
+}
 
 void bench_histogram_merge(struct bench_histogram *into, const struct bench_histogram *from);
 

@@ -11,7 +11,7 @@
 #include "bench/bench.h"
 #include "bench/values.h"
 
-enum kind { FLAG, TEXT, NUMBER, SIZE, TIME, FAULT };
+enum kind { FLAG, TEXT, NUMBER, SIZE, TIME, FILES, FAULT };
 
 enum {
     DEPTH_MAX = 65536,
@@ -44,8 +44,8 @@ static const struct row {
     [BENCH_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME", "the namespace of the keys (default: default)"},
     [BENCH_WORKLOAD] = {"workload", TEXT, FIELD(workload), 0, 0, "NAME",
                         "-w: a, b, c, d, e, f, read or write (default: a)"},
-    [BENCH_PROPERTIES] = {"properties", TEXT, FIELD(properties), 0, 0, "FILE",
-                          "-P: the workload that FILE describes, as for YCSB"},
+    [BENCH_PROPERTIES] = {"properties", FILES, FIELD(properties), 0, 0, "FILE",
+                          "-P: the workload that FILE describes, as for YCSB; may be repeated"},
     [BENCH_WANTED] = {"wanted", TEXT, FIELD(wanted), 0, 0, "HOW",
                       "which records: zipfian, scrambled, uniform, latest or ordered"},
     [BENCH_RECORDS] = {"records", NUMBER, FIELD(records), 1, BENCH_RECORDS_MAX, "N",
@@ -200,6 +200,16 @@ static int take_at(const char *text, struct bench_options *out)
     return 0;
 }
 
+static int take_file(const char *path, const char **list)
+{
+    for (size_t i = 0; i < BENCH_PROPERTIES_MAX; i++) {
+        if (list[i] != NULL) continue;
+        list[i] = path;
+        return 0;
+    }
+    return bench_fail(BENCH_USAGE, "-P: at most %d files", BENCH_PROPERTIES_MAX);
+}
+
 static int take(const struct row *row, const char *text, struct bench_options *out)
 {
     static const char *const nouns[] = {[NUMBER] = "number", [SIZE] = "size"};
@@ -210,6 +220,7 @@ static int take(const struct row *row, const char *text, struct bench_options *o
     switch (row->kind) {
     case FLAG: *(bool *)field = true; return 0;
     case TEXT: *(const char **)field = text; return 0;
+    case FILES: return take_file(text, field);
     case FAULT: return take_at(text, out);
     case SIZE: good = parse_size(text, &number); break;
     case TIME: good = bench_parse_ms(text, &number); break;

@@ -12,7 +12,7 @@
 #include "bench/bench.h"
 #include "bench/progress.h"
 
-enum { POINTS_MIN = 3, TITLE_SIZE = 96 };
+enum { POINTS_MIN = 3, TITLE_SIZE = 160 };
 
 /* A line for all that differ only in x. */
 static const struct picture {
@@ -116,13 +116,23 @@ static int read_input(struct input *in)
     return code;
 }
 
+/* What has one name is averaged: so it names all that makes runs differ. */
 static void name_line(const struct picture *p, const json_t *line, char out[TITLE_SIZE])
 {
+    char clients[32] = "", target[32] = "", name[TITLE_SIZE];
+
     if (p->same)
-        snprintf(out, TITLE_SIZE, "%s, %.0f %s", text_at(line, "workload"),
+        snprintf(name, sizeof(name), "%s, %.0f %s", text_at(line, "workload"),
                  number_at(line, p->same), p->same_label);
     else
-        snprintf(out, TITLE_SIZE, "%s", text_at(line, "system"));
+        snprintf(name, sizeof(name), "%s", text_at(line, "system"));
+    if (number_at(line, "clients") > 1)
+        snprintf(clients, sizeof(clients), ", %.0f clients", number_at(line, "clients"));
+    if (number_at(line, "target") > 0)
+        snprintf(target, sizeof(target), ", at %.0f/s", number_at(line, "target"));
+    snprintf(out, TITLE_SIZE, "%.60s%s%s%s%s", name, clients, target,
+             json_is_true(json_object_get(line, "quorum")) ? ", quorum" : "",
+             json_is_true(json_object_get(line, "coalesce")) ? ", coalesced" : "");
 }
 
 static size_t count_different(const json_t *points, const char *x)

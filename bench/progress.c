@@ -21,7 +21,7 @@ static void end_second(struct bench_progress *p, uint64_t now)
 {
     const struct bench_seen *all = &p->second->seen[BENCH_ALL];
     double at_s = (double)(now - p->began_ns) / 1e9;
-    double rate = (double)all->latency.total * 1e9 / (double)(now - p->second_ns);
+    double rate = (double)all->results[SHERD_OK] * 1e9 / (double)(now - p->second_ns);
     uint64_t failed = bench_seen_failed(all);
 
     if (p->is_live)

@@ -149,19 +149,31 @@ static int take_all(struct file *f, struct bench_workload *out)
     return 0;
 }
 
-int bench_workload_read(const char *path, struct bench_workload *out)
+static int read_file(struct file *f, const char *path)
 {
-    struct file f = {.path = path, .wanted = BENCH_UNIFORM};
     FILE *in = fopen(path, "re");
     char line[LINE_BYTES_MAX];
     int code = 0;
 
     if (in == NULL) return bench_fail(BENCH_USAGE, "%s: %s", path, strerror(errno));
-    for (size_t i = 0; i < NUMBERS; i++)
-        f.values[i] = numbers[i].otherwise;
+    f->path = path;
+    f->line = 0;
     while (code == 0 && fgets(line, sizeof(line), in) != NULL)
-        code = take_line(&f, line);
+        code = take_line(f, line);
     if (code == 0 && ferror(in)) code = bench_fail(BENCH_USAGE, "%s: cannot be read", path);
     fclose(in);
+    return code;
+}
+
+int bench_workload_read(const char *const *paths, struct bench_workload *out)
+{
+    struct file f = {.wanted = BENCH_UNIFORM};
+    int code = 0;
+
+    for (size_t i = 0; i < NUMBERS; i++)
+        f.values[i] = numbers[i].otherwise;
+    for (size_t i = 0; paths[i] != NULL && code == 0; i++)
+        code = read_file(&f, paths[i]);
+    f.path = paths[0]; /* it gives the workload its name */
     return code == 0 ? take_all(&f, out) : code;
 }

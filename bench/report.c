@@ -60,7 +60,7 @@ static const char *const events[] = {
     [BENCH_REISSUED] = "writes ended UNCERTAIN and were submitted anew",
     [BENCH_EXPOSED] = "writes ended without some server: it was out, late, or had a newer one",
     [BENCH_DEGRADED] = "reads were degraded: a server was out, late, or being rebuilt",
-    [BENCH_NOT_BEGUN] = "operations were due but could not begin before the end: a lower --target?",
+    [BENCH_NOT_BEGUN] = "operations could not begin before the end; the latencies have their wait",
 };
 
 static void print_head(const struct bench_series *s)
@@ -74,6 +74,7 @@ static void print_head(const struct bench_series *s)
     printf(", %s; %" PRIu64 " records of %zu bytes, clients: %u with %u in flight",
            bench_wanted_names[load->wanted], load->records, load->value_size, s->work.clients,
            s->work.depth);
+    if (s->work.ack_quorum) printf(", writes answered at a quorum");
     if (s->work.coalesce) printf(", coalesced");
     if (s->work.target != 0) printf(", %" PRIu64 " arrive a second", s->work.target);
     printf("\n  %.0f ops/s  %.1f MB/s", s->rates[s->median], megabytes(s));
@@ -94,7 +95,7 @@ static void print_latencies(const struct bench_tally *t)
         const struct bench_seen *seen = &t->seen[kind];
         if (seen->latency.total == 0) continue;
         printf("  %-8s %10" PRIu64 " %9.0f %9.0f %9.0f %9.0f %9.0f\n", bench_kind_names[kind],
-               seen->latency.total, bench_seen_us(seen, 0.5), bench_seen_us(seen, 0.9),
+               seen->results[SHERD_OK], bench_seen_us(seen, 0.5), bench_seen_us(seen, 0.9),
                bench_seen_us(seen, 0.99), bench_seen_us(seen, 0.999),
                (double)seen->latency.max / 1e3);
     }
@@ -116,7 +117,7 @@ static void print_costs(const struct bench_series *s)
 static void print_faults(const struct bench_faults_report *f)
 {
     if (f->dead != 0)
-        printf("  %u of the nodes are dead, and what they held is not made anew elsewhere\n",
+        printf("  %u of the nodes are dead: the time to full protection is not measured\n",
                f->dead);
     else if (f->protect_s < 0)
         puts("  after the last fault not all was protected again in time");
@@ -158,8 +159,8 @@ static json_t *kinds_json(const struct bench_tally *t)
         const struct bench_seen *seen = &t->seen[kind];
         if (seen->latency.total == 0) continue;
         json_object_set_new(out, bench_kind_names[kind],
-                            json_pack("{s:I,s:o}", "done", (json_int_t)seen->latency.total, "us",
-                                      latency_json(seen)));
+                            json_pack("{s:I,s:o}", "done", (json_int_t)seen->results[SHERD_OK],
+                                      "us", latency_json(seen)));
     }
     return out;
 }
@@ -223,6 +224,9 @@ void bench_report_json(const struct bench_series *s)
         "degraded", (json_int_t)sums.events[BENCH_DEGRADED], "not_begun",
         (json_int_t)sums.events[BENCH_NOT_BEGUN], "failures", failures_json(&sums));
     json_object_set_new(out, "wanted", json_string(bench_wanted_names[load->wanted]));
+    json_object_set_new(out, "quorum", json_boolean(s->work.ack_quorum));
+    json_object_set_new(out, "coalesce", json_boolean(s->work.coalesce));
+    if (s->work.ack_quorum) json_object_set_new(out, "exposed", json_null()); /* nobody waited */
     json_object_set_new(out, "failed", json_integer((json_int_t)failed(s)));
     add_costs(s, out);
     if (s->work.fill) json_object_set_new(out, "hits_percent", json_real(hits(s)));

@@ -15,15 +15,15 @@ static int choose_workload(const struct bench_options *o, struct bench_workload 
     const char *name = o->workload != NULL ? o->workload : "a";
     int code = 0;
 
-    if (o->workload != NULL && o->properties != NULL)
+    if (o->workload != NULL && o->properties[0] != NULL)
         return bench_fail(BENCH_USAGE, "-w and -P both name a workload: give only one");
-    if (o->properties != NULL) code = bench_workload_read(o->properties, out);
-    if (o->properties == NULL && !bench_workload_find(name, out))
+    if (o->properties[0] != NULL) code = bench_workload_read(o->properties, out);
+    if (o->properties[0] == NULL && !bench_workload_find(name, out))
         return bench_fail(BENCH_USAGE, "no workload '%.60s'; see sherd-bench run --help", name);
     if (code != 0) return code;
-    if (o->properties == NULL) out->operations = o->records;
-    if (o->properties == NULL || bench_is_given(o, BENCH_RECORDS)) out->records = o->records;
-    if (o->properties == NULL || bench_is_given(o, BENCH_VALUE))
+    if (o->properties[0] == NULL) out->operations = o->records;
+    if (o->properties[0] == NULL || bench_is_given(o, BENCH_RECORDS)) out->records = o->records;
+    if (o->properties[0] == NULL || bench_is_given(o, BENCH_VALUE))
         out->value_size = (size_t)o->value_size;
     if (bench_is_given(o, BENCH_OPERATIONS)) out->operations = o->operations;
     out->key_size = (size_t)o->key_size;

@@ -189,6 +189,8 @@ static const char *verdict_of(const struct bench_goal *g, struct spread spread)
 {
     if (!spread.valid) return "failed";
     if (g->sense == BENCH_CONTROL) return "control";
+    if (strcmp(g->field, "failed") == 0)
+        return spread.most <= g->limit ? "met" : "missed"; /* no run */
     if (g->sense == BENCH_AT_LEAST) return spread.median >= g->limit ? "met" : "missed";
     return spread.median <= g->limit ? "met" : "missed";
 }

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "bench/bench.h"
 
@@ -15,6 +16,15 @@ void bench_tally_merge(struct bench_tally *into, const struct bench_tally *from)
     }
     for (unsigned i = 0; i < BENCH_EVENTS; i++)
         into->events[i] += from->events[i];
+}
+
+void bench_tally_keep_failures(struct bench_tally *t)
+{
+    for (unsigned kind = 0; kind <= BENCH_ALL; kind++) {
+        t->seen[kind].results[SHERD_OK] = 0;
+        memset(&t->seen[kind].latency, 0, sizeof(t->seen[kind].latency));
+    }
+    memset(t->events, 0, sizeof(t->events));
 }
 
 uint64_t bench_seen_count(const struct bench_seen *s)
@@ -43,7 +53,7 @@ double bench_tally_seconds(const struct bench_tally *t)
 
 double bench_tally_rate(const struct bench_tally *t)
 {
-    return (double)t->seen[BENCH_ALL].latency.total / bench_tally_seconds(t);
+    return (double)t->seen[BENCH_ALL].results[SHERD_OK] / bench_tally_seconds(t);
 }
 
 const char *bench_result_name(unsigned result)

@@ -21,7 +21,7 @@ enum bench_event {
 
 struct bench_seen {
     uint64_t results[BENCH_RESULTS]; /* by enum sherd_outcome, and BENCH_WRONG */
-    struct bench_histogram latency;  /* in nanoseconds, of what ended well */
+    struct bench_histogram latency;  /* in nanoseconds, of what ended well or was not begun */
 };
 
 /* Large: 190 KiB. All zero is empty. */
@@ -35,6 +35,9 @@ struct bench_tally {
 };
 
 void bench_tally_merge(struct bench_tally *into, const struct bench_tally *from);
+
+/* Leaves only how many operations failed, and how. */
+void bench_tally_keep_failures(struct bench_tally *t);
 
 uint64_t bench_seen_count(const struct bench_seen *s); /* that ended, well or not */
 uint64_t bench_seen_failed(const struct bench_seen *s);

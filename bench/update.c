@@ -301,6 +301,9 @@ static int run_way(struct work *w, struct client *clients, unsigned threads, str
     if (code != 0) return code;
     *out = sum_up(w, clients, threads);
     out->lost = lost_or_doubled(w->way, clients, threads, after - before);
+    if (out->uncertain != 0) /* the counters may be off by as many */
+        fprintf(stderr, "sherd-bench: %s: %" PRIu64 " ended UNCERTAIN\n", w->way->name,
+                out->uncertain);
     if (out->lost == 0 && out->failed == 0) return 0;
     return bench_fail(BENCH_FAILED, "%s: %" PRIu64 " failed, the counters are wrong by %" PRIu64,
                       w->way->name, out->failed, out->lost);

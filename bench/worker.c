@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 
 #include "bench/bench.h"
@@ -198,16 +199,20 @@ static unsigned read_found(struct bench_worker *w, size_t found)
     return result;
 }
 
+/* As in YCSB, the record that it starts from is its first. */
 static void scan(struct bench_slot *s)
 {
     struct bench_worker *w = s->worker;
-    struct found found = {w, 0,
+    struct found found = {w, 1,
                           1 + bench_random_next(&w->chooser.random) % w->work->workload->scan_max};
     struct sherd_bytes prefix = {s->key.text, BENCH_KEY_PREFIX};
     enum sherd_outcome outcome = SHERD_OK;
-    int rc = sherd_scan(w->client, prefix, (struct sherd_bytes){s->key.text, s->key.size},
-                        note_found, &found, &outcome);
+    int rc = 0;
 
+    w->scanned_keys[0] = s->key;
+    if (found.wanted > 1)
+        rc = sherd_scan(w->client, prefix, (struct sherd_bytes){s->key.text, s->key.size},
+                        note_found, &found, &outcome);
     if (rc < 0)
         w->rc = rc;
     else
@@ -252,15 +257,33 @@ static void begin(struct bench_worker *w, uint64_t started_ns)
     }
 }
 
-/* The time is over. What was due meanwhile would have waited longest of all; but who keeps up wakes
- * a little late, too. */
-static void stop(struct bench_worker *w)
+/* They would have waited longest of all: each counts with the time that it has waited so far. */
+static void count_not_begun(struct bench_worker *w, uint64_t count, uint64_t now)
+{
+    enum { STEPS_MAX = 100000 };
+    uint64_t step = count / STEPS_MAX + 1, gap_ns = bench_gap_ns(w->work);
+
+    pthread_mutex_lock(&w->lock);
+    w->lately->events[BENCH_NOT_BEGUN] += count;
+    for (uint64_t i = 0; i < count; i += step) {
+        struct bench_seen *seen = w->lately->seen;
+        uint64_t waited_ns = now - (w->due_ns + i * gap_ns), times = MIN(step, count - i);
+
+        bench_histogram_record_times(&seen[bench_choose_kind(&w->chooser)].latency, waited_ns,
+                                     times);
+        bench_histogram_record_times(&seen[BENCH_ALL].latency, waited_ns, times);
+    }
+    pthread_mutex_unlock(&w->lock);
+}
+
+/* The time is over. Who keeps up wakes a little late, too. */
+static void stop(struct bench_worker *w, uint64_t now)
 {
     enum { WAKING_NS = 10000000 };
     uint64_t gap_ns = bench_gap_ns(w->work);
 
     if (gap_ns != 0 && w->due_ns + WAKING_NS < w->until_ns)
-        count_event(w, BENCH_NOT_BEGUN, (w->until_ns - w->due_ns - 1) / gap_ns + 1);
+        count_not_begun(w, MIN(w->left, (w->until_ns - w->due_ns - 1) / gap_ns + 1), now);
     w->left = 0;
 }
 
@@ -273,7 +296,7 @@ static uint64_t begin_due(struct bench_worker *w)
     while (w->rc == 0 && w->left > 0 && w->idle_count > 0) {
         uint64_t now = bench_now_ns(), due = gap_ns == 0 ? now : w->due_ns;
         if (now >= w->until_ns) {
-            stop(w);
+            stop(w, now);
         } else if (due <= now) {
             w->due_ns += gap_ns;
             begin(w, due);

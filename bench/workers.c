@@ -112,7 +112,7 @@ static void let_begin(struct crew *c, const struct bench_watcher *watcher, struc
     for (unsigned i = 0; i < c->work->clients; i++)
         c->failed = c->failed || c->members[i].worker.rc < 0;
     collect(c, out); /* of the warm-up */
-    memset(out, 0, sizeof(*out));
+    bench_tally_keep_failures(out);
     if (watcher) watcher->begin(watcher->context);
     out->cpu_ns = bench_cpu_ns();
     out->started_ns = bench_now_ns();

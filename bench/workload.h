@@ -45,9 +45,9 @@ extern const char *const bench_wanted_names[BENCH_WANTED_COUNT];
 /* One that is built in; only what its name says is filled in. False: there is none. */
 bool bench_workload_find(const char *name, struct bench_workload *out);
 
-/* properties.c: what a file of YCSB says, and its defaults for the rest. 0, or an exit code after a
- * report. */
-int bench_workload_read(const char *path, struct bench_workload *out);
+/* properties.c: what files of YCSB say, a later one overriding an earlier, and its defaults for the
+ * rest. `paths` ends with NULL. 0, or an exit code after a report. */
+int bench_workload_read(const char *const *paths, struct bench_workload *out);
 
 /* False: there is no such name. */
 bool bench_wanted_find(const char *name, enum bench_wanted *out);

@@ -63,6 +63,15 @@ for name in a b c d e f; do
     expect 0 bench run -P "$work/workload$name" --format ycsb --verify
     [ "$(parse)" = "$kinds" ] || fail "run of $name: $(cat "$out")"
 done
+printf 'recordcount=7\noperationcount=50\n' >"$work/few"
+expect 0 bench run -P "$work/workloada" -P "$work/few" --quorum --json
+prints '"workload":"workloada","records":7,'; prints '"update":'; prints '"wanted":"scrambled"'
+prints '"quorum":true'; prints '"exposed":null'
+
+# What is not there is not read well: in the warm-up, or by a scan.
+expect 1 bench run -w read --value 77 --records 1000 --warmup 5 --operations 1 --json; prints '"NOT_FOUND":6'
+expect 1 bench run -w e --value 78 --records 1000 --operations 20 --json; prints '"NOT_FOUND":'
+
 echo 'fieldlength=-1' >"$work/odd"
 expect 2 bench run -P "$work/odd"; says "odd:1: fieldlength must be a whole number from 0 to 4194304, not '-1'"
 echo 'scanlengthdistribution: zipfian' >"$work/odd"
@@ -107,6 +116,12 @@ awk -F, 'NR > 1 { count += $3 * ($2 - before); before = $2; if (count > 1000 * $
 expect 0 bench run -w read --records 1000 --value 1000 --target 1000000 --depth 1 --duration 200ms --warmup 0 \
     --json "$patience"
 grep -q '"not_begun":[1-9]' "$out" || fail "all were begun: $(cat "$out")"
+
+# ... and what it has not begun has waited: here until the pause was over.
+expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --target 1000 --depth 1 --duration 1s \
+    --warmup 0 --format ycsb "$patience" --at 0% pause:1:2s --at 0% pause:2:2s --at 0% pause:3:2s
+awk -F', ' '$2 == "95thPercentileLatency(us)" { p95 = $3 } END { exit p95 < 500000 }' "$out" ||
+    fail "what waited longest is left out: $(cat "$out")"
 
 # That there is always a write under way is no fault. (A repair may be due, on a busy machine.)
 "$SHERD_BUILD/bench/sherd-bench" run -w write --records 1000 --value 1000 --depth 1 --duration 90s "$patience" \

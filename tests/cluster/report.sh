@@ -34,6 +34,15 @@ grep -qxF "$row" "$results/report.md" || fail "the page: $(cat "$results/report.
 grep -qF "plot 'b.csv'" "$results/drawn" || fail "the seconds are not drawn"
 ! grep -F short "$results/drawn" || fail "no seconds are drawn"
 
+# Runs of different kinds are not averaged into one line.
+for depth in 1 4 16; do
+    for kind in '"clients":1' '"clients":8' '"clients":1,"quorum":true'; do
+        echo '{"workload":"a","value":1024,"ops_s":5,"mb_s":5,"depth":'$depth,"$kind}"
+    done
+done >"$results/runs.json"
+expect 0 bench report "$results"
+[ "$(grep -o 'smooth unique' "$results/drawn" | wc -l)" = 3 ] || fail "not three lines: $(cat "$results/drawn")"
+
 # A file that is damaged is named, and the page stays.
 refuse() { # FILE COMPLAINT LINE...
     file=$results/$1 complaint=$2
