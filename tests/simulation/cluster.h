@@ -415,6 +415,7 @@ struct sim_cluster {
     struct sim_feed *feed;     /* NULL: nobody watches */
     struct sim_expiry *expiry; /* NULL: nothing expires */
     int64_t ahead_ms;          /* no clock has been further ahead */
+    uint64_t clock_set_order;  /* world.order when one was last set */
     struct sim_marker markers[SIM_MARKERS_MAX];
     uint8_t marker_count;
     int64_t next_value;

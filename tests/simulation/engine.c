@@ -351,6 +351,8 @@ struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t k
     o->client = cl;
     o->life = cl->life;
     o->key = key;
+    o->began_order = c->world.order;
+    o->began_ms = sim_wall_ms(c, cl->skew_ms);
     o->timer_us = UINT64_MAX;
     memset(&o->op, 0xa5, sizeof(o->op)); /* as in a pool, where it was used before */
     sherd_operation_clear(&o->op);

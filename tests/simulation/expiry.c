@@ -120,8 +120,7 @@ int64_t sim_expiry_look(const struct sim_op *o)
         return HISTORY_NONE;
     }
     if (o->op.exists) {
-        if (sherd_meta_is_expired(&o->op.found,
-                                  MIN(o->began_ms, sim_wall_ms(c, o->client->skew_ms))))
+        if (o->began_order > c->clock_set_order && sherd_meta_is_expired(&o->op.found, o->began_ms))
             sim_fail(&c->world, "key %u: value %lld is there, and has expired", o->key,
                      (long long)w->value);
         return HISTORY_NONE;

@@ -252,6 +252,7 @@ static int64_t draw_skew(struct sim_cluster *c, uint64_t limit_ms)
     int64_t skew_ms = within(&c->world, limit_ms);
 
     if (skew_ms > c->ahead_ms) c->ahead_ms = skew_ms;
+    c->clock_set_order = c->world.order;
     return skew_ms;
 }
 

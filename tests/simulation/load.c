@@ -192,8 +192,6 @@ static struct sim_op *make(struct sim_client *cl, enum history_kind kind, uint8_
     o = sim_op_new(cl, goal_of(kind), key, timeout_us);
     o->kind = (uint8_t)kind;
     o->call = call;
-    o->began_order = call->start;
-    o->began_ms = sim_wall_ms(c, cl->skew_ms);
     call->process = cl->address;
     o->compute = compute;
     o->done = on_done;

@@ -90,7 +90,6 @@ static bool parse(int argc, char **argv, struct options *o)
     if (percent && (!parse_number(percent, &percents) || percents > 10000)) return false;
     if (o->runs < 1 || o->runs > RUNS_MAX) return false;
     if (percent && o->runs > 1) o->runs = o->runs * percents / 100 + 1;
-    if (o->expiry && o->straddle) return false; /* the order of transactions knows of no expiry */
     return optind == argc && o->k >= 1 && o->k <= SIM_SLOTS_MAX && o->m <= SIM_SLOTS_MAX &&
            o->k + o->m <= SIM_SLOTS_MAX;
 }

@@ -5,6 +5,7 @@
 #include "coord/decision.h"
 #include "coord/transaction.h"
 #include "tests/simulation/engine.h"
+#include "tests/simulation/expiry.h"
 #include "tests/simulation/feed.h"
 #include "tests/simulation/losses.h"
 #include "tests/simulation/story.h"
@@ -38,7 +39,7 @@ static struct sim_cluster *cluster_of(const struct sim_transaction *x)
 
 void sim_transactions_begin(struct sim_cluster *c)
 {
-    c->has_transactions = (c->config.seed % 4 != 0 && !c->config.expiry) || c->config.straddle;
+    c->has_transactions = c->config.seed % 4 != 0 || c->config.straddle;
     order_clear(&c->order);
 }
 
@@ -277,9 +278,11 @@ static struct sherd_event compute(struct sim_op *o)
 {
     const struct sim_transaction *x = o->context;
 
-    if (sherd_transaction_key_is_as_read(&x->keys[o->delta], o->op.exists, o->op.version))
-        return (struct sherd_event){.kind = SHERD_EVENT_COMPUTED};
-    return (struct sherd_event){.kind = SHERD_EVENT_REFUSED, .outcome = SHERD_NOT_FOUND};
+    if (!sherd_transaction_key_is_as_read(&x->keys[o->delta], o->op.exists, o->op.version))
+        return (struct sherd_event){.kind = SHERD_EVENT_REFUSED, .outcome = SHERD_NOT_FOUND};
+    /* To have no value is as it was read, whichever has expired here by now. */
+    if (!o->op.exists) x->call[o->delta]->expect = sim_expiry_look(o);
+    return (struct sherd_event){.kind = SHERD_EVENT_COMPUTED};
 }
 
 /* The keys written, as a number. */
@@ -318,6 +321,7 @@ static void run_task(struct sim_transaction *x, uint16_t part,
     o = sim_op_new(x->client, (enum sherd_goal)task->goal, key, OP_US + x->late_us);
     sherd_transaction_fill_operation(task, &o->op);
     sim_op_set_value(o, value_of(x, part));
+    if (x->t.phase == SHERD_TRANSACTION_PREPARING && part < x->t.count) sim_expiry_give(o);
     o->context = x;
     o->delta = part;
     o->compute = compute;
@@ -404,6 +408,7 @@ static void on_read(struct sim_op *o)
     x->keys[i].read = o->op.version;
     x->keys[i].existed = o->op.outcome == SHERD_OK;
     x->seen[i] = o->op.outcome == SHERD_OK ? o->current : HISTORY_NONE;
+    if (o->op.outcome == SHERD_NOT_FOUND) x->seen[i] = sim_expiry_look(o);
     if (o->op.outcome != SHERD_OK && o->op.outcome != SHERD_NOT_FOUND) x->failed = true;
     if (--x->reading == 0 && !x->failed) commit(x);
 }
