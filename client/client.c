@@ -156,7 +156,10 @@ int sherd_client_wait(struct sherd_client *c, struct sherd_op *op)
 
     while (rc >= 0 && op->internal)
         rc = sherd_engine_poll(c->engine, -1);
-    if (rc < 0 && op->internal) sherd_engine_forget(c->engine, op);
+    if (rc < 0 && op->internal) {
+        sherd_engine_forget(c->engine, op);
+        sherd_op_clear_results(op);
+    }
     return rc < 0 ? rc : 0;
 }
 
@@ -179,7 +182,9 @@ int sherd_run_all(struct sherd_client *c, struct sherd_op *ops, size_t count)
 
     for (size_t i = 0; i < count; i++) {
         int rc = sherd_submit(c, &ops[i]);
-        if (rc < 0) ops[i].outcome = outcome_of(rc);
+        if (rc == 0) continue;
+        sherd_op_clear_results(&ops[i]);
+        ops[i].outcome = outcome_of(rc);
     }
     for (size_t i = 0; i < count; i++) {
         int rc = sherd_client_wait(c, &ops[i]);

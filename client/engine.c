@@ -174,7 +174,7 @@ static void start_and_flush(struct sherd_engine *e)
     sherd_calls_fail(e);
 }
 
-/* No node refuses what is written by a namespace's old rules. So the first write after a pause
+/* No node refuses what is written by a namespace's old rules. So the first operation after a pause
  * waits for a PONG, which tells of a newer map. Servers write by no rules. */
 static void wake_up(struct sherd_engine *e)
 {

@@ -107,4 +107,7 @@ struct sherd_engine_stats {
 };
 const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e);
 
+/* Zeroes what an operation gives back, but its outcome; frees nothing. */
+void sherd_op_clear_results(struct sherd_op *op);
+
 #endif

@@ -405,7 +405,11 @@ static void on_newer_map(void *owner, struct sherd_peer *p, uint64_t version)
     /* A new term is asked for at once: a server must know of it before it seals a peer's map. */
     bool is_new_term = version > e->version_asked + SHERD_TERM_GAP / 2;
 
-    if (version > e->version_told) e->version_told = version;
+    if (version > e->version_told) {
+        e->version_told = version;
+        if (e->has_woken)
+            e->wake_until_us = e->now_us + SHERD_GREET_US; /* however late it is read */
+    }
     if (!is_new_term && e->now_us - e->map_asked_us < NEWER_MAP_AGAIN_US) return;
     if (ask_map_of(e, p) && version > e->version_asked) e->version_asked = version;
 }

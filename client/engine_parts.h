@@ -112,7 +112,7 @@ struct sherd_engine {
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
     uint64_t version_told;   /* ... asked for or not, since it last woke up */
     uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
-    bool has_woken;          /* ... for what waits now: who polls rarely is always idle again */
+    bool has_woken;          /* that wait has begun, and no operation has left the queue since */
     uint64_t greet_until_us; /* until then nodes that are not `tried` are waited for */
     size_t map_turn;         /* of the peer asked last */
     /* If so, a step need not look at the nodes of its key. Set in each turn, once stragglers and
@@ -136,6 +136,7 @@ struct sherd_engine {
      * never passed. NULL: none are. */
     struct sherd_op *passed_last;
     size_t waiting_count;
+    uint64_t forgotten_count; /* waiting operations that their callers took back, ever */
     uint64_t waiting_checked_us;
     /* With more under way than a processor's cache holds, each copy comes from memory, and answers
      * wait so long behind others that healthy nodes are taken for stragglers. */

@@ -315,20 +315,20 @@ static void remove_waiting(struct sherd_engine *e, struct sherd_op *op, struct s
 
 void sherd_runs_expire_waiting(struct sherd_engine *e)
 {
-    struct sherd_op *before = NULL, *next;
+    struct sherd_op *before = NULL, *op;
 
     if (e->now_us - e->waiting_checked_us < EXPIRE_US) return;
     e->waiting_checked_us = e->now_us;
-    for (struct sherd_op *op = e->waiting_first; op; op = next) {
-        next = next_of(op);
+    while ((op = before ? next_of(before) : e->waiting_first) != NULL) {
+        uint64_t forgotten = e->forgotten_count;
+
         if (deadline_of(op) > e->now_us) {
             before = op;
             continue;
         }
         remove_waiting(e, op, before);
         sherd_op_end(e, op, e->map ? SHERD_TIMEOUT : SHERD_NO_CLUSTER);
-        before = NULL; /* `done` may have changed the list */
-        next = e->waiting_first;
+        if (e->forgotten_count != forgotten) before = NULL; /* `done` may have taken that away */
     }
 }
 
@@ -339,6 +339,7 @@ void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
     for (struct sherd_op *at = e->waiting_first; at; before = at, at = next_of(at)) {
         if (at != op) continue;
         remove_waiting(e, op, before);
+        e->forgotten_count++;
         break;
     }
     for (uint32_t i = 0; i < e->chunk_count * SHERD_RUNS_CHUNK; i++) {
@@ -475,12 +476,11 @@ static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
            is_subject_to_window(e, op);
 }
 
-/* Reads go by no rules; and the write must still have time for its own round trip. */
+/* The operation must still have time for its own round trip. */
 static bool is_waking_up(const struct sherd_engine *e, const struct sherd_op *op)
 {
     return e->now_us < e->wake_until_us &&
            (sherd_engine_was_idle(e) || e->version_told > e->map->map->version) &&
-           sherd_plan_of(op->kind).is_write &&
            e->now_us + 2 * e->peers.round_trip_us < deadline_of(op);
 }
 

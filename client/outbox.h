@@ -13,7 +13,7 @@ struct sherd_outbox {
     uint64_t number;       /* of the last message that left */
     uint64_t used, credit; /* bytes since the session began; credit 0: the node sets no limit */
     uint64_t reserve_us;   /* when credit for the first one is asked for, or asked for again */
-    bool has_withdrawn;    /* what it asked for the first one */
+    bool has_withdrawn;    /* the RESERVE for `first` was taken back once */
     struct sherd_held *first, *last;
 };
 

@@ -5,7 +5,7 @@
 #include "client/engine_parts.h"
 #include "coord/transaction.h"
 
-static void clear(struct sherd_op *op)
+void sherd_op_clear_results(struct sherd_op *op)
 {
     op->result = (struct sherd_value){0};
     op->size = op->large = 0;
@@ -26,7 +26,7 @@ static void tell(struct sherd_engine *e, struct sherd_op *op, enum sherd_outcome
 
 void sherd_op_end(struct sherd_engine *e, struct sherd_op *op, enum sherd_outcome outcome)
 {
-    clear(op);
+    sherd_op_clear_results(op);
     tell(e, op, outcome);
 }
 
@@ -145,7 +145,7 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
 
     if (!op) return;
     run->user = NULL;
-    clear(op);
+    sherd_op_clear_results(op);
     switch (run->op.goal) {
     case SHERD_GOAL_GET:
     case SHERD_GOAL_LOOK:
@@ -169,6 +169,8 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
     if (op->kind == SHERD_OP_EXPLAIN && run->op.map) fill_slots(run, op);
     if (op->kind == SHERD_OP_GET && op->large != 0) outcome = SHERD_TOO_BIG;
     if (outcome == SHERD_LOST && run->op.partition->k == 0) outcome = SHERD_NO_NAMESPACE;
+    /* Its time was over when its turn on the key came: no node was asked. */
+    if (outcome == SHERD_NO_QUORUM && !run->op.map) outcome = SHERD_TIMEOUT;
     /* It was tried again as if the nodes were away, but it is not they that need looking after. */
     if (run->lacked_memory && (outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT))
         outcome = SHERD_NO_MEMORY;

@@ -4,13 +4,13 @@
 
 #include "tests/cluster/cluster.h"
 
-enum { CLIENT_MS = 10000, IDLE_MS = 1100 };
+enum { CLIENT_MS = 10000, IDLE_MS = 1300, AWAY_MS = 300 };
 
 /* One that knows the keeper. */
-static struct sherd_client *open_client(const struct cluster *c)
+static struct sherd_client *open_client(const struct cluster *c, const char *ns)
 {
     char path[CLUSTER_DIR_SIZE + 32], error[256] = "";
-    const struct sherd_options options = {.conf = path, .timeout_ms = CLIENT_MS};
+    const struct sherd_options options = {.conf = path, .ns = ns, .timeout_ms = CLIENT_MS};
     struct sherd_client *client = NULL;
 
     snprintf(path, sizeof(path), "%s/cluster.conf", c->dir);
@@ -53,21 +53,81 @@ static void its_change_is_proved_by_a_new_map(struct sherd_client *idle, struct 
     if (find(idle) == dropped) test_fail("it has the number of the one that was dropped");
 }
 
-static void it_writes_by_the_new_rules(struct sherd_client *idle, struct sherd_client *other)
+static void check_lasts(struct sherd_client *client, const char *key)
+{
+    struct sherd_op op = {
+        .kind = SHERD_OP_GET, .ns = find(client), .key = {key, 1}
+    };
+
+    TEST_CHECK(sherd_run(client, &op) == 0 && op.outcome == SHERD_OK);
+    if (op.result.expires_ms != 0) test_fail("%s expires", key);
+    sherd_value_fini(&op.result);
+}
+
+static void set_by_transaction(struct sherd_client *client, const char *key, const char *other_key)
+{
+    const struct sherd_bytes nothing = {"", 0};
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_txn *txn = NULL;
+
+    TEST_CHECK(sherd_txn_begin(client, 0, &txn) == 0);
+    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){key, 1}, nothing, 0) == 0);
+    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){other_key, 1}, nothing, 0) == 0);
+    TEST_CHECK(sherd_txn_commit(txn, &outcome, NULL) == 0 && outcome == SHERD_OK);
+    sherd_txn_end(txn);
+}
+
+/* It is away for longer than it would wait for a PONG. */
+static void run_with_a_pause(struct sherd_client *client, struct sherd_op *op)
+{
+    TEST_CHECK(sherd_submit(client, op) == 0 && sherd_poll(client, 0) >= 0);
+    test_pause_ms(AWAY_MS);
+    while (op->internal)
+        TEST_CHECK(sherd_poll(client, -1) >= 0);
+}
+
+enum { SETS, TRANSACTS, POLLS_RARELY, IDLE_CLIENTS };
+
+static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_client *other)
 {
     const struct sherd_ns lasting = {.name = "a"};
     struct sherd_op op = {
-        .kind = SHERD_OP_SET, .ns = find(idle), .key = {"k", 1}
+        .kind = SHERD_OP_SET, .key = {"k", 1}
     };
+    struct sherd_client *idle[IDLE_CLIENTS];
     enum sherd_outcome outcome = SHERD_LOST;
 
+    for (size_t i = 0; i < IDLE_CLIENTS; i++) {
+        idle[i] = open_client(c, "a");
+        TEST_CHECK(sherd_run(idle[i], &op) == 0 && op.outcome == SHERD_OK);
+    }
     TEST_CHECK(sherd_ns_set(other, &lasting, &outcome) == 0 && outcome == SHERD_OK);
     test_pause_ms(IDLE_MS);
+    TEST_CHECK(sherd_run(idle[SETS], &op) == 0 && op.outcome == SHERD_OK);
+    check_lasts(other, "k");
+    set_by_transaction(idle[TRANSACTS], "t", "u");
+    check_lasts(other, "t");
+    op.key.data = "r";
+    run_with_a_pause(idle[POLLS_RARELY], &op);
+    check_lasts(other, "r");
+    for (size_t i = 0; i < IDLE_CLIENTS; i++)
+        sherd_close(idle[i]);
+}
+
+static void it_reads_from_the_namespace_that_has_the_name_now(const struct cluster *c,
+                                                              struct sherd_client *other)
+{
+    struct sherd_client *idle = open_client(c, "a");
+    struct sherd_op op = {
+        .kind = SHERD_OP_LOOK, .key = {"k", 1}
+    };
+
     TEST_CHECK(sherd_run(idle, &op) == 0 && op.outcome == SHERD_OK);
-    op.kind = SHERD_OP_GET;
-    TEST_CHECK(sherd_run(other, &op) == 0 && op.outcome == SHERD_OK);
-    if (op.result.expires_ms != 0) test_fail("the value expires");
-    sherd_value_fini(&op.result);
+    drop(other);
+    create(other);
+    test_pause_ms(IDLE_MS);
+    TEST_CHECK(sherd_run(idle, &op) == 0 && op.outcome == SHERD_NOT_FOUND);
+    sherd_close(idle);
 }
 
 int main(int argc, char **argv)
@@ -78,10 +138,11 @@ int main(int argc, char **argv)
 
     test_begin(&test, "stale_map", argc, argv);
     cluster_up(&c, "1+2", NULL);
-    idle = open_client(&c);
-    other = open_client(&c);
+    idle = open_client(&c, NULL);
+    other = open_client(&c, NULL);
     its_change_is_proved_by_a_new_map(idle, other);
-    it_writes_by_the_new_rules(idle, other);
+    they_write_by_the_new_rules(&c, other);
+    it_reads_from_the_namespace_that_has_the_name_now(&c, other);
     sherd_close(other);
     sherd_close(idle);
     cluster_down(&c);

@@ -145,16 +145,7 @@ static void a_write_waits_for_a_pong_only_once(void **state)
     assert_false(sherd_engine_has_waiting(f->client->engine));
 }
 
-static void a_read_waits_for_no_pong(void **state)
-{
-    static struct sherd_op op;
-
-    op = (struct sherd_op){.kind = SHERD_OP_GET, .key = TEXT("a")};
-    greet_all(*state);
-    assert_false(waits_after_a_pause(*state, &op));
-}
-
-static void nor_does_a_write_that_has_no_time_for_it(void **state)
+static void not_if_it_has_no_time_for_that(void **state)
 {
     static struct sherd_op op;
     struct fixture *f = *state;
@@ -176,8 +167,7 @@ int main(void)
         ON_CLUSTER(a_node_that_answered_twice_does_not_stay_behind),
         ON_CLUSTER(two_requests_of_one_id_are_both_heard),
         ON_CLUSTER(a_write_waits_for_a_pong_only_once),
-        ON_CLUSTER(a_read_waits_for_no_pong),
-        ON_CLUSTER(nor_does_a_write_that_has_no_time_for_it),
+        ON_CLUSTER(not_if_it_has_no_time_for_that),
     };
 
     return cmocka_run_group_tests_name("peers", tests, NULL, NULL);

@@ -176,7 +176,8 @@ SHERD_API int sherd_fd(const struct sherd_client *c);
 SHERD_API int sherd_next_timeout_ms(const struct sherd_client *c);
 
 /* Synchronous forms: submit and poll until done. Other operations of the client move on meanwhile.
- * 0 with op->outcome set, or a negative errno. */
+ * Here `done` must neither free the operation nor submit it again. 0 with op->outcome set, or a
+ * negative errno. */
 SHERD_API int sherd_run(struct sherd_client *c, struct sherd_op *op);
 /* Many at once, sent together (large ones some MiB at a time); writes to the same key wait for each
  * other, in this order. Each has an outcome of its own; one that cannot be begun ends as

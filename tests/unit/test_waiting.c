@@ -1,0 +1,109 @@
+/* Operations that end before anything of them was sent. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/engine_parts.h"
+#include "tests/support/client_fixture.h"
+
+enum { PATIENCE_US = 10000000 };
+
+/* To begin at the head again after each would take minutes. */
+static void many_time_out_behind_many_that_do_not(void **state)
+{
+    enum { MANY = 40000 };
+    struct fixture *f = *state;
+    struct sherd_op *ops = calloc(2 * MANY, sizeof(*ops)), *last = &ops[2 * MANY - 1];
+    uint64_t end_us;
+
+    assert_non_null(ops);
+    set_modes(f, FAKE_SILENT);
+    for (size_t i = 0; i < 2 * MANY; i++) {
+        ops[i] = (struct sherd_op){
+            .kind = SHERD_OP_SET, .key = TEXT("k"), .timeout_ms = i < MANY ? 600000 : 1};
+        assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
+    }
+    end_us = sherd_clock_now_us() + PATIENCE_US;
+    while (last->internal && sherd_clock_now_us() < end_us)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_true(sherd_clock_now_us() < end_us);
+    assert_non_null(ops[MANY - 1].internal);
+    sherd_close(f->client);
+    f->client = NULL;
+    free(ops);
+}
+
+static void forget_the_one_before(struct sherd_op *op) { sherd_engine_forget(op->context, op - 1); }
+
+static void one_that_times_out_may_take_another_with_it(void **state)
+{
+    static struct sherd_op ops[3];
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    for (size_t i = 0; i < LEN(ops); i++) {
+        ops[i] = (struct sherd_op){.kind = SHERD_OP_GET,
+                                   .key = TEXT("k"),
+                                   .timeout_ms = i == 0 ? 600000 : 1,
+                                   .context = e};
+        assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
+    }
+    ops[1].done = forget_the_one_before;
+    e->now_us = sherd_clock_now_us() + PATIENCE_US;
+    sherd_runs_expire_waiting(e);
+    assert_int_equal(ops[2].outcome, SHERD_NO_CLUSTER);
+    assert_false(sherd_engine_has_waiting(e));
+}
+
+/* Each takes the place of the one before, at a moment when its own time is over, too. */
+static void writes_in_the_queue_of_a_key_do_not_blame_the_nodes(void **state)
+{
+    enum { TIMEOUT_MS = 50 };
+    static struct sherd_op ops[4];
+    struct fixture *f = *state;
+    uint64_t end_us;
+
+    greet_all(f);
+    set_modes(f, FAKE_SILENT);
+    for (size_t i = 0; i < LEN(ops); i++) {
+        ops[i] = (struct sherd_op){
+            .kind = SHERD_OP_INCREMENT, .key = TEXT("k"), .timeout_ms = TIMEOUT_MS};
+        assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
+    }
+    end_us = sherd_clock_now_us() + TIMEOUT_MS * 1000;
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    while (sherd_clock_now_us() <= end_us) /* the caller is busy */
+        continue;
+    for (size_t i = 1; i < LEN(ops); i++) {
+        assert_int_equal(sherd_client_wait(f->client, &ops[i]), 0);
+        assert_int_equal(ops[i].outcome, SHERD_TIMEOUT);
+    }
+}
+
+/* Who frees the results after each batch would free an earlier one twice. */
+static void one_that_cannot_be_begun_has_no_result(void **state)
+{
+    struct fixture *f = *state;
+    char earlier[] = "value";
+    struct sherd_op op = {.kind = SHERD_OP_GET, .result.data = earlier};
+
+    assert_int_equal(sherd_run_all(f->client, &op, 1), 0);
+    assert_int_equal(op.outcome, SHERD_BAD_ARGUMENT);
+    assert_null(op.result.data);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        ON_CLUSTER(many_time_out_behind_many_that_do_not),
+        ON_CLUSTER(one_that_times_out_may_take_another_with_it),
+        ON_CLUSTER(writes_in_the_queue_of_a_key_do_not_blame_the_nodes),
+        ON_CLUSTER(one_that_cannot_be_begun_has_no_result),
+    };
+
+    return cmocka_run_group_tests_name("waiting", tests, NULL, NULL);
+}
