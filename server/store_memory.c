@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <sherd/ecc.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "coord/assert.h"
 #include "server/store.h"
@@ -22,7 +23,7 @@ struct memory {
     struct sherd_store store; /* first: struct sherd_store * points here */
     struct sherd_store_stats stats;
     struct sherd_store_undecided undecided;
-    uint64_t table_bytes_max; /* largest table so far; the next growth may take this much again */
+    uint64_t table_bytes_max; /* of the largest table; the next growth may take this much again */
     uint64_t grown_bytes;     /* by the entries of this turn */
     struct sherd_slabs slabs;
     struct sherd_store_table tables[SHERD_PARTITIONS];
@@ -85,13 +86,26 @@ static void drop_chain(struct memory *m, struct sherd_store_chain chain)
     sherd_store_chain_fini(chain);
 }
 
+/* The table may have become smaller, or be gone. */
+static void count_shrinking(struct memory *m, const struct sherd_store_table *t, uint64_t before)
+{
+    uint64_t after = sherd_store_table_bytes(t);
+
+    m->stats.bytes -= before - after;
+    if (after == before || before != m->table_bytes_max) return;
+    m->table_bytes_max = 0;
+    for (size_t i = 0; i < SHERD_PARTITIONS; i++)
+        m->table_bytes_max = MAX(m->table_bytes_max, sherd_store_table_bytes(&m->tables[i]));
+}
+
 static void remove_key(struct memory *m, struct sherd_store_table *t, struct sherd_store_slot *slot)
 {
+    uint64_t before = sherd_store_table_bytes(t);
+
     drop_chain(m, slot->chain);
     m->stats.keys--;
-    m->stats.bytes -= sherd_store_table_bytes(t);
     sherd_store_table_remove(t, slot);
-    m->stats.bytes += sherd_store_table_bytes(t);
+    count_shrinking(m, t, before);
 }
 
 static int reserve_slot(struct memory *m, struct sherd_store_table *t)
@@ -375,12 +389,13 @@ static void memory_drop_partition(struct sherd_store *s, uint16_t partition)
     struct memory *m = memory_of(s);
     struct sherd_store_table *t = table_of(s, partition);
     struct sherd_store_slot *slot = sherd_store_table_walk(t, t->slots);
+    uint64_t before = sherd_store_table_bytes(t);
 
     for (; slot; slot = sherd_store_table_walk(t, slot + 1))
         drop_chain(m, slot->chain);
     m->stats.keys -= t->count;
-    m->stats.bytes -= sherd_store_table_bytes(t);
     sherd_store_table_fini(t);
+    count_shrinking(m, t, before);
 }
 
 static int memory_save(struct sherd_store *s, enum sherd_store_note note, struct sherd_bytes bytes)

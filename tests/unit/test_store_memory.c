@@ -204,15 +204,34 @@ static void costs_at_most_72_bytes_a_shard(void **state)
     assert_true(cost_of(24, 256) <= 72);
 }
 
+/* Room is kept for the largest table to double, but only as long as it is there. */
+static void a_table_that_has_gone_keeps_no_room(void **state)
+{
+    enum { BYTES = 4 << 20, KEYS = 20000 };
+    struct sherd_store *s = NULL;
+    size_t largest = BYTES;
+
+    (void)state;
+    assert_int_equal(sherd_store_memory_open(BYTES, &s), 0);
+    while (!s->ops->has_room(s, 8, largest, false))
+        largest -= 4096;
+    for (uint64_t hash = 0; hash < KEYS; hash++)
+        put(s, hash * UINT64_C(0x9e3779b97f4a7c15));
+    s->ops->drop_partition(s, 7);
+    assert_true(s->ops->has_room(s, 8, largest - stats_of(s).bytes, false));
+    s->ops->close(s);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 2] = {
+    struct CMUnitTest tests[LEN(rows) + 3] = {
+        cmocka_unit_test(a_table_that_has_gone_keeps_no_room),
         cmocka_unit_test(open_without_memory),
         cmocka_unit_test(costs_at_most_72_bytes_a_shard),
     };
 
     for (size_t i = 0; i < LEN(rows); i++)
-        tests[i + 2] = (struct CMUnitTest){
+        tests[i + 3] = (struct CMUnitTest){
             .name = rows[i].name, .test_func = run_row, .initial_state = &rows[i]};
     return cmocka_run_group_tests_name("store_memory", tests, NULL, NULL);
 }
