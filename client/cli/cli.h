@@ -86,7 +86,7 @@ struct cli_command {
     const char *summary; /* a line */
     const char *help;    /* examples, and what the usage line cannot say */
     uint64_t options;    /* CLI_TAKES() of what it takes besides the global ones */
-    bool is_of_all;      /* namespaces: -n would be ignored, and may be meant as --name */
+    bool takes_no_ns;    /* -n would be ignored, and may have been meant as --name */
     bool only_reads;     /* values: its reports need not say that nothing changed */
     int words_min, words_max;
     int (*run)(struct cli *cli);

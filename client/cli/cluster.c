@@ -42,16 +42,25 @@ static int open_local(const struct cli *cli, struct local *out)
     return code != 0 ? code : load_local(cli, out);
 }
 
+static int check_folder(const struct cli *cli, const struct local *local, unsigned node)
+{
+    if (!cli_layout_is_elsewhere(&local->place, node)) return 0;
+    return cli_fail(
+        cli, CLI_ENVIRONMENT,
+        "node %u keeps its state in another folder, and a local cluster must have all in %s: "
+        "if it was copied or moved, correct state_dir and keeper_dir in each node-N.conf; no link "
+        "may stand for a store",
+        node, local->place.dir);
+}
+
 /* Whether a node that is stopped would be this cluster's: what it keeps, and who answers for it. */
 static int check_start(const struct cli *cli, const struct local *local, unsigned node)
 {
+    int code;
+
     if (cli_local_pid(local->place.dir, node) != 0) return 0;
-    if (!cli_layout_is_elsewhere(&local->place, node))
-        return cli_layout_check_port_of(cli, &local->conf, node);
-    return cli_fail(cli, CLI_ENVIRONMENT,
-                    "%s/node-%u.conf names another folder: if the cluster was copied or moved, "
-                    "correct state_dir and keeper_dir",
-                    local->place.dir, node);
+    code = check_folder(cli, local, node);
+    return code != 0 ? code : cli_layout_check_port_of(cli, &local->conf, node);
 }
 
 static int check_start_all(const struct cli *cli, const struct local *local)
@@ -61,15 +70,6 @@ static int check_start_all(const struct cli *cli, const struct local *local)
     for (unsigned i = 0; i < local->conf.node_count && code == 0; i++)
         code = check_start(cli, local, i);
     return code;
-}
-
-static unsigned count_running(const struct local *local)
-{
-    unsigned running = 0;
-
-    for (unsigned i = 0; i < local->conf.node_count; i++)
-        if (cli_local_pid(local->place.dir, i) != 0) running++;
-    return running;
 }
 
 /* Ends all servers; if `may_kill`, by force in the end. False: some have not ended. */
@@ -192,7 +192,7 @@ static bool is_kept(const struct cli_place *place, unsigned count)
     return false;
 }
 
-/* ... here, or maybe where somebody has moved it. */
+/* Whether there may be a store: in the folder, or where a node-N.conf says. */
 static bool may_be_kept(const struct local *local)
 {
     for (unsigned i = 0; i < local->conf.node_count && strcmp(local->conf.store, "lmdb") == 0; i++)
@@ -233,7 +233,7 @@ static int look_at_old(const struct cli *cli, const struct cli_place *place, uns
     }
     code = load_local(cli, &old);
     if (code != 0) return code;
-    running = count_running(&old);
+    running = cli_local_count_running(place->dir, (unsigned)old.conf.node_count);
     if (running > 0)
         code = cli_fail(
             cli, CLI_ENVIRONMENT,
@@ -334,7 +334,7 @@ static int run_down(struct cli *cli)
 
     if (code != 0) return code;
     count = (unsigned)local.conf.node_count;
-    running = count_running(&local);
+    running = cli_local_count_running(local.place.dir, count);
     kept = may_be_kept(&local) && !cli->options.purge;
     may_kill = !kept || !would_lose(cli, &local.place, count);
     sherd_conf_fini(&local.conf);
@@ -463,7 +463,8 @@ static int run_wipe(struct cli *cli)
     int code = open_node(cli, &local, &node);
 
     if (code != 0) return code;
-    code = kill_node(cli, &local, node);
+    code = check_folder(cli, &local, node);
+    if (code == 0) code = kill_node(cli, &local, node);
     if (code == 0) {
         cli_place_file(local.place.dir, node, "state", path);
         cli_local_remove(path);
@@ -490,7 +491,7 @@ const struct cli_command cli_cluster_up = {
         "  sherd cluster up --store lmdb\n"
         "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",
     .options = SHAPE,
-    .is_of_all = true,
+    .takes_no_ns = true,
     .run = run_up,
 };
 
@@ -505,7 +506,7 @@ const struct cli_command cli_cluster_down = {
         "  sherd cluster down --purge\n"
         "  sherd cluster down --dir /tmp/eleven\n",
     .options = CLI_TAKES(PURGE),
-    .is_of_all = true,
+    .takes_no_ns = true,
     .run = run_down,
 };
 
@@ -517,7 +518,7 @@ const struct cli_command cli_cluster_kill = {
             "  sherd cluster kill 2\n",
     .words_min = 1,
     .words_max = 1,
-    .is_of_all = true,
+    .takes_no_ns = true,
     .run = run_kill,
 };
 
@@ -531,7 +532,7 @@ const struct cli_command cli_cluster_start = {
         "  sherd cluster start 2\n"
         "  sherd cluster start\n",
     .words_max = 1,
-    .is_of_all = true,
+    .takes_no_ns = true,
     .run = run_start,
 };
 
@@ -542,6 +543,6 @@ const struct cli_command cli_cluster_wipe = {
     .help = "  sherd cluster wipe 2 && sherd cluster start 2\n",
     .words_min = 1,
     .words_max = 1,
-    .is_of_all = true,
+    .takes_no_ns = true,
     .run = run_wipe,
 };

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <libgen.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,6 +12,8 @@
 
 #include "client/cli/local.h"
 #include "client/cli/registry.h"
+
+enum { CONNECT_MS = 100 };
 
 static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
 
@@ -48,14 +51,20 @@ int cli_layout_check(const struct cli *cli)
     return 0;
 }
 
-static int try_port(uint16_t port)
+static struct sockaddr_in loopback(unsigned port)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(port)};
+    return (struct sockaddr_in){.sin_family = AF_INET,
+                                .sin_port = htons((uint16_t)port),
+                                .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+}
+
+static int try_port(unsigned port)
+{
+    struct sockaddr_in address = loopback(port);
     int on = 1, rc = 0;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
     if (fd < 0) return -errno;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     /* As the servers bind: what lingers from closed connections is no obstacle. */
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 || listen(fd, 1) != 0)
@@ -66,7 +75,7 @@ static int try_port(uint16_t port)
 
 static int check_port(const struct cli *cli, unsigned port, const char *advice)
 {
-    int rc = try_port((uint16_t)port);
+    int rc = try_port(port);
 
     if (rc == -EADDRINUSE)
         return cli_fail(cli, CLI_ENVIRONMENT,
@@ -92,13 +101,31 @@ int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *con
     return check_port(cli, cli_layout_port(conf->nodes[node].endpoint), "stop that first");
 }
 
+/* Not by try_port(), which could keep a server from starting just then. */
+static bool is_listened_to(unsigned port)
+{
+    struct sockaddr_in address = loopback(port);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    struct pollfd ready = {.fd = fd, .events = POLLOUT};
+    bool is_refused;
+
+    if (fd < 0) return false;
+    is_refused = (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 &&
+                  errno != EINPROGRESS) ||
+                 (poll(&ready, 1, CONNECT_MS) == 1 && (ready.revents & POLLERR));
+    close(fd);
+    return !is_refused;
+}
+
 bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf)
 {
-    for (unsigned i = 0; i < conf->node_count; i++)
-        if (cli_local_pid(dir, i) != 0) return false;
-    for (unsigned i = 0; i < conf->node_count; i++)
-        if (try_port((uint16_t)cli_layout_port(conf->nodes[i].endpoint)) == -EADDRINUSE)
-            return true;
+    unsigned count = (unsigned)conf->node_count;
+
+    if (cli_local_count_running(dir, count) != 0) return false;
+    for (unsigned i = 0; i < count; i++)
+        if (is_listened_to(cli_layout_port(conf->nodes[i].endpoint)))
+            return cli_local_count_running(dir, count) ==
+                   0; /* it may have been started meanwhile */
     return false;
 }
 
@@ -182,15 +209,23 @@ static int write_file(const struct cli_options *o, const struct cli_place *place
     return fclose(file) != 0 ? -errno : -failed;
 }
 
+/* What is in the way would go with the cluster. */
+static bool find_in_the_way(const struct cli_place *place, unsigned count, char out[CLI_PATH_SIZE])
+{
+    keeper_of(place, out);
+    for (unsigned i = 0; i < count && access(out, F_OK) != 0; i++)
+        cli_place_file(place->dir, i, "conf", out);
+    return access(out, F_OK) == 0;
+}
+
 int cli_layout_write(const struct cli *cli, const struct cli_place *place)
 {
-    char keeper[CLI_PATH_SIZE];
+    char path[CLI_PATH_SIZE];
     int rc;
 
-    keeper_of(place, keeper);
-    if (access(keeper, F_OK) == 0) /* it would go with the cluster */
+    if (find_in_the_way(place, (unsigned)cli->options.nodes, path))
         return cli_fail(cli, CLI_ENVIRONMENT,
-                        "%s is there already: choose another --dir, or remove it", keeper);
+                        "%s is there already: choose another --dir, or remove it", path);
     if (strpbrk(place->dir, "\"\\$\n\r") != NULL)
         return cli_fail(cli, CLI_USAGE,
                         "the folder's name has a quote, a backslash or a '$', which configuration "
@@ -202,7 +237,11 @@ int cli_layout_write(const struct cli *cli, const struct cli_place *place)
         cli_registry_add(place->dir);
         return 0;
     }
-    unlink(place->conf); /* half a file would be in the way of everything */
+    for (unsigned i = 0; i <= cli->options.nodes;
+         i++) { /* they would be in the way of everything */
+        path_of(place, i, path);
+        unlink(path);
+    }
     return cli_fail(cli, CLI_ENVIRONMENT, "cannot write in %s: %s; choose another --dir",
                     place->dir, strerror(-rc));
 }
@@ -261,8 +300,11 @@ bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
 {
     char path[CLI_PATH_SIZE], error[1];
     struct sherd_conf conf;
+    struct stat status;
     bool is_here;
 
+    cli_place_file(place->dir, node, "state", path);
+    if (lstat(path, &status) == 0 && S_ISLNK(status.st_mode)) return true;
     cli_place_file(place->dir, node, "conf", path);
     if (sherd_conf_load(path, &conf, error, sizeof(error)) != 0)
         return false; /* its server says why */

@@ -25,7 +25,8 @@ bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place)
 /* Whether `cluster up` wrote its cluster.conf, edited since or not. 0, or an exit code. */
 int cli_layout_check_origin(const struct cli *cli, const struct cli_place *place);
 
-/* Whether node-N.conf has the node keep something in another folder, as that of a copy does. */
+/* Whether the node keeps something in another folder: by its node-N.conf, as that of a copy does,
+ * or behind a link. */
 bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node);
 
 /* Removes what cli_layout_write and servers made, but the logs. */

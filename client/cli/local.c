@@ -48,6 +48,15 @@ pid_t cli_local_pid(const char *dir, unsigned node)
     return pid;
 }
 
+unsigned cli_local_count_running(const char *dir, unsigned count)
+{
+    unsigned running = 0;
+
+    for (unsigned i = 0; i < count; i++)
+        running += cli_local_pid(dir, i) != 0;
+    return running;
+}
+
 bool cli_local_is_suspended(pid_t pid)
 {
     char path[64], text[256] = "";

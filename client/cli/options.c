@@ -239,7 +239,7 @@ int cli_options_check(const struct cli *cli)
     uint64_t refused = given & ~(GLOBAL | cli->command->options);
     uint64_t where = given & (CLI_TAKES(DIR) | CLI_TAKES(CONF) | CLI_TAKES(NAME));
 
-    if (cli->command->is_of_all) refused |= given & CLI_TAKES(NS);
+    if (cli->command->takes_no_ns) refused |= given & CLI_TAKES(NS);
     if (refused != 0)
         return cli_fail(cli, CLI_USAGE, "takes no --%s; see 'sherd %s --help'",
                         rows[__builtin_ctzll(refused)].name, cli->command->name);

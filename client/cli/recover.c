@@ -311,6 +311,6 @@ const struct cli_command cli_recover = {
         "  sherd recover --accept-loss\n",
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),
     .words_max = 1,
-    .is_of_all = true,
+    .takes_no_ns = true,
     .run = run_recover,
 };

@@ -39,9 +39,9 @@ static FILE *open_file(const char *home, int flags)
     return file;
 }
 
-/* Calls `each` for the folders that are still there, `but` one or NULL, and writes them to `kept`.
- */
-static void read_all(FILE *file, FILE *kept, const char *but, cli_registry_each_fn *each,
+/* Calls `each` for the folders that are still there, and writes them to `kept`. `left_out` may be
+ * NULL. */
+static void read_all(FILE *file, FILE *kept, const char *left_out, cli_registry_each_fn *each,
                      void *context)
 {
     char *line = NULL;
@@ -50,7 +50,8 @@ static void read_all(FILE *file, FILE *kept, const char *but, cli_registry_each_
 
     while ((size = getline(&line, &capacity, file)) > 0) {
         if (line[size - 1] == '\n') line[size - 1] = '\0';
-        if (line[0] != '/' || !is_there(line) || (but != NULL && strcmp(line, but) == 0)) continue;
+        if (line[0] != '/' || !is_there(line) || (left_out != NULL && strcmp(line, left_out) == 0))
+            continue;
         fprintf(kept, "%s\n", line);
         each(context, line);
     }

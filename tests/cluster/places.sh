@@ -61,11 +61,20 @@ grep -v '^#' "$kept/cluster.conf" >"$work/production/cluster.conf"
 cluster=$work/project
 # shellcheck disable=SC2086
 expect 6 sherd cluster up --dir "$cluster" --base-port "$base_port" $small; says "keeper"
+mv "$cluster/keeper" "$cluster/node-0.conf"
+# shellcheck disable=SC2086
+expect 6 sherd cluster up --dir "$cluster" --base-port "$base_port" $small; says "node-0.conf is there already"
 expect 6 sherd cluster down --dir "$work/production"; says "not written by"
 expect 6 sherd cluster up --dir "$work/production"; says "not written by"
 
-echo '== the first one is as it was, by whatever path'
+echo '== a store behind a link would be shared by copies, and missed by wipe'
 cluster=$kept
+mv "$kept/node-0.state" "$work/disk" && ln -s "$work/disk" "$kept/node-0.state"
+expect 6 sherd cluster wipe 0 --dir "$kept";        says "another folder"
+expect 6 sherd cluster up --dir "$kept";            says "another folder"
+rm "$kept/node-0.state" && mv "$work/disk" "$kept/node-0.state"
+
+echo '== the first one is as it was, by whatever path'
 ln -s "$kept" "$work/link"
 expect 0 sherd cluster up --dir "$work/link"
 expect 0 sherd get k --dir "$kept";                 prints kept
