@@ -251,8 +251,9 @@ static int do_fault(struct bench_faults *f, const struct fault *fault)
         code = end_node(f, fault, "wipe");
         return code != 0 ? code : start_node(f, fault);
     case PAUSE: return pause_node(f, fault);
-    default: return slow_node(f, fault);
+    case SLOW: break;
     }
+    return slow_node(f, fault);
 }
 
 /* Who is paused does not answer. Votes count together: slots may have gone to a spare. */

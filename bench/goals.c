@@ -130,7 +130,7 @@
     {12, "operations that fail while a node dies and comes back empty" what, "failed",             \
      .ours = {BENCH_SIX, "run -w a --target 2500 --at 33% kill:3 --at 66% start-empty:3" ack,      \
               "--value 1KiB --records 10000"},                                                     \
-     AT_MOST(0)}
+     .sense = BENCH_IN_NO_RUN}
 
 const struct bench_goal bench_goals[] = {
     CODEC("4+2", "4KiB"), CODEC("4+2", "64KiB"), CODEC("4+2", "1MiB"),

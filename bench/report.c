@@ -120,7 +120,7 @@ static void print_faults(const struct bench_faults_report *f)
         printf("  %u of the nodes are dead: the time to full protection is not measured\n",
                f->dead);
     else if (f->protect_s < 0)
-        puts("  after the last fault not all was protected again in time");
+        puts("  it was not seen that all was protected again");
     else
         printf("  %.1f s after the last fault began all was fully protected again\n", f->protect_s);
 }

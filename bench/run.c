@@ -13,18 +13,18 @@
 static int choose_workload(const struct bench_options *o, struct bench_workload *out)
 {
     const char *name = o->workload != NULL ? o->workload : "a";
+    bool has_files = o->properties[0] != NULL;
     int code = 0;
 
-    if (o->workload != NULL && o->properties[0] != NULL)
+    if (o->workload != NULL && has_files)
         return bench_fail(BENCH_USAGE, "-w and -P both name a workload: give only one");
-    if (o->properties[0] != NULL) code = bench_workload_read(o->properties, out);
-    if (o->properties[0] == NULL && !bench_workload_find(name, out))
+    if (has_files) code = bench_workload_read(o->properties, out);
+    if (!has_files && !bench_workload_find(name, out))
         return bench_fail(BENCH_USAGE, "no workload '%.60s'; see sherd-bench run --help", name);
     if (code != 0) return code;
-    if (o->properties[0] == NULL) out->operations = o->records;
-    if (o->properties[0] == NULL || bench_is_given(o, BENCH_RECORDS)) out->records = o->records;
-    if (o->properties[0] == NULL || bench_is_given(o, BENCH_VALUE))
-        out->value_size = (size_t)o->value_size;
+    if (!has_files) out->operations = o->records;
+    if (!has_files || bench_is_given(o, BENCH_RECORDS)) out->records = o->records;
+    if (!has_files || bench_is_given(o, BENCH_VALUE)) out->value_size = (size_t)o->value_size;
     if (bench_is_given(o, BENCH_OPERATIONS)) out->operations = o->operations;
     out->key_size = (size_t)o->key_size;
     if (o->wanted != NULL && !bench_wanted_find(o->wanted, &out->wanted))

@@ -156,7 +156,7 @@ static double figure(const struct suite *s, const struct bench_goal *g, size_t r
     const json_t *beside = json_array_get(s->outputs[BESIDE], run);
     double number = number_at(ours, g->field);
 
-    if (strcmp(g->field, "failed") != 0 &&
+    if (g->sense != BENCH_IN_NO_RUN &&
         (number_at(ours, "failed") > 0 || number_at(beside, "failed") > 0))
         return NAN;
     if (g->beside.words) return number / number_at(beside, g->by ? g->by : g->field);
@@ -189,8 +189,7 @@ static const char *verdict_of(const struct bench_goal *g, struct spread spread)
 {
     if (!spread.valid) return "failed";
     if (g->sense == BENCH_CONTROL) return "control";
-    if (strcmp(g->field, "failed") == 0)
-        return spread.most <= g->limit ? "met" : "missed"; /* no run */
+    if (g->sense == BENCH_IN_NO_RUN) return spread.most == 0 ? "met" : "missed";
     if (g->sense == BENCH_AT_LEAST) return spread.median >= g->limit ? "met" : "missed";
     return spread.median <= g->limit ? "met" : "missed";
 }

@@ -88,7 +88,8 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
 bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uint64_t wall_ms);
 
 /* Of a `choice` that these answers gave: the expiry of what is LOST, if from then on they would
- * show no loss. Else 0: it never expires, or it cannot be told what is lost (PROTOCOL 7.8). */
+ * show no loss. Else 0: it never expires, or something newer may be what is lost (PROTOCOL 7.8). It
+ * may be that of a write which is only possible: then that has taken effect. */
 uint64_t sherd_choose_lost_until_ms(const struct sherd_partition *p, const struct sherd_answers *a,
                                     const struct sherd_choice *choice);
 

@@ -139,13 +139,14 @@ static inline bool sherd_request_has_home(const struct sherd_request *r)
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_PROVISIONAL) != 0;
 }
 
-/* Of a PREPARE or INSERT. Who repairs a value that has expired by his clock makes no shards of it.
- */
+/* Of a PREPARE or INSERT. */
 static inline bool sherd_request_brings_shard(const struct sherd_request *r)
 {
-    bool is_left_out = r->meta.expires_ms != 0 && r->meta.size != 0 && r->shard.size == 0;
-
-    return !sherd_meta_is_bare(&r->meta) && !(r->kind == SHERD_INSERT && is_left_out);
+    /* Who repairs a value that has expired by his clock makes no shards of it. */
+    if (r->kind == SHERD_INSERT && r->meta.expires_ms != 0 && r->meta.size != 0 &&
+        r->shard.size == 0)
+        return false;
+    return !sherd_meta_is_bare(&r->meta);
 }
 
 enum sherd_answer_flags {

@@ -187,6 +187,11 @@ void sherd_lmdb_pages_close(struct sherd_lmdb_pages *p)
 
 /* Pages */
 
+static bool is_used(const struct sherd_lmdb_pages *p, uint64_t page)
+{
+    return (p->used[page / 8] >> page % 8 & 1) != 0;
+}
+
 /* Of `count` pages: whether they can be in use, and are so only once. */
 static int use_pages(struct sherd_lmdb_pages *p, uint64_t first, uint64_t count, bool mark)
 {
@@ -194,9 +199,8 @@ static int use_pages(struct sherd_lmdb_pages *p, uint64_t first, uint64_t count,
         count > p->newest.last_page - first + 1)
         return -EUCLEAN;
     for (uint64_t i = first; mark && i < first + count; i++) {
-        uint8_t bit = (uint8_t)(1u << i % 8);
-        if (p->used[i / 8] & bit) return -EUCLEAN;
-        p->used[i / 8] |= bit;
+        if (is_used(p, i)) return -EUCLEAN;
+        p->used[i / 8] |= (uint8_t)(1u << i % 8);
     }
     return 0;
 }
@@ -517,6 +521,6 @@ int sherd_lmdb_pages_check_free(struct sherd_lmdb_pages *p)
 
     /* What the file does not have must be free; else the number of its last page is wrong. */
     for (uint64_t i = p->page_count; rc == 0 && i <= p->newest.last_page; i++)
-        if (!(p->used[i / 8] >> i % 8 & 1)) rc = -EUCLEAN;
+        if (!is_used(p, i)) rc = -EUCLEAN;
     return rc;
 }
