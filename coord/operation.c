@@ -200,7 +200,11 @@ static void on_start(struct sherd_turn *t)
     uint64_t left = op->deadline_us > t->env->now_us ? op->deadline_us - t->env->now_us : 0;
 
     op->abort_at_us = t->env->now_us + left / 4 * 3;
-    if (op->goal == SHERD_GOAL_SET)
+    /* It has waited for its turn on the key until now: the nodes are not to blame. */
+    if (op->abort_at_us == t->env->now_us &&
+        (op->goal == SHERD_GOAL_SET || op->goal == SHERD_GOAL_UPDATE))
+        sherd_op_finish(t, SHERD_TIMEOUT);
+    else if (op->goal == SHERD_GOAL_SET)
         sherd_op_write(t);
     else if (op->goal == SHERD_GOAL_UPDATE)
         sherd_op_update(t);

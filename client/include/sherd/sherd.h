@@ -166,7 +166,8 @@ SHERD_API int sherd_submit(struct sherd_client *c, struct sherd_op *op);
 
 /* Moves operations; waits up to timeout_ms for something to happen (0: not at all; -1: until
  * something did, or nothing is under way). Returns how many operations finished, those that
- * uploads and transactions are made of among them, or a negative errno. */
+ * uploads and transactions are made of among them, or a negative errno. One call need not send what
+ * was submitted (after a pause it only asks for the newest map): poll again before its deadline. */
 SHERD_API int sherd_poll(struct sherd_client *c, int timeout_ms);
 
 /* A descriptor that becomes readable when sherd_poll(c, 0) should be called, and the time until it
