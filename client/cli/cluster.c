@@ -45,12 +45,11 @@ static int open_local(const struct cli *cli, struct local *out)
 static int check_folder(const struct cli *cli, const struct local *local, unsigned node)
 {
     if (!cli_layout_is_elsewhere(&local->place, node)) return 0;
-    return cli_fail(
-        cli, CLI_ENVIRONMENT,
-        "node %u keeps its state in another folder, and a local cluster must have all in %s: "
-        "if it was copied or moved, correct state_dir and keeper_dir in each node-N.conf; no link "
-        "may stand for a store",
-        node, local->place.dir);
+    return cli_fail(cli, CLI_ENVIRONMENT,
+                    "node %u keeps its state in another folder, and a local cluster must have all "
+                    "in %s, without links: if it was copied or moved, correct state_dir and "
+                    "keeper_dir in each node-N.conf",
+                    node, local->place.dir);
 }
 
 /* Whether a node that is stopped would be this cluster's: what it keeps, and who answers for it. */
@@ -192,12 +191,16 @@ static bool is_kept(const struct cli_place *place, unsigned count)
     return false;
 }
 
-/* Whether there may be a store: in the folder, or where a node-N.conf says. */
-static bool may_be_kept(const struct local *local)
+static bool has_stores_elsewhere(const struct local *local)
 {
     for (unsigned i = 0; i < local->conf.node_count && strcmp(local->conf.store, "lmdb") == 0; i++)
         if (cli_layout_is_elsewhere(&local->place, i)) return true;
-    return is_kept(&local->place, (unsigned)local->conf.node_count);
+    return false;
+}
+
+static bool may_be_kept(const struct local *local)
+{
+    return is_kept(&local->place, (unsigned)local->conf.node_count) || has_stores_elsewhere(local);
 }
 
 /* Whether servers that are killed lose what they keep on disk: what they write only now and then.
@@ -330,11 +333,12 @@ static int run_down(struct cli *cli)
     int code = open_local(cli, &local);
     char nodes[CLI_COUNT_TEXT];
     unsigned count, running;
-    bool kept, may_kill;
+    bool kept, may_kill, is_spread;
 
     if (code != 0) return code;
     count = (unsigned)local.conf.node_count;
     running = cli_local_count_running(local.place.dir, count);
+    is_spread = has_stores_elsewhere(&local);
     kept = may_be_kept(&local) && !cli->options.purge;
     may_kill = !kept || !would_lose(cli, &local.place, count);
     sherd_conf_fini(&local.conf);
@@ -359,7 +363,9 @@ static int run_down(struct cli *cli)
             "down%s --purge' removes it\n",
             nodes, local.place.dir, again, again);
     else
-        printf("%s stopped; the data is gone, the logs stay in %s\n", nodes, local.place.dir);
+        printf("%s stopped; %s, the logs stay in %s\n", nodes,
+               is_spread ? "data in other folders stays, the rest is gone" : "the data is gone",
+               local.place.dir);
     return CLI_OK;
 }
 

@@ -296,15 +296,23 @@ static bool lies_in(char *path, const char *dir)
            a.st_ino == b.st_ino;
 }
 
+static bool is_link(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+}
+
 bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
 {
     char path[CLI_PATH_SIZE], error[1];
     struct sherd_conf conf;
-    struct stat status;
     bool is_here;
 
     cli_place_file(place->dir, node, "state", path);
-    if (lstat(path, &status) == 0 && S_ISLNK(status.st_mode)) return true;
+    if (is_link(path)) return true;
+    keeper_of(place, path);
+    if (node == 0 && is_link(path)) return true;
     cli_place_file(place->dir, node, "conf", path);
     if (sherd_conf_load(path, &conf, error, sizeof(error)) != 0)
         return false; /* its server says why */

@@ -72,7 +72,12 @@ cluster=$kept
 mv "$kept/node-0.state" "$work/disk" && ln -s "$work/disk" "$kept/node-0.state"
 expect 6 sherd cluster wipe 0 --dir "$kept";        says "another folder"
 expect 6 sherd cluster up --dir "$kept";            says "another folder"
+cp -a "$kept" "$work/linked"
+expect 0 sherd cluster down --purge --dir "$work/linked"; prints "in other folders stays"
 rm "$kept/node-0.state" && mv "$work/disk" "$kept/node-0.state"
+mv "$kept/keeper" "$work/disk" && ln -s "$work/disk" "$kept/keeper"
+expect 6 sherd cluster up --dir "$kept";            says "another folder"
+rm "$kept/keeper" && mv "$work/disk" "$kept/keeper"
 
 echo '== the first one is as it was, by whatever path'
 ln -s "$kept" "$work/link"
