@@ -120,13 +120,13 @@ static bool is_listened_to(unsigned port)
 bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf)
 {
     unsigned count = (unsigned)conf->node_count;
+    bool is_taken = false;
 
     if (cli_local_count_running(dir, count) != 0) return false;
-    for (unsigned i = 0; i < count; i++)
-        if (is_listened_to(cli_layout_port(conf->nodes[i].endpoint)))
-            return cli_local_count_running(dir, count) ==
-                   0; /* it may have been started meanwhile */
-    return false;
+    for (unsigned i = 0; i < count && !is_taken; i++)
+        is_taken = is_listened_to(cli_layout_port(conf->nodes[i].endpoint));
+    /* It may have been started meanwhile. */
+    return is_taken && cli_local_count_running(dir, count) == 0;
 }
 
 /* ---- the files: cluster.conf is file 0, node-N.conf file N + 1 ---- */
@@ -237,8 +237,8 @@ int cli_layout_write(const struct cli *cli, const struct cli_place *place)
         cli_registry_add(place->dir);
         return 0;
     }
-    for (unsigned i = 0; i <= cli->options.nodes;
-         i++) { /* they would be in the way of everything */
+    /* What was written would be in the way of everything. */
+    for (unsigned i = 0; i <= cli->options.nodes; i++) {
         path_of(place, i, path);
         unlink(path);
     }
