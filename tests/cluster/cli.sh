@@ -267,13 +267,20 @@ expect 1 sherd verify "$work/tree" --prefix p:; says "sub/5: differs"
 # ---- Changes ----
 expect 0 sherd watch m --existing --limit 3;  [ "$(grep -c '^set[*]' "$out")" -eq 3 ] || fail "three keys are there"
 expect 0 sherd watch m --timeout 1500 --json; [ "$(grep -cv '"change":"ready"' "$out")" -eq 0 ] || fail "nothing has changed"
-# Again and again, since it begins once it has looked through all keys.
-(for _ in $(seq 60); do sherd set m1 other; sherd del m1; sherd set m2 brief --ttl 1; sleep 1.3; done >/dev/null) &
-changes=$!
-expect 0 sherd watch m1 --limit 2 --json;     prints '"change":"set","found":false'; prints '"change":"delete","found":false'
-expect 0 sherd watch m2 --limit 2;            grep -q '^expire' "$out" || fail "it has expired"
-kill $changes
-wait $changes 2>/dev/null
+# What changes while it begins may be told as found: so not before it is ready.
+watch_while() { # PREFIX COMMAND...: two changes, in $out
+    : >"$work/changes"
+    timeout 60 "$sherd" watch "$1" --limit 2 --json >"$work/changes" &
+    watcher=$!
+    shift
+    file_says "$work/changes" '"change":"ready"'
+    "$@" >/dev/null || fail "$*"
+    wait $watcher || fail "not two changes: $(cat "$work/changes")"
+    mv "$work/changes" "$out"
+}
+set_and_delete() { sherd set m1 other && sherd del m1; }
+watch_while m1 set_and_delete;                prints '"change":"set","found":false'; prints '"change":"delete","found":false'
+watch_while m2 sherd set m2 brief --ttl 1;    prints '"change":"expire"'
 
 # ---- Failures ----
 expect 0 sherd cluster kill 1 --dir "$cluster"
