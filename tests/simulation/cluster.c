@@ -262,9 +262,8 @@ static bool is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_la
             e = NULL; /* others may have forgotten it */
         if (rest == p->voters) first = e;
         *why = "a holder lacks a value";
-        if (!e != !first)
-            return may_lack; /* it had not heard of the decision: compare.h finds it */
-        if (e && !sherd_ballot_equal(e->version, first->version)) return false;
+        /* It had not heard of the decision, and has none or the one before: compare.h finds it. */
+        if (!e != !first || (e && !sherd_ballot_equal(e->version, first->version))) return may_lack;
         if (e && !is_empty && !e->has_shard) return false;
     }
     return true;
