@@ -236,8 +236,8 @@ sherd_add_test(history random TIMEOUT 300 SOURCES history/brute.c history/genera
 add_executable(test_simulation
   simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
   simulation/expiry.c simulation/faults.c simulation/feed.c simulation/keeper.c simulation/load.c
-  simulation/locks.c simulation/losses.c simulation/markers.c simulation/network.c
-  simulation/node.c simulation/pieces.c simulation/shrink.c simulation/story.c
+  simulation/locks.c simulation/losses.c simulation/markers.c simulation/namespaces.c
+  simulation/network.c simulation/node.c simulation/pieces.c simulation/shrink.c simulation/story.c
   simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
   simulation/weather.c
   simulation/world.c ${PROJECT_SOURCE_DIR}/server/sessions.c)

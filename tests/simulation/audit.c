@@ -22,7 +22,7 @@ static void fail_disk(struct sim_cluster *c, uint8_t node, uint64_t time_us)
 static void cut_others(void *context, uint64_t first)
 {
     struct sim_cluster *c = context;
-    uint64_t count = c->config.m - sim_below(&c->world, (c->config.m + 1u) / 2);
+    uint64_t count = c->config.code.m - sim_below(&c->world, (c->config.code.m + 1u) / 2);
 
     for (uint64_t i = 1; i <= count && !c->calm; i++) {
         uint8_t node = (uint8_t)((first + i) % c->nodes);
@@ -113,7 +113,9 @@ void sim_audit_all(struct sim_keeper *k)
     for (uint16_t i = 0; m->audit_count != 0 && i < k->map->partition_count; i++) {
         enum sherd_audit_state before = m->audits[i].state;
 
-        if (before == SHERD_AUDIT_NONE) continue;
+        /* One of an older map ends with the machine's next step. */
+        if (before == SHERD_AUDIT_NONE || m->audits[i].epoch != k->map->partitions[i].epoch)
+            continue;
         sherd_membership_audited(m, i, passes(k->cluster, i, m->audits[i].slots));
         if (before != SHERD_AUDIT_WANTED) continue;
         k->cluster->counts->audits++;
@@ -130,6 +132,7 @@ static void judge_key(struct sim_cluster *c, uint8_t key)
     struct sherd_answers answers;
     uint32_t shards;
 
+    if (c->keeper.next->partitions[index].k == 0) return; /* its namespace is dropped */
     if (p->lost || p->epoch > c->keeper.map->live || intact_of(c, index, stay) != stay) return;
     answers = answers_of(c, key, intact_of(c, index, p->voters | stay), seen);
     if (answers.count == 0 || seen[0].committed == 0) return;

@@ -11,6 +11,7 @@
 #include "tests/simulation/feed.h"
 #include "tests/simulation/keeper.h"
 #include "tests/simulation/load.h"
+#include "tests/simulation/namespaces.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/story.h"
@@ -36,14 +37,23 @@ int sim_key_of(const struct sim_cluster *c, struct sherd_bytes key)
     return -1;
 }
 
+void sim_key_set(struct sim_cluster *c, uint8_t key, struct sherd_bytes name,
+                 const struct sherd_namespace *ns)
+{
+    struct sim_key *k = &c->key[key];
+    bool has_other_code = ns->k == c->config.other.k && ns->m == c->config.other.m;
+
+    SHERD_ASSERT(key < SIM_NAMES_MAX && name.size < sizeof(k->text));
+    *k = (struct sim_key){.size = (uint8_t)name.size,
+                          .hash = sherd_hash_key(name.data, name.size),
+                          .code = has_other_code ? &c->config.other : &c->config.code};
+    memcpy(k->text, name.data, name.size);
+    k->partition = sherd_namespace_partition(ns, k->hash);
+}
+
 uint8_t sim_key_add(struct sim_cluster *c, struct sherd_bytes key)
 {
-    struct sim_key *k = &c->key[c->names];
-
-    SHERD_ASSERT(c->names < SIM_NAMES_MAX && key.size < sizeof(k->text));
-    *k = (struct sim_key){.size = (uint8_t)key.size, .hash = sherd_hash_key(key.data, key.size)};
-    memcpy(k->text, key.data, key.size);
-    k->partition = (uint16_t)(k->hash % c->partitions);
+    sim_key_set(c, c->names, key, &(struct sherd_namespace){.partitions = c->default_partitions});
     for (uint8_t i = 0; i < c->nodes; i++)
         memset(&c->node[i].cells[c->names], 0, sizeof(c->node[i].cells[0]));
     return c->names++;
@@ -94,7 +104,7 @@ static void draw_sizes(struct sim_cluster *c)
     bool large = c->config.large;
 
     c->partitions = (uint16_t)(1 + sim_below(w, large ? SIM_PARTITIONS_MAX : 2));
-    c->nodes = (uint8_t)(c->config.k + c->config.m + sim_below(w, large ? 3 : 2));
+    c->nodes = (uint8_t)(c->config.code.k + c->config.code.m + sim_below(w, large ? 3 : 2));
     if (c->nodes > SIM_NODES_MAX) c->nodes = SIM_NODES_MAX;
     c->keys = (uint8_t)(1 + sim_below(w, large ? SIM_KEYS_MAX : 2));
     if (c->has_transactions && c->keys < 2) c->keys = 2;
@@ -117,6 +127,8 @@ static void draw_sizes(struct sim_cluster *c)
         if (c->clients < 2) c->clients = 2;
         c->plan.storm_ms += SIM_STRADDLE_STORM_MS;
     }
+    c->default_partitions = c->partitions;
+    if (c->config.namespaces) sim_namespaces_plan(c);
     if (!large) return;
     c->plan.first_ms = c->plan.first_ms * 5 / 2;
     c->plan.storm_ms = c->plan.storm_ms * 5 / 2;
@@ -135,6 +147,7 @@ static void init(struct sim_cluster *c)
         sim_key_add(c, (struct sherd_bytes){text, sizeof(text)});
         c->history[i] = (struct history){.calls = c->history_room[i], .room = SIM_HISTORY_MAX};
     }
+    if (c->config.namespaces) sim_namespaces_reserve_keys(c);
 }
 
 static void start_nodes(struct sim_cluster *c)
@@ -228,6 +241,7 @@ static bool is_partition_settled(const struct sim_cluster *c, uint16_t i, const 
     const struct sherd_map *map = c->keeper.map;
     const struct sherd_partition *p = &map->partitions[i];
 
+    if (p->k == 0) return true; /* no namespace has it */
     *why = "a slot has no voter";
     if (p->voters != sherd_slots_below(sherd_partition_slots(p))) return false;
     *why = "a voter has lost its state";
@@ -269,13 +283,15 @@ static bool is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_la
     return true;
 }
 
-/* Who has no slot of the key's partition has nothing of the key. */
+/* Who has no slot of the key's partition has nothing of the key; nor has anybody of one whose
+ * namespace was dropped. */
 static bool is_held_by_holders_alone(const struct sim_cluster *c, uint8_t key)
 {
     const struct sherd_partition *p = &c->keeper.map->partitions[sim_partition_of(c, key)];
 
     for (uint8_t i = 0; i < c->nodes; i++)
-        if (sherd_partition_slot_of(p, i) < 0 && c->node[i].cells[key].record.count != 0)
+        if (c->node[i].cells[key].record.count != 0 &&
+            (sherd_partition_slot_of(p, i) < 0 || !sim_key_is_there(c, key)))
             return false;
     return true;
 }
@@ -285,7 +301,7 @@ static bool is_settled(const struct sim_cluster *c, const char **why)
     *why = "messages are late";
     if (c->world.now_us < c->calm_us + c->weather.late_us) return false;
     *why = "the map is not live everywhere";
-    if (!is_live_everywhere(c)) return false;
+    if (!is_live_everywhere(c) || c->keeper.machine.change.action != 0) return false;
     for (uint16_t i = 0; i < c->partitions; i++)
         if (!is_partition_settled(c, i, why)) return false;
     for (uint8_t key = 0; key < c->names; key++)
@@ -321,12 +337,17 @@ static void settle(struct sim_cluster *c)
     sim_feed_begin(c);
 }
 
-/* A call of the first client, in the calm. NULL: the history has no room for it. */
+/* A call of the first client, in the calm. NULL: the history has no room for it, or the key no
+ * namespace. */
 static const struct sim_op *call_and_wait(struct sim_cluster *c, enum history_kind kind,
                                           uint8_t key)
 {
-    const struct sim_op *o = sim_load_ask(&c->client[0], kind, key, LAST_CALL_US);
+    struct sim_client *cl = &c->client[0];
+    const struct sim_op *o = NULL;
 
+    if (!sim_key_is_there(c, key)) return NULL;
+    if (!sim_client_knows_key(cl, key)) sim_client_take_map(cl, c->keeper.file);
+    o = sim_load_ask(cl, kind, key, LAST_CALL_US);
     while (o && !o->over && !c->world.failed)
         run_for(c, SIM_MS);
     return o;
@@ -400,6 +421,7 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
     c->is_staged = true;
     if (c->config.straddle) run_for(c, sim_straddle_storm(c));
     c->is_staged = false;
+    if (c->config.namespaces) sim_namespaces_change(c);
     call(c, 0);
     sim_faults_start(c);
     if (c->config.rack) sim_audit_cut_rack(c);
@@ -416,7 +438,7 @@ static void fail_in_turn(struct sim_cluster *c)
 {
     uint8_t failing = 0;
 
-    if (c->config.m < 2 || (c->config.k == 1 && c->config.m == 2)) return;
+    if (c->config.code.m < 2 || (c->config.code.k == 1 && c->config.code.m == 2)) return;
     failing = sim_audit_fail_in_turn(c);
     run_for(c, 2 * SIM_RACK_MS * SIM_MS);
     ask_few(c);

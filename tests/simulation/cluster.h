@@ -46,34 +46,35 @@ enum {
 
 /* How rough one schedule is; drawn anew for each. X(name, unit or meaning, what it is); each can be
  * turned off by itself when a schedule is made shorter (shrink.h). */
-#define SIM_WEATHER_MAP(X)                                                              \
-    X(loss, "per million", "messages lost")                                             \
-    X(repeat, "per million", "messages repeated")                                       \
-    X(late, "per million", "messages late")                                             \
-    X(bad, "per million", "requests of one kind lost")                                  \
-    X(stop, "weight", "servers stop, and come back with their state")                   \
-    X(wipe, "weight", "servers stop, and come back without their state")                \
-    X(pause, "weight", "servers paused")                                                \
-    X(cut, "weight", "links cut, one way, both ways, or all of a machine")              \
-    X(halves, "weight", "the network falls into two halves")                            \
-    X(freeze, "weight", "clients and daemons paused")                                   \
-    X(die, "weight", "clients die")                                                     \
-    X(jump, "weight", "clocks jump")                                                    \
-    X(fill, "weight", "stores full for a while")                                        \
-    X(keeper, "weight", "the keeper stops")                                             \
-    X(keeper_dies, "per million", "the keeper stops between a map's SEAL and its LIVE") \
-    X(keeper_slow, "us", "... or says LIVE late")                                       \
-    X(keeper_lost, "per million", "keepers that stop, and lose their file")             \
-    X(full, "per million", "PREPAREs that find no room")                                \
-    X(no_memory, "per million", "allocations that fail")                                \
-    X(rot, "per million", "shards read from one node that come with a flipped bit")     \
-    X(corrupt, "per million", "values that come out with a wrong checksum")             \
-    X(shed, "per million", "chance that parity of a value goes, ten times a second")    \
-    X(skew_ms, "ms", "clocks differ by up to this")                                     \
-    X(quorum, "per million", "writes answered at q ACKs")                               \
-    X(damage, "weight", "what a server remembers of a partition is damaged")            \
-    X(crowded, "per million", "READs and PROMISEs that find no room in the reply")      \
-    X(patient, "per million", "steps that take a silent node for one with a long queue")
+#define SIM_WEATHER_MAP(X)                                                               \
+    X(loss, "per million", "messages lost")                                              \
+    X(repeat, "per million", "messages repeated")                                        \
+    X(late, "per million", "messages late")                                              \
+    X(bad, "per million", "requests of one kind lost")                                   \
+    X(stop, "weight", "servers stop, and come back with their state")                    \
+    X(wipe, "weight", "servers stop, and come back without their state")                 \
+    X(pause, "weight", "servers paused")                                                 \
+    X(cut, "weight", "links cut, one way, both ways, or all of a machine")               \
+    X(halves, "weight", "the network falls into two halves")                             \
+    X(freeze, "weight", "clients and daemons paused")                                    \
+    X(die, "weight", "clients die")                                                      \
+    X(jump, "weight", "clocks jump")                                                     \
+    X(fill, "weight", "stores full for a while")                                         \
+    X(keeper, "weight", "the keeper stops")                                              \
+    X(keeper_dies, "per million", "the keeper stops between a map's SEAL and its LIVE")  \
+    X(keeper_slow, "us", "... or says LIVE late")                                        \
+    X(keeper_lost, "per million", "keepers that stop, and lose their file")              \
+    X(full, "per million", "PREPAREs that find no room")                                 \
+    X(no_memory, "per million", "allocations that fail")                                 \
+    X(rot, "per million", "shards read from one node that come with a flipped bit")      \
+    X(corrupt, "per million", "values that come out with a wrong checksum")              \
+    X(shed, "per million", "chance that parity of a value goes, ten times a second")     \
+    X(skew_ms, "ms", "clocks differ by up to this")                                      \
+    X(quorum, "per million", "writes answered at q ACKs")                                \
+    X(damage, "weight", "what a server remembers of a partition is damaged")             \
+    X(crowded, "per million", "READs and PROMISEs that find no room in the reply")       \
+    X(patient, "per million", "steps that take a silent node for one with a long queue") \
+    X(namespaces, "weight", "namespaces are made and dropped")
 
 enum sim_weather_kind {
 #define X(name, unit, text) SIM_WEATHER_##name,
@@ -117,17 +118,22 @@ static inline bool sim_has_bit(const uint64_t *bits, uint32_t number)
     return number < SIM_SKIPS_MAX && (bits[number / 64] >> number % 64 & 1);
 }
 
+struct sim_code {
+    uint8_t k, m;
+    struct sherd_ecc *ecc;
+};
+
 struct sim_config {
     uint64_t seed;
-    uint8_t k, m;
-    bool large;    /* more keys, clients, nodes and partitions, and longer */
-    bool takeover; /* keepers lose their file */
-    bool rack;     /* several nodes are cut off until they may be vacated (audit.h) */
-    bool straddle; /* transactions are under way when epochs begin (straddle.h) */
-    bool expiry;   /* values expire (expiry.h) */
+    struct sim_code code, other; /* of `default`, and of some other namespaces */
+    bool large;                  /* more keys, clients, nodes and partitions, and longer */
+    bool takeover;               /* keepers lose their file */
+    bool rack;                   /* several nodes are cut off until they may be vacated (audit.h) */
+    bool straddle;               /* transactions are under way when epochs begin (straddle.h) */
+    bool expiry;                 /* values expire (expiry.h) */
+    bool namespaces;             /* are made and dropped (namespaces.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
-    struct sherd_ecc *ecc;         /* of k+m */
     const struct sim_skips *skips; /* NULL: none */
     struct history_checker *checker;
 };
@@ -145,6 +151,7 @@ struct sim_key {
     uint8_t size;
     uint16_t partition;
     uint64_t hash;
+    const struct sim_code *code;
     /* Of a decision record. */
     uint64_t known_version; /* a loss up to this map was known when its transaction began */
     bool is_marked;         /* as lost */
@@ -342,6 +349,8 @@ struct sim_network {
     X(takeovers_behind, "... that missed the newest")     \
     X(orphans, "servers wiped for a map that was missed") \
     X(epochs, "maps")                                     \
+    X(made, "namespaces made")                            \
+    X(dropped, "namespaces dropped")                      \
     X(judged, "judged in all respects")                   \
     X(partly, "judged but for the order of all")          \
     X(unjudged, "not judged")                             \
@@ -391,8 +400,8 @@ struct sim_cluster {
     struct sim_weather weather;
     struct sim_network network;
     uint8_t nodes, keys, clients;
-    uint8_t names; /* keys, and records after them */
-    uint16_t partitions;
+    uint8_t names;                           /* keys, and records after them */
+    uint16_t partitions, default_partitions; /* all, and the first of them */
     struct sim_key key[SIM_NAMES_MAX];
     uint32_t vacate_ms;
     uint8_t deaf;     /* no FORGET reaches this node: it alone keeps its tombstones */
@@ -460,11 +469,19 @@ static inline struct sherd_bytes sim_key_bytes(const struct sim_cluster *c, uint
 {
     return (struct sherd_bytes){c->key[key].text, c->key[key].size};
 }
-/* One more; there is room for it. */
+/* Gives it this name, as nodes know it, and its partition and code in `ns`. */
+void sim_key_set(struct sim_cluster *c, uint8_t key, struct sherd_bytes name,
+                 const struct sherd_namespace *ns);
+/* One more, of `default`; there is room for it. */
 uint8_t sim_key_add(struct sim_cluster *c, struct sherd_bytes key);
 static inline uint16_t sim_partition_of(const struct sim_cluster *c, uint8_t key)
 {
     return c->key[key].partition;
+}
+
+static inline const struct sim_code *sim_op_code(const struct sim_op *o)
+{
+    return o->client->cluster->key[o->key].code;
 }
 
 /* The one copy of an encoded map; NULL, and a failure, when it is broken or another of the same

@@ -220,7 +220,7 @@ static struct sherd_event encode_old(struct sim_op *o)
     if (has_no_memory(o, &refusal)) return refusal;
     if (comes_out_wrong(o)) return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
     if (sim_pieces_join(o, bytes)) {
-        sim_value_encode(o->client->cluster, bytes, o->op.found.size, &o->old_shards);
+        sim_value_encode(sim_op_code(o), bytes, o->op.found.size, &o->old_shards);
         return (struct sherd_event){.kind = SHERD_EVENT_ENCODED};
     }
     sim_fail(&o->client->cluster->world, "key %u: the shards do not give the old value", o->key);
@@ -236,7 +236,7 @@ static struct sherd_event encode_new(struct sim_op *o)
     struct sherd_event event = {.kind = NO_EVENT};
 
     if (has_no_memory(o, &event)) return event; /* the rest of the list is void */
-    sim_value_encode(o->client->cluster, bytes, size, &o->shards);
+    sim_value_encode(sim_op_code(o), bytes, size, &o->shards);
     return event;
 }
 
@@ -327,6 +327,8 @@ void sim_op_step(struct sim_op *o, struct sherd_event event)
         }
         SHERD_ASSERT(turns < 100);
     }
+    if (o->over && o->op.outcome == SHERD_LOST && o->op.partition->k == 0) /* client/results.c */
+        o->op.outcome = SHERD_NO_NAMESPACE;
     if (o->over) {
         o->done(o);
         return;

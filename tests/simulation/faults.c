@@ -5,6 +5,7 @@
 #include "tests/simulation/engine.h"
 #include "tests/simulation/keeper.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/namespaces.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/story.h"
@@ -178,8 +179,9 @@ static bool may_lose(const struct sim_cluster *c, uint32_t nodes, uint8_t losses
 
 bool sim_faults_lose_many(struct sim_cluster *c)
 {
-    struct sherd_quorum quorum = sherd_quorum_of((uint8_t)(c->config.k + c->config.m), c->config.k);
-    uint8_t losses = (uint8_t)(quorum.q - 1 < c->config.m ? quorum.q - 1 : c->config.m);
+    struct sherd_quorum quorum =
+        sherd_quorum_of((uint8_t)(c->config.code.k + c->config.code.m), c->config.code.k);
+    uint8_t losses = (uint8_t)(quorum.q - 1 < c->config.code.m ? quorum.q - 1 : c->config.code.m);
     uint32_t nodes = 0;
 
     while (sherd_slots_count(nodes) < losses)
@@ -358,17 +360,18 @@ static void go_wrong(struct sim_cluster *c)
         uint32_t weight;
         void (*what)(struct sim_cluster *c);
     } faults[] = {
-        {w->stop,   stop_node       },
-        {w->wipe,   wipe_node       },
-        {w->pause,  pause_node      },
-        {w->cut,    cut             },
-        {w->halves, halve           },
-        {w->freeze, freeze          },
-        {w->die,    kill_client     },
-        {w->jump,   jump            },
-        {w->fill,   fill_node       },
-        {w->keeper, stop_keeper     },
-        {w->damage, damage_partition},
+        {w->stop,       stop_node            },
+        {w->wipe,       wipe_node            },
+        {w->pause,      pause_node           },
+        {w->cut,        cut                  },
+        {w->halves,     halve                },
+        {w->freeze,     freeze               },
+        {w->die,        kill_client          },
+        {w->jump,       jump                 },
+        {w->fill,       fill_node            },
+        {w->keeper,     stop_keeper          },
+        {w->damage,     damage_partition     },
+        {w->namespaces, sim_namespaces_change},
     };
     size_t count = sizeof(faults) / sizeof(faults[0]);
     uint64_t total = 0, at = 0;
@@ -418,7 +421,7 @@ static bool can_do_without(const struct sim_cluster *c, uint32_t nodes)
                 left = (uint8_t)(left + (sim_losses_is_intact(c, i, p, x, slot) &&
                                          !(nodes >> x->node[slot] & 1)));
             }
-            if (left < sherd_quorum_of(sherd_slots_count(x->voters), c->config.k).q) return false;
+            if (left < sherd_quorum_of(sherd_slots_count(x->voters), p->k).q) return false;
         }
     }
     return true;
@@ -459,7 +462,9 @@ void sim_faults_end(struct sim_cluster *c)
     c->weather.delay_us = 100;
     memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
     if (c->weather.jump) sim_faults_set_clocks(c);
-    if (c->plan.away && !c->lossy && !c->shed) c->away = choose_away(c);
+    /* Who holds a namespace that is about to be made is not known yet. */
+    if (c->plan.away && !c->lossy && !c->shed && c->keeper.machine.change.action == 0)
+        c->away = choose_away(c);
     c->counts->away += c->away != 0;
     for (uint8_t i = 0; i < c->nodes; i++) {
         if (c->away >> i & 1)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/feed.h"
+#include "tests/simulation/namespaces.h"
 #include "tests/simulation/story.h"
 
 enum { TOLD_MAX = 2 * SIM_HISTORY_MAX, DELAY_MS = SIM_FEED_DELAY_US / SIM_MS };
@@ -162,7 +163,8 @@ static bool must_know_all(const struct sim_cluster *c, uint8_t key)
     struct sherd_feed feed = c->feed->keys[key].feed;
     struct sherd_feed_entry change;
 
-    return !c->feed->keys[key].over && p->epoch == c->feed->keys[key].epoch && told == p->voters &&
+    return sim_key_is_there(c, key) && !c->feed->keys[key].over &&
+           p->epoch == c->feed->keys[key].epoch && told == p->voters &&
            sherd_feed_next(&feed, p, told, &c->feed->keys[key].last, &change) != SHERD_FEED_DOUBT;
 }
 

@@ -7,6 +7,7 @@
 #include "tests/simulation/audit.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/namespaces.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/straddle.h"
 
@@ -82,6 +83,7 @@ static void publish(struct sim_keeper *k)
     k->next->predecessor = k->held ? k->held->hash : 0;
     sim_audit_judge_next(k);
     if (!write_file(k)) return;
+    sim_namespaces_note_map(k->cluster, k->next);
     sherd_membership_commit(&k->machine);
     send_maps(k);
 }
@@ -92,7 +94,8 @@ static void configure(struct sim_keeper *k)
     const struct sim_cluster *c = k->cluster;
 
     memset(k->map, 0, sherd_map_size(c->partitions));
-    sherd_map_begin(k->map, c->config.k, c->config.m, c->partitions);
+    sherd_map_begin(k->map, c->config.code.k, c->config.code.m, c->default_partitions);
+    if (c->config.namespaces) sim_namespaces_make_place(c, k->map);
     if (c->cache) k->map->namespaces.list[0].kind = SHERD_CACHE;
     k->map->node_count = c->nodes;
     for (uint8_t i = 0; i < c->nodes; i++) {

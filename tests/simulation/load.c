@@ -3,6 +3,7 @@
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/feed.h"
+#include "tests/simulation/namespaces.h"
 #include "tests/simulation/story.h"
 #include "tests/simulation/transactions.h"
 
@@ -232,7 +233,8 @@ bool sim_load_is_over(const struct sim_cluster *c)
 
 static bool may_call(const struct sim_client *cl, uint8_t key)
 {
-    return sim_client_is_running(cl) && !is_busy(cl, key) && !is_full(&cl->cluster->history[key]);
+    return sim_client_is_running(cl) && sim_client_knows_key(cl, key) && !is_busy(cl, key) &&
+           !is_full(&cl->cluster->history[key]);
 }
 
 /* What this call is to be, if it may be; NULL: it may not now. */
@@ -243,7 +245,8 @@ static struct sim_op *draw(struct sim_cluster *c)
         HISTORY_SET, HISTORY_DELETE, HISTORY_CAS,       HISTORY_CAS,      HISTORY_REPLACE,
         HISTORY_CAS, HISTORY_REMOVE, HISTORY_INCREMENT, HISTORY_INCREMENT};
     struct sim_client *cl = &c->client[sim_below(&c->world, c->clients)];
-    uint8_t key = (uint8_t)sim_below(&c->world, c->keys);
+    uint8_t keys[SIM_KEYS_MAX], known = sim_namespaces_list_keys(cl, keys);
+    uint8_t key = keys[sim_below(&c->world, known)];
     enum history_kind kind = kinds[sim_below(&c->world, sizeof(kinds))];
     uint64_t timeout_us = TIMEOUT_MIN_US + sim_below(&c->world, TIMEOUT_MAX_US - TIMEOUT_MIN_US);
 

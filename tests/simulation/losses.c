@@ -27,7 +27,7 @@ bool sim_losses_is_intact(const struct sim_cluster *c, uint16_t partition,
 static int to_spare(const struct sim_cluster *c, uint16_t partition,
                     const struct sherd_partition *p, const struct sherd_epoch *x)
 {
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), c->config.k);
+    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
     int left = c->shed ? 0 : MIN(quorum.q - quorum.k, quorum.f + quorum.q - quorum.n - 1);
 
     for (uint32_t rest = x->voters; rest; rest &= rest - 1) {
@@ -61,7 +61,7 @@ enum sim_danger sim_losses_danger_there(const struct sim_cluster *c, uint16_t pa
             sim_losses_is_intact(c, partition, p, &p->open[p->open_count - 1], slot))
             intact++;
     }
-    if (intact >= c->config.k) return danger;
+    if (intact >= p->k) return danger;
     return c->weather.ruin ? SIM_LOSSY : SIM_FORBIDDEN;
 }
 
@@ -96,7 +96,7 @@ static bool can_be_traced(const struct sim_cluster *c, uint16_t partition,
                           const struct sherd_partition *p)
 {
     const struct sherd_epoch *x = &p->open[0];
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), c->config.k);
+    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
     uint8_t intact = 0;
 
     for (uint32_t rest = x->voters; rest; rest &= rest - 1)
@@ -113,17 +113,28 @@ static bool was_in_doubt(const struct sim_cluster *c, const struct sherd_map *ma
            p->open[0].epoch > sim_map_find(c, map->term)->live;
 }
 
+static bool may_be_given_up(const struct sim_cluster *c, const struct sherd_map *map, uint16_t i)
+{
+    const struct sherd_partition *p = &map->partitions[i];
+
+    if (sherd_map_is_fence(map)) return true; /* that only repeats a map */
+    /* For a new namespace that may take fewer losses than its code bears (PROTOCOL 10). */
+    if (was_in_doubt(c, map, p)) return c->lossy || i >= c->default_partitions;
+    return c->lossy && !can_be_traced(c, i, p);
+}
+
 void sim_losses_judge_map(struct sim_cluster *c, const struct sherd_map *map)
 {
     for (uint16_t i = 0; i < c->partitions; i++) {
         const struct sherd_partition *p = &map->partitions[i];
+        bool is_lost = p->lost && p->k != 0; /* else no namespace has it */
+
         for (uint32_t j = 0; j < p->open_count; j++)
             if (to_spare(c, i, p, &p->open[j]) < 0) c->lossy = true;
-        if (p->lost && !c->lost[i] && !sherd_map_is_fence(map) && /* that only repeats a map */
-            (!c->lossy || (can_be_traced(c, i, p) && !was_in_doubt(c, map, p))))
+        if (is_lost && !c->lost[i] && !may_be_given_up(c, map, i))
             sim_fail(&c->world, "partition %u is given up, and too little was lost for it", i);
-        if (p->lost && !c->lost[i]) begin_anew(c, i, map->version);
-        c->lost[i] = p->lost != 0;
+        if (is_lost && !c->lost[i]) begin_anew(c, i, map->version);
+        c->lost[i] = is_lost;
     }
 }
 

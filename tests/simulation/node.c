@@ -191,7 +191,8 @@ static bool sheds(const struct sim_node *n, uint16_t partition)
 {
     const struct sim_cluster *c = n->cluster;
 
-    return !c->calm && c->weather.shed != 0 && n->states[partition].slot >= c->config.k;
+    return !c->calm && c->weather.shed != 0 &&
+           n->states[partition].slot >= n->map->map->partitions[partition].k;
 }
 
 /* Whoever asked for it saw that all hold the value; one may have lost it since. */
@@ -373,7 +374,7 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         key = sim_key_of(c, r->key);
         SHERD_ASSERT(key >= 0);
         r->key_hash = c->key[key].hash;
-        r->partition = sim_partition_of(c, (uint8_t)key);
+        r->partition = sherd_namespaces_partition_of(&n->all.namespaces, r->key, r->key_hash);
     }
     reason = sherd_partitions_check_request(&n->all, r);
     if (reason != SHERD_REASON_NONE)

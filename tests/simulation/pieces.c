@@ -21,7 +21,7 @@ static struct sim_piece *piece_of(struct sim_op *o, uint8_t slot, struct sherd_b
 /* As the client does (client/pieces.h): a shard of another size or CRC is none. */
 static bool is_intact(const struct sim_op *o, struct sherd_entry *e)
 {
-    if (e->shard.size == sherd_ecc_shard_size(o->client->cluster->config.k, e->meta.size) &&
+    if (e->shard.size == sherd_ecc_shard_size(sim_op_code(o)->k, e->meta.size) &&
         sherd_crc32c(e->shard.data, e->shard.size) == e->crc)
         return true;
     sim_trace(&o->client->cluster->world, "%s: a shard of key %u is broken",
@@ -51,7 +51,7 @@ void sim_pieces_keep(struct sim_op *o, struct sherd_answer *a)
 
 static void gather(const struct sim_op *o, const void *pieces[SIM_SLOTS_MAX])
 {
-    size_t size = sherd_ecc_shard_size(o->client->cluster->config.k, o->op.found.size);
+    size_t size = sherd_ecc_shard_size(sim_op_code(o)->k, o->op.found.size);
 
     memset(pieces, 0, SIM_SLOTS_MAX * sizeof(pieces[0]));
     for (const struct sim_piece *p = o->pieces; p; p = p->next) {
@@ -62,12 +62,11 @@ static void gather(const struct sim_op *o, const void *pieces[SIM_SLOTS_MAX])
 
 bool sim_pieces_join(struct sim_op *o, uint8_t *bytes)
 {
-    struct sim_cluster *c = o->client->cluster;
     const void *pieces[SIM_SLOTS_MAX];
     size_t size = o->op.found.size;
 
     gather(o, pieces);
     if (size > SIM_VALUE_BYTES_MAX) return false;
-    if (sherd_ecc_join(c->config.ecc, pieces, size, bytes) < 0) return false;
+    if (sherd_ecc_join(sim_op_code(o)->ecc, pieces, size, bytes) < 0) return false;
     return sherd_checksum(bytes, size) == o->op.found.checksum;
 }

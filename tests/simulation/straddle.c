@@ -61,8 +61,7 @@ static void pause_owner(struct sim_cluster *c)
     pause_daemons(c, until_us);
 }
 
-/* Whether this map begins a partition anew, whose loss was accepted: the simulator makes no
- * namespaces. */
+/* Whether this map begins a partition anew, whose loss was accepted, or whose namespace is made. */
 static bool is_reset(const struct sherd_map *map)
 {
     for (uint16_t i = 0; map->version > 1 && i < map->partition_count; i++)

@@ -1,7 +1,7 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
- *                        [--straddle] [--expiry] [--trace] [--shrink]
+ *                        [--straddle] [--expiry] [--namespaces] [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -14,6 +14,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "tests/simulation/namespaces.h"
 #include "tests/simulation/shrink.h"
 
 enum { RUNS_MAX = 1 << 30 };
@@ -21,13 +22,13 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, trace, shrink;
+    bool large, takeover, rack, straddle, expiry, namespaces, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
-                "[--rack] [--straddle] [--expiry] [--trace] [--shrink]\n");
+                "[--rack] [--straddle] [--expiry] [--namespaces] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -59,6 +60,7 @@ static bool parse_option(int c, struct options *o)
     case 'a': return o->rack = true;
     case 'd': return o->straddle = true;
     case 'e': return o->expiry = true;
+    case 'n': return o->namespaces = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -68,17 +70,18 @@ static bool parse_option(int c, struct options *o)
 static bool parse(int argc, char **argv, struct options *o)
 {
     static const struct option names[] = {
-        {"seed",     required_argument, NULL, 's'},
-        {"runs",     required_argument, NULL, 'r'},
-        {"code",     required_argument, NULL, 'c'},
-        {"large",    no_argument,       NULL, 'l'},
-        {"takeover", no_argument,       NULL, 'o'},
-        {"rack",     no_argument,       NULL, 'a'},
-        {"straddle", no_argument,       NULL, 'd'},
-        {"expiry",   no_argument,       NULL, 'e'},
-        {"trace",    no_argument,       NULL, 't'},
-        {"shrink",   no_argument,       NULL, 'k'},
-        {NULL,       0,                 NULL, 0  }
+        {"seed",       required_argument, NULL, 's'},
+        {"runs",       required_argument, NULL, 'r'},
+        {"code",       required_argument, NULL, 'c'},
+        {"large",      no_argument,       NULL, 'l'},
+        {"takeover",   no_argument,       NULL, 'o'},
+        {"rack",       no_argument,       NULL, 'a'},
+        {"straddle",   no_argument,       NULL, 'd'},
+        {"expiry",     no_argument,       NULL, 'e'},
+        {"namespaces", no_argument,       NULL, 'n'},
+        {"trace",      no_argument,       NULL, 't'},
+        {"shrink",     no_argument,       NULL, 'k'},
+        {NULL,         0,                 NULL, 0  }
     };
     const char *percent = getenv("SHERD_SIMULATION_PERCENT");
     uint64_t percents = 100;
@@ -102,6 +105,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->rack) printf("%srack", before);
     if (o->straddle) printf("%sstraddle", before);
     if (o->expiry) printf("%sexpiry", before);
+    if (o->namespaces) printf("%snamespaces", before);
 }
 
 static void print_counts(const struct sim_counts *n, const struct options *o)
@@ -150,7 +154,8 @@ static void tell_story(struct sim_cluster *c, struct sim_config config)
 }
 
 /* Runs the schedules; returns whether one failed. */
-static bool run(const struct options *o, struct sherd_ecc *ecc, struct sim_counts *counts)
+static bool run(const struct options *o, struct sim_code code, struct sim_code other,
+                struct sim_counts *counts)
 {
     bool tell = o->shrink || (!o->trace && !getenv("SHERD_SIMULATION_NO_STORY"));
     struct sim_cluster *c = calloc(1, sizeof(*c));
@@ -160,15 +165,15 @@ static bool run(const struct options *o, struct sherd_ecc *ecc, struct sim_count
     SHERD_ASSERT(c != NULL && checker != NULL);
     for (uint64_t i = 0; i < o->runs && !failed; i++) {
         struct sim_config config = {.seed = o->seed + i,
-                                    .k = (uint8_t)o->k,
-                                    .m = (uint8_t)o->m,
+                                    .code = code,
+                                    .other = other,
                                     .large = o->large,
                                     .takeover = o->takeover,
                                     .rack = o->rack,
                                     .straddle = o->straddle,
                                     .expiry = o->expiry,
+                                    .namespaces = o->namespaces,
                                     .trace = o->trace,
-                                    .ecc = ecc,
                                     .checker = checker};
         sim_cluster_run(c, &config, counts);
         failed = c->world.failed;
@@ -186,15 +191,18 @@ int main(int argc, char **argv)
 {
     struct options o;
     struct sim_counts counts = {0};
-    struct sherd_ecc *ecc = NULL;
+    struct sim_code code, other;
     bool failed = false;
 
     if (argc == 2 && strcmp(argv[1], "--help") == 0) return usage(stdout);
     if (!parse(argc, argv, &o)) return usage(stderr);
-    if (sherd_ecc_new(o.k, o.m, &ecc) < 0) return usage(stderr);
-    failed = run(&o, ecc, &counts);
+    code = (struct sim_code){.k = (uint8_t)o.k, .m = (uint8_t)o.m};
+    other = sim_namespaces_other_code(code);
+    if (sherd_ecc_new(code.k, code.m, &code.ecc) < 0) return usage(stderr);
+    failed = sherd_ecc_new(other.k, other.m, &other.ecc) < 0 || run(&o, code, other, &counts);
     print_counts(&counts, &o);
-    sherd_ecc_free(ecc);
+    sherd_ecc_free(other.ecc);
+    sherd_ecc_free(code.ecc);
     /* What nobody could read is no proof. */
     return failed || fflush(stdout) != 0 || ferror(stdout);
 }

@@ -8,6 +8,7 @@
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/feed.h"
 #include "tests/simulation/losses.h"
+#include "tests/simulation/namespaces.h"
 #include "tests/simulation/story.h"
 
 enum {
@@ -461,13 +462,14 @@ static struct sim_transaction *new_transaction(struct sim_client *cl)
 struct sim_transaction *sim_transaction_draw(struct sim_cluster *c)
 {
     struct sim_client *cl = &c->client[sim_below(&c->world, c->clients)];
-    uint8_t first = (uint8_t)sim_below(&c->world, c->keys);
-    uint8_t count = (uint8_t)(1 + sim_below(&c->world, c->keys));
+    uint8_t keys[SIM_KEYS_MAX], known = sim_namespaces_list_keys(cl, keys);
+    uint8_t first = (uint8_t)sim_below(&c->world, known);
+    uint8_t count = (uint8_t)(1 + sim_below(&c->world, known));
     struct sim_transaction *x = new_transaction(cl);
 
     for (uint8_t i = 0; x && i < count; i++) {
         uint64_t what = sim_below(&c->world, 4); /* one is written blindly, one only read */
-        add_part(x, (uint8_t)((first + i) % c->keys), what != 0, what != 1);
+        add_part(x, keys[(first + i) % known], what != 0, what != 1);
     }
     return x;
 }
@@ -479,7 +481,7 @@ void sim_transaction_set_all(struct sim_client *cl, uint64_t late_us)
     if (!x) return;
     x->late_us = late_us;
     for (uint8_t key = 0; key < cl->cluster->keys; key++)
-        add_part(x, key, false, true);
+        if (sim_client_knows_key(cl, key)) add_part(x, key, false, true);
     sim_transaction_start(x);
 }
 
@@ -508,11 +510,17 @@ struct sweeping {
 
 static void sweep_next(struct sweeping *s);
 
+static bool was_dropped(const struct sim_op *o)
+{
+    return o->op.outcome == SHERD_NO_NAMESPACE &&
+           sherd_key_namespace(o->op.key) < o->client->map->map->namespaces.next_id;
+}
+
 static void on_swept(struct sim_op *o)
 {
     struct sweeping *s = o->context;
 
-    if (!o->over || o->op.outcome != SHERD_OK) return; /* tried again later */
+    if (!o->over || (o->op.outcome != SHERD_OK && !was_dropped(o))) return; /* tried again later */
     if (o->op.goal == SHERD_GOAL_GET)
         s->keys = (uint64_t)o->current;
     else if (o->op.goal == SHERD_GOAL_REPAIR)

@@ -21,21 +21,21 @@ bool sim_value_read(const uint8_t *bytes, size_t size, int64_t *value)
     return sim_value_write(*value, again) == size && memcmp(again, bytes, size) == 0;
 }
 
-void sim_value_encode(struct sim_cluster *c, const uint8_t *bytes, size_t size,
+void sim_value_encode(const struct sim_code *code, const uint8_t *bytes, size_t size,
                       struct sim_shards *out)
 {
     uint8_t scratch[2 * SIM_VALUE_BYTES_MAX];
     const void *data[SIM_SLOTS_MAX];
     void *parity[SIM_SLOTS_MAX];
 
-    SHERD_ASSERT(sherd_ecc_scratch_size(c->config.k, size) <= sizeof(scratch));
-    out->size = sherd_ecc_shard_size(c->config.k, size);
-    sherd_ecc_split(c->config.k, bytes, size, scratch, data);
-    for (uint8_t i = 0; i < c->config.k; i++)
+    SHERD_ASSERT(sherd_ecc_scratch_size(code->k, size) <= sizeof(scratch));
+    out->size = sherd_ecc_shard_size(code->k, size);
+    sherd_ecc_split(code->k, bytes, size, scratch, data);
+    for (uint8_t i = 0; i < code->k; i++)
         memcpy(out->bytes[i], data[i], out->size);
-    for (uint8_t i = 0; i < c->config.m; i++)
-        parity[i] = out->bytes[c->config.k + i];
-    sherd_ecc_encode(c->config.ecc, out->size, data, parity);
-    for (uint8_t i = 0; i < c->config.k + c->config.m; i++)
+    for (uint8_t i = 0; i < code->m; i++)
+        parity[i] = out->bytes[code->k + i];
+    sherd_ecc_encode(code->ecc, out->size, data, parity);
+    for (uint8_t i = 0; i < code->k + code->m; i++)
         out->crc[i] = sherd_crc32c(out->bytes[i], out->size);
 }

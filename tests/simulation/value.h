@@ -7,7 +7,7 @@
 
 size_t sim_value_write(int64_t value, uint8_t bytes[SIM_VALUE_BYTES_MAX]); /* returns the size */
 bool sim_value_read(const uint8_t *bytes, size_t size, int64_t *value);
-void sim_value_encode(struct sim_cluster *c, const uint8_t *bytes, size_t size,
+void sim_value_encode(const struct sim_code *code, const uint8_t *bytes, size_t size,
                       struct sim_shards *out);
 
 #endif

@@ -65,6 +65,14 @@ static void make_way_for_straddling(struct sim_weather *weather)
     weather->bad = 700000;
 }
 
+/* So few calls that histories and records have room when a namespace goes. */
+static void make_way_for_namespaces(struct sim_world *w, struct sim_weather *weather)
+{
+    weather->namespaces = PICK(w, 1, 2, 6);
+    weather->gap_us = PICK(w, 10000, 30000, 80000);
+    weather->fault_us = PICK(w, 30000, 100000, 400000);
+}
+
 static void turn_off(struct sim_weather *w, uint32_t kinds)
 {
 #define X(name, unit, text) \
@@ -100,6 +108,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
         c->weather.keeper_dies = PICK(w, 100000, 300000, 600000);
     }
     if (c->config.straddle) make_way_for_straddling(&c->weather);
+    if (c->config.namespaces) make_way_for_namespaces(w, &c->weather);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }
