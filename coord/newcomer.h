@@ -3,7 +3,8 @@
  *
  * To take one up gives up the life before it, for good: that drops its shards when it hears of it.
  * So an operator's mistake must not look like a node that lost its state. A report that is refused
- * here is as one that was lost, and is sent again: no rule of the protocol depends on this. */
+ * here is as one that was lost, and is sent again. The protocol takes it that a life which is given
+ * up never answers again: where it depends on that, the operator must say so. */
 #ifndef SHERD_COORD_NEWCOMER_H
 #define SHERD_COORD_NEWCOMER_H
 
@@ -13,6 +14,7 @@ enum sherd_newcomer {
     SHERD_NEWCOMER_WELCOME,   /* or no newcomer at all */
     SHERD_NEWCOMER_ELSEWHERE, /* it is not at the node's endpoint: another server, of the same id */
     SHERD_NEWCOMER_WAITS, /* the node had a store on disk, which may still exist, and is needed */
+    SHERD_NEWCOMER_MAY_RETURN, /* ... or might answer reads of its old epoch when it is back */
 };
 
 /* What a node reports as its `endpoint`. */

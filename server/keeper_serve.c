@@ -166,6 +166,11 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
                  "has not the store that it had, and too few others are here for a rebuild: start "
                  "those, or it with the right store and state_dir; if that is gone for good, with "
                  "--store-lost");
+    else if (verdict == SHERD_NEWCOMER_MAY_RETURN)
+        snprintf(out, size,
+                 "has not the store that it had, which with this code could answer with older "
+                 "values later: start it with that store; if that is gone for good, with "
+                 "--store-lost");
     else if (r->incarnation != k->membership.members[r->node].incarnation)
         snprintf(out, size,
                  "speaks for a memory that it had before: late, or its store was put back; if this "
