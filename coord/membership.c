@@ -143,7 +143,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (!r->refuses) member->refuses_ms = 0;
     member->is_full = r->is_full;
     if (member->full_ms >= m->config.vacate_after_ms)
-        member->shunned_until_ms = now_ms + SHUNNED_TIMES * m->config.vacate_after_ms;
+        member->shunned_until_ms = now_ms + SHUNNED_TIMES * (uint64_t)m->config.vacate_after_ms;
     if (!r->is_full) member->full_ms = 0;
     if (r->map_version > member->map_version || r->map_version == m->map->version)
         member->behind_ms = 0; /* it can seal */
@@ -311,6 +311,7 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
     if (m->due_ms == 0) m->due_ms = now_ms;
     if (awaits_word(m)) return 0;
 
+    m->due_ms = 0; /* if this map cannot be written, all are heard again for the next try */
     begin_next(m);
     m->is_batch = false;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
@@ -329,7 +330,6 @@ void sherd_membership_commit(struct sherd_membership *m)
     sherd_map_copy(m->map, m->next);
     note_holders(m);
     m->map_ms = m->now_ms;
-    m->due_ms = 0;
     if (m->is_batch) m->batch_ms = m->now_ms;
     m->config.republish = false;
     if (m->change.action == SHERD_NAMESPACE_CREATE) m->created = m->map->version;

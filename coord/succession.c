@@ -63,46 +63,6 @@ static bool awaits_sealers(const struct sherd_membership *m, uint16_t index,
     return sealed < need && able >= need;
 }
 
-static void look_at_partition(const struct sherd_membership *m, uint16_t index,
-                              struct sherd_succession_env *env, bool *undone)
-{
-    const struct sherd_partition *p = &m->map->partitions[index];
-
-    if (awaits_scan(m->map, p) && !is_scanned(m, index)) env->scanned = false;
-    if (awaits_sealers(m, index, env)) env->sealing = true;
-    for (uint32_t rest = p->learners; rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        env->done[p->node[slot]] = true;
-        if (!is_rebuilt(m, index, slot)) undone[p->node[slot]] = true;
-    }
-}
-
-void sherd_succession_look(const struct sherd_membership *m, struct sherd_succession_env *env)
-{
-    bool undone[SHERD_NODES_MAX] = {0};
-
-    *env = (struct sherd_succession_env){.m = m, .scanned = true};
-    env->sealing = sherd_membership_is_sealing(m);
-    env->paced_urgent =
-        since(m->now_ms, m->map_ms) >= (uint64_t)(env->sealing ? SHERD_SEAL_MS : SHERD_URGENT_MS);
-    env->paced = env->paced_urgent && since(m->now_ms, m->batch_ms) >= SHERD_BATCH_MS;
-    for (uint16_t i = 0; i < m->map->node_count; i++) {
-        env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
-                      m->members[i].behind_ms >= m->config.vacate_after_ms;
-        env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
-        env->may_vacate |= env->out[i] || env->refuses[i];
-        env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
-        env->awaited[i] = !env->alive[i] && !env->out[i] && !env->refuses[i];
-        env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
-        env->roomy[i] =
-            env->alive[i] && !m->members[i].is_full && m->now_ms >= m->members[i].shunned_until_ms;
-    }
-    for (uint16_t i = 0; i < m->map->partition_count; i++)
-        look_at_partition(m, i, env, undone);
-    for (uint16_t i = 0; i < m->map->node_count; i++)
-        env->done[i] = env->done[i] && !undone[i];
-}
-
 static struct sherd_succession as_is(const struct sherd_partition *p)
 {
     struct sherd_succession same = {
@@ -251,6 +211,48 @@ static bool can_be_live(const struct sherd_succession_env *env, const struct she
         if (silent >= quorum.q || silent >= quorum.r) return false;
     }
     return true;
+}
+
+static void look_at_partition(const struct sherd_membership *m, uint16_t index,
+                              struct sherd_succession_env *env, bool *undone)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    if (awaits_scan(m->map, p) && !is_scanned(m, index)) env->scanned = false;
+    if (awaits_sealers(m, index, env)) env->sealing = true;
+    if (!p->lost && p->epoch > m->map->live && !can_be_live(env, p, p->voters))
+        env->is_stuck = true;
+    for (uint32_t rest = p->learners; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        env->done[p->node[slot]] = true;
+        if (!is_rebuilt(m, index, slot)) undone[p->node[slot]] = true;
+    }
+}
+
+void sherd_succession_look(const struct sherd_membership *m, struct sherd_succession_env *env)
+{
+    bool undone[SHERD_NODES_MAX] = {0};
+
+    *env = (struct sherd_succession_env){.m = m, .scanned = true};
+    env->sealing = sherd_membership_is_sealing(m);
+    env->paced_urgent =
+        since(m->now_ms, m->map_ms) >= (uint64_t)(env->sealing ? SHERD_SEAL_MS : SHERD_URGENT_MS);
+    env->paced = env->paced_urgent && since(m->now_ms, m->batch_ms) >= SHERD_BATCH_MS;
+    for (uint16_t i = 0; i < m->map->node_count; i++) {
+        env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
+                      m->members[i].behind_ms >= m->config.vacate_after_ms;
+        env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
+        env->may_vacate |= env->out[i] || env->refuses[i];
+        env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
+        env->awaited[i] = !env->alive[i] && !env->out[i] && !env->refuses[i];
+        env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
+        env->roomy[i] =
+            env->alive[i] && !m->members[i].is_full && m->now_ms >= m->members[i].shunned_until_ms;
+    }
+    for (uint16_t i = 0; i < m->map->partition_count; i++)
+        look_at_partition(m, i, env, undone);
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        env->done[i] = env->done[i] && !undone[i];
 }
 
 /* Whether the partition can do without all but these voters. Who is vacated forgets what it holds:
@@ -436,7 +438,7 @@ static void fit(const struct sherd_succession_env *env, const struct sherd_parti
         memcpy(out->node, p->node, sizeof(out->node));
     }
     if (live_epochs(p, map->live) == SHERD_OPEN_EPOCHS_MAX ||
-        (p->epoch <= map->live && !can_be_live(env, p, out->voters)))
+        (p->epoch <= map->live && (env->is_stuck || !can_be_live(env, p, out->voters))))
         stay(env->m, p, out);
 }
 

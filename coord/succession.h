@@ -14,7 +14,8 @@
  * - clean: a scanned partition forgets its older epochs.
  *
  * A partition that is live changes its epoch only when enough nodes are heard to make the new one
- * live at once: a map that waits for an absent voter would stop even the reads that go on now. */
+ * live at once: a map that waits for an absent voter would stop even the reads that go on now.
+ * Maps are live as a whole, so it does not while another partition waits for such a voter. */
 #ifndef SHERD_COORD_SUCCESSION_H
 #define SHERD_COORD_SUCCESSION_H
 
@@ -33,6 +34,7 @@ struct sherd_succession_env {
     bool may_vacate;               /* some node is `out`, or `refuses` */
     bool scanned;                  /* no partition that could be scanned is without its scan */
     bool sealing;      /* the last map is not live yet, or only for reads and soon for writes */
+    bool is_stuck;     /* ... and too few are heard for one of its epochs: no later map can be */
     bool paced;        /* it is time for what is done in part */
     bool paced_urgent; /* ... where nobody can write */
 };

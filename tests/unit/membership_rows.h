@@ -7,7 +7,7 @@
  *   fN/P   node N forgot what it had of partition P     oN     it has no room, until bN
  *   K      the keeper is started anew from its file    !      the same as "PSL": publish and seal
  *   lP hP  audits of partition P fail, pass again      H      audits take for ever, or no more
- *   C      it is a cache
+ *   C      it is a cache                               F      a step publishes, which fails
  *   =...   what partition 0 looks like: one letter a node (V voter, L learner, . neither, ? what it
  *          held is gone), then how many epochs are open, then "lost"
  * Nodes that are not silent send heartbeats before each step. A script begins with a cluster that
@@ -107,12 +107,16 @@ static struct row {
     {"two of 1+2 out: their data are needed to be fresh", 1, 2, 3, 2,
      "x1x2 +90000 - =VVV1 b1 +29000 - +1000 P =VV.2"},
     {"one of 1+2 out", 1, 2, 3, 2, "x1 +30000 ! =V.V2"},
+    {"no partition is drawn behind a map that cannot be live", 4, 2, 6, 2,
+     "f5/0 P x3x4 s0s1s2s5 - +30000 - b3b4 S L"},
     {"a loss waits while the new epoch could not be live", 4, 2, 6, 3,
      "x1 +2000 w5 P =VVVVV?1 S - b1 P =VVVVVL2 S L"},
     {"... until the silent node is vacated", 4, 2, 6, 3,
      "x1 +2000 w5 P =VVVVV?1 S +27000 - +1000 P =V.VVVL2 S L"},
     {"who fell silent a moment ago is not counted on", 4, 2, 6, 3,
      "x1 +100 w5 - +800 - +200 P =VVVVV?1 S - b1 P =VVVVVL2 S L"},
+    {"... also if it was heard for a map that could not be written", 4, 2, 6, 3,
+     "w5 F x1 +100 - +1000 P =VVVVV?1"},
     {"... nor waited for, if it is heard again", 4, 2, 6, 3, "x1 +100 w5 - b1 P =VVVVVL2 S L"},
     {"who is heard and does not seal is vacated, too", 4, 2, 6, 3,
      "x1 +30000 P =V.VVVV2 s0s2s3s4 - +500 L +29400 - +200 P =V.VVV.3 s0s2s3s4 L +1000 - +60000 -"},

@@ -532,8 +532,8 @@ static void test_disk_refuses(void **state)
     run_until_live(w, NODES, 0);
     assert_int_equal(w->nodes[0].version, 1);
     assert_int_equal(rmdir(path), 0);
-    for (; w->nodes[0].version == 1; take_messages(&w->nodes[0], POLL_MS))
-        beat(&w->nodes[0]);
+    for (unsigned i = 0; w->nodes[0].version == 1; take_messages(&w->nodes[0], POLL_MS))
+        beat(&w->nodes[i++ % NODES]);
     assert_int_equal(mkdir(path, 0700), 0); /* nobody has said yet that it sealed the new map */
     run_until_live(w, NODES, 0);
     assert_int_equal(w->nodes[0].live, 1);

@@ -266,6 +266,7 @@ static const char *run_verb(struct world *w, const char *at)
     case 'A': sherd_membership_accept_loss(&w->m); break;
     case 'K': restart_keeper(w); break;
     case 'P': expect(w, SHERD_MEMBERSHIP_PUBLISH, at - 1); break;
+    case 'F': assert_int_equal(step(w), SHERD_MEMBERSHIP_PUBLISH); break;
     case 'L': expect(w, SHERD_MEMBERSHIP_LIVE, at - 1); break;
     case '-': expect(w, 0, at - 1); break;
     case '!':
