@@ -51,9 +51,14 @@ static uint64_t pop(struct sherd_evict_queue *q)
 
 /* ---- the memory of s3fifo: as many places as there are keys ---- */
 
+static size_t most_capacity(const struct sherd_evict *e)
+{
+    return e->kept.capacity > e->fresh.capacity ? e->kept.capacity : e->fresh.capacity;
+}
+
 static void fit_ghosts(struct sherd_evict *e)
 {
-    size_t count = e->kept.capacity > e->fresh.capacity ? e->kept.capacity : e->fresh.capacity;
+    size_t count = most_capacity(e);
     uint32_t *ghosts = NULL;
 
     if (e->ghost_count >= count) return;
@@ -76,6 +81,40 @@ static bool was_here(const struct sherd_evict *e, uint64_t hash)
     const uint32_t *ghost = ghost_of(e, hash);
 
     return ghost && *ghost == mark_of(hash);
+}
+
+/* ---- keys that are queued twice ---- */
+
+/* Keeps what `met` does not know, and notes it there. `hand` stays where it is. */
+static void keep_unmet(struct sherd_evict_queue *q, uint32_t *met, size_t places, size_t *hand)
+{
+    size_t count = 0, moved = 0;
+
+    for (size_t i = 0; i < q->count; i++) {
+        uint64_t hash = *item_at(q, i);
+        uint32_t *mark =
+            &met[hash / SHERD_DEFAULT_PARTITIONS & (places - 1)]; /* few are led here */
+
+        if (i == *hand) moved = count;
+        if (hash == 0 || *mark == mark_of(hash)) continue;
+        *mark = mark_of(hash);
+        *item_at(q, count++) = hash;
+    }
+    *hand = moved;
+    q->count = count;
+    q->holes = 0;
+}
+
+/* Most of them: keys that share a place hide each other's twins. Without memory, none. */
+static void drop_twins(struct sherd_evict *e)
+{
+    size_t places = most_capacity(e), none = 0;
+    uint32_t *met = calloc(places, sizeof(*met));
+
+    if (!met) return;
+    keep_unmet(&e->kept, met, places, &e->hand);
+    keep_unmet(&e->fresh, met, places, &none);
+    free(met);
 }
 
 /* ---- the three policies ---- */
@@ -185,12 +224,12 @@ enum sherd_heat sherd_evict_judge(struct sherd_evict *e, enum sherd_heat heat)
 void sherd_evict_spare(struct sherd_evict *e)
 {
     size_t none = 0;
-    uint64_t hash;
 
-    if (e->policy == SHERD_EVICT_SIEVE) {
+    if (e->policy == SHERD_EVICT_SIEVE)
         e->hand++;
-        return;
-    }
-    hash = pop(is_fresh_next(e) ? &e->fresh : &e->kept);
-    push(&e->kept, hash, &none); /* one that finds no memory is queued again by and by */
+    else /* one that finds no memory is queued again by and by */
+        push(&e->kept, pop(is_fresh_next(e) ? &e->fresh : &e->kept), &none);
+    if (++e->spared <= sherd_evict_count(e)) return;
+    e->spared = 0;
+    drop_twins(e);
 }

@@ -40,6 +40,7 @@ struct sherd_evict {
     size_t hand;                          /* sieve: how far behind kept.first */
     uint32_t *ghosts;                     /* s3fifo: upper halves of hashes, each in its place */
     size_t ghost_count;
+    size_t spared; /* keys, since those that are queued twice were dropped */
 };
 
 void sherd_evict_fini(struct sherd_evict *e);
@@ -57,7 +58,8 @@ bool sherd_evict_peek(struct sherd_evict *e, uint64_t *hash);
  * its new heat; NONE: it has left the queues, and goes. */
 enum sherd_heat sherd_evict_judge(struct sherd_evict *e, enum sherd_heat heat);
 
-/* That key stays as it is, and others come before it. */
+/* That key stays as it is, and others come before it. A key that went and came back is queued
+ * twice: after a whole round of sparing, most are there only once. */
 void sherd_evict_spare(struct sherd_evict *e);
 
 /* Keys that are queued, and some that are gone. */

@@ -120,6 +120,26 @@ static void run_row(void **state)
     assert_string_equal(gone, row->gone);
 }
 
+/* As of keys that are deleted and set again and again. */
+static void a_round_of_sparing_leaves_each_key_once(void **state)
+{
+    enum { FEW = 1000, TIMES = 5 };
+
+    (void)state;
+    for (int policy = SHERD_EVICT_S3FIFO; policy <= SHERD_EVICT_SIEVE; policy++) {
+        begin((enum sherd_evict_policy)policy, KEYS);
+        for (unsigned i = 0; i < TIMES * FEW; i++) {
+            c.held[i % FEW] = false;
+            use(i % FEW);
+        }
+        for (unsigned i = 0; i <= TIMES * FEW; i++)
+            spare();
+        assert_in_range(sherd_evict_count(&c.queues), FEW, 3 * FEW / 2);
+        for (unsigned i = 0; i < FEW; i++)
+            assert_int_not_equal(evict(), KEYS);
+    }
+}
+
 static void a_copy_goes_in_the_order_of_the_first(void **state)
 {
     struct sherd_evict copy = {.policy = SHERD_EVICT_LRU};
@@ -178,7 +198,7 @@ static void the_better_ones_are_better(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 2] = {0};
+    struct CMUnitTest tests[LEN(rows) + 3] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -186,5 +206,7 @@ int main(void)
                                        .initial_state = (void *)(uintptr_t)&rows[i]};
     tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(a_copy_goes_in_the_order_of_the_first);
     tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(the_better_ones_are_better);
+    tests[LEN(rows) + 2] =
+        (struct CMUnitTest)cmocka_unit_test(a_round_of_sparing_leaves_each_key_once);
     return cmocka_run_group_tests_name("evict", tests, NULL, NULL);
 }
