@@ -84,13 +84,30 @@ enum sherd_heat sherd_service_heat(struct sherd_service *s, const struct sherd_s
     return e ? s->store->ops->heat(e->handle) : SHERD_HEAT_NONE;
 }
 
+static struct sherd_cache *cache_of(struct sherd_service *s, uint16_t partition)
+{
+    const struct sherd_namespaces *all = &s->partitions.namespaces;
+
+    return &s->pressure.caches[sherd_namespaces_of_partition(all, partition) - all->list];
+}
+
+static size_t count_of(const struct sherd_cache *cache)
+{
+    return sherd_evict_count(&cache->led) + sherd_evict_count(&cache->others);
+}
+
+static void note_size(struct sherd_cache *cache, size_t shard_bytes)
+{
+    double weight = 1 / (double)(count_of(cache) + 1);
+
+    cache->shard_bytes += weight * ((double)shard_bytes - cache->shard_bytes);
+}
+
 /* What was just written has its parity. */
 static void note_whole(struct sherd_service *s, const struct sherd_store_key *key,
                        const struct sherd_evict *queue)
 {
-    const struct sherd_namespaces *all = &s->partitions.namespaces;
-    const struct sherd_namespace *ns = sherd_namespaces_of_partition(all, key->partition);
-    struct sherd_cache *cache = &s->pressure.caches[ns - all->list];
+    struct sherd_cache *cache = cache_of(s, key->partition);
 
     if (cache->sheds && queue == &cache->led) sherd_evict_add(&cache->whole, key->hash);
 }
@@ -108,11 +125,13 @@ void sherd_service_warm(struct sherd_service *s, const struct sherd_store_key *k
 
     if (queue && !e && r->kind == SHERD_COMMIT &&
         s->pressure.going > 0) { /* what was chosen is a tombstone now */
+        s->pressure.going_bytes -= s->pressure.going_bytes / s->pressure.going;
         s->pressure.going--;
         s->pressure.went_ms = s->now_ms;
     }
     if (!e) return;
     if (reads && before < SHERD_HEAT_HOT) now = before + 1;
+    if (comes || before == SHERD_HEAT_NONE) note_size(cache_of(s, key->partition), e->shard.size);
     if (before == SHERD_HEAT_NONE && sherd_evict_add(queue, key->hash)) now = SHERD_HEAT_COLD;
     if (comes && s->pressure.pressed) note_whole(s, key, queue);
     s->store->ops->set_heat(e->handle, now);
@@ -159,24 +178,26 @@ void sherd_service_regain(struct sherd_service *s, const struct sherd_store_key 
 
 /* ---- who goes ---- */
 
-/* The cache with most keys, and its queue whose turn it is. Nobody evicts against anybody as long
+/* The cache with most bytes, and its queue whose turn it is. Nobody evicts against anybody as long
  * as each node has enough of its own: one with less room than the others would soon have none of
  * that, and still be full. */
-static struct sherd_evict *next_queue(struct sherd_service *s, const struct sherd_namespace **ns)
+static struct sherd_evict *next_queue(struct sherd_service *s, uint64_t beside,
+                                      const struct sherd_namespace **ns)
 {
     struct sherd_cache *most = NULL;
-    size_t count = 0;
+    double most_bytes = 0;
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         struct sherd_cache *c = &s->pressure.caches[i];
-        size_t keys = sherd_evict_count(&c->led) + sherd_evict_count(&c->others);
-        if (keys <= count) continue;
-        count = keys;
+        double bytes = (double)count_of(c) * (c->shard_bytes + (double)beside);
+        if (bytes <= most_bytes) continue;
+        most_bytes = bytes;
         most = c;
         *ns = &s->partitions.namespaces.list[i];
     }
     if (!most) return NULL;
-    size_t share = count / slots_read(*ns); /* of the led ones, where all have as much room */
+    /* Of the led ones, where all have as much room. */
+    size_t share = count_of(most) / slots_read(*ns);
     return sherd_evict_count(&most->led) >= share - share / 8 ? &most->led : &most->others;
 }
 
@@ -362,11 +383,12 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     uint64_t begin = BEGIN_PARTS * part - room, end = END_PARTS * part - room;
     uint64_t free_soon = stats->tombstones * beside, used;
 
-    if (s->now_ms - s->pressure.went_ms > STAYS_MS) s->pressure.going = 0; /* it could not */
+    if (s->now_ms - s->pressure.went_ms > STAYS_MS) /* it could not */
+        s->pressure.going = s->pressure.going_bytes = 0;
     if (is_flooded(s, stats)) return 0;
     /* Where shards are the larger part, each value that goes gives room at once. */
     if (free_soon > room && shard > beside) free_soon = room;
-    free_soon += s->pressure.going * (shard + beside);
+    free_soon += s->pressure.going_bytes;
     used = stats->bytes > free_soon ? stats->bytes - free_soon : 0;
     if (s->pressure.refused < stats->bytes_soft_max / 2) used += s->pressure.refused;
     s->pressure.refused = 0;
@@ -377,7 +399,7 @@ void sherd_service_relieve(struct sherd_service *s)
 {
     const struct sherd_namespace *all = s->partitions.namespaces.list, *ns = NULL;
     struct sherd_store_stats stats;
-    uint64_t hash, enough, values;
+    uint64_t hash, enough, values, beside;
 
     if (!s->store->ops->heat) return;
     s->store->ops->stats(s->store, &stats);
@@ -388,12 +410,13 @@ void sherd_service_relieve(struct sherd_service *s)
     }
     shed_parity(s, &stats);
     enough = excess(s, &stats);
+    beside = bytes_beside(&stats);
     for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {
-        struct sherd_evict *queue = next_queue(s, &ns);
+        struct sherd_evict *queue = next_queue(s, beside, &ns);
         bool listed = s->victims.count < s->victims.count_max;
         if (!listed || !queue || !sherd_evict_peek(queue, &hash)) return;
-        uint64_t freed =
-            look(s, queue, sherd_namespace_partition(ns, hash), hash, bytes_beside(&stats));
+        uint64_t freed = look(s, queue, sherd_namespace_partition(ns, hash), hash, beside);
+        s->pressure.going_bytes += freed;
         if (freed > 0 && s->pressure.going++ == 0) s->pressure.went_ms = s->now_ms;
         enough -= freed < enough ? freed : enough;
     }

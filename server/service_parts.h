@@ -87,6 +87,7 @@ struct sherd_cache {
     uint16_t ns;               /* its number */
     struct sherd_evict led;    /* keys whose lowest slot is here */
     struct sherd_evict others; /* keys of which readers ask for the shard here, too */
+    double shard_bytes;        /* mean, of about as many of the last that came as are queued */
     bool sheds;                /* parity goes: shed_parity, and little room. Then there are ... */
     struct sherd_evict whole;  /* those of `led` that have their parity */
     enum sherd_heat goes;      /* what is this warm, or colder, goes now */
@@ -112,6 +113,7 @@ struct sherd_budget {
 
 struct sherd_pressure {
     uint64_t going, went_ms; /* values that were chosen and are still here; when one went last */
+    uint64_t going_bytes;    /* that those will give back, about */
     uint64_t refused; /* the largest shard without room in this turn: it may need more than is kept
                          free */
     uint64_t shed_ms; /* when parity was chosen last */

@@ -66,16 +66,17 @@ static void parity_is_missed_with_room_again(void **state)
     assert_false(record.entries[0].shed);
 }
 
-/* Key number i of a cache: written with a shard of this size, or deleted (0). */
-static void change_small(unsigned i, size_t size)
+/* Key number i of the cache with this number: written with a shard of this size, or deleted (0). */
+static void change_in(uint16_t ns, unsigned i, size_t size)
 {
-    static const uint8_t shard[1000];
+    static const uint8_t shard[10000];
     const bool deletes = size == 0;
     char name[12];
+    uint8_t key[SHERD_KEY_BYTES_MAX];
     struct sherd_request r = request_of(SHERD_PREPARE, deletes ? 0 : 1000);
 
     snprintf(name, sizeof(name), "%06u", i);
-    r.key = (struct sherd_bytes){name, 6};
+    r.key = (struct sherd_bytes){key, sherd_key_in(ns, (struct sherd_bytes){name, 6}, key)};
     r.slot = 0;
     r.shard = (struct sherd_bytes){shard, size};
     if (deletes) {
@@ -86,6 +87,8 @@ static void change_small(unsigned i, size_t size)
     r.kind = SHERD_COMMIT;
     serve(r);
 }
+
+static void change_small(unsigned i, size_t size) { change_in(0, i, size); }
 
 static uint64_t used_percent(void)
 {
@@ -144,6 +147,34 @@ static void room_is_made_for_more_than_is_kept_free(void **state)
     assert_true(s->victims.count > 100);
     sherd_queue_fini(&s->victims);
     sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
+}
+
+/* Many small values in one cache, and fewer large ones, which take more room, in another. */
+static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
+{
+    struct sherd_namespaces *all = &s->partitions.namespaces;
+    struct sherd_queue_item item;
+    unsigned large = 0;
+
+    (void)state;
+    lead_a_cache();
+    all->list[0].partitions /= 2;
+    all->list[1] = all->list[0];
+    all->list[1].id = 1;
+    all->list[1].first = all->list[0].partitions;
+    all->count = 2;
+    for (unsigned i = 0; used_percent() < 25; i++)
+        change_small(i, 1);
+    while (used_percent() < 95)
+        change_in(1, large++, 10000);
+    for (unsigned turn = 0; turn < 20; turn++) /* before any of them has gone */
+        sherd_service_relieve(s);
+    assert_in_range(s->victims.count, large / 20, large / 3);
+    while (sherd_queue_pop_due(&s->victims, UINT64_MAX, &item))
+        assert_true(item.partition >= all->list[1].first);
+    for (unsigned i = 0; i < all->count; i++)
+        sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
+    sherd_queue_fini(&s->victims);
 }
 
 /* The tombstones of small values take as much room as the values did. */
@@ -312,6 +343,7 @@ int main(void)
         ALONE(only_parity_goes_and_only_without_room),
         ALONE(parity_is_missed_with_room_again),
         ALONE(small_values_do_not_all_go_at_once),
+        ALONE(the_cache_with_most_bytes_makes_room_and_no_more),
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
         ALONE(a_page_is_short_among_clients_unless_more_is_asked_for),
