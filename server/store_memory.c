@@ -322,6 +322,13 @@ static zmq_msg_t *memory_frame(struct sherd_store *s, void *handle)
     return sherd_store_cell_frame(handle);
 }
 
+static uint64_t reserve_of(uint64_t bytes_max)
+{
+    uint64_t reserve = bytes_max / RESERVE_PART;
+
+    return reserve < RESERVE_BYTES_MAX ? reserve : RESERVE_BYTES_MAX;
+}
+
 /* Counts what an entry may take at most: its cell, a cell of bounds, its frame, a block, a larger
  * table. */
 static bool memory_has_room(const struct sherd_store *s, size_t key_size, size_t shard_size,
@@ -335,7 +342,7 @@ static bool memory_has_room(const struct sherd_store *s, size_t key_size, size_t
     /* Mostly a delete replaces what it deletes. */
     if (use_reserve && shard_size == 0) {
         need -= m->table_bytes_max;
-        limit += limit / RESERVE_PART;
+        limit += reserve_of(limit);
     }
     return m->stats.bytes + need <= limit;
 }
@@ -437,12 +444,7 @@ static int memory_fault(const struct sherd_store *s)
 }
 
 /* An eighth, at most 64 MiB, is for deletes and what finishes others' writes. */
-static uint64_t soft_max(uint64_t bytes_max)
-{
-    uint64_t reserve = bytes_max / RESERVE_PART;
-
-    return bytes_max - (reserve < RESERVE_BYTES_MAX ? reserve : RESERVE_BYTES_MAX);
-}
+static uint64_t soft_max(uint64_t bytes_max) { return bytes_max - reserve_of(bytes_max); }
 
 static bool memory_has_undecided(const struct sherd_store *s, uint64_t clock)
 {

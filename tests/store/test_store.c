@@ -282,13 +282,24 @@ static void memory_is_bounded(void **state)
         assert_true(s->ops->has_room(s, 16, sizes[i], true));
         fill(s, &number, sizes[i], true);
         assert_true(number > without_reserve);
-        /* Deletes may pass the bound by an eighth, and by the growth of a table. */
+        /* Deletes may pass the bound by as much as the reserve, and by the growth of a table. */
         assert_true(stats_of(s).bytes <= (sizes[i] == 0 ? bytes_max / 4 * 5 : bytes_max));
         for (uint16_t p = 0; p < 4; p++)
             s->ops->drop_partition(s, p);
         assert_int_equal(stats_of(s).bytes, bytes);
         s->ops->close(s);
     }
+}
+
+/* A key counts twice: so large a one stands for the deletes that came before. */
+static void deletes_pass_a_large_bound_by_little(void **state)
+{
+    const size_t bytes_max = (size_t)4 << 30;
+    struct sherd_store *s = open_store(state, bytes_max);
+
+    assert_true(s->ops->has_room(s, (bytes_max + (32 << 20)) / 2, 0, true));
+    assert_false(s->ops->has_room(s, (bytes_max + (64 << 20)) / 2, 0, true));
+    s->ops->close(s);
 }
 
 static uint64_t clock_at(uint64_t seconds) { return (seconds * 1000) << 16; }
@@ -328,16 +339,17 @@ static const struct {
     CMUnitTestFunction run;
     bool in_memory; /* a property of memory alone */
 } cases[] = {
-    {"equals a model under random changes",   equals_model,                   false},
-    {"an unknown key is all zero",            unknown_key_is_all_zero,        false},
-    {"an empty shard is a shard",             empty_shard_is_a_shard,         false},
-    {"bounds cost only while they are there", bounds_cost_only_while_there,   false},
-    {"a walk begins at a hash",               walk_begins_at_a_hash,          false},
-    {"a walk survives changes",               walk_survives_changes,          false},
-    {"decided is told from undecided",        decided_is_told_from_undecided, false},
-    {"a frame holds the shard",               frame_holds_the_shard,          false},
-    {"a frame is shared and freed once",      frame_is_shared_and_freed_once, true },
-    {"memory is bounded",                     memory_is_bounded,              true },
+    {"equals a model under random changes",   equals_model,                         false},
+    {"an unknown key is all zero",            unknown_key_is_all_zero,              false},
+    {"an empty shard is a shard",             empty_shard_is_a_shard,               false},
+    {"bounds cost only while they are there", bounds_cost_only_while_there,         false},
+    {"a walk begins at a hash",               walk_begins_at_a_hash,                false},
+    {"a walk survives changes",               walk_survives_changes,                false},
+    {"decided is told from undecided",        decided_is_told_from_undecided,       false},
+    {"a frame holds the shard",               frame_holds_the_shard,                false},
+    {"a frame is shared and freed once",      frame_is_shared_and_freed_once,       true },
+    {"memory is bounded",                     memory_is_bounded,                    true },
+    {"deletes pass a large bound by little",  deletes_pass_a_large_bound_by_little, true },
 };
 
 /* In memory if there is some: what is tested here is not the disk. */
