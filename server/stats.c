@@ -49,7 +49,8 @@ static json_t *partitions_json(const struct sherd_service *s)
 static json_t *key_json(const uint8_t *key, size_t size)
 {
     struct sherd_bytes within = sherd_key_within((struct sherd_bytes){key, size});
-    json_t *text = json_stringn(within.data, within.size);
+    json_t *text =
+        memchr(within.data, 0, within.size) ? NULL : json_stringn(within.data, within.size);
     char hexed[2 + 2 * SHERD_KEY_BYTES_MAX + 1] = "0x";
 
     if (text) return text;

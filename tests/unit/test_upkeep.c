@@ -455,6 +455,19 @@ static void a_digest_leaves_out_a_key_that_is_being_written(void **state)
     assert_int_equal(digest_in(0, &range).records, 1);
 }
 
+/* JSON can say a zero byte, and most readers refuse it. */
+static void stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal(void **state)
+{
+    char *text = NULL;
+
+    (void)state;
+    memcpy(s->damage.key[0], "a\0b", 3);
+    s->damage.size[0] = 3;
+    text = sherd_service_stats(s);
+    assert_non_null(strstr(text, "\"0x610062\""));
+    free(text);
+}
+
 int main(void)
 {
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -471,6 +484,7 @@ int main(void)
         ALONE(many_tombstones_are_found_fast),
         ALONE(a_clock_that_was_ahead_refuses_no_writes),
         cmocka_unit_test(chunks_are_looked_after_when_their_upload_has_ended),
+        ALONE(stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal),
         ALONE(the_floor_stays_behind_the_clock),
         ALONE(a_ballot_below_the_floor_comes_too_late),
         ALONE(a_digest_tells_versions_and_shards),
