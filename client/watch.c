@@ -175,8 +175,9 @@ static int ask_about_old(struct sherd_watch *w)
     if (now_us < w->check_us) return 0;
     TAILQ_FOREACH(k, &w->waiting, waits)
     {
+        uint64_t wait_us = k->feed->overflow ? CHECK_US : DOUBT_US; /* none tells it again */
         int rc;
-        if (w->parts[k->part].looked == 0 || now_us - k->heard_us < DOUBT_US) continue;
+        if (w->parts[k->part].looked == 0 || now_us - k->heard_us < wait_us) continue;
         k->heard_us = now_us; /* if it cannot be told now: later */
         rc = sherd_watch_look_at(w, k);
         if (w->has_waited) w->check_us = sherd_clock_now_us() + CHECK_US; /* expiry has a turn */

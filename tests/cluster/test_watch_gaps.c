@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "coord/feed.h"
 #include "coord/limits.h"
 #include "server/changes.h"
 #include "tests/cluster/cluster.h"
@@ -143,6 +144,28 @@ static void what_is_gone_is_not_told_as_set(const struct cluster *c, void (*gap)
     close_scene(&s);
 }
 
+/* Nodes cannot settle among them what did not fit, so that is not waited for: the key is told of
+ * before another one expires. */
+static void a_burst_on_one_key_is_looked_at_soon(const struct cluster *c)
+{
+    enum { EXPIRE_MS = 2500 };
+    struct scene s = open_scene(c, NULL);
+    struct sherd_op last = {.kind = SHERD_OP_SET, .key = text("b-hot"), .value = text("last")};
+    struct sherd_watch_event event;
+
+    begin_watch(&s, "b-");
+    TEST_CHECK(next_event(&s).kind == SHERD_WATCH_READY);
+    for (unsigned i = 0; i < 4 * SHERD_FEED_MAX; i++)
+        write_one(&s, SHERD_OP_SET, "b-hot", 0);
+    TEST_CHECK(sherd_run(s.writer, &last) == 0 && last.outcome == SHERD_OK);
+    write_one(&s, SHERD_OP_SET, "b-clock", EXPIRE_MS);
+    do {
+        event = next_event(&s);
+        TEST_CHECK(event.kind == SHERD_WATCH_SET);
+    } while (event.size != last.value.size);
+    close_scene(&s);
+}
+
 /* No partition is looked through before a node that is back has begun to tell, and no node is
  * asked for changes while 65536 keys wait for such a look. */
 static void a_node_comes_back_while_too_much_waits(struct cluster *c)
@@ -211,6 +234,7 @@ int main(int argc, char **argv)
 
     test_begin(&test, "watch_gaps", argc, argv);
     cluster_up(&c, "4+2", NULL);
+    a_burst_on_one_key_is_looked_at_soon(&c);
     if (test.full) what_is_gone_is_not_told_as_set(&c, let_tombstones_go);
     what_is_gone_is_not_told_as_set(&c, overflow_changes);
     if (test.full) a_node_comes_back_while_too_much_waits(&c);
