@@ -322,7 +322,7 @@ static json_t *json_of_explain(const struct sherd_op *op)
     json_object_set_new(out, "m", json_integer((json_int_t)op->slot_count - op->k));
     json_object_set_new(out, "compress", json_string(op->compressed ? "lz4" : "none"));
     json_object_set_new(out, "shards_held", json_integer(held_of(op)));
-    json_object_set_new(out, "survives", json_integer(survives(op)));
+    json_object_set_new(out, "survives", op->large ? json_null() : json_integer(survives(op)));
     json_object_set_new(out, "slots", json_of_slots(op));
     return out;
 }
@@ -339,8 +339,12 @@ static int show_explain(const struct cli *cli, const struct sherd_op *op)
     if (op->compressed) puts("compressed lz4");
     if (left_ms_of(op) >= 0) printf("expires    in %lld s\n", (long long)left_ms_of(op) / 1000);
     print_slots(op);
-    printf("%u of %u shards held, %u needed: readable after the loss of %s\n", held_of(op),
-           slots_of(op), op->k, cli_show_count(text, survives(op), "more node"));
+    if (op->large)
+        puts("that is said of the entry that names the value, not of its chunks, which lie "
+             "elsewhere");
+    else
+        printf("%u of %u shards held, %u needed: readable after the loss of %s\n", held_of(op),
+               slots_of(op), op->k, cli_show_count(text, survives(op), "more node"));
     return CLI_OK;
 }
 
@@ -410,7 +414,7 @@ const struct cli_command cli_explain = {
     .arguments = "KEY",
     .summary = "version, every shard, and how many more failures it survives",
     .help = "'survives': so many more nodes may be lost, and it can still be read: enough shards\n"
-            "stay, and enough voters for a read quorum.\n\n"
+            "stay, and enough voters for a read quorum. It is not known of a value above 4 MiB.\n\n"
             "  sherd explain photo\n"
             "  sherd explain photo --json | jq .survives\n",
     .only_reads = true,
