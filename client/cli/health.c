@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { MISSED_MS = 3000 };
+
 /* A number in nested objects; 0 when it is missing, as in a node of another version. */
 static uint64_t number(const json_t *object, const char *outer, const char *name)
 {
@@ -154,6 +156,15 @@ bool cli_keeper_is_taking_over(const json_t *keeper)
     return json_object_get(keeper, "takeover_awaits") != NULL;
 }
 
+/* By the keeper, and not for a moment only. */
+static bool is_missed(const struct cli_health *h, size_t node)
+{
+    const json_t *seen = cli_keeper_node(h->keeper, node);
+    const json_t *ago = json_object_get(seen, "heard_ms_ago"); /* null: never */
+
+    return json_is_null(ago) || json_integer_value(ago) >= MISSED_MS;
+}
+
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
@@ -162,9 +173,10 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
-    if (refusal == NULL && node->stats != NULL && cli_keeper_is_taking_over(h->keeper) &&
-        !cli_keeper_hears(cli_keeper_node(h->keeper, i)))
-        complain(h, "node %zu runs, but does not report to %s: was it started with another keeper?",
+    if (refusal == NULL && node->stats != NULL && is_missed(h, i))
+        complain(h,
+                 "node %zu runs, but does not report to %s: was it started with another keeper, or "
+                 "is the way shut?",
                  i, s->conf.keeper);
     if (node->awaits_map || (refusal != NULL && !h->has_info)) return; /* it cannot be asked */
     if (node->stats == NULL)
@@ -197,7 +209,9 @@ static void judge_degraded(struct cli_health *h)
 
     if (h->degraded > 0)
         complain(h, "%s%llu of %u partitions degraded: %s",
-                 h->silent > 1 && h->degraded < h->info.partitions ? "at least " : "",
+                 (h->silent > 1 || !h->is_degraded_known) && h->degraded < h->info.partitions
+                     ? "at least "
+                     : "",
                  long_of(h->degraded), h->info.partitions, why);
 }
 
@@ -250,6 +264,9 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
         complain(h, "no node knows a cluster map");
         return;
     }
+    if (info->node_count > h->count)
+        complain(h, "the cluster has %u nodes, this file %zu: the others were not asked",
+                 info->node_count, h->count);
     if (s->conf.keeper[0] != '\0' && h->keeper == NULL)
         complain(h, "the keeper (%s) does not answer: epochs do not move", s->conf.keeper);
     if (info->lost > 0)
@@ -285,17 +302,19 @@ uint64_t cli_keeper_failed_audits(const json_t *keeper)
 
 /* The map still counts nodes that fell silent a moment ago. The keeper knows how much each has; if
  * several are silent, their partitions overlap. */
-static void count_degraded(struct cli_health *h, const struct cli_session *s)
+static void count_degraded(struct cli_health *h)
 {
+    bool is_on_all = h->info.node_count == h->info.k + h->info.m; /* each partition has a slot */
+
     h->degraded = h->info.degraded;
     for (size_t i = 0; i < h->count; i++) {
         uint64_t slots = number(cli_keeper_node(h->keeper, i), NULL, "voter_of");
         if (h->nodes[i].stats != NULL) continue;
         h->silent++;
-        if (h->keeper == NULL && s->conf.node_count == s->conf.k + s->conf.m)
-            slots = h->info.partitions; /* all have a slot on every node */
+        if (h->keeper == NULL && is_on_all) slots = h->info.partitions;
         if (slots > h->degraded) h->degraded = slots;
     }
+    h->is_degraded_known = h->silent == 0 || h->keeper != NULL || is_on_all;
 }
 
 int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_health *out)
@@ -313,12 +332,16 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
     for (size_t i = 0; i < h.count; i++) {
         cli_node_read(s, (uint16_t)i, &h.nodes[i]);
         h.bytes += h.nodes[i].bytes;
+        h.damaged += h.nodes[i].damaged;
+        if (h.nodes[i].lost_values > h.lost_values) h.lost_values = h.nodes[i].lost_values;
     }
     h.keeper = cli_keeper_read(s);
     for (size_t i = 0; i < h.count; i++)
         note_keepers_view(&h.nodes[i], i, h.keeper);
     h.has_info = sherd_cluster_info(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
-    count_degraded(&h, s);
+    if (!h.has_info)
+        h.info = (struct sherd_cluster_info){.k = (uint8_t)s->conf.k, .m = (uint8_t)s->conf.m};
+    count_degraded(&h);
     judge_cluster(&h, s);
     for (size_t i = 0; i < h.count; i++)
         judge_node(&h, s, i);

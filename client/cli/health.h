@@ -31,14 +31,17 @@ struct cli_health {
     struct cli_node *nodes;
     size_t count;
     struct sherd_cluster_info info;
-    bool has_info;
-    json_t *keeper;     /* NULL: it does not answer, or there is none */
-    uint64_t degraded;  /* partitions with a slot without a voter, or, at least so many, on a node
-                           that does not answer */
-    uint64_t silent;    /* nodes */
-    json_t *problems;   /* array of sentences; empty: healthy */
-    uint64_t bytes;     /* of all nodes that answer */
-    uint64_t undecided; /* writes, on all nodes; no problem unless they are overdue */
+    bool has_info;     /* else that has only the code, of the file */
+    json_t *keeper;    /* NULL: it does not answer, or there is none */
+    uint64_t degraded; /* partitions with a slot without a voter, or, at least so many, on a node
+                          that does not answer */
+    bool is_degraded_known; /* not without the keeper, if some node is silent */
+    uint64_t silent;        /* nodes */
+    json_t *problems;       /* array of sentences; empty: healthy */
+    uint64_t bytes;         /* of all nodes that answer */
+    uint64_t damaged;       /* shards, likewise */
+    uint64_t lost_values;   /* of the node that counts most: each is counted by several */
+    uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
     bool is_otherwise_good; /* no problem, or only overdue writes */
 };
 

@@ -31,19 +31,20 @@ static const char *place_of(const struct cli_session *s)
 static json_t *json_of_info(const struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
+    json_t *degraded = h->is_degraded_known ? json_integer((json_int_t)h->degraded) : json_null();
     char cluster[20];
     json_t *out;
 
     snprintf(cluster, sizeof(cluster), "%016llx", (unsigned long long)info->cluster);
     out = json_pack("{s:s, s:s, s:o, s:i, s:i}", "id", cluster, "name", s->conf.cluster, "place",
-                    cli_json_text(place_of(s)), "k", (int)s->conf.k, "m", (int)s->conf.m);
-    json_object_update_new(out, json_pack("{s:I, s:I, s:i, s:I, s:i, s:i, s:i, s:i}", "map_version",
-                                          (json_int_t)info->map_version, "live_version",
-                                          (json_int_t)cli_health_live(h), "partitions",
-                                          (int)info->partitions, "degraded",
-                                          (json_int_t)h->degraded, "degraded_in_map",
-                                          (int)info->degraded, "learning", (int)info->learning,
-                                          "unclean", (int)info->unclean, "lost", (int)info->lost));
+                    cli_json_text(place_of(s)), "k", (int)info->k, "m", (int)info->m);
+    json_object_update_new(out,
+                           json_pack("{s:I, s:I, s:i, s:o, s:i, s:i, s:i, s:i}", "map_version",
+                                     (json_int_t)info->map_version, "live_version",
+                                     (json_int_t)cli_health_live(h), "partitions",
+                                     (int)info->partitions, "degraded", degraded, "degraded_in_map",
+                                     (int)info->degraded, "learning", (int)info->learning,
+                                     "unclean", (int)info->unclean, "lost", (int)info->lost));
     return out;
 }
 
@@ -52,11 +53,13 @@ static void print_json(const struct cli_health *h, const struct cli_session *s)
     bool is_good = cli_health_is_good(h);
     const char *error = is_good ? NULL : "the cluster is not healthy; 'problems' says why";
 
-    cli_print_json(json_pack(
-        "{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:O?, s:o}", "outcome", is_good ? "OK" : "UNHEALTHY",
-        "exit_code", is_good ? CLI_OK : CLI_UNHEALTHY, "error", error, "healthy", (int)is_good,
-        "problems", h->problems, "cluster", json_of_info(h, s), "bytes_held", (json_int_t)h->bytes,
-        "keeper", h->keeper, "nodes", json_of_nodes(h, s)));
+    cli_print_json(json_pack("{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:I, s:I, s:O?, s:o}", "outcome",
+                             is_good ? "OK" : "UNHEALTHY", "exit_code",
+                             is_good ? CLI_OK : CLI_UNHEALTHY, "error", error, "healthy",
+                             (int)is_good, "problems", h->problems, "cluster", json_of_info(h, s),
+                             "bytes_held", (json_int_t)h->bytes, "lost_values",
+                             (json_int_t)h->lost_values, "damaged_shards", (json_int_t)h->damaged,
+                             "keeper", h->keeper, "nodes", json_of_nodes(h, s)));
 }
 
 static void print_node(const struct cli_node *node, size_t id, const char *endpoint)
@@ -77,18 +80,15 @@ static void print_node(const struct cli_node *node, size_t id, const char *endpo
     putchar('\n');
 }
 
-/* No repair mends them, so status cannot wait for that. Each is counted by several nodes. */
+/* No repair mends them, so status cannot wait for that. */
 static void print_lost_values(const struct cli_health *h)
 {
     char text[CLI_COUNT_TEXT];
-    uint64_t most = 0;
 
-    for (size_t i = 0; i < h->count; i++)
-        if (h->nodes[i].lost_values > most) most = h->nodes[i].lost_values;
-    if (most > 0)
+    if (h->lost_values > 0)
         printf("LOST since the nodes started: about %s, with too few shards left; such a key "
                "reads as LOST until it is set or deleted\n",
-               cli_show_count(text, most, "value"));
+               cli_show_count(text, h->lost_values, "value"));
 }
 
 /* Damage is no problem once it is repaired; but somebody should look at that disk. */
@@ -132,7 +132,7 @@ static void print_crowded_zones(const struct cli_health *h)
 static void print_text(const struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
-    char size[CLI_SIZE_TEXT];
+    char size[CLI_SIZE_TEXT], degraded[CLI_COUNT_TEXT] = "?";
     const json_t *problem;
     size_t i;
 
@@ -140,15 +140,16 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     json_array_foreach(h->problems, i, problem) printf("  %s\n", json_string_value(problem));
     print_crowded_zones(h);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
-           place_of(s), s->conf.k, s->conf.m,
+           place_of(s), info->k, info->m,
            s->conf.keeper[0] == '\0' ? "none" : (h->keeper != NULL ? "answers" : "does not answer"),
            cli_show_size(size, h->bytes));
+    if (h->is_degraded_known)
+        snprintf(degraded, sizeof(degraded), "%llu", (unsigned long long)h->degraded);
     if (h->has_info)
         printf(
-            "partitions %u: %llu degraded, %u learning, %u unclean, %u lost; map %llu, live %llu\n",
-            info->partitions, (unsigned long long)h->degraded, info->learning, info->unclean,
-            info->lost, (unsigned long long)info->map_version,
-            (unsigned long long)cli_health_live(h));
+            "partitions %u: %s degraded, %u learning, %u unclean, %u lost; map %llu, live %llu\n",
+            info->partitions, degraded, info->learning, info->unclean, info->lost,
+            (unsigned long long)info->map_version, (unsigned long long)cli_health_live(h));
     puts("\nnode  endpoint                   state            keys      used of room       map"
          "  heartbeat");
     for (i = 0; i < h->count; i++)
@@ -228,6 +229,8 @@ const struct cli_command cli_status = {
     .help =
         "Exit code 0: every node answers, every slot votes, nothing waits to be repaired; else "
         "5.\n"
+        "Values that are LOST, and damage that was repaired, are told, and leave it 0 (--json:\n"
+        ".lost_values, .damaged_shards; both since the nodes started).\n"
         "While there are writes under way it takes some seconds, to see whether one is stuck.\n"
         "States: down; starting; pending (lacks shards, and its rebuild has not begun); learning,\n"
         "rebuilding; sealing (waits for a new epoch); unclean (an older epoch is open);\n"

@@ -35,6 +35,7 @@ accept_loss_until '"vacant":256,'
 grep -q 'lose their slots in 1 partition' "$work/accepted" || fail "it says: $(cat "$work/accepted")"
 expect 7 sherd get second --timeout 30000
 status_says 'LOST since the nodes started: about [1-9]'
+status_says '"lost_values":[1-9][0-9]*,"damaged_shards":0,' --json
 expect 0 sherd del second --timeout 30000
 expect 1 sherd get second --timeout 30000
 expect 0 sherd get first --timeout 30000

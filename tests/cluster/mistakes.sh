@@ -86,10 +86,22 @@ sed '/^node 2/s/127.0.0.1/127.0.0.2/' "$SHERD_CONF" >"$work/old.conf"
 expect 0 sherd status --conf "$work/old.conf" --wait 60
 prints "tcp://127.0.0.1:$((base_port + 2))"
 
+echo "== the client's file lacks a node, and has another code"
+sed '/^node 2/d; s/2+1/1+1/' "$SHERD_CONF" >"$work/old.conf"
+expect 5 sherd status --conf "$work/old.conf"
+prints 'the cluster has 3 nodes, this file 2'
+prints 'code 2+1'
+
 echo '== another server calls itself node 1'
 serve 1 '/^node 1/s/127.0.0.1/127.0.0.2/; s/\.state"/.other"/' --store-lost
 status_says 'node 1 is claimed by a server whose file does not say tcp://127.0.0.1:'
 prints 'map 1, live 1'
+stop_all
+
+echo '== a node does not reach the keeper'
+for node in 0 1; do serve $node ''; done
+serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
+status_says 'node 2 runs, but does not report to'
 stop_all
 
 echo "== the keeper's folder is another"

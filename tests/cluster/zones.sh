@@ -27,5 +27,6 @@ prints "warning: 256 of 256 partitions could not be read without the nodes of th
 is_replaced 3
 no_warning
 for node in 3 0; do expect 0 sherd cluster kill $node --dir "$cluster"; done
+status_says 'partitions 256: ? degraded' # it is the keeper that counts them
 expect 0 sherd get fruit
 prints cherry
