@@ -259,6 +259,7 @@ sherd_add_simulation(takeover --code 1+2 --takeover --runs 1000)
 sherd_add_simulation(rack --code 4+2 --rack --runs 500)
 sherd_add_simulation(straddle --code 1+2 --straddle --runs 1000)
 sherd_add_simulation(expiry --code 2+1 --expiry --runs 500)
+sherd_add_simulation(namespaces --code 2+1 --namespaces --runs 300)
 
 # cluster: real servers, real faults; the same programs in full size are the acceptance of their
 # issue (acceptance/). They find the executable as SHERD_CLI, and clean up after themselves.

@@ -98,20 +98,24 @@ pieces() {
 2+2 2500 --expiry
 2+1 3000 --expiry
 1+2 3000 --expiry
+4+2 250 --namespaces
+2+1 750 --namespaces
+2+2 250 --namespaces --takeover
+1+2 750 --namespaces --takeover
 8+3 2000
 3+4 4000
 4+2 10500
 3+2 10000
 2+2 24500
-2+1 54000
-1+2 52750
+2+1 53000
+1+2 51750
 LIST
 }
 
 # run_piece CODE SEED COUNT [OPTION]: passed is what has run so many schedules, and says so.
 run_piece() {
     log=$logs/$1-$2$4
-    # shellcheck disable=SC2086 # an option, or none
+    # shellcheck disable=SC2086 # options, or none
     "$program" --code "$1" --seed "$2" --runs "$3" $4 >"$log" 2>&1 &
     child=$!
     wait "$child" && grep -q "^$1.*: $3 schedules, " "$log" && mv "$log" "$log.passed"
