@@ -327,13 +327,18 @@ static void start_keeper(void *context, uint64_t argument)
     if (!k->up) sim_keeper_start(k);
 }
 
-static void stop_keeper(struct sim_cluster *c)
+void sim_faults_stop_keeper(struct sim_cluster *c)
 {
-    if (!c->keeper.up) return;
     c->counts->keeper_stops++;
     sim_trace(&c->world, "keeper: stops");
     sim_keeper_stop(&c->keeper);
     sim_after(&c->world, duration(c), start_keeper, &c->keeper, 0);
+}
+
+static void stop_keeper(struct sim_cluster *c)
+{
+    if (!c->keeper.up) return;
+    sim_faults_stop_keeper(c);
     if (!c->weather.keeper_lost || !has_another_a_map(c, SHERD_NO_NODE) ||
         !sim_chance(&c->world, c->weather.keeper_lost))
         return;

@@ -27,4 +27,7 @@ void sim_faults_set_clocks(struct sim_cluster *c);
  * another that starts anew with a clock that is behind. */
 void sim_faults_pause(struct sim_cluster *c, uint64_t time_us);
 
+/* The keeper, which runs, for a while. */
+void sim_faults_stop_keeper(struct sim_cluster *c);
+
 #endif

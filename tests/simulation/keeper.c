@@ -5,11 +5,13 @@
 
 #include "coord/takeover.h"
 #include "tests/simulation/audit.h"
+#include "tests/simulation/engine.h"
 #include "tests/simulation/faults.h"
 #include "tests/simulation/losses.h"
 #include "tests/simulation/namespaces.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/straddle.h"
+#include "tests/simulation/transactions.h"
 
 enum { TICK_US = 40 * SIM_MS, IDLE_TICK_US = 1000 * SIM_MS, HIDDEN_US = 2000 * SIM_MS };
 
@@ -78,14 +80,45 @@ static void send_maps(struct sim_keeper *k)
     sim_faults_published(c);
 }
 
+static void tell_client(void *context, uint64_t map)
+{
+    struct sim_cluster *c = context;
+
+    if (sim_client_is_running(&c->client[0])) sim_client_take_map(&c->client[0], &c->maps[map]);
+}
+
+/* The worst for a drop: one node gets the map, and shows it to others for longer than the record of
+ * a transaction stays, but not to the takeover. A client learns of it in the middle of one. */
+static void hide_drop(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+    uint8_t first = (uint8_t)sim_below(&c->world, c->nodes);
+
+    send_map(k, first);
+    for (uint8_t node = 0; node < c->nodes; node++)
+        sim_network_cut(c, node, SIM_KEEPER,
+                        HIDDEN_US + (node == first ? HIDDEN_US : HIDDEN_US / 4));
+    sim_faults_stop_keeper(c);
+    sim_keeper_lose_file(k);
+    if (!c->has_transactions) return;
+    sim_transaction_set_all(&c->client[0], 0);
+    sim_after(&c->world, sim_below(&c->world, 8 * c->weather.delay_us), tell_client, c,
+              c->map_count - 1);
+}
+
 static void publish(struct sim_keeper *k)
 {
+    bool drops = k->machine.change.action == SHERD_NAMESPACE_DROP;
+
     k->next->predecessor = k->held ? k->held->hash : 0;
     sim_audit_judge_next(k);
     if (!write_file(k)) return;
     sim_namespaces_note_map(k->cluster, k->next);
     sherd_membership_commit(&k->machine);
-    send_maps(k);
+    if (drops && k->cluster->weather.keeper_lost && sim_bad_luck(k->cluster, 500000))
+        hide_drop(k);
+    else
+        send_maps(k);
 }
 
 /* What the keeper's configuration says, before there is a map. */
