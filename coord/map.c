@@ -34,3 +34,10 @@ bool sherd_map_is_needed(const struct sherd_map *map, uint32_t term, uint64_t ve
     }
     return false;
 }
+
+bool sherd_map_is_dropped_for_good(const struct sherd_map *map, uint64_t live,
+                                   struct sherd_bytes key)
+{
+    return live >= map->version && !sherd_namespaces_of_key(&map->namespaces, key) &&
+           sherd_key_namespace(key) < map->namespaces.next_id;
+}

@@ -20,6 +20,20 @@ static void note_holders(struct sherd_membership *m)
     }
 }
 
+/* Whether some map since the last live one may have: a keeper that starts has only the newest. */
+static bool may_have_made_or_dropped(const struct sherd_map *map)
+{
+    for (const struct sherd_partition *p = map->partitions;
+         p < map->partitions + map->partition_count; p++)
+        if (p->k == 0 || (p->epoch > map->live && p->open_count == 1)) return true;
+    return false;
+}
+
+static bool makes_or_drops(const struct sherd_namespace_change *change)
+{
+    return change->action == SHERD_NAMESPACE_CREATE || change->action == SHERD_NAMESPACE_DROP;
+}
+
 void sherd_membership_init(struct sherd_membership *m, const struct sherd_membership_config *config,
                            struct sherd_map *map, struct sherd_map *next)
 {
@@ -31,7 +45,7 @@ void sherd_membership_init(struct sherd_membership *m, const struct sherd_member
     m->config = *config;
     m->map = map;
     m->next = next;
-    m->created = map->version;
+    m->made_or_dropped = may_have_made_or_dropped(map) ? map->version : 0;
     if (map->version == 0) map->next_incarnation = 1; /* 0 names no memory */
     note_holders(m);
 }
@@ -320,7 +334,8 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
         m->is_batch |= plan.clean || (plan.voters & m->map->partitions[i].learners) != 0;
     }
     sherd_namespaces_change(m, env.alive);
-    m->next->live = live_of(m->next);
+    if (!makes_or_drops(&m->change) && m->made_or_dropped <= m->map->live)
+        m->next->live = live_of(m->next);
     return SHERD_MEMBERSHIP_PUBLISH;
 }
 
@@ -332,7 +347,7 @@ void sherd_membership_commit(struct sherd_membership *m)
     m->map_ms = m->now_ms;
     if (m->is_batch) m->batch_ms = m->now_ms;
     m->config.republish = false;
-    if (m->change.action == SHERD_NAMESPACE_CREATE) m->created = m->map->version;
+    if (makes_or_drops(&m->change)) m->made_or_dropped = m->map->version;
     m->change.action = 0;
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (!m->map->partitions[i].lost) m->accepted[i / 8] &= (uint8_t) ~(1u << i % 8);

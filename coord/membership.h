@@ -123,18 +123,18 @@ enum sherd_membership_effects {
 
 struct sherd_membership {
     struct sherd_membership_config config;
-    struct sherd_map *map;   /* current; version 0: none yet. Owner's memory; both have room for as
-                                many partitions as may come */
-    struct sherd_map *next;  /* scratch for the map being made */
-    uint64_t now_ms, map_ms; /* of the last call, of the last map */
-    uint64_t live_heard;     /* the newest version that a node knew to be live */
-    uint64_t began_ms;       /* of the first call */
-    uint64_t loss_ms;        /* when it last heard of a new life, or of something forgotten */
-    uint64_t created;        /* the last map that made a namespace, or may have */
-    bool is_sealed;          /* by most nodes: who has not cannot */
-    uint64_t due_ms;         /* since when the next one is due; 0: it is not */
-    uint64_t batch_ms;       /* of the last one that admits or cleans */
-    bool is_batch;           /* so does `next` */
+    struct sherd_map *map;    /* current; version 0: none yet. Owner's memory; both have room for as
+                                 many partitions as may come */
+    struct sherd_map *next;   /* scratch for the map being made */
+    uint64_t now_ms, map_ms;  /* of the last call, of the last map */
+    uint64_t live_heard;      /* the newest version that a node knew to be live */
+    uint64_t began_ms;        /* of the first call */
+    uint64_t loss_ms;         /* when it last heard of a new life, or of something forgotten */
+    uint64_t made_or_dropped; /* the last map that did so to a namespace, or may have */
+    bool is_sealed;           /* by most nodes: who has not cannot */
+    uint64_t due_ms;          /* since when the next one is due; 0: it is not */
+    uint64_t batch_ms;        /* of the last one that admits or cleans */
+    bool is_batch;            /* so does `next` */
     uint8_t accepted[SHERD_PARTITIONS / 8]; /* losses that the operator accepted */
     struct sherd_namespace_change change;   /* to be in the next map */
     bool holds[SHERD_NODES_MAX];            /* a slot in `map` */

@@ -92,13 +92,11 @@ static bool is_anchored(const struct sherd_membership *m)
 
 bool sherd_seal_is_live(const struct sherd_membership *m)
 {
-    bool begins = false; /* some partition, with no older epoch whose voters would tell of it */
-
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         const struct sherd_partition *p = &m->map->partitions[i];
         if (p->lost || p->epoch <= m->map->live) continue;
         if (!is_manned(m, p) || !sherd_seal_is_retired(m, p)) return false;
-        if (p->open_count == 1) begins = true;
     }
-    return !begins || m->created <= m->map->live || is_anchored(m);
+    /* Of a namespace that comes or goes, no voters of an older epoch would tell. */
+    return m->made_or_dropped <= m->map->live || is_anchored(m);
 }

@@ -11,6 +11,7 @@ enum { RUNNING_MAX = 32, TIMEOUT_MS = 3000 };
 /* One record: read it, repair what it names, one key after the other, remove it. */
 struct decision {
     struct sherd_engine *engine;
+    const struct sherd_sealed *sealed;
     struct sherd_op op;
     struct sherd_value value;
     struct sherd_bytes_reader keys; /* left, in the value */
@@ -63,14 +64,6 @@ static void go_on(struct decision *d)
         end(d);
 }
 
-/* Whether the key's namespace is gone for good: not one so new that it is in no map here yet. */
-static bool was_dropped(const struct decision *d, struct sherd_bytes key)
-{
-    const struct sherd_map *map = sherd_engine_map(d->engine);
-
-    return map && sherd_key_namespace(key) < map->namespaces.next_id;
-}
-
 /* Whatever does not go well is tried again when the record is listed again. A key whose namespace
  * was dropped has nobody who could ask. */
 static void on_done(struct sherd_op *op)
@@ -78,7 +71,7 @@ static void on_done(struct sherd_op *op)
     struct decision *d = op->context;
     enum sherd_outcome outcome = op->outcome;
 
-    if (op->kind == SHERD_OP_REPAIR && outcome == SHERD_NO_NAMESPACE && was_dropped(d, op->key))
+    if (op->kind == SHERD_OP_REPAIR && sherd_sealed_is_dropped(d->sealed, op->key))
         outcome = SHERD_OK;
     if (outcome != SHERD_OK || op->kind == SHERD_OP_DELETE) {
         end(d);
@@ -106,7 +99,7 @@ bool sherd_decisions_have_room(const struct sherd_decisions *d)
 }
 
 void sherd_decisions_start(struct sherd_decisions *d, struct sherd_bytes key,
-                           const struct sherd_turn *t)
+                           const struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
     struct decision *free_one = d->running;
 
@@ -115,6 +108,7 @@ void sherd_decisions_start(struct sherd_decisions *d, struct sherd_bytes key,
         free_one++;
     free_one->is_busy = true;
     free_one->engine = t->engine;
+    free_one->sealed = sealed;
     memcpy(free_one->key, key.data, sizeof(free_one->key));
     begin(free_one, SHERD_OP_GET, (struct sherd_bytes){free_one->key, sizeof(free_one->key)});
 }

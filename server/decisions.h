@@ -6,7 +6,7 @@
 #ifndef SHERD_SERVER_DECISIONS_H
 #define SHERD_SERVER_DECISIONS_H
 
-#include "server/turn.h"
+#include "server/sealed.h"
 
 struct sherd_decisions;
 
@@ -15,8 +15,9 @@ void sherd_decisions_free(
     struct sherd_decisions *d); /* after the engine was closed; NULL is allowed */
 
 bool sherd_decisions_have_room(const struct sherd_decisions *d);
-/* Begins to look after the decision record with this key; without room nothing happens. */
+/* Begins to look after the decision record with this key; without room nothing happens. `sealed`
+ * must last as long as the engine. */
 void sherd_decisions_start(struct sherd_decisions *d, struct sherd_bytes key,
-                           const struct sherd_turn *t);
+                           const struct sherd_sealed *sealed, const struct sherd_turn *t);
 
 #endif

@@ -143,17 +143,6 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
     r->again_ms = AGAIN_MS;
 }
 
-/* Whether the key's namespace is gone for good, and with it all that could be missing: not one so
- * new that it is in no map here yet. */
-static bool was_dropped(const struct sherd_sealed *sealed, const struct repair *r)
-{
-    const struct sherd_bytes key = {r->key, r->key_size};
-    const struct sherd_map *map = sealed->map;
-
-    return map && sherd_map_partition_of(map, key, r->hash) == SHERD_NO_PARTITION &&
-           sherd_key_namespace(key) < map->namespaces.next_id;
-}
-
 static bool all_answer(const struct sherd_sealed *sealed, const struct sherd_turn *t,
                        struct sherd_bytes key, uint64_t hash)
 {
@@ -196,7 +185,7 @@ void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *seal
         if (!r->used) continue;
         left--;
         if (r->running || r->due_ms > t->now_ms) continue;
-        if (was_dropped(sealed, r))
+        if (sherd_sealed_is_dropped(sealed, (struct sherd_bytes){r->key, r->key_size}))
             remove_key(q, r);
         else
             try_key(q, r, sealed, t);

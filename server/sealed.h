@@ -60,6 +60,12 @@ int sherd_sealed_own_slot(const struct sherd_sealed *s, uint16_t index);
 /* Whether the partition's epoch is sealed, live and not lost: work on it makes sense. */
 bool sherd_sealed_is_open(const struct sherd_sealed *s, uint16_t index);
 
+/* sherd_map_is_dropped_for_good(), by what is sealed here. */
+static inline bool sherd_sealed_is_dropped(const struct sherd_sealed *s, struct sherd_bytes key)
+{
+    return s->map && sherd_map_is_dropped_for_good(s->map, s->report.live, key);
+}
+
 /* Work that was finished in `epoch` of a partition; ignored when that is not its epoch now. */
 void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch);
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch);

@@ -221,12 +221,13 @@ static bool has_cache(const struct sherd_map *map)
 }
 
 /* What uploads and transactions left behind. */
-static void look_after(struct sherd_sweep *s, struct sherd_bytes key, const struct sherd_turn *t)
+static void look_after(struct sherd_sweep *s, struct sherd_bytes key,
+                       const struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
     struct sherd_ballot id;
 
     if (sherd_decision_parse(key, &id))
-        sherd_decisions_start(s->decisions, key, t);
+        sherd_decisions_start(s->decisions, key, sealed, t);
     else
         sherd_chunks_start(s->chunks, key, t);
 }
@@ -258,5 +259,5 @@ void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
         sherd_forget_start(s->forget, next.key, sealed, t);
     while (sherd_chunks_have_room(s->chunks) && sherd_decisions_have_room(s->decisions) &&
            next_key(&s->leftover, &next))
-        look_after(s, next.key, t);
+        look_after(s, next.key, sealed, t);
 }

@@ -285,8 +285,7 @@ static void on_task(struct sim_op *o)
               o->task == TASK_SWEEP ? "sweep" : (o->task == TASK_SHED ? "shed" : "repair"), o->key,
               sherd_outcome_name(o->op.outcome));
     if (o->task != TASK_REPAIR) return;
-    if (o->op.outcome != SHERD_OK && sim_map_has_key(n->cluster, n->map->map, o->key))
-        cell->repair = true;
+    if (o->op.outcome != SHERD_OK && !sim_node_knows_dropped(n, o->key)) cell->repair = true;
     cell->repair_at_us = n->cluster->world.now_us + REPAIR_AGAIN_US;
 }
 

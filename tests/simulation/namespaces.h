@@ -27,21 +27,22 @@ void sim_namespaces_note_map(struct sim_cluster *c, const struct sherd_map *map)
  * Returns how many; key 0 is always one. */
 uint8_t sim_namespaces_list_keys(struct sim_client *cl, uint8_t keys[SIM_KEYS_MAX]);
 
-static inline bool sim_map_has_key(const struct sim_cluster *c, const struct sherd_map *map,
-                                   uint8_t key)
-{
-    return sherd_namespaces_of_key(&map->namespaces, sim_key_bytes(c, key)) != NULL;
-}
-
-/* Whether its namespace is there, by the keeper's last map; and by this client's. */
+/* Whether its namespace is there, by the keeper's last map. */
 static inline bool sim_key_is_there(const struct sim_cluster *c, uint8_t key)
 {
-    return sim_map_has_key(c, c->keeper.file->map, key);
+    return sherd_namespaces_of_key(&c->keeper.file->map->namespaces, sim_key_bytes(c, key)) != NULL;
 }
 
 static inline bool sim_client_knows_key(const struct sim_client *cl, uint8_t key)
 {
-    return sim_map_has_key(cl->cluster, cl->map->map, key);
+    return sherd_namespaces_of_key(&cl->map->map->namespaces, sim_key_bytes(cl->cluster, key)) !=
+           NULL;
+}
+
+/* As server/sealed.h. */
+static inline bool sim_node_knows_dropped(const struct sim_node *n, uint8_t key)
+{
+    return sherd_map_is_dropped_for_good(n->map->map, n->all.live, sim_key_bytes(n->cluster, key));
 }
 
 #endif

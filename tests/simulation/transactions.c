@@ -510,17 +510,12 @@ struct sweeping {
 
 static void sweep_next(struct sweeping *s);
 
-static bool was_dropped(const struct sim_op *o)
-{
-    return o->op.outcome == SHERD_NO_NAMESPACE &&
-           sherd_key_namespace(o->op.key) < o->client->map->map->namespaces.next_id;
-}
-
 static void on_swept(struct sim_op *o)
 {
     struct sweeping *s = o->context;
 
-    if (!o->over || (o->op.outcome != SHERD_OK && !was_dropped(o))) return; /* tried again later */
+    if (!o->over || (o->op.outcome != SHERD_OK && !sim_node_knows_dropped(s->node, o->key)))
+        return; /* tried again later */
     if (o->op.goal == SHERD_GOAL_GET)
         s->keys = (uint64_t)o->current;
     else if (o->op.goal == SHERD_GOAL_REPAIR)

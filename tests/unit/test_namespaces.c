@@ -299,6 +299,55 @@ static void one_is_not_live_before_others_know_of_it(void **state)
     assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_LIVE);
 }
 
+static void expect_drop_to_wait(void)
+{
+    const struct sherd_bytes key = {"\0\2\1\0cat", 7};
+
+    w.up = 1;
+    beat();
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), 0);
+    assert_false(sherd_map_is_dropped_for_good(w.map, w.map->live, key));
+    w.up = NODES;
+    beat();
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_LIVE);
+    assert_true(sherd_map_is_dropped_for_good(w.map, w.map->live, key));
+}
+
+static void publish_drop(void)
+{
+    create("old", 1, 2);
+    assert_int_equal(ask(SHERD_NAMESPACE_DROP, "old", 0, 0), SHERD_REASON_NONE);
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_PUBLISH);
+    sherd_membership_commit(&w.m);
+}
+
+static void a_drop_is_not_live_before_others_know_of_it(void **state)
+{
+    (void)state;
+    publish_drop();
+    expect_drop_to_wait();
+}
+
+static void nor_with_the_map_after_it(void **state)
+{
+    (void)state;
+    publish_drop();
+    w.m.config.republish = true;
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_PUBLISH);
+    sherd_membership_commit(&w.m);
+    expect_drop_to_wait();
+}
+
+static void nor_for_a_keeper_that_was_started_anew(void **state)
+{
+    const struct sherd_membership_config config = w.m.config;
+
+    (void)state;
+    publish_drop();
+    sherd_membership_init(&w.m, &config, w.map, w.next);
+    expect_drop_to_wait();
+}
+
 /* While it waited, no other map would become live either. */
 static void a_cache_begins_anew_whatever_default_does(void **state)
 {
@@ -334,6 +383,9 @@ int main(void)
         CASE(one_whose_nodes_are_gone_does_not_come),
         CASE(few_nodes_cannot_make_or_drop_one),
         CASE(one_is_not_live_before_others_know_of_it),
+        CASE(a_drop_is_not_live_before_others_know_of_it),
+        CASE(nor_with_the_map_after_it),
+        CASE(nor_for_a_keeper_that_was_started_anew),
         CASE(a_cache_begins_anew_whatever_default_does),
     };
 #undef CASE
