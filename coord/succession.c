@@ -424,6 +424,14 @@ static void vacate(const struct sherd_succession_env *env, uint16_t index,
     out->fresh &= out->voters | out->learners;
 }
 
+/* Behind a map that cannot be live it would serve no more. But without k voters it does not anyway,
+ * and would be lost by the silence of a learner that it has not admitted. */
+static bool is_held(const struct sherd_succession_env *env, const struct sherd_partition *p)
+{
+    return env->is_stuck &&
+           sherd_slots_count(p->voters & ~gone_slots(env->m, p, p->voters)) >= p->k;
+}
+
 /* Keeps to the room in `open`: without it nobody begins to learn, and the learners leave their
  * slots, so that the partition can be scanned; the slots are filled again afterwards. For who is
  * admitted, room was kept. */
@@ -438,7 +446,7 @@ static void fit(const struct sherd_succession_env *env, const struct sherd_parti
         memcpy(out->node, p->node, sizeof(out->node));
     }
     if (live_epochs(p, map->live) == SHERD_OPEN_EPOCHS_MAX ||
-        (p->epoch <= map->live && (env->is_stuck || !can_be_live(env, p, out->voters))))
+        (p->epoch <= map->live && (is_held(env, p) || !can_be_live(env, p, out->voters))))
         stay(env->m, p, out);
 }
 

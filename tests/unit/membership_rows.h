@@ -109,6 +109,8 @@ static struct row {
     {"one of 1+2 out", 1, 2, 3, 2, "x1 +30000 ! =V.V2"},
     {"no partition is drawn behind a map that cannot be live", 4, 2, 6, 2,
      "f5/0 P x3x4 s0s1s2s5 - +30000 - b3b4 S L"},
+    {"... but for one that needs its learner to have k", 2, 1, 12, 2,
+     "f9/0 ! f8/1 P x5 S +2000 r9/0 - f6/0 P =V.....L..V..3"},
     {"a loss waits while the new epoch could not be live", 4, 2, 6, 3,
      "x1 +2000 w5 P =VVVVV?1 S - b1 P =VVVVVL2 S L"},
     {"... until the silent node is vacated", 4, 2, 6, 3,
