@@ -34,41 +34,50 @@ static uint32_t present_voters(const struct sherd_membership *m, uint16_t index,
     return present;
 }
 
-/* Whether the node votes in a partition of which the loss would matter. */
-static bool votes_in_store(const struct sherd_membership *m, uint16_t index, uint16_t node)
+/* Of no cache, and not lost. */
+static bool is_store(const struct sherd_map *map, uint16_t index)
 {
-    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
-    const struct sherd_partition *p = &m->map->partitions[index];
-    int slot = sherd_partition_slot_of(p, node);
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, index);
 
-    return ns && ns->kind != SHERD_CACHE && !p->lost && slot >= 0 &&
-           sherd_slots_has(p->voters, (uint8_t)slot);
+    return ns && ns->kind != SHERD_CACHE && !map->partitions[index].lost;
 }
 
 bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms)
 {
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         const struct sherd_partition *p = &m->map->partitions[i];
+        int slot = sherd_partition_slot_of(p, node);
 
-        if (!votes_in_store(m, i, node)) continue;
-        uint32_t own = sherd_slot((uint8_t)sherd_partition_slot_of(p, node));
-        if (!sherd_succession_suffices(m, p, present_voters(m, i, now_ms) & ~own)) return true;
+        if (!is_store(m->map, i)) continue;
+        if (slot < 0 || !sherd_slots_has(p->voters, (uint8_t)slot)) continue;
+        if (!sherd_succession_suffices(m, p,
+                                       present_voters(m, i, now_ms) & ~sherd_slot((uint8_t)slot)))
+            return true;
     }
     return false;
 }
 
 /* A store that is given up counts as sealed (seal.c), but answers in its old epoch if it is back.
  * As few as r voters may go on, and write with q of those: the rest must not be a read quorum. */
-static bool could_answer_reads(const struct sherd_membership *m, uint16_t node)
+static bool could_answer_in(const struct sherd_epoch *x, uint8_t k, uint16_t node)
 {
-    for (uint16_t i = 0; i < m->map->partition_count; i++) {
-        const struct sherd_partition *p = &m->map->partitions[i];
+    struct sherd_quorum old = sherd_quorum_of(sherd_slots_count(x->voters), k);
 
-        if (!votes_in_store(m, i, node)) continue;
-        for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
-            struct sherd_quorum old = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+    for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1)
+        if (x->node[sherd_slots_first(rest)] == node)
+            return old.n - sherd_quorum_of(old.r, k).q >= old.r;
+    return false;
+}
 
-            if (old.n - sherd_quorum_of(old.r, p->k).q >= old.r) return true;
+/* Not where a later epoch is live: that was judged while the store counted. */
+static bool could_answer_reads(const struct sherd_map *map, uint16_t node)
+{
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+
+        for (uint32_t j = p->open_count; is_store(map, i) && j-- > 0;) {
+            if (could_answer_in(&p->open[j], p->k, node)) return true;
+            if (p->open[j].epoch <= map->live) break;
         }
     }
     return false;
@@ -86,5 +95,5 @@ enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
     if (r->endpoint != sherd_newcomer_hash(node->endpoint)) return SHERD_NEWCOMER_ELSEWHERE;
     if (r->is_store_lost || (node->incarnation & on_disk) == 0) return SHERD_NEWCOMER_WELCOME;
     if (sherd_newcomer_is_needed(m, r->node, now_ms)) return SHERD_NEWCOMER_WAITS;
-    return could_answer_reads(m, r->node) ? SHERD_NEWCOMER_MAY_RETURN : SHERD_NEWCOMER_WELCOME;
+    return could_answer_reads(m->map, r->node) ? SHERD_NEWCOMER_MAY_RETURN : SHERD_NEWCOMER_WELCOME;
 }

@@ -21,6 +21,8 @@ enum {
     PUBLISHED = 16,  /* a map has followed `lives` */
     WEAK_STORE = 32, /* a second namespace has no parity */
     WEAK_CACHE = 64,
+    VACATED = 128, /* node 0, in a map that is live ... */
+    SEALING = 256, /* ... or not yet */
 };
 
 /* `lives`: what each node has reported lately: o its old life, f that it has forgotten a partition,
@@ -45,6 +47,8 @@ static struct row {
     {"... with two that do",                    "-oooo",  1, 0,                      SHERD_NEWCOMER_MAY_RETURN},
     {"... not where k is more than m",          "-oooo",  3, 0,                      SHERD_NEWCOMER_WELCOME   },
     {"... nor if it is gone for good",          "-o",     1, STORE_LOST,             SHERD_NEWCOMER_WELCOME   },
+    {"... nor once its slot is vacant",         "-ooo",   2, VACATED,                SHERD_NEWCOMER_WELCOME   },
+    {"... in a map that is live",               "-ooo",   2, VACATED | SEALING,      SHERD_NEWCOMER_MAY_RETURN},
     {"another namespace needs it",              "-ooooo", 4, WEAK_STORE,             SHERD_NEWCOMER_WAITS     },
     {"... but is a cache",                      "-ooooo", 4, WEAK_CACHE,             SHERD_NEWCOMER_WELCOME   },
     {"the operator gives its store up",         "------", 4, STORE_LOST,             SHERD_NEWCOMER_WELCOME   },
@@ -119,7 +123,9 @@ static void run_row(void **state)
 
     boot(m, row);
     hear_all(m, row, row->lives, NOW_MS);
-    if (row->flags & PUBLISHED) publish(m, NOW_MS);
+    if (row->flags & VACATED) m->members[0].silent_ms = m->config.vacate_after_ms;
+    if (row->flags & (PUBLISHED | VACATED)) publish(m, NOW_MS);
+    if (row->flags & SEALING) m->map->live--;
     assert_int_equal(sherd_newcomer_judge(m, &r, NOW_MS), row->verdict);
     free(m->next);
     free(m->map);
