@@ -92,8 +92,8 @@ static void keep_unmet(struct sherd_evict_queue *q, uint32_t *met, size_t places
 
     for (size_t i = 0; i < q->count; i++) {
         uint64_t hash = *item_at(q, i);
-        uint32_t *mark =
-            &met[hash / SHERD_DEFAULT_PARTITIONS & (places - 1)]; /* few are led here */
+        /* The lowest bits choose the partition, and a queue has the keys of few. */
+        uint32_t *mark = &met[hash / SHERD_DEFAULT_PARTITIONS & (places - 1)];
 
         if (i == *hand) moved = count;
         if (hash == 0 || *mark == mark_of(hash)) continue;
@@ -229,6 +229,11 @@ void sherd_evict_spare(struct sherd_evict *e)
         e->hand++;
     else /* one that finds no memory is queued again by and by */
         push(&e->kept, pop(is_fresh_next(e) ? &e->fresh : &e->kept), &none);
+}
+
+void sherd_evict_tidy(struct sherd_evict *e)
+{
+    sherd_evict_spare(e);
     if (++e->spared <= sherd_evict_count(e)) return;
     e->spared = 0;
     drop_twins(e);

@@ -40,7 +40,7 @@ struct sherd_evict {
     size_t hand;                          /* sieve: how far behind kept.first */
     uint32_t *ghosts;                     /* s3fifo: upper halves of hashes, each in its place */
     size_t ghost_count;
-    size_t spared; /* keys, since those that are queued twice were dropped */
+    size_t spared; /* by tidy(), since keys that are queued twice were dropped */
 };
 
 void sherd_evict_fini(struct sherd_evict *e);
@@ -58,9 +58,12 @@ bool sherd_evict_peek(struct sherd_evict *e, uint64_t *hash);
  * its new heat; NONE: it has left the queues, and goes. */
 enum sherd_heat sherd_evict_judge(struct sherd_evict *e, enum sherd_heat heat);
 
-/* That key stays as it is, and others come before it. A key that went and came back is queued
- * twice: after a whole round of sparing, most are there only once. */
+/* That key stays as it is, and others come before it. */
 void sherd_evict_spare(struct sherd_evict *e);
+
+/* The same, where too many are queued. A key that went and came back is there twice: after a whole
+ * round of these calls most are only once. That last call takes some 50 ms for each million. */
+void sherd_evict_tidy(struct sherd_evict *e);
 
 /* Keys that are queued, and some that are gone. */
 size_t sherd_evict_count(const struct sherd_evict *e);

@@ -84,30 +84,13 @@ enum sherd_heat sherd_service_heat(struct sherd_service *s, const struct sherd_s
     return e ? s->store->ops->heat(e->handle) : SHERD_HEAT_NONE;
 }
 
-static struct sherd_cache *cache_of(struct sherd_service *s, uint16_t partition)
-{
-    const struct sherd_namespaces *all = &s->partitions.namespaces;
-
-    return &s->pressure.caches[sherd_namespaces_of_partition(all, partition) - all->list];
-}
-
-static size_t count_of(const struct sherd_cache *cache)
-{
-    return sherd_evict_count(&cache->led) + sherd_evict_count(&cache->others);
-}
-
-static void note_size(struct sherd_cache *cache, size_t shard_bytes)
-{
-    double weight = 1 / (double)(count_of(cache) + 1);
-
-    cache->shard_bytes += weight * ((double)shard_bytes - cache->shard_bytes);
-}
-
 /* What was just written has its parity. */
 static void note_whole(struct sherd_service *s, const struct sherd_store_key *key,
                        const struct sherd_evict *queue)
 {
-    struct sherd_cache *cache = cache_of(s, key->partition);
+    const struct sherd_namespaces *all = &s->partitions.namespaces;
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(all, key->partition);
+    struct sherd_cache *cache = &s->pressure.caches[ns - all->list];
 
     if (cache->sheds && queue == &cache->led) sherd_evict_add(&cache->whole, key->hash);
 }
@@ -131,7 +114,6 @@ void sherd_service_warm(struct sherd_service *s, const struct sherd_store_key *k
     }
     if (!e) return;
     if (reads && before < SHERD_HEAT_HOT) now = before + 1;
-    if (comes || before == SHERD_HEAT_NONE) note_size(cache_of(s, key->partition), e->shard.size);
     if (before == SHERD_HEAT_NONE && sherd_evict_add(queue, key->hash)) now = SHERD_HEAT_COLD;
     if (comes && s->pressure.pressed) note_whole(s, key, queue);
     s->store->ops->set_heat(e->handle, now);
@@ -178,20 +160,34 @@ void sherd_service_regain(struct sherd_service *s, const struct sherd_store_key 
 
 /* ---- who goes ---- */
 
+static size_t count_of(const struct sherd_cache *cache)
+{
+    return sherd_evict_count(&cache->led) + sherd_evict_count(&cache->others);
+}
+
+/* What each cache takes here, about. */
+static void weigh_caches(struct sherd_service *s, uint64_t beside)
+{
+    for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
+        const struct sherd_namespace *ns = &s->partitions.namespaces.list[i];
+        struct sherd_cache *cache = &s->pressure.caches[i];
+
+        cache->bytes = count_of(cache) * beside;
+        for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
+            cache->bytes += s->store->ops->shard_bytes(s->store, p);
+    }
+}
+
 /* The cache with most bytes, and its queue whose turn it is. Nobody evicts against anybody as long
  * as each node has enough of its own: one with less room than the others would soon have none of
  * that, and still be full. */
-static struct sherd_evict *next_queue(struct sherd_service *s, uint64_t beside,
-                                      const struct sherd_namespace **ns)
+static struct sherd_evict *next_queue(struct sherd_service *s, const struct sherd_namespace **ns)
 {
     struct sherd_cache *most = NULL;
-    double most_bytes = 0;
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         struct sherd_cache *c = &s->pressure.caches[i];
-        double bytes = (double)count_of(c) * (c->shard_bytes + (double)beside);
-        if (bytes <= most_bytes) continue;
-        most_bytes = bytes;
+        if (count_of(c) == 0 || (most && c->bytes <= most->bytes)) continue;
         most = c;
         *ns = &s->partitions.namespaces.list[i];
     }
@@ -339,7 +335,7 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
     for (unsigned i = 0; i < LOOKS_MAX && sherd_evict_count(queue) > 2 * values + LOOKS_MAX; i++) {
         if (!sherd_evict_peek(queue, &hash)) return;
         if (queued_value(s, queue, sherd_namespace_partition(ns, hash), hash, &record))
-            sherd_evict_spare(queue);
+            sherd_evict_tidy(queue);
         else
             sherd_evict_judge(queue, SHERD_HEAT_NONE);
     }
@@ -411,8 +407,9 @@ void sherd_service_relieve(struct sherd_service *s)
     shed_parity(s, &stats);
     enough = excess(s, &stats);
     beside = bytes_beside(&stats);
+    if (enough > 0) weigh_caches(s, beside);
     for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {
-        struct sherd_evict *queue = next_queue(s, beside, &ns);
+        struct sherd_evict *queue = next_queue(s, &ns);
         bool listed = s->victims.count < s->victims.count_max;
         if (!listed || !queue || !sherd_evict_peek(queue, &hash)) return;
         uint64_t freed = look(s, queue, sherd_namespace_partition(ns, hash), hash, beside);

@@ -139,10 +139,13 @@ struct sherd_store_ops {
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);
 
-    /* The next three are for stores in memory; NULL: this one has none of them. */
+    /* The next four are for stores in memory; NULL: this one has none of them. */
 
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */
     void (*limit)(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld);
+
+    /* The part of stats.shard_bytes that is of this partition. */
+    uint64_t (*shard_bytes)(const struct sherd_store *s, uint16_t partition);
 
     /* Two bits that go with an entry, for evict.h. A new one has NONE. */
     enum sherd_heat (*heat)(const void *handle);

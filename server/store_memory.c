@@ -27,6 +27,7 @@ struct memory {
     uint64_t grown_bytes;     /* by the entries of this turn */
     struct sherd_slabs slabs;
     struct sherd_store_table tables[SHERD_PARTITIONS];
+    uint64_t shard_bytes[SHERD_PARTITIONS];
 };
 
 /* What one apply() allocates, all of it before it changes anything. */
@@ -281,7 +282,7 @@ static struct sherd_store_chain apply_to_chain(struct memory *m, struct sherd_st
     return chain;
 }
 
-static int memory_apply(struct sherd_store *s, const struct sherd_store_key *key,
+static int apply_to_key(struct sherd_store *s, const struct sherd_store_key *key,
                         const struct sherd_record *record, const struct sherd_change *change,
                         zmq_msg_t *frame)
 {
@@ -314,6 +315,18 @@ static int memory_apply(struct sherd_store *s, const struct sherd_store_key *key
         m->stats.keys++;
     }
     return 0;
+}
+
+static int memory_apply(struct sherd_store *s, const struct sherd_store_key *key,
+                        const struct sherd_record *record, const struct sherd_change *change,
+                        zmq_msg_t *frame)
+{
+    struct memory *m = memory_of(s);
+    uint64_t before = m->stats.shard_bytes;
+    int rc = apply_to_key(s, key, record, change, frame);
+
+    m->shard_bytes[key->partition] += m->stats.shard_bytes - before;
+    return rc;
 }
 
 static zmq_msg_t *memory_frame(struct sherd_store *s, void *handle)
@@ -387,6 +400,7 @@ static int memory_strip(struct sherd_store *s, const struct sherd_store_key *key
     bare->meta_flags = cell->meta_flags; /* with its heat */
     exchange_cell(m, key->partition, cell, bare);
     count_cell(m, bare, 1);
+    m->shard_bytes[key->partition] -= sherd_store_cell_shard_size(cell);
     drop_cell(m, cell);
     return 0;
 }
@@ -401,6 +415,7 @@ static void memory_drop_partition(struct sherd_store *s, uint16_t partition)
     for (; slot; slot = sherd_store_table_walk(t, slot + 1))
         drop_chain(m, slot->chain);
     m->stats.keys -= t->count;
+    m->shard_bytes[partition] = 0;
     sherd_store_table_fini(t);
     count_shrinking(m, t, before);
 }
@@ -457,6 +472,11 @@ static void memory_limit(struct sherd_store *s, uint64_t bytes_max, uint64_t wit
     memory_of(s)->stats.bytes_soft_max = soft_max(bytes_max - withheld);
 }
 
+static uint64_t memory_shard_bytes(const struct sherd_store *s, uint16_t partition)
+{
+    return ((const struct memory *)s)->shard_bytes[partition];
+}
+
 static enum sherd_heat memory_heat(const void *handle)
 {
     const struct sherd_store_cell *c = handle;
@@ -502,6 +522,7 @@ static const struct sherd_store_ops memory_ops = {
     .sync = memory_sync,
     .fault = memory_fault,
     .limit = memory_limit,
+    .shard_bytes = memory_shard_bytes,
     .shares_frames = true,
     .has_undecided = memory_has_undecided,
     .heat = memory_heat,

@@ -24,7 +24,7 @@ static void queue(struct life *l)
             sherd_evict_judge(&e, i % 2 ? SHERD_HEAT_HOT : SHERD_HEAT_COLD);
     }
     for (size_t i = 0; i < KEYS && sherd_evict_peek(&e, &hash); i++)
-        sherd_evict_spare(&e);
+        sherd_evict_tidy(&e);
     if (!l->armed && refused > 0) life_fail(l, "a queue has no room, and there is memory");
     sherd_evict_fini(&e);
 }

@@ -323,6 +323,9 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     assert_int_equal(stats.undecided, want.undecided);
     assert_int_equal(stats.tombstones, want.tombstones);
     assert_true(stats.bytes > stats.shard_bytes);
+    for (uint16_t p = 0; s->ops->shard_bytes && p < SHERD_PARTITIONS; p++)
+        want.shard_bytes -= s->ops->shard_bytes(s, p);
+    if (s->ops->shard_bytes) assert_int_equal(want.shard_bytes, 0);
 }
 
 /* A key of the model, for sorting. */

@@ -121,9 +121,10 @@ static void run_row(void **state)
 }
 
 /* As of keys that are deleted and set again and again. */
-static void a_round_of_sparing_leaves_each_key_once(void **state)
+static void a_round_of_tidying_leaves_most_keys_once(void **state)
 {
     enum { FEW = 1000, TIMES = 5 };
+    uint64_t hash;
 
     (void)state;
     for (int policy = SHERD_EVICT_S3FIFO; policy <= SHERD_EVICT_SIEVE; policy++) {
@@ -132,8 +133,8 @@ static void a_round_of_sparing_leaves_each_key_once(void **state)
             c.held[i % FEW] = false;
             use(i % FEW);
         }
-        for (unsigned i = 0; i <= TIMES * FEW; i++)
-            spare();
+        for (unsigned i = 0; i <= TIMES * FEW && sherd_evict_peek(&c.queues, &hash); i++)
+            sherd_evict_tidy(&c.queues);
         assert_in_range(sherd_evict_count(&c.queues), FEW, 3 * FEW / 2);
         for (unsigned i = 0; i < FEW; i++)
             assert_int_not_equal(evict(), KEYS);
@@ -207,6 +208,6 @@ int main(void)
     tests[LEN(rows)] = (struct CMUnitTest)cmocka_unit_test(a_copy_goes_in_the_order_of_the_first);
     tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(the_better_ones_are_better);
     tests[LEN(rows) + 2] =
-        (struct CMUnitTest)cmocka_unit_test(a_round_of_sparing_leaves_each_key_once);
+        (struct CMUnitTest)cmocka_unit_test(a_round_of_tidying_leaves_most_keys_once);
     return cmocka_run_group_tests_name("evict", tests, NULL, NULL);
 }

@@ -167,6 +167,8 @@ static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
         change_small(i, 1);
     while (used_percent() < 95)
         change_in(1, large++, 10000);
+    for (unsigned i = 0; i < 1000; i++) /* what is written most is not what takes the room */
+        change_in(1, large, 1);
     for (unsigned turn = 0; turn < 20; turn++) /* before any of them has gone */
         sherd_service_relieve(s);
     assert_in_range(s->victims.count, large / 20, large / 3);
