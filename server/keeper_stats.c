@@ -146,6 +146,7 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
         json_object_set_new(out, "takeover_awaits", number(sherd_takeover_awaited(&k->membership)));
     if (k->write_error < 0 && k->now_ms < k->hold_ms + SHERD_KEEPER_RETRY_MS) /* it still tries */
         json_object_set_new(out, "fault", json_string(strerror(-k->write_error)));
+    json_object_set_new(out, "uptime_ms", number(k->membership.now_ms - k->membership.began_ms));
     json_object_set_new(out, "audits", audits_json(&k->membership));
     json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
     json_object_set_new(out, "partitions", partitions_json(map));

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { MISSED_MS = 3000 };
+#include "coord/limits.h"
+
+enum { MISSED_MS = 3000 }; /* a node has connected to the keeper by then, also on a busy machine */
 
 /* A number in nested objects; 0 when it is missing, as in a node of another version. */
 static uint64_t number(const json_t *object, const char *outer, const char *name)
@@ -162,7 +164,8 @@ static bool is_missed(const struct cli_health *h, size_t node)
     const json_t *seen = cli_keeper_node(h->keeper, node);
     const json_t *ago = json_object_get(seen, "heard_ms_ago"); /* null: never */
 
-    return json_is_null(ago) || json_integer_value(ago) >= MISSED_MS;
+    if (json_is_null(ago)) ago = json_object_get(h->keeper, "uptime_ms");
+    return json_integer_value(ago) >= MISSED_MS;
 }
 
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
@@ -304,7 +307,10 @@ uint64_t cli_keeper_failed_audits(const json_t *keeper)
  * several are silent, their partitions overlap. */
 static void count_degraded(struct cli_health *h)
 {
-    bool is_on_all = h->info.node_count == h->info.k + h->info.m; /* each partition has a slot */
+    /* Whether each node has a slot of each partition: the codes of other namespaces are not known.
+     */
+    bool is_on_all = h->info.node_count == h->info.k + h->info.m &&
+                     h->info.partitions == SHERD_DEFAULT_PARTITIONS;
 
     h->degraded = h->info.degraded;
     for (size_t i = 0; i < h->count; i++) {
@@ -314,7 +320,8 @@ static void count_degraded(struct cli_health *h)
         if (h->keeper == NULL && is_on_all) slots = h->info.partitions;
         if (slots > h->degraded) h->degraded = slots;
     }
-    h->is_degraded_known = h->silent == 0 || h->keeper != NULL || is_on_all;
+    h->is_degraded_known =
+        h->count >= h->info.node_count && (h->silent == 0 || h->keeper != NULL || is_on_all);
 }
 
 int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_health *out)

@@ -35,7 +35,7 @@ struct cli_health {
     json_t *keeper;    /* NULL: it does not answer, or there is none */
     uint64_t degraded; /* partitions with a slot without a voter, or, at least so many, on a node
                           that does not answer */
-    bool is_degraded_known; /* not without the keeper, if some node is silent */
+    bool is_degraded_known; /* not with nodes unasked; nor with silent ones and no keeper */
     uint64_t silent;        /* nodes */
     json_t *problems;       /* array of sentences; empty: healthy */
     uint64_t bytes;         /* of all nodes that answer */

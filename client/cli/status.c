@@ -227,8 +227,8 @@ const struct cli_command cli_status = {
     .summary = "nodes, partitions, what is degraded or being rebuilt, and why",
     .only_reads = true,
     .help =
-        "Exit code 0: every node answers, every slot votes, nothing waits to be repaired; else "
-        "5.\n"
+        "Exit code 0: every node is in the file, answers and reports to the keeper, every slot\n"
+        "votes, nothing waits to be repaired; else 5. What cannot be counted is ? (--json: null).\n"
         "Values that are LOST, and damage that was repaired, are told, and leave it 0 (--json:\n"
         ".lost_values, .damaged_shards; both since the nodes started).\n"
         "While there are writes under way it takes some seconds, to see whether one is stuck.\n"

@@ -91,6 +91,7 @@ sed '/^node 2/d; s/2+1/1+1/' "$SHERD_CONF" >"$work/old.conf"
 expect 5 sherd status --conf "$work/old.conf"
 prints 'the cluster has 3 nodes, this file 2'
 prints 'code 2+1'
+prints '? degraded'
 
 echo '== another server calls itself node 1'
 serve 1 '/^node 1/s/127.0.0.1/127.0.0.2/; s/\.state"/.other"/' --store-lost
@@ -98,8 +99,19 @@ status_says 'node 1 is claimed by a server whose file does not say tcp://127.0.0
 prints 'map 1, live 1'
 stop_all
 
-echo '== a node does not reach the keeper'
+echo '== a node does not reach the keeper: that was never heard, or is no more'
+serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
 for node in 0 1; do serve $node ''; done
+sherd status --json >"$out" || true
+! grep -q 'does not report.*"uptime_ms":[12]\?[0-9]\{1,3\},"audits"' "$out" || fail "it is blamed at once"
+status_says 'node 2 runs, but does not report to'
+stop_all
+for node in 0 1; do serve $node ''; done
+others=$pids pids=
+serve 2 ''
+is_whole
+stop_all
+pids=$others
 serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
 status_says 'node 2 runs, but does not report to'
 stop_all
