@@ -321,6 +321,7 @@ static json_t *json_of_explain(const struct sherd_op *op)
     json_object_set_new(out, "k", json_integer(op->k));
     json_object_set_new(out, "m", json_integer((json_int_t)op->slot_count - op->k));
     json_object_set_new(out, "compress", json_string(op->compressed ? "lz4" : "none"));
+    json_object_set_new(out, "large", json_boolean(op->large != 0));
     json_object_set_new(out, "shards_held", json_integer(held_of(op)));
     json_object_set_new(out, "survives", op->large ? json_null() : json_integer(survives(op)));
     json_object_set_new(out, "slots", json_of_slots(op));
@@ -414,7 +415,8 @@ const struct cli_command cli_explain = {
     .arguments = "KEY",
     .summary = "version, every shard, and how many more failures it survives",
     .help = "'survives': so many more nodes may be lost, and it can still be read: enough shards\n"
-            "stay, and enough voters for a read quorum. It is not known of a value above 4 MiB.\n\n"
+            "stay, and enough voters for a read quorum. Of a value above 4 MiB (--json: .large)\n"
+            "that is not known, and the shards are those of the entry that names it.\n\n"
             "  sherd explain photo\n"
             "  sherd explain photo --json | jq .survives\n",
     .only_reads = true,

@@ -128,7 +128,7 @@ expect 2 sherd append k --file "$work/value"; says "larger than the limit of 4 M
 expect 0 sherd set film --file "$work/value"; prints "shards held"
 expect 0 sherd get film --out "$work/back";   cmp "$work/value" "$work/back" || fail "a large value differs"
 expect 0 sherd explain film;                  prints "not of its chunks"
-expect 0 sherd explain film --json;           prints '"survives":null'
+expect 0 sherd explain film --json;           prints '"survives":null'; prints '"large":true'
 expect 6 sherd get film --range 0-1048575 --out /dev/full; says "No space left"
 sherd get film --out - | cmp - "$work/value" || fail "--out - is not standard output"
 expect 0 sherd get film --range 4194303-4194304
