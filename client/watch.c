@@ -175,7 +175,8 @@ static int ask_about_old(struct sherd_watch *w)
     if (now_us < w->check_us) return 0;
     TAILQ_FOREACH(k, &w->waiting, waits)
     {
-        uint64_t wait_us = k->feed->overflow ? CHECK_US : DOUBT_US; /* none tells it again */
+        /* What did not fit is not said again: to wait for more is in vain. */
+        uint64_t wait_us = k->feed->overflow ? CHECK_US : DOUBT_US;
         int rc;
         if (w->parts[k->part].looked == 0 || now_us - k->heard_us < wait_us) continue;
         k->heard_us = now_us; /* if it cannot be told now: later */
