@@ -90,19 +90,26 @@ static void begin_anew(struct sim_cluster *c, uint16_t partition, uint64_t versi
         if (sim_partition_of(c, record) == partition) c->undone = true;
 }
 
+/* Voters of the oldest open epoch that have not their memory. */
+static uint8_t count_lost(const struct sim_cluster *c, uint16_t partition,
+                          const struct sherd_partition *p)
+{
+    const struct sherd_epoch *x = &p->open[0];
+    uint8_t lost = 0;
+
+    for (uint32_t rest = x->voters; rest; rest &= rest - 1)
+        if (!sim_losses_is_intact(c, partition, p, x, sherd_slots_first(rest))) lost++;
+    return lost;
+}
+
 /* Whether, in a clean partition, so many voters have their memory that each value that q of them
  * hold is met, and k shards are there. */
 static bool can_be_traced(const struct sim_cluster *c, uint16_t partition,
                           const struct sherd_partition *p)
 {
-    const struct sherd_epoch *x = &p->open[0];
-    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
-    uint8_t intact = 0;
+    struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(p->open[0].voters), p->k);
 
-    for (uint32_t rest = x->voters; rest; rest &= rest - 1)
-        intact =
-            (uint8_t)(intact + sim_losses_is_intact(c, partition, p, x, sherd_slots_first(rest)));
-    return p->open_count == 1 && intact >= quorum.r;
+    return p->open_count == 1 && quorum.n - count_lost(c, partition, p) >= quorum.r;
 }
 
 /* Whether a takeover ends here that may have known no live epoch of the partition. */
@@ -119,7 +126,8 @@ static bool may_be_given_up(const struct sim_cluster *c, const struct sherd_map 
 
     if (sherd_map_is_fence(map)) return true; /* that only repeats a map */
     /* For a new namespace that may take fewer losses than its code bears (PROTOCOL 10). */
-    if (was_in_doubt(c, map, p)) return c->lossy || i >= c->default_partitions;
+    if (was_in_doubt(c, map, p))
+        return c->lossy || (i >= c->default_partitions && count_lost(c, i, p) >= p->k);
     return c->lossy && !can_be_traced(c, i, p);
 }
 
