@@ -103,8 +103,9 @@ static inline bool sherd_map_descends(const struct sherd_map *map, uint32_t term
  * and would cost it a witness (PROTOCOL 7.12). */
 bool sherd_map_is_needed(const struct sherd_map *map, uint32_t term, uint64_t version);
 
-/* Whether the key's namespace is gone, and no takeover can bring it back (PROTOCOL 7.12); not if it
- * is so new that the map does not have it yet. `live`: the version that is known to be. */
+/* Whether the key's namespace is gone, and no takeover can bring it back without finding a
+ * partition of `default` lost (PROTOCOL 7.12); not if it is so new that the map does not have it
+ * yet. `live`: the version that is known to be. */
 bool sherd_map_is_dropped_for_good(const struct sherd_map *map, uint64_t live,
                                    struct sherd_bytes key);
 

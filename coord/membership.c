@@ -316,6 +316,8 @@ int sherd_membership_step(struct sherd_membership *m, uint64_t now_ms)
         return SHERD_MEMBERSHIP_LIVE;
     }
     sherd_succession_look(m, &env);
+    if (m->made_or_dropped > m->map->live && !sherd_namespaces_can_be_anchored(m->map, env.alive))
+        env.is_stuck = true;
     if (!sherd_namespaces_can_change(m, env.alive)) m->change.action = 0;
     note_audits(m, &env);
     if (!is_due(&env)) {

@@ -86,9 +86,7 @@ static bool are_enough(const struct sherd_map *map, const struct sherd_namespace
     return count >= (unsigned)ns->k + ns->m;
 }
 
-/* Whether so many voters of some partition of `default` can seal a map that a takeover would hear
- * of it (PROTOCOL 7.12). */
-static bool can_be_anchored(const struct sherd_map *map, const bool *alive)
+bool sherd_namespaces_can_be_anchored(const struct sherd_map *map, const bool *alive)
 {
     for (uint16_t i = 0; i < map->namespaces.list[0].partitions; i++) {
         const struct sherd_partition *p = &map->partitions[i];
@@ -104,9 +102,9 @@ static bool can_be_anchored(const struct sherd_map *map, const bool *alive)
 static bool have_nodes(const struct sherd_map *map, const struct sherd_namespace_change *change,
                        const bool *alive)
 {
-    if (change->action == SHERD_NAMESPACE_DROP) return can_be_anchored(map, alive);
+    if (change->action == SHERD_NAMESPACE_DROP) return sherd_namespaces_can_be_anchored(map, alive);
     return change->action != SHERD_NAMESPACE_CREATE ||
-           (can_be_anchored(map, alive) && are_enough(map, &change->ns, alive));
+           (sherd_namespaces_can_be_anchored(map, alive) && are_enough(map, &change->ns, alive));
 }
 
 bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *alive)

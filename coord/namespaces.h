@@ -10,6 +10,10 @@
 bool sherd_namespaces_begin(struct sherd_membership *m, const struct sherd_namespace *ns,
                             const bool *usable);
 
+/* Whether so many voters of some partition of `default` can seal a map that a takeover would hear
+ * of it (PROTOCOL 7.12). */
+bool sherd_namespaces_can_be_anchored(const struct sherd_map *map, const bool *alive);
+
 /* Whether m->change can be carried out with the nodes that are `alive`. */
 bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *alive);
 

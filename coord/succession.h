@@ -34,7 +34,7 @@ struct sherd_succession_env {
     bool may_vacate;               /* some node is `out`, or `refuses` */
     bool scanned;                  /* no partition that could be scanned is without its scan */
     bool sealing;      /* the last map is not live yet, or only for reads and soon for writes */
-    bool is_stuck;     /* ... and too few are heard for one of its epochs: no later map can be */
+    bool is_stuck;     /* ... and too few are heard to make it so: no later map can be */
     bool paced;        /* it is time for what is done in part */
     bool paced_urgent; /* ... where nobody can write */
 };

@@ -315,7 +315,7 @@ static void expect_drop_to_wait(void)
 
 static void publish_drop(void)
 {
-    create("old", 1, 2);
+    if (!find("old")) create("old", 1, 2);
     assert_int_equal(ask(SHERD_NAMESPACE_DROP, "old", 0, 0), SHERD_REASON_NONE);
     assert_int_equal(sherd_membership_step(&w.m, w.now_ms), SHERD_MEMBERSHIP_PUBLISH);
     sherd_membership_commit(&w.m);
@@ -346,6 +346,28 @@ static void nor_for_a_keeper_that_was_started_anew(void **state)
     publish_drop();
     sherd_membership_init(&w.m, &config, w.map, w.next);
     expect_drop_to_wait();
+}
+
+static void no_partition_is_drawn_behind_such_a_drop(void **state)
+{
+    struct sherd_report r = {.node = 1, .incarnation = LIFE + 1, .cluster = CLUSTER};
+
+    (void)state;
+    create("old", 1, 2);
+    for (uint16_t i = 2; i < NODES; i++)
+        w.map->nodes[i].weight = 0; /* the next is on nodes 0 and 1 */
+    create("pair", 1, 1);
+    for (struct sherd_partition *p = w.map->partitions; p < w.map->partitions + PARTITIONS; p++)
+        for (uint16_t slot = 0; slot < 3; slot++) /* and `default` on others */
+            p->node[slot] = p->open[0].node[slot] = (uint16_t)(2 + slot);
+    publish_drop();
+    w.up = 2;
+    w.now_ms += 5000;
+    beat();
+    r.map_version = w.map->version;
+    r.forgotten[find("pair")->first / 8] = 1; /* its first partition */
+    assert_true(sherd_membership_hear(&w.m, &r, w.now_ms));
+    assert_int_equal(sherd_membership_step(&w.m, w.now_ms), 0);
 }
 
 /* While it waited, no other map would become live either. */
@@ -386,6 +408,7 @@ int main(void)
         CASE(a_drop_is_not_live_before_others_know_of_it),
         CASE(nor_with_the_map_after_it),
         CASE(nor_for_a_keeper_that_was_started_anew),
+        CASE(no_partition_is_drawn_behind_such_a_drop),
         CASE(a_cache_begins_anew_whatever_default_does),
     };
 #undef CASE
