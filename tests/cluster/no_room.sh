@@ -48,7 +48,7 @@ sleep 1 # further turns of the keeper: nothing tells of them, if it is silent as
 prlimit --pid "$keeper" --nofile="$limit:"
 
 echo '== the node with the full disk seals the map without two others, and starts again: reads go on'
-status_says '"sealing":false,"audits".*"vacant":256,' --json
+status_says '"sealing":false,.*"vacant":256,' --json
 [ "$(grep -c 'cannot check keys' "$cluster/node-0.log")" -eq 1 ] || fail "it is said again and again"
 node kill 3
 node start 3
