@@ -265,6 +265,9 @@ static void on_task(struct sim_op *o)
     bool is_look = o->op.goal == SHERD_GOAL_LOOK;
 
     if (!o->over) return;
+    /* As in compute(): the read may be minutes old, and what had expired then count as none now. */
+    if (is_look && o->op.outcome == SHERD_NOT_FOUND && !x->keys[o->delta].existed)
+        x->seen[o->delta] = sim_expiry_look(o);
     told(x, (uint16_t)o->delta, o->op.outcome, is_look ? o->op.version : o->op.attempt, o->op.held);
 }
 
