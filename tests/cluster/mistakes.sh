@@ -106,12 +106,11 @@ sherd status --json >"$out" || true
 ! grep -q 'does not report.*"uptime_ms":[12]\?[0-9]\{1,3\},"audits"' "$out" || fail "it is blamed at once"
 status_says 'node 2 runs, but does not report to'
 stop_all
-for node in 0 1; do serve $node ''; done
-others=$pids pids=
-serve 2 ''
+serve_all ''
 is_whole
-stop_all
-pids=$others
+kill "${pids##* }"
+wait "${pids##* }" || fail "node 2 did not end in order"
+pids=${pids% *}
 serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
 status_says 'node 2 runs, but does not report to'
 stop_all

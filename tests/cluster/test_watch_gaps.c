@@ -148,7 +148,7 @@ static void what_is_gone_is_not_told_as_set(const struct cluster *c, void (*gap)
  * before another one expires. */
 static void a_burst_on_one_key_is_looked_at_soon(const struct cluster *c)
 {
-    enum { EXPIRE_MS = 2000 };
+    enum { EXPIRE_MS = 2500 }; /* in every build: less than the 3 s that doubt is waited out */
     struct scene s = open_scene(c, NULL);
     struct sherd_op last = {.kind = SHERD_OP_SET, .key = text("b-hot"), .value = text("last")};
     struct sherd_watch_event event;
@@ -158,7 +158,7 @@ static void a_burst_on_one_key_is_looked_at_soon(const struct cluster *c)
     for (unsigned i = 0; i < 4 * SHERD_FEED_MAX; i++)
         write_one(&s, SHERD_OP_SET, "b-hot", 0);
     TEST_CHECK(sherd_run(s.writer, &last) == 0 && last.outcome == SHERD_OK);
-    write_one(&s, SHERD_OP_SET, "b-clock", EXPIRE_MS * test_patience());
+    write_one(&s, SHERD_OP_SET, "b-clock", EXPIRE_MS);
     do {
         event = next_event(&s);
         TEST_CHECK(event.kind == SHERD_WATCH_SET);

@@ -67,13 +67,13 @@ static void parity_is_missed_with_room_again(void **state)
 }
 
 /* Key number i of the cache with this number: written with a shard of this size, or deleted (0). */
-static void change_in(uint16_t ns, unsigned i, size_t size)
+static void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
 {
     static const uint8_t shard[10000];
     const bool deletes = size == 0;
     char name[12];
     uint8_t key[SHERD_KEY_BYTES_MAX];
-    struct sherd_request r = request_of(SHERD_PREPARE, deletes ? 0 : 1000);
+    struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
 
     snprintf(name, sizeof(name), "%06u", i);
     r.key = (struct sherd_bytes){key, sherd_key_in(ns, (struct sherd_bytes){name, 6}, key)};
@@ -88,7 +88,7 @@ static void change_in(uint16_t ns, unsigned i, size_t size)
     serve(r);
 }
 
-static void change_small(unsigned i, size_t size) { change_in(0, i, size); }
+static void change_small(unsigned i, size_t size) { change_aged(0, i, size, size == 0 ? 0 : 1000); }
 
 static uint64_t used_percent(void)
 {
@@ -166,9 +166,9 @@ static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
     for (unsigned i = 0; used_percent() < 25; i++)
         change_small(i, 1);
     while (used_percent() < 95)
-        change_in(1, large++, 10000);
+        change_aged(1, large++, 10000, 0);
     for (unsigned i = 0; i < 1000; i++) /* what is written most is not what takes the room */
-        change_in(1, large, 1);
+        change_aged(1, large, 1, 0);
     for (unsigned turn = 0; turn < 20; turn++) /* before any of them has gone */
         sherd_service_relieve(s);
     assert_in_range(s->victims.count, large / 20, large / 3);
@@ -177,6 +177,25 @@ static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
     for (unsigned i = 0; i < all->count; i++)
         sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
     sherd_queue_fini(&s->victims);
+}
+
+/* Each is queued as often as it comes, and no room is ever wanted. */
+static void keys_that_come_back_do_not_fill_the_queue(void **state)
+{
+    enum { KEYS = 100, ROUNDS = 50 };
+    struct sherd_cache *cache = &s->pressure.caches[0];
+
+    (void)state;
+    lead_a_cache();
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        for (unsigned i = 0; i < KEYS; i++) {
+            change_aged(0, i, 0, 2 * (ROUNDS - round));
+            change_aged(0, i, 1, 2 * (ROUNDS - round) - 1);
+        }
+        sherd_service_relieve(s);
+    }
+    assert_in_range(sherd_evict_count(&cache->led), KEYS, ROUNDS * KEYS / 4);
+    sherd_service_clear_cache(cache, 0, SHERD_EVICT_S3FIFO);
 }
 
 /* The tombstones of small values take as much room as the values did. */
@@ -346,6 +365,7 @@ int main(void)
         ALONE(parity_is_missed_with_room_again),
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(the_cache_with_most_bytes_makes_room_and_no_more),
+        ALONE(keys_that_come_back_do_not_fill_the_queue),
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
         ALONE(a_page_is_short_among_clients_unless_more_is_asked_for),
