@@ -15,7 +15,8 @@
  *
  * A partition that is live changes its epoch only when enough nodes are heard to make the new one
  * live at once: a map that waits for an absent voter would stop even the reads that go on now.
- * Maps are live as a whole, so it does not while another partition waits for such a voter. */
+ * Maps are live as a whole, so it does not while another partition waits for such a voter,
+ * unless it has fewer than k voters with their memory. */
 #ifndef SHERD_COORD_SUCCESSION_H
 #define SHERD_COORD_SUCCESSION_H
 
