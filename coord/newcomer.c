@@ -5,6 +5,7 @@
 #include "coord/map_codec.h"
 #include "coord/seal.h"
 #include "coord/succession.h"
+#include "coord/takeover.h"
 
 static const uint64_t on_disk = UINT64_C(1) << 63; /* of an incarnation */
 
@@ -44,6 +45,10 @@ static bool is_store(const struct sherd_map *map, uint16_t index)
 
 bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms)
 {
+    bool others[SHERD_NODES_MAX] = {0};
+
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        others[i] = i != node && sherd_member_is_alive(&m->members[i], now_ms);
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         const struct sherd_partition *p = &m->map->partitions[i];
         int slot = sherd_partition_slot_of(p, node);
@@ -52,6 +57,8 @@ bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, u
         if (slot < 0 || !sherd_slots_has(p->voters, (uint8_t)slot)) continue;
         if (!sherd_succession_suffices(m, p,
                                        present_voters(m, i, now_ms) & ~sherd_slot((uint8_t)slot)))
+            return true;
+        if (sherd_takeover_is_under_way(m) && !sherd_takeover_is_vouched_for(m, i, others))
             return true;
     }
     return false;

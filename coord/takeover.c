@@ -36,16 +36,23 @@ static uint64_t known_live(const struct sherd_membership *m)
     return m->live_heard > m->map->live ? m->live_heard : m->map->live;
 }
 
-/* Voters of `x` that have sealed this map, and so no later one, with the memory that voted. While
- * there are r of them, the keeper before has not made a later epoch live (PROTOCOL 7.3). */
+static void find_sealers(const struct sherd_membership *m, bool sealers[SHERD_NODES_MAX])
+{
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        sealers[i] = has_sealed(m, i);
+}
+
+/* Voters of `x` among those who have sealed this map, and so no later one, with the memory that
+ * voted. While there are r of them, the keeper before has not made a later epoch live (PROTOCOL
+ * 7.3). */
 static uint8_t witnesses(const struct sherd_membership *m, uint16_t index,
-                         const struct sherd_epoch *x)
+                         const struct sherd_epoch *x, const bool *sealers)
 {
     uint8_t count = 0;
 
     for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        if (has_sealed(m, x->node[slot]) &&
+        if (sealers[x->node[slot]] &&
             !sherd_seal_is_gone(m, index, x->node[slot], x->incarnation[slot]))
             count++;
     }
@@ -61,24 +68,26 @@ static bool have_all_sealed(const struct sherd_membership *m, const struct sherd
 
 /* Any r voters of a later takeover must include one of these witnesses. Where the partition is
  * lost, or its epoch not known to be live, any holder may know better. */
-static bool has_quorum(const struct sherd_membership *m, uint16_t index)
+static bool has_quorum(const struct sherd_membership *m, uint16_t index, const bool *sealers)
 {
     const struct sherd_partition *p = &m->map->partitions[index];
     struct sherd_quorum quorum = sherd_partition_quorum(p);
     uint8_t count = 0;
 
     if (p->lost || p->epoch > known_live(m)) return false;
-    count = witnesses(m, index, &p->open[p->open_count - 1]);
+    count = witnesses(m, index, &p->open[p->open_count - 1], sealers);
     return count >= quorum.r && count > quorum.n - quorum.r;
 }
 
 uint16_t sherd_takeover_awaited(const struct sherd_membership *m)
 {
+    bool sealers[SHERD_NODES_MAX] = {0};
     uint16_t awaited = 0;
 
     if (m->map->version == 0) return m->map->partition_count;
+    find_sealers(m, sealers);
     for (uint16_t i = 0; i < m->map->partition_count; i++)
-        if (!has_quorum(m, i) && !have_all_sealed(m, &m->map->partitions[i])) awaited++;
+        if (!has_quorum(m, i, sealers) && !have_all_sealed(m, &m->map->partitions[i])) awaited++;
     return awaited;
 }
 
@@ -93,25 +102,31 @@ void sherd_takeover_fence(struct sherd_map *map, uint64_t hash)
     map->term = (uint32_t)map->version;
 }
 
-/* Whether nothing can have been stored in an epoch that this map does not know, or does not know to
- * be live. Where none at all was live before, any k voters may have gone on alone. */
-static bool is_vouched_for(const struct sherd_membership *m, uint16_t index)
+/* Where no epoch at all was live before, any k voters may have gone on alone. */
+bool sherd_takeover_is_vouched_for(const struct sherd_membership *m, uint16_t index,
+                                   const bool sealers[SHERD_NODES_MAX])
 {
     const struct sherd_partition *p = &m->map->partitions[index];
 
     for (uint32_t i = p->open_count; i-- > 0;) {
         const struct sherd_epoch *x = &p->open[i];
 
-        if (witnesses(m, index, x) < sherd_quorum_of(sherd_slots_count(x->voters), p->k).r)
+        if (witnesses(m, index, x, sealers) < sherd_quorum_of(sherd_slots_count(x->voters), p->k).r)
             return false;
         if (x->epoch <= known_live(m)) return true;
     }
-    return sherd_slots_count(p->voters) - witnesses(m, index, &p->open[p->open_count - 1]) < p->k;
+    return sherd_slots_count(p->voters) -
+               witnesses(m, index, &p->open[p->open_count - 1], sealers) <
+           p->k;
 }
 
 void sherd_takeover_conclude(const struct sherd_membership *m)
 {
+    bool sealers[SHERD_NODES_MAX] = {0};
+
+    find_sealers(m, sealers);
     m->next->live = known_live(m);
     for (uint16_t i = 0; i < m->map->partition_count; i++)
-        if (!m->map->partitions[i].lost && !is_vouched_for(m, i)) m->next->partitions[i].lost = 1;
+        if (!m->map->partitions[i].lost && !sherd_takeover_is_vouched_for(m, i, sealers))
+            m->next->partitions[i].lost = 1;
 }

@@ -29,6 +29,11 @@ uint16_t sherd_takeover_awaited(const struct sherd_membership *m);
 /* Turns a map, as it was published, into the fence. `hash`: of its encoded form. */
 void sherd_takeover_fence(struct sherd_map *map, uint64_t hash);
 
+/* Whether, once these nodes have sealed the fence, nothing can have been stored in an epoch of the
+ * partition that the map does not know, or does not know to be live. Else it is lost. */
+bool sherd_takeover_is_vouched_for(const struct sherd_membership *m, uint16_t index,
+                                   const bool sealers[SHERD_NODES_MAX]);
+
 /* Makes m->next, which is a copy of the fence, the map after it. */
 void sherd_takeover_conclude(const struct sherd_membership *m);
 

@@ -10,6 +10,11 @@ stop_all() {
     for pid in $pids; do wait "$pid" || fail "a server did not end in order"; done
     pids=
 }
+stop_last() {
+    kill "${pids##* }"
+    wait "${pids##* }" || fail "a server did not end in order"
+    pids=${pids% *}
+}
 end() {
     was=$?
     for pid in $pids; do kill -9 "$pid"; done
@@ -108,9 +113,7 @@ status_says 'node 2 runs, but does not report to'
 stop_all
 serve_all ''
 is_whole
-kill "${pids##* }"
-wait "${pids##* }" || fail "node 2 did not end in order"
-pids=${pids% *}
+stop_last
 serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
 status_says 'node 2 runs, but does not report to'
 stop_all
@@ -164,4 +167,20 @@ stop_all
 echo '== ... and the old one is found again'
 serve_all ''
 status_says 'node 1 holds map 100000., newer than .* an old copy'
+stop_all
+
+echo "== the keeper's machine is lost, and another's disk is not mounted: a single copy is heard"
+cluster_down
+rm -r "$work/cluster"
+cluster_up --nodes 3 --code 1+2 --store lmdb
+expect 0 sherd set fruit cherry
+for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
+serve 2 ''
+serve 0 's/keeper"$/fifth"/; s/\.state"/.other"/' --keeper-lost --store-lost
+status_says 'it hears too few'
+serve 1 's/\.state"/.other"/'
+status_says 'node 1 has not the store that it had'
+stop_last
+serve 1 ''
+is_whole
 stop_all

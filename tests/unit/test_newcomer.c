@@ -21,8 +21,9 @@ enum {
     PUBLISHED = 16,  /* a map has followed `lives` */
     WEAK_STORE = 32, /* a second namespace has no parity */
     WEAK_CACHE = 64,
-    VACATED = 128, /* node 0, in a map that is live ... */
-    SEALING = 256, /* ... or not yet */
+    VACATED = 128,  /* node 0, in a map that is live ... */
+    SEALING = 256,  /* ... or not yet */
+    TAKEOVER = 512, /* the keeper has the map from a node: it does not say that it is live */
 };
 
 /* `lives`: what each node has reported lately: o its old life, f that it has forgotten a partition,
@@ -49,6 +50,8 @@ static struct row {
     {"... nor if it is gone for good",          "-o",     1, STORE_LOST,             SHERD_NEWCOMER_WELCOME   },
     {"... nor once its slot is vacant",         "-ooo",   2, VACATED,                SHERD_NEWCOMER_WELCOME   },
     {"... in a map that is live",               "-ooo",   2, VACATED | SEALING,      SHERD_NEWCOMER_MAY_RETURN},
+    {"a takeover needs it to trust the map",    "--o",    1, TAKEOVER,               SHERD_NEWCOMER_WAITS     },
+    {"... not where enough others are heard",   "-oo",    1, TAKEOVER,               SHERD_NEWCOMER_WELCOME   },
     {"another namespace needs it",              "-ooooo", 4, WEAK_STORE,             SHERD_NEWCOMER_WAITS     },
     {"... but is a cache",                      "-ooooo", 4, WEAK_CACHE,             SHERD_NEWCOMER_WELCOME   },
     {"the operator gives its store up",         "------", 4, STORE_LOST,             SHERD_NEWCOMER_WELCOME   },
@@ -126,6 +129,11 @@ static void run_row(void **state)
     if (row->flags & VACATED) m->members[0].silent_ms = m->config.vacate_after_ms;
     if (row->flags & (PUBLISHED | VACATED)) publish(m, NOW_MS);
     if (row->flags & SEALING) m->map->live--;
+    if (row->flags & TAKEOVER) {
+        m->config.provisional = true;
+        m->live_heard = m->map->live;
+        m->map->live = 0;
+    }
     assert_int_equal(sherd_newcomer_judge(m, &r, NOW_MS), row->verdict);
     free(m->next);
     free(m->map);
