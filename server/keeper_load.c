@@ -89,6 +89,8 @@ int sherd_keeper_adopt(struct sherd_keeper *k, struct sherd_bytes encoded)
     if (!sherd_keeper_wants(k, map->cluster, map->version)) return 0;
     if (!fits(k->conf, map, "a node")) {
         k->unfit_ms = k->now_ms + SHERD_KEEPER_UNFIT_MS;
+        /* To go on from an older one would give up whoever holds this. */
+        k->hold_ms = k->unfit_ms + SHERD_KEEPER_ADOPTED_MS;
         return -EINVAL;
     }
     bytes = malloc(encoded.size);

@@ -196,6 +196,7 @@ sherd_add_test(unit scrub SOURCES unit/upkeep.c
 sherd_add_test(unit throttle LINKS sherd_server_core)
 sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
+sherd_add_test(unit keeper_load LINKS sherd_fake_engine)
 sherd_add_test(unit notes LINKS sherd_fake_engine PkgConfig::LMDB)
 foreach(name chunks compare heartbeat pass recovery sealed sweep)
   sherd_add_test(unit ${name} LINKS sherd_fake_engine)
