@@ -85,6 +85,7 @@ static inline struct sherd_meta take_meta(struct sherd_bytes_reader *in)
     sherd_bytes_require(
         in, (m.flags & ~META_FLAGS_ALL) == 0 &&
                 m.size <= (uint32_t)(is_large ? SHERD_LARGE_BYTES_MAX : SHERD_VALUE_BYTES_MAX));
+    sherd_bytes_require(in, !is_large || m.checksum != 0); /* its stamp */
     return m;
 }
 

@@ -140,6 +140,22 @@ static void limit_holds(void **state)
     assert_int_equal(wire_read_all(m.frames, m.frame_count), row->rc);
 }
 
+/* A client would take it for a small value, of which it has no bytes. */
+static void a_large_value_has_a_stamp(void **state)
+{
+    struct sherd_request r = {.kind = SHERD_PREPARE, .meta.flags = SHERD_META_LARGE};
+    struct wire_message m;
+
+    (void)state;
+    r.key = (struct sherd_bytes){"k", 1};
+    for (uint64_t stamp = 0; stamp < 2; stamp++) {
+        r.meta.checksum = stamp;
+        wire_begin(&m, SHERD_REQUESTS, 1);
+        wire_send_request(&m, &r);
+        assert_int_equal(wire_read_all(m.frames, m.frame_count), stamp ? GOOD : BAD);
+    }
+}
+
 static void a_home_is_a_partition(void **state)
 {
     struct sherd_request r = {.kind = SHERD_PREPARE, .meta.flags = SHERD_META_PROVISIONAL};
@@ -342,6 +358,7 @@ int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test_setup(frames_stand_in_the_order_of_records, wire_start_over),
+        cmocka_unit_test_setup(a_large_value_has_a_stamp, wire_start_over),
         cmocka_unit_test_setup(a_home_is_a_partition, wire_start_over),
         cmocka_unit_test_setup(sizes_end_at_their_limits, wire_start_over),
         cmocka_unit_test_setup(entries_end_at_their_limit, wire_start_over),
