@@ -77,6 +77,15 @@ static void silence(struct stream *s)
     s->listing->heard &= ~sherd_slot(s->slot);
 }
 
+/* An item without entries only moves the cursor. */
+static bool was_asked_for(const struct stream *s)
+{
+    struct sherd_bytes prefix = s->listing->options.prefix;
+
+    return s->count == 0 ||
+           (s->key.size >= prefix.size && memcmp(s->key.data, prefix.data, prefix.size) == 0);
+}
+
 /* Reads the next item of the page; whoever sends them out of order would be heard out of order. */
 static void take_item(struct stream *s)
 {
@@ -89,7 +98,7 @@ static void take_item(struct stream *s)
         return;
     }
     s->hash = rc < 0 ? 0 : sherd_hash_key(s->key.data, s->key.size);
-    if (rc < 0 ||
+    if (rc < 0 || !was_asked_for(s) ||
         (cursor.size != 0 && sherd_listing_compare(s->hash, s->key, s->cursor_hash, cursor) <= 0)) {
         silence(s);
         return;

@@ -77,7 +77,7 @@ static int scan_all(struct scan *s, struct sherd_bytes within, struct sherd_byte
     for (; !s->walk.is_over && rc == 0; part++) {
         ns = sherd_engine_namespace(s->walk.client->engine);
         if (!ns || ns->id != id) sherd_walk_end(&s->walk, SHERD_NO_NAMESPACE);
-        if (s->walk.is_over || part == ns->partitions) break;
+        if (s->walk.is_over || part >= ns->partitions) break;
         rc = sherd_walk_partition(&s->walk, (uint16_t)(ns->first + part));
     }
     return rc;

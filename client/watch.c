@@ -19,7 +19,7 @@ bool sherd_watch_has_namespace(const struct sherd_watch *w)
 {
     const struct sherd_namespace *ns = sherd_engine_namespace(w->client->engine);
 
-    return ns && ns->id == w->ns;
+    return ns && ns->id == w->ns && ns->first == w->first && ns->partitions == w->part_count;
 }
 
 const struct sherd_partition *sherd_watch_partition_of(const struct sherd_watch *w, uint16_t part)

@@ -65,8 +65,9 @@ static bool take_page(struct sherd_watch_stream *s, struct sherd_bytes body)
     size_t at = HEAD_BYTES;
     int rc = 0;
 
-    if (in.broken || next == 0) return false;
-    if (from != s->position) {
+    if (in.broken || next == 0 || body.size > HEAD_BYTES + PAGE_BYTES) return false;
+    if (from != s->position || from == 0) {
+        if (body.size > HEAD_BYTES) return false; /* it was asked whether there is room or not */
         s->began = ++s->watch->moment;
         s->watch->must_check = true;
     }

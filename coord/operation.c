@@ -19,7 +19,8 @@ static bool lacked_nodes(const struct sherd_operation *op)
 /* Either of the two maps may be old: to try again finds that out. */
 static bool is_home_lost(const struct sherd_turn *t)
 {
-    return t->op->writer.is_home_lost && t->env->map->partitions[t->op->home.partition].lost;
+    return t->op->writer.is_home_lost &&
+           sherd_map_partition(t->env->map, t->op->home.partition)->lost;
 }
 
 static enum sherd_outcome outcome_of_failure(const struct sherd_turn *t)

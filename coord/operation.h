@@ -137,6 +137,7 @@ struct sherd_operation {
 
     /* The machine's own. */
     uint8_t phase, resume;
+    uint8_t k, m;                  /* the code under which it began; 0: it has met none */
     uint16_t round, prepare_round; /* they differ once a writer's ABORT or COMMIT is out */
     uint16_t pause_ms;             /* the last one under this map; 0: none */
     uint8_t attempts, quick_retries, possible_reads, overtaken_reads, corrupt_reads;

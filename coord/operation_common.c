@@ -8,6 +8,13 @@ void sherd_op_bind(struct sherd_turn *t)
     if (op->map != t->env->map) op->pause_ms = 0; /* it may end the outage, once it is live */
     op->map = t->env->map;
     op->partition = sherd_map_find(op->map, op->key, op->key_hash);
+    if (op->k == 0) {
+        op->k = op->partition->k;
+        op->m = op->partition->m;
+    }
+    /* No keeper changes a code. Shards that were made of the value would be taken for others. */
+    if (op->k != op->partition->k || op->m != op->partition->m)
+        op->partition = &sherd_partition_none;
 }
 
 void sherd_op_answer(struct sherd_turn *t, enum sherd_outcome outcome)

@@ -215,7 +215,8 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
         if (!next) break;
         last = next;
         bool is_wanted =
-            r->body.size <= next->size && memcmp(next->key, r->body.data, r->body.size) == 0;
+            t->mode == FAKE_UNFILTERED ||
+            (r->body.size <= next->size && memcmp(next->key, r->body.data, r->body.size) == 0);
         bool is_last = visits == t->c->keys_of_page || visits == r->records;
         if (is_wanted || is_last) put_item(t, r, next, is_wanted);
         if (is_last) {
@@ -287,6 +288,7 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
     switch (r->kind) {
     case SHERD_PING: a.kind = SHERD_PONG; break;
     case SHERD_GET_MAP:
+        t->c->maps_shown++;
         a.kind = SHERD_MAP;
         a.body = (struct sherd_bytes){map, encode_map(t->c, map, sizeof(map))};
         break;
@@ -295,7 +297,15 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
         a.body = (struct sherd_bytes){"{}", 2};
         break;
     case SHERD_RECOVER: a.kind = SHERD_ACK; break;
-    case SHERD_LIST: put_list(t, r, &a); return;
+    case SHERD_LIST:
+        if (r->what != SHERD_LIST_CHANGES) {
+            put_list(t, r, &a);
+            return;
+        }
+        a.kind = SHERD_PAGE;
+        a.body = t->c->changes;
+        t->c->changes_shown++;
+        break;
     default: serve_key(t, r, &a); return;
     }
     put_answer(t, &a);
@@ -363,7 +373,7 @@ static void answer_message(struct fake_turn *t, const struct sherd_envelope *req
         .count = t->answers,
         .session = request->session,
         .incarnation = t->node->incarnation,
-        .map_version = atomic_load(&t->c->version),
+        .map_version = t->mode == FAKE_BOASTING ? UINT64_MAX : atomic_load(&t->c->version),
         .clock = wall_ms() << 16,
     };
 

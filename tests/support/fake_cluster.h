@@ -4,6 +4,7 @@
 #define SHERD_TESTS_FAKE_CLUSTER_H
 
 #include <pthread.h>
+#include <sherd/base.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -13,19 +14,21 @@ enum { FAKE_NODES_MAX = 8, FAKE_BABBLE = 200 };
 /* How a node behaves; set from any thread. */
 enum fake_mode {
     FAKE_GOOD,
-    FAKE_DOWN,      /* its socket is closed; what it knew is forgotten */
-    FAKE_SILENT,    /* takes everything, answers nothing */
-    FAKE_SLOW,      /* looks at its messages only ten times a second */
-    FAKE_PAUSED,    /* does not look at them at all */
-    FAKE_BROKEN,    /* a bit of every shard it sends is wrong */
-    FAKE_GARBAGE,   /* sends malformed messages before each answer */
-    FAKE_BABBLING,  /* sends FAKE_BABBLE empty messages after each answer */
-    FAKE_REPEATING, /* sends every message twice */
-    FAKE_FORGETFUL, /* refuses every second message of a session: STALE(SESSION) */
-    FAKE_FULL,      /* NACKs every PREPARE */
-    FAKE_LIAR,      /* answers for all slots, whatever it was asked for */
-    FAKE_BUSY,      /* says with its pages that it has clients */
-    FAKE_HURRIED,   /* ... that it is in a hurry */
+    FAKE_DOWN,       /* its socket is closed; what it knew is forgotten */
+    FAKE_SILENT,     /* takes everything, answers nothing */
+    FAKE_SLOW,       /* looks at its messages only ten times a second */
+    FAKE_PAUSED,     /* does not look at them at all */
+    FAKE_BROKEN,     /* a bit of every shard it sends is wrong */
+    FAKE_GARBAGE,    /* sends malformed messages before each answer */
+    FAKE_BABBLING,   /* sends FAKE_BABBLE empty messages after each answer */
+    FAKE_REPEATING,  /* sends every message twice */
+    FAKE_FORGETFUL,  /* refuses every second message of a session: STALE(SESSION) */
+    FAKE_FULL,       /* NACKs every PREPARE */
+    FAKE_LIAR,       /* answers for all slots, whatever it was asked for */
+    FAKE_BUSY,       /* says with its pages that it has clients */
+    FAKE_HURRIED,    /* ... that it is in a hurry */
+    FAKE_UNFILTERED, /* lists keys whatever their prefix */
+    FAKE_BOASTING, /* says with each message that it has a map of a version that there cannot be */
 };
 
 struct fake_node;
@@ -36,6 +39,8 @@ struct fake_cluster {
     atomic_uint keys_of_page;           /* of a LIST; 0: all */
     atomic_uint lists_with_records;     /* LISTs that said how many records to look at */
     atomic_uint lists, new_map_at_list; /* all so far; with which `version` rises, 0: none */
+    atomic_uint maps_shown, changes_shown;
+    struct sherd_bytes changes; /* the page for LIST CHANGES; set it before one is asked for */
     char endpoints[FAKE_NODES_MAX][64];
     atomic_int modes[FAKE_NODES_MAX];
     atomic_int requests[FAKE_NODES_MAX]; /* requests for keys, taken by each node */

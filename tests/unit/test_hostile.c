@@ -1,0 +1,159 @@
+/* What a client makes of answers that are well-formed, and that no honest node gives
+ * (support/fake_cluster.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/watch_parts.h"
+#include "coord/bytes.h"
+#include "coord/wire.h"
+#include "tests/support/client_fixture.h"
+
+enum { DEADLINE_US = 20 * 1000 * 1000, PAGE_ROOM = 1 << 20, HEAD_BYTES = 16 };
+
+/* Its shards would be taken for those of the other code. */
+static void a_write_does_not_go_on_under_another_code(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(1 << 20);
+    const struct sherd_bytes value = {bytes, 1 << 20};
+    enum sherd_outcome outcome;
+
+    greet_all(f);
+    f->cluster->k = 2;
+    f->cluster->m = 4;
+    f->cluster->version = 2;
+    outcome = set(f, "key", value);
+    if (outcome == SHERD_OK) /* it had the new map from the beginning */
+        check_value(f, "key", value);
+    else
+        assert_int_equal(outcome, SHERD_NO_NAMESPACE);
+    free(bytes);
+}
+
+static bool fail_at_a_key(void *context, struct sherd_bytes key, uint64_t size)
+{
+    (void)context;
+    (void)size;
+    fail_msg("%.*s was handed out", (int)key.size, (const char *)key.data);
+    return false;
+}
+
+/* The caller may be deleting what it is handed. */
+static void a_scan_keeps_to_its_prefix(void **state)
+{
+    struct fixture *f = *state;
+    enum sherd_outcome outcome = SHERD_LOST;
+
+    assert_int_equal(set(f, "precious", TEXT("value")), SHERD_OK);
+    f->cluster->modes[3] = FAKE_UNFILTERED;
+    assert_int_equal(sherd_scan(f->client, TEXT("old"), TEXT(""), fail_at_a_key, NULL, &outcome),
+                     0);
+    assert_int_equal(outcome, SHERD_OK);
+}
+
+static void a_map_that_cannot_be_is_not_asked_for(void **state)
+{
+    struct fixture *f = *state;
+    unsigned before;
+
+    assert_int_equal(set(f, "key", TEXT("value")), SHERD_OK);
+    before = f->cluster->maps_shown;
+    f->cluster->modes[3] = FAKE_BOASTING;
+    for (unsigned i = 0; i < 50; i++)
+        assert_int_equal(set(f, "key", TEXT("value")), SHERD_OK);
+    assert_in_range(f->cluster->maps_shown, before, before + f->cluster->n); /* of greetings */
+}
+
+static struct sherd_watch *begin_watch(struct fixture *f)
+{
+    struct sherd_watch *w = NULL;
+    enum sherd_outcome outcome = SHERD_LOST;
+
+    assert_int_equal(sherd_watch_begin(f->client, TEXT(""), &w, &outcome), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    return w;
+}
+
+/* It has room for the partitions that it began with. */
+static void a_watch_ends_with_the_shape_of_its_namespace(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_watch *w = begin_watch(f);
+    struct sherd_watch_event event;
+
+    w->part_count--;
+    assert_int_equal(sherd_watch_next(w, 0, &event), 1);
+    assert_int_equal(event.kind, SHERD_WATCH_END);
+    sherd_watch_end(w);
+}
+
+/* A page that goes on from `from` and says 1 for where it ends, of about this size. */
+static struct sherd_bytes page_of_changes(uint64_t from, size_t size)
+{
+    static uint8_t room[PAGE_ROOM];
+    const struct sherd_entry entry = {
+        .ballot = {1, 1, 1},
+          .version = {1, 1, 1}
+    };
+    struct sherd_writer_buffer page = {room, HEAD_BYTES, size};
+    char key[16];
+
+    sherd_bytes_put_u64(sherd_bytes_put_u64(room, from), 1);
+    do
+        snprintf(key, sizeof(key), "k%zu", page.size);
+    while (sherd_wire_put_item(&page, TEXT(key), &entry, 1) == 0);
+    return (struct sherd_bytes){room, page.size};
+}
+
+/* How many keys a watch has learnt when each node has shown the page some
+ * times. */
+static size_t watch_pages(struct fixture *f, struct sherd_bytes page)
+{
+    enum { TIMES = 5 };
+    uint64_t began_us = sherd_clock_now_us();
+    struct sherd_watch *w = NULL;
+    struct sherd_watch_event event;
+    size_t keys;
+
+    f->cluster->changes = page;
+    w = begin_watch(f);
+    while (f->cluster->changes_shown < TIMES * f->cluster->n) {
+        assert_true(sherd_watch_next(w, 1, &event) >= 0);
+        assert_true(sherd_clock_now_us() - began_us < DEADLINE_US);
+    }
+    keys = w->keys;
+    sherd_watch_end(w);
+    return keys;
+}
+
+/* A stream that begins anew is asked even when the watch has no more room. */
+static void a_first_page_brings_no_changes(void **state)
+{
+    assert_int_equal(watch_pages(*state, page_of_changes(0, 1000)), 0);
+}
+
+static void nor_does_one_larger_than_was_asked_for(void **state)
+{
+    assert_int_equal(watch_pages(*state, page_of_changes(1, 300 << 10)), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        ON_CLUSTER(a_write_does_not_go_on_under_another_code),
+        ON_CLUSTER(a_scan_keeps_to_its_prefix),
+        ON_CLUSTER(a_map_that_cannot_be_is_not_asked_for),
+        ON_CLUSTER(a_watch_ends_with_the_shape_of_its_namespace),
+        ON_CLUSTER(a_first_page_brings_no_changes),
+        ON_CLUSTER(nor_does_one_larger_than_was_asked_for),
+    };
+
+    return cmocka_run_group_tests_name("hostile", tests, NULL, NULL);
+}
