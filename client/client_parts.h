@@ -13,7 +13,7 @@ enum {
 struct sherd_client {
     struct sherd_engine *engine;
     uint32_t timeout_ms;
-    uint16_t uploads;       /* so far */
+    uint16_t uploads;       /* in chunks, so far */
     struct sherd_txn *txns; /* that have something under way, or were not ended */
 };
 

@@ -20,7 +20,9 @@ struct sending {
 struct sherd_upload {
     struct sherd_client *client;
     uint64_t stamp, ttl_ms, size, end_us;
+    bool is_closed;             /* a commit was tried: nothing is added any more */
     bool is_uncertain;          /* a commit was */
+    uint8_t shards_missing;     /* of the chunk that lacked most */
     uint32_t ns;                /* of all that it writes; 0: not known yet */
     uint32_t sent;              /* chunks; the next one is filled in sending[sent % AHEAD] */
     enum sherd_outcome outcome; /* other than OK: it has failed */
@@ -42,8 +44,7 @@ int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl
     u->ttl_ms = ttl_ms;
     u->end_us = sherd_clock_now_us() + within_ms * UINT64_C(1000);
     /* Later than that by the nodes' clocks, too, which may be ahead of this one. */
-    u->stamp =
-        sherd_engine_clock_in(c->engine, within_ms + SHERD_CLOCK_AHEAD_MAX_MS) | c->uploads++;
+    u->stamp = sherd_engine_clock_in(c->engine, within_ms + SHERD_CLOCK_AHEAD_MAX_MS);
     memcpy(u->key_bytes, key.data, key.size);
     u->key = (struct sherd_bytes){u->key_bytes, key.size};
     *out = u;
@@ -76,6 +77,8 @@ static int wait_for(struct sherd_upload *u, struct sending *s)
     }
     if (rc == 0 && u->outcome == SHERD_OK) /* of the value, a chunk changes nothing */
         u->outcome = s->op.outcome == SHERD_UNCERTAIN ? SHERD_TIMEOUT : s->op.outcome;
+    if (rc == 0 && s->op.shards_total - s->op.shards_held > u->shards_missing)
+        u->shards_missing = (uint8_t)(s->op.shards_total - s->op.shards_held);
     return rc;
 }
 
@@ -140,6 +143,8 @@ static int send_current(struct sherd_upload *u)
     int rc = find_namespace(u);
 
     if (rc < 0 || u->outcome != SHERD_OK) return rc;
+    /* Only now: small values would use the numbers up in seconds. */
+    if (u->sent == 0) u->stamp = sherd_chunk_before(u->stamp) | u->client->uploads++;
     s->op = (struct sherd_op){.kind = SHERD_OP_SET, .ns = u->ns};
     s->op.key = key_of(u, u->sent, s->key);
     s->op.value = (struct sherd_bytes){s->bytes, s->size};
@@ -171,6 +176,7 @@ int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more, enum sherd_
 {
     int rc = 0;
 
+    if (u->is_closed) return -EINVAL;
     if (more.size > SHERD_LARGE_MAX - u->size) u->outcome = SHERD_TOO_BIG;
     if (u->outcome == SHERD_OK) u->size += more.size;
     while (more.size > 0 && u->outcome == SHERD_OK && rc == 0) {
@@ -216,6 +222,9 @@ static int write_value(struct sherd_upload *u, struct sherd_op *result)
     if (rc < 0) return rc;
     rc = sherd_client_wait(u->client, result);
     if (rc < 0) u->is_uncertain = true;
+    if (rc == 0 && result->shards_held + u->shards_missing > result->shards_total &&
+        result->outcome == SHERD_OK)
+        result->shards_held = (uint8_t)(result->shards_total - u->shards_missing);
     return rc;
 }
 
@@ -225,6 +234,7 @@ int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result)
     int rc = 0;
 
     *result = (struct sherd_op){.kind = SHERD_OP_SET, .key = u->key, .ttl_ms = u->ttl_ms};
+    u->is_closed = true;
     if (u->sent == 0) {
         result->value = (struct sherd_bytes){only->bytes, only->size};
     } else {

@@ -250,6 +250,44 @@ static void a_chunk_may_be_gone(void **state)
     free(bytes);
 }
 
+/* Else it would get a short chunk in its middle, or have its chunks given back. */
+static void nothing_is_added_after_a_commit(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_upload *u = begin(f, "key", 0);
+    enum sherd_outcome outcome = SHERD_OK;
+    struct sherd_op op;
+
+    add(u, bytes, SIZE);
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    assert_int_equal(sherd_put_write(u, (struct sherd_bytes){"", SHERD_LARGE_MAX}, &outcome),
+                     -EINVAL);
+    sherd_put_end(u);
+    struct sherd_download *d = open_value(f, "key", SIZE);
+    check_taken(d, bytes, SIZE);
+    sherd_get_end(d);
+    free(bytes);
+}
+
+static void it_is_as_safe_as_its_weakest_chunk(void **state)
+{
+    enum { EARLY = (SHERD_CHUNKS_AHEAD - 1) * SHERD_VALUE_MAX + SIZE }; /* one has been answered */
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(EARLY);
+    struct sherd_upload *u = begin(f, "key", 0);
+    struct sherd_op op;
+
+    f->cluster->modes[2] = FAKE_FULL;
+    add(u, bytes, EARLY);
+    f->cluster->modes[2] = FAKE_GOOD;
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    assert_int_equal(op.outcome, SHERD_OK);
+    assert_in_range(op.shards_held, 1, op.shards_total - 1);
+    sherd_put_end(u);
+    free(bytes);
+}
+
 static void limits(void **state)
 {
     struct fixture *f = *state;
@@ -279,6 +317,8 @@ int main(void)
         ON_CLUSTER(the_caller_may_be_slow),
         ON_CLUSTER(it_may_end_too_late),
         ON_CLUSTER(a_chunk_may_be_gone),
+        ON_CLUSTER(nothing_is_added_after_a_commit),
+        ON_CLUSTER(it_is_as_safe_as_its_weakest_chunk),
         ON_CLUSTER(limits),
     };
 

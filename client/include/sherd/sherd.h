@@ -212,12 +212,13 @@ SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, ui
                               uint32_t within_ms, struct sherd_upload **out);
 
 /* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
- * negative errno, is the end of the upload: nothing changed. */
+ * negative errno, is the end of the upload: nothing changed. After sherd_put_commit(): -EINVAL,
+ * which ends nothing. */
 SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
-/* All that was written becomes the value. `result` is filled as that of a SHERD_OP_SET. After
- * UNCERTAIN it may be called again. */
+/* All that was written becomes the value. `result` is filled as that of a SHERD_OP_SET,
+ * `shards_held` of the chunk that has fewest. After UNCERTAIN it may be called again. */
 SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 
 /* Frees the upload; one that was not committed changes nothing. NULL is allowed. */
