@@ -1,6 +1,7 @@
 #include "server/chunks.h"
 
 #include <errno.h>
+#include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,22 +16,27 @@ enum {
     NOTED_MS = 7200000, /* by then its chunks have gone, if this node looked after them */
 };
 
-/* LOOK -> SHUT -> LOOK_AGAIN -> DELETE, or to the end from any of them. */
-enum step { IDLE, LOOK, SHUT, LOOK_AGAIN, DELETE };
+/* LOOK -> SHUT -> LOOK_AGAIN -> DELETE, or to the end from any of them. One question about an
+ * upload is enough: its other chunks WAIT for the answer. */
+enum step { IDLE, WAIT, LOOK, SHUT, LOOK_AGAIN, DELETE };
+
+struct upload {
+    uint64_t stamp, client, owner_hash;
+};
 
 struct check {
     struct sherd_chunks *all;
     struct sherd_op op;
     enum step step;
     uint64_t now_ms;
-    struct sherd_chunk chunk; /* its owner is a view of `key` */
+    struct upload upload;
     size_t key_size, owner_size;
     uint8_t key[SHERD_KEY_BYTES_MAX], owner[SHERD_KEY_BYTES_MAX]; /* as nodes know them */
 };
 
 /* An upload that is not its owner's value, since when that is known. */
 struct replaced {
-    uint64_t stamp, client; /* stamp 0: the place is free */
+    struct upload upload; /* stamp 0: the place is free */
     uint64_t since_ms;
     bool is_dead; /* and never will be: none of its chunks is needed */
 };
@@ -52,9 +58,14 @@ void sherd_chunks_free(struct sherd_chunks *c) { free(c); }
 
 bool sherd_chunks_have_room(const struct sherd_chunks *c) { return c->running < CHECKS_MAX; }
 
+static bool is_same(const struct upload *a, const struct upload *b)
+{
+    return a->stamp == b->stamp && a->client == b->client && a->owner_hash == b->owner_hash;
+}
+
 static void on_done(struct sherd_op *op);
 
-static void begin(struct check *c, enum step step, enum sherd_op_kind kind)
+static bool begin(struct check *c, enum step step, enum sherd_op_kind kind)
 {
     struct sherd_bytes own = {c->key, c->key_size}, owner = {c->owner, c->owner_size};
 
@@ -62,20 +73,32 @@ static void begin(struct check *c, enum step step, enum sherd_op_kind kind)
     c->op = (struct sherd_op){
         .kind = kind,
         .key = step == DELETE ? own : owner,
-        .large = c->chunk.stamp,
+        .large = c->upload.stamp,
         .timeout_ms = TIMEOUT_MS,
         .done = on_done,
         .context = c,
     };
-    if (sherd_engine_submit(c->all->engine, &c->op) == 0) return;
+    if (sherd_engine_submit(c->all->engine, &c->op) == 0) return true;
+    c->op.outcome = SHERD_NO_MEMORY; /* it has found out nothing */
+    return false;
+}
+
+static void end(struct check *c)
+{
     c->step = IDLE;
     c->all->running--;
 }
 
-static struct replaced *find(struct sherd_chunks *c, const struct sherd_chunk *chunk)
+/* The chunk goes, or is listed again. */
+static void conclude(struct check *c, bool is_dead)
+{
+    if (!is_dead || !begin(c, DELETE, SHERD_OP_DELETE)) end(c);
+}
+
+static struct replaced *find(struct sherd_chunks *c, const struct upload *upload)
 {
     for (struct replaced *r = c->replaced; r < c->replaced + REPLACED_MAX; r++)
-        if (r->stamp == chunk->stamp && r->client == chunk->client) return r;
+        if (is_same(&r->upload, upload)) return r;
     return NULL;
 }
 
@@ -87,65 +110,76 @@ static struct replaced *place(struct sherd_chunks *c, uint64_t now_ms)
     struct replaced *oldest = NULL;
 
     for (struct replaced *r = c->replaced; r < c->replaced + REPLACED_MAX; r++) {
-        if (r->stamp == 0) return r;
+        if (r->upload.stamp == 0) return r;
         bool is_over = r->is_dead || r->since_ms + NOTED_MS <= now_ms;
         if (is_over && (!oldest || r->since_ms < oldest->since_ms)) oldest = r;
     }
     return oldest;
 }
 
-/* Whether the answer says that the owner's value is another one, or none. */
-static bool is_replaced(const struct check *c)
+/* Whether the answer says that the upload is its owner's value. */
+static bool is_value(const struct check *c)
 {
-    const struct sherd_op *op = &c->op;
-
-    if (op->outcome == SHERD_NOT_FOUND) return true;
-    if (op->outcome != SHERD_OK) return false; /* for all we know */
-    return op->large != c->chunk.stamp || op->result.version.client != c->chunk.client;
+    return c->op.outcome == SHERD_OK && c->op.large == c->upload.stamp &&
+           c->op.result.version.client == c->upload.client;
 }
 
-/* Whether that has been so for long enough; if it is news, it is noted. */
-static bool is_grace_over(const struct check *c)
+/* ... that the value is another one, or none. */
+static bool is_replaced(const struct check *c)
 {
-    struct replaced *r = find(c->all, &c->chunk);
+    return c->op.outcome == SHERD_NOT_FOUND || (c->op.outcome == SHERD_OK && !is_value(c));
+}
 
-    if (r) return r->since_ms + GRACE_MS <= c->now_ms;
+static bool is_grace_over(const struct replaced *r, uint64_t now_ms)
+{
+    return r->since_ms + GRACE_MS <= now_ms;
+}
+
+/* If it is news, it is noted. Whether it has been so for long enough. */
+static bool note_replaced(const struct check *c)
+{
+    struct replaced *r = find(c->all, &c->upload);
+
+    if (r) return is_grace_over(r, c->now_ms);
     r = place(c->all, c->now_ms);
-    if (r) *r = (struct replaced){c->chunk.stamp, c->chunk.client, c->now_ms, false};
+    if (r) *r = (struct replaced){c->upload, c->now_ms, false};
     return false;
 }
 
-static void note_dead(const struct check *c)
+/* The question about the upload is over, for all of its chunks. */
+static void answer(struct check *c)
 {
-    struct replaced *r = find(c->all, &c->chunk);
+    struct replaced *r = find(c->all, &c->upload);
+    bool is_dead = c->step == LOOK_AGAIN && is_replaced(c);
 
-    if (r) r->is_dead = true;
+    if (r) r->is_dead = is_dead;
+    if (r && is_value(c)) *r = (struct replaced){0}; /* the grace begins when it is replaced */
+    conclude(c, is_dead);
+    for (struct check *o = c->all->checks; o < c->all->checks + CHECKS_MAX; o++)
+        if (o->step == WAIT && is_same(&o->upload, &c->upload)) conclude(o, is_dead);
+}
+
+/* Whether another step of the question is under way now. */
+static bool ask_on(struct check *c)
+{
+    if (c->step == LOOK) return is_replaced(c) && note_replaced(c) && begin(c, SHUT, SHERD_OP_SHUT);
+    return c->step == SHUT && c->op.outcome == SHERD_OK && begin(c, LOOK_AGAIN, SHERD_OP_LOOK);
 }
 
 static void on_done(struct sherd_op *op)
 {
     struct check *c = op->context;
 
-    if (c->step == LOOK && is_replaced(c) && is_grace_over(c)) {
-        begin(c, SHUT, SHERD_OP_SHUT);
-    } else if (c->step == SHUT && op->outcome == SHERD_OK) {
-        begin(c, LOOK_AGAIN, SHERD_OP_LOOK);
-    } else if (c->step == LOOK_AGAIN && is_replaced(c)) {
-        note_dead(c);
-        begin(c, DELETE, SHERD_OP_DELETE);
-    } else {
-        c->step = IDLE;
-        c->all->running--;
-    }
+    if (c->step == DELETE)
+        end(c);
+    else if (!ask_on(c))
+        answer(c);
 }
 
-/* One question about an upload is enough: its other chunks are listed again. */
-static bool is_asked(const struct sherd_chunks *c, const struct sherd_chunk *chunk)
+static bool is_asked(const struct sherd_chunks *c, const struct upload *upload)
 {
     for (const struct check *o = c->checks; o < c->checks + CHECKS_MAX; o++)
-        if (o->step != IDLE && o->step != DELETE && o->chunk.stamp == chunk->stamp &&
-            o->chunk.client == chunk->client)
-            return true;
+        if (o->step != IDLE && o->step != DELETE && is_same(&o->upload, upload)) return true;
     return false;
 }
 
@@ -153,23 +187,29 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
 {
     struct check *check = c->checks;
     const struct replaced *known;
+    struct sherd_chunk chunk;
+    bool is_open;
 
     if (!sherd_chunks_have_room(c) || key.size > SHERD_KEY_BYTES_MAX) return;
+    if (!sherd_chunk_parse(sherd_key_within(key), &chunk)) return;
     while (check->step != IDLE)
         check++;
     memcpy(check->key, key.data, key.size);
     check->key_size = key.size;
-    key.data = check->key;
-    if (!sherd_chunk_parse(sherd_key_within(key), &check->chunk)) return;
-    check->owner_size = sherd_key_in(sherd_key_namespace(key), check->chunk.owner, check->owner);
-    known = find(c, &check->chunk);
-    if ((!known || !known->is_dead) && is_asked(c, &check->chunk)) return;
+    check->owner_size = sherd_key_in(sherd_key_namespace(key), chunk.owner, check->owner);
+    check->upload =
+        (struct upload){chunk.stamp, chunk.client, sherd_hash_key(check->owner, check->owner_size)};
+    known = find(c, &check->upload);
+    is_open = is_asked(c, &check->upload);
+    if (is_open && !(known && is_grace_over(known, t->now_ms))) return; /* it cannot go yet */
     c->engine = t->engine;
     c->running++;
     check->all = c;
     check->now_ms = t->now_ms;
     if (known && known->is_dead)
-        begin(check, DELETE, SHERD_OP_DELETE);
-    else
-        begin(check, LOOK, SHERD_OP_LOOK);
+        conclude(check, true);
+    else if (is_open)
+        check->step = WAIT;
+    else if (!begin(check, LOOK, SHERD_OP_LOOK))
+        end(check);
 }

@@ -33,17 +33,17 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void start_of(uint64_t stamp, uint32_t index)
+static void start_of(const char owner[4], uint64_t stamp, uint32_t index)
 {
     const struct sherd_chunk chunk = {
-        stamp, CLIENT, index, {"film", 4}
+        stamp, CLIENT, index, {owner, 4}
     };
     uint8_t key[SHERD_KEY_BYTES_MAX];
 
     sherd_chunks_start(chunks, (struct sherd_bytes){key, sherd_chunk_key(&chunk, key)}, &now);
 }
 
-static void start(uint32_t index) { start_of(STAMP, index); }
+static void start(uint32_t index) { start_of("film", STAMP, index); }
 
 static struct sherd_op *asked(enum sherd_op_kind kind)
 {
@@ -101,10 +101,12 @@ static void others_go_a_minute_after_it_was_seen(void **state)
     assert_int_equal(fake_op_count(engine), 1);
     fake_finish(engine, SHERD_OK);
     find_value(0);
-    asked(SHERD_OP_DELETE);
-    fake_finish(engine, SHERD_OK);
+    for (unsigned i = 0; i < 2; i++) { /* ... for both */
+        asked(SHERD_OP_DELETE);
+        fake_finish(engine, SHERD_OK);
+    }
     expect_nothing();
-    start(1); /* and was answered */
+    start(2); /* and for those that come later */
     asked(SHERD_OP_DELETE);
     fake_finish(engine, SHERD_OK);
     expect_nothing();
@@ -139,9 +141,24 @@ static void it_may_come_to_be_while_it_is_shut_out(void **state)
 {
     (void)state;
     begin_to_shut_out();
+    for (uint32_t i = 1; sherd_chunks_have_room(chunks); i++)
+        start(i);
     fake_finish(engine, SHERD_OK);
     find_value(STAMP);
     expect_nothing();
+    begin_to_shut_out(); /* its readers have their minute from when it is replaced */
+}
+
+/* A client's stamps are not quite unique. */
+static void another_key_has_another_upload(void **state)
+{
+    (void)state;
+    begin_to_shut_out();
+    fake_finish(engine, SHERD_OK);
+    find_value(0);
+    fake_finish(engine, SHERD_OK);
+    start_of("song", STAMP, 0);
+    asked(SHERD_OP_LOOK);
 }
 
 /* Uploads of which this node never hears again. */
@@ -151,7 +168,7 @@ static void places_come_free_again(void **state)
 
     (void)state;
     for (uint64_t i = 1; i <= PLACES; i++) {
-        start_of(STAMP + i, 0);
+        start_of("film", STAMP + i, 0);
         find_value(0);
         expect_nothing();
         engine->op_count = 0; /* it remembers only so many */
@@ -169,6 +186,7 @@ int main(void)
         ALONE(others_go_a_minute_after_it_was_seen),
         ALONE(nothing_goes_that_may_come_to_be),
         ALONE(it_may_come_to_be_while_it_is_shut_out),
+        ALONE(another_key_has_another_upload),
         ALONE(places_come_free_again),
     };
 
