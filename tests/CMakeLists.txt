@@ -241,9 +241,10 @@ add_executable(test_simulation
   simulation/locks.c simulation/losses.c simulation/markers.c simulation/namespaces.c
   simulation/network.c simulation/node.c simulation/pieces.c simulation/shrink.c simulation/story.c
   simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
-  simulation/weather.c
-  simulation/world.c ${PROJECT_SOURCE_DIR}/server/sessions.c)
-target_include_directories(test_simulation PRIVATE ${PROJECT_SOURCE_DIR})
+  simulation/uploads.c simulation/weather.c simulation/world.c
+  ${PROJECT_SOURCE_DIR}/server/chunks.c ${PROJECT_SOURCE_DIR}/server/sessions.c)
+target_include_directories(test_simulation PRIVATE
+  ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/client/include)
 target_link_libraries(test_simulation PRIVATE
   sherd_flags sherd_coord sherd_ecc sherd_history_tests)
 add_dependencies(release_tests test_simulation sherd_cli sherd_server sherd_bench)
@@ -262,6 +263,7 @@ sherd_add_simulation(rack --code 4+2 --rack --runs 500)
 sherd_add_simulation(straddle --code 1+2 --straddle --runs 1000)
 sherd_add_simulation(expiry --code 2+1 --expiry --runs 500)
 sherd_add_simulation(namespaces --code 2+1 --namespaces --runs 300)
+sherd_add_simulation(uploads --code 2+1 --uploads --runs 300)
 
 # cluster: real servers, real faults; the same programs in full size are the acceptance of their
 # issue (acceptance/). They find the executable as SHERD_CLI, and clean up after themselves.

@@ -17,6 +17,7 @@
 #include "tests/simulation/story.h"
 #include "tests/simulation/straddle.h"
 #include "tests/simulation/transactions.h"
+#include "tests/simulation/uploads.h"
 #include "tests/simulation/weather.h"
 
 enum {
@@ -127,6 +128,7 @@ static void draw_sizes(struct sim_cluster *c)
         if (c->clients < 2) c->clients = 2;
         c->plan.storm_ms += SIM_STRADDLE_STORM_MS;
     }
+    if (c->config.uploads) c->plan.storm_ms += SIM_UPLOADS_STORM_MS;
     c->default_partitions = c->partitions;
     if (c->config.namespaces) sim_namespaces_plan(c);
     if (!large) return;
@@ -300,6 +302,7 @@ static bool is_settled(const struct sim_cluster *c, const char **why)
 {
     *why = "messages are late";
     if (c->world.now_us < c->calm_us + c->weather.late_us) return false;
+    if (c->world.now_us < c->held_until_us) return false;
     *why = "the map is not live everywhere";
     if (!is_live_everywhere(c) || c->keeper.machine.change.action != 0) return false;
     for (uint16_t i = 0; i < c->partitions; i++)
@@ -312,6 +315,8 @@ static bool is_settled(const struct sim_cluster *c, const char **why)
     *why = "a node without a slot holds a shard";
     for (uint8_t key = 0; key < c->names; key++)
         if (!is_held_by_holders_alone(c, key)) return false;
+    *why = "the chunks of what is no value stay";
+    if (sim_uploads_are_left(c)) return false;
     *why = "an operation does not end";
     return !is_anybody_busy(c);
 }
@@ -370,6 +375,7 @@ static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint
         const struct sim_op *o = call_and_wait(c, kind, key);
         outcome = o ? o->op.outcome : SHERD_OK;
         if (outcome == SHERD_OK || (kind == HISTORY_GET && outcome == SHERD_NOT_FOUND)) return;
+        if (kind == HISTORY_INCREMENT && outcome == SHERD_TOO_BIG && c->uploads) return;
         if (kind != HISTORY_SET && outcome == SHERD_LOST &&
             (c->lossy || sim_expiry_is_due(c, &o->op.found)))
             return;
@@ -542,6 +548,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     boot(c);
     sim_feed_open(c);
     sim_expiry_open(c);
+    sim_uploads_open(c);
     if (!c->world.failed) start_clients(c);
     if (!c->world.failed && (c->plan.pause || c->plan.lose)) {
         storm(c, c->plan.first_ms);
@@ -555,6 +562,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     if (!c->world.failed) last_look(c);
     counts->seconds += (c->world.now_us - began_us) / SIM_SECOND;
     if (c->world.failed && c->world.trace) print_records(c);
+    sim_uploads_close(c);
 }
 
 void sim_cluster_fini(struct sim_cluster *c)

@@ -132,6 +132,7 @@ struct sim_config {
     bool straddle;               /* transactions are under way when epochs begin (straddle.h) */
     bool expiry;                 /* values expire (expiry.h) */
     bool namespaces;             /* are made and dropped (namespaces.h) */
+    bool uploads;                /* some values are large ones (uploads.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     const struct sim_skips *skips; /* NULL: none */
@@ -169,6 +170,7 @@ struct sim_cluster;
 struct sim_op;
 struct sim_feed;
 struct sim_expiry;
+struct sim_uploads;
 
 /* A client handle: of a caller, or of a node's daemon. */
 struct sim_client {
@@ -368,6 +370,8 @@ struct sim_network {
     X(shed, "parity shards shed")                         \
     X(expired, "calls that found a value expired")        \
     X(stripped, "shards of expired values freed")         \
+    X(uploads, "large values")                            \
+    X(collected, "... whose chunks were collected")       \
     X(forgotten, "tombstones gone")                       \
     X(too_hard, "histories too hard for the checker")
 
@@ -404,11 +408,12 @@ struct sim_cluster {
     uint16_t partitions, default_partitions; /* all, and the first of them */
     struct sim_key key[SIM_NAMES_MAX];
     uint32_t vacate_ms;
-    uint8_t deaf;     /* no FORGET reaches this node: it alone keeps its tombstones */
-    bool calm;        /* faults are over ... */
-    uint64_t calm_us; /* ... since then */
-    bool idle;        /* and nothing happens for minutes */
-    bool is_staged;   /* a scene is played, which bad luck and other scenes would spoil */
+    uint8_t deaf;           /* no FORGET reaches this node: it alone keeps its tombstones */
+    bool calm;              /* faults are over ... */
+    uint64_t calm_us;       /* ... since then */
+    uint64_t held_until_us; /* but a scene has held messages up until then */
+    bool idle;              /* and nothing happens for minutes */
+    bool is_staged;         /* a scene is played, which bad luck and other scenes would spoil */
     uint8_t wipes;
     uint32_t away;                             /* nodes that are not back yet, in the calm */
     uint32_t call_count, fault_count;          /* drawn so far: their numbers */
@@ -421,10 +426,11 @@ struct sim_cluster {
     bool has_transactions;
     bool undone; /* records were given up with their partition: what was committed under them, and
                     not known to be everywhere, is as if it had not been */
-    struct sim_feed *feed;     /* NULL: nobody watches */
-    struct sim_expiry *expiry; /* NULL: nothing expires */
-    int64_t ahead_ms;          /* no clock has been further ahead */
-    uint64_t clock_set_order;  /* world.order when one was last set */
+    struct sim_feed *feed;       /* NULL: nobody watches */
+    struct sim_expiry *expiry;   /* NULL: nothing expires */
+    struct sim_uploads *uploads; /* NULL: no value is large */
+    int64_t ahead_ms;            /* no clock has been further ahead */
+    uint64_t clock_set_order;    /* world.order when one was last set */
     struct sim_marker markers[SIM_MARKERS_MAX];
     uint8_t marker_count;
     int64_t next_value;

@@ -8,6 +8,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
 #include "tests/simulation/transactions.h"
+#include "tests/simulation/uploads.h"
 
 enum {
     TIMEOUT_US = 2000 * SIM_MS,
@@ -402,6 +403,7 @@ void sim_daemon_tick(struct sim_node *n)
         else if ((cell->repair || lacks_shard(n, key)) && cell->repair_at_us <= c->world.now_us)
             start_repair(n, key);
     }
+    sim_uploads_collect(n);
 }
 
 void sim_daemon_start(struct sim_node *n)

@@ -10,6 +10,7 @@
 #include "tests/simulation/pieces.h"
 #include "tests/simulation/story.h"
 #include "tests/simulation/transactions.h"
+#include "tests/simulation/uploads.h"
 #include "tests/simulation/value.h"
 
 enum {
@@ -330,6 +331,7 @@ void sim_op_step(struct sim_op *o, struct sherd_event event)
     if (o->over && o->op.outcome == SHERD_LOST && o->op.partition->k == 0) /* client/results.c */
         o->op.outcome = SHERD_NO_NAMESPACE;
     if (o->over) {
+        sim_uploads_look(o);
         o->done(o);
         return;
     }

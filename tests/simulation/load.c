@@ -6,6 +6,7 @@
 #include "tests/simulation/namespaces.h"
 #include "tests/simulation/story.h"
 #include "tests/simulation/transactions.h"
+#include "tests/simulation/uploads.h"
 
 enum {
     CALLS_AT_ONCE = 2,
@@ -175,6 +176,7 @@ static void describe(struct sim_op *o, struct history_call *call)
     case HISTORY_SET:
         call->value = ++c->next_value;
         sim_op_set_value(o, call->value);
+        sim_uploads_give(o);
         sim_expiry_give(o);
         break;
     default: o->delta = call->value = ++c->next_value; break;
@@ -250,6 +252,7 @@ static struct sim_op *draw(struct sim_cluster *c)
     enum history_kind kind = kinds[sim_below(&c->world, sizeof(kinds))];
     uint64_t timeout_us = TIMEOUT_MIN_US + sim_below(&c->world, TIMEOUT_MAX_US - TIMEOUT_MIN_US);
 
+    if (c->uploads && sim_below(&c->world, 3) == 0) kind = HISTORY_SET;
     return may_call(cl, key) ? make(cl, kind, key, timeout_us) : NULL;
 }
 
@@ -260,6 +263,7 @@ static void begin(struct sim_op *o)
     sim_trace(&o->client->cluster->world, "%s asks: %s key %u, value %lld",
               sim_who(o->client->address).text, history_kind_name((enum history_kind)o->kind),
               o->key, (long long)value);
+    sim_uploads_hold_up(o);
     sim_op_submit(o);
 }
 

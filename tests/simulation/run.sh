@@ -102,13 +102,16 @@ pieces() {
 2+1 750 --namespaces
 2+2 250 --namespaces --takeover
 1+2 750 --namespaces --takeover
+4+2 250 --uploads
+2+1 750 --uploads
+1+2 1000 --uploads
 8+3 2000
 3+4 4000
 4+2 10500
 3+2 10000
 2+2 24500
-2+1 53000
-1+2 51750
+2+1 52000
+1+2 50750
 LIST
 }
 

@@ -1,7 +1,7 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
- *                        [--straddle] [--expiry] [--namespaces] [--trace] [--shrink]
+ *                        [--straddle] [--expiry] [--namespaces] [--uploads] [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -22,13 +22,14 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, namespaces, trace, shrink;
+    bool large, takeover, rack, straddle, expiry, namespaces, uploads, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
-    fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
-                "[--rack] [--straddle] [--expiry] [--namespaces] [--trace] [--shrink]\n");
+    fprintf(to,
+            "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
+            "[--rack] [--straddle] [--expiry] [--namespaces] [--uploads] [--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -61,6 +62,7 @@ static bool parse_option(int c, struct options *o)
     case 'd': return o->straddle = true;
     case 'e': return o->expiry = true;
     case 'n': return o->namespaces = true;
+    case 'u': return o->uploads = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -79,6 +81,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"straddle",   no_argument,       NULL, 'd'},
         {"expiry",     no_argument,       NULL, 'e'},
         {"namespaces", no_argument,       NULL, 'n'},
+        {"uploads",    no_argument,       NULL, 'u'},
         {"trace",      no_argument,       NULL, 't'},
         {"shrink",     no_argument,       NULL, 'k'},
         {NULL,         0,                 NULL, 0  }
@@ -106,6 +109,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->straddle) printf("%sstraddle", before);
     if (o->expiry) printf("%sexpiry", before);
     if (o->namespaces) printf("%snamespaces", before);
+    if (o->uploads) printf("%suploads", before);
 }
 
 static void print_counts(const struct sim_counts *n, const struct options *o)
@@ -173,6 +177,7 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .straddle = o->straddle,
                                     .expiry = o->expiry,
                                     .namespaces = o->namespaces,
+                                    .uploads = o->uploads,
                                     .trace = o->trace,
                                     .checker = checker};
         sim_cluster_run(c, &config, counts);

@@ -1,5 +1,9 @@
 #include "tests/simulation/weather.h"
 
+#include <sys/param.h>
+
+#include "tests/simulation/uploads.h"
+
 static uint32_t pick(struct sim_world *w, const uint32_t *choices, size_t count)
 {
     return choices[sim_below(w, count)];
@@ -73,6 +77,14 @@ static void make_way_for_namespaces(struct sim_world *w, struct sim_weather *wea
     weather->fault_us = PICK(w, 30000, 100000, 400000);
 }
 
+/* So few calls that a large value is often the last, and is still there when its upload ends. */
+static void make_way_for_uploads(struct sim_world *w, struct sim_weather *weather)
+{
+    weather->gap_us = PICK(w, 20000, 60000, 200000);
+    weather->skew_ms = MIN(weather->skew_ms, SIM_UPLOADS_SKEW_MS);
+    weather->jump_ms = SIM_UPLOADS_SKEW_MS;
+}
+
 static void turn_off(struct sim_weather *w, uint32_t kinds)
 {
 #define X(name, unit, text) \
@@ -109,6 +121,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     }
     if (c->config.straddle) make_way_for_straddling(&c->weather);
     if (c->config.namespaces) make_way_for_namespaces(w, &c->weather);
+    if (c->config.uploads) make_way_for_uploads(w, &c->weather);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }
