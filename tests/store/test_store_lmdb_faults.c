@@ -425,6 +425,29 @@ static void repairs_leave_some_of_the_disk(void **state)
     lmdb_close(f);
 }
 
+/* The file system knows nothing of a turn before its commit. */
+static void room_is_not_given_twice(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_store *s;
+    unsigned char text[16];
+    struct statvfs system;
+    uint32_t number = 0;
+
+    open_on_small_disk(f);
+    s = f->store;
+    for (unsigned turn = 0; turn < 3; turn++) {
+        for (; s->ops->has_room(s, 16, SHARD_MAX, false); number++) {
+            struct sherd_store_key key = numbered(number, text);
+            assert_int_equal(put_new(s, &key, (struct sherd_bytes){zeros, SHARD_MAX}, NULL), 0);
+        }
+        assert_int_equal(s->ops->sync(s), 0);
+    }
+    assert_int_equal(statvfs(f->directory, &system), 0);
+    assert_true(number > 0 && system.f_bavail * system.f_frsize >= 8 << 20);
+    lmdb_close(f);
+}
+
 /* Shards come faster than the store asks for its room; then deletes that free nothing. */
 static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
 {
@@ -517,6 +540,7 @@ int main(void)
         TEST(full_disk_can_be_emptied),
         TEST(repairs_leave_some_of_the_disk),
         TEST(pages_that_were_of_no_use_count_again_when_most_is_gone),
+        TEST(room_is_not_given_twice),
         TEST(maps_fit_on_a_disk_that_somebody_else_has_filled),
         TEST(headroom_is_not_made_of_the_last_blocks),
         TEST(largest_file_is_a_fault),
