@@ -142,10 +142,9 @@ static inline bool sherd_request_has_home(const struct sherd_request *r)
 /* Of a PREPARE or INSERT. */
 static inline bool sherd_request_brings_shard(const struct sherd_request *r)
 {
-    /* Who repairs a value that has expired by his clock makes no shards of it. */
-    if (r->kind == SHERD_INSERT && r->meta.expires_ms != 0 && r->meta.size != 0 &&
-        r->shard.size == 0)
-        return false;
+    /* Who repairs a value that has expired by his clock makes no shards of it, nor who rebuilds
+     * parity that others have shed. */
+    if (r->kind == SHERD_INSERT && r->meta.size != 0 && r->shard.size == 0) return false;
     return !sherd_meta_is_bare(&r->meta);
 }
 

@@ -175,12 +175,19 @@ static bool is_held_here(const struct sherd_pass *pass, const struct sherd_seen 
     return sherd_slots_has(holds, pass->slot);
 }
 
+/* Parity that others have let go may not fit here either. With room it is repaired later. */
+static bool is_shed(const struct sherd_pass *pass, const struct sherd_seen *seen)
+{
+    return seen->shed != 0 && pass->slot >= sherd_ecc_k(pass->ecc);
+}
+
 static void give_own(struct sherd_pass *pass, const struct sherd_seen *seen)
 {
     uint64_t wall_ms = pass->turn->wall_ms;
 
     if (is_held_here(pass, seen, wall_ms)) return;
-    if (sherd_meta_is_bare(&seen->meta)) insert_own(pass, seen, (struct sherd_bytes){NULL, 0});
+    if (sherd_meta_is_bare(&seen->meta) || is_shed(pass, seen))
+        insert_own(pass, seen, (struct sherd_bytes){NULL, 0});
     /* Of an expired value shards may be gone, and none is missed. */
     else if (!rebuild_own(pass, seen) && !sherd_meta_is_empty(&seen->meta, wall_ms))
         repair(pass);

@@ -219,6 +219,31 @@ static void run_row(void **state)
     close_world(w);
 }
 
+/* Slots 0 and 2 change places: this node learns parity. With more of that, another holder would be
+ * there to say that it has shed its own. */
+static void parity_that_others_have_shed_is_not_rebuilt(void **state)
+{
+    struct world *w = open_world(true);
+    struct sherd_partition *p = &w->sealed.map->partitions[0];
+    struct fake_call *call = NULL;
+
+    (void)state;
+    p->node[0] = 2;
+    p->node[2] = 0;
+    p->learners = 4;
+    p->voters = p->open[0].voters = p->open[1].voters = w->engine->heard = 3;
+    p->incarnation[0] = p->open[1].incarnation[0] = p->open[0].incarnation[0];
+    add_key(w, (const char *const[]){"c1", "c1", ""});
+    w->engine->listed[0].seen[0].shed = sherd_slot(3);
+    assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    call = fake_call(w->engine, SHERD_INSERT);
+    assert_non_null(call);
+    assert_null(call->request.shard.data);
+    fake_answer_kind(call, SHERD_ACK);
+    close_world(w);
+}
+
 /* Ends of a pass over one key that must be inserted (REBUILD) or repaired (SCAN). */
 static struct end_row {
     const char *name;
@@ -428,6 +453,7 @@ int main(void)
         cmocka_unit_test(answers_of_another_epoch_are_not_looked_at),
         cmocka_unit_test(a_new_map_ends_it_but_not_before_what_is_in_flight),
         cmocka_unit_test(another_incarnation_has_not_done_it),
+        cmocka_unit_test(parity_that_others_have_shed_is_not_rebuilt),
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(parts_of_a_byte_add_up),
         cmocka_unit_test(a_scan_keeps_to_the_rate_and_a_catch_up_does_not),
