@@ -36,9 +36,9 @@ struct sherd_ballot sherd_service_raise_floor(struct sherd_service *s, uint16_t 
     return state->floor;
 }
 
-/* False: the record cannot be read any more. */
+/* Whether there was a shard to free: then the record's views are gone. */
 static bool strip_expired(struct sherd_service *s, const struct sherd_store_key *key,
-                          struct sherd_record *record)
+                          const struct sherd_record *record)
 {
     bool stripped = false;
 
@@ -49,7 +49,7 @@ static bool strip_expired(struct sherd_service *s, const struct sherd_store_key 
             stripped = true;
         }
     }
-    return !stripped || sherd_service_load(s, key, false, record) == 0; /* the views are gone */
+    return stripped;
 }
 
 /* A lone committed tombstone, or expired value without its shard, from before the floor's reach. */
@@ -102,7 +102,6 @@ static void visit(struct sherd_service *s, const struct sherd_store_key *key,
     struct sherd_ballot bounds = sherd_ballot_max(record->promised, record->refused);
     struct sherd_change change = {0};
 
-    if (!strip_expired(s, key, record)) return;
     if (sherd_record_has_bounds(record) &&
         sherd_record_tidy(record, sherd_service_raise_floor(s, key->partition, bounds))) {
         change.bounds = true;
@@ -151,6 +150,13 @@ static unsigned records_a_tick(const struct sherd_service *s)
     return WALK_RECORDS + (s->walk_visited > 0 ? WALK_MORE * s->walk_gone / s->walk_visited : 0);
 }
 
+/* On a disk a change takes room before it gives any back, and a turn that does not fit is undone.
+ */
+static bool has_room_to_change(const struct sherd_service *s)
+{
+    return s->store->ops->limit || s->store->ops->has_room(s->store, 0, 0, true);
+}
+
 void sherd_service_walk(struct sherd_service *s)
 {
     struct sherd_store_key key;
@@ -177,7 +183,10 @@ void sherd_service_walk(struct sherd_service *s)
         s->walk.key = (struct sherd_bytes){s->walk_key, key.key.size};
         s->walk_visited++;
         s->walk_gone += record.count == 1 && sherd_entry_is_gone(&record.entries[0], s->wall_ms);
-        visit(s, &s->walk, &record);
+        bool stripped = strip_expired(s, &s->walk, &record);
+        if (!stripped || sherd_service_load(s, &s->walk, false, &record) == 0)
+            visit(s, &s->walk, &record);
+        if (stripped && !has_room_to_change(s)) return;
         left--;
     }
 }

@@ -190,6 +190,7 @@ enum what {
     TOMBSTONE,
     EXPIRING,
     REPAIRED /* when it had expired */,
+    SHED, /* at the others, when it was rebuilt */
     UNDECIDED,
     UNDECIDED_TOMBSTONE
 };
@@ -213,6 +214,7 @@ static struct row {
     {"... nor at the end of time",           EXPIRING,    3 * MINUTE_MS,  WALL_MS + 1,   0, "s"},
     {"a repair of it brings no shard",       REPAIRED,    3 * MINUTE_MS,  GRACE_MS,      0, "f"},
     {"... and it stays as long as with one", REPAIRED,    3 * MINUTE_MS,  GRACE_MS - 1,  0, "" },
+    {"nor does a rebuild of what is shed",   SHED,        3 * MINUTE_MS,  0,             0, "" },
     {"what is undecided does not expire",    UNDECIDED,   3 * MINUTE_MS,  GRACE_MS,      0, "s"},
 };
 /* clang-format on */
@@ -227,7 +229,7 @@ static void put(const struct row *row)
     }
     if (row->what == EXPIRING || row->what == REPAIRED || row->what == UNDECIDED)
         r.meta.expires_ms = WALL_MS - row->expired_ms;
-    if (row->what == REPAIRED) {
+    if (row->what == REPAIRED || row->what == SHED) {
         r.kind = SHERD_INSERT;
         r.shard = (struct sherd_bytes){NULL, 0};
     }
@@ -253,6 +255,40 @@ static void run_row(void **state)
     if (s->dead.count != 0) strcat(then, "f");
     assert_string_equal(then, row->then);
     tear_down(NULL);
+}
+
+static bool has_no_room(const struct sherd_store *store, size_t key_size, size_t shard_size,
+                        bool use_reserve)
+{
+    (void)store, (void)key_size, (void)shard_size, (void)use_reserve;
+    return false;
+}
+
+/* A turn that does not fit is undone, and would be tried again for ever. */
+static void a_full_disk_frees_one_expired_shard_a_turn(void **state)
+{
+    const struct sherd_store_ops *memory = s->store->ops;
+    struct sherd_store_ops full_disk = *memory;
+    struct sherd_store_stats stats;
+
+    (void)state;
+    for (const char *key = "abc"; *key; key++) {
+        struct sherd_request r = request_of(SHERD_PREPARE, 3 * MINUTE_MS);
+        r.key = (struct sherd_bytes){key, 1};
+        r.meta.expires_ms = WALL_MS - GRACE_MS;
+        serve_then(r);
+        r.kind = SHERD_COMMIT;
+        serve_then(r);
+    }
+    full_disk.has_room = has_no_room;
+    full_disk.limit = NULL;
+    for (unsigned left = 3; left-- > 0;) {
+        s->store->ops = &full_disk;
+        sherd_service_walk(s);
+        s->store->ops = memory;
+        memory->stats(s->store, &stats);
+        assert_int_equal(stats.shards, left);
+    }
 }
 
 static void many_tombstones_are_found_fast(void **state)
@@ -481,6 +517,7 @@ int main(void)
         ALONE(a_page_of_repairs_is_sent_until_it_has_arrived),
         ALONE(the_lowest_holder_repairs_who_is_not_in_the_mask),
         ALONE(the_others_leave_it_to_it),
+        ALONE(a_full_disk_frees_one_expired_shard_a_turn),
         ALONE(many_tombstones_are_found_fast),
         ALONE(a_clock_that_was_ahead_refuses_no_writes),
         cmocka_unit_test(chunks_are_looked_after_when_their_upload_has_ended),
