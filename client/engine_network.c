@@ -405,7 +405,8 @@ static void on_newer_map(void *owner, struct sherd_peer *p, uint64_t version)
     /* A new term is asked for at once: a server must know of it before it seals a peer's map. */
     bool is_new_term = version > e->version_asked + SHERD_TERM_GAP / 2;
 
-    if (version > UINT32_MAX) return; /* of no map: it would seem a new term again and again */
+    /* Versions are epochs, of 32 bits. A larger one would look like a new term each time. */
+    if (version > UINT32_MAX) return;
     if (version > e->version_told) {
         e->version_told = version;
         if (e->has_woken)

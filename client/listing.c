@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/engine_parts.h"
+#include "coord/bytes.h"
 
 enum { DEFAULT_PAGE_BYTES = 1 << 20, DEFAULT_TIMEOUT_MS = 2000 };
 
@@ -80,10 +81,7 @@ static void silence(struct stream *s)
 /* An item without entries only moves the cursor. */
 static bool was_asked_for(const struct stream *s)
 {
-    struct sherd_bytes prefix = s->listing->options.prefix;
-
-    return s->count == 0 ||
-           (s->key.size >= prefix.size && memcmp(s->key.data, prefix.data, prefix.size) == 0);
+    return s->count == 0 || sherd_bytes_has_prefix(s->key, s->listing->options.prefix);
 }
 
 /* Reads the next item of the page; whoever sends them out of order would be heard out of order. */

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/client_parts.h"
 #include "client/clock.h"
@@ -21,7 +22,7 @@ struct sherd_upload {
     struct sherd_client *client;
     uint64_t stamp, ttl_ms, size, end_us;
     bool is_closed;             /* a commit was tried: nothing is added any more */
-    bool is_uncertain;          /* a commit was */
+    bool is_uncertain;          /* a commit ended UNCERTAIN: the value may stand */
     uint8_t shards_missing;     /* of the chunk that lacked most */
     uint32_t ns;                /* of all that it writes; 0: not known yet */
     uint32_t sent;              /* chunks; the next one is filled in sending[sent % AHEAD] */
@@ -77,8 +78,8 @@ static int wait_for(struct sherd_upload *u, struct sending *s)
     }
     if (rc == 0 && u->outcome == SHERD_OK) /* of the value, a chunk changes nothing */
         u->outcome = s->op.outcome == SHERD_UNCERTAIN ? SHERD_TIMEOUT : s->op.outcome;
-    if (rc == 0 && s->op.shards_total - s->op.shards_held > u->shards_missing)
-        u->shards_missing = (uint8_t)(s->op.shards_total - s->op.shards_held);
+    if (rc == 0)
+        u->shards_missing = (uint8_t)MAX(u->shards_missing, s->op.shards_total - s->op.shards_held);
     return rc;
 }
 
@@ -143,7 +144,7 @@ static int send_current(struct sherd_upload *u)
     int rc = find_namespace(u);
 
     if (rc < 0 || u->outcome != SHERD_OK) return rc;
-    /* Only now: small values would use the numbers up in seconds. */
+    /* It gets its number with its first chunk: small values would use all up in seconds. */
     if (u->sent == 0) u->stamp = sherd_chunk_before(u->stamp) | u->client->uploads++;
     s->op = (struct sherd_op){.kind = SHERD_OP_SET, .ns = u->ns};
     s->op.key = key_of(u, u->sent, s->key);
@@ -222,9 +223,9 @@ static int write_value(struct sherd_upload *u, struct sherd_op *result)
     if (rc < 0) return rc;
     rc = sherd_client_wait(u->client, result);
     if (rc < 0) u->is_uncertain = true;
-    if (rc == 0 && result->shards_held + u->shards_missing > result->shards_total &&
-        result->outcome == SHERD_OK)
-        result->shards_held = (uint8_t)(result->shards_total - u->shards_missing);
+    if (rc == 0 && result->outcome == SHERD_OK)
+        result->shards_held =
+            (uint8_t)MIN(result->shards_held, result->shards_total - u->shards_missing);
     return rc;
 }
 

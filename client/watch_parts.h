@@ -82,7 +82,7 @@ struct sherd_watch_state {
 /* watch.c. Those that return int: 1: w->out is filled, 0: there is nothing to tell, or negative
  * errno. */
 
-/* Whether there still is the namespace: asked after each poll. */
+/* Whether there still is the namespace, with the partitions that it had: asked after each poll. */
 bool sherd_watch_has_namespace(const struct sherd_watch *w);
 
 /* The partition, as the map has it now. */

@@ -21,7 +21,7 @@ enum {
 static bool is_watched(const struct sherd_watch *w, struct sherd_bytes key)
 {
     return sherd_watch_has_namespace(w) && sherd_key_namespace(key) == w->ns &&
-           key.size >= w->prefix_size && memcmp(key.data, w->prefix, w->prefix_size) == 0 &&
+           sherd_bytes_has_prefix(key, (struct sherd_bytes){w->prefix, w->prefix_size}) &&
            sherd_client_is_key(sherd_key_within(key));
 }
 
@@ -67,7 +67,8 @@ static bool take_page(struct sherd_watch_stream *s, struct sherd_bytes body)
 
     if (in.broken || next == 0 || body.size > HEAD_BYTES + PAGE_BYTES) return false;
     if (from != s->position || from == 0) {
-        if (body.size > HEAD_BYTES) return false; /* it was asked whether there is room or not */
+        /* A first page brings no changes: it is asked for even when there is no room for any. */
+        if (body.size > HEAD_BYTES) return false;
         s->began = ++s->watch->moment;
         s->watch->must_check = true;
     }

@@ -15,6 +15,12 @@
 #include <stdbool.h>
 #include <string.h>
 
+static inline bool sherd_bytes_has_prefix(struct sherd_bytes bytes, struct sherd_bytes prefix)
+{
+    return prefix.size == 0 ||
+           (bytes.size >= prefix.size && memcmp(bytes.data, prefix.data, prefix.size) == 0);
+}
+
 static inline uint8_t *sherd_bytes_put_u8(uint8_t *at, uint8_t v)
 {
     *at = v;

@@ -12,11 +12,11 @@
 
 #include "coord/limits.h"
 
-/* What names a chunk. Stamp and client together are of one upload: the entry has the stamp as its
- * checksum, and the client in its version. */
+/* What names a chunk. Stamp, client and owner name one upload (a client's stamps may repeat): the
+ * entry has the stamp as its checksum, and the client in its version. */
 struct sherd_chunk {
     uint64_t stamp;  /* a clock of ballots: until when the upload may end; the low 16 bits count the
-                        uploads of one client */
+                        uploads in chunks of one client */
     uint64_t client; /* whose ballot the entry has */
     uint32_t index;
     struct sherd_bytes owner; /* the caller's key */

@@ -72,7 +72,7 @@ void sherd_changes_add(struct sherd_changes *c, struct sherd_bytes key,
 static bool is_wanted(struct sherd_bytes key, struct sherd_bytes prefix)
 {
     if (prefix.size == 0) return *(const uint8_t *)key.data != SHERD_OWN_KEY;
-    return key.size >= prefix.size && memcmp(key.data, prefix.data, prefix.size) == 0;
+    return sherd_bytes_has_prefix(key, prefix);
 }
 
 /* Copies what is wanted of the items from *at on, which it moves to where it stopped. False: no

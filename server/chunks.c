@@ -124,7 +124,7 @@ static bool is_value(const struct check *c)
            c->op.result.version.client == c->upload.client;
 }
 
-/* ... that the value is another one, or none. */
+/* Whether it says that the value is another one, or none. */
 static bool is_replaced(const struct check *c)
 {
     return c->op.outcome == SHERD_NOT_FOUND || (c->op.outcome == SHERD_OK && !is_value(c));
@@ -132,22 +132,22 @@ static bool is_replaced(const struct check *c)
 
 static bool is_grace_over(const struct replaced *r, uint64_t now_ms)
 {
-    return r->since_ms + GRACE_MS <= now_ms;
+    return r && r->since_ms + GRACE_MS <= now_ms;
 }
 
-/* If it is news, it is noted. Whether it has been so for long enough. */
-static bool note_replaced(const struct check *c)
+/* The note of it, which may be a new one; NULL: there is no place. */
+static const struct replaced *note_replaced(const struct check *c)
 {
     struct replaced *r = find(c->all, &c->upload);
 
-    if (r) return is_grace_over(r, c->now_ms);
+    if (r) return r;
     r = place(c->all, c->now_ms);
     if (r) *r = (struct replaced){c->upload, c->now_ms, false};
-    return false;
+    return r;
 }
 
 /* The question about the upload is over, for all of its chunks. */
-static void answer(struct check *c)
+static void conclude_all(struct check *c)
 {
     struct replaced *r = find(c->all, &c->upload);
     bool is_dead = c->step == LOOK_AGAIN && is_replaced(c);
@@ -162,7 +162,9 @@ static void answer(struct check *c)
 /* Whether another step of the question is under way now. */
 static bool ask_on(struct check *c)
 {
-    if (c->step == LOOK) return is_replaced(c) && note_replaced(c) && begin(c, SHUT, SHERD_OP_SHUT);
+    if (c->step == LOOK)
+        return is_replaced(c) && is_grace_over(note_replaced(c), c->now_ms) &&
+               begin(c, SHUT, SHERD_OP_SHUT);
     return c->step == SHUT && c->op.outcome == SHERD_OK && begin(c, LOOK_AGAIN, SHERD_OP_LOOK);
 }
 
@@ -173,7 +175,7 @@ static void on_done(struct sherd_op *op)
     if (c->step == DELETE)
         end(c);
     else if (!ask_on(c))
-        answer(c);
+        conclude_all(c);
 }
 
 static bool is_asked(const struct sherd_chunks *c, const struct upload *upload)
@@ -188,7 +190,7 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
     struct check *check = c->checks;
     const struct replaced *known;
     struct sherd_chunk chunk;
-    bool is_open;
+    bool is_being_asked;
 
     if (!sherd_chunks_have_room(c) || key.size > SHERD_KEY_BYTES_MAX) return;
     if (!sherd_chunk_parse(sherd_key_within(key), &chunk)) return;
@@ -200,15 +202,15 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
     check->upload =
         (struct upload){chunk.stamp, chunk.client, sherd_hash_key(check->owner, check->owner_size)};
     known = find(c, &check->upload);
-    is_open = is_asked(c, &check->upload);
-    if (is_open && !(known && is_grace_over(known, t->now_ms))) return; /* it cannot go yet */
+    is_being_asked = is_asked(c, &check->upload);
+    if (is_being_asked && !is_grace_over(known, t->now_ms)) return; /* it cannot go yet */
     c->engine = t->engine;
     c->running++;
     check->all = c;
     check->now_ms = t->now_ms;
     if (known && known->is_dead)
         conclude(check, true);
-    else if (is_open)
+    else if (is_being_asked)
         check->step = WAIT;
     else if (!begin(check, LOOK, SHERD_OP_LOOK))
         end(check);

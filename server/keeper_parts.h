@@ -53,7 +53,7 @@ struct sherd_keeper {
     uint8_t *bytes; /* the current map as published; NULL: none */
     size_t size;
     uint64_t live;         /* durably known; membership.map->live may be ahead for a moment */
-    uint64_t hold_ms;      /* after a write error, or a node's map: no decision before */
+    uint64_t hold_ms;      /* after a write error, or any node's map: no decision before */
     int write_error;       /* negative errno of the last attempt, or 0 */
     uint64_t unfit_ms;     /* no map is asked for before this: the last did not fit */
     uint64_t sealing_ms;   /* when the current map was published */

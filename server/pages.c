@@ -6,6 +6,7 @@
 
 #include <sherd/ecc.h>
 
+#include "coord/bytes.h"
 #include "server/service_parts.h"
 
 enum {
@@ -43,9 +44,7 @@ static bool put_item(struct sherd_writer_buffer *page, struct sherd_bytes key,
 static bool is_wanted(const struct sherd_request *r, const struct sherd_store_key *key,
                       const struct sherd_record *record)
 {
-    if (r->body.size != 0 &&
-        (key->key.size < r->body.size || memcmp(key->key.data, r->body.data, r->body.size) != 0))
-        return false;
+    if (!sherd_bytes_has_prefix(key->key, r->body)) return false;
     for (uint8_t i = 0; i < record->count; i++) {
         const struct sherd_entry *e = &record->entries[i];
         if (e->ballot.clock < r->since) continue;

@@ -42,7 +42,7 @@ struct sherd_lmdb_note {
 
 /* What the file system has left, as it was when it was asked last. */
 struct sherd_lmdb_room {
-    uint64_t asked_us;     /* 0: never */
+    uint64_t asked_us;     /* 0: it is to be asked at once */
     uint64_t system_bytes; /* all that the file system can hold */
     uint64_t system_free_bytes;
     uint64_t file_free_bytes; /* of pages of the file that are not in use */

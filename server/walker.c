@@ -150,11 +150,12 @@ static unsigned records_a_tick(const struct sherd_service *s)
     return WALK_RECORDS + (s->walk_visited > 0 ? WALK_MORE * s->walk_gone / s->walk_visited : 0);
 }
 
-/* On a disk a change takes room before it gives any back, and a turn that does not fit is undone.
- */
+/* On a disk a change takes room before it frees any, and a turn that does not fit is undone. */
 static bool has_room_to_change(const struct sherd_service *s)
 {
-    return s->store->ops->limit || s->store->ops->has_room(s->store, 0, 0, true);
+    bool is_in_memory = s->store->ops->limit != NULL;
+
+    return is_in_memory || s->store->ops->has_room(s->store, 0, 0, true);
 }
 
 void sherd_service_walk(struct sherd_service *s)

@@ -242,6 +242,7 @@ static void list_chunk(struct sim_node *n, const struct upload *u, uint32_t inde
     struct sherd_bytes owner = sim_key_bytes(c, u->key);
     const struct sherd_chunk chunk = {u->stamp, u->client, index, sherd_key_within(owner)};
     struct sherd_engine *e = engine_of(n);
+    /* A thousand times as fast: the minute of grace takes 60 ms. */
     const struct sherd_turn turn = {.engine = e, .now_ms = c->world.now_us};
     uint8_t within[SHERD_KEY_BYTES_MAX], key[SHERD_KEY_BYTES_MAX];
     size_t size = sherd_chunk_key(&chunk, within);

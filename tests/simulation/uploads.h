@@ -6,7 +6,7 @@
  * writes: an upload only knows which nodes look after one. Judged is that no read which begins
  * after a chunk has gone finds the value, and that in the calm no other chunks stay.
  *
- * Minutes are made short: clocks differ by less, and the grace for readers passes at once. */
+ * Minutes are made short: clocks differ by less, and the grace for readers takes 60 ms. */
 #ifndef SHERD_TESTS_SIMULATION_UPLOADS_H
 #define SHERD_TESTS_SIMULATION_UPLOADS_H
 
@@ -24,8 +24,7 @@ void sim_uploads_close(struct sim_cluster *c);
  * repeated. */
 void sim_uploads_give(struct sim_op *o);
 
-/* Before it is submitted: some of its messages may be held up until the upload has been given up.
- */
+/* Before it is submitted: some of its messages may be held up beyond its stamp. */
 void sim_uploads_hold_up(const struct sim_op *o);
 
 /* Of an operation that is over: if it has found a large value, sets `current` and judges that. */

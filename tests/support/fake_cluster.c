@@ -303,7 +303,7 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
             return;
         }
         a.kind = SHERD_PAGE;
-        a.body = t->c->changes;
+        a.body = r->since == 0 ? t->c->first_changes : t->c->changes;
         t->c->changes_shown++;
         break;
     default: serve_key(t, r, &a); return;

@@ -35,12 +35,15 @@ struct fake_node;
 
 struct fake_cluster {
     void *context;
-    unsigned k, m, n;
+    atomic_uint k, m; /* their sum stays */
+    unsigned n;
     atomic_uint keys_of_page;           /* of a LIST; 0: all */
     atomic_uint lists_with_records;     /* LISTs that said how many records to look at */
     atomic_uint lists, new_map_at_list; /* all so far; with which `version` rises, 0: none */
     atomic_uint maps_shown, changes_shown;
-    struct sherd_bytes changes; /* the page for LIST CHANGES; set it before one is asked for */
+    /* Pages for LIST CHANGES: from the beginning, and from anywhere else. Set them before one is
+     * asked for. */
+    struct sherd_bytes first_changes, changes;
     char endpoints[FAKE_NODES_MAX][64];
     atomic_int modes[FAKE_NODES_MAX];
     atomic_int requests[FAKE_NODES_MAX]; /* requests for keys, taken by each node */

@@ -141,8 +141,9 @@ static void it_may_come_to_be_while_it_is_shut_out(void **state)
 {
     (void)state;
     begin_to_shut_out();
-    for (uint32_t i = 1; sherd_chunks_have_room(chunks); i++)
+    for (uint32_t i = 1; i < 32; i++)
         start(i);
+    assert_false(sherd_chunks_have_room(chunks)); /* they wait */
     fake_finish(engine, SHERD_OK);
     find_value(STAMP);
     expect_nothing();

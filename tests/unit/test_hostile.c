@@ -15,7 +15,7 @@
 #include "coord/wire.h"
 #include "tests/support/client_fixture.h"
 
-enum { DEADLINE_US = 20 * 1000 * 1000, PAGE_ROOM = 1 << 20, HEAD_BYTES = 16 };
+enum { DEADLINE_US = 20 * 1000 * 1000, PAGE_ROOM = 300 << 10, HEAD_BYTES = 16 };
 
 /* Its shards would be taken for those of the other code. */
 static void a_write_does_not_go_on_under_another_code(void **state)
@@ -94,10 +94,11 @@ static void a_watch_ends_with_the_shape_of_its_namespace(void **state)
     sherd_watch_end(w);
 }
 
-/* A page that goes on from `from` and says 1 for where it ends, of about this size. */
+/* A page that goes from position `from`, 0 or 1, to 1, of about this size. */
 static struct sherd_bytes page_of_changes(uint64_t from, size_t size)
 {
-    static uint8_t room[PAGE_ROOM];
+    static uint8_t rooms[2][PAGE_ROOM];
+    uint8_t *room = rooms[from];
     const struct sherd_entry entry = {
         .ballot = {1, 1, 1},
           .version = {1, 1, 1}
@@ -112,9 +113,8 @@ static struct sherd_bytes page_of_changes(uint64_t from, size_t size)
     return (struct sherd_bytes){room, page.size};
 }
 
-/* How many keys a watch has learnt when each node has shown the page some
- * times. */
-static size_t watch_pages(struct fixture *f, struct sherd_bytes page)
+/* How many keys a watch has learnt when each node has shown some pages, of these sizes. */
+static size_t watch_pages(struct fixture *f, size_t first_size, size_t size)
 {
     enum { TIMES = 5 };
     uint64_t began_us = sherd_clock_now_us();
@@ -122,7 +122,8 @@ static size_t watch_pages(struct fixture *f, struct sherd_bytes page)
     struct sherd_watch_event event;
     size_t keys;
 
-    f->cluster->changes = page;
+    f->cluster->first_changes = page_of_changes(0, first_size);
+    f->cluster->changes = page_of_changes(1, size);
     w = begin_watch(f);
     while (f->cluster->changes_shown < TIMES * f->cluster->n) {
         assert_true(sherd_watch_next(w, 1, &event) >= 0);
@@ -133,15 +134,20 @@ static size_t watch_pages(struct fixture *f, struct sherd_bytes page)
     return keys;
 }
 
-/* A stream that begins anew is asked even when the watch has no more room. */
-static void a_first_page_brings_no_changes(void **state)
+static void pages_of_changes_are_taken(void **state)
 {
-    assert_int_equal(watch_pages(*state, page_of_changes(0, 1000)), 0);
+    assert_true(watch_pages(*state, HEAD_BYTES, 1000) > 0);
 }
 
-static void nor_does_one_larger_than_was_asked_for(void **state)
+/* A stream that begins anew is asked even when the watch has no more room. */
+static void but_no_first_page_that_has_any(void **state)
 {
-    assert_int_equal(watch_pages(*state, page_of_changes(1, 300 << 10)), 0);
+    assert_int_equal(watch_pages(*state, 1000, HEAD_BYTES), 0);
+}
+
+static void nor_one_larger_than_was_asked_for(void **state)
+{
+    assert_int_equal(watch_pages(*state, HEAD_BYTES, PAGE_ROOM), 0);
 }
 
 int main(void)
@@ -151,8 +157,9 @@ int main(void)
         ON_CLUSTER(a_scan_keeps_to_its_prefix),
         ON_CLUSTER(a_map_that_cannot_be_is_not_asked_for),
         ON_CLUSTER(a_watch_ends_with_the_shape_of_its_namespace),
-        ON_CLUSTER(a_first_page_brings_no_changes),
-        ON_CLUSTER(nor_does_one_larger_than_was_asked_for),
+        ON_CLUSTER(pages_of_changes_are_taken),
+        ON_CLUSTER(but_no_first_page_that_has_any),
+        ON_CLUSTER(nor_one_larger_than_was_asked_for),
     };
 
     return cmocka_run_group_tests_name("hostile", tests, NULL, NULL);

@@ -219,8 +219,7 @@ static void run_row(void **state)
     close_world(w);
 }
 
-/* Slots 0 and 2 change places: this node learns parity. With more of that, another holder would be
- * there to say that it has shed its own. */
+/* This node learns parity, slot 2. At 2+1 there is no other: the slot that has shed is made up. */
 static void parity_that_others_have_shed_is_not_rebuilt(void **state)
 {
     struct world *w = open_world(true);
@@ -230,7 +229,7 @@ static void parity_that_others_have_shed_is_not_rebuilt(void **state)
     (void)state;
     p->node[0] = 2;
     p->node[2] = 0;
-    p->learners = 4;
+    p->learners = sherd_slot(2);
     p->voters = p->open[0].voters = p->open[1].voters = w->engine->heard = 3;
     p->incarnation[0] = p->open[1].incarnation[0] = p->open[0].incarnation[0];
     add_key(w, (const char *const[]){"c1", "c1", ""});
