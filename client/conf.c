@@ -82,6 +82,17 @@ static const struct rule *rule_of(const char *option)
     return NULL; /* unreachable: only options with a rule are given this check */
 }
 
+/* Always decimal: libconfuse would take node 010 for node 8. */
+static int parse_number(cfg_t *cfg, cfg_opt_t *option, const char *text, void *out)
+{
+    char *end = NULL;
+
+    *(long *)out = strtol(text, &end, 10); /* what is too large is so for its rule, too */
+    if (end != text && *end == '\0') return 0;
+    cfg_error(cfg, "%s = %.80s: must be a decimal number", cfg_opt_name(option), text);
+    return -1;
+}
+
 static int check_option(cfg_t *cfg, cfg_opt_t *option)
 {
     const char *name = cfg_opt_name(option);
@@ -398,14 +409,14 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
 static cfg_t *new_cfg(void)
 {
     cfg_opt_t node[] = {CFG_STR("endpoint", "", CFGF_NONE), CFG_STR("zone", "", CFGF_NONE),
-                        CFG_INT("weight", 1, CFGF_NONE), CFG_END()};
+                        CFG_INT_CB("weight", 1, CFGF_NONE, parse_number), CFG_END()};
     cfg_opt_t options[] = {
         CFG_STR("cluster", "sherd", CFGF_NONE),
         CFG_STR("code", "4+2", CFGF_NONE),
         CFG_STR("keeper", "", CFGF_NONE),
-        CFG_INT("partitions", SHERD_DEFAULT_PARTITIONS, CFGF_NONE),
-        CFG_INT("straggler_ms", 20, CFGF_NONE),
-        CFG_INT("self", SHERD_CONF_NO_SELF, CFGF_NONE),
+        CFG_INT_CB("partitions", SHERD_DEFAULT_PARTITIONS, CFGF_NONE, parse_number),
+        CFG_INT_CB("straggler_ms", 20, CFGF_NONE, parse_number),
+        CFG_INT_CB("self", SHERD_CONF_NO_SELF, CFGF_NONE, parse_number),
         CFG_STR("keeper_dir", "", CFGF_NONE),
         CFG_STR("state_dir", "/var/lib/sherd", CFGF_NONE),
         CFG_STR("store", "memory", CFGF_NONE),
@@ -413,7 +424,7 @@ static cfg_t *new_cfg(void)
         CFG_STR("max_memory", "0", CFGF_NONE),
         CFG_STR("recovery_rate", "64MiB", CFGF_NONE),
         CFG_STR("scrub_rate", "8MiB", CFGF_NONE),
-        CFG_INT("vacate_after_ms", 30000, CFGF_NONE),
+        CFG_INT_CB("vacate_after_ms", 30000, CFGF_NONE, parse_number),
         CFG_STR("log_level", "info", CFGF_NONE),
         CFG_SEC("node", node, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES),
         CFG_FUNC("include", on_include),
