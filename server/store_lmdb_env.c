@@ -168,8 +168,9 @@ static void ask_room(struct sherd_lmdb *m)
     struct statvfs system;
 
     if (is_room_known(r, now_us)) return;
+    if (m->changed) return; /* the file system would not count what is yet to be committed */
     if (statvfs(m->directory, &system) < 0) return;
-    r->asked_us = m->changed ? 0 : now_us; /* it does not count what is yet to be committed */
+    r->asked_us = now_us;
     r->system_bytes = (uint64_t)system.f_blocks * system.f_frsize;
     r->system_free_bytes = (uint64_t)system.f_bavail * system.f_frsize;
     r->put_bytes = 0;
