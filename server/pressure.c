@@ -152,6 +152,7 @@ void sherd_service_regain(struct sherd_service *s, const struct sherd_store_key 
 {
     const struct sherd_entry *e = &record->entries[0];
 
+    if (!s->states[key->partition].voter) return; /* its room is for what it has yet to learn */
     if (record->count == 1 && e->committed && !e->has_shard &&
         !sherd_meta_is_empty(&e->meta, s->wall_ms) && cache_with_parity(s, key->partition) &&
         !sherd_service_sheds(s, key->partition))

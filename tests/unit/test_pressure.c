@@ -59,9 +59,12 @@ static void parity_is_missed_with_room_again(void **state)
     sherd_service_walk(s);
     assert_int_equal(s->repair.count, 0);
     s->pressure.pressed = false;
-    s->now_ms += MINUTE_MS;
-    sherd_service_walk(s);
-    assert_int_equal(s->repair.count, 1);
+    for (size_t votes = 0; votes < 2; votes++) { /* a learner's room is for what is yet to come */
+        s->states[0].voter = votes;
+        s->now_ms += MINUTE_MS;
+        sherd_service_walk(s);
+        assert_int_equal(s->repair.count, votes);
+    }
     assert_int_equal(sherd_service_load(s, &key, false, &record), 0);
     assert_false(record.entries[0].shed);
 }
