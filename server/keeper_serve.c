@@ -140,7 +140,7 @@ static void explain_map(const struct sherd_keeper *k, const struct sherd_report 
                  (unsigned long long)r->map_version,
                  sherd_newcomer_is_needed(m, r->node, k->now_ms)
                      ? "keep it as it is, too few others are heard to do without it"
-                     : "stop it and remove its store");
+                     : "stop it and move its store away");
 }
 
 /* Into the peer's `refusal`. False: the report was only late. */
@@ -174,7 +174,7 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
     else if (r->incarnation != k->membership.members[r->node].incarnation)
         snprintf(out, size,
                  "speaks for a memory that it had before: late, or its store was put back; if this "
-                 "is said again, stop it and remove its store");
+                 "is said again, stop it and move its store away");
     else
         return false;
     return true;

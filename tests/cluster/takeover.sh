@@ -38,7 +38,7 @@ miss_a_map 5 1 2 3 4
 nodes start 1 2 3 4 0
 status_says 'map 100000[2-9], live'
 nodes start 5
-status_says 'node 5 holds map 2 of a keeper that was lost.*remove its store'
+status_says 'node 5 holds map 2 of a keeper that was lost.*move its store away'
 nodes wipe 5
 nodes start 5
 is_whole
