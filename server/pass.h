@@ -2,9 +2,9 @@
  *
  * REBUILD   this node is learner: for each key that certainly has a value, its own shard is made
  *           from k others and inserted beneath whatever newer is undecided here; of parity that
- * others have shed, the entry alone SCAN      closes older epochs: every key that is not held alike
- * by all voters is repaired CATCH_UP  the same, for this node's sake: it was away, or was asked to
- * look
+ *           others have shed, the entry alone
+ * SCAN      closes older epochs: every key that is not held alike by all voters is repaired
+ * CATCH_UP  the same, for this node's sake: it was away, or was asked to look
  *
  * What is in doubt becomes a REPAIR operation, which finishes what is undecided. A pass is DONE
  * only if nothing was left in doubt; otherwise AGAIN: the owner repeats it later. What was inserted
