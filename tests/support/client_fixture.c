@@ -107,3 +107,20 @@ void get_once_from(struct fixture *f, enum fake_mode mode)
     check_value(f, "k", TEXT("value"));
     set_modes(f, FAKE_GOOD);
 }
+
+static bool fail_at_a_key(void *context, struct sherd_bytes key, uint64_t size)
+{
+    (void)context;
+    (void)size;
+    fail_msg("%.*s was handed out", (int)key.size, (const char *)key.data);
+    return false;
+}
+
+void scan_for_nothing(struct fixture *f, const char *prefix, enum sherd_outcome expected)
+{
+    enum sherd_outcome outcome = SHERD_OUTCOME_COUNT;
+
+    assert_int_equal(sherd_scan(f->client, TEXT(prefix), TEXT(""), fail_at_a_key, NULL, &outcome),
+                     0);
+    assert_int_equal(outcome, expected);
+}

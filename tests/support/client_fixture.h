@@ -27,6 +27,8 @@ enum sherd_outcome set(struct fixture *f, const char *key, struct sherd_bytes va
 void check_value(struct fixture *f, const char *key, struct sherd_bytes value);
 /* Sets "k" to "value", and reads it once while all nodes are so. */
 void get_once_from(struct fixture *f, enum fake_mode mode);
+/* The scan must hand out no key, and end so. */
+void scan_for_nothing(struct fixture *f, const char *prefix, enum sherd_outcome expected);
 void run(struct fixture *f, struct sherd_op *op);
 uint8_t *noise(size_t size); /* malloc'ed bytes, the same every time */
 

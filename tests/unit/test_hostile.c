@@ -37,25 +37,14 @@ static void a_write_does_not_go_on_under_another_code(void **state)
     free(bytes);
 }
 
-static bool fail_at_a_key(void *context, struct sherd_bytes key, uint64_t size)
-{
-    (void)context;
-    (void)size;
-    fail_msg("%.*s was handed out", (int)key.size, (const char *)key.data);
-    return false;
-}
-
 /* The caller may be deleting what it is handed. */
 static void a_scan_keeps_to_its_prefix(void **state)
 {
     struct fixture *f = *state;
-    enum sherd_outcome outcome = SHERD_LOST;
 
     assert_int_equal(set(f, "precious", TEXT("value")), SHERD_OK);
     f->cluster->modes[3] = FAKE_UNFILTERED;
-    assert_int_equal(sherd_scan(f->client, TEXT("old"), TEXT(""), fail_at_a_key, NULL, &outcome),
-                     0);
-    assert_int_equal(outcome, SHERD_OK);
+    scan_for_nothing(f, "old", SHERD_OK);
 }
 
 static void a_map_that_cannot_be_is_not_asked_for(void **state)

@@ -42,6 +42,7 @@ static void it_waits_until_a_newer_map_can_be_shown_again(void **state)
     k->membership.config.provisional = true;
     assert_int_equal(show(k, NODES, 5), 0);
     assert_int_equal(show(k, NODES + 1, 6), -EINVAL);
+    assert_true(k->hold_ms > k->now_ms);
     k->now_ms = k->hold_ms - 1;
     assert_true(sherd_keeper_wants(k, k->membership.map->cluster, 6));
     k->now_ms = 1;

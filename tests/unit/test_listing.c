@@ -114,23 +114,6 @@ static void slots_that_are_named_are_enough_and_all_needed(void **state)
     assert_int_equal(list_slots(f, 0x3f), SHERD_LISTING_FAILED);
 }
 
-static bool fail_at_a_key(void *context, struct sherd_bytes key, uint64_t size)
-{
-    (void)context;
-    (void)size;
-    fail_msg("%.*s was handed out", (int)key.size, (const char *)key.data);
-    return false;
-}
-
-static void scan_for_nothing(struct fixture *f, const char *prefix, enum sherd_outcome expected)
-{
-    enum sherd_outcome outcome = SHERD_OUTCOME_COUNT;
-
-    assert_int_equal(sherd_scan(f->client, TEXT(prefix), TEXT(""), fail_at_a_key, NULL, &outcome),
-                     0);
-    assert_int_equal(outcome, expected);
-}
-
 /* Else a long way without a key would also count as time in which nothing moved. */
 static void a_scan_that_found_nothing_goes_on_under_a_new_map(void **state)
 {
