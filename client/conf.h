@@ -44,6 +44,7 @@ struct sherd_conf {
     char store[16];               /* "memory" or "lmdb" */
     bool is_store_lost;           /* not in the file: --store-lost of sherd-server */
     bool is_keeper_lost;          /* likewise --keeper-lost */
+    bool accepts_old_store;       /* ... and --accept-old-store */
     uint32_t sync_ms;             /* lmdb: between two syncs; 0: one before each answer */
     uint64_t max_memory_bytes;    /* 0: the server's default */
     uint64_t recovery_rate_bytes; /* a second; 0: unlimited */

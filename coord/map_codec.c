@@ -23,7 +23,7 @@ enum {
     EPOCH_FIXED_BYTES = 8,
     VOTER_BYTES = 6,
     CHECKSUM_BYTES = 8,
-    REPORT_FIXED_BYTES = 2 + 5 * 8 + 4 + 2 + 1,
+    REPORT_FIXED_BYTES = 2 + 6 * 8 + 4 + 2 + 1,
 };
 
 /* A map has room for a successor: an epoch is a version in 32 bits, and every slot may be given a
@@ -459,6 +459,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = sherd_bytes_put_u64(at, r->map_version);
     at = sherd_bytes_put_u64(at, r->live);
     at = sherd_bytes_put_u64(at, r->endpoint);
+    at = sherd_bytes_put_u64(at, r->serial);
     at = sherd_bytes_put_u32(at, r->term);
     at = sherd_bytes_put_u16(at, r->partitions);
     *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
@@ -489,6 +490,7 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->map_version = sherd_bytes_take_u64(&b);
     out->live = sherd_bytes_take_u64(&b);
     out->endpoint = sherd_bytes_take_u64(&b);
+    out->serial = sherd_bytes_take_u64(&b);
     out->term = sherd_bytes_take_u32(&b);
     out->partitions = sherd_bytes_take_u16(&b);
     uint8_t flags = sherd_bytes_take_u8(&b);

@@ -42,6 +42,7 @@ struct sherd_report {
     uint64_t map_version; /* the newest map it holds: it has sealed this one */
     uint64_t live;        /* the newest version that it knows to be live */
     uint64_t endpoint;    /* hash of the one that it listens on (newcomer.h) */
+    uint64_t serial;      /* of its store (server/serial.h); 0: that is in memory */
     uint32_t term;        /* of the map it holds */
     uint16_t partitions;  /* of that map; the sets below have no bits beyond */
     bool is_store_lost;   /* the operator says so of the one that it had before (newcomer.h) */

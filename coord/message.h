@@ -28,7 +28,7 @@ enum sherd_message_kind {
     SHERD_RECOVER = 21, /* look through all partitions now; answer ACK */
     SHERD_RESERVE = 22, /* credit for a large message; it comes in an envelope, later */
     /* to the keeper */
-    SHERD_HEARTBEAT = 24, /* body: struct sherd_report; answer SEALED or NACK; maps are pushed */
+    SHERD_HEARTBEAT = 24, /* body: struct sherd_report; answer HEARD or NACK; maps are pushed */
     SHERD_ACCEPT_LOSS = 25,
     SHERD_NAMESPACE = 26, /* body: struct sherd_namespace_change; answer SEALED or NACK */
     /* answers */
@@ -43,6 +43,7 @@ enum sherd_message_kind {
     SHERD_MAP = 40,
     SHERD_SEALED = 41,
     SHERD_STATS_ARE = 42,
+    SHERD_HEARD = 43, /* with the highest serial heard of the store (PROTOCOL 7.13) */
 };
 
 enum sherd_request_flags {
@@ -169,7 +170,7 @@ struct sherd_answer {
                                 its epoch, and its clock, tombstones may have been forgotten */
     uint8_t entry_count;     /* STATE, PROMISED */
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
-    struct sherd_bytes body; /* PAGE: items (wire.h); MAP: an encoded map; STATS_ARE: text */
+    struct sherd_bytes body; /* PAGE: items (wire.h); MAP: a map; STATS_ARE: text; HEARD: a `u64` */
 };
 
 #endif

@@ -54,6 +54,7 @@ static const uint8_t answer_fields[] = {
     [SHERD_MAP] = KNOWN | ANSWER_BODY,
     [SHERD_SEALED] = KNOWN | MAP_VERSION,
     [SHERD_STATS_ARE] = KNOWN | ANSWER_BODY,
+    [SHERD_HEARD] = KNOWN | ANSWER_BODY,
 };
 
 enum {

@@ -18,6 +18,7 @@ add_library(sherd_server_core STATIC
   keeper_audit.c
   keeper_file.c
   keeper_load.c
+  keeper_serials.c
   keeper_serve.c
   keeper_stats.c
   node_state.c

@@ -1,6 +1,7 @@
 #include "server/heartbeat.h"
 
 #include "client/log.h"
+#include "coord/bytes.h"
 #include "coord/map_codec.h"
 
 enum {
@@ -38,6 +39,14 @@ void sherd_heartbeat_init(struct sherd_heartbeat *h, struct sherd_engine *engine
     sherd_engine_on_push(engine, on_push, h);
 }
 
+static void note_serial(struct sherd_heartbeat *h, struct sherd_bytes body)
+{
+    struct sherd_bytes_reader in = sherd_bytes_read(body);
+
+    if (body.size == sizeof(uint64_t))
+        atomic_store(&h->progress->serial_heard, sherd_bytes_take_u64(&in));
+}
+
 static void on_reported(void *context, const struct sherd_answer *answer)
 {
     struct sherd_heartbeat *h = context;
@@ -47,6 +56,8 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     heard_keeper(h);
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
     if (h->is_map_wanted) return;
+    if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);
+    atomic_store(&h->progress->is_answered, true);
     if (answer->kind == SHERD_NACK && !h->is_refused)
         log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;
@@ -58,6 +69,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     struct sherd_request r = {.kind = SHERD_HEARTBEAT, .shard_frame = -1};
 
     h->sealed->report.is_sealing = h->sealed->next != NULL;
+    h->sealed->report.serial = atomic_load(&h->progress->serial);
     h->sealed->report.refuses = atomic_load(&h->progress->refuses);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->progress->full_until_ms);
     r.body.data = body;

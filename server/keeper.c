@@ -223,6 +223,7 @@ static void keeper_free(struct sherd_keeper *k)
     if (k->socket) zmq_close(k->socket);
     if (k->stop_in) zmq_close(k->stop_in);
     if (k->stop_out) zmq_close(k->stop_out);
+    sherd_keeper_serials_close(&k->serials);
     sherd_keeper_file_close(&k->file);
     free(k->bytes);
     free(k->membership.map);
@@ -260,9 +261,10 @@ int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_conte
         return -ENOMEM;
     }
     k->conf = conf;
-    k->file.lock = -1;
+    k->file.lock = k->serials.fd = -1;
     k->now_ms = sherd_clock_now_us() / 1000;
     rc = sherd_keeper_load(k, init);
+    if (rc == 0) sherd_keeper_serials_open(&k->serials, conf->keeper_dir);
     if (rc == 0) rc = open_sockets(k, zmq_context);
     if (rc == 0) rc = start_thread(k);
     if (rc < 0) {

@@ -14,6 +14,7 @@
 #include "server/keeper.h"
 #include "server/keeper_audit.h"
 #include "server/keeper_file.h"
+#include "server/keeper_serials.h"
 #include "server/router.h"
 
 enum {
@@ -27,18 +28,19 @@ enum {
 };
 
 /* What was refused or odd: for STATS. */
-#define SHERD_KEEPER_COUNTER_MAP(X)                                                 \
-    X(heartbeats)                                                                   \
-    X(reports_refused) /* no such node, another cluster, a newer map, newcomer.h */ \
-    X(bad_message)                                                                  \
-    X(bad_request)                                                                  \
-    X(maps_published)                                                               \
-    X(write_errors)                                                                 \
+#define SHERD_KEEPER_COUNTER_MAP(X)                                              \
+    X(heartbeats)                                                                \
+    X(reports_refused) /* no such node, another cluster, newcomer.h, serial.h */ \
+    X(bad_message)                                                               \
+    X(bad_request)                                                               \
+    X(maps_published)                                                            \
+    X(write_errors)                                                              \
     X(messages_dropped) /* the peer is gone or does not read */
 
 struct sherd_keeper_peer {
     zmq_msg_t identity; /* of the connection of the last heartbeat */
     bool known;
+    bool has_old_store;         /* a report told of one, and none was taken up since */
     uint64_t map_version, live; /* as last reported */
     uint64_t cluster;           /* likewise, also if that was refused */
     uint64_t warned_ms;         /* last log line about a refused report; 0: none */
@@ -50,6 +52,7 @@ struct sherd_keeper {
     const struct sherd_conf *conf;
     struct sherd_membership membership;
     struct sherd_keeper_file file;
+    struct sherd_keeper_serials serials;
     uint8_t *bytes; /* the current map as published; NULL: none */
     size_t size;
     uint64_t live;         /* durably known; membership.map->live may be ahead for a moment */

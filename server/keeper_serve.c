@@ -7,6 +7,7 @@
 
 #include "client/clock.h"
 #include "client/log.h"
+#include "coord/bytes.h"
 #include "coord/map_codec.h"
 #include "coord/newcomer.h"
 #include "server/keeper_parts.h"
@@ -204,6 +205,16 @@ static void remember_peer(struct sherd_keeper *k, const struct sherd_report *r)
     peer->known = zmq_msg_copy(&peer->identity, &k->in.identity) == 0;
     peer->map_version = r->map_version;
     peer->live = r->live;
+    peer->has_old_store = false;
+}
+
+static void answer_heard(struct sherd_keeper *k, const struct sherd_request *r,
+                         const struct sherd_report *report)
+{
+    uint8_t body[sizeof(uint64_t)];
+
+    sherd_bytes_put_u64(body, sherd_keeper_serials_heard(&k->serials, report));
+    answer(k, r, SHERD_HEARD, (struct sherd_bytes){body, sizeof(body)});
 }
 
 static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
@@ -215,6 +226,13 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
     if (sherd_report_decode(r->body, &report) < 0) {
         k->counters.bad_request++;
         refuse(k, r, SHERD_REASON_BAD);
+        return;
+    }
+    /* Or the report was overtaken: only its sender can tell, by the answer. */
+    if (report.serial < sherd_keeper_serials_heard(&k->serials, &report)) {
+        k->counters.reports_refused++;
+        k->peers[report.node].has_old_store = true;
+        answer_heard(k, r, &report);
         return;
     }
     verdict = sherd_newcomer_judge(&k->membership, &report, k->now_ms);
@@ -233,7 +251,8 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         return;
     }
     remember_peer(k, &report);
-    answer_plain(k, r, SHERD_SEALED);
+    sherd_keeper_serials_note(&k->serials, &report);
+    answer_heard(k, r, &report);
     push(k, report.node, false);
 }
 

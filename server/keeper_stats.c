@@ -31,8 +31,12 @@ static const char *refusal_of(const struct sherd_keeper *k, uint16_t id)
 {
     const struct sherd_keeper_peer *peer = &k->peers[id];
 
-    return peer->refused_ms != 0 && k->now_ms - peer->refused_ms <= SHERD_ALIVE_MS ? peer->refusal
-                                                                                   : NULL;
+    if (peer->refused_ms != 0 && k->now_ms - peer->refused_ms <= SHERD_ALIVE_MS)
+        return peer->refusal;
+    /* Such a server ends, and reports no more. */
+    if (peer->has_old_store && !sherd_member_is_alive(&k->membership.members[id], k->now_ms))
+        return "was started on an old copy of its store, and has ended: its log says what to do";
+    return NULL;
 }
 
 static json_t *node_json(const struct sherd_keeper *k, uint16_t id)
@@ -51,12 +55,12 @@ static json_t *node_json(const struct sherd_keeper *k, uint16_t id)
         else
             learns++;
     }
-    return json_pack("{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i,s:s*}", "id", id, "endpoint",
+    return json_pack("{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i,s:o,s:s*}", "id", id, "endpoint",
                      node->endpoint, "zone", node->zone, "weight", node->weight, "incarnation",
                      hex(node->incarnation), "state", state_of(k, member), "heard_ms_ago",
                      member->heard_ms ? number(silent_ms) : json_null(), "map_version",
-                     number(member->map_version), "voter_of", votes, "learner_of", learns,
-                     "refused", refusal_of(k, id));
+                     number(member->map_version), "voter_of", votes, "learner_of", learns, "serial",
+                     number(k->serials.of[id].serial), "refused", refusal_of(k, id));
 }
 
 static json_t *nodes_json(const struct sherd_keeper *k)

@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 #include <zmq.h>
 
+#include "client/clock.h"
 #include "client/conf.h"
 #include "client/log.h"
 #include "client/standard.h"
@@ -20,6 +22,7 @@
 #include "server/service.h"
 
 enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6 };
+enum { KEEPER_WAIT_MS = 1000, KEEPER_LOOK_US = 1000 };
 
 static atomic_bool stop; /* lock-free: a signal handler may set it */
 
@@ -34,7 +37,7 @@ static int usage(FILE *out, int code)
     fprintf(
         out,
         "usage: sherd-server --config FILE [--self N] [--keeper-dir DIR] [--init]\n"
-        "                    [--keeper-lost] [--store-lost] [-n]\n"
+        "                    [--keeper-lost] [--store-lost] [--accept-old-store] [-n]\n"
         "\n"
         "  --config FILE     the configuration (conf/sherd.conf shows every option)\n"
         "  --self N          which of its nodes this is, instead of `self` in the file\n"
@@ -47,6 +50,10 @@ static int usage(FILE *out, int code)
         "                    or where the old store could answer reads later (m >= k; see "
         "README).\n"
         "                    For one start: given always, a disk that is not mounted is lost\n"
+        "  --accept-old-store\n"
+        "                    serve from an old copy of this node's store, instead of ending. A "
+        "last\n"
+        "                    resort, for one start: older and deleted values may come back\n"
         "  -n                only check the configuration\n"
         "  --version         print the version\n"
         "\n"
@@ -59,21 +66,22 @@ static int usage(FILE *out, int code)
 
 struct arguments {
     const char *config, *self, *keeper_dir;
-    bool init, keeper_lost, store_lost, check_only, version, help, bad;
+    bool init, keeper_lost, store_lost, accept_old_store, check_only, version, help, bad;
 };
 
 static struct arguments parse(int argc, char **argv)
 {
     static const struct option options[] = {
-        {"config",      required_argument, NULL, 'c'},
-        {"self",        required_argument, NULL, 's'},
-        {"keeper-dir",  required_argument, NULL, 'k'},
-        {"init",        no_argument,       NULL, 'i'},
-        {"keeper-lost", no_argument,       NULL, 'K'},
-        {"store-lost",  no_argument,       NULL, 'l'},
-        {"version",     no_argument,       NULL, 'v'},
-        {"help",        no_argument,       NULL, 'h'},
-        {NULL,          0,                 NULL, 0  },
+        {"config",           required_argument, NULL, 'c'},
+        {"self",             required_argument, NULL, 's'},
+        {"keeper-dir",       required_argument, NULL, 'k'},
+        {"init",             no_argument,       NULL, 'i'},
+        {"keeper-lost",      no_argument,       NULL, 'K'},
+        {"store-lost",       no_argument,       NULL, 'l'},
+        {"accept-old-store", no_argument,       NULL, 'o'},
+        {"version",          no_argument,       NULL, 'v'},
+        {"help",             no_argument,       NULL, 'h'},
+        {NULL,               0,                 NULL, 0  },
     };
     struct arguments a = {0};
     int c;
@@ -86,6 +94,7 @@ static struct arguments parse(int argc, char **argv)
         case 'i': a.init = true; break;
         case 'K': a.keeper_lost = true; break;
         case 'l': a.store_lost = true; break;
+        case 'o': a.accept_old_store = true; break;
         case 'n': a.check_only = true; break;
         case 'v': a.version = true; break;
         case 'h': a.help = true; break;
@@ -117,6 +126,16 @@ static void raise_descriptor_limit(void)
     setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+/* Only the keeper can tell that a store is an old copy. But a node serves without it, too. */
+static int await_verdict(struct sherd_service *service, const struct sherd_progress *progress)
+{
+    uint64_t until_us = sherd_clock_now_us() + KEEPER_WAIT_MS * UINT64_C(1000);
+
+    while (!atomic_load(&progress->is_answered) && sherd_clock_now_us() < until_us)
+        usleep(KEEPER_LOOK_US);
+    return sherd_service_check_serial(service);
+}
+
 /* Runs the node's threads until a signal; 0 or negative errno. */
 static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
 {
@@ -137,6 +156,7 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
         rc = sherd_background_start(conf, zmq_context, &life, &progress, &background);
         if (rc < 0) log_error("background: %s", zmq_strerror(-rc));
     }
+    if (rc == 0 && life.kept) rc = await_verdict(service, &progress);
     if (rc == 0) {
         log_info("node %d serves %s", conf->self, conf->nodes[conf->self].endpoint);
         rc = sherd_service_run(service, &stop);
@@ -155,6 +175,7 @@ static bool apply_arguments(const struct arguments *a, struct sherd_conf *conf)
 
     conf->is_store_lost = a->store_lost;
     conf->is_keeper_lost = a->keeper_lost;
+    conf->accepts_old_store = a->accept_old_store;
     if (a->self) conf->self = (int)strtonum(a->self, 0, last, &error);
     if (error) {
         fprintf(stderr, "sherd-server: --self %s: %s has nodes 0 to %d\n", a->self, a->config,

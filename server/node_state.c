@@ -8,7 +8,8 @@
 
 enum {
     STATE_MAGIC = 0x736e6873, /* "shns" */
-    STATE_FORMAT = 1,
+    STATE_FORMAT = 2,
+    FORMAT_WITHOUT_SERIALS = 1,
     HASH_BYTES = 8,
 };
 
@@ -25,6 +26,8 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
     at = sherd_bytes_put_u64(at, state->incarnation);
     at = sherd_bytes_put_u64(at, state->live);
     at = sherd_bytes_put_u64(at, state->seen);
+    at = sherd_bytes_put_u64(at, state->serial);
+    at = sherd_bytes_put_u64(at, state->serial_heard);
     for (uint16_t i = 0; i < state->count; i++) {
         at = sherd_bytes_put_u64(at, state->floors[i].clock);
         at = sherd_bytes_put_u64(at, state->floors[i].client);
@@ -37,13 +40,17 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
 }
 
 /* The fields behind magic and format. */
-static int take_fields(struct sherd_bytes_reader *in, struct sherd_node_state *out)
+static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sherd_node_state *out)
 {
     out->node = sherd_bytes_take_u16(in);
     out->count = sherd_bytes_take_u16(in);
     out->incarnation = sherd_bytes_take_u64(in);
     out->live = sherd_bytes_take_u64(in);
     out->seen = sherd_bytes_take_u64(in);
+    if (format != FORMAT_WITHOUT_SERIALS) {
+        out->serial = sherd_bytes_take_u64(in);
+        out->serial_heard = sherd_bytes_take_u64(in);
+    }
     sherd_bytes_require(in, out->count >= 1 && out->count <= SHERD_PARTITIONS);
     sherd_bytes_require(in, out->incarnation != 0);
     for (uint16_t i = 0; i < out->count && !in->broken; i++) {
@@ -69,6 +76,6 @@ int sherd_node_state_decode(struct sherd_bytes in, struct sherd_node_state *out)
         sherd_bytes_take_u64(&tail) !=
             sherd_map_hash((struct sherd_bytes){in.data, in.size - HASH_BYTES}))
         return -EBADMSG;
-    if (format != STATE_FORMAT) return -EPROTONOSUPPORT;
-    return take_fields(&all, out);
+    if (format != STATE_FORMAT && format != FORMAT_WITHOUT_SERIALS) return -EPROTONOSUPPORT;
+    return take_fields(&all, format, out);
 }

@@ -1,6 +1,7 @@
 /* notes.c - what the service keeps beside its records, and takes back: when it starts, and when a
  * sync failed and what had changed since the last one is undone. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -60,7 +61,7 @@ static void begin_anew(struct sherd_service *s, const struct sherd_partitions *f
 {
     s->partitions = *fresh;
     memset(s->states, 0, sizeof(s->states));
-    s->seen_saved = 0;
+    s->seen_saved = s->serial.own = s->serial.heard = 0;
 }
 
 /* 0; 1: the store is a new one; or negative errno, logged. */
@@ -108,6 +109,25 @@ static void tell_forgotten(struct sherd_service *s)
             atomic_store(&s->progress->forgotten_slots[i], s->states[i].forgotten);
 }
 
+int sherd_service_check_serial(struct sherd_service *s)
+{
+    struct sherd_serial *serial = &s->serial;
+    bool was_older = serial->heard > serial->own;
+
+    sherd_serial_hear(serial, atomic_load(&s->progress->serial_heard));
+    if (!sherd_serial_is_refused(serial)) return 0;
+    if (!was_older) {
+        /* If that fails, the keeper has to say it again at the next start. */
+        s->unsaved = true;
+        sherd_service_sync(s);
+    }
+    log_error("%s/store-%d is an old copy (serial %" PRIu64 ", the keeper has heard %" PRIu64
+              "): start with the right store, or move this away to have the node rebuilt; if "
+              "nothing else is left, once with --accept-old-store",
+              s->conf->state_dir, s->conf->self, serial->own, serial->heard);
+    return -ESTALE;
+}
+
 int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
@@ -120,8 +140,10 @@ int sherd_service_open_store(struct sherd_service *s)
         if (rc < 0) log_error("store: %s", strerror(-rc));
         return rc;
     }
+    s->serial = (struct sherd_serial){.is_on_disk = true, .accepts_older = conf->accepts_old_store};
     rc = open_lmdb(s);
     if (rc < 0) return rc;
+    if (sherd_service_check_serial(s) < 0) return -ESTALE;
     s->kept = rc == 0;
     s->unsaved = rc == 1; /* a memory that begins now */
     atomic_store(&s->progress->seen, s->seen_saved);
@@ -152,6 +174,14 @@ static uint64_t seen_now(const struct sherd_service *s)
     return has_repairs(s) ? 0 : atomic_load(&s->progress->seen);
 }
 
+static void grow_serial(struct sherd_service *s)
+{
+    if (s->serial.accepts_older && s->serial.heard > s->serial.own)
+        log_warn(
+            "the store is an old copy, which the operator accepts: older values may come back");
+    sherd_serial_grow(&s->serial, s->now_ms);
+}
+
 static int save_node(struct sherd_service *s)
 {
     uint8_t bytes[SHERD_NODE_STATE_BYTES_MAX];
@@ -159,7 +189,9 @@ static int save_node(struct sherd_service *s)
                                      .count = s->partitions.count,
                                      .incarnation = s->partitions.incarnation,
                                      .live = s->partitions.live,
-                                     .seen = seen_now(s)};
+                                     .seen = seen_now(s),
+                                     .serial = s->serial.own,
+                                     .serial_heard = s->serial.heard};
 
     for (uint16_t i = 0; i < state.count; i++) {
         state.floors[i] = s->states[i].floor;
@@ -183,10 +215,12 @@ static int save_notes(struct sherd_service *s)
     const struct sherd_store_ops *ops = s->store->ops;
     /* `live` is saved with the first write after it, at the latest (PROTOCOL 7.12). */
     bool is_wanted = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s) ||
-                     s->partitions.live != s->live_saved;
+                     s->partitions.live != s->live_saved ||
+                     sherd_serial_is_due(&s->serial, s->now_ms);
     int rc = 0;
 
     if (!s->unsaved && !s->map_unsaved && (!is_wanted || ops->fault(s->store) < 0)) return 0;
+    grow_serial(s);
     if (s->map_unsaved)
         rc = ops->save(s->store, SHERD_NOTE_MAP, (struct sherd_bytes){s->map, s->map_size});
     if (rc == 0) rc = save_node(s);
@@ -202,6 +236,8 @@ int sherd_service_sync(struct sherd_service *s)
     if (rc == 0) rc = saved;
     if (has_new_map) s->map_error = rc;
     if (rc == 0 && may_have_forgotten) tell_forgotten(s);
+    if (rc == 0 && atomic_load(&s->progress->serial) != s->serial.own)
+        atomic_store(&s->progress->serial, s->serial.own);
     return rc;
 }
 
@@ -273,5 +309,7 @@ int sherd_service_restore(struct sherd_service *s)
         s->states[i].floor = sherd_ballot_max(s->states[i].floor, state.floors[i]);
     s->seen_saved = state.seen;
     s->live_saved = state.live;
+    s->serial.own = state.serial;
+    sherd_serial_hear(&s->serial, state.serial_heard);
     return rc;
 }

@@ -175,6 +175,7 @@ static int keep_change(struct sherd_service *s, const struct sherd_store_key *ke
 {
     unsigned at;
 
+    s->serial.has_changes = true;
     if (change->stripped == 0) return s->store->ops->apply(s->store, key, record, change, frame);
     at = (unsigned)__builtin_ctz(change->stripped);
     return s->store->ops->strip(s->store, key, record->entries[at].handle);

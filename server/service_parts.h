@@ -21,6 +21,7 @@
 #include "server/queue.h"
 #include "server/rate.h"
 #include "server/router.h"
+#include "server/serial.h"
 #include "server/service.h"
 #include "server/sessions.h"
 #include "server/store.h"
@@ -148,9 +149,10 @@ struct sherd_service {
     uint64_t seen_ms;          /* when the node's note was saved last ... */
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
     uint64_t live_saved;       /* ... and `live` */
-    int broken;                /* negative errno: the store cannot be read any more */
-    int map_error;             /* negative errno: why the map that came last was not kept */
-    int refusal;               /* sherd_service_refusal(), as of the last turn */
+    struct sherd_serial serial;
+    int broken;    /* negative errno: the store cannot be read any more */
+    int map_error; /* negative errno: why the map that came last was not kept */
+    int refusal;   /* sherd_service_refusal(), as of the last turn */
     struct sherd_partitions partitions;
     struct sherd_partition_state states[SHERD_PARTITIONS];
     uint8_t *map; /* encoded, as sealed last; NULL: none */

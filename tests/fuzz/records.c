@@ -182,7 +182,7 @@ void fuzz_record(struct sherd_bytes input)
         SHERD_PREPARE, SHERD_PROMISE, SHERD_READ,      SHERD_COMMIT, SHERD_ABORT, SHERD_FORGET,
         SHERD_INSERT,  SHERD_LIST,    SHERD_PING,      SHERD_SEAL,   SHERD_LIVE,  SHERD_HEARTBEAT,
         SHERD_ACK,     SHERD_NACK,    SHERD_PROMISED,  SHERD_STATE,  SHERD_STALE, SHERD_PAGE,
-        SHERD_PONG,    SHERD_MAP,     SHERD_STATS_ARE, SHERD_SEALED,
+        SHERD_PONG,    SHERD_MAP,     SHERD_STATS_ARE, SHERD_SEALED, SHERD_HEARD,
     };
     static struct sherd_answer answer;
     struct sherd_bytes_reader b = sherd_bytes_read(input);

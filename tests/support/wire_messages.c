@@ -22,7 +22,7 @@ const uint8_t wire_request_kinds[WIRE_REQUEST_KINDS] = {
 
 const uint8_t wire_answer_kinds[WIRE_ANSWER_KINDS] = {
     SHERD_ACK,  SHERD_NACK, SHERD_PROMISED, SHERD_STATE,  SHERD_ABORTED,   SHERD_STALE,
-    SHERD_PAGE, SHERD_PONG, SHERD_MAP,      SHERD_SEALED, SHERD_STATS_ARE,
+    SHERD_PAGE, SHERD_PONG, SHERD_MAP,      SHERD_SEALED, SHERD_STATS_ARE, SHERD_HEARD,
 };
 
 uint8_t wire_pool[WIRE_POOL_BYTES];
@@ -148,7 +148,7 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
         a.entry_count = (uint8_t)wire_below(SHERD_ENTRIES_MAX + 1);
     for (uint8_t i = 0; i < a.entry_count; i++)
         a.entries[i] = wire_random_entry(small);
-    if (kind == SHERD_PAGE || kind == SHERD_MAP || kind == SHERD_STATS_ARE)
+    if (kind == SHERD_PAGE || kind == SHERD_MAP || kind == SHERD_STATS_ARE || kind == SHERD_HEARD)
         a.body = wire_random_bytes(wire_below(200));
     return a;
 }

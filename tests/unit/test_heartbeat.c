@@ -68,7 +68,7 @@ static void run_row(void **state)
     set_up(&inner);
     struct world *w = inner;
     sherd_heartbeat_turn(&w->heartbeat, &w->turn, row->busy);
-    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_SEALED);
+    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_HEARD);
     w->sealed.urgent = row->urgent;
     if (row->sealing) w->sealed.report.map_version = 1;
     while (!fake_call(w->engine, SHERD_HEARTBEAT) && ms < 1000) {
@@ -164,8 +164,25 @@ static void an_answer_shows_that_the_keeper_is_there(void **state)
     struct world *w = *state;
 
     sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
-    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_SEALED);
+    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_HEARD);
     assert_int_equal(w->progress.keeper_heard_ms, 1000);
+}
+
+static void only_a_whole_serial_is_passed_on(void **state)
+{
+    struct world *w = *state;
+    const uint8_t serial[9] = {7};
+
+    for (size_t size = 9; size >= 8; size--) {
+        assert_int_equal(w->progress.serial_heard, 0);
+        w->turn.now_ms += 1000;
+        sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+        fake_answer(fake_call(w->engine, SHERD_HEARTBEAT),
+                    &(struct sherd_answer){
+                        .kind = SHERD_HEARD, .body = {serial, size}
+        });
+    }
+    assert_int_equal(w->progress.serial_heard, 7);
 }
 
 static void a_map_that_waits_is_told_of(void **state)
@@ -302,6 +319,7 @@ int main(void)
         CASE(a_seal_is_reported_at_once),
         CASE(news_say_when_they_are_due),
         CASE(an_answer_shows_that_the_keeper_is_there),
+        CASE(only_a_whole_serial_is_passed_on),
         CASE(a_map_that_waits_is_told_of),
         CASE(only_the_keeper_may_push),
         CASE(the_keeper_may_ask_for_a_report),

@@ -95,7 +95,7 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     struct world *w = *state;
-    static const char *const names[] = {"map", "map.new", "lock"};
+    static const char *const names[] = {"map", "map.new", "lock", "serials"};
     char path[128];
 
     sherd_keeper_stop(w->keeper);

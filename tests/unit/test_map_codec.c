@@ -461,6 +461,7 @@ static void reports_round_trip(void **state)
     sent.live = next_random();
     sent.partitions = SHERD_PARTITIONS;
     sent.endpoint = next_random();
+    sent.serial = next_random();
     sent.refuses = sent.is_full = sent.is_store_lost = sent.is_sealing = true;
     for (size_t i = 0; i < sizeof(sent.rebuilt); i++) {
         sent.rebuilt[i] = (uint8_t)next_random();
@@ -477,6 +478,7 @@ static void reports_round_trip(void **state)
     assert_int_equal(r.map_version, sent.map_version);
     assert_int_equal(r.live, sent.live);
     assert_int_equal(r.endpoint, sent.endpoint);
+    assert_int_equal(r.serial, sent.serial);
     assert_true(r.refuses && r.is_full && r.is_store_lost && r.is_sealing);
     assert_memory_equal(r.rebuilt, sent.rebuilt, sizeof(r.rebuilt));
     assert_memory_equal(r.scanned, sent.scanned, sizeof(r.scanned));

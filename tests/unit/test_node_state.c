@@ -17,8 +17,13 @@ static size_t size;
 
 static struct sherd_node_state some_state(uint16_t count)
 {
-    struct sherd_node_state s = {
-        .node = 4, .count = count, .incarnation = UINT64_MAX, .live = 7, .seen = 1ull << 60};
+    struct sherd_node_state s = {.node = 4,
+                                 .count = count,
+                                 .incarnation = UINT64_MAX,
+                                 .live = 7,
+                                 .seen = 1ull << 60,
+                                 .serial = 8,
+                                 .serial_heard = 9};
 
     for (uint16_t i = 0; i < count; i++) {
         s.floors[i] = (struct sherd_ballot){.clock = 1000ull + i, .client = i, .epoch = 3u + i};
@@ -54,6 +59,7 @@ static void comes_back_as_it_was(void **state)
         assert_true(out.incarnation == in.incarnation);
         assert_int_equal(out.live, in.live);
         assert_true(out.seen == in.seen);
+        assert_true(out.serial == in.serial && out.serial_heard == in.serial_heard);
         for (uint16_t p = 0; p < counts[i]; p++)
             assert_true(sherd_ballot_equal(out.floors[p], in.floors[p]) &&
                         out.forgotten[p] == in.forgotten[p]);
@@ -109,9 +115,24 @@ static void another_format_is_not_damage(void **state)
 
     (void)state;
     size = sherd_node_state_encode(&in, bytes);
-    sherd_bytes_put_u32(bytes + 4, 2);
+    sherd_bytes_put_u32(bytes + 4, 3);
     sign();
     assert_int_equal(decode(&out), -EPROTONOSUPPORT);
+}
+
+static void the_first_format_is_still_read(void **state)
+{
+    enum { SERIALS_AT = 36, SERIALS_BYTES = 16 };
+    struct sherd_node_state in = some_state(2), out;
+
+    (void)state;
+    size = sherd_node_state_encode(&in, bytes) - SERIALS_BYTES;
+    memmove(bytes + SERIALS_AT, bytes + SERIALS_AT + SERIALS_BYTES, size - SERIALS_AT);
+    sherd_bytes_put_u32(bytes + 4, 1);
+    sign();
+    assert_int_equal(decode(&out), 0);
+    assert_true(out.serial == 0 && out.serial_heard == 0);
+    assert_true(sherd_ballot_equal(out.floors[1], in.floors[1]));
 }
 
 int main(void)
@@ -122,6 +143,7 @@ int main(void)
         cmocka_unit_test(limits_hold_even_if_the_hash_is_right),
         cmocka_unit_test(no_partitions_are_damage),
         cmocka_unit_test(another_format_is_not_damage),
+        cmocka_unit_test(the_first_format_is_still_read),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

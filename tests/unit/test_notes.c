@@ -363,6 +363,105 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
     assert_false(record.entries[0].has_shard);
 }
 
+/* Serials */
+
+static void change_a_record(void)
+{
+    struct sherd_request r = {
+        .kind = SHERD_PROMISE, .key = {"k", 1},
+             .epoch = s->states[0].epoch
+    };
+
+    r.ballot = (struct sherd_ballot){
+        .clock = sherd_hlc_next(&s->clock, s->wall_ms), .client = 1, .epoch = r.epoch};
+    for (r.slot = 0; r.slot < NODES; r.slot++) /* one is right */
+        serve(r, true);
+}
+
+/* A turn, so much later, after the keeper has named `heard`. Returns what the node reports. */
+static uint64_t serial_after(uint64_t ms, uint64_t heard)
+{
+    s->now_ms += ms;
+    progress.serial_heard = heard;
+    assert_int_equal(sherd_service_check_serial(s), 0);
+    assert_int_equal(sherd_service_sync(s), 0);
+    return progress.serial;
+}
+
+static void the_serial_follows_changes_once_a_second(void **state)
+{
+    (void)state;
+    seal();
+    assert_int_equal(serial_after(0, 1), 2);
+    assert_int_equal(serial_after(1000, 2), 2);
+    change_a_record();
+    assert_int_equal(serial_after(0, 2), 3);
+    change_a_record();
+    assert_int_equal(serial_after(999, 3), 3);
+    assert_int_equal(serial_after(1, 3), 4);
+    assert_int_equal(serial_after(1000, 4), 4);
+}
+
+static void a_copy_does_not_catch_up_by_running(void **state)
+{
+    (void)state;
+    assert_int_equal(serial_after(10000, 0), 1);
+    again(LIFE + 1);
+    assert_int_equal(serial_after(10000, 0), 1);
+    progress.serial_heard = 2;
+    assert_int_equal(sherd_service_check_serial(s), -ESTALE);
+    end();
+    assert_int_equal(begin(LIFE + 1), -ESTALE);
+}
+
+static int save_nothing(struct sherd_store *store, enum sherd_store_note note,
+                        struct sherd_bytes bytes)
+{
+    (void)store;
+    (void)note;
+    (void)bytes;
+    return -EDQUOT;
+}
+
+/* After a restart the store would be taken for an old copy. */
+static void a_serial_that_is_not_durable_is_not_told(void **state)
+{
+    static struct sherd_store_ops ops;
+
+    (void)state;
+    ops = sherd_lmdb_ops;
+    ops.save = save_nothing;
+    s->store->ops = &ops;
+    s->unsaved = true;
+    progress.serial_heard = 1;
+    assert_int_equal(sherd_service_check_serial(s), 0);
+    assert_int_equal(sherd_service_sync(s), -EDQUOT);
+    assert_int_equal(progress.serial, 1);
+    assert_int_equal(sherd_service_restore(s), 0);
+    assert_int_equal(serial_after(0, 1), 1);
+}
+
+static void an_accepted_copy_goes_on_from_the_highest(void **state)
+{
+    (void)state;
+    conf.accepts_old_store = true;
+    again(LIFE + 1);
+    assert_int_equal(serial_after(0, 50), 51);
+    conf.accepts_old_store = false;
+    again(LIFE + 1);
+    assert_int_equal(serial_after(0, 50), 51);
+}
+
+/* It would encode a note for nobody. */
+static void a_store_in_memory_has_no_serial(void **state)
+{
+    (void)state;
+    end();
+    snprintf(conf.store, sizeof(conf.store), "memory");
+    assert_int_equal(begin(LIFE), 0);
+    assert_int_equal(serial_after(0, 0), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -381,6 +480,11 @@ int main(void)
         TEST(what_is_damaged_is_set_aside),
         TEST(a_memory_without_its_map_is_another_one),
         TEST(shards_that_are_gone_are_missed_at_the_start),
+        TEST(the_serial_follows_changes_once_a_second),
+        TEST(a_copy_does_not_catch_up_by_running),
+        TEST(a_serial_that_is_not_durable_is_not_told),
+        TEST(an_accepted_copy_goes_on_from_the_highest),
+        TEST(a_store_in_memory_has_no_serial),
     };
 #undef TEST
 

@@ -1,0 +1,56 @@
+/* serial.h - how a store on disk finds out that it is an old copy of itself (PROTOCOL 7.13). Pure.
+ *
+ * It keeps a number, which its heartbeats tell once that is durable; the keeper answers with the
+ * highest that it has heard of this store. The number grows only when the keeper has heard it. So a
+ * store that lost nothing is never told a higher one, and a copy cannot catch up by running.
+ * The idea is that of update sequence numbers in Active Directory ("USN rollback"). */
+#ifndef SHERD_SERVER_SERIAL_H
+#define SHERD_SERVER_SERIAL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { SHERD_SERIAL_EVERY_MS = 1000 }; /* at most so often a note is saved for it alone */
+
+struct sherd_serial {
+    uint64_t own;       /* as in the note that was saved last */
+    uint64_t heard;     /* the highest that a keeper has named */
+    uint64_t next_ms;   /* monotonic: it is not due before */
+    bool is_on_disk;    /* else there are no copies, and it stays 0 */
+    bool has_changes;   /* records have changed since it grew */
+    bool accepts_older; /* the operator wants this store, even if it is an old copy */
+};
+
+static inline void sherd_serial_hear(struct sherd_serial *s, uint64_t heard)
+{
+    if (heard > s->heard) s->heard = heard;
+}
+
+/* Nothing may be served from such a store. */
+static inline bool sherd_serial_is_refused(const struct sherd_serial *s)
+{
+    return s->heard > s->own && !s->accepts_older;
+}
+
+static inline bool sherd_serial_may_grow(const struct sherd_serial *s)
+{
+    return s->is_on_disk && s->heard >= s->own && !sherd_serial_is_refused(s);
+}
+
+/* Whether the note is to be saved for its sake. */
+static inline bool sherd_serial_is_due(const struct sherd_serial *s, uint64_t now_ms)
+{
+    return (s->has_changes || s->heard > s->own) && now_ms >= s->next_ms &&
+           sherd_serial_may_grow(s);
+}
+
+/* Before each save of the note. */
+static inline void sherd_serial_grow(struct sherd_serial *s, uint64_t now_ms)
+{
+    if (!sherd_serial_may_grow(s)) return;
+    s->own = s->heard < UINT64_MAX ? s->heard + 1 : UINT64_MAX;
+    s->has_changes = false;
+    s->next_ms = now_ms + SHERD_SERIAL_EVERY_MS;
+}
+
+#endif
