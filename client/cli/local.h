@@ -33,7 +33,7 @@ bool cli_local_wait_gone(const char *dir, unsigned count, unsigned timeout_ms);
 bool cli_local_wait_one_gone(const char *dir, unsigned node, unsigned timeout_ms);
 
 /* The last line of DIR/node-N.log, "" if there is none. */
-enum { CLI_LOG_LINE_SIZE = 256 };
+enum { CLI_LOG_LINE_SIZE = 2048 }; /* longer than any that a server writes */
 void cli_local_last_log(const char *dir, unsigned node, char out[CLI_LOG_LINE_SIZE]);
 
 /* Makes a folder and those above it. 0, or a negative errno. */
