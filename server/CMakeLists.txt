@@ -23,6 +23,7 @@ add_library(sherd_server_core STATIC
   keeper_stats.c
   node_state.c
   notes.c
+  old_copy.c
   pages.c
   pass.c
   pressure.c

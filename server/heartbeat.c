@@ -54,10 +54,10 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     h->reporting = false;
     if (!answer) return;
     heard_keeper(h);
+    if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);
+    atomic_store(&h->progress->is_answered, true); /* an old copy would have got no NACK */
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
     if (h->is_map_wanted) return;
-    if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);
-    atomic_store(&h->progress->is_answered, true);
     if (answer->kind == SHERD_NACK && !h->is_refused)
         log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;
@@ -141,6 +141,7 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
     h->now_ms = t->now_ms;
     if (h->sent_ms == 0) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);
+    if (h->sealed->report.serial != atomic_load(&h->progress->serial)) h->sealed->urgent = true;
     if (is_due(h, t, busy))
         report(h, t);
     else if (h->sealed->urgent)

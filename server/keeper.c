@@ -261,7 +261,8 @@ int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_conte
         return -ENOMEM;
     }
     k->conf = conf;
-    k->file.lock = k->serials.fd = -1;
+    k->file.lock = -1;
+    k->serials.fd = -1;
     k->now_ms = sherd_clock_now_us() / 1000;
     rc = sherd_keeper_load(k, init);
     if (rc == 0) sherd_keeper_serials_open(&k->serials, conf->keeper_dir);

@@ -28,13 +28,13 @@ enum {
 };
 
 /* What was refused or odd: for STATS. */
-#define SHERD_KEEPER_COUNTER_MAP(X)                                              \
-    X(heartbeats)                                                                \
-    X(reports_refused) /* no such node, another cluster, newcomer.h, serial.h */ \
-    X(bad_message)                                                               \
-    X(bad_request)                                                               \
-    X(maps_published)                                                            \
-    X(write_errors)                                                              \
+#define SHERD_KEEPER_COUNTER_MAP(X)                                                           \
+    X(heartbeats)                                                                             \
+    X(reports_refused) /* no such node, another cluster, a newer map, newcomer.h, serial.h */ \
+    X(bad_message)                                                                            \
+    X(bad_request)                                                                            \
+    X(maps_published)                                                                         \
+    X(write_errors)                                                                           \
     X(messages_dropped) /* the peer is gone or does not read */
 
 struct sherd_keeper_peer {

@@ -228,7 +228,7 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         refuse(k, r, SHERD_REASON_BAD);
         return;
     }
-    /* Or the report was overtaken: only its sender can tell, by the answer. */
+    /* An old copy, or a report that was overtaken: only its sender can tell, by the answer. */
     if (report.serial < sherd_keeper_serials_heard(&k->serials, &report)) {
         k->counters.reports_refused++;
         k->peers[report.node].has_old_store = true;
@@ -251,7 +251,9 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         return;
     }
     remember_peer(k, &report);
-    sherd_keeper_serials_note(&k->serials, &report);
+    /* A copy that is tried out elsewhere is not to have the original refused. */
+    if (report.endpoint == sherd_newcomer_hash(k->membership.map->nodes[report.node].endpoint))
+        sherd_keeper_serials_note(&k->serials, &report);
     answer_heard(k, r, &report);
     push(k, report.node, false);
 }

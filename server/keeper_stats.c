@@ -35,7 +35,7 @@ static const char *refusal_of(const struct sherd_keeper *k, uint16_t id)
         return peer->refusal;
     /* Such a server ends, and reports no more. */
     if (peer->has_old_store && !sherd_member_is_alive(&k->membership.members[id], k->now_ms))
-        return "was started on an old copy of its store, and has ended: its log says what to do";
+        return "last reported from what seems an old copy of its store: see its log";
     return NULL;
 }
 

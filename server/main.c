@@ -9,10 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
-#include <unistd.h>
 #include <zmq.h>
 
-#include "client/clock.h"
 #include "client/conf.h"
 #include "client/log.h"
 #include "client/standard.h"
@@ -22,7 +20,6 @@
 #include "server/service.h"
 
 enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6 };
-enum { KEEPER_WAIT_MS = 1000, KEEPER_LOOK_US = 1000 };
 
 static atomic_bool stop; /* lock-free: a signal handler may set it */
 
@@ -51,9 +48,10 @@ static int usage(FILE *out, int code)
         "README).\n"
         "                    For one start: given always, a disk that is not mounted is lost\n"
         "  --accept-old-store\n"
-        "                    serve from an old copy of this node's store, instead of ending. A "
-        "last\n"
-        "                    resort, for one start: older and deleted values may come back\n"
+        "                    serve from an old copy of this node's store, instead of ending.\n"
+        "                    A last resort, for one start: older and deleted values may come\n"
+        "                    back, and the newer store is refused from then on. If the node was\n"
+        "                    started empty meanwhile, the copy is erased: keep another\n"
         "  -n                only check the configuration\n"
         "  --version         print the version\n"
         "\n"
@@ -126,16 +124,6 @@ static void raise_descriptor_limit(void)
     setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-/* Only the keeper can tell that a store is an old copy. But a node serves without it, too. */
-static int await_verdict(struct sherd_service *service, const struct sherd_progress *progress)
-{
-    uint64_t until_us = sherd_clock_now_us() + KEEPER_WAIT_MS * UINT64_C(1000);
-
-    while (!atomic_load(&progress->is_answered) && sherd_clock_now_us() < until_us)
-        usleep(KEEPER_LOOK_US);
-    return sherd_service_check_serial(service);
-}
-
 /* Runs the node's threads until a signal; 0 or negative errno. */
 static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
 {
@@ -156,7 +144,7 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
         rc = sherd_background_start(conf, zmq_context, &life, &progress, &background);
         if (rc < 0) log_error("background: %s", zmq_strerror(-rc));
     }
-    if (rc == 0 && life.kept) rc = await_verdict(service, &progress);
+    if (rc == 0) rc = sherd_service_await_verdict(service);
     if (rc == 0) {
         log_info("node %d serves %s", conf->self, conf->nodes[conf->self].endpoint);
         rc = sherd_service_run(service, &stop);

@@ -1,7 +1,6 @@
 /* notes.c - what the service keeps beside its records, and takes back: when it starts, and when a
  * sync failed and what had changed since the last one is undone. */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,7 +60,8 @@ static void begin_anew(struct sherd_service *s, const struct sherd_partitions *f
 {
     s->partitions = *fresh;
     memset(s->states, 0, sizeof(s->states));
-    s->seen_saved = s->serial.own = s->serial.heard = 0;
+    s->seen_saved = 0;
+    s->serial.own = s->serial.heard = 0;
 }
 
 /* 0; 1: the store is a new one; or negative errno, logged. */
@@ -109,25 +109,6 @@ static void tell_forgotten(struct sherd_service *s)
             atomic_store(&s->progress->forgotten_slots[i], s->states[i].forgotten);
 }
 
-int sherd_service_check_serial(struct sherd_service *s)
-{
-    struct sherd_serial *serial = &s->serial;
-    bool was_older = serial->heard > serial->own;
-
-    sherd_serial_hear(serial, atomic_load(&s->progress->serial_heard));
-    if (!sherd_serial_is_refused(serial)) return 0;
-    if (!was_older) {
-        /* If that fails, the keeper has to say it again at the next start. */
-        s->unsaved = true;
-        sherd_service_sync(s);
-    }
-    log_error("%s/store-%d is an old copy (serial %" PRIu64 ", the keeper has heard %" PRIu64
-              "): start with the right store, or move this away to have the node rebuilt; if "
-              "nothing else is left, once with --accept-old-store",
-              s->conf->state_dir, s->conf->self, serial->own, serial->heard);
-    return -ESTALE;
-}
-
 int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
@@ -143,9 +124,10 @@ int sherd_service_open_store(struct sherd_service *s)
     s->serial = (struct sherd_serial){.is_on_disk = true, .accepts_older = conf->accepts_old_store};
     rc = open_lmdb(s);
     if (rc < 0) return rc;
-    if (sherd_service_check_serial(s) < 0) return -ESTALE;
+    if (sherd_service_heed_keeper(s) < 0) return -EPERM;
     s->kept = rc == 0;
-    s->unsaved = rc == 1; /* a memory that begins now */
+    s->serial.has_changes = s->kept; /* and who copies a store mostly stops its server first */
+    s->unsaved = rc == 1;            /* a memory that begins now */
     atomic_store(&s->progress->seen, s->seen_saved);
     for (uint16_t i = 0; i < s->partitions.count; i++) {
         if (s->store->forgotten[i / 8] >> i % 8 & 1) sherd_service_forget(s, i);
@@ -176,7 +158,7 @@ static uint64_t seen_now(const struct sherd_service *s)
 
 static void grow_serial(struct sherd_service *s)
 {
-    if (s->serial.accepts_older && s->serial.heard > s->serial.own)
+    if (s->serial.accepts_older && sherd_serial_is_behind(&s->serial))
         log_warn(
             "the store is an old copy, which the operator accepts: older values may come back");
     sherd_serial_grow(&s->serial, s->now_ms);

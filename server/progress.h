@@ -39,7 +39,7 @@ struct sherd_progress {
     _Atomic uint64_t seen;         /* node_state.h; the service forgets it while it has repairs */
     _Atomic uint64_t serial;       /* serial.h, as it is durable; set by the service */
     _Atomic uint64_t serial_heard; /* ... as the keeper named it last */
-    _Atomic bool is_answered;      /* some report was, and `serial_heard` is set */
+    _Atomic bool is_answered;      /* some report was; set after `serial_heard` */
     /* Bit p % 64 of word p / 64: the repair list overflowed. */
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
 };

@@ -2,7 +2,8 @@
  *
  * It keeps a number, which its heartbeats tell once that is durable; the keeper answers with the
  * highest that it has heard of this store. The number grows only when the keeper has heard it. So a
- * store that lost nothing is never told a higher one, and a copy cannot catch up by running.
+ * store that lost nothing is never told a higher one, unless a copy of it runs in its place;
+ * and an old copy cannot catch up by running.
  * The idea is that of update sequence numbers in Active Directory ("USN rollback"). */
 #ifndef SHERD_SERVER_SERIAL_H
 #define SHERD_SERVER_SERIAL_H
@@ -13,11 +14,11 @@
 enum { SHERD_SERIAL_EVERY_MS = 1000 }; /* at most so often a note is saved for it alone */
 
 struct sherd_serial {
-    uint64_t own;       /* as in the note that was saved last */
+    uint64_t own;       /* of the note that is saved in this turn, or was last */
     uint64_t heard;     /* the highest that a keeper has named */
     uint64_t next_ms;   /* monotonic: it is not due before */
     bool is_on_disk;    /* else there are no copies, and it stays 0 */
-    bool has_changes;   /* records have changed since it grew */
+    bool has_changes;   /* records may have changed since it grew */
     bool accepts_older; /* the operator wants this store, even if it is an old copy */
 };
 
@@ -26,10 +27,15 @@ static inline void sherd_serial_hear(struct sherd_serial *s, uint64_t heard)
     if (heard > s->heard) s->heard = heard;
 }
 
+static inline bool sherd_serial_is_behind(const struct sherd_serial *s)
+{
+    return s->heard > s->own;
+}
+
 /* Nothing may be served from such a store. */
 static inline bool sherd_serial_is_refused(const struct sherd_serial *s)
 {
-    return s->heard > s->own && !s->accepts_older;
+    return sherd_serial_is_behind(s) && !s->accepts_older;
 }
 
 static inline bool sherd_serial_may_grow(const struct sherd_serial *s)
@@ -40,7 +46,7 @@ static inline bool sherd_serial_may_grow(const struct sherd_serial *s)
 /* Whether the note is to be saved for its sake. */
 static inline bool sherd_serial_is_due(const struct sherd_serial *s, uint64_t now_ms)
 {
-    return (s->has_changes || s->heard > s->own) && now_ms >= s->next_ms &&
+    return (s->has_changes || sherd_serial_is_behind(s)) && now_ms >= s->next_ms &&
            sherd_serial_may_grow(s);
 }
 
@@ -48,7 +54,7 @@ static inline bool sherd_serial_is_due(const struct sherd_serial *s, uint64_t no
 static inline void sherd_serial_grow(struct sherd_serial *s, uint64_t now_ms)
 {
     if (!sherd_serial_may_grow(s)) return;
-    s->own = s->heard < UINT64_MAX ? s->heard + 1 : UINT64_MAX;
+    s->own = s->heard < UINT64_MAX ? s->heard + 1 : UINT64_MAX; /* a faulty keeper may say that */
     s->has_changes = false;
     s->next_ms = now_ms + SHERD_SERIAL_EVERY_MS;
 }

@@ -369,7 +369,7 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
     int served = 0;
 
     for (;;) {
-        if (sherd_service_check_serial(s) < 0) return -ESTALE;
+        if (sherd_service_heed_keeper(s) < 0) return -EPERM;
         served = turn(s);
         if (served < 0) break;
         if (*stop && drain_until_ms == 0) drain_until_ms = s->now_ms + DRAIN_MS;

@@ -7,6 +7,7 @@
  *   records.c   the store's records, when they may be damaged
  *   stats.c     STATS
  *   notes.c     the store, and what is kept in it beside the records
+ *   old_copy.c  a store that has gone back in time
  *   budget.c    how much memory there is
  *   credit.c    how much each session may send
  *   pressure.c  what goes from a cache */
@@ -319,6 +320,10 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
 /* Saves the notes that have changed, and syncs the store. 0, or negative errno: nothing of this
  * turn counts. */
 int sherd_service_sync(struct sherd_service *s);
+
+/* Between turns: takes in the serial that the keeper has named. 0, or -EPERM, logged: the store is
+ * an old copy, which is written down in it, and the service must end. */
+int sherd_service_heed_keeper(struct sherd_service *s);
 
 /* 0, or the negative errno for which the keeper must not count on this node to seal the next map.
  * The store's fault alone will not do: it ends with a small write, for which even a full disk has

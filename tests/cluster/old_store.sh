@@ -13,15 +13,25 @@ end() {
 }
 trap end EXIT
 
-serial() { sherd status --json | grep -o '"serial":[0-9]*' | sed -n '3s/.*://p'; } # of node 2
+# Waits until the keeper has heard a serial of node 2 above that; it is then in $serial.
+serial_passes() { # SERIAL
+    deadline=$(($(date +%s) + 60))
+    until
+        serial=$(sherd status --json | grep -o '"serial":[0-9]*' | sed -n '3s/.*://p')
+        [ "${serial:-0}" -gt "$1" ]
+    do
+        [ "$(date +%s)" -lt $deadline ] || fail "the serial does not pass $1"
+    done
+}
 
 put_back() { # COPY
     rm -r "$state"
     cp -a "$work/$1" "$state"
 }
 
-serve() { # [OPTION...]
-    "$SHERD_SERVER" --config "$cluster/node-2.conf" "$@" >"$cluster/by-hand.log" 2>&1 &
+serve() { # FILE [OPTION...]
+    log=$(mktemp "$cluster/XXXXXX.log")
+    "$SHERD_SERVER" --config "$@" >"$log" 2>&1 &
     pid=$!
 }
 
@@ -29,12 +39,12 @@ ends_with() { # CODE
     code=0
     wait "$pid" || code=$?
     pid=
-    [ $code -eq "$1" ] || fail "exit code $code instead of $1: $(cat "$cluster/by-hand.log")"
+    [ $code -eq "$1" ] || fail "exit code $code instead of $1: $(cat "$log")"
 }
 
 is_refused() {
-    expect 6 timeout 60 "$SHERD_SERVER" --config "$cluster/node-2.conf"
-    tail -n 1 "$err" | grep -q 'store-2 is an old copy' || fail "it does not say why it ends"
+    expect 6 timeout 60 "$SHERD_SERVER" --config "$conf"
+    grep -q 'node-2.state is an old copy' "$err" || fail "it does not say why it ends"
 }
 
 is_whole() {
@@ -44,17 +54,16 @@ is_whole() {
 }
 
 cluster_up --nodes 3 --code 1+2 --store lmdb
-state=$cluster/node-2.state
+state=$cluster/node-2.state conf=$cluster/node-2.conf
 expect 0 sherd set fruit apple
 node kill 2
 cp -a "$state" "$work/old"
 node start 2
 expect 0 sherd status --wait 60
-copied=$(serial) # that of the copy, or more
-deadline=$(($(date +%s) + 60))
-while expect 0 sherd set fruit cherry && ! [ "$(serial)" -gt "$copied" ]; do
-    [ "$(date +%s)" -lt $deadline ] || fail "the serial stays $copied"
-done
+serial_passes 0 # that of the copy, or more
+copied=$serial
+expect 0 sherd set fruit cherry
+serial_passes "$copied"
 node kill 2
 cp -a "$state" "$work/right"
 
@@ -65,19 +74,21 @@ for _ in 1 2 3 4 5; do
     grep -q ' serves ' "$err" || break
 done
 ! grep -q ' serves ' "$err" || fail "it serves before it has asked"
-status_says 'node 2 was started on an old copy of its store'
+status_says 'node 2 last reported from what seems an old copy'
 
 echo '== the copy remembers it'
 node kill 0
 is_refused
 ! grep -q ' serves ' "$err" || fail "it serves again"
+expect 6 sherd cluster start 2 --dir "$cluster"
+says 'is an old copy'
 
 echo '== the keeper comes later, and remembers it too'
 put_back old
-serve
-file_says "$cluster/by-hand.log" ' serves '
+serve "$conf"
+file_says "$log" ' serves '
 node start 0
-file_says "$cluster/by-hand.log" 'is an old copy'
+file_says "$log" 'is an old copy'
 ends_with 6
 
 echo '== the right store is still right'
@@ -89,10 +100,27 @@ expect 5 sherd status
 status_says 'node 2 (.*) does not answer'
 ! grep -q 'old copy' "$out" || fail "the right store is blamed"
 
+echo '== ... also when a copy of it has been tried out at another address'
+cp -a "$work/old" "$work/clone"
+sed '/^include/d' "$SHERD_CONF" "$conf" |
+    sed "/^node 2/s/127.0.0.1/127.0.0.2/; s|^state_dir.*|state_dir = \"$work/clone\"|" >"$work/clone.conf"
+status_says '"id":2,[^}]*"state":"\(silent\|out\)"[^}]*"serial"' --json
+serial_passes 0
+right=$serial
+serve "$work/clone.conf" --accept-old-store
+status_says '"id":2,[^}]*"state":"up"[^}]*"serial"' --json
+serial_passes 0
+[ "$serial" -eq "$right" ] || fail "the keeper counts with the copy"
+kill "$pid"
+ends_with 0
+node start 2
+is_whole
+node kill 2
+
 echo '== the last resort, for one start'
 put_back old
-serve --accept-old-store
-file_says "$cluster/by-hand.log" 'which the operator accepts'
+serve "$conf" --accept-old-store
+file_says "$log" 'which the operator accepts'
 expect 0 sherd status --wait 60
 kill "$pid"
 ends_with 0
@@ -105,4 +133,19 @@ put_back old
 is_refused
 mv "$state/store-2" "$work/away"
 node start 2
+is_whole
+
+echo '== a backup of the whole cluster is no old copy'
+expect 0 sherd cluster down --dir "$cluster"
+cp -a "$cluster" "$work/backup"
+expect 0 sherd cluster up --dir "$cluster"
+serial_passes 0
+copied=$serial
+expect 0 sherd set fruit plum
+serial_passes "$copied"
+expect 0 sherd cluster down --dir "$cluster"
+check_logs
+rm -r "$cluster"
+cp -a "$work/backup" "$cluster"
+expect 0 sherd cluster up --dir "$cluster"
 is_whole

@@ -168,6 +168,24 @@ static void an_answer_shows_that_the_keeper_is_there(void **state)
     assert_int_equal(w->progress.keeper_heard_ms, 1000);
 }
 
+static void a_new_serial_is_reported_at_once(void **state)
+{
+    struct world *w = *state;
+    struct sherd_report r;
+
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_false(w->progress.is_answered);
+    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_HEARD);
+    assert_true(w->progress.is_answered);
+    w->progress.serial = 7;
+    w->turn.now_ms += 10;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_int_equal(fake_call_count(w->engine, SHERD_HEARTBEAT), 1);
+    assert_int_equal(sherd_report_decode(fake_call(w->engine, SHERD_HEARTBEAT)->request.body, &r),
+                     0);
+    assert_int_equal(r.serial, 7);
+}
+
 static void only_a_whole_serial_is_passed_on(void **state)
 {
     struct world *w = *state;
@@ -319,6 +337,7 @@ int main(void)
         CASE(a_seal_is_reported_at_once),
         CASE(news_say_when_they_are_due),
         CASE(an_answer_shows_that_the_keeper_is_there),
+        CASE(a_new_serial_is_reported_at_once),
         CASE(only_a_whole_serial_is_passed_on),
         CASE(a_map_that_waits_is_told_of),
         CASE(only_the_keeper_may_push),

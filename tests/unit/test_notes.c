@@ -383,7 +383,7 @@ static uint64_t serial_after(uint64_t ms, uint64_t heard)
 {
     s->now_ms += ms;
     progress.serial_heard = heard;
-    assert_int_equal(sherd_service_check_serial(s), 0);
+    assert_int_equal(sherd_service_heed_keeper(s), 0);
     assert_int_equal(sherd_service_sync(s), 0);
     return progress.serial;
 }
@@ -402,6 +402,13 @@ static void the_serial_follows_changes_once_a_second(void **state)
     assert_int_equal(serial_after(1000, 4), 4);
 }
 
+static void the_serial_grows_after_a_restart(void **state)
+{
+    (void)state;
+    again(LIFE + 1);
+    assert_int_equal(serial_after(0, 1), 2);
+}
+
 static void a_copy_does_not_catch_up_by_running(void **state)
 {
     (void)state;
@@ -409,9 +416,9 @@ static void a_copy_does_not_catch_up_by_running(void **state)
     again(LIFE + 1);
     assert_int_equal(serial_after(10000, 0), 1);
     progress.serial_heard = 2;
-    assert_int_equal(sherd_service_check_serial(s), -ESTALE);
+    assert_int_equal(sherd_service_heed_keeper(s), -EPERM);
     end();
-    assert_int_equal(begin(LIFE + 1), -ESTALE);
+    assert_int_equal(begin(LIFE + 1), -EPERM);
 }
 
 static int save_nothing(struct sherd_store *store, enum sherd_store_note note,
@@ -434,7 +441,7 @@ static void a_serial_that_is_not_durable_is_not_told(void **state)
     s->store->ops = &ops;
     s->unsaved = true;
     progress.serial_heard = 1;
-    assert_int_equal(sherd_service_check_serial(s), 0);
+    assert_int_equal(sherd_service_heed_keeper(s), 0);
     assert_int_equal(sherd_service_sync(s), -EDQUOT);
     assert_int_equal(progress.serial, 1);
     assert_int_equal(sherd_service_restore(s), 0);
@@ -481,6 +488,7 @@ int main(void)
         TEST(a_memory_without_its_map_is_another_one),
         TEST(shards_that_are_gone_are_missed_at_the_start),
         TEST(the_serial_follows_changes_once_a_second),
+        TEST(the_serial_grows_after_a_restart),
         TEST(a_copy_does_not_catch_up_by_running),
         TEST(a_serial_that_is_not_durable_is_not_told),
         TEST(an_accepted_copy_goes_on_from_the_highest),
