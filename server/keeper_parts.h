@@ -41,6 +41,7 @@ struct sherd_keeper_peer {
     zmq_msg_t identity; /* of the connection of the last heartbeat */
     bool known;
     bool has_old_store;         /* a report told of one, and none was taken up since */
+    bool was_elsewhere;         /* one came from another endpoint, which was logged */
     uint64_t map_version, live; /* as last reported */
     uint64_t cluster;           /* likewise, also if that was refused */
     uint64_t warned_ms;         /* last log line about a refused report; 0: none */

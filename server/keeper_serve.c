@@ -208,6 +208,22 @@ static void remember_peer(struct sherd_keeper *k, const struct sherd_report *r)
     peer->has_old_store = false;
 }
 
+/* A copy that is tried out elsewhere is not to have the original refused. */
+static void note_serial(struct sherd_keeper *k, const struct sherd_report *r)
+{
+    const char *endpoint = k->membership.map->nodes[r->node].endpoint;
+    struct sherd_keeper_peer *peer = &k->peers[r->node];
+
+    if (r->endpoint == sherd_newcomer_hash(endpoint)) {
+        sherd_keeper_serials_note(&k->serials, r);
+    } else if (r->serial != 0 && !peer->was_elsewhere) {
+        peer->was_elsewhere = true;
+        log_warn("keeper: node %u reports from a server whose file does not say %s: meanwhile an "
+                 "old copy of its store may not be noticed",
+                 r->node, endpoint);
+    }
+}
+
 static void answer_heard(struct sherd_keeper *k, const struct sherd_request *r,
                          const struct sherd_report *report)
 {
@@ -251,9 +267,7 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         return;
     }
     remember_peer(k, &report);
-    /* A copy that is tried out elsewhere is not to have the original refused. */
-    if (report.endpoint == sherd_newcomer_hash(k->membership.map->nodes[report.node].endpoint))
-        sherd_keeper_serials_note(&k->serials, &report);
+    note_serial(k, &report);
     answer_heard(k, r, &report);
     push(k, report.node, false);
 }

@@ -23,7 +23,7 @@ int sherd_service_heed_keeper(struct sherd_service *s)
     log_error("the store in %s is an old copy, or a copy of it has run (serial %" PRIu64
               ", the keeper has heard %" PRIu64
               "): start with the right one; or, only if the other nodes have theirs, move it away "
-              "to have this node rebuilt. For a whole cluster, see \"Backups\" in README",
+              "to have this node rebuilt. Else see \"Backups\" in README, and what follows it",
               s->conf->state_dir, serial->own, serial->heard);
     return -EPERM;
 }

@@ -111,6 +111,7 @@ serve "$work/clone.conf" --accept-old-store
 status_says '"id":2,[^}]*"state":"up"[^}]*"serial"' --json
 serial_passes 0
 [ "$serial" -eq "$right" ] || fail "the keeper counts with the copy"
+file_says "$cluster/node-0.log" 'node 2 reports from a server whose file does not say'
 kill "$pid"
 ends_with 0
 node start 2
