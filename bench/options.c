@@ -75,7 +75,7 @@ static const struct row {
     [BENCH_FILL] = {"fill", FLAG, FIELD(fill), 0, 0, "",
                     "what is not found is written, as with a cache; reports the hits"},
     [BENCH_VERIFY] = {"verify", FLAG, FIELD(verify), 0, 0, "",
-                      "look at every byte that is read, not only at both ends"},
+                      "new bytes for each set; look at all that are read, not only both ends"},
     [BENCH_QUORUM] = {"quorum", FLAG, FIELD(quorum), 0, 0, "",
                       "a write ends when a quorum has it, not all nodes that can be reached"},
     [BENCH_COALESCE] = {"coalesce", FLAG, FIELD(coalesce), 0, 0, "",

@@ -88,11 +88,19 @@ static void submit(struct bench_slot *s)
 static void on_done(struct sherd_op *op);
 static uint64_t begin_due(struct bench_worker *w);
 
+/* Without --verify the bytes between the marks stay: to draw them would slow large sets down. */
+static void make_value(struct bench_slot *s, size_t size)
+{
+    if (s->worker->work->verify)
+        bench_value_fill(bench_random_next(&s->worker->fillings), s->value, size);
+    bench_value_mark(&s->key, s->value, size);
+}
+
 static void submit_new(struct bench_slot *s, enum sherd_op_kind kind)
 {
     size_t size = s->worker->work->workload->value_size;
 
-    if (kind == SHERD_OP_SET) bench_value_mark(&s->key, s->value, size);
+    if (kind == SHERD_OP_SET) make_value(s, size);
     s->op = (struct sherd_op){
         .kind = kind,
         .key = {s->key.text, s->key.size                    },
@@ -345,6 +353,7 @@ static int open_worker(struct bench_worker *w)
 
     prctl(PR_SET_TIMERSLACK, 1UL); /* what is due is begun in time */
     w->inserted_max = UINT64_MAX;
+    w->fillings.state = ~w->chooser.random.state;
 
     w->slots = calloc(work->depth, sizeof(*w->slots));
     w->idle = calloc(work->depth, sizeof(struct bench_slot *));

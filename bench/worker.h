@@ -12,6 +12,7 @@ struct bench_slot; /* one operation in flight, again and again */
 struct bench_worker {
     const struct bench_work *work;
     struct bench_chooser chooser;
+    struct bench_random fillings; /* its own, so that --verify does not change what is chosen */
     struct sherd_client *client;
     struct bench_slot *slots, **idle;
     unsigned idle_count;

@@ -68,6 +68,11 @@ expect 0 bench run -P "$work/workloada" -P "$work/few" --quorum --json
 prints '"workload":"workloada","records":7,'; prints '"update":'; prints '"wanted":"scrambled"'
 prints '"quorum":true'; prints '"exposed":null'
 
+# With --verify no two writes have a shard in common: one that went to the wrong value is noticed.
+expect 0 bench run -w write --value 100 --records 2 --operations 50 --depth 1 --verify
+middle_of() { sherd get "b0002s000000000$1" | tail -c 75 | head -c 25 | cksum; }
+[ "$(middle_of 0)" != "$(middle_of 1)" ] || fail "two values have the same second shard"
+
 # What is not there is not read well: in the warm-up, or by a scan.
 expect 1 bench run -w read --value 77 --records 1000 --warmup 5 --operations 1 --json; prints '"NOT_FOUND":6'
 expect 1 bench run -w e --value 78 --records 1000 --operations 20 --json; prints '"NOT_FOUND":'
