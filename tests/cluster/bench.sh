@@ -70,8 +70,11 @@ prints '"quorum":true'; prints '"exposed":null'
 
 # With --verify no two writes have a shard in common: one that went to the wrong value is noticed.
 expect 0 bench run -w write --value 100 --records 2 --operations 50 --depth 1 --verify
-middle_of() { sherd get "b0002s000000000$1" | tail -c 75 | head -c 25 | cksum; }
-[ "$(middle_of 0)" != "$(middle_of 1)" ] || fail "two values have the same second shard"
+for record in 0 1; do
+    expect 0 sherd get "b0002s000000000$record"
+    tail -c 75 "$out" | head -c 25 >"$work/second-$record"
+done
+! cmp -s "$work/second-0" "$work/second-1" || fail "two values have the same second shard"
 
 # What is not there is not read well: in the warm-up, or by a scan.
 expect 1 bench run -w read --value 77 --records 1000 --warmup 5 --operations 1 --json; prints '"NOT_FOUND":6'
