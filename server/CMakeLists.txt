@@ -64,7 +64,7 @@ target_link_libraries(sherd_server_core
   PUBLIC sherd_client_core sherd_coord sherd_ecc PkgConfig::ZMQ PkgConfig::JANSSON Threads::Threads
   PRIVATE sherd_flags PkgConfig::LMDB)
 
-add_executable(sherd_server main.c getpid.c)
+add_executable(sherd_server main.c accept.c getpid.c)
 set_target_properties(sherd_server PROPERTIES OUTPUT_NAME sherd-server SHERD_HOT ON)
 target_compile_definitions(sherd_server PRIVATE SHERD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(sherd_server PRIVATE

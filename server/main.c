@@ -8,13 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <zmq.h>
 
 #include "client/conf.h"
 #include "client/log.h"
 #include "client/standard.h"
 #include "coord/newcomer.h"
+#include "server/accept.h"
 #include "server/background.h"
 #include "server/keeper.h"
 #include "server/service.h"
@@ -115,16 +115,6 @@ static void catch_signals(void)
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is a fault of the store like others */
 }
 
-/* Each connection takes one. The usual 1024 are there for select(), which nothing here uses. */
-static void raise_descriptor_limit(void)
-{
-    struct rlimit limit;
-
-    if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return;
-    limit.rlim_cur = limit.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &limit);
-}
-
 /* Runs the node's threads until a signal; 0 or negative errno. */
 static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
 {
@@ -218,7 +208,7 @@ int main(int argc, char **argv)
     }
     log_init("sherd-server", (int)conf.log_level);
     catch_signals();
-    raise_descriptor_limit();
+    sherd_accept_init(&conf);
     zmq_context = zmq_ctx_new();
     if (!zmq_context) log_error("no memory left");
     rc = zmq_context ? run(&conf, a.init, zmq_context) : -ENOMEM;
