@@ -50,11 +50,14 @@ static inline bool sherd_serial_is_due(const struct sherd_serial *s, uint64_t no
            sherd_serial_may_grow(s);
 }
 
-/* Before each save of the note. */
+/* Before each save of the note. A copy that is accepted must pass the original, which may be one
+ * above what was heard. A faulty keeper may name the highest number. */
 static inline void sherd_serial_grow(struct sherd_serial *s, uint64_t now_ms)
 {
+    uint64_t step = sherd_serial_is_behind(s) ? 2 : 1;
+
     if (!sherd_serial_may_grow(s)) return;
-    s->own = s->heard < UINT64_MAX ? s->heard + 1 : UINT64_MAX; /* a faulty keeper may say that */
+    s->own = s->heard < UINT64_MAX - step ? s->heard + step : UINT64_MAX;
     s->has_changes = false;
     s->next_ms = now_ms + SHERD_SERIAL_EVERY_MS;
 }

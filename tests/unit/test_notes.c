@@ -448,15 +448,16 @@ static void a_serial_that_is_not_durable_is_not_told(void **state)
     assert_int_equal(serial_after(0, 1), 1);
 }
 
-static void an_accepted_copy_goes_on_from_the_highest(void **state)
+/* The original may have reached 51 unheard, and is to be refused. */
+static void an_accepted_copy_passes_the_original(void **state)
 {
     (void)state;
     conf.accepts_old_store = true;
     again(LIFE + 1);
-    assert_int_equal(serial_after(0, 50), 51);
+    assert_int_equal(serial_after(0, 50), 52);
     conf.accepts_old_store = false;
     again(LIFE + 1);
-    assert_int_equal(serial_after(0, 50), 51);
+    assert_int_equal(serial_after(0, 50), 52);
 }
 
 /* It would encode a note for nobody. */
@@ -491,7 +492,7 @@ int main(void)
         TEST(the_serial_grows_after_a_restart),
         TEST(a_copy_does_not_catch_up_by_running),
         TEST(a_serial_that_is_not_durable_is_not_told),
-        TEST(an_accepted_copy_goes_on_from_the_highest),
+        TEST(an_accepted_copy_passes_the_original),
         TEST(a_store_in_memory_has_no_serial),
     };
 #undef TEST
