@@ -21,8 +21,7 @@ static uint64_t hash_of(const uint8_t entry[ENTRY_BYTES])
 static void warn_once(struct sherd_keeper_serials *s, int error)
 {
     if (!s->has_warned)
-        log_warn("keeper: its file `serials`: %s; after a restart it may not notice an old copy of "
-                 "a store",
+        log_warn("keeper: its file `serials`: %s; an old copy of a store may not be noticed",
                  strerror(error));
     s->has_warned = true;
 }
@@ -32,8 +31,10 @@ static void read_entry(struct sherd_keeper_serials *s, uint16_t node)
     uint8_t entry[ENTRY_BYTES];
     struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){entry, sizeof(entry)});
     struct sherd_keeper_serial found;
+    ssize_t got = pread(s->fd, entry, sizeof(entry), (off_t)node * ENTRY_BYTES);
 
-    if (pread(s->fd, entry, sizeof(entry), (off_t)node * ENTRY_BYTES) != ENTRY_BYTES) return;
+    if (got < 0) warn_once(s, errno);
+    if (got != ENTRY_BYTES) return;
     found.incarnation = sherd_bytes_take_u64(&in);
     found.serial = sherd_bytes_take_u64(&in);
     if (sherd_bytes_take_u64(&in) == hash_of(entry)) s->of[node] = found;

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -96,14 +97,23 @@ static void without_a_file_they_are_in_memory(void **state)
     assert_int_equal(heard(0, LIFE), 5);
 }
 
+static void a_file_that_cannot_be_read_is_warned_of(void **state)
+{
+    (void)state;
+    assert_false(serials.has_warned);
+    assert_int_equal(unlink(path), 0);
+    assert_int_equal(mkfifo(path, 0600), 0); /* can be opened, but has no offsets */
+    restart(folder);
+    assert_true(serials.has_warned);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
-        TEST(the_highest_of_each_node_is_kept),
-        TEST(a_new_store_counts_for_itself),
-        TEST(damage_has_no_good_store_refused),
-        TEST(without_a_file_they_are_in_memory),
+        TEST(the_highest_of_each_node_is_kept),        TEST(a_new_store_counts_for_itself),
+        TEST(damage_has_no_good_store_refused),        TEST(without_a_file_they_are_in_memory),
+        TEST(a_file_that_cannot_be_read_is_warned_of),
     };
 #undef TEST
 
