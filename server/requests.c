@@ -1,11 +1,13 @@
 /* requests.c - one request of a client or peer: checked, stepped, applied, answered. */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include <sherd/ecc.h>
 
+#include "client/log.h"
 #include "coord/feed.h"
 #include "coord/map_codec.h"
 #include "server/service_parts.h"
@@ -266,6 +268,21 @@ static void answer_seal(struct sherd_service *s, const struct sherd_request *r, 
     }
 }
 
+/* Logged, as it may be all of a store that an operator has just put back. */
+static void drop_partitions(struct sherd_service *s, const uint8_t drop[SHERD_PARTITIONS / 8])
+{
+    struct sherd_store_stats before, after;
+
+    s->store->ops->stats(s->store, &before);
+    for (uint16_t p = 0; p < s->partitions.count; p++)
+        if (drop[p / 8] >> (p % 8) & 1) s->store->ops->drop_partition(s->store, p);
+    s->store->ops->stats(s->store, &after);
+    if (after.keys < before.keys)
+        log_info("map %" PRIu64 " erases %" PRIu64 " of this store's %" PRIu64
+                 " keys: their slots were given anew, or their namespace is gone",
+                 s->partitions.version, before.keys - after.keys, before.keys);
+}
+
 static void on_seal(struct sherd_service *s, const struct sherd_request *r,
                     struct sherd_router_reply *reply)
 {
@@ -274,8 +291,7 @@ static void on_seal(struct sherd_service *s, const struct sherd_request *r,
 
     if (rc == 0) rc = sherd_service_take_map(s, r->body, drop);
     if (rc == 0) {
-        for (uint16_t p = 0; p < s->partitions.count; p++)
-            if (drop[p / 8] >> (p % 8) & 1) s->store->ops->drop_partition(s->store, p);
+        drop_partitions(s, drop);
         s->map_unsaved = true;
     }
     answer_seal(s, r, rc, reply);

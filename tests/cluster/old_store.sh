@@ -136,6 +136,16 @@ mv "$state/store-2" "$work/away"
 node start 2
 is_whole
 
+echo '== a store that was replaced says that it erases itself'
+node kill 2
+put_back right
+node start 2
+file_says "$cluster/node-2.log" "erases 1 of this store's 1 keys"
+status_says 'node 2 speaks for a memory that it had before'
+node wipe 2
+node start 2
+is_whole
+
 echo '== a backup of the whole cluster is no old copy'
 expect 0 sherd cluster down --dir "$cluster"
 cp -a "$cluster" "$work/backup"
