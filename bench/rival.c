@@ -283,6 +283,13 @@ static int start(struct bench_rival *r)
     return rc;
 }
 
+int bench_rival_check_build(void)
+{
+    if (bench_etcd_is_built) return 0;
+    return bench_fail(BENCH_ENVIRONMENT, "built without libnghttp2, which etcd needs: "
+                                         "conf/install-deps.sh --compare, and cmake again");
+}
+
 int bench_rival_start(const char *name, const struct bench_options *o, struct bench_rival **out)
 {
     struct bench_rival *r = NULL;
@@ -298,10 +305,9 @@ int bench_rival_start(const char *name, const struct bench_options *o, struct be
         return bench_fail(BENCH_USAGE, "--with: redis, redis-wait, memcached or etcd, not '%.60s'",
                           name);
     r->options = o;
-    if (!r->kind->dialect && !bench_etcd_is_built) {
+    if (!r->kind->dialect && bench_rival_check_build() != 0) {
         free(r);
-        return bench_fail(BENCH_ENVIRONMENT, "built without libnghttp2, which etcd needs: "
-                                             "conf/install-deps.sh --compare, and cmake again");
+        return BENCH_ENVIRONMENT;
     }
     rc = start(r);
     if (rc == 0) {

@@ -8,6 +8,9 @@
 
 struct bench_rival;
 
+/* 0 if this build can talk to all of them; or an exit code after a report. */
+int bench_rival_check_build(void);
+
 /* "redis", "redis-wait" (one primary and two replicas; both must have a batch before it counts),
  * "memcached" or "etcd" (three of them). 0, or an exit code after a report. The caller's, for
  * bench_rival_stop(). */

@@ -10,6 +10,7 @@
 #include "bench/lab.h"
 #include "bench/page.h"
 #include "bench/program.h"
+#include "bench/rival.h"
 
 enum { OURS, BESIDE, SIDES };
 
@@ -335,8 +336,11 @@ static int measure_all(struct suite *s)
 }
 
 /* Before all that time is spent. */
-static int check_folder(const char *folder)
+static int check_needs(const char *folder)
 {
+    int code = bench_rival_check_build();
+
+    if (code != 0) return code;
     if (mkdir(folder, 0777) < 0 && errno != EEXIST)
         return bench_fail(BENCH_ENVIRONMENT, "%s: %s", folder, strerror(errno));
     return bench_page_check();
@@ -345,7 +349,7 @@ static int check_folder(const char *folder)
 static int run(const struct bench_options *o)
 {
     struct suite s = {.options = o, .goals = json_array(), .runs = json_array()};
-    int code = o->folder ? check_folder(o->folder) : 0;
+    int code = o->folder ? check_needs(o->folder) : 0;
 
     if (code == 0) code = bench_lab_open(o->folder, &s.lab);
     if (code == 0) code = measure_all(&s);
@@ -366,7 +370,7 @@ const struct bench_command bench_suite = {
         "them. With --goal there is no DIR: its lines of the table are only printed.\n"
         "'stolen' is the share of the processors' time that a hypervisor gave to others.\n"
         "Exit code 1: a goal was missed. conf/install-deps.sh --compare installs what it needs;\n"
-        "run cmake again after that, and build: else goal 6 fails, for want of etcd's library.\n\n"
+        "run cmake again after that, and build.\n\n"
         "  sherd-bench suite bench/results\n"
         "  sherd-bench suite --goal 3 --runs 9\n",
     .options = BENCH_TAKES(RUNS) | BENCH_TAKES(GOAL),

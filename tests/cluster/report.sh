@@ -14,6 +14,9 @@ code=$?
 [ "$code" = "$(grep -c -m 1 'missed$' "$out")" ] || fail "exit code $code after: $(cat "$out")"
 expect 2 bench suite; says "and in which folder?"
 expect 2 bench suite --goal 1 "$work"; says "is one word too many"
+if ! ldd "$SHERD_BUILD/bench/sherd-bench" | grep -q nghttp2; then # said at once, not in an hour
+    expect 6 timeout 60 "$SHERD_BUILD/bench/sherd-bench" suite "$work/suite"; says "which etcd needs"
+fi
 
 # The tests install no gnuplot: this one only keeps what it is to draw.
 results=$work/results
