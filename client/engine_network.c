@@ -272,6 +272,16 @@ void sherd_calls_fini(struct sherd_engine *e)
     free(e->calls);
 }
 
+/* Only a map says which node a seed is. One that has none either is taken for the node of its
+ * position: else tools could not tell a server that waits for its keeper from one that is down. */
+static struct sherd_peer *callee(struct sherd_engine *e, uint16_t node)
+{
+    struct sherd_peer *seed = !e->map && node < e->peers.count ? e->peers.list[node] : NULL;
+
+    if (seed && seed->node == SHERD_NO_PEER_NODE && seed->lacked_map) return seed;
+    return sherd_peers_of(&e->peers, node);
+}
+
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context)
 {
@@ -282,7 +292,7 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
 
     if (node == SHERD_KEEPER && !e->peers.keeper && e->keeper[0])
         sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER);
-    p = sherd_peers_of(&e->peers, node);
+    p = callee(e, node);
     if (!p || p->state != SHERD_PEER_READY) return -ENOTCONN;
     call = take_call(e);
     if (!call) return -ENOMEM;
@@ -328,6 +338,7 @@ static void on_answer(void *owner, struct sherd_peer *p, struct sherd_answer *a,
             end_call(e, call, is_of_keys && is_ignored(e, p) ? NULL : a);
     } else if (a->id & SHERD_ID_MAP) {
         int rc = a->kind == SHERD_MAP && a->body.size != 0 ? sherd_engine_take_map(e, a->body) : -1;
+        p->lacked_map = a->kind == SHERD_MAP && a->body.size == 0;
         if (rc == 0) p->is_ours = true;
         if (rc == -EBADMSG) e->stats.bad_messages++;
     } else {

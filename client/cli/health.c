@@ -36,7 +36,7 @@ static const char *state_of(const struct cli_node *node)
 {
     const char *task;
 
-    if (node->stats == NULL) return node->awaits_map ? "starting" : "down";
+    if (node->stats == NULL) return "down";
     if (node->live == 0) return "starting";
     task = json_string_value(json_object_get(json_object_get(node->stats, "recovery"), "task"));
     if (node->learning > 0) return task && !strcmp(task, "rebuild") ? "rebuilding" : "learning";
@@ -91,15 +91,6 @@ void cli_node_fini(struct cli_node *node)
 {
     json_decref(node->stats);
     node->stats = NULL;
-}
-
-/* Before the first map only the keeper knows that a node is there. */
-static void note_keepers_view(struct cli_node *node, size_t id, const json_t *keeper)
-{
-    const json_t *seen = cli_keeper_node(keeper, id);
-
-    node->awaits_map = cli_keeper_hears(seen) && number(keeper, NULL, "version") == 0;
-    node->state = state_of(node);
 }
 
 const char *cli_health_endpoint(const struct cli_health *h, const struct cli_session *s,
@@ -181,7 +172,6 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
                  "node %zu runs, but does not report to %s: was it started with another keeper, or "
                  "is the way shut?",
                  i, s->conf.keeper);
-    if (node->awaits_map || (refusal != NULL && !h->has_info)) return; /* it cannot be asked */
     if (node->stats == NULL)
         complain(h, "node %zu (%s) does not answer", i, cli_health_endpoint(h, s, i));
     else if (node->live < cli_health_live(h))
@@ -260,17 +250,23 @@ static void judge_audits(struct cli_health *h)
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
+    bool is_keeper_silent = s->conf.keeper[0] != '\0' && h->keeper == NULL;
 
     judge_keeper(h);
     judge_audits(h);
     if (!h->has_info) {
         complain(h, "no node knows a cluster map");
+        if (is_keeper_silent)
+            complain(h,
+                     "the keeper (%s) does not answer, and the first map comes from it: start "
+                     "the node that carries it (keeper_dir)",
+                     s->conf.keeper);
         return;
     }
     if (info->node_count > h->count)
         complain(h, "the cluster has %u nodes, this file %zu: the others were not asked",
                  info->node_count, h->count);
-    if (s->conf.keeper[0] != '\0' && h->keeper == NULL)
+    if (is_keeper_silent)
         complain(h, "the keeper (%s) does not answer: epochs do not move", s->conf.keeper);
     if (info->lost > 0)
         complain(h,
@@ -343,8 +339,6 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
         if (h.nodes[i].lost_values > h.lost_values) h.lost_values = h.nodes[i].lost_values;
     }
     h.keeper = cli_keeper_read(s);
-    for (size_t i = 0; i < h.count; i++)
-        note_keepers_view(&h.nodes[i], i, h.keeper);
     h.has_info = sherd_cluster_info(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
     if (!h.has_info)
         h.info = (struct sherd_cluster_info){.k = (uint8_t)s->conf.k, .m = (uint8_t)s->conf.m};

@@ -66,7 +66,7 @@ static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
     if (rc != 0) return cli_fail_errno(cli, rc);
     cli_node_read(s, w->node, &node);
     if (outcome != SHERD_OK || node.stats == NULL) {
-        int code = check_refusal(cli, s, w); /* without a map it cannot be asked */
+        int code = check_refusal(cli, s, w);
 
         cli_node_fini(&node);
         if (code != 0) return code;

@@ -106,13 +106,14 @@ const char *cli_keeper_refusal(const json_t *node)
     return cli_keeper_hears(node) ? NULL : json_string_value(json_object_get(node, "refused"));
 }
 
-/* Whether every node answers; ends at the first that does not. */
+/* Whether there is a map, and every node answers; ends at the first that does not. */
 static bool all_answer(struct cli_session *s)
 {
-    bool answers = true;
+    enum sherd_outcome outcome = SHERD_NO_QUORUM;
+    struct sherd_cluster_info info;
+    bool answers = sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
 
     for (size_t i = 0; i < s->conf.node_count && answers; i++) {
-        enum sherd_outcome outcome = SHERD_NO_QUORUM;
         char *text = NULL;
         int rc = sherd_node_stats(s->client, (uint16_t)i, &outcome, &text);
         answers = rc == 0 && outcome == SHERD_OK;

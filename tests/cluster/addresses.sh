@@ -18,7 +18,7 @@ sed -i -e '/^keeper\|^node 1/s/127\.0\.0\.1/localhost/' -e "/^node 2/s/127\\.0\\
 grep -q '^keeper.*localhost' "$SHERD_CONF" || fail "the keeper has no name"
 # shellcheck disable=SC2016 # for that script: --config FILE, and not --keeper-lost
 printf '#!/bin/sh\nexec "%s" "$1" "$2" --init\n' "$SHERD_SERVER" >"$work/init" && chmod +x "$work/init"
-starts= # all at once: none is ready before the first map, and that needs all
+starts= # all at once: the first map needs all
 for node in 0 1 2; do
     server=$SHERD_SERVER
     [ $node != 0 ] || server=$work/init

@@ -63,7 +63,7 @@ for change in 's/\.state"/.other"/' '/^store/d; /^state_dir/d'; do
     serve_all "$change"
     for node in 0 1 2; do status_says "node $node has not the store that it had"; done
     keeper_is_blamed
-    case $change in s*) recover_is_refused 'has not the store' ;; esac # without a map none is asked
+    case $change in s*) recover_is_refused 'has not the store' ;; esac # it takes seconds
     stop_all
 done
 
@@ -130,6 +130,14 @@ stop_all
 echo '== the stores are really gone'
 serve_all 's/\.state"/.other"/' --store-lost
 status_says '256 of 256 partitions lost'
+stop_all
+
+echo '== nobody carries the keeper of a new cluster'
+for node in 0 1; do serve $node '/^keeper_dir/d; s/\.state"/.keeperless"/'; done
+status_says ":$((base_port + 1))  *starting"
+prints 'does not answer, and the first map comes from it'
+prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
+! grep -q 'node 1 .* does not answer' "$out" || fail "a node that runs is blamed"
 stop_all
 
 echo '== a node of a new cluster was not started'

@@ -388,7 +388,8 @@ SHERD_API int sherd_watch_next(struct sherd_watch *w, int timeout_ms,
 SHERD_API void sherd_watch_end(struct sherd_watch *w); /* NULL is allowed */
 
 /* What the nodes say of themselves, for tools: one JSON text per node. *json is malloc'ed, and the
- * caller's. Node SHERD_KEEPER is the keeper. Outcome NO_QUORUM: no answer in time. */
+ * caller's. Node SHERD_KEEPER is the keeper. Outcome NO_QUORUM: no answer in time. While no node
+ * has given a map, nodes are counted as in the configuration, or by their place in `seeds`. */
 enum { SHERD_KEEPER = 65535 };
 SHERD_API int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome,
                                char **json);
