@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -13,16 +14,22 @@
 #include "client/clock.h"
 #include "client/log.h"
 
-enum { NODE_EIGHTHS = 6, KEEPER_EIGHTHS = 7, WARN_EVERY_US = 10000000 };
+enum {
+    RESERVED = 32,       /* descriptors for files, and for tools that ask the keeper */
+    RESERVED_A_NODE = 6, /* ours to it, its own to the keeper, and four of the keeper's auditor */
+    WARN_EVERY_US = 10000000,
+};
 
-static long keeper_port; /* 0: the keeper is elsewhere */
+/* Set once, while there is one thread. */
+static long node_port;
+static rlim_t reserved;
 
 void sherd_accept_init(const struct sherd_conf *conf)
 {
-    const char *colon = strrchr(conf->keeper, ':');
     struct rlimit limit;
 
-    if (conf->keeper_dir[0] && colon) keeper_port = strtol(colon + 1, NULL, 10);
+    node_port = strtol(strrchr(conf->nodes[conf->self].endpoint, ':') + 1, NULL, 10);
+    reserved = RESERVED + RESERVED_A_NODE * conf->node_count;
     /* The usual 1024 are there for select(), which nothing here uses. */
     if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return;
     limit.rlim_cur = limit.rlim_max;
@@ -43,32 +50,32 @@ static long port_of(int listener)
     return strtol(port, NULL, 10);
 }
 
-static void warn_of_refusal(long port, rlim_t limit)
+static void warn_of_refusal(rlim_t limit)
 {
     static _Atomic uint64_t quiet_until_us;
     uint64_t now_us = sherd_clock_now_us();
 
     if (now_us < quiet_until_us) return;
     quiet_until_us = now_us + WARN_EVERY_US;
-    log_warn("connections to port %ld are refused: too many for a limit of %llu open files; have "
-             "fewer clients, or raise it (ulimit -Hn, LimitNOFILE, prlimit)",
-             port, (unsigned long long)limit);
+    log_warn("connections are refused: too many for a limit of %llu open files; have fewer "
+             "clients, or raise it (ulimit -n, LimitNOFILE, prlimit --nofile)",
+             (unsigned long long)limit);
 }
 
-/* The kernel gives the lowest descriptor that is free: its number says how many are in use. The
- * limit is read each time, as prlimit(1) can change it. */
+/* The kernel gives the lowest descriptor that is free: at least so many are in use. The limit is
+ * read each time, as prlimit(1) can change it. */
 static bool is_one_too_many(int listener, int fd)
 {
-    long port = port_of(listener);
-    rlim_t eighths = port == keeper_port ? KEEPER_EIGHTHS : NODE_EIGHTHS;
     struct rlimit limit;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) < 0 || (rlim_t)fd < limit.rlim_cur / 8 * eighths)
-        return false;
-    warn_of_refusal(port, limit.rlim_cur);
+    if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return false;
+    if ((rlim_t)fd + MIN(reserved, limit.rlim_cur / 2) < limit.rlim_cur) return false;
+    if (port_of(listener) != node_port) return false;
+    warn_of_refusal(limit.rlim_cur);
     return true;
 }
 
+/* With _GNU_SOURCE glibc declares the address as a union of its own. */
 __attribute__((visibility("default"))) int accept4(int listener, __SOCKADDR_ARG address,
                                                    socklen_t *size, int flags)
 {

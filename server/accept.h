@@ -1,9 +1,12 @@
-/* accept.h - connections may not take all descriptors of sherd-server.
+/* accept.h - connections to a node may not take all descriptors of sherd-server.
  *
  * libzmq accepts whatever comes. With none left it tries again without a pause, and the server can
  * neither reach its peers nor write a map. It has no option against that, so the dynamic linker
- * gives it our accept4(), which closes what is too much at once: the node's port has three quarters
- * of RLIMIT_NOFILE, the keeper's an eighth more, and the rest is for what the server opens itself.
+ * gives it our accept4(), which closes what is too much at once. A libzmq that was built to call
+ * accept() passes this by.
+ *
+ * The keeper's port refuses nobody: a keeper that turned a node away, and could still write maps,
+ * would take that node for silent and have its store erased.
  *
  * Only in the program: a library must not replace what its caller uses. */
 #ifndef SHERD_SERVER_ACCEPT_H
@@ -11,7 +14,7 @@
 
 #include "client/conf.h"
 
-/* Before the first socket. Also raises the limit as far as is allowed. */
+/* Before the first socket. Also raises RLIMIT_NOFILE as far as is allowed. */
 void sherd_accept_init(const struct sherd_conf *conf);
 
 #endif

@@ -4,41 +4,41 @@
 . "$(dirname "$0")/lib.sh"
 
 limit=128
-floods=
+flood=
 ebb() {
     was=$?
-    for pid in $floods; do kill "$pid"; done
-    floods=
+    [ -z "$flood" ] || kill "$flood"
+    flood=
     return $was
 }
 trap 'ebb; clean_up' EXIT
-
-# Until the last connection is closed by the server; the others say nothing, and stay.
-flood() { # PORT
-    # shellcheck disable=SC2016 # for the inner shell
-    bash -c 'for _ in $(seq "$1"); do exec {last}<>"/dev/tcp/127.0.0.1/$0"; done
-        echo "greeted with $(wc -c <&"$last") bytes"
-        exec sleep 300' "$1" $limit >"$work/flood-$1" &
-    floods="$floods $!"
-    file_says "$work/flood-$1" 'greeted with 0 bytes'
-}
 
 cluster_up --nodes 3 --code 1+2
 server=$(cat "$cluster/node-0.pid") log=$cluster/node-0.log
 expect 0 sherd set fruit cherry
 prlimit --pid "$server" --nofile=$limit:
+node kill 2 # before: it must not find its own descriptors free again
 
-echo '== at the port of the node: the keeper still hears one that starts'
-flood "$base_port"
-file_says "$log" "connections to port $base_port are refused: too many for a limit of $limit"
-[ "$(grep -c 'are refused' "$log")" -lt 5 ] || fail "it is said for each"
-node kill 2
+echo '== what is too much is closed, and that is said once'
+# Until 20 were closed instead of greeted. The others stay, for the 30 s that a handshake may take.
+# shellcheck disable=SC2016 # for the inner shell
+bash -c 'closed=0
+    while [ $closed -lt 20 ] && exec {last}<>"/dev/tcp/127.0.0.1/$0"; do
+        [ "$(head -c 1 <&"$last" | wc -c)" = 1 ] || closed=$((closed + 1))
+    done
+    echo "$closed were closed"
+    exec sleep 300' "$base_port" >"$work/flood" &
+flood=$!
+file_says "$work/flood" '20 were closed'
+file_says "$log" "connections are refused: too many for a limit of $limit"
+[ "$(grep -c 'are refused' "$log")" -lt 10 ] || fail "it is said for each"
+[ "$(find "/proc/$server/fd" -type l | wc -l)" -le $((limit - 32 - 3 * 6)) ] || fail "too few are left"
+
+echo '== the keeper still hears a node that starts, and writes maps'
 node start 2
+status_says 'keeper answers'
+prints 'node 0 (tcp://127.0.0.1:'"$base_port"') does not answer'
 file_says "$log" 'keeper: map 2 is live'
-
-echo '== at that of the keeper too: the server has some left for itself'
-flood $((base_port + 3))
-[ "$(find "/proc/$server/fd" -type l | wc -l)" -lt $((limit - 8)) ] || fail "hardly any are left"
 
 echo '== afterwards all is well'
 ebb
