@@ -272,13 +272,14 @@ void sherd_calls_fini(struct sherd_engine *e)
     free(e->calls);
 }
 
-/* Only a map says which node a seed is. One that has none either is taken for the node of its
- * position: else tools could not tell a server that waits for its keeper from one that is down. */
+/* Only a map says which node a seed is. In a client, one that has none either is taken for the node
+ * of its place: else tools could not tell a server that waits for its keeper from one that is down.
+ * A server's seeds lack itself, so their places say nothing. */
 static struct sherd_peer *callee(struct sherd_engine *e, uint16_t node)
 {
-    struct sherd_peer *seed = !e->map && node < e->peers.count ? e->peers.list[node] : NULL;
+    bool goes_by_place = !e->map && e->self_node < 0 && node < e->peers.count;
 
-    if (seed && seed->node == SHERD_NO_PEER_NODE && seed->lacked_map) return seed;
+    if (goes_by_place && e->peers.list[node]->lacks_map) return e->peers.list[node];
     return sherd_peers_of(&e->peers, node);
 }
 
@@ -338,7 +339,7 @@ static void on_answer(void *owner, struct sherd_peer *p, struct sherd_answer *a,
             end_call(e, call, is_of_keys && is_ignored(e, p) ? NULL : a);
     } else if (a->id & SHERD_ID_MAP) {
         int rc = a->kind == SHERD_MAP && a->body.size != 0 ? sherd_engine_take_map(e, a->body) : -1;
-        p->lacked_map = a->kind == SHERD_MAP && a->body.size == 0;
+        p->lacks_map = a->kind == SHERD_MAP && a->body.size == 0;
         if (rc == 0) p->is_ours = true;
         if (rc == -EBADMSG) e->stats.bad_messages++;
     } else {
@@ -404,6 +405,7 @@ static void on_ready(void *owner, struct sherd_peer *p)
     struct sherd_engine *e = owner;
 
     e->happened = true;
+    p->lacks_map = false;
     if (!e->map)
         ask_map_of(e, p);
     else if (is_strange(e, p))

@@ -64,7 +64,7 @@ struct sherd_peer {
     uint64_t heard_us;  /* when it answered anything last, in polled time */
     uint64_t sent_bytes, answered_bytes;
     bool is_ours;          /* has shown a map of this cluster, in this session */
-    bool lacked_map;       /* when it was last asked for one */
+    bool lacks_map;        /* has said so, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
     bool tried;            /* was READY, or an attempt failed; anew when it changed in a pause */
     bool late;             /* does not answer PINGs in time */

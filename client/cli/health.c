@@ -50,6 +50,14 @@ static const char *state_of(const struct cli_node *node)
     return node->repairs + node->rescans > 0 ? "repairing" : "up";
 }
 
+/* Before the first map nodes are asked by their place in the file, which may be wrong. */
+static bool is_of_another(const json_t *stats, uint16_t node)
+{
+    const json_t *id = json_object_get(stats, "node");
+
+    return id != NULL && json_integer_value(id) != node;
+}
+
 void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
@@ -60,6 +68,7 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
     if (sherd_node_stats(s->client, node, &outcome, &text) == 0 && outcome == SHERD_OK && text)
         out->stats = json_loads(text, 0, NULL);
     free(text);
+    if (is_of_another(out->stats, node)) cli_node_fini(out);
     stats = out->stats;
     out->voting = number(stats, "partitions", "voting");
     out->learning = number(stats, "partitions", "learning");
@@ -256,7 +265,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
     judge_audits(h);
     if (!h->has_info) {
         complain(h, "no node knows a cluster map");
-        if (is_keeper_silent)
+        if (is_keeper_silent && h->silent < h->count)
             complain(h,
                      "the keeper (%s) does not answer, and the first map comes from it: start "
                      "the node that carries it (keeper_dir)",

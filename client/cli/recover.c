@@ -61,17 +61,21 @@ static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     struct cli_node node;
+    bool has_map = cli_session_has_map(s);
     int rc = sherd_node_recover(s->client, w->node, &outcome);
 
     if (rc != 0) return cli_fail_errno(cli, rc);
     cli_node_read(s, w->node, &node);
-    if (outcome != SHERD_OK || node.stats == NULL) {
+    if (outcome != SHERD_OK || node.stats == NULL || !has_map) {
+        const char *why = outcome == SHERD_OK && node.stats != NULL
+                              ? "has no cluster map yet; 'sherd status' says why"
+                              : "does not answer; is it running?";
         int code = check_refusal(cli, s, w);
 
         cli_node_fini(&node);
         if (code != 0) return code;
-        return cli_fail(cli, CLI_UNHEALTHY, "node %u (%s) does not answer; is it running?", w->node,
-                        s->conf.nodes[w->node].endpoint);
+        return cli_fail(cli, CLI_UNHEALTHY, "node %u (%s) %s", w->node,
+                        s->conf.nodes[w->node].endpoint, why);
     }
     snprintf(w->incarnation, sizeof(w->incarnation), "%s", incarnation_of(&node));
     w->asked = node.recover_asked;
@@ -301,7 +305,7 @@ const struct cli_command cli_recover = {
         "A node that comes back empty is rebuilt by itself; this looks through all of its\n"
         "partitions at once. With --watch it returns when the node votes everywhere and its\n"
         "partitions are clean, which may wait for other nodes, or the keeper. Exit code 5: it is\n"
-        "silent, or the keeper refuses it; 7: partitions are lost.\n"
+        "silent, has no map, or the keeper refuses it; 7: partitions are lost.\n"
         "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
         "empty; all keys in them are gone for good, also if a node with their shards came back\n"
         "later. Nodes that are out, or that run and cannot write, and kept slots because values\n"

@@ -75,6 +75,14 @@ int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_o
     }
 }
 
+bool cli_session_has_map(struct cli_session *s)
+{
+    enum sherd_outcome outcome = SHERD_NO_QUORUM;
+    struct sherd_cluster_info info;
+
+    return sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
+}
+
 json_t *cli_keeper_read(struct cli_session *s)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
@@ -94,7 +102,7 @@ const json_t *cli_keeper_node(const json_t *keeper, size_t id)
     return json_array_get(json_object_get(keeper, "nodes"), id);
 }
 
-bool cli_keeper_hears(const json_t *node)
+static bool is_heard(const json_t *node)
 {
     const char *state = json_string_value(json_object_get(node, "state"));
 
@@ -103,17 +111,16 @@ bool cli_keeper_hears(const json_t *node)
 
 const char *cli_keeper_refusal(const json_t *node)
 {
-    return cli_keeper_hears(node) ? NULL : json_string_value(json_object_get(node, "refused"));
+    return is_heard(node) ? NULL : json_string_value(json_object_get(node, "refused"));
 }
 
 /* Whether there is a map, and every node answers; ends at the first that does not. */
 static bool all_answer(struct cli_session *s)
 {
-    enum sherd_outcome outcome = SHERD_NO_QUORUM;
-    struct sherd_cluster_info info;
-    bool answers = sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
+    bool answers = cli_session_has_map(s);
 
     for (size_t i = 0; i < s->conf.node_count && answers; i++) {
+        enum sherd_outcome outcome = SHERD_NO_QUORUM;
         char *text = NULL;
         int rc = sherd_node_stats(s->client, (uint16_t)i, &outcome, &text);
         answers = rc == 0 && outcome == SHERD_OK;

@@ -28,12 +28,14 @@ void cli_session_close(struct cli_session *s);
  * exit code. The caller frees op->result (sherd_value_fini). */
 int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_op *op, bool again);
 
+/* Whether any node gives one in time. */
+bool cli_session_has_map(struct cli_session *s);
+
 /* What the keeper says of itself; NULL: it does not answer. The caller frees. */
 json_t *cli_keeper_read(struct cli_session *s);
 
-/* One of its "nodes", or NULL; and what it says of that. */
+/* One of its "nodes", or NULL. */
 const json_t *cli_keeper_node(const json_t *keeper, size_t id);
-bool cli_keeper_hears(const json_t *node);
 /* Why it refuses the node, to follow "node N "; NULL: it does not, or only an impostor. */
 const char *cli_keeper_refusal(const json_t *node);
 

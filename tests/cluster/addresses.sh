@@ -18,14 +18,10 @@ sed -i -e '/^keeper\|^node 1/s/127\.0\.0\.1/localhost/' -e "/^node 2/s/127\\.0\\
 grep -q '^keeper.*localhost' "$SHERD_CONF" || fail "the keeper has no name"
 # shellcheck disable=SC2016 # for that script: --config FILE, and not --keeper-lost
 printf '#!/bin/sh\nexec "%s" "$1" "$2" --init\n' "$SHERD_SERVER" >"$work/init" && chmod +x "$work/init"
-starts= # all at once: the first map needs all
-for node in 0 1 2; do
-    server=$SHERD_SERVER
-    [ $node != 0 ] || server=$work/init
-    SHERD_SERVER=$server "$sherd" cluster start $node --dir "$cluster" >/dev/null &
-    starts="$starts $!"
-done
-for start in $starts; do wait "$start" || fail "a node did not start"; done
+for node in 2 1; do node start $node; done # they answer, though there is no map yet
+SHERD_SERVER=$work/init "$sherd" cluster start 0 --dir "$cluster" >/dev/null || fail "no keeper"
+expect 0 sherd status --wait 30 --json
+! grep -q '"bad_request":[1-9]' "$out" || fail "without a map a server takes another for itself"
 
 # At 2+1 a write needs all three, and a rebuild the two others.
 expect 0 sherd set fruit cherry

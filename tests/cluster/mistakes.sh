@@ -63,7 +63,7 @@ for change in 's/\.state"/.other"/' '/^store/d; /^state_dir/d'; do
     serve_all "$change"
     for node in 0 1 2; do status_says "node $node has not the store that it had"; done
     keeper_is_blamed
-    case $change in s*) recover_is_refused 'has not the store' ;; esac # it takes seconds
+    case $change in s*) recover_is_refused 'has not the store' ;; esac # once: it takes seconds
     stop_all
 done
 
@@ -137,14 +137,21 @@ for node in 0 1; do serve $node '/^keeper_dir/d; s/\.state"/.keeperless"/'; done
 status_says ":$((base_port + 1))  *starting"
 prints 'does not answer, and the first map comes from it'
 prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
-! grep -q 'node 1 .* does not answer' "$out" || fail "a node that runs is blamed"
+expect 5 timeout 60 "$sherd" recover 1 --watch
+says 'has no cluster map yet'
+sed 's/^node 1/node X/; s/^node 2/node 1/; s/^node X/node 2/' "$SHERD_CONF" >"$work/swapped.conf"
+status_says ":$base_port  *starting" --conf "$work/swapped.conf"
+prints "node 2 (tcp://127.0.0.1:$((base_port + 1))) does not answer"
+sed '/^keeper/d; /^node 2/d; s/2+1/1+1/' "$SHERD_CONF" >"$work/two.conf"
+expect 6 sherd get fruit --timeout 300 --conf "$work/two.conf" # not 5, "raise --timeout"
 stop_all
+expect 5 sherd status --timeout 100
+! grep -q 'the first map' "$out" || fail "a cluster that is stopped is taken for a new one"
 
 echo '== a node of a new cluster was not started'
 for node in 0 1; do serve $node 's/keeper"$/third"/; s/\.state"/.third"/' --init; done
 status_says ":$((base_port + 1))  *starting"
 prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
-! grep -q 'node 1 .* does not answer' "$out" || fail "a node that runs is blamed"
 serve 2 's/\.state"/.third"/'
 status_says 'map 1, live 1'
 stop_all

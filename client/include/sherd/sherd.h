@@ -389,7 +389,8 @@ SHERD_API void sherd_watch_end(struct sherd_watch *w); /* NULL is allowed */
 
 /* What the nodes say of themselves, for tools: one JSON text per node. *json is malloc'ed, and the
  * caller's. Node SHERD_KEEPER is the keeper. Outcome NO_QUORUM: no answer in time. While no node
- * has given a map, nodes are counted as in the configuration, or by their place in `seeds`. */
+ * has given a map, nodes are numbered, here and below, as in the configuration, or by their place
+ * in `seeds`; "node" in the text tells who has answered. */
 enum { SHERD_KEEPER = 65535 };
 SHERD_API int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome,
                                char **json);
