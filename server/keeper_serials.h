@@ -10,7 +10,7 @@
 
 struct sherd_keeper_serials {
     int fd;          /* -1: they are in memory only */
-    bool has_warned; /* that the file cannot be written */
+    bool has_warned; /* that the file cannot be read or written */
     struct sherd_keeper_serial {
         uint64_t incarnation, serial;
     } of[SHERD_NODES_MAX];
