@@ -278,7 +278,7 @@ static void drop_partitions(struct sherd_service *s, const uint8_t drop[SHERD_PA
         if (drop[p / 8] >> (p % 8) & 1) s->store->ops->drop_partition(s->store, p);
     s->store->ops->stats(s->store, &after);
     if (after.keys < before.keys)
-        log_info("map %" PRIu64 " erases %" PRIu64 " of this store's %" PRIu64
+        log_warn("map %" PRIu64 " erases %" PRIu64 " of this store's %" PRIu64
                  " keys: their slots were given anew, or their namespace is gone",
                  s->partitions.version, before.keys - after.keys, before.keys);
 }
