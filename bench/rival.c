@@ -305,9 +305,10 @@ int bench_rival_start(const char *name, const struct bench_options *o, struct be
         return bench_fail(BENCH_USAGE, "--with: redis, redis-wait, memcached or etcd, not '%.60s'",
                           name);
     r->options = o;
-    if (!r->kind->dialect && bench_rival_check_build() != 0) {
+    rc = r->kind->dialect ? 0 : bench_rival_check_build();
+    if (rc != 0) {
         free(r);
-        return BENCH_ENVIRONMENT;
+        return rc;
     }
     rc = start(r);
     if (rc == 0) {

@@ -370,7 +370,7 @@ const struct bench_command bench_suite = {
         "them. With --goal there is no DIR: its lines of the table are only printed.\n"
         "'stolen' is the share of the processors' time that a hypervisor gave to others.\n"
         "Exit code 1: a goal was missed. conf/install-deps.sh --compare installs what it needs;\n"
-        "run cmake again after that, and build.\n\n"
+        "run cmake again after that, and build: without etcd's library it does not begin.\n\n"
         "  sherd-bench suite bench/results\n"
         "  sherd-bench suite --goal 3 --runs 9\n",
     .options = BENCH_TAKES(RUNS) | BENCH_TAKES(GOAL),
