@@ -5,7 +5,6 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -69,7 +68,8 @@ static bool is_one_too_many(int listener, int fd)
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return false;
-    if ((rlim_t)fd + MIN(reserved, limit.rlim_cur / 2) < limit.rlim_cur) return false;
+    if ((rlim_t)fd + reserved < limit.rlim_cur) return false;
+    if ((rlim_t)fd < reserved) return false; /* nearly as many are in use without any client */
     if (port_of(listener) != node_port) return false;
     warn_of_refusal(limit.rlim_cur);
     return true;

@@ -32,7 +32,8 @@ flood=$!
 file_says "$work/flood" '20 were closed'
 file_says "$log" "connections are refused: too many for a limit of $limit"
 [ "$(grep -c 'are refused' "$log")" -lt 10 ] || fail "it is said for each"
-[ "$(find "/proc/$server/fd" -type l | wc -l)" -le $((limit - 32 - 3 * 6)) ] || fail "too few are left"
+# 50 are kept free, but for a few with which it looks for node 2.
+[ "$(find "/proc/$server/fd" -type l | wc -l)" -le $((limit - 45)) ] || fail "too few are left"
 
 echo '== the keeper still hears a node that starts, and writes maps'
 node start 2
@@ -45,3 +46,7 @@ ebb
 expect 0 sherd status --wait 60
 expect 0 sherd get fruit
 prints cherry
+
+echo '== a limit that leaves no reserve does not shut the first clients out'
+prlimit --pid "$server" --nofile=60:
+expect 0 sherd status --wait 60
