@@ -68,7 +68,8 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
     if (sherd_node_stats(s->client, node, &outcome, &text) == 0 && outcome == SHERD_OK && text)
         out->stats = json_loads(text, 0, NULL);
     free(text);
-    if (is_of_another(out->stats, node)) cli_node_fini(out);
+    out->is_another = is_of_another(out->stats, node);
+    if (out->is_another) cli_node_fini(out);
     stats = out->stats;
     out->voting = number(stats, "partitions", "voting");
     out->learning = number(stats, "partitions", "learning");
@@ -181,7 +182,10 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
                  "node %zu runs, but does not report to %s: was it started with another keeper, or "
                  "is the way shut?",
                  i, s->conf.keeper);
-    if (node->stats == NULL)
+    if (node->is_another)
+        complain(h, "%s says that it is not node %zu: are the nodes of this file in order?",
+                 s->conf.nodes[i].endpoint, i);
+    else if (node->stats == NULL)
         complain(h, "node %zu (%s) does not answer", i, cli_health_endpoint(h, s, i));
     else if (node->live < cli_health_live(h))
         complain(h, "node %zu works under map %llu, the newest is %llu", i, long_of(node->live),

@@ -9,6 +9,7 @@ enum { CLI_HEALTH_TIMEOUT_MS = 1000 }; /* for each node */
 struct cli_node {
     json_t *stats;     /* NULL: it does not answer */
     const char *state; /* "up", "down", "starting", "empty", "learning", "sealing", "full", ... */
+    bool is_another;   /* who answers at its endpoint; `stats` is then NULL */
     uint64_t voting, learning, sealing, unclean; /* partitions */
     uint64_t pending;   /* partitions of which it is to have shards, and is no learner yet */
     uint64_t kept;      /* lost partitions whose shards it still has: they alone are too few */

@@ -141,7 +141,7 @@ expect 5 timeout 60 "$sherd" recover 1 --watch
 says 'has no cluster map yet'
 sed 's/^node 1/node X/; s/^node 2/node 1/; s/^node X/node 2/' "$SHERD_CONF" >"$work/swapped.conf"
 status_says ":$base_port  *starting" --conf "$work/swapped.conf"
-prints "node 2 (tcp://127.0.0.1:$((base_port + 1))) does not answer"
+prints ":$((base_port + 1)) says that it is not node 2"
 sed '/^keeper/d; /^node 2/d; s/2+1/1+1/' "$SHERD_CONF" >"$work/two.conf"
 expect 6 sherd get fruit --timeout 300 --conf "$work/two.conf" # not 5, "raise --timeout"
 stop_all
