@@ -141,7 +141,7 @@ expect 5 timeout 60 "$sherd" recover 1 --watch
 says 'has no cluster map yet'
 sed 's/^node 1/node X/; s/^node 2/node 1/; s/^node X/node 2/' "$SHERD_CONF" >"$work/swapped.conf"
 status_says ":$base_port  *starting" --conf "$work/swapped.conf"
-prints ":$((base_port + 1)) says that it is not node 2"
+status_says ":$((base_port + 1)) says that it is not node 2" --conf "$work/swapped.conf"
 sed '/^keeper/d; /^node 2/d; s/2+1/1+1/' "$SHERD_CONF" >"$work/two.conf"
 expect 6 sherd get fruit --timeout 300 --conf "$work/two.conf" # not 5, "raise --timeout"
 stop_all
@@ -152,6 +152,7 @@ echo '== a node of a new cluster was not started'
 for node in 0 1; do serve $node 's/keeper"$/third"/; s/\.state"/.third"/' --init; done
 status_says ":$((base_port + 1))  *starting"
 prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
+! grep -q 'node 1 .* does not answer' "$out" || fail "a node that runs is blamed"
 serve 2 's/\.state"/.third"/'
 status_says 'map 1, live 1'
 stop_all
