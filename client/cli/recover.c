@@ -305,7 +305,7 @@ const struct cli_command cli_recover = {
         "A node that comes back empty is rebuilt by itself; this looks through all of its\n"
         "partitions at once. With --watch it returns when the node votes everywhere and its\n"
         "partitions are clean, which may wait for other nodes, or the keeper. Exit code 5: it is\n"
-        "silent, has no map, or the keeper refuses it; 7: partitions are lost.\n"
+        "silent, the keeper refuses it, or no node has a map; 7: partitions are lost.\n"
         "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
         "empty; all keys in them are gone for good, also if a node with their shards came back\n"
         "later. Nodes that are out, or that run and cannot write, and kept slots because values\n"
