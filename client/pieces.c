@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "coord/prefetch.h"
 #include "coord/wire.h"
 
 enum { FIRST_PIECES = 8, FIRST_COPIES = 4096, BYTES_KEPT = 16 << 10 };
@@ -171,6 +172,7 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
 
 /* Of each large shard: copied, encoded and added to its CRC while they are in the cache. */
 enum { PART_BYTES = 4096 };
+_Static_assert((int)PART_BYTES >= (int)SHERD_COPY_AHEAD_MIN, "a part is copied with prefetches");
 
 static void drop_frames(struct sherd_shards *s)
 {
@@ -251,7 +253,7 @@ static void copy_padded(uint8_t *to, struct sherd_bytes value, size_t at, size_t
 {
     size_t there = at < value.size ? MIN(size, value.size - at) : 0;
 
-    if (there > 0) memcpy(to, (const uint8_t *)value.data + at, there);
+    if (there > 0) sherd_copy_uncached(to, (const uint8_t *)value.data + at, there);
     memset(to + there, 0, size - there);
 }
 

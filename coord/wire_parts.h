@@ -6,6 +6,7 @@
 
 #include "coord/assert.h"
 #include "coord/bytes.h"
+#include "coord/prefetch.h"
 #include "coord/wire.h"
 
 /* What only the wire says: of a request's value, and of an entry. */
@@ -136,7 +137,9 @@ static inline uint8_t *put_shard(uint8_t *at, struct sherd_bytes shard, size_t i
 
     SHERD_ASSERT(shard.size <= SHERD_VALUE_BYTES_MAX);
     at = sherd_bytes_put_u32(at, (uint32_t)shard.size);
-    return shard.size > inline_max ? at : sherd_bytes_put(at, shard);
+    if (shard.size > inline_max) return at;
+    sherd_copy_uncached(at, shard.data, shard.size);
+    return at + shard.size;
 }
 
 /* `from` has the frames, if there can be any. */

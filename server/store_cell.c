@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "coord/assert.h"
+#include "coord/prefetch.h"
 
 #define TAIL offsetof(struct sherd_store_cell, tail)
 
@@ -159,7 +160,7 @@ struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, ui
     if (c->flags & SHERD_CELL_EXPIRES) memcpy(expiry_of(c), &e->meta.expires_ms, 8);
     if (c->flags & SHERD_CELL_VERSIONED) write_ballot(c->tail + version_offset(c), e->version);
     if (c->flags & SHERD_CELL_WIDE) write_upper(c, &upper);
-    if (inline_bytes > 0) memcpy(shard_of(c), e->shard.data, inline_bytes);
+    sherd_copy_uncached(shard_of(c), e->shard.data, inline_bytes);
     return c;
 }
 
@@ -174,7 +175,7 @@ int sherd_store_cell_copy(struct sherd_store_cell *c, struct sherd_bytes shard)
     zmq_msg_t frame;
 
     if (zmq_msg_init_size(&frame, shard.size) < 0) return -ENOMEM;
-    memcpy(zmq_msg_data(&frame), shard.data, shard.size);
+    sherd_copy_uncached(zmq_msg_data(&frame), shard.data, shard.size);
     sherd_store_cell_take(c, &frame);
     zmq_msg_close(&frame);
     return 0;
