@@ -1,6 +1,6 @@
 #include "ecc/checksum_wide.h"
 
-/* A value to be written is seldom in the cache: xxHash's own 384 bytes leave memory waiting. */
+/* A value to be written is seldom in the cache: xxHash itself fetches too little ahead. */
 #define XXH_PREFETCH_DIST 2048
 #define XXH_INLINE_ALL    /* with this file's compile options */
 #include <xxhash.h>
