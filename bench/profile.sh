@@ -65,7 +65,8 @@ cat <<TEXT
 # Where the time goes
 
 By \`bench/profile.sh\`: per cent of all $(nproc) processors; six servers at 4+2, one client, 64 in flight.
-The time of libc is mostly copies. What follows from it is in [../NOTES.md](../NOTES.md).
+The time of libc is mostly copies; most of those of shards from 4 KiB on count for servers and client.
+What follows from it is in [../NOTES.md](../NOTES.md).
 
 | load | idle | kernel | libzmq | libc | ISA-L | servers | client | other | largest functions |
 | ---- | ---: | -----: | -----: | ---: | ----: | ------: | -----: | ----: | ----------------- |
