@@ -10,11 +10,12 @@
 
 #include <cmocka.h>
 
+#include "client/clock.h"
 #include "client/engine_parts.h"
 #include "coord/chunk.h"
 #include "tests/support/client_fixture.h"
 
-enum { SIZE = 2 * SHERD_VALUE_MAX + 12345 };
+enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000 };
 
 static struct sherd_upload *begin(struct fixture *f, const char *key, uint32_t within_ms)
 {
@@ -142,6 +143,21 @@ static void what_was_there_stays_until_the_end(void **state)
     free(bytes);
 }
 
+static void lose_quorum(struct fixture *f)
+{
+    struct sherd_engine *e = f->client->engine;
+    uint64_t end_us = sherd_clock_now_us() + DEADLINE_US;
+
+    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
+    for (unsigned i = 0; i < 3; i++)
+        atomic_store(&f->cluster->modes[i], FAKE_DOWN);
+    while (sherd_engine_is_reachable(e, 0) || sherd_engine_is_reachable(e, 1)) {
+        assert_true(sherd_poll(f->client, 10) >= 0);
+        assert_true(sherd_clock_now_us() < end_us);
+    }
+    e->timeout_ms = DEADLINE_US / 1000; /* no chunk ends by itself while the test looks */
+}
+
 /* What waits for a quorum would look at its bytes when there is one again. */
 static void who_gives_up_leaves_nothing_under_way(void **state)
 {
@@ -149,18 +165,28 @@ static void who_gives_up_leaves_nothing_under_way(void **state)
     uint8_t *bytes = noise(SIZE);
     struct sherd_upload *u = begin(f, "key", 0);
 
-    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
-    for (unsigned i = 0; i < 3; i++)
-        atomic_store(&f->cluster->modes[i], FAKE_DOWN);
-    while (sherd_engine_is_reachable(f->client->engine, 0) ||
-           sherd_engine_is_reachable(f->client->engine, 1))
-        assert_true(sherd_poll(f->client, 10) >= 0);
+    lose_quorum(f);
     add(u, bytes, SIZE);
-    for (int ms = 0; ms < 2000 && f->client->engine->active_runs < 2; ms += 10)
-        assert_true(sherd_poll(f->client, 10) >= 0); /* after a pause it waits for lost nodes */
     assert_int_equal(f->client->engine->active_runs, 2);
     sherd_put_end(u);
     assert_int_equal(f->client->engine->active_runs, 0);
+    free(bytes);
+}
+
+static void a_chunk_that_starts_late_is_waited_for_only_until_then(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    uint8_t *bytes = noise(SHERD_VALUE_MAX);
+    struct sherd_upload *u = begin(f, "key", 0);
+
+    lose_quorum(f);
+    add(u, bytes, SHERD_VALUE_MAX);
+    assert_true(sherd_poll(f->client, 0) >= 0); /* the pace's period is the present one */
+    sherd_pace_take(&e->pace, SHERD_PACE_BYTES);
+    add(u, bytes, 1); /* only now is it a chunk */
+    assert_int_equal(e->active_runs, 1);
+    sherd_put_end(u);
     free(bytes);
 }
 
@@ -314,6 +340,7 @@ int main(void)
         ON_CLUSTER(a_small_one_is_a_plain_value),
         ON_CLUSTER(what_was_there_stays_until_the_end),
         ON_CLUSTER(who_gives_up_leaves_nothing_under_way),
+        ON_CLUSTER(a_chunk_that_starts_late_is_waited_for_only_until_then),
         ON_CLUSTER(the_caller_may_be_slow),
         ON_CLUSTER(it_may_end_too_late),
         ON_CLUSTER(a_chunk_may_be_gone),
