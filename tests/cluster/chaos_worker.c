@@ -62,12 +62,12 @@ struct thread {
     struct slot slots[AT_ONCE];
 };
 
-static volatile sig_atomic_t stop;
+static atomic_bool stop;
 
 static void on_stop(int number)
 {
     (void)number;
-    stop = 1;
+    stop = true;
 }
 
 struct worker_control *worker_control_map(const char *path, bool create)

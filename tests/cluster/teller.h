@@ -11,7 +11,6 @@
 #define SHERD_TESTS_CLUSTER_TELLER_H
 
 #include <sherd/sherd.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 
@@ -24,7 +23,7 @@ struct teller {
     _Atomic uint32_t *think_us; /* longest pause between two transactions; NULL: none */
     atomic_bool *pause;         /* begin nothing new; may be NULL, as the next */
     _Atomic int *busy;          /* transactions in progress */
-    const volatile sig_atomic_t *stop;
+    const atomic_bool *stop;
 };
 
 /* Works until told to stop. For pthread_create(): `teller` is a struct teller; returns NULL. */

@@ -5,6 +5,7 @@
  * A teller is this program again (--teller), so that it is a process of its own. Under servers that
  * fail, tellers are part of tests/chaos. */
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,12 +24,12 @@ enum {
     RECORDS_MS = 30000,
 };
 
-static volatile sig_atomic_t stop;
+static atomic_bool stop;
 
 static void on_stop(int number)
 {
     (void)number;
-    stop = 1;
+    stop = true;
 }
 
 /* --teller FILE SEEDS NUMBER SEED */
