@@ -303,8 +303,8 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
             return;
         }
         a.kind = SHERD_PAGE;
+        t->c->changes_shown++; /* first: see fake_cluster_set_changes() */
         a.body = r->since == 0 ? t->c->first_changes : t->c->changes;
-        t->c->changes_shown++;
         break;
     default: serve_key(t, r, &a); return;
     }
@@ -526,4 +526,12 @@ void fake_cluster_free(struct fake_cluster *c)
     }
     zmq_ctx_term(c->context);
     free(c);
+}
+
+void fake_cluster_set_changes(struct fake_cluster *c, struct sherd_bytes first,
+                              struct sherd_bytes later)
+{
+    c->first_changes = first;
+    c->changes = later;
+    atomic_store(&c->changes_shown, 0); /* hands them to the nodes' thread */
 }

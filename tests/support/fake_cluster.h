@@ -41,9 +41,7 @@ struct fake_cluster {
     atomic_uint lists_with_records;     /* LISTs that said how many records to look at */
     atomic_uint lists, new_map_at_list; /* all so far; with which `version` rises, 0: none */
     atomic_uint maps_shown, changes_shown;
-    /* Pages for LIST CHANGES: from the beginning, and from anywhere else. Set them before one is
-     * asked for. */
-    struct sherd_bytes first_changes, changes;
+    struct sherd_bytes first_changes, changes; /* fake_cluster_set_changes() */
     char endpoints[FAKE_NODES_MAX][64];
     atomic_int modes[FAKE_NODES_MAX];
     atomic_int requests[FAKE_NODES_MAX]; /* requests for keys, taken by each node */
@@ -57,5 +55,10 @@ struct fake_cluster {
 /* k + m nodes under the map of version 1, on ipc. NULL: cannot. */
 struct fake_cluster *fake_cluster_new(unsigned k, unsigned m);
 void fake_cluster_free(struct fake_cluster *c);
+
+/* The pages for LIST CHANGES, borrowed: from the beginning, and from anywhere else. Call it before
+ * one is asked for. */
+void fake_cluster_set_changes(struct fake_cluster *c, struct sherd_bytes first,
+                              struct sherd_bytes later);
 
 #endif

@@ -111,8 +111,7 @@ static size_t watch_pages(struct fixture *f, size_t first_size, size_t size)
     struct sherd_watch_event event;
     size_t keys;
 
-    f->cluster->first_changes = page_of_changes(0, first_size);
-    f->cluster->changes = page_of_changes(1, size);
+    fake_cluster_set_changes(f->cluster, page_of_changes(0, first_size), page_of_changes(1, size));
     w = begin_watch(f);
     while (f->cluster->changes_shown < TIMES * f->cluster->n) {
         assert_true(sherd_watch_next(w, 1, &event) >= 0);

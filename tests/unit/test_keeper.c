@@ -14,9 +14,9 @@
 #include <jansson.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zmq.h>
 
 #include "client/clock.h"
+#include "client/frame.h"
 #include "coord/map_codec.h"
 #include "coord/newcomer.h"
 #include "coord/wire.h"
@@ -207,7 +207,7 @@ static void take_messages(struct node *n, long wait_ms)
 
     while (zmq_poll(&item, 1, wait_ms) > 0) {
         zmq_msg_init(&frame);
-        assert_true(zmq_msg_recv(&frame, n->socket, 0) >= 0);
+        assert_true(sherd_frame_receive(&frame, n->socket) >= 0);
         take_message(n, (struct sherd_bytes){zmq_msg_data(&frame), zmq_msg_size(&frame)});
         zmq_msg_close(&frame);
         wait_ms = 0;
