@@ -8,10 +8,7 @@
 #include "client/clock.h"
 #include "coord/chunk.h"
 
-enum {
-    GIVE_BACK_MS = 2000, /* for all of it, and for its last chunk once more */
-    SEE_OFF_MS = 5,      /* a poll returns when an operation ends, but not when one starts */
-};
+enum { GIVE_BACK_MS = 2000 }; /* for all of it, and for its last chunk once more */
 
 /* A chunk being filled, or on the way. */
 struct sending {
@@ -136,7 +133,7 @@ static int see_off(struct sherd_engine *e, const struct sherd_op *op)
     int rc = sherd_engine_poll(e, 0);
 
     while (rc >= 0 && op->internal && (sherd_engine_is_holding(e) || sherd_engine_has_waiting(e)))
-        rc = sherd_engine_poll(e, SEE_OFF_MS);
+        rc = sherd_engine_poll(e, SHERD_POLL_MS); /* it would not return for a start */
     return rc;
 }
 

@@ -15,7 +15,7 @@
 #include "coord/chunk.h"
 #include "tests/support/client_fixture.h"
 
-enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000 };
+enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000, STALL_MS = 10000 };
 
 static struct sherd_upload *begin(struct fixture *f, const char *key, uint32_t within_ms)
 {
@@ -143,19 +143,20 @@ static void what_was_there_stays_until_the_end(void **state)
     free(bytes);
 }
 
-static void lose_quorum(struct fixture *f)
+/* From now on chunks start, and do not end. */
+static void stall_writes(struct fixture *f)
 {
     struct sherd_engine *e = f->client->engine;
     uint64_t end_us = sherd_clock_now_us() + DEADLINE_US;
 
-    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
+    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK); /* so the client has the map */
     for (unsigned i = 0; i < 3; i++)
         atomic_store(&f->cluster->modes[i], FAKE_DOWN);
     while (sherd_engine_is_reachable(e, 0) || sherd_engine_is_reachable(e, 1)) {
         assert_true(sherd_poll(f->client, 10) >= 0);
         assert_true(sherd_clock_now_us() < end_us);
     }
-    e->timeout_ms = DEADLINE_US / 1000; /* no chunk ends by itself while the test looks */
+    e->timeout_ms = STALL_MS;
 }
 
 /* What waits for a quorum would look at its bytes when there is one again. */
@@ -165,7 +166,7 @@ static void who_gives_up_leaves_nothing_under_way(void **state)
     uint8_t *bytes = noise(SIZE);
     struct sherd_upload *u = begin(f, "key", 0);
 
-    lose_quorum(f);
+    stall_writes(f);
     add(u, bytes, SIZE);
     assert_int_equal(f->client->engine->active_runs, 2);
     sherd_put_end(u);
@@ -180,7 +181,7 @@ static void a_chunk_that_starts_late_is_waited_for_only_until_then(void **state)
     uint8_t *bytes = noise(SHERD_VALUE_MAX);
     struct sherd_upload *u = begin(f, "key", 0);
 
-    lose_quorum(f);
+    stall_writes(f);
     add(u, bytes, SHERD_VALUE_MAX);
     assert_true(sherd_poll(f->client, 0) >= 0); /* the pace's period is the present one */
     sherd_pace_take(&e->pace, SHERD_PACE_BYTES);
