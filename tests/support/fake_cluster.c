@@ -303,8 +303,8 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
             return;
         }
         a.kind = SHERD_PAGE;
-        t->c->changes_shown++; /* first: see fake_cluster_set_changes() */
-        a.body = r->since == 0 ? t->c->first_changes : t->c->changes;
+        if (t->c->has_changes) a.body = r->since == 0 ? t->c->first_changes : t->c->changes;
+        t->c->changes_shown++;
         break;
     default: serve_key(t, r, &a); return;
     }
@@ -533,5 +533,5 @@ void fake_cluster_set_changes(struct fake_cluster *c, struct sherd_bytes first,
 {
     c->first_changes = first;
     c->changes = later;
-    atomic_store(&c->changes_shown, 0); /* hands them to the nodes' thread */
+    c->has_changes = true;
 }

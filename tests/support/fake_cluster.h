@@ -42,6 +42,7 @@ struct fake_cluster {
     atomic_uint lists, new_map_at_list; /* all so far; with which `version` rises, 0: none */
     atomic_uint maps_shown, changes_shown;
     struct sherd_bytes first_changes, changes; /* fake_cluster_set_changes() */
+    atomic_bool has_changes;                   /* hands those to the nodes' thread */
     char endpoints[FAKE_NODES_MAX][64];
     atomic_int modes[FAKE_NODES_MAX];
     atomic_int requests[FAKE_NODES_MAX]; /* requests for keys, taken by each node */
