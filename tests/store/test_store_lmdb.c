@@ -151,7 +151,7 @@ static void one_life(struct lmdb_fixture *f, unsigned number, struct content *la
     follow(pipes[0], last, &next);
     close(pipes[0]);
     assert_int_equal(waitpid(child, &status, 0), child);
-    assert_true(WIFSIGNALED(status) || WEXITSTATUS(status) == 0);
+    assert_int_equal(status, number % 2 ? W_EXITCODE(0, 0) : W_EXITCODE(0, SIGKILL));
     lmdb_open(f, 0);
     read_again(f, &now);
     assert_true(content_equals(&now, last, false) ||
