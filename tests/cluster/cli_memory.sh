@@ -51,7 +51,7 @@ try() {
         SHERD_TEST_ALLOC=$n "$starved" "$@" >"$out" 2>"$err" </dev/null
         code=$?
         tried=$((tried + 1))
-        ! grep -qE 'Sanitizer|runtime error' "$err" || fail "$*: allocation $n of $count"
+        sanitizers_are_silent || fail "$*: allocation $n of $count"
         [ $code -eq "$want" ] || [ $code -eq 6 ] || fail "$*: allocation $n of $count: exit code $code"
         [ $code -ne 0 ] || did "$@"
         if [ $code -eq 6 ] && [ "$want" -ne 6 ]; then

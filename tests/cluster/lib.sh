@@ -31,6 +31,12 @@ err=$work/err
 cluster=
 unset SHERD_CONF
 
+# Sanitizers report to files: a command's stderr may be thrown away, and their exit code, 1, is also
+# that of NOT_FOUND. With gcc, UBSan itself keeps to stderr: so it aborts, and ASan reports the abort.
+reports=$work/sanitizer
+export ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}log_path=$reports:handle_abort=1"
+export UBSAN_OPTIONS="${UBSAN_OPTIONS:+$UBSAN_OPTIONS:}log_path=$reports:abort_on_error=1"
+
 # A search for leaks takes a command longer than its work: once for each command, and each exit code
 # that `expect` wants. Servers inherit the environment of `cluster`: they always search.
 searched=
@@ -41,21 +47,22 @@ sherd() {
     *) found=" ${wanted-}${1-} " ;;
     esac
     case $searched in
-    *"$found"*) ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0 "$sherd" "$@" ;;
+    *"$found"*) ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$sherd" "$@" ;;
     *) searched="$searched$found"; "$sherd" "$@" ;;
     esac
 }
 
-# Sanitizers speak in the servers' logs.
-check_logs() {
-    ! grep -hE 'Sanitizer|runtime error' "$work"/cluster/*.log >&2 2>/dev/null || exit 1
+# Prints what they have said. A server without a free descriptor can only say so, in its log.
+sanitizers_are_silent() {
+    ! { grep -shE "Sanitizer|runtime error|ERROR: Can't open file" "$work"/cluster/*.log
+        cat "$reports".* 2>/dev/null; } | grep '' >&2
 }
 
 cluster_down() {
     [ -z "$cluster" ] || [ ! -f "$cluster/cluster.conf" ] || "$sherd" cluster down --dir "$cluster" >/dev/null
     unset SHERD_CONF
     cluster=
-    check_logs
+    sanitizers_are_silent || exit 1
 }
 
 clean_up() {
@@ -158,7 +165,7 @@ faulty_server() {
     cat >"$work/server" <<SCRIPT
 #!/bin/sh
 export LD_PRELOAD=$SHERD_BUILD/tests/libio_fault.so SHERD_IO_FAULT=$work/fault
-export ASAN_OPTIONS=verify_asan_link_order=0
+export ASAN_OPTIONS=\$ASAN_OPTIONS:verify_asan_link_order=0
 exec $SHERD_SERVER "\$@"
 SCRIPT
     chmod +x "$work/server"

@@ -155,7 +155,7 @@ copied=$serial
 expect 0 sherd set fruit plum
 serial_passes "$copied"
 expect 0 sherd cluster down --dir "$cluster"
-check_logs
+sanitizers_are_silent || exit 1
 rm -r "$cluster"
 cp -a "$work/backup" "$cluster"
 expect 0 sherd cluster up --dir "$cluster"

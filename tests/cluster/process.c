@@ -238,6 +238,16 @@ static void read_text(const char *name, const char *suffix, char out[PROCESS_TEX
     out[size > 0 ? size : 0] = '\0';
 }
 
+static bool has_finding(const char *text)
+{
+    static const char *const words[] = {"ERROR: AddressSanitizer", "ERROR: LeakSanitizer",
+                                        "WARNING: ThreadSanitizer", "runtime error:"};
+
+    for (size_t i = 0; i < LEN(words); i++)
+        if (strstr(text, words[i]) != NULL) return true;
+    return false;
+}
+
 void process_run(const char *const *argv, struct process_result *out)
 {
     pid_t pid = process_start("run", argv, NULL);
@@ -245,6 +255,9 @@ void process_run(const char *const *argv, struct process_result *out)
     out->code = process_wait(pid, RUN_MS * test_patience());
     read_text("run", "out", out->out);
     read_text("run", "err", out->err);
+    /* Callers may expect a sanitizer's exit code, or not look; the next run erases the report. */
+    if (has_finding(out->err) || out->code == -SIGABRT)
+        test_fail("%s %s ... has crashed or leaked", argv[0], argv[1]);
     if (out->code != PROCESS_LOST) return;
     kill(pid, SIGKILL);
     test_fail("%s %s %s ... does not end", argv[0], argv[1], argv[1] != NULL ? argv[2] : "");
@@ -276,9 +289,6 @@ static int show_tail(const char *path, const struct stat *info, int type, struct
     return 0;
 }
 
-static const char *const sanitizer_words[] = {"ERROR: AddressSanitizer", "ERROR: LeakSanitizer",
-                                              "WARNING: ThreadSanitizer",
-                                              "runtime error:", "sherd: assertion"};
 static unsigned findings;
 
 static int look(const char *path, const struct stat *info, int type, struct FTW *where)
@@ -292,12 +302,11 @@ static int look(const char *path, const struct stat *info, int type, struct FTW 
     file = fopen(path, "re");
     if (file == NULL) return 0;
     while (fgets(line, sizeof(line), file) != NULL) {
-        for (size_t i = 0; i < LEN(sanitizer_words); i++)
-            if (strstr(line, sanitizer_words[i]) != NULL) {
-                printf("---- %s\n", path + strlen(root) + 1);
-                lines_left = 30;
-                findings++;
-            }
+        if (has_finding(line)) {
+            printf("---- %s\n", path + strlen(root) + 1);
+            lines_left = 30;
+            findings++;
+        }
         if (lines_left == 0) continue;
         fputs(line, stdout);
         lines_left--;

@@ -34,7 +34,8 @@ pid_t process_start(const char *name, const char *const *argv, const char *const
  * Told once. */
 int process_wait(pid_t pid, unsigned timeout_ms);
 
-/* Start, wait (60 s, then it is killed and the test fails) and what it printed. */
+/* Start, wait (60 s, then it is killed) and what it printed. The test fails if it had to be killed,
+ * if it aborted, or if a sanitizer has spoken. */
 void process_run(const char *const *argv, struct process_result *out);
 
 /* Neither gone nor a zombie. */

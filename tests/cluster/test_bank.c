@@ -149,7 +149,7 @@ static void start_teller(struct tellers *t, unsigned i)
     snprintf(file, sizeof(file), "%s/teller-%u.bank", process_root(), ++t->started);
     snprintf(number, sizeof(number), "%u", t->started);
     snprintf(seed, sizeof(seed), "%llu", (unsigned long long)test_random(t->random));
-    snprintf(name, sizeof(name), "teller-%u", i);
+    snprintf(name, sizeof(name), "teller-%u", t->started);
     snprintf(die_at, sizeof(die_at), "SHERD_DIE_AT=%s:%u", steps[test_below(t->random, LEN(steps))],
              1 + test_below(t->random, STEPS_MAX));
     t->pid[i] = process_start(name, argv, more);
