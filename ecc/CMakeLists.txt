@@ -12,6 +12,9 @@ target_include_directories(sherd_ecc PUBLIC
 target_include_directories(sherd_ecc SYSTEM PRIVATE
   ${XXHASH_INCLUDE_DIRS}) # inlined from its header: nothing of it to link
 target_link_libraries(sherd_ecc PRIVATE sherd_flags PkgConfig::ISAL)
+if(SHERD_SANITIZE)
+  target_compile_definitions(sherd_ecc PRIVATE SHERD_SANITIZED) # for sanitizer.h
+endif()
 # XXH3 once more, for processors that have AVX2: which one runs is decided when it is called.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   target_sources(sherd_ecc PRIVATE checksum_wide.c)
