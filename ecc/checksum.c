@@ -18,7 +18,7 @@ uint32_t sherd_crc32c_extend(uint32_t before, const void *data, size_t size)
     } bytes = {.in = data};
     uint32_t crc = ~before; /* RFC 3720 inverts before and after, crc32_iscsi does neither */
 
-    sherd_ecc_show_sanitizer(data, size);
+    sherd_ecc_show_sanitizer(&bytes.out, 1, size);
     for (size_t done = 0; done < size;) {
         size_t chunk = size - done < CRC_CHUNK ? size - done : CRC_CHUNK;
         crc = crc32_iscsi(bytes.out + done, (int)chunk, crc);

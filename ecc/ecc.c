@@ -63,10 +63,8 @@ __attribute__((target("avx"))) static void clear_upper_halves(void) { __builtin_
  * Code"). */
 static inline void multiply_chunk(const struct sherd_ecc *e, struct product *p, size_t size)
 {
-    for (unsigned i = 0; i < p->k; i++)
-        sherd_ecc_show_sanitizer(p->sources[i], size);
-    for (unsigned i = 0; i < p->rows; i++)
-        sherd_ecc_show_sanitizer(p->outputs[i], size);
+    sherd_ecc_show_sanitizer(p->sources, p->k, size);
+    sherd_ecc_show_sanitizer(p->outputs, p->rows, size);
     e->kernel((int)size, (int)p->k, (int)p->rows, writable(p->table), p->sources, p->outputs);
 #ifdef __x86_64__
     if (__builtin_cpu_supports("avx")) clear_upper_halves();

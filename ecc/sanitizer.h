@@ -5,15 +5,19 @@
 #include <stddef.h>
 
 #ifdef SHERD_SANITIZED
-/* Reads the first and the last of them, which finds a buffer that is too short or was freed. */
-static inline void sherd_ecc_show_sanitizer(const volatile unsigned char *bytes, size_t size)
+/* Reads the first and the last byte of each buffer: that finds one that is too short, or freed. */
+static inline void sherd_ecc_show_sanitizer(unsigned char *const buffers[], unsigned count,
+                                            size_t size)
 {
-    if (size == 0) return;
-    (void)bytes[0];
-    (void)bytes[size - 1];
+    for (unsigned i = 0; i < count && size > 0; i++) {
+        const volatile unsigned char *bytes = buffers[i];
+
+        (void)bytes[0];
+        (void)bytes[size - 1];
+    }
 }
 #else
-#define sherd_ecc_show_sanitizer(bytes, size) ((void)0)
+#define sherd_ecc_show_sanitizer(buffers, count, size) ((void)0)
 #endif
 
 #endif
