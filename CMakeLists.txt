@@ -46,6 +46,9 @@ if(SHERD_SANITIZE) # not $<BOOL:...>: the value has commas
     $<$<NOT:$<BOOL:${SHERD_DEBUGGER}>>:-g1>) # enough for its reports; compiles a third faster
   target_link_options(sherd_flags INTERFACE -fsanitize=${SHERD_SANITIZE})
 endif()
+if(SHERD_SANITIZE MATCHES undefined) # gcc's leaves this out
+  target_compile_options(sherd_flags INTERFACE -fsanitize=float-cast-overflow)
+endif()
 if(SHERD_SANITIZE MATCHES thread) # it does not see a memcpy or memset that gcc has inlined
   target_compile_options(sherd_flags INTERFACE -fno-builtin)
 endif()

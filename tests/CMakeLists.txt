@@ -140,9 +140,9 @@ sherd_add_test(unit assert LINKS sherd_coord)
 sherd_add_test(unit outcome LINKS sherd_coord)
 sherd_add_test(unit ballot LINKS sherd_coord)
 sherd_add_test(unit prefetch LINKS sherd_coord)
-if(SHERD_SANITIZE MATCHES "address|thread")
+if(SHERD_SANITIZE MATCHES "address,undefined|thread")
   sherd_add_test(unit sanitizers LINKS sherd_coord sherd_ecc Threads::Threads LABELS tsan)
-  set_property(SOURCE unit/test_sanitizers.c PROPERTY COMPILE_OPTIONS "") # not -O0: gcc is to inline
+  set_property(SOURCE unit/test_sanitizers.c PROPERTY COMPILE_OPTIONS "") # gcc is to inline
 endif()
 sherd_add_test(unit choose LINKS sherd_coord)
 sherd_add_test(unit chunk LINKS sherd_coord)
