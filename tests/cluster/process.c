@@ -257,7 +257,7 @@ void process_run(const char *const *argv, struct process_result *out)
     read_text("run", "err", out->err);
     /* Callers may expect a sanitizer's exit code, or not look; the next run erases the report. */
     if (has_finding(out->err) || out->code == -SIGABRT)
-        test_fail("%s %s ... has crashed or leaked", argv[0], argv[1]);
+        test_fail("%s %s ... has crashed or leaked: %s", argv[0], argv[1], out->err);
     if (out->code != PROCESS_LOST) return;
     kill(pid, SIGKILL);
     test_fail("%s %s %s ... does not end", argv[0], argv[1], argv[1] != NULL ? argv[2] : "");

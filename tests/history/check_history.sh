@@ -23,6 +23,7 @@ expect() {
     is=$?
     [ "$is" -eq "$code" ] || { echo "check_history $*: exit code $is, not $code"; exit 1; }
     case $printed in
+    *Sanitizer* | *'runtime error'*) echo "check_history $*: $printed"; exit 1 ;;
     *"$text"*) ;;
     *) echo "check_history $*: no '$text' in: $printed"; exit 1 ;;
     esac
