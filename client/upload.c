@@ -133,7 +133,7 @@ static int see_off(struct sherd_engine *e, const struct sherd_op *op)
     int rc = sherd_engine_poll(e, 0);
 
     while (rc >= 0 && op->internal && (sherd_engine_is_holding(e) || sherd_engine_has_waiting(e)))
-        rc = sherd_engine_poll(e, SHERD_POLL_MS); /* it would not return for a start */
+        rc = sherd_engine_poll(e, SHERD_POLL_MS); /* a start does not end a poll */
     return rc;
 }
 

@@ -12,7 +12,7 @@
 #   dev         address and undefined sanitizers; every test
 #   release     -O2; tidy tests, and those labelled release: of memory, or too slow for sanitizers
 #   fuzz        libFuzzer, 20 s a target, in which it shares the processors with chaos
-#   tsan        thread sanitizer; tests labelled tsan: what has threads
+#   tsan        thread sanitizer; tests labelled tsan: the library and the server
 #   chaos       two minutes of real faults, and one with the servers' state on disk, in the dev
 #               build, beside fuzz and what is built; with --long an hour after it (cluster/chaos_long.sh)
 # What only computes runs beside all of them, in the time that they leave over:

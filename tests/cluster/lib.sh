@@ -32,7 +32,8 @@ cluster=
 unset SHERD_CONF
 
 # Sanitizers report to files: a command's stderr may be thrown away, and their exit code, 1, is also
-# that of NOT_FOUND. With gcc, UBSan itself keeps to stderr: so it aborts, and ASan reports the abort.
+# that of NOT_FOUND. With gcc, UBSan keeps to stderr: so it aborts, and ASan reports that, to the
+# log_path of UBSan's options.
 reports=$work/sanitizer
 export ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}log_path=$reports:handle_abort=1"
 export UBSAN_OPTIONS="${UBSAN_OPTIONS:+$UBSAN_OPTIONS:}log_path=$reports:abort_on_error=1"
@@ -52,7 +53,7 @@ sherd() {
     esac
 }
 
-# Prints what they have said. A server without a free descriptor can only say so, in its log.
+# Fails, and prints it, if one has reported. One that cannot open its file says so in the log.
 sanitizers_are_silent() {
     ! { grep -shE "Sanitizer|runtime error|ERROR: Can't open file" "$work"/cluster/*.log
         cat "$reports".* 2>/dev/null; } | grep '' >&2
