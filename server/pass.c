@@ -186,11 +186,15 @@ static void give_own(struct sherd_pass *pass, const struct sherd_seen *seen)
     uint64_t wall_ms = pass->turn->wall_ms;
 
     if (is_held_here(pass, seen, wall_ms)) return;
-    if (sherd_meta_is_bare(&seen->meta) || is_shed(pass, seen))
-        insert_own(pass, seen, (struct sherd_bytes){NULL, 0});
-    /* Of an expired value shards may be gone, and none is missed. */
-    else if (!rebuild_own(pass, seen) && !sherd_meta_is_empty(&seen->meta, wall_ms))
-        repair(pass);
+    if (!sherd_meta_is_bare(&seen->meta) && !is_shed(pass, seen)) {
+        if (rebuild_own(pass, seen)) return;
+        if (!sherd_meta_is_expired(&seen->meta, wall_ms)) {
+            repair(pass);
+            return;
+        }
+    }
+    /* Also of an expired value whose shards are gone: else the scan would have to repair it. */
+    insert_own(pass, seen, (struct sherd_bytes){NULL, 0});
 }
 
 /* What is undecided in this epoch goes to the learner too, and is its writer's affair, or the

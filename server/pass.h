@@ -2,7 +2,7 @@
  *
  * REBUILD   this node is learner: for each key that certainly has a value, its own shard is made
  *           from k others and inserted beneath whatever newer is undecided here; of parity that
- *           others have shed, the entry alone
+ *           others have shed, and of what has expired and was freed, the entry alone
  * SCAN      closes older epochs: every key that is not held alike by all voters is repaired
  * CATCH_UP  the same, for this node's sake: it was away, or was asked to look
  *

@@ -151,7 +151,7 @@ static struct row {
     {"... beneath an undecided one",          SHERD_PASS_REBUILD,  {"", "c1 P2", "c1"},    "I"},
     {"... beneath an old hopeless one",       SHERD_PASS_REBUILD,  {"", "c1", "p0"},       "R"},
     {"a tombstone has no shard",              SHERD_PASS_REBUILD,  {"", "t1", "t1"},       "T"},
-    {"of an expired value none is missed",    SHERD_PASS_REBUILD,  {"", "e1", "e1"},       "" },
+    {"of an expired value only the entry",    SHERD_PASS_REBUILD,  {"", "e1", "e1"},       "T"},
     {"fewer than k shards at hand",           SHERD_PASS_REBUILD,  {"", "c1", ""},         "R"},
     {"own pieces do not count",               SHERD_PASS_REBUILD,  {"n1", "c1", "n1"},     "R"},
     {"a shard of another version at hand",    SHERD_PASS_REBUILD,  {"", "c2 c1", "c2"},    "R"},
