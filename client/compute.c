@@ -50,7 +50,7 @@ static bool expects_nothing(const struct sherd_op *op)
     return op->expect.clock == 0 && op->expect.client == 0 && op->expect.epoch == 0;
 }
 
-/* An expired value keeps its shards for over a minute; a full cache cannot wait for that. */
+/* A victim may have expired and still have its shards; a full cache cannot wait until they go. */
 static bool evicts_expired(const struct sherd_op *op, const struct sherd_current *current)
 {
     return op->kind == SHERD_OP_EVICT && current->expires_ms != 0 && is_expected(op, current);

@@ -124,4 +124,11 @@ static inline bool sherd_entry_is_gone(const struct sherd_entry *e, uint64_t wal
            sherd_meta_is_absent(&e->meta, wall_ms - SHERD_EXPIRED_GRACE_MS);
 }
 
+/* Whether it expired so long ago that a cache without room frees its shard. Its version stays. */
+static inline bool sherd_entry_is_gone_from_cache(const struct sherd_entry *e, uint64_t wall_ms)
+{
+    return e->committed && wall_ms >= SHERD_EXPIRED_CACHE_GRACE_MS &&
+           sherd_meta_is_expired(&e->meta, wall_ms - SHERD_EXPIRED_CACHE_GRACE_MS);
+}
+
 #endif

@@ -10,6 +10,7 @@ add_library(sherd_server_core STATIC
   directory.c
   chunks.c
   evict.c
+  expired.c
   forget.c
   grants.c
   heartbeat.c

@@ -3,7 +3,7 @@
  * A value of a cache goes everywhere at once, by a conditional delete, so that no orphan shards
  * stay behind (PROTOCOL 8). The holder of its lowest slot decides: it sees the reads, and nobody
  * evicts against anybody, unless some node has less room than others. What is chosen here is
- * deleted by the background thread (LIST EVICT). */
+ * deleted by the background thread (LIST EVICT). What has expired is freed before (expired.c). */
 #include "server/service_parts.h"
 
 enum {
@@ -15,6 +15,7 @@ enum {
     FLOODED_PARTS = 8,       /* when they take so many, nothing more is evicted */
     SHED_PARTS = 12,         /* with more than that parity goes ... */
     REGAIN_PARTS = 10,       /* ... which comes back with less than that */
+    EXPIRED_PARTS = 11,      /* with more than that goes what has expired */
     SHED_EVERY_MS = 250,     /* by then what was chosen has gone */
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
@@ -66,12 +67,13 @@ static struct sherd_evict *queue_of(struct sherd_service *s, uint16_t partition)
     return &s->pressure.caches[ns - all->list].others;
 }
 
-/* The value that readers find, if this node has its shard. */
-static const struct sherd_entry *value_of(const struct sherd_record *record)
+/* The entry that readers find. One whose shard was freed keeps its heat as long as its key is
+ * queued, so that the next value of that key is not queued a second time. */
+static const struct sherd_entry *newest_of(const struct sherd_record *record)
 {
     for (uint8_t i = record->count; i-- > 0;) {
         const struct sherd_entry *e = &record->entries[i];
-        if (e->committed) return e->has_shard && e->handle ? e : NULL;
+        if (e->committed) return e->handle ? e : NULL;
     }
     return NULL;
 }
@@ -79,10 +81,10 @@ static const struct sherd_entry *value_of(const struct sherd_record *record)
 struct sherd_cached sherd_service_cached(struct sherd_service *s, const struct sherd_store_key *key,
                                          const struct sherd_record *record)
 {
-    const struct sherd_entry *e = queue_of(s, key->partition) ? value_of(record) : NULL;
+    const struct sherd_entry *e = queue_of(s, key->partition) ? newest_of(record) : NULL;
 
     if (!e) return (struct sherd_cached){0};
-    return (struct sherd_cached){.is_there = true,
+    return (struct sherd_cached){.is_there = e->has_shard,
                                  .heat = s->store->ops->heat(e->handle),
                                  .version = e->version,
                                  .shard_size = e->shard.size};
@@ -121,11 +123,11 @@ void sherd_service_warm(struct sherd_service *s, const struct sherd_store_key *k
     bool reads = r->kind == SHERD_READ && (r->flags & SHERD_UNNOTICED) == 0 && is_queued;
     bool comes = r->kind == SHERD_COMMIT || r->kind == SHERD_INSERT;
     struct sherd_evict *queue = reads || comes ? queue_of(s, key->partition) : NULL;
-    const struct sherd_entry *e = queue ? value_of(record) : NULL;
+    const struct sherd_entry *e = queue ? newest_of(record) : NULL;
     enum sherd_heat now = before.heat;
 
     if (comes && before.is_there && !is_queued) note_going_no_more(s, before.shard_size);
-    if (!e) return;
+    if (!e || !e->has_shard) return;
     bool is_written_again = is_queued && !sherd_ballot_equal(e->version, before.version);
     if ((reads || is_written_again) && now < SHERD_HEAT_HOT) now++;
     if (!is_queued && sherd_evict_add(queue, key->hash)) now = SHERD_HEAT_COLD;
@@ -212,7 +214,9 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
     return sherd_evict_count(&most->led) >= share - share / 8 ? &most->led : &most->others;
 }
 
-/* The value of a queued key, if it is still there, and in this queue: nodes come and go. */
+/* The value of a queued key, if it is still there, and in this queue: nodes come and go. Else the
+ * entry loses its heat, since the caller drops the key; the walk queues a value where it belongs.
+ */
 static const struct sherd_entry *queued_value(struct sherd_service *s,
                                               const struct sherd_evict *queue, uint16_t partition,
                                               uint64_t hash, struct sherd_record *record)
@@ -221,9 +225,9 @@ static const struct sherd_entry *queued_value(struct sherd_service *s,
     const struct sherd_entry *e;
 
     if (sherd_service_next(s, &cursor, false, &key, record) != 1 || key.hash != hash) return NULL;
-    e = value_of(record);
-    if (!e || queue_of(s, partition) == queue) return e;
-    s->store->ops->set_heat(e->handle, SHERD_HEAT_NONE); /* the walk puts it into the other queue */
+    e = newest_of(record);
+    if (!e || (e->has_shard && queue_of(s, partition) == queue)) return e;
+    s->store->ops->set_heat(e->handle, SHERD_HEAT_NONE);
     return NULL;
 }
 
@@ -418,6 +422,10 @@ void sherd_service_relieve(struct sherd_service *s)
 
     if (!s->store->ops->heat) return;
     s->store->ops->stats(s->store, &stats);
+    if (stats.bytes > stats.bytes_soft_max / PARTS * EXPIRED_PARTS) {
+        sherd_service_free_expired(s);
+        s->store->ops->stats(s->store, &stats);
+    }
     values = stats.keys > stats.tombstones ? stats.keys - stats.tombstones : 0;
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         tidy(s, &s->pressure.caches[i].led, &all[i], values);

@@ -10,7 +10,8 @@
  *   old_copy.c  a store that has gone back in time
  *   budget.c    how much memory there is
  *   credit.c    how much each session may send
- *   pressure.c  what goes from a cache */
+ *   pressure.c  what goes from a cache
+ *   expired.c   what has expired in a cache */
 #ifndef SHERD_SERVER_SERVICE_PARTS_H
 #define SHERD_SERVER_SERVICE_PARTS_H
 
@@ -84,6 +85,12 @@ struct sherd_scrub {
     uint8_t key[SHERD_KEY_BYTES_MAX];
 };
 
+/* Where the search for the expired values of a cache goes on, and when. */
+struct sherd_expired_search {
+    uint16_t partition; /* counted from the namespace's first */
+    uint64_t hash, again_ms;
+};
+
 /* What this node may let go from a cache namespace. */
 struct sherd_cache {
     uint16_t ns;               /* its number */
@@ -95,6 +102,7 @@ struct sherd_cache {
     enum sherd_heat goes;      /* what is this warm, or colder, goes now */
     size_t looks;              /* left of this round through `whole` */
     uint64_t whole_ms, unshed; /* when `whole` was made, and progress->unshed then */
+    struct sherd_expired_search expired;
 };
 
 struct sherd_budget {
@@ -113,10 +121,10 @@ struct sherd_budget {
     uint64_t period_end_ms;
 };
 
-/* The value of a key in a cache. All zero: there is none, or no reader asks here. */
+/* What readers find under a key of a cache. All zero: nothing, or no reader asks here. */
 struct sherd_cached {
-    bool is_there;
-    enum sherd_heat heat; /* NONE: chosen to go; or repaired, and not yet found by the walk */
+    bool is_there;        /* it is a value, and has its shard here */
+    enum sherd_heat heat; /* NONE, of a value: chosen to go; or repaired, and not yet queued */
     struct sherd_ballot version;
     size_t shard_size;
 };
@@ -294,6 +302,10 @@ void sherd_service_mark_shed(const struct sherd_service *s, uint16_t partition,
 /* With room again, queues a value that lacks its parity for repair. */
 void sherd_service_regain(struct sherd_service *s, const struct sherd_store_key *key,
                           const struct sherd_record *record);
+
+/* Frees some shards of values that have expired in caches; more, the more there are. Only for a
+ * store in memory. */
+void sherd_service_free_expired(struct sherd_service *s);
 
 /* Chooses what must go, if there is little room left. */
 void sherd_service_relieve(struct sherd_service *s);

@@ -34,7 +34,7 @@ struct sherd_store_stats {
     uint64_t shards;         /* entries that hold a shard */
     uint64_t shard_bytes;    /* of those, payload alone */
     uint64_t undecided;      /* entries not committed */
-    uint64_t tombstones;     /* committed entries that are tombstones */
+    uint64_t tombstones;     /* committed tombstones, and entries that were given to expire() */
 };
 
 struct sherd_store_key {
@@ -139,13 +139,17 @@ struct sherd_store_ops {
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);
 
-    /* The next four are for stores in memory; NULL: this one has none of them. */
+    /* The next five are for stores in memory; NULL: this one has none of them. */
 
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */
     void (*limit)(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld);
 
     /* The part of stats.shard_bytes that is of this partition. */
     uint64_t (*shard_bytes)(const struct sherd_store *s, uint16_t partition);
+
+    /* A committed value has expired: strip(), if it has a shard; and from now on it counts among
+     * stats.tombstones. May be repeated. 0 or -ENOMEM. */
+    int (*expire)(struct sherd_store *s, const struct sherd_store_key *key, void *handle);
 
     /* Two bits that go with an entry, for evict.h. A new one has NONE. */
     enum sherd_heat (*heat)(const void *handle);

@@ -33,7 +33,8 @@ struct sherd_store_cell {
     uint64_t checksum;
     uint32_t crc;
     uint16_t epoch, value_size, shard_size; /* the lower half */
-    uint16_t key_size : 14;
+    uint16_t key_size : 13;
+    uint16_t is_expired : 1;       /* by the store's expire() */
     uint16_t meta_flags_upper : 2; /* the two highest of the value's flags */
     uint8_t meta_flags;            /* the others, and above them SHERD_CELL_HEAT */
     uint8_t flags;
@@ -45,7 +46,7 @@ enum {
     SHERD_CELL_FRAME_BYTES = SHERD_CELL_FRAME_AT + sizeof(zmq_msg_t),
     SHERD_CELL_HEAT_SHIFT = 6, /* two bits; so many flags are beside it */
     SHERD_CELL_META_FLAGS = 63,
-    SHERD_CELL_KEY_MASK = 0x3fff,
+    SHERD_CELL_KEY_MASK = 0x1fff,
     SHERD_CELL_EXPIRY_BYTES = 8,
     SHERD_CELL_BALLOT_BYTES = 20,
     SHERD_CELL_UPPER_BYTES = sizeof(struct sherd_store_cell_upper),

@@ -54,7 +54,8 @@ static void count_decision(struct memory *m, const struct sherd_store_cell *c, i
     bool committed = (c->flags & SHERD_CELL_COMMITTED) != 0;
 
     if (!committed) sherd_store_undecided_count(&m->undecided, c->clock, times);
-    if (committed && (c->meta_flags & SHERD_META_TOMBSTONE)) m->stats.tombstones += by;
+    if (committed && (c->is_expired || (c->meta_flags & SHERD_META_TOMBSTONE)))
+        m->stats.tombstones += by;
 }
 
 /* Every cell is counted when it comes, and when it goes. */
@@ -389,21 +390,40 @@ static void exchange_cell(struct memory *m, uint16_t partition, const struct she
     slot->chain = sherd_store_chain_exchange(slot->chain, cell, by);
 }
 
-static int memory_strip(struct sherd_store *s, const struct sherd_store_key *key, void *handle)
+/* Returns the cell that has taken its place. NULL: no memory. */
+static struct sherd_store_cell *strip_cell(struct memory *m, const struct sherd_store_key *key,
+                                           struct sherd_store_cell *cell)
 {
-    struct memory *m = memory_of(s);
-    struct sherd_store_cell *cell = handle, *bare;
+    struct sherd_store_cell *bare;
     struct sherd_entry entry;
 
     sherd_store_cell_entry(cell, &entry);
     entry.has_shard = false;
     bare = sherd_store_cell_of_entry(&m->slabs, key->partition, key->key, &entry, false);
-    if (!bare) return -ENOMEM;
+    if (!bare) return NULL;
     bare->meta_flags = cell->meta_flags; /* with its heat */
     exchange_cell(m, key->partition, cell, bare);
     count_cell(m, bare, 1);
     m->shard_bytes[key->partition] -= sherd_store_cell_shard_size(cell);
     drop_cell(m, cell);
+    return bare;
+}
+
+static int memory_strip(struct sherd_store *s, const struct sherd_store_key *key, void *handle)
+{
+    return strip_cell(memory_of(s), key, handle) ? 0 : -ENOMEM;
+}
+
+static int memory_expire(struct sherd_store *s, const struct sherd_store_key *key, void *handle)
+{
+    struct memory *m = memory_of(s);
+    struct sherd_store_cell *cell = handle;
+
+    if (cell->flags & SHERD_CELL_SHARD) cell = strip_cell(m, key, cell);
+    if (!cell) return -ENOMEM;
+    count_decision(m, cell, -1);
+    cell->is_expired = 1;
+    count_decision(m, cell, 1);
     return 0;
 }
 
@@ -528,6 +548,7 @@ static const struct sherd_store_ops memory_ops = {
     .shard_bytes = memory_shard_bytes,
     .shares_frames = true,
     .has_undecided = memory_has_undecided,
+    .expire = memory_expire,
     .heat = memory_heat,
     .set_heat = memory_set_heat,
     .expect = memory_expect,

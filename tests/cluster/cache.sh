@@ -67,6 +67,18 @@ expect 0 sherd -n warm import "$work/files"
 expect 0 sherd -n warm get dear
 expect 0 sherd ns drop warm
 
+# ---- What has expired goes before what has not, though that is older and never read ----
+expect 0 sherd ns create brief --kind cache
+find "$work/files" -type f | head -n 40 >"$work/forty"
+expect 0 sherd -n brief import --list "$work/forty" --prefix lasting/
+for round in 1 2 3 4; do
+    expect 0 sherd -n brief import --list "$work/forty" --prefix $round/ --ttl 1
+    expect 0 sherd -n brief set clock x --ttl 2 # by then their second of grace is over
+    until_it_prints '"count":0' sherd -n brief scan clock --json
+done
+expect 0 sherd -n brief scan lasting/ --json; prints '"count":40'
+expect 0 sherd ns drop brief
+
 # ---- A large value goes with any of its chunks ----
 # Not beside `dear`: a chunk takes so much of this room that all other values may go with it.
 expect 0 sherd ns create reel --kind cache
@@ -79,7 +91,7 @@ expect 0 sherd status --wait 30;              prints "healthy"
 expect 0 sherd ns drop reel
 
 # ---- What has expired makes room, too ----
-# A write waits a second for room, which a busy machine may miss; expired shards would stay for 70.
+# A write waits a second for room, which a busy machine may miss.
 fill_stale() {
     sherd -n stale import "$work/files" >"$out" 2>"$err"
     case $? in

@@ -29,7 +29,6 @@ static bool keeps_shard(uint8_t slot, bool pressed)
     }
     r.slot = slot;
     serve(r);
-    sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
     return held().entries[0].has_shard;
 }
 
@@ -70,7 +69,7 @@ static void parity_is_missed_with_room_again(void **state)
 }
 
 /* Key number i of the cache with this number: written with a shard of this size, or deleted (0). */
-static void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
+static void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms)
 {
     static const uint8_t shard[10000];
     const bool deletes = size == 0;
@@ -82,6 +81,7 @@ static void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
     r.key = (struct sherd_bytes){key, sherd_key_in(ns, (struct sherd_bytes){name, 6}, key)};
     r.slot = 0;
     r.shard = (struct sherd_bytes){shard, size};
+    r.meta.expires_ms = expires_ms;
     if (deletes) {
         r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
         r.shard = (struct sherd_bytes){NULL, 0};
@@ -89,6 +89,11 @@ static void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
     serve(r);
     r.kind = SHERD_COMMIT;
     serve(r);
+}
+
+static void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
+{
+    change_until(ns, i, size, age_ms, 0);
 }
 
 static void change_small(unsigned i, size_t size) { change_aged(0, i, size, size == 0 ? 0 : 1000); }
@@ -148,8 +153,6 @@ static void room_is_made_for_more_than_is_kept_free(void **state)
     assert_int_equal(s->counters.full, 1);
     sherd_service_relieve(s);
     assert_true(s->victims.count > 100);
-    sherd_queue_fini(&s->victims);
-    sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
 }
 
 /* Many small values in one cache, and fewer large ones, which take more room, in another. */
@@ -177,9 +180,6 @@ static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
     assert_in_range(s->victims.count, large / 20, large / 3);
     while (sherd_queue_pop_due(&s->victims, UINT64_MAX, &item))
         assert_true(item.partition >= all->list[1].first);
-    for (unsigned i = 0; i < all->count; i++)
-        sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
-    sherd_queue_fini(&s->victims);
 }
 
 /* The oldest values are chosen: `small` ones of one byte, then large ones. Returns the next key. */
@@ -197,19 +197,15 @@ static unsigned choose_victims(unsigned small)
     return keys;
 }
 
-/* Fills the room that there is again; returns how many more values are chosen then. Frees the
- * queues: it is the last step of a test. */
+/* Fills the room that there is again; returns how many more values are chosen then. */
 static size_t chosen_after_refill(unsigned key)
 {
-    size_t before = s->victims.count, more;
+    size_t before = s->victims.count;
 
     while (used_percent() < 95)
         change_small(key++, 10000);
     sherd_service_relieve(s);
-    more = s->victims.count - before;
-    sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
-    sherd_queue_fini(&s->victims);
-    return more;
+    return s->victims.count - before;
 }
 
 static void victims_are_still_going_when_other_values_have_gone(void **state)
@@ -257,8 +253,6 @@ static void a_value_that_is_written_again_is_not_the_first_to_go(void **state)
     change_small(1, 10000); /* the same version once more is no use of it */
     sherd_service_relieve(s);
     assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key("000001", 6));
-    sherd_service_clear_cache(cache, 0, SHERD_EVICT_S3FIFO);
-    sherd_queue_fini(&s->victims);
 }
 
 /* Each is queued as often as it comes, and no room is ever wanted. */
@@ -277,7 +271,6 @@ static void keys_that_come_back_do_not_fill_the_queue(void **state)
         sherd_service_relieve(s);
     }
     assert_in_range(sherd_evict_count(&cache->led), KEYS, ROUNDS * KEYS / 4);
-    sherd_service_clear_cache(cache, 0, SHERD_EVICT_S3FIFO);
 }
 
 /* The tombstones of small values take as much room as the values did. */
@@ -294,8 +287,109 @@ static void small_values_do_not_all_go_at_once(void **state)
         gone += delete_oldest(&next);
     }
     assert_true(gone > keys / 50 && gone < keys / 4);
-    sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
-    sherd_queue_fini(&s->victims);
+}
+
+enum { GRACE_MS = SHERD_EXPIRED_CACHE_GRACE_MS };
+
+/* Values of 1000 bytes until so much room is used; every other one, from key 1 on, expires now.
+ * Returns what the store has then. */
+static struct sherd_store_stats fill_half_expired(uint64_t percent)
+{
+    struct sherd_store_stats stats;
+
+    lead_a_cache();
+    for (unsigned i = 0; used_percent() < percent; i++)
+        change_until(0, i, 1000, 1000, i % 2 ? WALL_MS : 0);
+    s->store->ops->stats(s->store, &stats);
+    return stats;
+}
+
+/* What the store has after one turn, so long after the expiry. */
+static struct sherd_store_stats relieved_after(uint64_t ms)
+{
+    struct sherd_store_stats stats;
+
+    s->wall_ms = WALL_MS + ms;
+    s->now_ms += SHERD_TICK_MS;
+    sherd_service_relieve(s);
+    s->store->ops->stats(s->store, &stats);
+    return stats;
+}
+
+static void what_has_expired_goes_before_anything_is_chosen(void **state)
+{
+    struct sherd_store_stats before = fill_half_expired(97), after = relieved_after(GRACE_MS);
+
+    (void)state;
+    assert_int_equal(s->victims.count, 0);
+    assert_int_equal(after.keys, before.keys);
+    assert_int_equal(after.tombstones, before.keys / 2);
+    assert_int_equal(after.shards, before.keys - before.keys / 2);
+}
+
+static void it_stays_for_a_second_in_a_store_and_where_there_is_room(void **state)
+{
+    struct sherd_store_stats before = fill_half_expired(60);
+
+    (void)state;
+    assert_int_equal(relieved_after(GRACE_MS).shards, before.shards);
+    s->store->ops->limit(s->store, before.bytes * 3 / 2, 0);
+    assert_int_equal(relieved_after(GRACE_MS - 1).shards, before.shards);
+    s->partitions.namespaces.list[0].kind = SHERD_STORE;
+    assert_int_equal(relieved_after(GRACE_MS).shards, before.shards);
+    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
+    assert_true(relieved_after(GRACE_MS).shards < before.shards);
+}
+
+static void an_expired_victim_is_left_to_its_eviction(void **state)
+{
+    struct sherd_store_stats before = fill_half_expired(97);
+
+    (void)state;
+    relieved_after(0);
+    size_t expired_victims = s->victims.count / 2; /* the oldest */
+    assert_true(expired_victims > 0);
+    assert_int_equal(relieved_after(GRACE_MS).tombstones, before.keys / 2 - expired_victims);
+}
+
+static void a_key_that_is_written_after_it_has_expired_is_queued_once(void **state)
+{
+    const struct sherd_evict *queue = &s->pressure.caches[0].led;
+    uint64_t keys = fill_half_expired(80).keys;
+
+    (void)state;
+    relieved_after(GRACE_MS);
+    change_aged(0, 1, 1000, 0);
+    assert_int_equal(sherd_evict_count(queue), keys);
+    assert_int_equal(relieved_after(GRACE_MS).tombstones, keys / 2 - 1);
+}
+
+static void what_was_freed_is_not_evicted(void **state)
+{
+    uint64_t keys = fill_half_expired(80).keys;
+
+    (void)state;
+    relieved_after(GRACE_MS);
+    while (used_percent() < 97)
+        change_small((unsigned)keys++, 1000);
+    relieved_after(GRACE_MS);
+    assert_int_equal(sherd_queue_at(&s->victims, 1)->hash, sherd_hash_key("000002", 6));
+}
+
+static void an_expired_value_whose_parity_was_shed_counts_as_a_tombstone(void **state)
+{
+    struct sherd_request r = request_of(SHERD_INSERT, 0);
+
+    (void)state;
+    r.flags = SHERD_COMMITTED;
+    r.meta.expires_ms = WALL_MS;
+    r.shard = (struct sherd_bytes){NULL, 0};
+    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
+    serve(r);
+    s->store->ops->limit(s->store, 1, 0);
+    assert_int_equal(relieved_after(0).tombstones, 0);
+    assert_int_equal(relieved_after(GRACE_MS).tombstones, 1);
+    assert_int_equal(relieved_after(2 * GRACE_MS).tombstones, 1);
 }
 
 static void a_page_has_the_records_asked_for_and_tells_of_clients(void **state)
@@ -401,8 +495,6 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
     s->store->ops->limit(s->store, stats.bytes, 0); /* as if repairs had used up the reserve */
     sherd_service_relieve(s);
     assert_true(s->victims.count > 0);
-    sherd_service_clear_cache(&s->pressure.caches[0], 0, SHERD_EVICT_S3FIFO);
-    sherd_queue_fini(&s->victims);
 }
 
 static void only_what_is_undecided_waits_for_the_sweep(void **state)
@@ -453,6 +545,12 @@ int main(void)
         ALONE(a_value_that_is_written_again_is_not_the_first_to_go),
         ALONE(keys_that_come_back_do_not_fill_the_queue),
         ALONE(room_is_made_for_more_than_is_kept_free),
+        ALONE(what_has_expired_goes_before_anything_is_chosen),
+        ALONE(it_stays_for_a_second_in_a_store_and_where_there_is_room),
+        ALONE(an_expired_victim_is_left_to_its_eviction),
+        ALONE(a_key_that_is_written_after_it_has_expired_is_queued_once),
+        ALONE(what_was_freed_is_not_evicted),
+        ALONE(an_expired_value_whose_parity_was_shed_counts_as_a_tombstone),
         ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
         ALONE(a_page_is_short_among_clients_unless_more_is_asked_for),
         ALONE(a_few_reads_make_a_node_busy_for_a_moment),

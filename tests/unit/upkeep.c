@@ -43,6 +43,9 @@ int tear_down(void **state)
     sherd_queue_fini(&s->repair);
     sherd_queue_fini(&s->dead);
     sherd_queue_fini(&s->chunks);
+    sherd_queue_fini(&s->victims);
+    for (unsigned i = 0; i < SHERD_NAMESPACES_MAX; i++)
+        sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
     free(s->page.data);
     free(s->repair_page.data);
     s->store->ops->close(s->store);
