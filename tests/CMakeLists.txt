@@ -247,7 +247,8 @@ add_executable(test_simulation
   simulation/network.c simulation/node.c simulation/pieces.c simulation/shrink.c simulation/story.c
   simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
   simulation/uploads.c simulation/weather.c simulation/world.c
-  ${PROJECT_SOURCE_DIR}/server/chunks.c ${PROJECT_SOURCE_DIR}/server/sessions.c)
+  ${PROJECT_SOURCE_DIR}/client/compute.c ${PROJECT_SOURCE_DIR}/server/chunks.c
+  ${PROJECT_SOURCE_DIR}/server/sessions.c)
 target_include_directories(test_simulation PRIVATE
   ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/client/include)
 target_link_libraries(test_simulation PRIVATE
@@ -267,6 +268,7 @@ sherd_add_simulation(takeover --code 1+2 --takeover --runs 1000)
 sherd_add_simulation(rack --code 4+2 --rack --runs 500)
 sherd_add_simulation(straddle --code 1+2 --straddle --runs 1000)
 sherd_add_simulation(expiry --code 2+1 --expiry --runs 500)
+sherd_add_simulation(cache --code 2+1 --cache --runs 500)
 sherd_add_simulation(namespaces --code 2+1 --namespaces --runs 300)
 sherd_add_simulation(uploads --code 2+1 --uploads --runs 300)
 

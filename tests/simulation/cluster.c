@@ -129,6 +129,7 @@ static void draw_sizes(struct sim_cluster *c)
         c->plan.storm_ms += SIM_STRADDLE_STORM_MS;
     }
     if (c->config.uploads) c->plan.storm_ms += SIM_UPLOADS_STORM_MS;
+    if (c->config.full_cache) c->plan.storm_ms += SIM_CACHE_STORM_MS;
     c->default_partitions = c->partitions;
     if (c->config.namespaces) sim_namespaces_plan(c);
     if (!large) return;
@@ -141,6 +142,7 @@ static void init(struct sim_cluster *c)
     draw_sizes(c);
     c->deaf = (uint8_t)sim_below(&c->world, 2u * c->nodes);
     c->cache = sim_below(&c->world, 4) == 0 && !c->has_transactions; /* records are in a store */
+    c->cache |= c->config.full_cache;
     for (uint8_t i = 0; i < c->nodes; i++)
         memset(&c->node[i], 0, offsetof(struct sim_node, cells));
     for (uint8_t i = 0; i < c->keys; i++) {

@@ -69,6 +69,8 @@ enum {
     X(rot, "per million", "shards read from one node that come with a flipped bit")      \
     X(corrupt, "per million", "values that come out with a wrong checksum")              \
     X(shed, "per million", "chance that parity of a value goes, ten times a second")     \
+    X(evict, "per million", "chance that a node evicts a value, ten times a second")     \
+    X(pressed, "per million", "... or frees one early that has expired")                 \
     X(skew_ms, "ms", "clocks differ by up to this")                                      \
     X(quorum, "per million", "writes answered at q ACKs")                                \
     X(damage, "weight", "what a server remembers of a partition is damaged")             \
@@ -131,6 +133,7 @@ struct sim_config {
     bool rack;                   /* several nodes are cut off until they may be vacated (audit.h) */
     bool straddle;               /* transactions are under way when epochs begin (straddle.h) */
     bool expiry;                 /* values expire (expiry.h) */
+    bool full_cache;             /* ... in a cache that is short of room (daemon.c, expiry.h) */
     bool namespaces;             /* are made and dropped (namespaces.h) */
     bool uploads;                /* some values are large ones (uploads.h) */
     bool trace;
@@ -234,6 +237,7 @@ struct sim_op {
     sim_op_done done;
     /* callers */
     uint8_t kind; /* enum history_kind */
+    bool evicts;  /* a CAS, by a daemon */
     int64_t delta;
     int64_t expect_value;
     struct sherd_ballot expect;
@@ -317,62 +321,66 @@ struct sim_network {
 };
 
 /* X(name, what is counted) */
-#define SIM_COUNT_MAP(X)                                  \
-    X(schedules, "schedules")                             \
-    X(events, "steps")                                    \
-    X(seconds, "seconds of virtual time")                 \
-    X(calls, "calls")                                     \
-    X(messages, "messages delivered")                     \
-    X(lost, "messages lost")                              \
-    X(repeated, "messages repeated")                      \
-    X(stops, "servers stopped")                           \
-    X(wipes, "losses of state")                           \
-    X(lost_many, "losses of m states at once")            \
-    X(ruins, "partitions given up")                       \
-    X(away, "calms with a bare quorum")                   \
-    X(damages, "losses of a partition's state")           \
-    X(pauses, "servers paused")                           \
-    X(cuts, "cuts")                                       \
-    X(halves, "networks in two halves")                   \
-    X(freezes, "clients and daemons paused")              \
-    X(died, "clients died")                               \
-    X(jumps, "clocks jumped")                             \
-    X(fills, "stores full for a while")                   \
-    X(disks, "... that could keep nothing at all")        \
-    X(refused, "PREPAREs without room")                   \
-    X(crowded, "replies without room")                    \
-    X(no_memory, "allocations failed")                    \
-    X(rotten, "shards read with a flipped bit")           \
-    X(corrupt, "values with a wrong checksum")            \
-    X(keeper_stops, "keepers stopped")                    \
-    X(keeper_died, "... between SEAL and LIVE")           \
-    X(keeper_lost, "... that lost their file")            \
-    X(takeovers, "takeovers of the map")                  \
-    X(takeovers_behind, "... that missed the newest")     \
-    X(orphans, "servers wiped for a map that was missed") \
-    X(epochs, "maps")                                     \
-    X(made, "namespaces made")                            \
-    X(dropped, "namespaces dropped")                      \
-    X(judged, "judged in all respects")                   \
-    X(partly, "judged but for the order of all")          \
-    X(unjudged, "not judged")                             \
-    X(with_many, "judged with transactions")              \
-    X(several, "transactions of several keys")            \
-    X(watched, "keys of which all must be told")          \
-    X(transactions, "transactions committed")             \
-    X(aborted, "... that came to nothing")                \
-    X(resolved, "... that others looked after")           \
-    X(sessions, "sessions refused")                       \
-    X(audits, "audits")                                   \
-    X(audits_failed, "... that failed")                   \
-    X(lost_markers, "values lost beyond the code")        \
-    X(misses, "values that a cache lost")                 \
-    X(shed, "parity shards shed")                         \
-    X(expired, "calls that found a value expired")        \
-    X(stripped, "shards of expired values freed")         \
-    X(uploads, "large values")                            \
-    X(collected, "... whose chunks were collected")       \
-    X(forgotten, "tombstones gone")                       \
+#define SIM_COUNT_MAP(X)                                            \
+    X(schedules, "schedules")                                       \
+    X(events, "steps")                                              \
+    X(seconds, "seconds of virtual time")                           \
+    X(calls, "calls")                                               \
+    X(messages, "messages delivered")                               \
+    X(lost, "messages lost")                                        \
+    X(repeated, "messages repeated")                                \
+    X(stops, "servers stopped")                                     \
+    X(wipes, "losses of state")                                     \
+    X(lost_many, "losses of m states at once")                      \
+    X(ruins, "partitions given up")                                 \
+    X(away, "calms with a bare quorum")                             \
+    X(damages, "losses of a partition's state")                     \
+    X(pauses, "servers paused")                                     \
+    X(cuts, "cuts")                                                 \
+    X(halves, "networks in two halves")                             \
+    X(freezes, "clients and daemons paused")                        \
+    X(died, "clients died")                                         \
+    X(jumps, "clocks jumped")                                       \
+    X(fills, "stores full for a while")                             \
+    X(disks, "... that could keep nothing at all")                  \
+    X(refused, "PREPAREs without room")                             \
+    X(crowded, "replies without room")                              \
+    X(no_memory, "allocations failed")                              \
+    X(rotten, "shards read with a flipped bit")                     \
+    X(corrupt, "values with a wrong checksum")                      \
+    X(keeper_stops, "keepers stopped")                              \
+    X(keeper_died, "... between SEAL and LIVE")                     \
+    X(keeper_lost, "... that lost their file")                      \
+    X(takeovers, "takeovers of the map")                            \
+    X(takeovers_behind, "... that missed the newest")               \
+    X(orphans, "servers wiped for a map that was missed")           \
+    X(epochs, "maps")                                               \
+    X(made, "namespaces made")                                      \
+    X(dropped, "namespaces dropped")                                \
+    X(judged, "judged in all respects")                             \
+    X(partly, "judged but for the order of all")                    \
+    X(unjudged, "not judged")                                       \
+    X(with_many, "judged with transactions")                        \
+    X(several, "transactions of several keys")                      \
+    X(watched, "keys of which all must be told")                    \
+    X(transactions, "transactions committed")                       \
+    X(aborted, "... that came to nothing")                          \
+    X(resolved, "... that others looked after")                     \
+    X(sessions, "sessions refused")                                 \
+    X(audits, "audits")                                             \
+    X(audits_failed, "... that failed")                             \
+    X(lost_markers, "values lost beyond the code")                  \
+    X(misses, "values that a cache lost")                           \
+    X(early_misses, "misses of values freed too early for a clock") \
+    X(shed, "parity shards shed")                                   \
+    X(expired, "calls that found a value expired")                  \
+    X(evicted, "values evicted")                                    \
+    X(evicted_expired, "... that had expired")                      \
+    X(freed_early, "shards of expired values freed early")          \
+    X(stripped, "shards of expired values freed")                   \
+    X(uploads, "large values")                                      \
+    X(collected, "... whose chunks were collected")                 \
+    X(forgotten, "tombstones gone")                                 \
     X(too_hard, "histories too hard for the checker")
 
 struct sim_counts {

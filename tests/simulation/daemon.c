@@ -4,6 +4,7 @@
 
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
+#include "tests/simulation/load.h"
 #include "tests/simulation/namespaces.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
@@ -330,6 +331,21 @@ static bool try_shed(struct sim_node *n, uint8_t key)
     return true;
 }
 
+/* As server/pressure.c, but any holder may: the newest committed value that it has a shard of, also
+ * one that has expired. Whether it began to. */
+static bool try_evict(struct sim_node *n, uint8_t key)
+{
+    struct sim_cluster *c = n->cluster;
+    const struct sherd_record *record = &n->cells[key].record;
+
+    if (!c->config.full_cache || !sim_bad_luck(c, c->weather.evict)) return false;
+    for (uint8_t i = record->count; i-- > 0;) {
+        const struct sherd_entry *e = &record->entries[i];
+        if (e->committed) return e->has_shard && sim_load_evict(&n->daemon, key, e, TIMEOUT_US);
+    }
+    return false;
+}
+
 /* Who has room again misses what it shed. */
 static bool lacks_shard(const struct sim_node *n, uint8_t key)
 {
@@ -396,7 +412,7 @@ void sim_daemon_tick(struct sim_node *n)
         const struct sim_cell *cell = &n->cells[key];
         sim_expiry_strip(n, key);
         look_for_tombstone(n, key);
-        if (is_busy(n, key) || try_shed(n, key)) continue;
+        if (is_busy(n, key) || try_shed(n, key) || try_evict(n, key)) continue;
         if (key >= c->keys) sim_record_sweep(n, key);
         if (is_due(n, key))
             start_task(n, key, TASK_SWEEP);

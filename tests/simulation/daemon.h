@@ -1,5 +1,5 @@
-/* daemon.h - what a node does as a client of others: rebuild, scan, sweep, repair (PROTOCOL 5, 7).
- */
+/* daemon.h - what a node does as a client of others: rebuild, scan, sweep, repair (PROTOCOL 5, 7);
+ * shedding and eviction (8). */
 #ifndef SHERD_TESTS_SIMULATION_DAEMON_H
 #define SHERD_TESTS_SIMULATION_DAEMON_H
 

@@ -99,13 +99,20 @@ bool sim_expiry_is_due(const struct sim_cluster *c, const struct sherd_meta *met
     return sherd_meta_is_expired(meta, sim_wall_ms(c, c->ahead_ms));
 }
 
-static const struct written *find(const struct sim_op *o)
+static const struct written *find(const struct sim_expiry *x, uint8_t key,
+                                  const struct sherd_meta *meta)
 {
-    const struct sim_expiry *x = o->client->cluster->expiry;
-
     for (const struct written *w = x->values; w < x->values + x->count; w++)
-        if (w->key == o->key && is_of(w, &o->op.found)) return w;
+        if (w->key == key && is_of(w, meta)) return w;
     return NULL;
+}
+
+int64_t sim_expiry_value_of(const struct sim_cluster *c, uint8_t key, const struct sherd_meta *meta)
+{
+    const struct written *w = find(c->expiry, key, meta);
+
+    SHERD_ASSERT(w != NULL);
+    return w->value;
 }
 
 int64_t sim_expiry_look(const struct sim_op *o)
@@ -114,7 +121,7 @@ int64_t sim_expiry_look(const struct sim_op *o)
     const struct written *w = NULL;
 
     if (!c->expiry || (o->op.found.size == 0 && o->op.found.expires_ms == 0)) return HISTORY_NONE;
-    w = find(o);
+    w = find(c->expiry, o->key, &o->op.found);
     if (!w) {
         sim_fail(&c->world, "key %u: a value has another expiry than it was written with", o->key);
         return HISTORY_NONE;
@@ -134,13 +141,20 @@ int64_t sim_expiry_look(const struct sim_op *o)
 
 void sim_expiry_strip(struct sim_node *n, uint8_t key)
 {
+    struct sim_cluster *c = n->cluster;
     struct sherd_record *r = &n->cells[key].record;
-    uint64_t wall_ms = sim_wall_ms(n->cluster, n->skew_ms);
+    uint64_t wall_ms = sim_wall_ms(c, n->skew_ms);
 
     for (struct sherd_entry *e = r->entries; e < r->entries + r->count; e++) {
-        if (!e->has_shard || !sherd_entry_is_gone(e, wall_ms)) continue;
+        if (!e->has_shard) continue;
+        if (sherd_entry_is_gone(e, wall_ms))
+            c->counts->stripped++;
+        else if (c->config.full_cache && sherd_entry_is_gone_from_cache(e, wall_ms) &&
+                 sim_bad_luck(c, c->weather.pressed))
+            c->counts->freed_early++;
+        else
+            continue;
         e->has_shard = false;
         e->shard = (struct sherd_bytes){NULL, 0};
-        n->cluster->counts->stripped++;
     }
 }

@@ -1,5 +1,6 @@
 #include "tests/simulation/load.h"
 
+#include "client/compute.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/feed.h"
@@ -27,10 +28,28 @@ static struct sherd_event refused(enum sherd_outcome outcome)
     return (struct sherd_event){.kind = SHERD_EVENT_REFUSED, .outcome = outcome};
 }
 
+/* By the code that ships. */
+static struct sherd_event decide_eviction(struct sim_op *o)
+{
+    const struct sherd_op op = {
+        .kind = SHERD_OP_EVICT, .use_expect = true, .expect = sherd_version_of(o->expect)};
+    const struct sherd_current current = {.exists = o->op.exists,
+                                          .version = sherd_version_of(o->op.version),
+                                          .expires_ms = o->op.found.expires_ms};
+    struct sherd_new_value none;
+    enum sherd_outcome outcome = sherd_compute(&op, &current, 0, &none);
+
+    if (outcome != SHERD_OK) return refused(outcome);
+    struct sherd_event event = computed(o, 0);
+    o->op.meta.flags |= SHERD_META_EVICTED;
+    return event;
+}
+
 static struct sherd_event decide(struct sim_op *o)
 {
     struct sherd_ballot version = o->op.exists ? o->op.version : SHERD_BALLOT_ZERO;
 
+    if (o->evicts) return decide_eviction(o);
     switch (o->kind) {
     case HISTORY_CAS:
         if (!sherd_ballot_equal(version, o->expect)) return refused(SHERD_CONFLICT);
@@ -56,6 +75,11 @@ static struct sherd_event compute(struct sim_op *o)
     call->value = value_of(o->delta);
     call->expect = value_of(o->expect_value);
     call->seen = HISTORY_NONE;
+    if (o->evicts && !o->op.exists && event.kind == SHERD_EVENT_COMPUTED) {
+        if (!sherd_ballot_equal(o->op.version, o->expect))
+            sim_fail(&o->client->cluster->world, "key %u: another version is evicted", o->key);
+        call->expect = expired; /* none, if that was long ago */
+    }
     if (expired == HISTORY_NONE) return event;
     call->kind = event.kind == SHERD_EVENT_COMPUTED ? HISTORY_CAS : HISTORY_GET;
     call->expect = call->seen = expired;
@@ -121,6 +145,10 @@ static void on_done(struct sim_op *o)
     if (o->op.outcome == SHERD_LOST && !c->lossy && !o->op.corrupt_reads &&
         !sim_expiry_is_due(c, &o->op.found))
         sim_fail(&c->world, "key %u: LOST was said, and too little was lost for it", o->key);
+    if (o->evicts && o->op.outcome == SHERD_OK) {
+        c->counts->evicted++;
+        c->counts->evicted_expired += !o->op.exists;
+    }
     if (o->kind == HISTORY_GET)
         close_read(o, call);
     else
@@ -184,8 +212,8 @@ static void describe(struct sim_op *o, struct history_call *call)
     if (o->kind == HISTORY_CAS) expect_value(o, call);
 }
 
-static struct sim_op *make(struct sim_client *cl, enum history_kind kind, uint8_t key,
-                           uint64_t timeout_us)
+static struct sim_op *open_call(struct sim_client *cl, enum history_kind kind, uint8_t key,
+                                uint64_t timeout_us)
 {
     struct sim_cluster *c = cl->cluster;
     struct history_call *call = history_add(&c->history[key], kind, c->world.order);
@@ -198,9 +226,18 @@ static struct sim_op *make(struct sim_client *cl, enum history_kind kind, uint8_
     call->process = cl->address;
     o->compute = compute;
     o->done = on_done;
-    o->op.ack_quorum = sim_chance(&c->world, c->weather.quorum);
-    describe(o, call);
     c->counts->calls++;
+    return o;
+}
+
+static struct sim_op *make(struct sim_client *cl, enum history_kind kind, uint8_t key,
+                           uint64_t timeout_us)
+{
+    struct sim_op *o = open_call(cl, kind, key, timeout_us);
+
+    if (!o) return NULL;
+    o->op.ack_quorum = sim_chance(&cl->cluster->world, cl->cluster->weather.quorum);
+    describe(o, o->call);
     return o;
 }
 
@@ -307,4 +344,22 @@ const struct sim_op *sim_load_ask(struct sim_client *cl, enum history_kind kind,
 void sim_load_offer(struct sim_client *cl, enum history_kind kind, uint8_t key, uint64_t timeout_us)
 {
     if (may_call(cl, key)) sim_load_ask(cl, kind, key, timeout_us);
+}
+
+bool sim_load_evict(struct sim_client *daemon, uint8_t key, const struct sherd_entry *e,
+                    uint64_t timeout_us)
+{
+    struct sim_cluster *c = daemon->cluster;
+
+    if (is_full(&c->history[key])) return false;
+    struct sim_op *o = open_call(daemon, HISTORY_CAS, key, timeout_us);
+    SHERD_ASSERT(o != NULL);
+    o->evicts = true;
+    o->expect = e->version;
+    o->expect_value = sim_expiry_value_of(c, key, &e->meta);
+    o->op.ack_quorum = true;
+    o->op.expected = o->expect;
+    o->call->expect = o->expect_value;
+    begin(o);
+    return true;
 }

@@ -18,4 +18,9 @@ const struct sim_op *sim_load_ask(struct sim_client *cl, enum history_kind kind,
 void sim_load_offer(struct sim_client *cl, enum history_kind kind, uint8_t key,
                     uint64_t timeout_us);
 
+/* A node evicts the value that it holds as `e`: to the history a compare-and-swap for no value.
+ * False: the history is full. */
+bool sim_load_evict(struct sim_client *daemon, uint8_t key, const struct sherd_entry *e,
+                    uint64_t timeout_us);
+
 #endif

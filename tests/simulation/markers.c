@@ -36,9 +36,16 @@ static void note_miss(struct sim_cluster *c, uint8_t key, const struct sherd_see
     bool is_due = lost && sim_expiry_is_due(c, &lost->meta);
 
     c->counts->misses += !is_due;
+    c->counts->early_misses += is_due;
     if (!c->lossy && !is_due)
         sim_fail(&c->world, "key %u is lost, and too little was lost for it", key);
-    if (key < c->keys) history_add(&c->history[key], HISTORY_LOSS, c->world.order);
+    if (key >= c->keys) return;
+
+    /* Where nothing else can have been lost, it excuses the end of that one value only. */
+    bool is_that_one = is_due && !c->lossy;
+    struct history_call *call =
+        history_add(&c->history[key], is_that_one ? HISTORY_CAS : HISTORY_LOSS, c->world.order);
+    if (call && is_that_one) call->expect = sim_expiry_value_of(c, key, &lost->meta);
 }
 
 void sim_markers_judge(const struct sim_op *o)

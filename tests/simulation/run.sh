@@ -98,6 +98,10 @@ pieces() {
 2+2 2500 --expiry
 2+1 3000 --expiry
 1+2 3000 --expiry
+4+2 500 --cache
+2+2 500 --cache
+2+1 1000 --cache
+1+2 1000 --cache
 4+2 250 --namespaces
 2+1 750 --namespaces
 2+2 250 --namespaces --takeover
@@ -110,8 +114,8 @@ pieces() {
 4+2 10500
 3+2 10000
 2+2 24500
-2+1 52000
-1+2 50750
+2+1 50500
+1+2 49250
 LIST
 }
 

@@ -1,7 +1,8 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
- *                        [--straddle] [--expiry] [--namespaces] [--uploads] [--trace] [--shrink]
+ *                        [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--trace]
+ *                        [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -22,14 +23,14 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, namespaces, uploads, trace, shrink;
+    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
-    fprintf(to,
-            "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
-            "[--rack] [--straddle] [--expiry] [--namespaces] [--uploads] [--trace] [--shrink]\n");
+    fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
+                "[--rack] [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--trace] "
+                "[--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -61,6 +62,7 @@ static bool parse_option(int c, struct options *o)
     case 'a': return o->rack = true;
     case 'd': return o->straddle = true;
     case 'e': return o->expiry = true;
+    case 'f': return o->cache = true;
     case 'n': return o->namespaces = true;
     case 'u': return o->uploads = true;
     case 't': return o->trace = true;
@@ -80,6 +82,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"rack",       no_argument,       NULL, 'a'},
         {"straddle",   no_argument,       NULL, 'd'},
         {"expiry",     no_argument,       NULL, 'e'},
+        {"cache",      no_argument,       NULL, 'f'},
         {"namespaces", no_argument,       NULL, 'n'},
         {"uploads",    no_argument,       NULL, 'u'},
         {"trace",      no_argument,       NULL, 't'},
@@ -94,6 +97,7 @@ static bool parse(int argc, char **argv, struct options *o)
     while ((c = getopt_long(argc, argv, "", names, NULL)) != -1)
         if (!parse_option(c, o)) return false;
     if (percent && (!parse_number(percent, &percents) || percents > 10000)) return false;
+    if (o->cache && o->straddle) return false; /* no cache holds decision records */
     if (o->runs < 1 || o->runs > RUNS_MAX) return false;
     if (percent && o->runs > 1) o->runs = o->runs * percents / 100 + 1;
     return optind == argc && o->k >= 1 && o->k <= SIM_SLOTS_MAX && o->m <= SIM_SLOTS_MAX &&
@@ -108,6 +112,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->rack) printf("%srack", before);
     if (o->straddle) printf("%sstraddle", before);
     if (o->expiry) printf("%sexpiry", before);
+    if (o->cache) printf("%scache", before);
     if (o->namespaces) printf("%snamespaces", before);
     if (o->uploads) printf("%suploads", before);
 }
@@ -175,7 +180,8 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .takeover = o->takeover,
                                     .rack = o->rack,
                                     .straddle = o->straddle,
-                                    .expiry = o->expiry,
+                                    .expiry = o->expiry || o->cache,
+                                    .full_cache = o->cache,
                                     .namespaces = o->namespaces,
                                     .uploads = o->uploads,
                                     .trace = o->trace,

@@ -40,7 +40,7 @@ static struct sim_cluster *cluster_of(const struct sim_transaction *x)
 
 void sim_transactions_begin(struct sim_cluster *c)
 {
-    c->has_transactions = c->config.seed % 4 != 0 || c->config.straddle;
+    c->has_transactions = (c->config.seed % 4 != 0 && !c->config.full_cache) || c->config.straddle;
     order_clear(&c->order);
 }
 

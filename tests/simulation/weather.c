@@ -85,6 +85,15 @@ static void make_way_for_uploads(struct sim_world *w, struct sim_weather *weathe
     weather->jump_ms = SIM_UPLOADS_SKEW_MS;
 }
 
+/* So few calls that values are often left to expire. */
+static void make_way_for_a_cache(struct sim_world *w, struct sim_weather *weather)
+{
+    weather->evict = PICK(w, 0, 30000, 200000, 700000);
+    weather->pressed = PICK(w, 0, 300000, 1000000);
+    weather->gap_us = PICK(w, 10000, 60000, 300000);
+    weather->skew_ms = PICK(w, 0, 5, 2000, 8000);
+}
+
 static void turn_off(struct sim_weather *w, uint32_t kinds)
 {
 #define X(name, unit, text) \
@@ -122,6 +131,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     if (c->config.straddle) make_way_for_straddling(&c->weather);
     if (c->config.namespaces) make_way_for_namespaces(w, &c->weather);
     if (c->config.uploads) make_way_for_uploads(w, &c->weather);
+    if (c->config.full_cache) make_way_for_a_cache(w, &c->weather);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }
