@@ -341,6 +341,17 @@ static void it_stays_for_a_second_in_a_store_and_where_there_is_room(void **stat
     assert_true(relieved_after(GRACE_MS).shards < before.shards);
 }
 
+/* Else every turn of a full cache would look at keys, also where none ever expires. */
+static void a_search_that_found_nothing_waits_for_a_tick(void **state)
+{
+    (void)state;
+    fill_half_expired(80);
+    assert_int_equal(relieved_after(0).tombstones, 0);
+    s->now_ms--; /* the next turn comes just before the tick is over */
+    assert_int_equal(relieved_after(GRACE_MS).tombstones, 0);
+    assert_true(relieved_after(GRACE_MS).tombstones > 0);
+}
+
 static void an_expired_victim_is_left_to_its_eviction(void **state)
 {
     struct sherd_store_stats before = fill_half_expired(97);
@@ -547,6 +558,7 @@ int main(void)
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(what_has_expired_goes_before_anything_is_chosen),
         ALONE(it_stays_for_a_second_in_a_store_and_where_there_is_room),
+        ALONE(a_search_that_found_nothing_waits_for_a_tick),
         ALONE(an_expired_victim_is_left_to_its_eviction),
         ALONE(a_key_that_is_written_after_it_has_expired_is_queued_once),
         ALONE(what_was_freed_is_not_evicted),
