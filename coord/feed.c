@@ -4,17 +4,11 @@
 
 /* ---- on a node ---- */
 
-static const struct sherd_entry *standing(const struct sherd_record *r)
-{
-    for (uint8_t i = r->count; i-- > 0;)
-        if (r->entries[i].committed) return &r->entries[i];
-    return NULL;
-}
-
 uint8_t sherd_feed_describe(const struct sherd_record *before, const struct sherd_record *after,
                             struct sherd_entry out[SHERD_ENTRIES_MAX])
 {
-    const struct sherd_entry *was = standing(before), *is = standing(after);
+    const struct sherd_entry *was = sherd_record_newest_committed(before);
+    const struct sherd_entry *is = sherd_record_newest_committed(after);
     uint8_t count = 0;
 
     if (!is || (was && sherd_ballot_equal(was->ballot, is->ballot))) return 0;

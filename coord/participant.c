@@ -44,9 +44,9 @@ static struct sherd_entry *find(const struct step *s, struct sherd_ballot b)
 
 static struct sherd_ballot newest_committed(const struct step *s)
 {
-    for (uint8_t i = s->record->count; i-- > 0;)
-        if (s->record->entries[i].committed) return s->record->entries[i].ballot;
-    return SHERD_BALLOT_ZERO;
+    const struct sherd_entry *e = sherd_record_newest_committed(s->record);
+
+    return e ? e->ballot : SHERD_BALLOT_ZERO;
 }
 
 /* max(highest, refused): a PREPARE or PROMISE at or below it comes too late. */

@@ -59,6 +59,14 @@ static inline bool sherd_record_has_bounds(const struct sherd_record *r)
     return !sherd_ballot_is_zero(r->promised) || !sherd_ballot_is_zero(r->refused);
 }
 
+/* The committed entry with the highest ballot; NULL if there is none. */
+static inline const struct sherd_entry *sherd_record_newest_committed(const struct sherd_record *r)
+{
+    for (uint8_t i = r->count; i-- > 0;)
+        if (r->entries[i].committed) return &r->entries[i];
+    return NULL;
+}
+
 /* The next ballot above all that it tells of: where it is forgotten, the floor must be so high. An
  * ABORT that comes for one of them is told then that it may have taken effect. */
 static inline struct sherd_ballot sherd_record_above(const struct sherd_record *r)

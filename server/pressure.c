@@ -71,11 +71,9 @@ static struct sherd_evict *queue_of(struct sherd_service *s, uint16_t partition)
  * queued, so that the next value of that key is not queued a second time. */
 static const struct sherd_entry *newest_of(const struct sherd_record *record)
 {
-    for (uint8_t i = record->count; i-- > 0;) {
-        const struct sherd_entry *e = &record->entries[i];
-        if (e->committed) return e->handle ? e : NULL;
-    }
-    return NULL;
+    const struct sherd_entry *e = sherd_record_newest_committed(record);
+
+    return e && e->handle ? e : NULL;
 }
 
 struct sherd_cached sherd_service_cached(struct sherd_service *s, const struct sherd_store_key *key,

@@ -99,13 +99,10 @@ void sherd_service_scrub(struct sherd_service *s)
 static uint64_t mark_of(const struct sherd_store_key *key, const struct sherd_record *record,
                         uint64_t wall_ms)
 {
-    uint8_t bytes[32], *at = bytes, i = record->count;
+    const struct sherd_entry *e = sherd_record_newest_committed(record);
+    uint8_t bytes[32], *at = bytes;
 
-    while (i > 0 && !record->entries[i - 1].committed)
-        i--;
-    if (i == 0 || sherd_meta_is_absent(&record->entries[i - 1].meta, wall_ms)) return 0;
-
-    const struct sherd_entry *e = &record->entries[i - 1];
+    if (!e || sherd_meta_is_absent(&e->meta, wall_ms)) return 0;
     at = sherd_bytes_put_u64(at, key->hash);
     at = sherd_bytes_put_u64(at, e->version.clock);
     at = sherd_bytes_put_u64(at, e->version.client);

@@ -336,14 +336,10 @@ static bool try_shed(struct sim_node *n, uint8_t key)
 static bool try_evict(struct sim_node *n, uint8_t key)
 {
     struct sim_cluster *c = n->cluster;
-    const struct sherd_record *record = &n->cells[key].record;
+    const struct sherd_entry *e = sherd_record_newest_committed(&n->cells[key].record);
 
     if (!c->config.full_cache || !sim_bad_luck(c, c->weather.evict)) return false;
-    for (uint8_t i = record->count; i-- > 0;) {
-        const struct sherd_entry *e = &record->entries[i];
-        if (e->committed) return e->has_shard && sim_load_evict(&n->daemon, key, e, TIMEOUT_US);
-    }
-    return false;
+    return e && e->has_shard && sim_load_evict(&n->daemon, key, e, TIMEOUT_US);
 }
 
 /* Who has room again misses what it shed. */
