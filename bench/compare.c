@@ -95,7 +95,7 @@ static int start_rivals(struct comparison *c, const char *names)
         return bench_fail(BENCH_USAGE, "--with is too long");
     while (code == 0 && (name = strsep(&rest, ",")) != NULL) {
         if (c->count == RIVALS_MAX) return bench_fail(BENCH_USAGE, "--with: too many");
-        code = bench_rival_start(name, c->options, &c->rivals[c->count]);
+        code = bench_rival_start(name, BENCH_RIVAL_SPEED, c->options, &c->rivals[c->count]);
         if (code == 0) c->count++;
     }
     return code;

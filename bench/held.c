@@ -112,7 +112,7 @@ static int measure_rival(const struct bench_options *o)
 {
     struct bench_rival *rival = NULL;
     struct bench_rival_held before, after;
-    int code = bench_rival_start(o->with, o, &rival);
+    int code = bench_rival_start(o->with, BENCH_RIVAL_MEMORY, o, &rival);
 
     if (code != 0) return code;
     before = bench_rival_held(rival);

@@ -31,6 +31,7 @@ struct server {
 struct bench_rival {
     const struct kind *kind;
     const struct bench_options *options;
+    enum bench_rival_figure figure;
     struct server servers[SERVERS_MAX];
     struct bench_link link;  /* to the first */
     struct bench_etcd *etcd; /* instead, if it is one */
@@ -49,16 +50,16 @@ struct kind {
 
 /* ---- Their command lines ---- */
 
+/* A small backlog saves memory, but makes a primary write to its replicas in small pieces. */
 static void describe_redis(const struct bench_rival *r, const struct server *s, char *command)
 {
     bool is_primary = s == r->servers;
 
     snprintf(command, COMMAND_SIZE,
              "exec redis-server --port %s --bind 127.0.0.1 --save '' --appendonly no "
-             "--repl-backlog-size 16kb --repl-diskless-sync-delay 0 "
-             "--repl-diskless-load on-empty-db %s %s",
-             s->port, is_primary ? "" : "--replicaof 127.0.0.1",
-             is_primary ? "" : r->servers[0].port);
+             "--repl-diskless-sync-delay 0 --repl-diskless-load on-empty-db %s %s %s",
+             s->port, r->figure == BENCH_RIVAL_MEMORY ? "--repl-backlog-size 16kb" : "",
+             is_primary ? "" : "--replicaof 127.0.0.1", is_primary ? "" : r->servers[0].port);
 }
 
 static void describe_memcached(const struct bench_rival *r, const struct server *s, char *command)
@@ -290,7 +291,8 @@ int bench_rival_check_build(void)
                                          "conf/install-deps.sh --compare, and cmake again");
 }
 
-int bench_rival_start(const char *name, const struct bench_options *o, struct bench_rival **out)
+int bench_rival_start(const char *name, enum bench_rival_figure figure,
+                      const struct bench_options *o, struct bench_rival **out)
 {
     struct bench_rival *r = NULL;
     int rc;
@@ -305,6 +307,7 @@ int bench_rival_start(const char *name, const struct bench_options *o, struct be
         return bench_fail(BENCH_USAGE, "--with: redis, redis-wait, memcached or etcd, not '%.60s'",
                           name);
     r->options = o;
+    r->figure = figure;
     rc = r->kind->dialect ? 0 : bench_rival_check_build();
     if (rc != 0) {
         free(r);

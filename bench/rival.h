@@ -11,10 +11,14 @@ struct bench_rival;
 /* 0 if this build can talk to all of them; or an exit code after a report. */
 int bench_rival_check_build(void);
 
+/* A rival runs with its defaults, but for what would count against it in the figure at hand. */
+enum bench_rival_figure { BENCH_RIVAL_SPEED, BENCH_RIVAL_MEMORY };
+
 /* "redis", "redis-wait" (one primary and two replicas; both must have a batch before it counts),
  * "memcached" or "etcd" (three of them). 0, or an exit code after a report. The caller's, for
  * bench_rival_stop(). */
-int bench_rival_start(const char *name, const struct bench_options *o, struct bench_rival **out);
+int bench_rival_start(const char *name, enum bench_rival_figure figure,
+                      const struct bench_options *o, struct bench_rival **out);
 void bench_rival_stop(struct bench_rival *r); /* NULL is allowed */
 const char *bench_rival_name(const struct bench_rival *r);
 
