@@ -317,7 +317,7 @@ const struct cli_command cli_ns_create = {
     .summary = "makes a namespace: keys of their own, with a code and rules of their own",
     .help =
         "Without --code it has that of 'default'. The code stays as it is; there must be as many\n"
-        "nodes as it has shards. There may be 16 namespaces.\n\n"
+        "nodes up as it has shards. There may be 16 namespaces.\n\n"
         "A cache with --shed-parity on keeps more values. One without its parity cannot be read\n"
         "while a server that holds a part of it is out, and is gone if that server is. Only in\n"
         "memory, not on disk.\n\n"
@@ -336,9 +336,11 @@ const struct cli_command cli_ns_set = {
     .name = "ns set",
     .arguments = "NAME",
     .summary = "changes the rules of a namespace, for what is written from now on",
-    .help = "  sherd ns set sessions --default-ttl 600\n"
-            "  sherd ns set sessions --default-ttl 0\n"
-            "Clients that are open follow within about a second.\n",
+    .help =
+        "What is not given stays as it is: the defaults are those of 'ns create'. Clients that\n"
+        "are open follow within about a second.\n\n"
+        "  sherd ns set sessions --default-ttl 600\n"
+        "  sherd ns set sessions --default-ttl 0\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
                CLI_TAKES(SHED_PARITY),
     .words_min = 1,

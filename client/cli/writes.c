@@ -223,8 +223,9 @@ const struct cli_command cli_set = {
     .summary = "stores a value under a key",
     .help =
         "Keys have 1 to 1024 bytes, values up to 1 GiB (from the command line itself 4 MiB). The\n"
-        "value is there as a whole or not at all; above 4 MiB it must be within 6 minutes, or\n"
-        "--timeout. A write that may or may not have happened is repeated within the deadline.\n"
+        "value is there as a whole or not at all; above 4 MiB it must be within 6 minutes, or a\n"
+        "shorter --timeout. A write that may or may not have happened is repeated within the\n"
+        "deadline: it may land twice, before and after another's ('sherd cas' never does).\n"
         "Without --ttl it expires as its namespace says: never, unless --default-ttl was given.\n\n"
         "  sherd set greeting 'Good morning'\n"
         "  sherd set photo --file photo.jpg --ttl 3600\n"
@@ -253,7 +254,8 @@ const struct cli_command cli_cas = {
     .arguments = "KEY VERSION VALUE | KEY VERSION --file FILE | KEY VERSION -",
     .summary = "stores a value if the key's version is still VERSION",
     .help = "VERSION 'none': if there is no value. Exit code 3: it has another version, which is\n"
-            "named. Without --ttl it expires as its namespace says (mostly never).\n\n"
+            "named. Without --ttl it expires as its namespace says (mostly never).\n"
+            "The value has 4 MiB at most.\n\n"
             "  sherd cas lock none \"$(hostname)\"\n"
             "  sherd cas counter 1-18f2ab34c1d0000-9d2c01aa77e3b5f0 8\n",
     .options = CLI_TAKES(FILE) | CLI_TAKES(TTL),
@@ -280,7 +282,8 @@ const struct cli_command cli_append = {
     .name = "append",
     .arguments = "KEY VALUE | KEY --file FILE | KEY -",
     .summary = "adds bytes at the end of the value",
-    .help = "No value counts as an empty one. It expires as before unless --ttl is given.\n\n"
+    .help = "No value counts as an empty one. It expires as before unless --ttl is given.\n"
+            "With what is added it has 4 MiB at most.\n\n"
             "  sherd append log 'one more line'\n"
             "  date | sherd append log -\n",
     .options = CLI_TAKES(FILE) | CLI_TAKES(TTL),

@@ -7,7 +7,8 @@
  *          makes glibc keep up to 64 MiB of freed memory a thread for what comes next, unless the
  *          process has set thresholds of its own (mallopt).
  * Values:  up to SHERD_VALUE_MAX at once; up to SHERD_LARGE_MAX by sherd_put_* and sherd_get_*.
- * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline.
+ * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline, but for
+ *          the time to clean up, where its comment says so.
  * Errors:  functions return 0, or a negative errno when this process is at fault or lacks something
  *          (-EINVAL, -ENOMEM, ...). What became of an operation is an enum sherd_outcome.
  * Promise: per key linearizable. UNCERTAIN means that a write may still take effect, at most once;
@@ -47,14 +48,14 @@ struct sherd_options {
     const char *seeds;     /* comma-separated endpoints, "tcp://127.0.0.1:7400,..." */
     const char *ns;        /* the namespace that all keys are in; NULL: "default" */
     uint32_t timeout_ms;   /* default deadline of operations; 0: 5000 */
-    uint32_t straggler_ms; /* after q ACKs, wait this long for the rest; 0: 20. Where operations
-                              take longer than that, as long as they do, up to a second */
+    uint32_t straggler_ms; /* after q ACKs, wait this long for the rest; 0: as `conf` says, or 20.
+                              Where operations take longer, as long as they do, up to a second */
 };
 
 /* Opens a client; does not wait for any server. On success *out is the caller's, for sherd_close.
  * On failure *out is NULL, and `error` (may be NULL) has one line for a human.
- * -ENOENT, -EINVAL, -ENOMEM. Whether there is such a namespace, operations will tell: NO_NAMESPACE.
- */
+ * -ENOENT, -EINVAL, -ENOMEM, -EMFILE. Whether there is such a namespace, operations will tell:
+ * NO_NAMESPACE. */
 SHERD_API int sherd_open(const struct sherd_options *options, struct sherd_client **out,
                          char *error, size_t error_size);
 
@@ -75,7 +76,7 @@ enum sherd_op_kind {
     SHERD_OP_ADD,       /* set if there is no value */
     SHERD_OP_REPLACE,   /* set if there is a value */
     SHERD_OP_INCREMENT, /* the value is a decimal int64; adds `delta`; no value counts as 0 */
-    SHERD_OP_APPEND,    /* adds bytes at the end; no value counts as empty */
+    SHERD_OP_APPEND,    /* adds bytes at the end, up to SHERD_VALUE_MAX; no value: empty */
     SHERD_OP_REMOVE,    /* delete if there is a value (and, with use_expect, of version `expect`):
                            NOT_FOUND, CONFLICT otherwise */
     SHERD_OP_FINISH,    /* decide what is undecided under the key (the sweep) */
@@ -213,7 +214,7 @@ SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, ui
 
 /* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
  * negative errno, is the end of the upload: nothing changed. After sherd_put_commit(): -EINVAL,
- * which ends nothing. */
+ * which ends nothing. An upload that fails takes up to 4 s more to delete what it has sent. */
 SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
