@@ -160,11 +160,19 @@ static bool flush(struct sherd_engine *e)
     return until_us == 0;
 }
 
+static void renew_if_due(struct sherd_engine *e)
+{
+    if (!sherd_engine_must_renew(e) || e->active_runs > 0) return;
+    arc4random_buf(&e->client, sizeof(e->client));
+    e->clock = (struct sherd_hlc){0};
+}
+
 static void start_and_flush(struct sherd_engine *e)
 {
     int drains = 0;
     bool flushed;
 
+    renew_if_due(e);
     sherd_runs_start_waiting(e);
     sherd_inbox_drain(e);
     do {
@@ -330,6 +338,20 @@ const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e
 }
 
 uint64_t sherd_engine_client(const struct sherd_engine *e) { return e->client; }
+
+void sherd_engine_pin(struct sherd_engine *e)
+{
+    e->wall_ms = sherd_clock_wall_ms_now();
+    renew_if_due(e);
+    e->pins++;
+}
+
+void sherd_engine_unpin(struct sherd_engine *e) { e->pins--; }
+
+bool sherd_engine_is_draining(const struct sherd_engine *e)
+{
+    return is_busy(e) && sherd_hlc_is_stranded(&e->clock, sherd_clock_wall_ms_now());
+}
 
 struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e)
 {

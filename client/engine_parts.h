@@ -122,6 +122,7 @@ struct sherd_engine {
     struct sherd_hlc clock;
     struct sherd_met met;
     uint64_t client, random_state;
+    size_t pins; /* sherd_engine_pin() */
     uint64_t now_us, wall_ms;
 
     struct sherd_run *chunks[SHERD_RUNS_CHUNKS_MAX];
@@ -214,6 +215,12 @@ bool sherd_inbox_drain(struct sherd_engine *e); /* whether there was anything */
 static inline bool sherd_engine_lacks_namespace(const struct sherd_engine *e)
 {
     return e->ns_name[0] != '\0' && e->map && !e->ns;
+}
+
+/* Whether it is to take another client, as soon as no operation is under way (engine.h). */
+static inline bool sherd_engine_must_renew(const struct sherd_engine *e)
+{
+    return sherd_hlc_is_stranded(&e->clock, e->wall_ms) && e->pins == 0;
 }
 
 static inline bool sherd_engine_was_idle(const struct sherd_engine *e)

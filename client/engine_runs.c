@@ -504,6 +504,7 @@ bool sherd_runs_can_start(const struct sherd_engine *e)
     if (!has_place(e, op) || sherd_engine_is_looking(e)) return false;
     if (e->lacks_run && !e->free_runs) return false;
     if (sherd_pace_is_full(&e->pace) && !is_urgent(op)) return false;
+    if (sherd_engine_must_renew(e) && !is_urgent(op)) return false;
     if (must_wait_for_link(e, op)) return false;
     if (must_wait_for_greeting(e, op)) return false;
     return !sherd_peers_are_full(&e->peers);

@@ -39,6 +39,7 @@ struct sherd_txn {
     uint32_t ns;        /* of the keys that are named now */
     size_t bytes;       /* of keys and values */
     bool commit_called; /* nothing can be added any more */
+    bool has_pinned;    /* the engine */
     bool released;      /* by the caller: freed when nothing is under way */
     struct sherd_transaction machine;
     struct sherd_transaction_key keys[SHERD_TXN_KEYS_MAX];
@@ -106,6 +107,13 @@ static void free_txn(struct sherd_txn *t)
     free(t);
 }
 
+/* While the engine is still there. */
+static void end_txn(struct sherd_txn *t)
+{
+    if (t->has_pinned) sherd_engine_unpin(t->client->engine);
+    free_txn(t);
+}
+
 void sherd_txns_fini(struct sherd_client *c)
 {
     while (c->txns)
@@ -116,7 +124,7 @@ void sherd_txn_end(struct sherd_txn *t)
 {
     if (!t) return;
     t->released = true;
-    if (!t->commit_called || t->machine.phase == SHERD_TRANSACTION_DONE) free_txn(t);
+    if (!t->commit_called || t->machine.phase == SHERD_TRANSACTION_DONE) end_txn(t);
 }
 
 /* ---- what is read and written ---- */
@@ -272,7 +280,7 @@ static void on_task_done(struct sherd_txn *t, uint16_t index, enum sherd_outcome
     if (m->phase != SHERD_TRANSACTION_DONE)
         run_tasks(t);
     else if (t->released)
-        free_txn(t);
+        end_txn(t);
 }
 
 static void on_done(struct sherd_op *op)
@@ -432,11 +440,26 @@ static int look_at_failed(struct sherd_txn *t)
     return sherd_run(t->client, &op);
 }
 
+/* Its id and its ballots name one client. It waits for what is left of the one before, else the two
+ * would keep the engine pinned in turn. */
+static int pin(struct sherd_txn *t)
+{
+    struct sherd_engine *e = t->client->engine;
+    int rc = 0;
+
+    while (rc >= 0 && sherd_engine_is_draining(e) && !is_late(t->end_us))
+        rc = sherd_engine_poll(e, 1);
+    sherd_engine_pin(e);
+    t->has_pinned = true;
+    return rc < 0 ? rc : 0;
+}
+
 static int try_all(struct sherd_txn *t)
 {
     const struct sherd_transaction *m = &t->machine;
-    int rc = try_once(t);
+    int rc = pin(t);
 
+    if (rc == 0) rc = try_once(t);
     while (rc == 0 && m->failed && m->again && !is_late(t->end_us)) {
         rc = poll_until(t, SHERD_TRANSACTION_DONE);
         if (rc == 0) rc = look_at_failed(t);

@@ -41,6 +41,7 @@ int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl
     u = calloc(1, sizeof(*u));
     if (!u) return -ENOMEM;
     if (within_ms == 0 || within_ms > SHERD_WITHIN_MS_MAX) within_ms = SHERD_WITHIN_MS_MAX;
+    sherd_engine_pin(c->engine); /* the chunks' keys and the value's version name one client */
     u->client = c;
     u->ttl_ms = ttl_ms;
     u->end_us = sherd_clock_now_us() + within_ms * UINT64_C(1000);
@@ -261,5 +262,6 @@ void sherd_put_end(struct sherd_upload *u)
         if (u->sending[i].op.internal) sherd_engine_forget(u->client->engine, &u->sending[i].op);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         free(u->sending[i].bytes);
+    sherd_engine_unpin(u->client->engine);
     free(u);
 }

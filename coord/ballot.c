@@ -1,7 +1,5 @@
 #include "coord/ballot.h"
 
-#include "coord/limits.h"
-
 uint64_t sherd_hlc_next(struct sherd_hlc *h, uint64_t wall_ms)
 {
     uint64_t physical = wall_ms << 16;

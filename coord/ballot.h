@@ -9,6 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "coord/limits.h"
+
 struct sherd_ballot {
     uint64_t clock;
     uint64_t client; /* 64 random bits of the handle that made it */
@@ -55,6 +57,14 @@ uint64_t sherd_hlc_next(struct sherd_hlc *h, uint64_t wall_ms);
 /* Takes over a clock that somebody else showed; one more than 60 s ahead of `wall_ms` is ignored,
  * so that one broken machine cannot push everybody's clock forward. */
 void sherd_hlc_merge(struct sherd_hlc *h, uint64_t seen, uint64_t wall_ms);
+
+/* Whether the wall clock was set back so far that nodes which agree with it refuse the next clock,
+ * perhaps for hours. Its owner then begins anew with zero. If it makes ballots it must do so like a
+ * new handle: as another `client`, and with nothing under way (PROTOCOL 1). */
+static inline bool sherd_hlc_is_stranded(const struct sherd_hlc *h, uint64_t wall_ms)
+{
+    return sherd_clock_wall_ms(h->last) > wall_ms + SHERD_CLOCK_AHEAD_MAX_MS;
+}
 
 /* Whether a node whose wall clock shows `wall_ms` must refuse this ballot (PROTOCOL 2). */
 bool sherd_ballot_is_ahead(struct sherd_ballot b, uint64_t wall_ms);

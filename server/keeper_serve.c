@@ -16,10 +16,13 @@ enum { WARN_EVERY_MS = 10000 };
 
 static struct sherd_envelope envelope_of(struct sherd_keeper *k, uint8_t type)
 {
+    uint64_t wall_ms = sherd_clock_wall_ms_now();
+
+    if (sherd_hlc_is_stranded(&k->clock, wall_ms)) k->clock = (struct sherd_hlc){0};
     return (struct sherd_envelope){
         .type = type,
         .map_version = k->membership.map->version,
-        .clock = sherd_hlc_next(&k->clock, sherd_clock_wall_ms_now()),
+        .clock = sherd_hlc_next(&k->clock, wall_ms),
     };
 }
 

@@ -316,13 +316,24 @@ static int sync_turn(struct sherd_service *s)
     return rc < 0 ? rc : 0;
 }
 
+/* This turn's time, for everyone. */
+static void read_clocks(struct sherd_service *s)
+{
+    s->now_ms = sherd_clock_now_us() / 1000;
+    s->wall_ms = sherd_clock_wall_ms_now();
+    if (!sherd_hlc_is_stranded(&s->clock, s->wall_ms)) return;
+    log_warn("the clock went back, by up to %" PRIu64 " s; if most servers had the later time, "
+             "keys that were written meanwhile cannot be written again for about as long",
+             (sherd_clock_wall_ms(s->clock.last) - s->wall_ms) / 1000);
+    s->clock = (struct sherd_hlc){0};
+}
+
 /* One turn. >= 0: how many messages it served; negative errno: socket or store are broken. */
 static int turn(struct sherd_service *s)
 {
     int tcp, local, rc;
 
-    s->now_ms = sherd_clock_now_us() / 1000; /* this turn's time, for everyone */
-    s->wall_ms = sherd_clock_wall_ms_now();
+    read_clocks(s);
     local = take_messages(s, &s->inproc);
     tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;

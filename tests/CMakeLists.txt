@@ -175,6 +175,7 @@ sherd_add_test(unit dealer LABELS tsan
   LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect)
 sherd_add_test(unit txn_deadline
   LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run)
+sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
 sherd_add_test(unit no_memory
   LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 sherd_add_test(unit pieces LINKS sherd_client_core)
@@ -313,6 +314,7 @@ set_property(TEST cluster.disk APPEND PROPERTY ENVIRONMENT ASAN_OPTIONS=verify_a
 sherd_add_script(cluster cli CALM TIMEOUT 400) # two minutes, where nothing else runs
 sherd_add_script(cluster ns CALM TIMEOUT 180)
 sherd_add_script(cluster cache WAITS TIMEOUT 400)
+sherd_add_script(cluster set_back WAITS TIMEOUT 180)
 sherd_add_script(cluster bench CALM TIMEOUT 400 ARGS --small)
 sherd_add_script(cluster report)
 sherd_add_script(cluster suite SERIAL TIMEOUT 660 LONG)

@@ -341,6 +341,7 @@ struct sim_network {
     X(freezes, "clients and daemons paused")                        \
     X(died, "clients died")                                         \
     X(jumps, "clocks jumped")                                       \
+    X(leaps, "... an hour ahead and back")                          \
     X(fills, "stores full for a while")                             \
     X(disks, "... that could keep nothing at all")                  \
     X(refused, "PREPAREs without room")                             \

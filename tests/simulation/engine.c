@@ -368,8 +368,22 @@ struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t k
     return o;
 }
 
+/* Short, for traces. */
+static uint64_t draw_client(struct sim_world *w) { return sim_random(w) >> 40; }
+
+/* As sherd_engine_renew(). */
+static void renew(struct sim_client *cl)
+{
+    struct sim_cluster *c = cl->cluster;
+
+    if (cl->ops || !sherd_hlc_is_stranded(&cl->clock, sim_wall_ms(c, cl->skew_ms))) return;
+    cl->clock = (struct sherd_hlc){0};
+    cl->client = draw_client(&c->world);
+}
+
 void sim_op_submit(struct sim_op *o)
 {
+    renew(o->client);
     o->next = o->client->ops;
     o->client->ops = o;
     sim_op_step(o, (struct sherd_event){.kind = SHERD_EVENT_START});
@@ -519,7 +533,7 @@ void sim_client_start(struct sim_client *cl)
 
     cl->up = true;
     cl->life++;
-    cl->client = sim_random(w) >> 40; /* short, for traces */
+    cl->client = draw_client(w);
     cl->ops = NULL;
     cl->frozen_until_us = 0;
     memset(cl->known, 0, sizeof(cl->known));

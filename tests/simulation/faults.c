@@ -244,6 +244,8 @@ static void halve(struct sim_cluster *c)
 
 /* ---- clocks ---- */
 
+enum { LEAP_PPM = 250000, LEAP_MS = 3600000 };
+
 static int64_t within(struct sim_world *w, uint64_t limit)
 {
     return (int64_t)sim_below(w, 2 * limit + 1) - (int64_t)limit;
@@ -263,6 +265,18 @@ static void set_clock(struct sim_node *n, int64_t skew_ms)
     n->skew_ms = n->daemon.skew_ms = skew_ms;
 }
 
+/* It is an hour ahead for a moment, in which its owner draws a ballot that nobody takes. Not where
+ * names must last beyond an operation: those client/engine.h pins. */
+static void leap(struct sim_client *cl)
+{
+    struct sim_cluster *c = cl->cluster;
+
+    if (c->has_transactions || c->uploads || !sim_bad_luck(c, LEAP_PPM)) return;
+    c->counts->leaps++;
+    sim_trace(&c->world, "the clock of %s leaps ahead, and back", sim_who(cl->address).text);
+    sherd_hlc_next(&cl->clock, sim_wall_ms(c, LEAP_MS));
+}
+
 static void jump(struct sim_cluster *c)
 {
     uint64_t i = sim_below(&c->world, (uint64_t)c->clients + c->nodes);
@@ -275,6 +289,7 @@ static void jump(struct sim_cluster *c)
         c->client[i].skew_ms = skew_ms;
     else
         set_clock(&c->node[i - c->clients], skew_ms);
+    leap(i < c->clients ? &c->client[i] : &c->node[i - c->clients].daemon);
 }
 
 void sim_faults_set_clocks(struct sim_cluster *c)

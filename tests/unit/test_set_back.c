@@ -1,0 +1,163 @@
+/* A client whose wall clock was an hour ahead, and is right again. The nodes' always were. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/engine_parts.h"
+#include "tests/support/client_fixture.h"
+
+enum { HOUR_MS = 3600000, LARGE_SIZE = SHERD_VALUE_MAX + 1 };
+
+static uint64_t ahead_ms;
+
+uint64_t __real_sherd_clock_wall_ms_now(void);
+uint64_t __wrap_sherd_clock_wall_ms_now(void);
+
+uint64_t __wrap_sherd_clock_wall_ms_now(void)
+{
+    return __real_sherd_clock_wall_ms_now() + ahead_ms;
+}
+
+static uint64_t client_of(const struct fixture *f)
+{
+    return sherd_engine_client(f->client->engine);
+}
+
+/* Ahead for as long as it takes to draw a ballot. */
+static void leap(struct fixture *f)
+{
+    ahead_ms = HOUR_MS;
+    sherd_engine_new_transaction_id(f->client->engine);
+    ahead_ms = 0;
+}
+
+static void test_it_writes_again_as_another_client(void **state)
+{
+    struct fixture *f = *state;
+    uint64_t before = client_of(f);
+
+    ahead_ms = HOUR_MS;
+    assert_int_equal(set(f, "k", TEXT("early")), SHERD_CLOCK);
+    ahead_ms = 0;
+    assert_int_equal(set(f, "k", TEXT("in time")), SHERD_OK);
+    assert_int_not_equal(client_of(f), before); /* in an hour it has the same clocks again */
+}
+
+static void test_what_is_under_way_ends_first(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op first = {.kind = SHERD_OP_SET, .key = TEXT("a")};
+    struct sherd_op second = {.kind = SHERD_OP_SET, .key = TEXT("b")};
+    uint64_t before = client_of(f);
+
+    greet_all(f);
+    set_modes(f, FAKE_SILENT);
+    assert_int_equal(sherd_submit(f->client, &first), 0);
+    while (f->client->engine->active_runs == 0 && first.internal)
+        assert_true(sherd_poll(f->client, 1) >= 0);
+    leap(f);
+    assert_int_equal(sherd_submit(f->client, &second), 0);
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    assert_int_equal(client_of(f), before);
+
+    set_modes(f, FAKE_GOOD);
+    sherd_engine_forget(f->client->engine, &first);
+    assert_int_equal(sherd_client_wait(f->client, &second), 0);
+    assert_int_equal(second.outcome, SHERD_OK);
+}
+
+/* ---- large values ---- */
+
+static struct sherd_upload *send_large(struct fixture *f)
+{
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_upload *u = NULL;
+    uint8_t *bytes = noise(LARGE_SIZE);
+
+    assert_int_equal(sherd_put_begin(f->client, TEXT("large"), 0, 0, &u), 0);
+    assert_int_equal(sherd_put_write(u, (struct sherd_bytes){bytes, LARGE_SIZE}, &outcome), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    free(bytes);
+    return u;
+}
+
+static enum sherd_outcome commit_large(struct sherd_upload *u)
+{
+    struct sherd_op op;
+
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    sherd_put_end(u);
+    return op.outcome;
+}
+
+/* As another client it would make a value whose chunks nobody finds. */
+static void test_an_upload_fails_and_the_next_does_not(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_upload *u = send_large(f);
+
+    leap(f);
+    assert_int_not_equal(commit_large(u), SHERD_OK);
+    assert_int_equal(commit_large(send_large(f)), SHERD_OK);
+}
+
+/* ---- transactions ---- */
+
+/* Its last tasks are left for later polls. */
+static enum sherd_outcome write_two(struct fixture *f)
+{
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_txn *t = NULL;
+
+    assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
+    assert_int_equal(sherd_txn_set(t, TEXT("a"), TEXT("1"), 0), 0);
+    assert_int_equal(sherd_txn_set(t, TEXT("b"), TEXT("2"), 0), 0);
+    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
+    sherd_txn_end(t);
+    return outcome;
+}
+
+static void leap_when_done(struct sherd_op *op) { leap(op->context); }
+
+/* Between its phases nothing is under way. */
+static void test_a_transaction_ends_as_it_began(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op beside = {
+        .kind = SHERD_OP_LOOK, .key = TEXT("c"), .done = leap_when_done, .context = f};
+    uint64_t before = client_of(f);
+
+    greet_all(f);
+    assert_int_equal(sherd_submit(f->client, &beside), 0);
+    write_two(f);
+    assert_int_equal(client_of(f), before);
+    sherd_engine_forget(f->client->engine, &beside);
+}
+
+static void test_one_transaction_after_the_other(void **state)
+{
+    struct fixture *f = *state;
+
+    greet_all(f);
+    assert_int_equal(write_two(f), SHERD_OK);
+    leap(f);
+    assert_int_equal(write_two(f), SHERD_OK);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        ON_CLUSTER(test_it_writes_again_as_another_client),
+        ON_CLUSTER(test_what_is_under_way_ends_first),
+        ON_CLUSTER(test_an_upload_fails_and_the_next_does_not),
+        ON_CLUSTER(test_a_transaction_ends_as_it_began),
+        ON_CLUSTER(test_one_transaction_after_the_other),
+    };
+
+    return cmocka_run_group_tests_name("set_back", tests, NULL, NULL);
+}
