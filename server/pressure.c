@@ -212,19 +212,31 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
     return sherd_evict_count(&most->led) >= share - share / 8 ? &most->led : &most->others;
 }
 
-/* The value of a queued key, if it is still there, and in this queue: nodes come and go. Else the
- * entry loses its heat, since the caller drops the key; the walk queues a value where it belongs.
- */
+static const struct sherd_entry *newest_at(struct sherd_service *s, uint16_t partition,
+                                           uint64_t hash, struct sherd_record *record)
+{
+    struct sherd_store_key cursor = {.partition = partition, .hash = hash}, key;
+
+    if (sherd_service_next(s, &cursor, false, &key, record) != 1 || key.hash != hash) return NULL;
+    return newest_of(record);
+}
+
+/* Whether it is a value, and one for this queue: nodes come and go. */
+static bool belongs(struct sherd_service *s, const struct sherd_entry *e, uint16_t partition,
+                    const struct sherd_evict *queue)
+{
+    return e && e->has_shard && queue_of(s, partition) == queue;
+}
+
+/* The value of a queued key, if it still belongs there. Else the entry loses its heat, since the
+ * caller drops the key; the walk queues a value where it belongs. */
 static const struct sherd_entry *queued_value(struct sherd_service *s,
                                               const struct sherd_evict *queue, uint16_t partition,
                                               uint64_t hash, struct sherd_record *record)
 {
-    struct sherd_store_key cursor = {.partition = partition, .hash = hash}, key;
-    const struct sherd_entry *e;
+    const struct sherd_entry *e = newest_at(s, partition, hash, record);
 
-    if (sherd_service_next(s, &cursor, false, &key, record) != 1 || key.hash != hash) return NULL;
-    e = newest_of(record);
-    if (!e || (e->has_shard && queue_of(s, partition) == queue)) return e;
+    if (!e || belongs(s, e, partition, queue)) return e;
     s->store->ops->set_heat(e->handle, SHERD_HEAT_NONE);
     return NULL;
 }
@@ -279,7 +291,8 @@ static uint64_t shed(struct sherd_service *s, struct sherd_cache *cache,
         cache->looks--;
         if (!sherd_evict_peek(&cache->whole, &hash)) break;
         uint16_t partition = sherd_namespace_partition(ns, hash);
-        const struct sherd_entry *e = queued_value(s, &cache->led, partition, hash, &record);
+        const struct sherd_entry *e = newest_at(s, partition, hash, &record);
+        if (!belongs(s, e, partition, &cache->led)) e = NULL; /* its key is still in `led` */
         if (e && s->store->ops->heat(e->handle) > cache->goes) {
             sherd_evict_spare(&cache->whole);
             continue;
