@@ -339,19 +339,18 @@ const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e
 
 uint64_t sherd_engine_client(const struct sherd_engine *e) { return e->client; }
 
-void sherd_engine_pin(struct sherd_engine *e)
+void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us)
 {
-    e->wall_ms = sherd_clock_wall_ms_now();
-    renew_if_due(e);
+    end_us = MIN(end_us, sherd_clock_now_us() + e->timeout_ms * UINT64_C(1000));
+    while (!e->is_polling && sherd_hlc_is_stranded(&e->clock, sherd_clock_wall_ms_now())) {
+        bool may_help = is_busy(e) || e->pins == 0;
+
+        if (!may_help || sherd_clock_now_us() >= end_us || sherd_engine_poll(e, 1) < 0) break;
+    }
     e->pins++;
 }
 
 void sherd_engine_unpin(struct sherd_engine *e) { e->pins--; }
-
-bool sherd_engine_is_draining(const struct sherd_engine *e)
-{
-    return is_busy(e) && sherd_hlc_is_stranded(&e->clock, sherd_clock_wall_ms_now());
-}
 
 struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e)
 {

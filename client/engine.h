@@ -85,13 +85,11 @@ uint64_t sherd_engine_client(const struct sherd_engine *e);
 uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms);
 
 /* Where the wall clock was set back by more than a minute, an engine takes another client, between
- * operations (coord/ballot.h). Who uses it beyond one operation pins it first, and unpins it once.
- */
-void sherd_engine_pin(struct sherd_engine *e);
+ * operations (coord/ballot.h). Who needs one client for several pins it first, and unpins it once.
+ * If that change is due, this polls for it, until `end_us` or for the default timeout at most: else
+ * one user after the other would keep it pinned. */
+void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us);
 void sherd_engine_unpin(struct sherd_engine *e);
-
-/* Whether operations are in the way of that: who pinned it now would be refused by the nodes. */
-bool sherd_engine_is_draining(const struct sherd_engine *e);
 
 /* The name of a new transaction (coord/transaction.h). */
 struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e);

@@ -39,7 +39,6 @@ struct sherd_txn {
     uint32_t ns;        /* of the keys that are named now */
     size_t bytes;       /* of keys and values */
     bool commit_called; /* nothing can be added any more */
-    bool has_pinned;    /* the engine */
     bool released;      /* by the caller: freed when nothing is under way */
     struct sherd_transaction machine;
     struct sherd_transaction_key keys[SHERD_TXN_KEYS_MAX];
@@ -107,13 +106,6 @@ static void free_txn(struct sherd_txn *t)
     free(t);
 }
 
-/* While the engine is still there. */
-static void end_txn(struct sherd_txn *t)
-{
-    if (t->has_pinned) sherd_engine_unpin(t->client->engine);
-    free_txn(t);
-}
-
 void sherd_txns_fini(struct sherd_client *c)
 {
     while (c->txns)
@@ -124,7 +116,7 @@ void sherd_txn_end(struct sherd_txn *t)
 {
     if (!t) return;
     t->released = true;
-    if (!t->commit_called || t->machine.phase == SHERD_TRANSACTION_DONE) end_txn(t);
+    if (!t->commit_called || t->machine.phase == SHERD_TRANSACTION_DONE) free_txn(t);
 }
 
 /* ---- what is read and written ---- */
@@ -277,10 +269,12 @@ static void on_task_done(struct sherd_txn *t, uint16_t index, enum sherd_outcome
     sherd_transaction_told(m, index, outcome, ballot, held);
     if (m->waiting > 0) return;
     sherd_transaction_next(m);
-    if (m->phase != SHERD_TRANSACTION_DONE)
+    if (m->phase != SHERD_TRANSACTION_DONE) {
         run_tasks(t);
-    else if (t->released)
-        end_txn(t);
+        return;
+    }
+    sherd_engine_unpin(t->client->engine);
+    if (t->released) free_txn(t);
 }
 
 static void on_done(struct sherd_op *op)
@@ -406,7 +400,8 @@ static uint16_t home_of_decision(const struct sherd_txn *t)
                                   sherd_hash_key(key.data, key.size));
 }
 
-static int try_once(struct sherd_txn *t)
+/* If it cannot begin, the phase stays DONE. */
+static int begin_try(struct sherd_txn *t)
 {
     struct sherd_ballot id = sherd_engine_new_transaction_id(t->client->engine);
     int rc;
@@ -422,6 +417,20 @@ static int try_once(struct sherd_txn *t)
     note_caches(t);
     sherd_transaction_begin(&t->machine, id, sherd_engine_map(t->client->engine),
                             home_of_decision(t), is_hurried(t->end_us, t->within_ms));
+    return 0;
+}
+
+/* Its id and its ballots name one client: the engine is pinned until the try is DONE. */
+static int try_once(struct sherd_txn *t)
+{
+    int rc;
+
+    sherd_engine_pin(t->client->engine, t->end_us);
+    rc = begin_try(t);
+    if (t->machine.phase == SHERD_TRANSACTION_DONE) {
+        sherd_engine_unpin(t->client->engine);
+        return rc;
+    }
     run_tasks(t);
     return poll_until(t, SHERD_TRANSACTION_APPLYING);
 }
@@ -440,26 +449,11 @@ static int look_at_failed(struct sherd_txn *t)
     return sherd_run(t->client, &op);
 }
 
-/* Its id and its ballots name one client. It waits for what is left of the one before, else the two
- * would keep the engine pinned in turn. */
-static int pin(struct sherd_txn *t)
-{
-    struct sherd_engine *e = t->client->engine;
-    int rc = 0;
-
-    while (rc >= 0 && sherd_engine_is_draining(e) && !is_late(t->end_us))
-        rc = sherd_engine_poll(e, 1);
-    sherd_engine_pin(e);
-    t->has_pinned = true;
-    return rc < 0 ? rc : 0;
-}
-
 static int try_all(struct sherd_txn *t)
 {
     const struct sherd_transaction *m = &t->machine;
-    int rc = pin(t);
+    int rc = try_once(t);
 
-    if (rc == 0) rc = try_once(t);
     while (rc == 0 && m->failed && m->again && !is_late(t->end_us)) {
         rc = poll_until(t, SHERD_TRANSACTION_DONE);
         if (rc == 0) rc = look_at_failed(t);

@@ -323,7 +323,7 @@ static void read_clocks(struct sherd_service *s)
     s->wall_ms = sherd_clock_wall_ms_now();
     if (!sherd_hlc_is_stranded(&s->clock, s->wall_ms)) return;
     log_warn("the clock went back, by up to %" PRIu64 " s; if most servers had the later time, "
-             "keys that were written meanwhile cannot be written again for about as long",
+             "writes may end with CLOCK for about as long, or until a server was rebuilt",
              (sherd_clock_wall_ms(s->clock.last) - s->wall_ms) / 1000);
     s->clock = (struct sherd_hlc){0};
 }

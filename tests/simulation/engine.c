@@ -371,7 +371,7 @@ struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t k
 /* Short, for traces. */
 static uint64_t draw_client(struct sim_world *w) { return sim_random(w) >> 40; }
 
-/* As sherd_engine_renew(). */
+/* As client/engine.c, but no operation is held back for it. */
 static void renew(struct sim_client *cl)
 {
     struct sim_cluster *c = cl->cluster;

@@ -265,8 +265,8 @@ static void set_clock(struct sim_node *n, int64_t skew_ms)
     n->skew_ms = n->daemon.skew_ms = skew_ms;
 }
 
-/* It is an hour ahead for a moment, in which its owner draws a ballot that nobody takes. Not where
- * names must last beyond an operation: those client/engine.h pins. */
+/* It is an hour ahead for a moment, in which its owner draws a ballot that nobody takes. Not with
+ * transactions or uploads: sherd_engine_pin() is not simulated. */
 static void leap(struct sim_client *cl)
 {
     struct sim_cluster *c = cl->cluster;

@@ -134,12 +134,14 @@ static void test_a_transaction_ends_as_it_began(void **state)
 
     greet_all(f);
     assert_int_equal(sherd_submit(f->client, &beside), 0);
-    write_two(f);
+    assert_int_equal(write_two(f), SHERD_OK);
     assert_int_equal(client_of(f), before);
-    sherd_engine_forget(f->client->engine, &beside);
+    assert_int_equal(sherd_client_wait(f->client, &beside), 0);
+    assert_int_equal(write_two(f), SHERD_OK);
+    assert_int_not_equal(client_of(f), before);
 }
 
-static void test_one_transaction_after_the_other(void **state)
+static void test_the_one_before_is_waited_for(void **state)
 {
     struct fixture *f = *state;
 
@@ -147,6 +149,8 @@ static void test_one_transaction_after_the_other(void **state)
     assert_int_equal(write_two(f), SHERD_OK);
     leap(f);
     assert_int_equal(write_two(f), SHERD_OK);
+    leap(f);
+    assert_int_equal(commit_large(send_large(f)), SHERD_OK);
 }
 
 int main(void)
@@ -156,7 +160,7 @@ int main(void)
         ON_CLUSTER(test_what_is_under_way_ends_first),
         ON_CLUSTER(test_an_upload_fails_and_the_next_does_not),
         ON_CLUSTER(test_a_transaction_ends_as_it_began),
-        ON_CLUSTER(test_one_transaction_after_the_other),
+        ON_CLUSTER(test_the_one_before_is_waited_for),
     };
 
     return cmocka_run_group_tests_name("set_back", tests, NULL, NULL);

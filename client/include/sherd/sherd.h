@@ -9,6 +9,8 @@
  * Values:  up to SHERD_VALUE_MAX at once; up to SHERD_LARGE_MAX by sherd_put_* and sherd_get_*.
  * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline, but for
  *          the time to clean up, where its comment says so.
+ *          If the wall clock is set back by more than a minute, operations and sherd_put_begin()
+ *          wait for those under way. Until uploads and commits are over, writes end with CLOCK.
  * Errors:  functions return 0, or a negative errno when this process is at fault or lacks something
  *          (-EINVAL, -ENOMEM, ...). What became of an operation is an enum sherd_outcome.
  * Promise: per key linearizable. UNCERTAIN means that a write may still take effect, at most once;
