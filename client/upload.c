@@ -42,13 +42,13 @@ int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl
     if (!u) return -ENOMEM;
     if (within_ms == 0 || within_ms > SHERD_WITHIN_MS_MAX) within_ms = SHERD_WITHIN_MS_MAX;
     u->client = c;
+    memcpy(u->key_bytes, key.data, key.size);
+    u->key = (struct sherd_bytes){u->key_bytes, key.size};
     u->ttl_ms = ttl_ms;
     u->end_us = sherd_clock_now_us() + within_ms * UINT64_C(1000);
     sherd_engine_pin(c->engine, u->end_us); /* the chunks' keys and the version name one client */
     /* Later than that by the nodes' clocks, too, which may be ahead of this one. */
     u->stamp = sherd_engine_clock_in(c->engine, within_ms + SHERD_CLOCK_AHEAD_MAX_MS);
-    memcpy(u->key_bytes, key.data, key.size);
-    u->key = (struct sherd_bytes){u->key_bytes, key.size};
     *out = u;
     return 0;
 }

@@ -375,7 +375,7 @@ static void a_key_that_is_written_after_it_has_expired_is_queued_once(void **sta
     assert_int_equal(relieved_after(GRACE_MS).tombstones, keys / 2 - 1);
 }
 
-static void also_where_parity_was_shed_meanwhile(void **state)
+static void a_freed_key_is_queued_once_though_parity_was_shed(void **state)
 {
     uint64_t keys = fill_half_expired(80).keys;
 
@@ -577,7 +577,7 @@ int main(void)
         ALONE(a_search_that_found_nothing_waits_for_a_tick),
         ALONE(an_expired_victim_is_left_to_its_eviction),
         ALONE(a_key_that_is_written_after_it_has_expired_is_queued_once),
-        ALONE(also_where_parity_was_shed_meanwhile),
+        ALONE(a_freed_key_is_queued_once_though_parity_was_shed),
         ALONE(what_was_freed_is_not_evicted),
         ALONE(an_expired_value_whose_parity_was_shed_counts_as_a_tombstone),
         ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),

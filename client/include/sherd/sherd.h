@@ -9,8 +9,8 @@
  * Values:  up to SHERD_VALUE_MAX at once; up to SHERD_LARGE_MAX by sherd_put_* and sherd_get_*.
  * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline, but for
  *          the time to clean up, where its comment says so.
- *          If the wall clock is set back by more than a minute, operations and sherd_put_begin()
- *          wait for those under way. Until uploads and commits are over, writes end with CLOCK.
+ *          If the wall clock is set back by more than a minute, operations wait for those under
+ *          way; until uploads and commits are over, too, writes may end with CLOCK.
  * Errors:  functions return 0, or a negative errno when this process is at fault or lacks something
  *          (-EINVAL, -ENOMEM, ...). What became of an operation is an enum sherd_outcome.
  * Promise: per key linearizable. UNCERTAIN means that a write may still take effect, at most once;
@@ -210,7 +210,8 @@ enum { SHERD_WITHIN_MS_MAX = 6 * 60 * 1000 };
 
 /* Begins to write the value of `key`, which is copied. It must be committed within `within_ms` (0,
  * and at most: SHERD_WITHIN_MS_MAX); of an upload that was not, the servers take away what they
- * have soon after. 0, -EINVAL (as sherd_submit), -ENOMEM. */
+ * have soon after. It waits only where the wall clock was set back (above), for the default
+ * timeout at most. 0, -EINVAL (as sherd_submit), -ENOMEM. */
 SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl_ms,
                               uint32_t within_ms, struct sherd_upload **out);
 
