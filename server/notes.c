@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/clock.h"
 #include "client/log.h"
 #include "coord/map_codec.h"
 #include "server/directory.h"
@@ -109,6 +110,13 @@ static void tell_forgotten(struct sherd_service *s)
             atomic_store(&s->progress->forgotten_slots[i], s->states[i].forgotten);
 }
 
+/* From when on it has to catch up. A time that is yet to come was that of a wrong clock, and would
+ * let it pass over all that it missed. */
+static uint64_t seen_before(const struct sherd_service *s)
+{
+    return sherd_clock_wall_ms(s->seen_saved) > sherd_clock_wall_ms_now() ? 0 : s->seen_saved;
+}
+
 int sherd_service_open_store(struct sherd_service *s)
 {
     const struct sherd_conf *conf = s->conf;
@@ -128,7 +136,7 @@ int sherd_service_open_store(struct sherd_service *s)
     s->kept = rc == 0;
     s->serial.has_changes = s->kept; /* and who copies a store mostly stops its server first */
     s->unsaved = rc == 1;            /* a memory that begins now */
-    atomic_store(&s->progress->seen, s->seen_saved);
+    atomic_store(&s->progress->seen, seen_before(s));
     for (uint16_t i = 0; i < s->partitions.count; i++) {
         if (s->store->forgotten[i / 8] >> i % 8 & 1) sherd_service_forget(s, i);
         if (s->store->lacking[i / 8] >> i % 8 & 1) find_lost_shards(s, i);

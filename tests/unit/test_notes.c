@@ -14,6 +14,7 @@
 
 #include <sherd/ecc.h>
 
+#include "client/clock.h"
 #include "coord/map_codec.h"
 #include "server/service_parts.h"
 #include "server/store_lmdb_parts.h"
@@ -277,6 +278,13 @@ static void who_had_repairs_to_do_looks_at_everything(void **state)
     assert_int_equal(seen_after_restart(), 5678);
 }
 
+static void whose_clock_was_ahead_looks_at_everything(void **state)
+{
+    (void)state;
+    progress.seen = (sherd_clock_wall_ms_now() + 3600000) << 16;
+    assert_int_equal(seen_after_restart(), 0);
+}
+
 static void an_idle_node_says_now_and_then_that_it_missed_nothing(void **state)
 {
     (void)state;
@@ -483,6 +491,7 @@ int main(void)
         TEST(who_could_not_keep_a_map_says_so_until_it_keeps_one),
         TEST(what_is_live_stays_live),
         TEST(who_had_repairs_to_do_looks_at_everything),
+        TEST(whose_clock_was_ahead_looks_at_everything),
         TEST(an_idle_node_says_now_and_then_that_it_missed_nothing),
         TEST(another_nodes_store_is_refused),
         TEST(what_is_damaged_is_set_aside),
