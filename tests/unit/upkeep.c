@@ -44,6 +44,7 @@ int tear_down(void **state)
     sherd_queue_fini(&s->dead);
     sherd_queue_fini(&s->chunks);
     sherd_queue_fini(&s->victims);
+    sherd_queue_fini(&s->sheds);
     for (unsigned i = 0; i < SHERD_NAMESPACES_MAX; i++)
         sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
     free(s->page.data);
