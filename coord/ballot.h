@@ -46,6 +46,12 @@ static inline struct sherd_ballot sherd_ballot_max(struct sherd_ballot a, struct
 /* The wall clock, in milliseconds, that a ballot's clock was drawn at. */
 static inline uint64_t sherd_clock_wall_ms(uint64_t clock) { return clock >> 16; }
 
+/* Whether a clock is too far ahead of this wall clock to be accepted, or merged. */
+static inline bool sherd_clock_is_ahead(uint64_t clock, uint64_t wall_ms)
+{
+    return sherd_clock_wall_ms(clock) > wall_ms + SHERD_CLOCK_AHEAD_MAX_MS;
+}
+
 /* One per client handle. Zero is a valid start. */
 struct sherd_hlc {
     uint64_t last;
@@ -63,7 +69,7 @@ void sherd_hlc_merge(struct sherd_hlc *h, uint64_t seen, uint64_t wall_ms);
  * new handle: as another `client`, and with nothing under way (PROTOCOL 1). */
 static inline bool sherd_hlc_is_stranded(const struct sherd_hlc *h, uint64_t wall_ms)
 {
-    return sherd_clock_wall_ms(h->last) > wall_ms + SHERD_CLOCK_AHEAD_MAX_MS;
+    return sherd_clock_is_ahead(h->last, wall_ms);
 }
 
 /* Whether a node whose wall clock shows `wall_ms` must refuse this ballot (PROTOCOL 2). */
