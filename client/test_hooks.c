@@ -22,6 +22,7 @@ static atomic_long left;          /* until the chosen one */
 static atomic_uint_least64_t due; /* 0: not yet; else after the first flush from then on */
 static const _Atomic int64_t *clock_ms;
 static const _Atomic int64_t no_offset;
+static unsigned long damaged_slots;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
 static enum step step_of(const char *text, size_t size)
@@ -52,8 +53,10 @@ static void map_clock(const char *path)
 static void read_environment(void)
 {
     const char *step = getenv("SHERD_DIE_AT"), *file = getenv("SHERD_CLOCK_FILE");
+    const char *damage = getenv("SHERD_DAMAGE");
     size_t size = step ? strcspn(step, ":") : 0;
 
+    if (damage) damaged_slots = strtoul(damage, NULL, 0);
     clock_ms = &no_offset;
     if (file) map_clock(file);
     if (!step) return;
@@ -111,4 +114,10 @@ int64_t sherd_hook_clock_ms(void)
 {
     pthread_once(&once, read_environment);
     return atomic_load(clock_ms);
+}
+
+bool sherd_hook_damages(uint8_t slot)
+{
+    pthread_once(&once, read_environment);
+    return damaged_slots >> slot & 1;
 }

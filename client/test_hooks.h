@@ -1,5 +1,5 @@
 // clang-format off
-/* test_hooks.h - where a test may end this process, and how it may shift its clock.
+/* test_hooks.h - where a test may end this process, shift its clock, or damage what it sends.
  *
  * Compiled only with the CMake option SHERD_TEST_HOOKS (presets dev and hooks); otherwise all of this is
  * nothing, and no build for users has a symbol of it (tests/tidy/hooks.sh).
@@ -12,7 +12,8 @@
  *     commit_half             COMMITs have left to half the nodes
  *     abort_sent              the ABORTs have left
  *   SHERD_CLOCK_FILE=FILE   an int64 of milliseconds, mapped and added to the wall clock: whoever
- *                           writes to the file makes the clock jump */
+ *                           writes to the file makes the clock jump
+ *   SHERD_DAMAGE=MASK       the shards for these slots (bits) leave with a CRC that does not fit */
 // clang-format on
 #ifndef SHERD_CLIENT_TEST_HOOKS_H
 #define SHERD_CLIENT_TEST_HOOKS_H
@@ -37,6 +38,8 @@ void sherd_hook_flushed(uint64_t now_us);
 
 int64_t sherd_hook_clock_ms(void);
 
+bool sherd_hook_damages(uint8_t slot);
+
 #else
 
 enum { SHERD_HAS_HOOKS = false };
@@ -52,6 +55,12 @@ static inline void sherd_hook_acks(bool first, bool complete) { (void)first, (vo
 static inline void sherd_hook_flushed(uint64_t now_us) { (void)now_us; }
 
 static inline int64_t sherd_hook_clock_ms(void) { return 0; }
+
+static inline bool sherd_hook_damages(uint8_t slot)
+{
+    (void)slot;
+    return false;
+}
 
 #endif
 

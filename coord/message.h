@@ -84,6 +84,7 @@ enum sherd_reason {
     SHERD_REASON_NODES,     /* ... too few nodes are here for the code */
     SHERD_REASON_LOCKED,    /* a transaction that is not decided has written to the key */
     SHERD_REASON_HOME_LOST, /* STALE: as LOST, of the partition where its transaction is decided */
+    SHERD_REASON_DAMAGED,   /* NACK: the shard of a PREPARE or INSERT does not fit its CRC */
 };
 
 enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */

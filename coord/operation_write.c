@@ -5,6 +5,7 @@ enum {
     ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */
     ROOM_BYTES = 1 << 20,  /* ... and as long again for so much of the value, which is sent anew */
     LOCKED_WRITES_MAX = 3, /* a transaction is mostly gone before as many attempts */
+    DAMAGED_ATTEMPTS = 8,  /* damage that is by chance does not last so long */
     QUICK_RETRIES_MAX = 6,
     QUICK_BYTES_MAX = 64 << 10, /* more is too much to be sent so often without a pause */
     PROPOSE_PATIENCE_US = 500 * MS,
@@ -141,6 +142,9 @@ static void on_write_dead(struct sherd_turn *t)
     op->promise_write = false;
     if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
+    } else if (w->reason == SHERD_REASON_DAMAGED &&
+               (op->own_clock != 0 || op->attempts >= DAMAGED_ATTEMPTS)) {
+        sherd_op_finish(t, SHERD_DAMAGED);
     } else if (w->reason == SHERD_REASON_BAD || w->reason == SHERD_REASON_DIFFERENT) {
         sherd_op_finish(t, SHERD_BAD_ARGUMENT);
     } else if (w->reason == SHERD_REASON_CLOCK || !sherd_op_raise_above(t, w->max)) {

@@ -268,6 +268,10 @@ static void on_prepare(struct step *s)
         nack_for_good(s, SHERD_REASON_CLOCK);
         return;
     }
+    if (s->env->damaged) {
+        nack_for_good(s, SHERD_REASON_DAMAGED);
+        return;
+    }
     bool finishes = (s->r->flags & SHERD_ONE_SHOT) != 0;
     bool has_expect = (s->r->flags & SHERD_WITH_EXPECT) != 0;
     if (finishes && has_expect && s->env->room) drop_if(s, is_spare); /* then there is a place */
@@ -494,7 +498,9 @@ static void on_insert(struct step *s)
         return;
     }
     if (!e && sherd_ballot_compare(s->r->ballot, newest_committed(s)) <= 0) return;
-    if (!s->env->room)
+    if (s->env->damaged)
+        nack(s, SHERD_REASON_DAMAGED);
+    else if (!s->env->room)
         nack(s, SHERD_REASON_FULL);
     else
         replace(s, committed || (e && e->committed));

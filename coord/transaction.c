@@ -133,7 +133,7 @@ static void fail(struct sherd_transaction *t, uint16_t index, enum sherd_outcome
  * waited for them as long as it could. */
 static bool may_go_better(enum sherd_outcome outcome, struct sherd_ballot attempt)
 {
-    return outcome == SHERD_CONFLICT ||
+    return outcome == SHERD_CONFLICT || outcome == SHERD_DAMAGED ||
            (outcome == SHERD_NO_QUORUM && !sherd_ballot_is_zero(attempt));
 }
 

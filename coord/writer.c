@@ -111,7 +111,7 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
     w->acked = w->refusing = w->dead = w->stale = w->abort_stale = w->confirmed = 0;
     w->outvoted = w->is_home_lost = false;
     w->reason = SHERD_REASON_NONE;
-    w->full = w->ahead = 0;
+    w->full = w->ahead = w->damaged = 0;
     w->max = SHERD_BALLOT_ZERO;
     w->due_us = w->abort_at_us > env->now_us ? w->abort_at_us : env->now_us + 1;
     sherd_effects_send(out, SHERD_PREPARE, w->holders, 0);
@@ -123,15 +123,18 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
         w->full |= bit;
     else if (reason == SHERD_REASON_CLOCK)
         w->ahead |= bit;
+    else if (reason == SHERD_REASON_DAMAGED)
+        w->damaged |= bit;
     else if (w->reason == SHERD_REASON_NONE || w->reason == SHERD_REASON_BALLOT)
         w->reason = reason; /* VERSION says more than "a higher ballot" */
 }
 
-/* One full node, or one with a wrong clock, does not end the operation; so many that no attempt
- * could succeed do. */
+/* One full node, one with a wrong clock or a bad link does not end the operation; so many that no
+ * attempt could succeed do. */
 static void judge_reason(struct sherd_writer *w)
 {
     if (!is_enough(w, w->voters)) return; /* a lock for which too many are learning */
+    if (!is_enough(w, ~(w->damaged & w->voters))) w->reason = SHERD_REASON_DAMAGED;
     if (!is_enough(w, ~(w->full & w->voters))) w->reason = SHERD_REASON_FULL;
     if (!is_enough(w, ~(w->ahead & w->voters))) w->reason = SHERD_REASON_CLOCK;
 }

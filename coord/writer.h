@@ -54,6 +54,7 @@ struct sherd_writer {
     uint32_t abort_stale;    /* answered STALE to the ABORT: proves nothing */
     uint32_t confirmed;      /* answered the COMMIT */
     uint32_t full, ahead;    /* refused for want of room, for their clock */
+    uint32_t damaged;        /* refused a shard that came damaged */
     bool outvoted;           /* ABORTING: so many voters refused it that it never was complete */
     bool is_home_lost;       /* some node said so */
     uint8_t reason;          /* of the most telling NACK: enum sherd_reason */

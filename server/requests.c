@@ -54,6 +54,7 @@ static void count_nack(struct sherd_service *s, uint8_t reason)
     case SHERD_REASON_CLOCK: s->counters.clock++; break;
     case SHERD_REASON_UNDECIDED: s->counters.undecided_limit++; break;
     case SHERD_REASON_DIFFERENT: s->counters.different_value++; break;
+    case SHERD_REASON_DAMAGED: s->counters.damaged++; break;
     case SHERD_REASON_NONE: break;
     default: s->counters.bad_request++; break;
     }
@@ -206,6 +207,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
         .voter = state->voter,
         .clean = state->clean,
         .holders = state->holders,
+        .damaged = r->shard.size != 0 && sherd_crc32c(r->shard.data, r->shard.size) != r->crc,
         .sheds = r->kind == SHERD_SHED && sherd_service_sheds(s, r->partition),
     };
     bool is_watched = sherd_changes_are_wanted(&s->changes) &&

@@ -54,6 +54,7 @@ enum {
     X(clock)                                                                               \
     X(undecided_limit)                                                                     \
     X(different_value) /* one ballot, two values: a broken client */                       \
+    X(damaged)         /* a shard came that does not fit its CRC */                        \
     X(bad_request)     /* not for this kind of socket, or not for a node */                \
     X(map_refused)                                                                         \
     X(no_memory)                                                                           \

@@ -91,7 +91,7 @@ static void print_lost_values(const struct cli_health *h)
                cli_show_count(text, h->lost_values, "value"));
 }
 
-/* Damage is no problem once it is repaired; but somebody should look at that disk. */
+/* Damage is no problem once it is repaired; but somebody should look for its cause. */
 static void print_damage(const struct cli_node *node, size_t id)
 {
     const json_t *keys =
@@ -103,6 +103,10 @@ static void print_damage(const struct cli_node *node, size_t id)
     if (node->disowned > 0)
         printf("node %zu lost %s to damage since it started, and rebuilds or has rebuilt them\n",
                id, cli_show_count(text, node->disowned, "partition"));
+    if (node->came_damaged > 0)
+        printf("node %zu refused %s that came damaged since it started: look at the network, and "
+               "at the senders' memory\n",
+               id, cli_show_count(text, node->came_damaged, "shard"));
     if (node->damaged == 0) return;
     printf("node %zu found %s since it started, last of:", id,
            cli_show_count(text, node->damaged, "damaged shard"));

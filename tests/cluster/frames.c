@@ -131,6 +131,7 @@ static void aim(struct sherd_request *r, const struct frames_target *t)
     r->version = wire_below(2) ? r->ballot : r->version;
     r->shard =
         wire_random_bytes(wire_below(4) ? wire_below(SHARD_BYTES) : SHERD_SHARD_INLINE_MAX + 1);
+    if (wire_below(8) != 0) r->crc = sherd_crc32c(r->shard.data, r->shard.size);
 }
 
 void frames_acceptable(struct frames *f, struct frames_target *target)

@@ -76,6 +76,7 @@ enum {
     X(damage, "weight", "what a server remembers of a partition is damaged")             \
     X(crowded, "per million", "READs and PROMISEs that find no room in the reply")       \
     X(patient, "per million", "steps that take a silent node for one with a long queue") \
+    X(garble, "per million", "shards that reach a node with a flipped bit")              \
     X(namespaces, "weight", "namespaces are made and dropped")
 
 enum sim_weather_kind {
@@ -348,6 +349,7 @@ struct sim_network {
     X(crowded, "replies without room")                              \
     X(no_memory, "allocations failed")                              \
     X(rotten, "shards read with a flipped bit")                     \
+    X(garbled, "shards that arrived with a flipped bit")            \
     X(corrupt, "values with a wrong checksum")                      \
     X(keeper_stops, "keepers stopped")                              \
     X(keeper_died, "... between SEAL and LIVE")                     \

@@ -106,21 +106,25 @@ static void keep(struct sim_cell *cell, const struct sherd_record *record)
 
 /* ---- requests to one key ---- */
 
+/* With a chance of so many per million, the shard becomes a copy with a flipped bit. */
+static bool flip(struct sim_cluster *c, struct sherd_bytes *shard, uint32_t chance)
+{
+    if (!shard->data || shard->size == 0 || !sim_bad_luck(c, chance)) return false;
+    uint8_t *copy = sim_alloc(&c->world, shard->size);
+    memcpy(copy, shard->data, shard->size);
+    copy[sim_below(&c->world, shard->size)] ^= (uint8_t)(1u << sim_below(&c->world, 8));
+    shard->data = copy;
+    return true;
+}
+
 /* What comes out of this node's memory is not always what went in. */
 static void rot(struct sim_node *n, struct sherd_answer *a)
 {
     struct sim_cluster *c = n->cluster;
 
     if (n->id != c->weather.rotten) return;
-    for (uint8_t i = 0; i < a->entry_count; i++) {
-        struct sherd_bytes *shard = &a->entries[i].shard;
-        if (!shard->data || shard->size == 0 || !sim_bad_luck(c, c->weather.rot)) continue;
-        uint8_t *copy = sim_alloc(&c->world, shard->size);
-        memcpy(copy, shard->data, shard->size);
-        copy[sim_below(&c->world, shard->size)] ^= (uint8_t)(1u << sim_below(&c->world, 8));
-        shard->data = copy;
-        c->counts->rotten++;
-    }
+    for (uint8_t i = 0; i < a->entry_count; i++)
+        c->counts->rotten += flip(c, &a->entries[i].shard, c->weather.rot);
 }
 
 static void answer(struct sim_node *n, uint8_t from, const struct sherd_envelope *to,
@@ -215,6 +219,7 @@ static struct sherd_participant_env env_of(struct sim_node *n, const struct sher
         .voter = p->voter,
         .clean = p->clean,
         .room = !full,
+        .damaged = r->shard.size != 0 && sherd_crc32c(r->shard.data, r->shard.size) != r->crc,
         .holders = p->holders,
         .sheds = sheds(n, r->partition),
     };
@@ -376,6 +381,7 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         r->key_hash = c->key[key].hash;
         r->partition = sherd_namespaces_partition_of(&n->all.namespaces, r->key, r->key_hash);
     }
+    c->counts->garbled += flip(c, &r->shard, c->weather.garble);
     reason = sherd_partitions_check_request(&n->all, r);
     if (reason != SHERD_REASON_NONE)
         refuse(n, from, e, r, reason);

@@ -132,6 +132,7 @@ void sim_weather_draw(struct sim_cluster *c, unsigned storm)
     if (c->config.namespaces) make_way_for_namespaces(w, &c->weather);
     if (c->config.uploads) make_way_for_uploads(w, &c->weather);
     if (c->config.full_cache) make_way_for_a_cache(w, &c->weather);
+    c->weather.garble = PICK(w, 0, 0, 0, 0, 0, 0, 30000, 300000);
     sim_leave(w, saved);
     if (c->config.skips) turn_off(&c->weather, c->config.skips->weather);
 }

@@ -108,7 +108,7 @@ static void step(struct sherd_event event)
 
 static uint16_t round_of(char letter)
 {
-    bool to_prepare = strchr("NVFUSKDHYQZ", letter) ||
+    bool to_prepare = strchr("NVFUSKDHYQZC", letter) ||
                       (letter == 'A' && script.op.writer.state < SHERD_WRITER_COMMITTING);
     bool writes =
         script.op.phase == SHERD_PHASE_WRITING || script.op.phase == SHERD_PHASE_PROPOSING;
@@ -118,7 +118,7 @@ static uint16_t round_of(char letter)
 
 static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held)
 {
-    static const char letters[] = "ANVFUSsBXRMKDHYQZ";
+    static const char letters[] = "ANVFUSsBXRMKDHYQZC";
     static const struct {
         uint8_t kind, reason;
     } answers[] = {
@@ -138,7 +138,8 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
         {SHERD_NACK,     SHERD_REASON_BALLOT   },
         {SHERD_NACK,     SHERD_REASON_BAD      },
         {SHERD_NACK,     SHERD_REASON_LOCKED   },
-        {SHERD_STALE,    SHERD_REASON_HOME_LOST}
+        {SHERD_STALE,    SHERD_REASON_HOME_LOST},
+        {SHERD_NACK,     SHERD_REASON_DAMAGED  }
     };
     size_t which = (size_t)(strchr(letters, letter) - letters);
     struct sherd_answer a = {.kind = answers[which].kind,

@@ -32,6 +32,7 @@ static const struct row {
     {"NO_MEMORY",    13, 6, "no memory"      },
     {"NO_CLUSTER",   14, 6, "no node"        },
     {"NO_NAMESPACE", 15, 2, "no such"        },
+    {"DAMAGED",      16, 6, "nothing changed"},
 };
 
 static void run_row(void **state)

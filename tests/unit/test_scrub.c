@@ -6,8 +6,6 @@
 
 #include <cmocka.h>
 
-#include <sherd/ecc.h>
-
 #include "tests/unit/upkeep.h"
 
 /* A committed value "k", whose shard fits its CRC or not. */
@@ -15,10 +13,10 @@ static void hold(bool rotten)
 {
     struct sherd_request r = request_of(SHERD_PREPARE, 0);
 
-    r.crc = sherd_crc32c(r.shard.data, r.shard.size) + rotten;
     serve(r);
     r.kind = SHERD_COMMIT;
     serve(r);
+    if (rotten) rot();
 }
 
 static void scrub_finds_what_has_rotted(void **state)
@@ -59,7 +57,6 @@ static void scrub_keeps_to_its_rate(void **state)
         struct sherd_request r = request_of(SHERD_PREPARE, 0);
         r.key = (struct sherd_bytes){name, 1};
         r.shard = (struct sherd_bytes){shard, sizeof(shard)};
-        r.crc = sherd_crc32c(shard, sizeof(shard));
         serve(r);
     }
     for (unsigned second = 1; second <= 5; second++) {
@@ -116,7 +113,6 @@ static void scrub_holds_requests_up_only_briefly(void **state)
         struct sherd_request r = request_of(SHERD_PREPARE, 0);
         char name = (char)('A' + i);
         r.key = (struct sherd_bytes){&name, 1};
-        r.crc = sherd_crc32c(r.shard.data, r.shard.size);
         serve(r);
     }
     assert_int_equal(scrubbed_in_a_tick(1000), 5); /* a client has just written */

@@ -4,7 +4,7 @@
  *   tasks  O ok   C conflict, after an attempt   c conflict, before one   G what was read is gone
  *          N no value   n none, and another tombstone than before   V another version
  *          Q no quorum, for an attempt   q for none   U uncertain   T timeout   F full
- *          L lost   H lost, after an attempt
+ *          L lost   H lost, after an attempt   D damaged
  * The phases that have tasks: P preparing, C validating, D deciding, R resolving, S applying (of
  * what was committed: s), X clearing; each is followed by how many there are. */
 #include <setjmp.h>
@@ -43,6 +43,7 @@ static const struct row {
     {"too few nodes",                        "bb", "Oq O",         "P2 S1", SHERD_NO_QUORUM, false, 1},
     {"... took the one attempt",             "bb", "OQ OO",        "P2 S2", SHERD_NO_QUORUM, true, 1},
     {"... or that of the record",            "bb", "OO Q OO",      "P2 D1 S2", SHERD_NO_QUORUM, true, 2},
+    {"a write was damaged on its way",       "bb", "OD OO",        "P2 S2", SHERD_DAMAGED, true, 1},
     {"no room",                              "hb", "OF OO",        "P2 S2", SHERD_FULL, false, 1},
     {"... but a cache makes some",           "bh", "OF OO",        "P2 S2", SHERD_FULL, true, 1},
     {"a key is lost",                        "bb", "OL O",         "P2 S1", SHERD_LOST, false, 1},
@@ -89,11 +90,11 @@ static struct sherd_transaction_key key_of(char c)
 
 static enum sherd_outcome outcome_of(char c)
 {
-    static const char letters[] = "OCcGNnVQqULTFH";
+    static const char letters[] = "OCcGNnVQqULTFHD";
     static const enum sherd_outcome outcomes[] = {
         SHERD_OK,        SHERD_CONFLICT, SHERD_CONFLICT,  SHERD_NOT_FOUND, SHERD_NOT_FOUND,
         SHERD_NOT_FOUND, SHERD_OK,       SHERD_NO_QUORUM, SHERD_NO_QUORUM, SHERD_UNCERTAIN,
-        SHERD_LOST,      SHERD_TIMEOUT,  SHERD_FULL,      SHERD_LOST};
+        SHERD_LOST,      SHERD_TIMEOUT,  SHERD_FULL,      SHERD_LOST,      SHERD_DAMAGED};
 
     return outcomes[strchr(letters, c) - letters];
 }

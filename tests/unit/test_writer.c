@@ -1,7 +1,7 @@
 /* One attempt to write, as a table: what the slots answer, in order, and what the writer does.
  *   answers, one letter a slot in turn (0, 1 ... n-1, 0 ...):
  *     A ack  N nack  F nack(full)  K nack(clock)  S stale  B aborted  X aborted, exposed
- *     n a nack to the PREPARE that comes late  U never sent  G connection lost
+ *     C nack(damaged)  n a nack to the PREPARE that comes late  U never sent  G connection lost
  *     L is not reachable any more  - nothing
  *     and, for no slot: T its timer is due  E its timer, too early  D much later
  *     W nobody was sent it  M a second later
@@ -60,6 +60,8 @@ static const struct row {
     {"... of one is not",                  6, 4, false, "NF--B",      "p..a.",      "dead", SHERD_REASON_BALLOT},
     {"CLOCK of more than n-q is final",    6, 4, false, "KK--B",      "p..a.",      "dead", SHERD_REASON_CLOCK},
     {"... of one is not",                  6, 4, false, "NK--B",      "p..a.",      "dead", SHERD_REASON_BALLOT},
+    {"DAMAGED of more than n-q is the reason", 6, 4, false, "CC--B",  "p..a.",      "dead", SHERD_REASON_DAMAGED},
+    {"... of one hides no other",          6, 4, false, "CN--B",      "p..a.",      "dead", SHERD_REASON_BALLOT},
     {"nobody was sent it: dead at once",   6, 4, false, "W",          "p.",         "dead",     0},
     {"a late NACK to the PREPARE is proof", 6, 4, false, "NNn",       "p..a.",      "dead",     0},
     {"what is dead stays dead",            6, 4, false, "NN----X",    "p..a.",      "running",  0},
@@ -82,11 +84,12 @@ static struct sherd_answer answer_of(char c)
 {
     struct sherd_answer a = {.flags = SHERD_ANSWER_VOTE};
 
-    a.kind = strchr("A", c) ? SHERD_ACK : strchr("NFKn", c) ? SHERD_NACK : SHERD_ABORTED;
+    a.kind = strchr("A", c) ? SHERD_ACK : strchr("NFKCn", c) ? SHERD_NACK : SHERD_ABORTED;
     if (c == 'S') a.kind = SHERD_STALE;
     if (c == 'S') a.reason = SHERD_REASON_EPOCH;
     if (c == 'K') a.reason = SHERD_REASON_CLOCK;
     if (c == 'N' || c == 'n') a.reason = SHERD_REASON_BALLOT;
+    if (c == 'C') a.reason = SHERD_REASON_DAMAGED;
     if (c == 'F') a.reason = SHERD_REASON_FULL;
     if (c == 'X') a.flags |= SHERD_ANSWER_EXPOSED;
     return a;

@@ -71,13 +71,19 @@ struct sherd_request request_of(enum sherd_message_kind kind, uint64_t age_ms)
     };
 }
 
-void serve(struct sherd_request r)
+void serve_as_it_is(struct sherd_request r)
 {
     struct sherd_router_reply reply = {0};
 
     sherd_service_locate(s, &r, 1, &reply);
     sherd_service_request(s, &r, false, NULL, &reply);
     sherd_router_reply_fini(&reply);
+}
+
+void serve(struct sherd_request r)
+{
+    r.crc = sherd_crc32c(r.shard.data, r.shard.size);
+    serve_as_it_is(r);
 }
 
 void serve_then(struct sherd_request r)
@@ -97,6 +103,8 @@ struct sherd_record held(void)
     s->store->ops->load(s->store, &key, true, &record);
     return record;
 }
+
+void rot(void) { *(uint8_t *)(uintptr_t)held().entries[0].shard.data ^= 1; }
 
 struct sherd_answer list(uint16_t records, unsigned *keys)
 {

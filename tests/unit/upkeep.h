@@ -16,11 +16,13 @@ int tear_down(void **state);
 
 /* A request for the one key, "k"; its ballot was drawn so long ago. */
 struct sherd_request request_of(enum sherd_message_kind kind, uint64_t age_ms);
-void serve(struct sherd_request r);
+void serve(struct sherd_request r); /* with the CRC of its shard */
+void serve_as_it_is(struct sherd_request r);
 void serve_then(struct sherd_request r); /* as when its ballot was drawn */
 
 /* What is held under that key. */
 struct sherd_record held(void);
+void rot(void); /* a bit of its first shard flips in the store */
 
 /* The answer to a LIST of so many records, without its body; *keys: how many that had. */
 struct sherd_answer list(uint16_t records, unsigned *keys);

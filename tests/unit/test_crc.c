@@ -1,0 +1,70 @@
+/* What a node does about shards that do not fit their CRC. The scrub: test_scrub.c. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <sherd/ecc.h>
+
+#include "tests/unit/upkeep.h"
+
+static void serve_damaged(struct sherd_request r)
+{
+    r.crc = sherd_crc32c(r.shard.data, r.shard.size) + 1;
+    serve_as_it_is(r);
+}
+
+static struct sherd_request insert(void)
+{
+    struct sherd_request r = request_of(SHERD_INSERT, 0);
+
+    r.flags = SHERD_COMMITTED;
+    return r;
+}
+
+static void a_damaged_prepare_is_refused_for_good(void **state)
+{
+    (void)state;
+    serve_damaged(request_of(SHERD_PREPARE, 0));
+    assert_int_equal(s->counters.damaged, 1);
+    serve(request_of(SHERD_PREPARE, 0));
+    assert_int_equal(held().count, 0);
+}
+
+static void a_damaged_insert_replaces_nothing(void **state)
+{
+    (void)state;
+    serve(request_of(SHERD_PREPARE, 1));
+    serve_damaged(insert());
+    assert_int_equal(s->counters.damaged, 1);
+    assert_int_equal(held().count, 1);
+    assert_false(held().entries[0].committed);
+}
+
+/* What it passes over may only go where the proposal takes its place. */
+static void a_damaged_proposal_drops_nothing(void **state)
+{
+    struct sherd_request proposal = request_of(SHERD_PREPARE, 0);
+
+    (void)state;
+    serve(request_of(SHERD_PREPARE, 1));
+    proposal.flags = SHERD_ONE_SHOT | SHERD_WITH_EXPECT;
+    serve_damaged(proposal);
+    assert_int_equal(s->counters.damaged, 1);
+    assert_int_equal(held().count, 1);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_damaged_prepare_is_refused_for_good),
+        TEST(a_damaged_insert_replaces_nothing),
+        TEST(a_damaged_proposal_drops_nothing),
+    };
+
+    return cmocka_run_group_tests_name("crc", tests, NULL, NULL);
+}
