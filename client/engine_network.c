@@ -10,10 +10,25 @@ enum { MAP_AGAIN_US = 5000, NEWER_MAP_AGAIN_US = 100000, CONNECT_AGAIN_US = 2000
 
 /* ---- answers to operations ---- */
 
+/* A node sends from its memory unchecked. Told, it drops what is damaged there, and repairs it. If
+ * this cannot be sent, the next reader or the scrub will find the same. */
+static void ask_to_check(struct sherd_engine *e, struct sherd_peer *p,
+                         const struct sherd_operation *op, uint8_t slot)
+{
+    const struct sherd_request r = {.kind = SHERD_READ,
+                                    .flags = SHERD_CHECK | SHERD_UNNOTICED,
+                                    .slot = slot,
+                                    .epoch = op->partition->epoch,
+                                    .key = op->key,
+                                    .shard_frame = -1};
+
+    (void)sherd_peer_add(&e->peers, p, &r, NULL);
+}
+
 /* Keeps the shards that came with an answer; what is broken or finds no memory is taken out of it.
  */
-static void keep_shards(struct sherd_engine *e, struct sherd_run *run, struct sherd_answer *a,
-                        struct sherd_incoming *in)
+static void keep_shards(struct sherd_engine *e, struct sherd_peer *p, struct sherd_run *run,
+                        struct sherd_answer *a, struct sherd_incoming *in)
 {
     for (uint8_t i = 0; i < a->entry_count; i++) {
         struct sherd_entry *entry = &a->entries[i];
@@ -23,6 +38,7 @@ static void keep_shards(struct sherd_engine *e, struct sherd_run *run, struct sh
         if (!entry->shard.data) continue;
         if (!sherd_piece_is_intact(entry, run->op.partition->k)) {
             e->stats.corrupt_shards += entry->has_shard;
+            ask_to_check(e, p, &run->op, a->slot);
             entry->has_shard = false;
             entry->shard.data = NULL;
             continue;
@@ -96,7 +112,7 @@ static void on_run_answer(struct sherd_engine *e, struct sherd_peer *p, struct s
     }
     if (is_current && a->kind == SHERD_STATE) sherd_run_note_answer(e, run, a->slot);
     if (is_current && (a->kind == SHERD_STATE || a->kind == SHERD_PROMISED))
-        keep_shards(e, run, a, in);
+        keep_shards(e, p, run, a, in);
     sherd_run_step(e, run, &event);
     /* The caller gets the value while it is in the cache, and the next one gets its memory. */
     if (run->op.phase == SHERD_PHASE_DECODING && run->op.found.size >= SHERD_BULKY_BYTES)

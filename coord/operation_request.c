@@ -51,6 +51,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     case SHERD_PROMISE: out->ballot = op->finisher.ballot; break;
     case SHERD_READ:
         if (sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
+        if (op->ask_all || op->goal == SHERD_GOAL_SHED) out->flags |= SHERD_CHECK;
         break;
     case SHERD_SHED: out->ballot = op->chosen; break;
     case SHERD_ABORT:

@@ -93,6 +93,7 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     struct sherd_store_key cursor = {r->partition, 0, r->key}, key;
     struct sherd_record record;
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
+    bool loads = with_shards && !s->store->ops->shows_shards; /* the reader checks them */
     size_t end = out->size + limit_of(r);
     bool is_busy = s->now_ms < s->busy_until_ms;
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
@@ -101,7 +102,7 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
     if (sherd_service_must_forget_soon(s)) a->flags |= SHERD_ANSWER_HURRY;
     if (r->key.size != 0) cursor.hash = sherd_hash_key(r->key.data, r->key.size);
-    while ((rc = sherd_service_next(s, &cursor, with_shards, &key, &record)) == 1) {
+    while ((rc = sherd_service_next(s, &cursor, loads, &key, &record)) == 1) {
         bool wanted = is_wanted(r, &key, &record);
         cursor = key;
         if (wanted) {

@@ -18,25 +18,12 @@ enum {
     GIVEN_RECORDS_MAX = 8 * SHERD_DIGEST_RECORDS, /* of a digest: bounds the turn */
 };
 
-/* A store may have looked already, and shows what does not fit as absent. */
-static bool is_rotten(const struct sherd_entry *e)
-{
-    return e->has_shard && e->shard.data && sherd_crc32c(e->shard.data, e->shard.size) != e->crc;
-}
-
-/* Returns how many bytes were looked at. */
-static uint64_t check(struct sherd_service *s, const struct sherd_store_key *key,
-                      const struct sherd_record *record)
+static uint64_t bytes_of(const struct sherd_record *record)
 {
     uint64_t bytes = RECORD_BYTES;
 
-    for (uint8_t i = 0; i < record->count; i++) {
+    for (uint8_t i = 0; i < record->count; i++)
         bytes += record->entries[i].shard.size;
-        if (!is_rotten(&record->entries[i])) continue;
-        s->store->ops->strip(s->store, key, record->entries[i].handle);
-        sherd_service_damaged(s, key);
-        break; /* the views are gone; the next round sees what else there is */
-    }
     return bytes;
 }
 
@@ -57,7 +44,8 @@ void sherd_service_begin_scrub(struct sherd_service *s)
         s->scrub.at.partition = (uint16_t)(s->now_ms % s->partitions.count);
 }
 
-/* Looks at one record, or goes on to the next partition. False: no more in this tick. */
+/* Reads one record, which checks its shards, or goes on to the next partition. False: no more in
+ * this tick. */
 static bool step(struct sherd_service *s)
 {
     struct sherd_scrub *scrub = &s->scrub;
@@ -68,7 +56,7 @@ static bool step(struct sherd_service *s)
     if (rc < 0) return false; /* here again, in the next tick */
     if (rc == 1) {
         keep_place(scrub, &key);
-        uint64_t bytes = check(s, &scrub->at, &record);
+        uint64_t bytes = bytes_of(&record);
         scrub->bytes += bytes;
         sherd_rate_take(&scrub->rate, bytes);
         return true;

@@ -18,6 +18,8 @@
 #include <string.h>
 #include <zmq.h>
 
+#include <sherd/ecc.h>
+
 #include "coord/limits.h"
 #include "coord/participant.h"
 #include "coord/record.h"
@@ -67,8 +69,23 @@ struct sherd_store {
     uint8_t lacking[SHERD_PARTITIONS / 8];
 };
 
+/* For load() and next() with shards: sets `damaged`, and takes those shards out of the record. */
+static inline void sherd_store_check_shards(struct sherd_store *s, struct sherd_record *record)
+{
+    s->damaged = 0;
+    for (uint8_t i = 0; i < record->count; i++) {
+        struct sherd_entry *e = &record->entries[i];
+        if (!e->has_shard) continue;
+        if (e->shard.data && sherd_crc32c(e->shard.data, e->shard.size) == e->crc) continue;
+        s->damaged |= (uint16_t)(1u << i);
+        e->has_shard = false;
+        e->shard = (struct sherd_bytes){NULL, 0};
+    }
+}
+
 struct sherd_store_ops {
     bool shares_frames; /* those of frame() are the stored ones, not copies */
+    bool shows_shards;  /* load() and next() give them without `with_shards`, too: unchecked */
 
     /* Fills *out (all zero when there is no record). Entries carry handles for frame(). Without
      * `with_shards` an entry that has a shard may have shard.data NULL (shard.size is right). 0;

@@ -125,11 +125,8 @@ static int load_shards(struct sherd_lmdb *m, struct sherd_stored_name name,
         if (!e->has_shard) continue;
         if (stored->shard_ids[i] != 0) rc = load_shard(m, name, i, stored->shard_ids[i], e);
         if (rc < 0) return rc;
-        if (e->shard.data && sherd_crc32c(e->shard.data, e->shard.size) == e->crc) continue;
-        m->store.damaged |= (uint16_t)(1u << i);
-        e->has_shard = false;
-        e->shard = (struct sherd_bytes){NULL, 0};
     }
+    sherd_store_check_shards(&m->store, &stored->record);
     return 0;
 }
 

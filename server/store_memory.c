@@ -163,8 +163,8 @@ static int memory_load(struct sherd_store *s, const struct sherd_store_key *key,
     const struct sherd_store_slot *slot =
         sherd_store_table_find(table_of(s, key->partition), key->hash, key->key);
 
-    (void)with_shards;
     fill_record(chain_of(slot), out);
+    if (with_shards) sherd_store_check_shards(s, out);
     return 0;
 }
 
@@ -370,12 +370,12 @@ static int memory_next(struct sherd_store *s, uint16_t partition,
     struct sherd_store_table *t = table_of(s, partition);
     const struct sherd_store_slot *slot = sherd_store_table_after(t, cursor->hash, cursor->key);
 
-    (void)with_shards;
     if (!slot) return 0;
     key->partition = partition;
     key->hash = sherd_store_slot_hash(slot);
     key->key = sherd_store_cell_key(sherd_store_chain_first(slot->chain));
     fill_record(slot->chain, out);
+    if (with_shards) sherd_store_check_shards(s, out);
     return 1;
 }
 
@@ -547,6 +547,7 @@ static const struct sherd_store_ops memory_ops = {
     .limit = memory_limit,
     .shard_bytes = memory_shard_bytes,
     .shares_frames = true,
+    .shows_shards = true,
     .has_undecided = memory_has_undecided,
     .expire = memory_expire,
     .heat = memory_heat,

@@ -56,14 +56,52 @@ static void a_damaged_proposal_drops_nothing(void **state)
     assert_int_equal(held().count, 1);
 }
 
+static void hold_what_has_rotted(void)
+{
+    serve(insert());
+    rot();
+}
+
+static void an_insert_replaces_what_has_rotted(void **state)
+{
+    (void)state;
+    hold_what_has_rotted();
+    serve(insert());
+    assert_memory_equal(held().entries[0].shard.data, "x", 1);
+}
+
+static void is_found_by(enum sherd_message_kind kind, uint8_t flags)
+{
+    struct sherd_request r = request_of(kind, 0);
+
+    hold_what_has_rotted();
+    r.flags = flags;
+    r.ballot.clock++;
+    serve(r);
+    assert_int_equal(s->damage.shards, 1);
+    assert_int_equal(s->repair.count, 1);
+}
+
+static void a_check_finds_what_has_rotted(void **state)
+{
+    (void)state;
+    is_found_by(SHERD_READ, SHERD_CHECK);
+}
+
+static void a_promise_finds_what_has_rotted(void **state)
+{
+    (void)state;
+    is_found_by(SHERD_PROMISE, SHERD_WITH_SHARD);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_damaged_prepare_is_refused_for_good),
-        TEST(a_damaged_insert_replaces_nothing),
-        TEST(a_damaged_proposal_drops_nothing),
+        TEST(a_damaged_prepare_is_refused_for_good), TEST(a_damaged_insert_replaces_nothing),
+        TEST(a_damaged_proposal_drops_nothing),      TEST(an_insert_replaces_what_has_rotted),
+        TEST(a_check_finds_what_has_rotted),         TEST(a_promise_finds_what_has_rotted),
     };
 
     return cmocka_run_group_tests_name("crc", tests, NULL, NULL);

@@ -226,6 +226,8 @@ static void test_broken_shards(void **state)
     struct fixture *f = *state;
     uint8_t *bytes = noise(5000);
     struct sherd_bytes value = {bytes, 5000};
+    const atomic_int *checks = f->cluster->checks;
+    uint64_t end_us;
 
     assert_int_equal(set(f, "k", value), SHERD_OK);
     atomic_store(&f->cluster->modes[0], FAKE_BROKEN);
@@ -233,6 +235,11 @@ static void test_broken_shards(void **state)
     for (int i = 0; i < 10; i++)
         check_value(f, "k", value);
     assert_true(stats_of(f)->corrupt_shards > 0);
+    end_us = sherd_clock_now_us() + LIMIT_US;
+    while (checks[0] + checks[3] == 0 && sherd_clock_now_us() < end_us)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_true(checks[0] + checks[3] > 0);
+    assert_int_equal(checks[1] + checks[2] + checks[4] + checks[5], 0);
     free(bytes);
 }
 

@@ -335,6 +335,28 @@ static void a_marker_of_a_loss_names_what_it_passed_over(void **state)
     assert_int_equal(r.expect.clock >> 16, 5);
 }
 
+static bool has_shards_checked(uint8_t goal, bool ask_all)
+{
+    struct sherd_request r;
+
+    script_begin(goal, 7);
+    script.op.ask_all = ask_all;
+    script_happen("!");
+    sherd_operation_request(&script.op, &script.out.list[0], &r);
+    assert_int_equal(r.kind, SHERD_READ);
+    return (r.flags & SHERD_CHECK) != 0;
+}
+
+/* Both say that shards are whole, and see none. */
+static void explain_and_shed_have_shards_checked(void **state)
+{
+    (void)state;
+    assert_true(has_shards_checked(SHERD_GOAL_LOOK, true));
+    assert_true(has_shards_checked(SHERD_GOAL_SHED, false));
+    assert_false(has_shards_checked(SHERD_GOAL_LOOK, false));
+    assert_false(has_shards_checked(SHERD_GOAL_GET, false));
+}
+
 /* The PREPARE of a Finish to which all three nodes show this. */
 static struct sherd_meta proposed_for(const char *promised)
 {
@@ -398,6 +420,7 @@ int main(void)
         cmocka_unit_test(what_was_read_is_not_unread),
         cmocka_unit_test(a_write_says_whether_it_read_a_value),
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
+        cmocka_unit_test(explain_and_shed_have_shards_checked),
         cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),
         cmocka_unit_test(a_loss_ends_when_the_value_would_have),
     };
