@@ -38,7 +38,11 @@ static void keep_shards(struct sherd_engine *e, struct sherd_peer *p, struct she
         if (!entry->shard.data) continue;
         if (!sherd_piece_is_intact(entry, run->op.partition->k)) {
             e->stats.corrupt_shards += entry->has_shard;
-            ask_to_check(e, p, &run->op, a->slot);
+            /* Else its size is wrong, which it will always be. */
+            if (sherd_crc32c(entry->shard.data, entry->shard.size) != entry->crc) {
+                a->flags |= SHERD_ANSWER_DAMAGED;
+                ask_to_check(e, p, &run->op, a->slot);
+            }
             entry->has_shard = false;
             entry->shard.data = NULL;
             continue;

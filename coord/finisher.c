@@ -9,6 +9,7 @@ void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
 
     f->verdict = SHERD_FINISHER_RUNNING;
     f->answered = f->failed = 0;
+    f->met_damage = false;
     f->max = f->forgotten = SHERD_BALLOT_ZERO;
     f->map_version = 0;
     f->due_us = env->now_us + GIVE_UP_US;
@@ -22,12 +23,13 @@ static void end(struct sherd_finisher *f, enum sherd_finisher_verdict verdict)
     f->due_us = UINT64_MAX;
 }
 
-/* The voters cannot rebuild it: a learner may have the shards that they lack. */
+/* The voters cannot rebuild it: a learner may have the shards that they lack, and one that came
+ * damaged may come whole the next time. */
 static void on_lost(struct sherd_finisher *f)
 {
     uint32_t holders = sherd_partition_holders(f->partition);
 
-    if (f->answered == holders)
+    if (f->answered == holders && !f->met_damage)
         end(f, SHERD_FINISHER_LOST);
     else if ((f->answered | f->failed) == holders)
         end(f, SHERD_FINISHER_AGAIN);
@@ -67,6 +69,7 @@ void sherd_finisher_answer(struct sherd_finisher *f, uint8_t slot, const struct 
         return;
     if (a->kind == SHERD_PROMISED) {
         f->answered |= bit;
+        if (a->flags & SHERD_ANSWER_DAMAGED) f->met_damage = true;
         if (a->max.epoch > f->forgotten.epoch) f->forgotten.epoch = a->max.epoch;
         if (a->max.clock > f->forgotten.clock) f->forgotten.clock = a->max.clock;
         if (a->map_version > f->map_version) f->map_version = a->map_version;

@@ -24,7 +24,8 @@ struct sherd_finisher {
 
     enum sherd_finisher_verdict verdict;
     uint32_t answered, failed;
-    struct sherd_ballot max;       /* highest ballot that a NACK named */
+    bool met_damage;         /* a shard was damaged on its way here: its node had checked it */
+    struct sherd_ballot max; /* highest ballot that a NACK named */
     struct sherd_ballot forgotten; /* highest epoch, and highest clock, of what may be forgotten */
     uint64_t map_version;          /* the newest map of a node that promised */
     struct sherd_answers answers;

@@ -76,7 +76,7 @@ enum {
     X(damage, "weight", "what a server remembers of a partition is damaged")             \
     X(crowded, "per million", "READs and PROMISEs that find no room in the reply")       \
     X(patient, "per million", "steps that take a silent node for one with a long queue") \
-    X(garble, "per million", "shards that reach a node with a flipped bit")              \
+    X(garble, "per million", "shards of which a bit flips on their way")                 \
     X(namespaces, "weight", "namespaces are made and dropped")
 
 enum sim_weather_kind {

@@ -117,14 +117,18 @@ static bool flip(struct sim_cluster *c, struct sherd_bytes *shard, uint32_t chan
     return true;
 }
 
-/* What comes out of this node's memory is not always what went in. */
+/* What comes out of this node's memory is not always what went in, nor what arrives. */
 static void rot(struct sim_node *n, struct sherd_answer *a)
 {
     struct sim_cluster *c = n->cluster;
 
-    if (n->id != c->weather.rotten) return;
-    for (uint8_t i = 0; i < a->entry_count; i++)
-        c->counts->rotten += flip(c, &a->entries[i].shard, c->weather.rot);
+    for (uint8_t i = 0; i < a->entry_count; i++) {
+        struct sherd_bytes *shard = &a->entries[i].shard;
+        if (n->id == c->weather.rotten && flip(c, shard, c->weather.rot))
+            c->counts->rotten++;
+        else
+            c->counts->garbled += flip(c, shard, c->weather.garble);
+    }
 }
 
 static void answer(struct sim_node *n, uint8_t from, const struct sherd_envelope *to,

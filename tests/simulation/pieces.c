@@ -39,7 +39,11 @@ void sim_pieces_keep(struct sim_op *o, struct sherd_answer *a)
     o->pieces_round = o->op.round;
     for (uint8_t i = 0; i < a->entry_count; i++) {
         struct sherd_entry *e = &a->entries[i];
-        if (!e->shard.data || !is_intact(o, e)) continue;
+        if (!e->shard.data) continue;
+        if (!is_intact(o, e)) {
+            a->flags |= SHERD_ANSWER_DAMAGED;
+            continue;
+        }
         struct sim_piece *p = piece_of(o, a->slot, e->version);
         SHERD_ASSERT(e->shard.size <= SIM_VALUE_BYTES_MAX);
         p->slot = a->slot;

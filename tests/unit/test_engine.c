@@ -221,28 +221,6 @@ static void test_a_lost_ping_is_not_the_last(void **state)
     assert_false(peer->late);
 }
 
-static void test_broken_shards(void **state)
-{
-    struct fixture *f = *state;
-    uint8_t *bytes = noise(5000);
-    struct sherd_bytes value = {bytes, 5000};
-    const atomic_int *checks = f->cluster->checks;
-    uint64_t end_us;
-
-    assert_int_equal(set(f, "k", value), SHERD_OK);
-    atomic_store(&f->cluster->modes[0], FAKE_BROKEN);
-    atomic_store(&f->cluster->modes[3], FAKE_BROKEN);
-    for (int i = 0; i < 10; i++)
-        check_value(f, "k", value);
-    assert_true(stats_of(f)->corrupt_shards > 0);
-    end_us = sherd_clock_now_us() + LIMIT_US;
-    while (checks[0] + checks[3] == 0 && sherd_clock_now_us() < end_us)
-        assert_true(sherd_poll(f->client, 10) >= 0);
-    assert_true(checks[0] + checks[3] > 0);
-    assert_int_equal(checks[1] + checks[2] + checks[4] + checks[5], 0);
-    free(bytes);
-}
-
 static void test_garbage_is_counted(void **state)
 {
     struct fixture *f = *state;
@@ -563,7 +541,6 @@ int main(void)
         ON_CLUSTER(test_what_is_lost_is_asked_again_but_not_what_is_late),
         ON_CLUSTER(test_who_polls_seldom_forgives),
         ON_CLUSTER(test_a_lost_ping_is_not_the_last),
-        ON_CLUSTER(test_broken_shards),
         ON_CLUSTER(test_garbage_is_counted),
         ON_CLUSTER(test_full_nodes),
         ON_CLUSTER(test_nobody_answers_for_another),

@@ -1,5 +1,6 @@
 /* One PROMISE round, as a table. Events, one word each; digits are slots:
  *   M promised; after = what they hold: - nothing, 5 prepared, 5c committed, 5x without a shard
+ *   D as M, and a shard was damaged on its way
  *   N nack (9)   S STALE of a newer epoch   L STALE of this one   g gone   t its timer is due
  *   e its timer, too early   l (first) these are learners */
 #include <setjmp.h>
@@ -38,6 +39,8 @@ static const struct row {
     {"nobody answers: again",              4, 6, "M0=5 t", "again"},
     {"not rebuildable, one silent: again", 4, 6, "M01234=5cx t", "again"},
     {"not rebuildable, all heard: lost",   4, 6, "M012345=5cx", "lost"},
+    {"... unless a shard came damaged",    4, 6, "M012=5c D3=5cx M45=5cx", "again"},
+    {"... of which enough others came",    4, 6, "D01=5cx M2345=5c", "clean 5"},
     {"a timer too early is none",          4, 6, "M0=5 e", "running"},
     {"who holds no slot is not heard",     1, 3, "M5=5c M0=5 M1=-", "propose 5"},
     {"... and may go",                     1, 3, "g345 N0", "running"},
@@ -78,9 +81,11 @@ static void answer(const char *word, uint8_t slot)
         .epoch = *word == 'S' ? 2 : 1, .max = {.clock = 9, .epoch = 1}
     };
     const char *held = strchr(word, '=');
+    bool promises = *word == 'M' || *word == 'D';
 
-    a.kind = *word == 'M' ? SHERD_PROMISED : *word == 'N' ? SHERD_NACK : SHERD_STALE;
-    while (*word == 'M' && *++held && *held != ' ' && *held != '-')
+    a.kind = promises ? SHERD_PROMISED : *word == 'N' ? SHERD_NACK : SHERD_STALE;
+    if (*word == 'D') a.flags = SHERD_ANSWER_DAMAGED;
+    while (promises && *++held && *held != ' ' && *held != '-')
         held = parse_entry(held, &a.entries[a.entry_count++]) - 1;
     sherd_finisher_answer(&f, slot, &a, &env);
 }

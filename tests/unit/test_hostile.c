@@ -37,6 +37,39 @@ static void a_write_does_not_go_on_under_another_code(void **state)
     free(bytes);
 }
 
+static void damaged_shards_are_passed_over_and_reported(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(5000);
+    const struct sherd_bytes value = {bytes, 5000};
+    const atomic_int *checks = f->cluster->checks;
+    uint64_t end_us = sherd_clock_now_us() + DEADLINE_US;
+
+    assert_int_equal(set(f, "k", value), SHERD_OK);
+    f->cluster->modes[0] = f->cluster->modes[3] = FAKE_BROKEN;
+    while (checks[0] + checks[3] == 0 && sherd_clock_now_us() < end_us)
+        check_value(f, "k", value);
+    assert_true(stats_of(f)->corrupt_shards > 0);
+    assert_true(checks[0] + checks[3] > 0);
+    assert_int_equal(checks[1] + checks[2] + checks[4] + checks[5], 0);
+    free(bytes);
+}
+
+/* Its nodes have it whole: a marker of its loss would destroy it. */
+static void a_value_that_always_comes_damaged_is_not_lost(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 300};
+
+    greet_all(f);
+    assert_int_equal(set(f, "k", TEXT("some value")), SHERD_OK);
+    set_modes(f, FAKE_BROKEN);
+    run(f, &op);
+    assert_true(op.outcome == SHERD_TIMEOUT || op.outcome == SHERD_NO_QUORUM);
+    set_modes(f, FAKE_GOOD);
+    check_value(f, "k", TEXT("some value"));
+}
+
 /* The caller may be deleting what it is handed. */
 static void a_scan_keeps_to_its_prefix(void **state)
 {
@@ -142,6 +175,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(a_write_does_not_go_on_under_another_code),
+        ON_CLUSTER(damaged_shards_are_passed_over_and_reported),
+        ON_CLUSTER(a_value_that_always_comes_damaged_is_not_lost),
         ON_CLUSTER(a_scan_keeps_to_its_prefix),
         ON_CLUSTER(a_map_that_cannot_be_is_not_asked_for),
         ON_CLUSTER(a_watch_ends_with_the_shape_of_its_namespace),
