@@ -10,8 +10,8 @@ enum { MAP_AGAIN_US = 5000, NEWER_MAP_AGAIN_US = 100000, CONNECT_AGAIN_US = 2000
 
 /* ---- answers to operations ---- */
 
-/* A node sends from its memory unchecked. Told, it drops what is damaged there, and repairs it. If
- * this cannot be sent, the next reader or the scrub will find the same. */
+/* From memory a node answers a READ unchecked. Asked to check, it drops what is damaged there, and
+ * repairs it. If this cannot be sent, the next reader or the scrub will find the same. */
 static void ask_to_check(struct sherd_engine *e, struct sherd_peer *p,
                          const struct sherd_operation *op, uint8_t slot)
 {
@@ -26,7 +26,7 @@ static void ask_to_check(struct sherd_engine *e, struct sherd_peer *p,
 }
 
 /* Keeps the shards that came with an answer; what is broken or finds no memory is taken out of it.
- */
+ * Damage is flagged in the answer, and reported to its node. */
 static void keep_shards(struct sherd_engine *e, struct sherd_peer *p, struct sherd_run *run,
                         struct sherd_answer *a, struct sherd_incoming *in)
 {
@@ -38,7 +38,7 @@ static void keep_shards(struct sherd_engine *e, struct sherd_peer *p, struct she
         if (!entry->shard.data) continue;
         if (!sherd_piece_is_intact(entry, run->op.partition->k)) {
             e->stats.corrupt_shards += entry->has_shard;
-            /* Else its size is wrong, which it will always be. */
+            /* One that is only of a wrong size would come so again. */
             if (sherd_crc32c(entry->shard.data, entry->shard.size) != entry->crc) {
                 a->flags |= SHERD_ANSWER_DAMAGED;
                 ask_to_check(e, p, &run->op, a->slot);

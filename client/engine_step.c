@@ -111,10 +111,11 @@ static bool send_to(struct sherd_engine *e, struct sherd_run *run, struct sherd_
     int rc;
 
     if (!peer || peer->state != SHERD_PEER_READY) return false;
-    if (sherd_operation_has_shard(op, r->kind))
+    if (sherd_operation_has_shard(op, r->kind)) {
         framed =
             sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, r->slot, r, &frame);
-    if (sherd_hook_damages(r->slot)) r->crc++;
+        if (sherd_hook_damages(r->slot)) r->crc++;
+    }
     rc = sherd_peer_add(&e->peers, peer, r, framed ? &frame : NULL);
     if (rc < 0) {
         if (rc == -ENOMEM) run->lacked_memory = true;

@@ -38,6 +38,7 @@ void sherd_hook_flushed(uint64_t now_us);
 
 int64_t sherd_hook_clock_ms(void);
 
+/* Whether the shard for this slot is to leave with a wrong CRC. */
 bool sherd_hook_damages(uint8_t slot);
 
 #else

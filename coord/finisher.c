@@ -23,7 +23,7 @@ static void end(struct sherd_finisher *f, enum sherd_finisher_verdict verdict)
     f->due_us = UINT64_MAX;
 }
 
-/* The voters cannot rebuild it: a learner may have the shards that they lack, and one that came
+/* The voters cannot rebuild it: a learner may have the shards that they lack, and a shard that came
  * damaged may come whole the next time. */
 static void on_lost(struct sherd_finisher *f)
 {

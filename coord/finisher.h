@@ -13,7 +13,7 @@ enum sherd_finisher_verdict {
     SHERD_FINISHER_RUNNING,
     SHERD_FINISHER_CLEAN,   /* choice.seen (NULL: no value) is complete, nothing stands above it */
     SHERD_FINISHER_PROPOSE, /* propose choice.seen (NULL: a tombstone) again at `ballot` */
-    SHERD_FINISHER_LOST,    /* every holder promised: the newest value cannot be rebuilt */
+    SHERD_FINISHER_LOST,    /* every holder promised, nothing came damaged: it cannot be rebuilt */
     SHERD_FINISHER_AGAIN,   /* a higher ballot is needed, or answers are missing */
     SHERD_FINISHER_STALE,
 };

@@ -159,8 +159,9 @@ enum sherd_answer_flags {
     SHERD_ANSWER_FRAMED = 8,  /* STATE, PROMISED: all shards but small ones are frames (wire.h) */
     SHERD_ANSWER_BUSY = 16,   /* PAGE of KEYS, LOCKED: the node has just had reads or writes */
     SHERD_ANSWER_HURRY = 32,  /* ... it needs room, and only a clean epoch forgets tombstones */
-    SHERD_ANSWER_DAMAGED =
-        64, /* never on the wire: the receiver took a shard out of it that did not fit its CRC */
+    /* Never on the wire: the receiver sets it when it takes out a shard that does not fit its CRC.
+     */
+    SHERD_ANSWER_DAMAGED = 64,
 };
 
 struct sherd_answer {

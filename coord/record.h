@@ -38,7 +38,7 @@ struct sherd_entry {
     struct sherd_meta meta;
     bool committed;
     bool shown;               /* undecided, and a reader was told of it: see participant.h */
-    bool has_shard;           /* the node holds this entry's shard, and its CRC is right */
+    bool has_shard;           /* the node holds this entry's shard, and found no damage in it */
     bool shed;                /* ... or had no room for it, and lacks it on purpose (PROTOCOL 8) */
     uint32_t crc;             /* CRC32C of the shard */
     struct sherd_bytes shard; /* data is NULL where the bytes are not at hand (metadata only) */

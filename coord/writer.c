@@ -129,8 +129,8 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
         w->reason = reason; /* VERSION says more than "a higher ballot" */
 }
 
-/* One full node, one with a wrong clock or a bad link does not end the operation; so many that no
- * attempt could succeed do. */
+/* One node that is full, or has a wrong clock or a bad link, does not end the operation; so many
+ * that no attempt could succeed do. The last that applies is told. */
 static void judge_reason(struct sherd_writer *w)
 {
     if (!is_enough(w, w->voters)) return; /* a lock for which too many are learning */

@@ -93,7 +93,7 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     struct sherd_store_key cursor = {r->partition, 0, r->key}, key;
     struct sherd_record record;
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
-    bool loads = with_shards && !s->store->ops->shows_shards; /* the reader checks them */
+    bool loads = with_shards && !s->store->ops->has_shards_at_hand; /* as for a READ */
     size_t end = out->size + limit_of(r);
     bool is_busy = s->now_ms < s->busy_until_ms;
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);

@@ -9,7 +9,8 @@
 #include "client/log.h"
 #include "server/service_parts.h"
 
-void sherd_service_damaged(struct sherd_service *s, const struct sherd_store_key *key)
+/* A shard of this key did not fit its CRC: counted, named, and to be repaired. */
+static void note_damage(struct sherd_service *s, const struct sherd_store_key *key)
 {
     struct sherd_damage *d = &s->damage;
 
@@ -58,7 +59,7 @@ static int strip_damaged(struct sherd_service *s, const struct sherd_store_key *
     while (rc == 0 && s->store->damaged != 0) {
         unsigned at = (unsigned)__builtin_ctz(s->store->damaged);
         if (ops->strip(s->store, key, record->entries[at].handle) < 0) return 0;
-        sherd_service_damaged(s, key);
+        note_damage(s, key);
         rc = ops->load(s->store, key, true, record);
     }
     return rc;

@@ -166,14 +166,15 @@ static void note_shards(struct sherd_service *s, const struct sherd_request *r,
     if (is_read_or_write(r)) stay_busy(s, bytes / GIVE_WAY_BYTES);
 }
 
-/* Whether the store is to load the shards, and so check them. An INSERT takes the place of one that
- * does not fit its CRC. A reader checks for itself, and asks for a CHECK if he finds fault. */
-static bool needs_shards(const struct sherd_service *s, const struct sherd_request *r)
+/* Whether the store is to load the shards, and so check them. A PROMISE vouches for its shards,
+ * or a Finish could not tell a link's damage from a loss. An INSERT replaces a damaged one. A
+ * reader checks for itself, and asks for a CHECK if it finds fault. */
+static bool must_load_shards(const struct sherd_service *s, const struct sherd_request *r)
 {
     bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
 
     if (r->kind != SHERD_READ) return sends || r->kind == SHERD_INSERT;
-    return (r->flags & SHERD_CHECK) || (sends && !s->store->ops->shows_shards);
+    return (r->flags & SHERD_CHECK) || (sends && !s->store->ops->has_shards_at_hand);
 }
 
 static int keep_change(struct sherd_service *s, const struct sherd_store_key *key,
@@ -223,7 +224,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     struct sherd_cached cached;
     int rc;
 
-    if (sherd_service_load(s, &key, needs_shards(s, r), &record) < 0) return;
+    if (sherd_service_load(s, &key, must_load_shards(s, r), &record) < 0) return;
     if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_service_note_size(s, r);
     env.room = has_room(s, r) || frees_room(s, r, &record);
     if (!env.room) note_no_room(s, r);
@@ -407,7 +408,7 @@ static bool names_partition(const struct sherd_request *r)
 static bool will_load_shards(const struct sherd_service *s, const struct sherd_request *r,
                              const struct sherd_router_reply *reply)
 {
-    return needs_shards(s, r) && fits_reply(s, r, reply) &&
+    return must_load_shards(s, r) && fits_reply(s, r, reply) &&
            sherd_partitions_check_request(&s->partitions, r) == SHERD_REASON_NONE;
 }
 

@@ -18,7 +18,8 @@ enum {
     GIVEN_RECORDS_MAX = 8 * SHERD_DIGEST_RECORDS, /* of a digest: bounds the turn */
 };
 
-static uint64_t bytes_of(const struct sherd_record *record)
+/* What looking at it counts against the rate. */
+static uint64_t cost_bytes_of(const struct sherd_record *record)
 {
     uint64_t bytes = RECORD_BYTES;
 
@@ -44,8 +45,8 @@ void sherd_service_begin_scrub(struct sherd_service *s)
         s->scrub.at.partition = (uint16_t)(s->now_ms % s->partitions.count);
 }
 
-/* Reads one record, which checks its shards, or goes on to the next partition. False: no more in
- * this tick. */
+/* Reads one record with its shards, so that damage is found (records.c), or goes on to the next
+ * partition. False: no more in this tick. */
 static bool step(struct sherd_service *s)
 {
     struct sherd_scrub *scrub = &s->scrub;
@@ -56,7 +57,7 @@ static bool step(struct sherd_service *s)
     if (rc < 0) return false; /* here again, in the next tick */
     if (rc == 1) {
         keep_place(scrub, &key);
-        uint64_t bytes = bytes_of(&record);
+        uint64_t bytes = cost_bytes_of(&record);
         scrub->bytes += bytes;
         sherd_rate_take(&scrub->rate, bytes);
         return true;

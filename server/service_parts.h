@@ -240,9 +240,6 @@ int sherd_service_load(struct sherd_service *s, const struct sherd_store_key *ke
 int sherd_service_next(struct sherd_service *s, const struct sherd_store_key *cursor,
                        bool with_shards, struct sherd_store_key *key, struct sherd_record *record);
 
-/* A shard of this key did not fit its CRC: counted, named, and to be repaired. */
-void sherd_service_damaged(struct sherd_service *s, const struct sherd_store_key *key);
-
 /* What this node remembers of a partition is damaged: it answers no more for it. */
 void sherd_service_forget(struct sherd_service *s, uint16_t partition);
 

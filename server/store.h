@@ -84,14 +84,15 @@ static inline void sherd_store_check_shards(struct sherd_store *s, struct sherd_
 }
 
 struct sherd_store_ops {
-    bool shares_frames; /* those of frame() are the stored ones, not copies */
-    bool shows_shards;  /* load() and next() give them without `with_shards`, too: unchecked */
+    bool shares_frames;      /* those of frame() are the stored ones, not copies */
+    bool has_shards_at_hand; /* load() and next() give shards, unchecked, without `with_shards` */
 
-    /* Fills *out (all zero when there is no record). Entries carry handles for frame(). Without
-     * `with_shards` an entry that has a shard may have shard.data NULL (shard.size is right). 0;
-     * -EUCLEAN: what the store has of this partition is damaged, until drop_partition(); -ENOMEM:
-     * there is no memory for the shards of this record, and nothing else is wrong; other negative
-     * errno: it cannot be read any more, the service must end. */
+    /* Fills *out (all zero when there is no record). Entries carry handles for frame(). With
+     * `with_shards` each shard is checked against its CRC: see `damaged`. Without, an entry that
+     * has a shard may have shard.data NULL (shard.size is right). 0; -EUCLEAN: what the store has
+     * of this partition is damaged, until drop_partition(); -ENOMEM: there is no memory for the
+     * shards of this record, and nothing else is wrong; other negative errno: it cannot be read any
+     * more, the service must end. */
     int (*load)(struct sherd_store *s, const struct sherd_store_key *key, bool with_shards,
                 struct sherd_record *out);
 

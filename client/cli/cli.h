@@ -16,7 +16,7 @@ enum cli_exit {
     CLI_NOT_FOUND = 1,
     CLI_USAGE = 2,
     CLI_UNHEALTHY = 5,   /* with NO_QUORUM: something does not answer, or is not whole */
-    CLI_ENVIRONMENT = 6, /* no cluster, port in use, a file that cannot be read */
+    CLI_ENVIRONMENT = 6, /* no cluster, port in use, a file that cannot be read, a bad link */
 };
 
 /* ---- Options (options.c has their table) ---- */

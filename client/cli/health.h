@@ -18,8 +18,8 @@ struct cli_node {
     bool is_overdue;           /* some of `undecided` may be no writes under way, but left behind */
     uint64_t repairs, rescans; /* of keys or partitions; partitions to look through */
     uint64_t disowned;         /* partitions of which something was damaged, since it started */
-    uint64_t damaged;          /* shards that did not fit their CRC, since it started */
-    uint64_t came_damaged;     /* ... and were refused for that when they came */
+    uint64_t damaged;          /* stored shards that did not fit their CRC, since it started */
+    uint64_t came_damaged;     /* shards that it refused as damaged on their way, likewise */
     uint64_t lost_values;      /* that were marked LOST there, since it started */
     bool is_full;              /* it refuses even small values */
     const char *fault;         /* why its store refuses changes, or NULL; a part of `stats` */

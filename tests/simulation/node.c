@@ -117,8 +117,8 @@ static bool flip(struct sim_cluster *c, struct sherd_bytes *shard, uint32_t chan
     return true;
 }
 
-/* What comes out of this node's memory is not always what went in, nor what arrives. */
-static void rot(struct sim_node *n, struct sherd_answer *a)
+/* A shard may rot in this node's memory, or be garbled on its way. */
+static void spoil(struct sim_node *n, struct sherd_answer *a)
 {
     struct sim_cluster *c = n->cluster;
 
@@ -144,7 +144,7 @@ static void answer(struct sim_node *n, uint8_t from, const struct sherd_envelope
     a->id = r->id;
     a->slot = r->slot;
     a->map_version = n->all.version;
-    rot(n, a);
+    spoil(n, a);
     if (r->id != 0) sim_send_answer(n->cluster, n->id, from, &e, a);
 }
 

@@ -41,7 +41,7 @@ void sim_pieces_keep(struct sim_op *o, struct sherd_answer *a)
         struct sherd_entry *e = &a->entries[i];
         if (!e->shard.data) continue;
         if (!is_intact(o, e)) {
-            a->flags |= SHERD_ANSWER_DAMAGED;
+            a->flags |= SHERD_ANSWER_DAMAGED; /* sizes are never wrong here */
             continue;
         }
         struct sim_piece *p = piece_of(o, a->slot, e->version);

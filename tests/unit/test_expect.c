@@ -28,7 +28,7 @@ static const char *told_of(struct sherd_request *group, size_t count, size_t rep
     const struct sherd_router_reply reply = {.frame_bytes = reply_bytes};
 
     noting.expect = note_expect;
-    noting.shares_frames = noting.shows_shards = false;
+    noting.shares_frames = noting.has_shards_at_hand = false;
     s->store->ops = &noting;
     sherd_service_locate(s, group, count, &reply);
     s->store->ops = ops;

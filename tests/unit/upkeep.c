@@ -100,7 +100,7 @@ struct sherd_record held(void)
     };
     struct sherd_record record;
 
-    s->store->ops->load(s->store, &key, false, &record);
+    s->store->ops->load(s->store, &key, false, &record); /* unchecked: rot stays visible */
     return record;
 }
 

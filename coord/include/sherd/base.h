@@ -32,7 +32,7 @@ struct sherd_bytes {
     X(NO_MEMORY, 6, "this process has no memory left")                                      \
     X(NO_CLUSTER, 6, "no node of the cluster can be reached")                               \
     X(NO_NAMESPACE, 2, "there is no such namespace")                                        \
-    X(DAMAGED, 6, "nothing changed: the value is damaged on its way to the nodes")
+    X(DAMAGED, 6, "nothing changed: the value was damaged on its way to the nodes")
 
 enum sherd_outcome {
 #define X(name, code, text) SHERD_##name,
