@@ -177,6 +177,13 @@ static bool must_load_shards(const struct sherd_service *s, const struct sherd_r
     return (r->flags & SHERD_CHECK) || (sends && !s->store->ops->has_shards_at_hand);
 }
 
+/* Also an empty shard: what is taken here must pass every later check. */
+static bool brings_damage(const struct sherd_request *r)
+{
+    return (r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT) && sherd_request_brings_shard(r) &&
+           sherd_crc32c(r->shard.data, r->shard.size) != r->crc;
+}
+
 static int keep_change(struct sherd_service *s, const struct sherd_store_key *key,
                        const struct sherd_record *record, const struct sherd_change *change,
                        zmq_msg_t *frame)
@@ -212,7 +219,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
         .voter = state->voter,
         .clean = state->clean,
         .holders = state->holders,
-        .damaged = r->shard.size != 0 && sherd_crc32c(r->shard.data, r->shard.size) != r->crc,
+        .damaged = brings_damage(r),
         .sheds = r->kind == SHERD_SHED && sherd_service_sheds(s, r->partition),
     };
     bool is_watched = sherd_changes_are_wanted(&s->changes) &&

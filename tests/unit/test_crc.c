@@ -33,6 +33,17 @@ static void a_damaged_prepare_is_refused_for_good(void **state)
     assert_int_equal(held().count, 0);
 }
 
+static void so_is_an_empty_one(void **state)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, 0);
+
+    (void)state;
+    r.meta.size = 0;
+    r.shard.size = 0;
+    serve_damaged(r);
+    assert_int_equal(held().count, 0);
+}
+
 static void a_damaged_insert_replaces_nothing(void **state)
 {
     (void)state;
@@ -99,9 +110,10 @@ static void a_promise_finds_what_has_rotted(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_damaged_prepare_is_refused_for_good), TEST(a_damaged_insert_replaces_nothing),
-        TEST(a_damaged_proposal_drops_nothing),      TEST(an_insert_replaces_what_has_rotted),
-        TEST(a_check_finds_what_has_rotted),         TEST(a_promise_finds_what_has_rotted),
+        TEST(a_damaged_prepare_is_refused_for_good), TEST(so_is_an_empty_one),
+        TEST(a_damaged_insert_replaces_nothing),     TEST(a_damaged_proposal_drops_nothing),
+        TEST(an_insert_replaces_what_has_rotted),    TEST(a_check_finds_what_has_rotted),
+        TEST(a_promise_finds_what_has_rotted),
     };
 
     return cmocka_run_group_tests_name("crc", tests, NULL, NULL);
