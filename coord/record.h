@@ -139,4 +139,13 @@ static inline bool sherd_entry_is_gone_from_cache(const struct sherd_entry *e, u
            sherd_meta_is_expired(&e->meta, wall_ms - SHERD_EXPIRED_CACHE_GRACE_MS);
 }
 
+static inline size_t sherd_entries_shard_bytes(const struct sherd_entry *entries, uint8_t count)
+{
+    size_t bytes = 0;
+
+    for (uint8_t i = 0; i < count; i++)
+        bytes += entries[i].shard.size;
+    return bytes;
+}
+
 #endif

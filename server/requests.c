@@ -159,10 +159,8 @@ static void stay_busy(struct sherd_service *s, uint64_t ms)
 static void note_shards(struct sherd_service *s, const struct sherd_request *r,
                         const struct sherd_answer *a)
 {
-    size_t bytes = r->shard.size;
+    size_t bytes = r->shard.size + sherd_entries_shard_bytes(a->entries, a->entry_count);
 
-    for (uint8_t i = 0; i < a->entry_count; i++)
-        bytes += a->entries[i].shard.size;
     if (is_read_or_write(r)) stay_busy(s, bytes / GIVE_WAY_BYTES);
 }
 
@@ -232,6 +230,8 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     int rc;
 
     if (sherd_service_load(s, &key, must_load_shards(s, r), &record) < 0) return;
+    if (must_load_shards(s, r))
+        reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
     if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_service_note_size(s, r);
     env.room = has_room(s, r) || frees_room(s, r, &record);
     if (!env.room) note_no_room(s, r);
@@ -357,12 +357,13 @@ static bool is_current(struct sherd_service *s, const struct sherd_request *r,
     return false;
 }
 
-/* A few bytes of requests may ask for gigabytes. */
+/* A few bytes of requests may ask for gigabytes to be sent, or checked. */
 static bool fits_reply(const struct sherd_service *s, const struct sherd_request *r,
                        const struct sherd_router_reply *reply)
 {
     size_t copied = reply->buffer.size + (s->store->ops->shares_frames ? 0 : reply->frame_bytes);
 
+    if (reply->checked_bytes > SHERD_REPLY_FULL_BYTES && must_load_shards(s, r)) return false;
     return !(r->flags & SHERD_WITH_SHARD) || copied <= SHERD_REPLY_FULL_BYTES;
 }
 

@@ -150,6 +150,7 @@ int sherd_router_begin(struct sherd_router_reply *r, const struct sherd_envelope
 {
     drop_reply_frames(r);
     r->buffer.size = 0;
+    r->checked_bytes = 0;
     r->count = 0;
     if (reserve(r, SHERD_ENVELOPE_BYTES) < 0) return -ENOMEM;
     return sherd_wire_put_envelope(&r->buffer, e);

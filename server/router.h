@@ -30,7 +30,8 @@ struct sherd_router_reply {
     struct sherd_writer_buffer buffer; /* malloc'ed; begins with the envelope */
     zmq_msg_t *frames;                 /* framed shards, in order */
     size_t frame_count, frame_capacity, frame_bytes;
-    uint32_t count; /* records */
+    size_t checked_bytes; /* of stored shards, for its requests: sent or not */
+    uint32_t count;       /* records */
 };
 
 /* Begins anew: writes the envelope. 0 or -ENOMEM. */

@@ -18,16 +18,6 @@ enum {
     GIVEN_RECORDS_MAX = 8 * SHERD_DIGEST_RECORDS, /* of a digest: bounds the turn */
 };
 
-/* What looking at it counts against the rate. */
-static uint64_t cost_bytes_of(const struct sherd_record *record)
-{
-    uint64_t bytes = RECORD_BYTES;
-
-    for (uint8_t i = 0; i < record->count; i++)
-        bytes += record->entries[i].shard.size;
-    return bytes;
-}
-
 /* The cursor has the key in memory of its own: a change may take the view away. */
 static void keep_place(struct sherd_scrub *scrub, const struct sherd_store_key *key)
 {
@@ -57,7 +47,7 @@ static bool step(struct sherd_service *s)
     if (rc < 0) return false; /* here again, in the next tick */
     if (rc == 1) {
         keep_place(scrub, &key);
-        uint64_t bytes = cost_bytes_of(&record);
+        uint64_t bytes = RECORD_BYTES + sherd_entries_shard_bytes(record.entries, record.count);
         scrub->bytes += bytes;
         sherd_rate_take(&scrub->rate, bytes);
         return true;

@@ -105,6 +105,37 @@ static void a_promise_finds_what_has_rotted(void **state)
     is_found_by(SHERD_PROMISE, SHERD_WITH_SHARD);
 }
 
+/* Its reader will: twice would only be slower. */
+static void a_read_from_memory_checks_nothing(void **state)
+{
+    struct sherd_request r = request_of(SHERD_READ, 0);
+
+    (void)state;
+    hold_what_has_rotted();
+    r.flags = SHERD_WITH_SHARD;
+    serve(r);
+    assert_int_equal(s->damage.shards, 0);
+}
+
+static void one_message_has_only_so_much_checked(void **state)
+{
+    enum { SIZE = 256 << 10, CHECKED = SHERD_REPLY_FULL_BYTES / SIZE + 1, REFUSED = 3 };
+    static const uint8_t shard[SIZE];
+    struct sherd_router_reply reply = {0};
+    struct sherd_request r = insert();
+
+    (void)state;
+    r.shard = (struct sherd_bytes){shard, SIZE};
+    serve(r);
+    r = request_of(SHERD_READ, 0);
+    r.flags = SHERD_CHECK;
+    sherd_service_locate(s, &r, 1, &reply);
+    for (unsigned i = 0; i < CHECKED + REFUSED; i++)
+        sherd_service_request(s, &r, false, NULL, &reply);
+    assert_int_equal(s->counters.reply_full, REFUSED);
+    sherd_router_reply_fini(&reply);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -113,7 +144,8 @@ int main(void)
         TEST(a_damaged_prepare_is_refused_for_good), TEST(so_is_an_empty_one),
         TEST(a_damaged_insert_replaces_nothing),     TEST(a_damaged_proposal_drops_nothing),
         TEST(an_insert_replaces_what_has_rotted),    TEST(a_check_finds_what_has_rotted),
-        TEST(a_promise_finds_what_has_rotted),
+        TEST(a_promise_finds_what_has_rotted),       TEST(a_read_from_memory_checks_nothing),
+        TEST(one_message_has_only_so_much_checked),
     };
 
     return cmocka_run_group_tests_name("crc", tests, NULL, NULL);
