@@ -5,7 +5,7 @@ enum {
     ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */
     ROOM_BYTES = 1 << 20,  /* ... and as long again for so much of the value, which is sent anew */
     LOCKED_WRITES_MAX = 3, /* a transaction is mostly gone before as many attempts */
-    DAMAGED_ATTEMPTS = 8,  /* damage that is by chance does not last so long */
+    DAMAGED_ATTEMPTS_MAX = 8, /* so many are no chance */
     QUICK_RETRIES_MAX = 6,
     QUICK_BYTES_MAX = 64 << 10, /* more is too much to be sent so often without a pause */
     PROPOSE_PATIENCE_US = 500 * MS,
@@ -96,7 +96,8 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_pause(t, SHERD_PHASE_WRITING);
         return;
     }
-    if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && reachable < quorum.f)) {
+    bool may_miss_f = reachable < quorum.f || op->damaged_attempts > 0; /* one bad link may do */
+    if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && may_miss_f)) {
         op->promise_write = true;
         sherd_op_promise(t);
         return;
@@ -123,6 +124,12 @@ static bool may_wait_for_room(const struct sherd_turn *t)
            t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
 }
 
+/* A transaction's write has one attempt, and the transaction tries again instead. */
+static bool may_send_again(const struct sherd_operation *op)
+{
+    return op->own_clock == 0 && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX;
+}
+
 /* Of sets that meet, the highest so far is refused by no other: to back off would mostly hold up
  * the owner's later sets of the key. Conditional writes that meet may all fail. */
 static bool may_retry_quickly(const struct sherd_operation *op)
@@ -140,10 +147,10 @@ static void on_write_dead(struct sherd_turn *t)
     op->alive = false;
     op->bury = SHERD_BALLOT_ZERO;
     op->promise_write = false;
+    if (w->reason == SHERD_REASON_DAMAGED) op->damaged_attempts++;
     if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
-    } else if (w->reason == SHERD_REASON_DAMAGED &&
-               (op->own_clock != 0 || op->attempts >= DAMAGED_ATTEMPTS)) {
+    } else if (w->reason == SHERD_REASON_DAMAGED && !may_send_again(op)) {
         sherd_op_finish(t, SHERD_DAMAGED);
     } else if (w->reason == SHERD_REASON_BAD || w->reason == SHERD_REASON_DIFFERENT) {
         sherd_op_finish(t, SHERD_BAD_ARGUMENT);

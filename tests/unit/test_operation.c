@@ -319,6 +319,23 @@ static void a_cache_that_stays_full_says_so_in_time(void **state)
     assert_true(script.op.attempts > 0);
 }
 
+static void damage_that_lasts_ends_a_write(void **state)
+{
+    static const char *const words[] = {"C01", "B2", "t"};
+    size_t i = 0;
+
+    (void)state;
+    script_begin(SHERD_GOAL_SET, 7);
+    script_happen("!");
+    script.op.attempts = 100; /* for other reasons */
+    for (; script.op.phase != SHERD_PHASE_DONE; i++) {
+        script.at = script.trace;
+        script_happen(words[i % LEN(words)]);
+    }
+    assert_int_equal(script.op.outcome, SHERD_DAMAGED);
+    assert_int_equal((i + 1) / LEN(words), 8);
+}
+
 /* Else each failed attempt to mark it would stay, until there is no room for another. */
 static void a_marker_of_a_loss_names_what_it_passed_over(void **state)
 {
@@ -420,6 +437,7 @@ int main(void)
         cmocka_unit_test(what_was_read_is_not_unread),
         cmocka_unit_test(a_write_says_whether_it_read_a_value),
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
+        cmocka_unit_test(damage_that_lasts_ends_a_write),
         cmocka_unit_test(explain_and_shed_have_shards_checked),
         cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),
         cmocka_unit_test(a_loss_ends_when_the_value_would_have),
