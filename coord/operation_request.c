@@ -35,6 +35,12 @@ static void fill_insert(const struct sherd_operation *op, struct sherd_request *
     out->flags = SHERD_COMMITTED | SHERD_FROM_RESERVE;
 }
 
+/* Explain, a repair and shedding take it that shards are whole which they do not fetch. */
+static bool relies_on_unseen_shards(const struct sherd_operation *op)
+{
+    return op->ask_all || op->goal == SHERD_GOAL_REPAIR || op->goal == SHERD_GOAL_SHED;
+}
+
 void sherd_operation_request(const struct sherd_operation *op, const struct sherd_effect *effect,
                              struct sherd_request *out)
 {
@@ -51,7 +57,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     case SHERD_PROMISE: out->ballot = op->finisher.ballot; break;
     case SHERD_READ:
         if (sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
-        if (op->ask_all || op->goal == SHERD_GOAL_SHED) out->flags |= SHERD_CHECK;
+        if (relies_on_unseen_shards(op)) out->flags |= SHERD_CHECK;
         break;
     case SHERD_SHED: out->ballot = op->chosen; break;
     case SHERD_ABORT:

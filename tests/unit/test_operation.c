@@ -364,11 +364,11 @@ static bool has_shards_checked(uint8_t goal, bool ask_all)
     return (r.flags & SHERD_CHECK) != 0;
 }
 
-/* Both say that shards are whole, and see none. */
-static void explain_and_shed_have_shards_checked(void **state)
+static void who_relies_on_unseen_shards_has_them_checked(void **state)
 {
     (void)state;
     assert_true(has_shards_checked(SHERD_GOAL_LOOK, true));
+    assert_true(has_shards_checked(SHERD_GOAL_REPAIR, false));
     assert_true(has_shards_checked(SHERD_GOAL_SHED, false));
     assert_false(has_shards_checked(SHERD_GOAL_LOOK, false));
     assert_false(has_shards_checked(SHERD_GOAL_GET, false));
@@ -438,7 +438,7 @@ int main(void)
         cmocka_unit_test(a_write_says_whether_it_read_a_value),
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
         cmocka_unit_test(damage_that_lasts_ends_a_write),
-        cmocka_unit_test(explain_and_shed_have_shards_checked),
+        cmocka_unit_test(who_relies_on_unseen_shards_has_them_checked),
         cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),
         cmocka_unit_test(a_loss_ends_when_the_value_would_have),
     };
