@@ -47,6 +47,7 @@ struct fake_cluster {
     atomic_int modes[FAKE_NODES_MAX];
     atomic_int requests[FAKE_NODES_MAX]; /* requests for keys, taken by each node */
     atomic_int checks[FAKE_NODES_MAX];   /* ... READs among them that ask for a CHECK */
+    atomic_uint promises;                /* PROMISEs, taken by all */
     atomic_uint version;                 /* of the map; a higher one moves every partition on */
     atomic_uint since[FAKE_NODES_MAX];   /* of the map's nodes; 2: this life holds nothing yet */
     atomic_bool stop;

@@ -1,5 +1,5 @@
-/* What a client makes of answers that are well-formed, and that no honest node gives
- * (support/fake_cluster.h). */
+/* What a client makes of answers that are well-formed, and that no honest node gives, or that were
+ * damaged on their way (support/fake_cluster.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -59,13 +59,17 @@ static void damaged_shards_are_passed_over_and_reported(void **state)
 static void a_value_that_always_comes_damaged_is_not_lost(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 300};
+    uint64_t end_us = sherd_clock_now_us() + DEADLINE_US;
 
     greet_all(f);
     assert_int_equal(set(f, "k", TEXT("some value")), SHERD_OK);
     set_modes(f, FAKE_BROKEN);
-    run(f, &op);
-    assert_true(op.outcome == SHERD_TIMEOUT || op.outcome == SHERD_NO_QUORUM);
+    while (f->cluster->promises <= f->cluster->n) { /* until a Finish has begun again */
+        struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 300};
+        assert_true(sherd_clock_now_us() < end_us);
+        run(f, &op);
+        assert_true(op.outcome == SHERD_TIMEOUT || op.outcome == SHERD_NO_QUORUM);
+    }
     set_modes(f, FAKE_GOOD);
     check_value(f, "k", TEXT("some value"));
 }
