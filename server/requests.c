@@ -357,14 +357,12 @@ static bool is_current(struct sherd_service *s, const struct sherd_request *r,
     return false;
 }
 
-/* A few bytes of requests may ask for gigabytes to be sent, or checked. */
+/* A few bytes of requests may ask for gigabytes to be loaded, or copied. */
 static bool fits_reply(const struct sherd_service *s, const struct sherd_request *r,
                        const struct sherd_router_reply *reply)
 {
-    size_t copied = reply->buffer.size + (s->store->ops->shares_frames ? 0 : reply->frame_bytes);
-
     if (reply->checked_bytes > SHERD_REPLY_FULL_BYTES && must_load_shards(s, r)) return false;
-    return !(r->flags & SHERD_WITH_SHARD) || copied <= SHERD_REPLY_FULL_BYTES;
+    return !(r->flags & SHERD_WITH_SHARD) || reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
 }
 
 static void on_key_request(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *frame,

@@ -84,7 +84,6 @@ static inline void sherd_store_check_shards(struct sherd_store *s, struct sherd_
 }
 
 struct sherd_store_ops {
-    bool shares_frames;      /* those of frame() are the stored ones, not copies */
     bool has_shards_at_hand; /* load() and next() give shards, unchecked, without `with_shards` */
 
     /* Fills *out (all zero when there is no record). Entries carry handles for frame(). With

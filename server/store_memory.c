@@ -546,7 +546,6 @@ static const struct sherd_store_ops memory_ops = {
     .fault = memory_fault,
     .limit = memory_limit,
     .shard_bytes = memory_shard_bytes,
-    .shares_frames = true,
     .has_shards_at_hand = true,
     .has_undecided = memory_has_undecided,
     .expire = memory_expire,

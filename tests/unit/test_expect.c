@@ -20,15 +20,15 @@ static void note_expect(struct sherd_store *store, const struct sherd_store_key 
     told[count] = '\0';
 }
 
-/* Of a store whose shards are copied into the reply, which has so many bytes of them. */
+/* Of a store that must load its shards, and has loaded so many bytes for the reply. */
 static const char *told_of(struct sherd_request *group, size_t count, size_t reply_bytes)
 {
     const struct sherd_store_ops *ops = s->store->ops;
     struct sherd_store_ops noting = *ops;
-    const struct sherd_router_reply reply = {.frame_bytes = reply_bytes};
+    const struct sherd_router_reply reply = {.checked_bytes = reply_bytes};
 
     noting.expect = note_expect;
-    noting.shares_frames = noting.has_shards_at_hand = false;
+    noting.has_shards_at_hand = false;
     s->store->ops = &noting;
     sherd_service_locate(s, group, count, &reply);
     s->store->ops = ops;
