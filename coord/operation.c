@@ -111,6 +111,20 @@ static void on_writer_answer(struct sherd_turn *t, uint8_t slot, const struct sh
         sherd_op_on_propose(t);
 }
 
+/* A node whose reply had no room did nothing. In a new round the same requests would share a
+ * message again, and a transaction would never get through. */
+static void on_promise_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_answer *a)
+{
+    uint32_t bit = sherd_slot(slot) & sherd_partition_holders(t->op->partition);
+
+    if (bit != 0 && a->kind == SHERD_NACK && a->reason == SHERD_REASON_FULL) {
+        sherd_effects_send(t->out, SHERD_PROMISE, bit, bit);
+        return;
+    }
+    sherd_finisher_answer(&t->op->finisher, slot, a, t->env);
+    sherd_op_on_promise(t);
+}
+
 static void on_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_answer *a)
 {
     struct sherd_operation *op = t->op;
@@ -130,10 +144,7 @@ static void on_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_ans
         break;
     case SHERD_PHASE_WRITING:
     case SHERD_PHASE_PROPOSING: on_writer_answer(t, slot, a); break;
-    case SHERD_PHASE_PROMISING:
-        sherd_finisher_answer(&op->finisher, slot, a, t->env);
-        sherd_op_on_promise(t);
-        break;
+    case SHERD_PHASE_PROMISING: on_promise_answer(t, slot, a); break;
     case SHERD_PHASE_INSERTING:
         sherd_op_on_insert(t, a->kind == SHERD_ACK ? bit : 0, a->kind == SHERD_ACK ? 0 : bit);
         break;

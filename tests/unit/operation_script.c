@@ -149,7 +149,7 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
                              .flags = letter == 'X' ? SHERD_ANSWER_EXPOSED : 0,
                              .epoch = answers[which].kind == SHERD_STALE ? EPOCH + 1 : EPOCH};
 
-    if (a.kind == SHERD_NACK) {
+    if (a.kind == SHERD_NACK && (letter != 'F' || script.op.phase != SHERD_PHASE_PROMISING)) {
         script.max =
             (struct sherd_ballot){.clock = UINT64_C(1000) << 16, .client = 2, .epoch = EPOCH};
         if (letter == 'H') script.max.clock *= 100;

@@ -114,6 +114,8 @@ static const struct row {
      "r k np a - r k np c !.", SHERD_OK, 7},
     {"update: fewer than f: promise first", SHERD_GOAL_UPDATE, "! R01=5c k M01=5c A01",
      "r k m np c!.", SHERD_OK, 3},
+    {"update: ... again, if its reply had no room", SHERD_GOAL_UPDATE, "! R01=5c k M0=5c F1 M1=5c A01",
+     "r k m - m np c!.", SHERD_OK, 3},
     {"update: ... or after a damaged shard", SHERD_GOAL_UPDATE, "! R01=5c k C0 B12 t R01=5c k M12=5c C0 A12",
      "r k np a - r k m np - c!.", SHERD_OK, 7},
     {"update: ... overtaken meanwhile", SHERD_GOAL_UPDATE, "! R01=5c k M01=6c t R01=6c",
