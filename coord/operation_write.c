@@ -147,7 +147,8 @@ static void on_write_dead(struct sherd_turn *t)
     op->alive = false;
     op->bury = SHERD_BALLOT_ZERO;
     op->promise_write = false;
-    if (w->reason == SHERD_REASON_DAMAGED) op->damaged_attempts++;
+    if ((w->damaged & w->voters) && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX)
+        op->damaged_attempts++;
     if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
     } else if (w->reason == SHERD_REASON_DAMAGED && !may_send_again(op)) {

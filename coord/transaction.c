@@ -50,6 +50,7 @@ static void fill_prepare(const struct sherd_transaction *t, struct sherd_transac
     out->goal = key->reads ? SHERD_GOAL_UPDATE : SHERD_GOAL_SET;
     out->is_provisional = true;
     out->home = t->home;
+    out->promises_first = key->reads && t->earlier_outcome == SHERD_DAMAGED; /* then q will do */
     out->own_clock = out->asker_clock = t->id.clock;
     if (key->reads && key->existed && t->tries == 1) out->expected = key->read;
 }
