@@ -165,13 +165,13 @@ static void note_shards(struct sherd_service *s, const struct sherd_request *r,
 }
 
 /* Whether the store is to load the shards, and so check them. A PROMISE vouches for its shards,
- * or a Finish could not tell a link's damage from a loss. An INSERT replaces a damaged one. A
- * reader checks for itself, and asks for a CHECK if it finds fault. */
+ * or a Finish could not tell a link's damage from a loss. A reader checks for itself, and asks for
+ * a CHECK if it finds fault. */
 static bool must_load_shards(const struct sherd_service *s, const struct sherd_request *r)
 {
     bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
 
-    if (r->kind != SHERD_READ) return sends || r->kind == SHERD_INSERT;
+    if (r->kind != SHERD_READ) return sends;
     return (r->flags & SHERD_CHECK) || (sends && !s->store->ops->has_shards_at_hand);
 }
 

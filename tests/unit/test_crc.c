@@ -73,14 +73,7 @@ static void hold_what_has_rotted(void)
     rot();
 }
 
-static void an_insert_replaces_what_has_rotted(void **state)
-{
-    (void)state;
-    hold_what_has_rotted();
-    serve(insert());
-    assert_memory_equal(held().entries[0].shard.data, "x", 1);
-}
-
+/* Once found, it is replaced by an INSERT. */
 static void is_found_by(enum sherd_message_kind kind, uint8_t flags)
 {
     struct sherd_request r = request_of(kind, 0);
@@ -91,6 +84,8 @@ static void is_found_by(enum sherd_message_kind kind, uint8_t flags)
     serve(r);
     assert_int_equal(s->damage.shards, 1);
     assert_int_equal(s->repair.count, 1);
+    serve(insert());
+    assert_memory_equal(held().entries[0].shard.data, "x", 1);
 }
 
 static void a_check_finds_what_has_rotted(void **state)
@@ -143,9 +138,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_damaged_prepare_is_refused_for_good), TEST(so_is_an_empty_one),
         TEST(a_damaged_insert_replaces_nothing),     TEST(a_damaged_proposal_drops_nothing),
-        TEST(an_insert_replaces_what_has_rotted),    TEST(a_check_finds_what_has_rotted),
-        TEST(a_promise_finds_what_has_rotted),       TEST(a_read_from_memory_checks_nothing),
-        TEST(one_message_has_only_so_much_checked),
+        TEST(a_check_finds_what_has_rotted),         TEST(a_promise_finds_what_has_rotted),
+        TEST(a_read_from_memory_checks_nothing),     TEST(one_message_has_only_so_much_checked),
     };
 
     return cmocka_run_group_tests_name("crc", tests, NULL, NULL);
