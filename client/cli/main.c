@@ -84,7 +84,7 @@ static void print_general(FILE *out, const char *group)
     fputs(
         "\nExit codes: 0 ok, 1 not found, 2 usage, 3 not committed, 4 uncertain, 5 no quorum or "
         "not\n"
-        "healthy, 6 environment (no cluster, port in use, files), 7 lost.\n"
+        "healthy, 6 environment (no cluster, port in use, files, a bad link), 7 lost.\n"
         "--json: every line is one object with 'outcome' and 'exit_code', failures with 'error'.\n"
         "'sherd COMMAND --help' has examples.\n",
         out);
