@@ -33,4 +33,6 @@ expect 0 sherd ns create copies --code 1+2
 expect 0 damaging 0x01 -n copies incr counter; prints 1
 printf 'get counter\nset counter 2\nset other 3\ncommit\n' >"$work/script"
 expect 0 damaging 0x01 -n copies txn <"$work/script"
+expect 0 sherd -n copies get counter; prints 2
+expect 0 sherd -n copies get other;   prints 3
 echo ok
