@@ -84,6 +84,7 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     if (r->at_once || r->ask_all) others = holders(r) & ~shards;
     r->verdict = SHERD_READER_RUNNING;
     r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = 0;
+    r->met_damage = false;
     r->answers = sherd_answers_in(r->seen, SHERD_SEEN_MAX);
     give_up_later(r, env);
     hedge_later(r, env);
@@ -166,14 +167,16 @@ static bool needs_finish(const struct sherd_reader *r)
 }
 
 /* All have answered, and that does not settle it. LOST is only certain from a PROMISE: nodes
- * answered this at different times. */
+ * answered this at different times. Not from one whose shards come damaged, as these did: it would
+ * only refuse the key's writers, again and again. */
 static enum sherd_reader_verdict doubt(const struct sherd_reader *r)
 {
     const struct sherd_seen *seen = r->choice.seen;
 
     if (r->choice.verdict == SHERD_CHOICE_WAIT && !needs_finish(r)) return SHERD_READER_AGAIN;
-    if (seen && seen->committed != 0 && sherd_slots_count(seen->holds) < r->partition->k)
-        return SHERD_READER_OVERTAKEN;
+    if (!seen || seen->committed == 0) return SHERD_READER_POSSIBLE;
+    if (sherd_slots_count(seen->holds) < r->partition->k) return SHERD_READER_OVERTAKEN;
+    if (r->choice.verdict == SHERD_CHOICE_LOST && r->met_damage) return SHERD_READER_AGAIN;
     return SHERD_READER_POSSIBLE;
 }
 
@@ -211,6 +214,7 @@ void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sher
     }
     if (a->kind == SHERD_STATE) {
         r->answered |= bit;
+        if (a->flags & SHERD_ANSWER_DAMAGED) r->met_damage = true;
         sherd_answers_add(&r->answers, slot, a->entries, a->entry_count);
     } else {
         r->failed |= bit;

@@ -32,6 +32,7 @@ struct sherd_reader {
     uint32_t answered; /* latest request answered, or known to stay unanswered */
     uint32_t failed;   /* STALE, connection lost */
     uint32_t stale;    /* know a newer epoch */
+    bool met_damage;   /* a shard came that does not fit its CRC */
     struct sherd_answers answers;
     struct sherd_choice choice;
     uint64_t give_up_us, due_us;

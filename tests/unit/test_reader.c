@@ -2,6 +2,7 @@
  *   events: one word each. Digits are slots; after = what they hold: - nothing, 5 prepared,
  *     5c committed, with x without an intact shard, with m metadata only, by commas
  *     R answer   S STALE of a newer epoch   L STALE of the same   N nack   F nack, full   g gone
+ *     D as R, and a shard was damaged on its way
  *     t its timer is due   e its timer, too early   h ten, i four milliseconds later
  *     z half a second later   w the same, and nobody looks at the clock
  *   asked: a group per event, - for nobody; slots that are asked for metadata only after a ~ */
@@ -80,6 +81,9 @@ static const struct row {
     {"... or if who was gone is back",    1, 3, VALUE | BEHIND(7), 7, "g0 z", "0~1 2 -", "again"},
     {"a newer write is in flight",        2, 4, VALUE, 15, "R0=5c R1=6c R2=6cx R3=6cx", "01 - 23 - -", "possible 6"},
     {"... or has overtaken the first answers", 4, 6, VALUE, 63, "R0123=5c,6 R45=7c", "0123 45 -", "overtaken"},
+    {"no shards are left: to a Finish",   1, 3, VALUE, 7,  "R012=5cx", "0~1 2", "possible 5"},
+    {"... not if they came damaged",      1, 3, VALUE, 7,  "D012=5cx", "0~1 2", "again"},
+    {"... unless it is undecided",        1, 3, VALUE, 7,  "D012=5x", "0~1 2", "possible 5"},
     {"at once: all are asked, not awaited", 2, 4, VALUE | AT_ONCE, 15, "R23=5c", "0123 -", "complete 5"},
     {"... without the value for metadata", 2, 4, AT_ONCE, 15, "R23=5cm", "~0123 -", "complete 5"},
     {"all: not before the last",          1, 3, VALUE | ALL, 7, "R01=5c R2=-", "0~12 - -", "complete 5"},
@@ -132,14 +136,16 @@ static const char *parse_entry(const char *word, struct sherd_entry *e)
 
 static void answer(const char *word, uint8_t slot)
 {
-    struct sherd_answer a = {.kind = *word == 'R'          ? SHERD_STATE
+    bool shows = *word == 'R' || *word == 'D';
+    struct sherd_answer a = {.kind = shows                 ? SHERD_STATE
                                      : strchr("NF", *word) ? SHERD_NACK
                                                            : SHERD_STALE,
                              .reason = *word == 'F' ? SHERD_REASON_FULL : SHERD_REASON_NONE,
                              .epoch = *word == 'S' ? 2 : 1};
     const char *held = strchr(word, '=');
 
-    while (*word == 'R' && *++held && *held != ' ' && *held != '-')
+    if (*word == 'D') a.flags = SHERD_ANSWER_DAMAGED;
+    while (shows && *++held && *held != ' ' && *held != '-')
         held = parse_entry(held, &a.entries[a.entry_count++]) - 1;
     sherd_reader_answer(&r, slot, &a, &env, &out);
 }
