@@ -63,6 +63,7 @@ struct sherd_transaction {
     /* What the try before ended with. */
     enum sherd_outcome earlier_outcome;
     uint16_t earlier_failed_index;
+    bool met_damage; /* in any try: a shard was refused as damaged */
 };
 
 /* What an operation is to do: the fields of struct sherd_operation of these names. Task `count` is

@@ -162,6 +162,7 @@ static void after_damage_what_was_read_is_promised_first(void **state)
     keys[0] = key_of('w');
     keys[1] = key_of('b');
     expect_of_try(&t, false, "DO", SHERD_DAMAGED, 0);
+    expect_of_try(&t, false, "CO", SHERD_CONFLICT, 0); /* the link is no better for that */
     begin(&t, ID, &clean, false);
     for (uint16_t i = 0; i < t.count; i++) {
         assert_true(sherd_transaction_get_task(&t, i, &task));
