@@ -13,12 +13,14 @@ enum {
     AGAIN_MS = 250, /* doubled with each try, up to */
     AGAIN_MS_MAX = 4000,
     PATIENCE_MS = 60000, /* by then a silent holder has mostly been replaced */
+    FAILURES_MAX = 2,    /* of a key, while there are more keys than */
+    FAILING_KEYS_MAX = 256,
 };
 
 struct repair {
     struct sherd_repairs *queue;
     uint64_t hash, since_ms, due_ms;
-    uint32_t again_ms, value_size;
+    uint32_t again_ms, value_size, failures;
     bool used, running;
     bool again; /* asked for once more while it runs: it may have passed by what is missing now */
     uint16_t key_size;
@@ -131,6 +133,7 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
     r->running = false;
     q->running--;
     if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND) {
+        r->failures++;
         put_off(r, q->now_ms);
         return;
     }
@@ -141,6 +144,7 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
     }
     r->due_ms = q->now_ms;
     r->again_ms = AGAIN_MS;
+    r->failures = 0;
 }
 
 static bool all_answer(const struct sherd_sealed *sealed, const struct sherd_turn *t,
@@ -155,6 +159,13 @@ static bool all_answer(const struct sherd_sealed *sealed, const struct sherd_tur
                             sherd_partition_holders(&map->partitions[index]));
 }
 
+/* Others wait for its place, which could be repaired. */
+static void leave_to_pass(struct sherd_repairs *q, struct repair *r, const struct sherd_turn *t)
+{
+    mark_partition(t, (struct sherd_bytes){r->key, r->key_size}, r->hash);
+    remove_key(q, r);
+}
+
 static void try_key(struct sherd_repairs *q, struct repair *r, const struct sherd_sealed *sealed,
                     const struct sherd_turn *t)
 {
@@ -166,8 +177,7 @@ static void try_key(struct sherd_repairs *q, struct repair *r, const struct sher
         r->again = false;
         q->running++;
     } else if (!sherd_repairs_has_room(q) && t->now_ms - r->since_ms >= PATIENCE_MS) {
-        mark_partition(t, key, r->hash); /* others wait for its place, which could be repaired */
-        remove_key(q, r);
+        leave_to_pass(q, r, t);
     } else {
         put_off(r, t->now_ms);
     }
@@ -187,6 +197,8 @@ void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *seal
         if (r->running || r->due_ms > t->now_ms) continue;
         if (sherd_sealed_is_dropped(sealed, (struct sherd_bytes){r->key, r->key_size}))
             remove_key(q, r);
+        else if (r->failures >= FAILURES_MAX && q->count > FAILING_KEYS_MAX)
+            leave_to_pass(q, r, t);
         else
             try_key(q, r, sealed, t);
     }

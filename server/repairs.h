@@ -1,7 +1,8 @@
 /* repairs.h - keys that must be repaired, tried again until every holder has its shard.
  *
- * Bounded. What does not fit any more marks its partition instead, for a pass over all of it. A key
- * is not tried while a holder of its partition is silent: that could not succeed. */
+ * Bounded. What does not fit any more marks its partition instead, for a pass over all of it; so
+ * do keys that go on failing, but for a few. A key is not tried while a holder of its partition is
+ * silent: that could not succeed. */
 #ifndef SHERD_SERVER_REPAIRS_H
 #define SHERD_SERVER_REPAIRS_H
 

@@ -336,6 +336,25 @@ static void repairs_that_wait_too_long_make_room_for_others(void **state)
     sherd_repairs_free(q);
 }
 
+/* As while a node refuses all its shards. */
+static void repairs_that_go_on_failing_make_room_for_others(void **state)
+{
+    struct world *w = *state;
+    struct sherd_repairs *q = waiting_repairs(w);
+
+    w->engine->silent[1] = false;
+    for (unsigned ms = 0; ms < 10000; ms += 10) {
+        w->turn.now_ms += 10;
+        sherd_repairs_turn(q, &w->sealed, &w->turn);
+        while (fake_op_count(w->engine) > 0)
+            fake_finish(w->engine, SHERD_NO_QUORUM);
+        w->engine->op_count = 0; /* it has room for fewer than these */
+    }
+    assert_int_equal(sherd_repairs_count(q), 256);
+    assert_int_equal(w->progress.rescan_asked[0], 3);
+    sherd_repairs_free(q);
+}
+
 static void more_repairs_than_fit_become_a_rescan(void **state)
 {
     struct world *w = *state;
@@ -470,6 +489,7 @@ int main(void)
         CASE(nothing_of_a_dropped_namespace_is_repaired),
         CASE(a_lost_page_is_asked_for_again),
         CASE(repairs_that_wait_too_long_make_room_for_others),
+        CASE(repairs_that_go_on_failing_make_room_for_others),
         CASE(more_repairs_than_fit_become_a_rescan),
         CASE(no_round_where_another_leads),
         CASE(no_round_while_an_older_epoch_is_open),
