@@ -1,5 +1,4 @@
-/* Which passes the recovery daemon runs, and when. This node is number 0; in partition 0 it holds
- * slot 0, in partition 1 slot 2. */
+/* Which passes the recovery daemon runs, and when. Those that fail: test_recovery_again.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,95 +7,11 @@
 
 #include <cmocka.h>
 
-#include "server/recovery.h"
-#include "tests/support/fake_engine.h"
+#include "tests/unit/recovery_world.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { SLOTS = 3, WALL_MS = 1000000, NOT_LIVE = 9 };
-
-struct world {
-    struct sherd_engine *engine;
-    struct sherd_progress progress;
-    struct sherd_sealed sealed;
-    struct sherd_jobs jobs;
-    struct sherd_turn turn;
-    struct sherd_recovery *recovery;
-};
-
-static struct world *open_world(uint16_t partitions)
-{
-    struct world *w = calloc(1, sizeof(*w));
-
-    w->engine = fake_engine_new();
-    w->engine->end = SHERD_LISTING_WAIT;
-    w->engine->heard = 7;
-    w->engine->epoch = 1;
-    w->jobs.engine = w->engine;
-    w->turn = (struct sherd_turn){.engine = w->engine,
-                                  .jobs = &w->jobs,
-                                  .progress = &w->progress,
-                                  .now_ms = 10000,
-                                  .now_us = 10000000,
-                                  .wall_ms = WALL_MS};
-    sherd_sealed_init(&w->sealed, 0, 1);
-    w->sealed.map = fake_map(partitions, SLOTS);
-    w->sealed.report.live = 1;
-    assert_int_equal(sherd_recovery_new(0, UINT32_MAX, &w->recovery), 0);
-    return w;
-}
-
-static void close_world(struct world *w)
-{
-    sherd_recovery_free(w->recovery);
-    assert_int_equal(w->engine->listings_open, 0);
-    sherd_jobs_fini(&w->jobs);
-    sherd_sealed_fini(&w->sealed);
-    fake_engine_free(w->engine);
-    free(w);
-}
-
-static int set_up(void **state)
-{
-    *state = open_world(2);
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    close_world(*state);
-    return 0;
-}
-
-static void turn(struct world *w, bool changed)
-{
-    sherd_recovery_turn(w->recovery, &w->sealed, changed, &w->turn);
-}
-
-static void advance_us(struct world *w, unsigned us)
-{
-    w->turn.now_us += us;
-    w->turn.now_ms = w->turn.now_us / 1000;
-}
-
-static void pass_time(struct world *w, unsigned ms)
-{
-    for (; ms > 0; ms -= 50) {
-        advance_us(w, 50000);
-        turn(w, false);
-    }
-}
-
-static void make_learner(struct world *w, uint16_t index)
-{
-    struct sherd_partition *p = &w->sealed.map->partitions[index];
-    uint8_t slot = p->node[0] == 0 ? 0 : p->node[1] == 0 ? 1 : 2;
-
-    p->voters &= ~sherd_slot(slot);
-    p->learners |= sherd_slot(slot);
-    p->incarnation[slot] += 500;
-    w->engine->heard = p->voters;
-}
+enum { NOT_LIVE = 9 };
 
 /* What partition 0 may look like. */
 static void as_it_is(struct world *w, struct sherd_partition *p) { (void)w, (void)p; }
@@ -228,23 +143,6 @@ static void a_scanned_partition_is_reported(void **state)
     w->engine->end = SHERD_LISTING_END;
     turn(w, true);
     assert_true(sherd_bit(w->sealed.report.scanned, 0));
-}
-
-static void what_failed_is_repeated_more_and_more_slowly(void **state)
-{
-    struct world *w = *state;
-    static const unsigned after_ms[] = {200, 400, 800, 1600, 2000, 2000};
-
-    make_learner(w, 0);
-    w->engine->end = SHERD_LISTING_FAILED;
-    turn(w, true);
-    for (unsigned i = 0; i < LEN(after_ms); i++) {
-        assert_int_equal(w->engine->listings_opened, i + 1);
-        pass_time(w, after_ms[i] - 50);
-        assert_int_equal(w->engine->listings_opened, i + 1);
-        pass_time(w, 50);
-    }
-    assert_false(sherd_bit(w->sealed.report.rebuilt, 0));
 }
 
 static void a_new_epoch_begins_at_once(void **state)
@@ -568,7 +466,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(a_rebuilt_partition_is_reported),
         CASE(a_scanned_partition_is_reported),
-        CASE(what_failed_is_repeated_more_and_more_slowly),
         CASE(a_new_epoch_begins_at_once),
         CASE(recover_looks_at_everything),
         CASE(recover_waits_for_a_rebuild),

@@ -1,0 +1,87 @@
+/* How the recovery daemon repeats a pass that did not succeed. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "tests/unit/recovery_world.h"
+
+#define LEN(a) (sizeof(a) / sizeof((a)[0]))
+
+/* One value of partition 0 that slots 1 and 2 hold, with shards that do not give its checksum. */
+static void list_a_value(struct world *w)
+{
+    struct sherd_listed *listed = &w->engine->listed[w->engine->listed_count++];
+    struct sherd_entry e = {.meta.size = 4, .committed = true, .has_shard = true};
+
+    e.ballot = e.version = (struct sherd_ballot){.clock = 1, .epoch = 1};
+    e.shard = (struct sherd_bytes){"ab", 2};
+    listed->key = (struct sherd_bytes){"key", 3};
+    listed->answers = sherd_answers_in(listed->seen, SHERD_SEEN_MAX);
+    sherd_answers_add(&listed->answers, 0, NULL, 0);
+    for (uint8_t slot = 1; slot < SLOTS; slot++) {
+        listed->shards[slot] = e.shard;
+        listed->shard_version[slot] = e.version;
+        sherd_answers_add(&listed->answers, slot, &e, 1);
+    }
+    w->engine->end = SHERD_LISTING_END;
+}
+
+static void fail_the_repair(struct world *w)
+{
+    assert_int_equal(fake_op_count(w->engine), 1);
+    fake_finish(w->engine, SHERD_NO_QUORUM);
+    turn(w, false);
+}
+
+static void expect_a_pass_after(struct world *w, unsigned ms)
+{
+    unsigned before = w->engine->listings_opened;
+
+    pass_time(w, ms - 50);
+    assert_int_equal(w->engine->listings_opened, before);
+    pass_time(w, 50);
+    assert_int_equal(w->engine->listings_opened, before + 1);
+}
+
+static void what_failed_is_repeated_more_and_more_slowly(void **state)
+{
+    static const unsigned after_ms[] = {200, 400, 800, 1600, 2000, 2000};
+    struct world *w = *state;
+
+    make_learner(w, 0);
+    w->engine->end = SHERD_LISTING_FAILED;
+    turn(w, true);
+    for (unsigned i = 0; i < LEN(after_ms); i++)
+        expect_a_pass_after(w, after_ms[i]);
+    assert_false(sherd_bit(w->sealed.report.rebuilt, 0));
+}
+
+static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
+{
+    static const unsigned after_ms[] = {200, 400, 800, 1600, 3200, 6400, 12800, 25600, 30000};
+    struct world *w = *state;
+
+    list_a_value(w);
+    turn(w, true);
+    w->progress.rescan_asked[0] = 1;
+    turn(w, false);
+    expect_a_pass_after(w, 1000);
+    for (unsigned i = 0; i < LEN(after_ms); i++) {
+        fail_the_repair(w);
+        expect_a_pass_after(w, after_ms[i]);
+    }
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(what_failed_is_repeated_more_and_more_slowly),
+        TEST(a_catch_up_whose_repairs_fail_rests_longer),
+    };
+
+    return cmocka_run_group_tests_name("recovery: again", tests, NULL, NULL);
+}
