@@ -166,13 +166,15 @@ static void note_shards(struct sherd_service *s, const struct sherd_request *r,
 
 /* Whether the store is to load the shards, and so check them. A PROMISE vouches for its shards,
  * or a Finish could not tell a link's damage from a loss. A reader checks for itself, and asks for
- * a CHECK if it finds fault. */
+ * a CHECK if it finds fault. A disk has checked what it sent, and a repair would have it read
+ * shards that nobody needs: there a CHECK is for the user who asks. */
 static bool must_load_shards(const struct sherd_service *s, const struct sherd_request *r)
 {
     bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
 
     if (r->kind != SHERD_READ) return sends;
-    return (r->flags & SHERD_CHECK) || (sends && !s->store->ops->has_shards_at_hand);
+    if (s->store->ops->has_shards_at_hand) return (r->flags & SHERD_CHECK) != 0;
+    return sends || (r->flags & (SHERD_CHECK | SHERD_UNNOTICED)) == SHERD_CHECK;
 }
 
 /* Also an empty shard: what is taken here must pass every later check. */

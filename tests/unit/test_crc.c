@@ -91,7 +91,7 @@ static void is_found_by(enum sherd_message_kind kind, uint8_t flags)
 static void a_check_finds_what_has_rotted(void **state)
 {
     (void)state;
-    is_found_by(SHERD_READ, SHERD_CHECK);
+    is_found_by(SHERD_READ, SHERD_CHECK | SHERD_UNNOTICED);
 }
 
 static void a_promise_finds_what_has_rotted(void **state)
@@ -110,6 +110,24 @@ static void a_read_from_memory_checks_nothing(void **state)
     r.flags = SHERD_WITH_SHARD;
     serve(r);
     assert_int_equal(s->damage.shards, 0);
+}
+
+static void a_disk_is_not_read_for_a_repairs_check(void **state)
+{
+    static struct sherd_store_ops as_a_disk;
+    struct sherd_request r = request_of(SHERD_READ, 0);
+
+    (void)state;
+    as_a_disk = *s->store->ops;
+    as_a_disk.has_shards_at_hand = false;
+    s->store->ops = &as_a_disk;
+    hold_what_has_rotted();
+    r.flags = SHERD_CHECK | SHERD_UNNOTICED;
+    serve(r);
+    assert_int_equal(s->damage.shards, 0);
+    r.flags = SHERD_CHECK;
+    serve(r);
+    assert_int_equal(s->damage.shards, 1);
 }
 
 static void one_message_has_only_so_much_checked(void **state)
@@ -136,10 +154,11 @@ static void one_message_has_only_so_much_checked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(a_damaged_prepare_is_refused_for_good), TEST(so_is_an_empty_one),
-        TEST(a_damaged_insert_replaces_nothing),     TEST(a_damaged_proposal_drops_nothing),
-        TEST(a_check_finds_what_has_rotted),         TEST(a_promise_finds_what_has_rotted),
-        TEST(a_read_from_memory_checks_nothing),     TEST(one_message_has_only_so_much_checked),
+        TEST(a_damaged_prepare_is_refused_for_good),  TEST(so_is_an_empty_one),
+        TEST(a_damaged_insert_replaces_nothing),      TEST(a_damaged_proposal_drops_nothing),
+        TEST(a_check_finds_what_has_rotted),          TEST(a_promise_finds_what_has_rotted),
+        TEST(a_read_from_memory_checks_nothing),      TEST(one_message_has_only_so_much_checked),
+        TEST(a_disk_is_not_read_for_a_repairs_check),
     };
 
     return cmocka_run_group_tests_name("crc", tests, NULL, NULL);
