@@ -80,9 +80,8 @@ struct sherd_run {
     uint64_t evicting_bytes;      /* its part of the engine's */
     struct sherd_bytes value;     /* to be written: the caller's, or in `made` */
     struct sherd_namespace rules; /* for what is written; zero: none */
-    uint8_t *decoded, *made;      /* the current value; the new one where the client makes it */
-    uint8_t *packed;              /* what the current value's shards are of, where it is PACKED */
-    size_t packed_size;
+    struct sherd_joined decoded;  /* the current value; malloc'ed */
+    uint8_t *made;                /* the new one, where the client makes it */
     int64_t number;
     uint8_t key[SHERD_KEY_BYTES_MAX];
 };

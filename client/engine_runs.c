@@ -73,9 +73,9 @@ static struct sherd_run *take_run(struct sherd_engine *e)
 
 void sherd_run_drop_decoded(struct sherd_run *run)
 {
-    free(run->decoded);
-    free(run->packed);
-    run->decoded = run->packed = NULL;
+    free(run->decoded.value);
+    free(run->decoded.packed);
+    run->decoded = (struct sherd_joined){0};
 }
 
 static void drop_bytes(struct sherd_run *run)

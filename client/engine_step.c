@@ -189,30 +189,15 @@ static struct sherd_ecc *ecc_of(const struct sherd_engine *e, const struct sherd
     return sherd_codes_of(&e->codes, run->op.partition);
 }
 
-static int unpack(struct sherd_engine *e, struct sherd_run *run)
-{
-    const struct sherd_operation *op = &run->op;
-    int rc;
-
-    free(run->packed);
-    run->packed = NULL;
-    rc = sherd_pieces_join_packed(&run->pieces, ecc_of(e, run), op->version, &run->packed,
-                                  &run->packed_size);
-    if (rc < 0) return rc;
-    return sherd_unpack((struct sherd_bytes){run->packed, run->packed_size}, &op->found,
-                        run->decoded);
-}
-
-/* The value of op.version into run->decoded. 0, -ENOMEM, or what sherd_pieces_join says. */
+/* The value of op.version into run->decoded. 0, or an error as of sherd_pieces_join. */
 static int decode(struct sherd_engine *e, struct sherd_run *run)
 {
     const struct sherd_operation *op = &run->op;
 
-    free(run->decoded);
-    run->decoded = malloc(op->found.size ? op->found.size : 1);
-    if (!run->decoded) return -ENOMEM;
-    if (op->found.flags & SHERD_META_PACKED) return unpack(e, run);
-    return sherd_pieces_join(&run->pieces, ecc_of(e, run), op->version, &op->found, run->decoded);
+    free(run->decoded.value);
+    run->decoded.value = malloc(op->found.size ? op->found.size : 1);
+    if (!run->decoded.value) return -ENOMEM;
+    return sherd_pieces_join(&run->pieces, ecc_of(e, run), op->version, &op->found, &run->decoded);
 }
 
 static void on_decode(struct sherd_engine *e, struct sherd_run *run)
@@ -232,9 +217,9 @@ static void on_encode_old(struct sherd_engine *e, struct sherd_run *run)
     struct sherd_bytes value = {NULL, run->op.found.size};
     int rc = decode(e, run);
 
-    value.data = run->decoded;
-    if (run->op.found.flags & SHERD_META_PACKED)
-        value = (struct sherd_bytes){run->packed, run->packed_size}; /* the same shards again */
+    value.data = run->decoded.value;
+    if (run->op.found.flags & SHERD_META_PACKED) /* the same shards again */
+        value = (struct sherd_bytes){run->decoded.packed, run->decoded.packed_size};
     /* Servers do this, beside a full store: each form of the value goes as soon as it can. */
     if (rc == 0 && sherd_goal_is_upkeep(run->op.goal)) sherd_pieces_reset(&run->pieces);
     if (rc == 0) rc = sherd_shards_encode(&run->old, ecc_of(e, run), value);
@@ -324,7 +309,7 @@ static void on_compute(struct sherd_engine *e, struct sherd_run *run)
             follow(e, run, SHERD_EVENT_CORRUPT, SHERD_OK);
             return;
         }
-        current.bytes = (struct sherd_bytes){run->decoded, op->found.size};
+        current.bytes = (struct sherd_bytes){run->decoded.value, op->found.size};
     }
     outcome = run->user ? sherd_compute(run->user, &current, e->wall_ms, &value) : SHERD_TIMEOUT;
     if (outcome == SHERD_OK && sherd_rules_forbid(&run->rules, value.head.size + value.tail.size))

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/packed.h"
 #include "coord/prefetch.h"
 #include "coord/wire.h"
 
@@ -134,38 +135,68 @@ static void gather(struct sherd_pieces *p, const struct sherd_ecc *ecc, struct s
     }
 }
 
-int sherd_pieces_join_packed(struct sherd_pieces *p, struct sherd_ecc *ecc,
-                             struct sherd_ballot version, uint8_t **out, size_t *size)
+static int join_packed(struct sherd_ecc *ecc, const void *const shards[], size_t size,
+                       const struct sherd_meta *meta, struct sherd_joined *out)
 {
-    const void *shards[SHERD_SLOTS_MAX] = {NULL};
-    size_t i = 0;
     int rc;
 
-    while (i < p->count && !sherd_ballot_equal(p->list[i].version, version))
-        i++;
-    if (i == p->count) return -ENODATA;
-    gather(p, ecc, version, p->list[i].size, shards);
-    *size = sherd_ecc_k(ecc) * p->list[i].size;
-    *out = malloc(*size);
-    if (!*out) return -ENOMEM;
-    rc = sherd_ecc_join(ecc, shards, *size, *out);
-    if (rc < 0) {
-        free(*out);
-        *out = NULL;
+    free(out->packed);
+    out->packed_size = sherd_ecc_k(ecc) * size;
+    out->packed = malloc(out->packed_size);
+    if (!out->packed) return -ENOMEM;
+    rc = sherd_ecc_join(ecc, shards, out->packed_size, out->packed);
+    if (rc < 0) return rc;
+    return sherd_unpack((struct sherd_bytes){out->packed, out->packed_size}, meta, out->value);
+}
+
+int sherd_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
+               const struct sherd_meta *meta, struct sherd_joined *out)
+{
+    int rc;
+
+    if (meta->flags & SHERD_META_PACKED) return join_packed(ecc, shards, size, meta, out);
+    rc = sherd_ecc_join(ecc, shards, meta->size, out->value);
+    if (rc < 0) return rc;
+    return sherd_checksum(out->value, meta->size) == meta->checksum ? 0 : -EBADMSG;
+}
+
+/* Each of the k shards that were used is left out in turn, for the next one at hand. */
+static int join_without_one(struct sherd_ecc *ecc, const void *shards[], size_t size,
+                            const struct sherd_meta *meta, struct sherd_joined *out)
+{
+    int rc = -EBADMSG;
+
+    for (unsigned slot = 0, tried = 0; rc == -EBADMSG && tried < sherd_ecc_k(ecc); slot++) {
+        const void *left_out = shards[slot];
+
+        if (!left_out) continue;
+        shards[slot] = NULL;
+        rc = sherd_join(ecc, shards, size, meta, out);
+        shards[slot] = left_out;
+        tried++;
     }
-    return rc;
+    return rc == -ENODATA ? -EBADMSG : rc;
+}
+
+/* Of the first piece of this version; 0: there is none. */
+static size_t size_at_hand(const struct sherd_pieces *p, struct sherd_ballot version)
+{
+    for (size_t i = 0; i < p->count; i++)
+        if (sherd_ballot_equal(p->list[i].version, version)) return p->list[i].size;
+    return 0;
 }
 
 int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,
-                      const struct sherd_meta *meta, void *value)
+                      const struct sherd_meta *meta, struct sherd_joined *out)
 {
     const void *shards[SHERD_SLOTS_MAX] = {NULL};
+    size_t size = sherd_ecc_shard_size(sherd_ecc_k(ecc), meta->size);
     int rc;
 
-    gather(p, ecc, version, sherd_ecc_shard_size(sherd_ecc_k(ecc), meta->size), shards);
-    rc = sherd_ecc_join(ecc, shards, meta->size, value);
-    if (rc < 0) return rc;
-    return sherd_checksum(value, meta->size) == meta->checksum ? 0 : -EBADMSG;
+    if (meta->flags & SHERD_META_PACKED) size = size_at_hand(p, version);
+    gather(p, ecc, version, size, shards);
+    rc = sherd_join(ecc, shards, size, meta, out);
+    return rc == -EBADMSG ? join_without_one(ecc, shards, size, meta, out) : rc;
 }
 
 /* ---- out ---- */

@@ -50,15 +50,23 @@ bool sherd_piece_is_intact(const struct sherd_entry *entry, unsigned k);
 int sherd_pieces_add(struct sherd_pieces *p, uint8_t slot, const struct sherd_entry *entry,
                      zmq_msg_t *frame);
 
-/* Puts the value of `version` together in `value` (meta->size bytes) and compares its checksum.
- * -ENODATA: fewer than k pieces; -EBADMSG: the checksum is wrong. */
-int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,
-                      const struct sherd_meta *meta, void *value);
+/* A value that is put together. */
+struct sherd_joined {
+    uint8_t *value; /* the caller gives room for meta->size bytes */
+    /* What a PACKED value's shards were cut from, and at most k - 1 bytes more. NULL at first;
+     * the caller frees it, also after an error. */
+    uint8_t *packed;
+    size_t packed_size;
+};
 
-/* What a PACKED value's shards were cut from, and at most k - 1 bytes more: *out is malloc'ed, and
- * the caller's. -ENODATA: fewer than k pieces; -ENOMEM. */
-int sherd_pieces_join_packed(struct sherd_pieces *p, struct sherd_ecc *ecc,
-                             struct sherd_ballot version, uint8_t **out, size_t *size);
+/* Makes the value from the lowest k of `shards` (by slot; NULL: not at hand), of `size` bytes each,
+ * and compares its checksum. -ENODATA: fewer than k; -EBADMSG: the checksum is wrong; -ENOMEM. */
+int sherd_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
+               const struct sherd_meta *meta, struct sherd_joined *out);
+
+/* Likewise from the pieces of `version`. Of more than k, one may be wrong. */
+int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,
+                      const struct sherd_meta *meta, struct sherd_joined *out);
 
 /* Zero it before first use. */
 struct sherd_shards {

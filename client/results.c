@@ -42,8 +42,8 @@ static void fill_found(struct sherd_run *run, struct sherd_op *op)
     if (op->kind != SHERD_OP_GET || op->large != 0) return;
     op->result.size = run->op.found.size;
     if (op->result.size == 0) return;
-    op->result.data = run->decoded;
-    run->decoded = NULL;
+    op->result.data = run->decoded.value;
+    run->decoded.value = NULL;
 }
 
 static char *copy_text(struct sherd_bytes text)

@@ -47,6 +47,9 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
         return;
     }
     if (promised < quorum.q) return;
+    if (f->hears_all && env->now_us < f->due_us &&
+        (f->answered | f->failed) != sherd_partition_holders(f->partition))
+        return;
     sherd_choose(f->partition, &f->answers, env->wall_ms, &f->choice);
     switch (f->choice.verdict) {
     case SHERD_CHOICE_COMPLETE:
@@ -97,7 +100,8 @@ void sherd_finisher_gone(struct sherd_finisher *f, uint32_t slots, const struct 
 void sherd_finisher_timer(struct sherd_finisher *f, const struct sherd_env *env)
 {
     if (f->verdict != SHERD_FINISHER_RUNNING || env->now_us < f->due_us) return;
-    end(f, SHERD_FINISHER_AGAIN);
+    if (f->hears_all) look(f, env);
+    if (f->verdict == SHERD_FINISHER_RUNNING) end(f, SHERD_FINISHER_AGAIN);
 }
 
 struct sherd_ballot sherd_finisher_kept(const struct sherd_finisher *f)

@@ -82,4 +82,11 @@ void sherd_op_on_resolved(struct sherd_turn *t, enum sherd_outcome outcome);
 void sherd_op_apply(struct sherd_turn *t);
 void sherd_op_on_propose(struct sherd_turn *t);
 
+/* After a value came out with a wrong checksum: one shard may be wrong though it fits its CRC, and
+ * with more than k at hand the owner can leave it out. */
+static inline bool sherd_op_wants_all_shards(const struct sherd_operation *op)
+{
+    return op->corrupt_reads > 0;
+}
+
 #endif

@@ -55,7 +55,7 @@ static void damaged_shards_are_passed_over_and_reported(void **state)
     free(bytes);
 }
 
-/* Its nodes have it whole: a marker of its loss would destroy it. */
+/* Its nodes have it whole: a Finish is of no use, and a marker of its loss would destroy it. */
 static void a_value_that_always_comes_damaged_is_not_lost(void **state)
 {
     struct fixture *f = *state;
@@ -64,7 +64,7 @@ static void a_value_that_always_comes_damaged_is_not_lost(void **state)
     greet_all(f);
     assert_int_equal(set(f, "k", TEXT("some value")), SHERD_OK);
     set_modes(f, FAKE_BROKEN);
-    while (f->cluster->promises <= f->cluster->n) { /* until a Finish has begun again */
+    while (stats_of(f)->corrupt_shards <= 4U * f->cluster->n) { /* some rounds of reads */
         struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 300};
         assert_true(sherd_clock_now_us() < end_us);
         run(f, &op);
@@ -72,6 +72,7 @@ static void a_value_that_always_comes_damaged_is_not_lost(void **state)
     }
     set_modes(f, FAKE_GOOD);
     check_value(f, "k", TEXT("some value"));
+    assert_int_equal(f->cluster->promises, 0);
 }
 
 /* The caller may be deleting what it is handed. */

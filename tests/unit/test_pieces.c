@@ -101,8 +101,10 @@ static void add(struct fixture *f, uint8_t slot, struct sherd_ballot as_version)
 
 static int join(struct fixture *f)
 {
+    struct sherd_joined out = {.value = f->joined};
+
     memset(f->joined, 0xaa, f->meta.size + 1);
-    return sherd_pieces_join(&f->pieces, f->ecc, version, &f->meta, f->joined);
+    return sherd_pieces_join(&f->pieces, f->ecc, version, &f->meta, &out);
 }
 
 /* Whoever encodes a value again must come to the same shards. */
@@ -187,6 +189,39 @@ static void test_mixed_values(void **state)
     tear_down(&g);
 }
 
+static void add_wrong(struct fixture *f, uint8_t slot)
+{
+    uint8_t bytes[250];
+    struct sherd_entry e = {
+        .version = version, .shard = {bytes, sizeof(bytes)}
+    };
+
+    assert_int_equal(f->shards.size, sizeof(bytes));
+    memcpy(bytes, f->shards.data[slot], sizeof(bytes));
+    bytes[7] ^= 1;
+    assert_int_equal(sherd_pieces_add(&f->pieces, slot, &e, NULL), 0);
+}
+
+static void test_one_wrong_shard_of_five_is_left_out(void **state)
+{
+    const struct row row = {"", 4, 2, 1000};
+    struct fixture f;
+
+    (void)state;
+    set_up(&f, &row);
+    for (uint8_t absent = 0; absent < f.n; absent++) {
+        for (uint8_t wrong = 0; wrong < f.n; wrong++) {
+            sherd_pieces_reset(&f.pieces);
+            if (wrong != absent) add_wrong(&f, wrong); /* the first piece stays */
+            for (uint8_t slot = 0; slot < f.n; slot++)
+                if (slot != absent) add(&f, slot, version);
+            assert_int_equal(join(&f), 0);
+            assert_memory_equal(f.joined, f.value, row.size);
+        }
+    }
+    tear_down(&f);
+}
+
 static void test_first_piece_stays(void **state)
 {
     const struct row row = {"", 4, 2, 1000};
@@ -240,13 +275,16 @@ static void test_no_shards_after_a_reset(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 5] = {
-        cmocka_unit_test(test_broken_entries), cmocka_unit_test(test_mixed_values),
-        cmocka_unit_test(test_first_piece_stays), cmocka_unit_test(test_limit),
-        cmocka_unit_test(test_no_shards_after_a_reset)};
+    struct CMUnitTest tests[LEN(rows) + 6] = {
+        cmocka_unit_test(test_broken_entries),
+        cmocka_unit_test(test_mixed_values),
+        cmocka_unit_test(test_first_piece_stays),
+        cmocka_unit_test(test_limit),
+        cmocka_unit_test(test_no_shards_after_a_reset),
+        cmocka_unit_test(test_one_wrong_shard_of_five_is_left_out)};
 
     for (size_t i = 0; i < LEN(rows); i++)
-        tests[i + 5] = (struct CMUnitTest){.name = rows[i].name,
+        tests[i + 6] = (struct CMUnitTest){.name = rows[i].name,
                                            .test_func = run_row,
                                            .initial_state = (void *)(uintptr_t)&rows[i]};
     return cmocka_run_group_tests_name("pieces", tests, NULL, NULL);
