@@ -1,5 +1,7 @@
 #include "server/pass.h"
 
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -112,28 +114,49 @@ static void insert_own(struct sherd_pass *pass, const struct sherd_seen *seen,
     sherd_rate_take(&pass->tools->throttle.rate, shard.size);
 }
 
-/* Makes the own shard from k others of the same version. False: fewer than k are at hand. */
-static bool rebuild_own(struct sherd_pass *pass, const struct sherd_seen *seen)
+/* Picks k shards of others, of this version and of one *size. False: fewer are at hand. */
+static bool gather(const struct sherd_pass *pass, const struct sherd_seen *seen,
+                   const void *shards[SHERD_SLOTS_MAX], size_t *size)
 {
     const struct sherd_listed *listed = &pass->listed;
-    const void *shards[SHERD_SLOTS_MAX] = {NULL};
     unsigned k = sherd_ecc_k(pass->ecc), n = k + sherd_ecc_m(pass->ecc), have = 0;
-    size_t size = 0; /* as that of the first */
 
     for (unsigned i = 0; i < n && have < k; i++) {
         if (i == pass->slot || !listed->shards[i].data ||
             !sherd_ballot_equal(listed->shard_version[i], seen->version) ||
             !sherd_shard_fits(&seen->meta, k, listed->shards[i].size) ||
-            (have > 0 && listed->shards[i].size != size))
+            (have > 0 && listed->shards[i].size != *size))
             continue;
-        size = listed->shards[i].size;
+        *size = listed->shards[i].size;
         shards[i] = listed->shards[i].data;
         have++;
     }
-    if (have < k) return false;
-    if (sherd_ecc_rebuild(pass->ecc, size, shards, pass->slot, pass->tools->shard) < 0)
+    return have == k;
+}
+
+/* Makes the own shard from k others, if they give the value's checksum: a shard that is wrong and
+ * fits its CRC would else spread, to one more node with each rebuild. False: it was not made. */
+static bool rebuild_own(struct sherd_pass *pass, const struct sherd_seen *seen)
+{
+    const void *shards[SHERD_SLOTS_MAX] = {NULL};
+    uint8_t *scratch = pass->tools->scratch;
+    struct sherd_joined joined = {.value = scratch};
+    size_t size = 0;
+    int rc;
+
+    if (!gather(pass, seen, shards, &size)) return false;
+    rc = sherd_join(pass->ecc, shards, size, &seen->meta, &joined);
+    free(joined.packed);
+    if (rc == -EBADMSG) pass->unverified++;
+    if (rc < 0 && !(rc == -EBADMSG && pass->takes_unverified)) return false;
+
+    if (!(seen->meta.flags & SHERD_META_PACKED) && pass->slot < sherd_ecc_k(pass->ecc) &&
+        (pass->slot + 1U) * size <= seen->meta.size) {
+        scratch += pass->slot * size; /* it is a part of the value */
+    } else if (sherd_ecc_rebuild(pass->ecc, size, shards, pass->slot, scratch) < 0) {
         return false;
-    insert_own(pass, seen, (struct sherd_bytes){pass->tools->shard, size});
+    }
+    insert_own(pass, seen, (struct sherd_bytes){scratch, size});
     return true;
 }
 

@@ -27,7 +27,7 @@ enum sherd_pass_state {
 /* What passes share. */
 struct sherd_pass_tools {
     struct sherd_codes codes; /* of the map's namespaces */
-    uint8_t *shard;           /* scratch for one shard of the largest value */
+    uint8_t *scratch;         /* room for the largest value */
     struct sherd_throttle throttle;
 };
 
@@ -57,6 +57,9 @@ struct sherd_pass {
     bool ended;     /* no more keys */
     bool failed;    /* cannot become DONE any more */
     uint32_t unresolved;
+    uint32_t unverified;   /* values whose first k shards did not give their checksum ... */
+    bool takes_unverified; /* ... are rebuilt from those, not repaired; set by the owner after the
+                              start */
     unsigned inserting, repairing; /* in flight */
     size_t insert_bytes;
     struct sherd_pass_insert inserts[SHERD_PASS_INSERTS_MAX];

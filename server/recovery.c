@@ -15,8 +15,11 @@ enum {
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
     CATCH_UP_AGAIN_MS_MAX = 30000, /* if its repairs fail: each try may read all values in vain */
-    GATE_MS = 100,                 /* between two looks whether all voters answer */
-    RESCAN_AFTER_MS = 1000,        /* whoever was away may do it itself */
+    /* Rebuilds that a value may hold up which no shards give the checksum of: it cannot be read,
+     * and all the others of its partition wait for their protection. */
+    UNVERIFIED_PASSES_MAX = 3,
+    GATE_MS = 100,          /* between two looks whether all voters answer */
+    RESCAN_AFTER_MS = 1000, /* whoever was away may do it itself */
     BUSY_MS = 5,
     BURST_MS = 4 * BUSY_MS, /* clients' requests wait behind it, and turns may be late */
     IDLE_MS = 50,
@@ -32,6 +35,7 @@ struct work {
     uint64_t since;      /* of the catch-up */
     uint64_t due_ms;
     uint32_t again_ms;
+    uint32_t unverified_passes; /* of this rebuild, which met such a value and failed */
 };
 
 struct sherd_recovery {
@@ -73,7 +77,7 @@ void sherd_recovery_free(struct sherd_recovery *r)
     for (unsigned i = 0; i < PASSES_MAX; i++)
         sherd_pass_fini(&r->passes[i]);
     sherd_codes_fini(&r->tools.codes);
-    free(r->tools.shard);
+    free(r->tools.scratch);
     free(r);
 }
 
@@ -132,6 +136,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
         bool scan = open && votes && wants_scan(sealed, i, slot);
 
         if ((rebuild && !w->rebuild) || (scan && !w->scan)) w->due_ms = w->again_ms = 0;
+        if (!rebuild) w->unverified_passes = 0;
         w->rebuild = rebuild;
         w->scan = scan;
         w->votes = votes;
@@ -296,6 +301,7 @@ static void on_done(struct sherd_recovery *r, const struct sherd_pass *pass,
     switch (pass->kind) {
     case SHERD_PASS_REBUILD:
         w->rebuild = false;
+        w->unverified_passes = 0;
         sherd_sealed_set_rebuilt(sealed, pass->partition, pass->epoch);
         break;
     case SHERD_PASS_SCAN:
@@ -324,6 +330,14 @@ static bool is_old(const struct sherd_pass *pass, const struct sherd_sealed *sea
            sealed->map->partitions[pass->partition].epoch != pass->epoch;
 }
 
+static void note_unverified(const struct sherd_pass *pass, struct work *w)
+{
+    log_warn("partition %u: the shards of %u values fit their CRCs, but not the checksum: %s",
+             pass->partition, pass->unverified,
+             pass->takes_unverified ? "rebuilt as they are, and probably lost" : "trying others");
+    w->unverified_passes++;
+}
+
 static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct sherd_sealed *sealed,
                      const struct sherd_turn *t)
 {
@@ -333,6 +347,7 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     atomic_fetch_add(rebuilt ? &t->progress->rebuilt_keys : &t->progress->repaired, pass->made);
     atomic_fetch_add(&t->progress->rebuilt_bytes, pass->bytes);
     if (task_of(pass->kind) == r->task) r->bytes += pass->bytes;
+    if (pass->unverified != 0) note_unverified(pass, w);
     w->running = false;
     if (pass->state == SHERD_PASS_DONE) {
         w->again_ms = 0;
@@ -380,6 +395,7 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
             w->due_ms = t->now_ms + AGAIN_MS;
             continue;
         }
+        pass->takes_unverified = w->unverified_passes >= UNVERIFIED_PASSES_MAX;
         w->running = true;
         w->catch_up_again = false;
         r->next = (uint16_t)((index + 1) % count);
@@ -420,13 +436,13 @@ static bool turn_passes(struct sherd_recovery *r, enum sherd_pass_kind kind,
     return at_hand;
 }
 
-/* The codes, and the scratch for the largest shard there can be; once there is a map. */
+/* The codes, and the scratch; once there is a map. */
 static bool has_tools(struct sherd_recovery *r, const struct sherd_map *map)
 {
     struct sherd_pass_tools *tools = &r->tools;
 
-    if (!tools->shard) tools->shard = malloc(sherd_ecc_shard_size(1, SHERD_VALUE_BYTES_MAX));
-    return tools->shard && sherd_codes_prepare(&tools->codes, map) == 0;
+    if (!tools->scratch) tools->scratch = malloc(SHERD_VALUE_BYTES_MAX);
+    return tools->scratch && sherd_codes_prepare(&tools->codes, map) == 0;
 }
 
 /* Whether a partition that is to be rebuilt here cannot lose another voter. */

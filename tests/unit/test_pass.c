@@ -74,7 +74,7 @@ static struct world *open_world(bool learner)
     w->sealed.report.live = EPOCH;
     assert_int_equal(sherd_codes_prepare(&w->tools.codes, w->sealed.map), 0);
     encode_value(w->tools.codes.list[2][1]);
-    w->tools.shard = w->scratch;
+    w->tools.scratch = w->scratch;
     w->pass.tools = &w->tools;
     w->engine->epoch = EPOCH;
     w->engine->heard = w->sealed.map->partitions[0].voters;
@@ -94,6 +94,7 @@ static void close_world(struct world *w)
 
 /* What one slot shows, as words of a letter and a ballot's clock:
  *   c committed   p undecided   t committed tombstone   e committed, expired, no shard
+ *   w committed, its shard is wrong, though it fits its CRC
  *   n committed, its shard is broken   C P as c and p, of epoch 2   Y as C, of just now */
 static void add_slot(struct sherd_listed *listed, uint8_t slot, const char *words)
 {
@@ -110,12 +111,14 @@ static void add_slot(struct sherd_listed *listed, uint8_t slot, const char *word
         if (what == 'Y') e->ballot.clock += (uint64_t)(WALL_MS - 500) << 16;
         e->version = e->ballot;
         e->meta.size = sizeof(value) - 1;
+        e->meta.checksum = sherd_checksum(value, e->meta.size);
         e->committed = strchr("pP", what) == NULL;
         e->has_shard = what != 't' && what != 'e' && what != 'n';
         if (what == 't') e->meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
         if (what == 'e') e->meta.expires_ms = WALL_MS - 1;
         if (!e->has_shard || !e->committed) continue;
         e->shard = (struct sherd_bytes){shards[slot], 2};
+        if (what == 'w') e->shard.data = "??";
         listed->shards[slot] = e->shard;
         listed->shard_version[slot] = e->version;
     }
@@ -153,6 +156,7 @@ static struct row {
     {"a tombstone has no shard",              SHERD_PASS_REBUILD,  {"", "t1", "t1"},       "T"},
     {"of an expired value only the entry",    SHERD_PASS_REBUILD,  {"", "e1", "e1"},       "T"},
     {"fewer than k shards at hand",           SHERD_PASS_REBUILD,  {"", "c1", ""},         "R"},
+    {"a wrong shard does not spread",         SHERD_PASS_REBUILD,  {"", "c1", "w1"},       "R"},
     {"own pieces do not count",               SHERD_PASS_REBUILD,  {"n1", "c1", "n1"},     "R"},
     {"a shard of another version at hand",    SHERD_PASS_REBUILD,  {"", "c2 c1", "c2"},    "R"},
     {"what never can be complete is nothing", SHERD_PASS_REBUILD,  {"", "p1", ""},         "" },

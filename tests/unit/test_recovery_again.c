@@ -74,6 +74,29 @@ static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
     }
 }
 
+static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state)
+{
+    struct world *w = *state;
+
+    make_learner(w, 0);
+    list_a_value(w);
+    turn(w, true);
+    for (unsigned ms = 200; ms <= 800; ms *= 2) {
+        assert_null(fake_call(w->engine, SHERD_INSERT));
+        fail_the_repair(w);
+        expect_a_pass_after(w, ms);
+    }
+    assert_non_null(fake_call(w->engine, SHERD_INSERT));
+    fake_answer_kind(fake_call(w->engine, SHERD_INSERT), SHERD_ACK);
+    turn(w, false);
+    assert_true(sherd_bit(w->sealed.report.rebuilt, 0));
+
+    w->sealed.report.rebuilt[0] = 0; /* the next rebuild is as careful */
+    turn(w, true);
+    assert_null(fake_call(w->engine, SHERD_INSERT));
+    fail_the_repair(w);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -81,6 +104,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
+        TEST(a_value_that_cannot_be_verified_does_not_stop_a_rebuild),
     };
 
     return cmocka_run_group_tests_name("recovery: again", tests, NULL, NULL);
