@@ -12,9 +12,9 @@ enum {
     RUNNING_MAX = 32,
     AGAIN_MS = 250, /* doubled with each try, up to */
     AGAIN_MS_MAX = 4000,
-    PATIENCE_MS = 60000, /* by then a silent holder has mostly been replaced */
-    FAILURES_MAX = 2,    /* of a key, while there are more keys than */
-    FAILING_KEYS_MAX = 256,
+    PATIENCE_MS = 60000,    /* by then a silent holder has mostly been replaced */
+    FAILING_KEYS_MAX = 256, /* in a longer queue a key is left to a pass after FAILURES_MAX */
+    FAILURES_MAX = 2,
 };
 
 struct repair {
@@ -31,6 +31,7 @@ struct sherd_repairs {
     struct sherd_progress *progress;
     uint64_t now_ms;
     uint32_t count, running;
+    uint32_t next; /* to look at: keys that fail slowly must not take every place that comes free */
     struct repair keys[KEYS_MAX];
 };
 
@@ -191,7 +192,9 @@ void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *seal
     q->progress = t->progress;
     q->now_ms = t->now_ms;
     for (unsigned i = 0; i < KEYS_MAX && left > 0 && q->running < RUNNING_MAX; i++) {
-        struct repair *r = &q->keys[i];
+        struct repair *r = &q->keys[q->next];
+
+        q->next = (q->next + 1) % KEYS_MAX;
         if (!r->used) continue;
         left--;
         if (r->running || r->due_ms > t->now_ms) continue;
@@ -202,4 +205,5 @@ void sherd_repairs_turn(struct sherd_repairs *q, const struct sherd_sealed *seal
         else
             try_key(q, r, sealed, t);
     }
+    if (left == 0) q->next = 0; /* all were seen; and most keys are near the beginning */
 }

@@ -350,8 +350,35 @@ static void repairs_that_go_on_failing_make_room_for_others(void **state)
             fake_finish(w->engine, SHERD_NO_QUORUM);
         w->engine->op_count = 0; /* it has room for fewer than these */
     }
-    assert_int_equal(sherd_repairs_count(q), 256);
-    assert_int_equal(w->progress.rescan_asked[0], 3);
+    assert_int_equal(sherd_repairs_count(q), 256);        /* of 4096 */
+    assert_int_equal(w->progress.rescan_asked[0], 1 | 2); /* both partitions */
+    sherd_repairs_free(q);
+}
+
+/* Each takes so long that another one is due again when it ends. */
+static void repairs_that_fail_slowly_take_turns(void **state)
+{
+    enum { AT_ONCE = 32, KEYS = 2 * AT_ONCE + 1 };
+    struct world *w = *state;
+    struct sherd_repairs *q;
+    char text[16];
+    struct sherd_bytes last;
+
+    assert_int_equal(sherd_repairs_new(&q), 0);
+    for (unsigned i = 0; i < KEYS; i++) {
+        last = key_of(0, i, text);
+        sherd_repairs_add(q, last, 0, &w->turn);
+    }
+    for (unsigned round = 0; round < 2; round++) {
+        sherd_repairs_turn(q, &w->sealed, &w->turn);
+        w->turn.now_ms += 3000;
+        sherd_repairs_turn(q, &w->sealed, &w->turn);
+        for (unsigned i = 0; i < AT_ONCE; i++)
+            fake_finish(w->engine, SHERD_NO_QUORUM);
+    }
+    sherd_repairs_turn(q, &w->sealed, &w->turn);
+    assert_int_equal(w->engine->ops[KEYS - 1]->key.size, last.size);
+    assert_memory_equal(w->engine->ops[KEYS - 1]->key.data, last.data, last.size);
     sherd_repairs_free(q);
 }
 
@@ -490,6 +517,7 @@ int main(void)
         CASE(a_lost_page_is_asked_for_again),
         CASE(repairs_that_wait_too_long_make_room_for_others),
         CASE(repairs_that_go_on_failing_make_room_for_others),
+        CASE(repairs_that_fail_slowly_take_turns),
         CASE(more_repairs_than_fit_become_a_rescan),
         CASE(no_round_where_another_leads),
         CASE(no_round_while_an_older_epoch_is_open),
