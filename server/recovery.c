@@ -94,6 +94,12 @@ static void want_catch_up(struct work *w, uint64_t since, uint64_t due_ms)
     w->catch_up = true;
 }
 
+/* What a catch-up failed for may be over. */
+static void end_long_rest(struct work *w)
+{
+    if (w->again_ms > AGAIN_MS_MAX) w->due_ms = w->again_ms = 0;
+}
+
 void sherd_recovery_catch_up(struct sherd_recovery *r, uint64_t since)
 {
     if (!r->surveyed) {
@@ -101,8 +107,10 @@ void sherd_recovery_catch_up(struct sherd_recovery *r, uint64_t since)
         r->missed = true;
         return;
     }
-    for (unsigned i = 0; i < r->count; i++)
+    for (unsigned i = 0; i < r->count; i++) {
+        end_long_rest(&r->work[i]);
         want_catch_up(&r->work[i], since, 0);
+    }
 }
 
 uint64_t sherd_recovery_missed_since(const struct sherd_recovery *r)
@@ -135,6 +143,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
         bool rebuild = open && !votes && !sherd_bit(sealed->report.rebuilt, i);
         bool scan = open && votes && wants_scan(sealed, i, slot);
 
+        end_long_rest(w);
         if ((rebuild && !w->rebuild) || (scan && !w->scan)) w->due_ms = w->again_ms = 0;
         if (!rebuild) w->unverified_passes = 0;
         w->rebuild = rebuild;

@@ -72,6 +72,9 @@ static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
         fail_the_repair(w);
         expect_a_pass_after(w, after_ms[i]);
     }
+    fail_the_repair(w);
+    turn(w, true); /* a new map may have replaced the node that refused */
+    assert_int_equal(fake_op_count(w->engine), 1);
 }
 
 static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state)
