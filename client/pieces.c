@@ -140,6 +140,7 @@ static int join_packed(struct sherd_ecc *ecc, const void *const shards[], size_t
 {
     int rc;
 
+    if (size == 0) return -ENODATA;
     free(out->packed);
     out->packed_size = sherd_ecc_k(ecc) * size;
     out->packed = malloc(out->packed_size);
@@ -149,8 +150,8 @@ static int join_packed(struct sherd_ecc *ecc, const void *const shards[], size_t
     return sherd_unpack((struct sherd_bytes){out->packed, out->packed_size}, meta, out->value);
 }
 
-int sherd_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
-               const struct sherd_meta *meta, struct sherd_joined *out)
+int sherd_shards_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
+                      const struct sherd_meta *meta, struct sherd_joined *out)
 {
     int rc;
 
@@ -171,7 +172,7 @@ static int join_without_one(struct sherd_ecc *ecc, const void *shards[], size_t 
 
         if (!left_out) continue;
         shards[slot] = NULL;
-        rc = sherd_join(ecc, shards, size, meta, out);
+        rc = sherd_shards_join(ecc, shards, size, meta, out);
         shards[slot] = left_out;
         tried++;
     }
@@ -195,7 +196,7 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
 
     if (meta->flags & SHERD_META_PACKED) size = size_at_hand(p, version);
     gather(p, ecc, version, size, shards);
-    rc = sherd_join(ecc, shards, size, meta, out);
+    rc = sherd_shards_join(ecc, shards, size, meta, out);
     return rc == -EBADMSG ? join_without_one(ecc, shards, size, meta, out) : rc;
 }
 

@@ -60,9 +60,10 @@ struct sherd_joined {
 };
 
 /* Makes the value from the lowest k of `shards` (by slot; NULL: not at hand), of `size` bytes each,
- * and compares its checksum. -ENODATA: fewer than k; -EBADMSG: the checksum is wrong; -ENOMEM. */
-int sherd_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
-               const struct sherd_meta *meta, struct sherd_joined *out);
+ * and compares its checksum. -ENODATA: fewer than k; -ENOMEM; -EBADMSG: the checksum is wrong, but
+ * a value that is not PACKED is there as it came out. */
+int sherd_shards_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
+                      const struct sherd_meta *meta, struct sherd_joined *out);
 
 /* Likewise from the pieces of `version`. Of more than k, one may be wrong. */
 int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,

@@ -10,7 +10,8 @@
 
 enum {
     KEYS_A_TURN = 512,
-    INSERT_BYTES_MAX = 8 << 20, /* in flight, of one pass */
+    JOINED_BYTES_A_TURN = 4 << 20, /* a small page of packed values may stand for far more */
+    INSERT_BYTES_MAX = 8 << 20,    /* in flight, of one pass */
     REPAIRING_MAX = 32,
     PAGE_TIMEOUT_MS = 2000,
     INSERT_TIMEOUT_MS = 5000,
@@ -134,29 +135,37 @@ static bool gather(const struct sherd_pass *pass, const struct sherd_seen *seen,
     return have == k;
 }
 
-/* Makes the own shard from k others, if they give the value's checksum: a shard that is wrong and
- * fits its CRC would else spread, to one more node with each rebuild. False: it was not made. */
+/* The own shard, in the scratch, where the value was put together from `shards`. NULL: none. */
+static const uint8_t *own_shard(const struct sherd_pass *pass, const struct sherd_meta *meta,
+                                const void *const shards[], size_t size)
+{
+    uint8_t *scratch = pass->tools->scratch;
+    bool is_data = pass->slot < sherd_ecc_k(pass->ecc) && !(meta->flags & SHERD_META_PACKED);
+
+    if (is_data && (pass->slot + 1U) * size <= meta->size) return scratch + pass->slot * size;
+    return sherd_ecc_rebuild(pass->ecc, size, shards, pass->slot, scratch) == 0 ? scratch : NULL;
+}
+
+/* Makes the own shard from k others, if they give the value's checksum: else a shard that is wrong
+ * and fits its CRC would spread, to one more node with each rebuild. False: it was not made. */
 static bool rebuild_own(struct sherd_pass *pass, const struct sherd_seen *seen)
 {
     const void *shards[SHERD_SLOTS_MAX] = {NULL};
-    uint8_t *scratch = pass->tools->scratch;
-    struct sherd_joined joined = {.value = scratch};
-    size_t size = 0;
+    struct sherd_joined joined = {.value = pass->tools->scratch};
+    struct sherd_bytes own = {NULL, 0};
     int rc;
 
-    if (!gather(pass, seen, shards, &size)) return false;
-    rc = sherd_join(pass->ecc, shards, size, &seen->meta, &joined);
+    if (!gather(pass, seen, shards, &own.size)) return false;
+    rc = sherd_shards_join(pass->ecc, shards, own.size, &seen->meta, &joined);
     free(joined.packed);
-    if (rc == -EBADMSG) pass->unverified++;
-    if (rc < 0 && !(rc == -EBADMSG && pass->takes_unverified)) return false;
-
-    if (!(seen->meta.flags & SHERD_META_PACKED) && pass->slot < sherd_ecc_k(pass->ecc) &&
-        (pass->slot + 1U) * size <= seen->meta.size) {
-        scratch += pass->slot * size; /* it is a part of the value */
-    } else if (sherd_ecc_rebuild(pass->ecc, size, shards, pass->slot, scratch) < 0) {
-        return false;
+    pass->joined_bytes += seen->meta.size;
+    if (rc == -EBADMSG) {
+        pass->unverified++;
+        if (pass->takes_unverified) rc = 0;
     }
-    insert_own(pass, seen, (struct sherd_bytes){scratch, size});
+    if (rc == 0) own.data = own_shard(pass, &seen->meta, shards, own.size);
+    if (!own.data) return false;
+    insert_own(pass, seen, own);
     return true;
 }
 
@@ -381,6 +390,17 @@ static bool is_current(const struct sherd_pass *pass, const struct sherd_sealed 
            sherd_sealed_own_slot(sealed, pass->partition) == pass->slot;
 }
 
+bool sherd_pass_has_seen_all(const struct sherd_pass *pass, const struct sherd_sealed *sealed)
+{
+    return !pass->failed && is_current(pass, sealed) &&
+           (sealed->map->partitions[pass->partition].voters & ~pass->heard) == 0;
+}
+
+static bool has_had_its_turn(const struct sherd_pass *pass, int keys)
+{
+    return keys == KEYS_A_TURN || pass->joined_bytes >= JOINED_BYTES_A_TURN;
+}
+
 bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
                      const struct sherd_turn *t)
 {
@@ -388,8 +408,9 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
     int keys = 0;
 
     pass->turn = t;
+    pass->joined_bytes = 0;
     if (!pass->ended && !is_current(pass, sealed)) end(pass, true);
-    while (!pass->ended && keys < KEYS_A_TURN && has_room(pass) && pull(pass, p)) {
+    while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p)) {
         take_key(pass, p);
         keys++;
     }
@@ -400,5 +421,5 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
             !pass->failed && pass->unresolved == 0 && is_current(pass, sealed) && is_whole(pass, p);
         pass->state = done ? SHERD_PASS_DONE : SHERD_PASS_AGAIN;
     }
-    return keys == KEYS_A_TURN;
+    return has_had_its_turn(pass, keys);
 }

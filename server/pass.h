@@ -1,8 +1,9 @@
 /* pass.h - one walk over one partition, all voters' answers side by side (PROTOCOL 7.5, 7.6).
  *
  * REBUILD   this node is learner: for each key that certainly has a value, its own shard is made
- *           from k others and inserted beneath whatever newer is undecided here; of parity that
- *           others have shed, and of what has expired and was freed, the entry alone
+ *           from k others that give its checksum, and inserted beneath whatever newer is undecided
+ *           here; of parity that others have shed, and of what has expired and was freed, the entry
+ *           alone
  * SCAN      closes older epochs: every key that is not held alike by all voters is repaired
  * CATCH_UP  the same, for this node's sake: it was away, or was asked to look
  *
@@ -57,9 +58,9 @@ struct sherd_pass {
     bool ended;     /* no more keys */
     bool failed;    /* cannot become DONE any more */
     uint32_t unresolved;
-    uint32_t unverified;   /* values whose first k shards did not give their checksum ... */
-    bool takes_unverified; /* ... are rebuilt from those, not repaired; set by the owner after the
-                              start */
+    uint32_t unverified;   /* values whose first k shards did not give their checksum */
+    bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */
+    size_t joined_bytes;   /* of values, in this turn */
     unsigned inserting, repairing; /* in flight */
     size_t insert_bytes;
     struct sherd_pass_insert inserts[SHERD_PASS_INSERTS_MAX];
@@ -76,6 +77,9 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
 /* Moves on by a bounded number of keys. Returns whether it could go on at once. */
 bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
                      const struct sherd_turn *t);
+
+/* Of one that is over: whether every voter has listed all its keys. */
+bool sherd_pass_has_seen_all(const struct sherd_pass *pass, const struct sherd_sealed *sealed);
 
 /* DONE or AGAIN --> IDLE. */
 void sherd_pass_reset(struct sherd_pass *pass);

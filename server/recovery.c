@@ -15,8 +15,8 @@ enum {
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
     CATCH_UP_AGAIN_MS_MAX = 30000, /* if its repairs fail: each try may read all values in vain */
-    /* Rebuilds that a value may hold up which no shards give the checksum of: it cannot be read,
-     * and all the others of its partition wait for their protection. */
+    /* After so many, a rebuild goes on without a value's checksum. That value cannot be read, and
+     * all others of its partition wait for their protection. */
     UNVERIFIED_PASSES_MAX = 3,
     GATE_MS = 100,          /* between two looks whether all voters answer */
     RESCAN_AFTER_MS = 1000, /* whoever was away may do it itself */
@@ -35,7 +35,7 @@ struct work {
     uint64_t since;      /* of the catch-up */
     uint64_t due_ms;
     uint32_t again_ms;
-    uint32_t unverified_passes; /* of this rebuild, which met such a value and failed */
+    uint32_t unverified_passes; /* of this rebuild: heard all voters, and met such a value */
 };
 
 struct sherd_recovery {
@@ -145,7 +145,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
 
         end_long_rest(w);
         if ((rebuild && !w->rebuild) || (scan && !w->scan)) w->due_ms = w->again_ms = 0;
-        if (!rebuild) w->unverified_passes = 0;
+        if (!w->rebuild) w->unverified_passes = 0;
         w->rebuild = rebuild;
         w->scan = scan;
         w->votes = votes;
@@ -310,7 +310,6 @@ static void on_done(struct sherd_recovery *r, const struct sherd_pass *pass,
     switch (pass->kind) {
     case SHERD_PASS_REBUILD:
         w->rebuild = false;
-        w->unverified_passes = 0;
         sherd_sealed_set_rebuilt(sealed, pass->partition, pass->epoch);
         break;
     case SHERD_PASS_SCAN:
@@ -339,12 +338,11 @@ static bool is_old(const struct sherd_pass *pass, const struct sherd_sealed *sea
            sealed->map->partitions[pass->partition].epoch != pass->epoch;
 }
 
-static void note_unverified(const struct sherd_pass *pass, struct work *w)
+static void log_unverified(const struct sherd_pass *pass)
 {
-    log_warn("partition %u: the shards of %u values fit their CRCs, but not the checksum: %s",
+    log_warn("partition %u: %u values have shards that fit their CRCs, but not the checksum: %s",
              pass->partition, pass->unverified,
-             pass->takes_unverified ? "rebuilt as they are, and probably lost" : "trying others");
-    w->unverified_passes++;
+             pass->takes_unverified ? "rebuilt from them, and probably lost" : "trying others");
 }
 
 static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct sherd_sealed *sealed,
@@ -356,7 +354,9 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     atomic_fetch_add(rebuilt ? &t->progress->rebuilt_keys : &t->progress->repaired, pass->made);
     atomic_fetch_add(&t->progress->rebuilt_bytes, pass->bytes);
     if (task_of(pass->kind) == r->task) r->bytes += pass->bytes;
-    if (pass->unverified != 0) note_unverified(pass, w);
+    if (pass->unverified != 0) log_unverified(pass);
+    /* A silent voter may have the one right shard that is missing. */
+    if (pass->unverified != 0 && sherd_pass_has_seen_all(pass, sealed)) w->unverified_passes++;
     w->running = false;
     if (pass->state == SHERD_PASS_DONE) {
         w->again_ms = 0;

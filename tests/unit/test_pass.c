@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "client/packed.h"
+#include "client/pieces.h"
 #include "server/pass.h"
 #include "tests/support/fake_engine.h"
 
@@ -247,6 +249,42 @@ static void parity_that_others_have_shed_is_not_rebuilt(void **state)
     close_world(w);
 }
 
+/* Two shards of a few kilobytes stand for each. */
+static void a_turn_unpacks_only_so_much(void **state)
+{
+    struct world *w = open_world(true);
+    uint8_t *zeros = calloc(1, SHERD_VALUE_BYTES_MAX), *packed = NULL;
+    struct sherd_shards cut = {0};
+    struct sherd_listed *listed = w->engine->listed;
+    size_t size = 0;
+
+    (void)state;
+    assert_int_equal(sherd_pack((struct sherd_bytes){zeros, SHERD_VALUE_BYTES_MAX}, &packed, &size),
+                     1);
+    assert_int_equal(
+        sherd_shards_encode(&cut, w->tools.codes.list[2][1], (struct sherd_bytes){packed, size}),
+        0);
+    for (unsigned i = 0; i < 2; i++) {
+        add_key(w, (const char *const[]){"", "c1", "c1"});
+        listed[i].seen[0].meta =
+            (struct sherd_meta){.size = SHERD_VALUE_BYTES_MAX,
+                                .flags = SHERD_META_PACKED,
+                                .checksum = sherd_checksum(zeros, SHERD_VALUE_BYTES_MAX)};
+        for (unsigned slot = 1; slot < SLOTS; slot++)
+            listed[i].shards[slot] = (struct sherd_bytes){cut.data[slot], cut.size};
+    }
+    w->tools.scratch = zeros;
+    assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
+    assert_true(sherd_pass_turn(&w->pass, &w->sealed, &w->turn));
+    assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 1);
+    assert_memory_equal(fake_call(w->engine, SHERD_INSERT)->request.shard.data, cut.data[0],
+                        cut.size);
+    close_world(w);
+    sherd_shards_fini(&cut);
+    free(packed);
+    free(zeros);
+}
+
 /* Ends of a pass over one key that must be inserted (REBUILD) or repaired (SCAN). */
 static struct end_row {
     const char *name;
@@ -457,6 +495,7 @@ int main(void)
         cmocka_unit_test(a_new_map_ends_it_but_not_before_what_is_in_flight),
         cmocka_unit_test(another_incarnation_has_not_done_it),
         cmocka_unit_test(parity_that_others_have_shed_is_not_rebuilt),
+        cmocka_unit_test(a_turn_unpacks_only_so_much),
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(parts_of_a_byte_add_up),
         cmocka_unit_test(a_scan_keeps_to_the_rate_and_a_catch_up_does_not),

@@ -77,18 +77,34 @@ static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
     assert_int_equal(fake_op_count(w->engine), 1);
 }
 
-static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state)
+/* The fourth has begun then. */
+static void fail_three_rebuilds(struct world *w, bool all_answer)
 {
-    struct world *w = *state;
-
     make_learner(w, 0);
     list_a_value(w);
+    if (!all_answer) w->engine->heard &= ~sherd_slot(2);
     turn(w, true);
     for (unsigned ms = 200; ms <= 800; ms *= 2) {
         assert_null(fake_call(w->engine, SHERD_INSERT));
         fail_the_repair(w);
         expect_a_pass_after(w, ms);
     }
+}
+
+static void an_unverified_value_waits_for_a_silent_voter(void **state)
+{
+    struct world *w = *state;
+
+    fail_three_rebuilds(w, false);
+    assert_null(fake_call(w->engine, SHERD_INSERT));
+    fail_the_repair(w);
+}
+
+static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state)
+{
+    struct world *w = *state;
+
+    fail_three_rebuilds(w, true);
     assert_non_null(fake_call(w->engine, SHERD_INSERT));
     fake_answer_kind(fake_call(w->engine, SHERD_INSERT), SHERD_ACK);
     turn(w, false);
@@ -107,6 +123,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
+        TEST(an_unverified_value_waits_for_a_silent_voter),
         TEST(a_value_that_cannot_be_verified_does_not_stop_a_rebuild),
     };
 
