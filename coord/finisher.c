@@ -23,15 +23,18 @@ static void end(struct sherd_finisher *f, enum sherd_finisher_verdict verdict)
     f->due_us = UINT64_MAX;
 }
 
+static uint32_t silent(const struct sherd_finisher *f)
+{
+    return sherd_partition_holders(f->partition) & ~f->answered & ~f->failed;
+}
+
 /* The voters cannot rebuild it: a learner may have the shards that they lack, and a shard that came
  * damaged may come whole the next time. */
 static void on_lost(struct sherd_finisher *f)
 {
-    uint32_t holders = sherd_partition_holders(f->partition);
-
-    if (f->answered == holders && !f->met_damage)
+    if (f->answered == sherd_partition_holders(f->partition) && !f->met_damage)
         end(f, SHERD_FINISHER_LOST);
-    else if ((f->answered | f->failed) == holders)
+    else if (silent(f) == 0)
         end(f, SHERD_FINISHER_AGAIN);
 }
 
@@ -47,9 +50,7 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
         return;
     }
     if (promised < quorum.q) return;
-    if (f->hears_all && env->now_us < f->due_us &&
-        (f->answered | f->failed) != sherd_partition_holders(f->partition))
-        return;
+    if (f->ask_all && env->now_us < f->due_us && (silent(f) & env->reachable) != 0) return;
     sherd_choose(f->partition, &f->answers, env->wall_ms, &f->choice);
     switch (f->choice.verdict) {
     case SHERD_CHOICE_COMPLETE:
@@ -100,7 +101,7 @@ void sherd_finisher_gone(struct sherd_finisher *f, uint32_t slots, const struct 
 void sherd_finisher_timer(struct sherd_finisher *f, const struct sherd_env *env)
 {
     if (f->verdict != SHERD_FINISHER_RUNNING || env->now_us < f->due_us) return;
-    if (f->hears_all) look(f, env);
+    if (f->ask_all) look(f, env);
     if (f->verdict == SHERD_FINISHER_RUNNING) end(f, SHERD_FINISHER_AGAIN);
 }
 

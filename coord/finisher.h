@@ -21,7 +21,7 @@ enum sherd_finisher_verdict {
 struct sherd_finisher {
     const struct sherd_partition *partition;
     struct sherd_ballot ballot; /* above everything seen */
-    bool hears_all;             /* wait for every holder until the timer, not only for q */
+    bool ask_all;               /* hear every holder that answers, not only q */
 
     enum sherd_finisher_verdict verdict;
     uint32_t answered, failed;

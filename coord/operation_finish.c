@@ -44,7 +44,7 @@ void sherd_op_promise(struct sherd_turn *t)
     op->phase = SHERD_PHASE_PROMISING;
     op->round++;
     op->finisher.partition = op->partition;
-    op->finisher.hears_all = sherd_op_wants_all_shards(op);
+    op->finisher.ask_all = sherd_op_wants_all_shards(op);
     if (op->shut_clock != 0) aim_above_shut(op);
     if (!sherd_op_raise_above(t, op->above)) {
         sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_CLOCK);
