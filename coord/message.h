@@ -59,7 +59,8 @@ enum sherd_request_flags {
                            now: it must be the newest here, and a value */
     /* PREPARE with `expect`: that version was read as deleted or expired. The bit is an ABORT's. */
     SHERD_READ_ABSENT = SHERD_OUTVOTED,
-    /* READ: the node checks its shards against their CRCs first. The bit is an INSERT's. */
+    /* READ: the node checks its shards against their CRCs first; on a disk not with UNNOTICED. The
+     * bit is an INSERT's. */
     SHERD_CHECK = SHERD_COMMITTED,
 };
 

@@ -167,8 +167,8 @@ static bool needs_finish(const struct sherd_reader *r)
 }
 
 /* All have answered, and that does not settle it. LOST is only certain from a PROMISE: nodes
- * answered this at different times. Not from one whose shards come damaged, as these did: it would
- * only refuse the key's writers, again and again. */
+ * answered this at different times. But where shards come damaged, a PROMISE can tell no more, and
+ * would only refuse the key's writers. */
 static enum sherd_reader_verdict doubt(const struct sherd_reader *r)
 {
     const struct sherd_seen *seen = r->choice.seen;

@@ -166,8 +166,8 @@ static void note_shards(struct sherd_service *s, const struct sherd_request *r,
 
 /* Whether the store is to load the shards, and so check them. A PROMISE vouches for its shards,
  * or a Finish could not tell a link's damage from a loss. A reader checks for itself, and asks for
- * a CHECK if it finds fault. A disk has checked what it sent, and a repair would have it read
- * shards that nobody needs: there a CHECK is for the user who asks. */
+ * a CHECK if it finds fault. A disk checks all that it sends; to read the rest for each repair
+ * would slow a catch-up down, so there only a user's CHECK counts. */
 static bool must_load_shards(const struct sherd_service *s, const struct sherd_request *r)
 {
     bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
