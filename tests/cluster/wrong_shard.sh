@@ -6,45 +6,45 @@ set -u
 . "$(dirname "$0")/lib.sh"
 export XDG_STATE_HOME="$work/state"
 
-node_of_slot() { sherd explain plain | awk -v slot="$1" '$1 == "slot" && $2 == slot { print $5 }'; }
-
 # Adding the polynomial of CRC-32C to five bytes, f1 76 ec 05 01, leaves a CRC as it is.
 spoil_marks() {
     for file in "$cluster"/node-*.state/store-*/data; do
-        for offset in $(grep -abo 'MARK-OF-THE-TEST' "$file" | cut -d: -f1); do
+        grep -abo 'MARK-OF-THE-TEST' "$file" | while IFS=: read -r offset _; do
             printf '\274\067\276\116\054' | dd of="$file" bs=1 seek="$offset" conv=notrunc status=none
         done
     done
 }
 
-is_read() { # OPTION... KEY
-    expect 0 sherd "$@"
-    cmp -s "$out" "$work/value" || fail "other bytes: $*"
+is_read() {
+    expect 0 sherd -n tried get key
+    cmp -s "$out" "$work/value" || fail "other bytes were read"
 }
 
-both_are_read() { is_read get plain && is_read -n packed get key; }
-
+# The mark is in the first data shard, also where the value is packed.
 { printf MARK-OF-THE-TEST; head -c 3000 /dev/urandom; head -c 3000 /dev/zero; } >"$work/value"
-cluster_up --nodes 6 --code 4+2 --store lmdb
-expect 0 sherd ns create packed --code 4+2 --compress lz4
-expect 0 sherd set plain --file "$work/value"
-expect 0 sherd -n packed set key --file "$work/value"
-until_it_prints "6 of 6 shards held" sherd explain plain
-until_it_prints "6 of 6 shards held" sherd -n packed explain key
-parity="$(node_of_slot 4) $(node_of_slot 5)"
 
-stop_servers
-spoil_marks
-expect 0 sherd cluster up --dir "$cluster"
-expect 0 sherd status --wait 60
-both_are_read
+for compress in none lz4; do
+    cluster_up --nodes 6 --code 4+2 --store lmdb
+    expect 0 sherd ns create tried --code 4+2 --compress $compress
+    expect 0 sherd -n tried set key --file "$work/value"
+    until_it_prints "6 of 6 shards held" sherd -n tried explain key
+    parity_nodes=$(awk '$3 == "parity" { print $5 }' "$out")
+    [ -n "$parity_nodes" ] || fail "explain names no parity"
 
-for number in $parity; do
-    node wipe "$number"
-    node start "$number"
+    stop_servers
+    spoil_marks
+    expect 0 sherd cluster up --dir "$cluster"
     expect 0 sherd status --wait 60
-    grep -q 'but not the checksum: trying others' "$cluster/node-$number.log" ||
-        fail "node $number met no wrong shard"
+    is_read
+
+    for number in $parity_nodes; do
+        node wipe "$number"
+        node start "$number"
+        file_says "$cluster/node-$number.log" "but not the checksum: trying others"
+        expect 0 sherd status --wait 60
+    done
+    is_read
+    cluster_down
+    rm -r "$work/cluster"
 done
-both_are_read
 echo ok
