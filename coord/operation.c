@@ -178,23 +178,32 @@ static void on_gone(struct sherd_turn *t, uint32_t slots, bool unsent)
     }
 }
 
+/* That the value makes no sense here is for who asked for it, or is to mend it. Who only decides
+ * what stands must not say of it that it is lost: others would write that down. */
+static enum sherd_outcome outcome_of_corrupt(const struct sherd_operation *op)
+{
+    if (op->alive) return SHERD_UNCERTAIN;
+    if (op->goal == SHERD_GOAL_GET || op->goal == SHERD_GOAL_UPDATE) return SHERD_LOST;
+    return op->goal == SHERD_GOAL_REPAIR ? SHERD_DAMAGED : SHERD_NO_QUORUM;
+}
+
 /* A set never reads: what a read finds would be taken for its own end. Whom the value was meant for
  * is forgotten with it: what is encoded next may be a value that nobody has decided. */
 static void on_corrupt(struct sherd_turn *t)
 {
-    bool finishes = t->op->alive || t->op->goal == SHERD_GOAL_SET;
-    /* That the value makes no sense here is for who asked for it. Who only decides what stands must
-     * not say of it that it is lost: others would write that down. */
-    bool is_for_reader = t->op->goal == SHERD_GOAL_GET || t->op->goal == SHERD_GOAL_UPDATE;
-    enum sherd_outcome outcome = is_for_reader ? SHERD_LOST : SHERD_NO_QUORUM;
+    struct sherd_operation *op = t->op;
+    bool finishes = op->alive || op->goal == SHERD_GOAL_SET;
+    enum sherd_phase resume = finishes ? SHERD_PHASE_PROMISING : SHERD_PHASE_READING;
 
-    t->op->shards_are_old = false;
-    t->op->inserting = 0;
-    t->op->making_room = false;
-    if (++t->op->corrupt_reads >= CORRUPT_READS_MAX)
-        sherd_op_finish(t, t->op->alive ? SHERD_UNCERTAIN : outcome);
+    op->shards_are_old = false;
+    op->inserting = 0;
+    op->making_room = false;
+    if (sherd_op_wants_all_shards(op) && op->unheard != 0)
+        sherd_op_pause(t, resume); /* one of those may have the shard that would do */
+    else if (++op->corrupt_reads >= CORRUPT_READS_MAX)
+        sherd_op_finish(t, outcome_of_corrupt(op));
     else
-        sherd_op_wait(t, finishes ? SHERD_PHASE_PROMISING : SHERD_PHASE_READING, REREAD_US);
+        sherd_op_wait(t, resume, REREAD_US);
 }
 
 static void on_encoded(struct sherd_turn *t)

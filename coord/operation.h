@@ -10,6 +10,7 @@
  *                 (of a known version: COMPUTING first)
  *   FINISH        READING --> [PROMISING --> PROPOSING] --> done
  *   REPAIR        as FINISH, then INSERTING into every holder that lacks the value
+ *                 (DAMAGED: all were heard, and their shards do not give its checksum)
  *   SHED          READING --> INSERTING, which sends SHED to the holders of parity --> done
  *   APPLY         sends ABORT to all holders, or COMMIT, which they answer (INSERTING) --> done
  *
@@ -162,6 +163,7 @@ struct sherd_operation {
     struct sherd_ballot commit_ballot;
     uint32_t commit_mask;
     uint32_t inserting, insert_failed;
+    uint32_t unheard; /* holders, in the round that the pieces are of */
     uint64_t abort_at_us, phase_due_us;
     struct sherd_reader reader;
     struct sherd_finisher finisher;

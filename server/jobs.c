@@ -1,15 +1,19 @@
 #include "server/jobs.h"
 
+#define LIBBSD_NETBSD_VIS /* it warns unless told which of its two forms is meant */
+#include <bsd/vis.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/compute.h"
+#include "client/log.h"
 #include "coord/assert.h"
 
 enum {
     JOB_TIMEOUT_MS = 3000,
     PACE_MS = 250,
+    LOG_EVERY_MS = 1000,
     COPIES = 4, /* of a value in one job, about: itself, and its shards */
 };
 
@@ -40,10 +44,28 @@ static void link_job(struct sherd_jobs *jobs, struct sherd_job *job)
     jobs->first = job;
 }
 
+/* Only the operator can mend that, and nothing else names the key. */
+static void log_unverifiable(struct sherd_jobs *jobs, struct sherd_bytes key)
+{
+    const struct sherd_map *map = sherd_engine_map(jobs->engine);
+    const struct sherd_namespace *ns = map ? sherd_namespaces_of_key(&map->namespaces, key) : NULL;
+    struct sherd_bytes within = sherd_key_within(key);
+    char text[4 * SHERD_KEY_BYTES_MAX + 1];
+
+    if (!ns || jobs->now_ms < jobs->log_due_ms) return;
+    jobs->log_due_ms = jobs->now_ms + LOG_EVERY_MS;
+    strvisx(text, within.data, within.size, VIS_OCTAL | VIS_TAB | VIS_NL);
+    log_warn(
+        "a value's shards do not give its checksum; set or delete it anew: namespace %.*s, key %s",
+        (int)sizeof(ns->name), ns->name, text);
+}
+
 static void on_done(struct sherd_op *op)
 {
     struct sherd_job *job = op->context;
 
+    if (op->kind == SHERD_OP_REPAIR && op->outcome == SHERD_DAMAGED)
+        log_unverifiable(job->jobs, op->key);
     unlink_job(job);
     job->done(job->context, op->key, op->outcome);
     free(op->result.data);
@@ -97,6 +119,7 @@ static void start_waiting(struct sherd_jobs *jobs)
 void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms,
                      const struct sherd_progress *progress)
 {
+    jobs->now_ms = now_ms;
     jobs->lately_size = atomic_load(&progress->lately_size);
     if (!atomic_load(&progress->is_tight)) sherd_pace_advance(&jobs->pace, now_ms / PACE_MS);
     start_waiting(jobs);

@@ -20,6 +20,7 @@ struct sherd_jobs {
     struct sherd_job *first_waiting, *last_waiting;
     struct sherd_pace pace;
     uint32_t lately_size; /* progress.h; any key may have such a value by now */
+    uint64_t now_ms, log_due_ms;
 };
 
 /* `key` lives until this returns. May start jobs. */

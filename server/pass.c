@@ -177,6 +177,7 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
 
     (void)key;
     pass->repairing--;
+    if (outcome == SHERD_DAMAGED) pass->unverifiable++;
     if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND)
         pass->unresolved++;
     else
@@ -390,10 +391,12 @@ static bool is_current(const struct sherd_pass *pass, const struct sherd_sealed 
            sherd_sealed_own_slot(sealed, pass->partition) == pass->slot;
 }
 
-bool sherd_pass_has_seen_all(const struct sherd_pass *pass, const struct sherd_sealed *sealed)
+bool sherd_pass_left_only_unverifiable(const struct sherd_pass *pass,
+                                       const struct sherd_sealed *sealed)
 {
     return !pass->failed && is_current(pass, sealed) &&
-           (sealed->map->partitions[pass->partition].voters & ~pass->heard) == 0;
+           is_whole(pass, &sealed->map->partitions[pass->partition]) && pass->unverifiable != 0 &&
+           pass->unverifiable == pass->unresolved;
 }
 
 static bool has_had_its_turn(const struct sherd_pass *pass, int keys)

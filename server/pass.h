@@ -60,6 +60,7 @@ struct sherd_pass {
     uint32_t unresolved;
     uint32_t unverified;   /* values whose first k shards did not give their checksum */
     bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */
+    uint32_t unverifiable; /* of the unresolved: nor did those of all holders, in a repair */
     size_t joined_bytes;   /* of values, in this turn */
     unsigned inserting, repairing; /* in flight */
     size_t insert_bytes;
@@ -78,8 +79,9 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
 bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
                      const struct sherd_turn *t);
 
-/* Of one that is over: whether every voter has listed all its keys. */
-bool sherd_pass_has_seen_all(const struct sherd_pass *pass, const struct sherd_sealed *sealed);
+/* Of one that is over: whether it would be DONE but for unverifiable values. */
+bool sherd_pass_left_only_unverifiable(const struct sherd_pass *pass,
+                                       const struct sherd_sealed *sealed);
 
 /* DONE or AGAIN --> IDLE. */
 void sherd_pass_reset(struct sherd_pass *pass);

@@ -15,11 +15,8 @@ enum {
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
     CATCH_UP_AGAIN_MS_MAX = 30000, /* if its repairs fail: each try may read all values in vain */
-    /* After so many, a rebuild goes on without a value's checksum. That value cannot be read, and
-     * all others of its partition wait for their protection. */
-    UNVERIFIED_PASSES_MAX = 3,
-    GATE_MS = 100,          /* between two looks whether all voters answer */
-    RESCAN_AFTER_MS = 1000, /* whoever was away may do it itself */
+    GATE_MS = 100,                 /* between two looks whether all voters answer */
+    RESCAN_AFTER_MS = 1000,        /* whoever was away may do it itself */
     BUSY_MS = 5,
     BURST_MS = 4 * BUSY_MS, /* clients' requests wait behind it, and turns may be late */
     IDLE_MS = 50,
@@ -35,7 +32,7 @@ struct work {
     uint64_t since;      /* of the catch-up */
     uint64_t due_ms;
     uint32_t again_ms;
-    uint32_t unverified_passes; /* of this rebuild: heard all voters, and met such a value */
+    bool takes_unverified; /* this rebuild: pass.h */
 };
 
 struct sherd_recovery {
@@ -145,7 +142,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
 
         end_long_rest(w);
         if ((rebuild && !w->rebuild) || (scan && !w->scan)) w->due_ms = w->again_ms = 0;
-        if (!w->rebuild) w->unverified_passes = 0;
+        if (!w->rebuild) w->takes_unverified = false;
         w->rebuild = rebuild;
         w->scan = scan;
         w->votes = votes;
@@ -342,7 +339,7 @@ static void log_unverified(const struct sherd_pass *pass)
 {
     log_warn("partition %u: %u values have shards that fit their CRCs, but not the checksum: %s",
              pass->partition, pass->unverified,
-             pass->takes_unverified ? "rebuilt from them, and probably lost" : "trying others");
+             pass->takes_unverified ? "rebuilt from them" : "trying others");
 }
 
 static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct sherd_sealed *sealed,
@@ -355,8 +352,8 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     atomic_fetch_add(&t->progress->rebuilt_bytes, pass->bytes);
     if (task_of(pass->kind) == r->task) r->bytes += pass->bytes;
     if (pass->unverified != 0) log_unverified(pass);
-    /* A silent voter may have the one right shard that is missing. */
-    if (pass->unverified != 0 && sherd_pass_has_seen_all(pass, sealed)) w->unverified_passes++;
+    /* Those cannot be read, and all other values of the partition wait for their protection. */
+    if (sherd_pass_left_only_unverifiable(pass, sealed)) w->takes_unverified = true;
     w->running = false;
     if (pass->state == SHERD_PASS_DONE) {
         w->again_ms = 0;
@@ -404,7 +401,7 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
             w->due_ms = t->now_ms + AGAIN_MS;
             continue;
         }
-        pass->takes_unverified = w->unverified_passes >= UNVERIFIED_PASSES_MAX;
+        pass->takes_unverified = w->takes_unverified;
         w->running = true;
         w->catch_up_again = false;
         r->next = (uint16_t)((index + 1) % count);

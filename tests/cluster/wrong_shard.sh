@@ -15,6 +15,13 @@ spoil_marks() {
     done
 }
 
+restart_spoiled() {
+    stop_servers
+    spoil_marks
+    expect 0 sherd cluster up --dir "$cluster"
+    expect 0 sherd status --wait 60
+}
+
 is_read() {
     expect 0 sherd -n tried get key
     cmp -s "$out" "$work/value" || fail "other bytes were read"
@@ -31,10 +38,7 @@ for compress in none lz4; do
     parity_nodes=$(awk '$3 == "parity" { print $5 }' "$out")
     [ -n "$parity_nodes" ] || fail "explain names no parity"
 
-    stop_servers
-    spoil_marks
-    expect 0 sherd cluster up --dir "$cluster"
-    expect 0 sherd status --wait 60
+    restart_spoiled
     is_read
 
     for number in $parity_nodes; do
@@ -47,4 +51,15 @@ for compress in none lz4; do
     cluster_down
     rm -r "$work/cluster"
 done
+
+# With all its copies wrong a value is lost, and named; the rebuild goes on.
+cluster_up --nodes 3 --code 1+2 --store lmdb
+expect 0 sherd set hopeless --file "$work/value"
+until_it_prints "3 of 3 shards held" sherd explain hopeless
+restart_spoiled
+node wipe 1
+node start 1
+file_says "$cluster/node-1.log" "set or delete it anew: namespace default, key hopeless"
+expect 0 sherd status --wait 60
+expect 7 sherd get hopeless
 echo ok

@@ -77,43 +77,44 @@ static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
     assert_int_equal(fake_op_count(w->engine), 1);
 }
 
-/* The fourth has begun then. */
-static void fail_three_rebuilds(struct world *w, bool all_answer)
+/* Two values that do not give their checksum, whose repairs end so; then the next pass begins. */
+static void rebuild_in_vain(struct world *w, enum sherd_outcome first, enum sherd_outcome second)
 {
     make_learner(w, 0);
     list_a_value(w);
-    if (!all_answer) w->engine->heard &= ~sherd_slot(2);
+    list_a_value(w);
     turn(w, true);
-    for (unsigned ms = 200; ms <= 800; ms *= 2) {
-        assert_null(fake_call(w->engine, SHERD_INSERT));
-        fail_the_repair(w);
-        expect_a_pass_after(w, ms);
-    }
+    assert_null(fake_call(w->engine, SHERD_INSERT));
+    fake_finish(w->engine, first);
+    fake_finish(w->engine, second);
+    turn(w, false);
+    expect_a_pass_after(w, 200);
 }
 
-static void an_unverified_value_waits_for_a_silent_voter(void **state)
+/* A holder that did not answer may have the shard that would do. */
+static void a_value_that_may_yet_be_verified_is_waited_for(void **state)
 {
     struct world *w = *state;
 
-    fail_three_rebuilds(w, false);
+    rebuild_in_vain(w, SHERD_DAMAGED, SHERD_TIMEOUT);
     assert_null(fake_call(w->engine, SHERD_INSERT));
-    fail_the_repair(w);
 }
 
 static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state)
 {
     struct world *w = *state;
 
-    fail_three_rebuilds(w, true);
-    assert_non_null(fake_call(w->engine, SHERD_INSERT));
-    fake_answer_kind(fake_call(w->engine, SHERD_INSERT), SHERD_ACK);
+    rebuild_in_vain(w, SHERD_DAMAGED, SHERD_DAMAGED);
+    assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 2);
+    for (unsigned i = 0; i < 2; i++)
+        fake_answer_kind(fake_call(w->engine, SHERD_INSERT), SHERD_ACK);
     turn(w, false);
     assert_true(sherd_bit(w->sealed.report.rebuilt, 0));
 
     w->sealed.report.rebuilt[0] = 0; /* the next rebuild is as careful */
     turn(w, true);
     assert_null(fake_call(w->engine, SHERD_INSERT));
-    fail_the_repair(w);
+    assert_int_equal(fake_op_count(w->engine), 2);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -123,7 +124,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
-        TEST(an_unverified_value_waits_for_a_silent_voter),
+        TEST(a_value_that_may_yet_be_verified_is_waited_for),
         TEST(a_value_that_cannot_be_verified_does_not_stop_a_rebuild),
     };
 
