@@ -21,7 +21,9 @@ int bench_cluster_conf(const struct bench_options *o, char out[BENCH_PATH_SIZE])
     else if (conf != NULL && conf[0] != '\0')
         size = snprintf(out, BENCH_PATH_SIZE, "%s", conf);
     else
-        return bench_fail(BENCH_USAGE, "which cluster? Give --dir DIR or --conf FILE");
+        return bench_fail(
+            BENCH_USAGE,
+            "which cluster? Give --dir DIR or --conf FILE; 'sherd cluster list' shows local ones");
     if (size >= BENCH_PATH_SIZE) return bench_fail(BENCH_USAGE, "the path is too long");
     if (access(out, R_OK) != 0)
         return bench_fail(BENCH_ENVIRONMENT, "no cluster: %s: %s", out, strerror(errno));

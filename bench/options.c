@@ -67,7 +67,7 @@ static const struct row {
     [BENCH_RUNS] = {"runs", NUMBER, FIELD(runs), 1, BENCH_RUNS_MAX, "N",
                     "repeat, and report the median run (default: 5; run, load: 1)"},
     [BENCH_WARMUP] = {"warmup", NUMBER, FIELD(warmup), 0, BENCH_RECORDS_MAX, "N",
-                      "operations before each run, not counted (default: a tenth of it)"},
+                      "operations before each run; only failures count (default: a tenth)"},
     [BENCH_SEED] = {"seed", NUMBER, FIELD(seed), 0, INT64_MAX, "N",
                     "the same choices again (default: others each time)"},
     [BENCH_TIMEOUT] = {"timeout", NUMBER, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "MS",
