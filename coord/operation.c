@@ -198,8 +198,8 @@ static void on_corrupt(struct sherd_turn *t)
     op->shards_are_old = false;
     op->inserting = 0;
     op->making_room = false;
-    if (sherd_op_wants_all_shards(op) && op->unheard != 0)
-        sherd_op_pause(t, resume); /* one of those may have the shard that would do */
+    if (sherd_op_wants_all_shards(op) && op->missed_shards)
+        sherd_op_pause(t, resume); /* one of those may be the shard that would do */
     else if (++op->corrupt_reads >= CORRUPT_READS_MAX)
         sherd_op_finish(t, outcome_of_corrupt(op));
     else

@@ -150,6 +150,7 @@ struct sherd_operation {
     bool promise_write;  /* the PROMISE is for an own write, which is made if it finds `expect` */
     bool must_finish;    /* a conditional PREPARE met something that a read does not show */
     bool heard_quorum;   /* some read round heard r voters */
+    bool missed_shards;  /* the pieces' round did not hear a holder, or met damage */
     bool asked_map;      /* whether a newer one takes the loss of the partition back */
     bool crowded;        /* some node has no room left for what is proposed to finish */
     bool making_room;    /* INSERTING is for that, and PROMISING follows */
@@ -163,7 +164,6 @@ struct sherd_operation {
     struct sherd_ballot commit_ballot;
     uint32_t commit_mask;
     uint32_t inserting, insert_failed;
-    uint32_t unheard; /* holders, in the round that the pieces are of */
     uint64_t abort_at_us, phase_due_us;
     struct sherd_reader reader;
     struct sherd_finisher finisher;

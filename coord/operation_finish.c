@@ -179,7 +179,8 @@ static void on_promised(struct sherd_turn *t, bool clean)
 
     sherd_op_note_current(op, seen, t->env->wall_ms);
     op->chosen = seen ? seen->ballot : SHERD_BALLOT_ZERO;
-    op->unheard = sherd_partition_holders(op->partition) & ~op->finisher.answers.heard;
+    op->missed_shards = op->finisher.met_damage ||
+                        op->finisher.answers.heard != sherd_partition_holders(op->partition);
     if (op->promise_write && !op->alive) {
         bool is_last = is_only_try(op);
         op->promise_write = false;

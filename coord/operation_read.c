@@ -143,7 +143,7 @@ static void repair(struct sherd_turn *t)
      * the older epochs go, since from then on only what is committed counts there. */
     op->inserting = heard & ~(seen->holds & seen->committed);
     if (!sherd_op_is_empty(t, &seen->meta)) op->inserting |= heard & ~seen->shards & ~seen->shed;
-    op->insert_failed = op->unheard;
+    op->insert_failed = sherd_partition_holders(op->partition) & ~heard;
     if (op->inserting == 0)
         sherd_op_finish(t, op->insert_failed ? SHERD_NO_QUORUM : SHERD_OK);
     else if (sherd_op_is_empty(t, &seen->meta))
@@ -202,7 +202,8 @@ static void on_read_complete(struct sherd_turn *t)
     const struct sherd_choice *choice = &op->reader.choice;
 
     op->heard_quorum = true;
-    op->unheard = sherd_partition_holders(op->partition) & ~op->reader.answers.heard;
+    op->missed_shards =
+        op->reader.met_damage || op->reader.answers.heard != sherd_partition_holders(op->partition);
     switch (op->goal) {
     case SHERD_GOAL_FINISH:
     case SHERD_GOAL_REPAIR:

@@ -142,7 +142,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
 
         end_long_rest(w);
         if ((rebuild && !w->rebuild) || (scan && !w->scan)) w->due_ms = w->again_ms = 0;
-        if (!w->rebuild) w->takes_unverified = false;
+        w->takes_unverified = false; /* it may be another rebuild now */
         w->rebuild = rebuild;
         w->scan = scan;
         w->votes = votes;

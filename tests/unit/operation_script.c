@@ -157,6 +157,7 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
     }
     if (a.kind == SHERD_PROMISED) a.max = script.forgotten;
     a.map_version = EPOCH + (uint64_t)sherd_slots_has(script.ahead, slot);
+    if (held && strcspn(held, "d") < strcspn(held, " ")) a.flags |= SHERD_ANSWER_DAMAGED;
     while (held && *held && *held != ' ' && *held != '-')
         held = parse_entry(held, &a.entries[a.entry_count++]);
     return a;

@@ -30,6 +30,7 @@
  *
  * Held: - nothing; 5 prepared, 5c committed, 5t a tombstone, 5l the marker of a loss, 5g a large
  * value, 5p provisional, 5x without an intact shard, 5s without since it was shed, 5e expired,
+ * 5xd as it came damaged,
  * 5f about to; by commas. A digit is the clock of ballot and version; 9 is the own attempt, 8 its
  * own proposal.
  *

@@ -37,6 +37,8 @@ static const struct row {
     {"... then all shards are awaited", SHERD_GOAL_GET, "! R01=5c x t R01=5c R2=5c d", "r d - r - d !.", SHERD_OK, 7},
     {"... and without them it is not lost", SHERD_GOAL_GET, "! R01=5c x t g2 R01=5c x t g2 R01=5c x t R012=5c d",
      "r d - r - d - r - d - r d !.", SHERD_OK, 7},
+    {"... nor while one comes damaged", SHERD_GOAL_GET, "! R01=5c x t R01=5c R2=5cxd x t R01=5c R2=5cxd x t R012=5c d",
+     "r d - r - d - r - d - r d !.", SHERD_OK, 7},
     {"repair: corrupt three times",    SHERD_GOAL_REPAIR, "! R01=5c R2=- x t R01=5c R2=- x t R01=5c R2=- x",
      "r - o - r - o - r - o !.", SHERD_DAMAGED, 7},
     {"get: what comes twice or too early", SHERD_GOAL_GET, "! e d k m E R01=5c k d R2=5c d c",
