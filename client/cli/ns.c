@@ -191,8 +191,8 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
     case SHERD_NO_NAMESPACE: return not_there(cli, ns->name);
     case SHERD_CONFLICT: why = "there is a namespace of this name"; break;
     case SHERD_NO_QUORUM:
-        why = is_new ? "fewer nodes are up than its code has shards (k + m), or than 'default' "
-                       "needs, or the keeper does not answer; nothing changed"
+        why = is_new ? "too few nodes are up for its code, which needs k + m, or for 'default'; or "
+                       "the keeper does not answer; nothing changed"
                      : "too few nodes are up and can write, or the keeper does not answer; nothing "
                        "changed";
         break;
