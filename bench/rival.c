@@ -291,37 +291,43 @@ int bench_rival_check_build(void)
                                          "conf/install-deps.sh --compare, and cmake again");
 }
 
+static int start_new(const struct kind *kind, enum bench_rival_figure figure,
+                     const struct bench_options *o, struct bench_rival **out)
+{
+    struct bench_rival *r = calloc(1, sizeof(*r));
+    int rc;
+
+    if (r == NULL) return -ENOMEM;
+    r->kind = kind;
+    r->options = o;
+    r->figure = figure;
+    rc = start(r);
+    if (rc == 0)
+        *out = r;
+    else
+        bench_rival_stop(r);
+    return rc;
+}
+
 int bench_rival_start(const char *name, enum bench_rival_figure figure,
                       const struct bench_options *o, struct bench_rival **out)
 {
-    struct bench_rival *r = NULL;
+    const struct kind *kind = NULL;
     int rc;
 
-    for (size_t i = 0; i < LEN(kinds) && r == NULL; i++) {
-        if (strcmp(kinds[i].name, name) != 0) continue;
-        r = calloc(1, sizeof(*r));
-        if (r == NULL) return bench_fail(BENCH_ENVIRONMENT, "no memory");
-        r->kind = &kinds[i];
-    }
-    if (r == NULL)
+    for (size_t i = 0; i < LEN(kinds); i++)
+        if (strcmp(kinds[i].name, name) == 0) kind = &kinds[i];
+    if (kind == NULL)
         return bench_fail(BENCH_USAGE, "--with: redis, redis-wait, memcached or etcd, not '%.60s'",
                           name);
-    r->options = o;
-    r->figure = figure;
-    rc = r->kind->dialect ? 0 : bench_rival_check_build();
-    if (rc != 0) {
-        free(r);
-        return rc;
-    }
-    rc = start(r);
-    if (rc == 0) {
-        *out = r;
-        return 0;
-    }
-    bench_fail(BENCH_ENVIRONMENT, "%s does not start: %s", r->kind->program,
-               rc == -ECHILD ? "conf/install-deps.sh --compare installs it" : strerror(-rc));
-    bench_rival_stop(r);
-    return BENCH_ENVIRONMENT;
+    rc = kind->dialect ? 0 : bench_rival_check_build();
+    if (rc != 0) return rc;
+    rc = start_new(kind, figure, o, out);
+    /* A port that was free when it was chosen may be taken when the server binds it. */
+    if (rc == -ETIMEDOUT || rc == -ECHILD) rc = start_new(kind, figure, o, out);
+    if (rc == 0) return 0;
+    return bench_fail(BENCH_ENVIRONMENT, "%s does not start: %s", kind->program,
+                      rc == -ECHILD ? "conf/install-deps.sh --compare installs it" : strerror(-rc));
 }
 
 void bench_rival_stop(struct bench_rival *r)
