@@ -225,19 +225,47 @@ static void run_row(void **state)
     close_world(w);
 }
 
-/* This node learns parity, slot 2. At 2+1 there is no other: the slot that has shed is made up. */
-static void parity_that_others_have_shed_is_not_rebuilt(void **state)
+/* This node learns another slot than 0. */
+static struct world *open_world_learning(uint8_t slot)
 {
     struct world *w = open_world(true);
     struct sherd_partition *p = &w->sealed.map->partitions[0];
+
+    p->node[0] = slot;
+    p->node[slot] = 0;
+    p->learners = sherd_slot(slot);
+    p->voters = p->open[0].voters = p->open[1].voters = w->engine->heard = 7 & ~p->learners;
+    p->incarnation[0] = p->open[1].incarnation[0] = p->open[0].incarnation[0];
+    return w;
+}
+
+/* No read would show a wrong one: it would be left out. */
+static void each_slot_gets_its_own_shard(void **state)
+{
+    (void)state;
+    for (uint8_t slot = 1; slot < SLOTS; slot++) {
+        struct world *w = open_world_learning(slot);
+        const char *slots[SLOTS] = {"c1", "c1", "c1"};
+
+        slots[slot] = "";
+        add_key(w, slots);
+        assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn),
+                         0);
+        sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+        assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 1);
+        assert_memory_equal(fake_call(w->engine, SHERD_INSERT)->request.shard.data, shards[slot],
+                            2);
+        close_world(w);
+    }
+}
+
+/* This node learns parity, slot 2. At 2+1 there is no other: the slot that has shed is made up. */
+static void parity_that_others_have_shed_is_not_rebuilt(void **state)
+{
+    struct world *w = open_world_learning(2);
     struct fake_call *call = NULL;
 
     (void)state;
-    p->node[0] = 2;
-    p->node[2] = 0;
-    p->learners = sherd_slot(2);
-    p->voters = p->open[0].voters = p->open[1].voters = w->engine->heard = 3;
-    p->incarnation[0] = p->open[1].incarnation[0] = p->open[0].incarnation[0];
     add_key(w, (const char *const[]){"c1", "c1", ""});
     w->engine->listed[0].seen[0].shed = sherd_slot(3);
     assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
@@ -496,6 +524,7 @@ int main(void)
         cmocka_unit_test(another_incarnation_has_not_done_it),
         cmocka_unit_test(parity_that_others_have_shed_is_not_rebuilt),
         cmocka_unit_test(a_turn_unpacks_only_so_much),
+        cmocka_unit_test(each_slot_gets_its_own_shard),
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(parts_of_a_byte_add_up),
         cmocka_unit_test(a_scan_keeps_to_the_rate_and_a_catch_up_does_not),
