@@ -10,25 +10,26 @@ enum { MAP_AGAIN_US = 5000, NEWER_MAP_AGAIN_US = 100000, CONNECT_AGAIN_US = 2000
 
 /* ---- answers to operations ---- */
 
-/* From memory a node answers a READ unchecked. Asked to check, it drops what is damaged there, and
- * repairs it. If this cannot be sent, the next reader or the scrub will find the same. */
-static void ask_to_check(struct sherd_engine *e, struct sherd_peer *p,
-                         const struct sherd_operation *op, uint8_t slot)
+void sherd_run_report_shard(struct sherd_engine *e, const struct sherd_run *run, uint8_t slot,
+                            uint8_t flag)
 {
+    const struct sherd_partition *partition = run->op.partition;
+    struct sherd_peer *p = sherd_peers_of(&e->peers, partition->node[slot]);
     const struct sherd_request r = {.kind = SHERD_READ,
-                                    .flags = SHERD_CHECK | SHERD_UNNOTICED,
+                                    .flags = flag | SHERD_UNNOTICED,
                                     .slot = slot,
-                                    .epoch = op->partition->epoch,
-                                    .key = op->key,
+                                    .epoch = partition->epoch,
+                                    .key = run->op.key,
                                     .shard_frame = -1};
 
-    (void)sherd_peer_add(&e->peers, p, &r, NULL);
+    if (p && p->state == SHERD_PEER_READY) (void)sherd_peer_add(&e->peers, p, &r, NULL);
 }
 
 /* Keeps the shards that came with an answer; what is broken or finds no memory is taken out of it.
- * Damage is flagged in the answer, and reported to its node. */
-static void keep_shards(struct sherd_engine *e, struct sherd_peer *p, struct sherd_run *run,
-                        struct sherd_answer *a, struct sherd_incoming *in)
+ * Damage is flagged in the answer, and reported to its node: from memory that answers a READ
+ * unchecked; asked to check, it drops what is damaged there, and repairs it. */
+static void keep_shards(struct sherd_engine *e, struct sherd_run *run, struct sherd_answer *a,
+                        struct sherd_incoming *in)
 {
     for (uint8_t i = 0; i < a->entry_count; i++) {
         struct sherd_entry *entry = &a->entries[i];
@@ -41,7 +42,7 @@ static void keep_shards(struct sherd_engine *e, struct sherd_peer *p, struct she
             /* One that is only of a wrong size would come so again. */
             if (sherd_crc32c(entry->shard.data, entry->shard.size) != entry->crc) {
                 a->flags |= SHERD_ANSWER_DAMAGED;
-                ask_to_check(e, p, &run->op, a->slot);
+                sherd_run_report_shard(e, run, a->slot, SHERD_CHECK);
             }
             entry->has_shard = false;
             entry->shard.data = NULL;
@@ -116,7 +117,7 @@ static void on_run_answer(struct sherd_engine *e, struct sherd_peer *p, struct s
     }
     if (is_current && a->kind == SHERD_STATE) sherd_run_note_answer(e, run, a->slot);
     if (is_current && (a->kind == SHERD_STATE || a->kind == SHERD_PROMISED))
-        keep_shards(e, p, run, a, in);
+        keep_shards(e, run, a, in);
     sherd_run_step(e, run, &event);
     /* The caller gets the value while it is in the cache, and the next one gets its memory. */
     if (run->op.phase == SHERD_PHASE_DECODING && run->op.found.size >= SHERD_BULKY_BYTES)

@@ -205,6 +205,10 @@ void sherd_run_note_answer(struct sherd_engine *e, struct sherd_run *run, uint8_
 void sherd_run_pack(struct sherd_run *run);
 /* What is in its inbox, now, and out of turn. Never within a step. */
 void sherd_run_tell(struct sherd_engine *e, struct sherd_run *run);
+/* Tells the slot's node that its shard was of no use; `flag`: SHERD_CHECK or SHERD_SUSPECT. If that
+ * cannot be sent, the next reader will find the same. */
+void sherd_run_report_shard(struct sherd_engine *e, const struct sherd_run *run, uint8_t slot,
+                            uint8_t flag);
 void sherd_inbox_put(struct sherd_engine *e, struct sherd_run *run);
 void sherd_inbox_slots(struct sherd_engine *e, struct sherd_run *run, uint32_t unsent,
                        uint32_t gone);

@@ -193,11 +193,15 @@ static struct sherd_ecc *ecc_of(const struct sherd_engine *e, const struct sherd
 static int decode(struct sherd_engine *e, struct sherd_run *run)
 {
     const struct sherd_operation *op = &run->op;
+    int rc;
 
     free(run->decoded.value);
     run->decoded.value = malloc(op->found.size ? op->found.size : 1);
     if (!run->decoded.value) return -ENOMEM;
-    return sherd_pieces_join(&run->pieces, ecc_of(e, run), op->version, &op->found, &run->decoded);
+    rc = sherd_pieces_join(&run->pieces, ecc_of(e, run), op->version, &op->found, &run->decoded);
+    if (run->decoded.left_out != 0)
+        sherd_run_report_shard(e, run, sherd_slots_first(run->decoded.left_out), SHERD_SUSPECT);
+    return rc;
 }
 
 static void on_decode(struct sherd_engine *e, struct sherd_run *run)

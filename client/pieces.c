@@ -7,6 +7,7 @@
 
 #include "client/packed.h"
 #include "coord/prefetch.h"
+#include "coord/quorum.h"
 #include "coord/wire.h"
 
 enum { FIRST_PIECES = 8, FIRST_COPIES = 4096, BYTES_KEPT = 16 << 10 };
@@ -174,6 +175,7 @@ static int join_without_one(struct sherd_ecc *ecc, const void *shards[], size_t 
         shards[slot] = NULL;
         rc = sherd_shards_join(ecc, shards, size, meta, out);
         shards[slot] = left_out;
+        if (rc == 0) out->left_out = sherd_slot((uint8_t)slot);
         tried++;
     }
     return rc == -ENODATA ? -EBADMSG : rc;
@@ -194,6 +196,7 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
     size_t size = sherd_ecc_shard_size(sherd_ecc_k(ecc), meta->size);
     int rc;
 
+    out->left_out = 0;
     if (meta->flags & SHERD_META_PACKED) size = size_at_hand(p, version);
     gather(p, ecc, version, size, shards);
     rc = sherd_shards_join(ecc, shards, size, meta, out);

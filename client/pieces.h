@@ -57,6 +57,7 @@ struct sherd_joined {
      * the caller frees it, also after an error. */
     uint8_t *packed;
     size_t packed_size;
+    uint32_t left_out; /* sherd_pieces_join: the slot (a bit) whose piece was wrong; 0: none */
 };
 
 /* Makes the value from the lowest k of `shards` (by slot; NULL: not at hand), of `size` bytes each,

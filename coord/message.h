@@ -62,6 +62,9 @@ enum sherd_request_flags {
     /* READ: the node checks its shards against their CRCs first; on a disk not with UNNOTICED. The
      * bit is an INSERT's. */
     SHERD_CHECK = SHERD_COMMITTED,
+    /* READ: the sender got the value only without this node's shard, which fits its CRC. The node
+     * tells that in STATS, and keeps the shard: the fault may be the sender's. A PREPARE's bit. */
+    SHERD_SUSPECT = SHERD_ONE_SHOT,
 };
 
 /* Why a NACK or a STALE. Append only. */

@@ -9,19 +9,30 @@
 #include "client/log.h"
 #include "server/service_parts.h"
 
+static void remember(struct sherd_last_keys *last, struct sherd_bytes key)
+{
+    for (unsigned i = 0; i < SHERD_DAMAGED_KEYS; i++)
+        if (last->size[i] == key.size && memcmp(last->key[i], key.data, key.size) == 0) return;
+    memcpy(last->key[last->next], key.data, key.size);
+    last->size[last->next] = (uint16_t)key.size;
+    last->next = (last->next + 1) % SHERD_DAMAGED_KEYS;
+}
+
 /* A shard of this key did not fit its CRC: counted, named, and to be repaired. */
 static void note_damage(struct sherd_service *s, const struct sherd_store_key *key)
 {
-    struct sherd_damage *d = &s->damage;
-
-    d->shards++;
+    s->damage.shards++;
     sherd_service_repair_later(s, key, s->now_ms);
-    for (unsigned i = 0; i < SHERD_DAMAGED_KEYS; i++)
-        if (d->size[i] == key->key.size && memcmp(d->key[i], key->key.data, d->size[i]) == 0)
-            return;
-    memcpy(d->key[d->next], key->key.data, key->key.size);
-    d->size[d->next] = (uint16_t)key->key.size;
-    d->next = (d->next + 1) % SHERD_DAMAGED_KEYS;
+    remember(&s->damage.keys, key->key);
+}
+
+/* Logged once: each read of the value brings another report. */
+void sherd_service_note_suspect(struct sherd_service *s, struct sherd_bytes key)
+{
+    if (s->suspicion.reports++ == 0)
+        log_warn("a reader left out a shard of this node that fits its CRC but not its value; "
+                 "'sherd status' names such keys");
+    remember(&s->suspicion.keys, key);
 }
 
 void sherd_service_forget(struct sherd_service *s, uint16_t partition)

@@ -68,13 +68,24 @@ struct sherd_counters {
 #undef X
 };
 
+/* The last keys that something happened to, each once. */
+struct sherd_last_keys {
+    unsigned next;                     /* place of the next one */
+    uint16_t size[SHERD_DAMAGED_KEYS]; /* 0: the place is free */
+    uint8_t key[SHERD_DAMAGED_KEYS][SHERD_KEY_BYTES_MAX];
+};
+
 /* Shards that did not fit their CRC when they were read, and partitions that were forgotten. */
 struct sherd_damage {
     uint64_t shards, partitions;
-    unsigned next; /* place of the next name */
-    uint16_t size[SHERD_DAMAGED_KEYS];
-    uint8_t key[SHERD_DAMAGED_KEYS][SHERD_KEY_BYTES_MAX];
+    struct sherd_last_keys keys;
     uint8_t key_now[SHERD_KEY_BYTES_MAX]; /* being looked at */
+};
+
+/* READs that said SHERD_SUSPECT. */
+struct sherd_suspicion {
+    uint64_t reports;
+    struct sherd_last_keys keys;
 };
 
 /* Where scrub stands. */
@@ -194,6 +205,7 @@ struct sherd_service {
     struct sherd_grants grants;
     struct sherd_counters counters;
     struct sherd_damage damage;
+    struct sherd_suspicion suspicion;
     uint64_t requests, messages;
     uint64_t bytes_in, bytes_out; /* through TCP */
 
@@ -239,6 +251,9 @@ int sherd_service_load(struct sherd_service *s, const struct sherd_store_key *ke
                        struct sherd_record *record);
 int sherd_service_next(struct sherd_service *s, const struct sherd_store_key *cursor,
                        bool with_shards, struct sherd_store_key *key, struct sherd_record *record);
+
+/* A reader had to leave out this node's shard of the key. */
+void sherd_service_note_suspect(struct sherd_service *s, struct sherd_bytes key);
 
 /* What this node remembers of a partition is damaged: it answers no more for it. */
 void sherd_service_forget(struct sherd_service *s, uint16_t partition);

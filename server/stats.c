@@ -59,16 +59,25 @@ static json_t *key_json(const uint8_t *key, size_t size)
     return json_string(hexed);
 }
 
-/* Keys of shards that did not fit their CRC. */
-static json_t *damaged_json(const struct sherd_damage *d)
+static json_t *keys_json(const struct sherd_last_keys *last)
 {
     json_t *keys = json_array();
 
-    for (unsigned i = 0; i < SHERD_DAMAGED_KEYS; i++) {
-        if (d->size[i] != 0) json_array_append_new(keys, key_json(d->key[i], d->size[i]));
-    }
+    for (unsigned i = 0; i < SHERD_DAMAGED_KEYS; i++)
+        if (last->size[i] != 0) json_array_append_new(keys, key_json(last->key[i], last->size[i]));
+    return keys;
+}
+
+static json_t *damaged_json(const struct sherd_damage *d)
+{
     return json_pack("{s:o,s:o,s:o}", "shards", number(d->shards), "partitions",
-                     number(d->partitions), "keys", keys);
+                     number(d->partitions), "keys", keys_json(&d->keys));
+}
+
+static json_t *suspect_json(const struct sherd_suspicion *suspicion)
+{
+    return json_pack("{s:o,s:o}", "reports", number(suspicion->reports), "keys",
+                     keys_json(&suspicion->keys));
 }
 
 enum { SMALL_KEY_BYTES = 16, SMALL_SHARD_BYTES = 1024 };
@@ -80,13 +89,13 @@ static json_t *store_json(const struct sherd_service *s)
     int fault = sherd_service_refusal(s);
 
     s->store->ops->stats(s->store, &stats);
-    return json_pack("{s:s,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "kind", s->conf->store,
-                     "full", !has_room, "fault",
-                     fault ? json_string(strerror(-fault)) : json_null(), "damaged",
-                     damaged_json(&s->damage), "bytes", number(stats.bytes), "bytes_max",
-                     number(stats.bytes_max), "keys", number(stats.keys), "shards",
-                     number(stats.shards), "shard_bytes", number(stats.shard_bytes), "undecided",
-                     number(stats.undecided), "tombstones", number(stats.tombstones));
+    return json_pack(
+        "{s:s,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "kind", s->conf->store, "full",
+        !has_room, "fault", fault ? json_string(strerror(-fault)) : json_null(), "damaged",
+        damaged_json(&s->damage), "suspect", suspect_json(&s->suspicion), "bytes",
+        number(stats.bytes), "bytes_max", number(stats.bytes_max), "keys", number(stats.keys),
+        "shards", number(stats.shards), "shard_bytes", number(stats.shard_bytes), "undecided",
+        number(stats.undecided), "tombstones", number(stats.tombstones));
 }
 
 static json_t *counters_json(const struct sherd_service *s)

@@ -87,6 +87,7 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
     out->rescans = number(stats, NULL, "rescan_partitions");
     out->disowned = number(json_object_get(stats, "store"), "damaged", "partitions");
     out->damaged = number(json_object_get(stats, "store"), "damaged", "shards");
+    out->suspected = number(json_object_get(stats, "store"), "suspect", "reports");
     out->came_damaged = number(json_object_get(stats, "counters"), "refused", "damaged");
     out->lost_values = number(json_object_get(stats, "counters"), "refused", "lost_values");
     out->is_full = json_is_true(json_object_get(json_object_get(stats, "store"), "full"));

@@ -20,6 +20,7 @@ struct cli_node {
     uint64_t disowned;         /* partitions of which something was damaged, since it started */
     uint64_t damaged;          /* stored shards that did not fit their CRC, since it started */
     uint64_t came_damaged;     /* shards that it refused as damaged on their way, likewise */
+    uint64_t suspected;        /* how often a reader left out a wrong shard of it, likewise */
     uint64_t lost_values;      /* that were marked LOST there, since it started */
     bool is_full;              /* it refuses even small values */
     const char *fault;         /* why its store refuses changes, or NULL; a part of `stats` */

@@ -91,14 +91,27 @@ static void print_lost_values(const struct cli_health *h)
                cli_show_count(text, h->lost_values, "value"));
 }
 
+/* Ends the line with the keys that the node's store names under `field`. */
+static void print_keys(const struct cli_node *node, const char *field)
+{
+    const json_t *keys =
+        json_object_get(json_object_get(json_object_get(node->stats, "store"), field), "keys");
+    char shown[CLI_SHOWN_SIZE];
+    const json_t *key;
+    size_t i;
+
+    json_array_foreach(keys, i, key)
+    {
+        struct sherd_bytes bytes = {json_string_value(key), json_string_length(key)};
+        printf("%s %s", i > 0 ? "," : "", cli_show(shown, bytes, KEY_SHOWN_MAX));
+    }
+    putchar('\n');
+}
+
 /* Damage is no problem once it is repaired; but somebody should look for its cause. */
 static void print_damage(const struct cli_node *node, size_t id)
 {
-    const json_t *keys =
-        json_object_get(json_object_get(json_object_get(node->stats, "store"), "damaged"), "keys");
-    char text[CLI_COUNT_TEXT], shown[CLI_SHOWN_SIZE];
-    const json_t *key;
-    size_t i;
+    char text[CLI_COUNT_TEXT];
 
     if (node->disowned > 0)
         printf("node %zu lost %s to damage since it started, and rebuilds or has rebuilt them\n",
@@ -107,15 +120,17 @@ static void print_damage(const struct cli_node *node, size_t id)
         printf("node %zu refused %s that came damaged since it started: look at the network, and "
                "at the senders' memory\n",
                id, cli_show_count(text, node->came_damaged, "shard"));
-    if (node->damaged == 0) return;
-    printf("node %zu found %s since it started, last of:", id,
-           cli_show_count(text, node->damaged, "damaged shard"));
-    json_array_foreach(keys, i, key)
-    {
-        struct sherd_bytes bytes = {json_string_value(key), json_string_length(key)};
-        printf("%s %s", i > 0 ? "," : "", cli_show(shown, bytes, KEY_SHOWN_MAX));
+    if (node->damaged > 0) {
+        printf("node %zu found %s since it started, last of:", id,
+               cli_show_count(text, node->damaged, "damaged shard"));
+        print_keys(node, "damaged");
     }
-    putchar('\n');
+    if (node->suspected > 0) {
+        printf("node %zu had a wrong shard left out of %s since it started: test its memory and "
+               "the clients', and set anew:",
+               id, cli_show_count(text, node->suspected, "read"));
+        print_keys(node, "suspect");
+    }
 }
 
 /* A warning, not a problem: nothing is missing, and no waiting would mend it. */
@@ -235,7 +250,9 @@ const struct cli_command cli_status = {
         "votes, nothing waits to be repaired; else 5. What cannot be counted is ? (--json: null).\n"
         "Values that are LOST, and damage that was repaired, are told, and leave it 0 (--json:\n"
         ".lost_values, .damaged_shards; both since the nodes started). So are shards that came\n"
-        "damaged and were refused (.nodes[].stats.counters.refused.damaged).\n"
+        "damaged and were refused (.nodes[].stats.counters.refused.damaged), and wrong ones that\n"
+        "fit their CRC and that reads left out (.nodes[].stats.store.suspect, with 16 keys at "
+        "most).\n"
         "While there are writes under way it takes some seconds, to see whether one is stuck.\n"
         "States: down; starting; pending (lacks shards, and its rebuild has not begun); learning,\n"
         "rebuilding; sealing (waits for a new epoch); unclean (an older epoch is open);\n"

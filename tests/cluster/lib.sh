@@ -61,6 +61,11 @@ sanitizers_are_silent() {
         cat "$reports".* 2>/dev/null; } | grep '' >&2
 }
 
+# Reads go round a wrong shard: a test that only reads back would not notice who has made one.
+left_out='a reader left out a shard'
+spoils_shards=false
+shards_were_right() { $spoils_shards || ! grep -sF "$left_out" "$work"/cluster/*.log >&2; }
+
 # `cluster down` kills a server that does not end, and succeeds: only the server's log tells.
 stop_servers() {
     listed=$("$sherd" cluster list --dir "$cluster") || listed=
@@ -80,6 +85,7 @@ cluster_down() {
     unset SHERD_CONF
     cluster=
     sanitizers_are_silent || exit 1
+    shards_were_right || exit 1
     $in_order || exit 1
 }
 

@@ -1,10 +1,11 @@
 #!/bin/sh
 # wrong_shard.sh: a shard that is wrong and fits its CRC is read round, and no rebuild spreads it.
-# shellcheck disable=SC2154 # work, cluster and out are lib.sh's
+# shellcheck disable=SC2154,SC2034 # work, cluster, out, left_out and spoils_shards are lib.sh's
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 export XDG_STATE_HOME="$work/state"
+spoils_shards=true
 
 # Adding the polynomial of CRC-32C to five bytes, f1 76 ec 05 01, leaves a CRC as it is.
 spoil_marks() {
@@ -27,6 +28,9 @@ is_read() {
     cmp -s "$out" "$work/value" || fail "other bytes were read"
 }
 
+# Not each read needs the wrong shard: one that finds its node slow asks another.
+status_after_a_read() { sherd -n tried get key >/dev/null && sherd status --wait 60; }
+
 # The mark is in the first data shard, also where the value is packed.
 { printf MARK-OF-THE-TEST; head -c 3000 /dev/urandom; head -c 3000 /dev/zero; } >"$work/value"
 
@@ -36,10 +40,15 @@ for compress in none lz4; do
     expect 0 sherd -n tried set key --file "$work/value"
     until_it_prints "6 of 6 shards held" sherd -n tried explain key
     parity_nodes=$(awk '$3 == "parity" { print $5 }' "$out")
+    spoiled_node=$(awk '$3 == "data" { print $5; exit }' "$out")
     [ -n "$parity_nodes" ] || fail "explain names no parity"
 
     restart_spoiled
     is_read
+    until_it_prints "node $spoiled_node had a wrong shard left out" status_after_a_read
+    prints "set anew: key"
+    [ "$(grep -c 'wrong shard' "$out")" -eq 1 ] || fail "others are blamed, too: $(cat "$out")"
+    file_says "$cluster/node-$spoiled_node.log" "$left_out"
 
     for number in $parity_nodes; do
         node wipe "$number"

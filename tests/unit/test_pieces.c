@@ -41,6 +41,7 @@ struct fixture {
     struct sherd_ecc *ecc;
     struct sherd_shards shards;
     struct sherd_pieces pieces;
+    struct sherd_joined out;
     struct sherd_meta meta;
     uint8_t *value, *joined;
     unsigned n;
@@ -101,10 +102,9 @@ static void add(struct fixture *f, uint8_t slot, struct sherd_ballot as_version)
 
 static int join(struct fixture *f)
 {
-    struct sherd_joined out = {.value = f->joined};
-
+    f->out.value = f->joined;
     memset(f->joined, 0xaa, f->meta.size + 1);
-    return sherd_pieces_join(&f->pieces, f->ecc, version, &f->meta, &out);
+    return sherd_pieces_join(&f->pieces, f->ecc, version, &f->meta, &f->out);
 }
 
 /* Whoever encodes a value again must come to the same shards. */
@@ -217,6 +217,8 @@ static void test_one_wrong_shard_of_five_is_left_out(void **state)
                 if (slot != absent) add(&f, slot, version);
             assert_int_equal(join(&f), 0);
             assert_memory_equal(f.joined, f.value, row.size);
+            bool was_needed = wrong != absent && wrong < row.k + (absent < row.k);
+            assert_int_equal(f.out.left_out, was_needed ? 1U << wrong : 0);
         }
     }
     tear_down(&f);

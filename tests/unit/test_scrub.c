@@ -26,7 +26,7 @@ static void scrub_finds_what_has_rotted(void **state)
     hold(true);
     sherd_service_scrub(s);
     assert_int_equal(s->damage.shards, 1);
-    assert_memory_equal(s->damage.key[0], "k", s->damage.size[0]);
+    assert_memory_equal(s->damage.keys.key[0], "k", s->damage.keys.size[0]);
     assert_int_equal(s->repair.count, 1);
     assert_false(held().entries[0].has_shard); /* so that a good one is taken in its place */
     s->scrub.again_ms = 0;

@@ -497,8 +497,8 @@ static void stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal(void **stat
     char *text = NULL;
 
     (void)state;
-    memcpy(s->damage.key[0], "a\0b", 3);
-    s->damage.size[0] = 3;
+    memcpy(s->damage.keys.key[0], "a\0b", 3);
+    s->damage.keys.size[0] = 3;
     text = sherd_service_stats(s);
     assert_non_null(strstr(text, "\"0x610062\""));
     free(text);
