@@ -181,7 +181,7 @@ void cluster_down(struct cluster *c)
         if (code != 0) test_fail("node %u ended with %d, not 0, after SIGTERM", i, code);
         c->state[i] = CLUSTER_DEAD;
     }
-    if (process_sanitizer_spoke()) test_fail("a sanitizer has spoken");
+    if (process_logs_have_findings()) test_fail("a sanitizer has spoken, or a shard was wrong");
 }
 
 /* ---- What happens to nodes ---- */

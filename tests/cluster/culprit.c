@@ -1,8 +1,10 @@
 /* culprit.c - a program with mistakes, for harness.sh.
  *
  *   culprit MISTAKE       makes it, and exits with 1: as `sherd get` of a key that is not there
+ *                         (a whole sentence is logged)
  *   culprit run MISTAKE   a cluster test that runs the former, and looks at nothing */
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +18,7 @@ static void make(const char *mistake)
     static void *volatile kept;
     volatile int number = INT_MAX;
 
+    if (strchr(mistake, ' ')) fputs(mistake, stderr);
     if (strcmp(mistake, "abort") == 0) abort();
     if (strcmp(mistake, "undefined") == 0) number++;
     for (int i = 0; i < LEAKS && strcmp(mistake, "leak") == 0; i++)

@@ -1,6 +1,7 @@
 #!/bin/sh
 # harness.sh: a test that checks nothing itself still fails (lib.sh, process.h) if a command of it
-# has leaked or crashed, or a server does not end. Nothing else would tell that they no longer notice.
+# has leaked or crashed, a shard was wrong, or a server does not end. Nothing else would tell that
+# they no longer notice.
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -18,6 +19,12 @@ for mistake in leak undefined abort; do
     expect 1 "$culprit" run $mistake
     prints 'has crashed or leaked'
 done
+
+echo '== a wrong shard that was read round'
+expect 1 shell_test "mkdir \$work/cluster; echo $left_out >\$work/cluster/node-0.log"
+prints "$left_out"
+expect 1 "$culprit" run "$left_out"
+prints "$left_out"
 
 echo '== a server that does not end'
 printf '#!/bin/sh\nexec env --block-signal=TERM %s "$@"\n' "$SHERD_SERVER" >"$work/deaf"

@@ -238,10 +238,12 @@ static void read_text(const char *name, const char *suffix, char out[PROCESS_TEX
     out[size > 0 ? size : 0] = '\0';
 }
 
+/* Of a sanitizer; or a wrong shard, which reads go round, so that nothing else would tell. */
 static bool has_finding(const char *text)
 {
     static const char *const words[] = {"ERROR: AddressSanitizer", "ERROR: LeakSanitizer",
-                                        "WARNING: ThreadSanitizer", "runtime error:"};
+                                        "WARNING: ThreadSanitizer",
+                                        "runtime error:", "a reader left out a shard"};
 
     for (size_t i = 0; i < LEN(words); i++)
         if (strstr(text, words[i]) != NULL) return true;
@@ -323,7 +325,7 @@ static int look(const char *path, const struct stat *info, int type, struct FTW 
     return 0;
 }
 
-bool process_sanitizer_spoke(void)
+bool process_logs_have_findings(void)
 {
     findings = 0;
     nftw(root, look, 16, FTW_PHYS);
@@ -333,7 +335,7 @@ bool process_sanitizer_spoke(void)
 
 void process_show_logs(void)
 {
-    (void)process_sanitizer_spoke();
+    (void)process_logs_have_findings();
     nftw(root, show_tail, 16, FTW_PHYS);
     fflush(stdout);
 }

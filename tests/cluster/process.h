@@ -46,8 +46,8 @@ bool process_is_alive(pid_t pid);
 
 void process_remove(const char *path); /* a folder with all that is in it */
 
-/* Whether a sanitizer has written anything into the logs of the folder; prints it. */
-bool process_sanitizer_spoke(void);
+/* Whether the logs of the folder have a sanitizer's report, or tell of a wrong shard; prints it. */
+bool process_logs_have_findings(void);
 void process_show_logs(void); /* that, and their last lines */
 
 #endif

@@ -294,7 +294,7 @@ static void end_all(void)
         chaos_end(&chaos, i);
     proxy_stop(&chaos.proxy);
     chaos_expect_intact(&chaos);
-    if (process_sanitizer_spoke()) test_fail("a sanitizer has spoken");
+    if (process_logs_have_findings()) test_fail("a sanitizer has spoken, or a shard was wrong");
 }
 
 static void judge(uint64_t from_us, uint64_t to_us)
