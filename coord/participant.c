@@ -30,6 +30,16 @@ bool sherd_record_is_settled(const struct sherd_record *r)
            sherd_ballot_is_zero(r->promised) && sherd_ballot_is_zero(r->refused);
 }
 
+bool sherd_request_may_use_reserve(const struct sherd_request *r, const struct sherd_record *record)
+{
+    bool is_key_known = record->count != 0 || !sherd_ballot_is_zero(record->promised);
+    /* This node may have missed it, and yet be needed. A Finish has `expect`, too. */
+    bool has_read_value = (r->flags & (SHERD_WITH_EXPECT | SHERD_READ_ABSENT)) == SHERD_WITH_EXPECT;
+
+    if (!(r->flags & SHERD_FROM_RESERVE)) return false;
+    return is_key_known || has_read_value || r->kind == SHERD_INSERT;
+}
+
 static struct sherd_entry *highest(const struct step *s)
 {
     return s->record->count ? &s->record->entries[s->record->count - 1] : NULL;

@@ -58,6 +58,11 @@ void sherd_participant_step(const struct sherd_participant_env *env, const struc
                             struct sherd_record *record, struct sherd_change *change,
                             struct sherd_answer *answer);
 
+/* For env.room: whether the request may draw on the store's reserve. Deletes are to empty a full
+ * store; those of keys that it never had would fill it, beyond what a rebuild has room for. */
+bool sherd_request_may_use_reserve(const struct sherd_request *r,
+                                   const struct sherd_record *record);
+
 /* The bounds of a key: what its record says, and never below the floor. */
 struct sherd_ballot sherd_record_promised(const struct sherd_record *r, struct sherd_ballot floor);
 struct sherd_ballot sherd_record_refused(const struct sherd_record *r, struct sherd_ballot floor);

@@ -113,11 +113,12 @@ static void note_follow_ups(struct sherd_service *s, const struct sherd_request 
         sherd_service_repair_later(s, key, s->now_ms + REPAIR_OTHERS_AFTER_MS);
 }
 
-static bool has_room(struct sherd_service *s, const struct sherd_request *r)
+static bool has_room(struct sherd_service *s, const struct sherd_request *r,
+                     const struct sherd_record *record)
 {
     if (r->kind != SHERD_PREPARE && r->kind != SHERD_INSERT && r->kind != SHERD_ABORT) return true;
     return s->store->ops->has_room(s->store, r->key.size, r->shard.size,
-                                   (r->flags & SHERD_FROM_RESERVE) != 0);
+                                   sherd_request_may_use_reserve(r, record));
 }
 
 /* In memory a delete of a value gives back more than it takes: a full store can be emptied,
@@ -236,7 +237,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
         reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT)) sherd_service_note_suspect(s, r->key);
     if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_service_note_size(s, r);
-    env.room = has_room(s, r) || frees_room(s, r, &record);
+    env.room = has_room(s, r, &record) || frees_room(s, r, &record);
     if (!env.room) note_no_room(s, r);
     if (r->kind == SHERD_FORGET)
         env.floor = sherd_service_raise_floor(s, r->partition, sherd_record_above(&record));

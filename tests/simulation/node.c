@@ -182,13 +182,14 @@ static bool says_full(const struct sim_node *n)
     return n->full_until_us > n->cluster->world.now_us || n->incarnation % 3 == 0;
 }
 
-static bool is_full(struct sim_node *n, const struct sherd_request *r)
+static bool is_full(struct sim_node *n, const struct sherd_request *r,
+                    const struct sherd_record *record)
 {
     struct sim_cluster *c = n->cluster;
 
     if (refuses_changes(n)) return true;
     if (r->kind != SHERD_PREPARE && r->kind != SHERD_ABORT) return false;
-    if (r->flags & SHERD_FROM_RESERVE) return false;
+    if (sherd_request_may_use_reserve(r, record)) return false;
     if (n->full_until_us <= c->world.now_us && !sim_bad_luck(c, c->weather.full)) return false;
     c->counts->refused++;
     return true;
@@ -211,11 +212,12 @@ static void note_shed(struct sim_cluster *c)
     sim_losses_judge_map(c, c->keeper.file->map);
 }
 
-static struct sherd_participant_env env_of(struct sim_node *n, const struct sherd_request *r)
+static struct sherd_participant_env env_of(struct sim_node *n, const struct sherd_request *r,
+                                           const struct sherd_record *record)
 {
     struct sim_cluster *c = n->cluster;
     struct sherd_partition_state *p = &n->states[r->partition];
-    bool full = is_full(n, r);
+    bool full = is_full(n, r, record);
 
     return (struct sherd_participant_env){
         .wall_ms = sim_wall_ms(c, n->skew_ms),
@@ -252,7 +254,7 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     if (sheds(n, r->partition)) sherd_record_mark_shed(&record);
     copy_record(&copy, &record);
     if (r->kind == SHERD_FORGET) raise_floor(n, &n->states[r->partition], &record);
-    env = env_of(n, r);
+    env = env_of(n, r, &record);
     a.epoch = n->states[r->partition].epoch;
     sherd_participant_step(&env, r, &record, &change, &a);
     carry_out(&change, r, &record, &copy);

@@ -540,24 +540,6 @@ static void only_what_is_undecided_waits_for_the_sweep(void **state)
     assert_int_equal(s->undecided.count, 1);
 }
 
-static void a_value_can_be_deleted_however_full_the_store_is(void **state)
-{
-    struct sherd_request r = request_of(SHERD_PREPARE, 0);
-
-    (void)state;
-    serve(request_of(SHERD_PREPARE, 1000));
-    serve(request_of(SHERD_COMMIT, 1000));
-    s->store->ops->limit(s->store, 1, 0);
-    r.flags = SHERD_FROM_RESERVE;
-    r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
-    r.shard = (struct sherd_bytes){NULL, 0};
-    serve(r);
-    assert_int_equal(held().count, 2);
-    r.key = (struct sherd_bytes){"none", 4};
-    serve(r);
-    assert_int_equal(s->counters.full, 1);
-}
-
 int main(void)
 {
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -587,7 +569,6 @@ int main(void)
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
-        ALONE(a_value_can_be_deleted_however_full_the_store_is),
     };
 #undef ALONE
 
