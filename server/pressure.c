@@ -76,13 +76,21 @@ static const struct sherd_entry *newest_of(const struct sherd_record *record)
     return e && e->handle ? e : NULL;
 }
 
+/* Whether it is queued, and goes when it is cold. So does the entry of a large value, which has no
+ * shard: its chunks go by themselves, and it would stay for ever. */
+static bool is_value(const struct sherd_service *s, const struct sherd_entry *e)
+{
+    return e->has_shard ||
+           ((e->meta.flags & SHERD_META_LARGE) && !sherd_meta_is_absent(&e->meta, s->wall_ms));
+}
+
 struct sherd_cached sherd_service_cached(struct sherd_service *s, const struct sherd_store_key *key,
                                          const struct sherd_record *record)
 {
     const struct sherd_entry *e = queue_of(s, key->partition) ? newest_of(record) : NULL;
 
     if (!e) return (struct sherd_cached){0};
-    return (struct sherd_cached){.is_there = e->has_shard,
+    return (struct sherd_cached){.is_there = is_value(s, e),
                                  .heat = s->store->ops->heat(e->handle),
                                  .version = e->version,
                                  .shard_size = e->shard.size};
@@ -125,7 +133,7 @@ void sherd_service_warm(struct sherd_service *s, const struct sherd_store_key *k
     enum sherd_heat now = before.heat;
 
     if (comes && before.is_there && !is_queued) note_going_no_more(s, before.shard_size);
-    if (!e || !e->has_shard) return;
+    if (!e || !is_value(s, e)) return;
     bool is_written_again = is_queued && !sherd_ballot_equal(e->version, before.version);
     if ((reads || is_written_again) && now < SHERD_HEAT_HOT) now++;
     if (!is_queued && sherd_evict_add(queue, key->hash)) now = SHERD_HEAT_COLD;
@@ -225,7 +233,7 @@ static const struct sherd_entry *newest_at(struct sherd_service *s, uint16_t par
 static bool belongs(struct sherd_service *s, const struct sherd_entry *e, uint16_t partition,
                     const struct sherd_evict *queue)
 {
-    return e && e->has_shard && queue_of(s, partition) == queue;
+    return e && is_value(s, e) && queue_of(s, partition) == queue;
 }
 
 /* The value of a queued key, if it still belongs there. Else the entry loses its heat, since the
@@ -292,7 +300,8 @@ static uint64_t shed(struct sherd_service *s, struct sherd_cache *cache,
         if (!sherd_evict_peek(&cache->whole, &hash)) break;
         uint16_t partition = sherd_namespace_partition(ns, hash);
         const struct sherd_entry *e = newest_at(s, partition, hash, &record);
-        if (!belongs(s, e, partition, &cache->led)) e = NULL; /* its key is still in `led` */
+        /* Its key is still in `led`. */
+        if (!belongs(s, e, partition, &cache->led) || !e->has_shard) e = NULL;
         if (e && s->store->ops->heat(e->handle) > cache->goes) {
             sherd_evict_spare(&cache->whole);
             continue;

@@ -155,6 +155,25 @@ static void room_is_made_for_more_than_is_kept_free(void **state)
     assert_true(s->victims.count > 100);
 }
 
+static void the_entry_of_a_large_value_goes_like_a_value(void **state)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, 2000);
+
+    (void)state;
+    lead_a_cache();
+    r.slot = 0;
+    r.meta = (struct sherd_meta){.flags = SHERD_META_LARGE, .checksum = (WALL_MS + 1000) << 16};
+    r.shard = (struct sherd_bytes){NULL, 0};
+    serve(r);
+    r.kind = SHERD_COMMIT;
+    serve(r);
+    for (unsigned i = 0; used_percent() < 95; i++)
+        change_small(i, 10000);
+    sherd_service_relieve(s);
+    assert_true(s->victims.count > 0);
+    assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key("k", 1));
+}
+
 /* Many small values in one cache, and fewer large ones, which take more room, in another. */
 static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
 {
@@ -546,6 +565,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ALONE(only_parity_goes_and_only_without_room),
         ALONE(parity_is_missed_with_room_again),
+        ALONE(the_entry_of_a_large_value_goes_like_a_value),
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(the_cache_with_most_bytes_makes_room_and_no_more),
         ALONE(victims_are_still_going_when_other_values_have_gone),
