@@ -49,8 +49,10 @@ static void keep_shards(struct sherd_engine *e, struct sherd_run *run, struct sh
             continue;
         }
         framed = sherd_incoming_take(in, entry->shard, &frame);
-        if (sherd_pieces_add(&run->pieces, a->slot, entry, framed ? &frame : NULL) < 0)
+        if (sherd_pieces_add(&run->pieces, a->slot, entry, framed ? &frame : NULL) < 0) {
             entry->shard.data = NULL;
+            run->lacked_memory = true;
+        }
         if (framed) zmq_msg_close(&frame);
     }
 }

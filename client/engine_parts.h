@@ -68,7 +68,7 @@ struct sherd_run {
 
     uint32_t reachable; /* slots, at its last step */
     uint16_t asked_round;
-    bool lacked_memory;             /* for a request of this round, which therefore was not sent */
+    bool lacked_memory;             /* in this round: a request was not sent, or a shard not kept */
     uint8_t asked[SHERD_SLOTS_MAX]; /* requests of this round on the way, by slot */
     uint64_t ping_before;           /* the last PING, to whichever node, before its last request */
     uint64_t asked_polled_us; /* when the round began, in the time in which its owner polled */

@@ -231,12 +231,14 @@ static void put_list(struct fake_turn *t, const struct sherd_request *r, struct 
 
 static void spoil(struct fake_turn *t, struct sherd_answer *a, uint8_t *spoiled)
 {
-    for (uint8_t i = 0; i < a->entry_count && t->mode == FAKE_BROKEN; i++) {
+    if (t->mode != FAKE_BROKEN && t->mode != FAKE_WRONG) return;
+    for (uint8_t i = 0; i < a->entry_count; i++) {
         struct sherd_bytes *shard = &a->entries[i].shard;
         if (!shard->data || shard->size == 0 || shard->size > SHERD_SHARD_INLINE_MAX) continue;
         memcpy(spoiled, shard->data, shard->size);
         spoiled[shard->size / 2] ^= 1;
         shard->data = spoiled;
+        if (t->mode == FAKE_WRONG) a->entries[i].crc = sherd_crc32c(spoiled, shard->size);
     }
 }
 

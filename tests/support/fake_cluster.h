@@ -19,6 +19,7 @@ enum fake_mode {
     FAKE_SLOW,       /* looks at its messages only ten times a second */
     FAKE_PAUSED,     /* does not look at them at all */
     FAKE_BROKEN,     /* a bit of every shard it sends is wrong */
+    FAKE_WRONG,      /* likewise, but with a CRC that fits */
     FAKE_GARBAGE,    /* sends malformed messages before each answer */
     FAKE_BABBLING,   /* sends FAKE_BABBLE empty messages after each answer */
     FAKE_REPEATING,  /* sends every message twice */

@@ -80,6 +80,26 @@ static void an_operation_without_a_run_waits_for_the_next_turn(void **state)
     assert_int_equal(ops[SHERD_RUNS_CHUNK].outcome, SHERD_OK);
 }
 
+/* The first room for pieces holds k shards of this value, and no more. */
+static void a_value_is_not_lost_for_shards_that_found_no_room(void **state)
+{
+    static const uint8_t zeros[4000];
+    const struct sherd_bytes value = {zeros, sizeof(zeros)};
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k")};
+    struct fixture *f = *state;
+
+    greet_all(f);
+    assert_int_equal(set(f, "k", value), SHERD_OK);
+    check_value(f, "k", value);
+    set_modes(f, FAKE_WRONG);
+    cannot_grow = true;
+    run(f, &op);
+    cannot_grow = false;
+    assert_string_equal(sherd_outcome_name(op.outcome), "NO_MEMORY");
+    run(f, &op);
+    assert_string_equal(sherd_outcome_name(op.outcome), "LOST");
+}
+
 /* Returns when it has found no room for the promises. */
 static void begin_finish(struct fixture *f, struct sherd_op *op)
 {
@@ -128,6 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(a_batch_that_cannot_grow),
         ON_CLUSTER(an_operation_without_a_run_waits_for_the_next_turn),
+        ON_CLUSTER(a_value_is_not_lost_for_shards_that_found_no_room),
         ON_CLUSTER(a_finish_without_room),
         ON_CLUSTER(nodes_are_blamed_once_memory_is_back),
     };
