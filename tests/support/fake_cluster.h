@@ -46,11 +46,12 @@ struct fake_cluster {
     atomic_bool has_changes;                   /* hands those to the nodes' thread */
     char endpoints[FAKE_NODES_MAX][64];
     atomic_int modes[FAKE_NODES_MAX];
-    atomic_int requests[FAKE_NODES_MAX]; /* requests for keys, taken by each node */
-    atomic_int checks[FAKE_NODES_MAX];   /* ... READs among them that ask for a CHECK */
-    atomic_uint promises;                /* PROMISEs, taken by all */
-    atomic_uint version;                 /* of the map; a higher one moves every partition on */
-    atomic_uint since[FAKE_NODES_MAX];   /* of the map's nodes; 2: this life holds nothing yet */
+    atomic_int requests[FAKE_NODES_MAX];   /* requests for keys, taken by each node */
+    atomic_int checks[FAKE_NODES_MAX];     /* ... READs among them that ask for a CHECK */
+    atomic_int suspicions[FAKE_NODES_MAX]; /* ... that say SUSPECT */
+    atomic_uint promises;                  /* PROMISEs, taken by all */
+    atomic_uint version;                   /* of the map; a higher one moves every partition on */
+    atomic_uint since[FAKE_NODES_MAX];     /* of the map's nodes; 2: this life holds nothing yet */
     atomic_bool stop;
     pthread_t thread;
     struct fake_node *nodes[FAKE_NODES_MAX];

@@ -55,6 +55,24 @@ static void damaged_shards_are_passed_over_and_reported(void **state)
     free(bytes);
 }
 
+static void only_the_node_of_a_wrong_shard_is_told(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op op = {.kind = SHERD_OP_EXPLAIN, .key = TEXT("k")};
+    const atomic_int *suspicions = f->cluster->suspicions;
+    uint64_t end_us = sherd_clock_now_us() + DEADLINE_US;
+    unsigned wrong;
+
+    assert_int_equal(set(f, "k", TEXT("some value")), SHERD_OK);
+    run(f, &op);
+    wrong = op.slots[1].node;
+    f->cluster->modes[wrong] = FAKE_WRONG;
+    while (suspicions[wrong] == 0 && sherd_clock_now_us() < end_us)
+        check_value(f, "k", TEXT("some value"));
+    for (unsigned node = 0; node < f->cluster->n; node++)
+        assert_int_equal(suspicions[node] > 0, node == wrong);
+}
+
 /* Its nodes have it whole: a Finish is of no use, and a marker of its loss would destroy it. */
 static void a_value_that_always_comes_damaged_is_not_lost(void **state)
 {
@@ -181,6 +199,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(a_write_does_not_go_on_under_another_code),
         ON_CLUSTER(damaged_shards_are_passed_over_and_reported),
+        ON_CLUSTER(only_the_node_of_a_wrong_shard_is_told),
         ON_CLUSTER(a_value_that_always_comes_damaged_is_not_lost),
         ON_CLUSTER(a_scan_keeps_to_its_prefix),
         ON_CLUSTER(a_map_that_cannot_be_is_not_asked_for),

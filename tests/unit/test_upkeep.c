@@ -504,6 +504,24 @@ static void stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal(void **stat
     free(text);
 }
 
+static void a_suspected_shard_is_named_and_kept(void **state)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, 0);
+    char *text = NULL;
+
+    (void)state;
+    r.flags = SHERD_ONE_SHOT; /* the same bit */
+    serve(r);
+    r.kind = SHERD_READ;
+    r.flags = SHERD_SUSPECT;
+    serve(r);
+    serve(r);
+    text = sherd_service_stats(s);
+    assert_non_null(strstr(text, "\"suspect\":{\"reports\":2,\"keys\":[\"k\"]}"));
+    free(text);
+    assert_true(held().entries[0].has_shard);
+}
+
 int main(void)
 {
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -521,6 +539,7 @@ int main(void)
         ALONE(many_tombstones_are_found_fast),
         ALONE(a_clock_that_was_ahead_refuses_no_writes),
         cmocka_unit_test(chunks_are_looked_after_when_their_upload_has_ended),
+        ALONE(a_suspected_shard_is_named_and_kept),
         ALONE(stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal),
         ALONE(the_floor_stays_behind_the_clock),
         ALONE(a_ballot_below_the_floor_comes_too_late),
