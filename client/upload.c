@@ -124,7 +124,8 @@ static void give_back(struct sherd_upload *u)
 
         if (sherd_engine_submit(u->client->engine, &op) < 0) return;
         if (sherd_client_wait(u->client, &op) < 0) return;
-        if (op.outcome != SHERD_OK && op.outcome != SHERD_NOT_FOUND) return;
+        /* FULL: its nodes never had it, as they refused it. */
+        if (op.outcome != SHERD_OK && op.outcome != SHERD_FULL) return;
     }
 }
 

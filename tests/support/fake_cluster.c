@@ -244,11 +244,10 @@ static void spoil(struct fake_turn *t, struct sherd_answer *a, uint8_t *spoiled)
 
 static void serve_key(struct fake_turn *t, struct sherd_request *r, struct sherd_answer *a)
 {
-    const struct sherd_participant_env env = {
+    struct sherd_participant_env env = {
         .wall_ms = wall_ms(),
         .voter = true,
         .clean = true,
-        .room = t->mode != FAKE_FULL,
         .holders = sherd_slots_below((uint8_t)t->c->n),
     };
     static uint8_t spoiled[SHERD_SHARD_INLINE_MAX];
@@ -269,7 +268,9 @@ static void serve_key(struct fake_turn *t, struct sherd_request *r, struct sherd
     if (r->kind == SHERD_PROMISE) t->c->promises++;
     key = find(t->node, r);
     before = key->record;
+    env.room = t->mode != FAKE_FULL || sherd_request_may_use_reserve(r, &key->record);
     sherd_participant_step(&env, r, &key->record, &change, a);
+    if (change.put && (r->meta.flags & SHERD_META_TOMBSTONE)) t->c->deletes++;
     settle(&before, &key->record, r);
     if (r->id == 0) return;
     spoil(t, a, spoiled);

@@ -24,7 +24,7 @@ enum fake_mode {
     FAKE_BABBLING,   /* sends FAKE_BABBLE empty messages after each answer */
     FAKE_REPEATING,  /* sends every message twice */
     FAKE_FORGETFUL,  /* refuses every second message of a session: STALE(SESSION) */
-    FAKE_FULL,       /* NACKs every PREPARE */
+    FAKE_FULL,       /* NACKs every PREPARE that may not use the reserve */
     FAKE_LIAR,       /* answers for all slots, whatever it was asked for */
     FAKE_BUSY,       /* says with its pages that it has clients */
     FAKE_HURRIED,    /* ... that it is in a hurry */
@@ -50,6 +50,7 @@ struct fake_cluster {
     atomic_int checks[FAKE_NODES_MAX];     /* ... READs among them that ask for a CHECK */
     atomic_int suspicions[FAKE_NODES_MAX]; /* ... that say SUSPECT */
     atomic_uint promises;                  /* PROMISEs, taken by all */
+    atomic_uint deletes;                   /* tombstones, likewise */
     atomic_uint version;                   /* of the map; a higher one moves every partition on */
     atomic_uint since[FAKE_NODES_MAX];     /* of the map's nodes; 2: this life holds nothing yet */
     atomic_bool stop;

@@ -297,9 +297,12 @@ static void nothing_is_added_after_a_commit(void **state)
     free(bytes);
 }
 
+enum {
+    EARLY = (SHERD_CHUNKS_AHEAD - 1) * SHERD_VALUE_MAX + SIZE
+}; /* by then a chunk is answered */
+
 static void it_is_as_safe_as_its_weakest_chunk(void **state)
 {
-    enum { EARLY = (SHERD_CHUNKS_AHEAD - 1) * SHERD_VALUE_MAX + SIZE }; /* one has been answered */
     struct fixture *f = *state;
     uint8_t *bytes = noise(EARLY);
     struct sherd_upload *u = begin(f, "key", 0);
@@ -311,6 +314,22 @@ static void it_is_as_safe_as_its_weakest_chunk(void **state)
     assert_int_equal(sherd_put_commit(u, &op), 0);
     assert_int_equal(op.outcome, SHERD_OK);
     assert_in_range(op.shards_held, 1, op.shards_total - 1);
+    sherd_put_end(u);
+    free(bytes);
+}
+
+static void chunks_are_given_back_when_later_ones_find_no_room(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(EARLY);
+    struct sherd_upload *u = begin(f, "key", 0);
+    struct sherd_op op;
+
+    add(u, bytes, EARLY);
+    set_modes(f, FAKE_FULL);
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    assert_int_equal(op.outcome, SHERD_FULL);
+    assert_true(f->cluster->deletes > 0);
     sherd_put_end(u);
     free(bytes);
 }
@@ -347,6 +366,7 @@ int main(void)
         ON_CLUSTER(a_chunk_may_be_gone),
         ON_CLUSTER(nothing_is_added_after_a_commit),
         ON_CLUSTER(it_is_as_safe_as_its_weakest_chunk),
+        ON_CLUSTER(chunks_are_given_back_when_later_ones_find_no_room),
         ON_CLUSTER(limits),
     };
 
