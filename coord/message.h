@@ -50,7 +50,7 @@ enum sherd_request_flags {
     SHERD_WITH_SHARD = 1, /* READ, PROMISE, LIST: send the shards too */
     SHERD_WITH_EXPECT =
         2, /* PREPARE: `expect` is set; with ONE_SHOT, to the highest ballot not passed over */
-    SHERD_FROM_RESERVE = 4, /* PREPARE: a delete or a Finish, may use the store's reserve */
+    SHERD_FROM_RESERVE = 4, /* a delete, a Finish, a repair: sherd_request_may_use_reserve() */
     SHERD_COMMITTED = 8,    /* INSERT: the entry is known to be complete */
     SHERD_ONE_SHOT = 16,    /* PREPARE of a Finish: exempt from the undecided limit */
     SHERD_OUTVOTED = 32,    /* ABORT: so many voters refused it that it never was complete */

@@ -34,7 +34,8 @@ bool sherd_request_may_use_reserve(const struct sherd_request *r, const struct s
 {
     bool is_key_known = record->count != 0 || !sherd_ballot_is_zero(record->promised);
     /* This node may have missed it, and yet be needed. A Finish has `expect`, too. */
-    bool has_read_value = (r->flags & (SHERD_WITH_EXPECT | SHERD_READ_ABSENT)) == SHERD_WITH_EXPECT;
+    bool has_read_value =
+        (r->flags & SHERD_WITH_EXPECT) && !(r->flags & (SHERD_READ_ABSENT | SHERD_UNREAD));
 
     if (!(r->flags & SHERD_FROM_RESERVE)) return false;
     return is_key_known || has_read_value || r->kind == SHERD_INSERT;

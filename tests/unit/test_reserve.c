@@ -51,6 +51,7 @@ static void a_delete_of_an_unknown_key_leaves_nothing_behind(void **state)
     fill();
     serve(deletion(0));
     serve(deletion(SHERD_WITH_EXPECT | SHERD_READ_ABSENT));
+    serve(deletion(SHERD_WITH_EXPECT | SHERD_UNREAD));
     aborts.flags = SHERD_FROM_RESERVE;
     serve(aborts);
     assert_int_equal(s->counters.full, 3);

@@ -72,7 +72,8 @@ enum sherd_op_kind {
     SHERD_OP_LOOK,    /* version, size, expiry; no bytes */
     SHERD_OP_EXPLAIN, /* as LOOK, and who holds what: `slots` */
     SHERD_OP_SET,
-    SHERD_OP_DELETE,    /* OK, whether or not there was a value */
+    SHERD_OP_DELETE,    /* OK, whether or not there was a value. But a full node that lacks the key
+                           refuses it, as a set: REMOVE is for emptying a full store */
     SHERD_OP_CAS,       /* set if the version is `expect` (zero: if there is no value). CONFLICT:
                            there is another version, NOT_FOUND: there is none */
     SHERD_OP_ADD,       /* set if there is no value */
