@@ -410,6 +410,7 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
     if (plan.is_task) sherd_transaction_fill_operation(user->context, op);
     op->want_value = plan.want_value;
     op->ask_all = plan.ask_all;
+    op->is_unnoticed = e->self_node >= 0;
     op->ack_quorum = user->ack_quorum;
     op->tag = sherd_run_tag(run);
     op->key_hash = sherd_hash_key(op->key.data, op->key.size);

@@ -56,7 +56,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     case SHERD_INSERT: fill_insert(op, out); break;
     case SHERD_PROMISE: out->ballot = op->finisher.ballot; break;
     case SHERD_READ:
-        if (sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
+        if (op->is_unnoticed || sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
         if (relies_on_unseen_shards(op)) out->flags |= SHERD_CHECK;
         break;
     case SHERD_SHED: out->ballot = op->chosen; break;
