@@ -103,10 +103,12 @@ static int explain_loss(struct sherd_download *d, enum sherd_outcome *outcome)
                 look.result.version.client == d->version.client;
 
     const struct sherd_namespace *ns = sherd_engine_namespace(d->client->engine);
-    if (rc == 0 && same && ns && ns->kind == SHERD_CACHE) return forget(d, outcome);
-    *outcome = same ? SHERD_LOST : SHERD_CONFLICT;
-    if (!same && look.outcome != SHERD_OK && look.outcome != SHERD_NOT_FOUND)
-        *outcome = look.outcome;
+    bool is_cache = ns && ns->kind == SHERD_CACHE;
+    if (rc == 0 && same && is_cache) return forget(d, outcome);
+    if (look.outcome == SHERD_OK)
+        *outcome = same ? SHERD_LOST : SHERD_CONFLICT;
+    else /* in a cache the entry may have been evicted, too */
+        *outcome = look.outcome == SHERD_NOT_FOUND && !is_cache ? SHERD_CONFLICT : look.outcome;
     return rc;
 }
 

@@ -277,6 +277,27 @@ static void a_chunk_may_be_gone(void **state)
     free(bytes);
 }
 
+static void a_value_that_leaves_a_cache_while_it_is_read_is_a_miss(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    enum sherd_outcome outcome = SHERD_OK;
+    size_t got = 0;
+    uint8_t byte;
+
+    put(f, "key", bytes, SIZE);
+    delete_chunk(f, "key", 0);
+    struct sherd_download *d = open_value(f, "key", SIZE);
+    assert_int_equal(sherd_delete(f->client, TEXT("key"), &outcome), 0);
+    assert_int_equal(sherd_get_read(d, &byte, 1, &got, &outcome), 0);
+    assert_int_equal(outcome, SHERD_CONFLICT);
+    f->client->engine->map->map->namespaces.list[0].kind = SHERD_CACHE;
+    assert_int_equal(sherd_get_read(d, &byte, 1, &got, &outcome), 0);
+    assert_int_equal(outcome, SHERD_NOT_FOUND);
+    sherd_get_end(d);
+    free(bytes);
+}
+
 /* Else it would get a short chunk in its middle, or have its chunks given back. */
 static void nothing_is_added_after_a_commit(void **state)
 {
@@ -364,6 +385,7 @@ int main(void)
         ON_CLUSTER(the_caller_may_be_slow),
         ON_CLUSTER(it_may_end_too_late),
         ON_CLUSTER(a_chunk_may_be_gone),
+        ON_CLUSTER(a_value_that_leaves_a_cache_while_it_is_read_is_a_miss),
         ON_CLUSTER(nothing_is_added_after_a_commit),
         ON_CLUSTER(it_is_as_safe_as_its_weakest_chunk),
         ON_CLUSTER(chunks_are_given_back_when_later_ones_find_no_room),

@@ -239,7 +239,7 @@ SHERD_API void sherd_get_seek(struct sherd_download *d, uint64_t at);
 
 /* Reads up to `size` bytes, at least one unless the end has come: then *got is 0. Outcomes:
  * CONFLICT: the value was replaced or deleted meanwhile, a minute ago or more, and the rest of it
- * is gone; LOST, and others as of a get. */
+ * is gone; NOT_FOUND: it has left its cache; LOST, and others as of a get. */
 SHERD_API int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
                              enum sherd_outcome *outcome);
 
