@@ -126,8 +126,8 @@ static void print_damage(const struct cli_node *node, size_t id)
         print_keys(node, "damaged");
     }
     if (node->suspected > 0) {
-        printf("node %zu had a wrong shard left out of %s since it started: test its memory and "
-               "the clients', and set anew:",
+        printf("node %zu had a wrong shard left out of %s since it started (test its memory, and "
+               "the clients'), last of:",
                id, cli_show_count(text, node->suspected, "read"));
         print_keys(node, "suspect");
     }
