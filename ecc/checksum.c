@@ -2,9 +2,7 @@
 #include <isa-l/crc.h>
 #include <sherd/ecc.h>
 
-#define XXH_INLINE_ALL /* all of xxHash is in the header: nothing to link */
-#include <xxhash.h>
-
+#include "ecc/checksum_pieces.h"
 #include "ecc/sanitizer.h"
 
 #define CRC_CHUNK ((size_t)1 << 30) /* ISA-L counts bytes in an int */
@@ -34,13 +32,23 @@ uint32_t sherd_crc32c(const void *data, size_t size) { return sherd_crc32c_exten
 
 enum { WIDE_MIN = 1024 }; /* below, there is nothing to win */
 
+static int is_wide(size_t size) { return size >= WIDE_MIN && __builtin_cpu_supports("avx2"); }
+#endif
+
 uint64_t sherd_checksum(const void *data, size_t size)
 {
-    if (size >= WIDE_MIN && __builtin_cpu_supports("avx2")) return sherd_checksum_wide(data, size);
+#ifdef SHERD_CHECKSUM_WIDE
+    if (is_wide(size)) return sherd_checksum_wide(data, size);
+#endif
     return XXH3_64bits(data, size);
 }
-#else
-uint64_t sherd_checksum(const void *data, size_t size) { return XXH3_64bits(data, size); }
+
+uint64_t sherd_checksum_of_pieces(unsigned k, const void *const pieces[], size_t value_size)
+{
+#ifdef SHERD_CHECKSUM_WIDE
+    if (is_wide(value_size)) return sherd_checksum_wide_of_pieces(k, pieces, value_size);
 #endif
+    return xxh3_of_pieces(k, pieces, value_size);
+}
 
 uint64_t sherd_hash_key(const void *key, size_t size) { return XXH3_64bits(key, size); }

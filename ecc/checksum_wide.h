@@ -8,5 +8,6 @@
 
 /* Only where the processor has AVX2. */
 uint64_t sherd_checksum_wide(const void *data, size_t size);
+uint64_t sherd_checksum_wide_of_pieces(unsigned k, const void *const pieces[], size_t value_size);
 
 #endif

@@ -503,6 +503,25 @@ static void xxh3_is_stable(void **state)
     assert_true(sherd_hash_key("key", 3) == 0xbbea0d63a05165e3);
 }
 
+/* XXH3 has other ways up to 240 bytes, and in blocks of 1 KiB; from there on it is AVX2's. */
+static void pieces_have_the_checksum_of_their_value(void **state)
+{
+    static const size_t edges[] = {0, 1, 2, 240, 241, 1023, 1024, 1025, 70001};
+    static unsigned char value[70001], scratch[sizeof(value)];
+    const void *pieces[SLOTS_MAX];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(value); i++)
+        value[i] = (unsigned char)(i * 131 + i / 251);
+    for (unsigned k = 1; k <= SLOTS_MAX; k++) {
+        for (size_t i = 0; i < LEN(edges); i++) {
+            sherd_ecc_split(k, value, edges[i], scratch, pieces);
+            assert_true(sherd_checksum_of_pieces(k, pieces, edges[i]) ==
+                        sherd_checksum(value, edges[i]));
+        }
+    }
+}
+
 int main(void)
 {
     static const struct CMUnitTest others[] = {
@@ -515,6 +534,7 @@ int main(void)
         cmocka_unit_test(full_cache_drops_what_was_unused_for_longest),
         cmocka_unit_test(crc32c_is_that_of_the_rfc),
         cmocka_unit_test(xxh3_is_stable),
+        cmocka_unit_test(pieces_have_the_checksum_of_their_value),
     };
     struct CMUnitTest tests[LEN(rows) + LEN(others)];
 

@@ -83,6 +83,9 @@ uint32_t sherd_crc32c(const void *data, size_t size);   /* of a shard: CRC-32C, 
 uint64_t sherd_checksum(const void *data, size_t size); /* of a whole value: XXH3, 64 bits */
 uint64_t sherd_hash_key(const void *key, size_t size);  /* for placement: XXH3, 64 bits */
 
+/* sherd_checksum of a value that lies in its k data shards, as from sherd_ecc_split. 1 <= k. */
+uint64_t sherd_checksum_of_pieces(unsigned k, const void *const pieces[], size_t value_size);
+
 /* The CRC-32C of the bytes that gave `before`, followed by these. That of no bytes is 0. */
 uint32_t sherd_crc32c_extend(uint32_t before, const void *data, size_t size);
 
