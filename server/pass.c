@@ -10,8 +10,8 @@
 
 enum {
     KEYS_A_TURN = 512,
-    JOINED_BYTES_A_TURN = 4 << 20, /* a small page of packed values may stand for far more */
-    INSERT_BYTES_MAX = 8 << 20,    /* in flight, of one pass */
+    VERIFIED_BYTES_A_TURN = 4 << 20, /* a small page of packed values may stand for far more */
+    INSERT_BYTES_MAX = 8 << 20,      /* in flight, of one pass */
     REPAIRING_MAX = 32,
     PAGE_TIMEOUT_MS = 2000,
     INSERT_TIMEOUT_MS = 5000,
@@ -135,38 +135,61 @@ static bool gather(const struct sherd_pass *pass, const struct sherd_seen *seen,
     return have == k;
 }
 
-/* The own shard, in the scratch, where the value was put together from `shards`. NULL: none. */
-static const uint8_t *own_shard(const struct sherd_pass *pass, const struct sherd_meta *meta,
-                                const void *const shards[], size_t size)
+/* Sets `data` to the k data shards; missing ones are made in the scratch. -EBADMSG: they do not
+ * give the checksum, but `data` is set. */
+static int verify_in_place(const struct sherd_pass *pass, const struct sherd_meta *meta,
+                           const void *const shards[], size_t size, const void *data[])
 {
-    uint8_t *scratch = pass->tools->scratch;
-    bool is_data = pass->slot < sherd_ecc_k(pass->ecc) && !(meta->flags & SHERD_META_PACKED);
+    unsigned k = sherd_ecc_k(pass->ecc);
+    uint8_t *room = pass->tools->scratch;
+    void *made[SHERD_SLOTS_MAX];
+    int rc;
 
-    if (is_data && (pass->slot + 1U) * size <= meta->size) return scratch + pass->slot * size;
-    return sherd_ecc_rebuild(pass->ecc, size, shards, pass->slot, scratch) == 0 ? scratch : NULL;
+    for (unsigned i = 0; i < k; i++) {
+        made[i] = room;
+        data[i] = shards[i] ? shards[i] : room;
+        if (!shards[i]) room += size;
+    }
+    rc = sherd_ecc_decode(pass->ecc, size, shards, made);
+    if (rc < 0) return rc;
+    return sherd_checksum_of_pieces(k, data, meta->size) == meta->checksum ? 0 : -EBADMSG;
+}
+
+static int verify_packed(const struct sherd_pass *pass, const struct sherd_meta *meta,
+                         const void *const shards[], size_t size)
+{
+    struct sherd_joined joined = {.value = pass->tools->scratch};
+    int rc = sherd_shards_join(pass->ecc, shards, size, meta, &joined);
+
+    free(joined.packed);
+    return rc;
 }
 
 /* Makes the own shard from k others, if they give the value's checksum: else a shard that is wrong
  * and fits its CRC would spread, to one more node with each rebuild. False: it was not made. */
 static bool rebuild_own(struct sherd_pass *pass, const struct sherd_seen *seen)
 {
-    const void *shards[SHERD_SLOTS_MAX] = {NULL};
-    struct sherd_joined joined = {.value = pass->tools->scratch};
+    const void *shards[SHERD_SLOTS_MAX] = {NULL}, *data[SHERD_SLOTS_MAX] = {NULL};
     struct sherd_bytes own = {NULL, 0};
     int rc;
 
     if (!gather(pass, seen, shards, &own.size)) return false;
-    rc = sherd_shards_join(pass->ecc, shards, own.size, &seen->meta, &joined);
-    free(joined.packed);
-    pass->joined_bytes += seen->meta.size;
+    if (seen->meta.flags & SHERD_META_PACKED)
+        rc = verify_packed(pass, &seen->meta, shards, own.size);
+    else
+        rc = verify_in_place(pass, &seen->meta, shards, own.size, data);
+    pass->verified_bytes += seen->meta.size;
     if (rc == -EBADMSG) {
         pass->unverified++;
         if (pass->takes_unverified) rc = 0;
     }
-    if (rc == 0) own.data = own_shard(pass, &seen->meta, shards, own.size);
-    if (!own.data) return false;
-    insert_own(pass, seen, own);
-    return true;
+    own.data = data[pass->slot];
+    if (rc == 0 && !own.data) { /* parity, or packed */
+        own.data = pass->tools->scratch;
+        rc = sherd_ecc_rebuild(pass->ecc, own.size, shards, pass->slot, pass->tools->scratch);
+    }
+    if (rc == 0) insert_own(pass, seen, own);
+    return rc == 0;
 }
 
 /* Repairs of what is in doubt */
@@ -401,7 +424,7 @@ bool sherd_pass_left_only_unverifiable(const struct sherd_pass *pass,
 
 static bool has_had_its_turn(const struct sherd_pass *pass, int keys)
 {
-    return keys == KEYS_A_TURN || pass->joined_bytes >= JOINED_BYTES_A_TURN;
+    return keys == KEYS_A_TURN || pass->verified_bytes >= VERIFIED_BYTES_A_TURN;
 }
 
 bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
@@ -411,7 +434,7 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
     int keys = 0;
 
     pass->turn = t;
-    pass->joined_bytes = 0;
+    pass->verified_bytes = 0;
     if (!pass->ended && !is_current(pass, sealed)) end(pass, true);
     while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p)) {
         take_key(pass, p);

@@ -25,10 +25,13 @@ enum sherd_pass_state {
     SHERD_PASS_AGAIN, /* epoch or incarnation changed, a voter was silent, a key stayed in doubt */
 };
 
+/* The largest value, and its padding. */
+enum { SHERD_PASS_SCRATCH_BYTES = SHERD_VALUE_BYTES_MAX + SHERD_SLOTS_MAX };
+
 /* What passes share. */
 struct sherd_pass_tools {
     struct sherd_codes codes; /* of the map's namespaces */
-    uint8_t *scratch;         /* room for the largest value */
+    uint8_t *scratch;         /* SHERD_PASS_SCRATCH_BYTES */
     struct sherd_throttle throttle;
 };
 
@@ -61,7 +64,7 @@ struct sherd_pass {
     uint32_t unverified;   /* values whose first k shards did not give their checksum */
     bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */
     uint32_t unverifiable; /* of the unresolved: nor did those of all holders, in a repair */
-    size_t joined_bytes;   /* of values, in this turn */
+    size_t verified_bytes; /* of values, in this turn */
     unsigned inserting, repairing; /* in flight */
     size_t insert_bytes;
     struct sherd_pass_insert inserts[SHERD_PASS_INSERTS_MAX];

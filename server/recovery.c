@@ -447,7 +447,7 @@ static bool has_tools(struct sherd_recovery *r, const struct sherd_map *map)
 {
     struct sherd_pass_tools *tools = &r->tools;
 
-    if (!tools->scratch) tools->scratch = malloc(SHERD_VALUE_BYTES_MAX);
+    if (!tools->scratch) tools->scratch = malloc(SHERD_PASS_SCRATCH_BYTES);
     return tools->scratch && sherd_codes_prepare(&tools->codes, map) == 0;
 }
 

@@ -313,6 +313,43 @@ static void a_turn_unpacks_only_so_much(void **state)
     free(zeros);
 }
 
+/* The shards are of 3+3, which is all that the rebuild itself looks at. Padded, the data shards
+ * are larger than the largest value. */
+static void a_shard_is_rebuilt_from_parity_alone(void **state)
+{
+    struct world *w = open_world_learning(2);
+    uint8_t *large = malloc(SHERD_VALUE_BYTES_MAX), *scratch = malloc(SHERD_PASS_SCRATCH_BYTES);
+    struct sherd_listed *listed = w->engine->listed;
+    struct sherd_shards cut = {0};
+    struct sherd_ecc *ecc = NULL;
+
+    (void)state;
+    for (size_t i = 0; i < SHERD_VALUE_BYTES_MAX; i++)
+        large[i] = (uint8_t)(i % 251);
+    assert_int_equal(sherd_ecc_new(3, 3, &ecc), 0);
+    assert_int_equal(
+        sherd_shards_encode(&cut, ecc, (struct sherd_bytes){large, SHERD_VALUE_BYTES_MAX}), 0);
+    add_key(w, (const char *const[]){"c1", "c1", ""});
+    listed->seen[0].meta.size = SHERD_VALUE_BYTES_MAX;
+    listed->seen[0].meta.checksum = sherd_checksum(large, SHERD_VALUE_BYTES_MAX);
+    for (unsigned slot = 0; slot < 6; slot++) {
+        listed->shards[slot] = (struct sherd_bytes){slot < 3 ? NULL : cut.data[slot], cut.size};
+        listed->shard_version[slot] = listed->seen[0].version;
+    }
+    w->tools.scratch = scratch;
+    assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
+    w->pass.ecc = ecc;
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 1);
+    assert_memory_equal(fake_call(w->engine, SHERD_INSERT)->request.shard.data, cut.data[2],
+                        cut.size);
+    close_world(w);
+    sherd_shards_fini(&cut);
+    sherd_ecc_free(ecc);
+    free(scratch);
+    free(large);
+}
+
 /* Ends of a pass over one key that must be inserted (REBUILD) or repaired (SCAN). */
 static struct end_row {
     const char *name;
@@ -524,6 +561,7 @@ int main(void)
         cmocka_unit_test(another_incarnation_has_not_done_it),
         cmocka_unit_test(parity_that_others_have_shed_is_not_rebuilt),
         cmocka_unit_test(a_turn_unpacks_only_so_much),
+        cmocka_unit_test(a_shard_is_rebuilt_from_parity_alone),
         cmocka_unit_test(each_slot_gets_its_own_shard),
         cmocka_unit_test(the_rate_is_kept),
         cmocka_unit_test(parts_of_a_byte_add_up),
