@@ -1,7 +1,7 @@
 /* culprit.c - a program with mistakes, for harness.sh.
  *
  *   culprit MISTAKE       makes it, and exits with 1: as `sherd get` of a key that is not there
- *                         (a whole sentence is logged)
+ *   culprit say:TEXT      logs the text instead
  *   culprit run MISTAKE   a cluster test that runs the former, and looks at nothing */
 #include <limits.h>
 #include <stdio.h>
@@ -18,7 +18,7 @@ static void make(const char *mistake)
     static void *volatile kept;
     volatile int number = INT_MAX;
 
-    if (strchr(mistake, ' ')) fputs(mistake, stderr);
+    if (strncmp(mistake, "say:", 4) == 0) fputs(mistake, stderr);
     if (strcmp(mistake, "abort") == 0) abort();
     if (strcmp(mistake, "undefined") == 0) number++;
     for (int i = 0; i < LEAKS && strcmp(mistake, "leak") == 0; i++)

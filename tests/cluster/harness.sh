@@ -23,7 +23,7 @@ done
 echo '== a wrong shard that was read round'
 expect 1 shell_test "mkdir \$work/cluster; echo $left_out >\$work/cluster/node-0.log"
 prints "$left_out"
-expect 1 "$culprit" run "$left_out"
+expect 1 "$culprit" run "say:$left_out"
 prints "$left_out"
 
 echo '== a server that does not end'

@@ -265,6 +265,7 @@ static void serve_key(struct fake_turn *t, struct sherd_request *r, struct sherd
     }
     if (r->kind == SHERD_READ && (r->flags & SHERD_CHECK)) t->c->checks[t->index]++;
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT)) t->c->suspicions[t->index]++;
+    if (r->kind == SHERD_READ && !(r->flags & SHERD_UNNOTICED)) t->c->noticed_reads++;
     if (r->kind == SHERD_PROMISE) t->c->promises++;
     key = find(t->node, r);
     before = key->record;

@@ -49,7 +49,8 @@ struct fake_cluster {
     atomic_int requests[FAKE_NODES_MAX];   /* requests for keys, taken by each node */
     atomic_int checks[FAKE_NODES_MAX];     /* ... READs among them that ask for a CHECK */
     atomic_int suspicions[FAKE_NODES_MAX]; /* ... that say SUSPECT */
-    atomic_uint promises;                  /* PROMISEs, taken by all */
+    atomic_uint noticed_reads;             /* READs without UNNOTICED, taken by all */
+    atomic_uint promises;                  /* PROMISEs, likewise */
     atomic_uint deletes;                   /* tombstones, likewise */
     atomic_uint version;                   /* of the map; a higher one moves every partition on */
     atomic_uint since[FAKE_NODES_MAX];     /* of the map's nodes; 2: this life holds nothing yet */

@@ -318,9 +318,24 @@ static void nothing_is_added_after_a_commit(void **state)
     free(bytes);
 }
 
-enum {
-    EARLY = (SHERD_CHUNKS_AHEAD - 1) * SHERD_VALUE_MAX + SIZE
-}; /* by then a chunk is answered */
+/* The sweep looks at the entry of a large value every few minutes, for its chunks. */
+static void a_look_of_a_server_keeps_nothing_in_a_cache(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op look = {.kind = SHERD_OP_LOOK, .key = TEXT("key")};
+
+    greet_all(f);
+    f->client->engine->self_node = 0;
+    run(f, &look);
+    f->client->engine->self_node = -1;
+    assert_int_equal(look.outcome, SHERD_NOT_FOUND);
+    assert_int_equal(f->cluster->noticed_reads, 0);
+    run(f, &look);
+    assert_true(f->cluster->noticed_reads > 0);
+}
+
+/* Bytes of an upload by which its first chunks have been answered. */
+enum { EARLY = (SHERD_CHUNKS_AHEAD - 1) * SHERD_VALUE_MAX + SIZE };
 
 static void it_is_as_safe_as_its_weakest_chunk(void **state)
 {
@@ -350,7 +365,7 @@ static void chunks_are_given_back_when_later_ones_find_no_room(void **state)
     set_modes(f, FAKE_FULL);
     assert_int_equal(sherd_put_commit(u, &op), 0);
     assert_int_equal(op.outcome, SHERD_FULL);
-    assert_true(f->cluster->deletes > 0);
+    assert_true(f->cluster->deletes > f->cluster->n); /* of more than one chunk */
     sherd_put_end(u);
     free(bytes);
 }
@@ -389,6 +404,7 @@ int main(void)
         ON_CLUSTER(nothing_is_added_after_a_commit),
         ON_CLUSTER(it_is_as_safe_as_its_weakest_chunk),
         ON_CLUSTER(chunks_are_given_back_when_later_ones_find_no_room),
+        ON_CLUSTER(a_look_of_a_server_keeps_nothing_in_a_cache),
         ON_CLUSTER(limits),
     };
 

@@ -378,21 +378,6 @@ static bool has_shards_checked(uint8_t goal, bool ask_all)
     return (r.flags & SHERD_CHECK) != 0;
 }
 
-/* The sweep looks at the entry of a large value every few minutes, for its chunks. */
-static void a_look_of_a_server_warms_nothing(void **state)
-{
-    struct sherd_request r;
-
-    (void)state;
-    for (unsigned is_server = 0; is_server < 2; is_server++) {
-        script_begin(SHERD_GOAL_LOOK, 7);
-        script.op.is_unnoticed = is_server;
-        script_happen("!");
-        sherd_operation_request(&script.op, &script.out.list[0], &r);
-        assert_int_equal((r.flags & SHERD_UNNOTICED) != 0, is_server);
-    }
-}
-
 static void who_relies_on_unseen_shards_has_them_checked(void **state)
 {
     (void)state;
@@ -468,7 +453,6 @@ int main(void)
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
         cmocka_unit_test(damage_that_lasts_ends_a_write),
         cmocka_unit_test(who_relies_on_unseen_shards_has_them_checked),
-        cmocka_unit_test(a_look_of_a_server_warms_nothing),
         cmocka_unit_test(a_marker_of_a_loss_names_what_it_passed_over),
         cmocka_unit_test(a_loss_ends_when_the_value_would_have),
     };

@@ -217,6 +217,7 @@ static void test_one_wrong_shard_of_five_is_left_out(void **state)
                 if (slot != absent) add(&f, slot, version);
             assert_int_equal(join(&f), 0);
             assert_memory_equal(f.joined, f.value, row.size);
+            /* It is among the lowest k at hand. */
             bool was_needed = wrong != absent && wrong < row.k + (absent < row.k);
             assert_int_equal(f.out.left_out, was_needed ? 1U << wrong : 0);
         }

@@ -1,4 +1,4 @@
-/* What a full store still takes: deletes that may empty it, and none that would only fill it. */
+/* What a full store still takes: deletes that may empty it, not those of unknown keys. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
