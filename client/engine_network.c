@@ -26,7 +26,7 @@ void sherd_run_report_shard(struct sherd_engine *e, const struct sherd_run *run,
 }
 
 /* Keeps the shards that came with an answer; what is broken or finds no memory is taken out of it.
- * Damage is flagged in the answer, and reported to its node: from memory that answers a READ
+ * Damage is flagged in the answer, and reported to its node. From memory a node answers a READ
  * unchecked; asked to check, it drops what is damaged there, and repairs it. */
 static void keep_shards(struct sherd_engine *e, struct sherd_run *run, struct sherd_answer *a,
                         struct sherd_incoming *in)

@@ -201,7 +201,7 @@ static int decode(struct sherd_engine *e, struct sherd_run *run)
     rc = sherd_pieces_join(&run->pieces, ecc_of(e, run), op->version, &op->found, &run->decoded);
     if (run->decoded.left_out != 0)
         sherd_run_report_shard(e, run, sherd_slots_first(run->decoded.left_out), SHERD_SUSPECT);
-    /* What is missing for that reason may be the shard that would do. */
+    /* A shard that found no memory may be the one that would do. */
     return rc == -EBADMSG && run->lacked_memory ? -ENOMEM : rc;
 }
 

@@ -124,7 +124,7 @@ static void give_back(struct sherd_upload *u)
 
         if (sherd_engine_submit(u->client->engine, &op) < 0) return;
         if (sherd_client_wait(u->client, &op) < 0) return;
-        /* FULL: its nodes never had it, as they refused it. */
+        /* FULL: its nodes refused the chunk, too. A cache may take all the time to say so. */
         if (op.outcome != SHERD_OK && op.outcome != SHERD_FULL) return;
     }
 }

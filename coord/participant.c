@@ -33,7 +33,7 @@ bool sherd_record_is_settled(const struct sherd_record *r)
 bool sherd_request_may_use_reserve(const struct sherd_request *r, const struct sherd_record *record)
 {
     bool is_key_known = record->count != 0 || !sherd_ballot_is_zero(record->promised);
-    /* This node may have missed it, and yet be needed. A Finish has `expect`, too. */
+    /* Or it finishes one. This node may have missed that value, and yet be needed. */
     bool has_read_value =
         (r->flags & SHERD_WITH_EXPECT) && !(r->flags & (SHERD_READ_ABSENT | SHERD_UNREAD));
 

@@ -76,8 +76,8 @@ static const struct sherd_entry *newest_of(const struct sherd_record *record)
     return e && e->handle ? e : NULL;
 }
 
-/* Whether it is queued, and goes when it is cold. So does the entry of a large value, which has no
- * shard: its chunks go by themselves, and it would stay for ever. */
+/* Whether the entry is one to be queued and evicted. That of a large value has no shard; left out,
+ * it would stay for ever when its chunks have gone. */
 static bool is_value(const struct sherd_service *s, const struct sherd_entry *e)
 {
     return e->has_shard ||
@@ -300,7 +300,7 @@ static uint64_t shed(struct sherd_service *s, struct sherd_cache *cache,
         if (!sherd_evict_peek(&cache->whole, &hash)) break;
         uint16_t partition = sherd_namespace_partition(ns, hash);
         const struct sherd_entry *e = newest_at(s, partition, hash, &record);
-        /* Its key is still in `led`. */
+        /* The key stays in `led`. The entry of a large value has no parity. */
         if (!belongs(s, e, partition, &cache->led) || !e->has_shard) e = NULL;
         if (e && s->store->ops->heat(e->handle) > cache->goes) {
             sherd_evict_spare(&cache->whole);

@@ -11,11 +11,11 @@
 
 static void remember(struct sherd_last_keys *last, struct sherd_bytes key)
 {
-    for (unsigned i = 0; i < SHERD_DAMAGED_KEYS; i++)
+    for (unsigned i = 0; i < SHERD_LAST_KEYS; i++)
         if (last->size[i] == key.size && memcmp(last->key[i], key.data, key.size) == 0) return;
     memcpy(last->key[last->next], key.data, key.size);
     last->size[last->next] = (uint16_t)key.size;
-    last->next = (last->next + 1) % SHERD_DAMAGED_KEYS;
+    last->next = (last->next + 1) % SHERD_LAST_KEYS;
 }
 
 /* A shard of this key did not fit its CRC: counted, named, and to be repaired. */

@@ -35,7 +35,7 @@ enum {
     SHERD_UNDECIDED_QUEUE_MAX = 1 << 20,
     SHERD_REPAIR_QUEUE_MAX = 1 << 16,
     SHERD_DEAD_QUEUE_MAX = 1 << 16,
-    SHERD_DAMAGED_KEYS = 16, /* named in STATS */
+    SHERD_LAST_KEYS = 16, /* named in STATS */
 };
 
 /* What was refused or odd, by kind: for STATS. */
@@ -70,9 +70,9 @@ struct sherd_counters {
 
 /* The last keys that something happened to, each once. */
 struct sherd_last_keys {
-    unsigned next;                     /* place of the next one */
-    uint16_t size[SHERD_DAMAGED_KEYS]; /* 0: the place is free */
-    uint8_t key[SHERD_DAMAGED_KEYS][SHERD_KEY_BYTES_MAX];
+    unsigned next;                  /* place of the next one */
+    uint16_t size[SHERD_LAST_KEYS]; /* 0: the place is free */
+    uint8_t key[SHERD_LAST_KEYS][SHERD_KEY_BYTES_MAX];
 };
 
 /* Shards that did not fit their CRC when they were read, and partitions that were forgotten. */

@@ -63,7 +63,7 @@ static json_t *keys_json(const struct sherd_last_keys *last)
 {
     json_t *keys = json_array();
 
-    for (unsigned i = 0; i < SHERD_DAMAGED_KEYS; i++)
+    for (unsigned i = 0; i < SHERD_LAST_KEYS; i++)
         if (last->size[i] != 0) json_array_append_new(keys, key_json(last->key[i], last->size[i]));
     return keys;
 }

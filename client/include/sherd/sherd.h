@@ -72,8 +72,8 @@ enum sherd_op_kind {
     SHERD_OP_LOOK,    /* version, size, expiry; no bytes */
     SHERD_OP_EXPLAIN, /* as LOOK, and who holds what: `slots` */
     SHERD_OP_SET,
-    SHERD_OP_DELETE,    /* OK, whether or not there was a value. But a full node that lacks the key
-                           refuses it, as a set: REMOVE is for emptying a full store */
+    SHERD_OP_DELETE,    /* OK, whether or not there was a value. FULL where full nodes lack the key:
+                           to empty a full store use REMOVE */
     SHERD_OP_CAS,       /* set if the version is `expect` (zero: if there is no value). CONFLICT:
                            there is another version, NOT_FOUND: there is none */
     SHERD_OP_ADD,       /* set if there is no value */
@@ -239,7 +239,8 @@ SHERD_API void sherd_get_seek(struct sherd_download *d, uint64_t at);
 
 /* Reads up to `size` bytes, at least one unless the end has come: then *got is 0. Outcomes:
  * CONFLICT: the value was replaced or deleted meanwhile, a minute ago or more, and the rest of it
- * is gone; NOT_FOUND: it has left its cache; LOST, and others as of a get. */
+ * is gone; NOT_FOUND: it was in a cache, and is evicted or deleted; LOST, and others as of a get.
+ */
 SHERD_API int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
                              enum sherd_outcome *outcome);
 
