@@ -58,10 +58,10 @@ static void what_failed_is_repeated_more_and_more_slowly(void **state)
     assert_false(sherd_bit(w->sealed.report.rebuilt, 0));
 }
 
-static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
+/* Until the catch-up of partition 0 has its longest rest. */
+static void fail_repairs(struct world *w)
 {
     static const unsigned after_ms[] = {200, 400, 800, 1600, 3200, 6400, 12800, 25600, 30000};
-    struct world *w = *state;
 
     list_a_value(w);
     turn(w, true);
@@ -73,8 +73,26 @@ static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
         expect_a_pass_after(w, after_ms[i]);
     }
     fail_the_repair(w);
+}
+
+static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
+{
+    struct world *w = *state;
+
+    fail_repairs(w);
     turn(w, true); /* a new map may have replaced the node that refused */
     assert_int_equal(fake_op_count(w->engine), 1);
+}
+
+static void the_operator_can_end_that_rest(void **state)
+{
+    struct world *w = *state;
+
+    fail_repairs(w);
+    w->progress.recover_asked++;
+    w->engine->listed_count = 0; /* passes end at once */
+    pass_time(w, 1000);
+    assert_int_equal(w->progress.recover_done, 1);
 }
 
 /* Two values that do not give their checksum, whose repairs end so; then the next pass begins. */
@@ -124,6 +142,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
+        TEST(the_operator_can_end_that_rest),
         TEST(a_value_that_may_yet_be_verified_is_waited_for),
         TEST(a_value_that_cannot_be_verified_does_not_stop_a_rebuild),
     };
