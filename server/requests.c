@@ -235,7 +235,8 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     if (sherd_service_load(s, &key, must_load_shards(s, r), &record) < 0) return;
     if (must_load_shards(s, r))
         reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
-    if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT)) sherd_service_note_suspect(s, r->key);
+    if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
+        sherd_service_note_suspect(s, r->key);
     if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_service_note_size(s, r);
     env.room = has_room(s, r, &record) || frees_room(s, r, &record);
     if (!env.room) note_no_room(s, r);

@@ -510,11 +510,14 @@ static void a_suspected_shard_is_named_and_kept(void **state)
     char *text = NULL;
 
     (void)state;
+    serve(request_of(SHERD_PREPARE, 1000));
     r.flags = SHERD_ONE_SHOT; /* the same bit */
     serve(r);
     r.kind = SHERD_READ;
     r.flags = SHERD_SUSPECT;
     serve(r);
+    serve(r);
+    r.key = (struct sherd_bytes){"none", 4};
     serve(r);
     text = sherd_service_stats(s);
     assert_non_null(strstr(text, "\"suspect\":{\"reports\":2,\"keys\":[\"k\"]}"));
