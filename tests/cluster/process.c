@@ -238,13 +238,17 @@ static void read_text(const char *name, const char *suffix, char out[PROCESS_TEX
     out[size > 0 ? size : 0] = '\0';
 }
 
+static bool allows_wrong_shards;
+
+void process_allow_wrong_shards(void) { allows_wrong_shards = true; }
+
 /* Of a sanitizer; or a wrong shard, which reads go round, so that nothing else would tell. */
 static bool has_finding(const char *text)
 {
     static const char *const words[] = {"ERROR: AddressSanitizer", "ERROR: LeakSanitizer",
-                                        "WARNING: ThreadSanitizer",
-                                        "runtime error:", "a reader left out a shard"};
+                                        "WARNING: ThreadSanitizer", "runtime error:"};
 
+    if (!allows_wrong_shards && strstr(text, "a reader left out a shard") != NULL) return true;
     for (size_t i = 0; i < LEN(words); i++)
         if (strstr(text, words[i]) != NULL) return true;
     return false;

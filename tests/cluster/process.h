@@ -48,6 +48,7 @@ void process_remove(const char *path); /* a folder with all that is in it */
 
 /* Whether the logs of the folder have a sanitizer's report, or tell of a wrong shard; prints it. */
 bool process_logs_have_findings(void);
-void process_show_logs(void); /* that, and their last lines */
+void process_allow_wrong_shards(void); /* from now on those are no finding */
+void process_show_logs(void);          /* that, and their last lines */
 
 #endif

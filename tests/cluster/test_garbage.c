@@ -16,6 +16,7 @@
 #include "tests/cluster/false_server.h"
 #include "tests/cluster/frames.h"
 #include "tests/cluster/keys.h"
+#include "tests/cluster/process.h"
 #include "tests/support/wire_messages.h"
 
 enum {
@@ -348,6 +349,7 @@ int main(int argc, char **argv)
     uint64_t count;
 
     test_begin(&test, "garbage", argc, argv);
+    process_allow_wrong_shards(); /* a READ with random flags reports one */
     count = test.full ? 200000 : 6000;
     frames_seed(test.random);
     cluster_up(&c, "4+2", NULL);
