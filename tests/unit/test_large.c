@@ -256,23 +256,28 @@ static void delete_chunk(struct fixture *f, const char *key, uint32_t index)
     assert_int_equal(op.outcome, SHERD_OK);
 }
 
+static enum sherd_outcome read_a_byte(struct sherd_download *d)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+    size_t got = 0;
+    uint8_t byte;
+
+    assert_int_equal(sherd_get_read(d, &byte, 1, &got, &outcome), 0);
+    return outcome;
+}
+
 static void a_chunk_may_be_gone(void **state)
 {
     struct fixture *f = *state;
     uint8_t *bytes = noise(SIZE);
-    enum sherd_outcome outcome = SHERD_OK;
-    size_t got = 0;
-    uint8_t byte;
 
     put(f, "key", bytes, SIZE);
     delete_chunk(f, "key", 1);
     struct sherd_download *d = open_value(f, "key", SIZE);
     sherd_get_seek(d, SHERD_VALUE_MAX);
-    assert_int_equal(sherd_get_read(d, &byte, 1, &got, &outcome), 0);
-    assert_int_equal(outcome, SHERD_LOST);
+    assert_int_equal(read_a_byte(d), SHERD_LOST);
     assert_int_equal(set(f, "key", TEXT("new")), SHERD_OK);
-    assert_int_equal(sherd_get_read(d, &byte, 1, &got, &outcome), 0);
-    assert_int_equal(outcome, SHERD_CONFLICT);
+    assert_int_equal(read_a_byte(d), SHERD_CONFLICT);
     sherd_get_end(d);
     free(bytes);
 }
@@ -281,19 +286,15 @@ static void a_value_that_leaves_a_cache_while_it_is_read_is_a_miss(void **state)
 {
     struct fixture *f = *state;
     uint8_t *bytes = noise(SIZE);
-    enum sherd_outcome outcome = SHERD_OK;
-    size_t got = 0;
-    uint8_t byte;
+    enum sherd_outcome outcome;
 
     put(f, "key", bytes, SIZE);
     delete_chunk(f, "key", 0);
     struct sherd_download *d = open_value(f, "key", SIZE);
     assert_int_equal(sherd_delete(f->client, TEXT("key"), &outcome), 0);
-    assert_int_equal(sherd_get_read(d, &byte, 1, &got, &outcome), 0);
-    assert_int_equal(outcome, SHERD_CONFLICT);
+    assert_int_equal(read_a_byte(d), SHERD_CONFLICT);
     f->client->engine->map->map->namespaces.list[0].kind = SHERD_CACHE;
-    assert_int_equal(sherd_get_read(d, &byte, 1, &got, &outcome), 0);
-    assert_int_equal(outcome, SHERD_NOT_FOUND);
+    assert_int_equal(read_a_byte(d), SHERD_NOT_FOUND);
     sherd_get_end(d);
     free(bytes);
 }

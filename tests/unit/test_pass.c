@@ -239,6 +239,12 @@ static struct world *open_world_learning(uint8_t slot)
     return w;
 }
 
+static void expect_one_insert(struct world *w, const void *shard, size_t size)
+{
+    assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 1);
+    assert_memory_equal(fake_call(w->engine, SHERD_INSERT)->request.shard.data, shard, size);
+}
+
 /* No read would show a wrong one: it would be left out. */
 static void each_slot_gets_its_own_shard(void **state)
 {
@@ -252,9 +258,7 @@ static void each_slot_gets_its_own_shard(void **state)
         assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn),
                          0);
         sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
-        assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 1);
-        assert_memory_equal(fake_call(w->engine, SHERD_INSERT)->request.shard.data, shards[slot],
-                            2);
+        expect_one_insert(w, shards[slot], 2);
         close_world(w);
     }
 }
@@ -304,9 +308,7 @@ static void a_turn_unpacks_only_so_much(void **state)
     w->tools.scratch = zeros;
     assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
     assert_true(sherd_pass_turn(&w->pass, &w->sealed, &w->turn));
-    assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 1);
-    assert_memory_equal(fake_call(w->engine, SHERD_INSERT)->request.shard.data, cut.data[0],
-                        cut.size);
+    expect_one_insert(w, cut.data[0], cut.size);
     close_world(w);
     sherd_shards_fini(&cut);
     free(packed);
@@ -340,9 +342,7 @@ static void a_shard_is_rebuilt_from_parity_alone(void **state)
     assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
     w->pass.ecc = ecc;
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
-    assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 1);
-    assert_memory_equal(fake_call(w->engine, SHERD_INSERT)->request.shard.data, cut.data[2],
-                        cut.size);
+    expect_one_insert(w, cut.data[2], cut.size);
     close_world(w);
     sherd_shards_fini(&cut);
     sherd_ecc_free(ecc);
