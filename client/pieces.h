@@ -61,8 +61,7 @@ struct sherd_joined {
 };
 
 /* Makes the value from the lowest k of `shards` (by slot; NULL: not at hand), of `size` bytes each,
- * and compares its checksum. -ENODATA: fewer than k; -ENOMEM; -EBADMSG: the checksum is wrong, but
- * a value that is not PACKED is there as it came out. */
+ * and compares its checksum. -ENODATA: fewer than k; -ENOMEM; -EBADMSG: the checksum is wrong. */
 int sherd_shards_join(struct sherd_ecc *ecc, const void *const shards[], size_t size,
                       const struct sherd_meta *meta, struct sherd_joined *out);
 
