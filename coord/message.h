@@ -57,7 +57,8 @@ enum sherd_request_flags {
     SHERD_UNNOTICED = 64,   /* READ: no user asks, so the value gets no warmer (server/evict.h) */
     SHERD_UNREAD = 128, /* PREPARE with `expect`: the sender knows that version and did not read it
                            now: it must be the newest here, and a value */
-    /* PREPARE with `expect`: that version was read as deleted or expired. The bit is an ABORT's. */
+    /* PREPARE with `expect`, and the PROMISE before an own write: the key was read as without a
+     * value. The bit is an ABORT's. */
     SHERD_READ_ABSENT = SHERD_OUTVOTED,
     /* READ: the node checks its shards against their CRCs first; on a disk not with UNNOTICED. The
      * bit is an INSERT's. */
@@ -80,17 +81,18 @@ enum sherd_reason {
                                NACK to a HEARTBEAT: send the keeper your map, in a SEAL */
     SHERD_REASON_SEALING, /* STALE: the epoch is not live yet (7.3), or the map is older than `home`
                              asks: try again soon */
-    SHERD_REASON_STRANGER,  /* STALE: the node has no map yet, does not hold this slot, or knows no
-                               such home */
-    SHERD_REASON_SESSION,   /* STALE: unknown session, or the node was started anew */
-    SHERD_REASON_BAD,       /* NACK: the request breaks a limit */
-    SHERD_REASON_LOST,      /* STALE: the partition is lost until the loss is accepted */
-    SHERD_REASON_EXISTS,    /* NACK of NAMESPACE: there is one of this name */
-    SHERD_REASON_MISSING,   /* ... there is none */
-    SHERD_REASON_NODES,     /* ... too few nodes are here for the code */
-    SHERD_REASON_LOCKED,    /* a transaction that is not decided has written to the key */
-    SHERD_REASON_HOME_LOST, /* STALE: as LOST, of the partition where its transaction is decided */
-    SHERD_REASON_DAMAGED,   /* NACK: the shard of a PREPARE or INSERT does not fit its CRC */
+    SHERD_REASON_STRANGER,   /* STALE: the node has no map yet, does not hold this slot, or knows no
+                                such home */
+    SHERD_REASON_SESSION,    /* STALE: unknown session, or the node was started anew */
+    SHERD_REASON_BAD,        /* NACK: the request breaks a limit */
+    SHERD_REASON_LOST,       /* STALE: the partition is lost until the loss is accepted */
+    SHERD_REASON_EXISTS,     /* NACK of NAMESPACE: there is one of this name */
+    SHERD_REASON_MISSING,    /* ... there is none */
+    SHERD_REASON_NODES,      /* ... too few nodes are here for the code */
+    SHERD_REASON_LOCKED,     /* a transaction that is not decided has written to the key */
+    SHERD_REASON_HOME_LOST,  /* STALE: as LOST, of the partition where its transaction is decided */
+    SHERD_REASON_DAMAGED,    /* NACK: the shard of a PREPARE or INSERT does not fit its CRC */
+    SHERD_REASON_STORE_FULL, /* NACK of PROMISE: no room in the store to keep it */
 };
 
 enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */

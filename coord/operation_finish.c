@@ -181,7 +181,7 @@ static void on_promised(struct sherd_turn *t, bool clean)
     op->chosen = seen ? seen->ballot : SHERD_BALLOT_ZERO;
     op->missed_shards = op->finisher.met_damage ||
                         op->finisher.answers.heard != sherd_partition_holders(op->partition);
-    if (op->promise_write && !op->alive) {
+    if (op->promise_write) {
         bool is_last = is_only_try(op);
         op->promise_write = false;
         if (sherd_ballot_equal(op->version, op->expect)) {
@@ -210,6 +210,7 @@ static void lose(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
 
+    op->promise_write = false; /* the promises are spent on this */
     op->version = SHERD_BALLOT_ZERO;
     op->chosen = op->finisher.ballot; /* buries nothing: the own attempt may be what is lost */
     op->exists = !sherd_op_is_cached(op);
@@ -228,12 +229,29 @@ static bool is_decision_lost(const struct sherd_operation *op, struct sherd_ball
            op->finisher.map_version <= op->resolve_version;
 }
 
+/* Whether an own write cannot have its promises, as voters are full (PROTOCOL 8). A transaction
+ * tries again for those that are away. */
+static bool lacks_room(const struct sherd_turn *t)
+{
+    const struct sherd_operation *op = t->op;
+    uint32_t full = op->partition->voters & op->finisher.full;
+    uint32_t others = op->partition->voters & ~full;
+
+    if (!op->promise_write || op->finisher.verdict != SHERD_FINISHER_AGAIN) return false;
+    if (!is_only_try(op)) others &= t->env->reachable;
+    return full != 0 && sherd_slots_count(others) < sherd_partition_quorum(op->partition).q;
+}
+
 void sherd_op_on_promise(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
     const struct sherd_choice *choice = &op->finisher.choice;
 
     op->phase_due_us = op->finisher.due_us;
+    if (lacks_room(t)) {
+        sherd_op_on_full(t);
+        return;
+    }
     if (op->finisher.verdict > SHERD_FINISHER_PROPOSE && is_only_try(op)) {
         bool lacked_nodes = op->finisher.verdict != SHERD_FINISHER_LOST &&
                             sherd_ballot_compare(op->finisher.max, op->finisher.ballot) < 0;

@@ -41,6 +41,15 @@ static bool relies_on_unseen_shards(const struct sherd_operation *op)
     return op->ask_all || op->goal == SHERD_GOAL_REPAIR || op->goal == SHERD_GOAL_SHED;
 }
 
+/* The reserve is for a Finish or a delete (PROTOCOL 8). */
+static void fill_promise(const struct sherd_operation *op, struct sherd_request *out)
+{
+    out->ballot = op->finisher.ballot;
+    if (!op->promise_write || (op->meta.flags & SHERD_META_TOMBSTONE))
+        out->flags |= SHERD_FROM_RESERVE;
+    if (op->promise_write && !op->exists) out->flags |= SHERD_READ_ABSENT;
+}
+
 void sherd_operation_request(const struct sherd_operation *op, const struct sherd_effect *effect,
                              struct sherd_request *out)
 {
@@ -54,7 +63,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     switch (effect->message) {
     case SHERD_PREPARE: fill_prepare(op, out); break;
     case SHERD_INSERT: fill_insert(op, out); break;
-    case SHERD_PROMISE: out->ballot = op->finisher.ballot; break;
+    case SHERD_PROMISE: fill_promise(op, out); break;
     case SHERD_READ:
         if (op->is_unnoticed || sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
         if (relies_on_unseen_shards(op)) out->flags |= SHERD_CHECK;

@@ -1,4 +1,5 @@
 /* operation_write.c - WRITING: own attempts, and what becomes of them. PROTOCOL 3. */
+#include "coord/assert.h"
 #include "coord/operation_parts.h"
 
 enum {
@@ -124,6 +125,16 @@ static bool may_wait_for_room(const struct sherd_turn *t)
            t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
 }
 
+void sherd_op_on_full(struct sherd_turn *t)
+{
+    SHERD_ASSERT(!t->op->alive);
+    t->op->promise_write = false;
+    if (may_wait_for_room(t))
+        sherd_op_wait(t, SHERD_PHASE_READING, sherd_op_backoff_us(t) * room_backoffs(t->op));
+    else
+        sherd_op_finish(t, SHERD_FULL);
+}
+
 /* A transaction's write has one attempt, and the transaction tries again instead. */
 static bool may_send_again(const struct sherd_operation *op)
 {
@@ -146,7 +157,6 @@ static void on_write_dead(struct sherd_turn *t)
 
     op->alive = false;
     op->bury = SHERD_BALLOT_ZERO;
-    op->promise_write = false;
     if ((w->damaged & w->voters) && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX)
         op->damaged_attempts++;
     if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {

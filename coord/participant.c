@@ -33,9 +33,9 @@ bool sherd_record_is_settled(const struct sherd_record *r)
 bool sherd_request_may_use_reserve(const struct sherd_request *r, const struct sherd_record *record)
 {
     bool is_key_known = record->count != 0 || !sherd_ballot_is_zero(record->promised);
+    bool has_read = (r->flags & SHERD_WITH_EXPECT) || r->kind == SHERD_PROMISE;
     /* Or it finishes one. This node may have missed that value, and yet be needed. */
-    bool has_read_value =
-        (r->flags & SHERD_WITH_EXPECT) && !(r->flags & (SHERD_READ_ABSENT | SHERD_UNREAD));
+    bool has_read_value = has_read && !(r->flags & (SHERD_READ_ABSENT | SHERD_UNREAD));
 
     if (!(r->flags & SHERD_FROM_RESERVE)) return false;
     return is_key_known || has_read_value || r->kind == SHERD_INSERT;
@@ -285,14 +285,15 @@ static void on_prepare(struct step *s)
     }
     bool finishes = (s->r->flags & SHERD_ONE_SHOT) != 0;
     bool has_expect = (s->r->flags & SHERD_WITH_EXPECT) != 0;
-    if (finishes && has_expect && s->env->room) drop_if(s, is_spare); /* then there is a place */
+    bool has_room = s->env->room || s->env->frees_room;
+    if (finishes && has_expect && has_room) drop_if(s, is_spare); /* then there is a place */
     if (!finishes && is_locked(s)) /* who finishes has seen that it cannot be committed */
         nack_for_good(s, SHERD_REASON_LOCKED);
     else if (!finishes && has_expect && !meets_expect(s))
         nack_for_good(s, SHERD_REASON_VERSION);
     else if (is_crowded(s))
         nack_for_good(s, SHERD_REASON_UNDECIDED);
-    else if (!s->env->room)
+    else if (!has_room)
         nack(s, SHERD_REASON_FULL); /* no record either: there is no room for that */
     else
         put(s);
@@ -325,6 +326,14 @@ static struct sherd_ballot forgotten(const struct step *s)
     return (struct sherd_ballot){.clock = (wall_ms - SHERD_FLOOR_BEHIND_MS) << 16};
 }
 
+/* A promise does not stand in the way of what gives room back (PROTOCOL 8). */
+static bool has_room_for_promise(const struct step *s)
+{
+    bool finishes = (s->r->flags & SHERD_FROM_RESERVE) && undecided_count(s) != 0;
+
+    return has_room_for_bounds(s) || s->env->frees_room || finishes;
+}
+
 static void on_promise(struct step *s)
 {
     if (sherd_ballot_is_ahead(s->r->ballot, s->env->wall_ms)) {
@@ -333,6 +342,10 @@ static void on_promise(struct step *s)
     }
     if (comes_too_late(s)) {
         nack(s, SHERD_REASON_BALLOT);
+        return;
+    }
+    if (!has_room_for_promise(s)) {
+        nack(s, SHERD_REASON_STORE_FULL);
         return;
     }
     s->record->promised = s->r->ballot;

@@ -19,6 +19,7 @@ enum {
     GIVE_WAY_MS = 10,              /* passes are told to, for each read or write */
     GIVE_WAY_BYTES = 4096,         /* ... and a millisecond more for so many of its shards' */
     GIVE_WAY_MS_MAX = 1000,
+    PROMISE_BYTES = 128, /* in memory, beside its key, about */
 };
 
 void sherd_service_answer(struct sherd_service *s, const struct sherd_request *r,
@@ -50,7 +51,8 @@ static void count_nack(struct sherd_service *s, uint8_t reason)
     switch (reason) {
     case SHERD_REASON_BALLOT: s->counters.nack_ballot++; break;
     case SHERD_REASON_VERSION: s->counters.nack_version++; break;
-    case SHERD_REASON_FULL: s->counters.full++; break;
+    case SHERD_REASON_FULL:
+    case SHERD_REASON_STORE_FULL: s->counters.full++; break;
     case SHERD_REASON_CLOCK: s->counters.clock++; break;
     case SHERD_REASON_UNDECIDED: s->counters.undecided_limit++; break;
     case SHERD_REASON_DIFFERENT: s->counters.different_value++; break;
@@ -116,18 +118,25 @@ static void note_follow_ups(struct sherd_service *s, const struct sherd_request 
 static bool has_room(struct sherd_service *s, const struct sherd_request *r,
                      const struct sherd_record *record)
 {
-    if (r->kind != SHERD_PREPARE && r->kind != SHERD_INSERT && r->kind != SHERD_ABORT) return true;
-    return s->store->ops->has_room(s->store, r->key.size, r->shard.size,
-                                   sherd_request_may_use_reserve(r, record));
+    bool may_add = r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT || r->kind == SHERD_ABORT ||
+                   r->kind == SHERD_PROMISE;
+
+    return !may_add || s->store->ops->has_room(s->store, r->key.size, r->shard.size,
+                                               sherd_request_may_use_reserve(r, record));
 }
 
 /* In memory a delete of a value gives back more than it takes: a full store can be emptied,
- * whatever has used up its reserve. */
+ * whatever has used up its reserve. A promise before it stays for minutes, with a copy of the key.
+ */
 static bool frees_room(const struct sherd_service *s, const struct sherd_request *r,
                        const struct sherd_record *record)
 {
-    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_TOMBSTONE) &&
-           s->store->ops->limit && record->count > 0 && record->entries[0].has_shard;
+    const struct sherd_entry *oldest = &record->entries[0];
+
+    if (!s->store->ops->limit || record->count == 0 || !oldest->has_shard) return false;
+    if (r->kind == SHERD_PROMISE)
+        return (r->flags & SHERD_FROM_RESERVE) && oldest->shard.size >= r->key.size + PROMISE_BYTES;
+    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_TOMBSTONE);
 }
 
 /* For a cache to make some, and for the keeper to find another node. */
@@ -238,8 +247,9 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
         sherd_service_note_suspect(s, r->key);
     if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_service_note_size(s, r);
-    env.room = has_room(s, r, &record) || frees_room(s, r, &record);
-    if (!env.room) note_no_room(s, r);
+    env.room = has_room(s, r, &record);
+    env.frees_room = !env.room && frees_room(s, r, &record);
+    if (!env.room && !env.frees_room) note_no_room(s, r);
     if (r->kind == SHERD_FORGET)
         env.floor = sherd_service_raise_floor(s, r->partition, sherd_record_above(&record));
     cached = sherd_service_cached(s, &key, &record);

@@ -93,7 +93,7 @@ static void answer_of(struct sherd_bytes_reader *b, uint8_t kind, struct sherd_a
     *a = (struct sherd_answer){.kind = kind, .id = sherd_bytes_take_u64(b)};
     a->flags = sherd_bytes_take_u8(b) & 15;
     a->slot = sherd_bytes_take_u8(b) % SHERD_SLOTS_MAX;
-    a->reason = sherd_bytes_take_u8(b) % (SHERD_REASON_DAMAGED + 1);
+    a->reason = sherd_bytes_take_u8(b) % (SHERD_REASON_STORE_FULL + 1);
     a->epoch = sherd_bytes_take_u32(b);
     a->map_version = sherd_bytes_take_u64(b);
     a->max = ballot_of(b);

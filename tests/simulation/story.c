@@ -86,6 +86,7 @@ const char *sim_reason_name(uint8_t reason)
         [SHERD_REASON_LOCKED] = " (locked)",
         [SHERD_REASON_HOME_LOST] = " (home lost)",
         [SHERD_REASON_DAMAGED] = " (damaged)",
+        [SHERD_REASON_STORE_FULL] = " (no room for a promise)",
     };
 
     return reason < sizeof(names) / sizeof(names[0]) && names[reason] ? names[reason] : " (?)";

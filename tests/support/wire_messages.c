@@ -139,7 +139,7 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
     struct sherd_answer a = {.id = wire_random(), .kind = kind, .flags = (uint8_t)wire_below(16)};
 
     a.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
-    a.reason = (uint8_t)wire_below(SHERD_REASON_DAMAGED + 1);
+    a.reason = (uint8_t)wire_below(SHERD_REASON_STORE_FULL + 1);
     a.epoch = (uint32_t)wire_random();
     if (kind == SHERD_STALE || kind == SHERD_PROMISED || kind == SHERD_PONG || kind == SHERD_SEALED)
         a.map_version = wire_random();

@@ -118,28 +118,29 @@ static uint16_t round_of(char letter)
 
 static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held)
 {
-    static const char letters[] = "ANVFUSsBXRMKDHYQZC";
+    static const char letters[] = "ANVFUSsBXRMKDHYQZCf";
     static const struct {
         uint8_t kind, reason;
     } answers[] = {
-        {SHERD_ACK,      0                     },
-        {SHERD_NACK,     SHERD_REASON_BALLOT   },
-        {SHERD_NACK,     SHERD_REASON_VERSION  },
-        {SHERD_NACK,     SHERD_REASON_FULL     },
-        {SHERD_NACK,     SHERD_REASON_UNDECIDED},
-        {SHERD_STALE,    SHERD_REASON_EPOCH    },
-        {SHERD_STALE,    SHERD_REASON_EPOCH    },
-        {SHERD_ABORTED,  0                     },
-        {SHERD_ABORTED,  0                     },
-        {SHERD_STATE,    0                     },
-        {SHERD_PROMISED, 0                     },
-        {SHERD_NACK,     SHERD_REASON_CLOCK    },
-        {SHERD_NACK,     SHERD_REASON_DIFFERENT},
-        {SHERD_NACK,     SHERD_REASON_BALLOT   },
-        {SHERD_NACK,     SHERD_REASON_BAD      },
-        {SHERD_NACK,     SHERD_REASON_LOCKED   },
-        {SHERD_STALE,    SHERD_REASON_HOME_LOST},
-        {SHERD_NACK,     SHERD_REASON_DAMAGED  }
+        {SHERD_ACK,      0                      },
+        {SHERD_NACK,     SHERD_REASON_BALLOT    },
+        {SHERD_NACK,     SHERD_REASON_VERSION   },
+        {SHERD_NACK,     SHERD_REASON_FULL      },
+        {SHERD_NACK,     SHERD_REASON_UNDECIDED },
+        {SHERD_STALE,    SHERD_REASON_EPOCH     },
+        {SHERD_STALE,    SHERD_REASON_EPOCH     },
+        {SHERD_ABORTED,  0                      },
+        {SHERD_ABORTED,  0                      },
+        {SHERD_STATE,    0                      },
+        {SHERD_PROMISED, 0                      },
+        {SHERD_NACK,     SHERD_REASON_CLOCK     },
+        {SHERD_NACK,     SHERD_REASON_DIFFERENT },
+        {SHERD_NACK,     SHERD_REASON_BALLOT    },
+        {SHERD_NACK,     SHERD_REASON_BAD       },
+        {SHERD_NACK,     SHERD_REASON_LOCKED    },
+        {SHERD_STALE,    SHERD_REASON_HOME_LOST },
+        {SHERD_NACK,     SHERD_REASON_DAMAGED   },
+        {SHERD_NACK,     SHERD_REASON_STORE_FULL}
     };
     size_t which = (size_t)(strchr(letters, letter) - letters);
     struct sherd_answer a = {.kind = answers[which].kind,
@@ -149,7 +150,8 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
                              .flags = letter == 'X' ? SHERD_ANSWER_EXPOSED : 0,
                              .epoch = answers[which].kind == SHERD_STALE ? EPOCH + 1 : EPOCH};
 
-    if (a.kind == SHERD_NACK && (letter != 'F' || script.op.phase != SHERD_PHASE_PROMISING)) {
+    if (a.kind == SHERD_NACK &&
+        (!strchr("Ff", letter) || script.op.phase != SHERD_PHASE_PROMISING)) {
         script.max =
             (struct sherd_ballot){.clock = UINT64_C(1000) << 16, .client = 2, .epoch = EPOCH};
         if (letter == 'H') script.max.clock *= 100;

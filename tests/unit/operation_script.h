@@ -11,7 +11,7 @@
  *   U  nack(undecided)  Q  nack(locked)        K  nack(clock)       D  nack(different)
  *   Y  nack(bad)        H  nack(ballot of a clock that is too far ahead)
  *   S  STALE to the PREPARE, s to the ABORT (or to a READ or PROMISE): of a newer epoch
- *   Z  STALE(home lost) C  nack(damaged)
+ *   Z  STALE(home lost) C  nack(damaged)     f  nack(store full)
  *   B  aborted          X  aborted, exposed
  *   R  state            M  promised; both with =, what they hold
  *   e  encoded          d  decoded             x  corrupt

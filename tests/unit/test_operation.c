@@ -93,6 +93,7 @@ static const struct row {
     {"set: a lost partition",          SHERD_GOAL_SET, "L ! t", "- f !.", SHERD_LOST, 7},
     {"set: exposed, of a clock too far ahead", SHERD_GOAL_SET, "! H01 X2 t", "np a - !.", SHERD_UNCERTAIN, 7},
     {"set: promises of one, too",      SHERD_GOAL_SET, "! N01 X2 t H01", "np a - m !.", SHERD_UNCERTAIN, 7},
+    {"set: exposed, and no room to finish it", SHERD_GOAL_SET, "! N01 X2 t f01 z", "np a - m - !.", SHERD_UNCERTAIN, 7},
     {"set: refused for such a clock",  SHERD_GOAL_SET, "! H01 B2", "np a !.", SHERD_CLOCK, 7},
     {"set: the own clock is wrong",    SHERD_GOAL_SET, "! K01 B2", "np a !.", SHERD_CLOCK, 7},
     {"set: another value of this ballot", SHERD_GOAL_SET, "! D01 B2", "np a !.", SHERD_BAD_ARGUMENT, 7},
@@ -126,6 +127,11 @@ static const struct row {
      "r k m np c!.", SHERD_OK, 3},
     {"update: ... again, if its reply had no room", SHERD_GOAL_UPDATE, "! R01=5c k M0=5c F1 M1=5c A01",
      "r k m - m np c!.", SHERD_OK, 3},
+    {"update: ... or a cache had none", SHERD_GOAL_UPDATE, "h ! R01=5c k f0 u2 t R01=5c k M01=5c A01",
+     "- r k m - - r k m np c!.", SHERD_OK, 3},
+    {"update: ... not if a store has none", SHERD_GOAL_UPDATE, "! R01=5c k f0 u2", "r k m - !.", SHERD_FULL, 3},
+    {"update: ... but where others have", SHERD_GOAL_UPDATE, "! R01=5c k a f0 N1 t M12=5c A12",
+     "r k m - - - m np -", SHERD_OUTCOME_COUNT, 3},
     {"update: ... or after a damaged shard", SHERD_GOAL_UPDATE, "! R01=5c k C0 B12 t R01=5c k M12=5c C0 A12",
      "r k np a - r k m np - c!.", SHERD_OK, 7},
     {"update: ... overtaken meanwhile", SHERD_GOAL_UPDATE, "! R01=5c k M01=6c t R01=6c",
@@ -140,6 +146,9 @@ static const struct row {
     {"update: promised, then lost, then exposed", SHERD_GOAL_UPDATE,
      "! R01=5c k M012=5cx A01 t R01=6c a k N01 X2 t M01=6c",
      "r k m p c r k - np a - m co", SHERD_OUTCOME_COUNT, 3},
+    {"update: ... and no room to finish it", SHERD_GOAL_UPDATE,
+     "! R01=5c k M012=5cx A01 t R01=6c a k N01 X2 t f01 z",
+     "r k m p c r k - np a - m - !.", SHERD_UNCERTAIN, 3},
     {"update: of a lost value",        SHERD_GOAL_UPDATE, "! R01=5lc", "r !.", SHERD_LOST, 7},
     {"update: ... that has expired",   SHERD_GOAL_UPDATE, "! R01=5lce k", "r k np", SHERD_OUTCOME_COUNT, 7},
 
@@ -245,6 +254,7 @@ static const struct row {
      SHERD_OK, 3},
     {"txn: ... which others refuse",  SHERD_GOAL_UPDATE, "T7 ! R01=5c k N01", "- r k m !.", SHERD_CONFLICT, 3},
     {"txn: ... or too few answer",    SHERD_GOAL_UPDATE, "T7 ! R01=5c k M0=5c g12", "- r k m - !.", SHERD_NO_QUORUM, 3},
+    {"txn: ... or one is full, one away", SHERD_GOAL_UPDATE, "T7 ! R01=5c k f0 u2", "- r k m - !.", SHERD_NO_QUORUM, 3},
     {"txn: ... or were overtaken",    SHERD_GOAL_UPDATE, "T7 ! R01=5c k M01=6c", "- r k m !.", SHERD_CONFLICT, 3},
     {"a lock waits until learners are admitted", SHERD_GOAL_SET, "l T7 ! t m A012", "- - - - np !.", SHERD_OK, 7},
     {"... a plain set does not",       SHERD_GOAL_SET, "l ! A012", "- np c!.", SHERD_OK, 7},
@@ -257,6 +267,7 @@ static const struct row {
     {"record: ... it was ended",       SHERD_GOAL_SET, "O3 p ! M01=5tc", "- - m !.", SHERD_CONFLICT, 7},
     {"record: ... or may have been",   SHERD_GOAL_SET, "O3 p ! M0=- M1=5t", "- - m - !.", SHERD_CONFLICT, 7},
     {"record: ... or is being",        SHERD_GOAL_SET, "O3 p ! N01", "- - m !.", SHERD_CONFLICT, 7},
+    {"record: ... or nodes are full",  SHERD_GOAL_SET, "O3 p ! f01", "- - m !.", SHERD_FULL, 7},
     {"record: ... or nodes have gone", SHERD_GOAL_SET, "O3 p ! g01", "- - m !.", SHERD_NO_QUORUM, 7},
     {"home lost, as node and map say", SHERD_GOAL_SET, "T7 ! Z01 L t", "- np f - !.", SHERD_LOST, 7},
     {"... only the node",              SHERD_GOAL_SET, "T7 ! Z01 t", "- np f !.", SHERD_NO_QUORUM, 7},
@@ -444,12 +455,42 @@ static void a_write_says_whether_it_read_a_value(void **state)
     }
 }
 
+/* Of the PROMISE that follows these words. */
+static uint8_t flags_of_promise(uint8_t goal, uint8_t meta_flags, const char *const *words)
+{
+    struct sherd_request r;
+
+    script_begin(goal, 3);
+    script.op.meta.flags = meta_flags;
+    while (*words)
+        script_happen(*words++);
+    sherd_operation_request(&script.op, &script.out.list[0], &r);
+    assert_int_equal(r.kind, SHERD_PROMISE);
+    return r.flags;
+}
+
+static void a_promise_has_the_room_of_what_it_is_for(void **state)
+{
+    static const char *const update[] = {"!", "R01=5c", "k", NULL};
+    static const char *const of_none[] = {"!", "R01=-", "k", NULL};
+    static const char *const finish[] = {"!", "R0=5", "R1=-", "g2", NULL};
+
+    (void)state;
+    assert_int_equal(flags_of_promise(SHERD_GOAL_UPDATE, 0, update), 0);
+    assert_int_equal(flags_of_promise(SHERD_GOAL_UPDATE, SHERD_META_TOMBSTONE, update),
+                     SHERD_FROM_RESERVE);
+    assert_int_equal(flags_of_promise(SHERD_GOAL_UPDATE, SHERD_META_TOMBSTONE, of_none),
+                     SHERD_FROM_RESERVE | SHERD_READ_ABSENT);
+    assert_int_equal(flags_of_promise(SHERD_GOAL_FINISH, 0, finish), SHERD_FROM_RESERVE);
+}
+
 int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(attempts_are_counted_to_the_end),
         cmocka_unit_test(what_was_read_is_not_unread),
         cmocka_unit_test(a_write_says_whether_it_read_a_value),
+        cmocka_unit_test(a_promise_has_the_room_of_what_it_is_for),
         cmocka_unit_test(a_cache_that_stays_full_says_so_in_time),
         cmocka_unit_test(damage_that_lasts_ends_a_write),
         cmocka_unit_test(who_relies_on_unseen_shards_has_them_checked),

@@ -2,16 +2,17 @@
  * end. A step is a letter, a ballot (one digit: its clock), and the answer that it must give:
  *   P prepare   p prepare of a Finish     E prepare with expect = the digit after it (0: no value)
  *   T prepare of a tombstone   L prepare of the marker of a loss
- *   M promise  R read   C commit   A abort   a abort, outvoted
+ *   M promise  m promise of a Finish   R read   C commit   A abort   a abort, outvoted
  *   I insert, committed   i insert    F forget (the floor passes everything first)
- *   q prepare of a Finish that chose the digit after it, of the first version; r also a RUN; Q no
- * room f forget, l prepare: while the floor is at the digit after it    u forget, while not clean
+ *   q prepare of a Finish that chose the digit after it, of the first version; r also a RUN
+ *   |  from here on the store is full
+ *   f forget, l prepare: while the floor is at the digit after it    u forget, while not clean
  *   D prepare of a transaction's write
  *   S shed    s shed, where there is room enough    U  as E, by who did not read what is expected
  *   e, g  as E, while the floor is at the digit after that, in a clean epoch (e) or not (g)
  *   n  as e, by who has read that version as deleted
  * Answers: + ack   b nack(ballot)  v nack(version)  u nack(undecided)  f nack(full)  l nack(locked)
- *          m promised  s state  x aborted  X aborted, exposed
+ *          k nack(store full)  m promised  s state  x aborted  X aborted, exposed
  * What is held: ballots ascending, each with c when committed, - without its shard. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,90 +30,92 @@
 /* clang-format off */
 static const struct row {
     const char *name, *script, *held;
-    bool full;
 } rows[] = {
-    {"a write, whole",                         "P5+ C5+",             "5c", false},
-    {"the same PREPARE twice",                 "P5+ P5+",             "5",  false},
-    {"an older one comes too late",            "P5+ P4b",             "5",  false},
-    {"undecided ones pile up in order",        "P3+ P5+ P7+",         "357", false},
-    {"COMMIT drops what is below",             "P3+ P5+ P7+ C5+",     "5c7", false},
-    {"COMMIT of what is not here drops nothing", "P3+ C5+",           "3",  false},
-    {"a promise refuses lower ballots",        "M5m P4b M4b P5+",     "5",  false},
-    {"a promise is kept under a newer entry",  "P3+ M5m P5+ C5+ P7+ C7+ A3X", "7c", false},
-    {"ABORT drops, and refuses for good",      "P5+ A5x P5b P6+",     "6",  false},
-    {"ABORT before the PREPARE",               "A5x P5b",             "",   false},
-    {"a promise exposes",                      "P5+ M6m A5X",         "5",  false},
-    {"a COMMIT exposes",                       "P5+ C5+ A5X",         "5c", false},
-    {"a READ exposes",                         "P5+ Rs A5X",          "5",  false},
-    {"... not to a writer that was outvoted",  "P5+ Rs a5x",          "",   false},
-    {"what was overtaken is exposed",          "P5+ Rs P7+ C7+ A5X",  "7c", false},
-    {"expect no value",                        "E50+ C5+ E60v",       "5c", false},
-    {"expect the newest version",              "P5+ C5+ E65+",        "5c6", false},
-    {"an undecided entry is the newest",       "P5+ C5+ P6+ E75v E86+", "5c68", false},
-    {"expect a version that was not read",     "P5+ C5+ U65+",        "5c6", false},
-    {"... it must be the newest",              "P5+ C5+ P6+ C6+ U75v", "6c", false},
-    {"... and be here",                        "U65v",                "",    false},
-    {"... not just be newer than what is",     "P5+ C5+ U76v",        "5c",  false},
-    {"... nor be a tombstone",                 "T5+ C5+ U65v",        "5c",  false},
-    {"a NACK for the version is for good",     "P5+ C5+ E64v P6b",    "5c", false},
-    {"a tombstone is expected by its version", "T5+ C5+ E60v E75+",   "5c7", false},
-    {"... and only by its own",                "T5+ C5+ T6+ E75v",    "5c6", false},
-    {"what is above the floor may be expected", "e754+",             "7",  false},
-    {"... no value, too",                      "e705+",              "7",  false},
-    {"... what is not may be forgotten since", "e755v P7b e805+",   "8",  false},
-    {"... but in no epoch that is not clean",  "g755+",              "7",  false},
-    {"... and a deletion that was read may be", "n755+",             "7",  false},
-    {"... where nothing else is held",         "T6+ C6+ n755v",      "6c", false},
-    {"a Finish drops what it passed over",     "P3+ P5+ P6+ M7m q75+", "357", false},
-    {"... and all, when it chose nothing",     "P3+ P5+ q70+",        "7",  false},
-    {"... but nothing committed",              "P3+ P5+ C5+ P6+ q73+", "5c7", false},
-    {"... and nothing where there is no room", "P3+ P5+ P6+ Q75f", "356",  false},
-    {"a RUN takes the place of its version's", "P5+ q65+ q76+ r87+",  "58", false},
-    {"... of all but the first ballot",        "q65+ q76+ r87+",      "8",  false},
-    {"... and stays when it is aborted",       "P5+ q65+ q76+ r87+ a8X", "58", false},
-    {"... and when a Finish passes it over",   "P5+ q65+ q76+ r87+ M9m q95+", "589", false},
-    {"... unless all of its version is",       "P5+ q65+ q76+ r87+ M9m q94+", "9", false},
-    {"outvoted, it goes though exposed",       "P5+ M6m a5X",         "",   false},
-    {"a ninth undecided entry",                "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ P9u", "12345678", false},
-    {"... but for a Finish",                   "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ p9+", "123456789", false},
-    {"a full store keeps nothing of it",       "P5f Rs",              "",   true},
-    {"... nor of its ABORT",                   "P5f A5f M4m",         "",   true},
-    {"... nor of another refusal",             "U53v M4m",            "",   true},
-    {"... unless that takes no more room",     "M3m A5x M4b",         "",   true},
-    {"who missed what is expected may ACK",    "P3+ C3+ E75+",        "3c7", false},
-    {"... but not who holds something above",  "P3+ C3+ P6+ E75v",    "3c6", false},
-    {"INSERT beneath an undecided one",        "P7+ I5+",             "5c7", false},
-    {"INSERT of what is overtaken",            "P7+ C7+ I5+",         "7c", false},
-    {"INSERT drops what it makes old",         "P3+ P7+ I5+",         "5c7", false},
-    {"INSERT of what is prepared here",        "P5+ I5+",             "5c", false},
-    {"INSERT, undecided, among others",        "P3+ P7+ i5+",         "357", false},
-    {"... commits nothing",                    "P5+ i5+",             "5",  false},
-    {"... and takes no COMMIT back",           "P5+ C5+ i5+",         "5c", false},
-    {"INSERT without room",                    "I5f Rs",              "",   true},
-    {"a settled tombstone is forgotten",       "T5+ C5+ F5+",         "",   false},
-    {"... not when something is above it",     "T5+ C5+ P6+ F5+",     "5c6", false},
-    {"... nor a value",                        "P5+ C5+ F5+",         "5c", false},
-    {"... nor the marker of a loss",           "L5+ C5+ F5+",         "5c", false},
-    {"... nor another than was said",          "T5+ C5+ F6+",         "5c", false},
-    {"... nor before its COMMIT",              "T5+ F5+",             "5",  false},
-    {"... nor above the floor",                "T5+ C5+ f54+",        "5c", false},
-    {"... once the floor is there it goes",    "T5+ C5+ f55+",        "",   false},
-    {"... nor with a promise above the floor", "T5+ C5+ M7m f56+",    "5c", false},
-    {"... nor with a refusal above it",        "T5+ C5+ A7x f56+",    "5c", false},
-    {"... nor while the epoch is not clean",   "T5+ C5+ u5+",         "5c", false},
-    {"parity goes, and its entry stays",       "P5+ C5+ S5+ S5+ P6+", "5c-6", false},
-    {"... not where there is room enough",     "P5+ C5+ s5?",         "5c", false},
-    {"... nor before the COMMIT",              "P5+ S5v C5+",         "5c", false},
-    {"... nor beneath something newer",        "P5+ C5+ P6+ S5v",     "5c6", false},
-    {"... nor of another ballot",              "P5+ C5+ S4v S6v",     "5c", false},
-    {"... and comes back by INSERT",           "P5+ C5+ S5+ I5+",     "5c", false},
-    {"a transaction's write locks the key",    "P4+ C4+ D5+ P6l P6b", "4c5", false},
-    {"... for a condition that is met, too",   "P4+ C4+ D5+ E65l",    "4c5", false},
-    {"... and for other transactions",         "D5+ D6l",             "5",  false},
-    {"... until it is committed",              "D5+ C5+ P6+",         "5c6", false},
-    {"... or aborted, though it was read",     "D5+ Rs a5x P6+",      "6",  false},
-    {"... but not for a Finish",               "D5+ M6m p6+",         "56", false},
-    {"what is forgotten is refused by the floor", "T5+ C5+ f57+ l67b l77b l87+", "8", false},
+    {"a write, whole",                         "P5+ C5+",             "5c"},
+    {"the same PREPARE twice",                 "P5+ P5+",             "5"},
+    {"an older one comes too late",            "P5+ P4b",             "5"},
+    {"undecided ones pile up in order",        "P3+ P5+ P7+",         "357"},
+    {"COMMIT drops what is below",             "P3+ P5+ P7+ C5+",     "5c7"},
+    {"COMMIT of what is not here drops nothing", "P3+ C5+",           "3"},
+    {"a promise refuses lower ballots",        "M5m P4b M4b P5+",     "5"},
+    {"a promise is kept under a newer entry",  "P3+ M5m P5+ C5+ P7+ C7+ A3X", "7c"},
+    {"ABORT drops, and refuses for good",      "P5+ A5x P5b P6+",     "6"},
+    {"ABORT before the PREPARE",               "A5x P5b",             ""},
+    {"a promise exposes",                      "P5+ M6m A5X",         "5"},
+    {"a COMMIT exposes",                       "P5+ C5+ A5X",         "5c"},
+    {"a READ exposes",                         "P5+ Rs A5X",          "5"},
+    {"... not to a writer that was outvoted",  "P5+ Rs a5x",          ""},
+    {"what was overtaken is exposed",          "P5+ Rs P7+ C7+ A5X",  "7c"},
+    {"expect no value",                        "E50+ C5+ E60v",       "5c"},
+    {"expect the newest version",              "P5+ C5+ E65+",        "5c6"},
+    {"an undecided entry is the newest",       "P5+ C5+ P6+ E75v E86+", "5c68"},
+    {"expect a version that was not read",     "P5+ C5+ U65+",        "5c6"},
+    {"... it must be the newest",              "P5+ C5+ P6+ C6+ U75v", "6c"},
+    {"... and be here",                        "U65v",                ""},
+    {"... not just be newer than what is",     "P5+ C5+ U76v",        "5c"},
+    {"... nor be a tombstone",                 "T5+ C5+ U65v",        "5c"},
+    {"a NACK for the version is for good",     "P5+ C5+ E64v P6b",    "5c"},
+    {"a tombstone is expected by its version", "T5+ C5+ E60v E75+",   "5c7"},
+    {"... and only by its own",                "T5+ C5+ T6+ E75v",    "5c6"},
+    {"what is above the floor may be expected", "e754+",             "7"},
+    {"... no value, too",                      "e705+",              "7"},
+    {"... what is not may be forgotten since", "e755v P7b e805+",   "8"},
+    {"... but in no epoch that is not clean",  "g755+",              "7"},
+    {"... and a deletion that was read may be", "n755+",             "7"},
+    {"... where nothing else is held",         "T6+ C6+ n755v",      "6c"},
+    {"a Finish drops what it passed over",     "P3+ P5+ P6+ M7m q75+", "357"},
+    {"... and all, when it chose nothing",     "P3+ P5+ q70+",        "7"},
+    {"... but nothing committed",              "P3+ P5+ C5+ P6+ q73+", "5c7"},
+    {"... and nothing where there is no room", "P3+ P5+ P6+ | q75f", "356"},
+    {"a RUN takes the place of its version's", "P5+ q65+ q76+ r87+",  "58"},
+    {"... of all but the first ballot",        "q65+ q76+ r87+",      "8"},
+    {"... and stays when it is aborted",       "P5+ q65+ q76+ r87+ a8X", "58"},
+    {"... and when a Finish passes it over",   "P5+ q65+ q76+ r87+ M9m q95+", "589"},
+    {"... unless all of its version is",       "P5+ q65+ q76+ r87+ M9m q94+", "9"},
+    {"outvoted, it goes though exposed",       "P5+ M6m a5X",         ""},
+    {"a ninth undecided entry",                "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ P9u", "12345678"},
+    {"... but for a Finish",                   "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ p9+", "123456789"},
+    {"a full store keeps nothing of it",       "| P5f Rs",            ""},
+    {"... nor of its ABORT",                   "| P5f A5f M4k",       ""},
+    {"... nor of another refusal",             "| U53v M4k",          ""},
+    {"... nor a promise",                      "| M5k m6k P4f",       ""},
+    {"... unless that takes no more room",     "M3m | A5x M4b M6m",   ""},
+    {"... or is to finish what it holds",      "P3+ | M4k m5m",       "3"},
+    {"... and has not decided",                "P3+ C3+ | m5k",       "3c"},
+    {"who missed what is expected may ACK",    "P3+ C3+ E75+",        "3c7"},
+    {"... but not who holds something above",  "P3+ C3+ P6+ E75v",    "3c6"},
+    {"INSERT beneath an undecided one",        "P7+ I5+",             "5c7"},
+    {"INSERT of what is overtaken",            "P7+ C7+ I5+",         "7c"},
+    {"INSERT drops what it makes old",         "P3+ P7+ I5+",         "5c7"},
+    {"INSERT of what is prepared here",        "P5+ I5+",             "5c"},
+    {"INSERT, undecided, among others",        "P3+ P7+ i5+",         "357"},
+    {"... commits nothing",                    "P5+ i5+",             "5"},
+    {"... and takes no COMMIT back",           "P5+ C5+ i5+",         "5c"},
+    {"INSERT without room",                    "| I5f Rs",            ""},
+    {"a settled tombstone is forgotten",       "T5+ C5+ F5+",         ""},
+    {"... not when something is above it",     "T5+ C5+ P6+ F5+",     "5c6"},
+    {"... nor a value",                        "P5+ C5+ F5+",         "5c"},
+    {"... nor the marker of a loss",           "L5+ C5+ F5+",         "5c"},
+    {"... nor another than was said",          "T5+ C5+ F6+",         "5c"},
+    {"... nor before its COMMIT",              "T5+ F5+",             "5"},
+    {"... nor above the floor",                "T5+ C5+ f54+",        "5c"},
+    {"... once the floor is there it goes",    "T5+ C5+ f55+",        ""},
+    {"... nor with a promise above the floor", "T5+ C5+ M7m f56+",    "5c"},
+    {"... nor with a refusal above it",        "T5+ C5+ A7x f56+",    "5c"},
+    {"... nor while the epoch is not clean",   "T5+ C5+ u5+",         "5c"},
+    {"parity goes, and its entry stays",       "P5+ C5+ S5+ S5+ P6+", "5c-6"},
+    {"... not where there is room enough",     "P5+ C5+ s5?",         "5c"},
+    {"... nor before the COMMIT",              "P5+ S5v C5+",         "5c"},
+    {"... nor beneath something newer",        "P5+ C5+ P6+ S5v",     "5c6"},
+    {"... nor of another ballot",              "P5+ C5+ S4v S6v",     "5c"},
+    {"... and comes back by INSERT",           "P5+ C5+ S5+ I5+",     "5c"},
+    {"a transaction's write locks the key",    "P4+ C4+ D5+ P6l P6b", "4c5"},
+    {"... for a condition that is met, too",   "P4+ C4+ D5+ E65l",    "4c5"},
+    {"... and for other transactions",         "D5+ D6l",             "5"},
+    {"... until it is committed",              "D5+ C5+ P6+",         "5c6"},
+    {"... or aborted, though it was read",     "D5+ Rs a5x P6+",      "6"},
+    {"... but not for a Finish",               "D5+ M6m p6+",         "56"},
+    {"what is forgotten is refused by the floor", "T5+ C5+ f57+ l67b l77b l87+", "8"},
 };
 /* clang-format on */
 
@@ -125,13 +128,13 @@ static struct sherd_ballot ballot(unsigned clock)
 
 static struct sherd_request request_of(const char *step)
 {
-    static const char letters[] = "PpqrETMRCAaIFfluLQiegSsUDn";
+    static const char letters[] = "PpqrETMRCAaIFfluLiegSsUDnm";
     static const uint8_t kinds[] = {
         SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE, SHERD_PREPARE,
         SHERD_PROMISE, SHERD_READ,    SHERD_COMMIT,  SHERD_ABORT,   SHERD_ABORT,   SHERD_INSERT,
-        SHERD_FORGET,  SHERD_FORGET,  SHERD_PREPARE, SHERD_FORGET,  SHERD_PREPARE, SHERD_PREPARE,
-        SHERD_INSERT,  SHERD_PREPARE, SHERD_PREPARE, SHERD_SHED,    SHERD_SHED,    SHERD_PREPARE,
-        SHERD_PREPARE, SHERD_PREPARE};
+        SHERD_FORGET,  SHERD_FORGET,  SHERD_PREPARE, SHERD_FORGET,  SHERD_PREPARE, SHERD_INSERT,
+        SHERD_PREPARE, SHERD_PREPARE, SHERD_SHED,    SHERD_SHED,    SHERD_PREPARE, SHERD_PREPARE,
+        SHERD_PREPARE, SHERD_PROMISE};
     struct sherd_request r = {
         .kind = kinds[strchr(letters, *step) - letters], .epoch = 1, .shard_frame = -1};
 
@@ -143,9 +146,10 @@ static struct sherd_request request_of(const char *step)
     if (*step == 'L') r.meta.flags = SHERD_META_LOST;
     if (*step == 'D') r.meta.flags = SHERD_META_PROVISIONAL;
     if (*step == 'p') r.flags = SHERD_ONE_SHOT;
+    if (*step == 'm') r.flags = SHERD_FROM_RESERVE;
     if (*step == 'a') r.flags = SHERD_OUTVOTED;
     if (*step == 'I') r.flags = SHERD_COMMITTED;
-    if (strchr("qrQ", *step)) {
+    if (strchr("qr", *step)) {
         r.flags = SHERD_ONE_SHOT | SHERD_WITH_EXPECT;
         r.version = ballot(5);
         if (*step == 'r') r.meta.flags = SHERD_META_RUN;
@@ -168,8 +172,10 @@ static char letter_of(const struct sherd_answer *a)
     case SHERD_PROMISED: return 'm';
     case SHERD_STATE: return 's';
     case SHERD_ABORTED: return a->flags & SHERD_ANSWER_EXPOSED ? 'X' : 'x';
-    default: return a->reason == SHERD_REASON_LOCKED ? 'l' : reasons[a->reason];
+    default: break;
     }
+    if (a->reason == SHERD_REASON_STORE_FULL) return 'k';
+    return a->reason == SHERD_REASON_LOCKED ? 'l' : reasons[a->reason];
 }
 
 static void run_row(void **state)
@@ -177,7 +183,7 @@ static void run_row(void **state)
     const struct row *row = *state;
     struct sherd_record record = {0};
     struct sherd_participant_env env = {
-        .wall_ms = 100, .voter = true, .clean = true, .room = !row->full, .holders = 63};
+        .wall_ms = 100, .voter = true, .clean = true, .room = true, .holders = 63};
     char held[64] = "", *at = held;
 
     for (const char *step = row->script; *step; step += strcspn(step, " ")) {
@@ -186,12 +192,15 @@ static void run_row(void **state)
         struct sherd_answer answer;
 
         step += *step == ' ';
+        if (*step == '|') {
+            env.room = false;
+            continue;
+        }
         r = request_of(step);
         env.floor = r.kind == SHERD_FORGET ? ballot(50) : SHERD_BALLOT_ZERO;
         if (strchr("fl", *step)) env.floor = ballot((unsigned)(step[2] - '0'));
         if (strchr("egn", *step)) env.floor = ballot((unsigned)(step[3] - '0'));
         env.clean = *step != 'u' && *step != 'g';
-        env.room = !row->full && *step != 'Q';
         env.sheds = *step == 'S';
         sherd_participant_step(&env, &r, &record, &change, &answer);
         if (letter_of(&answer) != step[strcspn(step, " ") - 1])
