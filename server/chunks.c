@@ -43,6 +43,7 @@ struct replaced {
 
 struct sherd_chunks {
     struct sherd_engine *engine;
+    struct sherd_jobs *jobs;
     unsigned running;
     struct check checks[CHECKS_MAX];
     struct replaced replaced[REPLACED_MAX];
@@ -159,13 +160,27 @@ static void conclude_all(struct check *c)
         if (o->step == WAIT && is_same(&o->upload, &c->upload)) conclude(o, is_dead);
 }
 
-/* Whether another step of the question is under way now. */
-static bool ask_on(struct check *c)
+static void on_shut(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
 {
-    if (c->step == LOOK)
-        return is_replaced(c) && is_grace_over(note_replaced(c), c->now_ms) &&
-               begin(c, SHUT, SHERD_OP_SHUT);
-    return c->step == SHUT && c->op.outcome == SHERD_OK && begin(c, LOOK_AGAIN, SHERD_OP_LOOK);
+    struct check *c = context;
+
+    (void)key;
+    if (outcome != SHERD_OK || !begin(c, LOOK_AGAIN, SHERD_OP_LOOK)) conclude_all(c);
+}
+
+/* As a job: it reads the owner's value, and may write it anew. */
+static bool begin_to_shut(struct check *c)
+{
+    struct sherd_bytes owner = {c->owner, c->owner_size};
+
+    c->step = SHUT;
+    return sherd_jobs_shut(c->all->jobs, owner, c->upload.stamp, sherd_jobs_size_found(&c->op),
+                           on_shut, c) == 0;
+}
+
+static bool must_shut(const struct check *c)
+{
+    return c->step == LOOK && is_replaced(c) && is_grace_over(note_replaced(c), c->now_ms);
 }
 
 static void on_done(struct sherd_op *op)
@@ -174,7 +189,7 @@ static void on_done(struct sherd_op *op)
 
     if (c->step == DELETE)
         end(c);
-    else if (!ask_on(c))
+    else if (!must_shut(c) || !begin_to_shut(c))
         conclude_all(c);
 }
 
@@ -205,6 +220,7 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
     is_being_asked = is_asked(c, &check->upload);
     if (is_being_asked && !is_grace_over(known, t->now_ms)) return; /* it cannot go yet */
     c->engine = t->engine;
+    c->jobs = t->jobs;
     c->running++;
     check->all = c;
     check->now_ms = t->now_ms;

@@ -4,13 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sherd/ecc.h>
+
 #include "coord/decision.h"
 
 enum { RUNNING_MAX = 32, TIMEOUT_MS = 3000 };
 
-/* One record: read it, repair what it names, one key after the other, remove it. */
+/* One record: read it, look at and repair what it names, one key after the other, remove it. */
 struct decision {
-    struct sherd_engine *engine;
+    const struct sherd_turn *turn;
     const struct sherd_sealed *sealed;
     struct sherd_op op;
     struct sherd_value value;
@@ -49,39 +51,66 @@ static void begin(struct decision *d, enum sherd_op_kind kind, struct sherd_byte
 {
     d->op = (struct sherd_op){
         .kind = kind, .key = key, .timeout_ms = TIMEOUT_MS, .done = on_done, .context = d};
-    if (sherd_engine_submit(d->engine, &d->op) < 0) end(d);
+    if (sherd_engine_submit(d->turn->engine, &d->op) < 0) end(d);
 }
 
+/* A key whose namespace was dropped has nobody who could ask. */
+static bool next_key(struct decision *d, struct sherd_bytes *key)
+{
+    while (sherd_decision_next(&d->keys, key))
+        if (!sherd_sealed_is_dropped(d->sealed, *key)) return true;
+    return false;
+}
+
+/* Whatever does not go well is tried again when the record is listed again. */
 static void go_on(struct decision *d)
 {
     struct sherd_bytes key;
+    bool has_key = next_key(d, &key);
 
-    if (sherd_decision_next(&d->keys, &key))
-        begin(d, SHERD_OP_REPAIR, key);
-    else if (!d->keys.broken)
+    if (!has_key && !d->keys.broken)
         begin(d, SHERD_OP_DELETE, (struct sherd_bytes){d->key, sizeof(d->key)});
+    else if (has_key && sherd_sealed_hears_holders(d->sealed, d->turn, key,
+                                                   sherd_hash_key(key.data, key.size)))
+        begin(d, SHERD_OP_LOOK, key);
     else
         end(d);
 }
 
-/* Whatever does not go well is tried again when the record is listed again. A key whose namespace
- * was dropped has nobody who could ask. */
+static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
+{
+    (void)key;
+    if (outcome == SHERD_OK)
+        go_on(context);
+    else
+        end(context);
+}
+
+/* The look was for the size: large values are repaired one after the other. */
+static void on_looked(struct decision *d)
+{
+    const struct sherd_op *look = &d->op;
+    bool is_known = look->outcome == SHERD_OK || look->outcome == SHERD_NOT_FOUND ||
+                    look->outcome == SHERD_LOST;
+
+    if (!is_known || sherd_jobs_start(d->turn->jobs, SHERD_OP_REPAIR, look->key,
+                                      sherd_jobs_size_found(look), on_repaired, d) < 0)
+        end(d);
+}
+
 static void on_done(struct sherd_op *op)
 {
     struct decision *d = op->context;
-    enum sherd_outcome outcome = op->outcome;
 
-    if (op->kind == SHERD_OP_REPAIR && sherd_sealed_is_dropped(d->sealed, op->key))
-        outcome = SHERD_OK;
-    if (outcome != SHERD_OK || op->kind == SHERD_OP_DELETE) {
-        end(d);
-        return;
-    }
-    if (op->kind == SHERD_OP_GET) {
+    if (op->kind == SHERD_OP_LOOK) {
+        on_looked(d);
+    } else if (op->kind == SHERD_OP_GET && op->outcome == SHERD_OK) {
         d->value = op->result;
         d->keys = sherd_bytes_read((struct sherd_bytes){d->value.data, d->value.size});
+        go_on(d);
+    } else {
+        end(d);
     }
-    go_on(d);
 }
 
 static bool is_running(const struct sherd_decisions *d, struct sherd_bytes key)
@@ -107,7 +136,7 @@ void sherd_decisions_start(struct sherd_decisions *d, struct sherd_bytes key,
     while (free_one->is_busy)
         free_one++;
     free_one->is_busy = true;
-    free_one->engine = t->engine;
+    free_one->turn = t;
     free_one->sealed = sealed;
     memcpy(free_one->key, key.data, sizeof(free_one->key));
     begin(free_one, SHERD_OP_GET, (struct sherd_bytes){free_one->key, sizeof(free_one->key)});

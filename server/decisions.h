@@ -16,7 +16,7 @@ void sherd_decisions_free(
 
 bool sherd_decisions_have_room(const struct sherd_decisions *d);
 /* Begins to look after the decision record with this key; without room nothing happens. `sealed`
- * must last as long as the engine. */
+ * and `t` must last as long as the engine. */
 void sherd_decisions_start(struct sherd_decisions *d, struct sherd_bytes key,
                            const struct sherd_sealed *sealed, const struct sherd_turn *t);
 

@@ -125,11 +125,11 @@ void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms,
     start_waiting(jobs);
 }
 
-int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
-                     uint32_t value_size, sherd_job_done *done, void *context)
+static int queue(struct sherd_jobs *jobs, const struct sherd_op *op, uint32_t value_size,
+                 sherd_job_done *done, void *context)
 {
     struct sherd_job *job = NULL;
-    int rc = make(jobs, &(struct sherd_op){.kind = kind, .key = key}, done, context, &job);
+    int rc = make(jobs, op, done, context, &job);
 
     if (rc < 0) return rc;
     job->value_size = value_size;
@@ -140,6 +140,20 @@ int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sh
     jobs->last_waiting = job;
     start_waiting(jobs);
     return 0;
+}
+
+int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
+                     uint32_t value_size, sherd_job_done *done, void *context)
+{
+    return queue(jobs, &(struct sherd_op){.kind = kind, .key = key}, value_size, done, context);
+}
+
+int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,
+                    uint32_t value_size, sherd_job_done *done, void *context)
+{
+    const struct sherd_op op = {.kind = SHERD_OP_SHUT, .key = key, .large = stamp};
+
+    return queue(jobs, &op, value_size, done, context);
 }
 
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,

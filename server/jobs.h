@@ -1,4 +1,4 @@
-/* jobs.h - operations that the background thread runs on keys: FINISH, REPAIR, REMOVE and SHED.
+/* jobs.h - operations that the background thread runs on keys: FINISH, REPAIR, SHUT, REMOVE, SHED.
  *
  * Each owns a copy of its key. Whoever starts jobs bounds how many of them it has. Those that read
  * a value wait here, first come first served, while others have too many bytes at hand; one that is
@@ -36,11 +36,21 @@ static inline uint32_t sherd_jobs_larger(uint32_t size, const struct sherd_meta 
     return !sherd_meta_is_bare(meta) && meta->size > size ? meta->size : size;
 }
 
+/* What a job would read of the value that this LOOK has found, if any. */
+static inline uint32_t sherd_jobs_size_found(const struct sherd_op *look)
+{
+    return look->large ? 0 : (uint32_t)look->size;
+}
+
 /* `value_size`: as far as it is known.
  * `done` is called from a later poll of the engine, exactly once, unless jobs are ended before.
  * 0; -ENOMEM, -EINVAL (no key): `done` is not called. */
 int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                      uint32_t value_size, sherd_job_done *done, void *context);
+
+/* Likewise, the SHUT of the upload with this stamp. */
+int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,
+                    uint32_t value_size, sherd_job_done *done, void *context);
 
 /* Likewise, REMOVE or SHED, if the value is still of this entry's version. */
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,

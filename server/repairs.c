@@ -148,18 +148,6 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
     r->failures = 0;
 }
 
-static bool all_answer(const struct sherd_sealed *sealed, const struct sherd_turn *t,
-                       struct sherd_bytes key, uint64_t hash)
-{
-    const struct sherd_map *map = sealed->map;
-    uint16_t index = map ? sherd_map_partition_of(map, key, hash) : (uint16_t)SHERD_NO_PARTITION;
-
-    if (index == SHERD_NO_PARTITION) return false;
-    return sherd_sealed_is_open(sealed, index) &&
-           sherd_turn_hears(t, &map->partitions[index],
-                            sherd_partition_holders(&map->partitions[index]));
-}
-
 /* Others wait for its place, which could be repaired. */
 static void leave_to_pass(struct sherd_repairs *q, struct repair *r, const struct sherd_turn *t)
 {
@@ -172,7 +160,7 @@ static void try_key(struct sherd_repairs *q, struct repair *r, const struct sher
 {
     struct sherd_bytes key = {r->key, r->key_size};
 
-    if (all_answer(sealed, t, key, r->hash) &&
+    if (sherd_sealed_hears_holders(sealed, t, key, r->hash) &&
         sherd_jobs_start(t->jobs, SHERD_OP_REPAIR, key, r->value_size, on_repaired, r) == 0) {
         r->running = true;
         r->again = false;

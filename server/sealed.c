@@ -278,3 +278,15 @@ void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t e
 {
     set_bit(s, s->report.scanned, index, epoch);
 }
+
+bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,
+                                struct sherd_bytes key, uint64_t hash)
+{
+    const struct sherd_map *map = s->map;
+    uint16_t index = map ? sherd_map_partition_of(map, key, hash) : (uint16_t)SHERD_NO_PARTITION;
+
+    if (index == SHERD_NO_PARTITION) return false;
+    return sherd_sealed_is_open(s, index) &&
+           sherd_turn_hears(t, &map->partitions[index],
+                            sherd_partition_holders(&map->partitions[index]));
+}

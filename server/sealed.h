@@ -59,6 +59,9 @@ bool sherd_sealed_needs(const struct sherd_sealed *s, const struct sherd_map *ma
 int sherd_sealed_own_slot(const struct sherd_sealed *s, uint16_t index);
 /* Whether the partition's epoch is sealed, live and not lost: work on it makes sense. */
 bool sherd_sealed_is_open(const struct sherd_sealed *s, uint16_t index);
+/* Whether that of this key is, and all its holders answer: else a repair would fail. */
+bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,
+                                struct sherd_bytes key, uint64_t hash);
 
 /* sherd_map_is_dropped_for_good(), by what is sealed here. */
 static inline bool sherd_sealed_is_dropped(const struct sherd_sealed *s, struct sherd_bytes key)

@@ -209,7 +209,7 @@ sherd_add_test(unit notes LINKS sherd_fake_engine PkgConfig::LMDB)
 foreach(name chunks compare heartbeat pass sealed sweep)
   sherd_add_test(unit ${name} LINKS sherd_fake_engine)
 endforeach()
-foreach(name recovery recovery_again)
+foreach(name decisions recovery recovery_again)
   sherd_add_test(unit ${name} SOURCES unit/recovery_world.c LINKS sherd_fake_engine)
 endforeach()
 sherd_add_test(store store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_hash_key)
@@ -252,12 +252,13 @@ add_executable(test_simulation
   simulation/network.c simulation/node.c simulation/pieces.c simulation/shrink.c simulation/story.c
   simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
   simulation/uploads.c simulation/weather.c simulation/world.c
-  ${PROJECT_SOURCE_DIR}/client/compute.c ${PROJECT_SOURCE_DIR}/server/chunks.c
+  ${PROJECT_SOURCE_DIR}/client/compute.c ${PROJECT_SOURCE_DIR}/client/log.c
+  ${PROJECT_SOURCE_DIR}/server/chunks.c ${PROJECT_SOURCE_DIR}/server/jobs.c
   ${PROJECT_SOURCE_DIR}/server/sessions.c)
 target_include_directories(test_simulation PRIVATE
   ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/client/include)
 target_link_libraries(test_simulation PRIVATE
-  sherd_flags sherd_coord sherd_ecc sherd_history_tests)
+  sherd_flags sherd_coord sherd_ecc sherd_history_tests PkgConfig::BSD)
 add_dependencies(release_tests test_simulation sherd_cli sherd_server sherd_bench)
 function(sherd_add_simulation name)
   add_test(NAME sim.${name} COMMAND test_simulation ${ARGN})

@@ -30,6 +30,7 @@ struct sherd_engine {
     struct sim_client *daemon;
     uint64_t life; /* of the daemon, for which `chunks` was made */
     struct sherd_chunks *chunks;
+    struct sherd_jobs jobs;
 };
 
 struct sim_uploads {
@@ -43,10 +44,16 @@ void sim_uploads_open(struct sim_cluster *c)
     if (c->config.uploads) c->uploads = sim_alloc(&c->world, sizeof(*c->uploads));
 }
 
+static void close_engine(struct sherd_engine *e)
+{
+    sherd_chunks_free(e->chunks);
+    sherd_jobs_fini(&e->jobs);
+}
+
 void sim_uploads_close(struct sim_cluster *c)
 {
     for (uint8_t i = 0; c->uploads && i < c->nodes; i++)
-        sherd_chunks_free(c->uploads->engines[i].chunks);
+        close_engine(&c->uploads->engines[i]);
 }
 
 /* The low bits of a stamp are the upload's place. */
@@ -200,6 +207,13 @@ int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
     return 0;
 }
 
+/* Only for the log of a repair, of which there is none. */
+const struct sherd_map *sherd_engine_map(const struct sherd_engine *e)
+{
+    (void)e;
+    return NULL;
+}
+
 /* ---- nodes ---- */
 
 static struct sherd_engine *engine_of(struct sim_node *n)
@@ -208,8 +222,8 @@ static struct sherd_engine *engine_of(struct sim_node *n)
     int rc;
 
     if (e->chunks && e->life == n->daemon.life) return e;
-    sherd_chunks_free(e->chunks);
-    *e = (struct sherd_engine){.daemon = &n->daemon, .life = n->daemon.life};
+    close_engine(e);
+    *e = (struct sherd_engine){.daemon = &n->daemon, .life = n->daemon.life, .jobs.engine = e};
     rc = sherd_chunks_new(&e->chunks);
     SHERD_ASSERT(rc == 0);
     return e;
@@ -243,7 +257,7 @@ static void list_chunk(struct sim_node *n, const struct upload *u, uint32_t inde
     const struct sherd_chunk chunk = {u->stamp, u->client, index, sherd_key_within(owner)};
     struct sherd_engine *e = engine_of(n);
     /* A thousand times as fast: the minute of grace takes 60 ms. */
-    const struct sherd_turn turn = {.engine = e, .now_ms = c->world.now_us};
+    const struct sherd_turn turn = {.engine = e, .jobs = &e->jobs, .now_ms = c->world.now_us};
     uint8_t within[SHERD_KEY_BYTES_MAX], key[SHERD_KEY_BYTES_MAX];
     size_t size = sherd_chunk_key(&chunk, within);
 

@@ -180,17 +180,31 @@ unsigned fake_op_count(const struct sherd_engine *e)
     return count;
 }
 
+static struct sherd_op **first_op(struct sherd_engine *e)
+{
+    struct sherd_op **at = e->ops;
+
+    SHERD_ASSERT(fake_op_count(e) != 0);
+    while (!*at)
+        at++;
+    return at;
+}
+
+struct sherd_op *fake_op(struct sherd_engine *e, enum sherd_op_kind kind)
+{
+    struct sherd_op *op = *first_op(e);
+
+    SHERD_ASSERT(op->kind == kind);
+    return op;
+}
+
 void fake_finish(struct sherd_engine *e, enum sherd_outcome outcome)
 {
-    for (size_t i = 0; i < e->op_count; i++) {
-        struct sherd_op *op = e->ops[i];
-        if (!op) continue;
-        e->ops[i] = NULL;
-        op->outcome = outcome;
-        op->done(op);
-        return;
-    }
-    SHERD_ASSERT(false); /* there is none */
+    struct sherd_op **at = first_op(e), *op = *at;
+
+    *at = NULL;
+    op->outcome = outcome;
+    op->done(op);
 }
 
 struct sherd_map *fake_map(uint16_t partitions, uint16_t node_count)

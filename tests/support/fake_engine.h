@@ -56,6 +56,7 @@ void fake_answer_kind(struct fake_call *call, uint8_t kind);
 
 /* Operations submitted and not finished; the first of them finishes. */
 unsigned fake_op_count(const struct sherd_engine *e);
+struct sherd_op *fake_op(struct sherd_engine *e, enum sherd_op_kind kind); /* it must be of this */
 void fake_finish(struct sherd_engine *e, enum sherd_outcome outcome);
 
 /* A live, clean map 2+1 in which partition i's slot s is held by node (i + s) % node_count;

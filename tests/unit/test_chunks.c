@@ -15,13 +15,15 @@ enum { STAMP = 7 << 16, CLIENT = 5, MINUTE_MS = 60000 };
 
 static struct sherd_engine *engine;
 static struct sherd_chunks *chunks;
+static struct sherd_jobs jobs;
 static struct sherd_turn now;
 
 static int set_up(void **state)
 {
     (void)state;
     engine = fake_engine_new();
-    now = (struct sherd_turn){.engine = engine, .now_ms = 1000};
+    jobs = (struct sherd_jobs){.engine = engine};
+    now = (struct sherd_turn){.engine = engine, .jobs = &jobs, .now_ms = 1000};
     return sherd_chunks_new(&chunks);
 }
 
@@ -29,6 +31,7 @@ static int tear_down(void **state)
 {
     (void)state;
     sherd_chunks_free(chunks);
+    sherd_jobs_fini(&jobs);
     fake_engine_free(engine);
     return 0;
 }
@@ -47,12 +50,8 @@ static void start(uint32_t index) { start_of("film", STAMP, index); }
 
 static struct sherd_op *asked(enum sherd_op_kind kind)
 {
-    struct sherd_op *op = NULL;
+    struct sherd_op *op = fake_op(engine, kind);
 
-    for (size_t i = 0; i < engine->op_count && !op; i++)
-        op = engine->ops[i];
-    assert_non_null(op);
-    assert_int_equal(op->kind, kind);
     assert_int_equal(op->key.size, kind == SHERD_OP_DELETE ? 26 : 4);
     return op;
 }
@@ -178,6 +177,25 @@ static void places_come_free_again(void **state)
     begin_to_shut_out();
 }
 
+/* To shut out is to read what stands there now. */
+static void large_values_are_shut_one_after_the_other(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 2; round++, now.now_ms += MINUTE_MS) {
+        start_of("film", STAMP, 0);
+        start_of("song", STAMP, 0);
+        for (unsigned i = 0; i < 2; i++) {
+            asked(SHERD_OP_LOOK)->size = SHERD_VALUE_MAX;
+            find_value(0);
+        }
+    }
+    assert_int_equal(fake_op_count(engine), 1);
+    asked(SHERD_OP_SHUT);
+    fake_finish(engine, SHERD_NO_QUORUM);
+    sherd_jobs_turn(&jobs, now.now_ms, &(struct sherd_progress){0});
+    assert_memory_equal(asked(SHERD_OP_SHUT)->key.data, "song", 4);
+}
+
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 int main(void)
@@ -189,6 +207,7 @@ int main(void)
         ALONE(it_may_come_to_be_while_it_is_shut_out),
         ALONE(another_key_has_another_upload),
         ALONE(places_come_free_again),
+        ALONE(large_values_are_shut_one_after_the_other),
     };
 
     return cmocka_run_group_tests_name("chunks", tests, NULL, NULL);
