@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-enum { FIRST_ITEMS = 256, FRESH_PART = 10 };
+enum { FIRST_ITEMS = 256, FRESH_PART = 10, SHRINK_PART = 4 };
 
 /* ---- queues ---- */
 
@@ -40,6 +40,13 @@ static bool push(struct sherd_evict_queue *q, uint64_t hash, size_t *hand)
     return true;
 }
 
+/* What a cache once held must not keep others from the room. */
+static void shrink(struct sherd_evict_queue *q, size_t *hand)
+{
+    if (q->capacity > FIRST_ITEMS && q->count - q->holes < q->capacity / SHRINK_PART)
+        rebuild(q, q->capacity / 2, hand);
+}
+
 static uint64_t pop(struct sherd_evict_queue *q)
 {
     uint64_t hash = *item_at(q, 0);
@@ -61,7 +68,7 @@ static void fit_ghosts(struct sherd_evict *e)
     size_t count = most_capacity(e);
     uint32_t *ghosts = NULL;
 
-    if (e->ghost_count >= count) return;
+    if (e->ghost_count >= count && e->ghost_count <= SHRINK_PART * count) return;
     ghosts = calloc(count, sizeof(*ghosts)); /* what was remembered is little */
     if (!ghosts) return;
     free(e->ghosts);
@@ -217,8 +224,16 @@ static enum sherd_heat judge_at_hand(struct sherd_evict *e, enum sherd_heat heat
 
 enum sherd_heat sherd_evict_judge(struct sherd_evict *e, enum sherd_heat heat)
 {
-    if (e->policy == SHERD_EVICT_SIEVE) return judge_at_hand(e, heat);
-    return is_fresh_next(e) ? judge_fresh(e, heat) : judge_first(e, heat);
+    size_t none = 0;
+
+    if (e->policy == SHERD_EVICT_SIEVE)
+        heat = judge_at_hand(e, heat);
+    else
+        heat = is_fresh_next(e) ? judge_fresh(e, heat) : judge_first(e, heat);
+    shrink(&e->fresh, &none);
+    shrink(&e->kept, &e->hand);
+    if (e->policy == SHERD_EVICT_S3FIFO) fit_ghosts(e);
+    return heat;
 }
 
 void sherd_evict_spare(struct sherd_evict *e)

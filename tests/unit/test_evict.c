@@ -197,9 +197,27 @@ static void the_better_ones_are_better(void **state)
     sherd_evict_fini(&c.queues);
 }
 
+static void queues_shrink_as_their_keys_go(void **state)
+{
+    static const enum sherd_evict_policy policies[] = {SHERD_EVICT_S3FIFO, SHERD_EVICT_LRU,
+                                                       SHERD_EVICT_SIEVE};
+    const struct sherd_evict *e = &c.queues;
+
+    (void)state;
+    for (size_t i = 0; i < LEN(policies); i++) {
+        begin(policies[i], KEYS);
+        for (unsigned key = 0; key < KEYS; key++)
+            use(key);
+        for (unsigned key = 0; key < KEYS; key++)
+            assert_int_equal(evict(), key);
+        assert_true(e->fresh.capacity + e->kept.capacity + e->ghost_count < KEYS / 10);
+    }
+    sherd_evict_fini(&c.queues);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 3] = {0};
+    struct CMUnitTest tests[LEN(rows) + 4] = {0};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){.name = rows[i].name,
@@ -209,5 +227,6 @@ int main(void)
     tests[LEN(rows) + 1] = (struct CMUnitTest)cmocka_unit_test(the_better_ones_are_better);
     tests[LEN(rows) + 2] =
         (struct CMUnitTest)cmocka_unit_test(a_round_of_tidying_leaves_most_keys_once);
+    tests[LEN(rows) + 3] = (struct CMUnitTest)cmocka_unit_test(queues_shrink_as_their_keys_go);
     return cmocka_run_group_tests_name("evict", tests, NULL, NULL);
 }
