@@ -432,7 +432,7 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
         sherd_lmdb_fail(m, rc);
         return;
     }
-    if (part->stats.shards != 0) m->now.dirt_id = 1;
+    if (part->stats.shards != 0) sherd_lmdb_want_cleaning(m);
     sherd_store_undecided_drop(&m->now.undecided, part->stats.undecided);
     *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
     m->changed = m->touched[partition] = m->dirt[partition] = true;

@@ -66,8 +66,18 @@ static int clean_shards(struct sherd_lmdb *m, unsigned left)
         rc = clean_shard(m, cursor, &bytes);
     mdb_cursor_close(cursor);
     if (rc != MDB_NOTFOUND) return rc;
-    m->now.dirt_id = 0;
+    m->now.dirt_id = m->now.has_earlier_dirt ? 1 : 0;
+    m->now.has_earlier_dirt = false;
     return 0;
+}
+
+/* A pass that began anew with each drop might never get beyond the oldest shards. */
+void sherd_lmdb_want_cleaning(struct sherd_lmdb *m)
+{
+    if (m->now.dirt_id > 1)
+        m->now.has_earlier_dirt = true;
+    else
+        m->now.dirt_id = 1;
 }
 
 int sherd_lmdb_clean(struct sherd_lmdb *m)

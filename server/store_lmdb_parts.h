@@ -155,6 +155,7 @@ unsigned sherd_lmdb_chores(const struct sherd_lmdb *m);
 
 /* store_lmdb_clean.c: a bounded part, in this turn's transaction. The result is LMDB's. */
 int sherd_lmdb_clean(struct sherd_lmdb *m);
+void sherd_lmdb_want_cleaning(struct sherd_lmdb *m); /* shards were dropped */
 
 /* store_lmdb_open.c */
 

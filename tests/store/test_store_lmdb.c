@@ -241,14 +241,14 @@ static uint64_t keys_in_file(const struct lmdb_fixture *f)
     return t.records.entries + t.shards.entries;
 }
 
-/* One key of partition 3 with a large shard. */
-static void put_numbered(struct sherd_store *s, unsigned number)
+/* One key with a large shard. */
+static void put_numbered(struct sherd_store *s, uint16_t partition, unsigned number)
 {
     static uint8_t shard[2000];
     char text[16];
     int size = snprintf(text, sizeof(text), "%u", number);
     struct sherd_store_key key = {
-        3, number * UINT64_C(0x9e3779b97f4a7c15), {text, (size_t)size}
+        partition, number * UINT64_C(0x9e3779b97f4a7c15), {text, (size_t)size}
     };
 
     assert_int_equal(put_new(s, &key, (struct sherd_bytes){shard, sizeof(shard)}, NULL), 0);
@@ -263,7 +263,7 @@ static void dropped_partition_goes_by_and_by(void **state)
 
     lmdb_open(f, 0);
     for (unsigned i = 0; i < count; i++)
-        put_numbered(f->store, i);
+        put_numbered(f->store, 3, i);
     lmdb_merge_all(f);
     before = keys_in_file(f);
     assert_int_equal(before, 2 * count);
@@ -271,7 +271,7 @@ static void dropped_partition_goes_by_and_by(void **state)
     assert_int_equal(stats_of(f->store).keys, 0);
     for (bool more = true; more; before = after) {
         assert_int_equal(f->store->ops->sync(f->store), 0);
-        put_numbered(f->store, count); /* of the new generation */
+        put_numbered(f->store, 3, count); /* of the new generation */
         assert_int_equal(f->store->ops->sync(f->store), 0);
         forget_key(f->store, &(struct sherd_store_key){
                                  3, count * UINT64_C(0x9e3779b97f4a7c15), {"2500", 4}
@@ -285,6 +285,27 @@ static void dropped_partition_goes_by_and_by(void **state)
         lmdb_open(f, 0);
         assert_int_equal(stats_of(f->store).keys, 0);
     }
+}
+
+static void drops_in_a_row_do_not_hold_the_cleaning_up(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    const unsigned old = 3 * PORTION, drops = 10;
+
+    lmdb_open(f, 0);
+    for (unsigned i = 0; i < old; i++)
+        put_numbered(f->store, i == 0 ? 1 : 2, i);
+    lmdb_merge_all(f);
+    for (unsigned i = 0; i < drops; i++) {
+        put_numbered(f->store, 3, i);
+        f->store->ops->drop_partition(f->store, 3);
+        assert_int_equal(f->store->ops->sync(f->store), 0);
+    }
+    assert_true(keys_in_file(f) < 2 * old + drops);
+    f->store->ops->drop_partition(f->store, 1); /* a pass has gone by its shard */
+    for (unsigned i = 0; i < drops; i++)
+        assert_int_equal(f->store->ops->sync(f->store), 0);
+    assert_int_equal(keys_in_file(f), 2 * (old - 1));
 }
 
 /* Opened again at every stage, when some entries are merged and still there. */
@@ -319,7 +340,7 @@ static void journal_stays_short_without_a_pause(void **state)
     lmdb_open(f, 0);
     for (unsigned depth = 1; depth <= 1000; depth *= 10) {
         for (unsigned i = 1; i <= 2000; i++) {
-            put_numbered(f->store, count++);
+            put_numbered(f->store, 3, count++);
             if (i % depth == 0) assert_int_equal(f->store->ops->sync(f->store), 0);
         }
         assert_true(lmdb_journal_entries(f) < 500);
@@ -333,7 +354,7 @@ static void undrop_is_undone(void **state)
 
     lmdb_open(f, 0);
     for (unsigned i = 0; i < 100; i++)
-        put_numbered(f->store, i);
+        put_numbered(f->store, 3, i);
     assert_int_equal(f->store->ops->sync(f->store), 0);
     read_again(f, &synced);
     f->store->ops->drop_partition(f->store, 3);
@@ -417,7 +438,7 @@ static void map_grows_with_the_file(void **state)
     sherd_lmdb_close_env(m);
     m->map_bytes = small;
     for (unsigned i = 0; i < 3000; i++) {
-        put_numbered(f->store, i);
+        put_numbered(f->store, 3, i);
         if (i % 10 == 9) assert_int_equal(f->store->ops->sync(f->store), 0);
     }
     assert_true(m->map_bytes >= 4 * small);
@@ -441,7 +462,7 @@ static void a_file_may_be_far_shorter_than_its_pages(void **state)
 
     lmdb_open(f, 0);
     for (unsigned i = 0; i < 200; i++) { /* so that there are free pages for what else is written */
-        put_numbered(f->store, i);
+        put_numbered(f->store, 3, i);
         if (i % 10 == 9) assert_int_equal(f->store->ops->sync(f->store), 0);
     }
     for (key.hash = 0; key.hash < 8; key.hash++)
@@ -545,6 +566,7 @@ int main(void)
         TEST(killed_between_flushes_is_damaged),
         TEST(killed_without_a_change_is_clean),
         TEST(dropped_partition_goes_by_and_by),
+        TEST(drops_in_a_row_do_not_hold_the_cleaning_up),
         TEST(merging_changes_nothing),
         TEST(journal_stays_short_without_a_pause),
         TEST(undrop_is_undone),
