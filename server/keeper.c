@@ -13,6 +13,8 @@
 #include "coord/takeover.h"
 #include "server/keeper_parts.h"
 
+enum { WAITING_MAX = 16 }; /* messages of a connection: heartbeats go on while a disk hangs */
+
 /* Decisions made durable */
 
 static void log_map(const struct sherd_map *map)
@@ -195,7 +197,7 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
 {
     char endpoint[64];
     uint64_t unique;
-    int rc = sherd_router_bind(zmq_context, k->conf->keeper, 0, &k->socket);
+    int rc = sherd_router_bind(zmq_context, k->conf->keeper, WAITING_MAX, &k->socket);
 
     if (rc < 0) return rc;
     /* An address would not do: ZeroMQ gives a name back only some time after its socket is closed,

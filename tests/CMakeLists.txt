@@ -203,6 +203,7 @@ sherd_add_test(unit crc SOURCES unit/upkeep.c LINKS sherd_server_core sherd_clie
 sherd_add_test(unit throttle LINKS sherd_server_core)
 sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
+sherd_add_test(unit keeper_inbox LINKS sherd_server_core -Wl,--wrap=sherd_keeper_serve)
 sherd_add_test(unit keeper_serials LINKS sherd_server_core)
 sherd_add_test(unit keeper_load LINKS sherd_fake_engine)
 sherd_add_test(unit notes LINKS sherd_fake_engine PkgConfig::LMDB)
