@@ -21,6 +21,7 @@ enum {
     HEAD_BYTES = 128,    /* of a cell: its head and its key */
     FETCHED_BYTES = 384, /* ... and a small shard */
     WALK_AHEAD = 4,      /* slots */
+    NEAR_SLOTS = 32,     /* are searched one by one; a power of two */
 };
 
 #define CAPACITY_MAX (UINT32_C(1) << 30)
@@ -51,14 +52,32 @@ static int compare(const struct sherd_store_slot *slot, uint64_t hash, struct sh
     return order;
 }
 
+/* From the home of `upper` on, this holds up to some slot and for none behind it. */
+static bool is_below(const struct sherd_store_table *t, uint32_t i, uint32_t upper)
+{
+    return i < t->length && t->slots[i].chain.at && t->slots[i].hash_upper < upper;
+}
+
+/* The first slot from `i` on that is not below: by exponential search (Bentley and Yao, 1976). */
+static uint32_t search_far(const struct sherd_store_table *t, uint32_t i, uint32_t upper)
+{
+    uint32_t step = NEAR_SLOTS;
+
+    for (; is_below(t, i + step - 1, upper); step *= 2)
+        i += step;
+    for (step /= 2; step > 0; step /= 2)
+        if (is_below(t, i + step - 1, upper)) i += step;
+    return i;
+}
+
 /* The first slot, from the home on, that is empty or whose half of the hash is not below. */
 static uint32_t lower_bound_of(const struct sherd_store_table *t, uint32_t upper)
 {
     uint32_t i = home_of(upper, t->capacity);
 
-    while (i < t->length && t->slots[i].chain.at && t->slots[i].hash_upper < upper)
-        i++;
-    return i;
+    for (uint32_t far = i + NEAR_SLOTS; i < far; i++)
+        if (!is_below(t, i, upper)) return i;
+    return search_far(t, i, upper);
 }
 
 /* ... that is empty or not before the key; t->length: none. */

@@ -3,7 +3,8 @@
  * Open addressing with linear probing; a key's home grows with its hash, and a run is kept in
  * order, so the whole table is in order and a walk over it is LIST's. There is no wrap-around: a
  * run at the end goes on into a few slack slots. Deleting shifts the run back, so there are no
- * markers.
+ * markers. A rebuild brings the keys in order, so that all are one run until its end: what is far
+ * from its home is searched for in leaps.
  *
  * A slot keeps the upper half of its key's hash; the rest follows from the key, and is only asked
  * for where two upper halves are equal.

@@ -38,8 +38,12 @@ static void remove_folder(const char *folder)
 static void it_holds_its_senders_up(void **state)
 {
     struct sherd_conf_node node = {.weight = 1, .endpoint = "tcp://127.0.0.1:9000"};
-    struct sherd_conf conf = {.k = 1, .partitions = 4, .node_count = 1, .nodes = &node,
-                              .keeper = "inproc://keeper", .keeper_dir = "/tmp/sherd-keeper-XXXXXX"};
+    struct sherd_conf conf = {.k = 1,
+                              .partitions = 4,
+                              .node_count = 1,
+                              .nodes = &node,
+                              .keeper = "inproc://keeper",
+                              .keeper_dir = "/tmp/sherd-keeper-XXXXXX"};
     void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_DEALER);
     struct sherd_keeper *keeper = NULL;
     int none = 0, one = 1, sent = 0;
