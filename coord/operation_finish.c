@@ -249,7 +249,7 @@ void sherd_op_on_promise(struct sherd_turn *t)
 
     op->phase_due_us = op->finisher.due_us;
     if (lacks_room(t)) {
-        sherd_op_on_full(t);
+        sherd_op_on_promise_full(t);
         return;
     }
     if (op->finisher.verdict > SHERD_FINISHER_PROPOSE && is_only_try(op)) {

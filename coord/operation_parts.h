@@ -73,7 +73,7 @@ void sherd_op_write(struct sherd_turn *t);
  * other things than the answers to the PREPARE that may still come. */
 void sherd_op_part_rounds(struct sherd_operation *op);
 void sherd_op_on_write(struct sherd_turn *t);
-void sherd_op_on_full(struct sherd_turn *t); /* no room for the PROMISE of an own write */
+void sherd_op_on_promise_full(struct sherd_turn *t); /* that of an own write */
 void sherd_op_promise(struct sherd_turn *t);
 void sherd_op_propose(struct sherd_turn *t);
 void sherd_op_on_promise(struct sherd_turn *t);

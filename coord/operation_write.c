@@ -40,6 +40,7 @@ void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool pr
     struct sherd_operation *op = t->op;
     struct sherd_meta meta = op->meta;
 
+    SHERD_ASSERT(!op->promise_write); /* else a Finish without room would call this attempt dead */
     op->phase = SHERD_PHASE_WRITING;
     op->writer.conditional = op->goal == SHERD_GOAL_UPDATE && !promised;
     op->writer.finishes = false;
@@ -125,9 +126,8 @@ static bool may_wait_for_room(const struct sherd_turn *t)
            t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
 }
 
-void sherd_op_on_full(struct sherd_turn *t)
+void sherd_op_on_promise_full(struct sherd_turn *t)
 {
-    SHERD_ASSERT(!t->op->alive);
     t->op->promise_write = false;
     if (may_wait_for_room(t))
         sherd_op_wait(t, SHERD_PHASE_READING, sherd_op_backoff_us(t) * room_backoffs(t->op));

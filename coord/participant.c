@@ -33,8 +33,8 @@ bool sherd_record_is_settled(const struct sherd_record *r)
 bool sherd_request_may_use_reserve(const struct sherd_request *r, const struct sherd_record *record)
 {
     bool is_key_known = record->count != 0 || !sherd_ballot_is_zero(record->promised);
-    bool has_read = (r->flags & SHERD_WITH_EXPECT) || r->kind == SHERD_PROMISE;
-    /* Or it finishes one. This node may have missed that value, and yet be needed. */
+    bool has_read = (r->flags & SHERD_WITH_EXPECT) || r->kind == SHERD_PROMISE; /* or finishes */
+    /* This node may have missed that value, and yet be needed. */
     bool has_read_value = has_read && !(r->flags & (SHERD_READ_ABSENT | SHERD_UNREAD));
 
     if (!(r->flags & SHERD_FROM_RESERVE)) return false;
@@ -329,9 +329,9 @@ static struct sherd_ballot forgotten(const struct step *s)
 /* A promise does not stand in the way of what gives room back (PROTOCOL 8). */
 static bool has_room_for_promise(const struct step *s)
 {
-    bool finishes = (s->r->flags & SHERD_FROM_RESERVE) && undecided_count(s) != 0;
+    bool may_decide = (s->r->flags & SHERD_FROM_RESERVE) && undecided_count(s) != 0;
 
-    return has_room_for_bounds(s) || s->env->frees_room || finishes;
+    return has_room_for_bounds(s) || s->env->frees_room || may_decide;
 }
 
 static void on_promise(struct step *s)
@@ -449,7 +449,7 @@ static void on_abort(struct step *s)
     }
     s->answer->kind = SHERD_ABORTED;
     if (exposed) s->answer->flags |= SHERD_ANSWER_EXPOSED;
-    if (sherd_ballot_compare(b, s->record->refused) > 0) {
+    if (has_room_for_bounds(s) && sherd_ballot_compare(b, s->record->refused) > 0) {
         s->record->refused = b;
         s->change->bounds = true;
     }

@@ -24,7 +24,7 @@ struct sherd_participant_env {
     bool voter;
     bool clean;       /* no older epoch open, no slot learning: tombstones may go (PROTOCOL 8) */
     bool room;        /* the store has room for this request's shard, or for the key's bounds */
-    bool frees_room;  /* it needs none, unless it is refused: it is for a delete that gives some */
+    bool frees_room;  /* it needs none unless it is refused: a delete, or what may lead to one */
     bool damaged;     /* this request's shard does not fit its CRC */
     bool sheds;       /* little room: this node's parity of a cache may go (SHED) */
     uint32_t holders; /* slots of the partition that have a holder */

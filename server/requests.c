@@ -125,9 +125,8 @@ static bool has_room(struct sherd_service *s, const struct sherd_request *r,
                                                sherd_request_may_use_reserve(r, record));
 }
 
-/* In memory a delete of a value gives back more than it takes: a full store can be emptied,
- * whatever has used up its reserve. A promise before it stays for minutes, with a copy of the key.
- */
+/* In memory a delete of a value gives back more than it takes, whatever has used up the reserve.
+ * But a promise before it stays for minutes, with a copy of the key. */
 static bool frees_room(const struct sherd_service *s, const struct sherd_request *r,
                        const struct sherd_record *record)
 {

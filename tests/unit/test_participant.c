@@ -77,6 +77,7 @@ static const struct row {
     {"... but for a Finish",                   "P1+ P2+ P3+ P4+ P5+ P6+ P7+ P8+ p9+", "123456789"},
     {"a full store keeps nothing of it",       "| P5f Rs",            ""},
     {"... nor of its ABORT",                   "| P5f A5f M4k",       ""},
+    {"... also if it had taken the write",     "P5+ | A5x M4k",       ""},
     {"... nor of another refusal",             "| U53v M4k",          ""},
     {"... nor a promise",                      "| M5k m6k P4f",       ""},
     {"... unless that takes no more room",     "M3m | A5x M4b M6m",   ""},
