@@ -57,8 +57,8 @@ struct sherd_lmdb_totals {
     struct sherd_store_undecided undecided;
     uint32_t note_crcs[SHERD_NOTES];
     uint64_t next_id;
-    uint64_t dirt_id;      /* shards from this one on may be of dropped partitions; 0: none are */
-    bool has_earlier_dirt; /* ... and so may those before it */
+    uint64_t dirt_id;  /* shards from this one on may be of dropped partitions; 0: none are */
+    uint64_t again_id; /* not 0: so may earlier ones; from here the cleaning goes back to them */
 };
 
 /* Adds a record, and takes one away again (`times` -1). */

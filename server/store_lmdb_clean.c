@@ -65,19 +65,24 @@ static int clean_shards(struct sherd_lmdb *m, unsigned left)
     for (; rc == 0 && left > 0 && bytes < CLEAN_BYTES; left--)
         rc = clean_shard(m, cursor, &bytes);
     mdb_cursor_close(cursor);
-    if (rc != MDB_NOTFOUND) return rc;
-    m->now.dirt_id = m->now.has_earlier_dirt ? 1 : 0;
-    m->now.has_earlier_dirt = false;
+    if (rc != 0 && rc != MDB_NOTFOUND) return rc;
+    if (m->now.again_id != 0 && (rc == MDB_NOTFOUND || m->now.dirt_id >= m->now.again_id)) {
+        m->now.dirt_id = 1;
+        m->now.again_id = 0;
+    } else if (rc == MDB_NOTFOUND) {
+        m->now.dirt_id = 0;
+    }
     return 0;
 }
 
-/* A pass that began anew with each drop might never get beyond the oldest shards. */
+/* A pass that began anew with each drop might never get beyond the oldest shards, and one that went
+ * on to the newest might never end. */
 void sherd_lmdb_want_cleaning(struct sherd_lmdb *m)
 {
-    if (m->now.dirt_id > 1)
-        m->now.has_earlier_dirt = true;
-    else
+    if (m->now.dirt_id <= 1)
         m->now.dirt_id = 1;
+    else if (m->now.again_id == 0)
+        m->now.again_id = m->now.next_id;
 }
 
 int sherd_lmdb_clean(struct sherd_lmdb *m)

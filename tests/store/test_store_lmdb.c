@@ -227,7 +227,7 @@ static int find_trees(void *context, const struct sherd_lmdb_node *node)
     return 0;
 }
 
-static uint64_t keys_in_file(const struct lmdb_fixture *f)
+static struct tally tally_of(const struct lmdb_fixture *f)
 {
     struct sherd_lmdb_pages pages;
     struct tally t = {0};
@@ -238,7 +238,14 @@ static uint64_t keys_in_file(const struct lmdb_fixture *f)
     assert_int_equal(sherd_lmdb_pages_walk(&pages, &pages.newest.main, 0, find_trees, &t), 0);
     sherd_lmdb_pages_close(&pages);
     close(fd);
-    return t.records.entries + t.shards.entries;
+    return t;
+}
+
+static uint64_t shards_in_file(const struct lmdb_fixture *f) { return tally_of(f).shards.entries; }
+
+static uint64_t keys_in_file(const struct lmdb_fixture *f)
+{
+    return tally_of(f).records.entries + shards_in_file(f);
 }
 
 /* One key with a large shard. */
@@ -290,22 +297,23 @@ static void dropped_partition_goes_by_and_by(void **state)
 static void drops_in_a_row_do_not_hold_the_cleaning_up(void **state)
 {
     struct lmdb_fixture *f = *state;
-    const unsigned old = 3 * PORTION, drops = 10;
+    const unsigned old = 3 * PORTION, drops = 10, added = 20 * PORTION;
 
     lmdb_open(f, 0);
     for (unsigned i = 0; i < old; i++)
         put_numbered(f->store, i == 0 ? 1 : 2, i);
-    lmdb_merge_all(f);
     for (unsigned i = 0; i < drops; i++) {
         put_numbered(f->store, 3, i);
         f->store->ops->drop_partition(f->store, 3);
         assert_int_equal(f->store->ops->sync(f->store), 0);
     }
-    assert_true(keys_in_file(f) < 2 * old + drops);
+    assert_true(shards_in_file(f) < old + drops);
     f->store->ops->drop_partition(f->store, 1); /* a pass has gone by its shard */
-    for (unsigned i = 0; i < drops; i++)
-        assert_int_equal(f->store->ops->sync(f->store), 0);
-    assert_int_equal(keys_in_file(f), 2 * (old - 1));
+    for (unsigned i = 0; i < added; i++) {      /* faster than the cleaning follows */
+        put_numbered(f->store, 2, old + i);
+        if ((i + 1) % (2 * PORTION) == 0) assert_int_equal(f->store->ops->sync(f->store), 0);
+    }
+    assert_int_equal(shards_in_file(f), old - 1 + added);
 }
 
 /* Opened again at every stage, when some entries are merged and still there. */
