@@ -74,7 +74,7 @@ static bool begin(struct check *c, enum step step, enum sherd_op_kind kind)
     c->op = (struct sherd_op){
         .kind = kind,
         .key = step == DELETE ? own : owner,
-        .large = c->upload.stamp,
+        .large = c->upload.stamp, /* the simulator knows the upload by it */
         .timeout_ms = TIMEOUT_MS,
         .done = on_done,
         .context = c,
@@ -178,18 +178,14 @@ static bool begin_to_shut(struct check *c)
                            on_shut, c) == 0;
 }
 
-static bool must_shut(const struct check *c)
-{
-    return c->step == LOOK && is_replaced(c) && is_grace_over(note_replaced(c), c->now_ms);
-}
-
 static void on_done(struct sherd_op *op)
 {
     struct check *c = op->context;
+    const struct replaced *note = c->step == LOOK && is_replaced(c) ? note_replaced(c) : NULL;
 
     if (c->step == DELETE)
         end(c);
-    else if (!must_shut(c) || !begin_to_shut(c))
+    else if (!is_grace_over(note, c->now_ms) || !begin_to_shut(c))
         conclude_all(c);
 }
 

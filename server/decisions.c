@@ -86,7 +86,7 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
         end(context);
 }
 
-/* The look was for the size: large values are repaired one after the other. */
+/* The look was for the size: values of megabytes are repaired one after the other. */
 static void on_looked(struct decision *d)
 {
     const struct sherd_op *look = &d->op;

@@ -1,4 +1,4 @@
-/* jobs.h - operations that the background thread runs on keys: FINISH, REPAIR, SHUT, REMOVE, SHED.
+/* jobs.h - operations that the background thread runs on keys: FINISH, REPAIR, SHUT, EVICT, SHED.
  *
  * Each owns a copy of its key. Whoever starts jobs bounds how many of them it has. Those that read
  * a value wait here, first come first served, while others have too many bytes at hand; one that is
@@ -52,7 +52,7 @@ int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sh
 int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,
                     uint32_t value_size, sherd_job_done *done, void *context);
 
-/* Likewise, REMOVE or SHED, if the value is still of this entry's version. */
+/* Likewise, EVICT or SHED, if the value is still of this entry's version. */
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                         const struct sherd_entry *entry, sherd_job_done *done, void *context);
 

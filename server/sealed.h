@@ -59,7 +59,7 @@ bool sherd_sealed_needs(const struct sherd_sealed *s, const struct sherd_map *ma
 int sherd_sealed_own_slot(const struct sherd_sealed *s, uint16_t index);
 /* Whether the partition's epoch is sealed, live and not lost: work on it makes sense. */
 bool sherd_sealed_is_open(const struct sherd_sealed *s, uint16_t index);
-/* Whether that of this key is, and all its holders answer: else a repair would fail. */
+/* Whether the key's partition is open, and all its holders answer: else a repair would fail. */
 bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,
                                 struct sherd_bytes key, uint64_t hash);
 

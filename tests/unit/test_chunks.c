@@ -178,7 +178,7 @@ static void places_come_free_again(void **state)
 }
 
 /* To shut out is to read what stands there now. */
-static void large_values_are_shut_one_after_the_other(void **state)
+static void megabytes_are_shut_one_after_the_other(void **state)
 {
     (void)state;
     for (unsigned round = 0; round < 2; round++, now.now_ms += MINUTE_MS) {
@@ -207,7 +207,7 @@ int main(void)
         ALONE(it_may_come_to_be_while_it_is_shut_out),
         ALONE(another_key_has_another_upload),
         ALONE(places_come_free_again),
-        ALONE(large_values_are_shut_one_after_the_other),
+        ALONE(megabytes_are_shut_one_after_the_other),
     };
 
     return cmocka_run_group_tests_name("chunks", tests, NULL, NULL);

@@ -90,7 +90,7 @@ static void no_key_is_read_while_a_holder_is_silent(void **state)
     assert_int_equal(fake_op_count(w->engine), 0);
 }
 
-static void large_values_are_repaired_one_after_the_other(void **state)
+static void megabytes_are_repaired_one_after_the_other(void **state)
 {
     enum { RECORDS = 3 };
 
@@ -114,7 +114,7 @@ int main(void)
         ALONE(it_goes_when_all_its_keys_are_repaired),
         ALONE(it_stays_if_one_is_not),
         ALONE(no_key_is_read_while_a_holder_is_silent),
-        ALONE(large_values_are_repaired_one_after_the_other),
+        ALONE(megabytes_are_repaired_one_after_the_other),
     };
 
     return cmocka_run_group_tests_name("decisions", tests, NULL, NULL);
