@@ -78,6 +78,7 @@ static void on_inserted(void *context, const struct sherd_answer *answer)
         pass->bytes += insert->size;
     } else {
         pass->unresolved++;
+        if (answer && answer->reason == SHERD_REASON_FULL) pass->met_full = true;
     }
     insert->next_free = pass->free_insert;
     pass->free_insert = insert;
@@ -435,7 +436,7 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
 
     pass->turn = t;
     pass->verified_bytes = 0;
-    if (!pass->ended && !is_current(pass, sealed)) end(pass, true);
+    if (!pass->ended && (pass->met_full || !is_current(pass, sealed))) end(pass, true);
     while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p)) {
         take_key(pass, p);
         keys++;

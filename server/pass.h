@@ -60,6 +60,7 @@ struct sherd_pass {
     bool is_asking; /* its answers are to come */
     bool ended;     /* no more keys */
     bool failed;    /* cannot become DONE any more */
+    bool met_full;  /* the own store had no room for a shard: the rest is not fetched */
     uint32_t unresolved;
     uint32_t unverified;   /* values whose first k shards did not give their checksum */
     bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */

@@ -15,6 +15,7 @@ enum {
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
     CATCH_UP_AGAIN_MS_MAX = 30000, /* if its repairs fail: each try may read all values in vain */
+    ROOM_AGAIN_MS_MAX = 5000,      /* the keeper is told of a lack of room for twice as long */
     GATE_MS = 100,                 /* between two looks whether all voters answer */
     RESCAN_AFTER_MS = 1000,        /* whoever was away may do it itself */
     BUSY_MS = 5,
@@ -32,6 +33,7 @@ struct work {
     uint64_t since;      /* of the catch-up */
     uint64_t due_ms;
     uint32_t again_ms;
+    bool lacked_room;      /* the last pass of this rebuild */
     bool takes_unverified; /* this rebuild: pass.h */
 };
 
@@ -45,6 +47,8 @@ struct sherd_recovery {
     bool surveyed;           /* there was a map to look at */
     bool missed;             /* something, since missed_since, from before there was a map */
     uint64_t missed_since;
+    uint64_t room_due_ms; /* then one of the rebuilds that lacked room may try again */
+    uint32_t room_again_ms;
     uint16_t next;         /* partition to look at first */
     uint64_t recover_seen; /* RECOVERs taken up */
     uint32_t task, done;   /* as in progress */
@@ -143,6 +147,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
         end_long_rest(w);
         if ((rebuild && !w->rebuild) || (scan && !w->scan)) w->due_ms = w->again_ms = 0;
         w->takes_unverified = false; /* it may be another rebuild now */
+        w->lacked_room = w->lacked_room && rebuild;
         w->rebuild = rebuild;
         w->scan = scan;
         w->votes = votes;
@@ -355,6 +360,9 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     /* Those cannot be read, and all other values of the partition wait for their protection. */
     if (sherd_pass_left_only_unverifiable(pass, sealed)) w->takes_unverified = true;
     w->running = false;
+    if (w->lacked_room && (!pass->met_full || pass->made != 0))
+        r->room_due_ms = r->room_again_ms = 0;
+    w->lacked_room = pass->met_full && w->rebuild;
     if (pass->state == SHERD_PASS_DONE) {
         w->again_ms = 0;
         w->due_ms = 0;
@@ -382,6 +390,17 @@ static bool may_start(struct work *w, enum sherd_pass_kind kind, uint16_t index,
     return false;
 }
 
+/* Each try fetches what is here already, and what does not fit. So until one gets on, they take
+ * turns, more and more rarely. */
+static bool take_try_for_room(struct sherd_recovery *r, const struct sherd_turn *t)
+{
+    if (t->now_ms < r->room_due_ms) return false;
+    r->room_again_ms =
+        r->room_again_ms == 0 ? AGAIN_MS : MIN(r->room_again_ms * 2, ROOM_AGAIN_MS_MAX);
+    r->room_due_ms = t->now_ms + r->room_again_ms;
+    return true;
+}
+
 /* Starts the most urgent pass that is due, in a free place. False: there is none. */
 static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
                       enum sherd_pass_kind wanted, const struct sherd_sealed *sealed,
@@ -396,6 +415,7 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
 
         if (w->running || w->due_ms > t->now_ms || !kind_of(w, &kind) || kind != wanted) continue;
         if (!may_start(w, kind, index, sealed, t)) continue;
+        if (w->lacked_room && !take_try_for_room(r, t)) continue;
         if (sherd_pass_start(pass, kind, index, kind == SHERD_PASS_CATCH_UP ? w->since : 0, sealed,
                              t) < 0) {
             w->due_ms = t->now_ms + AGAIN_MS;

@@ -58,6 +58,45 @@ static void what_failed_is_repeated_more_and_more_slowly(void **state)
     assert_false(sherd_bit(w->sealed.report.rebuilt, 0));
 }
 
+/* Lets time pass, in which all that a rebuild inserts is answered so. How many passes began. */
+static unsigned passes_within(struct world *w, unsigned ms, const struct sherd_answer *answer)
+{
+    unsigned before = w->engine->listings_opened;
+
+    for (; ms > 0; ms -= 50) {
+        for (struct fake_call *c; (c = fake_call(w->engine, SHERD_INSERT)) != NULL;)
+            fake_answer(c, answer);
+        pass_time(w, 50);
+    }
+    return w->engine->listings_opened - before;
+}
+
+static void rebuilds_without_room_take_turns(void **state)
+{
+    const struct sherd_answer full = {.kind = SHERD_NACK, .reason = SHERD_REASON_FULL};
+    const struct sherd_entry deleted = {
+        .ballot = {.clock = 1, .epoch = 1},
+          .meta.flags = SHERD_META_TOMBSTONE, .committed = true
+    };
+    struct world *w = *state;
+    struct sherd_listed *listed = &w->engine->listed[w->engine->listed_count++];
+
+    listed->key = (struct sherd_bytes){"key", 3};
+    listed->answers = sherd_answers_in(listed->seen, SHERD_SEEN_MAX);
+    sherd_answers_add(&listed->answers, 1, &deleted, 1);
+    sherd_answers_add(&listed->answers, 0, NULL, 0);
+    sherd_answers_add(&listed->answers, 2, NULL, 0);
+    make_learner(w, 0);
+    make_learner(w, 1);
+    w->engine->heard = 7;
+    turn(w, true); /* the listings never end by themselves */
+    passes_within(w, 20000, &full);
+    assert_int_equal(passes_within(w, 20000, &full), 4);
+    w->engine->end = SHERD_LISTING_END;
+    passes_within(w, 5500, &(struct sherd_answer){.kind = SHERD_ACK});
+    assert_true(sherd_bit(w->sealed.report.rebuilt, 0) && sherd_bit(w->sealed.report.rebuilt, 1));
+}
+
 /* Until the catch-up of partition 0 has its longest rest. */
 static void fail_repairs(struct world *w)
 {
@@ -141,6 +180,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
+        TEST(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
         TEST(the_operator_can_end_that_rest),
         TEST(a_value_that_may_yet_be_verified_is_waited_for),
