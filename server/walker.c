@@ -7,6 +7,7 @@
 #include "coord/chunk.h"
 #include "coord/decision.h"
 #include "server/service_parts.h"
+#include "server/store_undecided.h"
 
 enum {
     WALK_RECORDS = 500,    /* each tick: 5 000 a second */
@@ -128,16 +129,33 @@ static void begin_finding(struct sherd_service *s)
 {
     s->find_undecided = true;
     s->undecided_lost = false;
+    s->lost_spans = UINT64_MAX;
     s->undecided.count = 0;
     s->walk = (struct sherd_store_key){0};
     s->walk_again_ms = 0;
 }
 
+static void end_finding(struct sherd_service *s)
+{
+    s->find_undecided = false;
+    s->find_again_ms = s->now_ms + FIND_PAUSE_MS;
+}
+
+/* A walk may take half an hour, and mostly others have decided what it looks for long before. */
+static bool is_anything_lost(struct sherd_service *s)
+{
+    _Static_assert(SHERD_UNDECIDED_SPANS == 64, "a bit for each");
+
+    for (uint64_t span = 0; span < SHERD_UNDECIDED_SPANS; span++)
+        if (!s->store->ops->has_undecided(s->store, span * SHERD_UNDECIDED_SPAN_MS << 16))
+            s->lost_spans &= ~(UINT64_C(1) << span);
+    return s->lost_spans != 0;
+}
+
 static void end_walk(struct sherd_service *s)
 {
     s->walk_again_ms = s->now_ms + WALK_PAUSE_MS;
-    if (s->find_undecided) s->find_again_ms = s->now_ms + FIND_PAUSE_MS;
-    s->find_undecided = false;
+    if (s->find_undecided) end_finding(s);
     s->walked_ms = s->walk_began_ms;
     s->walk_began_ms = s->wall_ms;
     s->all_chunks = s->now_ms >= s->all_chunks_ms;
@@ -166,6 +184,7 @@ void sherd_service_walk(struct sherd_service *s)
     unsigned left;
 
     if (s->undecided_lost && !s->find_undecided && s->now_ms >= s->find_again_ms) begin_finding(s);
+    if (s->find_undecided && !is_anything_lost(s)) end_finding(s);
     if (s->now_ms < s->walk_again_ms) return;
     left = records_a_tick(s);
     s->walk_visited = s->walk_gone = 0;

@@ -158,6 +158,28 @@ static void an_entry_is_overdue_from_its_sweep_until_it_is_decided(void **state)
     assert_true(sherd_service_has_overdue(s));
 }
 
+/* As after a restart, with more keys than two turns of the walk look at. */
+static void what_the_queue_lost_is_overdue_only_until_it_is_decided(void **state)
+{
+    struct sherd_request old = request_of(SHERD_PREPARE, 5000);
+    char key[16];
+
+    (void)state;
+    for (unsigned i = 0; i < 2000; i++) {
+        snprintf(key, sizeof(key), "%u", i);
+        serve_key(SHERD_PREPARE, key);
+        serve_key(SHERD_COMMIT, key);
+    }
+    serve(old);
+    s->undecided_lost = true;
+    sherd_service_walk(s);
+    assert_true(sherd_service_has_overdue(s));
+    serve_key(SHERD_PREPARE, "new");
+    serve(request_of(SHERD_COMMIT, 5000));
+    sherd_service_walk(s);
+    assert_false(sherd_service_has_overdue(s));
+}
+
 static void a_page_of_repairs_is_sent_until_it_has_arrived(void **state)
 {
     (void)state;
@@ -535,6 +557,7 @@ int main(void)
         ALONE(what_was_found_is_listed_before_it_is_looked_for_again),
         ALONE(a_commit_of_what_is_not_here_is_repaired),
         ALONE(an_entry_is_overdue_from_its_sweep_until_it_is_decided),
+        ALONE(what_the_queue_lost_is_overdue_only_until_it_is_decided),
         ALONE(a_page_of_repairs_is_sent_until_it_has_arrived),
         ALONE(the_lowest_holder_repairs_who_is_not_in_the_mask),
         ALONE(the_others_leave_it_to_it),
