@@ -198,7 +198,8 @@ bool sherd_service_has_overdue(const struct sherd_service *s)
         bool is_old = item->is_again || item->due_ms + SWEEP_LATE_MS < s->now_ms;
         if (is_old && !is_decided(s, item)) return true;
     }
-    return s->undecided_lost || s->find_undecided; /* of those the queue knows nothing */
+    /* Of these the queue knows nothing. */
+    return s->undecided_lost || (s->find_undecided && s->lost_spans != 0);
 }
 
 static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,

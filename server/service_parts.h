@@ -193,7 +193,7 @@ struct sherd_service {
     struct sherd_pressure pressure;
     struct sherd_changes changes;
     bool undecided_lost, find_undecided; /* the queue lost some; this walk looks for them */
-    uint64_t lost_spans; /* of store_undecided.h, as bits: in which those may still be */
+    uint64_t lost_spans; /* bits: counters of store_undecided.h that have not been 0 in this walk */
     uint64_t walk_again_ms, find_again_ms;
     unsigned walk_visited, walk_gone;  /* records, in the last tick */
     uint64_t walk_began_ms, walked_ms; /* wall clock, when this walk and the one before began */

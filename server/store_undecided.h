@@ -27,6 +27,12 @@ static inline unsigned sherd_store_undecided_span(uint64_t clock)
     return (unsigned)(sherd_clock_wall_ms(clock) / SHERD_UNDECIDED_SPAN_MS % SHERD_UNDECIDED_SPANS);
 }
 
+/* One of the clocks that it counts. */
+static inline uint64_t sherd_store_undecided_clock(unsigned span)
+{
+    return ((uint64_t)span * SHERD_UNDECIDED_SPAN_MS) << 16;
+}
+
 /* So many are gone. If their clocks are not known, their spans stay counted until no entry at all
  * is undecided, which under steady writes may take long. */
 static inline void sherd_store_undecided_drop(struct sherd_store_undecided *u, uint64_t entries)

@@ -135,27 +135,21 @@ static void begin_finding(struct sherd_service *s)
     s->walk_again_ms = 0;
 }
 
-static void end_finding(struct sherd_service *s)
-{
-    s->find_undecided = false;
-    s->find_again_ms = s->now_ms + FIND_PAUSE_MS;
-}
-
 /* A walk may take half an hour, and mostly others have decided what it looks for long before. */
-static bool is_anything_lost(struct sherd_service *s)
+static void drop_decided_spans(struct sherd_service *s)
 {
     _Static_assert(SHERD_UNDECIDED_SPANS == 64, "a bit for each");
 
-    for (uint64_t span = 0; span < SHERD_UNDECIDED_SPANS; span++)
-        if (!s->store->ops->has_undecided(s->store, span * SHERD_UNDECIDED_SPAN_MS << 16))
+    for (unsigned span = 0; span < SHERD_UNDECIDED_SPANS; span++)
+        if (!s->store->ops->has_undecided(s->store, sherd_store_undecided_clock(span)))
             s->lost_spans &= ~(UINT64_C(1) << span);
-    return s->lost_spans != 0;
 }
 
 static void end_walk(struct sherd_service *s)
 {
     s->walk_again_ms = s->now_ms + WALK_PAUSE_MS;
-    if (s->find_undecided) end_finding(s);
+    if (s->find_undecided) s->find_again_ms = s->now_ms + FIND_PAUSE_MS;
+    s->find_undecided = false;
     s->walked_ms = s->walk_began_ms;
     s->walk_began_ms = s->wall_ms;
     s->all_chunks = s->now_ms >= s->all_chunks_ms;
@@ -184,7 +178,7 @@ void sherd_service_walk(struct sherd_service *s)
     unsigned left;
 
     if (s->undecided_lost && !s->find_undecided && s->now_ms >= s->find_again_ms) begin_finding(s);
-    if (s->find_undecided && !is_anything_lost(s)) end_finding(s);
+    if (s->find_undecided) drop_decided_spans(s);
     if (s->now_ms < s->walk_again_ms) return;
     left = records_a_tick(s);
     s->walk_visited = s->walk_gone = 0;
