@@ -22,7 +22,7 @@ enum sherd_pass_state {
     SHERD_PASS_IDLE,
     SHERD_PASS_RUNNING,
     SHERD_PASS_DONE,
-    SHERD_PASS_AGAIN, /* epoch or incarnation changed, a voter was silent, a key stayed in doubt */
+    SHERD_PASS_AGAIN, /* a new epoch or incarnation, a silent voter, a key in doubt, no room */
 };
 
 /* The largest value, and its padding. */

@@ -44,4 +44,12 @@ struct sherd_progress {
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
 };
 
+/* For the keeper to hear that a rebuild lacks room, until that has tried again. */
+static inline void sherd_progress_note_full(struct sherd_progress *p, uint64_t now_ms)
+{
+    enum { FULL_MS = 10000 };
+
+    atomic_store(&p->full_until_ms, now_ms + FULL_MS);
+}
+
 #endif

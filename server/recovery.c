@@ -15,7 +15,7 @@ enum {
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
     CATCH_UP_AGAIN_MS_MAX = 30000, /* if its repairs fail: each try may read all values in vain */
-    ROOM_AGAIN_MS_MAX = 5000,      /* the keeper is told of a lack of room for twice as long */
+    ROOM_AGAIN_MS_MAX = 5000,      /* between two tries for room */
     GATE_MS = 100,                 /* between two looks whether all voters answer */
     RESCAN_AFTER_MS = 1000,        /* whoever was away may do it itself */
     BUSY_MS = 5,
@@ -164,6 +164,7 @@ static void take_recover(struct sherd_recovery *r, const struct sherd_turn *t)
 
     if (asked == r->recover_seen || !r->surveyed) return;
     r->recover_seen = asked;
+    r->room_due_ms = 0;
     for (unsigned i = 0; i < r->count; i++) {
         want_catch_up(&r->work[i], 0, 0);
         r->work[i].recover = r->work[i].catch_up;
@@ -347,6 +348,18 @@ static void log_unverified(const struct sherd_pass *pass)
              pass->takes_unverified ? "rebuilt from them" : "trying others");
 }
 
+/* A try that got on has the next one follow at once; one that found room, all. */
+static void note_room(struct sherd_recovery *r, const struct sherd_pass *pass)
+{
+    struct work *w = &r->work[pass->partition];
+    bool found_room = w->lacked_room && pass->state == SHERD_PASS_DONE;
+
+    if (found_room || pass->bytes != 0) r->room_due_ms = r->room_again_ms = 0;
+    for (unsigned i = 0; found_room && i < r->count; i++)
+        r->work[i].lacked_room = false;
+    w->lacked_room = pass->met_full && w->rebuild;
+}
+
 static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct sherd_sealed *sealed,
                      const struct sherd_turn *t)
 {
@@ -360,9 +373,7 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     /* Those cannot be read, and all other values of the partition wait for their protection. */
     if (sherd_pass_left_only_unverifiable(pass, sealed)) w->takes_unverified = true;
     w->running = false;
-    if (w->lacked_room && (!pass->met_full || pass->made != 0))
-        r->room_due_ms = r->room_again_ms = 0;
-    w->lacked_room = pass->met_full && w->rebuild;
+    note_room(r, pass);
     if (pass->state == SHERD_PASS_DONE) {
         w->again_ms = 0;
         w->due_ms = 0;
@@ -392,7 +403,7 @@ static bool may_start(struct work *w, enum sherd_pass_kind kind, uint16_t index,
 
 /* Each try fetches what is here already, and what does not fit. So until one gets on, they take
  * turns, more and more rarely. */
-static bool take_try_for_room(struct sherd_recovery *r, const struct sherd_turn *t)
+static bool take_turn(struct sherd_recovery *r, const struct sherd_turn *t)
 {
     if (t->now_ms < r->room_due_ms) return false;
     r->room_again_ms =
@@ -415,7 +426,7 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
 
         if (w->running || w->due_ms > t->now_ms || !kind_of(w, &kind) || kind != wanted) continue;
         if (!may_start(w, kind, index, sealed, t)) continue;
-        if (w->lacked_room && !take_try_for_room(r, t)) continue;
+        if (w->lacked_room && !take_turn(r, t)) continue;
         if (sherd_pass_start(pass, kind, index, kind == SHERD_PASS_CATCH_UP ? w->since : 0, sealed,
                              t) < 0) {
             w->due_ms = t->now_ms + AGAIN_MS;
@@ -453,6 +464,8 @@ static bool turn_passes(struct sherd_recovery *r, enum sherd_pass_kind kind,
         struct sherd_pass *pass = &r->passes[i];
 
         if (pass->state == SHERD_PASS_IDLE || pass->kind != kind) continue;
+        /* It may take long to get to what did not fit. */
+        if (r->work[pass->partition].lacked_room) sherd_progress_note_full(t->progress, t->now_ms);
         if (sherd_pass_turn(pass, sealed, t)) at_hand = true;
         if (pass->state != SHERD_PASS_RUNNING) {
             end_pass(r, pass, sealed, t);

@@ -13,7 +13,6 @@
 #include "server/service_parts.h"
 
 enum {
-    FULL_MS = 10000,               /* by then a rebuild has tried again */
     REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
     REPAIR_OTHERS_AFTER_MS = 1000, /* ... or the slow node's ACK */
     GIVE_WAY_MS = 10,              /* passes are told to, for each read or write */
@@ -142,7 +141,7 @@ static bool frees_room(const struct sherd_service *s, const struct sherd_request
 static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
 {
     if (r->shard.size > s->pressure.refused) s->pressure.refused = r->shard.size;
-    if (r->kind == SHERD_INSERT) atomic_store(&s->progress->full_until_ms, s->now_ms + FULL_MS);
+    if (r->kind == SHERD_INSERT) sherd_progress_note_full(s->progress, s->now_ms);
 }
 
 /* Not a marker that is proposed again, or handed on. */

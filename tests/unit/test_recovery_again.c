@@ -92,6 +92,7 @@ static void rebuilds_without_room_take_turns(void **state)
     turn(w, true); /* the listings never end by themselves */
     passes_within(w, 20000, &full);
     assert_int_equal(passes_within(w, 20000, &full), 4);
+    assert_true(w->progress.full_until_ms > w->turn.now_ms);
     w->engine->end = SHERD_LISTING_END;
     passes_within(w, 5500, &(struct sherd_answer){.kind = SHERD_ACK});
     assert_true(sherd_bit(w->sealed.report.rebuilt, 0) && sherd_bit(w->sealed.report.rebuilt, 1));
