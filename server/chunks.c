@@ -181,8 +181,9 @@ static bool begin_to_shut(struct check *c)
 static void on_done(struct sherd_op *op)
 {
     struct check *c = op->context;
-    const struct replaced *note = c->step == LOOK && is_replaced(c) ? note_replaced(c) : NULL;
+    const struct replaced *note = NULL;
 
+    if (c->step == LOOK && is_replaced(c)) note = note_replaced(c);
     if (c->step == DELETE)
         end(c);
     else if (!is_grace_over(note, c->now_ms) || !begin_to_shut(c))

@@ -58,7 +58,7 @@ struct sherd_lmdb_totals {
     uint32_t note_crcs[SHERD_NOTES];
     uint64_t next_id;
     uint64_t dirt_id;  /* shards from this one on may be of dropped partitions; 0: none are */
-    uint64_t again_id; /* not 0: so may earlier ones; from here the cleaning goes back to them */
+    uint64_t again_id; /* not 0: there was a drop meanwhile; when dirt_id is here it begins anew */
 };
 
 /* Adds a record, and takes one away again (`times` -1). */

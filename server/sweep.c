@@ -31,7 +31,7 @@ struct list {
     size_t size, at;
 };
 
-/* Values that caches let go (REMOVE), or their parity (SHED). */
+/* Values that caches let go (EVICT), or their parity (SHED). */
 struct removal {
     struct sherd_sweep *sweep;
     struct list list;
