@@ -123,9 +123,10 @@ static bool same_key(const struct sherd_run *a, const struct sherd_run *b)
            memcmp(a->op.key.data, b->op.key.data, a->op.key.size) == 0;
 }
 
+/* The lowest bits choose the partition, and a scan gives the keys of one after the other. */
 static struct sherd_run **bucket_of(struct sherd_engine *e, const struct sherd_run *run)
 {
-    return &e->leaders[run->op.key_hash % SHERD_BUCKETS];
+    return &e->leaders[run->op.key_hash / SHERD_DEFAULT_PARTITIONS % SHERD_BUCKETS];
 }
 
 /* Whether the run may start now; else it waits behind the leader of its key. */
