@@ -33,6 +33,7 @@ static uint64_t lower_half(uint32_t i) { return 7 + (i * UINT64_C(0x9e3779b9) & 
 static uint64_t at_the_end(uint32_t i) { return UINT64_MAX - i % 3; }
 static uint64_t at_both_ends(uint32_t i) { return i % 2 ? i : UINT64_MAX - i; }
 static uint64_t in_four_clumps(uint32_t i) { return ((uint64_t)(i % 4) << 62) + i; }
+static uint64_t in_one_run(uint32_t i) { return (uint64_t)i << 32; } /* as during a rebuild */
 
 /* Clumped hashes make runs as long as the table, so there are few of them. */
 static struct row {
@@ -47,6 +48,7 @@ static struct row {
     {"at the end",       at_the_end,     500  },
     {"at both ends",     at_both_ends,   500  },
     {"in four clumps",   in_four_clumps, 1000 },
+    {"in one run",       in_one_run,     3000 },
 };
 
 static const struct row *running; /* whose hashes all keys have */
