@@ -2,16 +2,17 @@
  *
  * Open addressing with linear probing; a key's home grows with its hash, and a run is kept in
  * order, so the whole table is in order and a walk over it is LIST's. There is no wrap-around: a
- * run at the end goes on into a few slack slots. Deleting shifts the run back, so there are no
+ * run at the end goes on into slack slots. Deleting shifts the run back, so there are no
  * markers. A rebuild brings the keys in order, so that all are one run until its end: what is far
- * from its home is searched for in leaps.
+ * from its home is searched for in leaps. To insert or delete there still moves the rest of the
+ * run.
  *
  * A slot keeps the upper half of its key's hash; the rest follows from the key, and is only asked
  * for where two upper halves are equal.
  *
  * The table is at most fifteen sixteenths full and grows by an eighth, all at once. That
- * copies 12 bytes a key of one partition, a 256th of the store: the longest pause that the index
- * causes, about a millisecond per 100 000 keys of the partition. */
+ * copies 12 bytes a key of one partition, a 256th of `default`, a 64th of another namespace: the
+ * longest pause that the index causes, about a millisecond per 100 000 keys of the partition. */
 #ifndef SHERD_SERVER_STORE_TABLE_H
 #define SHERD_SERVER_STORE_TABLE_H
 
