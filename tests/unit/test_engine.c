@@ -282,9 +282,11 @@ static void test_lost_connections(void **state)
     struct fixture *f = *state;
     struct sherd_op op = {
         .kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("value"), .timeout_ms = 1600};
+    struct sherd_op all = {.kind = SHERD_OP_EXPLAIN, .key = TEXT("k")};
     int before[FAKE_NODES_MAX];
 
     assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
+    run(f, &all); /* else its COMMIT may be taken for the PREPARE that is waited for */
     for (unsigned i = 0; i < f->cluster->n; i++) {
         before[i] = atomic_load(&f->cluster->requests[i]);
         atomic_store(&f->cluster->modes[i], FAKE_SILENT);
