@@ -265,12 +265,13 @@ static int advance(struct sherd_watch *w)
         return 1;
     }
     rc = judge_fresh(w);
-    /* expire() comes last: it alone does not pause after a wait in vain. */
+    /* expire() comes last: it alone does not pause after a wait in vain, and may have something to
+     * tell for minutes on end. */
     if (rc == 0 && !w->has_waited) rc = sherd_watch_look_on(w);
     if (rc == 0 && !w->has_waited) rc = ask_about_old(w);
+    if (rc == 0) sherd_watch_ask(w);
     if (rc == 0 && !w->has_waited) rc = expire(w);
     if (rc == 0) rc = tell_whether_ready(w);
-    if (rc == 0) sherd_watch_ask(w);
     return rc;
 }
 

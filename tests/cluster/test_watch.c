@@ -11,7 +11,7 @@
 #include "tests/cluster/watcher.h"
 
 enum { WRITERS = 4, KEYS = 12, WRITES_MAX = 200000, CLIENT_MS = 20000, NAME_SIZE = 16 };
-enum { EXPIRING = 40, EXPIRE_MS = 3000 };
+enum { EXPIRING = 40, MANY = 2000, EXPIRE_MS = 3000 };
 
 struct written {
     uint8_t key;
@@ -123,18 +123,18 @@ static void lose_one(struct cluster *c)
 }
 
 /* Sets them for a while, or deletes them. */
-static void write_expiring(struct sherd_client *client, enum sherd_op_kind kind)
+static void write_expiring(struct sherd_client *client, enum sherd_op_kind kind, unsigned count)
 {
-    char name[NAME_SIZE];
+    static char names[MANY][NAME_SIZE];
+    static struct sherd_op ops[MANY];
 
-    for (unsigned i = 0; i < EXPIRING; i++) {
-        size_t size = (size_t)snprintf(name, NAME_SIZE, "e-%u", i);
-        struct sherd_op op = {
-            .kind = kind, .key = {name, size},
-                 .ttl_ms = EXPIRE_MS
-        };
-        TEST_CHECK(sherd_run(client, &op) == 0 && op.outcome == SHERD_OK);
+    for (unsigned i = 0; i < count; i++) {
+        struct sherd_bytes key = {names[i], (size_t)snprintf(names[i], NAME_SIZE, "e-%u", i)};
+        ops[i] = (struct sherd_op){.kind = kind, .key = key, .ttl_ms = EXPIRE_MS};
     }
+    TEST_CHECK(sherd_run_all(client, ops, count) == 0);
+    for (unsigned i = 0; i < count; i++)
+        TEST_CHECK(ops[i].outcome == SHERD_OK);
 }
 
 /* Waits for the next event. Returns by how many more values there are now. */
@@ -159,7 +159,7 @@ static void expire_unanswered(struct cluster *c)
     uint64_t began_ms;
     int values = 0;
 
-    write_expiring(client, SHERD_OP_SET);
+    write_expiring(client, SHERD_OP_SET, EXPIRING);
     TEST_CHECK(sherd_watch_begin(client, (struct sherd_bytes){"e-", 2}, &watch, &outcome) == 0);
     TEST_CHECK(outcome == SHERD_OK);
     while (kind != SHERD_WATCH_READY)
@@ -174,7 +174,36 @@ static void expire_unanswered(struct cluster *c)
     while (values > 0)
         values += next_change(watch, &kind);
     sherd_watch_end(watch);
-    write_expiring(client, SHERD_OP_DELETE); /* else the nodes keep their shards for a minute */
+    write_expiring(client, SHERD_OP_DELETE, EXPIRING); /* else their shards stay for a minute */
+    sherd_close(client);
+}
+
+/* Each expiry takes a question. What is written meanwhile does not wait for all of them. */
+static void write_while_many_expire(struct cluster *c)
+{
+    struct sherd_client *client = cluster_client(c, CLIENT_MS);
+    struct sherd_op late = {
+        .kind = SHERD_OP_SET, .key = {"e-late", 6}
+    };
+    struct sherd_watch_event event = {0};
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_watch *watch = NULL;
+    unsigned expired = 0;
+
+    TEST_CHECK(sherd_watch_begin(client, (struct sherd_bytes){"e-", 2}, &watch, &outcome) == 0);
+    TEST_CHECK(outcome == SHERD_OK);
+    while (event.key.size != late.key.size ||
+           memcmp(event.key.data, late.key.data, late.key.size) != 0) {
+        TEST_CHECK(sherd_watch_next(watch, CLIENT_MS, &event) == 1);
+        if (event.kind == SHERD_WATCH_READY) write_expiring(client, SHERD_OP_SET, MANY);
+        if (event.kind != SHERD_WATCH_EXPIRE || expired++ != 0) continue;
+        test_pause_ms(EXPIRE_MS / 6); /* by then all have */
+        TEST_CHECK(sherd_run(client, &late) == 0 && late.outcome == SHERD_OK);
+    }
+    test_say("a write was told after %u of %u expiries", expired, MANY);
+    if (expired == MANY) test_fail("it waited for all of them");
+    sherd_watch_end(watch);
+    write_expiring(client, SHERD_OP_DELETE, MANY);
     sherd_close(client);
 }
 
@@ -201,6 +230,7 @@ int main(int argc, char **argv)
              (unsigned long long)(changes - before), (unsigned long long)found);
     watcher_end(watcher);
     expire_unanswered(&c);
+    write_while_many_expire(&c);
     cluster_expect_quiet(&c);
     cluster_down(&c);
     return test_end(&test);
