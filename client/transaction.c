@@ -12,11 +12,7 @@
 #include "coord/decision.h"
 #include "coord/transaction.h"
 
-enum {
-    BACKOFF_US = 2000,
-    BACKOFF_SHIFT_MAX = 6,
-    HURRIED_PART = 4, /* a try that begins in the last quarter of the time is hurried */
-};
+enum { HURRIED_PART = 4 }; /* a try that begins in the last quarter of the time is hurried */
 
 /* One key, and what the present phase does with it. The decision record is the last. */
 struct item {
@@ -368,11 +364,11 @@ static int poll_until(struct sherd_txn *t, enum sherd_transaction_phase phase)
     return rc < 0 ? rc : 0;
 }
 
-/* Others were in the way: a little later, and each time later. */
-static int back_off(struct sherd_client *c, unsigned tries)
+/* Others were in the way: a little later. */
+static int back_off(struct sherd_client *c, unsigned tries, uint16_t keys, uint64_t end_us)
 {
-    unsigned shift = tries < BACKOFF_SHIFT_MAX ? tries : BACKOFF_SHIFT_MAX;
-    uint64_t until_us = sherd_clock_now_us() + arc4random_uniform((uint32_t)BACKOFF_US << shift);
+    uint32_t most_us = sherd_transaction_backoff_max_us(tries, keys, left_ms(end_us));
+    uint64_t until_us = sherd_clock_now_us() + arc4random_uniform(most_us);
     int rc = 0;
 
     while (rc >= 0 && sherd_clock_now_us() < until_us)
@@ -457,7 +453,7 @@ static int try_all(struct sherd_txn *t)
     while (rc == 0 && m->failed && m->again && !is_late(t->end_us)) {
         rc = poll_until(t, SHERD_TRANSACTION_DONE);
         if (rc == 0) rc = look_at_failed(t);
-        if (rc == 0) rc = back_off(t->client, m->tries);
+        if (rc == 0) rc = back_off(t->client, m->tries, m->count, t->end_us);
         if (rc == 0 && !is_late(t->end_us)) rc = try_once(t);
     }
     return rc;
@@ -540,17 +536,19 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
     do {
         bool is_hurried_repetition = tries > 0 && is_hurried(end_us, within_ms);
         struct sherd_txn *t = NULL;
+        uint16_t keys;
 
         rc = sherd_txn_begin(c, left_ms(end_us), &t);
         if (rc < 0) return rc;
         *outcome = work(context, t);
         if (*outcome == SHERD_OK) rc = sherd_txn_commit(t, outcome, NULL);
+        keys = t->machine.count;
         sherd_txn_end(t);
         if (rc == 0 && is_hurried_repetition && sherd_transaction_may_lack_time(*outcome)) {
             *outcome = SHERD_CONFLICT; /* of the one before, which had time enough */
             break;
         }
-        if (rc == 0 && *outcome == SHERD_CONFLICT) rc = back_off(c, ++tries);
+        if (rc == 0 && *outcome == SHERD_CONFLICT) rc = back_off(c, ++tries, keys, end_us);
     } while (rc == 0 && *outcome == SHERD_CONFLICT && !is_late(end_us));
     return rc;
 }

@@ -234,3 +234,14 @@ void sherd_transaction_next(struct sherd_transaction *t)
         enter(t, after(t));
     while (t->waiting == 0 && t->phase != SHERD_TRANSACTION_DONE);
 }
+
+uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t keys, uint32_t left_ms)
+{
+    enum { FIRST_US = 2000, SHIFT_MAX = 6, SMALL_KEYS = 8, LEFT_PART = 4 };
+    uint32_t small_us = (uint32_t)FIRST_US << (tries < SHIFT_MAX ? tries : SHIFT_MAX);
+    uint64_t us = (uint64_t)small_us * keys / SMALL_KEYS,
+             spare_us = left_ms * UINT64_C(1000) / LEFT_PART;
+
+    if (us > spare_us) us = spare_us;
+    return us > small_us ? (uint32_t)us : small_us;
+}
