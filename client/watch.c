@@ -13,6 +13,7 @@ enum {
     CHECK_US = 200000,
     FORGET_MS = 300000, /* a key without a value: nothing that comes later can be older */
     EXPIRED_AGAIN_MS = 1000,
+    EXPIRED_BEHIND_MS = 30000,
 };
 
 bool sherd_watch_has_namespace(const struct sherd_watch *w)
@@ -227,6 +228,14 @@ static int expire(struct sherd_watch *w)
     return rc == -EAGAIN ? 0 : rc; /* so may the others: later */
 }
 
+/* They may go on for minutes, and changes are not to wait for that. But those bring more keys, so
+ * they do wait where expiries cannot be told as fast as they come. */
+static bool is_among_expiries(const struct sherd_watch *w, int rc)
+{
+    return rc == 1 && w->out->kind == SHERD_WATCH_EXPIRE &&
+           sherd_timers_next_us(&w->timers) / 1000 + EXPIRED_BEHIND_MS > sherd_clock_wall_ms_now();
+}
+
 /* ---- the map ---- */
 
 /* What a partition's nodes say holds for one epoch. */
@@ -265,13 +274,12 @@ static int advance(struct sherd_watch *w)
         return 1;
     }
     rc = judge_fresh(w);
-    /* expire() comes last: it alone does not pause after a wait in vain, and may have something to
-     * tell for minutes on end. */
+    /* expire() comes last: it alone does not pause after a wait in vain. */
     if (rc == 0 && !w->has_waited) rc = sherd_watch_look_on(w);
     if (rc == 0 && !w->has_waited) rc = ask_about_old(w);
-    if (rc == 0) sherd_watch_ask(w);
     if (rc == 0 && !w->has_waited) rc = expire(w);
     if (rc == 0) rc = tell_whether_ready(w);
+    if (rc == 0 || is_among_expiries(w, rc)) sherd_watch_ask(w);
     return rc;
 }
 

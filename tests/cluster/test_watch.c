@@ -185,23 +185,22 @@ static void write_while_many_expire(struct cluster *c)
     struct sherd_op late = {
         .kind = SHERD_OP_SET, .key = {"e-late", 6}
     };
-    struct sherd_watch_event event = {0};
+    enum sherd_watch_kind kind = SHERD_WATCH_EXPIRE;
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_watch *watch = NULL;
-    unsigned expired = 0;
+    int values = 0, left;
 
+    write_expiring(client, SHERD_OP_SET, MANY);
     TEST_CHECK(sherd_watch_begin(client, (struct sherd_bytes){"e-", 2}, &watch, &outcome) == 0);
     TEST_CHECK(outcome == SHERD_OK);
-    while (event.key.size != late.key.size ||
-           memcmp(event.key.data, late.key.data, late.key.size) != 0) {
-        TEST_CHECK(sherd_watch_next(watch, CLIENT_MS, &event) == 1);
-        if (event.kind == SHERD_WATCH_READY) write_expiring(client, SHERD_OP_SET, MANY);
-        if (event.kind != SHERD_WATCH_EXPIRE || expired++ != 0) continue;
-        test_pause_ms(EXPIRE_MS / 6); /* by then all have */
-        TEST_CHECK(sherd_run(client, &late) == 0 && late.outcome == SHERD_OK);
-    }
-    test_say("a write was told after %u of %u expiries", expired, MANY);
-    if (expired == MANY) test_fail("it waited for all of them");
+    while (kind != SHERD_WATCH_READY)
+        values += next_change(watch, &kind);
+    test_pause_ms(EXPIRE_MS);
+    TEST_CHECK(sherd_run(client, &late) == 0 && late.outcome == SHERD_OK);
+    for (left = values; next_change(watch, &kind) < 0;)
+        left--;
+    test_say("a write was told before %d of %d expiries", left, values);
+    if (values > MANY / 2 && left < values / 4) test_fail("it waited for them");
     sherd_watch_end(watch);
     write_expiring(client, SHERD_OP_DELETE, MANY);
     sherd_close(client);

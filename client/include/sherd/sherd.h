@@ -358,7 +358,9 @@ SHERD_API int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix,
  * last 8 MiB of changes for those who watch, and nothing more for a slow one: he is told what he
  * missed as far as it still stands, marked `found`. The same happens when a partition's nodes have
  * changed. Takes about 200 bytes here for each key, beside the key, and 2 KiB for each of up to
- * 65536 keys with changes that were not told yet. */
+ * 65536 keys with changes that were not told yet. Each expiry takes a read, so some thousand are
+ * told a second; a key that is set again before its turn has none. While they are half a minute
+ * behind, changes wait for them. */
 struct sherd_watch;
 
 enum sherd_watch_kind {
