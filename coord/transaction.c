@@ -235,13 +235,13 @@ void sherd_transaction_next(struct sherd_transaction *t)
     while (t->waiting == 0 && t->phase != SHERD_TRANSACTION_DONE);
 }
 
-uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t keys, uint32_t left_ms)
+uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t locks, uint32_t left_ms)
 {
-    enum { FIRST_US = 2000, SHIFT_MAX = 6, SMALL_KEYS = 8, LEFT_PART = 4 };
-    uint32_t small_us = (uint32_t)FIRST_US << (tries < SHIFT_MAX ? tries : SHIFT_MAX);
-    uint64_t us = (uint64_t)small_us * keys / SMALL_KEYS,
-             spare_us = left_ms * UINT64_C(1000) / LEFT_PART;
+    enum { FIRST_US = 2000, SHIFT_MAX = 6, FEW_LOCKS = 8, LEFT_PART = 4 };
+    uint32_t least_us = (uint32_t)FIRST_US << (tries < SHIFT_MAX ? tries : SHIFT_MAX);
+    uint64_t spare_us = left_ms * UINT64_C(1000) / LEFT_PART;
+    uint64_t us = (uint64_t)least_us * locks / FEW_LOCKS;
 
     if (us > spare_us) us = spare_us;
-    return us > small_us ? (uint32_t)us : small_us;
+    return us > least_us ? (uint32_t)us : least_us;
 }

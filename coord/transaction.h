@@ -117,9 +117,8 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
 /* All tasks have ended: on to the next phase that has some, or DONE. */
 void sherd_transaction_next(struct sherd_transaction *t);
 
-/* The longest wait after so many tries that met rivals: each time longer, and the more keys, the
- * longer, as a try holds its locks for as long. That part keeps within a quarter of the time left.
- */
-uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t keys, uint32_t left_ms);
+/* The longest wait after so many tries: each time longer. The more `locks` the last one had in its
+ * rivals' way, the longer it held them; what they add keeps within a quarter of the time left. */
+uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t locks, uint32_t left_ms);
 
 #endif
