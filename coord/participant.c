@@ -33,8 +33,8 @@ bool sherd_record_is_settled(const struct sherd_record *r)
 bool sherd_request_may_use_reserve(const struct sherd_request *r, const struct sherd_record *record)
 {
     bool is_key_known = record->count != 0 || !sherd_ballot_is_zero(record->promised);
+    /* A Finish counts as having read a value. This node may have missed it, and yet be needed. */
     bool has_read = (r->flags & SHERD_WITH_EXPECT) || r->kind == SHERD_PROMISE;
-    /* A Finish counts as that, too. This node may have missed that value, and yet be needed. */
     bool has_read_value = has_read && !(r->flags & (SHERD_READ_ABSENT | SHERD_UNREAD));
 
     if (!(r->flags & SHERD_FROM_RESERVE)) return false;

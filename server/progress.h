@@ -30,7 +30,7 @@ struct sherd_progress {
     _Atomic bool refuses;             /* sherd_service_refusal(); set by the service */
     _Atomic uint32_t lately_size;   /* of the largest value that came lately; set by the service */
     _Atomic bool is_tight;          /* the process is near `max_memory`; set by the service */
-    _Atomic uint64_t full_until_ms; /* monotonic: an INSERT found no room; set by the service */
+    _Atomic uint64_t full_until_ms; /* monotonic: a rebuild or repair lacks room; set by both */
     _Atomic uint64_t backlog;       /* keys and partitions that the background must still repair */
     _Atomic uint64_t recover_asked; /* how often RECOVER came (set by the service) ... */
     _Atomic uint64_t recover_done;  /* ... and how many of those are done */

@@ -15,7 +15,7 @@ enum {
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
     CATCH_UP_AGAIN_MS_MAX = 30000, /* if its repairs fail: each try may read all values in vain */
-    ROOM_AGAIN_MS_MAX = 5000,      /* between two tries for room */
+    ROOM_AGAIN_MS_MAX = 5000,      /* between tries for room: less than progress.h remembers one */
     GATE_MS = 100,                 /* between two looks whether all voters answer */
     RESCAN_AFTER_MS = 1000,        /* whoever was away may do it itself */
     BUSY_MS = 5,
@@ -348,15 +348,16 @@ static void log_unverified(const struct sherd_pass *pass)
              pass->takes_unverified ? "rebuilt from them" : "trying others");
 }
 
-/* A try that got on has the next one follow at once; one that found room, all. */
+/* Once a shard has found room the next try follows at once; once a partition has, all do. */
 static void note_room(struct sherd_recovery *r, const struct sherd_pass *pass)
 {
     struct work *w = &r->work[pass->partition];
-    bool found_room = w->lacked_room && pass->state == SHERD_PASS_DONE;
 
-    if (found_room || pass->bytes != 0) r->room_due_ms = r->room_again_ms = 0;
-    for (unsigned i = 0; found_room && i < r->count; i++)
-        r->work[i].lacked_room = false;
+    if (pass->bytes != 0) r->room_due_ms = r->room_again_ms = 0;
+    if (w->lacked_room && pass->state == SHERD_PASS_DONE) {
+        for (unsigned i = 0; i < r->count; i++)
+            r->work[i].lacked_room = false;
+    }
     w->lacked_room = pass->met_full && w->rebuild;
 }
 
@@ -465,7 +466,8 @@ static bool turn_passes(struct sherd_recovery *r, enum sherd_pass_kind kind,
 
         if (pass->state == SHERD_PASS_IDLE || pass->kind != kind) continue;
         /* It may take long to get to what did not fit. */
-        if (r->work[pass->partition].lacked_room) sherd_progress_note_full(t->progress, t->now_ms);
+        if (r->work[pass->partition].lacked_room && pass->bytes == 0)
+            sherd_progress_note_full(t->progress, t->now_ms);
         if (sherd_pass_turn(pass, sealed, t)) at_hand = true;
         if (pass->state != SHERD_PASS_RUNNING) {
             end_pass(r, pass, sealed, t);

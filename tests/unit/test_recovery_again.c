@@ -73,29 +73,39 @@ static unsigned passes_within(struct world *w, unsigned ms, const struct sherd_a
 
 static void rebuilds_without_room_take_turns(void **state)
 {
+    enum { LEARNERS = 4 };
+    const struct sherd_answer ack = {.kind = SHERD_ACK};
     const struct sherd_answer full = {.kind = SHERD_NACK, .reason = SHERD_REASON_FULL};
     const struct sherd_entry deleted = {
         .ballot = {.clock = 1, .epoch = 1},
           .meta.flags = SHERD_META_TOMBSTONE, .committed = true
     };
-    struct world *w = *state;
+    struct world *w = open_world(LEARNERS);
     struct sherd_listed *listed = &w->engine->listed[w->engine->listed_count++];
+    unsigned at_once = 0;
 
+    (void)state;
     listed->key = (struct sherd_bytes){"key", 3};
     listed->answers = sherd_answers_in(listed->seen, SHERD_SEEN_MAX);
     sherd_answers_add(&listed->answers, 1, &deleted, 1);
     sherd_answers_add(&listed->answers, 0, NULL, 0);
     sherd_answers_add(&listed->answers, 2, NULL, 0);
-    make_learner(w, 0);
-    make_learner(w, 1);
+    for (uint16_t i = 0; i < LEARNERS; i++)
+        make_learner(w, i);
     w->engine->heard = 7;
     turn(w, true); /* the listings never end by themselves */
     passes_within(w, 20000, &full);
     assert_int_equal(passes_within(w, 20000, &full), 4);
     assert_true(w->progress.full_until_ms > w->turn.now_ms);
     w->engine->end = SHERD_LISTING_END;
-    passes_within(w, 5500, &(struct sherd_answer){.kind = SHERD_ACK});
-    assert_true(sherd_bit(w->sealed.report.rebuilt, 0) && sherd_bit(w->sealed.report.rebuilt, 1));
+    for (unsigned ms = 0; ms < 5500; ms += 50) {
+        unsigned begun = passes_within(w, 50, &ack);
+        if (begun > at_once) at_once = begun;
+    }
+    assert_true(at_once > 1);
+    for (uint16_t i = 0; i < LEARNERS; i++)
+        assert_true(sherd_bit(w->sealed.report.rebuilt, i));
+    close_world(w);
 }
 
 /* Until the catch-up of partition 0 has its longest rest. */
@@ -181,7 +191,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
-        TEST(rebuilds_without_room_take_turns),
+        cmocka_unit_test(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
         TEST(the_operator_can_end_that_rest),
         TEST(a_value_that_may_yet_be_verified_is_waited_for),
