@@ -364,19 +364,10 @@ static int poll_until(struct sherd_txn *t, enum sherd_transaction_phase phase)
     return rc < 0 ? rc : 0;
 }
 
-static uint16_t count_writes(const struct sherd_txn *t)
-{
-    uint16_t count = 0;
-
-    for (uint16_t i = 0; i < t->machine.count; i++)
-        if (t->keys[i].writes) count++;
-    return count;
-}
-
 /* Something was in the way: a little later. */
-static int back_off(struct sherd_client *c, unsigned tries, uint16_t locks, uint64_t end_us)
+static int back_off(struct sherd_client *c, unsigned tries, uint16_t conflicts, uint64_t end_us)
 {
-    uint32_t most_us = sherd_transaction_backoff_max_us(tries, locks, left_ms(end_us));
+    uint32_t most_us = sherd_transaction_backoff_max_us(tries, conflicts, left_ms(end_us));
     uint64_t until_us = sherd_clock_now_us() + arc4random_uniform(most_us);
     int rc = 0;
 
@@ -460,11 +451,9 @@ static int try_all(struct sherd_txn *t)
     int rc = try_once(t);
 
     while (rc == 0 && m->failed && m->again && !is_late(t->end_us)) {
-        uint16_t locks = m->outcome == SHERD_CONFLICT ? count_writes(t) : 0;
-
         rc = poll_until(t, SHERD_TRANSACTION_DONE);
         if (rc == 0) rc = look_at_failed(t);
-        if (rc == 0) rc = back_off(t->client, m->tries, locks, t->end_us);
+        if (rc == 0) rc = back_off(t->client, m->tries, m->conflicts, t->end_us);
         if (rc == 0 && !is_late(t->end_us)) rc = try_once(t);
     }
     return rc;
@@ -547,19 +536,19 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
     do {
         bool is_hurried_repetition = tries > 0 && is_hurried(end_us, within_ms);
         struct sherd_txn *t = NULL;
-        uint16_t locks;
+        uint16_t conflicts;
 
         rc = sherd_txn_begin(c, left_ms(end_us), &t);
         if (rc < 0) return rc;
         *outcome = work(context, t);
         if (*outcome == SHERD_OK) rc = sherd_txn_commit(t, outcome, NULL);
-        locks = count_writes(t);
+        conflicts = t->machine.conflicts;
         sherd_txn_end(t);
         if (rc == 0 && is_hurried_repetition && sherd_transaction_may_lack_time(*outcome)) {
             *outcome = SHERD_CONFLICT; /* of the one before, which had time enough */
             break;
         }
-        if (rc == 0 && *outcome == SHERD_CONFLICT) rc = back_off(c, ++tries, locks, end_us);
+        if (rc == 0 && *outcome == SHERD_CONFLICT) rc = back_off(c, ++tries, conflicts, end_us);
     } while (rc == 0 && *outcome == SHERD_CONFLICT && !is_late(end_us));
     return rc;
 }

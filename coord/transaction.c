@@ -32,6 +32,7 @@ void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id
     t->outcome = SHERD_OK;
     t->failed_index = t->count;
     t->again = t->failed = t->committed = t->unresolved = t->untold = false;
+    t->conflicts = 0;
     if (t->tries < UINT8_MAX) t->tries++;
     for (uint16_t i = 0; i < t->count; i++) {
         t->keys[i].ballot = SHERD_BALLOT_ZERO;
@@ -143,6 +144,7 @@ static void on_prepared(struct sherd_transaction *t, uint16_t index, enum sherd_
     const struct sherd_transaction_key *key = &t->keys[index];
 
     if (outcome == SHERD_DAMAGED) t->met_damage = true;
+    if (outcome == SHERD_CONFLICT) t->conflicts++;
     if (outcome == SHERD_NOT_FOUND) /* what was read */
         fail(t, index, SHERD_CONFLICT, false);
     else if (outcome == SHERD_FULL)
@@ -235,12 +237,12 @@ void sherd_transaction_next(struct sherd_transaction *t)
     while (t->waiting == 0 && t->phase != SHERD_TRANSACTION_DONE);
 }
 
-uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t locks, uint32_t left_ms)
+uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t conflicts, uint32_t left_ms)
 {
-    enum { FIRST_US = 2000, SHIFT_MAX = 6, FEW_LOCKS = 8, LEFT_PART = 4 };
+    enum { FIRST_US = 2000, SHIFT_MAX = 6, FEW_CONFLICTS = 2, LEFT_PART = 4 };
     uint32_t least_us = (uint32_t)FIRST_US << (tries < SHIFT_MAX ? tries : SHIFT_MAX);
     uint64_t spare_us = left_ms * UINT64_C(1000) / LEFT_PART;
-    uint64_t us = (uint64_t)least_us * locks / FEW_LOCKS;
+    uint64_t us = (uint64_t)least_us * conflicts / FEW_CONFLICTS;
 
     if (us > spare_us) us = spare_us;
     return us > least_us ? (uint32_t)us : least_us;

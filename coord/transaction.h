@@ -51,6 +51,7 @@ struct sherd_transaction {
 
     uint8_t phase;
     uint8_t tries;
+    uint16_t conflicts;         /* writes of this try that met a rival */
     uint16_t waiting;           /* tasks that have not ended */
     enum sherd_outcome outcome; /* once the phase is APPLYING or later */
     uint16_t failed_index;      /* the key that it failed for; count: none of them */
@@ -117,8 +118,8 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
 /* All tasks have ended: on to the next phase that has some, or DONE. */
 void sherd_transaction_next(struct sherd_transaction *t);
 
-/* The longest wait after so many tries: each time longer. The more `locks` the last one had in its
- * rivals' way, the longer it held them; what they add keeps within a quarter of the time left. */
-uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t locks, uint32_t left_ms);
+/* The longest wait after so many tries: each time longer. Many `conflicts` tell of a crowd, which
+ * only thins out if all wait longer; what they add keeps within a quarter of the time left. */
+uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t conflicts, uint32_t left_ms);
 
 #endif

@@ -288,9 +288,11 @@ static void a_second_try_reads_again(void **state)
     tell(&t, 0, 'O');
     sherd_transaction_next(&t);
     assert_int_equal(t.phase, SHERD_TRANSACTION_DONE);
+    assert_int_equal(t.conflicts, 1);
     id.clock++;
     begin(&t, id, &clean, false);
     assert_false(t.failed);
+    assert_int_equal(t.conflicts, 0);
     assert_true(sherd_ballot_is_zero(given(&t, 0).expected));
     assert_int_equal(given(&t, 0).own_clock, CLOCK + 1);
 }
@@ -308,12 +310,12 @@ static void what_was_read_is_known_again(void **state)
     assert_false(sherd_transaction_key_is_as_read(&nothing, true, nothing.read));
 }
 
-static void who_has_many_keys_backs_off_longer(void **state)
+static void who_meets_many_rivals_backs_off_longer(void **state)
 {
     (void)state;
     assert_int_equal(sherd_transaction_backoff_max_us(1, 2, 30000), 4000);
-    assert_int_equal(sherd_transaction_backoff_max_us(100, 8, 30000), 128000);
-    assert_int_equal(sherd_transaction_backoff_max_us(100, 256, 30000), 4096000);
+    assert_int_equal(sherd_transaction_backoff_max_us(100, 2, 30000), 128000);
+    assert_int_equal(sherd_transaction_backoff_max_us(100, 64, 30000), 4096000);
     assert_int_equal(sherd_transaction_backoff_max_us(100, 256, 2000), 500000);
     assert_int_equal(sherd_transaction_backoff_max_us(100, 256, 1), 128000);
 }
@@ -322,7 +324,7 @@ int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(tasks_say_what_to_do),
-        cmocka_unit_test(who_has_many_keys_backs_off_longer),
+        cmocka_unit_test(who_meets_many_rivals_backs_off_longer),
         cmocka_unit_test(a_decision_is_promised_first_if_epochs_were_open),
         cmocka_unit_test(writes_name_their_home),
         cmocka_unit_test(a_second_try_reads_again),
