@@ -102,7 +102,7 @@ static int teardown(void **state)
     for (unsigned i = 0; i <= NODES; i++)
         zmq_close(w->nodes[i].socket);
     zmq_ctx_term(w->zmq_context);
-    for (size_t i = 0; i < 3; i++) {
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
         path_of(w, names[i], path);
         remove(path);
     }
