@@ -14,6 +14,7 @@ enum {
     ANSWER_MS = 2000,
     SILENT_US = 60 * 1000000, /* then what it says may be long known and forgotten here */
     FEEDS_MAX = 1 << 16,      /* keys with something not told yet; then no more are asked for */
+    FEEDS_FEW = 1 << 10,      /* from here on, what a look will find anyway is not kept */
     HEAD_BYTES = 16,
 };
 
@@ -23,6 +24,15 @@ static bool is_watched(const struct sherd_watch *w, struct sherd_bytes key)
     return sherd_watch_has_namespace(w) && sherd_key_namespace(key) == w->ns &&
            sherd_bytes_has_prefix(key, (struct sherd_bytes){w->prefix, w->prefix_size}) &&
            sherd_client_is_key(sherd_key_within(key));
+}
+
+/* Whether the look that makes this node's changes count has still to begin. It finds what stands
+ * then: as if the node had begun to tell only now. */
+static bool is_before_look(const struct sherd_watch *w, uint16_t node, uint16_t part)
+{
+    bool is_under_way = w->look.is_open && w->look.part == part;
+
+    return w->streams[node]->began > (is_under_way ? w->look.moment : w->parts[part].looked);
 }
 
 static void add_item(struct sherd_watch *w, uint16_t node, struct sherd_bytes key,
@@ -38,6 +48,8 @@ static void add_item(struct sherd_watch *w, uint16_t node, struct sherd_bytes ke
     part = (uint16_t)(sherd_map_partition_of(map, key, hash) - w->first);
     slot = sherd_partition_slot_of(sherd_watch_partition_of(w, part), node);
     if (slot < 0) return;
+    /* They would fill all room while the looks go round, and the nodes would overflow again. */
+    if (w->feeds >= FEEDS_FEW && is_before_look(w, node, part)) return;
     k = sherd_watch_index_find(&w->parts[part].keys, hash, key);
     if (k && sherd_ballot_compare(entries[count - 1].ballot, k->last.ballot) <= 0) return;
     if (!k) k = sherd_watch_learn(w, part, hash, key);

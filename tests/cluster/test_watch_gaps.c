@@ -3,7 +3,6 @@
  * asked, at partition 1 first and at 0 last. */
 #include <sherd/ecc.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "coord/feed.h"
@@ -12,6 +11,7 @@
 #include "tests/cluster/cluster.h"
 
 enum { CLIENT_MS = 20000, NAME_SIZE = 16, BATCH = 1000, TURN_MS = 10 };
+enum { HALF = SHERD_DEFAULT_PARTITIONS / 2 };
 
 struct scene {
     struct sherd_client *writer, *client;
@@ -25,6 +25,11 @@ static bool is_of(const struct sherd_watch_event *event, const char *name)
     return event->key.size == strlen(name) && memcmp(event->key.data, name, event->key.size) == 0;
 }
 
+static uint64_t partition_of(const char *name)
+{
+    return sherd_hash_key(name, strlen(name)) % SHERD_DEFAULT_PARTITIONS;
+}
+
 /* A key of that partition of `default`. */
 static void name_in(unsigned partition, const char *prefix, char name[NAME_SIZE])
 {
@@ -32,7 +37,7 @@ static void name_in(unsigned partition, const char *prefix, char name[NAME_SIZE]
 
     do {
         snprintf(name, NAME_SIZE, "%s%u", prefix, salt++);
-    } while (sherd_hash_key(name, strlen(name)) % SHERD_DEFAULT_PARTITIONS != partition);
+    } while (partition_of(name) != partition);
 }
 
 static void write_one(struct scene *s, enum sherd_op_kind kind, const char *name, uint32_t ttl_ms)
@@ -40,6 +45,13 @@ static void write_one(struct scene *s, enum sherd_op_kind kind, const char *name
     struct sherd_op op = {.kind = kind, .key = text(name), .ttl_ms = ttl_ms};
 
     TEST_CHECK(sherd_run(s->writer, &op) == 0 && op.outcome == SHERD_OK);
+}
+
+static void write_all(struct scene *s, struct sherd_op *ops, unsigned count)
+{
+    TEST_CHECK(sherd_run_all(s->writer, ops, count) == 0);
+    for (unsigned i = 0; i < count; i++)
+        TEST_CHECK(ops[i].outcome == SHERD_OK);
 }
 
 /* Keys of `width` bytes: the letter, and a number. */
@@ -56,9 +68,7 @@ static void write_many(struct scene *s, char letter, unsigned count, int width, 
             ops[i] =
                 (struct sherd_op){.kind = SHERD_OP_SET, .key = text(names[i]), .ttl_ms = ttl_ms};
         }
-        TEST_CHECK(sherd_run_all(s->writer, ops, batch) == 0);
-        for (unsigned i = 0; i < batch; i++)
-            TEST_CHECK(ops[i].outcome == SHERD_OK);
+        write_all(s, ops, batch);
     }
 }
 
@@ -166,28 +176,40 @@ static void a_burst_on_one_key_is_looked_at_soon(const struct cluster *c)
     close_scene(&s);
 }
 
-/* No partition is looked through before a node that is back has begun to tell, and no node is
- * asked for changes while 65536 keys wait for such a look. */
-static void a_node_comes_back_while_too_much_waits(struct cluster *c)
+/* As many keys as a watch keeps changes of, all in the half of the partitions that comes last. */
+static void write_far_ahead(struct scene *s)
 {
-    enum { KEYS = 2 * 65536 };
-    enum sherd_outcome outcome = SHERD_LOST;
-    char *stats = NULL;
-    struct scene s;
+    enum { KEYS = 65536 + 8 * BATCH };
+    static char names[BATCH][NAME_SIZE];
+    static struct sherd_op ops[BATCH];
 
-    cluster_stop(c, 5);
-    s = open_scene(c, NULL);
-    write_one(&s, SHERD_OP_SET, "w", 0);
-    begin_watch(&s, "w");
-    take_turns(&s, 10);
-    write_many(&s, 'w', KEYS, 7, 0);
-    for (unsigned i = 0; i < KEYS / 4; i++) /* meanwhile it hears of all the others */
-        next_event(&s);
-    cluster_continue(c, 5);
-    TEST_CHECK(sherd_node_stats(s.client, 5, &outcome, &stats) == 0 && outcome == SHERD_OK);
-    free(stats); /* the watch's client has heard it now */
-    while (next_event(&s).kind != SHERD_WATCH_READY) {
+    for (unsigned done = 0, salt = 0; done < KEYS; done += BATCH) {
+        for (unsigned i = 0; i < BATCH; i += partition_of(names[i]) >= HALF) {
+            snprintf(names[i], NAME_SIZE, "w%x", salt++);
+            ops[i] = (struct sherd_op){.kind = SHERD_OP_SET, .key = text(names[i])};
+        }
+        write_all(s, ops, BATCH);
     }
+}
+
+/* If it kept the changes of partitions that it has yet to look through, it would hear no others
+ * meanwhile, and under load never catch up. */
+static void what_a_look_will_find_holds_up_nothing(const struct cluster *c)
+{
+    struct scene s = open_scene(c, NULL);
+    struct sherd_watch_event event;
+    char near[NAME_SIZE];
+
+    name_in(1, "w-near", near);
+    write_one(&s, SHERD_OP_SET, near, 0);
+    begin_watch(&s, "w");
+    event = next_event(&s);
+    TEST_CHECK(is_of(&event, near));
+    write_far_ahead(&s);
+    write_one(&s, SHERD_OP_DELETE, near, 0);
+    write_one(&s, SHERD_OP_SET, "other", 0); /* the COMMIT has left */
+    event = next_event(&s);
+    TEST_CHECK(is_of(&event, near) && !event.found);
     close_scene(&s);
 }
 
@@ -234,10 +256,10 @@ int main(int argc, char **argv)
 
     test_begin(&test, "watch_gaps", argc, argv);
     cluster_up(&c, "4+2", NULL);
+    if (test.full) what_a_look_will_find_holds_up_nothing(&c); /* while the nodes keep no changes */
     a_burst_on_one_key_is_looked_at_soon(&c);
     if (test.full) what_is_gone_is_not_told_as_set(&c, let_tombstones_go);
     what_is_gone_is_not_told_as_set(&c, overflow_changes);
-    if (test.full) a_node_comes_back_while_too_much_waits(&c);
     what_cannot_be_read_holds_up_nothing(&c);
     cluster_down(&c);
     return test_end(&test);
