@@ -34,17 +34,18 @@ uint32_t sherd_client_namespace(const struct sherd_client *c);
 /* A question to one node, and what came of it. */
 struct sherd_question {
     uint8_t kind, want; /* enum sherd_message_kind: of the request, of the answer hoped for */
+    uint16_t node;
     struct sherd_bytes body;
-    bool done;
+    bool is_sent, done;
     enum sherd_outcome outcome; /* DENIED: another answer; `reason` says why */
     uint8_t reason;
     uint64_t map_version; /* of SEALED */
     char *text;           /* of STATS_ARE; malloc'ed, the caller's */
 };
 
-/* Waits for the connection first, then for the answer. NO_QUORUM: neither came in time. 0, or
- * negative errno. */
-int sherd_client_ask(struct sherd_client *c, uint16_t node, struct sherd_question *q);
+/* All at once: each waits for its connection first, then for the answer. NO_QUORUM: neither came in
+ * time. 0, or negative errno. */
+int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t count);
 
 /* *out is the newest map, or NULL: none came in time. It has the namespace, if there is one. 0, or
  * negative errno of poll. */

@@ -97,9 +97,10 @@ static int ask(struct sherd_client *c, const struct sherd_namespace_change *chan
     int rc = 0;
 
     do {
-        q = (struct sherd_question){.kind = SHERD_NAMESPACE, .want = SHERD_SEALED};
+        q = (struct sherd_question){
+            .node = SHERD_KEEPER, .kind = SHERD_NAMESPACE, .want = SHERD_SEALED};
         q.body = (struct sherd_bytes){body, sherd_namespace_change_encode(change, body)};
-        rc = sherd_client_ask(c, SHERD_KEEPER, &q);
+        rc = sherd_client_ask(c, &q, 1);
         if (rc == 0 && q.reason == SHERD_REASON_SEALING)
             rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
     } while (rc >= 0 && q.reason == SHERD_REASON_SEALING && sherd_clock_now_us() < end_us);

@@ -58,16 +58,10 @@ static bool is_of_another(const json_t *stats, uint16_t node)
     return id != NULL && json_integer_value(id) != node;
 }
 
-void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
+/* Takes `stats` over; NULL: the node has not answered. */
+static void take_stats(uint16_t node, json_t *stats, struct cli_node *out)
 {
-    enum sherd_outcome outcome = SHERD_NO_QUORUM;
-    char *text = NULL;
-    json_t *stats;
-
-    *out = (struct cli_node){.keeper_ms = -1};
-    if (sherd_node_stats(s->client, node, &outcome, &text) == 0 && outcome == SHERD_OK && text)
-        out->stats = json_loads(text, 0, NULL);
-    free(text);
+    *out = (struct cli_node){.stats = stats, .keeper_ms = -1};
     out->is_another = is_of_another(out->stats, node);
     if (out->is_another) cli_node_fini(out);
     stats = out->stats;
@@ -97,6 +91,11 @@ void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
         out->keeper_ms = (int64_t)number(stats, NULL, "keeper_heard_ms_ago");
     read_progress(out);
     out->state = state_of(out);
+}
+
+void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out)
+{
+    take_stats(node, cli_stats_read(s, node), out);
 }
 
 void cli_node_fini(struct cli_node *node)
@@ -335,25 +334,43 @@ static void count_degraded(struct cli_health *h)
         h->count >= h->info.node_count && (h->silent == 0 || h->keeper != NULL || is_on_all);
 }
 
+/* The nodes and the keeper, all at once: else each that is silent would cost its own wait. */
+static int ask_all(struct cli_session *s, struct cli_health *h)
+{
+    struct sherd_node_report reports[SHERD_NODES_MAX + 1] = {0};
+    bool has_keeper = s->conf.keeper[0] != '\0';
+    int rc;
+
+    for (size_t i = 0; i < h->count; i++)
+        reports[i].node = (uint16_t)i;
+    reports[h->count].node = SHERD_KEEPER;
+    rc = sherd_node_stats_all(s->client, reports, h->count + has_keeper);
+    if (rc < 0) return rc;
+    for (size_t i = 0; i < h->count; i++)
+        take_stats((uint16_t)i, cli_stats_parse(reports[i].json), &h->nodes[i]);
+    h->keeper = cli_stats_parse(reports[h->count].json);
+    return 0;
+}
+
 int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_health *out)
 {
     struct cli_health h = {.count = s->conf.node_count};
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
+    int rc;
 
     h.problems = json_array();
     h.nodes = calloc(h.count, sizeof(*h.nodes));
-    if (h.problems == NULL || h.nodes == NULL) {
+    rc = h.problems == NULL || h.nodes == NULL ? -ENOMEM : ask_all(s, &h);
+    if (rc < 0) {
         h.count = 0;
         cli_health_fini(&h);
-        return cli_fail_errno(cli, -ENOMEM);
+        return cli_fail_errno(cli, rc);
     }
     for (size_t i = 0; i < h.count; i++) {
-        cli_node_read(s, (uint16_t)i, &h.nodes[i]);
         h.bytes += h.nodes[i].bytes;
         h.damaged += h.nodes[i].damaged;
         if (h.nodes[i].lost_values > h.lost_values) h.lost_values = h.nodes[i].lost_values;
     }
-    h.keeper = cli_keeper_read(s);
     h.has_info = sherd_cluster_info(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
     if (!h.has_info)
         h.info = (struct sherd_cluster_info){.k = (uint8_t)s->conf.k, .m = (uint8_t)s->conf.m};

@@ -83,18 +83,26 @@ bool cli_session_has_map(struct cli_session *s)
     return sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
 }
 
-json_t *cli_keeper_read(struct cli_session *s)
+json_t *cli_stats_parse(char *text)
+{
+    json_t *stats = text != NULL ? json_loads(text, 0, NULL) : NULL;
+
+    free(text);
+    return stats;
+}
+
+json_t *cli_stats_read(struct cli_session *s, uint16_t node)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     char *text = NULL;
-    json_t *keeper = NULL;
 
-    if (s->conf.keeper[0] == '\0') return NULL;
-    if (sherd_node_stats(s->client, SHERD_KEEPER, &outcome, &text) == 0 && outcome == SHERD_OK &&
-        text != NULL)
-        keeper = json_loads(text, 0, NULL);
-    free(text);
-    return keeper;
+    (void)sherd_node_stats(s->client, node, &outcome, &text); /* there is a text, or none */
+    return cli_stats_parse(text);
+}
+
+json_t *cli_keeper_read(struct cli_session *s)
+{
+    return s->conf.keeper[0] != '\0' ? cli_stats_read(s, SHERD_KEEPER) : NULL;
 }
 
 const json_t *cli_keeper_node(const json_t *keeper, size_t id)

@@ -134,20 +134,16 @@ static const char *fault_of(const json_t *o)
 /* What is wrong with a node, or NULL. */
 static const char *ask_node(struct life *l, uint16_t node)
 {
-    enum sherd_outcome outcome = SHERD_OUTCOME_COUNT;
+    struct sherd_node_report report = {.node = node};
     const char *fault;
-    char *text = NULL;
     json_t *o;
 
-    if (sherd_node_stats(l->client, node, &outcome, &text) < 0 || outcome != SHERD_OK || !text) {
-        struct sherd_value v = {.data = text}; /* freed where the library frees */
-        sherd_value_fini(&v);
+    if (sherd_node_stats_all(l->client, &report, 1) < 0 || report.outcome != SHERD_OK)
         return "no statistics";
-    }
-    o = json_loads(text, 0, NULL);
+    o = json_loads(report.json, 0, NULL);
     fault = fault_of(o);
     json_decref(o);
-    struct sherd_value v = {.data = text};
+    struct sherd_value v = {.data = report.json}; /* freed where the library frees */
     sherd_value_fini(&v);
     return fault;
 }

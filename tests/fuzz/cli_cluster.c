@@ -312,6 +312,13 @@ int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *
     return 0;
 }
 
+int sherd_node_stats_all(struct sherd_client *c, struct sherd_node_report *reports, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        sherd_node_stats(c, reports[i].node, &reports[i].outcome, &reports[i].json);
+    return 0;
+}
+
 int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome)
 {
     SHERD_ASSERT(c != NULL && node < 6);

@@ -402,6 +402,18 @@ SHERD_API void sherd_watch_end(struct sherd_watch *w); /* NULL is allowed */
 enum { SHERD_KEEPER = 65535 };
 SHERD_API int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome,
                                char **json);
+
+struct sherd_node_report {
+    uint16_t node; /* set by the caller */
+    enum sherd_outcome outcome;
+    char *json; /* malloc'ed, and the caller's; NULL unless the outcome is SHERD_OK */
+};
+
+/* The same of several nodes at once: all that are silent cost one timeout together. 0, or negative
+ * errno: the reports are untouched. */
+SHERD_API int sherd_node_stats_all(struct sherd_client *c, struct sherd_node_report *reports,
+                                   size_t count);
+
 /* Asks a node to look through all its partitions and repair what it lacks, now. */
 SHERD_API int sherd_node_recover(struct sherd_client *c, uint16_t node,
                                  enum sherd_outcome *outcome);
