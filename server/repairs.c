@@ -30,6 +30,7 @@ struct repair {
 struct sherd_repairs {
     struct sherd_progress *progress;
     uint64_t now_ms;
+    uint64_t outage_until_ms; /* patience has run out: keys of silent holders get no new one */
     uint32_t count, running;
     uint32_t next; /* to look at: keys that fail slowly must not take every place that comes free */
     struct repair keys[KEYS_MAX];
@@ -159,13 +160,16 @@ static void try_key(struct sherd_repairs *q, struct repair *r, const struct sher
                     const struct sherd_turn *t)
 {
     struct sherd_bytes key = {r->key, r->key_size};
+    bool is_heard = sherd_sealed_hears_holders(sealed, t, key, r->hash);
+    bool is_overdue = !sherd_repairs_has_room(q) && t->now_ms - r->since_ms >= PATIENCE_MS;
 
-    if (sherd_sealed_hears_holders(sealed, t, key, r->hash) &&
+    if (is_heard &&
         sherd_jobs_start(t->jobs, SHERD_OP_REPAIR, key, r->value_size, on_repaired, r) == 0) {
         r->running = true;
         r->again = false;
         q->running++;
-    } else if (!sherd_repairs_has_room(q) && t->now_ms - r->since_ms >= PATIENCE_MS) {
+    } else if (is_overdue || (!is_heard && t->now_ms < q->outage_until_ms)) {
+        if (!is_heard) q->outage_until_ms = t->now_ms + AGAIN_MS_MAX;
         leave_to_pass(q, r, t);
     } else {
         put_off(r, t->now_ms);

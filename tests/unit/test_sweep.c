@@ -331,8 +331,17 @@ static void repairs_that_wait_too_long_make_room_for_others(void **state)
     assert_false(sherd_repairs_has_room(q));
     w->turn.now_ms += 10000;
     sherd_repairs_turn(q, &w->sealed, &w->turn);
-    assert_true(sherd_repairs_has_room(q));
+    assert_int_equal(sherd_repairs_count(q), 0);
     assert_int_not_equal(w->progress.rescan_asked[0], 0);
+
+    /* Those that were queued behind them do not wait as long again; those of another outage do. */
+    for (unsigned is_later = 0; is_later <= 1; is_later++) {
+        w->turn.now_ms += is_later ? 10000 : 1000;
+        sherd_repairs_add(q, (struct sherd_bytes){"k", 1}, 0, &w->turn);
+        w->turn.now_ms += 1000;
+        sherd_repairs_turn(q, &w->sealed, &w->turn);
+        assert_int_equal(sherd_repairs_count(q), is_later);
+    }
     sherd_repairs_free(q);
 }
 
