@@ -135,5 +135,6 @@ int bench_machine_print(const struct bench_options *o);
 
 /* Which of `count` numbers is the median: its index. For an even count the lower middle one. */
 size_t bench_median(const double *numbers, size_t count);
+double bench_ratio_of_medians(const double *numbers, const double *by, size_t count);
 
 #endif

@@ -53,14 +53,9 @@ static int measure(struct comparison *c, size_t run)
     return code;
 }
 
-/* Of the ratios within each run: what else the machine did meanwhile was the same for both. */
-static double median_ratio(const double *ours, const double *theirs, size_t runs)
+static double median_of(const double *rates, const struct bench_options *o)
 {
-    double ratios[BENCH_RUNS_MAX];
-
-    for (size_t i = 0; i < runs; i++)
-        ratios[i] = ours[i] / theirs[i];
-    return ratios[bench_median(ratios, runs)];
+    return rates[bench_median(rates, o->runs)];
 }
 
 static void print_one(const struct comparison *c, size_t i)
@@ -68,18 +63,18 @@ static void print_one(const struct comparison *c, size_t i)
     const struct bench_options *o = c->options;
     const struct figures *ours = &c->figures[0], *f = &c->figures[i];
     const char *name = i == 0 ? "sherd" : bench_rival_name(c->rivals[i - 1]);
-    double writes = f->writes[bench_median(f->writes, o->runs)];
-    double reads = f->reads[bench_median(f->reads, o->runs)];
-    double times_writes = median_ratio(ours->writes, f->writes, o->runs);
-    double times_reads = median_ratio(ours->reads, f->reads, o->runs);
+    double writes = median_of(f->writes, o), reads = median_of(f->reads, o);
+    double times_writes = bench_ratio_of_medians(ours->writes, f->writes, o->runs);
+    double times_reads = bench_ratio_of_medians(ours->reads, f->reads, o->runs);
 
     if (o->json)
-        printf("{\"workload\":\"compare\",\"system\":\"%s\",\"value\":%llu,\"depth\":%llu,\"write_"
-               "ops_s\":%.0f,"
-               "\"read_ops_s\":%.0f,\"sherd_writes_times\":%.3f,\"sherd_reads_times\":%.3f,"
-               "\"quorum\":%s}\n",
+        printf("{\"workload\":\"compare\",\"system\":\"%s\",\"value\":%llu,\"depth\":%llu,"
+               "\"write_ops_s\":%.0f,\"read_ops_s\":%.0f,"
+               "\"sherd_write_ops_s\":%.0f,\"sherd_read_ops_s\":%.0f,"
+               "\"sherd_writes_times\":%.3f,\"sherd_reads_times\":%.3f,\"quorum\":%s}\n",
                name, (unsigned long long)o->value_size, (unsigned long long)o->depth, writes, reads,
-               times_writes, times_reads, o->quorum ? "true" : "false");
+               median_of(ours->writes, o), median_of(ours->reads, o), times_writes, times_reads,
+               o->quorum ? "true" : "false");
     else
         printf("%-12s %10.0f %10.0f %12.2f %12.2f\n", name, writes, reads, times_writes,
                times_reads);

@@ -30,8 +30,8 @@ struct bench_side {
 
 /* What is judged is `field` of the output of ours ("latency_us.p50"), divided by the same of what
  * it is put beside, or by the field `by` of that, or else of its own output. Without either, the
- * field itself. The median is judged; with BENCH_IN_NO_RUN, which is for failures, the worst run. A
- * BENCH_CONTROL is not judged: it shows what a goal's distance is made of. */
+ * field itself. The ratio of the medians is judged; with BENCH_IN_NO_RUN, which is for failures,
+ * the worst run. A BENCH_CONTROL is not judged: it shows what a goal's distance is made of. */
 struct bench_goal {
     unsigned number; /* 1 to BENCH_GOAL_MAX; several may have one */
     const char *what, *field, *by;

@@ -45,15 +45,34 @@ double bench_gb_s(void (*step)(void *context), void *context, size_t bytes, uint
     return (double)done * (double)bytes / (double)(now - started);
 }
 
-size_t bench_median(const double *numbers, size_t count)
+/* Which of them has `rank` others before it, in ascending order. */
+static size_t find_rank(const double *numbers, size_t count, size_t rank)
 {
     for (size_t i = 0; i < count; i++) {
         size_t below = 0;
         for (size_t j = 0; j < count; j++)
             below += numbers[j] < numbers[i] || (numbers[j] == numbers[i] && j < i);
-        if (below == (count - 1) / 2) return i;
+        if (below == rank) return i;
     }
     return 0;
+}
+
+size_t bench_median(const double *numbers, size_t count)
+{
+    return find_rank(numbers, count, (count - 1) / 2);
+}
+
+/* Between the two in the middle, if there are two: either one would favour a side. */
+static double middle_of(const double *numbers, size_t count)
+{
+    size_t lower = bench_median(numbers, count), upper = find_rank(numbers, count, count / 2);
+
+    return (numbers[lower] + numbers[upper]) / 2;
+}
+
+double bench_ratio_of_medians(const double *numbers, const double *by, size_t count)
+{
+    return middle_of(numbers, count) / middle_of(by, count);
 }
 
 static int print_overview(void)

@@ -150,39 +150,41 @@ static double number_at(const json_t *object, const char *path)
     return json_is_number(object) ? json_number_value(object) : NAN;
 }
 
-/* What is judged, of each run. Who has failed operations is not fast. */
-static double figure(const struct suite *s, const struct bench_goal *g, size_t run)
+/* What is judged, of one run, and what it is divided by. Who has failed operations is not fast. */
+static void read_run(const struct suite *s, const struct bench_goal *g, size_t run, double *number,
+                     double *by)
 {
     const json_t *ours = json_array_get(s->outputs[OURS], run);
     const json_t *beside = json_array_get(s->outputs[BESIDE], run);
-    double number = number_at(ours, g->field);
+    bool has_failed = number_at(ours, "failed") > 0 || number_at(beside, "failed") > 0;
 
-    if (g->sense != BENCH_IN_NO_RUN &&
-        (number_at(ours, "failed") > 0 || number_at(beside, "failed") > 0))
-        return NAN;
-    if (g->beside.words) return number / number_at(beside, g->by ? g->by : g->field);
-    return g->by ? number / number_at(ours, g->by) : number;
+    *number = has_failed && g->sense != BENCH_IN_NO_RUN ? NAN : number_at(ours, g->field);
+    if (g->beside.words)
+        *by = number_at(beside, g->by ? g->by : g->field);
+    else
+        *by = g->by ? number_at(ours, g->by) : 1;
 }
 
 struct spread {
     bool valid;
-    double median, least, most;
+    double median;      /* the ratio of the medians */
+    double least, most; /* of the ratios within each run */
 };
 
 static struct spread spread_of(const struct suite *s, const struct bench_goal *g)
 {
     size_t runs = json_array_size(s->outputs[OURS]);
     struct spread spread = {.valid = true, .least = INFINITY, .most = -INFINITY};
-    double all[BENCH_RUNS_MAX];
+    double numbers[BENCH_RUNS_MAX], by[BENCH_RUNS_MAX];
 
     if (runs == 0) return (struct spread){0};
     for (size_t i = 0; i < runs; i++) {
-        all[i] = figure(s, g, i);
-        if (!isfinite(all[i])) return (struct spread){0};
-        spread.least = fmin(spread.least, all[i]);
-        spread.most = fmax(spread.most, all[i]);
+        read_run(s, g, i, &numbers[i], &by[i]);
+        if (!isfinite(numbers[i] / by[i])) return (struct spread){0};
+        spread.least = fmin(spread.least, numbers[i] / by[i]);
+        spread.most = fmax(spread.most, numbers[i] / by[i]);
     }
-    spread.median = all[bench_median(all, runs)];
+    spread.median = bench_ratio_of_medians(numbers, by, runs);
     return spread;
 }
 
@@ -221,6 +223,7 @@ static int keep(struct suite *s, enum bench_place place, const char *words, cons
 {
     json_t *line = bench_lab_ask(s->lab, place, words, records);
 
+    s->missed |= number_at(line, "failed") > 0;
     return json_array_append_new(s->runs, line) == 0 ? 0 : BENCH_FAILED;
 }
 
@@ -330,7 +333,7 @@ static int measure_all(struct suite *s)
         if (o->goal == 0) code = write_lines(s, "goals.json", s->goals);
     }
     if (o->goal != 0 || code != 0) return code;
-    s->missed |= draw(s) != 0;
+    if (draw(s) != 0) s->missed = true;
     code = write_lines(s, "runs.json", s->runs);
     return code != 0 ? code : bench_page_write(o->folder);
 }
