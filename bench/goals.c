@@ -21,7 +21,14 @@
 /* The same with the least work of a store (chores.h). */
 #define WORK "ceiling --work "
 
-/* A tenth of what the cluster can do; one by one, these take two thirds of two processors. */
+/* What is judged of a `compare`, and by what. */
+#define SETS_BESIDE "sherd_write_ops_s", "write_ops_s"
+#define GETS_BESIDE "sherd_read_ops_s", "read_ops_s"
+
+/* At a fixed rate: in a closed loop, a stall of all reads would be 64 of them, too few for p99. */
+#define STEADY_READS "run -w read --duration 2s --target 15000"
+
+/* One by one, as they come, these take two thirds of two processors. */
 #define SOME_LOAD "run -w a --target 1500"
 #define FEW_KEYS  "--value 64KiB --records 25000"
 #define MANY_KEYS "--value 1KiB --records 300000"
@@ -65,13 +72,13 @@
      .beside = {BENCH_ALONE, "ceiling --" kind " --batch " batch, ""}, CONTROL}
 
 #define REDIS_WAIT(size, records, number)                                                          \
-    {3, "set " size ", beside redis-wait; all nodes", "sherd_writes_times",                        \
+    {3, "set " size ", beside redis-wait; all nodes", SETS_BESIDE,                        \
      .ours = {BENCH_SIX, "compare --runs 1 --with redis-wait", records}, AT_LEAST(number)},        \
-    {3, "set " size ", beside redis-wait; a quorum", "sherd_writes_times",                         \
+    {3, "set " size ", beside redis-wait; a quorum", SETS_BESIDE,                                  \
      .ours = {BENCH_SIX, "compare --runs 1 --quorum --with redis-wait", records}, AT_LEAST(number)}
 
 #define REDIS(size, records, number)                                                               \
-    {4, "get " size ", beside one Redis", "sherd_reads_times",                                     \
+    {4, "get " size ", beside one Redis", GETS_BESIDE,                                             \
      .ours = {BENCH_SIX, "compare --runs 1 --with redis", records}, AT_LEAST(number)}
 
 #define LEAST_SET(size, records, batch)                                                            \
@@ -129,7 +136,7 @@
 #define DEATH(what, ack)                                                                           \
     {12, "operations that fail while a node dies and comes back empty" what, "failed",             \
      .ours = {BENCH_SIX, "run -w a --target 2500 --at 33% kill:3 --at 66% start-empty:3" ack,      \
-              "--value 1KiB --records 10000"},                                                     \
+              "--value 1KiB --records 10000 --verify"},                                            \
      .sense = BENCH_IN_NO_RUN}
 
 const struct bench_goal bench_goals[] = {
@@ -153,16 +160,17 @@ const struct bench_goal bench_goals[] = {
      .beside = {BENCH_SIX, "compare --runs 1 --with redis", KIB_64}, CONTROL},
 
     HELD("4 KiB", "--value 4KiB --records 20000"), HELD("16 KiB", "--value 16KiB --records 10000"),
+    HELD("64 KiB", KIB_64), HELD("1 MiB", MIB_1),
     /* Redis's allocator rounds a power of two and its head up by a quarter; this it hardly does. */
     HELD("5000 bytes", "--value 5000 --records 20000"),
 
-    {6, "put 1 KiB, beside three etcd", "sherd_writes_times",
+    {6, "put 1 KiB, beside three etcd", SETS_BESIDE,
      .ours = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"},
      AT_LEAST(10)},
-    {6, "get 1 KiB, beside three etcd", "sherd_reads_times",
+    {6, "get 1 KiB, beside three etcd", GETS_BESIDE,
      .ours = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"},
      AT_LEAST(20)},
-    {6, "put 1 KiB, beside three etcd; a quorum", "sherd_writes_times",
+    {6, "put 1 KiB, beside three etcd; a quorum", SETS_BESIDE,
      .ours = {BENCH_SIX, "compare --runs 1 --quorum --with etcd", "--value 1KiB --records 20000"},
      AT_LEAST(10)},
     {6, "the least work of a store: put 1 KiB, beside three etcd", "ops_s", "write_ops_s",
@@ -186,15 +194,15 @@ const struct bench_goal bench_goals[] = {
      .ours = {BENCH_TWO_DEAD, "run -w read", KIB_1}, .beside = {BENCH_SIX, "run -w read", KIB_1},
      AT_LEAST(0.8)},
     {8, "get, one node 50 ms late, through a proxy: p99 beside none", "latency_us.p99",
-     .ours = {BENCH_ONE_FAR, "run -w read --duration 2s", KIB_1},
-     .beside = {BENCH_SIX, "run -w read --duration 2s", KIB_1}, AT_MOST(1.5)},
+     .ours = {BENCH_ONE_FAR, STEADY_READS, KIB_1},
+     .beside = {BENCH_SIX, STEADY_READS, KIB_1}, AT_MOST(1.5)},
     {8, "get, one node stopped for 50 of every 51 ms: p99 beside none", "latency_us.p99",
-     .ours = {BENCH_SIX, "run -w read --duration 2s --at 0% slow:3:50ms", KIB_1},
-     .beside = {BENCH_SIX, "run -w read --duration 2s", KIB_1}, AT_MOST(1.5)},
+     .ours = {BENCH_SIX, STEADY_READS " --at 0% slow:3:50ms", KIB_1},
+     .beside = {BENCH_SIX, STEADY_READS, KIB_1}, AT_MOST(1.5)},
 
     {9, "rebuild of 1 MiB values, beside get", "mb_s", /* 0.8 of a node's share of it, 1/k */
      .ours = {BENCH_UNLIMITED, "rebuild --runs 1 --depth 16", "--value 1MiB --records 1000"},
-     .beside = {BENCH_UNLIMITED, "run -w read --depth 16", "--value 1MiB --records 1000"},
+     .beside = {BENCH_UNLIMITED, "run -w read", "--value 1MiB --records 1000"},
      AT_LEAST(0.2)},
     {9, "rebuild of 1 MiB values, MB/s", "mb_s",
      .ours = {BENCH_UNLIMITED, "rebuild --runs 1 --depth 16", "--value 1MiB --records 1000"},
@@ -202,10 +210,13 @@ const struct bench_goal bench_goals[] = {
     {9, "the least work of a store: 1 MiB values rebuilt, beside read (0.8 meets it)", "ops_s",
      .ours = {BENCH_ALONE, WORK "--get --rebuild --batch 2 --depth 16 --runs 1 --record 262218",
               "--value 1MiB --records 1000 --operations 1000"},
-     .beside = {BENCH_UNLIMITED, "run -w read --depth 16", "--value 1MiB --records 1000"}, CONTROL},
+     .beside = {BENCH_UNLIMITED, "run -w read", "--value 1MiB --records 1000"}, CONTROL},
     {9, "rebuild of 1 KiB values, keys/s", "keys_s",
      .ours = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"},
      AT_LEAST(50000)},
+    {9, "rebuild of 1 KiB values, keys/s: a million beside 200 000", "keys_s",
+     .ours = {BENCH_UNLIMITED, "rebuild --runs 1", "--value 1KiB --records 1000000"},
+     .beside = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"}, CONTROL},
 
     REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS),
     REBUILD_CONTROLS("at 400 a second during a rebuild", "run -w a --target 400", "warmup"),
