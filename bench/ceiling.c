@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -47,6 +48,15 @@ static void *make_bytes(size_t size)
 }
 
 /* ---- A server ---- */
+
+/* Echo servers know their process id, as ours do (server/getpid.c). No other process of this
+ * program does: it stands for a client, and forks. */
+static pid_t server_pid;
+
+__attribute__((visibility("default"))) pid_t getpid(void)
+{
+    return server_pid != 0 ? server_pid : (pid_t)syscall(SYS_getpid);
+}
 
 static void do_not_free(void *data, void *hint)
 {
@@ -146,7 +156,8 @@ struct rig {
     char endpoints[SERVERS_MAX][ENDPOINT_SIZE];
     void *context, *sockets[SERVERS_MAX];
     int epoll;
-    unsigned char *bytes;        /* what is sent */
+    uint32_t to_read;     /* sockets that were signalled, or sent on: that may swallow the signal */
+    unsigned char *bytes; /* what is sent */
     struct bench_chores *chores; /* NULL without --work */
     struct {
         unsigned round, missing;
@@ -176,6 +187,7 @@ static int start_server(struct rig *r, unsigned index, size_t answer_max)
     if (r->pids[index] == 0) {
         bench_end_with(self, SIGKILL);
         close(ends[0]);
+        server_pid = getpid();
         serve(r->options, ends[1], answer_max);
     }
     close(ends[1]);
@@ -191,14 +203,15 @@ static int connect_all(struct rig *r)
     r->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (r->context == NULL || r->epoll < 0) return -errno;
     for (unsigned i = 0; i < r->servers; i++) {
-        struct epoll_event event = {.events = EPOLLIN | EPOLLET};
-        size_t size = sizeof(event.data.fd);
+        struct epoll_event event = {.events = EPOLLIN | EPOLLET, .data.u32 = i};
+        int fd = -1;
+        size_t size = sizeof(fd);
         r->sockets[i] = zmq_socket(r->context, ZMQ_DEALER);
         if (r->sockets[i] == NULL) return -errno;
         set_unlimited(r->sockets[i]);
         if (zmq_connect(r->sockets[i], r->endpoints[i]) < 0) return -errno;
-        zmq_getsockopt(r->sockets[i], ZMQ_FD, &event.data.fd, &size);
-        if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, event.data.fd, &event) < 0) return -errno;
+        zmq_getsockopt(r->sockets[i], ZMQ_FD, &fd, &size);
+        if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, fd, &event) < 0) return -errno;
     }
     return 0;
 }
@@ -232,9 +245,10 @@ static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
     if (encodes) bench_chores_encode(r->chores, encoded);
     r->batches[batch].missing = p->needed;
     for (unsigned i = 0; i < p->asked; i++) {
-        int rc = send_message(r->sockets[(first + i) % r->servers], &head,
-                              encodes ? encoded[i] : r->bytes, size);
+        unsigned server = (first + i) % r->servers;
+        int rc = send_message(r->sockets[server], &head, encodes ? encoded[i] : r->bytes, size);
         if (rc < 0) return rc;
+        r->to_read |= UINT32_C(1) << server;
     }
     return 0;
 }
@@ -269,31 +283,33 @@ static int receive_answer(struct rig *r, unsigned server, struct head *head)
     return rc;
 }
 
-/* Takes what every socket has. >= 0: how many messages. */
+/* Takes what the sockets have that may have something. */
 static int take_all(struct rig *r, const struct pattern *p)
 {
-    int taken = 0;
-
     for (unsigned i = 0; i < r->servers; i++) {
         struct head head;
         int rc;
+        if ((r->to_read >> i & 1) == 0) continue;
         while ((rc = receive_answer(r, i, &head)) == 0) {
             rc = take_answer(r, p, &head);
             if (rc < 0) return rc;
-            taken++;
         }
         if (rc != -EAGAIN) return rc;
+        r->to_read &= ~(UINT32_C(1) << i);
     }
-    return taken;
+    return 0;
 }
 
 /* -ECHILD: a server has ended. */
-static int await_answers(const struct rig *r)
+static int await_answers(struct rig *r)
 {
     struct epoll_event events[SERVERS_MAX];
     siginfo_t ended = {0};
+    int count = epoll_wait(r->epoll, events, SERVERS_MAX, 100);
 
-    if (epoll_wait(r->epoll, events, SERVERS_MAX, 100) != 0) return 0;
+    for (int i = 0; i < count; i++)
+        r->to_read |= UINT32_C(1) << events[i].data.u32;
+    if (count != 0) return 0;
     waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT);
     return ended.si_pid != 0 ? -ECHILD : 0;
 }
@@ -307,8 +323,7 @@ static int drive(struct rig *r, const struct pattern *p, uint64_t batches, uint3
         if (rc < 0) return rc;
     }
     while (r->batches_done < batches) {
-        int rc = take_all(r, p);
-        if (rc == 0) rc = await_answers(r);
+        int rc = r->to_read != 0 ? take_all(r, p) : await_answers(r);
         if (rc < 0) return rc;
     }
     return 0;
