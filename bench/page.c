@@ -260,7 +260,7 @@ static void draw_seconds(FILE *plot, const char *name, const char *file)
           plot);
     put_quoted(plot, file, "");
     fputs(" skip 1 using 2:3 with lines lw 2 title 'operations', "
-          "'' skip 1 using 2:5 axes x1y2 with lines title 'p99', "
+          "'' skip 1 using 2:($5 > 0 ? $5 : NaN) axes x1y2 with lines title 'p99', "
           "'' skip 1 using 2:7 with impulses lw 3 title 'failed'\n",
           plot);
 }
@@ -283,7 +283,9 @@ static void write_goals(FILE *page, json_t *all)
         if (json_object_get(one, "stolen"))
             snprintf(stolen, sizeof(stolen), "%.0f %%", 100 * number_at(one, "stolen"));
         if (!begun)
-            fputs("A control is no goal: it shows what the distance to one is made of.\n"
+            fputs("The median is the ratio of both sides' medians; from and to are ratios within a "
+                  "run.\n"
+                  "A control is no goal: it shows what the distance to one is made of.\n"
                   "Stolen is the processors' time that a hypervisor gave to others meanwhile.\n\n"
                   "| # | what | median | from | to | stolen | wanted | |\n"
                   "| -: | ---- | -----: | ---: | -: | -----: | ------ | - |\n",
@@ -365,13 +367,15 @@ static void write_runs(FILE *page, json_t *all)
 
         if (!json_object_get(one, "ops_s") || !json_object_get(latency, "p99")) continue;
         if (!begun)
-            fputs("| run | bytes | in flight | operations a second | p50, us | p99, us |\n"
-                  "| --- | ----: | --------: | ------------------: | ------: | ------: |\n",
-                  page);
+            fputs(
+                "| run | bytes | in flight | operations a second | p50, us | p99, us | failed |\n"
+                "| --- | ----: | --------: | ------------------: | ------: | ------: | -----: |\n",
+                page);
         begun = true;
-        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f |\n", text_at(one, "workload"),
-                number_at(one, "value"), number_at(one, "depth") * number_at(one, "clients"),
-                number_at(one, "ops_s"), number_at(latency, "p50"), number_at(latency, "p99"));
+        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f |\n",
+                text_at(one, "workload"), number_at(one, "value"),
+                number_at(one, "depth") * number_at(one, "clients"), number_at(one, "ops_s"),
+                number_at(latency, "p50"), number_at(latency, "p99"), number_at(one, "failed"));
     }
 }
 
