@@ -278,7 +278,10 @@ static double wait_for_protection(struct bench_faults *f, uint64_t since_ns)
     uint64_t tell_ns = now + TELL_AFTER_NS;
 
     for (; now < end && !atomic_load(&f->failed); now = bench_now_ns()) {
-        if (!atomic_load(&f->ended)) tell_ns = now + TELL_AFTER_NS;
+        if (!atomic_load(&f->ended)) { /* a rebuild gives way to the load: its time counts after */
+            tell_ns = now + TELL_AFTER_NS;
+            end = now + GIVE_UP_MS * UINT64_C(1000000);
+        }
         if (now >= tell_ns) {
             fprintf(stderr,
                     "sherd-bench: waiting until all is protected again, %.0f s more at most\n",
