@@ -80,6 +80,7 @@ static void look_at_each(const struct sherd_engine *e, const struct sherd_map *m
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
+        if (peer && peer->state == SHERD_PEER_READY && peer->late) env->late |= sherd_slot(slot);
         if (!sherd_peer_is_reachable(peer, stragglers_too) || !is_same_life(map, p, slot, peer))
             continue;
         env->reachable |= sherd_slot(slot);
@@ -87,7 +88,7 @@ static void look_at_each(const struct sherd_engine *e, const struct sherd_map *m
     }
 }
 
-/* Sets which slots of the key's partition can be reached, and which of them are slow. */
+/* Sets which slots of the key's partition can be reached, which are slow, and which late. */
 static void look_at_nodes(const struct sherd_engine *e, const struct sherd_operation *op,
                           struct sherd_env *env)
 {

@@ -78,6 +78,7 @@ struct sherd_env {
                            link */
     uint32_t favoured;  /* ... those that other reads ask too: they are read first, so that the
                            requests share messages */
+    uint32_t late;      /* slots whose node is connected, but has not answered for a second */
     uint32_t hedge_us;  /* ask for one more shard after this long */
     uint32_t straggler_us; /* after q ACKs, wait this long for the rest */
     struct sherd_met *met; /* by all operations of the client; NULL: not remembered */

@@ -44,8 +44,10 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
     uint32_t voters = f->partition->voters;
     uint8_t promised = sherd_slots_count(f->answers.heard & voters);
     uint8_t failed = sherd_slots_count(f->failed & voters);
+    /* Outbid, it may get its quorum with a higher ballot sooner than from who is late. */
+    uint32_t late = sherd_ballot_is_zero(f->max) ? 0 : env->late & silent(f);
 
-    if (failed > quorum.n - quorum.q) {
+    if (failed + sherd_slots_count(late & voters) > quorum.n - quorum.q) {
         end(f, SHERD_FINISHER_AGAIN);
         return;
     }

@@ -180,9 +180,22 @@ static enum sherd_reader_verdict doubt(const struct sherd_reader *r)
     return SHERD_READER_POSSIBLE;
 }
 
+/* Who has stopped answering counts as gone, if the others are a quorum: what they leave in doubt is
+ * mostly a write in flight, and a new round tells sooner. */
+static void pass_by_late(struct sherd_reader *r, const struct sherd_env *env)
+{
+    uint32_t late = holders(r) & env->late & ~r->answered;
+    uint32_t others = r->partition->voters & ~r->failed & ~late;
+
+    if (late == 0 || sherd_slots_count(others) < sherd_partition_quorum(r->partition).r) return;
+    r->asked |= late;
+    r->failed |= late;
+}
+
 /* Looks at what the answers say, and asks for more where they do not say enough. */
 static void look(struct sherd_reader *r, const struct sherd_env *env, struct sherd_effects *out)
 {
+    pass_by_late(r, env);
     sherd_choose(r->partition, &r->answers, env->wall_ms, &r->choice);
     if (r->ask_all && !all_answered(r) && env->now_us < r->give_up_us) return;
 

@@ -3,7 +3,7 @@
 enum {
     ABORT_PATIENCE_US = 100000, /* for the proof of death; then Finish settles it */
     COMMIT_PATIENCE_US = 20000,
-    FULL_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
+    LAST_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
 };
 
 static uint8_t need_of(const struct sherd_writer *w)
@@ -79,14 +79,20 @@ static void abort_attempt(struct sherd_writer *w, const struct sherd_env *env,
     w->due_us = env->now_us + ABORT_PATIENCE_US;
 }
 
-/* With a full node the attempt may hang on a silent one. Its writer can still prove it dead and try
- * again; once its holders have finished it, the outcome may be UNCERTAIN. */
+/* Somebody has refused it who may take the next attempt: it met another writer, or a newer map. */
+static bool is_contested(const struct sherd_writer *w)
+{
+    return w->reason != SHERD_REASON_NONE || w->stale != 0;
+}
+
+/* After one refusal the attempt may hang on a silent node. Its writer can still prove it dead and
+ * try again; once its holders have finished it, the outcome may be UNCERTAIN. */
 static void forestall_sweep(struct sherd_writer *w, const struct sherd_env *env)
 {
-    uint64_t due_us = env->now_us + FULL_PATIENCE_US;
+    uint64_t due_us = env->now_us + LAST_PATIENCE_US;
+    bool is_refused = (w->full & w->voters) != 0 || is_contested(w);
 
-    if ((w->full & w->voters) != 0 && sherd_slots_count(w->acked) >= w->quorum.k &&
-        due_us < w->due_us)
+    if (is_refused && sherd_slots_count(w->acked) >= w->quorum.k && due_us < w->due_us)
         w->due_us = due_us;
 }
 
@@ -108,13 +114,16 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
 {
     w->state = SHERD_WRITER_PREPARING;
     w->verdict = SHERD_WRITER_RUNNING;
-    w->acked = w->refusing = w->dead = w->stale = w->abort_stale = w->confirmed = 0;
+    /* Who has stopped answering is left out if the others can do it. With it, one refusal would
+     * leave open whether the attempt is complete, for as long as it is silent. */
+    w->refusing = w->dead = is_enough(w, env->reachable) ? w->holders & env->late : 0;
+    w->acked = w->stale = w->abort_stale = w->confirmed = 0;
     w->outvoted = w->is_home_lost = false;
     w->reason = SHERD_REASON_NONE;
     w->full = w->ahead = w->damaged = 0;
     w->max = SHERD_BALLOT_ZERO;
     w->due_us = w->abort_at_us > env->now_us ? w->abort_at_us : env->now_us + 1;
-    sherd_effects_send(out, SHERD_PREPARE, w->holders, 0);
+    sherd_effects_send(out, SHERD_PREPARE, w->holders & ~w->dead, 0);
 }
 
 static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)

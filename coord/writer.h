@@ -41,7 +41,7 @@ struct sherd_writer {
     bool from_reserve;   /* a delete or a Finish */
     bool is_provisional; /* of a transaction: PREPARE is all */
     struct sherd_quorum quorum;
-    uint32_t voters, holders; /* of the epoch; every holder gets the PREPARE */
+    uint32_t voters, holders; /* of the epoch */
     uint64_t abort_at_us;     /* 3/4 of the operation's deadline; of a Finish: soon, since it can be
                                  repeated */
 
@@ -62,7 +62,8 @@ struct sherd_writer {
     uint64_t due_us;
 };
 
-/* After the parent filled the attempt in: PREPARE to all holders. */
+/* After the parent filled the attempt in: PREPARE to all holders, but those that are late and not
+ * needed. */
 void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out);
 

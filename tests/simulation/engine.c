@@ -51,6 +51,18 @@ static uint32_t reachable_slots(const struct sim_client *cl, const struct sherd_
     return slots;
 }
 
+static uint32_t late_slots(const struct sim_client *cl, const struct sherd_partition *p)
+{
+    uint32_t slots = 0;
+
+    for (uint32_t rest = sherd_partition_holders(p); rest; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        uint16_t node = p->node[slot];
+        if (cl->connected[node] && !is_reachable(cl, node)) slots |= sherd_slot(slot);
+    }
+    return slots;
+}
+
 struct sherd_envelope sim_client_envelope(struct sim_client *cl, uint8_t node)
 {
     return (struct sherd_envelope){.type = SHERD_REQUESTS,
@@ -102,6 +114,7 @@ static struct sherd_env env_of(struct sim_op *o)
         .wall_ms = sim_wall_ms(c, cl->skew_ms),
         .random = sim_random(&c->world),
         .reachable = reachable_slots(cl, sherd_map_find(map, o->op.key, o->op.key_hash)),
+        .late = late_slots(cl, sherd_map_find(map, o->op.key, o->op.key_hash)),
         .behind = behind,
         .queued = (o->op.key_hash + o->op.round) % 2 ? behind : 0, /* else as if stopped */
         .favoured = (uint32_t)(c->world.now_us / FAVOUR_US * UINT64_C(0x9e3779b97f4a7c15) >> 32),

@@ -2,7 +2,7 @@
  *   M promised; after = what they hold: - nothing, 5 prepared, 5c committed, 5x without a shard
  *   D as M, and a shard was damaged on its way
  *   N nack (9)   S STALE of a newer epoch   L STALE of this one   g gone   t its timer is due
- *   e its timer, too early   l (first) these are learners */
+ *   e its timer, too early   l (first) these are learners   h these are known to be late */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -32,6 +32,9 @@ static const struct row {
     {"one NACK is harmless",               4, 6, "N0 M12345=5c", "clean 5"},
     {"more than n-q refuse: again",        4, 6, "N01", "again"},
     {"a lost connection is no promise",    4, 6, "g0 N1", "again"},
+    {"outbid, the late are not awaited",   4, 6, "h0 N1", "again"},
+    {"... unless they have promised",      4, 6, "h0 M0=5c N1", "running"},
+    {"... or the next round needs them too", 4, 6, "h0 g1 M2345=5c", "running"},
     {"a newer epoch ends it",              4, 6, "M0=5 S1", "stale"},
     {"a STALE of this one does not",       4, 6, "L0 M12345=5c", "clean 5"},
     {"an answer twice counts once",        4, 6, "M0000000=5c", "running"},
@@ -98,6 +101,8 @@ static void happen(const char *word)
         uint8_t slot = (uint8_t)(*digit - '0');
         if (*word == 'g')
             sherd_finisher_gone(&f, sherd_slot(slot), &env);
+        else if (*word == 'h')
+            env.late |= sherd_slot(slot);
         else
             answer(word, slot);
     }

@@ -24,6 +24,7 @@ enum { VALUE = 1, ALL = 2, AT_ONCE = 4 };
 #define SLOW(slots)     ((slots) << 8)
 #define FAVOURED(slots) ((slots) << 16)
 #define BEHIND(slots)   ((slots) << 24)
+#define LATE(slots)     (UINT64_C(slots) << 40)
 #define QUEUED(slots)   (BEHIND(slots) | UINT64_C(slots) << 32)
 
 /* clang-format off */
@@ -90,6 +91,9 @@ static const struct row {
     {"metadata of enough: ask for shards", 2, 4, VALUE, 15, "R0=5c R1=5cm R1=5c", "01 - 1 -", "complete 5"},
     {"all: still waiting",                1, 3, VALUE | ALL, 7, "R01=5c", "0~12 -", "running"},
     {"all: but the gone",                 1, 3, VALUE | ALL, 7, "R01=5c g2", "0~12 - -", "complete 5"},
+    {"all: and the late",                 1, 3, VALUE | ALL | LATE(4), 3, "R01=5c", "0~12 -", "complete 5"},
+    {"in doubt, the late are not asked",  1, 3, VALUE | LATE(4), 3, "R0=5 R1=-", "0~1 - -", "possible 5"},
+    {"... unless the quorum needs them",  1, 3, VALUE | LATE(4), 3, "g0 R1=5c R2=5c", "0~1 2 - -", "complete 5"},
     {"all: not for ever",                 1, 3, VALUE | ALL, 7, "R01=5c z", "0~12 - -", "complete 5"},
 };
 /* clang-format on */
@@ -191,6 +195,7 @@ static void start(const struct row *row, uint32_t hedge_us)
                              .favoured = row->flags >> 16 & 255,
                              .behind = row->flags >> 24 & 255,
                              .queued = row->flags >> 32 & 255,
+                             .late = row->flags >> 40 & 255,
                              .hedge_us = hedge_us,
                              .now_us = 1};
     memset(&r, 0, sizeof(r));

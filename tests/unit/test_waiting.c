@@ -1,4 +1,4 @@
-/* Operations that end before anything of them was sent. */
+/* What is not waited for: operations of which nothing was sent, and nodes that are silent. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -96,6 +96,49 @@ static void one_that_cannot_be_begun_has_no_result(void **state)
     assert_null(op.result.data);
 }
 
+static void silent_nodes_cost_one_timeout_together(void **state)
+{
+    enum { SILENT = 5, TIMEOUT_MS = 500 };
+    struct sherd_node_report reports[SILENT + 1];
+    struct fixture *f = *state;
+    uint64_t began_us;
+
+    greet_all(f);
+    for (uint16_t i = 0; i < LEN(reports); i++) {
+        reports[i] = (struct sherd_node_report){.node = i};
+        if (i < SILENT) f->cluster->modes[i] = FAKE_SILENT;
+    }
+    f->client->timeout_ms = TIMEOUT_MS;
+    began_us = sherd_clock_now_us();
+    assert_int_equal(sherd_node_stats_all(f->client, reports, LEN(reports)), 0);
+    assert_true(sherd_clock_now_us() - began_us < SILENT * TIMEOUT_MS * 1000);
+    for (size_t i = 0; i < SILENT; i++) {
+        assert_int_equal(reports[i].outcome, SHERD_NO_QUORUM);
+        assert_null(reports[i].json);
+    }
+    assert_int_equal(reports[SILENT].outcome, SHERD_OK);
+    assert_string_equal(reports[SILENT].json, "{}");
+    free(reports[SILENT].json);
+}
+
+static void who_asks_all_does_not_wait_for_the_late(void **state)
+{
+    enum { LESS_THAN_ITS_PATIENCE_MS = 280 };
+    struct fixture *f = *state;
+    struct sherd_op op = {.kind = SHERD_OP_EXPLAIN, .key = TEXT("k")};
+    uint64_t end_us = sherd_clock_now_us() + PATIENCE_US;
+
+    greet_all(f);
+    f->cluster->modes[0] = FAKE_SILENT;
+    while (sherd_engine_is_reachable(f->client->engine, 0) && sherd_clock_now_us() < end_us)
+        run(f, &op);
+    op.timeout_ms = LESS_THAN_ITS_PATIENCE_MS;
+    do /* again, if the machine was busy */
+        run(f, &op);
+    while (op.outcome != SHERD_NOT_FOUND && sherd_clock_now_us() < end_us);
+    assert_int_equal(op.outcome, SHERD_NOT_FOUND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -103,6 +146,8 @@ int main(void)
         ON_CLUSTER(one_that_times_out_may_take_another_with_it),
         ON_CLUSTER(writes_in_the_queue_of_a_key_do_not_blame_the_nodes),
         ON_CLUSTER(one_that_cannot_be_begun_has_no_result),
+        ON_CLUSTER(silent_nodes_cost_one_timeout_together),
+        ON_CLUSTER(who_asks_all_does_not_wait_for_the_late),
     };
 
     return cmocka_run_group_tests_name("waiting", tests, NULL, NULL);

@@ -51,6 +51,8 @@ static const struct row {
     {"... but not after a second",         6, 4, false, "AAAAM",      "p.....",     "running",  0},
     {"... unless one is full",             6, 4, false, "AAFAAM",     "p......a",   "running",  0},
     {"... and k hold it",                  6, 4, false, "AAFAM",      "p.....",     "running",  0},
+    {"... or one has a higher ballot",     6, 4, false, "AANAAM",     "p......a",   "running",  0},
+    {"... or a newer map",                 6, 4, false, "AASAAM",     "p......a",   "running",  0},
     {"what comes after is ignored",        3, 2, false, "AAANNN",     "p...c...",   "complete", 0},
     {"a conditional one needs f: all of 1+2", 3, 1, true, "AA",       "p..",        "running",  0},
     {"... and waits for the COMMIT",       3, 1, true,  "AAA",        "p...c",      "running",  0},
@@ -196,6 +198,41 @@ static void so_is_what_may_expire(void **state)
     is_dead_only_without_a_copy((struct sherd_meta){.size = 8, .expires_ms = 5000});
 }
 
+/* 4+2, of which node 0 is late. */
+static struct sherd_writer start_beside_the_late(uint32_t reachable)
+{
+    struct sherd_writer w = {.meta.size = 8,
+                             .quorum = sherd_quorum_of(6, 4),
+                             .voters = sherd_slots_below(6),
+                             .holders = sherd_slots_below(6),
+                             .abort_at_us = ABORT_AT_US};
+
+    env = (struct sherd_env){.now_us = 1, .reachable = reachable, .late = sherd_slot(0)};
+    out.count = 0;
+    sherd_writer_start(&w, &env, &out);
+    return w;
+}
+
+static void who_is_late_is_left_out(void **state)
+{
+    struct sherd_writer w = start_beside_the_late(0x3e);
+
+    (void)state;
+    assert_int_equal(out.list[0].slots, 0x3e);
+    feed(&w, 'N', 1);
+    assert_int_equal(w.state, SHERD_WRITER_ABORTING);
+    assert_true(w.outvoted);
+}
+
+static void unless_it_is_needed(void **state)
+{
+    struct sherd_writer w = start_beside_the_late(0x3c);
+
+    (void)state;
+    assert_int_equal(out.list[0].slots, 0x3f);
+    assert_int_equal(w.dead, 0);
+}
+
 /* 1+2: two vote, and a third learns. */
 static struct sherd_writer start_with_a_learner(void)
 {
@@ -298,6 +335,8 @@ int main(void)
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(a_tombstone_is_dead_only_without_a_copy),
         cmocka_unit_test(so_is_what_may_expire),
+        cmocka_unit_test(who_is_late_is_left_out),
+        cmocka_unit_test(unless_it_is_needed),
         cmocka_unit_test(learners_do_not_hold_a_lock),
         cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
         cmocka_unit_test(no_room_for_a_lock_is_called_full),
