@@ -61,7 +61,10 @@ static struct sending *current(struct sherd_upload *u)
 static bool is_over(const struct sherd_upload *u) { return sherd_clock_now_us() >= u->end_us; }
 
 /* Its time is up, or another chunk has failed for good. */
-static bool is_lost(const struct sherd_upload *u) { return u->outcome != SHERD_OK || is_over(u); }
+static bool is_given_up(const struct sherd_upload *u)
+{
+    return u->outcome != SHERD_OK || is_over(u);
+}
 
 /* What is worth another try of a chunk, which has a name that nobody else writes to. A time-out may
  * be that of a caller who came back late: nobody was polling. */
@@ -76,7 +79,8 @@ static int wait_for(struct sherd_upload *u, struct sending *s)
 {
     int rc = sherd_client_wait(u->client, &s->op);
 
-    for (unsigned tries = 0; rc == 0 && is_passing(s->op.outcome, tries) && !is_lost(u); tries++) {
+    for (unsigned tries = 0; rc == 0 && is_passing(s->op.outcome, tries) && !is_given_up(u);
+         tries++) {
         rc = sherd_engine_submit(u->client->engine, &s->op);
         if (rc == 0) rc = sherd_client_wait(u->client, &s->op);
     }

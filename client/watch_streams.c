@@ -27,7 +27,7 @@ static bool is_watched(const struct sherd_watch *w, struct sherd_bytes key)
 }
 
 /* Whether the look that makes this node's changes count has still to begin. It finds what stands
- * then: as if the node had begun to tell only now. */
+ * then: as if the node had begun to tell only now (PROTOCOL 11). */
 static bool is_before_look(const struct sherd_watch *w, uint16_t node, uint16_t part)
 {
     bool is_under_way = w->look.is_open && w->look.part == part;

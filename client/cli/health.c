@@ -344,11 +344,11 @@ static int ask_all(struct cli_session *s, struct cli_health *h)
     for (size_t i = 0; i < h->count; i++)
         reports[i].node = (uint16_t)i;
     reports[h->count].node = SHERD_KEEPER;
-    rc = sherd_node_stats_all(s->client, reports, h->count + has_keeper);
+    rc = sherd_node_stats_all(s->client, reports, has_keeper ? h->count + 1 : h->count);
     if (rc < 0) return rc;
     for (size_t i = 0; i < h->count; i++)
-        take_stats((uint16_t)i, cli_stats_parse(reports[i].json), &h->nodes[i]);
-    h->keeper = cli_stats_parse(reports[h->count].json);
+        take_stats((uint16_t)i, cli_stats_take(reports[i].json), &h->nodes[i]);
+    if (has_keeper) h->keeper = cli_stats_take(reports[h->count].json);
     return 0;
 }
 

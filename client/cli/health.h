@@ -4,7 +4,7 @@
 
 #include "client/cli/session.h"
 
-enum { CLI_HEALTH_TIMEOUT_MS = 1000 }; /* for each node */
+enum { CLI_HEALTH_TIMEOUT_MS = 1000 }; /* for all nodes together */
 
 struct cli_node {
     json_t *stats;     /* NULL: it does not answer */

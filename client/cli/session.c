@@ -83,7 +83,7 @@ bool cli_session_has_map(struct cli_session *s)
     return sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
 }
 
-json_t *cli_stats_parse(char *text)
+json_t *cli_stats_take(char *text)
 {
     json_t *stats = text != NULL ? json_loads(text, 0, NULL) : NULL;
 
@@ -97,7 +97,7 @@ json_t *cli_stats_read(struct cli_session *s, uint16_t node)
     char *text = NULL;
 
     (void)sherd_node_stats(s->client, node, &outcome, &text); /* there is a text, or none */
-    return cli_stats_parse(text);
+    return cli_stats_take(text);
 }
 
 json_t *cli_keeper_read(struct cli_session *s)

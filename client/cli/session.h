@@ -31,8 +31,10 @@ int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_o
 /* Whether any node gives one in time. */
 bool cli_session_has_map(struct cli_session *s);
 
+/* Parses an answer, and frees it. NULL: there is none, or it is no JSON. The caller frees. */
+json_t *cli_stats_take(char *text);
+
 /* What a node says of itself, or the keeper; NULL: it does not answer. The caller frees. */
-json_t *cli_stats_parse(char *text); /* which it frees; may be NULL */
 json_t *cli_stats_read(struct cli_session *s, uint16_t node);
 json_t *cli_keeper_read(struct cli_session *s);
 
