@@ -44,8 +44,9 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
     uint32_t voters = f->partition->voters;
     uint8_t promised = sherd_slots_count(f->answers.heard & voters);
     uint8_t failed = sherd_slots_count(f->failed & voters);
-    /* Outbid, it may get its quorum with a higher ballot sooner than from who is late. */
-    uint32_t late = sherd_ballot_is_zero(f->max) ? 0 : env->late & silent(f);
+    bool is_outbid = sherd_ballot_compare(f->max, f->ballot) >= 0;
+    /* A higher ballot can win over who has refused, so who is late is not needed (PROTOCOL 5.1). */
+    uint32_t late = is_outbid ? env->late & silent(f) : 0;
 
     if (failed + sherd_slots_count(late & voters) > quorum.n - quorum.q) {
         end(f, SHERD_FINISHER_AGAIN);

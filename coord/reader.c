@@ -181,11 +181,11 @@ static enum sherd_reader_verdict doubt(const struct sherd_reader *r)
 }
 
 /* Who has stopped answering counts as gone, if the others are a quorum: what they leave in doubt is
- * mostly a write in flight, and a new round tells sooner. */
+ * mostly a write in flight, and a new round tells sooner (PROTOCOL 4). */
 static void pass_by_late(struct sherd_reader *r, const struct sherd_env *env)
 {
     uint32_t late = holders(r) & env->late & ~r->answered;
-    uint32_t others = r->partition->voters & ~r->failed & ~late;
+    uint32_t others = r->partition->voters & (env->reachable | r->answered) & ~r->failed;
 
     if (late == 0 || sherd_slots_count(others) < sherd_partition_quorum(r->partition).r) return;
     r->asked |= late;

@@ -26,11 +26,11 @@ struct sherd_reader {
     const struct sherd_partition *partition;
 
     enum sherd_reader_verdict verdict;
-    uint32_t asked;    /* slots sent a READ */
+    uint32_t asked;    /* slots sent a READ, or passed by as late */
     uint32_t wanted;   /* ... for their shard */
     uint32_t again;    /* ... a second time */
     uint32_t answered; /* latest request answered, or known to stay unanswered */
-    uint32_t failed;   /* STALE, connection lost */
+    uint32_t failed;   /* STALE, connection lost, passed by */
     uint32_t stale;    /* know a newer epoch */
     bool met_damage;   /* a shard came that does not fit its CRC */
     struct sherd_answers answers;

@@ -3,7 +3,7 @@
 enum {
     ABORT_PATIENCE_US = 100000, /* for the proof of death; then Finish settles it */
     COMMIT_PATIENCE_US = 20000,
-    LAST_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
+    LAST_ACK_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
 };
 
 static uint8_t need_of(const struct sherd_writer *w)
@@ -79,18 +79,12 @@ static void abort_attempt(struct sherd_writer *w, const struct sherd_env *env,
     w->due_us = env->now_us + ABORT_PATIENCE_US;
 }
 
-/* Somebody has refused it who may take the next attempt: it met another writer, or a newer map. */
-static bool is_contested(const struct sherd_writer *w)
-{
-    return w->reason != SHERD_REASON_NONE || w->stale != 0;
-}
-
 /* After one refusal the attempt may hang on a silent node. Its writer can still prove it dead and
  * try again; once its holders have finished it, the outcome may be UNCERTAIN. */
 static void forestall_sweep(struct sherd_writer *w, const struct sherd_env *env)
 {
-    uint64_t due_us = env->now_us + LAST_PATIENCE_US;
-    bool is_refused = (w->full & w->voters) != 0 || is_contested(w);
+    uint64_t due_us = env->now_us + LAST_ACK_PATIENCE_US;
+    bool is_refused = ((w->full | w->contested) & w->voters) != 0;
 
     if (is_refused && sherd_slots_count(w->acked) >= w->quorum.k && due_us < w->due_us)
         w->due_us = due_us;
@@ -109,15 +103,22 @@ static void look(struct sherd_writer *w, const struct sherd_env *env, struct she
     if (w->state == SHERD_WRITER_ABORTING && is_proved_dead(w)) end(w, SHERD_WRITER_DEAD);
 }
 
+/* Voters that are late get no PREPARE if the others will do, going by the last attempt: else one
+ * refusal would leave open whether this one is complete, while they are silent (PROTOCOL 3.1). */
+static uint32_t left_out(const struct sherd_writer *w, const struct sherd_env *env)
+{
+    uint32_t unable = w->full | w->ahead | w->damaged | w->stale;
+
+    return is_enough(w, env->reachable & ~unable) ? w->voters & env->late : 0;
+}
+
 void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out)
 {
     w->state = SHERD_WRITER_PREPARING;
     w->verdict = SHERD_WRITER_RUNNING;
-    /* Who has stopped answering is left out if the others can do it. With it, one refusal would
-     * leave open whether the attempt is complete, for as long as it is silent. */
-    w->refusing = w->dead = is_enough(w, env->reachable) ? w->holders & env->late : 0;
-    w->acked = w->stale = w->abort_stale = w->confirmed = 0;
+    w->refusing = w->dead = left_out(w, env);
+    w->acked = w->contested = w->stale = w->abort_stale = w->confirmed = 0;
     w->outvoted = w->is_home_lost = false;
     w->reason = SHERD_REASON_NONE;
     w->full = w->ahead = w->damaged = 0;
@@ -157,12 +158,14 @@ static void on_prepare_answer(struct sherd_writer *w, uint32_t bit, const struct
         w->max = sherd_ballot_max(w->max, a->max);
         note_reason(w, bit, a->reason);
         judge_reason(w);
+        w->contested |= bit & ~(w->full | w->ahead | w->damaged);
         w->refusing |= bit;
         w->dead |= bit; /* it never held this ballot, and never will: PROTOCOL 2, at most once */
     } else if (a->kind == SHERD_STALE) {
         w->refusing |= bit;
         w->dead |= bit; /* in another epoch for good */
         w->stale |= bit;
+        if (a->epoch > w->ballot.epoch) w->contested |= bit;
         if (a->reason == SHERD_REASON_HOME_LOST) w->is_home_lost = true;
     }
 }

@@ -5,7 +5,7 @@
  *
  *     PREPARING --need ACKs--> SETTLING --all reachable, or late--> [COMMITTING] --> COMPLETE
  *         |                                                  (+ COMMIT to all)
- *         '--too many NACKs, or 3/4 of the deadline--> ABORTING --n - dead < k--> DEAD
+ *         '--too many NACKs, or no ACK in time-------> ABORTING --n - dead < k--> DEAD
  *                                          (+ ABORT to all)  |--exposed---------> EXPOSED
  *                                                            '--no proof--------> EXPOSED
  */
@@ -48,12 +48,13 @@ struct sherd_writer {
     enum sherd_writer_state state;
     enum sherd_writer_verdict verdict;
     uint32_t acked;          /* hold it */
-    uint32_t refusing;       /* cannot ACK any more: NACK, STALE, not sent, connection lost */
+    uint32_t refusing;       /* cannot ACK any more: NACK, STALE, left out, not sent, gone */
     uint32_t dead;           /* proved never to hold it, or to hold it no more */
     uint32_t stale;          /* answered STALE to the PREPARE */
     uint32_t abort_stale;    /* answered STALE to the ABORT: proves nothing */
     uint32_t confirmed;      /* answered the COMMIT */
     uint32_t full, ahead;    /* refused for want of room, for their clock */
+    uint32_t contested;      /* refused for another writer, or for a newer epoch */
     uint32_t damaged;        /* refused a shard that came damaged */
     bool outvoted;           /* ABORTING: so many voters refused it that it never was complete */
     bool is_home_lost;       /* some node said so */
@@ -62,8 +63,8 @@ struct sherd_writer {
     uint64_t due_us;
 };
 
-/* After the parent filled the attempt in: PREPARE to all holders, but those that are late and not
- * needed. */
+/* After the parent filled the attempt in: PREPARE to all holders, but voters that are late and not
+ * needed. The writer is zeroed before the first one. */
 void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out);
 

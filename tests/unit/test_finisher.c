@@ -2,7 +2,8 @@
  *   M promised; after = what they hold: - nothing, 5 prepared, 5c committed, 5x without a shard
  *   D as M, and a shard was damaged on its way
  *   N nack (9)   S STALE of a newer epoch   L STALE of this one   g gone   t its timer is due
- *   e its timer, too early   l (first) these are learners   h these are known to be late */
+ *   e its timer, too early   l (first) these are learners   h these are known to be late
+ *   F nack, though the ballot is high enough */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,6 +36,7 @@ static const struct row {
     {"outbid, the late are not awaited",   4, 6, "h0 N1", "again"},
     {"... unless they have promised",      4, 6, "h0 M0=5c N1", "running"},
     {"... or the next round needs them too", 4, 6, "h0 g1 M2345=5c", "running"},
+    {"... as after any other refusal",     4, 6, "h0 F1", "running"},
     {"a newer epoch ends it",              4, 6, "M0=5 S1", "stale"},
     {"a STALE of this one does not",       4, 6, "L0 M12345=5c", "clean 5"},
     {"an answer twice counts once",        4, 6, "M0000000=5c", "running"},
@@ -86,7 +88,7 @@ static void answer(const char *word, uint8_t slot)
     const char *held = strchr(word, '=');
     bool promises = *word == 'M' || *word == 'D';
 
-    a.kind = promises ? SHERD_PROMISED : *word == 'N' ? SHERD_NACK : SHERD_STALE;
+    a.kind = promises ? SHERD_PROMISED : strchr("NF", *word) ? SHERD_NACK : SHERD_STALE;
     if (*word == 'D') a.flags = SHERD_ANSWER_DAMAGED;
     while (promises && *++held && *held != ' ' && *held != '-')
         held = parse_entry(held, &a.entries[a.entry_count++]) - 1;
@@ -144,6 +146,7 @@ static void run_row(void **state)
     env = (struct sherd_env){.now_us = 1};
     memset(&f, 0, sizeof(f));
     f.partition = &partition;
+    f.ballot = (struct sherd_ballot){.clock = strchr(row->events, 'F') ? 10 : 8, .epoch = 1};
     sherd_finisher_lend(&f, promised, sizeof(promised));
     sherd_finisher_start(&f, &env, &out);
     assert_int_equal(out.count, 1); /* everybody, with shards: they may be needed */

@@ -94,6 +94,7 @@ static const struct row {
     {"all: and the late",                 1, 3, VALUE | ALL | LATE(4), 3, "R01=5c", "0~12 -", "complete 5"},
     {"in doubt, the late are not asked",  1, 3, VALUE | LATE(4), 3, "R0=5 R1=-", "0~1 - -", "possible 5"},
     {"... unless the quorum needs them",  1, 3, VALUE | LATE(4), 3, "g0 R1=5c R2=5c", "0~1 2 - -", "complete 5"},
+    {"... as when the third is down",     1, 3, VALUE | LATE(1), 2, "R1=5c R0=5cm", "1~0 - -", "complete 5"},
     {"all: not for ever",                 1, 3, VALUE | ALL, 7, "R01=5c z", "0~12 - -", "complete 5"},
 };
 /* clang-format on */

@@ -2,7 +2,7 @@
  *   answers, one letter a slot in turn (0, 1 ... n-1, 0 ...):
  *     A ack  N nack  F nack(full)  K nack(clock)  S stale  B aborted  X aborted, exposed
  *     C nack(damaged)  n a nack to the PREPARE that comes late  U never sent  G connection lost
- *     L is not reachable any more  - nothing
+ *     L is not reachable any more  s stale, and knows no newer epoch  - nothing
  *     and, for no slot: T its timer is due  E its timer, too early  D much later
  *     W nobody was sent it  M a second later
  *   effects: p PREPARE  c COMMIT  a ABORT, a group per event */
@@ -53,6 +53,8 @@ static const struct row {
     {"... and k hold it",                  6, 4, false, "AAFAM",      "p.....",     "running",  0},
     {"... or one has a higher ballot",     6, 4, false, "AANAAM",     "p......a",   "running",  0},
     {"... or a newer map",                 6, 4, false, "AASAAM",     "p......a",   "running",  0},
+    {"... not if one is only behind",      6, 4, false, "AAsAAM",     "p......",    "running",  0},
+    {"... or has a wrong clock",           6, 4, false, "AAKAAM",     "p......",    "running",  0},
     {"what comes after is ignored",        3, 2, false, "AAANNN",     "p...c...",   "complete", 0},
     {"a conditional one needs f: all of 1+2", 3, 1, true, "AA",       "p..",        "running",  0},
     {"... and waits for the COMMIT",       3, 1, true,  "AAA",        "p...c",      "running",  0},
@@ -87,8 +89,9 @@ static struct sherd_answer answer_of(char c)
     struct sherd_answer a = {.flags = SHERD_ANSWER_VOTE};
 
     a.kind = strchr("A", c) ? SHERD_ACK : strchr("NFKCn", c) ? SHERD_NACK : SHERD_ABORTED;
-    if (c == 'S') a.kind = SHERD_STALE;
-    if (c == 'S') a.reason = SHERD_REASON_EPOCH;
+    if (c == 'S' || c == 's') a.kind = SHERD_STALE;
+    if (c == 'S' || c == 's') a.reason = SHERD_REASON_EPOCH;
+    if (c == 'S') a.epoch = 1;
     if (c == 'K') a.reason = SHERD_REASON_CLOCK;
     if (c == 'N' || c == 'n') a.reason = SHERD_REASON_BALLOT;
     if (c == 'C') a.reason = SHERD_REASON_DAMAGED;
@@ -233,6 +236,17 @@ static void unless_it_is_needed(void **state)
     assert_int_equal(w.dead, 0);
 }
 
+static void or_another_has_refused_for_good(void **state)
+{
+    struct sherd_writer w = start_beside_the_late(0x3e);
+
+    (void)state;
+    feed(&w, 'K', 1);
+    out.count = 0;
+    sherd_writer_start(&w, &env, &out);
+    assert_int_equal(out.list[0].slots, 0x3f);
+}
+
 /* 1+2: two vote, and a third learns. */
 static struct sherd_writer start_with_a_learner(void)
 {
@@ -337,6 +351,7 @@ int main(void)
         cmocka_unit_test(so_is_what_may_expire),
         cmocka_unit_test(who_is_late_is_left_out),
         cmocka_unit_test(unless_it_is_needed),
+        cmocka_unit_test(or_another_has_refused_for_good),
         cmocka_unit_test(learners_do_not_hold_a_lock),
         cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
         cmocka_unit_test(no_room_for_a_lock_is_called_full),
