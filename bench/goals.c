@@ -135,8 +135,8 @@
 
 #define DEATH(what, ack)                                                                           \
     {12, "operations that fail while a node dies and comes back empty" what, "failed",             \
-     .ours = {BENCH_SIX, "run -w a --target 2500 --at 33% kill:3 --at 66% start-empty:3" ack,      \
-              "--value 1KiB --records 10000 --verify"},                                            \
+     .ours = {BENCH_SIX, "run -w a --target 2500 --at 33% kill:3 --at 66% start-empty:3"           \
+              " --verify" ack, "--value 1KiB --records 10000"},                                    \
      .sense = BENCH_IN_NO_RUN}
 
 const struct bench_goal bench_goals[] = {
