@@ -167,8 +167,11 @@ static void try_key(struct sherd_repairs *q, struct repair *r, const struct sher
         sherd_jobs_start(t->jobs, SHERD_OP_REPAIR, key, r->value_size, on_repaired, r) == 0) {
         r->running = true;
         r->again = false;
+        r->since_ms = t->now_ms;
         q->running++;
     } else if (is_overdue || (!is_heard && t->now_ms < q->outage_until_ms)) {
+        /* By then each key has had its turn. It holds for all silent nodes: that only costs work.
+         */
         if (!is_heard) q->outage_until_ms = t->now_ms + AGAIN_MS_MAX;
         leave_to_pass(q, r, t);
     } else {

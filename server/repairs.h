@@ -2,7 +2,8 @@
  *
  * Bounded. What does not fit any more marks its partition instead, for a pass over all of it; so
  * do keys that go on failing, but for a few. A key is not tried while a holder of its partition is
- * silent: that could not succeed. */
+ * silent: that could not succeed. When that has kept the queue full for a minute, all such keys
+ * mark their partitions, and so do those that follow them. */
 #ifndef SHERD_SERVER_REPAIRS_H
 #define SHERD_SERVER_REPAIRS_H
 

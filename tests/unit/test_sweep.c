@@ -321,6 +321,16 @@ static struct sherd_repairs *waiting_repairs(struct world *w)
     return q;
 }
 
+/* A second after one was added, so much later. */
+static uint32_t count_with_one_more(struct world *w, struct sherd_repairs *q, uint64_t later_ms)
+{
+    w->turn.now_ms += later_ms;
+    sherd_repairs_add(q, (struct sherd_bytes){"k", 1}, 0, &w->turn);
+    w->turn.now_ms += 1000;
+    sherd_repairs_turn(q, &w->sealed, &w->turn);
+    return sherd_repairs_count(q);
+}
+
 static void repairs_that_wait_too_long_make_room_for_others(void **state)
 {
     struct world *w = *state;
@@ -333,15 +343,9 @@ static void repairs_that_wait_too_long_make_room_for_others(void **state)
     sherd_repairs_turn(q, &w->sealed, &w->turn);
     assert_int_equal(sherd_repairs_count(q), 0);
     assert_int_not_equal(w->progress.rescan_asked[0], 0);
-
-    /* Those that were queued behind them do not wait as long again; those of another outage do. */
-    for (unsigned is_later = 0; is_later <= 1; is_later++) {
-        w->turn.now_ms += is_later ? 10000 : 1000;
-        sherd_repairs_add(q, (struct sherd_bytes){"k", 1}, 0, &w->turn);
-        w->turn.now_ms += 1000;
-        sherd_repairs_turn(q, &w->sealed, &w->turn);
-        assert_int_equal(sherd_repairs_count(q), is_later);
-    }
+    for (unsigned i = 0; i < 5; i++) /* those that were queued behind do not wait as long again */
+        assert_int_equal(count_with_one_more(w, q, 1000), 0);
+    assert_int_equal(count_with_one_more(w, q, 10000), 1); /* that of another outage does */
     sherd_repairs_free(q);
 }
 
