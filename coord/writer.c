@@ -79,6 +79,15 @@ static void abort_attempt(struct sherd_writer *w, const struct sherd_env *env,
     w->due_us = env->now_us + ABORT_PATIENCE_US;
 }
 
+/* Who may still ACK, and is waited for. A transaction's write is dead without proof, so it gives up
+ * who is late as soon as it meets a rival: the next try may do without them. */
+static uint32_t awaited(const struct sherd_writer *w, const struct sherd_env *env)
+{
+    bool gives_up = w->is_provisional && (w->contested & w->voters) != 0;
+
+    return ~w->refusing & ~(gives_up ? env->late & ~w->acked : 0);
+}
+
 /* After one refusal the attempt may hang on a silent node. Its writer can still prove it dead and
  * try again; once its holders have finished it, the outcome may be UNCERTAIN. */
 static void forestall_sweep(struct sherd_writer *w, const struct sherd_env *env)
@@ -98,7 +107,7 @@ static void look(struct sherd_writer *w, const struct sherd_env *env, struct she
     }
     if (w->state == SHERD_WRITER_PREPARING) forestall_sweep(w, env);
     if (w->state == SHERD_WRITER_SETTLING && is_settled(w, env)) commit(w, env, out);
-    if (w->state == SHERD_WRITER_PREPARING && !is_enough(w, ~w->refusing))
+    if (w->state == SHERD_WRITER_PREPARING && !is_enough(w, awaited(w, env)))
         abort_attempt(w, env, out);
     if (w->state == SHERD_WRITER_ABORTING && is_proved_dead(w)) end(w, SHERD_WRITER_DEAD);
 }
@@ -107,8 +116,9 @@ static void look(struct sherd_writer *w, const struct sherd_env *env, struct she
  * refusal would leave open whether this one is complete, while they are silent (PROTOCOL 3.1). */
 static uint32_t left_out(const struct sherd_writer *w, const struct sherd_env *env)
 {
-    uint32_t unable = w->full | w->ahead | w->damaged | w->stale;
+    uint32_t unable = w->full | w->ahead | w->damaged | (w->stale & ~w->contested);
 
+    if (w->is_provisional) return 0; /* it has no last attempt to go by: see awaited() */
     return is_enough(w, env->reachable & ~unable) ? w->voters & env->late : 0;
 }
 

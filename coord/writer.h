@@ -64,7 +64,7 @@ struct sherd_writer {
 };
 
 /* After the parent filled the attempt in: PREPARE to all holders, but voters that are late and not
- * needed. The writer is zeroed before the first one. */
+ * needed. For that it reads who refused the last attempt: zero it before the first. */
 void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out);
 

@@ -238,13 +238,30 @@ static void unless_it_is_needed(void **state)
 
 static void or_another_has_refused_for_good(void **state)
 {
-    struct sherd_writer w = start_beside_the_late(0x3e);
-
     (void)state;
-    feed(&w, 'K', 1);
-    out.count = 0;
-    sherd_writer_start(&w, &env, &out);
-    assert_int_equal(out.list[0].slots, 0x3f);
+    for (const char *refusal = "FKCsNS"; *refusal; refusal++) {
+        struct sherd_writer w = start_beside_the_late(0x3e);
+
+        feed(&w, *refusal, 1);
+        out.count = 0;
+        sherd_writer_start(&w, &env, &out);
+        assert_int_equal(out.list[0].slots, strchr("NS", *refusal) ? 0x3e : 0x3f);
+    }
+}
+
+static void a_lock_gives_up_the_late_only_for_a_rival(void **state)
+{
+    (void)state;
+    for (const char *refusal = "FN"; *refusal; refusal++) {
+        struct sherd_writer w = start_beside_the_late(0x3e);
+
+        w.is_provisional = true;
+        out.count = 0;
+        sherd_writer_start(&w, &env, &out);
+        assert_int_equal(out.list[0].slots, 0x3f);
+        feed(&w, *refusal, 1);
+        assert_int_equal(w.verdict, *refusal == 'N' ? SHERD_WRITER_DEAD : SHERD_WRITER_RUNNING);
+    }
 }
 
 /* 1+2: two vote, and a third learns. */
@@ -352,6 +369,7 @@ int main(void)
         cmocka_unit_test(who_is_late_is_left_out),
         cmocka_unit_test(unless_it_is_needed),
         cmocka_unit_test(or_another_has_refused_for_good),
+        cmocka_unit_test(a_lock_gives_up_the_late_only_for_a_rival),
         cmocka_unit_test(learners_do_not_hold_a_lock),
         cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
         cmocka_unit_test(no_room_for_a_lock_is_called_full),
