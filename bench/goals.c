@@ -72,7 +72,7 @@
      .beside = {BENCH_ALONE, "ceiling --" kind " --batch " batch, ""}, CONTROL}
 
 #define REDIS_WAIT(size, records, number)                                                          \
-    {3, "set " size ", beside redis-wait; all nodes", SETS_BESIDE,                        \
+    {3, "set " size ", beside redis-wait; all nodes", SETS_BESIDE,                                 \
      .ours = {BENCH_SIX, "compare --runs 1 --with redis-wait", records}, AT_LEAST(number)},        \
     {3, "set " size ", beside redis-wait; a quorum", SETS_BESIDE,                                  \
      .ours = {BENCH_SIX, "compare --runs 1 --quorum --with redis-wait", records}, AT_LEAST(number)}
@@ -216,7 +216,8 @@ const struct bench_goal bench_goals[] = {
      AT_LEAST(50000)},
     {9, "rebuild of 1 KiB values, keys/s: a million beside 200 000", "keys_s",
      .ours = {BENCH_UNLIMITED, "rebuild --runs 1", "--value 1KiB --records 1000000"},
-     .beside = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"}, CONTROL},
+     .beside = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"},
+     CONTROL},
 
     REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS),
     REBUILD_CONTROLS("at 400 a second during a rebuild", "run -w a --target 400", "warmup"),

@@ -62,7 +62,7 @@ size_t bench_median(const double *numbers, size_t count)
     return find_rank(numbers, count, (count - 1) / 2);
 }
 
-/* Between the two in the middle, if there are two: either one would favour a side. */
+/* Either of two in the middle would favour a side. */
 static double middle_of(const double *numbers, size_t count)
 {
     size_t lower = bench_median(numbers, count), upper = find_rank(numbers, count, count / 2);

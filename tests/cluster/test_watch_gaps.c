@@ -184,8 +184,10 @@ static void write_far_ahead(struct scene *s)
     static struct sherd_op ops[BATCH];
 
     for (unsigned done = 0, salt = 0; done < KEYS; done += BATCH) {
-        for (unsigned i = 0; i < BATCH; i += partition_of(names[i]) >= HALF) {
-            snprintf(names[i], NAME_SIZE, "w%x", salt++);
+        for (unsigned i = 0; i < BATCH; i++) {
+            do {
+                snprintf(names[i], NAME_SIZE, "w%x", salt++);
+            } while (partition_of(names[i]) < HALF);
             ops[i] = (struct sherd_op){.kind = SHERD_OP_SET, .key = text(names[i])};
         }
         write_all(s, ops, BATCH);
