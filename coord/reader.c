@@ -4,6 +4,7 @@ enum {
     GIVE_UP_US = 500000,      /* a request or its answer may be lost: ask all again */
     ALL_PATIENCE_US = 300000, /* ask_all: how long to wait for the last */
     GRACE_US = 10000,         /* POSSIBLE: for slots that were asked and are silent */
+    STUCK_ROUNDS_MAX = 2,     /* each of so many doubles the patience of the next */
 };
 
 static uint8_t farthest(const struct sherd_partition *p, uint32_t slots, uint16_t first_node)
@@ -55,7 +56,9 @@ static void ask(struct sherd_reader *r, uint32_t slots, uint32_t shards, struct 
 
 static void give_up_later(struct sherd_reader *r, const struct sherd_env *env)
 {
-    r->give_up_us = env->now_us + (r->ask_all ? ALL_PATIENCE_US : GIVE_UP_US);
+    uint64_t patience_us = r->ask_all ? ALL_PATIENCE_US : GIVE_UP_US;
+
+    r->give_up_us = env->now_us + (patience_us << r->stuck_rounds);
 }
 
 static void hedge_later(struct sherd_reader *r, const struct sherd_env *env)
@@ -91,8 +94,27 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     ask(r, shards | others, shards, out);
 }
 
+/* A quorum has not settled it, and showed the same as the last time: no write is in flight, and
+ * only the other slots can help, however long they take. */
+static void count_stuck_round(struct sherd_reader *r)
+{
+    uint8_t heard = sherd_slots_count(r->answers.heard & r->partition->voters);
+    struct sherd_ballot highest = r->answers.count ? r->answers.seen[0].ballot : SHERD_BALLOT_ZERO;
+
+    if (r->choice.verdict != SHERD_CHOICE_WAIT || heard < sherd_partition_quorum(r->partition).r ||
+        !sherd_ballot_equal(highest, r->last_highest))
+        r->stuck_rounds = 0;
+    else if (r->stuck_rounds < STUCK_ROUNDS_MAX)
+        r->stuck_rounds++;
+    r->last_highest = highest;
+}
+
 static void end(struct sherd_reader *r, enum sherd_reader_verdict verdict)
 {
+    if (verdict == SHERD_READER_AGAIN)
+        count_stuck_round(r);
+    else
+        r->stuck_rounds = 0;
     r->verdict = verdict;
     r->due_us = UINT64_MAX;
 }
@@ -187,6 +209,7 @@ static void pass_by_late(struct sherd_reader *r, const struct sherd_env *env)
     uint32_t late = holders(r) & env->late & ~r->answered;
     uint32_t others = r->partition->voters & (env->reachable | r->answered) & ~r->failed;
 
+    if (r->stuck_rounds > 0) return;
     if (late == 0 || sherd_slots_count(others) < sherd_partition_quorum(r->partition).r) return;
     r->asked |= late;
     r->failed |= late;

@@ -33,6 +33,9 @@ struct sherd_reader {
     uint32_t failed;   /* STALE, connection lost, passed by */
     uint32_t stale;    /* know a newer epoch */
     bool met_damage;   /* a shard came that does not fit its CRC */
+    /* These two last from round to round: zero them before the first. */
+    uint8_t stuck_rounds;             /* in a row, that only who was not heard could have settled */
+    struct sherd_ballot last_highest; /* of the last round that ended AGAIN */
     struct sherd_answers answers;
     struct sherd_choice choice;
     uint64_t give_up_us, due_us;

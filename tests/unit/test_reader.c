@@ -4,7 +4,7 @@
  *     R answer   S STALE of a newer epoch   L STALE of the same   N nack   F nack, full   g gone
  *     D as R, and a shard was damaged on its way
  *     t its timer is due   e its timer, too early   h ten, i four milliseconds later
- *     z half a second later   w the same, and nobody looks at the clock
+ *     z half a second later   w the same, and nobody looks at the clock   n a new round
  *   asked: a group per event, - for nobody; slots that are asked for metadata only after a ~ */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -95,6 +95,10 @@ static const struct row {
     {"in doubt, the late are not asked",  1, 3, VALUE | LATE(4), 3, "R0=5 R1=-", "0~1 - -", "possible 5"},
     {"... unless the quorum needs them",  1, 3, VALUE | LATE(4), 3, "g0 R1=5c R2=5c", "0~1 2 - -", "complete 5"},
     {"... as when the third is down",     1, 3, VALUE | LATE(1), 2, "R1=5c R0=5cm", "1~0 - -", "complete 5"},
+    {"... or nobody else has the shard",  1, 3, VALUE | LATE(4), 3, "R01=5cx n R01=5cx n R01=5cx z R2=5c", "0~1 - 0~1 - 0~1 2 - -", "complete 5"},
+    {"... but not for ever",              1, 3, VALUE | LATE(4) | BEHIND(4), 3, "R01=5cx n R01=5cx n R01=5cx z z", "0~1 - 0~1 - 0~1 2 - -", "again"},
+    {"... though longer the next time",   1, 3, VALUE | LATE(4), 3, "R01=5cx n R01=5cx n R01=5cx t t n R01=5cx z z z", "0~1 - 0~1 - 0~1 2 - - 0~1 2 - - -", "running"},
+    {"... nor while the key is written",  1, 3, VALUE | LATE(4), 3, "R01=5cx n R01=6cx n R01=7cx", "0~1 - 0~1 - 0~1 -", "again"},
     {"all: not for ever",                 1, 3, VALUE | ALL, 7, "R01=5c z", "0~12 - -", "complete 5"},
 };
 /* clang-format on */
@@ -162,6 +166,7 @@ static void happen(const char *word)
     if (*word == 'h') env.now_us += 10000;
     if (*word == 'i') env.now_us += 4000;
     if (*word == 'z' || *word == 'w') env.now_us += 500000;
+    if (*word == 'n') sherd_reader_start(&r, &env, &out);
     if (strchr("tehiz", *word)) sherd_reader_timer(&r, &env, &out);
     for (const char *digit = word + 1; *digit >= '0' && *digit <= '5'; digit++) {
         uint8_t slot = (uint8_t)(*digit - '0');
