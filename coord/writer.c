@@ -4,6 +4,7 @@ enum {
     ABORT_PATIENCE_US = 100000, /* for the proof of death; then Finish settles it */
     COMMIT_PATIENCE_US = 20000,
     LAST_ACK_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
+    LASTING_STALES = 16, /* with their pauses 0.4 s: to seal an epoch takes some ms */
 };
 
 static uint8_t need_of(const struct sherd_writer *w)
@@ -116,7 +117,8 @@ static void look(struct sherd_writer *w, const struct sherd_env *env, struct she
  * refusal would leave open whether this one is complete, while they are silent (PROTOCOL 3.1). */
 static uint32_t left_out(const struct sherd_writer *w, const struct sherd_env *env)
 {
-    uint32_t unable = w->full | w->ahead | w->damaged | (w->stale & ~w->contested);
+    uint32_t unable =
+        w->full | w->ahead | w->damaged | (w->stales == LASTING_STALES ? w->stale : 0);
 
     if (w->is_provisional) return 0; /* it has no last attempt to go by: see awaited() */
     return is_enough(w, env->reachable & ~unable) ? w->voters & env->late : 0;
@@ -127,6 +129,10 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
 {
     w->state = SHERD_WRITER_PREPARING;
     w->verdict = SHERD_WRITER_RUNNING;
+    if ((w->stale & w->voters & ~w->contested) == 0)
+        w->stales = 0;
+    else if (w->stales < LASTING_STALES)
+        w->stales++;
     w->refusing = w->dead = left_out(w, env);
     w->acked = w->contested = w->stale = w->abort_stale = w->confirmed = 0;
     w->outvoted = w->is_home_lost = false;

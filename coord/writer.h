@@ -58,6 +58,7 @@ struct sherd_writer {
     uint32_t damaged;        /* refused a shard that came damaged */
     bool outvoted;           /* ABORTING: so many voters refused it that it never was complete */
     bool is_home_lost;       /* some node said so */
+    uint8_t stales;          /* attempts in a row before this, for which a voter was not ready */
     uint8_t reason;          /* of the most telling NACK: enum sherd_reason */
     struct sherd_ballot max; /* highest ballot that a NACK named */
     uint64_t due_us;

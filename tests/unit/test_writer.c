@@ -245,8 +245,30 @@ static void or_another_has_refused_for_good(void **state)
         feed(&w, *refusal, 1);
         out.count = 0;
         sherd_writer_start(&w, &env, &out);
-        assert_int_equal(out.list[0].slots, strchr("NS", *refusal) ? 0x3e : 0x3f);
+        assert_int_equal(out.list[0].slots, strchr("sNS", *refusal) ? 0x3e : 0x3f);
     }
+}
+
+/* To whom the attempt after these refusals of slot 1 goes. */
+static uint32_t asked_after(const char *refusals)
+{
+    struct sherd_writer w = start_beside_the_late(0x3e);
+
+    for (; *refusals; refusals++) {
+        feed(&w, *refusals, 1);
+        out.count = 0;
+        sherd_writer_start(&w, &env, &out);
+    }
+    return out.list[0].slots;
+}
+
+static void or_has_long_been_unready(void **state)
+{
+    (void)state;
+    assert_int_equal(asked_after("sssssssssssssss"), 0x3e);
+    assert_int_equal(asked_after("ssssssssssssssss"), 0x3f);
+    assert_int_equal(asked_after("sssssssssssssssss"), 0x3f);
+    assert_int_equal(asked_after("ssssssssSssssssss"), 0x3e);
 }
 
 static void a_lock_gives_up_the_late_only_for_a_rival(void **state)
@@ -369,6 +391,7 @@ int main(void)
         cmocka_unit_test(who_is_late_is_left_out),
         cmocka_unit_test(unless_it_is_needed),
         cmocka_unit_test(or_another_has_refused_for_good),
+        cmocka_unit_test(or_has_long_been_unready),
         cmocka_unit_test(a_lock_gives_up_the_late_only_for_a_rival),
         cmocka_unit_test(learners_do_not_hold_a_lock),
         cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
