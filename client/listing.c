@@ -273,12 +273,32 @@ static bool is_stale(const struct sherd_listing *l)
 }
 
 /* A key that nobody showed may exist nevertheless, if those who were not heard may hold it. */
-bool sherd_listing_is_whole(const struct sherd_listing *l)
+static bool is_whole_from(const struct sherd_listing *l, uint32_t heard)
 {
     const struct sherd_map *map = sherd_engine_map(l->engine);
 
-    return sherd_choose_is_absent(sherd_map_partition(map, l->options.partition), l->heard,
+    return sherd_choose_is_absent(sherd_map_partition(map, l->options.partition), heard,
                                   l->engine->wall_ms);
+}
+
+bool sherd_listing_is_whole(const struct sherd_listing *l) { return is_whole_from(l, l->heard); }
+
+/* Who has become late since its page was asked for is given up, if the others will do. */
+static void pass_by_late(struct sherd_listing *l)
+{
+    uint32_t late = 0;
+
+    for (uint8_t i = 0; i < l->stream_count; i++) {
+        const struct stream *s = l->streams[i];
+        if (s->state == STREAM_WAITING && !sherd_engine_is_reachable(l->engine, s->node))
+            late |= sherd_slot(s->slot);
+    }
+    if (late == 0 || !is_whole_from(l, l->heard & ~late)) return;
+    for (uint8_t i = 0; i < l->stream_count; i++) {
+        if (!sherd_slots_has(late, l->streams[i]->slot)) continue;
+        sherd_engine_cancel(l->engine, l->streams[i]);
+        silence(l->streams[i]);
+    }
 }
 
 static bool hears_too_few(const struct sherd_listing *l)
@@ -295,6 +315,7 @@ static enum sherd_listing_state end_of(const struct sherd_listing *l)
 
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out)
 {
+    if (l->options.passes_by_late) pass_by_late(l);
     for (;;) {
         enum sherd_listing_state state = advance(l);
         struct stream *lowest;

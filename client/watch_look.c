@@ -96,7 +96,8 @@ static int begin(struct sherd_watch *w)
     struct sherd_watch_look *l = &w->look;
     struct sherd_listing_options options = {
         .prefix = {w->prefix, w->prefix_size},
-          .timeout_ms = w->client->timeout_ms
+        .passes_by_late = true,
+        .timeout_ms = w->client->timeout_ms,
     };
     uint16_t part = next_part(w);
     int rc = 0;

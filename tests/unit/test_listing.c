@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "client/engine_parts.h"
 #include "client/listing.h"
 #include "tests/support/client_fixture.h"
 
@@ -114,6 +115,42 @@ static void slots_that_are_named_are_enough_and_all_needed(void **state)
     assert_int_equal(list_slots(f, 0x3f), SHERD_LISTING_FAILED);
 }
 
+/* What a listing says within `limit_ms` when `count` nodes turn out late after they were asked. */
+static enum sherd_listing_state list_beside_late(struct fixture *f, uint16_t count, int limit_ms)
+{
+    const struct sherd_listing_options options = {.passes_by_late = true, .timeout_ms = 60000};
+    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_listing *l = NULL;
+    struct sherd_listed listed;
+    enum sherd_listing_state state;
+
+    greet_all(f);
+    ps->tick_us = UINT64_MAX; /* nobody is judged */
+    for (uint16_t node = 0; node < count; node++)
+        atomic_store(&f->cluster->modes[node], FAKE_SILENT);
+    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    assert_int_equal(sherd_listing_next(l, &listed), SHERD_LISTING_WAIT);
+    for (uint16_t node = 0; node < count; node++)
+        sherd_peers_of(ps, node)->late = true;
+    state = sherd_listing_next(l, &listed);
+    for (int ms = 0; state == SHERD_LISTING_WAIT && ms < limit_ms; ms++) {
+        assert_true(sherd_engine_poll(f->client->engine, 1) >= 0);
+        state = sherd_listing_next(l, &listed);
+    }
+    sherd_listing_close(l);
+    return state;
+}
+
+static void a_page_is_not_awaited_from_who_has_become_late(void **state)
+{
+    assert_int_equal(list_beside_late(*state, 2, 10000), SHERD_LISTING_END);
+}
+
+static void unless_the_others_are_too_few(void **state)
+{
+    assert_int_equal(list_beside_late(*state, 3, 10), SHERD_LISTING_WAIT);
+}
+
 /* Else a long way without a key would also count as time in which nothing moved. */
 static void a_scan_that_found_nothing_goes_on_under_a_new_map(void **state)
 {
@@ -171,6 +208,8 @@ int main(void)
         ON_CLUSTER(one_node_has_it_give_way_or_hurry),
         ON_CLUSTER(a_silent_node_has_it_give_way_no_more),
         ON_CLUSTER(slots_that_are_named_are_enough_and_all_needed),
+        ON_CLUSTER(a_page_is_not_awaited_from_who_has_become_late),
+        ON_CLUSTER(unless_the_others_are_too_few),
         ON_CLUSTER(a_scan_that_found_nothing_goes_on_under_a_new_map),
         ON_CLUSTER(a_scan_passes_no_key_that_may_be_missing),
         ON_CLUSTER(pages_from_before_an_epoch_was_clean_are_stale),
