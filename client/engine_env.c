@@ -66,17 +66,20 @@ bool sherd_engine_are_all_well(const struct sherd_engine *e)
     if (!e->map || e->map->has_earlier_lives) return false;
     for (uint16_t node = 0; node < e->map->map->node_count; node++) {
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, node);
-        if (!sherd_peer_is_reachable(peer, false) || peer->slow ||
+        if (!sherd_peer_is_reachable(peer, false) || peer->slow || peer->overdue ||
             peer->incarnation != e->map->map->nodes[node].incarnation)
             return false;
     }
     return true;
 }
 
-static void look_at_each(const struct sherd_engine *e, const struct sherd_map *map,
-                         const struct sherd_partition *p, bool stragglers_too,
-                         struct sherd_env *env)
+/* Returns the slots that are overdue. */
+static uint32_t look_at_each(const struct sherd_engine *e, const struct sherd_map *map,
+                             const struct sherd_partition *p, bool stragglers_too,
+                             struct sherd_env *env)
 {
+    uint32_t overdue = 0;
+
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
@@ -85,7 +88,9 @@ static void look_at_each(const struct sherd_engine *e, const struct sherd_map *m
             continue;
         env->reachable |= sherd_slot(slot);
         if (peer->slow) env->slow |= sherd_slot(slot);
+        if (peer->overdue) overdue |= sherd_slot(slot);
     }
+    return overdue;
 }
 
 /* Sets which slots of the key's partition can be reached, which are slow, and which late. */
@@ -95,13 +100,17 @@ static void look_at_nodes(const struct sherd_engine *e, const struct sherd_opera
     const struct sherd_map *map = map_of_step(e, op);
     const struct sherd_partition *p =
         map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
+    uint32_t overdue = 0, prompt;
 
     if (e->are_all_well && map == e->map->map)
         env->reachable = sherd_partition_holders(p);
     else
-        look_at_each(e, map, p, counts_stragglers(op), env);
+        overdue = look_at_each(e, map, p, counts_stragglers(op), env);
+    prompt = env->reachable & ~env->slow & ~overdue;
     if (op->phase == SHERD_PHASE_IDLE && op->goal != SHERD_GOAL_SET && shares_messages(e, op))
-        env->favoured = sherd_reader_favoured(p, env->reachable & ~env->slow, first_node(e, map));
+        env->favoured = sherd_reader_favoured(p, prompt, first_node(e, map));
+    else if (overdue != 0) /* of a cache too: at worst a round trip more, for shed parity */
+        env->favoured = prompt;
 }
 
 /* Nodes answer in order: who has not answered a later PING is behind. It is worth waiting for only

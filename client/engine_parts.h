@@ -191,7 +191,7 @@ void sherd_runs_fini(struct sherd_engine *e);
 
 /* engine_env.c */
 uint64_t sherd_engine_random(struct sherd_engine *e);
-/* Whether all holders can be reached, in the lives that the map knows, and none is slow. */
+/* Whether all holders can be reached, in the lives that the map knows, none slow or overdue. */
 bool sherd_engine_are_all_well(const struct sherd_engine *e);
 void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
                    const struct sherd_event *event, struct sherd_env *env);

@@ -449,13 +449,19 @@ static void mark_stragglers(struct sherd_engine *e, const struct sherd_run *run)
     }
 }
 
-/* Whether who keeps a read waiting is slow is known as soon as it answers a PING, or does not. */
+/* Whether who keeps a read waiting is slow is known as soon as it answers a PING, or does not.
+ * Until then new reads ask others, if those are enough: each would wait for its own hedge. */
 static void ping_silent(struct sherd_engine *e, const struct sherd_run *run)
 {
+    struct sherd_quorum quorum = sherd_partition_quorum(run->op.partition);
+    bool are_few = sherd_slots_count(run->first_silent) <= quorum.n - quorum.r;
+
     for (uint32_t rest = run->first_silent; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         struct sherd_peer *peer = sherd_peers_of(&e->peers, run->op.partition->node[slot]);
-        if (peer && peer->ping_count == 0) sherd_peer_ping(&e->peers, peer);
+        if (!peer || peer->state != SHERD_PEER_READY) continue;
+        if (are_few) peer->overdue = true;
+        if (peer->ping_count == 0) sherd_peer_ping(&e->peers, peer);
     }
 }
 

@@ -48,7 +48,7 @@ static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
     p->ping_count = 0;
     p->unanswered = 0;
     p->answered_bytes = p->sent_bytes;
-    p->late = p->straggling = p->slow = false;
+    p->late = p->straggling = p->slow = p->overdue = false;
     p->peak_us = p->least_us = 0;
     p->wave = (struct sherd_wave){0};
     sherd_outbox_reset(&p->outbox);
@@ -192,7 +192,8 @@ uint64_t sherd_peers_gather_until(const struct sherd_peers *ps)
     for (size_t i = 0; i < ps->count; i++) {
         const struct sherd_peer *p = ps->list[i];
         if (p->queued_count >= SHERD_WAVE_REQUESTS_MAX) return 0;
-        if (!p->slow && sherd_wave_is_awaited(&p->wave, ps->now_us)) is_awaited = true;
+        if (!p->slow && !p->overdue && sherd_wave_is_awaited(&p->wave, ps->now_us))
+            is_awaited = true;
     }
     return is_awaited && until_us > ps->now_us ? until_us : 0;
 }
@@ -236,15 +237,11 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
 {
     for (unsigned i = 0; i < p->ping_count; i++) {
         const struct sherd_ping *ping = &p->pings[(p->ping_first + i) % SHERD_PINGS_MAX];
-        uint64_t took_us = ps->polled_us - ping->polled_us;
-        uint64_t real_us = ps->now_us - ping->now_us; /* a pause of the owner cannot shorten this */
         if (ping->id != a->id) continue;
         p->answered_bytes = ping->bytes;
         if (ping->now_us > ps->ponged_us) ps->ponged_us = ping->now_us;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
-        sherd_peer_note_round_trip(p, took_us);
-        if (p->least_us == 0 || real_us < p->least_us) p->least_us = real_us;
-        if (took_us <= ps->straggler_us) p->straggling = false;
+        sherd_peer_note_pong(ps, p, ping);
         p->ping_first = (p->ping_first + i + 1) % SHERD_PINGS_MAX;
         p->ping_count -= i + 1;
         break;

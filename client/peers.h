@@ -73,6 +73,7 @@ struct sherd_peer {
     uint64_t peak_us;
     uint64_t least_us; /* ... and this session's shortest, in real time; 0: there was none */
     bool slow;         /* takes much longer than most: read from the others, as long as they can */
+    bool overdue;      /* made a read hedge, and may be slow: its next PONG tells */
 };
 
 struct sherd_peer_handlers {
@@ -185,7 +186,8 @@ uint64_t sherd_peers_look_us(const struct sherd_peers *ps);
 int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us);
 
 /* Of peers_judge.c, for peers.c. */
-void sherd_peer_note_round_trip(struct sherd_peer *p, uint64_t us); /* a PING took so long */
+void sherd_peer_note_pong(struct sherd_peers *ps, struct sherd_peer *p,
+                          const struct sherd_ping *answered);
 void sherd_peers_judge(struct sherd_peers *ps); /* sets `late` and `slow` of all */
 
 #endif

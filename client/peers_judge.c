@@ -10,11 +10,24 @@ enum {
 
 /* Bad news is believed at once, good news slowly, as in Finagle's balancer "Peak EWMA". A greeting
  * says nothing: the node may just be starting. */
-void sherd_peer_note_round_trip(struct sherd_peer *p, uint64_t us)
+static void note_round_trip(struct sherd_peer *p, uint64_t us)
 {
     if (p->state != SHERD_PEER_READY) return;
     p->peak_us -= p->peak_us / PEAK_PARTS;
     if (us > p->peak_us) p->peak_us = us < SHERD_LATE_US ? us : SHERD_LATE_US;
+}
+
+void sherd_peer_note_pong(struct sherd_peers *ps, struct sherd_peer *p,
+                          const struct sherd_ping *answered)
+{
+    uint64_t took_us = ps->polled_us - answered->polled_us;
+    uint64_t real_us = ps->now_us - answered->now_us; /* a pause of the owner cannot shorten this */
+
+    note_round_trip(p, took_us);
+    if (p->least_us == 0 || real_us < p->least_us) p->least_us = real_us;
+    if (took_us <= ps->straggler_us) p->straggling = false;
+    if (p->overdue && took_us > SLOW_US) ps->tick_us = 0; /* judged before it is asked again */
+    p->overdue = false;
 }
 
 /* When all nodes have much to do, none of them is slow. */
@@ -42,7 +55,7 @@ static void note_wait(const struct sherd_peers *ps, struct sherd_peer *p)
 
     /* Who still answers what came before has a long queue, but is there: it has twice as long. */
     p->late = waited_us > (is_heard ? 2 * SHERD_LATE_US : SHERD_LATE_US);
-    if (waited_us > p->peak_us) sherd_peer_note_round_trip(p, waited_us);
+    if (waited_us > p->peak_us) note_round_trip(p, waited_us);
 }
 
 void sherd_peers_judge(struct sherd_peers *ps)

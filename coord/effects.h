@@ -76,8 +76,8 @@ struct sherd_env {
     uint32_t behind;    /* with a timer: ... that have not answered anything that was asked later */
     uint32_t queued;    /* with a timer: ... of those, whose earlier answers are coming over a full
                            link */
-    uint32_t favoured;  /* ... those that other reads ask too: they are read first, so that the
-                           requests share messages */
+    uint32_t favoured;  /* ... those that other reads ask too, so that requests share messages, or
+                           that are prompt just now: they are read first */
     uint32_t late;      /* slots whose node is connected, but has not answered for a second */
     uint32_t hedge_us;  /* ask for one more shard after this long */
     uint32_t straggler_us; /* after q ACKs, wait this long for the rest */

@@ -72,7 +72,7 @@ static struct sherd_run *read_behind_queues(struct fixture *f, struct sherd_op *
     e->are_all_well = false;
     for (uint16_t node = 0; node < f->cluster->n; node++) {
         struct sherd_peer *p = sherd_peers_of(&e->peers, node);
-        p->slow = p->late = p->straggling = false;
+        p->slow = p->late = p->straggling = p->overdue = false;
         p->heard_us = e->peers.polled_us;
         p->ponged_id = run->ping_before;
         p->wave.last_id = 1;
@@ -146,6 +146,45 @@ static void a_silent_node_does_not_make_reads_look_long(void **state)
     assert_int_equal(e->congestion.flight_us, 0);
 }
 
+/* The slots that a read would ask first, were it to begin now. */
+static uint32_t favoured_now(struct sherd_engine *e, const struct sherd_run *run)
+{
+    struct sherd_env env;
+
+    e->are_all_well = sherd_engine_are_all_well(e);
+    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_START}, &env);
+    return env.favoured;
+}
+
+/* The read's hedge is due, while it has not heard `silent`. */
+static void hedge_now(struct sherd_engine *e, struct sherd_run *run, uint32_t silent)
+{
+    e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
+    run->first_silent = silent;
+    run->op.due_us = run->op.phase_due_us = run->op.reader.due_us = e->now_us;
+    sherd_run_timer(e, run);
+}
+
+static void who_made_a_read_hedge_is_passed_by_until_it_answers(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op;
+    struct sherd_run *run = read_behind_queues(f, &op);
+    struct sherd_peer *first = sherd_peers_of(&e->peers, run->op.partition->node[0]);
+
+    hedge_now(e, run, 0x07); /* the others would be too few */
+    assert_int_equal(favoured_now(e, run), 0);
+    hedge_now(e, run, 0x01);
+    assert_int_equal(favoured_now(e, run), 0x3e);
+    sherd_peer_note_pong(&e->peers, first, &first->pings[first->ping_first]);
+    assert_int_equal(favoured_now(e, run), 0);
+    assert_true(e->are_all_well);
+    first->slow = true;
+    assert_false(sherd_engine_are_all_well(e));
+    sherd_engine_forget(e, &op);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +194,7 @@ int main(void)
         ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
         ON_CLUSTER(on_an_idle_link_no_hedge_is_put_off),
         ON_CLUSTER(a_silent_node_does_not_make_reads_look_long),
+        ON_CLUSTER(who_made_a_read_hedge_is_passed_by_until_it_answers),
     };
 
     return cmocka_run_group_tests_name("hedge", tests, NULL, NULL);

@@ -68,6 +68,19 @@ static void slow_is_more_than_20_ms_and_four_times_as_long(void **state)
     assert_int_equal(slow_ones(NODES, 10000, 1, 40001), 1);
 }
 
+/* Else it would be asked first again until the next tick. */
+static void who_was_overdue_for_long_is_judged_at_once(void **state)
+{
+    (void)state;
+    for (uint64_t took_us = 20000; took_us <= 20001; took_us++) {
+        struct sherd_peer p = {.state = SHERD_PEER_READY, .overdue = true};
+        struct sherd_peers ps = {.polled_us = took_us, .tick_us = 1};
+
+        sherd_peer_note_pong(&ps, &p, &(struct sherd_ping){0});
+        assert_int_equal(ps.tick_us, took_us == 20000);
+    }
+}
+
 static void wait_for_answers(struct fixture *f, const struct sherd_peer *p)
 {
     for (int i = 0; i < LIMIT_MS && p->unanswered > 0; i++)
@@ -142,6 +155,7 @@ int main(void)
         cmocka_unit_test(who_still_answers_is_late_only_after_twice_as_long),
         cmocka_unit_test(slow_is_who_takes_longer_than_most_wherever_it_is_listed),
         cmocka_unit_test(slow_is_more_than_20_ms_and_four_times_as_long),
+        cmocka_unit_test(who_was_overdue_for_long_is_judged_at_once),
         ON_CLUSTER(what_came_during_a_pause_took_no_time),
         ON_CLUSTER(who_was_silent_during_a_pause_is_blamed_for_a_little_of_it),
         ON_CLUSTER(a_pause_does_not_shorten_the_round_trip),
