@@ -28,7 +28,7 @@
 /* At a fixed rate: in a closed loop, a stall of all reads would be 64 of them, too few for p99. */
 #define STEADY_READS "run -w read --duration 2s --target 15000"
 
-/* One by one, as they come, these take two thirds of two processors. */
+/* One by one, as they come, these take from two thirds to nine tenths of two processors. */
 #define SOME_LOAD "run -w a --target 1500"
 #define FEW_KEYS  "--value 64KiB --records 25000"
 #define MANY_KEYS "--value 1KiB --records 300000"

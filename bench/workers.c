@@ -18,7 +18,7 @@ struct member {
 struct crew {
     const struct bench_work *work;
     struct member *members;
-    pthread_barrier_t ready; /* after the warm-up, and when it was forgotten */
+    pthread_barrier_t ready; /* after the warm-up, when it was forgotten, and after the run */
     bool failed;             /* one cannot go on, so none does */
     pthread_mutex_t lock;    /* of `running` */
     pthread_cond_t ended;
@@ -59,6 +59,7 @@ static void *run_member(void *argument)
     c->running--;
     pthread_cond_signal(&c->ended);
     pthread_mutex_unlock(&c->lock);
+    pthread_barrier_wait(&c->ready); /* to close is no part of what the others measure */
     bench_worker_close(w);
     return NULL;
 }
@@ -130,6 +131,7 @@ static void follow(struct crew *c, const struct bench_watcher *watcher, struct b
     }
     out->ended_ns = bench_now_ns();
     out->cpu_ns = bench_cpu_ns() - out->cpu_ns;
+    pthread_barrier_wait(&c->ready);
     collect(c, lately);
     bench_tally_merge(out, lately);
     if (!watcher) return;
