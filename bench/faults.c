@@ -123,6 +123,21 @@ static int parse_all(struct bench_faults *f)
     return 0;
 }
 
+/* A fault that cannot be done would end the run without a result. */
+static int check_order(const struct bench_faults *f)
+{
+    bool dead[NODES_MAX] = {0};
+
+    for (const struct fault *fault = f->list; fault < f->list + f->count; fault++) {
+        bool is_dead = dead[fault->node];
+        if (is_dead ? fault->what >= PAUSE : fault->what == START)
+            return bench_fail(BENCH_USAGE, "%.60s: the node is %s then", fault->text,
+                              is_dead ? "dead" : "running");
+        dead[fault->node] = fault->what == KILL;
+    }
+    return 0;
+}
+
 /* ---- Doing it ---- */
 
 /* The server's process; 0: it does not run. While it does, there is a lock on the file that `sherd
@@ -348,7 +363,8 @@ static int look_at_all(struct bench_faults *f, const char *conf)
     f->node_count = info.node_count < NODES_MAX ? info.node_count : NODES_MAX;
     for (unsigned i = 0; i < f->node_count; i++) {
         if (bench_node_look(f->client, i, &f->before[i]) != 0)
-            return bench_fail(BENCH_ENVIRONMENT, "node %u does not answer", i);
+            return bench_fail(BENCH_ENVIRONMENT, "node %u does not answer: --at begins with all",
+                              i);
     }
     return 0;
 }
@@ -369,6 +385,7 @@ int bench_faults_begin(const struct bench_options *o, const char *conf, struct b
     atomic_store(&f->done, WARMUP);
     code = look_at_all(f, conf);
     if (code == 0) code = parse_all(f);
+    if (code == 0) code = check_order(f);
     if (code == 0 && pthread_create(&f->thread, NULL, run_faults, f) != 0)
         code = bench_fail(BENCH_ENVIRONMENT, "cannot start a thread");
     if (code == 0)

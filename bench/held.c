@@ -79,8 +79,12 @@ static int measure(const struct bench_options *o, const char *conf, struct sherd
 {
     struct sherd_cluster_info info = {0};
     struct sum before = {0}, held = {0};
+    struct bench_key first = bench_key_of(0, (size_t)o->value_size, (size_t)o->key_size);
     int code = bench_node_map(client, &info);
 
+    if (code == 0 && bench_node_find(conf, NULL, &first) == SHERD_OK)
+        return bench_fail(BENCH_ENVIRONMENT, "the keys are there already, as after 'load': take "
+                                             "another --value or --key, or an empty cluster");
     if (code == 0) code = look_at_all(client, &info, &before);
     if (code == 0) code = bench_workers_pass(o, conf, false, NULL);
     if (code == 0) code = wait_for_all(client, &info, o->records, &before, &held);

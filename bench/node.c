@@ -29,6 +29,21 @@ int bench_node_map(struct sherd_client *client, struct sherd_cluster_info *out)
     return bench_fail(BENCH_ENVIRONMENT, "no map of the cluster");
 }
 
+enum sherd_outcome bench_node_find(const char *conf, const char *ns, const struct bench_key *key)
+{
+    struct sherd_options options = {.conf = conf, .ns = ns, .timeout_ms = STATS_TIMEOUT_MS};
+    struct sherd_op op = {
+        .kind = SHERD_OP_LOOK, .key = {key->text, key->size}
+    };
+    struct sherd_client *client = NULL;
+    char error[512];
+    int rc = sherd_open(&options, &client, error, sizeof(error));
+
+    if (rc == 0) rc = sherd_run(client, &op);
+    sherd_close(client);
+    return rc < 0 ? SHERD_NO_CLUSTER : op.outcome;
+}
+
 static uint64_t number_at(const json_t *object, const char *group, const char *name)
 {
     return (uint64_t)json_integer_value(json_object_get(json_object_get(object, group), name));

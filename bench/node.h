@@ -4,6 +4,8 @@
 
 #include <sherd/sherd.h>
 
+#include "bench/values.h"
+
 struct bench_node {
     char incarnation[32];
     uint64_t voting, learning, unclean, sealing;
@@ -24,6 +26,10 @@ int bench_node_client(const char *conf, struct sherd_client **out);
 
 /* The newest map; waits for one. 0, or an exit code after a report. */
 int bench_node_map(struct sherd_client *client, struct sherd_cluster_info *out);
+
+/* How a look for one record ends, by a client of its own. `ns` may be NULL. NO_CLUSTER also if none
+ * can be opened. */
+enum sherd_outcome bench_node_find(const char *conf, const char *ns, const struct bench_key *key);
 
 /* 0; -EAGAIN: the node does not answer now; other negative errno. */
 int bench_node_look(struct sherd_client *client, unsigned node, struct bench_node *out);

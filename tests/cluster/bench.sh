@@ -78,6 +78,7 @@ done
 
 # What is not there is not read well: in the warm-up, or by a scan.
 expect 1 bench run -w read --value 77 --records 1000 --warmup 5 --operations 1 --json; prints '"NOT_FOUND":6'
+says "the last record is not there"
 expect 1 bench run -w e --value 78 --records 1000 --operations 20 --json; prints '"NOT_FOUND":'
 
 echo 'fieldlength=-1' >"$work/odd"
@@ -87,6 +88,10 @@ expect 2 bench run -P "$work/odd"; says "odd:1: scans are uniform here, not 'zip
 expect 2 bench run -w a -P "$work/odd"; says "give only one"
 expect 2 bench run --at 33%; says "and which fault?"
 expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
+expect 2 bench run --dir "$cluster" --at 66% kill:2 --at 33% start:2; says "start:2: the node is running then"
+expect 2 bench run --dir "$cluster" --at 33% kill:2 --at 66% pause:2:1s; says "the node is dead then"
+expect 2 bench run --ns nope --records 10; says "there is no namespace 'nope'"
+expect 6 bench held --records 1000 --value 1000; says "the keys are there already"
 
 expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
 prints "ceiling get with work:"
