@@ -136,7 +136,9 @@ int bench_machine_print(const struct bench_options *o);
 /* Which of `count` numbers is the median: its index. For an even count the lower middle one. */
 size_t bench_median(const double *numbers, size_t count);
 
-/* Here the median of an even count lies between the two in the middle. */
+/* Here the median of an even count lies between the two in the middle: either would favour a side.
+ */
+double bench_middle(const double *numbers, size_t count);
 double bench_ratio_of_medians(const double *numbers, const double *by, size_t count);
 
 #endif

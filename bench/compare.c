@@ -55,7 +55,7 @@ static int measure(struct comparison *c, size_t run)
 
 static double median_of(const double *rates, const struct bench_options *o)
 {
-    return rates[bench_median(rates, o->runs)];
+    return bench_middle(rates, o->runs);
 }
 
 static void print_one(const struct comparison *c, size_t i)
@@ -112,10 +112,11 @@ static int run(const struct bench_options *o)
         code = measure(c, i);
     if (code == 0 && !o->json)
         printf("values of %llu bytes, %llu at once; medians of %llu runs, side by side\n"
+               "%60s\n"
                "%-12s %10s %10s %12s %12s\n",
                (unsigned long long)o->value_size, (unsigned long long)o->depth,
-               (unsigned long long)o->runs, "", "writes/s", "reads/s", "sherd writes",
-               "sherd reads");
+               (unsigned long long)o->runs, "sherd, times as many", "", "writes/s", "reads/s",
+               "writes", "reads");
     for (size_t i = 0; i <= c->count && code == 0; i++)
         print_one(c, i);
     for (size_t i = 0; i < c->count; i++)

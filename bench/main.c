@@ -62,8 +62,7 @@ size_t bench_median(const double *numbers, size_t count)
     return find_rank(numbers, count, (count - 1) / 2);
 }
 
-/* Either of two in the middle would favour a side. */
-static double middle_of(const double *numbers, size_t count)
+double bench_middle(const double *numbers, size_t count)
 {
     size_t lower = bench_median(numbers, count), upper = find_rank(numbers, count, count / 2);
 
@@ -72,7 +71,7 @@ static double middle_of(const double *numbers, size_t count)
 
 double bench_ratio_of_medians(const double *numbers, const double *by, size_t count)
 {
-    return middle_of(numbers, count) / middle_of(by, count);
+    return bench_middle(numbers, count) / bench_middle(by, count);
 }
 
 static int print_overview(void)

@@ -105,6 +105,11 @@ static int rebuild_once(const struct bench_options *o, struct sherd_client *clie
         return bench_fail(BENCH_ENVIRONMENT, "node %u does not answer", node);
     if (before.voting == 0)
         return bench_fail(BENCH_ENVIRONMENT, "node %u votes nowhere: nothing to rebuild", node);
+    if (before.shards > o->records)
+        fprintf(stderr,
+                "sherd-bench: node %u holds %" PRIu64 " shards, more than --records: "
+                "other keys are rebuilt and counted too\n",
+                node, before.shards);
     code = bench_cluster_run(o, "kill", node);
     if (code == 0) code = bench_cluster_run(o, "wipe", node);
     started = bench_now_ns();
@@ -129,11 +134,12 @@ static void print_result(const struct bench_options *o, const struct rebuilt *ru
             printf("%s%.3f", i == 0 ? "" : ",", runs[i].seconds);
         puts("]}");
     } else {
-        printf("rebuild of node %" PRIu64 ", values of %" PRIu64 " bytes: median of %" PRIu64
-               " runs\n  %" PRIu64 " shards, %.1f MB in %.2f s (%.2f s from the start): "
+        printf("rebuild of node %" PRIu64 ", shards of %" PRIu64
+               " bytes on average: median of %" PRIu64 " runs\n  %" PRIu64
+               " shards, %.1f MB in %.2f s (%.2f s from the start): "
                "%.0f keys/s  %.1f MB/s\n  seconds:",
-               o->node, o->value_size, o->runs, r->keys, (double)r->bytes / 1e6, r->seconds,
-               r->from_start, keys_s, mb_s);
+               o->node, r->keys == 0 ? 0 : r->bytes / r->keys, o->runs, r->keys,
+               (double)r->bytes / 1e6, r->seconds, r->from_start, keys_s, mb_s);
         for (size_t i = 0; i < o->runs; i++)
             printf(" %.2f", runs[i].seconds);
         putchar('\n');
@@ -144,17 +150,17 @@ static void print_result(const struct bench_options *o, const struct rebuilt *ru
 static int run_all(const struct bench_options *o, struct sherd_client *client)
 {
     struct rebuilt *runs = calloc(o->runs, sizeof(*runs));
-    double *seconds = calloc(o->runs, sizeof(*seconds));
+    double *speeds = calloc(o->runs, sizeof(*speeds));
     int code = 0;
 
-    if (runs == NULL || seconds == NULL) code = bench_fail(BENCH_ENVIRONMENT, "no memory");
+    if (runs == NULL || speeds == NULL) code = bench_fail(BENCH_ENVIRONMENT, "no memory");
     for (size_t i = 0; i < o->runs && code == 0; i++) {
         code = rebuild_once(o, client, &runs[i]);
-        seconds[i] = runs[i].seconds;
+        speeds[i] = 1 / runs[i].seconds; /* of two in the middle the slower, as everywhere */
     }
-    if (code == 0) print_result(o, runs, bench_median(seconds, o->runs));
+    if (code == 0) print_result(o, runs, bench_median(speeds, o->runs));
     free(runs);
-    free(seconds);
+    free(speeds);
     return code;
 }
 
@@ -183,7 +189,8 @@ const struct bench_command bench_rebuild = {
         "Writes the keys, then kills and starts the node --runs times, each time from the first\n"
         "partition that it learns to the last one in which it votes again; checks that it\n"
         "holds all shards it held, and reads as many keys at random. Lift the cluster's\n"
-        "--recovery-rate first, or that is what will be measured.\n\n"
+        "--recovery-rate first, or that is what will be measured. All that the node holds\n"
+        "is counted: begin with an empty cluster.\n\n"
         "  sherd-bench rebuild --dir /tmp/six --node 1 --value 1MiB --records 2000 --depth 16\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(NODE) | BENCH_TAKES(VALUE) | BENCH_TAKES(RECORDS) |
                BENCH_TAKES(DEPTH) | BENCH_TAKES(RUNS) | BENCH_TAKES(SHERD) | BENCH_TAKES(TIMEOUT),

@@ -74,6 +74,7 @@ static void print_head(const struct bench_series *s)
     printf(", %s; %" PRIu64 " records of %zu bytes, clients: %u with %u in flight",
            bench_wanted_names[load->wanted], load->records, load->value_size, s->work.clients,
            s->work.depth);
+    if (load->share[BENCH_SCAN] > 0) printf(", but one scan at a time");
     if (s->work.ack_quorum) printf(", writes answered at a quorum");
     if (s->work.coalesce) printf(", coalesced");
     if (s->work.target != 0) printf(", %" PRIu64 " arrive a second", s->work.target);
@@ -263,4 +264,7 @@ void bench_report_ycsb(const struct bench_series *s)
     printf("[OVERALL], Throughput(ops/sec), %f\n", s->rates[s->median]);
     for (unsigned kind = 0; kind < BENCH_KINDS; kind++)
         if (bench_seen_count(&t->seen[kind]) != 0) print_ycsb_kind(names[kind], &t->seen[kind]);
+    if (t->events[BENCH_NOT_BEGUN] != 0) /* YCSB has no line for it */
+        fprintf(stderr, "sherd-bench: %" PRIu64 " %s\n", t->events[BENCH_NOT_BEGUN],
+                events[BENCH_NOT_BEGUN]);
 }

@@ -25,6 +25,7 @@ void bench_tally_keep_failures(struct bench_tally *t)
         memset(&t->seen[kind].latency, 0, sizeof(t->seen[kind].latency));
     }
     memset(t->events, 0, sizeof(t->events));
+    t->failed_early = bench_seen_failed(&t->seen[BENCH_ALL]);
 }
 
 uint64_t bench_seen_count(const struct bench_seen *s)
@@ -73,6 +74,7 @@ int bench_tally_report_failures(const struct bench_tally *t, const char *name)
         fprintf(stderr, "%s%" PRIu64 " %s", before, all->results[i], bench_result_name(i));
         before = ", ";
     }
+    if (t->failed_early != 0) fprintf(stderr, "; %" PRIu64 " in the warm-up", t->failed_early);
     fputc('\n', stderr);
     if (all->results[SHERD_TIMEOUT] + all->results[SHERD_NO_QUORUM] > 0)
         fputs("  if the nodes are up, more was asked than they do in time: lower --depth or "

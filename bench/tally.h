@@ -30,6 +30,7 @@ struct bench_tally {
      * once more in BENCH_ALL. */
     struct bench_seen seen[BENCH_KINDS + 1];
     uint64_t events[BENCH_EVENTS];
+    uint64_t failed_early;         /* of the failures, those of the warm-up */
     uint64_t started_ns, ended_ns; /* monotonic */
     uint64_t cpu_ns;               /* processor time of this process meanwhile */
 };

@@ -78,7 +78,7 @@ done
 
 # What is not there is not read well: in the warm-up, or by a scan.
 expect 1 bench run -w read --value 77 --records 1000 --warmup 5 --operations 1 --json; prints '"NOT_FOUND":6'
-says "the last record is not there"
+says "the last record is not there"; says "6 NOT_FOUND; 5 in the warm-up"
 expect 1 bench run -w e --value 78 --records 1000 --operations 20 --json; prints '"NOT_FOUND":'
 
 echo 'fieldlength=-1' >"$work/odd"
@@ -125,6 +125,9 @@ prints "1000 arrive a second"
 awk -F, 'NR > 1 { count += $3 * ($2 - before); before = $2; failed += $7 } NR == 2 { first = $3 }
     END { exit count < 900 || first > 1200 || failed }' "$work/series" || fail "not 1 000 a second: $(cat "$work/series")"
 
+expect 0 bench run -w read --records 1000 --value 1000 --operations 1 --csv "$work/short" "$patience"
+[ "$(wc -l <"$work/short")" -ge 2 ] || fail "a short run has no line"
+
 # Who cannot keep up says so.
 expect 0 bench run -w read --records 1000 --value 1000 --target 1000000 --depth 1 --duration 200ms --warmup 0 \
     --json "$patience"
@@ -133,6 +136,7 @@ grep -q '"not_begun":[1-9]' "$out" || fail "all were begun: $(cat "$out")"
 # ... and what it has not begun has waited: here until the pause was over.
 expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --target 1000 --depth 1 --duration 1s \
     --warmup 0 --format ycsb "$patience" --at 0% pause:1:2s --at 0% pause:2:2s --at 0% pause:3:2s
+says "could not begin before the end"
 awk -F', ' '$2 == "95thPercentileLatency(us)" { p95 = $3 } END { exit p95 < 500000 }' "$out" ||
     fail "what waited longest is left out: $(cat "$out")"
 
