@@ -116,16 +116,11 @@ static int read_input(struct input *in)
     return code;
 }
 
-/* What has one name is averaged: so it names all that makes runs differ. */
-static void name_line(const struct picture *p, const json_t *line, char out[TITLE_SIZE])
+/* `name`, and all else that makes runs differ. */
+static void name_run(const char *name, const json_t *line, char out[TITLE_SIZE])
 {
-    char clients[32] = "", target[32] = "", name[TITLE_SIZE];
+    char clients[32] = "", target[32] = "";
 
-    if (p->same)
-        snprintf(name, sizeof(name), "%s, %.0f %s", text_at(line, "workload"),
-                 number_at(line, p->same), p->same_label);
-    else
-        snprintf(name, sizeof(name), "%s", text_at(line, "system"));
     if (number_at(line, "clients") > 1)
         snprintf(clients, sizeof(clients), ", %.0f clients", number_at(line, "clients"));
     if (number_at(line, "target") > 0)
@@ -133,6 +128,17 @@ static void name_line(const struct picture *p, const json_t *line, char out[TITL
     snprintf(out, TITLE_SIZE, "%.60s%s%s%s%s", name, clients, target,
              json_is_true(json_object_get(line, "quorum")) ? ", quorum" : "",
              json_is_true(json_object_get(line, "coalesce")) ? ", coalesced" : "");
+}
+
+/* What has one name is averaged. */
+static void name_line(const struct picture *p, const json_t *line, char out[TITLE_SIZE])
+{
+    char name[TITLE_SIZE];
+
+    if (p->same)
+        snprintf(name, sizeof(name), "%s, %.0f %s", text_at(line, "workload"),
+                 number_at(line, p->same), p->same_label);
+    name_run(p->same ? name : text_at(line, "system"), line, out);
 }
 
 static size_t count_different(const json_t *points, const char *x)
@@ -364,6 +370,7 @@ static void write_runs(FILE *page, json_t *all)
     json_array_foreach(all, i, one)
     {
         const json_t *latency = json_object_get(one, "latency_us");
+        char name[TITLE_SIZE];
 
         if (!json_object_get(one, "ops_s") || !json_object_get(latency, "p99")) continue;
         if (!begun)
@@ -372,10 +379,36 @@ static void write_runs(FILE *page, json_t *all)
                 "| --- | ----: | --------: | ------------------: | ------: | ------: | -----: |\n",
                 page);
         begun = true;
-        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f |\n",
-                text_at(one, "workload"), number_at(one, "value"),
-                number_at(one, "depth") * number_at(one, "clients"), number_at(one, "ops_s"),
-                number_at(latency, "p50"), number_at(latency, "p99"), number_at(one, "failed"));
+        name_run(text_at(one, "workload"), one, name);
+        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f |\n", name,
+                number_at(one, "value"), number_at(one, "depth") * number_at(one, "clients"),
+                number_at(one, "ops_s"), number_at(latency, "p50"), number_at(latency, "p99"),
+                number_at(one, "failed"));
+    }
+}
+
+static void write_comparisons(FILE *page, json_t *all)
+{
+    bool begun = false;
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(all, i, one)
+    {
+        char name[TITLE_SIZE];
+
+        if (!json_object_get(one, "sherd_writes_times")) continue;
+        if (!begun)
+            fputs("\n| store | bytes | in flight | writes a second | reads a second "
+                  "| sherd's writes, times | sherd's reads, times |\n"
+                  "| - | -: | -: | -: | -: | -: | -: |\n",
+                  page);
+        begun = true;
+        name_run(text_at(one, "system"), one, name);
+        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.2f | %.2f |\n", name,
+                number_at(one, "value"), number_at(one, "depth"), number_at(one, "write_ops_s"),
+                number_at(one, "read_ops_s"), number_at(one, "sherd_writes_times"),
+                number_at(one, "sherd_reads_times"));
     }
 }
 
@@ -397,6 +430,7 @@ static void write_page(FILE *page, FILE *plot, const struct input *in)
     }
     show_seconds(page, plot, in->series);
     write_runs(page, all);
+    write_comparisons(page, all);
 }
 
 int bench_page_check(void)
@@ -431,6 +465,8 @@ int bench_page_write(const char *folder)
 
     if (chdir(folder) < 0) return bench_fail(BENCH_ENVIRONMENT, "%s: %s", folder, strerror(errno));
     code = read_input(&in);
+    if (code == 0 && json_array_size(in.lines) + json_array_size(in.series) == 0)
+        code = bench_fail(BENCH_USAGE, "%s has no results in *.json or *.csv", folder);
     if (code == 0) code = write_files(folder, &in);
     input_fini(&in);
     return code;
@@ -441,12 +477,12 @@ static int run(const struct bench_options *o) { return bench_page_write(o->folde
 const struct bench_command bench_report = {
     .name = "report",
     .summary = "a page with pictures, from the JSON that other commands printed into files",
-    .help =
-        "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv; writes "
-        "DIR/report.md:\nthe goals of suite, a table of what run and load printed, and pictures "
-        "where three runs differ\nin --depth or --value alone, or three of held in --value.\n\n"
-        "  sherd-bench run --dir /tmp/six -w b --csv results/b.csv --json >results/b.json\n"
-        "  sherd-bench report results\n",
+    .help = "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv; writes "
+            "DIR/report.md:\nthe goals of suite, tables of what run, load and compare printed, and "
+            "pictures\n"
+            "where three runs differ in --depth or --value alone, or three of held in --value.\n\n"
+            "  sherd-bench run --dir /tmp/six -w b --csv results/b.csv --json >results/b.json\n"
+            "  sherd-bench report results\n",
     .takes_folder = true,
     .run = run,
 };

@@ -25,6 +25,8 @@ printf '#!/bin/sh\n[ $# -gt 0 ] || cat >drawn\n' >"$work/bin/gnuplot"
 chmod +x "$work/bin/gnuplot"
 PATH=$work/bin:$PATH
 
+expect 2 bench report "$results"; says "has no results"
+
 head=run,seconds,ops_s,p50_us,p99_us,max_us,failed
 printf '%s\n' $head 1,1.0,4994,532,2294,5063,0 >"$results/b.csv"
 printf '%s\n' '{"goal":7,"what":"get","median":1.5,"least":1,"most":2,"stolen":0.25,"wanted":"at most 1.3","verdict":"missed"}' \
@@ -45,6 +47,14 @@ for depth in 1 4 16; do
 done >"$results/runs.json"
 expect 0 bench report "$results"
 [ "$(grep -o 'smooth unique' "$results/drawn" | wc -l)" = 3 ] || fail "not three lines: $(cat "$results/drawn")"
+
+echo '{"workload":"b","value":8,"depth":2,"clients":4,"target":500,"ops_s":5,"latency_us":{"p99":1}}' \
+    '{"system":"redis","value":8,"depth":2,"write_ops_s":10,"read_ops_s":20,' \
+    '"sherd_writes_times":0.5,"sherd_reads_times":2}' >"$results/more.json"
+expect 0 bench report "$results"
+for begun in '| b, 4 clients, at 500/s | 8 | 8 | 5 |' '| redis | 8 | 2 | 10 | 20 | 0.50 | 2.00 |'; do
+    grep -qF "$begun" "$results/report.md" || fail "no '$begun' in: $(cat "$results/report.md")"
+done
 
 # A file that is damaged is named, and the page stays.
 refuse() { # FILE COMPLAINT LINE...
