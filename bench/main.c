@@ -79,7 +79,8 @@ static int print_overview(void)
     puts("usage: sherd-bench COMMAND [OPTION...]\n");
     for (size_t i = 0; i < LEN(commands); i++)
         printf("  %-9s %s\n", commands[i]->name, commands[i]->summary);
-    puts("\n'sherd-bench COMMAND --help' lists the options.\n"
+    puts("\n'sherd-bench COMMAND --help' lists the options. Its examples use the cluster of\n"
+         "'sherd cluster up --dir /tmp/six'; SHERD_CONF names one for all commands.\n"
          "Exit codes: 0 ok, 1 operations failed or data was wrong, 2 usage, 6 environment.");
     return BENCH_OK;
 }
@@ -98,7 +99,9 @@ static int run(int argc, char **argv)
     struct bench_options options;
     int code;
 
-    if (argc < 2 || !strcmp(argv[1], "--help") || !strcmp(argv[1], "help")) return print_overview();
+    if (argc < 2 || !strcmp(argv[1], "--help") || !strcmp(argv[1], "-h") ||
+        !strcmp(argv[1], "help"))
+        return print_overview();
     for (size_t i = 0; i < LEN(commands); i++) {
         if (strcmp(argv[1], commands[i]->name) != 0) continue;
         code = bench_options_parse(commands[i], argc - 1, argv + 1, &options);

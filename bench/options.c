@@ -212,7 +212,8 @@ static int take_file(const char *path, const char **list)
 
 static int take(const struct row *row, const char *text, struct bench_options *out)
 {
-    static const char *const nouns[] = {[NUMBER] = "number", [SIZE] = "size"};
+    static const char *const nouns[] = {
+        [NUMBER] = "number", [SIZE] = "size, in bytes, KiB or MiB,"};
     void *field = (char *)out + row->field;
     uint64_t number = 0;
     bool good = true;
@@ -275,6 +276,7 @@ static int take_words(const struct bench_command *command, int argc, char **argv
 /* Which row getopt_long means; negative: none. */
 static int row_of(int answer)
 {
+    if (answer == 'h') return BENCH_HELP;
     if (answer == 'w') return BENCH_WORKLOAD;
     return answer == 'P' ? BENCH_PROPERTIES : answer - FIRST_LONG;
 }
@@ -323,7 +325,7 @@ int bench_options_parse(const struct bench_command *command, int argc, char **ar
                                   .cell_ms = 200};
     make_long_options(longs);
     opterr = 0;
-    while ((answer = getopt_long(argc, argv, ":w:P:", longs, NULL)) != -1) {
+    while ((answer = getopt_long(argc, argv, ":hw:P:", longs, NULL)) != -1) {
         int row = row_of(answer), code;
         if (row < 0) return refuse(command, answer, argv[optind - 1]);
         if ((takes >> row & 1) == 0)

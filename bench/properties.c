@@ -46,6 +46,15 @@ static const char *const without_effect[] = {
     "table",    "histogram",     "measurementtype",
 };
 
+/* What YCSB takes from a file too, and this only from the command line. */
+static const struct {
+    const char *name, *option;
+} as_option[] = {
+    {"threadcount",      "--clients" },
+    {"target",           "--target"  },
+    {"maxexecutiontime", "--duration"},
+};
+
 struct file {
     const char *path;
     unsigned line;
@@ -97,7 +106,10 @@ static int take_property(struct file *f, const char *name, const char *value)
         if (strcmp(name, numbers[i].name) == 0) return take_number(f, i, value);
     for (size_t i = 0; i < LEN(without_effect); i++)
         if (strcmp(name, without_effect[i]) == 0) return 0;
-    fprintf(stderr, "sherd-bench: %s:%u: '%.60s' has no effect here\n", f->path, f->line, name);
+    fprintf(stderr, "sherd-bench: %s:%u: '%.60s' has no effect here", f->path, f->line, name);
+    for (size_t i = 0; i < LEN(as_option); i++)
+        if (strcmp(name, as_option[i].name) == 0) fprintf(stderr, "; %s has", as_option[i].option);
+    fputc('\n', stderr);
     return 0;
 }
 

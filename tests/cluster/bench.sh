@@ -63,10 +63,10 @@ for name in a b c d e f; do
     expect 0 bench run -P "$work/workload$name" --format ycsb --verify
     [ "$(parse)" = "$kinds" ] || fail "run of $name: $(cat "$out")"
 done
-printf 'recordcount=7\noperationcount=50\n' >"$work/few"
+printf 'recordcount=7\noperationcount=50\nthreadcount=4\n' >"$work/few"
 expect 0 bench run -P "$work/workloada" -P "$work/few" --quorum --json
 prints '"workload":"workloada","records":7,'; prints '"update":'; prints '"wanted":"scrambled"'
-prints '"quorum":true'; prints '"exposed":null'
+prints '"quorum":true'; prints '"exposed":null'; says "'threadcount' has no effect here; --clients has"
 
 # With --verify no two writes have a shard in common: one that went to the wrong value is noticed.
 expect 0 bench run -w write --value 100 --records 2 --operations 50 --depth 1 --verify
