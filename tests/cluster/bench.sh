@@ -78,7 +78,9 @@ done
 
 # What is not there is not read well: in the warm-up, or by a scan.
 expect 1 bench run -w read --value 77 --records 1000 --warmup 5 --operations 1 --json; prints '"NOT_FOUND":6'
-says "the last record is not there"; says "6 NOT_FOUND; 5 in the warm-up"
+for said in "the last record is not there" "6 NOT_FOUND; 5 in the warm-up"; do
+    grep -qF "$said" "$err" || fail "no '$said' in: $(cat "$err")"
+done
 expect 1 bench run -w e --value 78 --records 1000 --operations 20 --json; prints '"NOT_FOUND":'
 
 echo 'fieldlength=-1' >"$work/odd"
