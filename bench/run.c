@@ -93,6 +93,23 @@ static void report(const struct bench_options *o, const struct bench_series *s)
     fflush(stdout);
 }
 
+/* Now, not after a run that may be long. What else is wrong the run will tell. */
+static int check_records(const struct bench_work *work)
+{
+    const struct bench_workload *load = work->workload;
+    struct bench_key last = bench_key_of(load->records - 1, load->value_size, load->key_size);
+    enum sherd_outcome outcome = bench_node_find(work->conf, work->ns, &last);
+    bool reads = load->share[BENCH_READ] + load->share[BENCH_SCAN] + load->share[BENCH_CHANGE] > 0;
+
+    if (outcome == SHERD_NO_NAMESPACE && work->ns)
+        return bench_fail(BENCH_USAGE, "there is no namespace '%.60s'", work->ns);
+    if (outcome == SHERD_NOT_FOUND && reads && !work->fill)
+        fputs("sherd-bench: the last record is not there: 'load' writes them, with the same "
+              "--records, --value and --key\n",
+              stderr);
+    return 0;
+}
+
 static int run_series(const struct bench_options *o, struct bench_series *s)
 {
     struct bench_faults *faults = NULL;
@@ -101,6 +118,7 @@ static int run_series(const struct bench_options *o, struct bench_series *s)
 
     if (code != 0) return code;
     code = bench_progress_open(&progress, o, s->work.conf, faults);
+    if (code == 0) code = check_records(&s->work);
     if (code == 0) code = run_all(s, &progress);
     if (faults != NULL) {
         s->has_faults = true;
@@ -120,23 +138,6 @@ static int check_format(const struct bench_options *o)
     return bench_fail(BENCH_USAGE, "--format must be ycsb, not '%.60s'", o->format);
 }
 
-/* Now, not after a run that may be long. What else is wrong the run will tell. */
-static int check_records(const struct bench_work *work)
-{
-    const struct bench_workload *load = work->workload;
-    struct bench_key last = bench_key_of(load->records - 1, load->value_size, load->key_size);
-    enum sherd_outcome outcome = bench_node_find(work->conf, work->ns, &last);
-    bool reads = load->share[BENCH_READ] + load->share[BENCH_SCAN] + load->share[BENCH_CHANGE] > 0;
-
-    if (outcome == SHERD_NO_NAMESPACE && work->ns)
-        return bench_fail(BENCH_USAGE, "there is no namespace '%.60s'", work->ns);
-    if (outcome == SHERD_NOT_FOUND && reads && !work->fill)
-        fputs("sherd-bench: the last record is not there: 'load' writes them, with the same "
-              "--records, --value and --key\n",
-              stderr);
-    return 0;
-}
-
 static int run_workload(const struct bench_options *o, const struct bench_workload *load)
 {
     struct bench_series s = {.work = work_of(o, load), .count = (size_t)o->runs};
@@ -144,9 +145,8 @@ static int run_workload(const struct bench_options *o, const struct bench_worklo
     int code = check_format(o);
 
     if (code == 0) code = bench_cluster_conf(o, conf);
-    s.work.conf = conf;
-    if (code == 0) code = check_records(&s.work);
     if (code != 0) return code;
+    s.work.conf = conf;
     s.runs = calloc(s.count, sizeof(*s.runs));
     s.rates = calloc(s.count, sizeof(*s.rates));
     if (s.runs == NULL || s.rates == NULL)
