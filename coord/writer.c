@@ -4,7 +4,8 @@ enum {
     ABORT_PATIENCE_US = 100000, /* for the proof of death; then Finish settles it */
     COMMIT_PATIENCE_US = 20000,
     LAST_ACK_PATIENCE_US = SHERD_SWEEP_AFTER_MS * 1000 / 2,
-    LASTING_STALES = 16, /* with their pauses 0.4 s: to seal an epoch takes some ms */
+    STAND_IN_US = 100000, /* how often it looks whether who was left out is back */
+    LASTING_STALES = 16,  /* with their pauses 0.4 s: to seal an epoch takes some ms */
 };
 
 static uint8_t need_of(const struct sherd_writer *w)
@@ -96,8 +97,9 @@ static void forestall_sweep(struct sherd_writer *w, const struct sherd_env *env)
     uint64_t due_us = env->now_us + LAST_ACK_PATIENCE_US;
     bool is_refused = ((w->full | w->contested) & w->voters) != 0;
 
-    if (is_refused && sherd_slots_count(w->acked) >= w->quorum.k && due_us < w->due_us)
-        w->due_us = due_us;
+    if (!is_refused || sherd_slots_count(w->acked) < w->quorum.k) return;
+    if (due_us < w->abort_at_us) w->abort_at_us = due_us;
+    if (due_us < w->due_us) w->due_us = due_us;
 }
 
 static void look(struct sherd_writer *w, const struct sherd_env *env, struct sherd_effects *out)
@@ -124,6 +126,28 @@ static uint32_t left_out(const struct sherd_writer *w, const struct sherd_env *e
     return is_enough(w, env->reachable & ~unable) ? w->voters & env->late : 0;
 }
 
+static void await_acks(struct sherd_writer *w, const struct sherd_env *env)
+{
+    uint64_t look_us = env->now_us + STAND_IN_US;
+
+    w->due_us = w->abort_at_us > env->now_us ? w->abort_at_us : env->now_us + 1;
+    if (w->left_out != 0 && look_us < w->due_us) w->due_us = look_us;
+}
+
+/* Another may have stopped meanwhile. Nothing has relied on their being dead before an ABORT, so to
+ * all others it is as if their PREPARE had been long on its way. */
+static void let_stand_in(struct sherd_writer *w, const struct sherd_env *env,
+                         struct sherd_effects *out)
+{
+    uint32_t back = w->left_out & ~env->late;
+
+    w->left_out &= ~back;
+    w->refusing &= ~back;
+    w->dead &= ~back;
+    if (back != 0) sherd_effects_send(out, SHERD_PREPARE, back, 0);
+    await_acks(w, env);
+}
+
 void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out)
 {
@@ -133,13 +157,13 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
         w->stales = 0;
     else if (w->stales < LASTING_STALES)
         w->stales++;
-    w->refusing = w->dead = left_out(w, env);
+    w->refusing = w->dead = w->left_out = left_out(w, env);
     w->acked = w->contested = w->stale = w->abort_stale = w->confirmed = 0;
     w->outvoted = w->is_home_lost = false;
     w->reason = SHERD_REASON_NONE;
     w->full = w->ahead = w->damaged = 0;
     w->max = SHERD_BALLOT_ZERO;
-    w->due_us = w->abort_at_us > env->now_us ? w->abort_at_us : env->now_us + 1;
+    await_acks(w, env);
     sherd_effects_send(out, SHERD_PREPARE, w->holders & ~w->dead, 0);
 }
 
@@ -242,7 +266,12 @@ void sherd_writer_timer(struct sherd_writer *w, const struct sherd_env *env,
 {
     if (env->now_us < w->due_us) return;
     switch (w->state) {
-    case SHERD_WRITER_PREPARING: abort_attempt(w, env, out); break;
+    case SHERD_WRITER_PREPARING:
+        if (env->now_us < w->abort_at_us)
+            let_stand_in(w, env, out);
+        else
+            abort_attempt(w, env, out);
+        break;
     case SHERD_WRITER_SETTLING: commit(w, env, out); break;
     case SHERD_WRITER_COMMITTING: end(w, SHERD_WRITER_COMPLETE); break;
     case SHERD_WRITER_ABORTING: end(w, SHERD_WRITER_EXPOSED); break;

@@ -43,11 +43,12 @@ struct sherd_writer {
     struct sherd_quorum quorum;
     uint32_t voters, holders; /* of the epoch */
     uint64_t abort_at_us;     /* 3/4 of the operation's deadline; of a Finish: soon, since it can be
-                                 repeated */
+                                 repeated. A refusal may bring it forward */
 
     enum sherd_writer_state state;
     enum sherd_writer_verdict verdict;
     uint32_t acked;          /* hold it */
+    uint32_t left_out;       /* were late, and have not been sent it so far */
     uint32_t refusing;       /* cannot ACK any more: NACK, STALE, left out, not sent, gone */
     uint32_t dead;           /* proved never to hold it, or to hold it no more */
     uint32_t stale;          /* answered STALE to the PREPARE */

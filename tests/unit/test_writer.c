@@ -227,6 +227,28 @@ static void who_is_late_is_left_out(void **state)
     assert_true(w.outvoted);
 }
 
+static void but_stands_in_when_it_is_back(void **state)
+{
+    struct sherd_writer w = start_beside_the_late(0x3e);
+
+    (void)state;
+    for (uint8_t slot = 2; slot < 6; slot++)
+        feed(&w, 'A', slot);
+    for (int look = 0; look < 2; look++) {
+        assert_true(w.due_us < ABORT_AT_US);
+        env.now_us = w.due_us;
+        env.late = sherd_slot((uint8_t)look);
+        out.count = 0;
+        sherd_writer_timer(&w, &env, &out);
+        assert_int_equal(out.count, look);
+    }
+    assert_true(out.list[0].message == SHERD_PREPARE && out.list[0].slots == 1);
+    assert_int_equal(w.dead, 0);
+    assert_int_equal(w.due_us, ABORT_AT_US); /* nothing is sent twice */
+    feed(&w, 'A', 0);
+    assert_true(sherd_writer_is_complete(&w));
+}
+
 static void unless_it_is_needed(void **state)
 {
     struct sherd_writer w = start_beside_the_late(0x3c);
@@ -389,6 +411,7 @@ int main(void)
         cmocka_unit_test(a_tombstone_is_dead_only_without_a_copy),
         cmocka_unit_test(so_is_what_may_expire),
         cmocka_unit_test(who_is_late_is_left_out),
+        cmocka_unit_test(but_stands_in_when_it_is_back),
         cmocka_unit_test(unless_it_is_needed),
         cmocka_unit_test(or_another_has_refused_for_good),
         cmocka_unit_test(or_has_long_been_unready),
