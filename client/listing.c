@@ -283,22 +283,33 @@ static bool is_whole_from(const struct sherd_listing *l, uint32_t heard)
 
 bool sherd_listing_is_whole(const struct sherd_listing *l) { return is_whole_from(l, l->heard); }
 
-/* Who has become late since its page was asked for is given up, if the others will do. */
-static void pass_by_late(struct sherd_listing *l)
+/* Gives up all these slots, if the others will do. */
+static void do_without(struct sherd_listing *l, uint32_t slots)
 {
-    uint32_t late = 0;
-
+    if (slots == 0 || !is_whole_from(l, l->heard & ~slots)) return;
     for (uint8_t i = 0; i < l->stream_count; i++) {
-        const struct stream *s = l->streams[i];
-        if (s->state == STREAM_WAITING && !sherd_engine_is_reachable(l->engine, s->node))
-            late |= sherd_slot(s->slot);
-    }
-    if (late == 0 || !is_whole_from(l, l->heard & ~late)) return;
-    for (uint8_t i = 0; i < l->stream_count; i++) {
-        if (!sherd_slots_has(late, l->streams[i]->slot)) continue;
+        if (!sherd_slots_has(slots, l->streams[i]->slot)) continue;
         sherd_engine_cancel(l->engine, l->streams[i]);
         silence(l->streams[i]);
     }
+}
+
+/* Each page would take as long as the slowest node. But a lock may be on that one alone. */
+static void pass_by_laggards(struct sherd_listing *l)
+{
+    uint32_t late = 0, slow = 0;
+
+    if (!l->options.passes_by) return;
+    for (uint8_t i = 0; i < l->stream_count; i++) {
+        const struct stream *s = l->streams[i];
+        if (s->state != STREAM_WAITING && s->state != STREAM_EMPTY) continue;
+        if (!sherd_engine_is_reachable(l->engine, s->node))
+            late |= sherd_slot(s->slot);
+        else if (sherd_peers_of(&l->engine->peers, s->node)->slow)
+            slow |= sherd_slot(s->slot);
+    }
+    if (l->options.what == SHERD_LIST_KEYS) do_without(l, late | slow);
+    do_without(l, late & l->heard);
 }
 
 static bool hears_too_few(const struct sherd_listing *l)
@@ -315,7 +326,7 @@ static enum sherd_listing_state end_of(const struct sherd_listing *l)
 
 enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sherd_listed *out)
 {
-    if (l->options.passes_by_late) pass_by_late(l);
+    pass_by_laggards(l);
     for (;;) {
         enum sherd_listing_state state = advance(l);
         struct stream *lowest;
@@ -411,6 +422,7 @@ unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records)
 {
     unsigned count = 0;
 
+    pass_by_laggards(l);
     for (uint8_t i = 0; i < l->stream_count; i++) {
         if (l->streams[i]->state != STREAM_EMPTY) continue;
         ask(l->streams[i], records);

@@ -23,7 +23,7 @@ struct sherd_listing_options {
     bool with_shards;          /* ask k of the voters for shards too */
     bool with_passed;          /* also hand out where pages end without a key; no entry is seen */
     bool paced;                /* the owner says when pages are asked for */
-    bool passes_by_late;       /* a page is not awaited from a late node that is not needed */
+    bool passes_by;            /* does without late and slow nodes, if the others are enough */
     uint32_t timeout_ms;       /* of a page; a voter that misses it counts as silent from then on */
 };
 

@@ -62,7 +62,7 @@ static int list_once(struct sherd_walk *w, uint16_t partition, bool *again)
         .after = {w->last, w->last_size},
         .prefix = w->prefix,
         .with_passed = true,
-        .passes_by_late = true,
+        .passes_by = true,
         .timeout_ms = w->client->timeout_ms,
     };
     struct sherd_listing *l = NULL;

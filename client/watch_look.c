@@ -96,7 +96,7 @@ static int begin(struct sherd_watch *w)
     struct sherd_watch_look *l = &w->look;
     struct sherd_listing_options options = {
         .prefix = {w->prefix, w->prefix_size},
-        .passes_by_late = true,
+        .passes_by = true,
         .timeout_ms = w->client->timeout_ms,
     };
     uint16_t part = next_part(w);

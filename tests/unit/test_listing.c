@@ -118,7 +118,7 @@ static void slots_that_are_named_are_enough_and_all_needed(void **state)
 /* What a listing says within `limit_ms` when `count` nodes turn out late after they were asked. */
 static enum sherd_listing_state list_beside_late(struct fixture *f, uint16_t count, int limit_ms)
 {
-    const struct sherd_listing_options options = {.passes_by_late = true, .timeout_ms = 60000};
+    const struct sherd_listing_options options = {.passes_by = true, .timeout_ms = 60000};
     struct sherd_peers *ps = &f->client->engine->peers;
     struct sherd_listing *l = NULL;
     struct sherd_listed listed;
@@ -149,6 +149,29 @@ static void a_page_is_not_awaited_from_who_has_become_late(void **state)
 static void unless_the_others_are_too_few(void **state)
 {
     assert_int_equal(list_beside_late(*state, 3, 10), SHERD_LISTING_WAIT);
+}
+
+/* How many nodes are asked for a first page when the first `count` are slow. */
+static unsigned asked_beside_slow(struct fixture *f, uint16_t count, uint8_t what)
+{
+    const struct sherd_listing_options options = {.what = what, .passes_by = true};
+    struct sherd_listing *l = NULL;
+    unsigned asked;
+
+    for (uint16_t node = 0; node < f->cluster->n; node++)
+        sherd_peers_of(&f->client->engine->peers, node)->slow = node < count;
+    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    asked = sherd_listing_ask(l, 0);
+    sherd_listing_close(l);
+    return asked;
+}
+
+static void who_is_slow_is_asked_only_if_needed(void **state)
+{
+    greet_all(*state);
+    assert_int_equal(asked_beside_slow(*state, 2, SHERD_LIST_KEYS), 4);
+    assert_int_equal(asked_beside_slow(*state, 3, SHERD_LIST_KEYS), 6);
+    assert_int_equal(asked_beside_slow(*state, 2, SHERD_LIST_LOCKED), 6);
 }
 
 /* Else a long way without a key would also count as time in which nothing moved. */
@@ -210,6 +233,7 @@ int main(void)
         ON_CLUSTER(slots_that_are_named_are_enough_and_all_needed),
         ON_CLUSTER(a_page_is_not_awaited_from_who_has_become_late),
         ON_CLUSTER(unless_the_others_are_too_few),
+        ON_CLUSTER(who_is_slow_is_asked_only_if_needed),
         ON_CLUSTER(a_scan_that_found_nothing_goes_on_under_a_new_map),
         ON_CLUSTER(a_scan_passes_no_key_that_may_be_missing),
         ON_CLUSTER(pages_from_before_an_epoch_was_clean_are_stale),
