@@ -363,8 +363,8 @@ static int look_at_all(struct bench_faults *f, const char *conf)
     f->node_count = info.node_count < NODES_MAX ? info.node_count : NODES_MAX;
     for (unsigned i = 0; i < f->node_count; i++) {
         if (bench_node_look(f->client, i, &f->before[i]) != 0)
-            return bench_fail(BENCH_ENVIRONMENT, "node %u does not answer: --at begins with all",
-                              i);
+            return bench_fail(BENCH_ENVIRONMENT,
+                              "node %u does not answer: --at needs all nodes up at the start", i);
     }
     return 0;
 }

@@ -395,7 +395,7 @@ static void write_comparisons(FILE *page, json_t *all)
 
     json_array_foreach(all, i, one)
     {
-        char name[TITLE_SIZE];
+        bool is_quorum = json_is_true(json_object_get(one, "quorum"));
 
         if (!json_object_get(one, "sherd_writes_times")) continue;
         if (!begun)
@@ -404,8 +404,8 @@ static void write_comparisons(FILE *page, json_t *all)
                   "| - | -: | -: | -: | -: | -: | -: |\n",
                   page);
         begun = true;
-        name_run(text_at(one, "system"), one, name);
-        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.2f | %.2f |\n", name,
+        fprintf(page, "| %s%s | %.0f | %.0f | %.0f | %.0f | %.2f | %.2f |\n",
+                text_at(one, "system"), is_quorum ? " (sherd at a quorum)" : "",
                 number_at(one, "value"), number_at(one, "depth"), number_at(one, "write_ops_s"),
                 number_at(one, "read_ops_s"), number_at(one, "sherd_writes_times"),
                 number_at(one, "sherd_reads_times"));

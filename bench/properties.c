@@ -108,7 +108,8 @@ static int take_property(struct file *f, const char *name, const char *value)
         if (strcmp(name, without_effect[i]) == 0) return 0;
     fprintf(stderr, "sherd-bench: %s:%u: '%.60s' has no effect here", f->path, f->line, name);
     for (size_t i = 0; i < LEN(as_option); i++)
-        if (strcmp(name, as_option[i].name) == 0) fprintf(stderr, "; %s has", as_option[i].option);
+        if (strcmp(name, as_option[i].name) == 0)
+            fprintf(stderr, "; give %s instead", as_option[i].option);
     fputc('\n', stderr);
     return 0;
 }

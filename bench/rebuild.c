@@ -156,7 +156,7 @@ static int run_all(const struct bench_options *o, struct sherd_client *client)
     if (runs == NULL || speeds == NULL) code = bench_fail(BENCH_ENVIRONMENT, "no memory");
     for (size_t i = 0; i < o->runs && code == 0; i++) {
         code = rebuild_once(o, client, &runs[i]);
-        speeds[i] = 1 / runs[i].seconds; /* of two in the middle the slower, as everywhere */
+        speeds[i] = 1 / runs[i].seconds; /* of two in the middle the slower, as in run */
     }
     if (code == 0) print_result(o, runs, bench_median(speeds, o->runs));
     free(runs);

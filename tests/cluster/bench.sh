@@ -66,7 +66,7 @@ done
 printf 'recordcount=7\noperationcount=50\nthreadcount=4\n' >"$work/few"
 expect 0 bench run -P "$work/workloada" -P "$work/few" --quorum --json
 prints '"workload":"workloada","records":7,'; prints '"update":'; prints '"wanted":"scrambled"'
-prints '"quorum":true'; prints '"exposed":null'; says "'threadcount' has no effect here; --clients has"
+prints '"quorum":true'; prints '"exposed":null'; says "'threadcount' has no effect here; give --clients instead"
 
 # With --verify no two writes have a shard in common: one that went to the wrong value is noticed.
 expect 0 bench run -w write --value 100 --records 2 --operations 50 --depth 1 --verify
@@ -138,7 +138,7 @@ grep -q '"not_begun":[1-9]' "$out" || fail "all were begun: $(cat "$out")"
 # ... and what it has not begun has waited: here until the pause was over.
 expect 0 bench run --dir "$cluster" -w read --records 1000 --value 1000 --target 1000 --depth 1 --duration 1s \
     --warmup 0 --format ycsb "$patience" --at 0% pause:1:2s --at 0% pause:2:2s --at 0% pause:3:2s
-says "could not begin before the end"
+grep -qF "could not begin before the end" "$err" || fail "nothing says that some were not begun"
 awk -F', ' '$2 == "95thPercentileLatency(us)" { p95 = $3 } END { exit p95 < 500000 }' "$out" ||
     fail "what waited longest is left out: $(cat "$out")"
 
