@@ -153,7 +153,10 @@ static uint32_t send_all(struct sim_op *o, const struct sherd_effect *effect)
     uint32_t unsent = 0;
     struct sherd_request r;
 
-    if (effect->message == SHERD_PREPARE && o->op.writer.finishes) judge_proposal(o);
+    /* As things are when it is made: who stands in is sent it later. */
+    if (effect->message == SHERD_PREPARE && o->op.writer.finishes &&
+        (effect->slots | o->op.writer.dead) == o->op.writer.holders)
+        judge_proposal(o);
     if (effect->message == SHERD_PROMISE && !o->op.finisher.answers.seen) {
         size_t bytes = sherd_finisher_room_bytes(o->op.partition);
         sherd_finisher_lend(&o->op.finisher, sim_alloc_raw(world, bytes), bytes);
