@@ -94,7 +94,7 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     ask(r, shards | others, shards, out);
 }
 
-/* A quorum has not settled it, and showed the same as the last time: no write is in flight, and
+/* A quorum has not settled it, and showed the same as the last time: hardly a write in flight, so
  * only the other slots can help, however long they take. */
 static void count_stuck_round(struct sherd_reader *r)
 {
