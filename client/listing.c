@@ -52,7 +52,7 @@ struct sherd_listing {
     struct sherd_quorum quorum;
     uint8_t k;
     uint32_t epoch, oldest_epoch, voters, heard;
-    bool is_stale;
+    bool is_stale, has_passed_slow;
     uint8_t stream_count;
     struct stream *streams[SHERD_SLOTS_MAX];
 };
@@ -284,32 +284,46 @@ static bool is_whole_from(const struct sherd_listing *l, uint32_t heard)
 bool sherd_listing_is_whole(const struct sherd_listing *l) { return is_whole_from(l, l->heard); }
 
 /* Gives up all these slots, if the others will do. */
-static void do_without(struct sherd_listing *l, uint32_t slots)
+static bool do_without(struct sherd_listing *l, uint32_t slots)
 {
-    if (slots == 0 || !is_whole_from(l, l->heard & ~slots)) return;
+    if (!is_whole_from(l, l->heard & ~slots)) return false;
     for (uint8_t i = 0; i < l->stream_count; i++) {
         if (!sherd_slots_has(slots, l->streams[i]->slot)) continue;
         sherd_engine_cancel(l->engine, l->streams[i]);
         silence(l->streams[i]);
     }
+    return true;
 }
 
-/* Each page would take as long as the slowest node. But a lock may be on that one alone. */
+/* Each page would take as long as the slowest node. */
 static void pass_by_laggards(struct sherd_listing *l)
 {
     uint32_t late = 0, slow = 0;
 
-    if (!l->options.passes_by) return;
+    if (!l->options.passes_late) return;
     for (uint8_t i = 0; i < l->stream_count; i++) {
         const struct stream *s = l->streams[i];
         if (s->state != STREAM_WAITING && s->state != STREAM_EMPTY) continue;
         if (!sherd_engine_is_reachable(l->engine, s->node))
             late |= sherd_slot(s->slot);
-        else if (sherd_peers_of(&l->engine->peers, s->node)->slow)
+        else if (l->options.passes_slow && sherd_peers_of(&l->engine->peers, s->node)->slow)
             slow |= sherd_slot(s->slot);
     }
-    if (l->options.what == SHERD_LIST_KEYS) do_without(l, late | slow);
-    do_without(l, late & l->heard);
+    if (slow != 0 && do_without(l, late | slow))
+        l->has_passed_slow = true;
+    else if (late != 0)
+        do_without(l, late);
+}
+
+/* To ask them after all takes a round trip a page; to look such keys up, one for each. */
+static bool misses_the_slow(const struct sherd_listing *l, const struct sherd_listed *key)
+{
+    struct sherd_choice choice;
+
+    if (!l->has_passed_slow) return false;
+    sherd_choose(sherd_map_partition(sherd_engine_map(l->engine), l->options.partition),
+                 &key->answers, l->engine->wall_ms, &choice);
+    return choice.verdict == SHERD_CHOICE_WAIT;
 }
 
 static bool hears_too_few(const struct sherd_listing *l)
@@ -336,7 +350,8 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
         if (state != SHERD_LISTING_KEY) return state;
         lowest = lowest_of(l);
         if (!lowest) return end_of(l);
-        if (fold(l, lowest, out) || l->options.with_passed) return SHERD_LISTING_KEY;
+        if (fold(l, lowest, out) || l->options.with_passed)
+            return misses_the_slow(l, out) ? SHERD_LISTING_FAILED : SHERD_LISTING_KEY;
     }
 }
 

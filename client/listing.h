@@ -1,4 +1,4 @@
-/* listing.h - all keys of one partition, as all its voters know them, key by key.
+/* listing.h - all keys of one partition, as its voters know them, key by key.
  *
  * Pages through LIST on every voter at once, merges the pages by the order that all stores share
  * (hash, then bytes), and hands out each key with the answers folded: for scans by users, for the
@@ -23,7 +23,8 @@ struct sherd_listing_options {
     bool with_shards;          /* ask k of the voters for shards too */
     bool with_passed;          /* also hand out where pages end without a key; no entry is seen */
     bool paced;                /* the owner says when pages are asked for */
-    bool passes_by;            /* does without late and slow nodes, if the others are enough */
+    bool passes_late;          /* gives up the page of who turns late, if the others are enough */
+    bool passes_slow;          /* ... and does without the slow. After FAILED, try without this */
     uint32_t timeout_ms;       /* of a page; a voter that misses it counts as silent from then on */
 };
 

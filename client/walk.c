@@ -54,7 +54,7 @@ static int list(struct sherd_walk *w, struct sherd_listing *l, uint16_t partitio
     return rc < 0 ? rc : 0;
 }
 
-static int list_once(struct sherd_walk *w, uint16_t partition, bool *again)
+static int list_once(struct sherd_walk *w, uint16_t partition, bool is_first, bool *again)
 {
     const struct sherd_listing_options options = {
         .partition = partition,
@@ -62,7 +62,8 @@ static int list_once(struct sherd_walk *w, uint16_t partition, bool *again)
         .after = {w->last, w->last_size},
         .prefix = w->prefix,
         .with_passed = true,
-        .passes_by = true,
+        .passes_late = true,
+        .passes_slow = is_first && w->what == SHERD_LIST_KEYS, /* a lock may be on one node alone */
         .timeout_ms = w->client->timeout_ms,
     };
     struct sherd_listing *l = NULL;
@@ -95,7 +96,7 @@ static int look_for_newer_map(struct sherd_walk *w)
 int sherd_walk_partition(struct sherd_walk *w, uint16_t partition)
 {
     struct sherd_engine *e = w->client->engine;
-    bool again = true;
+    bool again = true, is_first = true;
     int rc = 0;
 
     w->progress_us = sherd_clock_now_us();
@@ -113,7 +114,8 @@ int sherd_walk_partition(struct sherd_walk *w, uint16_t partition)
             w->outcome = SHERD_LOST; /* the others are walked through nevertheless */
             break;
         }
-        rc = list_once(w, partition, &again);
+        rc = list_once(w, partition, is_first, &again);
+        is_first = false;
         if (!again || rc < 0) break;
         if (is_out_of_time(w)) sherd_walk_end(w, SHERD_NO_QUORUM);
         rc = sherd_engine_poll(e, AGAIN_MS); /* nodes come back, or a newer map comes */

@@ -96,7 +96,7 @@ static int begin(struct sherd_watch *w)
     struct sherd_watch_look *l = &w->look;
     struct sherd_listing_options options = {
         .prefix = {w->prefix, w->prefix_size},
-        .passes_by = true,
+        .passes_late = true,
         .timeout_ms = w->client->timeout_ms,
     };
     uint16_t part = next_part(w);
@@ -113,6 +113,7 @@ static int begin(struct sherd_watch *w)
     l->has_key = false;
     l->is_at_end = w->parts[part].is_lost; /* only what is known here can be asked for */
     options.partition = (uint16_t)(w->first + part);
+    options.passes_slow = !w->parts[part].has_failed;
     if (!l->is_at_end) rc = sherd_listing_open(w->client->engine, &options, &l->listing);
     l->is_open = rc == 0;
     return rc;
@@ -127,6 +128,7 @@ static void end(struct sherd_watch *w, bool is_done)
     sherd_listing_close(l->listing);
     l->listing = NULL;
     l->is_open = false;
+    w->parts[l->part].has_failed = !is_done;
     if (!is_done || l->epoch != sherd_watch_partition_of(w, l->part)->epoch ||
         was_lost != w->parts[l->part].is_lost) {
         l->again_us = sherd_clock_now_us() + AGAIN_US;

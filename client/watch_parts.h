@@ -30,6 +30,7 @@ struct sherd_watch_partition {
     uint32_t epoch;
     bool is_lost;    /* more than the code can bear: nobody can list it */
     bool is_known;   /* it was looked through at least once */
+    bool has_failed; /* its last look did not get to the end */
     uint64_t looked; /* when its last look began, by sherd_watch.moment; 0: there is one to come,
                         before anything of it is told */
 };

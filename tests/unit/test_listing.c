@@ -118,7 +118,7 @@ static void slots_that_are_named_are_enough_and_all_needed(void **state)
 /* What a listing says within `limit_ms` when `count` nodes turn out late after they were asked. */
 static enum sherd_listing_state list_beside_late(struct fixture *f, uint16_t count, int limit_ms)
 {
-    const struct sherd_listing_options options = {.passes_by = true, .timeout_ms = 60000};
+    const struct sherd_listing_options options = {.passes_late = true, .timeout_ms = 60000};
     struct sherd_peers *ps = &f->client->engine->peers;
     struct sherd_listing *l = NULL;
     struct sherd_listed listed;
@@ -151,15 +151,24 @@ static void unless_the_others_are_too_few(void **state)
     assert_int_equal(list_beside_late(*state, 3, 10), SHERD_LISTING_WAIT);
 }
 
-/* How many nodes are asked for a first page when the first `count` are slow. */
-static unsigned asked_beside_slow(struct fixture *f, uint16_t count, uint8_t what)
+/* The first `count` nodes are slow, for some seconds. */
+static void make_slow(struct fixture *f, uint16_t count)
 {
-    const struct sherd_listing_options options = {.what = what, .passes_by = true};
+    struct sherd_peers *ps = &f->client->engine->peers;
+
+    for (uint16_t node = 0; node < f->cluster->n; node++) {
+        sherd_peers_of(ps, node)->slow = node < count;
+        sherd_peers_of(ps, node)->peak_us = node < count ? SHERD_LATE_US : 0;
+    }
+}
+
+static unsigned asked_beside_slow(struct fixture *f, uint16_t count)
+{
+    const struct sherd_listing_options options = {.passes_late = true, .passes_slow = true};
     struct sherd_listing *l = NULL;
     unsigned asked;
 
-    for (uint16_t node = 0; node < f->cluster->n; node++)
-        sherd_peers_of(&f->client->engine->peers, node)->slow = node < count;
+    make_slow(f, count);
     assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
     asked = sherd_listing_ask(l, 0);
     sherd_listing_close(l);
@@ -169,9 +178,62 @@ static unsigned asked_beside_slow(struct fixture *f, uint16_t count, uint8_t wha
 static void who_is_slow_is_asked_only_if_needed(void **state)
 {
     greet_all(*state);
-    assert_int_equal(asked_beside_slow(*state, 2, SHERD_LIST_KEYS), 4);
-    assert_int_equal(asked_beside_slow(*state, 3, SHERD_LIST_KEYS), 6);
-    assert_int_equal(asked_beside_slow(*state, 2, SHERD_LIST_LOCKED), 6);
+    assert_int_equal(asked_beside_slow(*state, 2), 4);
+    assert_int_equal(asked_beside_slow(*state, 3), 6);
+}
+
+enum { FEW_KEYS = 20 };
+
+/* Only three of the nodes that are not slow have shards. */
+static void write_what_needs_the_slow(struct fixture *f)
+{
+    greet_all(f);
+    atomic_store(&f->cluster->modes[5], FAKE_FULL);
+    write_keys(f, FEW_KEYS);
+    make_slow(f, 2);
+}
+
+static bool count_key(void *context, struct sherd_bytes key, uint64_t size)
+{
+    (void)key, (void)size;
+    ++*(unsigned *)context;
+    return true;
+}
+
+static void a_scan_asks_them_rather_than_look_keys_up(void **state)
+{
+    struct fixture *f = *state;
+    enum sherd_outcome outcome;
+    unsigned keys = 0;
+
+    write_what_needs_the_slow(f);
+    assert_int_equal(sherd_scan(f->client, TEXT(""), TEXT(""), count_key, &keys, &outcome), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    assert_int_equal(keys, FEW_KEYS);
+    assert_int_equal(f->cluster->noticed_reads, 0);
+}
+
+static void and_so_does_a_watch(void **state)
+{
+    static const uint8_t nothing[2][16] = {
+        {[8] = 1 },
+        { 1, [8] = 1}
+    }; /* from position 0 or 1 to 1 */
+    struct fixture *f = *state;
+    struct sherd_watch_event event = {.kind = SHERD_WATCH_SET};
+    struct sherd_watch *w = NULL;
+    enum sherd_outcome outcome;
+
+    fake_cluster_set_changes(f->cluster, (struct sherd_bytes){nothing[0], 16},
+                             (struct sherd_bytes){nothing[1], 16});
+    write_what_needs_the_slow(f);
+    assert_int_equal(sherd_watch_begin(f->client, TEXT(""), &w, &outcome), 0);
+    for (int i = 0; i < 2000 && event.kind != SHERD_WATCH_READY; i++) {
+        make_slow(f, 2);
+        assert_true(sherd_watch_next(w, 10, &event) >= 0);
+    }
+    assert_int_equal(event.kind, SHERD_WATCH_READY);
+    sherd_watch_end(w);
 }
 
 /* Else a long way without a key would also count as time in which nothing moved. */
@@ -234,6 +296,8 @@ int main(void)
         ON_CLUSTER(a_page_is_not_awaited_from_who_has_become_late),
         ON_CLUSTER(unless_the_others_are_too_few),
         ON_CLUSTER(who_is_slow_is_asked_only_if_needed),
+        ON_CLUSTER(a_scan_asks_them_rather_than_look_keys_up),
+        ON_CLUSTER(and_so_does_a_watch),
         ON_CLUSTER(a_scan_that_found_nothing_goes_on_under_a_new_map),
         ON_CLUSTER(a_scan_passes_no_key_that_may_be_missing),
         ON_CLUSTER(pages_from_before_an_epoch_was_clean_are_stale),
