@@ -94,7 +94,7 @@ static void report(const struct bench_options *o, const struct bench_series *s)
 }
 
 /* Now, not after a run that may be long. What else is wrong the run will tell. */
-static int check_records(const struct bench_work *work)
+static int check_records(const struct bench_work *work, bool *are_missing)
 {
     const struct bench_workload *load = work->workload;
     struct bench_key last = bench_key_of(load->records - 1, load->value_size, load->key_size);
@@ -103,10 +103,7 @@ static int check_records(const struct bench_work *work)
 
     if (outcome == SHERD_NO_NAMESPACE && work->ns)
         return bench_fail(BENCH_USAGE, "there is no namespace '%.60s'", work->ns);
-    if (outcome == SHERD_NOT_FOUND && reads && !work->fill)
-        fputs("sherd-bench: the last record is not there: 'load' writes them, with the same "
-              "--records, --value and --key\n",
-              stderr);
+    *are_missing = outcome == SHERD_NOT_FOUND && reads && !work->fill;
     return 0;
 }
 
@@ -114,11 +111,16 @@ static int run_series(const struct bench_options *o, struct bench_series *s)
 {
     struct bench_faults *faults = NULL;
     struct bench_progress progress;
-    int code = bench_faults_begin(o, s->work.conf, &faults), rc;
+    bool are_missing = false;
+    int code = check_records(&s->work, &are_missing), rc; /* before any node is harmed */
 
+    if (code == 0) code = bench_faults_begin(o, s->work.conf, &faults);
     if (code != 0) return code;
+    if (are_missing)
+        fputs("sherd-bench: the last record is not there: 'load' writes them, with the same "
+              "--records, --value and --key\n",
+              stderr);
     code = bench_progress_open(&progress, o, s->work.conf, faults);
-    if (code == 0) code = check_records(&s->work);
     if (code == 0) code = run_all(s, &progress);
     if (faults != NULL) {
         s->has_faults = true;

@@ -92,7 +92,8 @@ expect 2 bench run --at 33%; says "and which fault?"
 expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
 expect 2 bench run --dir "$cluster" --at 66% kill:2 --at 33% start:2; says "start:2: the node is running then"
 expect 2 bench run --dir "$cluster" --at 33% kill:2 --at 66% pause:2:1s; says "the node is dead then"
-expect 2 bench run --ns nope --records 10; says "there is no namespace 'nope'"
+expect 2 bench run --dir "$cluster" --ns nope --at warmup kill:3; says "there is no namespace 'nope'"
+expect 0 sherd status --wait 30 # what is refused kills nobody
 expect 6 bench held --records 1000 --value 1000; says "the keys are there already"
 
 expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
