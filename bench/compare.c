@@ -53,17 +53,12 @@ static int measure(struct comparison *c, size_t run)
     return code;
 }
 
-static double median_of(const double *rates, const struct bench_options *o)
-{
-    return bench_middle(rates, o->runs);
-}
-
 static void print_one(const struct comparison *c, size_t i)
 {
     const struct bench_options *o = c->options;
     const struct figures *ours = &c->figures[0], *f = &c->figures[i];
     const char *name = i == 0 ? "sherd" : bench_rival_name(c->rivals[i - 1]);
-    double writes = median_of(f->writes, o), reads = median_of(f->reads, o);
+    double writes = bench_middle(f->writes, o->runs), reads = bench_middle(f->reads, o->runs);
     double times_writes = bench_ratio_of_medians(ours->writes, f->writes, o->runs);
     double times_reads = bench_ratio_of_medians(ours->reads, f->reads, o->runs);
 
@@ -73,8 +68,8 @@ static void print_one(const struct comparison *c, size_t i)
                "\"sherd_write_ops_s\":%.0f,\"sherd_read_ops_s\":%.0f,"
                "\"sherd_writes_times\":%.3f,\"sherd_reads_times\":%.3f,\"quorum\":%s}\n",
                name, (unsigned long long)o->value_size, (unsigned long long)o->depth, writes, reads,
-               median_of(ours->writes, o), median_of(ours->reads, o), times_writes, times_reads,
-               o->quorum ? "true" : "false");
+               bench_middle(ours->writes, o->runs), bench_middle(ours->reads, o->runs),
+               times_writes, times_reads, o->quorum ? "true" : "false");
     else
         printf("%-12s %10.0f %10.0f %12.2f %12.2f\n", name, writes, reads, times_writes,
                times_reads);
