@@ -80,7 +80,7 @@ static int print_overview(void)
     for (size_t i = 0; i < LEN(commands); i++)
         printf("  %-9s %s\n", commands[i]->name, commands[i]->summary);
     puts("\n'sherd-bench COMMAND --help' lists the options. Its examples use the cluster of\n"
-         "'sherd cluster up --dir /tmp/six'; SHERD_CONF names one for all commands.\n"
+         "'sherd cluster up --dir /tmp/six'. Where --conf will do, so does SHERD_CONF.\n"
          "Exit codes: 0 ok, 1 operations failed or data was wrong, 2 usage, 6 environment.");
     return BENCH_OK;
 }
