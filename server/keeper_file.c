@@ -76,6 +76,7 @@ static int load(const char *path, uint8_t **out, size_t *out_size)
         rc = -EBADMSG;
     if (rc == 0 && !(data = malloc((size_t)status.st_size))) rc = -ENOMEM;
     if (rc == 0) rc = read_all(fd, data, (size_t)status.st_size);
+    if (rc == 0 && fsync(fd) < 0) rc = -errno; /* it may have been copied here a moment ago */
     close(fd);
     if (rc < 0) {
         free(data);

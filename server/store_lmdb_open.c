@@ -144,16 +144,19 @@ static int make_new(struct sherd_lmdb *m)
 
 /* Opening one */
 
-/* One that is missing, or wrong, is for the check to find: the file may be of another format. */
+/* One that is missing, or wrong, is for the check to find: the file may be of another format.
+ * It may have been copied here a moment ago, and without it all that is written is worthless. */
 static int read_identity(struct sherd_lmdb *m)
 {
     char path[PATH_BYTES_MAX];
     int rc = path_of(m->directory, IDENTITY, path), fd = -1;
+    ssize_t got;
 
     if (rc < 0) return rc;
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) return errno == ENOENT ? 0 : -errno;
-    if (read(fd, &m->identity, sizeof(m->identity)) < 0) rc = -errno;
+    got = read(fd, &m->identity, sizeof(m->identity));
+    if (got < 0 || (got == sizeof(m->identity) && fsync(fd) < 0)) rc = -errno;
     close(fd);
     return rc;
 }

@@ -243,6 +243,8 @@ static void its_name_is_made_durable_before_it_is_used(void **state)
     lmdb_close(f);
     fail_with("EIO fsync");
     assert_int_equal(lmdb_try_open(f, 0), -EIO);
+    fail_with("EIO fsync files"); /* and its identity, which may be a copy that is not yet */
+    assert_int_equal(lmdb_try_open(f, 0), -EIO);
     fail_no_more();
     lmdb_open(f, 0);
 }

@@ -23,19 +23,29 @@ enum { SLOW_S = 6 }; /* longer than `sherd cluster down` waits for a server that
         next;                                                   \
     })
 
-/* Whether this call is to fail: 0, or why. *late: it is carried out first. */
-static int failure(const char *call, bool *late)
+enum { FAULT_SIZE = 256 };
+
+/* False: there is none. */
+static bool read_fault(char text[FAULT_SIZE])
 {
     const char *path = getenv(IO_FAULT_VARIABLE);
     int before = errno, fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    char text[256] = "";
-    ssize_t size = fd < 0 ? 0 : read(fd, text, sizeof(text) - 1);
-    const char *calls = NULL;
+    ssize_t size = fd < 0 ? 0 : read(fd, text, FAULT_SIZE - 1);
 
     errno = before;
-    if (fd < 0) return 0;
+    if (fd < 0) return false;
     close(fd);
     text[size > 0 ? size : 0] = '\0';
+    return true;
+}
+
+/* Whether this call is to fail: 0, or why. *late: it is carried out first. */
+static int failure(const char *call, bool *late)
+{
+    char text[FAULT_SIZE];
+    const char *calls = NULL;
+
+    if (!read_fault(text)) return 0;
     *late = strstr(text, "late") != NULL;
     calls = strchr(text, ' ');
     if (calls && strcmp(calls, " late") != 0 && !strstr(calls, call)) return 0;
@@ -87,7 +97,13 @@ SHERD_API ssize_t writev(int fd, const struct iovec *parts, int count)
 
 SHERD_API int fdatasync(int fd) { CALL(fdatasync, fd); }
 
-SHERD_API int fsync(int fd) { CALL(fsync, fd); }
+SHERD_API int fsync(int fd)
+{
+    char text[FAULT_SIZE];
+
+    if (!is_file(fd) && read_fault(text) && strstr(text, "files")) return NEXT(fsync)(fd);
+    CALL(fsync, fd);
+}
 
 SHERD_API int msync(void *at, size_t size, int flags) { CALL(msync, at, size, flags); }
 

@@ -189,6 +189,19 @@ static void test_durable_in_order(void **state)
     }
 }
 
+/* Such as a copy from a backup. */
+static void test_what_is_found_is_made_durable(void **state)
+{
+    struct fixture *f = *state;
+    int rc;
+
+    assert_int_equal(write_content(f, 7), 0);
+    broken = 'f';
+    rc = read_content(f, 7);
+    broken = 0;
+    assert_int_equal(rc, -EIO);
+}
+
 /* A crash in the middle leaves a temporary file; it is no map, and in nobody's way. */
 static void test_leftover(void **state)
 {
@@ -231,7 +244,7 @@ int main(void)
         WITH_FIXTURE(test_written_and_read), WITH_FIXTURE(test_every_damage_is_seen),
         WITH_FIXTURE(test_no_file_at_all),   WITH_FIXTURE(test_failed_write),
         WITH_FIXTURE(test_leftover),         WITH_FIXTURE(test_directory),
-        WITH_FIXTURE(test_durable_in_order),
+        WITH_FIXTURE(test_durable_in_order), WITH_FIXTURE(test_what_is_found_is_made_durable),
     };
 
     return cmocka_run_group_tests_name("keeper file", tests, NULL, NULL);
