@@ -194,7 +194,7 @@ static void keeper_of(const struct cli_place *place, char out[CLI_PATH_SIZE])
     snprintf(out, CLI_PATH_SIZE, "%.1000s/keeper", place->dir);
 }
 
-/* 0 or negative errno. */
+/* Synced, or a store might outlast it; servers sync the folder. 0 or negative errno. */
 static int write_file(const struct cli_options *o, const struct cli_place *place, unsigned index)
 {
     char path[CLI_PATH_SIZE];
@@ -206,6 +206,7 @@ static int write_file(const struct cli_options *o, const struct cli_place *place
     if (file == NULL) return -errno;
     print_file(file, o, place, index);
     failed = ferror(file) ? EIO : 0;
+    if (fflush(file) != 0 || fsync(fileno(file)) < 0) failed = errno;
     return fclose(file) != 0 ? -errno : -failed;
 }
 

@@ -383,8 +383,12 @@ expect 0 sherd get k;                         prints kept
 # ---- On disk, and not at once ----
 # Killed, such a server would have lost all that it kept: it has the time to write it.
 stop_servers --purge; prints "3 nodes stopped"
+echo 'EIO fsync files' >"$work/fault" # nor is a configuration relied on before it is on the disk
+expect 6 "$(faulty "$sherd")" cluster up --dir "$cluster" --base-port "$base_port" --nodes 3 --code 2+1
+says "cannot write in"
+rm "$work/fault"
 real_server=$SHERD_SERVER
-SHERD_SERVER=$(faulty_server)
+SHERD_SERVER=$(faulty "$SHERD_SERVER")
 cluster_up --nodes 2 --code 1+1 --store lmdb --sync 100ms
 SHERD_SERVER=$real_server
 expect 0 sherd set k kept

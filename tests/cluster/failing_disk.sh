@@ -5,7 +5,7 @@
 
 cluster_up --nodes 6 --code 4+2 --store lmdb
 node kill 3
-expect 0 env SHERD_SERVER="$(faulty_server)" "$sherd" cluster start 3 --dir "$cluster"
+expect 0 env SHERD_SERVER="$(faulty "$SHERD_SERVER")" "$sherd" cluster start 3 --dir "$cluster"
 expect 0 sherd set key precious --timeout 30000
 expect 0 sherd status --wait 60
 keeper_waits 600000

@@ -14,7 +14,7 @@
 #   node VERB N              kill, start or wipe; fails unless that succeeds
 #   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
 #   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
-#   faulty_server            prints the path of a server whose disk does as $work/fault says (io_fault.h)
+#   faulty PROGRAM           prints the path of one whose disk does as $work/fault says (io_fault.h)
 #   needs_hooks              skips the test in a build without them (client/test_hooks.h)
 #   dies_at STEP COMMAND...  fails unless its client dies at this step
 #   fail TEXT                ends the test
@@ -194,13 +194,13 @@ dies_at() {
     unset SHERD_DIE_AT
 }
 
-faulty_server() {
-    cat >"$work/server" <<SCRIPT
+faulty() {
+    cat >"$work/faulty-${1##*/}" <<SCRIPT
 #!/bin/sh
 export LD_PRELOAD=$SHERD_BUILD/tests/libio_fault.so SHERD_IO_FAULT=$work/fault
 export ASAN_OPTIONS=\$ASAN_OPTIONS:verify_asan_link_order=0
-exec $SHERD_SERVER "\$@"
+exec $1 "\$@"
 SCRIPT
-    chmod +x "$work/server"
-    echo "$work/server"
+    chmod +x "$work/faulty-${1##*/}"
+    echo "$work/faulty-${1##*/}"
 }
