@@ -154,6 +154,12 @@ static void show(struct watch *w, const struct cli_node *node)
         cli_bar_set(&w->bar, node->done, node->total, node->done_bytes);
 }
 
+/* A store on disk keeps its incarnation, but not its counts. */
+static bool has_restarted(const struct watch *w, const struct cli_node *node)
+{
+    return strcmp(w->incarnation, incarnation_of(node)) != 0 || node->recover_asked < w->asked;
+}
+
 /* One look. 0: go on; 1: done; negative: an exit code, reported. */
 static int look(const struct cli *cli, struct cli_session *s, struct watch *w)
 {
@@ -172,8 +178,8 @@ static int look(const struct cli *cli, struct cli_session *s, struct watch *w)
         return result;
     }
     w->heard_ms = cli_now_ms();
-    if (strcmp(w->incarnation, incarnation_of(&node)) != 0)
-        result = -ask(cli, s, w); /* it restarted meanwhile, and forgot the request */
+    if (has_restarted(w, &node))
+        result = -ask(cli, s, w); /* it forgot the request */
     else if ((progress = judge(s, w, &node)) == IS_WHOLE)
         result = 1;
     else if (progress == GOES_ON)

@@ -375,9 +375,18 @@ expect 0 sherd cluster up --dir "$cluster" --base-port "$base_port" --nodes 3 --
 prints "with what they had" # the same again
 expect 0 sherd get k;                         prints kept
 expect 0 sherd status --wait 20;              prints "healthy"
-expect 0 sherd cluster wipe 1 --dir "$cluster"
-expect 0 sherd cluster start 1 --dir "$cluster"
-expect 0 sherd recover 1 --watch;             prints "node 1 votes everywhere"
+node kill 2 # the rebuild waits for it, and meanwhile the node forgets that it was asked
+node wipe 1
+node start 1
+status_says 'node 1: .* partitions'
+timeout 120 "$sherd" recover 1 --watch >"$work/waits" 2>&1 &
+watcher=$!
+file_says "$work/waits" "node 1 "
+node kill 1
+node start 1
+node start 2
+wait $watcher || fail "recover, through a restart: $(tail -n 2 "$work/waits")"
+file_says "$work/waits" "node 1 votes everywhere"
 expect 0 sherd get k;                         prints kept
 
 # ---- On disk, and not at once ----
