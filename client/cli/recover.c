@@ -235,7 +235,7 @@ static void print_accepted(uint64_t lost, uint64_t held)
                cli_show_count(text, held, "partition"));
     if (lost > 0)
         puts("lost partitions begin anew, empty, once enough servers are here: all keys in them "
-             "are gone");
+             "are gone. If the keeper restarts before that, say it again");
 }
 
 static int accept_loss(const struct cli *cli, struct cli_session *s)

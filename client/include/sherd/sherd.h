@@ -419,8 +419,9 @@ SHERD_API int sherd_node_recover(struct sherd_client *c, uint16_t node,
                                  enum sherd_outcome *outcome);
 /* Partitions that lost more than the code can rebuild begin anew, empty. And nodes that are out
  * or cannot write, and kept slots because values need their shards, lose them if others can go on
- * within 30 s: those values are LOST. DENIED: the keeper takes the map over from the nodes, and
- * does not know yet what is lost; nothing changed. */
+ * within 30 s: those values are LOST. A keeper that restarts before it could act has forgotten
+ * this. DENIED: the keeper takes the map over from the nodes, and does not know yet what is lost;
+ * nothing changed. */
 SHERD_API int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome);
 
 /* ---- Namespaces: keys of their own, with a code and rules of their own ---- */
