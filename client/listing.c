@@ -283,16 +283,13 @@ static bool is_whole_from(const struct sherd_listing *l, uint32_t heard)
 
 bool sherd_listing_is_whole(const struct sherd_listing *l) { return is_whole_from(l, l->heard); }
 
-/* Gives up all these slots, if the others will do. */
-static bool do_without(struct sherd_listing *l, uint32_t slots)
+static void give_up(struct sherd_listing *l, uint32_t slots)
 {
-    if (!is_whole_from(l, l->heard & ~slots)) return false;
     for (uint8_t i = 0; i < l->stream_count; i++) {
         if (!sherd_slots_has(slots, l->streams[i]->slot)) continue;
         sherd_engine_cancel(l->engine, l->streams[i]);
         silence(l->streams[i]);
     }
-    return true;
 }
 
 /* Each page would take as long as the slowest node. */
@@ -309,10 +306,12 @@ static void pass_by_laggards(struct sherd_listing *l)
         else if (l->options.passes_slow && sherd_peers_of(&l->engine->peers, s->node)->slow)
             slow |= sherd_slot(s->slot);
     }
-    if (slow != 0 && do_without(l, late | slow))
+    if (slow != 0 && is_whole_from(l, l->heard & ~(late | slow))) {
+        give_up(l, late | slow);
         l->has_passed_slow = true;
-    else if (late != 0)
-        do_without(l, late);
+    } else if (late != 0 && (l->has_passed_slow || is_whole_from(l, l->heard & ~late))) {
+        give_up(l, late); /* if it fails for that, the next try asks the slow */
+    }
 }
 
 /* To ask them after all takes a round trip a page; to look such keys up, one for each. */

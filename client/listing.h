@@ -23,7 +23,7 @@ struct sherd_listing_options {
     bool with_shards;          /* ask k of the voters for shards too */
     bool with_passed;          /* also hand out where pages end without a key; no entry is seen */
     bool paced;                /* the owner says when pages are asked for */
-    bool passes_late;          /* gives up the page of who turns late, if the others are enough */
+    bool passes_late;          /* gives up who turns late, if the others do, or the slow might */
     bool passes_slow;          /* ... and does without the slow. After FAILED, try without this */
     uint32_t timeout_ms;       /* of a page; a voter that misses it counts as silent from then on */
 };

@@ -115,10 +115,24 @@ static void slots_that_are_named_are_enough_and_all_needed(void **state)
     assert_int_equal(list_slots(f, 0x3f), SHERD_LISTING_FAILED);
 }
 
-/* What a listing says within `limit_ms` when `count` nodes turn out late after they were asked. */
-static enum sherd_listing_state list_beside_late(struct fixture *f, uint16_t count, int limit_ms)
+/* The first `count` nodes are slow, for some seconds. */
+static void make_slow(struct fixture *f, uint16_t count)
 {
-    const struct sherd_listing_options options = {.passes_late = true, .timeout_ms = 60000};
+    struct sherd_peers *ps = &f->client->engine->peers;
+
+    for (uint16_t node = 0; node < f->cluster->n; node++) {
+        sherd_peers_of(ps, node)->slow = node < count;
+        sherd_peers_of(ps, node)->peak_us = node < count ? SHERD_LATE_US : 0;
+    }
+}
+
+/* What a listing says within `limit_ms`: the first nodes are `slow`, and the next `late` ones turn
+ * out so after they were asked. */
+static enum sherd_listing_state list_beside(struct fixture *f, uint16_t slow, uint16_t late,
+                                            int limit_ms)
+{
+    const struct sherd_listing_options options = {
+        .passes_late = true, .passes_slow = true, .timeout_ms = 60000};
     struct sherd_peers *ps = &f->client->engine->peers;
     struct sherd_listing *l = NULL;
     struct sherd_listed listed;
@@ -126,11 +140,12 @@ static enum sherd_listing_state list_beside_late(struct fixture *f, uint16_t cou
 
     greet_all(f);
     ps->tick_us = UINT64_MAX; /* nobody is judged */
-    for (uint16_t node = 0; node < count; node++)
+    make_slow(f, slow);
+    for (uint16_t node = slow; node < slow + late; node++)
         atomic_store(&f->cluster->modes[node], FAKE_SILENT);
     assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
     assert_int_equal(sherd_listing_next(l, &listed), SHERD_LISTING_WAIT);
-    for (uint16_t node = 0; node < count; node++)
+    for (uint16_t node = slow; node < slow + late; node++)
         sherd_peers_of(ps, node)->late = true;
     state = sherd_listing_next(l, &listed);
     for (int ms = 0; state == SHERD_LISTING_WAIT && ms < limit_ms; ms++) {
@@ -143,23 +158,17 @@ static enum sherd_listing_state list_beside_late(struct fixture *f, uint16_t cou
 
 static void a_page_is_not_awaited_from_who_has_become_late(void **state)
 {
-    assert_int_equal(list_beside_late(*state, 2, 10000), SHERD_LISTING_END);
+    assert_int_equal(list_beside(*state, 0, 2, 10000), SHERD_LISTING_END);
 }
 
 static void unless_the_others_are_too_few(void **state)
 {
-    assert_int_equal(list_beside_late(*state, 3, 10), SHERD_LISTING_WAIT);
+    assert_int_equal(list_beside(*state, 0, 3, 10), SHERD_LISTING_WAIT);
 }
 
-/* The first `count` nodes are slow, for some seconds. */
-static void make_slow(struct fixture *f, uint16_t count)
+static void nor_if_the_slow_can_be_asked_instead(void **state)
 {
-    struct sherd_peers *ps = &f->client->engine->peers;
-
-    for (uint16_t node = 0; node < f->cluster->n; node++) {
-        sherd_peers_of(ps, node)->slow = node < count;
-        sherd_peers_of(ps, node)->peak_us = node < count ? SHERD_LATE_US : 0;
-    }
+    assert_int_equal(list_beside(*state, 2, 1, 10), SHERD_LISTING_FAILED);
 }
 
 static unsigned asked_beside_slow(struct fixture *f, uint16_t count)
@@ -295,6 +304,7 @@ int main(void)
         ON_CLUSTER(slots_that_are_named_are_enough_and_all_needed),
         ON_CLUSTER(a_page_is_not_awaited_from_who_has_become_late),
         ON_CLUSTER(unless_the_others_are_too_few),
+        ON_CLUSTER(nor_if_the_slow_can_be_asked_instead),
         ON_CLUSTER(who_is_slow_is_asked_only_if_needed),
         ON_CLUSTER(a_scan_asks_them_rather_than_look_keys_up),
         ON_CLUSTER(and_so_does_a_watch),
