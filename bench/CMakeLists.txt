@@ -21,6 +21,7 @@ add_executable(sherd_bench
   node.c
   options.c
   page.c
+  plan.c
   program.c
   progress.c
   properties.c

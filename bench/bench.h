@@ -20,7 +20,10 @@ enum bench_exit {
 
 enum {
     BENCH_FAULTS_MAX = 16,
-    BENCH_PROPERTIES_MAX = 8,
+    BENCH_PROPERTIES_MAX = 32, /* of -P, and of -p */
+    BENCH_CLIENTS_MAX = 256,
+    BENCH_TARGET_MAX = 10000000,
+    BENCH_DAY_S = 24 * 60 * 60,
     BENCH_RECORDS_MAX = 1000000000,
     BENCH_RUNS_MAX = 99,
     BENCH_GOAL_MAX = 12,
@@ -32,7 +35,8 @@ struct bench_options {
     bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work, rebuild;
     const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
     const char *workload, *wanted, *format, *csv, *with;
-    const char *properties[BENCH_PROPERTIES_MAX + 1]; /* up to the first NULL */
+    const char *properties[BENCH_PROPERTIES_MAX + 1]; /* files, up to the first NULL */
+    const char *settings[BENCH_PROPERTIES_MAX + 1];   /* NAME=VALUE, likewise */
     const char *at[BENCH_FAULTS_MAX], *faults[BENCH_FAULTS_MAX];
     size_t fault_count;
     uint64_t value_size, key_size, records, operations, duration_ms, target;
@@ -49,6 +53,7 @@ enum bench_option {
     BENCH_NS,
     BENCH_WORKLOAD,
     BENCH_PROPERTIES,
+    BENCH_SETTING,
     BENCH_WANTED,
     BENCH_RECORDS,
     BENCH_VALUE,

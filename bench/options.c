@@ -11,14 +11,12 @@
 #include "bench/bench.h"
 #include "bench/values.h"
 
-enum kind { FLAG, TEXT, NUMBER, SIZE, TIME, FILES, FAULT };
+enum kind { FLAG, TEXT, NUMBER, SIZE, TIME, LIST, FAULT };
 
 enum {
     DEPTH_MAX = 65536,
-    CLIENTS_MAX = 256,
-    TARGET_MAX = 10000000,
     TIMEOUT_MS_MAX = 600000,
-    DAY_MS = 24 * 60 * 60 * 1000,
+    DAY_MS = BENCH_DAY_S * 1000,
     NODE_MAX = 255,
     SERVERS_MAX = 32,
     BATCH_MAX = 4096,
@@ -44,8 +42,10 @@ static const struct row {
     [BENCH_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME", "the namespace of the keys (default: default)"},
     [BENCH_WORKLOAD] = {"workload", TEXT, FIELD(workload), 0, 0, "NAME",
                         "-w: a, b, c, d, e, f, read or write (default: a)"},
-    [BENCH_PROPERTIES] = {"properties", FILES, FIELD(properties), 0, 0, "FILE",
+    [BENCH_PROPERTIES] = {"properties", LIST, FIELD(properties), 0, 0, "FILE",
                           "-P: the workload that FILE describes, as for YCSB; may be repeated"},
+    [BENCH_SETTING] = {"property", LIST, FIELD(settings), 0, 0, "N=V",
+                       "-p: one property, such as recordcount=5000; may be repeated"},
     [BENCH_WANTED] = {"wanted", TEXT, FIELD(wanted), 0, 0, "HOW",
                       "which records: zipfian, scrambled, uniform, latest or ordered"},
     [BENCH_RECORDS] = {"records", NUMBER, FIELD(records), 1, BENCH_RECORDS_MAX, "N",
@@ -58,11 +58,11 @@ static const struct row {
                           "of a run (default: as many as records)"},
     [BENCH_DURATION] = {"duration", TIME, FIELD(duration_ms), 1, DAY_MS, "TIME",
                         "of a run, such as 30s; ends earlier only with --operations"},
-    [BENCH_CLIENTS] = {"clients", NUMBER, FIELD(clients), 1, CLIENTS_MAX, "N",
+    [BENCH_CLIENTS] = {"clients", NUMBER, FIELD(clients), 1, BENCH_CLIENTS_MAX, "N",
                        "threads, each with a client of its own (default: 1)"},
     [BENCH_DEPTH] = {"depth", NUMBER, FIELD(depth), 1, DEPTH_MAX, "N",
                      "operations in flight, of each client (default: 64)"},
-    [BENCH_TARGET] = {"target", NUMBER, FIELD(target), 1, TARGET_MAX, "RATE",
+    [BENCH_TARGET] = {"target", NUMBER, FIELD(target), 1, BENCH_TARGET_MAX, "RATE",
                       "operations a second that arrive, whether or not others have ended"},
     [BENCH_RUNS] = {"runs", NUMBER, FIELD(runs), 1, BENCH_RUNS_MAX, "N",
                     "repeat, and report the median run (default: 5; run, load: 1)"},
@@ -200,14 +200,14 @@ static int take_at(const char *text, struct bench_options *out)
     return 0;
 }
 
-static int take_file(const char *path, const char **list)
+static int take_one_more(const struct row *row, const char *text, const char **list)
 {
     for (size_t i = 0; i < BENCH_PROPERTIES_MAX; i++) {
         if (list[i] != NULL) continue;
-        list[i] = path;
+        list[i] = text;
         return 0;
     }
-    return bench_fail(BENCH_USAGE, "-P: at most %d files", BENCH_PROPERTIES_MAX);
+    return bench_fail(BENCH_USAGE, "--%s: at most %d times", row->name, BENCH_PROPERTIES_MAX);
 }
 
 static int take(const struct row *row, const char *text, struct bench_options *out)
@@ -221,7 +221,7 @@ static int take(const struct row *row, const char *text, struct bench_options *o
     switch (row->kind) {
     case FLAG: *(bool *)field = true; return 0;
     case TEXT: *(const char **)field = text; return 0;
-    case FILES: return take_file(text, field);
+    case LIST: return take_one_more(row, text, field);
     case FAULT: return take_at(text, out);
     case SIZE: good = parse_size(text, &number); break;
     case TIME: good = bench_parse_ms(text, &number); break;
@@ -278,6 +278,7 @@ static int row_of(int answer)
 {
     if (answer == 'h') return BENCH_HELP;
     if (answer == 'w') return BENCH_WORKLOAD;
+    if (answer == 'p') return BENCH_SETTING;
     return answer == 'P' ? BENCH_PROPERTIES : answer - FIRST_LONG;
 }
 
@@ -325,7 +326,7 @@ int bench_options_parse(const struct bench_command *command, int argc, char **ar
                                   .cell_ms = 200};
     make_long_options(longs);
     opterr = 0;
-    while ((answer = getopt_long(argc, argv, ":hw:P:", longs, NULL)) != -1) {
+    while ((answer = getopt_long(argc, argv, ":hw:p:P:", longs, NULL)) != -1) {
         int row = row_of(answer), code;
         if (row < 0) return refuse(command, answer, argv[optind - 1]);
         if ((takes >> row & 1) == 0)

@@ -10,7 +10,7 @@
 #include "bench/bench.h"
 #include "bench/workload.h"
 
-enum { LINE_BYTES_MAX = 1024, SCAN_RECORDS_MAX = 1000 };
+enum { LINE_BYTES_MAX = 1024, WHERE_SIZE = 1100, SHOWN_SIZE = 61, SCAN_RECORDS_MAX = 1000 };
 
 /* Numbers by their place in the table, until all are known. */
 enum property {
@@ -19,6 +19,9 @@ enum property {
     FIELDS,
     FIELD_BYTES,
     SCAN_RECORDS,
+    THREADS,
+    TARGET,
+    SECONDS,
     SHARES, /* of the kinds, in their order */
     NUMBERS = SHARES + BENCH_KINDS,
 };
@@ -29,10 +32,13 @@ static const struct {
     double min, max, otherwise;
 } numbers[NUMBERS] = {
     [RECORDS] = {"recordcount",               true,  1, BENCH_RECORDS_MAX, 1000},
-    [OPERATIONS] = {"operationcount",            true,  1, BENCH_RECORDS_MAX, 1000},
+    [OPERATIONS] = {"operationcount",            true,  0, BENCH_RECORDS_MAX, 0   },
     [FIELDS] = {"fieldcount",                true,  1, SHERD_VALUE_MAX,   10  },
     [FIELD_BYTES] = {"fieldlength",               true,  0, SHERD_VALUE_MAX,   100 },
     [SCAN_RECORDS] = {"maxscanlength",             true,  1, SCAN_RECORDS_MAX,  1000},
+    [THREADS] = {"threadcount",               true,  1, BENCH_CLIENTS_MAX, 0   },
+    [TARGET] = {"target",                    true,  0, BENCH_TARGET_MAX,  0   },
+    [SECONDS] = {"maxexecutiontime",          true,  0, BENCH_DAY_S,       0   },
     [SHARES + BENCH_READ] = {"readproportion",            false, 0, 1,                 0.95},
     [SHARES + BENCH_UPDATE] = {"updateproportion",          false, 0, 1,                 0.05},
     [SHARES + BENCH_INSERT] = {"insertproportion",          false, 0, 1,                 0   },
@@ -40,31 +46,33 @@ static const struct {
     [SHARES + BENCH_CHANGE] = {"readmodifywriteproportion", false, 0, 1,                 0   },
 };
 
-/* Of fields, which a value here has none of, and of where YCSB keeps its figures. */
-static const char *const without_effect[] = {
-    "workload", "readallfields", "writeallfields",  "insertorder",
-    "table",    "histogram",     "measurementtype",
-};
-
-/* What YCSB takes from a file too, and this only from the command line. */
+/* What cannot be chosen here. */
 static const struct {
-    const char *name, *option;
-} as_option[] = {
-    {"threadcount",      "--clients" },
-    {"target",           "--target"  },
-    {"maxexecutiontime", "--duration"},
+    const char *name, *value; /* NULL: whichever */
+    bool is_needed;           /* another value would be another load: refused, not only warned of */
+} fixed[] = {
+    {"workload",                "CoreWorkload", true },
+    {"fieldlengthdistribution", "constant",     true },
+    {"scanlengthdistribution",  "uniform",      true },
+    {"minscanlength",           "1",            true },
+    {"insertstart",             "0",            true },
+    {"insertorder",             "hashed",       false},
+    {"readallfields",           "true",         false},
+    {"writeallfields",          "true",         false},
+    {"measurementtype",         "hdrhistogram", false},
+    {"table",                   NULL,           false},
 };
 
 struct file {
-    const char *path;
-    unsigned line;
+    char where[WHERE_SIZE]; /* what is being read, for reports */
     double values[NUMBERS];
     enum bench_wanted wanted;
+    char others[LEN(fixed)][SHOWN_SIZE]; /* what was last said instead of a fixed value, or "" */
 };
 
 static int refuse(const struct file *f, const char *what, const char *name)
 {
-    return bench_fail(BENCH_USAGE, "%s:%u: %s '%.60s'", f->path, f->line, what, name);
+    return bench_fail(BENCH_USAGE, "%s: %s '%.60s'", f->where, what, name);
 }
 
 static int take_wanted(struct file *f, const char *value)
@@ -89,28 +97,43 @@ static int take_number(struct file *f, unsigned property, const char *value)
                 number <= numbers[property].max;
 
     if (!good || (numbers[property].whole && number != (double)(uint64_t)number))
-        return bench_fail(BENCH_USAGE,
-                          "%s:%u: %s must be a %snumber from %.0f to %.0f, not '%.60s'", f->path,
-                          f->line, numbers[property].name, numbers[property].whole ? "whole " : "",
+        return bench_fail(BENCH_USAGE, "%s: %s must be a %snumber from %.0f to %.0f, not '%.60s'",
+                          f->where, numbers[property].name, numbers[property].whole ? "whole " : "",
                           numbers[property].min, numbers[property].max, value);
     f->values[property] = number;
+    return 0;
+}
+
+static int take_fixed(struct file *f, size_t i, const char *value)
+{
+    bool is_same = fixed[i].value == NULL || strcmp(value, fixed[i].value) == 0;
+
+    snprintf(f->others[i], SHOWN_SIZE, "%s", is_same ? "" : value);
+    return 0;
+}
+
+/* When all is read: something later may have overridden it. */
+static int check_fixed(const struct file *f)
+{
+    for (size_t i = 0; i < LEN(fixed); i++) {
+        if (f->others[i][0] == '\0') continue;
+        fprintf(stderr, "sherd-bench: %s is always %s here, not '%s'\n", fixed[i].name,
+                fixed[i].value, f->others[i]);
+        if (fixed[i].is_needed) return BENCH_USAGE;
+    }
     return 0;
 }
 
 static int take_property(struct file *f, const char *name, const char *value)
 {
     if (strcmp(name, "requestdistribution") == 0) return take_wanted(f, value);
-    if (strcmp(name, "scanlengthdistribution") == 0)
-        return strcmp(value, "uniform") == 0 ? 0 : refuse(f, "scans are uniform here, not", value);
+    if (strcmp(name, "workload") == 0 && strrchr(value, '.'))
+        value = strrchr(value, '.') + 1; /* the package of YCSB's classes has been renamed */
     for (unsigned i = 0; i < NUMBERS; i++)
         if (strcmp(name, numbers[i].name) == 0) return take_number(f, i, value);
-    for (size_t i = 0; i < LEN(without_effect); i++)
-        if (strcmp(name, without_effect[i]) == 0) return 0;
-    fprintf(stderr, "sherd-bench: %s:%u: '%.60s' has no effect here", f->path, f->line, name);
-    for (size_t i = 0; i < LEN(as_option); i++)
-        if (strcmp(name, as_option[i].name) == 0)
-            fprintf(stderr, "; give %s instead", as_option[i].option);
-    fputc('\n', stderr);
+    for (size_t i = 0; i < LEN(fixed); i++)
+        if (strcmp(name, fixed[i].name) == 0) return take_fixed(f, i, value);
+    fprintf(stderr, "sherd-bench: %s: '%.60s' has no effect here\n", f->where, name);
     return 0;
 }
 
@@ -131,7 +154,6 @@ static int take_line(struct file *f, char *line)
     bool is_whole = strchr(line, '\n') != NULL || strlen(line) < LINE_BYTES_MAX - 1;
     char *name = trim(line), *value = strpbrk(name, "=:");
 
-    f->line++;
     if (!is_whole) return refuse(f, "too long is the line", name);
     if (name[0] == '\0' || name[0] == '#' || name[0] == '!') return 0;
     if (value == NULL) return refuse(f, "no NAME=VALUE is", name);
@@ -139,23 +161,25 @@ static int take_line(struct file *f, char *line)
     return take_property(f, trim(name), trim(value));
 }
 
-static int take_all(struct file *f, struct bench_workload *out)
+static int take_all(const struct file *f, const char *path, struct bench_workload *out)
 {
     double sum = 0, bytes = f->values[FIELDS] * f->values[FIELD_BYTES];
 
     for (unsigned i = 0; i < BENCH_KINDS; i++)
         sum += f->values[SHARES + i];
     if (bytes > SHERD_VALUE_MAX)
-        return bench_fail(BENCH_USAGE, "%s: records of more than %u bytes", f->path,
-                          SHERD_VALUE_MAX);
-    if (!(sum > 0)) return bench_fail(BENCH_USAGE, "%s: all proportions are 0", f->path);
+        return bench_fail(BENCH_USAGE, "%s: records of more than %u bytes", path, SHERD_VALUE_MAX);
+    if (!(sum > 0)) return bench_fail(BENCH_USAGE, "%s: all proportions are 0", path);
     *out = (struct bench_workload){
-        .name = strrchr(f->path, '/') ? strrchr(f->path, '/') + 1 : f->path,
+        .name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path,
         .wanted = f->wanted,
         .records = (uint64_t)f->values[RECORDS],
         .operations = (uint64_t)f->values[OPERATIONS],
         .value_size = (size_t)bytes,
         .scan_max = (unsigned)f->values[SCAN_RECORDS],
+        .threads = (unsigned)f->values[THREADS],
+        .target = (uint64_t)f->values[TARGET],
+        .duration_ms = (uint64_t)f->values[SECONDS] * 1000,
     };
     for (unsigned i = 0; i < BENCH_KINDS; i++)
         out->share[i] = f->values[SHARES + i] / sum;
@@ -169,16 +193,26 @@ static int read_file(struct file *f, const char *path)
     int code = 0;
 
     if (in == NULL) return bench_fail(BENCH_USAGE, "%s: %s", path, strerror(errno));
-    f->path = path;
-    f->line = 0;
-    while (code == 0 && fgets(line, sizeof(line), in) != NULL)
+    for (unsigned number = 1; code == 0 && fgets(line, sizeof(line), in) != NULL; number++) {
+        snprintf(f->where, sizeof(f->where), "%s:%u", path, number);
         code = take_line(f, line);
+    }
     if (code == 0 && ferror(in)) code = bench_fail(BENCH_USAGE, "%s: cannot be read", path);
     fclose(in);
     return code;
 }
 
-int bench_workload_read(const char *const *paths, struct bench_workload *out)
+static int read_setting(struct file *f, const char *setting)
+{
+    char line[LINE_BYTES_MAX];
+
+    strcpy(f->where, "-p");
+    snprintf(line, sizeof(line), "%s", setting);
+    return take_line(f, line);
+}
+
+int bench_workload_read(const char *const *paths, const char *const *settings,
+                        struct bench_workload *out)
 {
     struct file f = {.wanted = BENCH_UNIFORM};
     int code = 0;
@@ -187,6 +221,9 @@ int bench_workload_read(const char *const *paths, struct bench_workload *out)
         f.values[i] = numbers[i].otherwise;
     for (size_t i = 0; paths[i] != NULL && code == 0; i++)
         code = read_file(&f, paths[i]);
-    f.path = paths[0]; /* it gives the workload its name */
-    return code == 0 ? take_all(&f, out) : code;
+    for (size_t i = 0; settings[i] != NULL && code == 0; i++)
+        code = read_setting(&f, settings[i]);
+    if (code == 0) code = check_fixed(&f);
+    /* The first file gives the workload its name. */
+    return code == 0 ? take_all(&f, paths[0] != NULL ? paths[0] : "properties", out) : code;
 }

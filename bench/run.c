@@ -5,63 +5,9 @@
 
 #include "bench/bench.h"
 #include "bench/cluster.h"
+#include "bench/plan.h"
 #include "bench/progress.h"
 #include "bench/report.h"
-
-/* ---- The workload ---- */
-
-static int choose_workload(const struct bench_options *o, struct bench_workload *out)
-{
-    const char *name = o->workload != NULL ? o->workload : "a";
-    bool has_files = o->properties[0] != NULL;
-    int code = 0;
-
-    if (o->workload != NULL && has_files)
-        return bench_fail(BENCH_USAGE, "-w and -P both name a workload: give only one");
-    if (has_files) code = bench_workload_read(o->properties, out);
-    if (!has_files && !bench_workload_find(name, out))
-        return bench_fail(BENCH_USAGE, "no workload '%.60s'; see sherd-bench run --help", name);
-    if (code != 0) return code;
-    if (!has_files) out->operations = o->records;
-    if (!has_files || bench_is_given(o, BENCH_RECORDS)) out->records = o->records;
-    if (!has_files || bench_is_given(o, BENCH_VALUE)) out->value_size = (size_t)o->value_size;
-    if (bench_is_given(o, BENCH_OPERATIONS)) out->operations = o->operations;
-    out->key_size = (size_t)o->key_size;
-    if (o->wanted != NULL && !bench_wanted_find(o->wanted, &out->wanted))
-        return bench_fail(BENCH_USAGE,
-                          "--wanted must be zipfian, scrambled, uniform, latest or ordered, not "
-                          "'%.60s'",
-                          o->wanted);
-    return 0;
-}
-
-static struct bench_work work_of(const struct bench_options *o, const struct bench_workload *load)
-{
-    bool timed = o->duration_ms != 0 && !bench_is_given(o, BENCH_OPERATIONS);
-
-    return (struct bench_work){
-        .ns = o->ns,
-        .workload = load,
-        .warmup = bench_is_given(o, BENCH_WARMUP) ? o->warmup
-                  : timed                         ? UINT64_MAX
-                                                  : load->operations / BENCH_WARMUP_PART,
-        .warmup_ms =
-            timed && !bench_is_given(o, BENCH_WARMUP) ? o->duration_ms / BENCH_WARMUP_PART + 1 : 0,
-        .operations = timed ? UINT64_MAX : load->operations,
-        .duration_ms = o->duration_ms,
-        .target = o->target,
-        .depth = (unsigned)o->depth,
-        .clients = (unsigned)o->clients,
-        .timeout_ms = (uint32_t)o->timeout_ms,
-        .ack_quorum = o->quorum,
-        .coalesce = o->coalesce,
-        .seed = bench_is_given(o, BENCH_SEED) ? o->seed : bench_now_ns(),
-        .fill = o->fill,
-        .verify = o->verify,
-    };
-}
-
-/* ---- The runs ---- */
 
 static int run_all(struct bench_series *s, struct bench_progress *p)
 {
@@ -140,9 +86,9 @@ static int check_format(const struct bench_options *o)
     return bench_fail(BENCH_USAGE, "--format must be ycsb, not '%.60s'", o->format);
 }
 
-static int run_workload(const struct bench_options *o, const struct bench_workload *load)
+static int run_work(const struct bench_options *o, const struct bench_work *work)
 {
-    struct bench_series s = {.work = work_of(o, load), .count = (size_t)o->runs};
+    struct bench_series s = {.work = *work, .count = (size_t)o->runs};
     char conf[BENCH_PATH_SIZE];
     int code = check_format(o);
 
@@ -163,30 +109,34 @@ static int run_workload(const struct bench_options *o, const struct bench_worklo
 static int run(const struct bench_options *o)
 {
     struct bench_workload load;
-    int code = choose_workload(o, &load);
+    struct bench_work work;
+    int code = bench_plan(o, &load, &work);
 
-    if (code == 0 && o->fault_count != 0 && o->runs != 1)
-        code = bench_fail(BENCH_USAGE, "--at goes with one run");
-    return code == 0 ? run_workload(o, &load) : code;
+    if (code != 0) return code;
+    if (work.operations == UINT64_MAX && work.duration_ms == 0)
+        return bench_fail(BENCH_USAGE, "it would never end: give operationcount or "
+                                       "maxexecutiontime, --operations or --duration");
+    if (o->fault_count != 0 && o->runs != 1)
+        return bench_fail(BENCH_USAGE, "--at goes with one run");
+    return run_work(o, &work);
 }
 
-/* Writes each record once. */
+/* Writes each record once, however long that takes. */
 static int load(const struct bench_options *o)
 {
-    struct bench_options once = *o;
     struct bench_workload load;
-    int code = choose_workload(o, &load);
+    struct bench_work work;
+    int code = bench_plan(o, &load, &work);
 
     if (code != 0) return code;
     load.name = "load";
     load.fills = true;
     load.wanted = BENCH_ORDERED;
-    load.operations = load.records;
     memset(load.share, 0, sizeof(load.share));
     load.share[BENCH_INSERT] = 1;
-    once.given |= BENCH_TAKES(WARMUP);
-    once.warmup = 0;
-    return run_workload(&once, &load);
+    work.operations = load.records;
+    work.duration_ms = work.warmup = work.warmup_ms = 0;
+    return run_work(o, &work);
 }
 
 const struct bench_command bench_load = {
@@ -194,9 +144,11 @@ const struct bench_command bench_load = {
     .summary = "write all records of a workload, once",
     .help = "  sherd-bench load --dir /tmp/six --records 1000000 --value 1KiB\n"
             "  sherd-bench load --dir /tmp/six -P YCSB/workloads/workloada\n",
-    .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(NS) | BENCH_TAKES(PROPERTIES) |
-               BENCH_TAKES(RECORDS) | BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(CLIENTS) |
-               BENCH_TAKES(DEPTH) | BENCH_TAKES(TIMEOUT) | BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
+    .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(NS) | BENCH_TAKES(WORKLOAD) |
+               BENCH_TAKES(PROPERTIES) | BENCH_TAKES(SETTING) | BENCH_TAKES(RECORDS) |
+               BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(CLIENTS) | BENCH_TAKES(DEPTH) |
+               BENCH_TAKES(TARGET) | BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) |
+               BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
     .runs = 1,
     .run = load,
 };
@@ -216,6 +168,8 @@ const struct bench_command bench_run = {
         "a, b, c, e and f are --wanted scrambled, which YCSB calls zipfian: the hottest record\n"
         "gets about 4 % of the operations. With --wanted zipfian it gets 13 % of them for 1000\n"
         "records, and 6.5 % for a million.\n"
+        "Options override -p, and -p the files. threadcount=N is --clients N --depth 1;\n"
+        "without it 64 are in flight, where YCSB has one.\n"
         "A scan waits for its keys and then for their values, one scan at a time for each client.\n"
         "Latency is of the median run; with --target it counts from when an operation was due.\n"
         "Faults: kill:N, start:N, start-empty:N, pause:N:5s, slow:N:50ms (stopped for 50 of every "
@@ -226,15 +180,15 @@ const struct bench_command bench_run = {
         "  sherd-bench run --dir /tmp/six -w b --runs 5\n"
         "  sherd-bench run --dir /tmp/six -w a --duration 60s --target 10000 --csv series.csv\n"
         "  sherd-bench run --dir /tmp/six -w a --at 33% kill:3 --at 66% start-empty:3\n"
-        "  sherd-bench run --dir /tmp/six -P YCSB/workloads/workloada --format ycsb\n",
+        "  sherd-bench run --dir /tmp/six -P workloada -p threadcount=8 --format ycsb\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(NS) | BENCH_TAKES(WORKLOAD) |
-               BENCH_TAKES(PROPERTIES) | BENCH_TAKES(WANTED) | BENCH_TAKES(RECORDS) |
-               BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(OPERATIONS) |
-               BENCH_TAKES(DURATION) | BENCH_TAKES(CLIENTS) | BENCH_TAKES(DEPTH) |
-               BENCH_TAKES(TARGET) | BENCH_TAKES(RUNS) | BENCH_TAKES(WARMUP) | BENCH_TAKES(SEED) |
-               BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) | BENCH_TAKES(COALESCE) |
-               BENCH_TAKES(FILL) | BENCH_TAKES(VERIFY) | BENCH_TAKES(AT) | BENCH_TAKES(SHERD) |
-               BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
+               BENCH_TAKES(PROPERTIES) | BENCH_TAKES(SETTING) | BENCH_TAKES(WANTED) |
+               BENCH_TAKES(RECORDS) | BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) |
+               BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DURATION) | BENCH_TAKES(CLIENTS) |
+               BENCH_TAKES(DEPTH) | BENCH_TAKES(TARGET) | BENCH_TAKES(RUNS) | BENCH_TAKES(WARMUP) |
+               BENCH_TAKES(SEED) | BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) |
+               BENCH_TAKES(COALESCE) | BENCH_TAKES(FILL) | BENCH_TAKES(VERIFY) | BENCH_TAKES(AT) |
+               BENCH_TAKES(SHERD) | BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
     .runs = 1,
     .run = run,
 };

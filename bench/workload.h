@@ -33,10 +33,14 @@ struct bench_workload {
     const char *name;
     double share[BENCH_KINDS]; /* together 1 */
     enum bench_wanted wanted;
-    uint64_t records, operations;
+    uint64_t records, operations; /* operations 0: no limit */
     size_t value_size, key_size;
     unsigned scan_max; /* a scan is of 1 to so many records */
     bool fills;        /* no record is there yet: inserts are these, in order */
+
+    /* Only properties say these; 0: they do not. */
+    unsigned threads;
+    uint64_t target, duration_ms; /* target: operations a second */
 };
 
 extern const char *const bench_kind_names[BENCH_KINDS + 1]; /* "read", ..., "all" */
@@ -45,9 +49,11 @@ extern const char *const bench_wanted_names[BENCH_WANTED_COUNT];
 /* One that is built in; only what its name says is filled in. False: there is none. */
 bool bench_workload_find(const char *name, struct bench_workload *out);
 
-/* properties.c: what files of YCSB say, a later one overriding an earlier, and its defaults for the
- * rest. `paths` ends with NULL. 0, or an exit code after a report. */
-int bench_workload_read(const char *const *paths, struct bench_workload *out);
+/* properties.c: what files of YCSB say and then settings NAME=VALUE, a later one overriding an
+ * earlier, and its defaults for the rest. Both lists end with NULL. 0, or an exit code after a
+ * report. */
+int bench_workload_read(const char *const *paths, const char *const *settings,
+                        struct bench_workload *out);
 
 /* False: there is no such name. */
 bool bench_wanted_find(const char *name, enum bench_wanted *out);

@@ -66,7 +66,16 @@ done
 printf 'recordcount=7\noperationcount=50\nthreadcount=4\n' >"$work/few"
 expect 0 bench run -P "$work/workloada" -P "$work/few" --quorum --json
 prints '"workload":"workloada","records":7,'; prints '"update":'; prints '"wanted":"scrambled"'
-prints '"quorum":true'; prints '"exposed":null'; says "'threadcount' has no effect here; give --clients instead"
+prints '"quorum":true'; prints '"exposed":null'; prints '"clients":4,"depth":1,'
+# Options override -p, and that the files. Without a count the time ends it.
+expect 0 bench run -P "$work/workloada" -P "$work/few" -p threadcount=2 -p target=7 --target 100 --depth 3 \
+    -p operationcount=0 -p maxexecutiontime=1 -p insertorder=ordered --json
+prints '"clients":2,"depth":3,"target":100,'; says "insertorder is always hashed here, not 'ordered'"
+expect 2 bench run -P "$work/workloada" -p operationcount=0; says "it would never end"
+expect 2 bench run -p fieldlengthdistribution=uniform; says "fieldlengthdistribution is always constant here"
+expect 2 bench run -p threadcount; says "-p: no NAME=VALUE is 'threadcount'"
+# The time ends a warm-up, too.
+expect 0 timeout 60 "$SHERD_BUILD/bench/sherd-bench" run -P "$work/workloadc" --operations 1000000000 --duration 100ms
 
 # With --verify no two writes have a shard in common: one that went to the wrong value is noticed.
 expect 0 bench run -w write --value 100 --records 2 --operations 50 --depth 1 --verify
@@ -86,7 +95,9 @@ expect 1 bench run -w e --value 78 --records 1000 --operations 20 --json; prints
 echo 'fieldlength=-1' >"$work/odd"
 expect 2 bench run -P "$work/odd"; says "odd:1: fieldlength must be a whole number from 0 to 4194304, not '-1'"
 echo 'scanlengthdistribution: zipfian' >"$work/odd"
-expect 2 bench run -P "$work/odd"; says "odd:1: scans are uniform here, not 'zipfian'"
+expect 2 bench run -P "$work/odd"; says "scanlengthdistribution is always uniform here, not 'zipfian'"
+expect 0 bench load -P "$work/odd" -p scanlengthdistribution=uniform --records 5 --target 100 --quorum --json
+prints '"target":100,'; prints '"quorum":true'
 expect 2 bench run -w a -P "$work/odd"; says "give only one"
 expect 2 bench run --at 33%; says "and which fault?"
 expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
