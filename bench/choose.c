@@ -72,3 +72,26 @@ uint64_t bench_choose_record(struct bench_chooser *c, uint64_t sure)
     default: return bench_random_next(&c->random) % records;
     }
 }
+
+static void add(struct bench_records *to, uint64_t record) { to->list[to->count++] = record; }
+
+size_t bench_choose_batch(struct bench_chooser *c, size_t depth, uint64_t left,
+                          struct bench_batch *b)
+{
+    uint64_t sure = c->inserted;
+    size_t begun = 0;
+
+    b->writes.count = b->reads.count = 0;
+    for (size_t i = 0; i < b->changes.count; i++)
+        add(&b->writes, b->changes.list[i]);
+    b->changes.count = 0;
+    for (; begun < left && b->writes.count + b->reads.count < depth; begun++) {
+        enum bench_kind kind = bench_choose_kind(c);
+        uint64_t record =
+            kind == BENCH_INSERT ? bench_choose_insert(c) : bench_choose_record(c, sure);
+
+        add(kind == BENCH_READ || kind == BENCH_CHANGE ? &b->reads : &b->writes, record);
+        if (kind == BENCH_CHANGE) add(&b->changes, record);
+    }
+    return begun;
+}

@@ -26,4 +26,20 @@ uint64_t bench_choose_record(struct bench_chooser *c, uint64_t sure);
 /* One that is not there yet, and that no other client inserts. */
 uint64_t bench_choose_insert(struct bench_chooser *c);
 
+struct bench_records {
+    uint64_t *list; /* the caller's, with room for `depth` */
+    size_t count;
+};
+
+/* What a client asks at once that waits for all answers before it asks more. */
+struct bench_batch {
+    struct bench_records writes, reads;
+    struct bench_records changes; /* of the reads, those that the next batch writes back */
+};
+
+/* Replaces a batch that is answered, or empty, by the next: at most `depth` requests, of which at
+ * most `left` begin an operation. How many do. Not for workloads with scans. */
+size_t bench_choose_batch(struct bench_chooser *c, size_t depth, uint64_t left,
+                          struct bench_batch *b);
+
 #endif

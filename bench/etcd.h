@@ -23,7 +23,7 @@ void bench_etcd_put(struct bench_etcd *e, const struct bench_key *key, const uns
 void bench_etcd_get(struct bench_etcd *e, const struct bench_key *key);
 bool bench_etcd_ask(struct bench_etcd *e);
 
-/* What the n-th get was answered, until the next request. NULL: there is no value. */
+/* What the n-th request, a get, was answered, until the next request. NULL: there is no value. */
 const unsigned char *bench_etcd_value(const struct bench_etcd *e, size_t n, size_t *size);
 
 #endif

@@ -86,7 +86,7 @@ static int measure(const struct bench_options *o, const char *conf, struct sherd
         return bench_fail(BENCH_ENVIRONMENT, "the keys are there already, as after 'load': take "
                                              "another --value or --key, or an empty cluster");
     if (code == 0) code = look_at_all(client, &info, &before);
-    if (code == 0) code = bench_workers_pass(o, conf, false, NULL);
+    if (code == 0) code = bench_workers_pass(o, conf, false);
     if (code == 0) code = wait_for_all(client, &info, o->records, &before, &held);
     if (code == 0) print_result(o, &info, &held);
     return code;
@@ -120,7 +120,7 @@ static int measure_rival(const struct bench_options *o)
 
     if (code != 0) return code;
     before = bench_rival_held(rival);
-    code = bench_rival_pass(rival, false, NULL);
+    code = bench_rival_fill(rival);
     bench_sleep_ms(RIVAL_REST_MS);
     after = bench_rival_held(rival);
     bench_rival_stop(rival);

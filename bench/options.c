@@ -41,7 +41,7 @@ static const struct row {
                     "the cluster that FILE describes (default: $SHERD_CONF)"},
     [BENCH_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME", "the namespace of the keys (default: default)"},
     [BENCH_WORKLOAD] = {"workload", TEXT, FIELD(workload), 0, 0, "NAME",
-                        "-w: a, b, c, d, e, f, read or write (default: a)"},
+                        "-w: a, b, c, d, e, f, read or write (default: a; compare: write, read)"},
     [BENCH_PROPERTIES] = {"properties", LIST, FIELD(properties), 0, 0, "FILE",
                           "-P: the workload that FILE describes, as for YCSB; may be repeated"},
     [BENCH_SETTING] = {"property", LIST, FIELD(settings), 0, 0, "N=V",

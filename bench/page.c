@@ -387,6 +387,19 @@ static void write_runs(FILE *page, json_t *all)
     }
 }
 
+/* A row, if it has the figures of these names. */
+static void write_comparison(FILE *page, const json_t *one, const char *workload, const char *rate,
+                             const char *times)
+{
+    char name[TITLE_SIZE];
+
+    if (!json_object_get(one, times)) return;
+    name_run(workload, one, name);
+    fprintf(page, "| %s | %s | %.0f | %.0f | %.0f | %.2f |\n", text_at(one, "system"), name,
+            number_at(one, "value"), number_at(one, "depth"), number_at(one, rate),
+            number_at(one, times));
+}
+
 static void write_comparisons(FILE *page, json_t *all)
 {
     bool begun = false;
@@ -395,20 +408,16 @@ static void write_comparisons(FILE *page, json_t *all)
 
     json_array_foreach(all, i, one)
     {
-        bool is_quorum = json_is_true(json_object_get(one, "quorum"));
-
-        if (!json_object_get(one, "sherd_writes_times")) continue;
+        if (strcmp(text_at(one, "workload"), "compare") != 0) continue;
         if (!begun)
-            fputs("\n| store | bytes | in flight | writes a second | reads a second "
-                  "| sherd's writes, times | sherd's reads, times |\n"
-                  "| - | -: | -: | -: | -: | -: | -: |\n",
+            fputs("\n| store | sherd's run | bytes | in flight | operations a second | sherd, "
+                  "times as many |\n"
+                  "| - | - | -: | -: | -: | -: |\n",
                   page);
         begun = true;
-        fprintf(page, "| %s%s | %.0f | %.0f | %.0f | %.0f | %.2f | %.2f |\n",
-                text_at(one, "system"), is_quorum ? " (sherd at a quorum)" : "",
-                number_at(one, "value"), number_at(one, "depth"), number_at(one, "write_ops_s"),
-                number_at(one, "read_ops_s"), number_at(one, "sherd_writes_times"),
-                number_at(one, "sherd_reads_times"));
+        write_comparison(page, one, "write", "write_ops_s", "sherd_writes_times");
+        write_comparison(page, one, "read", "read_ops_s", "sherd_reads_times");
+        write_comparison(page, one, text_at(one, "of"), "their_ops_s", "sherd_times");
     }
 }
 

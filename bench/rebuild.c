@@ -174,11 +174,11 @@ static int run(const struct bench_options *o)
         return bench_fail(BENCH_USAGE,
                           "--dir is missing: only nodes of a local cluster are killed");
     code = bench_cluster_conf(o, conf);
-    if (code == 0) code = bench_workers_pass(o, conf, false, NULL);
+    if (code == 0) code = bench_workers_pass(o, conf, false);
     if (code == 0) code = bench_node_client(conf, &client);
     if (code == 0) code = run_all(o, client);
     sherd_close(client);
-    if (code == 0) code = bench_workers_pass(o, conf, true, NULL);
+    if (code == 0) code = bench_workers_pass(o, conf, true);
     return code;
 }
 

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bench/choose.h"
 #include "bench/dialect.h"
 #include "bench/etcd.h"
 #include "bench/loopback.h"
@@ -114,92 +115,99 @@ static struct bench_key key_of(const struct bench_rival *r, uint64_t record)
     return bench_key_of(record, (size_t)r->options->value_size, (size_t)r->options->key_size);
 }
 
-bool bench_rival_write(struct bench_rival *r, const uint64_t *records, size_t count)
+/* Writes first: memcached takes no more while values that were asked for wait to be sent. */
+static void ask(struct bench_rival *r, const struct bench_batch *b)
 {
     size_t size = (size_t)r->options->value_size;
 
-    for (size_t i = 0; i < count; i++) {
-        struct bench_key key = key_of(r, records[i]);
+    for (size_t i = 0; i < b->writes.count; i++) {
+        struct bench_key key = key_of(r, b->writes.list[i]);
         bench_value_mark(&key, r->value, size);
         if (r->etcd)
             bench_etcd_put(r->etcd, &key, r->value, size);
         else
             r->kind->dialect->set(r->link.out, &key, r->value, size);
     }
-    if (r->etcd) return bench_etcd_ask(r->etcd);
-    if (r->kind->waits) ask_for_replicas(r, REPLICAS_MS);
-    if (fflush(r->link.out) != 0) return false;
-    for (size_t i = 0; i < count; i++)
-        if (!r->kind->dialect->is_stored(r->link.in)) return false;
-    return !r->kind->waits || is_with_replicas(r);
+    for (size_t i = 0; i < b->reads.count; i++) {
+        struct bench_key key = key_of(r, b->reads.list[i]);
+        if (r->etcd)
+            bench_etcd_get(r->etcd, &key);
+        else
+            r->kind->dialect->get(r->link.out, &key);
+    }
 }
 
-static bool read_etcd(struct bench_rival *r, const uint64_t *records, size_t count)
+static bool hear_etcd(struct bench_rival *r, const struct bench_batch *b)
 {
-    for (size_t i = 0; i < count; i++) {
-        struct bench_key key = key_of(r, records[i]);
-        bench_etcd_get(r->etcd, &key);
-    }
     if (!bench_etcd_ask(r->etcd)) return false;
-    for (size_t i = 0; i < count; i++) {
-        struct bench_key key = key_of(r, records[i]);
+    for (size_t i = 0; i < b->reads.count; i++) {
+        struct bench_key key = key_of(r, b->reads.list[i]);
         size_t size = 0;
-        const unsigned char *value = bench_etcd_value(r->etcd, i, &size);
+        const unsigned char *value = bench_etcd_value(r->etcd, b->writes.count + i, &size);
         if (!value || size != r->options->value_size) return false;
         if (!bench_value_is_of(&key, value, size)) return false;
     }
     return true;
 }
 
-bool bench_rival_read(struct bench_rival *r, const uint64_t *records, size_t count)
+/* False: an answer was wrong, or there was none. */
+static bool exchange(struct bench_rival *r, const struct bench_batch *b)
 {
     size_t size = (size_t)r->options->value_size;
+    bool waits = r->kind->waits && b->writes.count > 0;
 
-    if (r->etcd) return read_etcd(r, records, count);
-    for (size_t i = 0; i < count; i++) {
-        struct bench_key key = key_of(r, records[i]);
-        r->kind->dialect->get(r->link.out, &key);
-    }
+    ask(r, b);
+    if (r->etcd) return hear_etcd(r, b);
+    if (waits) ask_for_replicas(r, REPLICAS_MS);
     if (fflush(r->link.out) != 0) return false;
-    for (size_t i = 0; i < count; i++) {
-        struct bench_key key = key_of(r, records[i]);
+    for (size_t i = 0; i < b->writes.count; i++)
+        if (!r->kind->dialect->is_stored(r->link.in)) return false;
+    for (size_t i = 0; i < b->reads.count; i++) {
+        struct bench_key key = key_of(r, b->reads.list[i]);
         if (!r->kind->dialect->take_value(r->link.in, r->value, size)) return false;
         if (!bench_value_is_of(&key, r->value, size)) return false;
     }
-    return true;
+    return !waits || is_with_replicas(r);
 }
 
-static bool pass(struct bench_rival *r, bool reads, uint64_t operations)
+static int pass(struct bench_rival *r, struct bench_chooser *c, uint64_t left)
 {
-    const struct bench_options *o = r->options;
-    struct bench_random random = {bench_now_ns()};
-    uint64_t *records = calloc(o->depth, sizeof(*records));
-    bool good = records != NULL;
+    size_t depth = (size_t)r->options->depth;
+    uint64_t *room = calloc(3 * depth, sizeof(*room));
+    struct bench_batch b = {0};
+    bool good = true;
 
-    for (uint64_t done = 0; good && done < operations;) {
-        size_t count = (size_t)(operations - done < o->depth ? operations - done : o->depth);
-        for (size_t i = 0; i < count; i++)
-            records[i] = reads ? bench_random_next(&random) % o->records : done + i;
-        good = reads ? bench_rival_read(r, records, count) : bench_rival_write(r, records, count);
-        done += count;
+    if (room == NULL) return bench_fail(BENCH_ENVIRONMENT, "no memory");
+    b.writes.list = room;
+    b.reads.list = room + depth;
+    b.changes.list = room + 2 * depth;
+    c->next = 0; /* what goes in order begins anew after the warm-up */
+    while (good && (left > 0 || b.changes.count > 0)) {
+        left -= bench_choose_batch(c, depth, left, &b);
+        good = exchange(r, &b);
     }
-    free(records);
-    return good;
+    free(room);
+    return good ? 0 : bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
 }
 
-int bench_rival_pass(struct bench_rival *r, bool reads, double *rate)
+int bench_rival_rate(struct bench_rival *r, const struct bench_work *work, double *rate)
 {
-    uint64_t records = r->options->records;
-    uint64_t warmup = rate ? records / BENCH_WARMUP_PART : 0; /* as sherd has */
-    uint64_t started;
-    bool good;
+    struct bench_chooser c = bench_chooser_of(work->workload, work->seed, 0, 1);
+    int code = pass(r, &c, work->warmup);
+    uint64_t started = bench_now_ns();
 
-    good = pass(r, reads, warmup);
-    started = bench_now_ns();
-    if (!good || !pass(r, reads, records))
-        return bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
-    if (rate) *rate = (double)records * 1e9 / (double)(bench_now_ns() - started);
-    return 0;
+    if (code == 0) code = pass(r, &c, work->operations);
+    if (code == 0) *rate = (double)work->operations * 1e9 / (double)(bench_now_ns() - started);
+    return code;
+}
+
+int bench_rival_fill(struct bench_rival *r)
+{
+    const struct bench_workload load = {
+        .share[BENCH_UPDATE] = 1, .wanted = BENCH_ORDERED, .records = r->options->records};
+    struct bench_chooser c = bench_chooser_of(&load, 0, 0, 1);
+
+    return pass(r, &c, load.records);
 }
 
 struct bench_rival_held bench_rival_held(const struct bench_rival *r)
@@ -245,10 +253,11 @@ static int connect_first(struct bench_rival *r)
 /* It answers, and its replicas are there. */
 static bool is_ready(struct bench_rival *r)
 {
-    const uint64_t record = 0;
+    uint64_t record = 0;
+    const struct bench_batch one = {.writes.list = &record, .writes.count = 1};
 
     if (!r->link.in && !r->etcd && connect_first(r) != 0) return false;
-    if (r->etcd) return bench_rival_write(r, &record, 1);
+    if (r->etcd) return exchange(r, &one);
     if (!r->kind->waits) return true;
     ask_for_replicas(r, TRY_EVERY_MS);
     return fflush(r->link.out) == 0 && is_with_replicas(r);

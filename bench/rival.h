@@ -4,7 +4,7 @@
 #ifndef SHERD_BENCH_RIVAL_H
 #define SHERD_BENCH_RIVAL_H
 
-#include "bench/bench.h"
+#include "bench/workers.h"
 
 struct bench_rival;
 
@@ -22,14 +22,12 @@ int bench_rival_start(const char *name, enum bench_rival_figure figure,
 void bench_rival_stop(struct bench_rival *r); /* NULL is allowed */
 const char *bench_rival_name(const struct bench_rival *r);
 
-/* Writes or reads these records, at most as many as --depth, all asked for before the first answer
- * is looked at. False: an answer was wrong, or there was none. */
-bool bench_rival_write(struct bench_rival *r, const uint64_t *records, size_t count);
-bool bench_rival_read(struct bench_rival *r, const uint64_t *records, size_t count);
+/* The warm-up and the operations of `work`, which has no scans, in batches of --depth. 0 and *rate,
+ * in operations a second, or an exit code after a report. */
+int bench_rival_rate(struct bench_rival *r, const struct bench_work *work, double *rate);
 
-/* Writes all records of the options, or reads as many at random. 0 and *rate (may be NULL), in
- * operations a second, or an exit code after a report. */
-int bench_rival_pass(struct bench_rival *r, bool reads, double *rate);
+/* Writes all records of the options. 0, or an exit code after a report. */
+int bench_rival_fill(struct bench_rival *r);
 
 /* Bytes that all its servers hold. */
 struct bench_rival_held {

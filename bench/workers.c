@@ -204,9 +204,23 @@ int bench_workers_run(const struct bench_work *work, const struct bench_watcher 
     return code;
 }
 
-int bench_workers_pass(const struct bench_options *o, const char *conf, bool reads, double *rate)
+int bench_workers_rate(const struct bench_work *work, double *rate)
+{
+    struct bench_tally *tally = malloc(sizeof(*tally));
+    int code;
+
+    if (tally == NULL) return bench_fail(BENCH_ENVIRONMENT, "no memory");
+    code = bench_workers_run(work, NULL, tally);
+    if (code == 0) code = bench_tally_report_failures(tally, work->workload->name);
+    if (code == 0) *rate = bench_tally_rate(tally);
+    free(tally);
+    return code;
+}
+
+int bench_workers_pass(const struct bench_options *o, const char *conf, bool reads)
 {
     struct bench_workload load = {
+        .name = reads ? "reads" : "writes",
         .share = {[BENCH_READ] = reads, [BENCH_UPDATE] = !reads},
         .wanted = reads ? BENCH_UNIFORM : BENCH_ORDERED,
         .records = o->records,
@@ -216,8 +230,6 @@ int bench_workers_pass(const struct bench_options *o, const char *conf, bool rea
     struct bench_work work = {
         .conf = conf,
         .workload = &load,
-        /* The client is new: a rate is not to count its connecting. Rivals are warmed up alike. */
-        .warmup = rate ? o->records / BENCH_WARMUP_PART : 0,
         .operations = o->records,
         .depth = (unsigned)o->depth,
         .clients = 1,
@@ -225,13 +237,7 @@ int bench_workers_pass(const struct bench_options *o, const char *conf, bool rea
         .ack_quorum = o->quorum,
         .seed = bench_now_ns(),
     };
-    struct bench_tally *tally = malloc(sizeof(*tally));
-    int code;
+    double rate;
 
-    if (tally == NULL) return bench_fail(BENCH_ENVIRONMENT, "no memory");
-    code = bench_workers_run(&work, NULL, tally);
-    if (code == 0) code = bench_tally_report_failures(tally, reads ? "reads" : "writes");
-    if (code == 0 && rate != NULL) *rate = bench_tally_rate(tally);
-    free(tally);
-    return code;
+    return bench_workers_rate(&work, &rate);
 }

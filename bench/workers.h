@@ -47,8 +47,11 @@ struct bench_watcher {
 int bench_workers_run(const struct bench_work *work, const struct bench_watcher *watcher,
                       struct bench_tally *out);
 
-/* One client writes, or reads at random, as many records as the options say; without a warm-up. 0
- * and *rate (may be NULL), or an exit code after a report: then something failed. */
-int bench_workers_pass(const struct bench_options *o, const char *conf, bool reads, double *rate);
+/* The same, if no operation may fail. 0 and *rate, a second, or an exit code after a report. */
+int bench_workers_rate(const struct bench_work *work, double *rate);
+
+/* One client writes, or reads at random, as many records as the options say; without a warm-up. 0,
+ * or an exit code after a report: then something failed. */
+int bench_workers_pass(const struct bench_options *o, const char *conf, bool reads);
 
 #endif

@@ -149,6 +149,43 @@ static void values_tell_when_they_are_broken(void **state)
     }
 }
 
+enum { DEPTH = 16 };
+
+/* Goes through all batches as a rival's client does; nothing is read before it was written. How
+ * many requests write. */
+static unsigned count_writes_in_batches(const char *name, unsigned *reads)
+{
+    struct bench_workload load = workload_of(name, RECORDS);
+    struct bench_chooser c = bench_chooser_of(&load, SEED, 0, 1);
+    uint64_t room[3][DEPTH], there = RECORDS, left = CHOICES;
+    struct bench_batch b = {.writes.list = room[0], .reads.list = room[1], .changes.list = room[2]};
+    unsigned writes = 0;
+
+    for (*reads = 0; left > 0 || b.changes.count > 0;) {
+        left -= bench_choose_batch(&c, DEPTH, left, &b);
+        assert_in_range(b.writes.count + b.reads.count, left > 0 ? DEPTH : 1, DEPTH);
+        for (size_t i = 0; i < b.reads.count; i++)
+            assert_true(b.reads.list[i] < there);
+        for (size_t i = 0; i < b.writes.count; i++)
+            there += b.writes.list[i] == there;
+        writes += (unsigned)b.writes.count;
+        *reads += (unsigned)b.reads.count;
+    }
+    return writes;
+}
+
+static void batches_have_the_operations_of_the_workload(void **state)
+{
+    unsigned reads, writes = count_writes_in_batches("d", &reads);
+
+    (void)state;
+    assert_in_range(writes, CHOICES * 4 / 100, CHOICES * 6 / 100);
+    assert_int_equal(writes + reads, CHOICES);
+    writes = count_writes_in_batches("f", &reads);
+    assert_in_range(writes, CHOICES * 49 / 100, CHOICES * 51 / 100);
+    assert_int_equal(reads, CHOICES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +194,7 @@ int main(void)
         cmocka_unit_test(latest_are_the_newest_that_exist),
         cmocka_unit_test(zipfian_is_unequal),
         cmocka_unit_test(the_hottest_record_is_as_hot_as_in_ycsb),
+        cmocka_unit_test(batches_have_the_operations_of_the_workload),
         cmocka_unit_test(values_tell_when_they_are_broken),
     };
 

@@ -1,0 +1,23 @@
+#!/bin/sh
+# rivals.sh: sherd-bench compare gets right answers from the real Redis, memcached and etcd.
+# shellcheck disable=SC2154 # out is lib.sh's
+set -u
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+compare() { timeout 120 "$SHERD_BUILD/bench/sherd-bench" compare --runs 1 --timeout 60000 --json "$@"; }
+
+if ! hash redis-server memcached etcd 2>/dev/null || ! ldd "$SHERD_BUILD/bench/sherd-bench" | grep -q nghttp2; then
+    echo "needs conf/install-deps.sh --compare, before cmake"
+    exit 77
+fi
+cluster_up --nodes 6 --code 4+2
+
+expect 0 compare --records 500
+[ "$(grep -c '"write_ops_s":[1-9].*"read_ops_s":[1-9]' "$out")" = 5 ] || fail "not five stores: $(cat "$out")"
+for workload in d f; do
+    expect 0 compare --records 500 -w $workload
+    [ "$(grep -c "\"of\":\"$workload\".*\"their_ops_s\":[1-9]" "$out")" = 5 ] || fail "$workload: $(cat "$out")"
+done
+# More in both directions at once than sockets hold.
+expect 0 compare --records 128 --value 1MiB -w a --with memcached
+expect 2 compare -w e; says "has scans"
