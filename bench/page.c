@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <jansson.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +12,9 @@
 
 #include "bench/bench.h"
 #include "bench/progress.h"
+#include "bench/workload.h"
 
-enum { POINTS_MIN = 3, TITLE_SIZE = 160 };
+enum { POINTS_MIN = 3, CURVES_MAX = 8, TITLE_SIZE = 192 };
 
 /* A line for all that differ only in x. */
 static const struct picture {
@@ -116,18 +118,38 @@ static int read_input(struct input *in)
     return code;
 }
 
+/* Whether which records were wanted does not go without saying. */
+static bool wants_others(const json_t *line)
+{
+    const char *name = text_at(line, json_object_get(line, "of") ? "of" : "workload");
+    struct bench_workload usual;
+
+    if (!json_object_get(line, "wanted") || strcmp(name, "load") == 0) return false;
+    return !bench_workload_find(name, &usual) ||
+           strcmp(text_at(line, "wanted"), bench_wanted_names[usual.wanted]) != 0;
+}
+
+__attribute__((format(printf, 2, 3))) static void append(char out[TITLE_SIZE], const char *format,
+                                                         ...)
+{
+    size_t size = strlen(out);
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(out + size, TITLE_SIZE - size, format, arguments);
+    va_end(arguments);
+}
+
 /* `name`, and all else that makes runs differ. */
 static void name_run(const char *name, const json_t *line, char out[TITLE_SIZE])
 {
-    char clients[32] = "", target[32] = "";
-
-    if (number_at(line, "clients") > 1)
-        snprintf(clients, sizeof(clients), ", %.0f clients", number_at(line, "clients"));
-    if (number_at(line, "target") > 0)
-        snprintf(target, sizeof(target), ", at %.0f/s", number_at(line, "target"));
-    snprintf(out, TITLE_SIZE, "%.60s%s%s%s%s", name, clients, target,
-             json_is_true(json_object_get(line, "quorum")) ? ", quorum" : "",
-             json_is_true(json_object_get(line, "coalesce")) ? ", coalesced" : "");
+    snprintf(out, TITLE_SIZE, "%.60s", name);
+    if (wants_others(line)) append(out, ", %s", text_at(line, "wanted"));
+    if (number_at(line, "clients") > 1) append(out, ", %.0f clients", number_at(line, "clients"));
+    if (number_at(line, "target") > 0) append(out, ", at %.0f/s", number_at(line, "target"));
+    if (json_object_get(line, "dead_nodes")) append(out, ", with faults");
+    if (json_is_true(json_object_get(line, "quorum"))) append(out, ", quorum");
+    if (json_is_true(json_object_get(line, "coalesce"))) append(out, ", coalesced");
 }
 
 /* What has one name is averaged. */
@@ -135,7 +157,10 @@ static void name_line(const struct picture *p, const json_t *line, char out[TITL
 {
     char name[TITLE_SIZE];
 
-    if (p->same)
+    if (json_object_get(line, "record")) /* the ceiling has no values */
+        snprintf(name, sizeof(name), "%s, records of %.0f", text_at(line, "workload"),
+                 number_at(line, "record"));
+    else if (p->same)
         snprintf(name, sizeof(name), "%s, %.0f %s", text_at(line, "workload"),
                  number_at(line, p->same), p->same_label);
     name_run(p->same ? name : text_at(line, "system"), line, out);
@@ -155,6 +180,12 @@ static size_t count_different(const json_t *points, const char *x)
     return count;
 }
 
+static void add_to(json_t *groups, const char *title, json_t *one)
+{
+    if (!json_object_get(groups, title)) json_object_set_new(groups, title, json_array());
+    json_array_append(json_object_get(groups, title), one);
+}
+
 /* Name of a line of the picture -> what lies on it. Two points make no line. */
 static json_t *choose_lines(const struct picture *p, json_t *all)
 {
@@ -168,14 +199,35 @@ static json_t *choose_lines(const struct picture *p, json_t *all)
     {
         if (!json_object_get(one, p->x) || !json_object_get(one, p->y)) continue;
         name_line(p, one, title);
-        if (!json_object_get(chosen, title)) json_object_set_new(chosen, title, json_array());
-        json_array_append(json_object_get(chosen, title), one);
+        add_to(chosen, title, one);
     }
     json_object_foreach_safe(chosen, next, name, points)
     {
         if (count_different(points, p->x) < POINTS_MIN) json_object_del(chosen, name);
     }
     return chosen;
+}
+
+static bool is_run(const json_t *line)
+{
+    return json_object_get(line, "ops_s") &&
+           json_object_get(json_object_get(line, "latency_us"), "p99");
+}
+
+/* Adds the runs that are on none of the lines of `p`, as many to a group as can be told apart. */
+static void add_other_runs(const struct picture *p, json_t *all, json_t *lines)
+{
+    json_t *one;
+    char title[TITLE_SIZE];
+    size_t i, count = 0;
+
+    json_array_foreach(all, i, one)
+    {
+        name_line(p, one, title);
+        if (!is_run(one) || json_object_get(lines, title)) continue;
+        snprintf(title, sizeof(title), "single runs, part %zu", count++ / CURVES_MAX + 1);
+        add_to(lines, title, one);
+    }
 }
 
 /* ---- Pictures ---- */
@@ -251,9 +303,13 @@ static void draw_latency(FILE *plot, const char *name, const char *title, json_t
     fputs("set logscale y\nset yrange [*:*]\nplot ", plot);
     json_array_foreach(points, i, one)
     {
+        char run[TITLE_SIZE];
+
         fprintf(plot, "%s$run%zu using 2:xtic(1) with linespoints lw 2 pt 7 ps 0.6 title ",
                 i == 0 ? "" : ", ", i);
-        fprintf(plot, "'%.0f in flight'", number_at(one, "depth"));
+        name_run(text_at(one, "workload"), one, run);
+        append(run, ", %.0f B, depth %.0f", number_at(one, "value"), number_at(one, "depth"));
+        put_quoted(plot, run, "");
     }
     fputc('\n', plot);
 }
@@ -310,7 +366,7 @@ static void show(FILE *page, const char *name, const char *title)
     fprintf(page, "![%s](%s.svg)\n\n", title, name);
 }
 
-/* A picture for each line of the first one: read, and write. */
+/* A picture for each group of runs. */
 static void show_latencies(FILE *page, FILE *plot, json_t *lines)
 {
     char name[32], title[TITLE_SIZE + 16];
@@ -372,7 +428,7 @@ static void write_runs(FILE *page, json_t *all)
         const json_t *latency = json_object_get(one, "latency_us");
         char name[TITLE_SIZE];
 
-        if (!json_object_get(one, "ops_s") || !json_object_get(latency, "p99")) continue;
+        if (!is_run(one)) continue;
         if (!begun)
             fputs(
                 "| run | bytes | in flight | operations a second | p50, us | p99, us | failed |\n"
@@ -434,7 +490,10 @@ static void write_page(FILE *page, FILE *plot, const struct input *in)
             draw_lines(plot, &pictures[i], lines);
             show(page, pictures[i].name, pictures[i].title);
         }
-        if (i == 0) show_latencies(page, plot, lines);
+        if (i == 0) {
+            add_other_runs(&pictures[i], all, lines);
+            show_latencies(page, plot, lines);
+        }
         json_decref(lines);
     }
     show_seconds(page, plot, in->series);
@@ -486,10 +545,10 @@ static int run(const struct bench_options *o) { return bench_page_write(o->folde
 const struct bench_command bench_report = {
     .name = "report",
     .summary = "a page with pictures, from the JSON that other commands printed into files",
-    .help = "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv; writes "
-            "DIR/report.md:\nthe goals of suite, tables of what run, load and compare printed, and "
-            "pictures\n"
-            "where three runs differ in --depth or --value alone, or three of held in --value.\n\n"
+    .help = "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv. Writes\n"
+            "DIR/report.md: the goals of suite, tables of what run, load and compare printed, the\n"
+            "latencies of runs, and lines where three runs differ in --depth or --value alone, or\n"
+            "three of held in --value.\n\n"
             "  sherd-bench run --dir /tmp/six -w b --csv results/b.csv --json >results/b.json\n"
             "  sherd-bench report results\n",
     .takes_folder = true,

@@ -39,14 +39,21 @@ grep -qxF "$row" "$results/report.md" || fail "the page: $(cat "$results/report.
 grep -qF "plot 'b.csv'" "$results/drawn" || fail "the seconds are not drawn"
 ! grep -F short "$results/drawn" || fail "no seconds are drawn"
 
+# Runs that make no line still show their latencies.
+for name in a b; do
+    echo '{"workload":"'$name'","wanted":"scrambled","value":8,"depth":2,"ops_s":5,"latency_us":{"p99":1}}'
+done >"$results/runs.json"
+expect 0 bench report "$results"
+grep -q "title 'a, 8 B, depth 2', .* title 'b, 8 B, depth 2'" "$results/drawn" || fail "no latencies are drawn"
+
 # Runs of different kinds are not averaged into one line.
 for depth in 1 4 16; do
-    for kind in '"clients":1' '"clients":8' '"clients":1,"quorum":true'; do
+    for kind in '"clients":1' '"clients":8' '"clients":1,"quorum":true' '"wanted":"uniform"' '"dead_nodes":0'; do
         echo '{"workload":"a","value":1024,"ops_s":5,"mb_s":5,"depth":'$depth,"$kind}"
     done
 done >"$results/runs.json"
 expect 0 bench report "$results"
-[ "$(grep -o 'smooth unique' "$results/drawn" | wc -l)" = 3 ] || fail "not three lines: $(cat "$results/drawn")"
+[ "$(grep -o 'smooth unique' "$results/drawn" | wc -l)" = 5 ] || fail "not five lines: $(cat "$results/drawn")"
 
 echo '{"workload":"b","value":8,"depth":2,"clients":4,"target":500,"ops_s":5,"latency_us":{"p99":1}}' \
     '{"workload":"compare","of":"f","system":"etcd","value":8,"depth":2,"their_ops_s":3,"sherd_times":4}' \
