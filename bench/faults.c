@@ -336,6 +336,7 @@ static void *run_faults(void *context)
     }
     if (f->slow_count > 0) {
         end_slow(f);
+        f->report.was_slow = true;
         last_ns = bench_now_ns();
     }
     for (unsigned i = 0; i < f->node_count; i++)

@@ -19,6 +19,7 @@ struct bench_faults_report {
     unsigned dead;    /* nodes that were killed and not started again */
     double protect_s; /* from the last fault until all vote and the epoch is clean; < 0: not
                          within two minutes, or there are dead ones */
+    bool was_slow;    /* a node, until the end of the run: it counts from then */
 };
 
 /* Those of the options; *out stays NULL if there are none. 0, or an exit code after a report. */

@@ -30,7 +30,7 @@ void bench_histogram_record_times(struct bench_histogram *h, uint64_t value, uin
     if (h->total == 0 || value < h->min) h->min = value;
     h->counts[bucket_of(value)] += times;
     h->total += times;
-    h->sum += value * times;
+    h->sum += (double)value * (double)times;
     if (value > h->max) h->max = value;
 }
 

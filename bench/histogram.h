@@ -14,9 +14,9 @@ enum {
 };
 
 struct bench_histogram {
-    uint64_t total;    /* values recorded */
-    uint64_t sum;      /* of them, exactly, as are the next two */
-    uint64_t min, max; /* of none: 0 */
+    uint64_t total; /* values recorded */
+    double sum; /* of them: minutes of waiting, millions of times, outgrow 64 bits of nanoseconds */
+    uint64_t min, max; /* exactly; of none: 0 */
     uint64_t counts[BENCH_HISTOGRAM_BUCKETS];
 };
 

@@ -64,8 +64,9 @@ static void end(void *context)
 {
     struct bench_progress *p = context;
 
-    /* Of a moment alone no rate can be told, unless that was all. */
-    if (bench_now_ns() - p->second_ns >= 200000000 || p->second_ns == p->began_ns)
+    /* Of a moment alone no rate can be told, unless that was all; but failures must be. */
+    if (bench_now_ns() - p->second_ns >= 200000000 || p->second_ns == p->began_ns ||
+        bench_seen_failed(&p->second->seen[BENCH_ALL]) > 0)
         end_second(p, bench_now_ns());
     if (p->is_live) fputc('\n', stderr);
     p->cost = cost_of_run(p);

@@ -17,7 +17,7 @@ static double megabytes(const struct bench_series *s)
 
 static double of_operations(const struct bench_series *s, uint64_t amount)
 {
-    uint64_t count = bench_seen_count(&median_of(s)->seen[BENCH_ALL]);
+    uint64_t count = bench_tally_count(median_of(s));
 
     return count == 0 ? 0 : (double)amount / (double)count;
 }
@@ -123,7 +123,8 @@ static void print_faults(const struct bench_faults_report *f)
     else if (f->protect_s < 0)
         puts("  it was not seen that all was protected again");
     else
-        printf("  %.1f s after the last fault began all was fully protected again\n", f->protect_s);
+        printf("  %.1f s after %s all was fully protected again\n", f->protect_s,
+               f->was_slow ? "the run" : "the last fault began");
 }
 
 void bench_report_text(const struct bench_series *s)
@@ -245,7 +246,7 @@ static void print_ycsb_kind(const char *name, const struct bench_seen *seen)
 
     printf("[%s], Operations, %" PRIu64 "\n", name, bench_seen_count(seen));
     printf("[%s], AverageLatency(us), %f\n", name,
-           h->total == 0 ? 0 : (double)h->sum / (double)h->total / 1e3);
+           h->total == 0 ? 0 : h->sum / (double)h->total / 1e3);
     printf("[%s], MinLatency(us), %" PRIu64 "\n", name, h->min / 1000);
     printf("[%s], MaxLatency(us), %" PRIu64 "\n", name, h->max / 1000);
     printf("[%s], 95thPercentileLatency(us), %.0f\n", name, bench_seen_us(seen, 0.95));

@@ -47,6 +47,11 @@ double bench_seen_us(const struct bench_seen *s, double quantile)
     return (double)bench_histogram_quantile(&s->latency, quantile) / 1e3;
 }
 
+uint64_t bench_tally_count(const struct bench_tally *t)
+{
+    return bench_seen_count(&t->seen[BENCH_ALL]) - t->failed_early;
+}
+
 double bench_tally_seconds(const struct bench_tally *t)
 {
     return (double)(t->ended_ns - t->started_ns) / 1e9;

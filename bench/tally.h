@@ -44,6 +44,7 @@ uint64_t bench_seen_count(const struct bench_seen *s); /* that ended, well or no
 uint64_t bench_seen_failed(const struct bench_seen *s);
 double bench_seen_us(const struct bench_seen *s, double quantile);
 
+uint64_t bench_tally_count(const struct bench_tally *t); /* that ended after the warm-up */
 double bench_tally_seconds(const struct bench_tally *t);
 double bench_tally_rate(const struct bench_tally *t); /* of those that ended well, a second */
 

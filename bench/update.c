@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <jansson.h>
+#include <math.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -330,15 +331,16 @@ static void print_way(const struct bench_options *o, const struct way *way,
                r->p99_us, r->longest_ms, r->tries, times_set);
 }
 
-static double median_ratio(const struct bench_options *o, const struct result *runs, size_t way)
+static double p50_beside_set(const struct bench_options *o, const struct result *runs, size_t way)
 {
-    double ratios[100] = {0};
+    double ours[BENCH_RUNS_MAX] = {0}, sets[BENCH_RUNS_MAX] = {0}, ratio;
 
     for (uint64_t i = 0; i < o->runs; i++) {
-        const struct result *run = &runs[i * LEN(ways)];
-        ratios[i] = run[0].p50_us > 0 ? run[way].p50_us / run[0].p50_us : 0;
+        ours[i] = runs[i * LEN(ways) + way].p50_us;
+        sets[i] = runs[i * LEN(ways)].p50_us;
     }
-    return ratios[bench_median(ratios, (size_t)o->runs)];
+    ratio = bench_ratio_of_medians(ours, sets, (size_t)o->runs);
+    return isfinite(ratio) ? ratio : 0;
 }
 
 static int run_all(const struct bench_options *o, struct work *w, struct client *clients,
@@ -354,7 +356,7 @@ static int run_all(const struct bench_options *o, struct work *w, struct client 
         printf("%-22s %8s %8s %8s %9s %7s %8s\n", "", "a second", "p50 us", "p99 us", "longest ms",
                "tries", "x a set");
     for (size_t i = 0; i < LEN(ways); i++)
-        print_way(o, &ways[i], runs + i, median_ratio(o, runs, i));
+        print_way(o, &ways[i], runs + i, p50_beside_set(o, runs, i));
     return BENCH_OK;
 }
 

@@ -84,7 +84,7 @@ static void collect(struct crew *c, struct bench_tally *lately)
 
 static double how_much(const struct bench_work *work, const struct bench_tally *t)
 {
-    double operations = (double)bench_seen_count(&t->seen[BENCH_ALL]) / (double)work->operations;
+    double operations = (double)bench_tally_count(t) / (double)work->operations;
     double time = (double)(bench_now_ns() - t->started_ns) / 1e6 / (double)work->duration_ms;
     double done = work->duration_ms == 0 || time < operations ? operations : time;
 

@@ -77,6 +77,14 @@ static void merging_adds(void **state)
     assert_int_equal(bench_histogram_quantile(&h, 0.51), 20);
 }
 
+static void the_sum_does_not_wrap(void **state)
+{
+    (void)state;
+    start();
+    bench_histogram_record_times(&h, UINT64_C(1) << 40, UINT64_C(1) << 30);
+    assert_true(h.sum > 0x1p69);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -85,6 +93,7 @@ int main(void)
         cmocka_unit_test(every_size_is_close),
         cmocka_unit_test(quantiles_never_pass_the_maximum),
         cmocka_unit_test(merging_adds),
+        cmocka_unit_test(the_sum_does_not_wrap),
     };
 
     return cmocka_run_group_tests_name("histogram", tests, NULL, NULL);
