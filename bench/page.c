@@ -47,7 +47,7 @@ static const char *text_at(const json_t *line, const char *name)
 /* What a folder has. */
 struct input {
     json_t *lines;  /* of all *.json */
-    json_t *series; /* names of the *.csv that have something to draw */
+    json_t *series; /* names of the *.csv that have two points to draw */
 };
 
 /* Both readers return 0, or an exit code. */
@@ -78,7 +78,7 @@ static int read_series(const char *name, FILE *file, struct input *in)
         if (end == 0 || line[end] != '\0')
             return bench_fail(BENCH_USAGE, "%s:%zu: seven numbers are expected", name, number);
     }
-    if (number > 1) json_array_append_new(in->series, json_string_nocheck(name));
+    if (number > 2) json_array_append_new(in->series, json_string_nocheck(name));
     return 0;
 }
 
@@ -252,7 +252,7 @@ static void begin_picture(FILE *plot, const char *name, const char *title, const
     put_quoted(plot, title, "");
     fprintf(plot,
             "\nset xlabel '%s'\nset ylabel '%s'\n"
-            "set key outside right\nset grid\nset yrange [0:*]\nset format y '%%.0s%%c'\n",
+            "set key outside right\nset grid\nset yrange [0:*]\nset format y '%%.10g'\n",
             x, y);
 }
 
@@ -318,7 +318,7 @@ static void draw_seconds(FILE *plot, const char *name, const char *file)
 {
     begin_picture(plot, name, name, "seconds", "operations a second");
     fputs("set datafile separator ','\nset y2label 'p99, microseconds'\nset y2tics\n"
-          "set y2range [0:*]\nset format y2 '%.0s%c'\nplot ",
+          "set y2range [0:*]\nset format y2 '%.10g'\nplot ",
           plot);
     put_quoted(plot, file, "");
     fputs(" skip 1 using 2:3 with lines lw 2 title 'operations', "

@@ -28,10 +28,10 @@ PATH=$work/bin:$PATH
 expect 2 bench report "$results"; says "has no results"
 
 head=run,seconds,ops_s,p50_us,p99_us,max_us,failed
-printf '%s\n' $head 1,1.0,4994,532,2294,5063,0 >"$results/b.csv"
+printf '%s\n' $head 1,1.0,4994,532,2294,5063,0 1,2.0,4990,530,2290,5060,0 >"$results/b.csv"
 printf '%s\n' '{"goal":7,"what":"get","median":1.5,"least":1,"most":2,"stolen":0.25,"wanted":"at most 1.3","verdict":"missed"}' \
     '' >"$results/goals.json"
-echo $head >"$results/short.csv" # of a run that took a moment
+printf '%s\n' $head 1,0.0,10,1,1,1,0 >"$results/short.csv" # of a run that took a moment
 mkdir "$results/folder.csv"
 expect 0 bench report "$results"
 row='| 7 | get | 1.5 | 1 | 2 | 25 % | at most 1.3 | **missed** |'
