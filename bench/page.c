@@ -14,7 +14,7 @@
 #include "bench/progress.h"
 #include "bench/workload.h"
 
-enum { POINTS_MIN = 3, CURVES_MAX = 8, TITLE_SIZE = 192 };
+enum { POINTS_MIN = 3, CURVES_MAX = 8, TITLE_SIZE = 256 };
 
 /* A line for all that differ only in x. */
 static const struct picture {
@@ -118,17 +118,6 @@ static int read_input(struct input *in)
     return code;
 }
 
-/* Whether which records were wanted does not go without saying. */
-static bool wants_others(const json_t *line)
-{
-    const char *name = text_at(line, json_object_get(line, "of") ? "of" : "workload");
-    struct bench_workload usual;
-
-    if (!json_object_get(line, "wanted") || strcmp(name, "load") == 0) return false;
-    return !bench_workload_find(name, &usual) ||
-           strcmp(text_at(line, "wanted"), bench_wanted_names[usual.wanted]) != 0;
-}
-
 __attribute__((format(printf, 2, 3))) static void append(char out[TITLE_SIZE], const char *format,
                                                          ...)
 {
@@ -140,11 +129,25 @@ __attribute__((format(printf, 2, 3))) static void append(char out[TITLE_SIZE], c
     va_end(arguments);
 }
 
+/* What its name does not tell: of properties, which may have been overridden, nothing. */
+static void append_workload(char out[TITLE_SIZE], const json_t *line)
+{
+    const char *name = text_at(line, json_object_get(line, "of") ? "of" : "workload");
+    const char *wanted = text_at(line, "wanted");
+    struct bench_workload usual;
+
+    if (wanted[0] == '\0' || strcmp(name, "load") == 0) return;
+    if (!bench_workload_find(name, &usual))
+        append(out, " (%s, %s)", text_at(line, "mix"), wanted);
+    else if (strcmp(wanted, bench_wanted_names[usual.wanted]) != 0)
+        append(out, ", %s", wanted);
+}
+
 /* `name`, and all else that makes runs differ. */
 static void name_run(const char *name, const json_t *line, char out[TITLE_SIZE])
 {
     snprintf(out, TITLE_SIZE, "%.60s", name);
-    if (wants_others(line)) append(out, ", %s", text_at(line, "wanted"));
+    append_workload(out, line);
     if (number_at(line, "clients") > 1) append(out, ", %.0f clients", number_at(line, "clients"));
     if (number_at(line, "target") > 0) append(out, ", at %.0f/s", number_at(line, "target"));
     if (json_object_get(line, "dead_nodes")) append(out, ", with faults");

@@ -63,14 +63,26 @@ static const char *const events[] = {
     [BENCH_NOT_BEGUN] = "operations could not begin before the end; the latencies have their wait",
 };
 
+enum { MIX_SIZE = 128 };
+
+/* "50 % read 50 % update" */
+static const char *show_mix(char out[MIX_SIZE], const struct bench_workload *load)
+{
+    int size = 0;
+
+    for (unsigned kind = 0; kind < BENCH_KINDS; kind++)
+        if (load->share[kind] > 0)
+            size += snprintf(out + size, MIX_SIZE - (size_t)size, "%s%g %% %s", size ? " " : "",
+                             load->share[kind] * 100, bench_kind_names[kind]);
+    return out;
+}
+
 static void print_head(const struct bench_series *s)
 {
     const struct bench_workload *load = s->work.workload;
+    char mix[MIX_SIZE];
 
-    printf("%s:", load->name);
-    for (unsigned kind = 0; kind < BENCH_KINDS; kind++)
-        if (load->share[kind] > 0)
-            printf(" %g %% %s", load->share[kind] * 100, bench_kind_names[kind]);
+    printf("%s: %s", load->name, show_mix(mix, load));
     printf(", %s; %" PRIu64 " records of %zu bytes, clients: %u with %u in flight",
            bench_wanted_names[load->wanted], load->records, load->value_size, s->work.clients,
            s->work.depth);
@@ -213,6 +225,7 @@ void bench_report_json(const struct bench_series *s)
     const struct bench_workload *load = s->work.workload;
     struct sums sums = sum_up(s);
     json_t *rates = json_array(), *out;
+    char mix[MIX_SIZE];
 
     for (size_t i = 0; i < s->count; i++)
         json_array_append_new(rates, json_real(s->rates[i]));
@@ -225,6 +238,7 @@ void bench_report_json(const struct bench_series *s)
         (json_int_t)sums.events[BENCH_REISSUED], "exposed", (json_int_t)sums.events[BENCH_EXPOSED],
         "degraded", (json_int_t)sums.events[BENCH_DEGRADED], "not_begun",
         (json_int_t)sums.events[BENCH_NOT_BEGUN], "failures", failures_json(&sums));
+    json_object_set_new(out, "mix", json_string(show_mix(mix, load)));
     json_object_set_new(out, "wanted", json_string(bench_wanted_names[load->wanted]));
     json_object_set_new(out, "quorum", json_boolean(s->work.ack_quorum));
     json_object_set_new(out, "coalesce", json_boolean(s->work.coalesce));

@@ -66,7 +66,7 @@ done
 printf 'recordcount=7\noperationcount=50\nthreadcount=4\n' >"$work/few"
 expect 0 bench run -P "$work/workloada" -P "$work/few" --quorum --json
 prints '"workload":"workloada","records":7,'; prints '"update":'; prints '"wanted":"scrambled"'
-prints '"quorum":true'; prints '"exposed":null'; prints '"clients":4,"depth":1,'
+prints '"quorum":true'; prints '"exposed":null'; prints '"clients":4,"depth":1,'; prints '"mix":"50 % read 50 % update"'
 # Options override -p, and that the files. Without a count the time ends it.
 expect 0 bench run -P "$work/workloada" -P "$work/few" -p threadcount=2 -p target=7 --target 100 --depth 3 \
     -p operationcount=0 -p maxexecutiontime=1 -p insertorder=ordered --json
