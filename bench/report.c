@@ -263,8 +263,10 @@ static void print_ycsb_kind(const char *name, const struct bench_seen *seen)
            h->total == 0 ? 0 : h->sum / (double)h->total / 1e3);
     printf("[%s], MinLatency(us), %" PRIu64 "\n", name, h->min / 1000);
     printf("[%s], MaxLatency(us), %" PRIu64 "\n", name, h->max / 1000);
-    printf("[%s], 95thPercentileLatency(us), %.0f\n", name, bench_seen_us(seen, 0.95));
-    printf("[%s], 99thPercentileLatency(us), %.0f\n", name, bench_seen_us(seen, 0.99));
+    printf("[%s], 95thPercentileLatency(us), %" PRIu64 "\n", name,
+           bench_histogram_quantile(h, 0.95) / 1000);
+    printf("[%s], 99thPercentileLatency(us), %" PRIu64 "\n", name,
+           bench_histogram_quantile(h, 0.99) / 1000);
     for (unsigned i = 0; i < BENCH_RESULTS; i++)
         if (seen->results[i] != 0)
             printf("[%s], Return=%s, %" PRIu64 "\n", name, bench_result_name(i), seen->results[i]);

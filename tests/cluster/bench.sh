@@ -29,6 +29,8 @@ parse() {
         $1 == "[OVERALL]" && $2 == "Throughput(ops/sec)" { rate = $3 }
         $2 == "Operations" { count[$1] = $3; names = names $1 }
         $2 == "Return=OK" && $3 != count[$1] { wrong = 1 }
+        $2 == "MaxLatency(us)" { max = $3 }
+        /Percentile/ && $3 > max { wrong = 1 }
         /Latency\(us\)/ { latencies[$1] += $3 > 0 }
         END {
             for (name in count) if (latencies[name] != 5) wrong = 1
