@@ -66,7 +66,7 @@ int bench_plan(const struct bench_options *o, struct bench_workload *load, struc
         .coalesce = o->coalesce,
         .seed = bench_is_given(o, BENCH_SEED) ? o->seed : bench_now_ns(),
         .fill = o->fill,
-        .verify = o->verify,
+        .verify = o->verify || load->verifies,
     };
     set_pace(o, work);
     set_ends(o, work);

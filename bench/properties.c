@@ -56,6 +56,7 @@ static const struct {
     {"scanlengthdistribution",  "uniform",      true },
     {"minscanlength",           "1",            true },
     {"insertstart",             "0",            true },
+    {"insertcount",             "recordcount",  false},
     {"insertorder",             "hashed",       false},
     {"readallfields",           "true",         false},
     {"writeallfields",          "true",         false},
@@ -67,6 +68,7 @@ struct file {
     char where[WHERE_SIZE]; /* what is being read, for reports */
     double values[NUMBERS];
     enum bench_wanted wanted;
+    bool verifies;
     char others[LEN(fixed)][SHOWN_SIZE]; /* what was last said instead of a fixed value, or "" */
 };
 
@@ -87,6 +89,14 @@ static int take_wanted(struct file *f, const char *value)
         return 0;
     }
     return bench_wanted_find(value, &f->wanted) ? 0 : refuse(f, "no distribution here is", value);
+}
+
+static int take_integrity(struct file *f, const char *value)
+{
+    f->verifies = strcmp(value, "true") == 0;
+    return f->verifies || strcmp(value, "false") == 0
+               ? 0
+               : refuse(f, "dataintegrity must be true or false, not", value);
 }
 
 static int take_number(struct file *f, unsigned property, const char *value)
@@ -127,6 +137,7 @@ static int check_fixed(const struct file *f)
 static int take_property(struct file *f, const char *name, const char *value)
 {
     if (strcmp(name, "requestdistribution") == 0) return take_wanted(f, value);
+    if (strcmp(name, "dataintegrity") == 0) return take_integrity(f, value);
     if (strcmp(name, "workload") == 0 && strrchr(value, '.'))
         value = strrchr(value, '.') + 1; /* the package of YCSB's classes has been renamed */
     for (unsigned i = 0; i < NUMBERS; i++)
@@ -177,6 +188,7 @@ static int take_all(const struct file *f, const char *path, struct bench_workloa
         .operations = (uint64_t)f->values[OPERATIONS],
         .value_size = (size_t)bytes,
         .scan_max = (unsigned)f->values[SCAN_RECORDS],
+        .verifies = f->verifies,
         .threads = (unsigned)f->values[THREADS],
         .target = (uint64_t)f->values[TARGET],
         .duration_ms = (uint64_t)f->values[SECONDS] * 1000,

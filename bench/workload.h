@@ -39,6 +39,7 @@ struct bench_workload {
     bool fills;        /* no record is there yet: inserts are these, in order */
 
     /* Only properties say these; 0: they do not. */
+    bool verifies;
     unsigned threads;
     uint64_t target, duration_ms; /* target: operations a second */
 };

@@ -80,12 +80,15 @@ expect 2 bench run -p threadcount; says "-p: no NAME=VALUE is 'threadcount'"
 expect 0 timeout 60 "$SHERD_BUILD/bench/sherd-bench" run -P "$work/workloadc" --operations 1000000000 --duration 100ms
 
 # With --verify no two writes have a shard in common: one that went to the wrong value is noticed.
-expect 0 bench run -w write --value 100 --records 2 --operations 50 --depth 1 --verify
-for record in 0 1; do
-    expect 0 sherd get "b0002s000000000$record"
-    tail -c 75 "$out" | head -c 25 >"$work/second-$record"
+for verify in --verify -pdataintegrity=true; do
+    expect 0 bench run -p readproportion=0 -p requestdistribution=sequential --value 100 --records 2 \
+        --operations 50 --depth 1 $verify
+    for record in 0 1; do
+        expect 0 sherd get "b0002s000000000$record"
+        tail -c 75 "$out" | head -c 25 >"$work/second-$record"
+    done
+    ! cmp -s "$work/second-0" "$work/second-1" || fail "$verify: two values have the same second shard"
 done
-! cmp -s "$work/second-0" "$work/second-1" || fail "two values have the same second shard"
 
 # What is not there is not read well: in the warm-up, or by a scan.
 expect 1 bench run -w read --value 77 --records 1000 --warmup 5 --operations 1 --json; prints '"NOT_FOUND":6'
