@@ -303,7 +303,8 @@ static void draw_latency(FILE *plot, const char *name, const char *title, json_t
         fputs("EOD\n", plot);
     }
     begin_picture(plot, name, title, "share of the operations", "microseconds at most");
-    fputs("set logscale y\nset yrange [*:*]\nplot ", plot);
+    fputs("set key below height 1 Left reverse font ',10'\nset logscale y\nset yrange [*:*]\nplot ",
+          plot);
     json_array_foreach(points, i, one)
     {
         char run[TITLE_SIZE];
