@@ -112,6 +112,18 @@ static int died(const struct cli *cli, const char *dir, unsigned node)
                     line[0] != '\0' ? line : "it said nothing", dir, node);
 }
 
+/* A keeper without a map waits for that of the nodes, also if there never was one. */
+static int not_ready(const struct cli *cli, const struct cli_place *place, unsigned node,
+                     uint64_t ms)
+{
+    return cli_fail(cli, CLI_ENVIRONMENT, "node %u is not ready after %.1f s; see %s/node-%u.log%s",
+                    node, (double)ms / 1000, place->dir, node,
+                    cli_layout_has_map(place)
+                        ? ""
+                        : ". The keeper has no map: a cluster that never got through its first "
+                          "start holds nothing, and must be purged ('sherd cluster down --help')");
+}
+
 /* The first of the nodes that ended, or `last` + 1. While one is missing the others wait, too. */
 static unsigned find_dead(const char *dir, unsigned first, unsigned last)
 {
@@ -145,9 +157,7 @@ static int wait_for(const struct cli *cli, struct cli_session *s, unsigned first
         if (dead <= last)
             code = died(cli, s->place.dir, dead);
         else if (cli_now_ms() - began_ms > limit_ms)
-            code = cli_fail(cli, CLI_ENVIRONMENT,
-                            "node %u is not ready after %.1f s; see %s/node-%u.log", node,
-                            (double)limit_ms / 1000, s->place.dir, node);
+            code = not_ready(cli, &s->place, node, limit_ms);
         else
             cli_sleep_ms(PAUSE_MS);
     }

@@ -194,6 +194,14 @@ static void keeper_of(const struct cli_place *place, char out[CLI_PATH_SIZE])
     snprintf(out, CLI_PATH_SIZE, "%.1000s/keeper", place->dir);
 }
 
+bool cli_layout_has_map(const struct cli_place *place)
+{
+    char path[CLI_PATH_SIZE];
+
+    snprintf(path, sizeof(path), "%.1000s/keeper/map", place->dir);
+    return access(path, F_OK) == 0;
+}
+
 /* Synced, or a store might outlast it; servers sync the folder. 0 or negative errno. */
 static int write_file(const struct cli_options *o, const struct cli_place *place, unsigned index)
 {

@@ -35,4 +35,7 @@ void cli_layout_remove(const struct cli_place *place, unsigned node_count);
 /* The part of an endpoint after the last colon. */
 unsigned cli_layout_port(const char *endpoint);
 
+/* Whether the keeper's folder has one. */
+bool cli_layout_has_map(const struct cli_place *place);
+
 #endif
