@@ -116,12 +116,14 @@ static int died(const struct cli *cli, const char *dir, unsigned node)
 static int not_ready(const struct cli *cli, const struct cli_place *place, unsigned node,
                      uint64_t ms)
 {
+    static const char no_map[] =
+        ". The keeper has no map. If its folder was lost, try again with a longer --timeout; "
+        "only a cluster that never got through its first start holds nothing, and must be "
+        "purged";
+
     return cli_fail(cli, CLI_ENVIRONMENT, "node %u is not ready after %.1f s; see %s/node-%u.log%s",
                     node, (double)ms / 1000, place->dir, node,
-                    cli_layout_has_map(place)
-                        ? ""
-                        : ". The keeper has no map: a cluster that never got through its first "
-                          "start holds nothing, and must be purged ('sherd cluster down --help')");
+                    cli_layout_has_map(place) ? "" : no_map);
 }
 
 /* The first of the nodes that ended, or `last` + 1. While one is missing the others wait, too. */

@@ -56,13 +56,13 @@ expect 0 sherd cluster down --dir "$cluster"
 [ -f "$cluster/keeper/map" ] || fail "the keeper's file of a store elsewhere is gone"
 
 echo '== a first start that was cut short before there was a map'
-cut=$work/cut
+cluster=$work/cut
 # shellcheck disable=SC2086
-expect 0 sherd cluster up --dir "$cut" --base-port "$base_port" $small --store lmdb
-expect 0 sherd cluster down --dir "$cut"
-rm -r "$cut/keeper/map" "$cut"/node-0.state/*
-expect 6 sherd cluster up --dir "$cut" --timeout 200; says "never got through its first start"
-expect 0 sherd cluster down --dir "$cut" --purge
+expect 0 sherd cluster up --dir "$cluster" --base-port "$base_port" $small --store lmdb
+expect 0 sherd cluster down --dir "$cluster"
+rm -r "$cluster/keeper/map" "$cluster"/node-0.state/*
+expect 6 sherd cluster up --dir "$cluster" --timeout 200; says "never got through its first start"
+expect 0 sherd cluster down --dir "$cluster" --purge
 
 echo '== files that somebody else has made'
 mkdir -p "$work/project/keeper" "$work/production/keeper"
