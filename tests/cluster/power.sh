@@ -5,6 +5,7 @@
 # shellcheck disable=SC2154 # work and out are lib.sh's
 set -u
 if [ "${1-}" != --inside ]; then
+    hash mkfs.ext4 perl || exit 77
     unshare --mount true || { echo "no mounts here"; exit 77; }
     exec unshare --mount "$0" --inside
 fi
@@ -17,6 +18,9 @@ round=0
 # The clean-up of lib.sh cannot remove a folder on which something is mounted.
 let_go() {
     result=$?
+    trap '' INT TERM
+    touch "$work/is-cut"
+    wait
     (cluster_down) || result=1
     umount -lq "$disk"
     return $result
@@ -25,11 +29,13 @@ trap 'let_go; clean_up' EXIT
 
 # Sets two new keys at a time to their names, and notes those that were acknowledged.
 write() { # NAME
-    for i in $(seq 100000); do
+    count=0
+    for try in $(seq 100000); do
         [ ! -e "$work/is-cut" ] || return
-        key=$1-$round-$i
+        key=$1-$round-$count-$try
         sherd mset --timeout 2000 "$key.1" "$key.1" "$key.2" "$key.2" >/dev/null 2>&1 || continue
         printf '%s\n' "$key.1" "$key.2" >>"$work/acknowledged"
+        count=$((count + 1))
     done
 }
 
@@ -37,8 +43,8 @@ cut_power() {
     # shellcheck disable=SC2046 # a word for each
     kill -KILL $("$sherd" cluster list --dir "$cluster" | awk '/ pid [0-9]+$/ { print $NF }')
     # EXT4_IOC_SHUTDOWN, with EXT4_GOING_FLAGS_NOLOGFLUSH
-    perl -e 'open(D, "<", $ARGV[0]) && ioctl(D, 0x8004587d, $how = pack("L", 2)) or die $!' "$disk" ||
-        fail "the file system is not shut down"
+    perl -e 'open(D, "<", $ARGV[0]) && ioctl(D, 0x8004587d, $how = pack("L", 2)) or die $!' \
+        "$disk" || fail "the file system is not shut down"
 }
 
 # Servers that were killed may take a moment to let go of it.
@@ -56,7 +62,7 @@ lose_nothing() {
         write "$name" &
         pids="$pids $!"
     done
-    (file_says "$work/acknowledged" "-$round-30.1" && cut_power)
+    (file_says "$work/acknowledged" "a-$round-30-" && cut_power)
     was_cut=$?
     touch "$work/is-cut"
     # shellcheck disable=SC2086 # a word for each
@@ -65,7 +71,8 @@ lose_nothing() {
     power_on
     expect 0 sherd status --wait 60
     expect 0 xargs "$sherd" mget <"$work/acknowledged"
-    cmp -s "$out" "$work/acknowledged" || fail "not what was written: $(diff "$out" "$work/acknowledged" | head)"
+    cmp -s "$out" "$work/acknowledged" ||
+        fail "not what was written: $(diff "$out" "$work/acknowledged" | head)"
 }
 
 mkdir "$disk"
@@ -78,7 +85,7 @@ echo '== a new cluster'
 cluster_up --nodes 3 --code 2+1 --store lmdb
 lose_nothing
 
-echo '== while a node is rebuilt'
+echo '== after a node came back empty'
 node wipe 1
 node start 1
 lose_nothing
