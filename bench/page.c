@@ -129,7 +129,7 @@ __attribute__((format(printf, 2, 3))) static void append(char out[TITLE_SIZE], c
     va_end(arguments);
 }
 
-/* What its name does not tell: of properties, which may have been overridden, nothing. */
+/* What differs from the built-in workload of its name. A file's name tells nothing. */
 static void append_workload(char out[TITLE_SIZE], const json_t *line)
 {
     const char *name = text_at(line, json_object_get(line, "of") ? "of" : "workload");
