@@ -100,10 +100,11 @@ struct figures {
 static struct figures figures_of(const struct comparison *c, size_t trial, size_t system)
 {
     const struct trial *t = &c->trials[trial];
-    double ours = bench_middle(t->rates[0], c->options->runs);
-    double theirs = bench_middle(t->rates[system], c->options->runs);
+    const double *ours = t->rates[0], *theirs = t->rates[system];
+    size_t runs = (size_t)c->options->runs;
 
-    return (struct figures){ours, theirs, ours / theirs};
+    return (struct figures){bench_middle(ours, runs), bench_middle(theirs, runs),
+                            bench_ratio_of_medians(ours, theirs, runs)};
 }
 
 static void print_json(const struct comparison *c, size_t system)
