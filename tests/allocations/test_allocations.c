@@ -31,6 +31,7 @@
 #include "tests/allocations/life.h"
 #include "tests/allocations/sites.h"
 #include "tests/support/alloc_fault.h"
+#include "tests/support/folder.h"
 
 enum {
     JOBS_MAX = 65536,
@@ -67,7 +68,7 @@ static struct {
     uint64_t since_ms;
     bool hung;
 } workers[WORKERS_MAX];
-static char root[32];
+static char root[] = "/tmp/sherd-alloc-XXXXXX";
 static volatile sig_atomic_t stopped;
 
 static void on_signal(int number)
@@ -81,33 +82,15 @@ static void dir_of(size_t job, char out[NODES_PATH_SIZE])
     snprintf(out, NODES_PATH_SIZE, "%s/%zu", root, job);
 }
 
-static void remove_dir(const char *dir)
-{
-    static const char *const names[] = {
-        "log", "main.conf", "nodes.conf", "keeper/map", "keeper/map.new", "keeper/lock", "keeper",
-        "0",   "1",         "2",          "k"};
-    char path[NODES_PATH_SIZE + 16];
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        snprintf(path, sizeof(path), "%s/%s", dir, names[i]);
-        if (unlink(path) < 0) rmdir(path);
-    }
-    rmdir(dir);
-}
-
 /* Leaves nothing behind. */
 static void stop_lives(void)
 {
-    char dir[NODES_PATH_SIZE];
-
     for (unsigned i = 0; i < WORKERS_MAX; i++) {
         if (workers[i].pid == 0) continue;
         kill(workers[i].pid, SIGKILL);
         waitpid(workers[i].pid, NULL, 0);
-        dir_of(workers[i].job, dir);
-        remove_dir(dir);
     }
-    rmdir(root);
+    folder_remove(root);
 }
 
 /* Not for a life: it knows of others. */
@@ -256,7 +239,7 @@ static void end_life(size_t at, int status, bool hung)
         printf(": %s\n", job->story);
         show_log(dir);
     }
-    remove_dir(dir);
+    folder_remove(dir);
 }
 
 static void reap(unsigned count, bool wait)
@@ -429,7 +412,7 @@ static int replay(enum life_phase phase, char **words)
     dir_of(0, dir);
     if (mkdir(dir, 0700) < 0) die(dir);
     live(&jobs[0], dir);
-    remove_dir(dir);
+    folder_remove(dir);
     show_job(&jobs[0]);
     printf(": %u failed;", jobs[0].hit);
     show_outcomes(jobs[0].outcomes);
@@ -497,12 +480,11 @@ int main(int argc, char **argv)
     jobs = mmap(NULL, JOBS_MAX * sizeof(*jobs), PROT_READ | PROT_WRITE,
                 MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (jobs == MAP_FAILED) die("memory");
-    snprintf(root, sizeof(root), "/tmp/sherd-alloc-%d", (int)getpid());
-    if (mkdir(root, 0700) < 0) die(root);
+    if (!mkdtemp(root)) die(root);
     signal(SIGTERM, on_signal);
     signal(SIGINT, on_signal);
     rc = o.replay ? replay((enum life_phase)o.phase, o.replay)
                   : run_all(o.phase, o.full, workers_of(getenv("JOBS")));
-    rmdir(root);
+    if (rmdir(root) < 0) die(root); /* a life has left something */
     return rc;
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "tests/cluster/chaos_events.h"
+#include "tests/support/folder.h"
 
 #define STATE  "state"  /* the servers' state_dir, in our folder */
 #define KEEPER "keeper" /* keeper_dir */
@@ -195,7 +196,7 @@ void chaos_kill(struct chaos *c, unsigned host) { chaos_kill_set(c, 1u << host);
 static void remove_folder(const char *path)
 {
     TEST_CHECK(access(path, F_OK) == 0);
-    process_remove(path);
+    folder_remove(path);
     if (access(path, F_OK) == 0) test_fail("%s cannot be removed", path);
 }
 

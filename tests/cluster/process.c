@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "tests/cluster/report.h"
+#include "tests/support/folder.h"
 
 enum {
     ENDED_MAX = 256,
@@ -67,15 +68,6 @@ static unsigned end_all(void)
     return count;
 }
 
-static int remove_one(const char *path, const struct stat *info, int type, struct FTW *where)
-{
-    (void)info, (void)type, (void)where;
-    remove(path);
-    return 0;
-}
-
-void process_remove(const char *path) { nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS); }
-
 static void __attribute__((noreturn)) watchman(int fd)
 {
     const char *keep = getenv("SHERD_KEEP");
@@ -86,7 +78,7 @@ static void __attribute__((noreturn)) watchman(int fd)
         continue;
     for (int i = 0; i < 50 && end_all() > 0; i++)
         test_pause_ms(20);
-    if (keep == NULL || *keep == '\0') process_remove(root);
+    if (keep == NULL || *keep == '\0') folder_remove(root);
     _exit(0);
 }
 

@@ -44,8 +44,6 @@ void process_run(const char *const *argv, struct process_result *out);
 /* Neither gone nor a zombie. */
 bool process_is_alive(pid_t pid);
 
-void process_remove(const char *path); /* a folder with all that is in it */
-
 /* Whether the logs of the folder have a sanitizer's report, or tell of a wrong shard; prints it. */
 bool process_logs_have_findings(void);
 void process_allow_wrong_shards(void); /* from now on those are no finding */

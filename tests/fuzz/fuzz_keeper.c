@@ -11,6 +11,7 @@
 #include "coord/map_codec.h"
 #include "server/keeper_file.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/support/folder.h"
 
 enum { HEAD_BYTES = 16, HASH_BYTES = 8 };
 
@@ -23,15 +24,8 @@ static void path_of(const char *name, char out[1200])
 
 static void leave(void)
 {
-    static const char *const names[] = {"map", "map.new", "lock"};
-    char path[1200];
-
     sherd_keeper_file_close(&folder);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        path_of(names[i], path);
-        unlink(path);
-    }
-    rmdir(folder.directory);
+    folder_remove(folder.directory);
 }
 
 static void enter(void)

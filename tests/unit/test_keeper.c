@@ -22,6 +22,7 @@
 #include "coord/wire.h"
 #include "server/keeper.h"
 #include "server/keeper_file.h"
+#include "tests/support/folder.h"
 
 enum { NODES = 3, MAP_BYTES_MAX = 1 << 16, DEADLINE_MS = 10000, POLL_MS = 5 };
 enum { CALL_ID = 7, BEAT_ID = 8 };
@@ -95,20 +96,12 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     struct world *w = *state;
-    static const char *const names[] = {"map", "map.new", "lock", "serials"};
-    char path[128];
 
     sherd_keeper_stop(w->keeper);
     for (unsigned i = 0; i <= NODES; i++)
         zmq_close(w->nodes[i].socket);
     zmq_ctx_term(w->zmq_context);
-    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
-        path_of(w, names[i], path);
-        remove(path);
-    }
-    path_of(w, "", path);
-    rmdir(path);
-    rmdir(w->directory);
+    folder_remove(w->directory);
     free(w);
     return 0;
 }

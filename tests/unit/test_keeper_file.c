@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "server/keeper_file.h"
+#include "tests/support/folder.h"
 
 static const char content[] = "whatever bytes a map has";
 
@@ -75,11 +76,7 @@ static int teardown(void **state)
     struct fixture *f = *state;
 
     sherd_keeper_file_close(&f->file);
-    remove(f->map);
-    remove(f->temporary);
-    remove(f->lock);
-    rmdir(f->directory);
-    rmdir(f->parent);
+    folder_remove(f->parent);
     free(f);
     return 0;
 }

@@ -12,6 +12,7 @@
 #include <zmq.h>
 
 #include "server/keeper.h"
+#include "tests/support/folder.h"
 
 enum { MESSAGES = 1000 };
 
@@ -21,18 +22,6 @@ int __wrap_sherd_keeper_serve(struct sherd_keeper *k)
 {
     (void)k;
     return 0;
-}
-
-static void remove_folder(const char *folder)
-{
-    static const char *const names[] = {"lock", "serials"};
-    char path[64];
-
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        snprintf(path, sizeof(path), "%.32s/%s", folder, names[i]);
-        unlink(path);
-    }
-    assert_int_equal(rmdir(folder), 0);
 }
 
 static void it_holds_its_senders_up(void **state)
@@ -59,7 +48,7 @@ static void it_holds_its_senders_up(void **state)
     sherd_keeper_stop(keeper);
     zmq_close(socket);
     zmq_ctx_term(context);
-    remove_folder(conf.keeper_dir);
+    assert_int_equal(folder_remove(conf.keeper_dir), 0);
     assert_in_range(sent, 1, MESSAGES - 1);
 }
 

@@ -1,6 +1,5 @@
 /* What a service with a store on disk knows again after a restart, and after a sync that failed. */
 #include <errno.h>
-#include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,6 +18,7 @@
 #include "server/service_parts.h"
 #include "server/store_lmdb_parts.h"
 #include "tests/support/fake_engine.h"
+#include "tests/support/folder.h"
 
 enum { PARTITIONS = 2, NODES = 3, LIFE = 77 };
 
@@ -74,20 +74,12 @@ static int set_up(void **state)
     return begin(LIFE);
 }
 
-static int remove_one(const char *path, const struct stat *status, int type, struct FTW *where)
-{
-    (void)status;
-    (void)type;
-    (void)where;
-    return remove(path);
-}
-
 static int tear_down(void **state)
 {
     (void)state;
     end();
     free(map);
-    return nftw(folder, remove_one, 8, FTW_DEPTH | FTW_PHYS);
+    return folder_remove(folder);
 }
 
 static void serve(struct sherd_request r, bool is_local)
