@@ -8,7 +8,8 @@
 
 enum {
     STATE_MAGIC = 0x736e6873, /* "shns" */
-    STATE_FORMAT = 2,
+    STATE_FORMAT = 3,
+    FORMAT_WITHOUT_REBUILT = 2,
     FORMAT_WITHOUT_SERIALS = 1,
     HASH_BYTES = 8,
 };
@@ -34,6 +35,8 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
         at = sherd_bytes_put_u32(at, state->floors[i].epoch);
         at = sherd_bytes_put_u32(at, state->forgotten[i]);
     }
+    for (uint16_t i = 0; i < state->count; i++)
+        at = sherd_bytes_put_u8(at, state->rebuilt[i]);
     at = sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){out, (size_t)(at - out)}));
     SHERD_ASSERT((size_t)(at - out) <= SHERD_NODE_STATE_BYTES_MAX);
     return (size_t)(at - out);
@@ -47,7 +50,7 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
     out->incarnation = sherd_bytes_take_u64(in);
     out->live = sherd_bytes_take_u64(in);
     out->seen = sherd_bytes_take_u64(in);
-    if (format != FORMAT_WITHOUT_SERIALS) {
+    if (format > FORMAT_WITHOUT_SERIALS) {
         out->serial = sherd_bytes_take_u64(in);
         out->serial_heard = sherd_bytes_take_u64(in);
     }
@@ -59,6 +62,8 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
         out->floors[i].epoch = sherd_bytes_take_u32(in);
         out->forgotten[i] = sherd_bytes_take_u32(in);
     }
+    for (uint16_t i = 0; format > FORMAT_WITHOUT_REBUILT && i < out->count && !in->broken; i++)
+        out->rebuilt[i] = sherd_bytes_take_u8(in) != 0;
     return in->broken || sherd_bytes_left(in) != HASH_BYTES ? -EBADMSG : 0;
 }
 
@@ -76,6 +81,6 @@ int sherd_node_state_decode(struct sherd_bytes in, struct sherd_node_state *out)
         sherd_bytes_take_u64(&tail) !=
             sherd_map_hash((struct sherd_bytes){in.data, in.size - HASH_BYTES}))
         return -EBADMSG;
-    if (format != STATE_FORMAT && format != FORMAT_WITHOUT_SERIALS) return -EPROTONOSUPPORT;
+    if (format < FORMAT_WITHOUT_SERIALS || format > STATE_FORMAT) return -EPROTONOSUPPORT;
     return take_fields(&all, format, out);
 }

@@ -19,17 +19,19 @@ struct sherd_node_state {
     uint64_t serial, serial_heard; /* serial.h */
     struct sherd_ballot floors[SHERD_PARTITIONS];
     uint32_t forgotten[SHERD_PARTITIONS]; /* as struct sherd_partition_state */
+    bool rebuilt[SHERD_PARTITIONS];       /* progress.h, in the map that is saved with this */
 };
 
-enum { SHERD_NODE_STATE_BYTES_MAX = 64 + 24 * SHERD_PARTITIONS };
+enum { SHERD_NODE_STATE_BYTES_MAX = 64 + 25 * SHERD_PARTITIONS };
 
 /* Little-endian: magic and format `u32`, the fields in their order, as many floors as partitions
- * (clock, client `u64`, epoch, forgotten `u32`), XXH3_64 of all before it. Returns the size. */
+ * (clock, client `u64`, epoch, forgotten `u32`), as many `u8` for `rebuilt`, XXH3_64 of all before
+ * it. Returns the size. */
 size_t sherd_node_state_encode(const struct sherd_node_state *state,
                                uint8_t out[SHERD_NODE_STATE_BYTES_MAX]);
 
-/* 0, -EBADMSG: damaged, or not a node's state, -EPROTONOSUPPORT: of another format. The
- * first format is read too: it has no serials, which are then 0. */
+/* 0, -EBADMSG: damaged, or not a node's state, -EPROTONOSUPPORT: of another format. Earlier
+ * formats are read too; what they lack is 0: `rebuilt`, and in the first the serials. */
 int sherd_node_state_decode(struct sherd_bytes in, struct sherd_node_state *out);
 
 #endif

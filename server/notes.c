@@ -61,6 +61,7 @@ static void begin_anew(struct sherd_service *s, const struct sherd_partitions *f
 {
     s->partitions = *fresh;
     memset(s->states, 0, sizeof(s->states));
+    memset(s->was_rebuilt, 0, sizeof(s->was_rebuilt));
     s->seen_saved = 0;
     s->serial.own = s->serial.heard = 0;
 }
@@ -140,6 +141,9 @@ int sherd_service_open_store(struct sherd_service *s)
     for (uint16_t i = 0; i < s->partitions.count; i++) {
         if (s->store->forgotten[i / 8] >> i % 8 & 1) sherd_service_forget(s, i);
         if (s->store->lacking[i / 8] >> i % 8 & 1) find_lost_shards(s, i);
+        if (s->was_rebuilt[i])
+            sherd_progress_set_rebuilt(s->progress, i, s->states[i].epoch,
+                                       s->states[i].incarnation);
     }
     /* Nobody may hear of it before it is sure to be remembered. */
     rc = sherd_service_sync(s);
@@ -183,7 +187,12 @@ static int save_node(struct sherd_service *s)
                                      .serial = s->serial.own,
                                      .serial_heard = s->serial.heard};
 
+    /* First: one that ends meanwhile is saved the next time. Its shards were durable before the
+     * background heard of them. */
+    s->rebuilds_saved = atomic_load(&s->progress->rebuilds);
     for (uint16_t i = 0; i < state.count; i++) {
+        state.rebuilt[i] =
+            sherd_progress_is_rebuilt(s->progress, i, s->states[i].epoch, s->states[i].incarnation);
         state.floors[i] = s->states[i].floor;
         state.forgotten[i] = s->states[i].forgotten;
     }
@@ -206,6 +215,7 @@ static int save_notes(struct sherd_service *s)
     /* `live` is saved with the first write after it, at the latest (PROTOCOL 7.12). */
     bool is_wanted = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s) ||
                      s->partitions.live != s->live_saved ||
+                     atomic_load(&s->progress->rebuilds) != s->rebuilds_saved ||
                      sherd_serial_is_due(&s->serial, s->now_ms);
     int rc = 0;
 
@@ -279,6 +289,7 @@ int sherd_service_restore(struct sherd_service *s)
     memset(s->states, 0, sizeof(s->states));
     for (uint16_t i = 0; i < state.count; i++) {
         s->states[i].forgotten = state.forgotten[i];
+        s->was_rebuilt[i] = state.rebuilt[i];
     }
     s->partitions.incarnation = state.incarnation;
     s->partitions.cluster = s->partitions.version = s->partitions.hash = s->partitions.live = 0;
@@ -299,6 +310,7 @@ int sherd_service_restore(struct sherd_service *s)
         s->states[i].floor = sherd_ballot_max(s->states[i].floor, state.floors[i]);
     s->seen_saved = state.seen;
     s->live_saved = state.live;
+    s->rebuilds_saved = 0; /* the last may have been undone */
     s->serial.own = state.serial;
     sherd_serial_hear(&s->serial, state.serial_heard);
     return rc;

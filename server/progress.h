@@ -40,9 +40,28 @@ struct sherd_progress {
     _Atomic uint64_t serial;       /* serial.h, as it is durable; set by the service */
     _Atomic uint64_t serial_heard; /* ... as the keeper named it last */
     _Atomic bool is_answered;      /* some report was; set after `serial_heard` */
+    /* The last rebuild that ended in each partition, for the service to save; which sets them from
+       what it saved, before there is a background. Through the functions below. */
+    _Atomic uint64_t rebuilt_in[SHERD_PARTITIONS];
+    _Atomic uint64_t rebuilds; /* grows after one of those has changed */
     /* Bit p % 64 of word p / 64: the repair list overflowed. */
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
 };
+
+/* A learner holds every shard of a partition: true of one epoch and one slot incarnation alone. */
+static inline void sherd_progress_set_rebuilt(struct sherd_progress *p, uint16_t partition,
+                                              uint32_t epoch, uint32_t incarnation)
+{
+    atomic_store(&p->rebuilt_in[partition], (uint64_t)epoch << 32 | incarnation);
+    atomic_fetch_add(&p->rebuilds, 1);
+}
+
+static inline bool sherd_progress_is_rebuilt(const struct sherd_progress *p, uint16_t partition,
+                                             uint32_t epoch, uint32_t incarnation)
+{
+    return incarnation != 0 &&
+           atomic_load(&p->rebuilt_in[partition]) == ((uint64_t)epoch << 32 | incarnation);
+}
 
 /* For the keeper to hear that a rebuild lacks room, until that has tried again. */
 static inline void sherd_progress_note_full(struct sherd_progress *p, uint64_t now_ms)

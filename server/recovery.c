@@ -308,12 +308,14 @@ static void show_progress(struct sherd_recovery *r, const struct sherd_turn *t)
 /* Passes */
 
 static void on_done(struct sherd_recovery *r, const struct sherd_pass *pass,
-                    struct sherd_sealed *sealed, struct work *w)
+                    struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
+    struct work *w = &r->work[pass->partition];
+
     switch (pass->kind) {
     case SHERD_PASS_REBUILD:
         w->rebuild = false;
-        sherd_sealed_set_rebuilt(sealed, pass->partition, pass->epoch);
+        sherd_sealed_set_rebuilt(sealed, pass->partition, pass->epoch, t->progress);
         break;
     case SHERD_PASS_SCAN:
         w->scan = false;
@@ -378,7 +380,7 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     if (pass->state == SHERD_PASS_DONE) {
         w->again_ms = 0;
         w->due_ms = 0;
-        on_done(r, pass, sealed, w);
+        on_done(r, pass, sealed, t);
     } else {
         bool is_in_vain = pass->kind == SHERD_PASS_CATCH_UP && pass->unresolved != 0;
         uint32_t most_ms = is_in_vain ? CATCH_UP_AGAIN_MS_MAX : AGAIN_MS_MAX;

@@ -140,15 +140,23 @@ static bool is_same_work(const struct sherd_map *old, const struct sherd_map *ma
            own_incarnation(old, self, index) == own_incarnation(map, self, index);
 }
 
-static void clear_bits(struct sherd_sealed *s, const struct sherd_map *map)
+static void put_bit(uint8_t *bits, uint16_t index, bool value)
 {
-    for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
-        uint8_t mask = (uint8_t) ~(1u << i % 8);
+    bits[index / 8] =
+        (uint8_t)((bits[index / 8] & ~(1u << index % 8)) | (unsigned)value << index % 8);
+}
 
-        if (i < map->partition_count && is_same_work(s->map, map, s->report.node, (uint16_t)i))
-            continue;
-        s->report.rebuilt[i / 8] &= mask;
-        s->report.scanned[i / 8] &= mask;
+/* A rebuild may be from before this process. Partitions never get fewer. */
+static void renew_bits(struct sherd_sealed *s, const struct sherd_map *map,
+                       const struct sherd_progress *progress)
+{
+    uint16_t self = s->report.node;
+
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        put_bit(s->report.rebuilt, i,
+                sherd_progress_is_rebuilt(progress, i, map->partitions[i].epoch,
+                                          own_incarnation(map, self, i)));
+        if (!is_same_work(s->map, map, self, i)) put_bit(s->report.scanned, i, false);
     }
 }
 
@@ -156,7 +164,7 @@ static void clear_bits(struct sherd_sealed *s, const struct sherd_map *map)
 static void take_next(struct sherd_sealed *s, const struct sherd_turn *t)
 {
     sherd_engine_take_map(t->engine, (struct sherd_bytes){s->next_bytes, s->next_size});
-    clear_bits(s, s->next);
+    renew_bits(s, s->next, t->progress);
     free(s->map);
     free(s->bytes);
     s->map = s->next;
@@ -262,21 +270,23 @@ bool sherd_sealed_is_open(const struct sherd_sealed *s, uint16_t index)
            s->map->partitions[index].epoch <= s->report.live;
 }
 
-static void set_bit(struct sherd_sealed *s, uint8_t *bits, uint16_t index, uint32_t epoch)
+static bool is_in_epoch(const struct sherd_sealed *s, uint16_t index, uint32_t epoch)
 {
-    if (!s->map || index >= s->map->partition_count || s->map->partitions[index].epoch != epoch)
-        return;
-    bits[index / 8] |= (uint8_t)(1u << index % 8);
+    return s->map && index < s->map->partition_count && s->map->partitions[index].epoch == epoch;
 }
 
-void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch)
+void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch,
+                              struct sherd_progress *progress)
 {
-    set_bit(s, s->report.rebuilt, index, epoch);
+    if (!is_in_epoch(s, index, epoch)) return;
+    put_bit(s->report.rebuilt, index, true);
+    sherd_progress_set_rebuilt(progress, index, epoch,
+                               own_incarnation(s->map, s->report.node, index));
 }
 
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch)
 {
-    set_bit(s, s->report.scanned, index, epoch);
+    if (is_in_epoch(s, index, epoch)) put_bit(s->report.scanned, index, true);
 }
 
 bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,

@@ -69,8 +69,10 @@ static inline bool sherd_sealed_is_dropped(const struct sherd_sealed *s, struct 
     return s->map && sherd_map_is_dropped_for_good(s->map, s->report.live, key);
 }
 
-/* Work that was finished in `epoch` of a partition; ignored when that is not its epoch now. */
-void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch);
+/* Work that was finished in `epoch` of a partition; ignored when that is not its epoch now. A
+ * rebuild is also told to the service, which saves it: a scan is only done again. */
+void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch,
+                              struct sherd_progress *progress);
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch);
 
 static inline bool sherd_bit(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 8 & 1; }

@@ -28,6 +28,7 @@ static struct sherd_node_state some_state(uint16_t count)
     for (uint16_t i = 0; i < count; i++) {
         s.floors[i] = (struct sherd_ballot){.clock = 1000ull + i, .client = i, .epoch = 3u + i};
         s.forgotten[i] = i % 3u;
+        s.rebuilt[i] = i % 2 == 0;
     }
     return s;
 }
@@ -62,7 +63,7 @@ static void comes_back_as_it_was(void **state)
         assert_true(out.serial == in.serial && out.serial_heard == in.serial_heard);
         for (uint16_t p = 0; p < counts[i]; p++)
             assert_true(sherd_ballot_equal(out.floors[p], in.floors[p]) &&
-                        out.forgotten[p] == in.forgotten[p]);
+                        out.forgotten[p] == in.forgotten[p] && out.rebuilt[p] == in.rebuilt[p]);
     }
 }
 
@@ -115,18 +116,24 @@ static void another_format_is_not_damage(void **state)
 
     (void)state;
     size = sherd_node_state_encode(&in, bytes);
-    sherd_bytes_put_u32(bytes + 4, 3);
+    sherd_bytes_put_u32(bytes + 4, 4);
     sign();
     assert_int_equal(decode(&out), -EPROTONOSUPPORT);
 }
 
-static void the_first_format_is_still_read(void **state)
+static void earlier_formats_are_still_read(void **state)
 {
-    enum { SERIALS_AT = 36, SERIALS_BYTES = 16 };
-    struct sherd_node_state in = some_state(2), out;
+    enum { COUNT = 2, SERIALS_AT = 36, SERIALS_BYTES = 16 };
+    struct sherd_node_state in = some_state(COUNT), out;
 
     (void)state;
-    size = sherd_node_state_encode(&in, bytes) - SERIALS_BYTES;
+    size = sherd_node_state_encode(&in, bytes) - COUNT;
+    sherd_bytes_put_u32(bytes + 4, 2);
+    sign();
+    assert_int_equal(decode(&out), 0);
+    assert_true(out.serial == in.serial && !out.rebuilt[0]);
+
+    size -= SERIALS_BYTES;
     memmove(bytes + SERIALS_AT, bytes + SERIALS_AT + SERIALS_BYTES, size - SERIALS_AT);
     sherd_bytes_put_u32(bytes + 4, 1);
     sign();
@@ -143,7 +150,7 @@ int main(void)
         cmocka_unit_test(limits_hold_even_if_the_hash_is_right),
         cmocka_unit_test(no_partitions_are_damage),
         cmocka_unit_test(another_format_is_not_damage),
-        cmocka_unit_test(the_first_format_is_still_read),
+        cmocka_unit_test(earlier_formats_are_still_read),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

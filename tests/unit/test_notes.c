@@ -101,6 +101,15 @@ static void seal(void)
     free(bytes);
 }
 
+static void seal_next_epoch(uint16_t partition)
+{
+    map->version++;
+    map->partitions[partition].epoch++;
+    map->partitions[partition].open[0].epoch++;
+    map->predecessor = s->partitions.hash;
+    seal();
+}
+
 static void a_memory_keeps_its_name(void **state)
 {
     (void)state;
@@ -173,6 +182,61 @@ static void what_was_forgotten_stays_forgotten(void **state)
     assert_true(s->states[1].incarnation != 0);
 }
 
+static void end_rebuild(uint16_t i)
+{
+    sherd_progress_set_rebuilt(&progress, i, s->states[i].epoch, s->states[i].incarnation);
+}
+
+static bool is_rebuilt(uint16_t i)
+{
+    return sherd_progress_is_rebuilt(&progress, i, s->states[i].epoch, s->states[i].incarnation);
+}
+
+static void a_rebuild_is_saved_in_the_next_turn(void **state)
+{
+    (void)state;
+    assert_false(is_rebuilt(0)); /* no slot yet */
+    seal();
+    assert_int_equal(sherd_service_sync(s), 0);
+    end_rebuild(1);
+    assert_int_equal(sherd_service_sync(s), 0);
+    for (int starts = 0; starts < 2; starts++) {
+        again(LIFE + 1);
+        assert_false(is_rebuilt(0));
+        assert_true(is_rebuilt(1));
+    }
+}
+
+/* The background may not have heard of the newer map yet. */
+static void a_rebuild_is_not_saved_for_the_next_epoch(void **state)
+{
+    (void)state;
+    seal();
+    end_rebuild(0);
+    end_rebuild(1);
+    assert_int_equal(sherd_service_sync(s), 0);
+    seal_next_epoch(0);
+    assert_int_equal(sherd_service_sync(s), 0);
+    again(LIFE + 1);
+    assert_false(is_rebuilt(0));
+    assert_true(is_rebuilt(1));
+}
+
+static void a_rebuild_that_was_forgotten_is_none(void **state)
+{
+    uint32_t incarnation;
+
+    (void)state;
+    seal();
+    end_rebuild(0);
+    incarnation = s->states[0].incarnation;
+    sherd_service_forget(s, 0);
+    assert_int_equal(sherd_service_sync(s), 0);
+    again(LIFE + 1);
+    assert_false(sherd_progress_is_rebuilt(&progress, 0, s->states[0].epoch, incarnation));
+    assert_false(is_rebuilt(0));
+}
+
 /* As after a sync that failed: memory and store are what they were before the turn. */
 static void what_was_undone_is_forgotten_in_memory_too(void **state)
 {
@@ -182,11 +246,7 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
     seal();
     assert_int_equal(sherd_service_sync(s), 0);
     version = s->partitions.version;
-    map->version++;
-    map->partitions[0].epoch++;
-    map->partitions[0].open[0].epoch++;
-    map->predecessor = s->partitions.hash;
-    seal();
+    seal_next_epoch(0);
     sherd_service_raise_floor(s, 1, (struct sherd_ballot){.clock = 1, .epoch = s->states[1].epoch});
     assert_int_equal(s->partitions.version, version + 1);
     assert_int_equal(sherd_service_restore(s), 0);
@@ -222,6 +282,34 @@ static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
     assert_int_equal(sherd_service_sync(s), 0);
     assert_int_equal(s->partitions.version, map->version);
     assert_int_equal(sherd_service_refusal(s), 0);
+}
+
+static int save_nothing(struct sherd_store *store, enum sherd_store_note note,
+                        struct sherd_bytes bytes)
+{
+    (void)store;
+    (void)note;
+    (void)bytes;
+    return -EDQUOT;
+}
+
+static void a_rebuild_that_could_not_be_saved_is_tried_again(void **state)
+{
+    static struct sherd_store_ops ops;
+
+    (void)state;
+    seal();
+    assert_int_equal(sherd_service_sync(s), 0);
+    ops = sherd_lmdb_ops;
+    ops.save = save_nothing;
+    s->store->ops = &ops;
+    end_rebuild(0);
+    assert_int_equal(sherd_service_sync(s), -EDQUOT);
+    assert_int_equal(sherd_service_restore(s), 0);
+    s->store->ops = &sherd_lmdb_ops;
+    assert_int_equal(sherd_service_sync(s), 0);
+    again(LIFE + 1);
+    assert_true(is_rebuilt(0));
 }
 
 static void what_is_live_stays_live(void **state)
@@ -421,15 +509,6 @@ static void a_copy_does_not_catch_up_by_running(void **state)
     assert_int_equal(begin(LIFE + 1), -EPERM);
 }
 
-static int save_nothing(struct sherd_store *store, enum sherd_store_note note,
-                        struct sherd_bytes bytes)
-{
-    (void)store;
-    (void)note;
-    (void)bytes;
-    return -EDQUOT;
-}
-
 /* After a restart the store would be taken for an old copy. */
 static void a_serial_that_is_not_durable_is_not_told(void **state)
 {
@@ -479,6 +558,10 @@ int main(void)
         TEST(a_seal_that_was_not_synced_is_none),
         TEST(a_floor_never_sinks),
         TEST(what_was_forgotten_stays_forgotten),
+        TEST(a_rebuild_is_saved_in_the_next_turn),
+        TEST(a_rebuild_is_not_saved_for_the_next_epoch),
+        TEST(a_rebuild_that_was_forgotten_is_none),
+        TEST(a_rebuild_that_could_not_be_saved_is_tried_again),
         TEST(what_was_undone_is_forgotten_in_memory_too),
         TEST(who_could_not_keep_a_map_says_so_until_it_keeps_one),
         TEST(what_is_live_stays_live),

@@ -262,7 +262,7 @@ static void run_bits(void **state)
     set_up(&inner);
     w = inner;
     seal(w);
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 1);
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->progress);
     sherd_sealed_set_scanned(&w->sealed, 1, 1);
     w->map->version = 2;
     if (row->epoch) w->map->partitions[1].epoch = w->map->partitions[1].open[0].epoch = 2;
@@ -277,13 +277,28 @@ static void bits_of_another_epoch_are_not_set(void **state)
 {
     struct world *w = *state;
 
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 1); /* no map */
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->progress); /* no map */
     seal(w);
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 2);
-    sherd_sealed_set_rebuilt(&w->sealed, 200, 1);
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 2, &w->progress);
+    sherd_sealed_set_rebuilt(&w->sealed, 200, 1, &w->progress);
     assert_false(sherd_bit(w->sealed.report.rebuilt, 1));
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 1);
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->progress);
     assert_true(sherd_bit(w->sealed.report.rebuilt, 1));
+}
+
+static void a_rebuild_from_before_the_process_is_in_the_first_report(void **state)
+{
+    struct world *w = *state;
+    const struct sherd_partition *p = w->map->partitions;
+    uint8_t *bytes;
+
+    sherd_progress_set_rebuilt(&w->progress, 0, p[0].epoch, p[0].incarnation[0]);
+    sherd_progress_set_rebuilt(&w->progress, 1, p[1].epoch + 1, p[1].incarnation[2]);
+    sherd_progress_set_rebuilt(&w->progress, 2, p[2].epoch, p[2].incarnation[1] + 1);
+    assert_int_equal(sherd_sealed_resume(&w->sealed, fake_encode(w->map, &bytes), 1), 0);
+    free(bytes);
+    assert_true(sherd_sealed_turn(&w->sealed, &w->turn));
+    assert_int_equal(w->sealed.report.rebuilt[0], 1);
 }
 
 static void a_slot_of_an_earlier_life_is_not_ours(void **state)
@@ -330,6 +345,7 @@ int main(void)
         CASE(live_waits_for_its_map),
         CASE(live_is_told_again_when_no_answer_came),
         CASE(bits_of_another_epoch_are_not_set),
+        CASE(a_rebuild_from_before_the_process_is_in_the_first_report),
         CASE(a_slot_of_an_earlier_life_is_not_ours),
         CASE(what_is_forgotten_is_news_once),
     };
