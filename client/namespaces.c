@@ -75,6 +75,17 @@ static bool is_in(const struct sherd_map *map, const struct sherd_namespace_chan
            ns->value_bytes_max == want->value_bytes_max && ns->ttl_ms == want->ttl_ms;
 }
 
+/* A keeper that restarts forgets what it had taken up, and may give the name to somebody else. */
+static bool is_taken(const struct sherd_map *map, const struct sherd_namespace_change *change)
+{
+    const struct sherd_namespace *want = &change->ns;
+    const struct sherd_namespace *ns = sherd_namespaces_named(&map->namespaces, want->name);
+
+    return change->action == SHERD_NAMESPACE_CREATE && ns &&
+           (ns->k != want->k || ns->m != want->m || ns->kind != want->kind ||
+            ns->evict != want->evict);
+}
+
 static enum sherd_outcome outcome_of(uint8_t reason)
 {
     switch (reason) {
@@ -114,12 +125,16 @@ static int change(struct sherd_client *c, const struct sherd_namespace_change *w
                   enum sherd_outcome *outcome)
 {
     uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
-    const struct sherd_map *map = NULL;
     uint64_t before = 0;
     int rc = ask(c, wanted, end_us, &before, outcome);
 
-    while (rc >= 0 && *outcome == SHERD_OK &&
-           !((map = sherd_engine_map(c->engine)) && map->version > before && is_in(map, wanted))) {
+    while (rc >= 0 && *outcome == SHERD_OK) {
+        const struct sherd_map *map = sherd_engine_map(c->engine);
+
+        if (map && map->version > before) {
+            if (is_taken(map, wanted)) *outcome = SHERD_CONFLICT;
+            if (*outcome != SHERD_OK || is_in(map, wanted)) break;
+        }
         if (sherd_clock_now_us() >= end_us) *outcome = SHERD_UNCERTAIN;
         sherd_engine_refresh(c->engine);
         rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);

@@ -107,4 +107,16 @@ expect 0 sherd get k;                         prints plain
 expect 0 sherd ns create wide --code 1+1
 expect 1 sherd -n wide get k                  # not the same one
 expect 0 sherd status --wait 30;              prints "healthy"
+
+# ---- A keeper forgets what it took up, and somebody else has the name first ----
+mkdir "$cluster/keeper/map.new"
+"$sherd" ns create twice --code 2+1 --timeout 60000 >"$work/first" 2>&1 &
+first=$!
+file_says "$cluster/node-0.log" 'cannot be written'
+node kill 0
+rmdir "$cluster/keeper/map.new"
+node start 0
+expect 0 sherd ns create twice --code 1+1 --timeout 30000
+! wait $first || fail "it was made twice: $(cat "$work/first")"
+file_says "$work/first" 'there is a namespace of this name'
 echo ok
