@@ -158,7 +158,7 @@ static void name_run(const char *name, const json_t *line, char out[TITLE_SIZE])
 /* What has one name is averaged. */
 static void name_line(const struct picture *p, const json_t *line, char out[TITLE_SIZE])
 {
-    char name[TITLE_SIZE];
+    char name[TITLE_SIZE] = "";
 
     if (json_object_get(line, "record")) /* the ceiling has no values */
         snprintf(name, sizeof(name), "%s, records of %.0f", text_at(line, "workload"),
@@ -166,6 +166,9 @@ static void name_line(const struct picture *p, const json_t *line, char out[TITL
     else if (p->same)
         snprintf(name, sizeof(name), "%s, %.0f %s", text_at(line, "workload"),
                  number_at(line, p->same), p->same_label);
+    /* Larger values are fewer, if they are to fit. */
+    if (strcmp(p->x, "value") != 0 && json_object_get(line, "records"))
+        append(name, ", %.0f records", number_at(line, "records"));
     name_run(p->same ? name : text_at(line, "system"), line, out);
 }
 
@@ -434,16 +437,16 @@ static void write_runs(FILE *page, json_t *all)
 
         if (!is_run(one)) continue;
         if (!begun)
-            fputs(
-                "| run | bytes | in flight | operations a second | p50, us | p99, us | failed |\n"
-                "| --- | ----: | --------: | ------------------: | ------: | ------: | -----: |\n",
-                page);
+            fputs("| run | records | bytes | in flight | operations a second | p50, us | p99, us | "
+                  "failed |\n"
+                  "| - | -: | -: | -: | -: | -: | -: | -: |\n",
+                  page);
         begun = true;
         name_run(text_at(one, "workload"), one, name);
-        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f |\n", name,
-                number_at(one, "value"), number_at(one, "depth") * number_at(one, "clients"),
-                number_at(one, "ops_s"), number_at(latency, "p50"), number_at(latency, "p99"),
-                number_at(one, "failed"));
+        fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f |\n", name,
+                number_at(one, "records"), number_at(one, "value"),
+                number_at(one, "depth") * number_at(one, "clients"), number_at(one, "ops_s"),
+                number_at(latency, "p50"), number_at(latency, "p99"), number_at(one, "failed"));
     }
 }
 
@@ -551,8 +554,8 @@ const struct bench_command bench_report = {
     .summary = "a page with pictures, from the JSON that other commands printed into files",
     .help = "Reads all lines of DIR/*.json, and the seconds of runs in DIR/*.csv. Writes\n"
             "DIR/report.md: the goals of suite, tables of what run, load and compare printed, the\n"
-            "latencies of runs, and lines where three runs differ in --depth or --value alone, or\n"
-            "three of held in --value.\n\n"
+            "latencies of runs, and lines where three runs differ in --depth alone, or in --value\n"
+            "(and maybe --records), or three of held in --value.\n\n"
             "  sherd-bench run --dir /tmp/six -w b --csv results/b.csv --json >results/b.json\n"
             "  sherd-bench report results\n",
     .takes_folder = true,

@@ -48,21 +48,22 @@ grep -q "title 'a, 8 B, depth 2', .* title 'b, 8 B, depth 2'" "$results/drawn" |
 
 # Runs of different kinds are not averaged into one line.
 for depth in 1 4 16; do
-    for kind in '"clients":1' '"clients":8' '"clients":1,"quorum":true' '"wanted":"uniform"' '"dead_nodes":0'; do
+    for kind in '"clients":1' '"clients":8' '"clients":1,"quorum":true' '"wanted":"uniform"' '"dead_nodes":0' \
+        '"records":7'; do
         echo '{"workload":"a","value":1024,"ops_s":5,"mb_s":5,"depth":'$depth,"$kind}"
     done
 done >"$results/runs.json"
 expect 0 bench report "$results"
-[ "$(grep -o 'smooth unique' "$results/drawn" | wc -l)" = 5 ] || fail "not five lines: $(cat "$results/drawn")"
+[ "$(grep -o 'smooth unique' "$results/drawn" | wc -l)" = 6 ] || fail "not six lines: $(cat "$results/drawn")"
 
 echo '{"workload":"file","mix":"100 % read","wanted":"latest","ops_s":5,"latency_us":{"p99":1}}' \
-    '{"workload":"b","value":8,"depth":2,"clients":4,"target":500,"ops_s":5,"latency_us":{"p99":1}}' \
+    '{"workload":"b","value":8,"depth":2,"clients":4,"target":500,"records":7,"ops_s":5,"latency_us":{"p99":1}}' \
     '{"workload":"compare","of":"f","system":"etcd","value":8,"depth":2,"their_ops_s":3,"sherd_times":4}' \
     '{"workload":"compare","system":"redis","value":8,"depth":2,"write_ops_s":10,"read_ops_s":20,' \
     '"sherd_writes_times":0.5,"sherd_reads_times":2}' >"$results/more.json"
 expect 0 bench report "$results"
 for begun in '| file (100 % read, latest) |' \
-    '| b, 4 clients, at 500/s | 8 | 8 | 5 |' '| redis | write | 8 | 2 | 10 | 0.50 |' \
+    '| b, 4 clients, at 500/s | 7 | 8 | 8 | 5 |' '| redis | write | 8 | 2 | 10 | 0.50 |' \
     '| redis | read | 8 | 2 | 20 | 2.00 |' '| etcd | f | 8 | 2 | 3 | 4.00 |'; do
     grep -qF "$begun" "$results/report.md" || fail "no '$begun' in: $(cat "$results/report.md")"
 done
