@@ -31,7 +31,7 @@ enum {
 static const uint64_t version_max = UINT32_MAX - 1;
 static const uint32_t next_incarnation_max = UINT32_MAX - SHERD_PARTITIONS * SHERD_SLOTS_MAX;
 
-_Static_assert(REPORT_FIXED_BYTES + 3 * SHERD_PARTITIONS / 8 <= (int)SHERD_REPORT_BYTES_MAX,
+_Static_assert(REPORT_FIXED_BYTES + 4 * SHERD_PARTITIONS / 8 <= (int)SHERD_REPORT_BYTES_MAX,
                "the limit in the header holds");
 
 uint64_t sherd_map_hash(struct sherd_bytes encoded)
@@ -448,7 +448,7 @@ enum { REPORT_REFUSES = 1, REPORT_FULL = 2, REPORT_STORE_LOST = 4, REPORT_SEALIN
 
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
 {
-    size_t size = REPORT_FIXED_BYTES + 3 * ((r->partitions + 7u) / 8);
+    size_t size = REPORT_FIXED_BYTES + 4 * ((r->partitions + 7u) / 8);
 
     SHERD_ASSERT(r->partitions <= SHERD_PARTITIONS);
     if (capacity < size) return 0;
@@ -467,6 +467,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
                       (r->is_sealing ? REPORT_SEALING : 0));
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);
+    at = put_bits(at, r->was_rebuilt, r->partitions);
     put_bits(at, r->forgotten, r->partitions);
     return size;
 }
@@ -504,6 +505,7 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     if (b.broken) return -EBADMSG;
     take_bits(&b, out->rebuilt, out->partitions);
     take_bits(&b, out->scanned, out->partitions);
+    take_bits(&b, out->was_rebuilt, out->partitions);
     take_bits(&b, out->forgotten, out->partitions);
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }

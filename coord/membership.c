@@ -83,6 +83,7 @@ static void note_forgotten(struct sherd_membership *m, const struct sherd_report
     for (size_t i = 0; 8 * i < m->map->partition_count; i++) {
         member->rebuilt[i] &= (uint8_t)~r->forgotten[i];
         member->scanned[i] &= (uint8_t)~r->forgotten[i];
+        member->was_rebuilt[i] &= (uint8_t)~r->forgotten[i];
     }
     if (r->map_version != m->map->version) return;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
@@ -165,6 +166,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (r->live > m->live_heard && r->live <= r->map_version) m->live_heard = r->live;
     memcpy(member->rebuilt, r->rebuilt, sizeof(member->rebuilt));
     memcpy(member->scanned, r->scanned, sizeof(member->scanned));
+    memcpy(member->was_rebuilt, r->was_rebuilt, sizeof(member->was_rebuilt));
     note_forgotten(m, r);
     return true;
 }

@@ -49,11 +49,14 @@ struct sherd_report {
     bool refuses;    /* its store takes no changes now: it answers reads, and can seal nothing */
     bool is_sealing; /* it has been given a newer map, and may yet seal that */
     bool is_full;    /* lately it had no room for a shard that it is to hold */
-    /* Work finished in the epoch that the partition has in map_version. The node clears both bits
+    /* Work finished in the epoch that the partition has in map_version. The node clears these bits
      * of a partition when it seals a map in which the partition has another epoch, or gives the
      * node another incarnation there; a map that changes neither leaves them. */
     uint8_t rebuilt[SHERD_PARTITIONS / 8]; /* I am learner there, and hold every shard */
     uint8_t scanned[SHERD_PARTITIONS / 8]; /* I scanned it: every voter holds what is complete */
+    /* I have been rebuilt there, maybe before a restart: then I lack what came while I was down,
+     * until I am rebuilt again. */
+    uint8_t was_rebuilt[SHERD_PARTITIONS / 8];
     /* What map_version gave me to remember there is damaged: I do not answer for it any more, and
      * wait to be given another incarnation. */
     uint8_t forgotten[SHERD_PARTITIONS / 8];
@@ -76,6 +79,7 @@ struct sherd_member {
                                         was delayed, and is ignored */
     uint8_t rebuilt[SHERD_PARTITIONS / 8];
     uint8_t scanned[SHERD_PARTITIONS / 8];
+    uint8_t was_rebuilt[SHERD_PARTITIONS / 8];
     uint32_t forgotten[SHERD_PARTITIONS]; /* slot incarnations; 0: none, it is as it should be */
 };
 

@@ -137,13 +137,18 @@ static void admit(const struct sherd_succession_env *env, uint16_t index,
                   struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t ready = 0;
+    uint32_t ready = 0, were_ready = 0;
 
     for (uint32_t rest = p->learners & ~out->fresh; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         if (is_rebuilt(env->m, index, slot)) ready |= sherd_slot(slot);
+        if (reports(env->m, index, slot, env->m->members[p->node[slot]].was_rebuilt))
+            were_ready |= sherd_slot(slot);
     }
     ready = slots_where(p, ready, env->alive);
+    /* They cannot be rebuilt again, and have all values but those that they missed. */
+    if (sherd_slots_count(out->voters | ready) < p->k)
+        ready |= slots_where(p, were_ready, env->alive);
     if (sherd_slots_count(out->voters) >= p->k) {
         bool writable = is_writable(env, p), paced = writable ? env->paced : env->paced_urgent;
         if (env->sealing && writable) return;

@@ -3,7 +3,8 @@
  * The rules, in the order in which they are applied:
  *
  * - lose: a voter whose memory is gone becomes learner; a learner whose memory is gone starts anew.
- * - admit: a learner that holds every shard becomes voter.
+ * - admit: a learner that holds every shard becomes voter; one that did before it restarted, only
+ *   if it takes that to have k.
  * - lost: fewer than k voters with their state, or too few of an open epoch for any answer to be
  *   fresh: nothing changes but the mark, until accept-loss. A store first waits for learners that
  *   are not heard, and would make up k voters.

@@ -19,7 +19,7 @@ struct sherd_node_state {
     uint64_t serial, serial_heard; /* serial.h */
     struct sherd_ballot floors[SHERD_PARTITIONS];
     uint32_t forgotten[SHERD_PARTITIONS]; /* as struct sherd_partition_state */
-    bool rebuilt[SHERD_PARTITIONS];       /* progress.h, in the map that is saved with this */
+    bool rebuilt[SHERD_PARTITIONS];       /* as the learner that the saved map makes of it */
 };
 
 enum { SHERD_NODE_STATE_BYTES_MAX = 64 + 25 * SHERD_PARTITIONS };

@@ -42,13 +42,66 @@ static int remove_unclean(const char *directory)
     return sherd_store_lmdb_remove(directory);
 }
 
+/* As sherd_service_restore; *state: the note, if 0 is returned. */
+static int restore(struct sherd_service *s, struct sherd_node_state *state)
+{
+    struct sherd_bytes note = s->store->ops->fetch(s->store, SHERD_NOTE_NODE);
+    uint64_t live = s->partitions.live; /* what is live stays so, whatever is undone */
+    uint8_t drop[SHERD_PARTITIONS / 8];
+    int rc;
+
+    if (note.size == 0) return 1;
+    rc = sherd_node_state_decode(note, state);
+    if (rc < 0) return rc;
+    if (state->node != s->partitions.node) {
+        log_error("the store is that of node %u, not of node %u", state->node, s->partitions.node);
+        return -EPROTO;
+    }
+    memset(s->states, 0, sizeof(s->states));
+    for (uint16_t i = 0; i < state->count; i++) {
+        s->states[i].forgotten = state->forgotten[i];
+    }
+    s->partitions.incarnation = state->incarnation;
+    s->partitions.cluster = s->partitions.version = s->partitions.hash = s->partitions.live = 0;
+    s->partitions.count = state->count;
+    s->unsaved = s->map_unsaved = false;
+    s->undecided_lost = true; /* the walk finds what was to be swept */
+    note = s->store->ops->fetch(s->store, SHERD_NOTE_MAP);
+    if (note.size != 0) {
+        rc = sherd_service_take_map(s, note, drop); /* it was sealed by this very memory */
+        sherd_partitions_live(&s->partitions, state->live);
+    } else {
+        free(s->map);
+        s->map = NULL;
+        s->map_size = 0;
+    }
+    sherd_partitions_live(&s->partitions, live);
+    for (uint16_t i = 0; i < state->count; i++)
+        s->states[i].floor = sherd_ballot_max(s->states[i].floor, state->floors[i]);
+    s->seen_saved = state->seen;
+    s->live_saved = state->live;
+    s->serial.own = state->serial;
+    sherd_serial_hear(&s->serial, state->serial_heard);
+    return rc;
+}
+
+static void tell_rebuilt(struct sherd_service *s, const struct sherd_node_state *state)
+{
+    for (uint16_t i = 0; i < state->count; i++)
+        if (state->rebuilt[i])
+            sherd_progress_set_rebuilt(s->progress, i, s->states[i].epoch,
+                                       s->states[i].incarnation);
+}
+
 /* Opens the store on disk and takes back what it knows. -EUCLEAN: that is damaged. */
 static int open_and_restore(struct sherd_service *s, const char *directory)
 {
     struct sherd_store_lmdb_config config = {.directory = directory, .sync_ms = s->conf->sync_ms};
+    struct sherd_node_state state;
     int rc = sherd_store_lmdb_open(&config, &s->store);
 
-    if (rc == 0) rc = sherd_service_restore(s);
+    if (rc == 0) rc = restore(s, &state);
+    if (rc == 0) tell_rebuilt(s, &state);
     if (rc != -EBADMSG || !s->store) return rc;
     s->store->ops->close(s->store);
     s->store = NULL;
@@ -61,7 +114,6 @@ static void begin_anew(struct sherd_service *s, const struct sherd_partitions *f
 {
     s->partitions = *fresh;
     memset(s->states, 0, sizeof(s->states));
-    memset(s->was_rebuilt, 0, sizeof(s->was_rebuilt));
     s->seen_saved = 0;
     s->serial.own = s->serial.heard = 0;
 }
@@ -141,9 +193,6 @@ int sherd_service_open_store(struct sherd_service *s)
     for (uint16_t i = 0; i < s->partitions.count; i++) {
         if (s->store->forgotten[i / 8] >> i % 8 & 1) sherd_service_forget(s, i);
         if (s->store->lacking[i / 8] >> i % 8 & 1) find_lost_shards(s, i);
-        if (s->was_rebuilt[i])
-            sherd_progress_set_rebuilt(s->progress, i, s->states[i].epoch,
-                                       s->states[i].incarnation);
     }
     /* Nobody may hear of it before it is sure to be remembered. */
     rc = sherd_service_sync(s);
@@ -187,12 +236,11 @@ static int save_node(struct sherd_service *s)
                                      .serial = s->serial.own,
                                      .serial_heard = s->serial.heard};
 
-    /* First: one that ends meanwhile is saved the next time. Its shards were durable before the
-     * background heard of them. */
-    s->rebuilds_saved = atomic_load(&s->progress->rebuilds);
+    /* Before they are read, lest one that ends meanwhile be missed. */
+    atomic_store(&s->progress->has_unsaved_rebuild, false);
     for (uint16_t i = 0; i < state.count; i++) {
-        state.rebuilt[i] =
-            sherd_progress_is_rebuilt(s->progress, i, s->states[i].epoch, s->states[i].incarnation);
+        state.rebuilt[i] = sherd_progress_was_rebuilt(s->progress, i, s->states[i].epoch,
+                                                      s->states[i].incarnation);
         state.floors[i] = s->states[i].floor;
         state.forgotten[i] = s->states[i].forgotten;
     }
@@ -215,7 +263,7 @@ static int save_notes(struct sherd_service *s)
     /* `live` is saved with the first write after it, at the latest (PROTOCOL 7.12). */
     bool is_wanted = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s) ||
                      s->partitions.live != s->live_saved ||
-                     atomic_load(&s->progress->rebuilds) != s->rebuilds_saved ||
+                     atomic_load(&s->progress->has_unsaved_rebuild) ||
                      sherd_serial_is_due(&s->serial, s->now_ms);
     int rc = 0;
 
@@ -273,45 +321,7 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
 
 int sherd_service_restore(struct sherd_service *s)
 {
-    struct sherd_bytes note = s->store->ops->fetch(s->store, SHERD_NOTE_NODE);
-    uint64_t live = s->partitions.live; /* what is live stays so, whatever is undone */
-    uint8_t drop[SHERD_PARTITIONS / 8];
     struct sherd_node_state state;
-    int rc;
 
-    if (note.size == 0) return 1;
-    rc = sherd_node_state_decode(note, &state);
-    if (rc < 0) return rc;
-    if (state.node != s->partitions.node) {
-        log_error("the store is that of node %u, not of node %u", state.node, s->partitions.node);
-        return -EPROTO;
-    }
-    memset(s->states, 0, sizeof(s->states));
-    for (uint16_t i = 0; i < state.count; i++) {
-        s->states[i].forgotten = state.forgotten[i];
-        s->was_rebuilt[i] = state.rebuilt[i];
-    }
-    s->partitions.incarnation = state.incarnation;
-    s->partitions.cluster = s->partitions.version = s->partitions.hash = s->partitions.live = 0;
-    s->partitions.count = state.count;
-    s->unsaved = s->map_unsaved = false;
-    s->undecided_lost = true; /* the walk finds what was to be swept */
-    note = s->store->ops->fetch(s->store, SHERD_NOTE_MAP);
-    if (note.size != 0) {
-        rc = sherd_service_take_map(s, note, drop); /* it was sealed by this very memory */
-        sherd_partitions_live(&s->partitions, state.live);
-    } else {
-        free(s->map);
-        s->map = NULL;
-        s->map_size = 0;
-    }
-    sherd_partitions_live(&s->partitions, live);
-    for (uint16_t i = 0; i < state.count; i++)
-        s->states[i].floor = sherd_ballot_max(s->states[i].floor, state.floors[i]);
-    s->seen_saved = state.seen;
-    s->live_saved = state.live;
-    s->rebuilds_saved = 0; /* the last may have been undone */
-    s->serial.own = state.serial;
-    sherd_serial_hear(&s->serial, state.serial_heard);
-    return rc;
+    return restore(s, &state);
 }

@@ -1,5 +1,6 @@
-/* progress.h - what the background thread tells the world of its work, for STATS. Atomics: one
- * writer (background.c), readers anywhere; single fields are exact, the whole is no snapshot. */
+/* progress.h - what the background thread and the service tell each other, and STATS. Atomics,
+ * written by the background unless said otherwise; single fields are exact, the whole is no
+ * snapshot. */
 #ifndef SHERD_SERVER_PROGRESS_H
 #define SHERD_SERVER_PROGRESS_H
 
@@ -40,24 +41,23 @@ struct sherd_progress {
     _Atomic uint64_t serial;       /* serial.h, as it is durable; set by the service */
     _Atomic uint64_t serial_heard; /* ... as the keeper named it last */
     _Atomic bool is_answered;      /* some report was; set after `serial_heard` */
-    /* The last rebuild that ended in each partition, for the service to save; which sets them from
-       what it saved, before there is a background. Through the functions below. */
+    /* Epoch and slot incarnation of a partition's last rebuild. The service saves them, and sets
+       them from its store before the background starts. */
     _Atomic uint64_t rebuilt_in[SHERD_PARTITIONS];
-    _Atomic uint64_t rebuilds; /* grows after one of those has changed */
+    _Atomic bool has_unsaved_rebuild; /* cleared by the service */
     /* Bit p % 64 of word p / 64: the repair list overflowed. */
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
 };
 
-/* A learner holds every shard of a partition: true of one epoch and one slot incarnation alone. */
 static inline void sherd_progress_set_rebuilt(struct sherd_progress *p, uint16_t partition,
                                               uint32_t epoch, uint32_t incarnation)
 {
     atomic_store(&p->rebuilt_in[partition], (uint64_t)epoch << 32 | incarnation);
-    atomic_fetch_add(&p->rebuilds, 1);
+    atomic_store(&p->has_unsaved_rebuild, true);
 }
 
-static inline bool sherd_progress_is_rebuilt(const struct sherd_progress *p, uint16_t partition,
-                                             uint32_t epoch, uint32_t incarnation)
+static inline bool sherd_progress_was_rebuilt(const struct sherd_progress *p, uint16_t partition,
+                                              uint32_t epoch, uint32_t incarnation)
 {
     return incarnation != 0 &&
            atomic_load(&p->rebuilt_in[partition]) == ((uint64_t)epoch << 32 | incarnation);

@@ -140,23 +140,19 @@ static bool is_same_work(const struct sherd_map *old, const struct sherd_map *ma
            own_incarnation(old, self, index) == own_incarnation(map, self, index);
 }
 
-static void put_bit(uint8_t *bits, uint16_t index, bool value)
-{
-    bits[index / 8] =
-        (uint8_t)((bits[index / 8] & ~(1u << index % 8)) | (unsigned)value << index % 8);
-}
-
-/* A rebuild may be from before this process. Partitions never get fewer. */
+/* Partitions never get fewer. */
 static void renew_bits(struct sherd_sealed *s, const struct sherd_map *map,
                        const struct sherd_progress *progress)
 {
     uint16_t self = s->report.node;
 
     for (uint16_t i = 0; i < map->partition_count; i++) {
-        put_bit(s->report.rebuilt, i,
-                sherd_progress_is_rebuilt(progress, i, map->partitions[i].epoch,
-                                          own_incarnation(map, self, i)));
-        if (!is_same_work(s->map, map, self, i)) put_bit(s->report.scanned, i, false);
+        sherd_put_bit(s->report.was_rebuilt, i,
+                      sherd_progress_was_rebuilt(progress, i, map->partitions[i].epoch,
+                                                 own_incarnation(map, self, i)));
+        if (is_same_work(s->map, map, self, i)) continue;
+        sherd_put_bit(s->report.rebuilt, i, false);
+        sherd_put_bit(s->report.scanned, i, false);
     }
 }
 
@@ -239,7 +235,7 @@ bool sherd_sealed_note_forgotten(struct sherd_sealed *s, const struct sherd_prog
     for (uint16_t i = 0; s->map && i < s->map->partition_count; i++)
         if (sherd_partitions_is_forgotten(&s->map->partitions[i], s->report.node,
                                           atomic_load(&progress->forgotten_slots[i])))
-            forgotten[i / 8] |= (uint8_t)(1u << i % 8);
+            sherd_put_bit(forgotten, i, true);
     if (memcmp(forgotten, s->report.forgotten, sizeof(forgotten)) == 0) return false;
     memcpy(s->report.forgotten, forgotten, sizeof(forgotten));
     s->urgent = true;
@@ -279,14 +275,14 @@ void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t e
                               struct sherd_progress *progress)
 {
     if (!is_in_epoch(s, index, epoch)) return;
-    put_bit(s->report.rebuilt, index, true);
+    sherd_put_bit(s->report.rebuilt, index, true);
     sherd_progress_set_rebuilt(progress, index, epoch,
                                own_incarnation(s->map, s->report.node, index));
 }
 
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch)
 {
-    if (is_in_epoch(s, index, epoch)) put_bit(s->report.scanned, index, true);
+    if (is_in_epoch(s, index, epoch)) sherd_put_bit(s->report.scanned, index, true);
 }
 
 bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,

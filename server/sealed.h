@@ -70,11 +70,16 @@ static inline bool sherd_sealed_is_dropped(const struct sherd_sealed *s, struct 
 }
 
 /* Work that was finished in `epoch` of a partition; ignored when that is not its epoch now. A
- * rebuild is also told to the service, which saves it: a scan is only done again. */
+ * rebuild is also told to the service, which saves it: after a restart it is `was_rebuilt`. */
 void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch,
                               struct sherd_progress *progress);
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch);
 
 static inline bool sherd_bit(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 8 & 1; }
+
+static inline void sherd_put_bit(uint8_t *bits, uint16_t i, bool value)
+{
+    bits[i / 8] = (uint8_t)((bits[i / 8] & ~(1u << i % 8)) | (unsigned)value << i % 8);
+}
 
 #endif

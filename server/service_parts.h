@@ -174,13 +174,11 @@ struct sherd_service {
     struct sherd_hlc clock;
 
     struct sherd_store *store;
-    bool kept;                          /* it remembers this node from before this process */
-    bool unsaved, map_unsaved;          /* since the note was saved */
-    uint64_t seen_ms;                   /* when the node's note was saved last ... */
-    uint64_t seen_saved;                /* ... with this `seen` (node_state.h) */
-    uint64_t live_saved;                /* ... and `live` */
-    uint64_t rebuilds_saved;            /* ... and so many `rebuilds` (progress.h) */
-    bool was_rebuilt[SHERD_PARTITIONS]; /* by the note that was restored */
+    bool kept;                 /* it remembers this node from before this process */
+    bool unsaved, map_unsaved; /* since the note was saved */
+    uint64_t seen_ms;          /* when the node's note was saved last ... */
+    uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
+    uint64_t live_saved;       /* ... and `live` */
     struct sherd_serial serial;
     int broken;    /* negative errno: the store cannot be read any more */
     int map_error; /* negative errno: why the map that came last was not kept */

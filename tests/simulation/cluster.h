@@ -289,6 +289,7 @@ struct sim_node {
     struct sherd_partition_state states[SIM_PARTITIONS_MAX];
     const struct sim_map *map;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
+    uint8_t was_rebuilt[SHERD_PARTITIONS / 8]; /* of these, only this outlasts a stop */
     /* the daemon */
     struct sim_client daemon;
     struct sim_job jobs[SIM_PARTITIONS_MAX];

@@ -51,6 +51,7 @@ static void end_job(struct sim_node *n, uint16_t index, bool good)
     job->active = false;
     if (!good) return;
     set_bit(job->scan ? n->scanned : n->rebuilt, index);
+    if (!job->scan) set_bit(n->was_rebuilt, index);
     sim_node_report(n);
 }
 

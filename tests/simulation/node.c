@@ -282,6 +282,13 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
 
 /* ---- requests to the node ---- */
 
+static void clear_work(struct sim_node *n, uint16_t partition)
+{
+    clear_bit(n->rebuilt, partition);
+    clear_bit(n->scanned, partition);
+    clear_bit(n->was_rebuilt, partition);
+}
+
 static void seal(struct sim_node *n, struct sherd_bytes body)
 {
     struct sim_cluster *c = n->cluster;
@@ -304,8 +311,7 @@ static void seal(struct sim_node *n, struct sherd_bytes body)
         if (before[i].epoch == n->states[i].epoch &&
             before[i].incarnation == n->states[i].incarnation)
             continue;
-        clear_bit(n->rebuilt, i);
-        clear_bit(n->scanned, i);
+        clear_work(n, i);
     }
     sim_client_take_map(&n->daemon, map);
     sim_node_report(n);
@@ -455,6 +461,7 @@ void sim_node_report(struct sim_node *n)
 
     memcpy(report.rebuilt, n->rebuilt, sizeof(report.rebuilt));
     memcpy(report.scanned, n->scanned, sizeof(report.scanned));
+    memcpy(report.was_rebuilt, n->was_rebuilt, sizeof(report.was_rebuilt));
     for (uint16_t i = 0; n->map && i < n->cluster->partitions; i++)
         if (sherd_partitions_is_forgotten(&n->map->map->partitions[i], n->id,
                                           n->states[i].forgotten))
@@ -508,6 +515,8 @@ void sim_node_stop(struct sim_node *n)
 {
     sim_trace(&n->cluster->world, "node %u: stops", n->id);
     n->up = false;
+    memset(n->rebuilt, 0, sizeof(n->rebuilt));
+    memset(n->scanned, 0, sizeof(n->scanned));
     sim_daemon_stop(n);
 }
 
@@ -517,8 +526,7 @@ void sim_node_forget(struct sim_node *n, uint16_t partition)
               partition);
     sherd_partitions_forget(&n->all, partition);
     drop_partition(n, partition);
-    clear_bit(n->rebuilt, partition);
-    clear_bit(n->scanned, partition);
+    clear_work(n, partition);
 }
 
 void sim_node_wipe(struct sim_node *n)
@@ -529,8 +537,7 @@ void sim_node_wipe(struct sim_node *n)
     sim_trace(&c->world, "node %u: loses its state", n->id);
     memset(n->cells, 0, c->names * sizeof(n->cells[0]));
     memset(n->states, 0, sizeof(n->states));
-    memset(n->rebuilt, 0, sizeof(n->rebuilt));
-    memset(n->scanned, 0, sizeof(n->scanned));
+    memset(n->was_rebuilt, 0, sizeof(n->was_rebuilt));
     n->incarnation = sim_random(&c->world) | 1;
     n->all = (struct sherd_partitions){
         .node = n->id, .incarnation = n->incarnation, .count = c->partitions, .states = n->states};

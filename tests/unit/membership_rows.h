@@ -2,6 +2,7 @@
  *   wN     node N loses its memory and starts anew     xN bN  node N falls silent, is back
  *   sN S   node N, everybody, seals the current map    +MS    time passes, heartbeats go on
  *   rN cN  node N has rebuilt, scanned all it could    rN/P   ... partition P alone
+ *   eN     ... had rebuilt it earlier, before a restart
  *   P L -  a step publishes, says LIVE, does nothing   A      the operator accepts the loss
  *   uN     its store refuses changes, until bN         TMS    the keeper is stopped for so long
  *   fN/P   node N forgot what it had of partition P     oN     it has no room, until bN
@@ -155,6 +156,15 @@ static struct row {
     {"... or cannot be rebuilt, in an epoch that is not live", 4, 2, 6, 3,
      "w5 ! x5 +1100 w0 P w1 P =L?VVVL3lost"},
     {"... a cache does not wait for it", 4, 2, 6, 3, "C w0w1 ! r0 x0 w2 K P =LL?VVV2lost"},
+    {"who was rebuilt before a restart is rebuilt again", 4, 2, 6, 3,
+     "w0w1 ! e0 +5100 - =LLVVVV2 r0 P =VLVVVV3"},
+    {"... unless it takes that one to have k", 4, 2, 6, 3, "w0w1 ! e0 w2 P =VLLVVV3"},
+    {"... which it does not, beside one that is rebuilt", 4, 2, 6, 3,
+     "w0w1 ! e0 r1 w2 P =LVLVVV3"},
+    {"... it is waited for", 4, 2, 6, 3,
+     "w0w1 ! e0 x0 +1100 w2 P =LL?VVV2 S +5000 - b0 S P =VLLVVV3"},
+    {"... but not if it has forgotten it", 4, 2, 6, 1,
+     "w0w1 ! w2 x0 +1100 P S e0 f0/0 b0 P =LL?VVV2lost"},
     {"what is done waits for the others, five seconds", 4, 2, 6, 4,
      "w2 ! +100 r2/0 - +5000 P =VVVVVV3 S L r2/1 - r2/2 - r2/3 P"},
     {"nobody is admitted while a map seals", 4, 2, 6, 4,

@@ -466,6 +466,7 @@ static void reports_round_trip(void **state)
     for (size_t i = 0; i < sizeof(sent.rebuilt); i++) {
         sent.rebuilt[i] = (uint8_t)next_random();
         sent.scanned[i] = (uint8_t)next_random();
+        sent.was_rebuilt[i] = (uint8_t)next_random();
         sent.forgotten[i] = (uint8_t)next_random();
     }
     size_t size = sherd_report_encode(&sent, bytes, SHERD_REPORT_BYTES_MAX);
@@ -482,6 +483,7 @@ static void reports_round_trip(void **state)
     assert_true(r.refuses && r.is_full && r.is_store_lost && r.is_sealing);
     assert_memory_equal(r.rebuilt, sent.rebuilt, sizeof(r.rebuilt));
     assert_memory_equal(r.scanned, sent.scanned, sizeof(r.scanned));
+    assert_memory_equal(r.was_rebuilt, sent.was_rebuilt, sizeof(r.was_rebuilt));
     assert_memory_equal(r.forgotten, sent.forgotten, sizeof(r.forgotten));
 
     assert_int_equal(r.partitions, sent.partitions);

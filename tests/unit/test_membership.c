@@ -19,7 +19,7 @@ enum { CLUSTER = 77, VACATE_MS = 30000, BEAT_MS = 100 };
 struct node {
     uint64_t incarnation, version;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
-    uint8_t forgotten[SHERD_PARTITIONS / 8];
+    uint8_t was_rebuilt[SHERD_PARTITIONS / 8], forgotten[SHERD_PARTITIONS / 8];
     bool silent, refuses, is_full;
 };
 
@@ -61,6 +61,7 @@ static void beat(struct world *w, uint16_t id)
     r.cluster = n->version != 0 ? CLUSTER : 0;
     memcpy(r.rebuilt, n->rebuilt, sizeof(r.rebuilt));
     memcpy(r.scanned, n->scanned, sizeof(r.scanned));
+    memcpy(r.was_rebuilt, n->was_rebuilt, sizeof(r.was_rebuilt));
     memcpy(r.forgotten, n->forgotten, sizeof(r.forgotten));
     assert_true(sherd_membership_hear(&w->m, &r, w->now_ms));
 }
@@ -157,6 +158,7 @@ static void seal(struct world *w, uint16_t id)
         if (!same) n->forgotten[i / 8] &= (uint8_t) ~(1u << i % 8);
         if (same && w->map->partitions[i].epoch == w->held->partitions[i].epoch) continue;
         n->rebuilt[i / 8] &= (uint8_t) ~(1u << i % 8);
+        n->was_rebuilt[i / 8] &= (uint8_t) ~(1u << i % 8);
         n->scanned[i / 8] &= (uint8_t) ~(1u << i % 8);
     }
 }
@@ -243,7 +245,7 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbuosrcflh", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbuosrecflh", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
@@ -257,6 +259,7 @@ static const char *run_verb(struct world *w, const char *at)
     case 's': seal(w, id); break;
     case 'S': seal_all(w); break;
     case 'r': at = set_bits(n->rebuilt, at); break;
+    case 'e': at = set_bits(n->was_rebuilt, at); break;
     case 'c': at = set_bits(n->scanned, at); break;
     case 'f': at = set_bits(n->forgotten, at); break;
     case 'l': w->lacking |= 1u << id; break;

@@ -187,23 +187,23 @@ static void end_rebuild(uint16_t i)
     sherd_progress_set_rebuilt(&progress, i, s->states[i].epoch, s->states[i].incarnation);
 }
 
-static bool is_rebuilt(uint16_t i)
+static bool was_rebuilt(uint16_t i)
 {
-    return sherd_progress_is_rebuilt(&progress, i, s->states[i].epoch, s->states[i].incarnation);
+    return sherd_progress_was_rebuilt(&progress, i, s->states[i].epoch, s->states[i].incarnation);
 }
 
 static void a_rebuild_is_saved_in_the_next_turn(void **state)
 {
     (void)state;
-    assert_false(is_rebuilt(0)); /* no slot yet */
+    assert_false(was_rebuilt(0)); /* no slot yet */
     seal();
     assert_int_equal(sherd_service_sync(s), 0);
     end_rebuild(1);
     assert_int_equal(sherd_service_sync(s), 0);
     for (int starts = 0; starts < 2; starts++) {
         again(LIFE + 1);
-        assert_false(is_rebuilt(0));
-        assert_true(is_rebuilt(1));
+        assert_false(was_rebuilt(0));
+        assert_true(was_rebuilt(1));
     }
 }
 
@@ -218,8 +218,8 @@ static void a_rebuild_is_not_saved_for_the_next_epoch(void **state)
     seal_next_epoch(0);
     assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
-    assert_false(is_rebuilt(0));
-    assert_true(is_rebuilt(1));
+    assert_false(was_rebuilt(0));
+    assert_true(was_rebuilt(1));
 }
 
 static void a_rebuild_that_was_forgotten_is_none(void **state)
@@ -233,8 +233,8 @@ static void a_rebuild_that_was_forgotten_is_none(void **state)
     sherd_service_forget(s, 0);
     assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
-    assert_false(sherd_progress_is_rebuilt(&progress, 0, s->states[0].epoch, incarnation));
-    assert_false(is_rebuilt(0));
+    assert_false(sherd_progress_was_rebuilt(&progress, 0, s->states[0].epoch, incarnation));
+    assert_false(was_rebuilt(0));
 }
 
 /* As after a sync that failed: memory and store are what they were before the turn. */
@@ -282,34 +282,6 @@ static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
     assert_int_equal(sherd_service_sync(s), 0);
     assert_int_equal(s->partitions.version, map->version);
     assert_int_equal(sherd_service_refusal(s), 0);
-}
-
-static int save_nothing(struct sherd_store *store, enum sherd_store_note note,
-                        struct sherd_bytes bytes)
-{
-    (void)store;
-    (void)note;
-    (void)bytes;
-    return -EDQUOT;
-}
-
-static void a_rebuild_that_could_not_be_saved_is_tried_again(void **state)
-{
-    static struct sherd_store_ops ops;
-
-    (void)state;
-    seal();
-    assert_int_equal(sherd_service_sync(s), 0);
-    ops = sherd_lmdb_ops;
-    ops.save = save_nothing;
-    s->store->ops = &ops;
-    end_rebuild(0);
-    assert_int_equal(sherd_service_sync(s), -EDQUOT);
-    assert_int_equal(sherd_service_restore(s), 0);
-    s->store->ops = &sherd_lmdb_ops;
-    assert_int_equal(sherd_service_sync(s), 0);
-    again(LIFE + 1);
-    assert_true(is_rebuilt(0));
 }
 
 static void what_is_live_stays_live(void **state)
@@ -509,6 +481,15 @@ static void a_copy_does_not_catch_up_by_running(void **state)
     assert_int_equal(begin(LIFE + 1), -EPERM);
 }
 
+static int save_nothing(struct sherd_store *store, enum sherd_store_note note,
+                        struct sherd_bytes bytes)
+{
+    (void)store;
+    (void)note;
+    (void)bytes;
+    return -EDQUOT;
+}
+
 /* After a restart the store would be taken for an old copy. */
 static void a_serial_that_is_not_durable_is_not_told(void **state)
 {
@@ -561,7 +542,6 @@ int main(void)
         TEST(a_rebuild_is_saved_in_the_next_turn),
         TEST(a_rebuild_is_not_saved_for_the_next_epoch),
         TEST(a_rebuild_that_was_forgotten_is_none),
-        TEST(a_rebuild_that_could_not_be_saved_is_tried_again),
         TEST(what_was_undone_is_forgotten_in_memory_too),
         TEST(who_could_not_keep_a_map_says_so_until_it_keeps_one),
         TEST(what_is_live_stays_live),

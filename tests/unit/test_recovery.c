@@ -29,6 +29,12 @@ static void rebuilt_learner(struct world *w, struct sherd_partition *p)
     w->sealed.report.rebuilt[0] = 1;
 }
 
+static void restarted_learner(struct world *w, struct sherd_partition *p)
+{
+    learner(w, p);
+    w->sealed.report.was_rebuilt[0] = 1;
+}
+
 static void learner_not_live(struct world *w, struct sherd_partition *p)
 {
     make_learner(w, 0);
@@ -97,6 +103,7 @@ static struct row {
     {"a learner rebuilds",                  learner,                     'r'},
     {"... though a voter is silent",        rebuild_with_a_silent_voter, 'r'},
     {"... once",                            rebuilt_learner,             '-'},
+    {"... and after a restart",             restarted_learner,           'r'},
     {"... only in a live epoch",            learner_not_live,            '-'},
     {"... only in this life",               learner_of_an_earlier_life,  '-'},
     {"the lowest voter scans",              older_epoch_open,            's'},
