@@ -146,6 +146,8 @@ static void on_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_ans
     case SHERD_PHASE_PROPOSING: on_writer_answer(t, slot, a); break;
     case SHERD_PHASE_PROMISING: on_promise_answer(t, slot, a); break;
     case SHERD_PHASE_INSERTING:
+        if (a->kind == SHERD_NACK && a->reason == SHERD_REASON_FULL)
+            op->insert_full |= op->inserting & bit;
         sherd_op_on_insert(t, a->kind == SHERD_ACK ? bit : 0, a->kind == SHERD_ACK ? 0 : bit);
         break;
     default: break;

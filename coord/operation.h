@@ -40,7 +40,8 @@ enum sherd_goal {
     SHERD_GOAL_UPDATE, /* a new value that depends on the current one: compare-and-set and the rest
                         */
     SHERD_GOAL_FINISH, /* decide what is undecided */
-    SHERD_GOAL_REPAIR, /* ... and give every holder its shard */
+    SHERD_GOAL_REPAIR, /* ... and give every holder its shard. FULL: q voters have theirs,
+                          committed, and the others no room */
     SHERD_GOAL_SHED,   /* let go the parity shards of what all hold (PROTOCOL 8); else CONFLICT */
     SHERD_GOAL_APPLY,  /* tell all holders what became of a transaction (PROTOCOL 6) */
 };
@@ -165,6 +166,7 @@ struct sherd_operation {
     struct sherd_ballot commit_ballot;
     uint32_t commit_mask;
     uint32_t inserting, insert_failed;
+    uint32_t insert_full; /* of those that failed: for want of room */
     uint64_t abort_at_us, phase_due_us;
     struct sherd_reader reader;
     struct sherd_finisher finisher;

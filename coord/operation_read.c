@@ -107,6 +107,7 @@ void sherd_op_send_to_inserting(struct sherd_turn *t, enum sherd_message_kind me
 
     op->phase = SHERD_PHASE_INSERTING;
     op->round++;
+    op->insert_full = 0;
     op->phase_due_us = t->env->now_us + INSERT_PATIENCE_US;
     sherd_effects_send(t->out, message, op->inserting, 0);
 }
@@ -284,6 +285,15 @@ void sherd_op_on_read(struct sherd_turn *t)
     }
 }
 
+/* Whether the value stands as one that was acknowledged at q, and cannot be brought further. */
+static bool lacks_only_room(const struct sherd_operation *op)
+{
+    uint8_t holding = sherd_slots_count(op->partition->voters & ~op->insert_failed);
+
+    return op->goal == SHERD_GOAL_REPAIR && op->insert_failed == op->insert_full &&
+           holding >= sherd_partition_quorum(op->partition).q;
+}
+
 void sherd_op_on_insert(struct sherd_turn *t, uint32_t done, uint32_t failed)
 {
     struct sherd_operation *op = t->op;
@@ -295,7 +305,9 @@ void sherd_op_on_insert(struct sherd_turn *t, uint32_t done, uint32_t failed)
     if (op->making_room) {
         op->making_room = false;
         sherd_op_wait(t, SHERD_PHASE_PROMISING, 1);
+    } else if (op->insert_failed == 0) {
+        sherd_op_finish(t, SHERD_OK);
     } else {
-        sherd_op_finish(t, op->insert_failed ? SHERD_NO_QUORUM : SHERD_OK);
+        sherd_op_finish(t, lacks_only_room(op) ? SHERD_FULL : SHERD_NO_QUORUM);
     }
 }

@@ -202,7 +202,9 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
     (void)key;
     pass->repairing--;
     if (outcome == SHERD_DAMAGED) pass->unverifiable++;
-    if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND)
+    if (outcome == SHERD_FULL && pass->kind == SHERD_PASS_SCAN)
+        pass->left_to_catch_up++;
+    else if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND)
         pass->unresolved++;
     else
         pass->made++;

@@ -4,7 +4,8 @@
  *           from k others that give its checksum, and inserted beneath whatever newer is undecided
  *           here; of parity that others have shed, and of what has expired and was freed, the entry
  *           alone
- * SCAN      closes older epochs: every key that is not held alike by all voters is repaired
+ * SCAN      closes older epochs: every key that is not held alike by all voters is repaired, as far
+ *           as they have room
  * CATCH_UP  the same, for this node's sake: it was away, or was asked to look
  *
  * What is in doubt becomes a REPAIR operation, which finishes what is undecided. A pass is DONE
@@ -62,6 +63,8 @@ struct sherd_pass {
     bool failed;    /* cannot become DONE any more */
     bool met_full;  /* the own store had no room for a shard: the rest is not fetched */
     uint32_t unresolved;
+    uint32_t
+        left_to_catch_up;  /* by a scan: keys that q voters hold, and the others have no room for */
     uint32_t unverified;   /* values whose first k shards did not give their checksum */
     bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */
     uint32_t unverifiable; /* of the unresolved: nor did those of all holders, in a repair */

@@ -319,6 +319,7 @@ static void on_done(struct sherd_recovery *r, const struct sherd_pass *pass,
         break;
     case SHERD_PASS_SCAN:
         w->scan = false;
+        if (pass->left_to_catch_up != 0) want_catch_up(w, 0, t->now_ms + AGAIN_MS_MAX);
         sherd_sealed_set_scanned(sealed, pass->partition, pass->epoch);
         break;
     case SHERD_PASS_CATCH_UP:

@@ -250,7 +250,7 @@ add_executable(test_simulation
   simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
   simulation/expiry.c simulation/faults.c simulation/feed.c simulation/keeper.c simulation/load.c
   simulation/locks.c simulation/losses.c simulation/markers.c simulation/namespaces.c
-  simulation/network.c simulation/node.c simulation/pieces.c simulation/shrink.c simulation/story.c
+  simulation/network.c simulation/node.c simulation/pieces.c simulation/settled.c simulation/shrink.c simulation/story.c
   simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
   simulation/uploads.c simulation/weather.c simulation/world.c
   ${PROJECT_SOURCE_DIR}/client/compute.c ${PROJECT_SOURCE_DIR}/client/log.c
@@ -331,6 +331,7 @@ sherd_add_script(cluster power SERIAL TIMEOUT 400 LONG)
 sherd_add_script(cluster abandoned SERIAL LONG)
 sherd_add_script(cluster audit WAITS TIMEOUT 400)
 sherd_add_script(cluster rebuilt WAITS TIMEOUT 400 LONG)
+sherd_add_script(cluster full_voter WAITS TIMEOUT 600 LONG)
 sherd_add_script(cluster audit_txn WAITS TIMEOUT 400 LONG)
 sherd_add_script(cluster lost_record WAITS TIMEOUT 400)
 sherd_add_script(cluster no_room WAITS TIMEOUT 400)

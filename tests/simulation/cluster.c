@@ -14,6 +14,7 @@
 #include "tests/simulation/namespaces.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/node.h"
+#include "tests/simulation/settled.h"
 #include "tests/simulation/story.h"
 #include "tests/simulation/straddle.h"
 #include "tests/simulation/transactions.h"
@@ -182,16 +183,6 @@ static void start_clients(struct sim_cluster *c)
     sim_faults_set_clocks(c);
 }
 
-static bool is_live_everywhere(const struct sim_cluster *c)
-{
-    const struct sherd_map *map = c->keeper.map;
-
-    if (map->version == 0 || map->live != map->version) return false;
-    for (uint8_t i = 0; i < c->nodes; i++)
-        if (c->node[i].all.live != map->version) return false;
-    return true;
-}
-
 static void boot(struct sim_cluster *c)
 {
     uint64_t until_us = c->world.now_us + BOOT_US;
@@ -200,9 +191,9 @@ static void boot(struct sim_cluster *c)
     c->keeper.cluster = c;
     start_nodes(c);
     sim_keeper_start(&c->keeper);
-    while (!is_live_everywhere(c) && !c->world.failed)
+    while (!sim_is_live_everywhere(c) && !c->world.failed)
         if (!sim_world_step(&c->world, until_us)) break;
-    if (!is_live_everywhere(c)) sim_fail(&c->world, "the cluster does not start");
+    if (!sim_is_live_everywhere(c)) sim_fail(&c->world, "the cluster does not start");
     c->calm = false;
 }
 
@@ -219,17 +210,6 @@ static void call(void *context, uint64_t argument)
     sim_after(&c->world, sim_below(&c->world, 2 * gap_us), call, c, 0);
 }
 
-/* Daemons too: a Finish may go on when nothing is undecided any more, and a set that meets it may
- * be UNCERTAIN (PROTOCOL 3.3). */
-static bool is_anybody_busy(const struct sim_cluster *c)
-{
-    for (uint8_t i = 0; i < c->clients; i++)
-        if (c->client[i].ops) return true;
-    for (uint8_t i = 0; i < c->nodes; i++)
-        if (c->node[i].daemon.ops) return true;
-    return false;
-}
-
 static void run_for(struct sim_cluster *c, uint64_t time_us)
 {
     uint64_t until_us = c->world.now_us + time_us;
@@ -239,89 +219,6 @@ static void run_for(struct sim_cluster *c, uint64_t time_us)
 }
 
 /* ---- the calm, and what must hold then ---- */
-
-static bool is_partition_settled(const struct sim_cluster *c, uint16_t i, const char **why)
-{
-    const struct sherd_map *map = c->keeper.map;
-    const struct sherd_partition *p = &map->partitions[i];
-
-    if (p->k == 0) return true; /* no namespace has it */
-    *why = "a slot has no voter";
-    if (p->voters != sherd_slots_below(sherd_partition_slots(p))) return false;
-    *why = "a voter has lost its state";
-    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        const struct sim_node *n = &c->node[p->node[slot]];
-        if (!sherd_map_is_same_life(map, p->node[slot], p->incarnation[slot], n->all.incarnation) ||
-            n->states[i].incarnation != p->incarnation[slot])
-            return false;
-    }
-    *why = "an epoch is not clean";
-    return sherd_partition_is_clean(p);
-}
-
-/* One committed entry, the same for all, and its shard. */
-static bool is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_lack,
-                           const char **why)
-{
-    const struct sherd_partition *p = &c->keeper.map->partitions[sim_partition_of(c, key)];
-    const struct sherd_entry *first = NULL;
-    uint64_t wall_ms = sim_wall_ms(c, c->ahead_ms);
-
-    for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
-        uint16_t node = p->node[sherd_slots_first(rest)];
-        const struct sherd_record *r = &c->node[node].cells[key].record;
-        const struct sherd_entry *e = r->count ? &r->entries[0] : NULL;
-        bool is_empty = e && sherd_meta_is_empty(&e->meta, wall_ms);
-
-        *why = "an entry is undecided";
-        if (r->count > 1 || (e && !e->committed)) return false;
-        if (e && sherd_meta_is_absent(&e->meta, wall_ms))
-            e = NULL; /* others may have forgotten it */
-        if (rest == p->voters) first = e;
-        *why = "a holder lacks a value";
-        /* It had not heard of the decision, and has none or the one before: compare.h finds it. */
-        if (!e != !first || (e && !sherd_ballot_equal(e->version, first->version))) return may_lack;
-        if (e && !is_empty && !e->has_shard) return false;
-    }
-    return true;
-}
-
-/* Who has no slot of the key's partition has nothing of the key; nor has anybody of one whose
- * namespace was dropped. */
-static bool is_held_by_holders_alone(const struct sim_cluster *c, uint8_t key)
-{
-    const struct sherd_partition *p = &c->keeper.map->partitions[sim_partition_of(c, key)];
-
-    for (uint8_t i = 0; i < c->nodes; i++)
-        if (c->node[i].cells[key].record.count != 0 &&
-            (sherd_partition_slot_of(p, i) < 0 || !sim_key_is_there(c, key)))
-            return false;
-    return true;
-}
-
-static bool is_settled(const struct sim_cluster *c, const char **why)
-{
-    *why = "messages are late";
-    if (c->world.now_us < c->calm_us + c->weather.late_us) return false;
-    if (c->world.now_us < c->held_until_us) return false;
-    *why = "the map is not live everywhere";
-    if (!is_live_everywhere(c) || c->keeper.machine.change.action != 0) return false;
-    for (uint16_t i = 0; i < c->partitions; i++)
-        if (!is_partition_settled(c, i, why)) return false;
-    for (uint8_t key = 0; key < c->names; key++)
-        if (!is_key_settled(c, key, c->undone, why)) return false;
-    *why = "the record of a transaction stays";
-    for (uint8_t key = c->keys; key < c->names; key++)
-        if (sim_record_is_there(c, key)) return false;
-    *why = "a node without a slot holds a shard";
-    for (uint8_t key = 0; key < c->names; key++)
-        if (!is_held_by_holders_alone(c, key)) return false;
-    *why = "the chunks of what is no value stay";
-    if (sim_uploads_are_left(c)) return false;
-    *why = "an operation does not end";
-    return !is_anybody_busy(c);
-}
 
 /* Who watches hears everything a little later. */
 static void hear_out(struct sim_cluster *c)
@@ -336,9 +233,9 @@ static void settle(struct sim_cluster *c)
     uint64_t until_us = c->world.now_us + SETTLE_US;
     const char *why = "";
 
-    while (!is_settled(c, &why) && !c->world.failed && c->world.now_us < until_us)
+    while (!sim_is_settled(c, &why) && !c->world.failed && c->world.now_us < until_us)
         run_for(c, LOOK_US);
-    if (!is_settled(c, &why)) sim_fail(&c->world, "after the calm: %s", why);
+    if (!sim_is_settled(c, &why)) sim_fail(&c->world, "after the calm: %s", why);
     c->shed = false;
     hear_out(c);
     sim_feed_begin(c);
@@ -454,6 +351,30 @@ static void fail_in_turn(struct sim_cluster *c)
     settle(c);
 }
 
+/* A voter that stays full misses values, and must not keep older epochs open for that: the losses
+ * of state in them would add up (PROTOCOL 7.6). */
+static void stay_full(struct sim_cluster *c)
+{
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
+    uint8_t full = (uint8_t)p->node[sim_below(&c->world, sherd_partition_slots(p) - 1u) + 1];
+    uint64_t until_us;
+    const char *why = "";
+
+    if (c->config.code.m < 2 || c->partitions != c->default_partitions) return;
+    sim_faults_fill_for_good(c, full);
+    ask_few(c);
+    run_for(c, SIM_SECOND);
+    sim_faults_forget(c, (uint8_t)p->node[0], sim_partition_of(c, 0));
+    until_us = c->world.now_us + SETTLE_US;
+    do
+        run_for(c, LOOK_US);
+    while (!sim_is_partition_settled(c, sim_partition_of(c, 0), &why) && !c->world.failed &&
+           c->world.now_us < until_us);
+    if (c->world.now_us >= until_us) sim_fail(&c->world, "beside a full voter: %s", why);
+    c->node[full].full_until_us = 0;
+    settle(c);
+}
+
 static void pause(struct sim_cluster *c, uint64_t time_us)
 {
     for (int i = 0; i < 8; i++)
@@ -482,7 +403,7 @@ static void lose_many(struct sim_cluster *c)
     const char *why;
 
     for (uint8_t key = 0; key < c->keys; key++) /* where `undone`, settle() did not wait for all */
-        may_go[key] = !is_key_settled(c, key, false, &why);
+        may_go[key] = !sim_is_key_settled(c, key, false, &why);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
         may_go[key] |= is_lost(c, key);
     misses = c->counts->misses;
@@ -561,6 +482,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     }
     if (!c->world.failed) storm(c, c->plan.storm_ms);
     if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
+    if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
     if (!c->world.failed) last_look(c);
     counts->seconds += (c->world.now_us - began_us) / SIM_SECOND;
     if (c->world.failed && c->world.trace) print_records(c);

@@ -282,7 +282,8 @@ struct sim_node {
     uint64_t started; /* counts starts: a tick of an earlier one stops */
     int64_t skew_ms;
     uint64_t frozen_until_us, full_until_us;
-    bool cannot_write; /* while it is full: not even what is due to the reserve, nor a map */
+    bool cannot_write;   /* while it is full: not even what is due to the reserve, nor a map */
+    bool has_no_reserve; /* while it is full */
     struct sherd_hlc clock;
     struct sim_sessions *sessions; /* NULL: numbers of messages are not looked at */
     struct sherd_partitions all;

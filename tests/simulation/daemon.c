@@ -67,14 +67,14 @@ static bool lists_suffice(const struct sim_node *n, uint16_t index)
 
 static void go_on(struct sim_node *n, uint16_t index);
 
-/* A scan is only good when everybody holds the key; a rebuild, when this node does. */
+/* A scan is only good when everybody who has room holds the key; a rebuild, when this node does. */
 static bool is_key_done(const struct sim_op *o, const struct sim_node *n, uint16_t index)
 {
     const struct sim_job *job = &n->jobs[index];
     const struct sherd_partition_state *mine = &n->states[index];
 
     if (!o->op.partition || o->op.partition->epoch != job->epoch) return false;
-    if (o->op.outcome == SHERD_OK) return true;
+    if (o->op.outcome == SHERD_OK || (job->scan && o->op.outcome == SHERD_FULL)) return true;
     return !job->scan && sherd_slots_has(o->op.held, mine->slot);
 }
 
@@ -90,6 +90,7 @@ static void on_job_op(struct sim_op *o)
         end_job(n, index, false);
         return;
     }
+    if (job->scan && o->op.outcome == SHERD_FULL) n->cells[o->key].repair = true; /* a catch-up */
     job->keys &= ~(UINT32_C(1) << o->key);
     go_on(n, index);
 }

@@ -97,7 +97,16 @@ static void fill_node(struct sim_cluster *c)
     sim_trace(&c->world, "node %u: its store is full", n->id);
     n->full_until_us = c->world.now_us + duration(c);
     n->cannot_write = sim_below(&c->world, 2) == 0;
+    n->has_no_reserve = sim_below(&c->world, 2) == 0;
     c->counts->disks += n->cannot_write;
+}
+
+void sim_faults_fill_for_good(struct sim_cluster *c, uint8_t node)
+{
+    sim_trace(&c->world, "node %u: its store is full, the reserve too, and stays so", node);
+    c->node[node].full_until_us = UINT64_MAX;
+    c->node[node].cannot_write = false;
+    c->node[node].has_no_reserve = true;
 }
 
 static uint8_t wipes_max(const struct sim_cluster *c)

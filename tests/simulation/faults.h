@@ -16,6 +16,8 @@ void sim_faults_return(struct sim_cluster *c);
 bool sim_faults_lose_many(struct sim_cluster *c);
 /* A node forgets a partition, whatever the weather allows. */
 void sim_faults_forget(struct sim_cluster *c, uint8_t node, uint16_t partition);
+/* Until its `full_until_us` is set to 0. */
+void sim_faults_fill_for_good(struct sim_cluster *c, uint8_t node);
 /* The operator removes the store of a node whose map the keeper's does not come from. */
 void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node);
 /* A map was just published: the keeper may die or be slow before its LIVE. */

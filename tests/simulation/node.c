@@ -188,9 +188,11 @@ static bool is_full(struct sim_node *n, const struct sherd_request *r,
     struct sim_cluster *c = n->cluster;
 
     if (refuses_changes(n)) return true;
-    if (r->kind != SHERD_PREPARE && r->kind != SHERD_ABORT && r->kind != SHERD_PROMISE)
+    if (r->kind != SHERD_PREPARE && r->kind != SHERD_ABORT && r->kind != SHERD_PROMISE &&
+        r->kind != SHERD_INSERT)
         return false;
-    if (sherd_request_may_use_reserve(r, record)) return false;
+    if (n->has_no_reserve && n->full_until_us > c->world.now_us) return true;
+    if (r->kind == SHERD_INSERT || sherd_request_may_use_reserve(r, record)) return false;
     if (n->full_until_us <= c->world.now_us && !sim_bad_luck(c, c->weather.full)) return false;
     c->counts->refused++;
     return true;

@@ -196,6 +196,8 @@ static const struct row {
      "! R01=5c R2=- x t R0=5c,6 R1=5c g2 t R0=5c,6 R1=5c g2 g2 M0=5c,6 M1=5c e",
      "r - o - r - - - r - - m - - co p", SHERD_OUTCOME_COUNT, 7},
     {"repair: who lacks it refuses",   SHERD_GOAL_REPAIR, "! R01=5c R2=- e N2", "r - o i !.", SHERD_NO_QUORUM, 7},
+    {"repair: ... has no room",        SHERD_GOAL_REPAIR, "! R01=5c R2=- e F2", "r - o i !.", SHERD_FULL, 7},
+    {"repair: ... and fewer than q hold it", SHERD_GOAL_REPAIR, "! R0=5c R12=- e F12", "r - o i !.", SHERD_NO_QUORUM, 7},
     {"repair: ... is lost",            SHERD_GOAL_REPAIR, "! R01=5c R2=- g2 e g2", "r - o - i !.", SHERD_NO_QUORUM, 7},
     {"repair: ... says nothing",       SHERD_GOAL_REPAIR, "! R01=5c R2=- e t", "r - o i !.", SHERD_NO_QUORUM, 7},
     {"repair: nothing but a silent holder", SHERD_GOAL_REPAIR, "! R01=5c g2", "r - !.", SHERD_NO_QUORUM, 7},

@@ -368,6 +368,7 @@ static struct end_row {
     {"scan: all is well",       7, SHERD_LISTING_END,    SHERD_OK,        0,          true,  true },
     {"scan: no value there",    7, SHERD_LISTING_END,    SHERD_NOT_FOUND, 0,          true,  true },
     {"scan: a repair failed",   7, SHERD_LISTING_END,    SHERD_NO_QUORUM, 0,          true,  false},
+    {"scan: a voter is full",   7, SHERD_LISTING_END,    SHERD_FULL,      0,          true,  true },
     {"scan: a voter is silent", 5, SHERD_LISTING_END,    SHERD_OK,        0,          true,  false},
 };
 

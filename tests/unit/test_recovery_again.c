@@ -185,6 +185,22 @@ static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state
     assert_int_equal(fake_op_count(w->engine), 2);
 }
 
+static void what_a_scan_found_no_room_for_is_left_to_a_catch_up(void **state)
+{
+    struct world *w = *state;
+    struct sherd_partition *p = &w->sealed.map->partitions[0];
+
+    p->open[1] = p->open[0];
+    p->open_count = 2;
+    list_a_value(w);
+    turn(w, true);
+    fake_finish(w->engine, SHERD_FULL);
+    turn(w, false);
+    assert_true(sherd_bit(w->sealed.report.scanned, 0));
+    assert_int_equal(sherd_recovery_backlog(w->recovery), 1);
+    expect_a_pass_after(w, 2000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -193,6 +209,7 @@ int main(void)
         TEST(what_failed_is_repeated_more_and_more_slowly),
         cmocka_unit_test(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
+        TEST(what_a_scan_found_no_room_for_is_left_to_a_catch_up),
         TEST(the_operator_can_end_that_rest),
         TEST(a_value_that_may_yet_be_verified_is_waited_for),
         TEST(a_value_that_cannot_be_verified_does_not_stop_a_rebuild),

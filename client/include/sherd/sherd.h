@@ -83,7 +83,8 @@ enum sherd_op_kind {
     SHERD_OP_REMOVE,    /* delete if there is a value (and, with use_expect, of version `expect`):
                            NOT_FOUND, CONFLICT otherwise */
     SHERD_OP_FINISH,    /* decide what is undecided under the key (the sweep) */
-    SHERD_OP_REPAIR,    /* ... and give every reachable holder its shard */
+    SHERD_OP_REPAIR,    /* ... and give every reachable holder its shard; FULL: a write quorum has
+                           theirs, and the others no room */
     /* For sherd_put_* and the servers; `large` says which upload. */
     SHERD_OP_JOIN,  /* `number` bytes in chunks become the value */
     SHERD_OP_SHUT,  /* afterwards, they never do */
