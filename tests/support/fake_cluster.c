@@ -305,6 +305,12 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
         break;
     case SHERD_RECOVER: a.kind = SHERD_ACK; break;
     case SHERD_LIST:
+        if (r->what != SHERD_LIST_CHANGES && t->mode == FAKE_BEHIND) {
+            a.kind = SHERD_STALE;
+            a.reason = SHERD_REASON_EPOCH;
+            a.epoch--;
+            break;
+        }
         if (r->what != SHERD_LIST_CHANGES) {
             put_list(t, r, &a);
             return;

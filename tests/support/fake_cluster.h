@@ -29,6 +29,7 @@ enum fake_mode {
     FAKE_BUSY,       /* says with its pages that it has clients */
     FAKE_HURRIED,    /* ... that it is in a hurry */
     FAKE_UNFILTERED, /* lists keys whatever their prefix */
+    FAKE_BEHIND,     /* has not sealed the map: STALE(EPOCH) to each LIST of keys */
     FAKE_BOASTING, /* says with each message that it has a map of a version that there cannot be */
 };
 

@@ -115,6 +115,20 @@ static void slots_that_are_named_are_enough_and_all_needed(void **state)
     assert_int_equal(list_slots(f, 0x3f), SHERD_LISTING_FAILED);
 }
 
+/* Its disk may fail: then it stays so until it is vacated. */
+static void a_node_that_is_behind_is_done_without(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_listing *l = NULL;
+
+    f->cluster->version = 2;
+    l = open_listing(f);
+    atomic_store(&f->cluster->modes[4], FAKE_BEHIND);
+    assert_int_equal(take_page(f, l), 2);
+    assert_int_equal(sherd_slots_count(sherd_listing_heard(l)), 5);
+    sherd_listing_close(l);
+}
+
 /* The first `count` nodes are slow, for some seconds. */
 static void make_slow(struct fixture *f, uint16_t count)
 {
@@ -302,6 +316,7 @@ int main(void)
         ON_CLUSTER(one_node_has_it_give_way_or_hurry),
         ON_CLUSTER(a_silent_node_has_it_give_way_no_more),
         ON_CLUSTER(slots_that_are_named_are_enough_and_all_needed),
+        ON_CLUSTER(a_node_that_is_behind_is_done_without),
         ON_CLUSTER(a_page_is_not_awaited_from_who_has_become_late),
         ON_CLUSTER(unless_the_others_are_too_few),
         ON_CLUSTER(nor_if_the_slow_can_be_asked_instead),
