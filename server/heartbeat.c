@@ -1,5 +1,7 @@
 #include "server/heartbeat.h"
 
+#include <sys/param.h>
+
 #include "client/log.h"
 #include "coord/bytes.h"
 #include "coord/map_codec.h"
@@ -12,6 +14,8 @@ enum {
     ASK_MS = 200,        /* between two questions for a newer map */
     ASK_FIRST_MS = 1000, /* after the start: by then the newest term is known */
     ASK_TIMEOUT_MS = 1000,
+    STUCK_MS = 2000,
+    TURN_MS_MAX = 200, /* if more has passed, the whole process was stopped */
 };
 
 static void heard_keeper(struct sherd_heartbeat *h)
@@ -92,6 +96,24 @@ static void show_map(struct sherd_heartbeat *h, const struct sherd_turn *t)
     sherd_engine_call(t->engine, SHERD_KEEPER, &r, BEAT_TIMEOUT_MS, NULL, NULL);
 }
 
+static bool is_stuck(const struct sherd_heartbeat *h) { return h->stuck_ms >= STUCK_MS; }
+
+static void watch_service(struct sherd_heartbeat *h, uint64_t passed_ms)
+{
+    uint64_t ticks = atomic_load(&h->progress->ticks);
+    bool was_stuck = is_stuck(h);
+
+    if (ticks != h->ticks)
+        h->stuck_ms = 0;
+    else if (ticks != 0) /* it has begun */
+        h->stuck_ms += MIN(passed_ms, TURN_MS_MAX);
+    h->ticks = ticks;
+    if (is_stuck(h) && !was_stuck)
+        log_warn("no request was served for %d s (does the disk hang?): this node counts as down",
+                 STUCK_MS / 1000);
+    if (was_stuck && !is_stuck(h)) log_info("requests are served again");
+}
+
 static bool is_due(const struct sherd_heartbeat *h, const struct sherd_turn *t, bool busy)
 {
     const struct sherd_report *r = &h->sealed->report;
@@ -138,7 +160,9 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
 {
     uint32_t wait_ms = UINT32_MAX;
 
+    watch_service(h, t->now_ms - h->now_ms);
     h->now_ms = t->now_ms;
+    if (is_stuck(h)) return wait_ms;
     if (h->sent_ms == 0) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);
     if (h->sealed->report.serial != atomic_load(&h->progress->serial)) h->sealed->urgent = true;

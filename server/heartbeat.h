@@ -4,7 +4,8 @@
  * once when there is news. The keeper pushes SEAL and LIVE, and again at each report of a node that
  * lacks them. Without a keeper nothing stops: a map that a peer shows is fetched from the
  * peers, if this node needs it, and sealed too. A keeper that has lost its file is sent the map
- * when it asks. */
+ * when it asks. While the service is stuck, as in a disk that hangs, no report goes out: to the
+ * keeper the node is as absent as to clients, and is vacated in time. */
 #ifndef SHERD_SERVER_HEARTBEAT_H
 #define SHERD_SERVER_HEARTBEAT_H
 
@@ -19,6 +20,8 @@ struct sherd_heartbeat {
     uint64_t ask_ms;         /* when a peer may be asked for its map (again) */
     uint16_t ask_node;       /* ... and which */
     uint64_t needed_version; /* of the map to fetch from a peer; 0: none */
+    uint64_t ticks;          /* of the service, when last looked at */
+    uint64_t stuck_ms;       /* so long they have not changed */
     bool reporting;          /* a report is not answered yet */
     bool is_refused;         /* the last one was */
     bool is_map_wanted;      /* by a keeper that has lost its file */

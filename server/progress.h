@@ -38,6 +38,7 @@ struct sherd_progress {
     _Atomic uint64_t compared, differed;                /* ranges of compare.h, since start */
     _Atomic uint32_t forgotten_slots[SHERD_PARTITIONS]; /* slot incarnations; set by the service */
     _Atomic uint64_t seen;         /* node_state.h; the service forgets it while it has repairs */
+    _Atomic uint64_t ticks;        /* of the service, which counts them: it is not stuck */
     _Atomic uint64_t serial;       /* serial.h, as it is durable; set by the service */
     _Atomic uint64_t serial_heard; /* ... as the keeper named it last */
     _Atomic bool is_answered;      /* some report was; set after `serial_heard` */

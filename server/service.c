@@ -277,6 +277,7 @@ static void tick(struct sherd_service *s)
 {
     if (s->now_ms < s->tick_ms) return;
     s->tick_ms = s->now_ms + SHERD_TICK_MS;
+    atomic_fetch_add(&s->progress->ticks, 1);
     sherd_service_drop_decided(s);
     sherd_changes_tick(&s->changes, s->now_ms);
     if (s->store->ops->fault(s->store) == 0) sherd_service_walk(s);

@@ -49,6 +49,11 @@ static int failure(const char *call, bool *late)
     *late = strstr(text, "late") != NULL;
     calls = strchr(text, ' ');
     if (calls && strcmp(calls, " late") != 0 && !strstr(calls, call)) return 0;
+    if (strncmp(text, "hang", 4) == 0) {
+        while (access(getenv(IO_FAULT_VARIABLE), F_OK) == 0)
+            nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+        return 0;
+    }
     if (strncmp(text, "slow", 4) == 0) {
         nanosleep(&(struct timespec){.tv_sec = SLOW_S}, NULL);
         return 0;

@@ -327,6 +327,35 @@ static void the_first_report_has_what_was_kept(void **state)
     assert_int_equal(r.live, 1);
 }
 
+/* How many reports go out in so many turns, each answered. */
+static unsigned reports_in(struct world *w, unsigned turns, unsigned turn_ms)
+{
+    unsigned reports = 0;
+
+    for (; turns > 0; turns--) {
+        struct fake_call *call;
+
+        w->turn.now_ms += turn_ms;
+        sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+        call = fake_call(w->engine, SHERD_HEARTBEAT);
+        if (call) fake_answer_kind(call, SHERD_HEARD);
+        reports += call != NULL;
+    }
+    return reports;
+}
+
+static void a_node_whose_service_is_stuck_falls_silent(void **state)
+{
+    struct world *w = *state;
+
+    w->progress.ticks = 1;
+    assert_int_equal(reports_in(w, 10, 200), 10);
+    assert_int_equal(reports_in(w, 10, 200), 0);
+    w->progress.ticks++;
+    assert_int_equal(reports_in(w, 1, 200), 1);
+    assert_int_equal(reports_in(w, 1, 60000), 1); /* both threads were stopped */
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -345,6 +374,7 @@ int main(void)
         CASE(a_peers_newer_map_is_fetched_as_it_is),
         CASE(a_map_of_an_earlier_term_is_not_taken),
         CASE(a_map_that_is_not_needed_is_not_taken),
+        CASE(a_node_whose_service_is_stuck_falls_silent),
         CASE(the_first_report_has_what_was_kept),
     };
     struct CMUnitTest table[sizeof(rows) / sizeof(rows[0])] = {0};
