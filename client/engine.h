@@ -107,6 +107,17 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected and was not late lately. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
+/* Whether a write quorum of the voters is: else a write there would only wait. */
+static inline bool sherd_engine_can_write(const struct sherd_engine *e,
+                                          const struct sherd_partition *p)
+{
+    uint8_t reachable = 0;
+
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+        reachable += sherd_engine_is_reachable(e, p->node[sherd_slots_first(rest)]);
+    return reachable != 0 && reachable >= sherd_partition_quorum(p).q;
+}
+
 struct sherd_engine_stats {
     uint64_t messages_in, messages_out, records_in, records_out, bytes_in, bytes_out;
     uint64_t bad_messages; /* refused: not ours, beyond a limit, unknown ids are not counted */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sherd/ecc.h>
+
 #include "coord/decision.h"
 #include "coord/wire.h"
 #include "server/chunks.h"
@@ -201,16 +203,27 @@ static void on_gone(void *context, struct sherd_bytes key, enum sherd_outcome ou
     remove_some(l);
 }
 
+/* Else its job would only wait, in the place of one that makes room. */
+static bool can_go(const struct sherd_engine *e, struct sherd_bytes key)
+{
+    const struct sherd_map *map = sherd_engine_map(e);
+
+    return map &&
+           sherd_engine_can_write(e, sherd_map_find(map, key, sherd_hash_key(key.data, key.size)));
+}
+
 static void remove_some(struct removal *l)
 {
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
     struct sherd_bytes key;
     uint8_t count = 0;
 
-    while (l->running < REMOVALS_MAX && next_item(&l->list, &key, entries, &count))
-        if (count == 1 &&
-            sherd_jobs_start_if(l->sweep->jobs, l->kind, key, entries, on_gone, l) == 0)
+    while (l->running < REMOVALS_MAX && next_item(&l->list, &key, entries, &count)) {
+        if (count != 1 || (l->kind == SHERD_OP_EVICT && !can_go(l->sweep->jobs->engine, key)))
+            continue;
+        if (sherd_jobs_start_if(l->sweep->jobs, l->kind, key, entries, on_gone, l) == 0)
             l->running++;
+    }
 }
 
 static bool has_cache(const struct sherd_map *map)

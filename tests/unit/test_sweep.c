@@ -113,7 +113,7 @@ static void answer_lists(struct world *w, uint8_t what)
 
     page.body = (struct sherd_bytes){w->page, w->page_size};
     turn(w);
-    for (unsigned i = SHERD_LIST_UNDECIDED; i <= SHERD_LIST_DEAD; i++) {
+    for (unsigned i = SHERD_LIST_UNDECIDED; i <= SHERD_LIST_EVICT; i++) {
         struct fake_call *call = list_call(w, (uint8_t)i);
         if (call) fake_answer(call, i == what ? &page : &empty);
     }
@@ -513,6 +513,20 @@ static void a_voter_that_cannot_be_asked_spoils_the_round(void **state)
     assert_null(fake_call(w->engine, SHERD_FORGET));
 }
 
+static void nothing_is_evicted_where_nothing_can_be_written(void **state)
+{
+    struct world *w = *state;
+
+    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
+    w->sealed.map->partitions[0].k = 1; /* it does with two nodes; the other needs all */
+    w->engine->silent[1] = true;
+    add_to_page(w, 1, 0);
+    add_to_page(w, 0, 0);
+    answer_lists(w, SHERD_LIST_EVICT);
+    assert_int_equal(fake_op_count(w->engine), 1);
+    assert_int_equal(w->engine->ops[0]->kind, SHERD_OP_EVICT);
+}
+
 int main(void)
 {
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
@@ -532,6 +546,7 @@ int main(void)
         CASE(repairs_that_go_on_failing_make_room_for_others),
         CASE(repairs_that_fail_slowly_take_turns),
         CASE(more_repairs_than_fit_become_a_rescan),
+        CASE(nothing_is_evicted_where_nothing_can_be_written),
         CASE(no_round_where_another_leads),
         CASE(no_round_while_an_older_epoch_is_open),
         CASE(no_round_without_all_voters),
