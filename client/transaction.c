@@ -12,7 +12,10 @@
 #include "coord/decision.h"
 #include "coord/transaction.h"
 
-enum { HURRIED_PART = 4 }; /* a try that begins in the last quarter of the time is hurried */
+enum {
+    HURRIED_PART = 4, /* a try that begins in the last quarter of the time is hurried */
+    IDS_MAX = 256,    /* that are drawn for one try */
+};
 
 /* One key, and what the present phase does with it. The decision record is the last. */
 struct item {
@@ -388,18 +391,32 @@ static void note_caches(struct sherd_txn *t)
     }
 }
 
-static uint16_t home_of_decision(const struct sherd_txn *t)
+static uint16_t home_of(const struct sherd_map *map, struct sherd_ballot id)
 {
-    struct sherd_bytes key = t->decision.key;
+    uint8_t name[SHERD_DECISION_KEY_BYTES];
+    struct sherd_bytes key = sherd_decision_key(id, name);
 
-    return sherd_map_partition_of(sherd_engine_map(t->client->engine), key,
-                                  sherd_hash_key(key.data, key.size));
+    return sherd_map_partition_of(map, key, sherd_hash_key(key.data, key.size));
+}
+
+/* One whose record can be written, if there is any: the keys stay locked while that waits. */
+static struct sherd_ballot choose_id(struct sherd_engine *e)
+{
+    const struct sherd_map *map = sherd_engine_map(e);
+    struct sherd_ballot id;
+    unsigned drawn = 0;
+
+    do
+        id = sherd_engine_new_transaction_id(e);
+    while (!sherd_engine_can_write(e, &map->partitions[home_of(map, id)]) && ++drawn < IDS_MAX);
+    return id;
 }
 
 /* If it cannot begin, the phase stays DONE. */
 static int begin_try(struct sherd_txn *t)
 {
-    struct sherd_ballot id = sherd_engine_new_transaction_id(t->client->engine);
+    const struct sherd_map *map = sherd_engine_map(t->client->engine);
+    struct sherd_ballot id = choose_id(t->client->engine);
     int rc;
 
     if (!number_namespaces(t)) {
@@ -411,8 +428,8 @@ static int begin_try(struct sherd_txn *t)
     rc = fill_decision(t, id);
     if (rc < 0) return rc;
     note_caches(t);
-    sherd_transaction_begin(&t->machine, id, sherd_engine_map(t->client->engine),
-                            home_of_decision(t), is_hurried(t->end_us, t->within_ms));
+    sherd_transaction_begin(&t->machine, id, map, home_of(map, id),
+                            is_hurried(t->end_us, t->within_ms));
     return 0;
 }
 

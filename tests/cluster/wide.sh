@@ -1,0 +1,14 @@
+#!/bin/sh
+# wide.sh: more nodes than the code has shards, so that some partitions lack a quorum, and others not.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+cluster_up --nodes 5 --code 2+1
+keeper_waits 600000
+expect 0 sherd ns create safe --code 1+4 --timeout 30000
+expect 0 sherd status --wait 60
+node kill 4
+
+echo '== the record of a transaction goes where it can be written'
+printf 'set a 1\nset b 1\ncommit\n' >"$work/script"
+for _ in $(seq 12); do expect 0 sherd -n safe txn --timeout 10000 <"$work/script"; done
