@@ -92,6 +92,26 @@ static json_t *partitions_json(const struct sherd_map *map)
                      "open_epochs_max", open);
 }
 
+/* Partitions of which the keeper hears too few voters. */
+static json_t *without_quorum_json(const struct sherd_keeper *k)
+{
+    const struct sherd_membership *m = &k->membership;
+    unsigned to_write = 0, to_read = 0;
+
+    for (uint16_t i = 0; i < m->map->partition_count && m->map->version != 0; i++) {
+        const struct sherd_partition *p = &m->map->partitions[i];
+        uint8_t heard = 0;
+
+        if (p->k == 0 || p->lost) continue;
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+            heard +=
+                sherd_member_is_alive(&m->members[p->node[sherd_slots_first(rest)]], k->now_ms);
+        to_write += heard < sherd_partition_quorum(p).q;
+        to_read += heard < sherd_partition_quorum(p).r;
+    }
+    return json_pack("{s:i,s:i}", "to_write", to_write, "to_read", to_read);
+}
+
 static json_t *audits_json(const struct sherd_membership *m)
 {
     return json_pack("{s:i,s:i}", "wanted", sherd_membership_count_audits(m, SHERD_AUDIT_WANTED),
@@ -154,6 +174,7 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
     json_object_set_new(out, "audits", audits_json(&k->membership));
     json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
     json_object_set_new(out, "partitions", partitions_json(map));
+    json_object_set_new(out, "without_quorum", without_quorum_json(k));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
     json_object_set_new(out, "nodes", nodes_json(k));
     json_object_set_new(out, "counters", counters_json(k));

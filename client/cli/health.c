@@ -222,6 +222,19 @@ static void judge_degraded(struct cli_health *h)
                  long_of(h->degraded), h->info.partitions, why);
 }
 
+/* A keeper that has just started has not heard those that answer here. */
+static void judge_quorums(struct cli_health *h)
+{
+    uint64_t to_write = number(h->keeper, "without_quorum", "to_write");
+
+    if (h->silent > 0 && to_write > 0)
+        complain(h,
+                 "%llu of %u partitions cannot be written, %llu of them not read either: the "
+                 "keeper hears too few of their nodes",
+                 long_of(to_write), h->info.partitions,
+                 long_of(number(h->keeper, "without_quorum", "to_read")));
+}
+
 static void judge_keeper(struct cli_health *h)
 {
     const char *fault = json_string_value(json_object_get(h->keeper, "fault"));
@@ -288,6 +301,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
                  "--accept-loss' gives up all keys in them",
                  info->lost, info->partitions);
     judge_degraded(h);
+    judge_quorums(h);
     if (info->learning > 0)
         complain(h, "%u of %u partitions with a learner", info->learning, info->partitions);
     if (info->unclean > 0)
