@@ -311,6 +311,18 @@ static int submit(struct sherd_txn *t, struct item *item)
     return sherd_engine_submit(t->client->engine, &item->op);
 }
 
+/* When the id was chosen the client may not have known yet which nodes are down. */
+static bool has_better_home(const struct sherd_txn *t)
+{
+    const struct sherd_engine *e = t->client->engine;
+    const struct sherd_map *map = sherd_engine_map(e);
+
+    if (sherd_engine_can_write(e, &map->partitions[t->machine.home.partition])) return false;
+    for (uint16_t i = 0; i < map->namespaces.list[0].partitions; i++)
+        if (sherd_engine_can_write(e, &map->partitions[i])) return true;
+    return false;
+}
+
 /* One that cannot even begin ends as if it had failed. Whoever is told last goes on, so `t` may be
  * gone, or in another phase, after that. */
 static void run_tasks(struct sherd_txn *t)
@@ -318,6 +330,11 @@ static void run_tasks(struct sherd_txn *t)
     struct item *tasks[SHERD_TXN_KEYS_MAX + 1];
     uint16_t count = 0;
 
+    if (t->machine.phase == SHERD_TRANSACTION_DECIDING && has_better_home(t)) {
+        /* As an attempt that died: another try follows. */
+        on_task_done(t, t->decision.index, SHERD_NO_QUORUM, t->machine.id, 0);
+        return;
+    }
     for (uint16_t i = 0; i <= t->machine.count; i++) {
         struct item *item = i < t->machine.count ? t->items[i] : &t->decision;
         if (sherd_transaction_get_task(&t->machine, i, &item->task)) tasks[count++] = item;

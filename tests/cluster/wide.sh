@@ -11,7 +11,7 @@ node kill 4
 
 echo '== the record of a transaction goes where it can be written'
 printf 'set a 1\nset b 1\ncommit\n' >"$work/script"
-for _ in $(seq 12); do expect 0 sherd -n safe txn --timeout 10000 <"$work/script"; done
+for _ in $(seq 30); do expect 0 sherd -n safe txn --timeout 10000 <"$work/script"; done
 
 echo '== status says what cannot be done'
 status_says '[1-9][0-9]* of 320 partitions cannot be written, 0 of them not read'
