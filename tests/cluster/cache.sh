@@ -15,7 +15,7 @@ head -c 26000000 /dev/urandom | split -b 100000 -a 2 - "$work/files/"
 # ---- Twice as much as there is room for ----
 for policy in s3fifo lru sieve; do
     expect 0 sherd ns create $policy --kind cache --evict $policy; prints cache
-    expect 0 sherd -n $policy import "$work/files"; prints "stored: 260 files"
+    fill_cache $policy "$work/files"; prints "stored: 260 files"
     expect 0 sherd -n $policy scan --json
     kept=$(number count)
     [ "$kept" -gt 30 ] && [ "$kept" -lt 260 ] || fail "$policy kept $kept of 260"
@@ -63,7 +63,7 @@ expect 0 sherd ns drop shy
 expect 0 sherd ns create warm --kind cache
 expect 0 sherd -n warm set dear "$(seq 1000)"
 for _ in 1 2 3 4; do expect 0 sherd -n warm get dear; done # two must count; a slow node is passed over
-expect 0 sherd -n warm import "$work/files"
+fill_cache warm "$work/files"
 expect 0 sherd -n warm get dear
 expect 0 sherd ns drop warm
 
@@ -84,26 +84,17 @@ expect 0 sherd ns drop brief
 expect 0 sherd ns create reel --kind cache
 head -c 5000000 /dev/urandom >"$work/film"
 expect 0 sherd -n reel set film --file "$work/film"
-expect 0 sherd -n reel import "$work/files"
+fill_cache reel "$work/files"
 expect 1 sherd -n reel get film --out "$work/back" # no loss, but a miss
 expect 1 sherd -n reel exists film
 expect 0 sherd status --wait 30;              prints "healthy"
 expect 0 sherd ns drop reel
 
 # ---- What has expired makes room, too ----
-# A write waits a second for room, which a busy machine may miss.
-fill_stale() {
-    sherd -n stale import "$work/files" >"$out" 2>"$err"
-    case $? in
-    0) ;;
-    3) expect 0 sherd -n stale import "$work/files" ;;
-    *) fail "the import was neither done nor refused" ;;
-    esac
-}
 expect 0 sherd ns create stale --kind cache --default-ttl 1
-fill_stale
+fill_cache stale "$work/files"
 until_it_prints '"count":0' sherd -n stale scan --json
-fill_stale
+fill_cache stale "$work/files"
 expect 0 sherd ns drop stale
 
 # ---- What a large value took that found no room is free at once ----

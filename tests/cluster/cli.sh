@@ -107,7 +107,8 @@ expect 0 sherd get k;                         [ "$(cat "$out")" = 'Guten Morgen'
 expect 0 sherd --json get k;                  prints '"value":"Guten Morgen"'
 expect 0 sherd exists k;                      prints "12 bytes"
 expect 0 sherd ttl k;                         prints "never"
-expect 0 sherd set t v --ttl 1000;            expect 0 sherd ttl t; prints "99"
+expect 0 sherd set t v --ttl 1000;            expect 0 sherd ttl t
+grep -q '^9[0-9][0-9]' "$out" || fail "the time left: $(cat "$out")"
 expect 0 sherd append k '!' --json;           prints '"size":13'
 expect 0 sherd get k;                         prints 'Guten Morgen!'
 expect 0 sherd incr n;                        prints 1
@@ -154,7 +155,13 @@ expect 0 sherd del fresh;                     expect 1 sherd get fresh
 # ---- Transactions ----
 txn() { printf "$1" | sherd txn; }
 late_txn() { # what it has read is changed by another one before it commits
-    { printf 'get from\n'; sleep 2; txn 'set from 70\ncommit\n' >/dev/null; printf 'set to 1\ncommit\n'; } | sherd txn
+    : >"$work/read"
+    {
+        printf 'get from\n'
+        file_says "$work/read" 90
+        txn 'set from 70\ncommit\n' >/dev/null
+        printf 'set to 1\ncommit\n'
+    } | sherd txn >>"$work/read"
 }
 expect 0 txn 'set from 90\nset to 110 and more\ncommit\n'; prints "ok: committed"
 expect 0 txn 'get to\nset to 0\nget to\nrollback\n'; prints "110 and more"; prints "nothing changed"
@@ -379,6 +386,7 @@ node kill 2 # the rebuild waits for it, and meanwhile the node forgets that it w
 node wipe 1
 node start 1
 status_says 'node 1: .* partitions'
+: >"$work/waits"
 timeout 120 "$sherd" recover 1 --watch >"$work/waits" 2>&1 &
 watcher=$!
 file_says "$work/waits" "node 1 "

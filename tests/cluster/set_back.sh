@@ -20,7 +20,7 @@ set_clocks '\0\0\0\0\0\0\0\0'
 # An eviction is a write of a server's.
 mkdir "$work/files"
 head -c 26000000 /dev/urandom | split -b 100000 -a 2 - "$work/files/"
-expect 0 sherd -n pages import "$work/files"; prints "stored: 260 files"
+fill_cache pages "$work/files"; prints "stored: 260 files"
 file_says "$cluster/node-0.log" "the clock went back"
 
 # What was written meanwhile is in the future.

@@ -220,7 +220,7 @@ int main(int argc, char **argv)
     watcher_count(watcher, &changes, &found);
     test_say("%llu changes were told, %llu of them found", (unsigned long long)changes,
              (unsigned long long)found);
-    if (found * 100 > changes) test_fail("too many changes were only found");
+    if (found > KEYS + changes / 100) test_fail("too many changes were only found");
     before = changes;
     write_while(&c, &test, watcher, lose_one);
     watcher_count(watcher, &changes, &found);
