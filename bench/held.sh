@@ -45,8 +45,6 @@ fi
 . "$root/bench/local.sh"
 dir=$scratch/cluster
 
-random_port() { echo $((10000 + $(od -An -N2 -tu2 /dev/urandom) % 20000)); }
-
 count_of() { # SIZE: so many that what a store holds when it is empty does not count
     awk -v size="$1" -v small="$small" 'BEGIN {
         count = size <= 1024 ? 40000 : size <= 4096 ? 20000 : 10000
@@ -62,18 +60,8 @@ resident() { # PID...: bytes of all together
 divide() { awk -v a="$1" -v b="$2" -v digits="$3" 'BEGIN { printf "%.*f", digits, a / b }'; }
 
 # ---- sherd ----
-free_cluster_up() { # CODE: on ports that are free
-    nodes=$((${1%+*} + ${1#*+}))
-    for _ in 1 2 3 4 5; do
-        cluster_try --nodes "$nodes" --code "$1" --base-port "$(random_port)" && return
-        grep -q 'in use' "$scratch/up" || break
-    done
-    cat "$scratch/up" >&2
-    exit 6
-}
-
 measure() { # CODE SIZE COUNT: sets held, beside, rss
-    free_cluster_up "$1"
+    free_cluster_up --nodes $((${1%+*} + ${1#*+})) --code "$1"
     pids=$(cat "$dir"/node-*.pid)
     # shellcheck disable=SC2086 # a list
     empty=$(resident $pids)

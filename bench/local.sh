@@ -5,6 +5,7 @@
 #   $sherd $bench $scratch     the two programs, and a folder for whatever is not to stay
 #   cluster_up OPTION...       starts a local cluster in $dir
 #   cluster_try OPTION...      the same; false if it does not start, $scratch/up says why
+#   free_cluster_up OPTION...  as cluster_up, on ports that are free
 #   cluster_down               stops it
 #   value_of NAME              its number in the line of JSON on stdin
 find_program() { # NAME: below the build folder
@@ -30,6 +31,17 @@ cluster_up() {
         cat "$scratch/up" >&2
         exit 6
     }
+}
+
+random_port() { echo $((10000 + $(od -An -N2 -tu2 /dev/urandom) % 20000)); }
+
+free_cluster_up() {
+    for _ in 1 2 3 4 5; do
+        cluster_try "$@" --base-port "$(random_port)" && return
+        grep -q 'in use' "$scratch/up" || break
+    done
+    cat "$scratch/up" >&2
+    exit 6
 }
 
 cluster_down() {

@@ -4,7 +4,6 @@
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
-export XDG_STATE_HOME="$work/state"
 
 number() { sed -n "s/.*\"$1\":\([0-9]*\).*/\1/p" "$out"; }
 

@@ -4,7 +4,6 @@
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
-export XDG_STATE_HOME="$work/state"
 
 # One line, which an object fills.
 one_object() {

@@ -5,7 +5,6 @@
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
-export XDG_STATE_HOME="$work/state"
 starved=$SHERD_BUILD/tests/test_cli_memory
 tried=0
 refused=0

@@ -33,6 +33,7 @@ out=$work/out
 err=$work/err
 cluster=
 unset SHERD_CONF SHERD_LOG
+export XDG_STATE_HOME="$work/state"
 
 # Sanitizers report to files: a command's stderr may be thrown away, and their exit code, 1, is also
 # that of NOT_FOUND. With gcc, UBSan keeps to stderr: so it aborts, and ASan reports that, to the

@@ -4,7 +4,6 @@
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
-export XDG_STATE_HOME="$work/state"
 
 cluster_up --nodes 4 --code 2+1 --store lmdb
 

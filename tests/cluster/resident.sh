@@ -10,7 +10,7 @@ dir=$scratch/cluster
 
 run() { "$bench" run --dir "$dir" --warmup 0 -w write "$@" >/dev/null || exit 1; }
 
-cluster_up --nodes 3 --code 2+1 --max-memory 128MiB --base-port 17620
+free_cluster_up --nodes 3 --code 2+1 --max-memory 128MiB
 "$sherd" --dir "$dir" ns create gone >/dev/null || exit 6
 run --value 2KiB --records 14000 --depth 2 &
 (run --value 2KiB --records 56000 --depth 8 --ns gone)

@@ -4,7 +4,6 @@
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
-export XDG_STATE_HOME="$work/state"
 needs_hooks
 
 export SHERD_CLOCK_FILE="$work/clock"

@@ -4,7 +4,6 @@
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
-export XDG_STATE_HOME="$work/state"
 spoils_shards=true
 
 # Adding the polynomial of CRC-32C to five bytes, f1 76 ec 05 01, leaves a CRC as it is.

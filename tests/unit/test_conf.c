@@ -14,6 +14,8 @@
 
 #include <cmocka.h>
 
+#include "tests/support/folder.h"
+
 #define LEN(array) (sizeof(array) / sizeof((array)[0]))
 
 #define NODE(id, port) "node " #id " { endpoint = \"tcp://127.0.0.1:" #port "\" }\n"
@@ -408,18 +410,6 @@ static void parses_sizes(void **state)
     }
 }
 
-static void remove_files(void)
-{
-    static const char *const names[] = {"sherd.conf", "nodes.conf", "big.conf", "zero.conf"};
-    char path[256];
-
-    for (size_t i = 0; i < LEN(names); i++) {
-        snprintf(path, sizeof(path), "%s/%s", folder, names[i]);
-        unlink(path);
-    }
-    rmdir(folder);
-}
-
 int main(void)
 {
     static const struct CMUnitTest single[] = {
@@ -446,6 +436,6 @@ int main(void)
             .name = bads[i].name, .test_func = refuses, .initial_state = &bads[i]};
     memcpy(tests + LEN(bads), single, sizeof(single));
     failed = cmocka_run_group_tests_name("conf", tests, NULL, NULL);
-    remove_files();
+    folder_remove(folder);
     return failed;
 }

@@ -52,7 +52,7 @@ int __wrap_rename(const char *from, const char *to)
 }
 
 struct fixture {
-    char parent[64], directory[96], map[128], temporary[128], lock[128];
+    char parent[64], directory[96], map[128], temporary[128];
     struct sherd_keeper_file file;
 };
 
@@ -66,7 +66,6 @@ static int setup(void **state)
     snprintf(f->directory, sizeof(f->directory), "%s/keeper", f->parent);
     snprintf(f->map, sizeof(f->map), "%s/map", f->directory);
     snprintf(f->temporary, sizeof(f->temporary), "%s/map.new", f->directory);
-    snprintf(f->lock, sizeof(f->lock), "%s/lock", f->directory);
     *state = f;
     return sherd_keeper_file_open(&f->file, f->directory, true);
 }
