@@ -53,10 +53,9 @@ struct sherd_report {
      * of a partition when it seals a map in which the partition has another epoch, or gives the
      * node another incarnation there; a map that changes neither leaves them. */
     uint8_t rebuilt[SHERD_PARTITIONS / 8]; /* I am learner there, and hold every shard */
-    uint8_t
-        scanned[SHERD_PARTITIONS / 8]; /* I scanned it: voters with room hold what is complete */
-    /* I have been rebuilt there, maybe before a restart: then I lack what came while I was down,
-     * until I am rebuilt again. */
+    uint8_t scanned[SHERD_PARTITIONS / 8]; /* I scanned it (PROTOCOL 7.6) */
+    /* I was rebuilt there before a restart, and lack what came while I was down until I am again.
+     * Beside `rebuilt` it means nothing. */
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8];
     /* What map_version gave me to remember there is damaged: I do not answer for it any more, and
      * wait to be given another incarnation. */

@@ -165,6 +165,7 @@ struct sherd_operation {
     struct sherd_ballot chosen; /* ballot that the last Finish chose */
     struct sherd_ballot commit_ballot;
     uint32_t commit_mask;
+    uint32_t blank; /* with `must_finish`: slots where the last read found nothing of a value */
     uint32_t inserting, insert_failed;
     uint32_t insert_full; /* of those that failed: for want of room */
     uint64_t abort_at_us, phase_due_us;

@@ -197,6 +197,15 @@ static bool has_more_to_decide(const struct sherd_operation *op)
     return choice->passed_over || op->shut_clock != 0;
 }
 
+static uint32_t blank_slots(const struct sherd_answers *a)
+{
+    uint32_t slots = a->heard;
+
+    for (uint16_t i = 0; i < a->count; i++)
+        slots &= ~a->seen[i].holds;
+    return slots;
+}
+
 static void on_read_complete(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -225,6 +234,7 @@ static void on_read_complete(struct sherd_turn *t)
             finish_what_is_shown(t);
             break;
         }
+        op->blank = op->must_finish && choice->seen ? blank_slots(&op->reader.answers) : 0;
         sherd_op_note_current(op, choice->seen, t->env->wall_ms);
         compute(t);
         break;

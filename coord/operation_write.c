@@ -98,7 +98,10 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_pause(t, SHERD_PHASE_WRITING);
         return;
     }
-    bool may_miss_f = reachable < quorum.f || op->damaged_attempts > 0; /* one bad link may do */
+    /* One bad link may do; or a voter that has missed the value, and cannot tell that from a
+     * tombstone that it forgot (meets_expect). */
+    uint32_t willing = op->partition->voters & t->env->reachable & ~op->blank;
+    bool may_miss_f = sherd_slots_count(willing) < quorum.f || op->damaged_attempts > 0;
     if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && may_miss_f)) {
         op->promise_write = true;
         sherd_op_promise(t);

@@ -142,8 +142,8 @@ static bool is_old_deletion(const struct step *s, const struct sherd_entry *e)
  * out to be dead. Who lacks that version may accept, unless nobody read it just now (UNREAD): what
  * matters is that no other write came in between. A tombstone that was forgotten may have, where
  * nothing is held and the version is not above the floor; tombstones are forgotten in clean epochs
- * alone, in which voters seldom lack a value. A writer that read the key as absent is exempt: it
- * may have read that very tombstone, at a node that still has it. */
+ * alone. (If the value was only missed, the writer does without this voter.) A writer that read the
+ * key as absent is exempt: it may have read that very tombstone, at a node that still has it. */
 static bool meets_expect(const struct step *s)
 {
     const struct sherd_entry *e = highest(s);

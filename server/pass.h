@@ -63,8 +63,8 @@ struct sherd_pass {
     bool failed;    /* cannot become DONE any more */
     bool met_full;  /* the own store had no room for a shard: the rest is not fetched */
     uint32_t unresolved;
-    uint32_t
-        left_to_catch_up;  /* by a scan: keys that q voters hold, and the others have no room for */
+    /* By a scan: keys that q voters hold, and the others have no room for. */
+    uint32_t left_to_catch_up;
     uint32_t unverified;   /* values whose first k shards did not give their checksum */
     bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */
     uint32_t unverifiable; /* of the unresolved: nor did those of all holders, in a repair */

@@ -273,7 +273,9 @@ static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint
     do {
         const struct sim_op *o = call_and_wait(c, kind, key);
         outcome = o ? o->op.outcome : SHERD_OK;
-        if (outcome == SHERD_OK || (kind == HISTORY_GET && outcome == SHERD_NOT_FOUND)) return;
+        if (outcome == SHERD_OK ||
+            ((kind == HISTORY_GET || kind == HISTORY_REMOVE) && outcome == SHERD_NOT_FOUND))
+            return;
         if (kind == HISTORY_INCREMENT && outcome == SHERD_TOO_BIG && c->uploads) return;
         if (kind != HISTORY_SET && outcome == SHERD_LOST &&
             (c->lossy || sim_expiry_is_due(c, &o->op.found)))
@@ -371,6 +373,8 @@ static void stay_full(struct sim_cluster *c)
     while (!sim_is_partition_settled(c, sim_partition_of(c, 0), &why) && !c->world.failed &&
            c->world.now_us < until_us);
     if (c->world.now_us >= until_us) sim_fail(&c->world, "beside a full voter: %s", why);
+    for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
+        ask(c, HISTORY_REMOVE, key, c->world.now_us + FEW_US);
     c->node[full].full_until_us = 0;
     settle(c);
 }

@@ -283,7 +283,7 @@ struct sim_node {
     int64_t skew_ms;
     uint64_t frozen_until_us, full_until_us;
     bool cannot_write;   /* while it is full: not even what is due to the reserve, nor a map */
-    bool has_no_reserve; /* while it is full */
+    bool has_no_reserve; /* while it is full: for any shard */
     struct sherd_hlc clock;
     struct sim_sessions *sessions; /* NULL: numbers of messages are not looked at */
     struct sherd_partitions all;

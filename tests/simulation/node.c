@@ -191,7 +191,7 @@ static bool is_full(struct sim_node *n, const struct sherd_request *r,
     if (r->kind != SHERD_PREPARE && r->kind != SHERD_ABORT && r->kind != SHERD_PROMISE &&
         r->kind != SHERD_INSERT)
         return false;
-    if (n->has_no_reserve && n->full_until_us > c->world.now_us) return true;
+    if (n->has_no_reserve && n->full_until_us > c->world.now_us && r->shard.size != 0) return true;
     if (r->kind == SHERD_INSERT || sherd_request_may_use_reserve(r, record)) return false;
     if (n->full_until_us <= c->world.now_us && !sim_bad_luck(c, c->weather.full)) return false;
     c->counts->refused++;

@@ -149,6 +149,8 @@ static const struct row {
     {"update: ... and no room to finish it", SHERD_GOAL_UPDATE,
      "! R01=5c k M012=5cx A01 t R01=6c a k N01 X2 t f01 z",
      "r k m p c r k - np a - m - !.", SHERD_UNCERTAIN, 3},
+    {"update: refused by one that holds nothing", SHERD_GOAL_UPDATE,
+     "! R0=5c R1=- k V1 B02 t R0=5c R1=- k", "r - k np a - r - k m", SHERD_OUTCOME_COUNT, 7},
     {"update: of a lost value",        SHERD_GOAL_UPDATE, "! R01=5lc", "r !.", SHERD_LOST, 7},
     {"update: ... that has expired",   SHERD_GOAL_UPDATE, "! R01=5lce k", "r k np", SHERD_OUTCOME_COUNT, 7},
 
