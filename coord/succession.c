@@ -137,6 +137,7 @@ static void admit(const struct sherd_succession_env *env, uint16_t index,
                   struct sherd_succession *out)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t present = out->voters & ~slots_where(p, out->voters, env->out);
     uint32_t ready = 0, were_ready = 0;
 
     for (uint32_t rest = p->learners & ~out->fresh; rest != 0; rest &= rest - 1) {
@@ -146,10 +147,10 @@ static void admit(const struct sherd_succession_env *env, uint16_t index,
             were_ready |= sherd_slot(slot);
     }
     ready = slots_where(p, ready, env->alive);
-    /* They cannot be rebuilt again, and have all values but those that they missed. */
-    if (sherd_slots_count(out->voters | ready) < p->k)
-        ready |= slots_where(p, were_ready, env->alive);
-    if (sherd_slots_count(out->voters) >= p->k) {
+    were_ready = slots_where(p, were_ready, env->alive) & ~ready;
+    if (were_ready != 0 && sherd_slots_count(present | ready) < p->k) {
+        ready |= were_ready; /* they cannot be rebuilt again, and lack only what they missed */
+    } else if (sherd_slots_count(out->voters) >= p->k) {
         bool writable = is_writable(env, p), paced = writable ? env->paced : env->paced_urgent;
         if (env->sealing && writable) return;
         if (ready != out->learners || !paced) ready = slots_where(p, ready, env->done);

@@ -161,6 +161,8 @@ static struct row {
     {"... unless it takes that one to have k", 4, 2, 6, 3, "w0w1 ! e0 w2 P =VLLVVV3"},
     {"... which it does not, beside one that is rebuilt", 4, 2, 6, 3,
      "w0w1 ! e0 r1 w2 P =LVLVVV3"},
+    {"... or to have k that are not out", 4, 2, 6, 3,
+     "w0 ! e0 x4x5 +29000 - +1100 P =VVVV..3"},
     {"... it is waited for", 4, 2, 6, 3,
      "w0w1 ! e0 x0 +1100 w2 P =LL?VVV2 S +5000 - b0 S P =VLLVVV3"},
     {"... but not if it has forgotten it", 4, 2, 6, 1,
