@@ -136,9 +136,9 @@ static bool keep_page(struct stream *s, struct sherd_bytes body)
 static void on_page(void *context, const struct sherd_answer *a)
 {
     struct stream *s = context;
-    /* Who has yet to seal the epoch says nothing of it, and may stay behind for long. */
+    bool is_passed = a && a->epoch < s->listing->epoch && s->listing->options.passes_behind;
     bool refused = a && a->kind == SHERD_STALE && a->reason != SHERD_REASON_SESSION &&
-                   a->reason != SHERD_REASON_STRANGER && a->epoch >= s->listing->epoch;
+                   a->reason != SHERD_REASON_STRANGER && !is_passed;
 
     if (refused || (a && a->kind == SHERD_PAGE && a->epoch != s->listing->epoch))
         s->listing->is_stale = true;

@@ -25,6 +25,7 @@ struct sherd_listing_options {
     bool paced;                /* the owner says when pages are asked for */
     bool passes_late;          /* gives up who turns late, if the others do, or the slow might */
     bool passes_slow;          /* ... and does without the slow. After FAILED, try without this */
+    bool passes_behind;        /* who has not sealed the epoch counts as silent; else: STALE */
     uint32_t timeout_ms;       /* of a page; a voter that misses it counts as silent from then on */
 };
 

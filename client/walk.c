@@ -64,6 +64,7 @@ static int list_once(struct sherd_walk *w, uint16_t partition, bool is_first, bo
         .with_passed = true,
         .passes_late = true,
         .passes_slow = is_first && w->what == SHERD_LIST_KEYS, /* a lock may be on one node alone */
+        .passes_behind = w->what == SHERD_LIST_KEYS,
         .timeout_ms = w->client->timeout_ms,
     };
     struct sherd_listing *l = NULL;

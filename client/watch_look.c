@@ -97,6 +97,7 @@ static int begin(struct sherd_watch *w)
     struct sherd_listing_options options = {
         .prefix = {w->prefix, w->prefix_size},
         .passes_late = true,
+        .passes_behind = true,
         .timeout_ms = w->client->timeout_ms,
     };
     uint16_t part = next_part(w);

@@ -28,6 +28,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
                                             .since = since,
                                             .with_shards = kind == SHERD_PASS_REBUILD,
                                             .paced = true,
+                                            .passes_behind = kind == SHERD_PASS_REBUILD,
                                             .timeout_ms = PAGE_TIMEOUT_MS};
     struct sherd_pass_tools *tools = pass->tools;
     int slot = sherd_sealed_own_slot(sealed, partition), rc;

@@ -25,7 +25,7 @@ static void write_keys(struct fixture *f, int count)
 /* Of partition 0, which has several keys. */
 static struct sherd_listing *open_listing(struct fixture *f)
 {
-    const struct sherd_listing_options options = {.paced = true};
+    const struct sherd_listing_options options = {.paced = true, .passes_behind = true};
     struct sherd_listing *l = NULL;
 
     write_keys(f, 100);
@@ -127,6 +127,7 @@ static void a_node_that_is_behind_is_done_without(void **state)
     assert_int_equal(take_page(f, l), 2);
     assert_int_equal(sherd_slots_count(sherd_listing_heard(l)), 5);
     sherd_listing_close(l);
+    assert_int_equal(list_slots(f, 0x3f), SHERD_LISTING_STALE); /* for who needs them all */
 }
 
 /* The first `count` nodes are slow, for some seconds. */
