@@ -115,7 +115,7 @@ static inline bool sherd_engine_can_write(const struct sherd_engine *e,
 
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
         reachable += sherd_engine_is_reachable(e, p->node[sherd_slots_first(rest)]);
-    return reachable != 0 && reachable >= sherd_partition_quorum(p).q;
+    return !p->lost && reachable != 0 && reachable >= sherd_partition_quorum(p).q;
 }
 
 struct sherd_engine_stats {

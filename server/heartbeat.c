@@ -15,7 +15,7 @@ enum {
     ASK_FIRST_MS = 1000, /* after the start: by then the newest term is known */
     ASK_TIMEOUT_MS = 1000,
     STUCK_MS = 2000,
-    TURN_MS_MAX = 200, /* if more has passed, the whole process was stopped */
+    PASSED_MS_MAX = 200, /* between two turns; if more, the whole process was stopped */
 };
 
 static void heard_keeper(struct sherd_heartbeat *h)
@@ -106,7 +106,7 @@ static void watch_service(struct sherd_heartbeat *h, uint64_t passed_ms)
     if (ticks != h->ticks)
         h->stuck_ms = 0;
     else if (ticks != 0) /* it has begun */
-        h->stuck_ms += MIN(passed_ms, TURN_MS_MAX);
+        h->stuck_ms += MIN(passed_ms, PASSED_MS_MAX);
     h->ticks = ticks;
     if (is_stuck(h) && !was_stuck)
         log_warn("no request was served for %d s (does the disk hang?): this node counts as down",

@@ -222,11 +222,11 @@ static void judge_degraded(struct cli_health *h)
                  long_of(h->degraded), h->info.partitions, why);
 }
 
-/* A keeper that has just started has not heard those that answer here. */
 static void judge_quorums(struct cli_health *h)
 {
     uint64_t to_write = number(h->keeper, "without_quorum", "to_write");
 
+    if (number(h->keeper, NULL, "uptime_ms") < MISSED_MS) return; /* it may not have heard all */
     if (h->silent > 0 && to_write > 0)
         complain(h,
                  "%llu of %u partitions cannot be written, %llu of them not read either: the "
