@@ -211,7 +211,20 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
         pass->made++;
 }
 
-static void repair(struct sherd_pass *pass)
+/* Of a scan, for a value that q voters hold: if it makes no sense, no epoch need stay open. */
+static void on_repaired_beyond_q(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
+{
+    struct sherd_pass *pass = context;
+
+    if (outcome != SHERD_DAMAGED) {
+        on_repaired(pass, key, outcome);
+        return;
+    }
+    pass->repairing--;
+    pass->left_to_catch_up++;
+}
+
+static void start_repair(struct sherd_pass *pass, sherd_job_done *done)
 {
     const struct sherd_listed *listed = &pass->listed;
     struct sherd_jobs *jobs = pass->turn->jobs;
@@ -219,11 +232,13 @@ static void repair(struct sherd_pass *pass)
 
     for (uint16_t i = 0; i < listed->answers.count; i++)
         size = sherd_jobs_larger(size, &listed->answers.seen[i].meta);
-    if (sherd_jobs_start(jobs, SHERD_OP_REPAIR, listed->key, size, on_repaired, pass) == 0)
+    if (sherd_jobs_start(jobs, SHERD_OP_REPAIR, listed->key, size, done, pass) == 0)
         pass->repairing++;
     else
         pass->unresolved++;
 }
+
+static void repair(struct sherd_pass *pass) { start_repair(pass, on_repaired); }
 
 /* Keys */
 
@@ -327,6 +342,13 @@ static bool needs_repair(const struct sherd_pass *pass, const struct sherd_parti
     return a->overflow;
 }
 
+/* Whether the newest entry is committed at q voters, with their shards. */
+static bool is_held_by_q(const struct sherd_partition *p, const struct sherd_answers *a)
+{
+    return a->count > 0 && sherd_slots_count(p->voters & a->seen[0].committed &
+                                             a->seen[0].shards) >= sherd_partition_quorum(p).q;
+}
+
 static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
 {
     pass->keys++;
@@ -334,10 +356,13 @@ static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
     if (pass->kind == SHERD_PASS_SCAN)
         sherd_rate_take(&pass->tools->throttle.rate,
                         (uint64_t)SCAN_ENTRY_BYTES * sherd_slots_count(p->voters));
-    if (pass->kind == SHERD_PASS_REBUILD)
+    if (pass->kind == SHERD_PASS_REBUILD) {
         rebuild_key(pass, p);
-    else if (needs_repair(pass, p))
-        repair(pass);
+    } else if (needs_repair(pass, p)) {
+        bool may_stay = pass->kind == SHERD_PASS_SCAN && is_held_by_q(p, &pass->listed.answers);
+
+        start_repair(pass, may_stay ? on_repaired_beyond_q : on_repaired);
+    }
 }
 
 /* Whether what one key may need can be sent now. */

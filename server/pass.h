@@ -63,7 +63,7 @@ struct sherd_pass {
     bool failed;    /* cannot become DONE any more */
     bool met_full;  /* the own store had no room for a shard: the rest is not fetched */
     uint32_t unresolved;
-    /* By a scan: keys that q voters hold, and the others have no room for. */
+    /* By a scan: keys that q voters hold, and that the others cannot be given. */
     uint32_t left_to_catch_up;
     uint32_t unverified;   /* values whose first k shards did not give their checksum */
     bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */

@@ -201,6 +201,34 @@ static void what_a_scan_found_no_room_for_is_left_to_a_catch_up(void **state)
     expect_a_pass_after(w, 2000);
 }
 
+/* Two of three voters hold it. */
+static bool is_scanned_despite_nonsense(struct world *w, uint8_t k)
+{
+    struct sherd_partition *p = &w->sealed.map->partitions[0];
+
+    p->open[1] = p->open[0];
+    p->open_count = 2;
+    p->k = k;
+    p->m = SLOTS - k;
+    w->sealed.map->namespaces.list[0].k = p->k;
+    w->sealed.map->namespaces.list[0].m = p->m;
+    list_a_value(w);
+    turn(w, true);
+    fake_finish(w->engine, SHERD_DAMAGED);
+    turn(w, false);
+    return sherd_bit(w->sealed.report.scanned, 0);
+}
+
+static void nonsense_that_q_voters_hold_keeps_no_epoch_open(void **state)
+{
+    assert_true(is_scanned_despite_nonsense(*state, 1));
+}
+
+static void nonsense_that_fewer_hold_does(void **state)
+{
+    assert_false(is_scanned_despite_nonsense(*state, 2));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -210,6 +238,8 @@ int main(void)
         cmocka_unit_test(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
         TEST(what_a_scan_found_no_room_for_is_left_to_a_catch_up),
+        TEST(nonsense_that_q_voters_hold_keeps_no_epoch_open),
+        TEST(nonsense_that_fewer_hold_does),
         TEST(the_operator_can_end_that_rest),
         TEST(a_value_that_may_yet_be_verified_is_waited_for),
         TEST(a_value_that_cannot_be_verified_does_not_stop_a_rebuild),
