@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "coord/placement.h"
+#include "coord/succession.h"
 #include "coord/takeover.h"
 #include "server/keeper_parts.h"
 
@@ -112,6 +113,25 @@ static json_t *without_quorum_json(const struct sherd_keeper *k)
     return json_pack("{s:i,s:i}", "to_write", to_write, "to_read", to_read);
 }
 
+/* Whether it has a voter to spare by its code, and none by what its older epochs have left. */
+static bool is_worn(const struct sherd_membership *m, const struct sherd_partition *p)
+{
+    if (p->lost || p->open_count < 2 || sherd_slots_count(p->voters) <= p->k) return false;
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+        if (!sherd_succession_suffices(m, p, p->voters & ~sherd_slot(sherd_slots_first(rest))))
+            return true;
+    return false;
+}
+
+static unsigned count_worn(const struct sherd_membership *m)
+{
+    unsigned count = 0;
+
+    for (uint16_t i = 0; i < m->map->partition_count; i++)
+        count += is_worn(m, &m->map->partitions[i]);
+    return count;
+}
+
 static json_t *audits_json(const struct sherd_membership *m)
 {
     return json_pack("{s:i,s:i}", "wanted", sherd_membership_count_audits(m, SHERD_AUDIT_WANTED),
@@ -175,6 +195,7 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
     json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
     json_object_set_new(out, "partitions", partitions_json(map));
     json_object_set_new(out, "without_quorum", without_quorum_json(k));
+    json_object_set_new(out, "one_loss_from_lost", number(count_worn(&k->membership)));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
     json_object_set_new(out, "nodes", nodes_json(k));
     json_object_set_new(out, "counters", counters_json(k));

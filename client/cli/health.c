@@ -278,6 +278,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
     bool is_keeper_silent = s->conf.keeper[0] != '\0' && h->keeper == NULL;
+    uint64_t worn = number(h->keeper, NULL, "one_loss_from_lost");
 
     judge_keeper(h);
     judge_audits(h);
@@ -306,6 +307,11 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
         complain(h, "%u of %u partitions with a learner", info->learning, info->partitions);
     if (info->unclean > 0)
         complain(h, "%u of %u partitions unclean", info->unclean, info->partitions);
+    if (worn > 0)
+        complain(h,
+                 "%llu of %u partitions may be LOST if one more node loses its state: replace "
+                 "none, and restart none that keeps it in memory, until they are clean",
+                 long_of(worn), info->partitions);
     if (cli_health_live(h) < info->map_version)
         complain(h, "map %llu is not live yet", long_of(info->map_version));
 }

@@ -17,3 +17,13 @@ echo '== status says what cannot be done'
 status_says '[1-9][0-9]* of 320 partitions cannot be written, 0 of them not read'
 node kill 3
 status_says 'cannot be written, [1-9][0-9]* of them not read'
+
+echo '== ... and what one more loss would cost'
+stop_servers --purge
+cluster=
+cluster_up --nodes 3 --code 1+2 --recovery-rate 1
+head -c 50000 /dev/urandom >"$work/value"
+for key in $(seq 40); do expect 0 sherd set "$key" --file "$work/value" --timeout 30000; done
+node wipe 2
+node start 2
+status_says 'of 256 partitions may be LOST if one more node loses its state'
