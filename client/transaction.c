@@ -420,13 +420,16 @@ static uint16_t home_of(const struct sherd_map *map, struct sherd_ballot id)
 static struct sherd_ballot choose_id(struct sherd_engine *e)
 {
     const struct sherd_map *map = sherd_engine_map(e);
-    struct sherd_ballot id;
-    unsigned drawn = 0;
+    struct sherd_ballot best = sherd_engine_new_transaction_id(e);
 
-    do
-        id = sherd_engine_new_transaction_id(e);
-    while (!sherd_engine_can_write(e, &map->partitions[home_of(map, id)]) && ++drawn < IDS_MAX);
-    return id;
+    for (int i = 1; i < IDS_MAX; i++) {
+        if (sherd_engine_can_write(e, &map->partitions[home_of(map, best)])) break;
+        struct sherd_ballot id = sherd_engine_new_transaction_id(e);
+
+        if (!map->partitions[home_of(map, id)].lost)
+            best = id; /* a new client reaches nobody yet */
+    }
+    return best;
 }
 
 /* If it cannot begin, the phase stays DONE. */
