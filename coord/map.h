@@ -176,17 +176,6 @@ static inline bool sherd_map_is_same_life(const struct sherd_map *map, uint16_t 
            slot_incarnation >= map->nodes[node].since;
 }
 
-/* Whether some voter of an open epoch has lost its state or its slot since. Such losses add up
- * until a scan closes that epoch (PROTOCOL 7.4). */
-static inline bool sherd_partition_has_losses(const struct sherd_partition *p)
-{
-    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++)
-        for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1)
-            if (x->incarnation[sherd_slots_first(rest)] != p->incarnation[sherd_slots_first(rest)])
-                return true;
-    return false;
-}
-
 /* Clean: no older epoch is open and no slot is learning (PROTOCOL 7.4, 7.6). */
 static inline bool sherd_partition_is_clean(const struct sherd_partition *p)
 {

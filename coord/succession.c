@@ -336,9 +336,6 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
     const struct sherd_map *map = env->m->map;
     uint8_t n = sherd_partition_slots(&map->partitions[index]);
     uint32_t vacant = sherd_slots_below(n) & ~(out->voters | out->learners);
-    /* Losses wait for a scan, and that for all learners. */
-    const bool *usable =
-        sherd_partition_has_losses(&map->partitions[index]) ? env->roomy : env->alive;
     uint16_t taken[SHERD_SLOTS_MAX];
 
     for (uint8_t slot = 0; slot < n; slot++)
@@ -349,9 +346,9 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
             uint16_t node = out->node[slot];
 
             if (spares)
-                node =
-                    sherd_placement_replace(map->nodes, map->node_count, usable, index, n, taken);
-            if (node == SHERD_NO_NODE || !usable[node] || is_taken(taken, n, node)) continue;
+                node = sherd_placement_replace(map->nodes, map->node_count, env->alive, index, n,
+                                               taken);
+            if (node == SHERD_NO_NODE || !env->alive[node] || is_taken(taken, n, node)) continue;
             taken[slot] = out->node[slot] = node;
             out->learners |= sherd_slot(slot);
             out->fresh |= sherd_slot(slot);
@@ -359,21 +356,6 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
         }
     }
     replace_full(env, index, taken, out);
-}
-
-/* Learners that are full, and that no spare replaces, leave until a scan has closed the epochs with
- * losses; then they try again. */
-static void make_way_for_scan(const struct sherd_succession_env *env, uint16_t index,
-                              struct sherd_succession *out)
-{
-    const struct sherd_partition *p = &env->m->map->partitions[index];
-
-    if (out->learners == 0 || out->fresh != 0 || !sherd_partition_has_losses(p)) return;
-    for (uint32_t rest = out->learners; rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        if (!env->full[p->node[slot]] || is_rebuilt(env->m, index, slot)) return;
-    }
-    out->learners = 0;
 }
 
 static bool has_new_holders(const struct sherd_partition *p, const struct sherd_succession *s)
@@ -536,7 +518,6 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
     struct sherd_succession filled = *out;
     fill(env, index, &filled);
     if (has_room(m->map, p, filled.voters, filled.learners)) *out = filled;
-    make_way_for_scan(env, index, out);
     if (has_new_holders(p, out)) fit(env, p, out);
     out->epoch = has_new_holders(p, out);
     out->clean = !out->epoch && out->fresh == 0 && awaits_scan(m->map, p) &&

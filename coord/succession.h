@@ -12,7 +12,6 @@
  *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
  *   many leave that a value might go with them, only after an audit (audit.h).
  * - fill: a vacant slot goes back to its node, or to a spare one, as learner.
- * - make way: learners that stay full leave, if that lets a scan close epochs with losses.
  * - clean: a scanned partition forgets its older epochs.
  *
  * A partition that is live changes its epoch only when enough nodes are heard to make the new one

@@ -23,7 +23,6 @@
 
 enum {
     BOOT_US = 5 * SIM_SECOND,
-    BRIEF_VACATE_MS = 4000, /* to wait for a longer one would cost many schedules */
     SETTLE_US = 60 * SIM_SECOND,
     LOOK_US = 250 * SIM_MS,
     LAST_CALL_US = 2 * SIM_SECOND,
@@ -354,32 +353,29 @@ static void fail_in_turn(struct sim_cluster *c)
     settle(c);
 }
 
-/* A node that stays full misses values, as voter or as learner. It must not keep older epochs open
- * for that: the losses of state in them would add up (PROTOCOL 7.6). */
+/* A voter that stays full misses values, and must not keep older epochs open for that: the losses
+ * of state in them would add up (PROTOCOL 7.6). */
 static void stay_full(struct sim_cluster *c)
 {
-    uint16_t index = sim_partition_of(c, 0);
-    const struct sherd_partition *p = &c->keeper.file->map->partitions[index];
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
     uint8_t full = (uint8_t)p->node[sim_below(&c->world, sherd_partition_slots(p) - 1u) + 1];
-    bool is_learner = c->vacate_ms <= BRIEF_VACATE_MS && sim_below(&c->world, 2) == 0;
     uint64_t until_us;
+    const char *why = "";
 
     if (c->config.code.m < 2 || c->partitions != c->default_partitions) return;
-    c->is_staged = true;
     sim_faults_fill_for_good(c, full);
     ask_few(c);
     run_for(c, SIM_SECOND);
-    sim_faults_forget(c, is_learner ? full : (uint8_t)p->node[0], index);
-    run_for(c, SIM_SECOND);
+    sim_faults_forget(c, (uint8_t)p->node[0], sim_partition_of(c, 0));
     until_us = c->world.now_us + SETTLE_US;
-    while (sherd_partition_has_losses(&c->keeper.file->map->partitions[index]) &&
-           !c->world.failed && c->world.now_us < until_us)
+    do
         run_for(c, LOOK_US);
-    if (c->world.now_us >= until_us) sim_fail(&c->world, "beside a full node an epoch stays open");
+    while (!sim_is_partition_settled(c, sim_partition_of(c, 0), &why) && !c->world.failed &&
+           c->world.now_us < until_us);
+    if (c->world.now_us >= until_us) sim_fail(&c->world, "beside a full voter: %s", why);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
         ask(c, HISTORY_REMOVE, key, c->world.now_us + FEW_US);
     c->node[full].full_until_us = 0;
-    c->is_staged = false;
     settle(c);
 }
 

@@ -176,14 +176,10 @@ static bool refuses_changes(const struct sim_node *n)
     return n->cannot_write && n->full_until_us > n->cluster->world.now_us;
 }
 
-/* Some lives always say so: a learner is rarely full for long enough to be replaced. Not in
- * the scene in which one node is. */
+/* Some lives always say so: a learner is rarely full for long enough to be replaced. */
 static bool says_full(const struct sim_node *n)
 {
-    const struct sim_cluster *c = n->cluster;
-
-    return n->full_until_us > c->world.now_us ||
-           (n->incarnation % 3 == 0 && !(c->calm && c->is_staged));
+    return n->full_until_us > n->cluster->world.now_us || n->incarnation % 3 == 0;
 }
 
 static bool is_full(struct sim_node *n, const struct sherd_request *r,
