@@ -113,10 +113,15 @@ static json_t *without_quorum_json(const struct sherd_keeper *k)
     return json_pack("{s:i,s:i}", "to_write", to_write, "to_read", to_read);
 }
 
-/* Whether it has a voter to spare by its code, and none by what its older epochs have left. */
-static bool is_worn(const struct sherd_membership *m, const struct sherd_partition *p)
+/* Whether a partition of a store, after what it has lost already, has a voter that it cannot spare.
+ */
+static bool is_worn(const struct sherd_membership *m, uint16_t index)
 {
-    if (p->lost || p->open_count < 2 || sherd_slots_count(p->voters) <= p->k) return false;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
+
+    if (p->k == 0 || p->lost || !ns || ns->kind == SHERD_CACHE) return false;
+    if (p->open_count < 2 && p->voters == sherd_slots_below(sherd_partition_slots(p))) return false;
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
         if (!sherd_succession_suffices(m, p, p->voters & ~sherd_slot(sherd_slots_first(rest))))
             return true;
@@ -127,8 +132,8 @@ static unsigned count_worn(const struct sherd_membership *m)
 {
     unsigned count = 0;
 
-    for (uint16_t i = 0; i < m->map->partition_count; i++)
-        count += is_worn(m, &m->map->partitions[i]);
+    for (uint16_t i = 0; i < m->map->partition_count && m->map->version != 0; i++)
+        count += is_worn(m, i);
     return count;
 }
 

@@ -310,7 +310,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
     if (worn > 0)
         complain(h,
                  "%llu of %u partitions may be LOST if one more node loses its state: replace "
-                 "none, and restart none that keeps it in memory, until they are clean",
+                 "none, and restart none that keeps it in memory, until they are whole",
                  long_of(worn), info->partitions);
     if (cli_health_live(h) < info->map_version)
         complain(h, "map %llu is not live yet", long_of(info->map_version));
