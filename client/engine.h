@@ -107,7 +107,7 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected and was not late lately. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
-/* Whether a write quorum of the voters is: else a write there would only wait. */
+/* Whether the partition is not lost, and a write quorum of its voters is reachable. */
 static inline bool sherd_engine_can_write(const struct sherd_engine *e,
                                           const struct sherd_partition *p)
 {
