@@ -29,6 +29,7 @@ add_library(sherd_coord OBJECT
   partition.c
   placement.c
   reader.c
+  rebuild.c
   seal.c
   succession.c
   takeover.c

@@ -7,6 +7,7 @@
 
 #include "client/pieces.h"
 #include "coord/assert.h"
+#include "coord/rebuild.h"
 
 enum {
     KEYS_A_TURN = 512,
@@ -272,38 +273,15 @@ static void give_own(struct sherd_pass *pass, const struct sherd_seen *seen)
     insert_own(pass, seen, (struct sherd_bytes){NULL, 0});
 }
 
-/* What is undecided in this epoch goes to the learner too, and is its writer's affair, or the
- * sweep's; interfering here would only disturb a writer. */
-static bool is_in_flight(const struct sherd_partition *p, const struct sherd_seen *seen)
-{
-    return seen->committed == 0 && seen->ballot.epoch == p->epoch;
-}
-
-static void drop_in_flight(const struct sherd_partition *p, struct sherd_answers *a)
-{
-    uint16_t kept = 0;
-
-    for (uint16_t i = 0; i < a->count; i++)
-        if (!is_in_flight(p, &a->seen[i])) a->seen[kept++] = a->seen[i];
-    a->count = kept;
-}
-
-/* What stands above a complete value does no harm: it is in flight, or from an older epoch in which
- * no votes are cast any more. */
 static void rebuild_key(struct sherd_pass *pass, const struct sherd_partition *p)
 {
-    struct sherd_answers *answers = &pass->listed.answers;
-    struct sherd_choice choice;
+    const struct sherd_seen *complete = NULL;
 
-    sherd_choose(p, answers, pass->turn->wall_ms, &choice);
-    if (choice.seen && is_in_flight(p, choice.seen)) {
-        drop_in_flight(p, answers);
-        sherd_choose(p, answers, pass->turn->wall_ms, &choice);
+    switch (sherd_rebuild_need_of(p, &pass->listed.answers, pass->turn->wall_ms, &complete)) {
+    case SHERD_REBUILD_NOTHING: break;
+    case SHERD_REBUILD_SHARD: give_own(pass, complete); break;
+    case SHERD_REBUILD_REPAIR: repair(pass); break;
     }
-    if (choice.verdict != SHERD_CHOICE_COMPLETE)
-        repair(pass);
-    else if (choice.seen)
-        give_own(pass, choice.seen);
 }
 
 /* One committed by a live writer just now: the COMMITs, and what their masks call for, may still be

@@ -167,6 +167,8 @@ struct sim_cell {
     struct sherd_record record;
     bool repair; /* on the repair list */
     uint64_t repair_at_us;
+    struct sherd_answers listed; /* by the voters, if the job has it as `shown` */
+    struct sherd_seen seen[SHERD_SEEN_MAX];
     uint8_t room[SHERD_ENTRIES_MAX + 1][SIM_VALUE_BYTES_MAX];
 };
 
@@ -260,11 +262,11 @@ struct sim_forget {
 
 /* Rebuild or scan of one partition, by one daemon. */
 struct sim_job {
-    bool active, scan, failed;
+    bool active, scan;
     uint32_t epoch, incarnation;
     uint64_t id, give_up_us;
     uint32_t asked, listed; /* slots */
-    uint32_t keys;          /* still to do */
+    uint32_t shown, keys;   /* that some page had; still to do */
     bool running;           /* an operation is */
 };
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "coord/rebuild.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/load.h"
@@ -138,6 +139,25 @@ static void start_job(struct sim_node *n, uint16_t index, bool scan)
     }
 }
 
+/* As server/pass.c, but a learner gets its shard by a repair. */
+static void choose_keys(struct sim_node *n, uint16_t index)
+{
+    struct sim_job *job = &n->jobs[index];
+    uint64_t wall_ms = sim_wall_ms(n->cluster, n->skew_ms);
+
+    for (uint32_t rest = job->shown; rest != 0; rest &= rest - 1) {
+        uint8_t key = (uint8_t)__builtin_ctz(rest);
+        struct sherd_answers *listed = &n->cells[key].listed;
+        const struct sherd_seen *complete = NULL;
+        enum sherd_rebuild_need need = SHERD_REBUILD_REPAIR;
+
+        listed->heard = job->listed;
+        if (!job->scan)
+            need = sherd_rebuild_need_of(partition_of(n, index), listed, wall_ms, &complete);
+        if (need != SHERD_REBUILD_NOTHING) job->keys |= UINT32_C(1) << key;
+    }
+}
+
 /* All lists came, or the rest will not. */
 static void begin_keys(struct sim_node *n, uint16_t index)
 {
@@ -147,7 +167,7 @@ static void begin_keys(struct sim_node *n, uint16_t index)
         job->active = false;
         return;
     }
-    job->keys = job->asked >> 16;
+    choose_keys(n, index);
     go_on(n, index);
 }
 
@@ -155,15 +175,22 @@ static void on_page(struct sim_node *n, uint16_t index, const struct sherd_answe
 {
     struct sim_job *job = &n->jobs[index];
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
-    struct sherd_bytes key;
+    struct sherd_bytes name;
     uint8_t count = 0;
     size_t at = 0;
 
     if (a->kind != SHERD_PAGE || a->epoch != job->epoch || job->keys || job->running) return;
+    if (sherd_slots_has(job->listed, a->slot)) return;
     job->listed |= sherd_slot(a->slot);
-    while (sherd_wire_next_item(a->body, &at, &key, entries, &count) == 0)
-        job->asked |= UINT32_C(1) << (16 + sim_key_of(n->cluster, key));
-    if ((job->asked & UINT16_MAX & ~job->listed) == 0) begin_keys(n, index);
+    while (sherd_wire_next_item(a->body, &at, &name, entries, &count) == 0) {
+        int key = sim_key_of(n->cluster, name);
+        struct sim_cell *cell = &n->cells[key];
+
+        if (!(job->shown >> key & 1)) cell->listed = sherd_answers_in(cell->seen, SHERD_SEEN_MAX);
+        job->shown |= UINT32_C(1) << key;
+        sherd_answers_add(&cell->listed, a->slot, entries, count);
+    }
+    if ((job->asked & ~job->listed) == 0) begin_keys(n, index);
 }
 
 /* ---- tombstones that may go (PROTOCOL 8) ---- */

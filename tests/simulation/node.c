@@ -12,7 +12,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/story.h"
 
-enum { TICK_US = 100 * SIM_MS, PAGE_BYTES = 1024 };
+enum { TICK_US = 100 * SIM_MS, PAGE_BYTES = SIM_MESSAGE_BYTES_MAX - 1024 };
 
 static bool bit_of(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 8 & 1; }
 
@@ -319,6 +319,22 @@ static void seal(struct sim_node *n, struct sherd_bytes body)
     sim_node_report(n);
 }
 
+/* Without shards. False: what it shows cannot be marked as shown. */
+static bool list_key(struct sim_node *n, uint8_t key, struct sherd_writer_buffer *page)
+{
+    struct sherd_record record;
+    int rc = 0;
+
+    copy_record(&record, &n->cells[key].record);
+    if (sherd_record_show(&record) != 0 && refuses_changes(n)) return false;
+    sherd_record_show(&n->cells[key].record);
+    for (uint8_t i = 0; i < record.count; i++)
+        record.entries[i].shard = (struct sherd_bytes){NULL, 0};
+    rc = sherd_wire_put_item(page, sim_key_bytes(n->cluster, key), record.entries, record.count);
+    SHERD_ASSERT(rc == 0);
+    return true;
+}
+
 static void list(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
                  const struct sherd_request *r)
 {
@@ -328,10 +344,8 @@ static void list(struct sim_node *n, uint8_t from, const struct sherd_envelope *
     struct sim_cluster *c = n->cluster;
 
     for (uint8_t key = 0; key < c->names; key++) {
-        struct sherd_bytes text = sim_key_bytes(c, key);
         if (sim_partition_of(c, key) != r->partition || n->cells[key].record.count == 0) continue;
-        int rc = sherd_wire_put_item(&page, text, NULL, 0);
-        SHERD_ASSERT(rc == 0);
+        if (!list_key(n, key, &page)) return;
     }
     a.epoch = n->states[r->partition].epoch;
     a.body = (struct sherd_bytes){page.data, page.size};

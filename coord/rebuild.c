@@ -1,0 +1,35 @@
+#include "coord/rebuild.h"
+
+/* What is undecided in this epoch goes to the learner too, and is its writer's affair, or the
+ * sweep's; interfering here would only disturb a writer. */
+static bool is_in_flight(const struct sherd_partition *p, const struct sherd_seen *seen)
+{
+    return seen->committed == 0 && seen->ballot.epoch == p->epoch;
+}
+
+static void drop_in_flight(const struct sherd_partition *p, struct sherd_answers *a)
+{
+    uint16_t kept = 0;
+
+    for (uint16_t i = 0; i < a->count; i++)
+        if (!is_in_flight(p, &a->seen[i])) a->seen[kept++] = a->seen[i];
+    a->count = kept;
+}
+
+/* What stands above a complete value does no harm: it is in flight, or from an older epoch in which
+ * no votes are cast any more. */
+enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
+                                              struct sherd_answers *a, uint64_t wall_ms,
+                                              const struct sherd_seen **complete)
+{
+    struct sherd_choice choice;
+
+    sherd_choose(p, a, wall_ms, &choice);
+    if (choice.seen && is_in_flight(p, choice.seen)) {
+        drop_in_flight(p, a);
+        sherd_choose(p, a, wall_ms, &choice);
+    }
+    if (choice.verdict != SHERD_CHOICE_COMPLETE) return SHERD_REBUILD_REPAIR;
+    *complete = choice.seen;
+    return choice.seen ? SHERD_REBUILD_SHARD : SHERD_REBUILD_NOTHING;
+}

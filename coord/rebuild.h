@@ -1,0 +1,19 @@
+/* rebuild.h - what a learner does about one key that the voters have listed (PROTOCOL 7.5). Pure.
+ */
+#ifndef SHERD_COORD_REBUILD_H
+#define SHERD_COORD_REBUILD_H
+
+#include "coord/choose.h"
+
+enum sherd_rebuild_need {
+    SHERD_REBUILD_NOTHING,
+    SHERD_REBUILD_SHARD,  /* its own, of the complete value */
+    SHERD_REBUILD_REPAIR, /* the key is in doubt */
+};
+
+/* May take ballots out of `a`. *complete: for SHERD_REBUILD_SHARD, the value; points into `a`. */
+enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
+                                              struct sherd_answers *a, uint64_t wall_ms,
+                                              const struct sherd_seen **complete);
+
+#endif
