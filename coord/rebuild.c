@@ -16,6 +16,15 @@ static void drop_in_flight(const struct sherd_partition *p, struct sherd_answers
     a->count = kept;
 }
 
+/* The Finish of an interrupted write may need the learner's vote, as beside a full voter. Readers
+ * find that write by the voters of its own epoch. Not so a plain set, which a transaction's write
+ * must hold up (PROTOCOL 6.1). */
+static bool can_wait(const struct sherd_answers *a, const struct sherd_choice *choice)
+{
+    return choice->verdict == SHERD_CHOICE_POSSIBLE && !sherd_seen_is_provisional(choice->seen) &&
+           !a->overflow;
+}
+
 /* What stands above a complete value does no harm: it is in flight, or from an older epoch in which
  * no votes are cast any more. */
 enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
@@ -29,6 +38,7 @@ enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
         drop_in_flight(p, a);
         sherd_choose(p, a, wall_ms, &choice);
     }
+    if (can_wait(a, &choice)) return SHERD_REBUILD_TRY;
     if (choice.verdict != SHERD_CHOICE_COMPLETE) return SHERD_REBUILD_REPAIR;
     *complete = choice.seen;
     return choice.seen ? SHERD_REBUILD_SHARD : SHERD_REBUILD_NOTHING;

@@ -9,6 +9,7 @@ enum sherd_rebuild_need {
     SHERD_REBUILD_NOTHING,
     SHERD_REBUILD_SHARD,  /* its own, of the complete value */
     SHERD_REBUILD_REPAIR, /* the key is in doubt */
+    SHERD_REBUILD_TRY,    /* likewise, but the learner may vote even if that repair fails */
 };
 
 /* May take ballots out of `a`. *complete: for SHERD_REBUILD_SHARD, the value; points into `a`. */

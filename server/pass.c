@@ -225,6 +225,16 @@ static void on_repaired_beyond_q(void *context, struct sherd_bytes key, enum she
     pass->left_to_catch_up++;
 }
 
+/* If it failed, the key is left to the sweep, and to the scan. */
+static void on_tried(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
+{
+    struct sherd_pass *pass = context;
+
+    (void)key;
+    pass->repairing--;
+    if (outcome == SHERD_OK) pass->made++;
+}
+
 static void start_repair(struct sherd_pass *pass, sherd_job_done *done)
 {
     const struct sherd_listed *listed = &pass->listed;
@@ -281,6 +291,7 @@ static void rebuild_key(struct sherd_pass *pass, const struct sherd_partition *p
     case SHERD_REBUILD_NOTHING: break;
     case SHERD_REBUILD_SHARD: give_own(pass, complete); break;
     case SHERD_REBUILD_REPAIR: repair(pass); break;
+    case SHERD_REBUILD_TRY: start_repair(pass, on_tried); break;
     }
 }
 

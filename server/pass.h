@@ -9,8 +9,8 @@
  * CATCH_UP  the same, for this node's sake: it was away, or was asked to look
  *
  * What is in doubt becomes a REPAIR operation, which finishes what is undecided. A pass is DONE
- * only if nothing was left in doubt; otherwise AGAIN: the owner repeats it later. What was inserted
- * stays, so that a repeated pass finds it held. */
+ * only if nothing was left in doubt, but what coord/rebuild.h allows; otherwise AGAIN: the owner
+ * repeats it later. What was inserted stays, so that a repeated pass finds it held. */
 #ifndef SHERD_SERVER_PASS_H
 #define SHERD_SERVER_PASS_H
 

@@ -353,8 +353,15 @@ static void fail_in_turn(struct sim_cluster *c)
     settle(c);
 }
 
+/* Its PREPAREs arrive, and no COMMIT does. */
+static void interrupt_write(struct sim_cluster *c, uint8_t key)
+{
+    sim_load_ask(&c->client[0], HISTORY_SET, key, LAST_CALL_US);
+    sim_faults_restart_client(&c->client[0]);
+}
+
 /* A voter that stays full misses values, and must not keep older epochs open for that: the losses
- * of state in them would add up (PROTOCOL 7.6). */
+ * of state in them would add up (PROTOCOL 7.6). Nor must a Finish that needs it stop a rebuild. */
 static void stay_full(struct sim_cluster *c)
 {
     const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
@@ -366,6 +373,7 @@ static void stay_full(struct sim_cluster *c)
     sim_faults_fill_for_good(c, full);
     ask_few(c);
     run_for(c, SIM_SECOND);
+    if (sim_below(&c->world, 2) == 0) interrupt_write(c, 0);
     sim_faults_forget(c, (uint8_t)p->node[0], sim_partition_of(c, 0));
     until_us = c->world.now_us + SETTLE_US;
     do

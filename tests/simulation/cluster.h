@@ -267,6 +267,7 @@ struct sim_job {
     uint64_t id, give_up_us;
     uint32_t asked, listed; /* slots */
     uint32_t shown, keys;   /* that some page had; still to do */
+    uint32_t tries;         /* keys whose repair may fail */
     bool running;           /* an operation is */
 };
 

@@ -76,6 +76,7 @@ static bool is_key_done(const struct sim_op *o, const struct sim_node *n, uint16
 
     if (!o->op.partition || o->op.partition->epoch != job->epoch) return false;
     if (o->op.outcome == SHERD_OK || (job->scan && o->op.outcome == SHERD_FULL)) return true;
+    if (job->tries >> o->key & 1) return true;
     return !job->scan && sherd_slots_has(o->op.held, mine->slot);
 }
 
@@ -155,6 +156,7 @@ static void choose_keys(struct sim_node *n, uint16_t index)
         if (!job->scan)
             need = sherd_rebuild_need_of(partition_of(n, index), listed, wall_ms, &complete);
         if (need != SHERD_REBUILD_NOTHING) job->keys |= UINT32_C(1) << key;
+        if (need == SHERD_REBUILD_TRY) job->tries |= UINT32_C(1) << key;
     }
 }
 

@@ -330,17 +330,30 @@ static void start_client(void *context, uint64_t argument)
 }
 
 /* Its calls stay open for ever. */
-static void kill_client(struct sim_cluster *c)
+static void end_client(struct sim_client *cl)
 {
-    struct sim_client *cl = &c->client[sim_below(&c->world, c->clients)];
+    struct sim_cluster *c = cl->cluster;
 
-    if (!cl->up) return;
     sim_trace(&c->world, "%s dies", sim_who(cl->address).text);
     c->counts->died++;
     for (struct sim_op *o = cl->ops; o; o = o->next)
         if (o->call && o->kind == HISTORY_GET) history_remove(o->call);
     sim_client_stop(cl);
+}
+
+static void kill_client(struct sim_cluster *c)
+{
+    struct sim_client *cl = &c->client[sim_below(&c->world, c->clients)];
+
+    if (!cl->up) return;
+    end_client(cl);
     sim_after(&c->world, duration(c), start_client, cl, 0);
+}
+
+void sim_faults_restart_client(struct sim_client *cl)
+{
+    end_client(cl);
+    sim_client_start(cl);
 }
 
 static void start_keeper(void *context, uint64_t argument)

@@ -16,6 +16,8 @@ void sim_faults_return(struct sim_cluster *c);
 bool sim_faults_lose_many(struct sim_cluster *c);
 /* A node forgets a partition, whatever the weather allows. */
 void sim_faults_forget(struct sim_cluster *c, uint8_t node, uint16_t partition);
+/* It dies, and another takes its place at once. */
+void sim_faults_restart_client(struct sim_client *cl);
 /* Until its `full_until_us` is set to 0. */
 void sim_faults_fill_for_good(struct sim_cluster *c, uint8_t node);
 /* The operator removes the store of a node whose map the keeper's does not come from. */

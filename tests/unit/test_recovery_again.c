@@ -185,6 +185,36 @@ static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state
     assert_int_equal(fake_op_count(w->engine), 2);
 }
 
+/* The two voters hold a write of the epoch before, and its repair fails. */
+static bool is_rebuilt_despite_undecided(struct world *w, uint8_t flags)
+{
+    struct sherd_partition *p = &w->sealed.map->partitions[0];
+    struct sherd_seen *seen = &w->engine->listed[0].seen[0];
+
+    make_learner(w, 0);
+    w->sealed.report.live = w->engine->epoch = p->epoch = 2;
+    p->open_count = 2;
+    p->open[1] = p->open[0];
+    p->open[1].epoch = p->epoch;
+    p->open[1].voters = p->voters;
+    list_a_value(w);
+    seen->committed = 0;
+    seen->meta.flags = flags;
+    turn(w, true);
+    fail_the_repair(w);
+    return sherd_bit(w->sealed.report.rebuilt, 0);
+}
+
+static void a_write_that_cannot_be_finished_does_not_stop_a_rebuild(void **state)
+{
+    assert_true(is_rebuilt_despite_undecided(*state, 0));
+}
+
+static void that_of_a_transaction_does(void **state)
+{
+    assert_false(is_rebuilt_despite_undecided(*state, SHERD_META_PROVISIONAL));
+}
+
 static void what_a_scan_found_no_room_for_is_left_to_a_catch_up(void **state)
 {
     struct world *w = *state;
@@ -241,6 +271,8 @@ int main(void)
         TEST(nonsense_that_q_voters_hold_keeps_no_epoch_open),
         TEST(nonsense_that_fewer_hold_does),
         TEST(the_operator_can_end_that_rest),
+        TEST(a_write_that_cannot_be_finished_does_not_stop_a_rebuild),
+        TEST(that_of_a_transaction_does),
         TEST(a_value_that_may_yet_be_verified_is_waited_for),
         TEST(a_value_that_cannot_be_verified_does_not_stop_a_rebuild),
     };
