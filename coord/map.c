@@ -24,6 +24,25 @@ void sherd_map_begin(struct sherd_map *map, uint8_t k, uint8_t m, uint16_t parti
     }
 }
 
+/* Whether somebody votes who did not in the oldest open epoch, or not with this memory. */
+static bool has_admitted(const struct sherd_partition *p)
+{
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        if (p->open[0].incarnation[slot] != p->incarnation[slot]) return true;
+    }
+    return false;
+}
+
+/* A scan follows the admission of learners anyway. But they may never be done, so it does not wait
+ * for them where it lets the partition bear more losses. */
+bool sherd_partition_needs_scan(const struct sherd_partition *p)
+{
+    bool takes_more_than_k = sherd_quorum_of(sherd_partition_slots(p), p->k).r > p->k;
+
+    return p->open_count > 1 && (p->learners == 0 || takes_more_than_k || has_admitted(p));
+}
+
 bool sherd_map_is_needed(const struct sherd_map *map, uint32_t term, uint64_t version)
 {
     if (map->version <= version) return false;

@@ -176,6 +176,9 @@ static inline bool sherd_map_is_same_life(const struct sherd_map *map, uint16_t 
            slot_incarnation >= map->nodes[node].since;
 }
 
+/* Whether older epochs are open, and it is time for the scan that closes them (PROTOCOL 7.6). */
+bool sherd_partition_needs_scan(const struct sherd_partition *p);
+
 /* Clean: no older epoch is open and no slot is learning (PROTOCOL 7.4, 7.6). */
 static inline bool sherd_partition_is_clean(const struct sherd_partition *p)
 {

@@ -31,10 +31,9 @@ static bool is_rebuilt(const struct sherd_membership *m, uint16_t index, uint8_t
     return reports(m, index, slot, m->members[node].rebuilt);
 }
 
-/* A partition that a scan would make clean. */
 static bool awaits_scan(const struct sherd_map *map, const struct sherd_partition *p)
 {
-    return p->open_count > 1 && p->learners == 0 && !p->lost && p->epoch <= map->live;
+    return sherd_partition_needs_scan(p) && !p->lost && p->epoch <= map->live;
 }
 
 /* The scanner is the holder of the lowest voter slot. */

@@ -127,7 +127,7 @@ static bool wants_scan(const struct sherd_sealed *sealed, uint16_t index, int sl
 {
     const struct sherd_partition *p = &sealed->map->partitions[index];
 
-    return p->open_count > 1 && p->learners == 0 && sherd_slots_first(p->voters) == slot &&
+    return sherd_partition_needs_scan(p) && sherd_slots_first(p->voters) == slot &&
            !sherd_bit(sealed->report.scanned, index);
 }
 

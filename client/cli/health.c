@@ -198,7 +198,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     complain_count(h, i, node->learning, "partition", "to be rebuilt");
     complain_count(h, i, node->sealing, "partition", "to get a new epoch");
     if (node->learning == 0 && node->kept == 0)
-        complain_count(h, i, node->unclean, "partition", "with an older epoch open");
+        complain_count(h, i, node->unclean, "partition", "with a learner, or an older epoch open");
     complain_count(h, i, node->repairs, "repair", "to be done, of keys or whole partitions");
     complain_count(h, i, node->rescans, "partition", "to be looked through for repairs");
     if (node->fault != NULL)

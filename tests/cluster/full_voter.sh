@@ -4,10 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 
 cluster_up --nodes 6 --code 4+2
-sed -i '/^max_memory/d' "$cluster/node-5.conf"
-echo 'max_memory = "64MiB"' >>"$cluster/node-5.conf"
-node kill 5
-node start 5
+restart_with_memory 5 64MiB
 expect 0 sherd status --wait 60
 until_it_prints '6 of 6 shards held' sherd set key precious --timeout 30000
 head -c 1000000 /dev/urandom >"$work/value"
@@ -15,11 +12,7 @@ for i in $(seq 300); do expect 0 sherd set "key$i" --file "$work/value" --timeou
 prints '5 of 6 shards held'
 
 for lost in 1 2 3 4 0; do
-    echo "== node $lost"
-    node wipe $lost
-    : >"$cluster/node-$lost.log"
-    node start $lost
-    file_says "$cluster/node-$lost.log" 'rebuild: '
+    replace_node $lost
     status_says '"learning":0,"vacant":0,"lost":0,"open_epochs_max":1}' --json
 done
 expect 0 sherd get key

@@ -167,6 +167,22 @@ file_says() {
 
 node() { expect 0 sherd cluster "$1" "$2" --dir "$cluster"; }
 
+restart_with_memory() {
+    sed -i '/^max_memory/d' "$cluster/node-$1.conf"
+    echo "max_memory = \"$2\"" >>"$cluster/node-$1.conf"
+    node kill "$1"
+    node start "$1"
+}
+
+# Returns when it is rebuilt.
+replace_node() {
+    echo "== node $1"
+    node wipe "$1"
+    : >"$cluster/node-$1.log"
+    node start "$1"
+    file_says "$cluster/node-$1.log" 'rebuild: '
+}
+
 keeper_waits() {
     sed -i '/^vacate_after_ms/d' "$cluster/node-0.conf"
     echo "vacate_after_ms = $1" >>"$cluster/node-0.conf"

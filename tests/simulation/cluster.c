@@ -26,6 +26,7 @@ enum {
     SETTLE_US = 60 * SIM_SECOND,
     LOOK_US = 250 * SIM_MS,
     LAST_CALL_US = 2 * SIM_SECOND,
+    SCAN_US = 7 * SIM_SECOND, /* and the map that follows it */
     FEW_US = 20 * SIM_SECOND,
     BUSY_US = 5 * SIM_MS, /* mean wait after a client that was busy */
 };
@@ -360,27 +361,41 @@ static void interrupt_write(struct sim_cluster *c, uint8_t key)
     sim_faults_restart_client(&c->client[0]);
 }
 
-/* A voter that stays full misses values, and must not keep older epochs open for that: the losses
- * of state in them would add up (PROTOCOL 7.6). Nor must a Finish that needs it stop a rebuild. */
+/* Until this slot has lost its state and votes again, and no older epoch is open. */
+static void replace(struct sim_cluster *c, uint16_t index, uint8_t slot)
+{
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[index];
+    uint32_t before = p->incarnation[slot];
+    uint64_t until_us = c->world.now_us + SETTLE_US, ruins = c->counts->ruins;
+
+    sim_faults_forget(c, (uint8_t)p->node[slot], index);
+    while (!c->world.failed && (p->incarnation[slot] == before ||
+                                !sherd_slots_has(p->voters, slot) || p->open_count > 1)) {
+        run_for(c, LOOK_US);
+        p = &c->keeper.file->map->partitions[index];
+        if (c->counts->ruins != ruins) sim_fail(&c->world, "beside a full node losses add up");
+        if (c->world.now_us >= until_us) sim_fail(&c->world, "beside a full node recovery stops");
+    }
+}
+
+/* A node that stays full misses values, as voter or as learner. It must neither stop the rebuild of
+ * another, nor keep older epochs open: the losses of state in them would add up (PROTOCOL 7.6). */
 static void stay_full(struct sim_cluster *c)
 {
-    const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
+    uint16_t index = sim_partition_of(c, 0);
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[index];
     uint8_t full = (uint8_t)p->node[sim_below(&c->world, sherd_partition_slots(p) - 1u) + 1];
-    uint64_t until_us;
-    const char *why = "";
 
     if (c->config.code.m < 2 || c->partitions != c->default_partitions) return;
     sim_faults_fill_for_good(c, full);
     ask_few(c);
     run_for(c, SIM_SECOND);
+    if (sim_below(&c->world, 3) == 0) {
+        sim_faults_forget(c, full, index);
+        run_for(c, SCAN_US);
+    }
     if (sim_below(&c->world, 2) == 0) interrupt_write(c, 0);
-    sim_faults_forget(c, (uint8_t)p->node[0], sim_partition_of(c, 0));
-    until_us = c->world.now_us + SETTLE_US;
-    do
-        run_for(c, LOOK_US);
-    while (!sim_is_partition_settled(c, sim_partition_of(c, 0), &why) && !c->world.failed &&
-           c->world.now_us < until_us);
-    if (c->world.now_us >= until_us) sim_fail(&c->world, "beside a full voter: %s", why);
+    replace(c, index, 0);
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++)
         ask(c, HISTORY_REMOVE, key, c->world.now_us + FEW_US);
     c->node[full].full_until_us = 0;

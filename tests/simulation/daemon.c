@@ -296,8 +296,8 @@ static void look_for_job(struct sim_node *n, uint16_t index)
     const struct sherd_partition_state *mine = &n->states[index];
     const struct sherd_partition *p = partition_of(n, index);
     bool learner = mine->incarnation != 0 && !mine->voter;
-    bool scanner = mine->voter && p->open_count > 1 && p->learners == 0 &&
-                   sherd_slots_first(p->voters) == mine->slot;
+    bool scanner =
+        mine->voter && sherd_partition_needs_scan(p) && sherd_slots_first(p->voters) == mine->slot;
 
     if (mine->lost || mine->epoch > n->all.live) return;
     learner = learner && !bit_of(n->rebuilt, index);

@@ -25,7 +25,7 @@ static bool is_anybody_busy(const struct sim_cluster *c)
     return false;
 }
 
-bool sim_is_partition_settled(const struct sim_cluster *c, uint16_t i, const char **why)
+static bool is_partition_settled(const struct sim_cluster *c, uint16_t i, const char **why)
 {
     const struct sherd_map *map = c->keeper.map;
     const struct sherd_partition *p = &map->partitions[i];
@@ -91,7 +91,7 @@ bool sim_is_settled(const struct sim_cluster *c, const char **why)
     *why = "the map is not live everywhere";
     if (!sim_is_live_everywhere(c) || c->keeper.machine.change.action != 0) return false;
     for (uint16_t i = 0; i < c->partitions; i++)
-        if (!sim_is_partition_settled(c, i, why)) return false;
+        if (!is_partition_settled(c, i, why)) return false;
     for (uint8_t key = 0; key < c->names; key++)
         if (!sim_is_key_settled(c, key, c->undone, why)) return false;
     *why = "the record of a transaction stays";

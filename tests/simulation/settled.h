@@ -5,11 +5,9 @@
 #include "tests/simulation/cluster.h"
 
 bool sim_is_live_everywhere(const struct sim_cluster *c);
-/* Each slot has a voter with its state, and no older epoch is open. */
-bool sim_is_partition_settled(const struct sim_cluster *c, uint16_t i, const char **why);
 /* One committed entry, the same for all, and its shard. */
 bool sim_is_key_settled(const struct sim_cluster *c, uint8_t key, bool may_lack, const char **why);
-/* All of that, nothing is left over, and nobody is at work. */
+/* That, all slots have voters in clean epochs, nothing is left over, and nobody is at work. */
 bool sim_is_settled(const struct sim_cluster *c, const char **why);
 
 #endif

@@ -68,6 +68,12 @@ static void somebody_learns(struct world *w, struct sherd_partition *p)
     p->learners = 4;
 }
 
+static void somebody_was_admitted(struct world *w, struct sherd_partition *p)
+{
+    somebody_learns(w, p);
+    p->incarnation[1] += 500;
+}
+
 static void another_leads(struct world *w, struct sherd_partition *p)
 {
     older_epoch_open(w, p);
@@ -109,6 +115,7 @@ static struct row {
     {"the lowest voter scans",              older_epoch_open,            's'},
     {"... once",                            scanned,                     '-'},
     {"... when nobody learns",              somebody_learns,             '-'},
+    {"... or another was admitted",         somebody_was_admitted,       's'},
     {"... and nobody else does",            another_leads,               '-'},
     {"... with all voters",                 scan_with_a_silent_voter,    '-'},
     {"what is lost waits for the operator", lost,                        '-'},
