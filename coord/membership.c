@@ -4,6 +4,7 @@
 
 #include "coord/assert.h"
 #include "coord/namespaces.h"
+#include "coord/newcomer.h"
 #include "coord/seal.h"
 #include "coord/succession.h"
 #include "coord/takeover.h"
@@ -130,7 +131,7 @@ static void pass_time(struct sherd_membership *m, uint64_t now_ms)
     m->is_sealed = 2 * sealed > known;
     if (2 * heard <= known || passed_ms == 0) return;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
-        m->members[i].silent_ms += passed_ms;
+        if (!sherd_member_is_starting(&m->members[i], now_ms)) m->members[i].silent_ms += passed_ms;
         if (is_behind(m, i)) m->members[i].behind_ms += passed_ms;
         if (m->members[i].refuses) m->members[i].refuses_ms += passed_ms;
         if (m->members[i].is_full) m->members[i].full_ms += passed_ms;
@@ -169,6 +170,14 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     memcpy(member->was_rebuilt, r->was_rebuilt, sizeof(member->was_rebuilt));
     note_forgotten(m, r);
     return true;
+}
+
+void sherd_membership_hear_starting(struct sherd_membership *m, uint64_t endpoint, uint64_t now_ms)
+{
+    pass_time(m, now_ms);
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        if (sherd_newcomer_hash(m->map->nodes[i].endpoint) == endpoint)
+            m->members[i].starting_until_ms = now_ms + SHERD_STARTING_MS;
 }
 
 static bool has_new_life(const struct sherd_membership *m, uint16_t node)

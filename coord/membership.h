@@ -26,6 +26,7 @@
 enum {
     SHERD_PAST_LIVES = 4,
     SHERD_ALIVE_MS = 1000, /* a node heard within this long may be given a slot, or its vote back */
+    SHERD_STARTING_MS = 500, /* so long it counts that a node said it is opening its store */
     SHERD_READABLE_MS = 500, /* so long a map waits for its write quorum, before r seals will do */
     SHERD_BATCH_MS = 5000, /* what is done in part, of learners and scans, shares a map this often:
                               each new epoch stops its partitions for some ms */
@@ -63,8 +64,9 @@ struct sherd_report {
 };
 
 struct sherd_member {
-    uint64_t heard_ms;    /* monotonic; 0: never since the keeper started */
-    uint64_t silent_ms;   /* so long others were heard, and not this one */
+    uint64_t heard_ms;  /* monotonic; 0: never since the keeper started */
+    uint64_t silent_ms; /* so long others were heard, and not this one, nor that it starts */
+    uint64_t starting_until_ms;
     uint64_t behind_ms;   /* so long it was heard, and did not seal what most others did:
                              its disk fails, or hangs */
     uint64_t incarnation; /* as last reported; 0: never heard */
@@ -86,6 +88,11 @@ struct sherd_member {
 static inline bool sherd_member_is_alive(const struct sherd_member *m, uint64_t now_ms)
 {
     return m->heard_ms != 0 && (now_ms <= m->heard_ms || now_ms - m->heard_ms <= SHERD_ALIVE_MS);
+}
+
+static inline bool sherd_member_is_starting(const struct sherd_member *m, uint64_t now_ms)
+{
+    return now_ms < m->starting_until_ms;
 }
 
 /* Whether it can seal a map now, and so be given a slot. */
@@ -162,6 +169,9 @@ bool sherd_membership_knows_map(const struct sherd_membership *m, const struct s
  * false. Likewise one of a map that the keeper's does not come from, such as a newer one. */
 bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report *r,
                            uint64_t now_ms);
+
+/* The node at the endpoint with this hash (newcomer.h), if there is one, is opening its store. */
+void sherd_membership_hear_starting(struct sherd_membership *m, uint64_t endpoint, uint64_t now_ms);
 
 /* Decides; returns 0 or one of enum sherd_membership_effects. Call after hear() and every 10 ms,
  * and again at once after an effect. After PUBLISH the owner fills next->predecessor, encodes,

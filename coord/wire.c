@@ -38,6 +38,7 @@ static const uint16_t request_fields[] = {
     [SHERD_HEARTBEAT] = KNOWN | BODY,
     [SHERD_ACCEPT_LOSS] = KNOWN,
     [SHERD_NAMESPACE] = KNOWN | BODY,
+    [SHERD_STARTING] = KNOWN | SINCE,
 };
 
 enum answer_field { MAP_VERSION = 2, MAX = 4, ENTRIES = 8, ANSWER_BODY = 16 };

@@ -22,8 +22,9 @@ static json_t *hex(uint64_t n)
 
 static const char *state_of(const struct sherd_keeper *k, const struct sherd_member *member)
 {
-    if (member->heard_ms == 0) return "unheard";
     if (sherd_member_is_alive(member, k->now_ms)) return "up";
+    if (sherd_member_is_starting(member, k->now_ms)) return "starting";
+    if (member->heard_ms == 0) return "unheard";
     return member->silent_ms < k->membership.config.vacate_after_ms ? "silent" : "out";
 }
 

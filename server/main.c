@@ -18,6 +18,7 @@
 #include "server/background.h"
 #include "server/keeper.h"
 #include "server/service.h"
+#include "server/starting.h"
 
 enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6 };
 
@@ -115,6 +116,21 @@ static void catch_signals(void)
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is a fault of the store like others */
 }
 
+static int open_service(const struct sherd_conf *conf, void *zmq_context,
+                        struct sherd_progress *progress, struct sherd_service **out)
+{
+    struct sherd_starting starting;
+    uint64_t incarnation;
+    int rc = sherd_starting_begin(&starting, conf, zmq_context);
+
+    if (rc < 0) return rc;
+    arc4random_buf(&incarnation, sizeof(incarnation));
+    incarnation = sherd_newcomer_incarnation(incarnation, strcmp(conf->store, "lmdb") == 0);
+    rc = sherd_service_open(conf, zmq_context, incarnation, progress, out);
+    sherd_starting_end(&starting);
+    return rc;
+}
+
 /* Runs the node's threads until a signal; 0 or negative errno. */
 static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
 {
@@ -123,12 +139,8 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
     struct sherd_service *service = NULL;
     struct sherd_background *background = NULL;
     struct sherd_keeper *keeper = NULL;
-    uint64_t incarnation;
-    int rc;
+    int rc = open_service(conf, zmq_context, &progress, &service);
 
-    arc4random_buf(&incarnation, sizeof(incarnation));
-    incarnation = sherd_newcomer_incarnation(incarnation, strcmp(conf->store, "lmdb") == 0);
-    rc = sherd_service_open(conf, zmq_context, incarnation, &progress, &service);
     if (rc == 0 && conf->keeper_dir[0]) rc = sherd_keeper_start(conf, init, zmq_context, &keeper);
     if (rc == 0) {
         sherd_service_life(service, &life);

@@ -183,8 +183,7 @@ static int open_data(const struct sherd_lmdb *m)
     return -EUCLEAN;
 }
 
-/* The look at the tree would wait for each page: it finds them in memory, if that has room. A node
- * whose start takes longer than `vacate_after` has lost its slots. */
+/* The look at the tree would wait for each page: it finds them in memory, if that has room. */
 static void read_ahead(int fd)
 {
     enum { PART = 1 << 20, MOST_US = 5000000 };

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/inotify.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
@@ -39,6 +40,19 @@ static bool read_fault(char text[FAULT_SIZE])
     return true;
 }
 
+/* Until the file is gone, and without using the processor. */
+static void hang(const char *path)
+{
+    struct inotify_event event;
+    int fd = inotify_init1(IN_CLOEXEC);
+
+    if (fd < 0) abort();
+    inotify_add_watch(fd, path, IN_ATTRIB); /* its count of links */
+    while (access(path, F_OK) == 0)
+        if (read(fd, &event, sizeof(event)) < 0 && errno != EINTR) abort();
+    close(fd);
+}
+
 /* Whether this call is to fail: 0, or why. *late: it is carried out first. */
 static int failure(const char *call, bool *late)
 {
@@ -50,8 +64,11 @@ static int failure(const char *call, bool *late)
     calls = strchr(text, ' ');
     if (calls && strcmp(calls, " late") != 0 && !strstr(calls, call)) return 0;
     if (strncmp(text, "hang", 4) == 0) {
-        while (access(getenv(IO_FAULT_VARIABLE), F_OK) == 0)
-            nanosleep(&(struct timespec){.tv_nsec = 50000000}, NULL);
+        hang(getenv(IO_FAULT_VARIABLE));
+        return 0;
+    }
+    if (strncmp(text, "crawl", 5) == 0) {
+        nanosleep(&(struct timespec){.tv_nsec = 200000000}, NULL);
         return 0;
     }
     if (strncmp(text, "slow", 4) == 0) {
@@ -78,6 +95,19 @@ static bool is_file(int fd)
         errno = error;                                      \
         return -1;                                          \
     } while (0)
+
+static bool is_named(const char *call)
+{
+    char text[FAULT_SIZE];
+
+    return read_fault(text) && strstr(text, call);
+}
+
+SHERD_API ssize_t pread(int fd, void *out, size_t size, off_t at)
+{
+    if (!is_named("pread")) return NEXT(pread)(fd, out, size, at);
+    CALL(pread, fd, out, size, at);
+}
 
 SHERD_API ssize_t pwrite(int fd, const void *data, size_t size, off_t at)
 {

@@ -17,7 +17,7 @@ const uint8_t wire_request_kinds[WIRE_REQUEST_KINDS] = {
     SHERD_PREPARE,     SHERD_PROMISE,   SHERD_READ,  SHERD_COMMIT,  SHERD_ABORT,
     SHERD_FORGET,      SHERD_INSERT,    SHERD_LIST,  SHERD_PING,    SHERD_GET_MAP,
     SHERD_SEAL,        SHERD_LIVE,      SHERD_STATS, SHERD_RECOVER, SHERD_HEARTBEAT,
-    SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,  SHERD_RESERVE,
+    SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,  SHERD_RESERVE, SHERD_STARTING,
 };
 
 const uint8_t wire_answer_kinds[WIRE_ANSWER_KINDS] = {
@@ -128,7 +128,8 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
     r.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
     if (kind < SHERD_PING && kind != SHERD_LIST) fill_keyed(&r, small);
     if (kind == SHERD_LIST) fill_list(&r, small);
-    if (kind == SHERD_LIVE || kind == SHERD_RESERVE) r.since = wire_random();
+    if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_STARTING)
+        r.since = wire_random();
     if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE)
         r.body = wire_random_bytes(wire_below(200));
     return r;

@@ -2,7 +2,7 @@
  *   wN     node N loses its memory and starts anew     xN bN  node N falls silent, is back
  *   sN S   node N, everybody, seals the current map    +MS    time passes, heartbeats go on
  *   rN cN  node N has rebuilt, scanned all it could    rN/P   ... partition P alone
- *   eN     ... had rebuilt it earlier, before a restart
+ *   eN     ... had rebuilt it earlier, before a restart gN    it opens its store, until bN or xN
  *   P L -  a step publishes, says LIVE, does nothing   A      the operator accepts the loss
  *   uN     its store refuses changes, until bN         TMS    the keeper is stopped for so long
  *   fN/P   node N forgot what it had of partition P     oN     it has no room, until bN
@@ -69,6 +69,10 @@ static struct row {
     {"29 s of silence are nothing", 4, 2, 6, 3, "x4 +29000 - =VVVVVV1"},
     {"30 s of silence vacate the slot", 4, 2, 6, 3,
      "x4 +30000 P =VVVV.V2 s0s1s2s3s5 L - +90000 -"},
+    {"... but not while it opens its store", 4, 2, 6, 3, "g4 +90000 - b4 - =VVVVVV1"},
+    {"... which excuses no other", 4, 2, 6, 3, "g4 x5 +30000 - b4 P =VVVVV.2"},
+    {"... nor the time before and after", 4, 2, 6, 3,
+     "x4 +20000 g4 +90000 x4 +9000 - +2000 P =VVVV.V2"},
     {"back after that it is a learner", 4, 2, 6, 3,
      "x4 +30000 ! =VVVV.V2 b4 P =VVVVLV3 S L r4 ! =VVVVVV4 c0c1c2c3c4c5 P =VVVVVV1"},
     {"back before that it is a voter", 4, 2, 6, 3,

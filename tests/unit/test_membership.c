@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "coord/membership.h"
+#include "coord/newcomer.h"
 #include "tests/unit/membership_rows.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -20,7 +21,7 @@ struct node {
     uint64_t incarnation, version;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8], forgotten[SHERD_PARTITIONS / 8];
-    bool silent, refuses, is_full;
+    bool silent, is_starting, refuses, is_full;
 };
 
 struct world {
@@ -44,6 +45,7 @@ static struct sherd_map *map_new(const struct row *row)
     for (uint16_t i = 0; i < row->nodes; i++) {
         map->nodes[i].id = i;
         map->nodes[i].weight = 1;
+        snprintf(map->nodes[i].endpoint, sizeof(map->nodes[i].endpoint), "node %u", i);
     }
     return map;
 }
@@ -57,6 +59,9 @@ static void beat(struct world *w, uint16_t id)
                              .refuses = n->refuses,
                              .is_full = n->is_full};
 
+    if (n->is_starting)
+        sherd_membership_hear_starting(&w->m, sherd_newcomer_hash(w->map->nodes[id].endpoint),
+                                       w->now_ms);
     if (n->silent) return;
     r.cluster = n->version != 0 ? CLUSTER : 0;
     memcpy(r.rebuilt, n->rebuilt, sizeof(r.rebuilt));
@@ -245,17 +250,21 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbuosrecflh", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbguosrecflh", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
     switch (verb) {
     case ' ': break;
     case 'w': wipe(w, id); break;
-    case 'x': n->silent = true; break;
+    case 'x':
+    case 'g':
+        n->silent = true;
+        n->is_starting = verb == 'g';
+        break;
     case 'u': n->refuses = true; break;
     case 'o': n->is_full = true; break;
-    case 'b': n->silent = n->is_full = n->refuses = false; break;
+    case 'b': n->silent = n->is_starting = n->is_full = n->refuses = false; break;
     case 's': seal(w, id); break;
     case 'S': seal_all(w); break;
     case 'r': at = set_bits(n->rebuilt, at); break;
