@@ -3,6 +3,8 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -10,6 +12,7 @@
 #include "server/store_lmdb_parts.h"
 
 #define MAP_BYTES_MIN (UINT64_C(1) << 30)
+#define MAP_BYTES_MAX (UINT64_C(1) << 46)
 
 enum {
     PATH_BYTES_MAX = 1100,
@@ -46,14 +49,25 @@ int sherd_lmdb_errno(int rc)
 
 /* The environment */
 
-/* Room for all that the file system can hold: nothing meets the end of the map within a turn. */
+static bool has_addresses(uint64_t bytes)
+{
+    void *at = mmap(NULL, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+
+    return at != MAP_FAILED && munmap(at, bytes) == 0;
+}
+
+/* Room for all that the file system can hold: nothing meets the end of the map within a turn. But
+ * half of the addresses that are left at most: a pool of disks may have more. */
 static uint64_t map_bytes(const struct sherd_lmdb *m)
 {
     struct statvfs system;
     uint64_t bytes = 0;
 
     if (statvfs(m->directory, &system) == 0) bytes = (uint64_t)system.f_blocks * system.f_frsize;
-    return bytes < MAP_BYTES_MIN ? MAP_BYTES_MIN : bytes;
+    bytes = MIN(bytes, MAP_BYTES_MAX);
+    while (bytes > MAP_BYTES_MIN && !has_addresses(2 * bytes))
+        bytes /= 2;
+    return MAX(bytes, MAP_BYTES_MIN);
 }
 
 static int open_databases(struct sherd_lmdb *m, bool create)

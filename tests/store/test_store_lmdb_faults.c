@@ -305,7 +305,7 @@ static uint32_t empty(struct sherd_store *s, uint32_t count)
     return (uint32_t)stats_of(s).keys;
 }
 
-static void open_on_small_disk(struct lmdb_fixture *f)
+static void open_on_disk(struct lmdb_fixture *f, int megabytes)
 {
     char options[32];
 
@@ -313,10 +313,16 @@ static void open_on_small_disk(struct lmdb_fixture *f)
     if (geteuid() != 0 || unshare(CLONE_NEWNS) < 0 ||
         mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
         skip();
-    snprintf(options, sizeof(options), "size=%dm", DISK_MB);
+    snprintf(options, sizeof(options), "size=%dm", megabytes);
     if (mount("sherd", f->directory, "tmpfs", 0, options) < 0) skip();
     is_mounted = true;
     lmdb_open(f, 0);
+}
+
+static void a_disk_may_have_more_bytes_than_there_are_addresses(void **state)
+{
+    open_on_disk(*state, 1 << 30);
+    lmdb_close(*state);
 }
 
 /* A full store refuses, can be emptied, and takes as much again. */
@@ -325,7 +331,7 @@ static void full_disk_can_be_emptied(void **state)
     struct lmdb_fixture *f = *state;
     uint32_t first = 0, second = 0, number = 0;
 
-    open_on_small_disk(f);
+    open_on_disk(f, DISK_MB);
     assert_int_equal(fill(f->store, &first, true), 0);
     assert_true(first > DISK_MB * 25 / 2); /* 20 000 bytes each, and half of the disk at least */
     assert_int_equal(f->store->ops->sync(f->store), 0);
@@ -357,7 +363,7 @@ static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state
     struct sherd_store *s;
     uint32_t first = 0, second = 0;
 
-    open_on_small_disk(f);
+    open_on_disk(f, DISK_MB);
     s = f->store;
     assert_int_equal(fill(s, &first, true), 0);
     empty(s, first / 10 * 9);
@@ -407,7 +413,7 @@ static void repairs_leave_some_of_the_disk(void **state)
     uint32_t number = 0;
     int other = -1;
 
-    open_on_small_disk(f);
+    open_on_disk(f, DISK_MB);
     s = f->store;
     save_map(s);
     assert_int_equal(fill(s, &number, true), 0);
@@ -436,7 +442,7 @@ static void room_is_not_given_twice(void **state)
     struct statvfs system;
     uint32_t number = 0;
 
-    open_on_small_disk(f);
+    open_on_disk(f, DISK_MB);
     s = f->store;
     for (unsigned turn = 0; turn < 3; turn++) {
         for (; s->ops->has_room(s, 16, SHARD_MAX, false); number++) {
@@ -459,7 +465,7 @@ static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
     uint32_t number = 0;
     int other = -1;
 
-    open_on_small_disk(f);
+    open_on_disk(f, DISK_MB);
     s = f->store;
     save_map(s);
     other = take_disk(f, 0);
@@ -485,7 +491,7 @@ static void headroom_is_not_made_of_the_last_blocks(void **state)
     struct statvfs system;
     int other = -1;
 
-    open_on_small_disk(f);
+    open_on_disk(f, DISK_MB);
     other = take_disk(f, left);
     save_map(f->store);
     assert_int_equal(statvfs(f->directory, &system), 0);
@@ -539,6 +545,7 @@ int main(void)
         TEST(flush_comes_while_writes_fail_too),
         TEST(its_name_is_made_durable_before_it_is_used),
         TEST(cannot_be_made_on_a_bad_disk),
+        TEST(a_disk_may_have_more_bytes_than_there_are_addresses),
         TEST(full_disk_can_be_emptied),
         TEST(repairs_leave_some_of_the_disk),
         TEST(pages_that_were_of_no_use_count_again_when_most_is_gone),
