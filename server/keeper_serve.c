@@ -88,7 +88,9 @@ static void send(struct sherd_keeper *k, const struct sherd_request *r, struct s
     if (r->id == 0) return;
     a->id = r->id;
     a->slot = r->slot;
-    if (sherd_router_add_answer(&k->reply, a, NULL) < 0) k->counters.messages_dropped++;
+    if (k->reply.buffer.size > SHERD_ANSWERS_BYTES_MAX ||
+        sherd_router_add_answer(&k->reply, a, NULL) < 0)
+        k->counters.messages_dropped++;
 }
 
 static void refuse(struct sherd_keeper *k, const struct sherd_request *r, enum sherd_reason reason)

@@ -207,6 +207,27 @@ static void attack_servers(struct cluster *c, void *zmq_context, const struct sh
     free(f);
 }
 
+/* A small message asks the keeper for thousands of maps. */
+static void expect_bounded_reply(const struct cluster *c, void *zmq_context)
+{
+    static uint8_t bytes[SHERD_ENVELOPE_BYTES + 16 * SHERD_RECORDS_MAX];
+    struct sherd_request r = {.id = 1, .kind = SHERD_GET_MAP, .shard_frame = -1};
+    struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = SHERD_RECORDS_MAX};
+    struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
+    char endpoint[CLUSTER_ENDPOINT_SIZE];
+    struct attacker a;
+
+    cluster_endpoint(c, c->nodes, endpoint);
+    attacker_open(&a, zmq_context, endpoint);
+    TEST_CHECK(sherd_wire_put_envelope(&out, &e) == 0);
+    for (unsigned i = 0; i < e.count; i++)
+        TEST_CHECK(sherd_wire_put_request(&out, &r) == 0);
+    TEST_CHECK(zmq_send(a.socket, bytes, out.size, 0) >= 0);
+    int size = zmq_recv(a.socket, bytes, sizeof(bytes), 0);
+    TEST_CHECK(size > 0 && size < 2 * SHERD_ANSWERS_BYTES_MAX);
+    zmq_close(a.socket);
+}
+
 static void expect_counted_in_status(const struct cluster *c)
 {
     static const char *const words[] = {"status", "--json", NULL};
@@ -362,6 +383,7 @@ int main(int argc, char **argv)
     TEST_CHECK(map != NULL && sherd_map_decode(encoded, map) == 0);
 
     attack_servers(&c, zmq_context, map, count);
+    expect_bounded_reply(&c, zmq_context);
     show_refused(&c, 1);
     expect_counted_in_status(&c);
     attack_clients(encoded, &test, count);
