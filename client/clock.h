@@ -7,6 +7,15 @@
 /* Microseconds, monotonic: deadlines, hedges, latencies. Never 0. */
 uint64_t sherd_clock_now_us(void);
 
+/* As a time-out: rounded up, and 1 at least. */
+static inline uint32_t sherd_clock_ms_until(uint64_t end_us)
+{
+    uint64_t now_us = sherd_clock_now_us();
+    uint64_t ms = now_us < end_us ? (end_us - now_us) / 1000 + 1 : 1;
+
+    return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
+}
+
 /* Milliseconds since 1970: ballots, expiry. In builds with SHERD_DEV (CMake: Debug) the environment
  * variable SHERD_CLOCK_OFFSET_MS is added, as it was at the first call: for tests of wrong clocks;
  * test_hooks.h has a clock that jumps. */

@@ -61,7 +61,9 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     arc4random_buf(&e->client, sizeof(e->client));
     arc4random_buf(&e->random_state, sizeof(e->random_state));
     e->timeout_ms = config->timeout_ms ? config->timeout_ms : DEFAULT_TIMEOUT_MS;
-    e->straggler_us = (config->straggler_ms ? config->straggler_ms : DEFAULT_STRAGGLER_MS) * 1000;
+    e->straggler_us =
+        MIN(config->straggler_ms ? config->straggler_ms : DEFAULT_STRAGGLER_MS, UINT32_MAX / 1000) *
+        1000;
     e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
     e->feared_bytes = FEARED_BYTES;
     e->self_node = config->self_node;

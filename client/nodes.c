@@ -10,6 +10,11 @@ static void on_call_done(void *context, const struct sherd_answer *a)
 {
     struct sherd_question *q = context;
 
+    /* The node had forgotten this client, which was idle, and did nothing: it is asked again. */
+    if (a && a->kind == SHERD_STALE && a->reason == SHERD_REASON_SESSION) {
+        q->is_sent = false;
+        return;
+    }
     q->done = true;
     if (!a) return;
     q->outcome = a->kind == q->want ? SHERD_OK : SHERD_DENIED;
@@ -25,18 +30,21 @@ static void on_call_done(void *context, const struct sherd_answer *a)
     q->text[a->body.size] = '\0';
 }
 
-/* Sends those whose node is connected by now. Returns how many are left, or negative errno. */
+/* Sends those whose node is connected by now; each has what is left of the time for its answer.
+ * Returns how many are left, or negative errno. */
 static int send_unsent(struct sherd_client *c, struct sherd_question *list, size_t count,
-                       uint32_t timeout_ms)
+                       uint64_t end_us)
 {
     int left = 0;
 
+    if (sherd_clock_now_us() >= end_us) return 0;
     for (struct sherd_question *q = list; q < list + count; q++) {
         const struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
         int rc;
 
         if (q->is_sent) continue;
-        rc = sherd_engine_call(c->engine, q->node, &r, timeout_ms, on_call_done, q);
+        rc = sherd_engine_call(c->engine, q->node, &r, sherd_clock_ms_until(end_us), on_call_done,
+                               q);
         if (rc < 0 && rc != -ENOTCONN) return rc;
         q->is_sent = rc == 0;
         left += !q->is_sent;
@@ -44,35 +52,29 @@ static int send_unsent(struct sherd_client *c, struct sherd_question *list, size
     return left;
 }
 
-/* Waits for the connections; each question has what is left of the time for its answer. */
-static int send_all(struct sherd_client *c, struct sherd_question *list, size_t count)
+static bool is_any_under_way(const struct sherd_question *list, size_t count)
 {
-    uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000), now_us;
-
-    while ((now_us = sherd_clock_now_us()) < end_us) {
-        int rc = send_unsent(c, list, count, (uint32_t)((end_us - now_us) / 1000 + 1));
-
-        if (rc <= 0) return rc;
-        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
-        if (rc < 0) return rc;
-    }
-    return 0;
+    for (const struct sherd_question *q = list; q < list + count; q++)
+        if (q->is_sent && !q->done) return true;
+    return false;
 }
 
 int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
 {
-    int rc;
+    uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
+    int rc = 0;
 
     if (sherd_engine_is_polling(c->engine)) return -EDEADLK;
     for (size_t i = 0; i < count; i++)
         list[i].outcome = SHERD_NO_QUORUM;
-    rc = send_all(c, list, count);
-    for (struct sherd_question *q = list; q < list + count; q++) {
-        while (rc >= 0 && q->is_sent && !q->done)
-            rc = sherd_engine_poll(c->engine, -1);
-        if (rc < 0) sherd_engine_cancel(c->engine, q);
+    while (rc >= 0) {
+        rc = send_unsent(c, list, count, end_us);
+        if (rc == 0 && !is_any_under_way(list, count)) return 0;
+        if (rc >= 0) rc = sherd_engine_poll(c->engine, rc > 0 ? SHERD_POLL_MS : -1);
     }
-    return rc < 0 ? rc : 0;
+    for (size_t i = 0; i < count; i++)
+        sherd_engine_cancel(c->engine, &list[i]);
+    return rc;
 }
 
 static struct sherd_question stats_of(uint16_t node)

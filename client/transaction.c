@@ -53,14 +53,6 @@ static uint64_t within_us(uint32_t within_ms)
 
 static uint64_t end_of(uint32_t within_ms) { return sherd_clock_now_us() + within_us(within_ms); }
 
-/* At least one: there is no time-out of 0. */
-static uint32_t left_ms(uint64_t end_us)
-{
-    uint64_t now_us = sherd_clock_now_us();
-
-    return now_us < end_us ? (uint32_t)((end_us - now_us) / 1000 + 1) : 1;
-}
-
 static bool is_late(uint64_t end_us) { return sherd_clock_now_us() >= end_us; }
 
 static bool is_hurried(uint64_t end_us, uint32_t within_ms)
@@ -71,7 +63,7 @@ static bool is_hurried(uint64_t end_us, uint32_t within_ms)
 /* For one operation of it. */
 static uint32_t time_left_ms(const struct sherd_txn *t)
 {
-    uint32_t left = left_ms(t->end_us);
+    uint32_t left = sherd_clock_ms_until(t->end_us);
 
     return left < t->client->timeout_ms ? left : t->client->timeout_ms;
 }
@@ -387,7 +379,8 @@ static int poll_until(struct sherd_txn *t, enum sherd_transaction_phase phase)
 /* Something was in the way: a little later. */
 static int back_off(struct sherd_client *c, unsigned tries, uint16_t conflicts, uint64_t end_us)
 {
-    uint32_t most_us = sherd_transaction_backoff_max_us(tries, conflicts, left_ms(end_us));
+    uint32_t most_us =
+        sherd_transaction_backoff_max_us(tries, conflicts, sherd_clock_ms_until(end_us));
     uint64_t until_us = sherd_clock_now_us() + arc4random_uniform(most_us);
     int rc = 0;
 
@@ -575,7 +568,7 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
         struct sherd_txn *t = NULL;
         uint16_t conflicts;
 
-        rc = sherd_txn_begin(c, left_ms(end_us), &t);
+        rc = sherd_txn_begin(c, sherd_clock_ms_until(end_us), &t);
         if (rc < 0) return rc;
         *outcome = work(context, t);
         if (*outcome == SHERD_OK) rc = sherd_txn_commit(t, outcome, NULL);

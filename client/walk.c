@@ -28,7 +28,7 @@ static int take(struct sherd_walk *w, uint16_t partition, const struct sherd_lis
 /* One page may take all of its time because of one node; the listing after it does without. */
 static bool is_out_of_time(const struct sherd_walk *w)
 {
-    return sherd_clock_now_us() - w->progress_us > 2 * w->client->timeout_ms * UINT64_C(1000);
+    return sherd_clock_now_us() - w->progress_us > w->client->timeout_ms * UINT64_C(2000);
 }
 
 /* One listing. *again: it could not be brought to its end. */

@@ -409,7 +409,7 @@ static void serve_message(struct fake_turn *t)
     if (sherd_wire_open(&in, t->views, t->frame_count, &e) < 0) abort();
     /* Of another life, or forgotten: nothing of it is carried out. */
     refused = (e.incarnation != 0 && e.incarnation != t->node->incarnation) ||
-              (t->mode == FAKE_FORGETFUL && e.number > 1 && e.number % 2 == 0);
+              (t->mode == FAKE_FORGETFUL && e.number % 3 == 0);
     t->out.size = SHERD_ENVELOPE_BYTES;
     t->answers = 0;
     t->shard_count = 0;

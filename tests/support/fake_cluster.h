@@ -23,7 +23,7 @@ enum fake_mode {
     FAKE_GARBAGE,    /* sends malformed messages before each answer */
     FAKE_BABBLING,   /* sends FAKE_BABBLE empty messages after each answer */
     FAKE_REPEATING,  /* sends every message twice */
-    FAKE_FORGETFUL,  /* refuses every second message of a session: STALE(SESSION) */
+    FAKE_FORGETFUL,  /* refuses every third message of a session: STALE(SESSION) */
     FAKE_FULL,       /* NACKs every PREPARE that may not use the reserve */
     FAKE_LIAR,       /* answers for all slots, whatever it was asked for */
     FAKE_BUSY,       /* says with its pages that it has clients */

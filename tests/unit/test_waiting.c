@@ -121,6 +121,37 @@ static void silent_nodes_cost_one_timeout_together(void **state)
     free(reports[SILENT].json);
 }
 
+static void ask_for_stats_often(struct fixture *f)
+{
+    for (int i = 0; i < 20; i++) {
+        enum sherd_outcome outcome;
+        char *json = NULL;
+
+        assert_int_equal(sherd_node_stats(f->client, 0, &outcome, &json), 0);
+        assert_int_equal(outcome, SHERD_OK);
+        free(json);
+    }
+}
+
+static void a_node_that_forgot_the_session_is_asked_again(void **state)
+{
+    struct fixture *f = *state;
+
+    greet_all(f);
+    f->cluster->modes[0] = FAKE_FORGETFUL;
+    ask_for_stats_often(f);
+}
+
+static void the_longest_timeout_is_not_the_shortest(void **state)
+{
+    struct fixture *f = *state;
+
+    greet_all(f);
+    f->cluster->modes[0] = FAKE_SLOW;
+    f->client->timeout_ms = UINT32_MAX;
+    ask_for_stats_often(f);
+}
+
 static void who_asks_all_does_not_wait_for_the_late(void **state)
 {
     enum { LESS_THAN_ITS_PATIENCE_MS = 280 };
@@ -147,6 +178,8 @@ int main(void)
         ON_CLUSTER(writes_in_the_queue_of_a_key_do_not_blame_the_nodes),
         ON_CLUSTER(one_that_cannot_be_begun_has_no_result),
         ON_CLUSTER(silent_nodes_cost_one_timeout_together),
+        ON_CLUSTER(a_node_that_forgot_the_session_is_asked_again),
+        ON_CLUSTER(the_longest_timeout_is_not_the_shortest),
         ON_CLUSTER(who_asks_all_does_not_wait_for_the_late),
     };
 
