@@ -154,13 +154,14 @@ static void on_page(void *context, const struct sherd_answer *a)
         take_item(s);
 }
 
-/* The first k voters that still answer give shards too. */
+/* The first k voters that still answer give shards too, or all. */
 static bool gives_shards(const struct stream *s)
 {
     const struct sherd_listing *l = s->listing;
     uint32_t before = l->voters & l->heard & sherd_slots_below(s->slot);
 
-    return l->options.with_shards && s->is_voter && sherd_slots_count(before) < l->k;
+    return l->options.with_shards && s->is_voter &&
+           (l->options.with_all_shards || sherd_slots_count(before) < l->k);
 }
 
 static void ask(struct stream *s, uint16_t records)

@@ -21,6 +21,7 @@ struct sherd_listing_options {
     uint64_t since;            /* only keys with an entry whose clock is at least this */
     struct sherd_bytes prefix; /* copied */
     bool with_shards;          /* ask k of the voters for shards too */
+    bool with_all_shards;      /* ... all of them */
     bool with_passed;          /* also hand out where pages end without a key; no entry is seen */
     bool paced;                /* the owner says when pages are asked for */
     bool passes_late;          /* gives up who turns late, if the others do, or the slow might */

@@ -28,6 +28,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     struct sherd_listing_options options = {.partition = partition,
                                             .since = since,
                                             .with_shards = kind == SHERD_PASS_REBUILD,
+                                            .with_all_shards = pass->takes_unverified,
                                             .paced = true,
                                             .passes_behind = kind == SHERD_PASS_REBUILD,
                                             .timeout_ms = PAGE_TIMEOUT_MS};
@@ -37,6 +38,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     SHERD_ASSERT(slot >= 0 && slot < SHERD_SLOTS_MAX);
     memset(pass, 0, sizeof(*pass));
     pass->tools = tools;
+    pass->takes_unverified = options.with_all_shards;
     pass->kind = kind;
     pass->partition = partition;
     pass->slot = (uint8_t)slot;

@@ -65,8 +65,9 @@ struct sherd_pass {
     uint32_t unresolved;
     /* By a scan: keys that q voters hold, and that the others cannot be given. */
     uint32_t left_to_catch_up;
-    uint32_t unverified;   /* values whose first k shards did not give their checksum */
-    bool takes_unverified; /* the owner may set it: those are rebuilt as they are, not repaired */
+    uint32_t unverified; /* values whose first k shards did not give their checksum */
+    /* The owner sets it before the start: those are rebuilt as they are, from any k voters. */
+    bool takes_unverified;
     uint32_t unverifiable; /* of the unresolved: nor did those of all holders, in a repair */
     size_t verified_bytes; /* of values, in this turn */
     unsigned inserting, repairing; /* in flight */

@@ -431,12 +431,12 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
         if (w->running || w->due_ms > t->now_ms || !kind_of(w, &kind) || kind != wanted) continue;
         if (!may_start(w, kind, index, sealed, t)) continue;
         if (w->lacked_room && !take_turn(r, t)) continue;
+        pass->takes_unverified = w->takes_unverified;
         if (sherd_pass_start(pass, kind, index, kind == SHERD_PASS_CATCH_UP ? w->since : 0, sealed,
                              t) < 0) {
             w->due_ms = t->now_ms + AGAIN_MS;
             continue;
         }
-        pass->takes_unverified = w->takes_unverified;
         w->running = true;
         w->catch_up_again = false;
         r->next = (uint16_t)((index + 1) % count);

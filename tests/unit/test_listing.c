@@ -59,6 +59,33 @@ static void pages_are_asked_for_as_allowed(void **state)
     sherd_listing_close(l);
 }
 
+/* Of the first key. */
+static unsigned count_shards(struct fixture *f, bool with_all_shards)
+{
+    const struct sherd_listing_options options = {.with_shards = true,
+                                                  .with_all_shards = with_all_shards};
+    struct sherd_listing *l = NULL;
+    struct sherd_listed listed;
+    enum sherd_listing_state state;
+    unsigned count = 0;
+
+    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    while ((state = sherd_listing_next(l, &listed)) == SHERD_LISTING_WAIT)
+        assert_true(sherd_engine_poll(f->client->engine, 10) >= 0);
+    assert_int_equal(state, SHERD_LISTING_KEY);
+    for (unsigned slot = 0; slot < SHERD_SLOTS_MAX; slot++)
+        count += listed.shards[slot].data != NULL;
+    sherd_listing_close(l);
+    return count;
+}
+
+static void k_voters_give_shards_or_all(void **state)
+{
+    write_keys(*state, 100);
+    assert_int_equal(count_shards(*state, false), 4);
+    assert_int_equal(count_shards(*state, true), 6);
+}
+
 static void one_node_has_it_give_way_or_hurry(void **state)
 {
     struct fixture *f = *state;
@@ -314,6 +341,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(pages_are_asked_for_as_allowed),
+        ON_CLUSTER(k_voters_give_shards_or_all),
         ON_CLUSTER(one_node_has_it_give_way_or_hurry),
         ON_CLUSTER(a_silent_node_has_it_give_way_no_more),
         ON_CLUSTER(slots_that_are_named_are_enough_and_all_needed),

@@ -173,6 +173,7 @@ static void a_value_that_cannot_be_verified_does_not_stop_a_rebuild(void **state
     struct world *w = *state;
 
     rebuild_in_vain(w, SHERD_DAMAGED, SHERD_DAMAGED);
+    assert_true(w->engine->options.with_all_shards); /* one of the first k may lack them */
     assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 2);
     for (unsigned i = 0; i < 2; i++)
         fake_answer_kind(fake_call(w->engine, SHERD_INSERT), SHERD_ACK);
