@@ -252,6 +252,18 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
 
 static void run_tasks(struct sherd_txn *t);
 
+/* When the id was chosen the client may not have known yet which nodes are down. */
+static bool has_better_home(const struct sherd_txn *t)
+{
+    const struct sherd_engine *e = t->client->engine;
+    const struct sherd_map *map = sherd_engine_map(e);
+
+    if (sherd_engine_can_write(e, &map->partitions[t->machine.home.partition])) return false;
+    for (uint16_t i = 0; i < map->namespaces.list[0].partitions; i++)
+        if (sherd_engine_can_write(e, &map->partitions[i])) return true;
+    return false;
+}
+
 static void on_task_done(struct sherd_txn *t, uint16_t index, enum sherd_outcome outcome,
                          struct sherd_ballot ballot, uint32_t held)
 {
@@ -260,6 +272,8 @@ static void on_task_done(struct sherd_txn *t, uint16_t index, enum sherd_outcome
     sherd_transaction_told(m, index, outcome, ballot, held);
     if (m->waiting > 0) return;
     sherd_transaction_next(m);
+    if (m->phase == SHERD_TRANSACTION_DECIDING && has_better_home(t))
+        sherd_transaction_leave_home(m);
     if (m->phase != SHERD_TRANSACTION_DONE) {
         run_tasks(t);
         return;
@@ -303,18 +317,6 @@ static int submit(struct sherd_txn *t, struct item *item)
     return sherd_engine_submit(t->client->engine, &item->op);
 }
 
-/* When the id was chosen the client may not have known yet which nodes are down. */
-static bool has_better_home(const struct sherd_txn *t)
-{
-    const struct sherd_engine *e = t->client->engine;
-    const struct sherd_map *map = sherd_engine_map(e);
-
-    if (sherd_engine_can_write(e, &map->partitions[t->machine.home.partition])) return false;
-    for (uint16_t i = 0; i < map->namespaces.list[0].partitions; i++)
-        if (sherd_engine_can_write(e, &map->partitions[i])) return true;
-    return false;
-}
-
 /* One that cannot even begin ends as if it had failed. Whoever is told last goes on, so `t` may be
  * gone, or in another phase, after that. */
 static void run_tasks(struct sherd_txn *t)
@@ -322,11 +324,6 @@ static void run_tasks(struct sherd_txn *t)
     struct item *tasks[SHERD_TXN_KEYS_MAX + 1];
     uint16_t count = 0;
 
-    if (t->machine.phase == SHERD_TRANSACTION_DECIDING && has_better_home(t)) {
-        /* As an attempt that died: another try follows. */
-        on_task_done(t, t->decision.index, SHERD_NO_QUORUM, t->machine.id, 0);
-        return;
-    }
     for (uint16_t i = 0; i <= t->machine.count; i++) {
         struct item *item = i < t->machine.count ? t->items[i] : &t->decision;
         if (sherd_transaction_get_task(&t->machine, i, &item->task)) tasks[count++] = item;

@@ -237,6 +237,12 @@ void sherd_transaction_next(struct sherd_transaction *t)
     while (t->waiting == 0 && t->phase != SHERD_TRANSACTION_DONE);
 }
 
+void sherd_transaction_leave_home(struct sherd_transaction *t)
+{
+    fail(t, t->count, SHERD_NO_QUORUM, true);
+    sherd_transaction_next(t);
+}
+
 uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t conflicts, uint32_t left_ms)
 {
     enum { FIRST_US = 2000, SHIFT_MAX = 6, FEW_CONFLICTS = 2, LEFT_PART = 4 };

@@ -118,6 +118,10 @@ void sherd_transaction_told(struct sherd_transaction *t, uint16_t index, enum sh
 /* All tasks have ended: on to the next phase that has some, or DONE. */
 void sherd_transaction_next(struct sherd_transaction *t);
 
+/* Instead of the task of DECIDING, whose record could not be written now: on to the next phase, or
+ * DONE. This try ends as NO_QUORUM, and is worth another with another id. */
+void sherd_transaction_leave_home(struct sherd_transaction *t);
+
 /* The longest wait after so many tries: each time longer. Many `conflicts` tell of a crowd, which
  * only thins out if all wait longer; what they add keeps within a quarter of the time left. */
 uint32_t sherd_transaction_backoff_max_us(unsigned tries, uint16_t conflicts, uint32_t left_ms);

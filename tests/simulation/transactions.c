@@ -244,6 +244,8 @@ static void advance(struct sim_transaction *x)
     struct sim_cluster *c = cluster_of(x);
 
     sherd_transaction_next(&x->t);
+    if (x->t.phase == SHERD_TRANSACTION_DECIDING && !c->calm && sim_below(&c->world, 32) == 0)
+        sherd_transaction_leave_home(&x->t);
     if (x->t.phase == SHERD_TRANSACTION_DECIDING) note_order(x);
     if (x->t.phase >= SHERD_TRANSACTION_APPLYING && !x->told && !tries_again(x)) tell(x);
     if (x->t.phase != SHERD_TRANSACTION_DONE)
