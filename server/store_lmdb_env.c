@@ -7,8 +7,10 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "client/clock.h"
+#include "server/store_lmdb_pages.h"
 #include "server/store_lmdb_parts.h"
 
 #define MAP_BYTES_MIN (UINT64_C(1) << 30)
@@ -87,6 +89,16 @@ static int open_databases(struct sherd_lmdb *m, bool create)
     return rc;
 }
 
+static int create_file(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600), rc;
+
+    if (fd < 0) return -errno;
+    rc = sherd_lmdb_pages_begin(fd);
+    close(fd);
+    return rc;
+}
+
 int sherd_lmdb_open_env(struct sherd_lmdb *m, const char *name, bool create)
 {
     /* The directory is locked, and everything happens in one thread. */
@@ -97,6 +109,8 @@ int sherd_lmdb_open_env(struct sherd_lmdb *m, const char *name, bool create)
 
     if (snprintf(path, sizeof(path), "%s/%s", m->directory, name) >= (int)sizeof(path))
         return -ENAMETOOLONG;
+    rc = create ? create_file(path) : 0;
+    if (rc < 0) return rc;
     rc = mdb_env_create(&m->env);
     if (rc != 0) {
         m->env = NULL;

@@ -154,6 +154,37 @@ static int choose_meta(struct sherd_lmdb_pages *p, const struct sherd_lmdb_meta 
     return 0;
 }
 
+static uint8_t *put_empty_tree(uint8_t *at, uint32_t pad, uint16_t flags)
+{
+    sherd_bytes_put_u16(sherd_bytes_put_u32(at, pad), flags);
+    return sherd_bytes_put_u64(at + TREE_BYTES - sizeof(uint64_t), NO_PAGE);
+}
+
+/* As read_meta() has it, into a page of zeros. */
+static void put_first_meta(uint8_t *page, uint64_t number)
+{
+    uint8_t *at = page + HEAD_BYTES;
+
+    sherd_bytes_put_u16(sherd_bytes_put_u16(sherd_bytes_put_u64(page, number), 0), PAGE_META);
+    at = sherd_bytes_put_u32(sherd_bytes_put_u32(at, META_MAGIC), META_VERSION);
+    at = sherd_bytes_put_u64(sherd_bytes_put_u64(at, 0), 0);
+    at = put_empty_tree(at, PAGE_SIZE_MIN, TREE_OF_FREE);
+    at = put_empty_tree(at, 0, 0);
+    sherd_bytes_put_u64(at, FIRST_PAGE - 1);
+}
+
+int sherd_lmdb_pages_begin(int fd)
+{
+    uint8_t pages[FIRST_PAGE][PAGE_SIZE_MIN] = {0};
+    ssize_t written;
+
+    for (unsigned i = 0; i < FIRST_PAGE; i++)
+        put_first_meta(pages[i], i);
+    written = pwrite(fd, pages, sizeof(pages), 0);
+    if (written < 0) return -errno;
+    return (size_t)written == sizeof(pages) ? 0 : -ENOSPC;
+}
+
 int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd)
 {
     struct sherd_lmdb_meta metas[2];

@@ -77,4 +77,8 @@ void sherd_lmdb_pages_reset(struct sherd_lmdb_pages *p);
 /* Whether what is free is in use nowhere, and free once. After all trees of `newest`. */
 int sherd_lmdb_pages_check_free(struct sherd_lmdb_pages *p);
 
+/* Makes an empty file one of LMDB's, with pages of 4 KiB. LMDB would take the kernel's, and before
+ * 0.9.30 fails to split some that are larger (ITS#9806). */
+int sherd_lmdb_pages_begin(int fd);
+
 #endif

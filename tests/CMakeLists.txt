@@ -217,6 +217,7 @@ sherd_add_test(store store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_
 sherd_add_test(store store_lmdb TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_prefetch TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model
   -Wl,--wrap=madvise,--wrap=posix_fadvise,--wrap=getrusage)
+sherd_add_test(store store_lmdb_page_size LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300
   LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
 sherd_add_test(store store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c

@@ -22,6 +22,7 @@
 #include "tests/support/random.h"
 
 enum {
+    LMDB_PAGE_BYTES = 4096, /* whatever the kernel has */
     PARTITION = 3,
     GROUP = 3,
     PAGE_HEAD_BYTES = 16, /* of LMDB */
@@ -311,7 +312,7 @@ static int open_at_root(struct lmdb_fixture *f, const char *database, struct she
 
 static void flip(int fd, uint64_t page, unsigned bit)
 {
-    off_t at = (off_t)page * sysconf(_SC_PAGESIZE) + bit / 8;
+    off_t at = (off_t)page * LMDB_PAGE_BYTES + bit / 8;
     uint8_t byte = 0;
 
     assert_int_equal(pread(fd, &byte, 1, at), 1);
@@ -323,7 +324,7 @@ static void flip(int fd, uint64_t page, unsigned bit)
 static void a_damaged_branch_leads_nowhere_outside_of_it(void **state)
 {
     struct lmdb_fixture *f = *state;
-    const uint32_t page_size = (uint32_t)sysconf(_SC_PAGESIZE);
+    const uint32_t page_size = LMDB_PAGE_BYTES;
     const struct sherd_bytes key = {"", 1};
     struct sherd_lmdb_tree tree;
     int fd = -1;
@@ -352,7 +353,7 @@ static void damage_that_is_met_in_advance_is_damage(void **state)
     fill(f, &rows[ONE_PAGE]);
     fd = open_at_root(f, SHERD_LMDB_DB_SHARDS, &tree);
     assert_int_equal(
-        pread(fd, &first_node, 2, (off_t)tree.root * sysconf(_SC_PAGESIZE) + PAGE_HEAD_BYTES), 2);
+        pread(fd, &first_node, 2, (off_t)tree.root * LMDB_PAGE_BYTES + PAGE_HEAD_BYTES), 2);
     flip(fd, tree.root, first_node * 8u + 30); /* its child lies far beyond the file */
     close(fd);
     let_it_notice(f->store, KEYS_TO_NOTICE);
