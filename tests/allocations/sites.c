@@ -75,8 +75,8 @@ size_t sites_list(uintptr_t *out, size_t max)
             uintptr_t at = strtoull(line, NULL, 16);
             if (count < max && !is_of_others(at)) out[count++] = at;
         }
-        follows_call =
-            strstr(line, "call") && strstr(line, "<__wrap_") && !strstr(line, "<__wrap_free>");
+        follows_call = (strstr(line, "call") || strstr(line, "\tbl\t")) && /* x86-64, arm64 */
+                       strstr(line, "<__wrap_") && !strstr(line, "<__wrap_free>");
     }
     if (pipe) pclose(pipe);
     return count;
