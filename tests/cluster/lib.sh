@@ -12,6 +12,8 @@
 #   status_says PATTERN [OPTION...]  fails unless `sherd status` has such a line within a minute
 #   file_says FILE TEXT      fails unless FILE has TEXT in it within a minute
 #   node VERB N              kill, start or wipe; fails unless that succeeds
+#   restart_with_memory N SIZE  kills it, and starts it with this max_memory
+#   replace_node N           wipes it, starts it, and waits until it is rebuilt
 #   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
 #   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
 #   faulty PROGRAM           prints the path of one whose disk does as $work/fault says (io_fault.h)
@@ -174,7 +176,6 @@ restart_with_memory() {
     node start "$1"
 }
 
-# Returns when it is rebuilt.
 replace_node() {
     echo "== node $1"
     node wipe "$1"

@@ -113,14 +113,28 @@ static void failing_disks(struct cluster *c, struct keys *keys, struct sherd_cli
 
 /* ---- Full ---- */
 
+static const char *state_of(const struct cluster *c, unsigned node, char path[PATH_SIZE])
+{
+    snprintf(path, PATH_SIZE, "%s/node-%u.state", c->dir, node);
+    return path;
+}
+
 static void mount_state(const struct cluster *c, unsigned node, const char *size, bool again)
 {
     char path[PATH_SIZE], option[32];
 
-    snprintf(path, sizeof(path), "%s/node-%u.state", c->dir, node);
     snprintf(option, sizeof(option), "size=%s", size);
-    if (mount("tmpfs", path, "tmpfs", again ? MS_REMOUNT : 0, option) != 0)
+    if (mount("tmpfs", state_of(c, node, path), "tmpfs", again ? MS_REMOUNT : 0, option) != 0)
         test_fail("mount %s: %s", path, strerror(errno));
+}
+
+/* Else what lies beneath them is not removed. */
+static void unmount_states(const struct cluster *c)
+{
+    char path[PATH_SIZE];
+
+    for (unsigned i = 0; i < FULL_NODES; i++)
+        umount2(state_of(c, i + 1, path), MNT_DETACH);
 }
 
 static void full_disks(struct cluster *c, struct keys *keys, struct sherd_client *client)
@@ -213,5 +227,6 @@ int main(int argc, char **argv)
     sherd_close(client);
     keys_fini(&keys);
     cluster_down(&c);
+    if (can_mount) unmount_states(&c);
     return test_end(&test);
 }
