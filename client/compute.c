@@ -25,6 +25,7 @@ struct sherd_plan sherd_plan_of(enum sherd_op_kind kind)
         [SHERD_OP_JOIN]       = {.goal = SHERD_GOAL_SET, .is_write = true},
         [SHERD_OP_SHUT]       = {.goal = SHERD_GOAL_FINISH},
         [SHERD_OP_SHED]       = {.goal = SHERD_GOAL_SHED},
+        [SHERD_OP_REPAIR_VOTERS] = {.goal = SHERD_GOAL_REPAIR},
         [SHERD_OP_TXN_SET]    = {.is_task = true},
         [SHERD_OP_TXN_DELETE] = {.is_task = true},
         [SHERD_OP_TXN_END]    = {.goal = SHERD_GOAL_FINISH},

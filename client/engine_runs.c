@@ -422,6 +422,7 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
     if (op->goal == SHERD_GOAL_SET) op->meta = meta_of(e, run);
     if (op->goal == SHERD_GOAL_SET) sherd_run_pack(run);
     if (user->kind == SHERD_OP_JOIN) op->before_clock = sherd_chunk_before(user->large);
+    op->only_voters = user->kind == SHERD_OP_REPAIR_VOTERS;
     op->gives_way = user->kind == SHERD_OP_TXN_END;
     if (user->kind == SHERD_OP_SHUT || user->kind == SHERD_OP_TXN_END)
         op->shut_clock = sherd_chunk_before(user->large);

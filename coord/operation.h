@@ -96,6 +96,7 @@ struct sherd_operation {
     uint8_t goal;
     bool want_value;   /* UPDATE: the current bytes are needed to compute the new ones */
     bool ask_all;      /* LOOK: hear every holder that answers (explain) */
+    bool only_voters;  /* REPAIR: learners get nothing, but what a Finish proposes */
     bool is_unnoticed; /* a server asks: its reads do not keep a value in a cache */
     bool ack_quorum;   /* answer at q ACKs, not when every reachable voter has answered */
     uint64_t tag; /* request ids are tag | round; the low 16 bits of it are 0, the rest is not */

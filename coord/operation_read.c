@@ -131,7 +131,9 @@ static void repair(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
     const struct sherd_seen *seen = op->reader.choice.seen;
-    uint32_t heard = op->reader.answers.heard;
+    uint32_t meant =
+        op->only_voters ? op->partition->voters : sherd_partition_holders(op->partition);
+    uint32_t heard = op->reader.answers.heard & meant;
 
     if (!seen) {
         sherd_op_finish(t, SHERD_OK);
@@ -144,7 +146,7 @@ static void repair(struct sherd_turn *t)
      * the older epochs go, since from then on only what is committed counts there. */
     op->inserting = heard & ~(seen->holds & seen->committed);
     if (!sherd_op_is_empty(t, &seen->meta)) op->inserting |= heard & ~seen->shards & ~seen->shed;
-    op->insert_failed = sherd_partition_holders(op->partition) & ~heard;
+    op->insert_failed = meant & ~heard;
     if (op->inserting == 0)
         sherd_op_finish(t, op->insert_failed ? SHERD_NO_QUORUM : SHERD_OK);
     else if (sherd_op_is_empty(t, &seen->meta))

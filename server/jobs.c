@@ -64,7 +64,8 @@ static void on_done(struct sherd_op *op)
 {
     struct sherd_job *job = op->context;
 
-    if (op->kind == SHERD_OP_REPAIR && op->outcome == SHERD_DAMAGED)
+    if ((op->kind == SHERD_OP_REPAIR || op->kind == SHERD_OP_REPAIR_VOTERS) &&
+        op->outcome == SHERD_DAMAGED)
         log_unverifiable(job->jobs, op->key);
     unlink_job(job);
     job->done(job->context, op->key, op->outcome);

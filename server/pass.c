@@ -241,11 +241,14 @@ static void start_repair(struct sherd_pass *pass, sherd_job_done *done)
 {
     const struct sherd_listed *listed = &pass->listed;
     struct sherd_jobs *jobs = pass->turn->jobs;
+    /* A learner that is short of room would get a part of each partition, and complete none. */
+    enum sherd_op_kind kind =
+        pass->kind == SHERD_PASS_REBUILD ? SHERD_OP_REPAIR : SHERD_OP_REPAIR_VOTERS;
     uint32_t size = 0;
 
     for (uint16_t i = 0; i < listed->answers.count; i++)
         size = sherd_jobs_larger(size, &listed->answers.seen[i].meta);
-    if (sherd_jobs_start(jobs, SHERD_OP_REPAIR, listed->key, size, done, pass) == 0)
+    if (sherd_jobs_start(jobs, kind, listed->key, size, done, pass) == 0)
         pass->repairing++;
     else
         pass->unresolved++;

@@ -14,10 +14,11 @@ enum {
     PASS_BYTES = 2 * SHERD_VALUE_BYTES_MAX, /* that one may have at hand */
     AGAIN_MS = 200,                         /* doubled each time a pass does not succeed, up to */
     AGAIN_MS_MAX = 2000,
-    CATCH_UP_AGAIN_MS_MAX = 30000, /* if its repairs fail: each try may read all values in vain */
-    ROOM_AGAIN_MS_MAX = 5000,      /* between tries for room: less than progress.h remembers one */
-    GATE_MS = 100,                 /* between two looks whether all voters answer */
-    RESCAN_AFTER_MS = 1000,        /* whoever was away may do it itself */
+    /* Of a scan or catch-up whose repairs fail: each try may read all values. */
+    IN_VAIN_AGAIN_MS_MAX = 30000,
+    ROOM_AGAIN_MS_MAX = 5000, /* between tries for room: less than progress.h remembers one */
+    GATE_MS = 100,            /* between two looks whether all voters answer */
+    RESCAN_AFTER_MS = 1000,   /* whoever was away may do it itself */
     BUSY_MS = 5,
     BURST_MS = 4 * BUSY_MS, /* clients' requests wait behind it, and turns may be late */
     IDLE_MS = 50,
@@ -95,7 +96,7 @@ static void want_catch_up(struct work *w, uint64_t since, uint64_t due_ms)
     w->catch_up = true;
 }
 
-/* What a catch-up failed for may be over. */
+/* What its repairs failed for may be over. */
 static void end_long_rest(struct work *w)
 {
     if (w->again_ms > AGAIN_MS_MAX) w->due_ms = w->again_ms = 0;
@@ -383,8 +384,8 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
         w->due_ms = 0;
         on_done(r, pass, sealed, t);
     } else {
-        bool is_in_vain = pass->kind == SHERD_PASS_CATCH_UP && pass->unresolved != 0;
-        uint32_t most_ms = is_in_vain ? CATCH_UP_AGAIN_MS_MAX : AGAIN_MS_MAX;
+        bool is_in_vain = pass->kind != SHERD_PASS_REBUILD && pass->unresolved != 0;
+        uint32_t most_ms = is_in_vain ? IN_VAIN_AGAIN_MS_MAX : AGAIN_MS_MAX;
 
         w->again_ms = w->again_ms == 0 ? AGAIN_MS : MIN(w->again_ms * 2, most_ms);
         w->due_ms = is_old(pass, sealed) ? 0 : t->now_ms + w->again_ms;

@@ -107,6 +107,7 @@ static void go_on(struct sim_node *n, uint16_t index)
     }
     uint8_t key = (uint8_t)__builtin_ctz(job->keys);
     struct sim_op *o = sim_op_new(&n->daemon, SHERD_GOAL_REPAIR, key, TIMEOUT_US);
+    o->op.only_voters = job->scan;
     o->task = TASK_JOB;
     o->done = on_job_op;
     job->running = true;

@@ -270,6 +270,7 @@ void script_happen(const char *word)
     case 'j': make_two_plus_one(); break;
     case 'l': leave_one_voter(); break;
     case 'W': script.op.gives_way = true; break;
+    case 'r': script.op.only_voters = true; break;
     case 'n': script.ahead = sherd_slot((uint8_t)(word[1] - '0')); break;
     case 'P': script.op.committed = true; break;
     case 'G': script.forgotten = script.op.attempt; break;

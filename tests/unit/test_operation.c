@@ -204,6 +204,8 @@ static const struct row {
     {"repair: ... says nothing",       SHERD_GOAL_REPAIR, "! R01=5c R2=- e t", "r - o i !.", SHERD_NO_QUORUM, 7},
     {"repair: nothing but a silent holder", SHERD_GOAL_REPAIR, "! R01=5c g2", "r - !.", SHERD_NO_QUORUM, 7},
     {"repair: a silent holder",        SHERD_GOAL_REPAIR, "! R0=5c g1 R2=- e A2", "r - - o i !.", SHERD_NO_QUORUM, 7},
+    {"repair: learners get it too",    SHERD_GOAL_REPAIR, "l ! R0=5c R12=- e A12", "- r - o i !.", SHERD_OK, 7},
+    {"repair: ... or not, nor are they missed", SHERD_GOAL_REPAIR, "l r ! R0=5c R1=- g2", "- - r - - !.", SHERD_OK, 7},
     {"repair: what was shed is not missed", SHERD_GOAL_REPAIR, "! R01=5c R2=5cs", "r - !.", SHERD_OK, 7},
     {"shed: all hold it",              SHERD_GOAL_SHED, "v5 ! R012=5c A12", "- r s !.", SHERD_OK, 7},
     {"shed: it was, in part",          SHERD_GOAL_SHED, "v5 ! R01=5c R2=5cs A1", "- r - s !.", SHERD_OK, 7},

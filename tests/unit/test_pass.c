@@ -215,7 +215,9 @@ static void run_row(void **state)
     if (row->calls[0] == 'I' || row->calls[0] == 'T') check_insert(w, row->calls[0] == 'I');
     assert_int_equal(fake_op_count(w->engine), row->calls[0] == 'R');
     if (row->calls[0] == 'R') {
-        assert_int_equal(w->engine->ops[0]->kind, SHERD_OP_REPAIR);
+        assert_int_equal(w->engine->ops[0]->kind, row->kind == SHERD_PASS_REBUILD
+                                                      ? SHERD_OP_REPAIR
+                                                      : SHERD_OP_REPAIR_VOTERS);
         fake_finish(w->engine, SHERD_OK);
     }
     assert_null(fake_call(w->engine, SHERD_INSERT));

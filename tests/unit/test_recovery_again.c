@@ -108,21 +108,27 @@ static void rebuilds_without_room_take_turns(void **state)
     close_world(w);
 }
 
-/* Until the catch-up of partition 0 has its longest rest. */
-static void fail_repairs(struct world *w)
+/* Until the pass that runs has its longest rest. */
+static void fail_repairs_often(struct world *w)
 {
     static const unsigned after_ms[] = {200, 400, 800, 1600, 3200, 6400, 12800, 25600, 30000};
 
-    list_a_value(w);
-    turn(w, true);
-    w->progress.rescan_asked[0] = 1;
-    turn(w, false);
-    expect_a_pass_after(w, 1000);
     for (unsigned i = 0; i < LEN(after_ms); i++) {
         fail_the_repair(w);
         expect_a_pass_after(w, after_ms[i]);
     }
     fail_the_repair(w);
+}
+
+/* ... a catch-up of partition 0. */
+static void fail_repairs(struct world *w)
+{
+    list_a_value(w);
+    turn(w, true);
+    w->progress.rescan_asked[0] = 1;
+    turn(w, false);
+    expect_a_pass_after(w, 1000);
+    fail_repairs_often(w);
 }
 
 static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
@@ -132,6 +138,18 @@ static void a_catch_up_whose_repairs_fail_rests_longer(void **state)
     fail_repairs(w);
     turn(w, true); /* a new map may have replaced the node that refused */
     assert_int_equal(fake_op_count(w->engine), 1);
+}
+
+static void so_does_a_scan(void **state)
+{
+    struct world *w = *state;
+    struct sherd_partition *p = &w->sealed.map->partitions[0];
+
+    p->open[1] = p->open[0];
+    p->open_count = 2;
+    list_a_value(w);
+    turn(w, true);
+    fail_repairs_often(w);
 }
 
 static void the_operator_can_end_that_rest(void **state)
@@ -268,6 +286,7 @@ int main(void)
         TEST(what_failed_is_repeated_more_and_more_slowly),
         cmocka_unit_test(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
+        TEST(so_does_a_scan),
         TEST(what_a_scan_found_no_room_for_is_left_to_a_catch_up),
         TEST(nonsense_that_q_voters_hold_keeps_no_epoch_open),
         TEST(nonsense_that_fewer_hold_does),

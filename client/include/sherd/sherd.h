@@ -86,10 +86,11 @@ enum sherd_op_kind {
     SHERD_OP_REPAIR,    /* ... and give every reachable holder its shard; FULL: a write quorum has
                            theirs, and the others no room */
     /* For sherd_put_* and the servers; `large` says which upload. */
-    SHERD_OP_JOIN,  /* `number` bytes in chunks become the value */
-    SHERD_OP_SHUT,  /* afterwards, they never do */
-    SHERD_OP_SHED,  /* for a cache's nodes: the parity of version `expect` may go */
-    SHERD_OP_EVICT, /* ... version `expect` goes, also if expired; `number`: its size */
+    SHERD_OP_JOIN,          /* `number` bytes in chunks become the value */
+    SHERD_OP_SHUT,          /* afterwards, they never do */
+    SHERD_OP_SHED,          /* for a cache's nodes: the parity of version `expect` may go */
+    SHERD_OP_EVICT,         /* ... version `expect` goes, also if expired; `number`: its size */
+    SHERD_OP_REPAIR_VOTERS, /* REPAIR, but learners are left to their rebuild */
     /* The library's own, for sherd_txn_*. */
     SHERD_OP_TXN_SET,
     SHERD_OP_TXN_DELETE,
