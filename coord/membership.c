@@ -9,7 +9,10 @@
 #include "coord/succession.h"
 #include "coord/takeover.h"
 
-enum { SHUNNED_TIMES = 10 }; /* vacate_after: so many other spares can be tried meanwhile */
+enum {
+    SHUNNED_TIMES = 10, /* vacate_after: so many other spares can be tried meanwhile */
+    STARTS_MAX = 3,     /* that are waited for: who ends after each would never be replaced */
+};
 
 static void note_holders(struct sherd_membership *m)
 {
@@ -132,6 +135,7 @@ static void pass_time(struct sherd_membership *m, uint64_t now_ms)
     if (2 * heard <= known || passed_ms == 0) return;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         if (!sherd_member_is_starting(&m->members[i], now_ms)) m->members[i].silent_ms += passed_ms;
+        if (sherd_member_is_alive(&m->members[i], now_ms)) m->members[i].starts.ran_ms += passed_ms;
         if (is_behind(m, i)) m->members[i].behind_ms += passed_ms;
         if (m->members[i].refuses) m->members[i].refuses_ms += passed_ms;
         if (m->members[i].is_full) m->members[i].full_ms += passed_ms;
@@ -172,12 +176,23 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     return true;
 }
 
-void sherd_membership_hear_starting(struct sherd_membership *m, uint64_t endpoint, uint64_t now_ms)
+static void note_start(const struct sherd_membership *m, struct sherd_starts *starts, uint64_t id)
+{
+    if (id != starts->id) {
+        uint32_t before = starts->ran_ms < m->config.vacate_after_ms ? starts->count : 0;
+
+        *starts = (struct sherd_starts){.count = before + 1, .id = id};
+    }
+    if (starts->count <= STARTS_MAX) starts->until_ms = m->now_ms + SHERD_STARTING_MS;
+}
+
+void sherd_membership_hear_starting(struct sherd_membership *m, uint64_t endpoint, uint64_t id,
+                                    uint64_t now_ms)
 {
     pass_time(m, now_ms);
     for (uint16_t i = 0; i < m->map->node_count; i++)
         if (sherd_newcomer_hash(m->map->nodes[i].endpoint) == endpoint)
-            m->members[i].starting_until_ms = now_ms + SHERD_STARTING_MS;
+            note_start(m, &m->members[i].starts, id);
 }
 
 static bool has_new_life(const struct sherd_membership *m, uint16_t node)

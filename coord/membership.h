@@ -63,10 +63,18 @@ struct sherd_report {
     uint8_t forgotten[SHERD_PARTITIONS / 8];
 };
 
+/* The processes of a node that took long to open its store, since it last ran for vacate_after_ms.
+ */
+struct sherd_starts {
+    uint32_t count;
+    uint64_t id;       /* of the last */
+    uint64_t until_ms; /* that is still at it */
+    uint64_t ran_ms;   /* since it began */
+};
+
 struct sherd_member {
-    uint64_t heard_ms;  /* monotonic; 0: never since the keeper started */
-    uint64_t silent_ms; /* so long others were heard, and not this one, nor that it starts */
-    uint64_t starting_until_ms;
+    uint64_t heard_ms;    /* monotonic; 0: never since the keeper started */
+    uint64_t silent_ms;   /* so long others were heard, and not this one, nor that it starts */
     uint64_t behind_ms;   /* so long it was heard, and did not seal what most others did:
                              its disk fails, or hangs */
     uint64_t incarnation; /* as last reported; 0: never heard */
@@ -76,6 +84,7 @@ struct sherd_member {
     uint64_t refuses_ms;  /* ... for so long */
     bool is_full;         /* likewise */
     uint64_t full_ms;
+    struct sherd_starts starts;
     uint64_t shunned_until_ms;       /* counts as full, though nothing was tried lately */
     uint64_t past[SHERD_PAST_LIVES]; /* incarnations that it had before; a report from one of them
                                         was delayed, and is ignored */
@@ -92,7 +101,7 @@ static inline bool sherd_member_is_alive(const struct sherd_member *m, uint64_t 
 
 static inline bool sherd_member_is_starting(const struct sherd_member *m, uint64_t now_ms)
 {
-    return now_ms < m->starting_until_ms;
+    return now_ms < m->starts.until_ms;
 }
 
 /* Whether it can seal a map now, and so be given a slot. */
@@ -170,8 +179,10 @@ bool sherd_membership_knows_map(const struct sherd_membership *m, const struct s
 bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report *r,
                            uint64_t now_ms);
 
-/* The node at the endpoint with this hash (newcomer.h), if there is one, is opening its store. */
-void sherd_membership_hear_starting(struct sherd_membership *m, uint64_t endpoint, uint64_t now_ms);
+/* The node at the endpoint with this hash (newcomer.h), if there is one, is opening its store. `id`
+ * tells its processes apart. */
+void sherd_membership_hear_starting(struct sherd_membership *m, uint64_t endpoint, uint64_t id,
+                                    uint64_t now_ms);
 
 /* Decides; returns 0 or one of enum sherd_membership_effects. Call after hear() and every 10 ms,
  * and again at once after an effect. After PUBLISH the owner fills next->predecessor, encodes,

@@ -31,7 +31,7 @@ enum sherd_message_kind {
     SHERD_HEARTBEAT = 24, /* body: struct sherd_report; answer HEARD or NACK; maps are pushed */
     SHERD_ACCEPT_LOSS = 25,
     SHERD_NAMESPACE = 26, /* body: struct sherd_namespace_change; answer SEALED or NACK */
-    SHERD_STARTING = 27,  /* since: hash of the endpoint of a node that opens its store */
+    SHERD_STARTING = 27,  /* a node opens its store; no answer (WIRE.md) */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,

@@ -331,7 +331,7 @@ static void on_request(struct sherd_keeper *k, const struct sherd_request *r)
     case SHERD_NAMESPACE: on_namespace(k, r); return;
     case SHERD_HEARTBEAT: on_heartbeat(k, r); return;
     case SHERD_STARTING:
-        sherd_membership_hear_starting(&k->membership, r->since, k->now_ms);
+        sherd_membership_hear_starting(&k->membership, r->since, r->id, k->now_ms);
         return;
     case SHERD_SEAL:
         if (!k->membership.config.provisional) break;

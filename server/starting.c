@@ -1,5 +1,6 @@
 #include "server/starting.h"
 
+#include <bsd/stdlib.h>
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
@@ -14,8 +15,7 @@
 #include "coord/wire.h"
 
 enum {
-    /* Most are done by then; and one that ends soon after each start is vacated in time. */
-    QUIET_MS = 2 * SHERD_STARTING_MS,
+    QUIET_MS = 1000, /* most are done by then */
     TELL_MS = SHERD_STARTING_MS / 4,
 };
 
@@ -50,7 +50,7 @@ static void *connect_keeper(const struct sherd_starting *s)
 static void tell(const struct sherd_starting *s, void *socket)
 {
     struct sherd_envelope e = {.type = SHERD_REQUESTS, .count = 1};
-    struct sherd_request r = {.kind = SHERD_STARTING, .shard_frame = -1};
+    struct sherd_request r = {.id = s->id, .kind = SHERD_STARTING, .shard_frame = -1};
     uint8_t bytes[SHERD_ENVELOPE_BYTES + sizeof(r)];
     struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
 
@@ -83,6 +83,7 @@ int sherd_starting_begin(struct sherd_starting *s, const struct sherd_conf *conf
     int rc;
 
     *s = (struct sherd_starting){.conf = conf, .zmq_context = zmq_context};
+    arc4random_buf(&s->id, sizeof(s->id));
     s->over = eventfd(0, EFD_CLOEXEC);
     rc = s->over < 0 ? errno : pthread_getcpuclockid(pthread_self(), &s->work);
     if (rc == 0) rc = pthread_create(&s->thread, NULL, run, s);

@@ -14,6 +14,7 @@
 struct sherd_starting {
     const struct sherd_conf *conf;
     void *zmq_context;
+    uint64_t id;
     clockid_t work; /* processor time of the thread that opens the store */
     int over;       /* an eventfd */
     pthread_t thread;

@@ -21,6 +21,7 @@ struct node {
     uint64_t incarnation, version;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8], forgotten[SHERD_PARTITIONS / 8];
+    unsigned starts;
     bool silent, is_starting, refuses, is_full;
 };
 
@@ -61,7 +62,7 @@ static void beat(struct world *w, uint16_t id)
 
     if (n->is_starting)
         sherd_membership_hear_starting(&w->m, sherd_newcomer_hash(w->map->nodes[id].endpoint),
-                                       w->now_ms);
+                                       n->starts, w->now_ms);
     if (n->silent) return;
     r.cluster = n->version != 0 ? CLUSTER : 0;
     memcpy(r.rebuilt, n->rebuilt, sizeof(r.rebuilt));
@@ -261,6 +262,7 @@ static const char *run_verb(struct world *w, const char *at)
     case 'g':
         n->silent = true;
         n->is_starting = verb == 'g';
+        n->starts += n->is_starting;
         break;
     case 'u': n->refuses = true; break;
     case 'o': n->is_full = true; break;
