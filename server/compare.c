@@ -1,5 +1,7 @@
 #include "server/compare.h"
 
+#include <sys/param.h>
+
 enum {
     RECORDS_A_SECOND = 10000, /* that a node looks at, for all who ask: twice as many as scrub */
     YOUNG_MS = 5000,          /* what was written since is compared in the next round */
@@ -110,12 +112,15 @@ static void try_again(struct sherd_compare *c, const struct sherd_sealed *sealed
 }
 
 /* Each voter has looked at the range, the own one twice. All nodes compare as fast as this one, so
- * on average each is asked for as much as it asks of all. */
+ * on average each is asked for as much as it asks of all. One that a slow disk has cut short was as
+ * much work as a whole one. */
 static uint64_t pause_after_ms(const struct sherd_compare *c)
 {
-    uint64_t records = c->asked[c->own].digest.records * (sherd_slots_count(c->voters) + 1u);
+    const struct sherd_digest *own = &c->asked[c->own].digest;
+    uint64_t records =
+        own->last == UINT64_MAX ? own->records : MAX(own->records, SHERD_DIGEST_RECORDS);
 
-    return records * 1000 / RECORDS_A_SECOND;
+    return records * (sherd_slots_count(c->voters) + 1u) * 1000 / RECORDS_A_SECOND;
 }
 
 static void next_range(struct sherd_compare *c, const struct sherd_sealed *sealed,
@@ -129,11 +134,32 @@ static void next_range(struct sherd_compare *c, const struct sherd_sealed *seale
     if (last == UINT64_MAX) next_partition(c, sealed, t);
 }
 
+/* Where some got less far than others, all are asked again, for as much as each has done. */
+static bool shorten_range(struct sherd_compare *c)
+{
+    uint64_t least = UINT64_MAX, most = 0;
+
+    for (uint32_t rest = c->voters; rest != 0; rest &= rest - 1) {
+        uint64_t last = c->asked[sherd_slots_first(rest)].digest.last;
+
+        least = MIN(least, last);
+        most = MAX(most, last);
+    }
+    if (least == most || least < c->from) return false;
+    c->asked[c->own].digest.last = least;
+    c->state = OWN_ASKED;
+    return true;
+}
+
 static void judge(struct sherd_compare *c, const struct sherd_sealed *sealed,
                   const struct sherd_turn *t)
 {
     if (!all_arrived(c)) {
         try_again(c, sealed, t, false);
+        return;
+    }
+    if (shorten_range(c)) {
+        c->due_ms = t->now_ms + pause_after_ms(c);
         return;
     }
     atomic_fetch_add(&t->progress->compared, 1);

@@ -1,7 +1,8 @@
 /* digest.h - what a node holds of a range of a partition, in few bytes: LIST DIGEST.
  *
  * The range begins at the hash in the request's `since`. Its body is a sherd_digest_range; without
- * one the range goes as far as one answer does. On the wire each field is a `u64`. */
+ * one the range goes as far as one answer does, and with one no further than that. On the wire each
+ * field is a `u64`. */
 #ifndef SHERD_SERVER_DIGEST_H
 #define SHERD_SERVER_DIGEST_H
 

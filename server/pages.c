@@ -14,6 +14,7 @@ enum {
     PAGE_BYTES_DEFAULT = 1 << 20,
     VISITS_MAX = 20000,     /* records looked at for one page: bounds the turn */
     BUSY_VISITS_MAX = 1000, /* ... while clients are served, if the request names no number */
+    SLICES_A_TURN = 5,
     QUEUE_VISITS_MAX = 8192,
     UNDECIDED_AGAIN_MS = 2000,
     SWEEP_LATE_MS = 2000, /* so long after an item is due the sweep has asked for it */
@@ -86,6 +87,17 @@ static unsigned visits_max_of(const struct sherd_request *r, bool is_busy)
     return is_busy ? BUSY_VISITS_MAX : VISITS_MAX;
 }
 
+/* Many LISTs may meet in one turn: the last get one record each. */
+static struct sherd_slice take_slice(struct sherd_service *s)
+{
+    struct sherd_slice slice = sherd_slice_of(s->store, SHERD_SLICE_US);
+
+    if (s->slices_end_us == 0)
+        s->slices_end_us = sherd_slice_of(s->store, SLICES_A_TURN * SHERD_SLICE_US).end_us;
+    slice.end_us = MIN(slice.end_us, s->slices_end_us);
+    return slice;
+}
+
 /* Appends to what *out has. */
 static void list_keys(struct sherd_service *s, const struct sherd_request *r,
                       struct sherd_writer_buffer *out, struct sherd_answer *a)
@@ -97,6 +109,7 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     size_t end = out->size + limit_of(r);
     bool is_busy = s->now_ms < s->busy_until_ms;
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
+    struct sherd_slice slice = take_slice(s);
     int rc;
 
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
@@ -111,7 +124,7 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
             if (!put_item(out, key.key, record.entries, record.count)) return;
         }
         if (out->size >= end) return;
-        if (++visits < visits_max) continue;
+        if (++visits < visits_max && !sherd_slice_is_over(slice)) continue;
         /* An item without entries only moves the reader's cursor. */
         if (!wanted) put_item(out, key.key, NULL, 0);
         return;
@@ -293,7 +306,7 @@ void sherd_service_list(struct sherd_service *s, const struct sherd_request *r,
     case SHERD_LIST_LOCKED: list_keys_in_place(s, r, reply, a); return;
     case SHERD_LIST_UNDECIDED: list_queue(s, &s->undecided, limit, &s->page, a); break;
     case SHERD_LIST_REPAIR: list_repair(s, r->since, limit, a); return;
-    case SHERD_LIST_DIGEST: sherd_service_digest(s, r, a); return;
+    case SHERD_LIST_DIGEST: sherd_service_digest(s, r, take_slice(s), a); return;
     case SHERD_LIST_EVICT: list_chosen(s, &s->victims, limit, a); break;
     case SHERD_LIST_SHED: list_chosen(s, &s->sheds, limit, a); break;
     case SHERD_LIST_CHANGES: list_changes(s, r, limit, a); break;

@@ -11,8 +11,7 @@
 
 enum {
     SCRUB_RECORDS = 500,    /* a tick, at most */
-    IDLE_US_MAX = 20000,    /* of a tick: after so long no further record is begun */
-    BUSY_US_MAX = 5000,     /* ... while the node serves clients */
+    BUSY_US_MAX = 5000,     /* of a tick, instead of a slice, while the node serves clients */
     SCRUB_PAUSE_MS = 60000, /* after each whole round */
     RECORD_BYTES = 128,     /* what looking at a record counts beside its shards */
     GIVEN_RECORDS_MAX = 8 * SHERD_DIGEST_RECORDS, /* of a digest: bounds the turn */
@@ -68,7 +67,7 @@ void sherd_service_scrub(struct sherd_service *s)
     uint64_t end_us;
 
     if (scrub->rate.bytes_per_second == 0 || s->now_ms < scrub->again_ms) return;
-    end_us = sherd_clock_now_us() + (s->now_ms < s->busy_until_ms ? BUSY_US_MAX : IDLE_US_MAX);
+    end_us = sherd_clock_now_us() + (s->now_ms < s->busy_until_ms ? BUSY_US_MAX : SHERD_SLICE_US);
     sherd_rate_fill(&scrub->rate, s->now_ms);
     for (unsigned i = 0; i < SCRUB_RECORDS && sherd_rate_allows(&scrub->rate); i++)
         if (!step(s) || sherd_clock_now_us() >= end_us) return;
@@ -96,7 +95,7 @@ static bool is_young(const struct sherd_record *record, uint64_t young_clock)
 }
 
 void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r,
-                          struct sherd_answer *a)
+                          struct sherd_slice slice, struct sherd_answer *a)
 {
     struct sherd_digest_range range = {UINT64_MAX, UINT64_MAX};
     bool is_given = sherd_digest_range_decode(r->body, &range);
@@ -109,7 +108,9 @@ void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r
 
     while ((rc = sherd_service_next(s, &cursor, false, &key, &record)) == 1) {
         if (key.hash > range.last) break;
-        if (digest.records >= records_max && key.hash != cursor.hash) {
+        bool is_enough =
+            digest.records >= records_max || (digest.records > 0 && sherd_slice_is_over(slice));
+        if (is_enough && key.hash != cursor.hash) {
             digest.last = cursor.hash; /* whole hashes only */
             break;
         }

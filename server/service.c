@@ -335,6 +335,7 @@ static int turn(struct sherd_service *s)
     int tcp, local, rc;
 
     read_clocks(s);
+    s->slices_end_us = 0;
     local = take_messages(s, &s->inproc);
     tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;

@@ -26,6 +26,7 @@
 #include "server/serial.h"
 #include "server/service.h"
 #include "server/sessions.h"
+#include "server/slice.h"
 #include "server/store.h"
 
 enum {
@@ -213,6 +214,7 @@ struct sherd_service {
     struct sherd_router_message in;
     struct sherd_pending_reply replies[SHERD_TURN_MESSAGES_MAX];
     size_t reply_count;
+    uint64_t slices_end_us;                 /* for the LISTs of this turn; 0: none came yet */
     size_t reply_bytes;                     /* of those that go through TCP */
     struct sherd_writer_buffer page;        /* scratch of LIST */
     uint8_t digest[SHERD_DIGEST_BYTES];     /* ... DIGEST */
@@ -281,7 +283,7 @@ bool sherd_service_has_overdue(const struct sherd_service *s);
 
 /* LIST DIGEST: its body lives in the service. */
 void sherd_service_digest(struct sherd_service *s, const struct sherd_request *r,
-                          struct sherd_answer *a);
+                          struct sherd_slice slice, struct sherd_answer *a);
 
 /* The memory of the process: sets the bounds of the queues, and the options of its malloc. 0: three
  * quarters of what the machine has, and the control groups that the process is in allow. */

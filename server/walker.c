@@ -175,6 +175,7 @@ void sherd_service_walk(struct sherd_service *s)
 {
     struct sherd_store_key key;
     struct sherd_record record;
+    struct sherd_slice slice = sherd_slice_of(s->store, SHERD_SLICE_US);
     unsigned left;
 
     if (s->undecided_lost && !s->find_undecided && s->now_ms >= s->find_again_ms) begin_finding(s);
@@ -201,7 +202,7 @@ void sherd_service_walk(struct sherd_service *s)
         bool stripped = strip_expired(s, &s->walk, &record);
         if (!stripped || sherd_service_load(s, &s->walk, false, &record) == 0)
             visit(s, &s->walk, &record);
-        if (stripped && !has_room_to_change(s)) return;
+        if ((stripped && !has_room_to_change(s)) || sherd_slice_is_over(slice)) return;
         left--;
     }
 }

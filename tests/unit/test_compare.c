@@ -137,11 +137,33 @@ static void nodes_look_at_no_more_than_so_many_records_a_second(void **state)
 {
     struct world *w = *state;
     uint64_t pause_ms = RECORDS * (SLOTS + 1) * 1000 / RECORDS_A_SECOND;
+    uint64_t whole_ms = SHERD_DIGEST_RECORDS * (SLOTS + 1) * 1000 / RECORDS_A_SECOND;
 
-    play_range(w, 0, 999, UINT16_MAX);
-    assert_in_range(ms_until_asked(w), pause_ms, pause_ms + 50);
+    play_range(w, 0, 999, UINT16_MAX); /* with so few records it was cut short */
+    assert_in_range(ms_until_asked(w), whole_ms, whole_ms + 50);
     play_range(w, 1000, UINT64_MAX, UINT16_MAX);
     assert_in_range(ms_until_asked(w), REST_MS + pause_ms, REST_MS + pause_ms + 50);
+}
+
+static void a_range_is_as_short_as_the_slowest_disk_makes_it(void **state)
+{
+    struct world *w = *state;
+    struct sherd_digest_range range = {0};
+    struct fake_call *call;
+
+    turn_until_asked(w);
+    answer(fake_call(w->engine, SHERD_LIST), 999, ALIKE);
+    turn_until_asked(w);
+    while ((call = fake_call(w->engine, SHERD_LIST)) != NULL)
+        answer(call, call->node == 1 ? 99 : 999, call->node == 1 ? ALIKE + 1 : ALIKE);
+    turn_until_asked(w);
+    while ((call = fake_call(w->engine, SHERD_LIST)) != NULL) {
+        assert_true(sherd_digest_range_decode(call->request.body, &range));
+        assert_int_equal(range.last, 99);
+        answer(call, 99, ALIKE + 1);
+    }
+    play_range(w, 100, UINT64_MAX, UINT16_MAX);
+    assert_int_equal(w->progress.compared, 2);
 }
 
 static void it_goes_on_where_it_was_when_a_node_is_back(void **state)
@@ -228,6 +250,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(all_voters_are_asked_range_by_range),
         TEST(nodes_look_at_no_more_than_so_many_records_a_second),
+        TEST(a_range_is_as_short_as_the_slowest_disk_makes_it),
         TEST(it_goes_on_where_it_was_when_a_node_is_back),
         TEST(what_differs_for_a_moment_is_asked_again),
         TEST(what_still_differs_is_looked_through),

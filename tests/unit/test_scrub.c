@@ -1,4 +1,5 @@
-/* The scrub: what it finds, and how fast it goes. The clock moves only where a test moves it. */
+/* The scrub: what it finds, and how fast it goes; and all else that looks through a slow disk. The
+ * clock moves only where a test moves it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -88,39 +89,95 @@ static int slow_next(struct sherd_store *store, uint16_t partition,
     return rc;
 }
 
-static uint64_t scrubbed_in_a_tick(uint64_t each_us)
+static uint64_t read_by(void (*work)(struct sherd_service *s), uint64_t each_us)
 {
     struct sherd_store_ops slow_ops = *s->store->ops;
     uint64_t before = records_read;
 
     quick_ops = s->store->ops;
     slow_ops.next = slow_next;
+    slow_ops.has_shards_at_hand = false;
     disk_us = each_us;
     s->store->ops = &slow_ops;
-    sherd_service_scrub(s);
+    work(s);
     s->store->ops = quick_ops;
     s->now_ms += SHERD_TICK_MS;
     return records_read - before;
 }
 
-static void scrub_holds_requests_up_only_briefly(void **state)
+static uint64_t scrubbed_in_a_tick(uint64_t each_us)
 {
-    enum { KEYS = 50 };
+    return read_by(sherd_service_scrub, each_us);
+}
 
-    (void)state;
-    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
+enum { KEYS = 50 };
+
+static void hold_many(void)
+{
     for (unsigned i = 0; i < KEYS; i++) {
         struct sherd_request r = request_of(SHERD_PREPARE, 0);
         char name = (char)('A' + i);
         r.key = (struct sherd_bytes){&name, 1};
         serve(r);
     }
+}
+
+static void scrub_holds_requests_up_only_briefly(void **state)
+{
+    (void)state;
+    s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
+    hold_many();
     assert_int_equal(scrubbed_in_a_tick(1000), 5); /* a client has just written */
     s->now_ms += MINUTE_MS;
     assert_int_equal(scrubbed_in_a_tick(1000), 20);
     assert_int_equal(scrubbed_in_a_tick(50000), 1); /* it goes on, however slow the disk */
     assert_int_equal(scrubbed_in_a_tick(0), KEYS - 5 - 20 - 1);
     assert_int_equal(s->scrub.rounds, 1);
+}
+
+static void so_does_the_walk(void **state)
+{
+    (void)state;
+    hold_many();
+    assert_int_equal(read_by(sherd_service_walk, 1000), 20);
+    assert_int_equal(read_by(sherd_service_walk, 50000), 1);
+    assert_int_equal(read_by(sherd_service_walk, 0), KEYS - 20 - 1);
+}
+
+static void list_a_page(struct sherd_service *service)
+{
+    unsigned keys = 0;
+
+    (void)service;
+    assert_false(list(0, &keys).flags & SHERD_ANSWER_END);
+}
+
+static void so_do_all_pages_of_a_turn(void **state)
+{
+    (void)state;
+    hold_many();
+    for (int i = 0; i < 5; i++)
+        assert_int_equal(read_by(list_a_page, 1000), 20);
+    assert_int_equal(read_by(list_a_page, 1000), 1);
+}
+
+static void digest_a_part(struct sherd_service *service)
+{
+    const struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_DIGEST, .epoch = EPOCH};
+    struct sherd_answer a = {.kind = SHERD_PAGE};
+    struct sherd_digest digest = {0};
+
+    sherd_service_list(service, &r, &(struct sherd_writer_buffer){0}, &a);
+    assert_true(sherd_digest_decode(a.body, &digest));
+    assert_true(digest.records > 0 && digest.last != UINT64_MAX);
+}
+
+static void so_does_a_digest(void **state)
+{
+    (void)state;
+    hold_many();
+    assert_int_equal(read_by(digest_a_part, 1000), 20);
+    assert_int_equal(read_by(digest_a_part, 50000), 2);
 }
 
 static void scrubs_begin_anywhere_and_see_everything(void **state)
@@ -153,6 +210,9 @@ int main(void)
         TEST(scrub_leaves_what_is_whole),
         TEST(scrub_keeps_to_its_rate),
         TEST(scrub_holds_requests_up_only_briefly),
+        TEST(so_does_the_walk),
+        TEST(so_do_all_pages_of_a_turn),
+        TEST(so_does_a_digest),
         TEST(scrubs_begin_anywhere_and_see_everything),
     };
 
