@@ -26,7 +26,7 @@ static int clean_records(struct sherd_lmdb *m, uint16_t partition, unsigned *lef
     int rc = mdb_cursor_open(m->txn, m->records, &cursor);
 
     if (rc != 0) return rc;
-    while (*left > 0 && (rc = clean_record(m, cursor, partition)) == 0)
+    while (*left > 0 && sherd_lmdb_has_time(m) && (rc = clean_record(m, cursor, partition)) == 0)
         --*left;
     mdb_cursor_close(cursor);
     if (rc != MDB_NOTFOUND) return rc;
@@ -62,7 +62,7 @@ static int clean_shards(struct sherd_lmdb *m, unsigned left)
     int rc = mdb_cursor_open(m->txn, m->shards, &cursor);
 
     if (rc != 0) return rc;
-    for (; rc == 0 && left > 0 && bytes < CLEAN_BYTES; left--)
+    for (; rc == 0 && left > 0 && bytes < CLEAN_BYTES && sherd_lmdb_has_time(m); left--)
         rc = clean_shard(m, cursor, &bytes);
     mdb_cursor_close(cursor);
     if (rc != 0 && rc != MDB_NOTFOUND) return rc;

@@ -266,6 +266,7 @@ static uint64_t take_steps(struct sherd_lmdb *m)
 int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
 {
     MDB_cursor *cursor = NULL;
+    bool can_wait = !m->changed;
     uint64_t steps = 0;
     int rc;
 
@@ -279,7 +280,7 @@ int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
     if (steps == 0) return 0;
     rc = mdb_cursor_open(m->txn, m->journal, &cursor);
     if (rc != 0) return rc;
-    while (rc == 0 && steps > 0)
+    while (rc == 0 && steps > 0 && (!can_wait || sherd_lmdb_has_time(m)))
         rc = take_oldest(m, cursor, &steps);
     mdb_cursor_close(cursor);
     return rc == MDB_NOTFOUND ? 0 : rc;

@@ -38,15 +38,23 @@ void sherd_lmdb_prefetch_value(MDB_val value)
         madvise(first + at, MIN(size - at, STEP_BYTES), MADV_WILLNEED);
 }
 
+uint64_t sherd_lmdb_blocks_read(void)
+{
+    struct rusage usage = {0};
+
+    getrusage(RUSAGE_THREAD, &usage);
+    return (uint64_t)usage.ru_inblock;
+}
+
 /* Of keys that are about to be read. Cold is at least a block of 512 bytes from the disk for each:
  * a page for one key in eight. */
 static void count_keys(struct sherd_lmdb_prefetch *p, size_t keys)
 {
-    struct rusage usage;
+    if (p->keys >= SAMPLE_KEYS) {
+        uint64_t blocks = sherd_lmdb_blocks_read();
 
-    if (p->keys >= SAMPLE_KEYS && getrusage(RUSAGE_THREAD, &usage) == 0) {
-        p->is_cold = (uint64_t)usage.ru_inblock - p->blocks >= p->keys;
-        p->blocks = (uint64_t)usage.ru_inblock;
+        p->is_cold = blocks - p->blocks >= p->keys;
+        p->blocks = blocks;
         p->keys = 0;
     }
     p->keys += keys;

@@ -22,6 +22,9 @@ struct sherd_lmdb_prefetch {
     uint64_t first, last;
 };
 
+/* From any disk, by this thread so far; of 512 bytes. */
+uint64_t sherd_lmdb_blocks_read(void);
+
 /* A value that LMDB gave, as a whole. */
 void sherd_lmdb_prefetch_value(MDB_val value);
 

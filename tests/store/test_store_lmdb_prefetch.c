@@ -52,6 +52,7 @@ static const struct row {
 static struct {
     bool is_real; /* the kernel is asked, and nothing is noted here */
     long blocks, blocks_a_sample;
+    uint64_t waited_us, us_a_look; /* at the clock */
     unsigned leaves;
     uint8_t asked[16 << 20];
     size_t size;
@@ -69,9 +70,17 @@ static uint8_t *more_asked(size_t size)
 int __wrap_getrusage(int who, struct rusage *usage);
 int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice);
 int __wrap_madvise(void *at, size_t size, int advice);
+uint64_t __wrap_sherd_clock_now_us(void);
+uint64_t __real_sherd_clock_now_us(void);
 int __real_getrusage(int who, struct rusage *usage);
 int __real_posix_fadvise(int fd, off_t at, off_t size, int advice);
 int __real_madvise(void *at, size_t size, int advice);
+
+uint64_t __wrap_sherd_clock_now_us(void)
+{
+    disk.waited_us += disk.us_a_look;
+    return __real_sherd_clock_now_us() + disk.waited_us;
+}
 
 int __wrap_getrusage(int who, struct rusage *usage)
 {
@@ -413,6 +422,33 @@ static void a_real_disk_is_asked_before_the_keys_are_loaded(void **state)
     assert_in_range(on_load, 0, in_advance / 10);
 }
 
+/* How many shards of a dropped partition a sync looks at. */
+static uint64_t cleaned_in_a_sync(struct lmdb_fixture *f)
+{
+    const struct sherd_lmdb *m = (const struct sherd_lmdb *)f->store;
+    uint64_t before = m->now.dirt_id;
+
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    return m->now.dirt_id - before;
+}
+
+static void cleaning_waits_for_the_disk_only_briefly(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    fill(f, &rows[IN_LEAF]);
+    f->store->ops->drop_partition(f->store, PARTITION);
+    for (unsigned i = 0; i < rows[IN_LEAF].keys && cleaned_in_a_sync(f) == 0; i++)
+        continue; /* the records go first */
+    disk.us_a_look = 5000;
+    disk.blocks_a_sample = 8;
+    assert_in_range(cleaned_in_a_sync(f), 1, 4);
+    disk.blocks_a_sample = 0; /* it is only the machine that is busy */
+    disk.waited_us += 100000;
+    assert_true(cleaned_in_a_sync(f) > 100);
+    disk.us_a_look = 0;
+}
+
 static int end_real_disk(void **state)
 {
     disk.is_real = false;
@@ -430,6 +466,7 @@ int main(void)
         TEST(nothing_is_asked_while_the_disk_is_hardly_needed),
         TEST(no_leaf_is_asked_for_one_key_or_for_what_was_just_written),
         TEST(a_large_shard_is_always_read_as_a_whole),
+        TEST(cleaning_waits_for_the_disk_only_briefly),
         TEST(a_cold_store_gives_the_same_results),
         TEST(a_damaged_branch_leads_nowhere_outside_of_it),
         TEST(damage_that_is_met_in_advance_is_damage),
