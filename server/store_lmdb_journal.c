@@ -190,6 +190,12 @@ static int merge_entry(struct sherd_lmdb *m, uint16_t partition, struct sherd_lm
     return mdb_put(m->txn, m->records, &key, &value, 0);
 }
 
+/* In a pause it may stop anywhere; else it has to keep up with what is appended. */
+static bool has_time(struct sherd_lmdb *m)
+{
+    return !m->pending.is_pause || sherd_lmdb_has_time(m);
+}
+
 /* Merges a key and its neighbours, a step each: the index is cut into runs of equal length, and
  * this is the one that has the key. */
 static int merge_run(struct sherd_lmdb *m, struct sherd_stored_name name, uint64_t *steps)
@@ -198,13 +204,14 @@ static int merge_run(struct sherd_lmdb *m, struct sherd_stored_name name, uint64
     uint32_t most = *steps < RUN_KEYS ? (uint32_t)*steps : RUN_KEYS;
     uint32_t first = sherd_lmdb_index_seek(index, name.hash) / most * most;
     uint32_t count = index->count - first < most ? index->count - first : most;
+    uint32_t done = 0;
 
-    for (uint32_t i = first; i < first + count; i++) {
-        int rc = merge_entry(m, name.partition, index->items[i]);
+    do {
+        int rc = merge_entry(m, name.partition, index->items[first + done]);
         if (rc != 0) return rc;
-    }
-    sherd_lmdb_index_remove(index, first, count);
-    *steps -= count;
+    } while (++done < count && has_time(m));
+    sherd_lmdb_index_remove(index, first, done);
+    *steps -= done;
     return 0;
 }
 
@@ -266,12 +273,12 @@ static uint64_t take_steps(struct sherd_lmdb *m)
 int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
 {
     MDB_cursor *cursor = NULL;
-    bool can_wait = !m->changed;
     uint64_t steps = 0;
     int rc;
 
     if (m->pending.oldest == m->pending.next) return 0;
     /* A page of it that is lost takes many partitions along: in pauses it is emptied. */
+    m->pending.is_pause = !m->changed;
     if (m->changed)
         steps = take_steps(m);
     else if (sherd_clock_now_us() - m->committed_us >= QUIET_US &&
@@ -280,7 +287,7 @@ int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
     if (steps == 0) return 0;
     rc = mdb_cursor_open(m->txn, m->journal, &cursor);
     if (rc != 0) return rc;
-    while (rc == 0 && steps > 0 && (!can_wait || sherd_lmdb_has_time(m)))
+    while (rc == 0 && steps > 0 && has_time(m))
         rc = take_oldest(m, cursor, &steps);
     mdb_cursor_close(cursor);
     return rc == MDB_NOTFOUND ? 0 : rc;

@@ -449,6 +449,27 @@ static void cleaning_waits_for_the_disk_only_briefly(void **state)
     disk.us_a_look = 0;
 }
 
+static void so_does_a_merge_in_a_pause(void **state)
+{
+    enum { KEYS = 30 }; /* too few to be merged as they come */
+    struct lmdb_fixture *f = *state;
+    const struct sherd_lmdb_index *index = NULL;
+    char text[KEY_BYTES];
+
+    lmdb_open(f, 0);
+    index = &((const struct sherd_lmdb *)f->store)->pending.index[PARTITION];
+    for (unsigned i = 0; i < KEYS; i++) {
+        struct sherd_store_key key = key_of(i, text);
+        assert_int_equal(put_new(f->store, &key, shard_of(&rows[IN_RECORD], i), NULL), 0);
+    }
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    disk.us_a_look = 5000;
+    disk.blocks_a_sample = 8;
+    lmdb_sync_after_pause(f);
+    disk.us_a_look = 0;
+    assert_in_range(KEYS - index->count, 1, 5);
+}
+
 static int end_real_disk(void **state)
 {
     disk.is_real = false;
@@ -467,6 +488,7 @@ int main(void)
         TEST(no_leaf_is_asked_for_one_key_or_for_what_was_just_written),
         TEST(a_large_shard_is_always_read_as_a_whole),
         TEST(cleaning_waits_for_the_disk_only_briefly),
+        TEST(so_does_a_merge_in_a_pause),
         TEST(a_cold_store_gives_the_same_results),
         TEST(a_damaged_branch_leads_nowhere_outside_of_it),
         TEST(damage_that_is_met_in_advance_is_damage),
