@@ -429,7 +429,7 @@ void sim_daemon_tick(struct sim_node *n)
     struct sim_cluster *c = n->cluster;
 
     if (c->config.takeover) look_at_peer(n); /* else its map is just a late one of the keeper */
-    if (!n->map) return;
+    if (!n->map || (n->daemon.ops && sim_client_is_stranded(&n->daemon))) return;
     for (uint16_t i = 0; i < c->partitions; i++) {
         if (n->jobs[i].active)
             look_at_job(n, i);

@@ -387,12 +387,17 @@ struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t k
 /* Short, for traces. */
 static uint64_t draw_client(struct sim_world *w) { return sim_random(w) >> 40; }
 
-/* As client/engine.c, but no operation is held back for it. */
+bool sim_client_is_stranded(const struct sim_client *cl)
+{
+    return sherd_hlc_is_stranded(&cl->clock, sim_wall_ms(cl->cluster, cl->skew_ms));
+}
+
+/* As client/engine.c, but only daemons hold operations back for it. */
 static void renew(struct sim_client *cl)
 {
     struct sim_cluster *c = cl->cluster;
 
-    if (cl->ops || !sherd_hlc_is_stranded(&cl->clock, sim_wall_ms(c, cl->skew_ms))) return;
+    if (cl->ops || !sim_client_is_stranded(cl)) return;
     cl->clock = (struct sherd_hlc){0};
     cl->client = draw_client(&c->world);
 }

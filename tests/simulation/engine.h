@@ -6,6 +6,8 @@
 
 void sim_client_start(struct sim_client *cl); /* a new life, with what map it has */
 void sim_client_stop(struct sim_client *cl);  /* its operations are abandoned */
+/* Its clock is to begin anew, once no operation is under way (PROTOCOL 1). */
+bool sim_client_is_stranded(const struct sim_client *cl);
 
 /* A new operation on `key`, for the caller to fill in further and submit. */
 struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t key,
