@@ -7,6 +7,7 @@
 
 #include "client/pieces.h"
 #include "coord/assert.h"
+#include "coord/bytes.h"
 #include "coord/rebuild.h"
 
 enum {
@@ -22,13 +23,17 @@ enum {
 
 /* Start and end */
 
-int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_t partition,
-                     uint64_t since, const struct sherd_sealed *sealed, const struct sherd_turn *t)
+int sherd_pass_start(struct sherd_pass *pass, const struct sherd_pass_order *order,
+                     const struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
+    enum sherd_pass_kind kind = order->kind;
+    uint16_t partition = order->partition;
     struct sherd_listing_options options = {.partition = partition,
-                                            .since = since,
+                                            .after = order->after,
+                                            .since = order->since,
                                             .with_shards = kind == SHERD_PASS_REBUILD,
-                                            .with_all_shards = pass->takes_unverified,
+                                            .with_all_shards = order->takes_unverified,
+                                            .with_passed = kind == SHERD_PASS_CATCH_UP,
                                             .paced = true,
                                             .passes_behind = kind == SHERD_PASS_REBUILD,
                                             .timeout_ms = PAGE_TIMEOUT_MS};
@@ -38,7 +43,7 @@ int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_
     SHERD_ASSERT(slot >= 0 && slot < SHERD_SLOTS_MAX);
     memset(pass, 0, sizeof(*pass));
     pass->tools = tools;
-    pass->takes_unverified = options.with_all_shards;
+    pass->takes_unverified = order->takes_unverified;
     pass->kind = kind;
     pass->partition = partition;
     pass->slot = (uint8_t)slot;
@@ -345,6 +350,8 @@ static bool is_held_by_q(const struct sherd_partition *p, const struct sherd_ans
 
 static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
 {
+    if (pass->kind == SHERD_PASS_CATCH_UP && pass->listed.answers.count == 0)
+        return; /* passed by */
     pass->keys++;
     /* It follows a rebuild, and would hold clients up more than that did. */
     if (pass->kind == SHERD_PASS_SCAN)
@@ -421,11 +428,32 @@ static bool pull(struct sherd_pass *pass, const struct sherd_partition *p)
 
 /* With all voters heard everything was seen that there is. Without some of them a key that nobody
  * showed may exist nevertheless, unless the others make a fresh answer. */
-static bool is_whole(const struct sherd_pass *pass, const struct sherd_partition *p)
+static bool is_whole(const struct sherd_pass *pass, const struct sherd_partition *p, uint32_t heard)
 {
-    if ((p->voters & ~pass->heard) == 0) return true;
+    if ((p->voters & ~heard) == 0) return true;
     return pass->kind == SHERD_PASS_REBUILD &&
-           sherd_choose_is_absent(p, pass->heard, pass->turn->wall_ms);
+           sherd_choose_is_absent(p, heard, pass->turn->wall_ms);
+}
+
+/* Of the key that was pulled; whether it is to be taken. With too few voters a rebuild still copies
+ * what is certain. The repairs of others would fail, and void how far they came. */
+static bool reach(struct sherd_pass *pass, const struct sherd_partition *p)
+{
+    uint32_t heard = sherd_listing_heard(pass->listing);
+
+    if (heard == pass->whole_heard || is_whole(pass, p, heard)) {
+        pass->whole_heard = heard;
+        pass->reached_size = pass->listed.key.size;
+        sherd_bytes_put(pass->reached, pass->listed.key);
+    } else if (pass->kind != SHERD_PASS_REBUILD) {
+        end(pass, true);
+    }
+    return !pass->ended;
+}
+
+struct sherd_bytes sherd_pass_reached(const struct sherd_pass *pass)
+{
+    return (struct sherd_bytes){pass->reached, pass->unresolved == 0 ? pass->reached_size : 0};
 }
 
 /* A learner that has forgotten the partition begins anew in the same epoch and slot. */
@@ -441,8 +469,8 @@ bool sherd_pass_left_only_unverifiable(const struct sherd_pass *pass,
                                        const struct sherd_sealed *sealed)
 {
     return !pass->failed && is_current(pass, sealed) &&
-           is_whole(pass, &sealed->map->partitions[pass->partition]) && pass->unverifiable != 0 &&
-           pass->unverifiable == pass->unresolved;
+           is_whole(pass, &sealed->map->partitions[pass->partition], pass->heard) &&
+           pass->unverifiable != 0 && pass->unverifiable == pass->unresolved;
 }
 
 static bool has_had_its_turn(const struct sherd_pass *pass, int keys)
@@ -459,15 +487,16 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
     pass->turn = t;
     pass->verified_bytes = 0;
     if (!pass->ended && (pass->met_full || !is_current(pass, sealed))) end(pass, true);
-    while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p)) {
+    while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p) &&
+           reach(pass, p)) {
         take_key(pass, p);
         keys++;
     }
     /* A rebuild in the new epoch may be waiting for this pass's place. */
     if (!is_current(pass, sealed)) pass->repairing -= sherd_jobs_cancel(t->jobs, pass);
     if (pass->ended && pass->inserting == 0 && pass->repairing == 0) {
-        bool done =
-            !pass->failed && pass->unresolved == 0 && is_current(pass, sealed) && is_whole(pass, p);
+        bool done = !pass->failed && pass->unresolved == 0 && is_current(pass, sealed) &&
+                    is_whole(pass, p, pass->heard);
         pass->state = done ? SHERD_PASS_DONE : SHERD_PASS_AGAIN;
     }
     return has_had_its_turn(pass, keys);

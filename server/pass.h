@@ -10,7 +10,9 @@
  *
  * What is in doubt becomes a REPAIR operation, which finishes what is undecided. A pass is DONE
  * only if nothing was left in doubt, but what coord/rebuild.h allows; otherwise AGAIN: the owner
- * repeats it later. What was inserted stays, so that a repeated pass finds it held. */
+ * repeats it later. What was inserted stays, so that a repeated pass finds it held. One
+ * that was only cut short, as by a voter that was late once, tells how far it came: a large
+ * partition may take longer than all nodes are punctual. */
 #ifndef SHERD_SERVER_PASS_H
 #define SHERD_SERVER_PASS_H
 
@@ -34,6 +36,15 @@ struct sherd_pass_tools {
     struct sherd_codes codes; /* of the map's namespaces */
     uint8_t *scratch;         /* SHERD_PASS_SCRATCH_BYTES */
     struct sherd_throttle throttle;
+};
+
+/* What the owner says at the start. */
+struct sherd_pass_order {
+    enum sherd_pass_kind kind;
+    uint16_t partition;
+    uint64_t since;           /* of a catch-up: only keys with an entry from this clock on */
+    struct sherd_bytes after; /* only keys behind this one; copied */
+    bool takes_unverified;    /* values that give no checksum are rebuilt, from any k voters */
 };
 
 enum { SHERD_PASS_INSERTS_MAX = 256 };
@@ -63,11 +74,14 @@ struct sherd_pass {
     bool failed;    /* cannot become DONE any more */
     bool met_full;  /* the own store had no room for a shard: the rest is not fetched */
     uint32_t unresolved;
+    /* The last key up to which enough voters were heard. */
+    uint8_t reached[SHERD_KEY_BYTES_MAX];
+    size_t reached_size;
+    uint32_t whole_heard; /* these were found to be enough */
     /* By a scan: keys that q voters hold, and that the others cannot be given. */
     uint32_t left_to_catch_up;
-    uint32_t unverified; /* values whose first k shards did not give their checksum */
-    /* The owner sets it before the start: those are rebuilt as they are, from any k voters. */
-    bool takes_unverified;
+    uint32_t unverified;   /* values whose first k shards did not give their checksum */
+    bool takes_unverified; /* as ordered */
     uint32_t unverifiable; /* of the unresolved: nor did those of all holders, in a repair */
     size_t verified_bytes; /* of values, in this turn */
     unsigned inserting, repairing; /* in flight */
@@ -80,8 +94,8 @@ struct sherd_pass {
 };
 
 /* Begins; `pass` must be idle. 0, or what the listing's opening says (-ENOMEM, ...). */
-int sherd_pass_start(struct sherd_pass *pass, enum sherd_pass_kind kind, uint16_t partition,
-                     uint64_t since, const struct sherd_sealed *sealed, const struct sherd_turn *t);
+int sherd_pass_start(struct sherd_pass *pass, const struct sherd_pass_order *order,
+                     const struct sherd_sealed *sealed, const struct sherd_turn *t);
 
 /* Moves on by a bounded number of keys. Returns whether it could go on at once. */
 bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
@@ -90,6 +104,10 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
 /* Of one that is over: whether it would be DONE but for unverifiable values. */
 bool sherd_pass_left_only_unverifiable(const struct sherd_pass *pass,
                                        const struct sherd_sealed *sealed);
+
+/* Of one that is AGAIN: the key up to which it has left nothing undone, in its epoch and with its
+ * incarnation. Empty: there is none. Borrowed until it is reset. */
+struct sherd_bytes sherd_pass_reached(const struct sherd_pass *pass);
 
 /* DONE or AGAIN --> IDLE. */
 void sherd_pass_reset(struct sherd_pass *pass);

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "client/log.h"
+#include "coord/bytes.h"
 #include "server/pass.h"
 
 enum {
@@ -24,6 +25,13 @@ enum {
     IDLE_MS = 50,
 };
 
+/* Where a pass was cut short: the next one of its kind, epoch and incarnation goes on there. */
+struct bookmark {
+    enum sherd_pass_kind kind;
+    uint32_t epoch, incarnation;
+    size_t key_size; /* 0: there is none */
+};
+
 /* What is to be done in one partition. */
 struct work {
     bool votes; /* this node, in a partition that is not lost: it may have missed something */
@@ -36,6 +44,7 @@ struct work {
     uint32_t again_ms;
     bool lacked_room;      /* the last pass of this rebuild */
     bool takes_unverified; /* this rebuild: pass.h */
+    struct bookmark bookmark;
 };
 
 struct sherd_recovery {
@@ -54,6 +63,8 @@ struct sherd_recovery {
     uint64_t recover_seen; /* RECOVERs taken up */
     uint32_t task, done;   /* as in progress */
     uint64_t keys, bytes;  /* of passes that are over, in this task */
+    /* Apart, as few are ever touched. */
+    uint8_t bookmark_keys[SHERD_PARTITIONS][SHERD_KEY_BYTES_MAX];
 };
 
 static const char *const task_names[] = {"idle", "rebuild", "scan", "catch-up"};
@@ -91,6 +102,7 @@ static void want_catch_up(struct work *w, uint64_t since, uint64_t due_ms)
 {
     if (!w->votes) return;
     w->catch_up_again = w->running;
+    if (w->bookmark.kind == SHERD_PASS_CATCH_UP) w->bookmark.key_size = 0;
     if (!w->catch_up || since < w->since) w->since = since;
     if (!w->catch_up) w->due_ms = due_ms;
     w->catch_up = true;
@@ -320,7 +332,6 @@ static void on_done(struct sherd_recovery *r, const struct sherd_pass *pass,
         break;
     case SHERD_PASS_SCAN:
         w->scan = false;
-        if (pass->left_to_catch_up != 0) want_catch_up(w, 0, t->now_ms + AGAIN_MS_MAX);
         sherd_sealed_set_scanned(sealed, pass->partition, pass->epoch);
         break;
     case SHERD_PASS_CATCH_UP:
@@ -365,6 +376,17 @@ static void note_room(struct sherd_recovery *r, const struct sherd_pass *pass)
     w->lacked_room = pass->met_full && w->rebuild;
 }
 
+static void set_bookmark(struct sherd_recovery *r, const struct sherd_pass *pass)
+{
+    struct work *w = &r->work[pass->partition];
+    struct sherd_bytes key = sherd_pass_reached(pass);
+
+    if (key.size == 0 || (pass->kind == SHERD_PASS_CATCH_UP && w->catch_up_again)) return;
+    w->bookmark = (struct bookmark){pass->kind, pass->epoch, pass->incarnation, key.size};
+    sherd_bytes_put(r->bookmark_keys[pass->partition], key);
+    if (task_of(pass->kind) == r->task) r->keys += pass->keys;
+}
+
 static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct sherd_sealed *sealed,
                      const struct sherd_turn *t)
 {
@@ -382,6 +404,7 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     if (pass->state == SHERD_PASS_DONE) {
         w->again_ms = 0;
         w->due_ms = 0;
+        w->bookmark.key_size = 0;
         on_done(r, pass, sealed, t);
     } else {
         bool is_in_vain = pass->kind != SHERD_PASS_REBUILD && pass->unresolved != 0;
@@ -389,7 +412,9 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
 
         w->again_ms = w->again_ms == 0 ? AGAIN_MS : MIN(w->again_ms * 2, most_ms);
         w->due_ms = is_old(pass, sealed) ? 0 : t->now_ms + w->again_ms;
+        set_bookmark(r, pass);
     }
+    if (pass->left_to_catch_up != 0) want_catch_up(w, 0, t->now_ms + AGAIN_MS_MAX);
     sherd_pass_reset(pass);
 }
 
@@ -417,6 +442,24 @@ static bool take_turn(struct sherd_recovery *r, const struct sherd_turn *t)
     return true;
 }
 
+static struct sherd_pass_order order_of(const struct sherd_recovery *r, enum sherd_pass_kind kind,
+                                        uint16_t index, const struct sherd_sealed *sealed)
+{
+    const struct sherd_partition *p = &sealed->map->partitions[index];
+    const struct work *w = &r->work[index];
+    const struct bookmark *b = &w->bookmark;
+    bool goes_on = b->kind == kind && b->epoch == p->epoch &&
+                   b->incarnation == p->incarnation[sherd_sealed_own_slot(sealed, index)];
+
+    return (struct sherd_pass_order){
+        .kind = kind,
+        .partition = index,
+        .since = kind == SHERD_PASS_CATCH_UP ? w->since : 0,
+        .after = {r->bookmark_keys[index], goes_on ? b->key_size : 0},
+        .takes_unverified = w->takes_unverified,
+    };
+}
+
 /* Starts the most urgent pass that is due, in a free place. False: there is none. */
 static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
                       enum sherd_pass_kind wanted, const struct sherd_sealed *sealed,
@@ -427,14 +470,14 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
     for (uint16_t i = 0; i < count; i++) {
         uint16_t index = (uint16_t)((r->next + i) % count);
         struct work *w = &r->work[index];
+        struct sherd_pass_order order;
         enum sherd_pass_kind kind;
 
         if (w->running || w->due_ms > t->now_ms || !kind_of(w, &kind) || kind != wanted) continue;
         if (!may_start(w, kind, index, sealed, t)) continue;
         if (w->lacked_room && !take_turn(r, t)) continue;
-        pass->takes_unverified = w->takes_unverified;
-        if (sherd_pass_start(pass, kind, index, kind == SHERD_PASS_CATCH_UP ? w->since : 0, sealed,
-                             t) < 0) {
+        order = order_of(r, kind, index, sealed);
+        if (sherd_pass_start(pass, &order, sealed, t) < 0) {
             w->due_ms = t->now_ms + AGAIN_MS;
             continue;
         }

@@ -83,6 +83,12 @@ static struct world *open_world(bool learner)
     return w;
 }
 
+static int start(struct world *w, enum sherd_pass_kind kind)
+{
+    return sherd_pass_start(&w->pass, &(struct sherd_pass_order){.kind = kind}, &w->sealed,
+                            &w->turn);
+}
+
 static void close_world(struct world *w)
 {
     sherd_pass_fini(&w->pass);
@@ -208,7 +214,7 @@ static void run_row(void **state)
     struct world *w = open_world(row->kind == SHERD_PASS_REBUILD);
 
     add_key(w, row->slots);
-    assert_int_equal(sherd_pass_start(&w->pass, row->kind, 0, 0, &w->sealed, &w->turn), 0);
+    assert_int_equal(start(w, row->kind), 0);
     assert_int_equal(w->engine->options.with_shards, row->kind == SHERD_PASS_REBUILD);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     if (row->calls[0]) assert_int_equal(w->pass.state, SHERD_PASS_RUNNING);
@@ -257,8 +263,7 @@ static void each_slot_gets_its_own_shard(void **state)
 
         slots[slot] = "";
         add_key(w, slots);
-        assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn),
-                         0);
+        assert_int_equal(start(w, SHERD_PASS_REBUILD), 0);
         sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
         expect_one_insert(w, shards[slot], 2);
         close_world(w);
@@ -274,7 +279,7 @@ static void parity_that_others_have_shed_is_not_rebuilt(void **state)
     (void)state;
     add_key(w, (const char *const[]){"c1", "c1", ""});
     w->engine->listed[0].seen[0].shed = sherd_slot(3);
-    assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
+    assert_int_equal(start(w, SHERD_PASS_REBUILD), 0);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     call = fake_call(w->engine, SHERD_INSERT);
     assert_non_null(call);
@@ -308,7 +313,7 @@ static void a_turn_unpacks_only_so_much(void **state)
             listed[i].shards[slot] = (struct sherd_bytes){cut.data[slot], cut.size};
     }
     w->tools.scratch = zeros;
-    assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
+    assert_int_equal(start(w, SHERD_PASS_REBUILD), 0);
     assert_true(sherd_pass_turn(&w->pass, &w->sealed, &w->turn));
     expect_one_insert(w, cut.data[0], cut.size);
     close_world(w);
@@ -341,7 +346,7 @@ static void a_shard_is_rebuilt_from_parity_alone(void **state)
         listed->shard_version[slot] = listed->seen[0].version;
     }
     w->tools.scratch = scratch;
-    assert_int_equal(sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn), 0);
+    assert_int_equal(start(w, SHERD_PASS_REBUILD), 0);
     w->pass.ecc = ecc;
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     expect_one_insert(w, cut.data[2], cut.size);
@@ -383,7 +388,7 @@ static void run_end(void **state)
     add_key(w, (const char *const[]){"", "c1", "c1"});
     w->engine->heard = row->heard;
     w->engine->end = row->end;
-    sherd_pass_start(&w->pass, kind, 0, 0, &w->sealed, &w->turn);
+    start(w, kind);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     if (row->scan)
         fake_finish(w->engine, row->outcome);
@@ -415,7 +420,7 @@ static void a_silent_voter_is_no_obstacle_where_the_rest_is_fresh(void **state)
         p->open[i].node[3] = 9;
     }
     w->engine->heard = 6;
-    sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn);
+    start(w, SHERD_PASS_REBUILD);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(w->pass.state, SHERD_PASS_DONE);
     close_world(w);
@@ -428,7 +433,7 @@ static void answers_of_another_epoch_are_not_looked_at(void **state)
     (void)state;
     add_key(w, (const char *const[]){"", "c1", "c1"});
     w->engine->epoch = EPOCH + 1;
-    sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn);
+    start(w, SHERD_PASS_REBUILD);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(w->pass.state, SHERD_PASS_AGAIN);
     assert_int_equal(w->engine->call_count, 0);
@@ -442,7 +447,7 @@ static void a_new_map_ends_it_but_not_before_what_is_in_flight(void **state)
     (void)state;
     add_key(w, (const char *const[]){"", "c1", "c1"});
     w->engine->end = SHERD_LISTING_WAIT;
-    sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn);
+    start(w, SHERD_PASS_REBUILD);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     w->sealed.map->partitions[0].epoch = EPOCH + 1;
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
@@ -461,7 +466,7 @@ static void another_incarnation_has_not_done_it(void **state)
 
     (void)state;
     add_key(w, (const char *const[]){"", "c1", "c1"});
-    sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn);
+    start(w, SHERD_PASS_REBUILD);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     w->sealed.map->partitions[0].incarnation[0]++;
     check_insert(w, true);
@@ -481,7 +486,7 @@ static void the_rate_is_kept(void **state)
     w->tools.throttle.rate = (struct sherd_rate){.bytes_per_second = 100, .burst_ms = 100};
     sherd_rate_fill(&w->tools.throttle.rate, NOW_MS);
     w->tools.throttle.rate.tokens = 10;
-    sherd_pass_start(&w->pass, SHERD_PASS_REBUILD, 0, 0, &w->sealed, &w->turn);
+    start(w, SHERD_PASS_REBUILD);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(fake_call_count(w->engine, SHERD_INSERT), 5);
     sherd_rate_fill(&w->tools.throttle.rate, NOW_MS + 40);
@@ -510,7 +515,7 @@ static void a_scan_keeps_to_the_rate_and_a_catch_up_does_not(void **state)
             add_key(w, (const char *const[]){"c1", "c1", "c1"});
         w->tools.throttle.rate =
             (struct sherd_rate){.bytes_per_second = 100, .tokens = 5 * SLOTS * 512};
-        sherd_pass_start(&w->pass, (enum sherd_pass_kind)kind, 0, 0, &w->sealed, &w->turn);
+        start(w, (enum sherd_pass_kind)kind);
         sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
         assert_int_equal(w->pass.keys, kind == SHERD_PASS_SCAN ? 5 : 30);
         close_world(w);
@@ -524,7 +529,7 @@ static void repairs_in_flight_are_bounded(void **state)
     (void)state;
     for (int i = 0; i < 40; i++)
         add_key(w, (const char *const[]){"", "c1", "c1"});
-    sherd_pass_start(&w->pass, SHERD_PASS_SCAN, 0, 0, &w->sealed, &w->turn);
+    start(w, SHERD_PASS_SCAN);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(fake_op_count(w->engine), 32);
     fake_finish(w->engine, SHERD_OK);
@@ -542,7 +547,7 @@ static void large_values_are_repaired_one_at_a_time(void **state)
         add_key(w, (const char *const[]){"", "c1", "c1"});
         w->engine->listed[i].answers.seen[0].meta.size = 4 << 20;
     }
-    sherd_pass_start(&w->pass, SHERD_PASS_SCAN, 0, 0, &w->sealed, &w->turn);
+    start(w, SHERD_PASS_SCAN);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(fake_op_count(w->engine), 1);
     fake_finish(w->engine, SHERD_OK);

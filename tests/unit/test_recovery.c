@@ -467,7 +467,7 @@ static void a_scan_takes_only_what_a_rebuild_leaves(void **state)
     older_epoch_open(w, &w->sealed.map->partitions[0]);
     make_learner(w, 1);
     w->engine->listed_count = 1; /* to scan it takes more than a second's bytes */
-    w->engine->listed[0].answers.heard = 7;
+    w->engine->heard = w->engine->listed[0].answers.heard = 7;
     turn(w, true);
     assert_int_equal(w->engine->listings_open, 2);
     assert_int_equal(w->progress.task, SHERD_TASK_REBUILD);

@@ -2,6 +2,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -278,6 +279,98 @@ static void nonsense_that_fewer_hold_does(void **state)
     assert_false(is_scanned_despite_nonsense(*state, 2));
 }
 
+/* The pass that runs gets one key, which is in order; then a voter is not heard any more. */
+static void cut_short(struct world *w)
+{
+    struct sherd_seen *seen = &w->engine->listed[0].seen[0];
+
+    list_a_value(w);
+    seen->holds = seen->committed = seen->shards = 7;
+    w->engine->end = SHERD_LISTING_WAIT;
+    turn(w, false);
+    w->engine->end = SHERD_LISTING_FAILED;
+    turn(w, false);
+    w->engine->listed_count = 0;
+    w->engine->end = SHERD_LISTING_WAIT;
+}
+
+static void begin_scan(struct world *w)
+{
+    struct sherd_partition *p = &w->sealed.map->partitions[0];
+
+    p->open[1] = p->open[0];
+    p->open_count = 2;
+    turn(w, true);
+}
+
+static void expect_a_pass_behind(struct world *w, const char *key)
+{
+    expect_a_pass_after(w, 200);
+    assert_int_equal(w->engine->options.after.size, strlen(key));
+    assert_memory_equal(w->engine->options.after.data, key, strlen(key));
+}
+
+static void a_pass_that_was_cut_short_goes_on_there(void **state)
+{
+    begin_scan(*state);
+    cut_short(*state);
+    expect_a_pass_behind(*state, "key");
+}
+
+static void not_in_another_epoch(void **state)
+{
+    struct world *w = *state;
+
+    begin_scan(w);
+    cut_short(w);
+    w->sealed.report.live = w->engine->epoch = ++w->sealed.map->partitions[0].epoch;
+    expect_a_pass_behind(w, "");
+}
+
+static void nor_with_another_memory(void **state)
+{
+    struct world *w = *state;
+
+    make_learner(w, 0);
+    turn(w, true);
+    cut_short(w);
+    w->sealed.map->partitions[0].incarnation[0]++;
+    expect_a_pass_behind(w, "");
+}
+
+static void nor_behind_what_not_all_were_heard_of(void **state)
+{
+    struct world *w = *state;
+
+    begin_scan(w);
+    w->engine->heard = 3;
+    cut_short(w);
+    expect_a_pass_behind(w, "");
+}
+
+static void nor_behind_a_key_in_doubt(void **state)
+{
+    struct world *w = *state;
+
+    list_a_value(w);
+    begin_scan(w);
+    fail_the_repair(w);
+    expect_a_pass_behind(w, "");
+}
+
+static void nor_a_catch_up_that_was_asked_for_anew(void **state)
+{
+    struct world *w = *state;
+
+    turn(w, true);
+    w->progress.rescan_asked[0] = 1;
+    turn(w, false);
+    expect_a_pass_after(w, 1000);
+    cut_short(w);
+    w->progress.rescan_asked[0] = 1;
+    expect_a_pass_behind(w, "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -287,6 +380,12 @@ int main(void)
         cmocka_unit_test(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
         TEST(so_does_a_scan),
+        TEST(a_pass_that_was_cut_short_goes_on_there),
+        TEST(not_in_another_epoch),
+        TEST(nor_with_another_memory),
+        TEST(nor_behind_what_not_all_were_heard_of),
+        TEST(nor_behind_a_key_in_doubt),
+        TEST(nor_a_catch_up_that_was_asked_for_anew),
         TEST(what_a_scan_found_no_room_for_is_left_to_a_catch_up),
         TEST(nonsense_that_q_voters_hold_keeps_no_epoch_open),
         TEST(nonsense_that_fewer_hold_does),
