@@ -350,8 +350,6 @@ static bool is_held_by_q(const struct sherd_partition *p, const struct sherd_ans
 
 static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
 {
-    if (pass->kind == SHERD_PASS_CATCH_UP && pass->listed.answers.count == 0)
-        return; /* passed by */
     pass->keys++;
     /* It follows a rebuild, and would hold clients up more than that did. */
     if (pass->kind == SHERD_PASS_SCAN)
@@ -435,25 +433,41 @@ static bool is_whole(const struct sherd_pass *pass, const struct sherd_partition
            sherd_choose_is_absent(p, heard, pass->turn->wall_ms);
 }
 
-/* Of the key that was pulled; whether it is to be taken. With too few voters a rebuild still copies
- * what is certain. The repairs of others would fail, and void how far they came. */
-static bool reach(struct sherd_pass *pass, const struct sherd_partition *p)
+static void keep_key(struct sherd_pass_key *to, struct sherd_bytes key)
+{
+    to->size = key.size;
+    sherd_bytes_put(to->bytes, key);
+}
+
+static bool hears_enough(struct sherd_pass *pass, const struct sherd_partition *p)
 {
     uint32_t heard = sherd_listing_heard(pass->listing);
 
-    if (heard == pass->whole_heard || is_whole(pass, p, heard)) {
-        pass->whole_heard = heard;
-        pass->reached_size = pass->listed.key.size;
-        sherd_bytes_put(pass->reached, pass->listed.key);
-    } else if (pass->kind != SHERD_PASS_REBUILD) {
-        end(pass, true);
-    }
-    return !pass->ended;
+    if (heard != pass->whole_heard && !is_whole(pass, p, heard)) return false;
+    pass->whole_heard = heard;
+    return true;
 }
 
-struct sherd_bytes sherd_pass_reached(const struct sherd_pass *pass)
+/* A catch-up wants few keys: to know how far it is, it is also told where pages end. */
+static bool is_end_of_page(const struct sherd_pass *pass)
 {
-    return (struct sherd_bytes){pass->reached, pass->unresolved == 0 ? pass->reached_size : 0};
+    return pass->kind == SHERD_PASS_CATCH_UP && pass->listed.answers.count == 0;
+}
+
+/* With too few voters only a rebuild is of use: it copies what is certain. */
+static void take_pulled(struct sherd_pass *pass, const struct sherd_partition *p)
+{
+    if (hears_enough(pass, p))
+        keep_key(&pass->reached, pass->listed.key);
+    else if (pass->kind != SHERD_PASS_REBUILD)
+        end(pass, true);
+    if (!pass->ended && !is_end_of_page(pass)) take_key(pass, p);
+}
+
+static void settle(struct sherd_pass *pass)
+{
+    if (pass->inserting == 0 && pass->repairing == 0 && pass->unresolved == 0)
+        keep_key(&pass->settled, (struct sherd_bytes){pass->reached.bytes, pass->reached.size});
 }
 
 /* A learner that has forgotten the partition begins anew in the same epoch and slot. */
@@ -487,11 +501,12 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
     pass->turn = t;
     pass->verified_bytes = 0;
     if (!pass->ended && (pass->met_full || !is_current(pass, sealed))) end(pass, true);
-    while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p) &&
-           reach(pass, p)) {
-        take_key(pass, p);
+    settle(pass);
+    while (!pass->ended && !has_had_its_turn(pass, keys) && has_room(pass) && pull(pass, p)) {
+        take_pulled(pass, p);
         keys++;
     }
+    settle(pass);
     /* A rebuild in the new epoch may be waiting for this pass's place. */
     if (!is_current(pass, sealed)) pass->repairing -= sherd_jobs_cancel(t->jobs, pass);
     if (pass->ended && pass->inserting == 0 && pass->repairing == 0) {

@@ -10,9 +10,8 @@
  *
  * What is in doubt becomes a REPAIR operation, which finishes what is undecided. A pass is DONE
  * only if nothing was left in doubt, but what coord/rebuild.h allows; otherwise AGAIN: the owner
- * repeats it later. What was inserted stays, so that a repeated pass finds it held. One
- * that was only cut short, as by a voter that was late once, tells how far it came: a large
- * partition may take longer than all nodes are punctual. */
+ * repeats it later, from as far as it came. A large partition may take longer than all its nodes
+ * are punctual. What was inserted stays, so that a repeated pass finds it held. */
 #ifndef SHERD_SERVER_PASS_H
 #define SHERD_SERVER_PASS_H
 
@@ -55,6 +54,11 @@ struct sherd_pass_insert {
     size_t size;
 };
 
+struct sherd_pass_key {
+    size_t size; /* 0: none yet */
+    uint8_t bytes[SHERD_KEY_BYTES_MAX];
+};
+
 struct sherd_pass {
     struct sherd_pass_tools *tools;
     const struct sherd_turn *turn; /* this turn's, while it lasts */
@@ -74,10 +78,9 @@ struct sherd_pass {
     bool failed;    /* cannot become DONE any more */
     bool met_full;  /* the own store had no room for a shard: the rest is not fetched */
     uint32_t unresolved;
-    /* The last key up to which enough voters were heard. */
-    uint8_t reached[SHERD_KEY_BYTES_MAX];
-    size_t reached_size;
-    uint32_t whole_heard; /* these were found to be enough */
+    struct sherd_pass_key reached; /* up to this one enough voters were heard ... */
+    uint32_t whole_heard;          /* ... such as these */
+    struct sherd_pass_key settled; /* up to this one, nothing is left undone either */
     /* By a scan: keys that q voters hold, and that the others cannot be given. */
     uint32_t left_to_catch_up;
     uint32_t unverified;   /* values whose first k shards did not give their checksum */
@@ -104,10 +107,6 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
 /* Of one that is over: whether it would be DONE but for unverifiable values. */
 bool sherd_pass_left_only_unverifiable(const struct sherd_pass *pass,
                                        const struct sherd_sealed *sealed);
-
-/* Of one that is AGAIN: the key up to which it has left nothing undone, in its epoch and with its
- * incarnation. Empty: there is none. Borrowed until it is reset. */
-struct sherd_bytes sherd_pass_reached(const struct sherd_pass *pass);
 
 /* DONE or AGAIN --> IDLE. */
 void sherd_pass_reset(struct sherd_pass *pass);

@@ -379,7 +379,7 @@ static void note_room(struct sherd_recovery *r, const struct sherd_pass *pass)
 static void set_bookmark(struct sherd_recovery *r, const struct sherd_pass *pass)
 {
     struct work *w = &r->work[pass->partition];
-    struct sherd_bytes key = sherd_pass_reached(pass);
+    struct sherd_bytes key = {pass->settled.bytes, pass->settled.size};
 
     if (key.size == 0 || (pass->kind == SHERD_PASS_CATCH_UP && w->catch_up_again)) return;
     w->bookmark = (struct bookmark){pass->kind, pass->epoch, pass->incarnation, key.size};

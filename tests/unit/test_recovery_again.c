@@ -317,6 +317,22 @@ static void a_pass_that_was_cut_short_goes_on_there(void **state)
     expect_a_pass_behind(*state, "key");
 }
 
+static void also_if_repairs_behind_that_have_failed(void **state)
+{
+    struct world *w = *state;
+    struct sherd_seen *seen = &w->engine->listed[0].seen[0];
+
+    list_a_value(w);
+    seen->holds = seen->committed = seen->shards = 7;
+    w->engine->end = SHERD_LISTING_WAIT;
+    begin_scan(w);
+    list_a_value(w);
+    w->engine->listed[1].key = (struct sherd_bytes){"next", 4};
+    turn(w, false);
+    fail_the_repair(w);
+    expect_a_pass_behind(w, "key");
+}
+
 static void not_in_another_epoch(void **state)
 {
     struct world *w = *state;
@@ -381,6 +397,7 @@ int main(void)
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
         TEST(so_does_a_scan),
         TEST(a_pass_that_was_cut_short_goes_on_there),
+        TEST(also_if_repairs_behind_that_have_failed),
         TEST(not_in_another_epoch),
         TEST(nor_with_another_memory),
         TEST(nor_behind_what_not_all_were_heard_of),
