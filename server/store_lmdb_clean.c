@@ -26,7 +26,8 @@ static int clean_records(struct sherd_lmdb *m, uint16_t partition, unsigned *lef
     int rc = mdb_cursor_open(m->txn, m->records, &cursor);
 
     if (rc != 0) return rc;
-    while (*left > 0 && sherd_lmdb_has_time(m) && (rc = clean_record(m, cursor, partition)) == 0)
+    while (*left > 0 && sherd_lmdb_shift_take(&m->cleaning) &&
+           (rc = clean_record(m, cursor, partition)) == 0)
         --*left;
     mdb_cursor_close(cursor);
     if (rc != MDB_NOTFOUND) return rc;
@@ -62,7 +63,8 @@ static int clean_shards(struct sherd_lmdb *m, unsigned left)
     int rc = mdb_cursor_open(m->txn, m->shards, &cursor);
 
     if (rc != 0) return rc;
-    for (; rc == 0 && left > 0 && bytes < CLEAN_BYTES && sherd_lmdb_has_time(m); left--)
+    for (; rc == 0 && left > 0 && bytes < CLEAN_BYTES && sherd_lmdb_shift_take(&m->cleaning);
+         left--)
         rc = clean_shard(m, cursor, &bytes);
     mdb_cursor_close(cursor);
     if (rc != 0 && rc != MDB_NOTFOUND) return rc;
@@ -90,6 +92,7 @@ int sherd_lmdb_clean(struct sherd_lmdb *m)
     unsigned left = sherd_lmdb_chores(m);
     int rc = 0;
 
+    sherd_lmdb_shift_begin(&m->cleaning);
     for (uint16_t p = 0; rc == 0 && p < SHERD_PARTITIONS && left > 0; p++)
         if (m->dirt[p]) rc = clean_records(m, p, &left);
     return rc == 0 && m->now.dirt_id != 0 ? clean_shards(m, left) : rc;

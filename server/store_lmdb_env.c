@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "client/clock.h"
-#include "server/slice.h"
 #include "server/store_lmdb_pages.h"
 #include "server/store_lmdb_parts.h"
 
@@ -256,21 +255,6 @@ unsigned sherd_lmdb_chores(const struct sherd_lmdb *m)
     uint64_t fitting = sherd_lmdb_room(m, true) / CHORE_BYTES;
 
     return fitting < m->chores_max ? (unsigned)fitting : m->chores_max;
-}
-
-bool sherd_lmdb_has_time(struct sherd_lmdb *m)
-{
-    struct sherd_lmdb_shift *shift = &m->shift;
-    uint64_t now_us = sherd_clock_now_us();
-
-    if (now_us < shift->next_us) return false;
-    if (shift->end_us == 0) {
-        shift->end_us = now_us + SHERD_SLICE_US;
-        shift->blocks = sherd_lmdb_blocks_read();
-    }
-    if (now_us < shift->end_us || sherd_lmdb_blocks_read() == shift->blocks) return true;
-    shift->next_us = now_us + 4 * SHERD_SLICE_US;
-    return false;
 }
 
 /* Transactions */
@@ -545,7 +529,6 @@ int sherd_lmdb_sync(struct sherd_lmdb *m)
     sherd_lmdb_journal_end_seeking(&m->pending);
     rc = sherd_lmdb_begin(m);
     if (rc == 0) ask_room(m);
-    m->shift.end_us = 0;
     if (rc == 0) rc = sherd_lmdb_clean(m);
     if (rc == 0) rc = sherd_lmdb_journal_merge(m);
     if (rc == 0 && m->changed) {

@@ -190,18 +190,23 @@ static int merge_entry(struct sherd_lmdb *m, uint16_t partition, struct sherd_lm
     return mdb_put(m->txn, m->records, &key, &value, 0);
 }
 
-/* In a pause it may stop anywhere; else it has to keep up with what is appended. */
-static bool has_time(struct sherd_lmdb *m)
+/* What a sync may merge. */
+struct quota {
+    uint64_t steps;
+    struct sherd_lmdb_shift *shift; /* NULL: it has to keep up with what is appended */
+};
+
+static bool take_time(const struct quota *q)
 {
-    return !m->pending.is_pause || sherd_lmdb_has_time(m);
+    return !q->shift || sherd_lmdb_shift_take(q->shift);
 }
 
 /* Merges a key and its neighbours, a step each: the index is cut into runs of equal length, and
  * this is the one that has the key. */
-static int merge_run(struct sherd_lmdb *m, struct sherd_stored_name name, uint64_t *steps)
+static int merge_run(struct sherd_lmdb *m, struct sherd_stored_name name, struct quota *q)
 {
     struct sherd_lmdb_index *index = &m->pending.index[name.partition];
-    uint32_t most = *steps < RUN_KEYS ? (uint32_t)*steps : RUN_KEYS;
+    uint32_t most = q->steps < RUN_KEYS ? (uint32_t)q->steps : RUN_KEYS;
     uint32_t first = sherd_lmdb_index_seek(index, name.hash) / most * most;
     uint32_t count = index->count - first < most ? index->count - first : most;
     uint32_t done = 0;
@@ -209,9 +214,9 @@ static int merge_run(struct sherd_lmdb *m, struct sherd_stored_name name, uint64
     do {
         int rc = merge_entry(m, name.partition, index->items[first + done]);
         if (rc != 0) return rc;
-    } while (++done < count && has_time(m));
+    } while (++done < count && take_time(q));
     sherd_lmdb_index_remove(index, first, done);
-    *steps -= done;
+    q->steps -= done;
     return 0;
 }
 
@@ -225,7 +230,7 @@ static bool is_needed(const struct sherd_lmdb_journal *j, uint64_t number)
 }
 
 /* Merges the oldest entry, or removes it when it is not needed. MDB_NOTFOUND: there is none. */
-static int take_oldest(struct sherd_lmdb *m, MDB_cursor *cursor, uint64_t *steps)
+static int take_oldest(struct sherd_lmdb *m, MDB_cursor *cursor, struct quota *q)
 {
     struct sherd_stored_name name;
     struct sherd_bytes records;
@@ -238,12 +243,12 @@ static int take_oldest(struct sherd_lmdb *m, MDB_cursor *cursor, uint64_t *steps
         return MDB_CORRUPTED;
     m->changed = true;
     if (sherd_lmdb_index_find(&m->pending.index[name.partition], name.hash) == number)
-        return merge_run(m, name, steps);
+        return merge_run(m, name, q);
     /* It may only seem to be done with, because its key is damaged. */
     if (number != m->pending.oldest) return MDB_CORRUPTED;
     if (check(name, value, &records) < 0 && is_needed(&m->pending, number)) return MDB_CORRUPTED;
     m->pending.oldest++;
-    --*steps;
+    q->steps--;
     return mdb_cursor_del(cursor, 0);
 }
 
@@ -273,22 +278,22 @@ static uint64_t take_steps(struct sherd_lmdb *m)
 int sherd_lmdb_journal_merge(struct sherd_lmdb *m)
 {
     MDB_cursor *cursor = NULL;
-    uint64_t steps = 0;
+    struct quota q = {.shift = m->changed ? NULL : &m->merging};
     int rc;
 
     if (m->pending.oldest == m->pending.next) return 0;
     /* A page of it that is lost takes many partitions along: in pauses it is emptied. */
-    m->pending.is_pause = !m->changed;
     if (m->changed)
-        steps = take_steps(m);
+        q.steps = take_steps(m);
     else if (sherd_clock_now_us() - m->committed_us >= QUIET_US &&
              sherd_lmdb_room(m, true) > SPARED_BYTES + sherd_lmdb_room_for_map(m))
-        steps = sherd_lmdb_chores(m);
-    if (steps == 0) return 0;
+        q.steps = sherd_lmdb_chores(m);
+    if (q.steps == 0) return 0;
+    sherd_lmdb_shift_begin(&m->merging);
     rc = mdb_cursor_open(m->txn, m->journal, &cursor);
     if (rc != 0) return rc;
-    while (rc == 0 && steps > 0 && has_time(m))
-        rc = take_oldest(m, cursor, &steps);
+    while (rc == 0 && q.steps > 0 && take_time(&q))
+        rc = take_oldest(m, cursor, &q);
     mdb_cursor_close(cursor);
     return rc == MDB_NOTFOUND ? 0 : rc;
 }

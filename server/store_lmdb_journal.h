@@ -27,7 +27,6 @@ struct sherd_lmdb;
 struct sherd_lmdb_journal {
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
     bool is_indexed;       /* else it and the numbers are to be made anew */
-    bool is_pause;         /* this sync had nothing to commit when it began to merge */
     uint64_t oldest, next; /* its entries have the numbers from the one to before the other */
     uint64_t bytes_max;    /* above this it is merged faster than it grows */
     uint64_t appended;     /* entries that no merging has made up for yet */

@@ -24,6 +24,7 @@
 #include "server/store_lmdb_journal.h"
 #include "server/store_lmdb_prefetch.h"
 #include "server/store_lmdb_record.h"
+#include "server/store_lmdb_shift.h"
 
 #define SHERD_LMDB_DATA         "data"
 #define SHERD_LMDB_MARK_UNCLEAN "unclean"
@@ -51,13 +52,6 @@ struct sherd_lmdb_room {
     uint64_t failed_at_bytes; /* ... when space was needed */
     uint64_t put_bytes;       /* since it was asked */
     uint64_t allocated_to;    /* offset in the file: where the headroom ends */
-};
-
-/* The time for chores that can wait. */
-struct sherd_lmdb_shift {
-    uint64_t end_us; /* 0: none has begun in this sync */
-    uint64_t blocks; /* that this thread had read when it began */
-    uint64_t next_us;
 };
 
 struct sherd_lmdb {
@@ -94,7 +88,7 @@ struct sherd_lmdb {
     uint64_t retry_us;
     struct sherd_lmdb_room room;
     struct sherd_lmdb_prefetch prefetch;
-    struct sherd_lmdb_shift shift;
+    struct sherd_lmdb_shift cleaning, merging;
 
     /* What views point to. A handle is the address of a byte of `handles`. */
     uint8_t handles[SHERD_ENTRIES_MAX];
@@ -160,10 +154,6 @@ uint64_t sherd_lmdb_room_for_map(const struct sherd_lmdb *m);
 
 /* How many keys a turn may change that no request has named: to merge, or to clean. */
 unsigned sherd_lmdb_chores(const struct sherd_lmdb *m);
-
-/* Whether there is time for one more that can wait. Where they need the disk they get a slice of
- * each tick (slice.h). */
-bool sherd_lmdb_has_time(struct sherd_lmdb *m);
 
 /* store_lmdb_clean.c: a bounded part, in this turn's transaction. The result is LMDB's. */
 int sherd_lmdb_clean(struct sherd_lmdb *m);
