@@ -218,9 +218,11 @@ bool sherd_service_has_overdue(const struct sherd_service *s)
 static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,
                        struct sherd_writer_buffer *page, struct sherd_answer *a)
 {
+    struct sherd_slice slice = take_slice(s);
     struct sherd_queue_item item;
 
     for (unsigned i = 0; i < QUEUE_VISITS_MAX && page->size < limit; i++) {
+        if (i > 0 && sherd_slice_is_over(slice)) return;
         if (!sherd_queue_pop_due(q, s->now_ms, &item)) {
             a->flags |= SHERD_ANSWER_END;
             return;

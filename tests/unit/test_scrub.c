@@ -161,6 +161,23 @@ static void so_do_all_pages_of_a_turn(void **state)
     assert_int_equal(read_by(list_a_page, 1000), 1);
 }
 
+static void list_undecided(struct sherd_service *service)
+{
+    const struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_UNDECIDED};
+    struct sherd_answer a = {.kind = SHERD_PAGE};
+
+    sherd_service_list(service, &r, &(struct sherd_writer_buffer){0}, &a);
+    assert_false(a.flags & SHERD_ANSWER_END);
+}
+
+static void so_does_a_page_for_the_sweep(void **state)
+{
+    (void)state;
+    hold_many();
+    s->now_ms += MINUTE_MS;
+    assert_in_range(read_by(list_undecided, 1000), 1, KEYS / 2);
+}
+
 static void digest_a_part(struct sherd_service *service)
 {
     const struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_DIGEST, .epoch = EPOCH};
@@ -212,6 +229,7 @@ int main(void)
         TEST(scrub_holds_requests_up_only_briefly),
         TEST(so_does_the_walk),
         TEST(so_do_all_pages_of_a_turn),
+        TEST(so_does_a_page_for_the_sweep),
         TEST(so_does_a_digest),
         TEST(scrubs_begin_anywhere_and_see_everything),
     };
