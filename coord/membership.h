@@ -63,8 +63,7 @@ struct sherd_report {
     uint8_t forgotten[SHERD_PARTITIONS / 8];
 };
 
-/* The processes of a node that took long to open its store, since it last ran for vacate_after_ms.
- */
+/* Processes of a node that were slow to open its store, since it last ran for vacate_after_ms. */
 struct sherd_starts {
     uint32_t count;
     uint64_t id;       /* of the last */

@@ -1,5 +1,4 @@
-/* rebuild.h - what a learner does about one key that the voters have listed (PROTOCOL 7.5). Pure.
- */
+/* rebuild.h - what a learner does about a key that the voters have listed (PROTOCOL 7.5). Pure. */
 #ifndef SHERD_COORD_REBUILD_H
 #define SHERD_COORD_REBUILD_H
 

@@ -146,7 +146,7 @@ static bool shorten_range(struct sherd_compare *c)
         most = MAX(most, last);
     }
     if (least == most || least < c->from) return false;
-    c->asked[c->own].digest.last = least;
+    c->most = least;
     c->state = OWN_ASKED;
     return true;
 }
@@ -190,6 +190,7 @@ void sherd_compare_turn(struct sherd_compare *c, const struct sherd_sealed *seal
         c->epoch = p->epoch;
         c->voters = p->voters;
         c->own = sherd_slots_first(p->voters);
+        c->most = UINT64_MAX;
         ask(c, p, c->own, NULL, t);
         c->state = OWN_ASKED;
     } else if (state == ALL_ASKED) {
@@ -197,7 +198,7 @@ void sherd_compare_turn(struct sherd_compare *c, const struct sherd_sealed *seal
     } else if (!c->asked[c->own].arrived) {
         try_again(c, sealed, t, false);
     } else {
-        struct sherd_digest_range range = {c->asked[c->own].digest.last,
+        struct sherd_digest_range range = {MIN(c->asked[c->own].digest.last, c->most),
                                            sherd_turn_clock_before(t, YOUNG_MS)};
         for (uint32_t rest = c->voters; rest != 0; rest &= rest - 1)
             ask(c, p, sherd_slots_first(rest), &range, t);

@@ -23,6 +23,7 @@ struct sherd_compare {
     uint16_t partition;
     uint32_t epoch;
     uint64_t from; /* first hash of the range */
+    uint64_t most; /* last hash that it may have: the slowest voter got no further */
     uint64_t due_ms;
     uint8_t own, tries;
     uint32_t voters, waiting; /* slots; waiting != 0: answers are to come */
