@@ -390,7 +390,9 @@ static void run_end(void **state)
     w->engine->end = row->end;
     start(w, kind);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
-    if (row->scan)
+    if (row->scan && row->heard != 7)
+        assert_int_equal(fake_op_count(w->engine), 0); /* it would fail */
+    else if (row->scan)
         fake_finish(w->engine, row->outcome);
     else if (row->answer)
         fake_answer_kind(fake_call(w->engine, SHERD_INSERT), row->answer);

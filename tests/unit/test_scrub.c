@@ -175,7 +175,7 @@ static void so_does_a_page_for_the_sweep(void **state)
     (void)state;
     hold_many();
     s->now_ms += MINUTE_MS;
-    assert_in_range(read_by(list_undecided, 1000), 1, KEYS / 2);
+    assert_in_range(read_by(list_undecided, 10000), 1, 3);
 }
 
 static void digest_a_part(struct sherd_service *service)
