@@ -219,15 +219,14 @@ static void be_consistent(struct sherd_upload *u, struct sherd_op *result)
 
 static int write_value(struct sherd_upload *u, struct sherd_op *result)
 {
-    uint64_t now_us = sherd_clock_now_us(), left_ms = (u->end_us - now_us) / 1000 + 1;
+    uint32_t left_ms = sherd_clock_ms_until(u->end_us);
     int rc;
 
-    if (now_us >= u->end_us) {
+    if (sherd_clock_now_us() >= u->end_us) {
         result->outcome = SHERD_TIMEOUT;
         return 0;
     }
-    result->timeout_ms =
-        left_ms < u->client->timeout_ms ? (uint32_t)left_ms : u->client->timeout_ms;
+    result->timeout_ms = left_ms < u->client->timeout_ms ? left_ms : u->client->timeout_ms;
     rc = sherd_engine_submit(u->client->engine, result);
     if (rc < 0) return rc;
     rc = sherd_client_wait(u->client, result);

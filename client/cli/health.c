@@ -170,14 +170,6 @@ static bool is_missed(const struct cli_health *h, size_t node)
     return json_integer_value(ago) >= MISSED_MS;
 }
 
-static bool is_starting(const struct cli_health *h, size_t node)
-{
-    const char *state =
-        json_string_value(json_object_get(cli_keeper_node(h->keeper, node), "state"));
-
-    return state != NULL && strcmp(state, "starting") == 0;
-}
-
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
@@ -194,7 +186,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     if (node->is_another)
         complain(h, "%s says that it is not node %zu: are the nodes of this file in order?",
                  s->conf.nodes[i].endpoint, i);
-    else if (node->stats == NULL && is_starting(h, i))
+    else if (node->stats == NULL && cli_keeper_node_is(cli_keeper_node(h->keeper, i), "starting"))
         complain(h, "node %zu is still opening its store", i);
     else if (node->stats == NULL)
         complain(h, "node %zu (%s) does not answer", i, cli_health_endpoint(h, s, i));

@@ -110,12 +110,14 @@ const json_t *cli_keeper_node(const json_t *keeper, size_t id)
     return json_array_get(json_object_get(keeper, "nodes"), id);
 }
 
-static bool is_heard(const json_t *node)
+bool cli_keeper_node_is(const json_t *node, const char *state)
 {
-    const char *state = json_string_value(json_object_get(node, "state"));
+    const char *said = json_string_value(json_object_get(node, "state"));
 
-    return state != NULL && strcmp(state, "up") == 0;
+    return said != NULL && strcmp(said, state) == 0;
 }
+
+static bool is_heard(const json_t *node) { return cli_keeper_node_is(node, "up"); }
 
 const char *cli_keeper_refusal(const json_t *node)
 {

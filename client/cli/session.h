@@ -40,6 +40,7 @@ json_t *cli_keeper_read(struct cli_session *s);
 
 /* One of its "nodes", or NULL. */
 const json_t *cli_keeper_node(const json_t *keeper, size_t id);
+bool cli_keeper_node_is(const json_t *node, const char *state);
 /* Why it refuses the node, to follow "node N "; NULL: it does not, or only an impostor. */
 const char *cli_keeper_refusal(const json_t *node);
 
