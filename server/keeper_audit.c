@@ -4,6 +4,7 @@
 
 #include "client/clock.h"
 #include "client/log.h"
+#include "coord/bytes.h"
 
 enum {
     CONNECT_MS = 2000, /* audits that need a node which is not reached by then are put off */
@@ -37,9 +38,29 @@ static int log_error_once(struct sherd_auditor *a, int rc)
     return rc;
 }
 
-static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m)
+static void move_bookmark(struct sherd_audit_bookmark *b, uint64_t id, struct sherd_bytes key,
+                          uint64_t now_ms)
+{
+    b->id = id;
+    b->at_ms = now_ms;
+    b->key_size = key.size;
+    sherd_bytes_put(b->key, key);
+}
+
+/* It lapses as a verdict does, and for the same reason. Empty: at the first key. */
+static struct sherd_bytes bookmarked_key(const struct sherd_audit_bookmark *b, uint64_t id,
+                                         uint64_t now_ms)
+{
+    bool holds = b->id == id && now_ms - b->at_ms <= SHERD_AUDIT_LAPSE_MS;
+
+    return (struct sherd_bytes){b->key, holds ? b->key_size : 0};
+}
+
+static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m,
+                 uint64_t now_ms)
 {
     const struct sherd_audit *audit = &m->audits[w->partition];
+    struct sherd_audit_bookmark *bookmark = &a->bookmarks[w->partition];
     uint64_t wall_ms = sherd_clock_wall_ms_now();
 
     if (audit->id != w->id || audit->state == SHERD_AUDIT_PASSED) end_walk(w);
@@ -48,12 +69,16 @@ static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct she
 
         if (state == SHERD_LISTING_WAIT) return;
         if (state == SHERD_LISTING_KEY &&
-            sherd_audit_key_survives(&w->foreseen, &a->listed.answers, wall_ms))
+            sherd_audit_key_survives(&w->foreseen, &a->listed.answers, wall_ms)) {
+            move_bookmark(bookmark, w->id, a->listed.key, now_ms);
             continue;
-        if (state == SHERD_LISTING_KEY || state == SHERD_LISTING_END)
+        }
+        if (state == SHERD_LISTING_KEY || state == SHERD_LISTING_END) {
             sherd_membership_audited(m, w->partition, state == SHERD_LISTING_END);
-        else
+            bookmark->id = 0;
+        } else {
             sherd_membership_put_off_audit(m, w->partition);
+        }
         end_walk(w);
     }
 }
@@ -89,6 +114,7 @@ static bool begin_walk(struct sherd_auditor *a, struct sherd_audit_walk *w,
 
         if (!sherd_audit_is_due(audit, now_ms) || is_walked(a, index)) continue;
         if (is_connecting(a, p, audit->slots, now_ms)) continue;
+        options.after = bookmarked_key(&a->bookmarks[index], audit->id, now_ms);
         if (log_error_once(a, sherd_listing_open(a->engine, &options, &w->listing)) < 0)
             return false;
         w->partition = index;
@@ -129,7 +155,7 @@ bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, str
         return false;
     }
     for (struct sherd_audit_walk *w = a->walks; w < a->walks + SHERD_AUDITOR_WALKS; w++) {
-        if (w->listing) walk(a, w, m);
+        if (w->listing) walk(a, w, m, now_ms);
         if (!w->listing && may_begin) may_begin = begin_walk(a, w, m, now_ms);
         is_walking |= w->listing != NULL;
     }

@@ -19,6 +19,14 @@ struct sherd_audit_walk {
     struct sherd_partition foreseen;
 };
 
+/* How far an audit has got. A large partition may take longer than all its nodes are punctual. */
+struct sherd_audit_bookmark {
+    uint64_t id;    /* of the audit; 0: there is none */
+    uint64_t at_ms; /* when it last moved */
+    size_t key_size;
+    uint8_t key[SHERD_KEY_BYTES_MAX]; /* it survives, and so do all before it */
+};
+
 /* All zero to begin with. */
 struct sherd_auditor {
     struct sherd_engine *engine; /* NULL: no audit is wanted */
@@ -27,15 +35,17 @@ struct sherd_auditor {
     uint16_t next;    /* partition to look at first */
     struct sherd_audit_walk walks[SHERD_AUDITOR_WALKS];
     struct sherd_listed listed;
+    struct sherd_audit_bookmark bookmarks[SHERD_PARTITIONS];
 };
 
 /* Moves on by a bounded number of keys, and tells `m` the verdicts. `map` is m->map as published.
  * An engine or a listing that cannot be opened is logged, and tried again; an audit that does not
- * reach its nodes is put off in silence. Returns whether the next turn should come soon. */
+ * reach its nodes is put off in silence, and goes on where it was. Returns whether the next turn
+ * should come soon. */
 bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, struct sherd_bytes map,
                         uint64_t now_ms);
 
-/* Ends all that is under way; the next turn begins anew. */
+/* Closes all listings, and the engine; the next turn opens what it needs. */
 void sherd_auditor_reset(struct sherd_auditor *a);
 
 #endif

@@ -207,7 +207,7 @@ sherd_add_test(unit keeper_inbox LINKS sherd_server_core -Wl,--wrap=sherd_keeper
 sherd_add_test(unit keeper_serials LINKS sherd_server_core)
 sherd_add_test(unit keeper_load LINKS sherd_fake_engine)
 sherd_add_test(unit notes LINKS sherd_fake_engine PkgConfig::LMDB)
-foreach(name chunks compare heartbeat pass sealed sweep)
+foreach(name chunks compare heartbeat keeper_audit pass sealed sweep)
   sherd_add_test(unit ${name} LINKS sherd_fake_engine)
 endforeach()
 foreach(name decisions recovery recovery_again)

@@ -27,6 +27,22 @@ void fake_engine_free(struct sherd_engine *e)
 
 /* engine.h */
 
+int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_engine **out)
+{
+    (void)config;
+    *out = fake_engine_new();
+    return 0;
+}
+
+void sherd_engine_close(struct sherd_engine *e) { fake_engine_free(e); }
+
+int sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
+{
+    (void)e;
+    (void)timeout_ms;
+    return 0;
+}
+
 static struct sherd_bytes copy(struct fake_call *c, struct sherd_bytes b)
 {
     if (!b.data) return b;

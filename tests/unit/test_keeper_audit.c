@@ -1,0 +1,117 @@
+/* Where the keeper's audits begin, when a node has not answered in time. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "server/keeper_audit.h"
+#include "tests/support/fake_engine.h"
+
+struct world {
+    struct sherd_auditor auditor;
+    struct sherd_membership membership;
+    struct sherd_engine *engine;
+};
+
+/* One audit, whose listing gives a deleted key and then fails. */
+static int set_up(void **state)
+{
+    struct world *w = calloc(1, sizeof(*w));
+    struct sherd_listed *listed;
+
+    w->membership.map = fake_map(1, 3);
+    w->membership.audit_count = 1;
+    w->membership.audits[0] =
+        (struct sherd_audit){.state = SHERD_AUDIT_WANTED, .id = 1, .slots = 7};
+    w->auditor.engine = w->engine = fake_engine_new();
+    w->engine->map = w->membership.map;
+    w->engine->end = SHERD_LISTING_FAILED;
+    listed = &w->engine->listed[w->engine->listed_count++];
+    listed->key = (struct sherd_bytes){"key", 3};
+    listed->answers = sherd_answers_in(listed->seen, SHERD_SEEN_MAX);
+    listed->answers.heard = 7;
+    *state = w;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct world *w = *state;
+
+    sherd_auditor_reset(&w->auditor);
+    free(w->membership.map);
+    free(w);
+    return 0;
+}
+
+/* One listing, to its end. Returns the size of the key behind which it began. */
+static size_t list_after(struct world *w, uint64_t ms)
+{
+    w->membership.now_ms += ms;
+    for (unsigned open = 1; open <= 2; open++) {
+        sherd_auditor_turn(&w->auditor, &w->membership, (struct sherd_bytes){NULL, 0},
+                           w->membership.now_ms);
+        assert_int_equal(w->engine->listings_open, open % 2);
+    }
+    return w->engine->options.after.size;
+}
+
+static void it_goes_on_behind_the_last_key_that_survives(void **state)
+{
+    struct world *w = *state;
+
+    assert_int_equal(list_after(w, 0), 0);
+    assert_int_equal(w->membership.audits[0].state, SHERD_AUDIT_WANTED);
+    w->engine->end = SHERD_LISTING_END;
+    assert_int_equal(list_after(w, SHERD_AUDIT_AGAIN_MS), 3);
+    assert_memory_equal(w->engine->options.after.data, "key", 3);
+    assert_int_equal(w->membership.audits[0].state, SHERD_AUDIT_PASSED);
+}
+
+static void another_audit_begins_anew(void **state)
+{
+    struct world *w = *state;
+
+    list_after(w, 0);
+    w->membership.audits[0].id++;
+    assert_int_equal(list_after(w, SHERD_AUDIT_AGAIN_MS), 0);
+}
+
+static void it_begins_anew_after_a_verdict(void **state)
+{
+    struct world *w = *state;
+
+    list_after(w, 0);
+    w->engine->listed[0].answers.heard = 0;
+    list_after(w, SHERD_AUDIT_AGAIN_MS);
+    assert_int_equal(w->membership.audits[0].state, SHERD_AUDIT_FAILED);
+    assert_int_equal(list_after(w, SHERD_AUDIT_AGAIN_MS), 0);
+}
+
+static void it_begins_anew_when_it_has_long_not_got_on(void **state)
+{
+    struct world *w = *state;
+
+    list_after(w, 0);
+    assert_int_equal(list_after(w, SHERD_AUDIT_LAPSE_MS), 3);
+    w->engine->listed_count = 0;
+    assert_int_equal(list_after(w, SHERD_AUDIT_LAPSE_MS), 3);
+    assert_int_equal(list_after(w, SHERD_AUDIT_AGAIN_MS), 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(it_goes_on_behind_the_last_key_that_survives),
+        TEST(another_audit_begins_anew),
+        TEST(it_begins_anew_after_a_verdict),
+        TEST(it_begins_anew_when_it_has_long_not_got_on),
+    };
+
+    return cmocka_run_group_tests_name("keeper_audit", tests, NULL, NULL);
+}
