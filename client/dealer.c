@@ -64,13 +64,13 @@ static void unwatch(int epoll, void *socket)
 
 /* No heartbeats of ZeroMQ's own and no limits on its queues: libzmq 4.3.4 aborts the process when
  * both meet a slow reader, also if the heartbeat is the other end's. PINGs and the window are ours.
- * IMMEDIATE: nothing is queued for a connection that is not there. */
+ * Not IMMEDIATE: with it, a lost connection takes away the rest of a message that is being
+ * received, and libzmq aborts too. What is queued after a loss goes with zmq_disconnect(). */
 static void *open_socket(void *context, const char *endpoint)
 {
     static const struct {
         int option, value;
     } options[] = {
-        {ZMQ_IMMEDIATE,       1             },
         {ZMQ_SNDHWM,          0             },
         {ZMQ_RCVHWM,          0             },
         {ZMQ_LINGER,          LINGER_MS     },

@@ -57,7 +57,8 @@ static inline uint64_t sherd_dealer_due_us(const struct sherd_dealer *d)
     return d->is_lost ? d->paused_until_us : UINT64_MAX;
 }
 
-/* False: it is not due. Like sending, it may swallow the news that a message has arrived. */
+/* Drops what is still queued, in both directions. False: it is not due. Like sending, it may
+ * swallow the news that a message has arrived. */
 bool sherd_dealer_reconnect(struct sherd_dealer *d, uint64_t now_us);
 
 void *sherd_dealer_owner(const struct epoll_event *event);

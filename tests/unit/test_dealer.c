@@ -320,6 +320,65 @@ static void pauses_grow_until_a_connection_is_made(void **state)
     zmq_ctx_term(context);
 }
 
+/* Every hundred frames ZeroMQ looks for news, also in the middle of a message. */
+static void what_arrived_before_a_loss_is_received_whole(void **state)
+{
+    enum { FRAMES = 250 };
+    const char *endpoint = new_endpoint();
+    void *context = zmq_ctx_new(), *node = zmq_socket(context, ZMQ_DEALER);
+    int epoll = epoll_create1(EPOLL_CLOEXEC);
+    struct sherd_incoming in = {0};
+    struct sherd_dealer d = {0};
+
+    (void)state;
+    assert_int_equal(zmq_bind(node, endpoint), 0);
+    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
+    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+    for (int left = FRAMES; left > 0; left--)
+        assert_int_equal(zmq_send(node, "", 0, left > 1 ? ZMQ_SNDMORE : 0), 0);
+    assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.socket, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    zmq_close(node);
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    assert_int_equal(sherd_incoming_receive(&in, d.socket), 0);
+    assert_int_equal(in.count, FRAMES);
+
+    sherd_incoming_fini(&in);
+    sherd_dealer_close(&d, epoll);
+    close(epoll);
+    zmq_ctx_term(context);
+}
+
+static void what_was_sent_after_a_loss_is_not_sent_on_the_next_connection(void **state)
+{
+    const char *endpoint = new_endpoint();
+    void *context = zmq_ctx_new(), *router = bind_router(context, endpoint);
+    int epoll = epoll_create1(EPOLL_CLOEXEC);
+    struct sherd_incoming in = {0};
+    struct sherd_dealer d = {0};
+
+    (void)state;
+    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
+    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+    zmq_close(router);
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    zmq_send(d.socket, "old", 3, ZMQ_DONTWAIT);
+    router = bind_router(context, endpoint);
+    assert_true(sherd_dealer_reconnect(&d, 1));
+    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+    assert_int_equal(zmq_send(d.socket, "new", 3, 0), 3);
+    assert_int_equal(zmq_poll(&(zmq_pollitem_t){router, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    assert_int_equal(sherd_incoming_receive(&in, router), 0);
+    assert_memory_equal(in.views[1].data, "new", 3);
+
+    sherd_incoming_fini(&in);
+    zmq_close(router);
+    sherd_dealer_close(&d, epoll);
+    close(epoll);
+    zmq_ctx_term(context);
+}
+
 /* A listener whose queue is full drops what asks for a connection, as a cut network does. */
 static void an_attempt_that_nobody_answers_is_given_up(void **state)
 {
@@ -361,6 +420,8 @@ int main(void)
         ON_CLUSTER(a_node_that_was_lost_in_a_pause_is_waited_for_once),
         ON_CLUSTER(who_waits_for_a_greeting_keeps_half_its_time),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
+        cmocka_unit_test(what_arrived_before_a_loss_is_received_whole),
+        cmocka_unit_test(what_was_sent_after_a_loss_is_not_sent_on_the_next_connection),
         cmocka_unit_test(an_attempt_that_nobody_answers_is_given_up),
     };
     struct CMUnitTest rows[LEN(strangers)];
