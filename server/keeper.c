@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/clock.h"
+#include "client/frame.h"
 #include "client/log.h"
 #include "coord/assert.h"
 #include "coord/map_codec.h"
@@ -280,8 +281,11 @@ int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_conte
 
 void sherd_keeper_stop(struct sherd_keeper *k)
 {
+    zmq_msg_t empty;
+
     if (!k) return;
-    zmq_send(k->stop_out, "", 0, 0);
+    zmq_msg_init(&empty);
+    sherd_frame_send(&empty, k->stop_out, 0);
     pthread_join(k->thread, NULL);
     keeper_free(k);
 }
