@@ -91,8 +91,9 @@ static int show_get(const struct cli *cli, const struct sherd_op *op, struct cli
         return cli_print_json(out);
     }
     if (cli->options.out != NULL) return CLI_OK;
+    bool is_terminal = isatty(STDOUT_FILENO) == 1; /* first: cli_flush wants the errno of fwrite */
     if (value.size > 0) fwrite(value.data, 1, value.size, stdout);
-    if (isatty(STDOUT_FILENO) == 1) putchar('\n');
+    if (is_terminal) putchar('\n');
     cli_flush(cli);
     return CLI_OK;
 }

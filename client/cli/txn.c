@@ -370,10 +370,10 @@ static int begin(const struct cli *cli)
 
     if (code != 0) return code;
     if (cli->options.json)
-        cli_print_json(json_pack("{s:s}", "txn", path));
+        code = cli_print_json(json_pack("{s:s}", "txn", path));
     else
         puts(path);
-    if (cli_flush(cli)) return CLI_OK;
+    if (cli_flush(cli) && code == CLI_OK) return CLI_OK;
     remove(path); /* nobody knows of it */
     return CLI_ENVIRONMENT;
 }

@@ -125,6 +125,10 @@ for size in 0 1 3 100 4095 4096 65537 1048576 4194304; do
 done
 head -c 4194305 /dev/zero >"$work/value"
 expect 2 sherd append k --file "$work/value"; says "larger than the limit of 4 MiB"
+head -c 200000 /dev/zero | sherd set photo --file - >/dev/null || fail "set photo"
+get_into_full() { "$sherd" get photo >/dev/full; }
+expect 6 get_into_full;                       says "No space left"
+expect 0 sherd del photo
 expect 0 sherd set film --file "$work/value"; prints "shards held"
 expect 0 sherd get film --out "$work/back";   cmp "$work/value" "$work/back" || fail "a large value differs"
 expect 0 sherd explain film;                  prints "not of its chunks"
@@ -187,6 +191,8 @@ expect 6 unseen_json;                         expect 1 sherd get unseen
 t=$(sherd txn begin) || fail "txn begin"
 expect 2 sherd txn "$t" use nowhere;          says "no such namespace"
 expect 2 sherd txn "$t" set from 1;           says "no transaction"
+no_utf8=$work/$(printf '\377'); mkdir "$no_utf8"
+expect 6 env TMPDIR="$no_utf8" "$sherd" txn begin --json; rmdir "$no_utf8" || fail "its file stays"
 expect 2 sherd txn begin now;                 says "'now' is one word too many"
 t=$(sherd txn begin) || fail "txn begin"
 expect 0 sherd txn "$t" get from;             prints 200
