@@ -156,7 +156,9 @@ enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d)
     uint16_t event;
 
     if (!d->monitor || sherd_monitor_receive(d->monitor, &event) < 0) return SHERD_DEALER_NO_NEWS;
-    d->is_lost = event != ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    /* An attempt that was given up lingers, and may succeed after the next one has failed. It then
+     * ends without a word: whoever believed it would never connect again. */
+    d->is_lost |= event != ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
     if (d->is_lost) return SHERD_DEALER_LOST;
     d->pause_us = 0;
     return SHERD_DEALER_CONNECTED;

@@ -320,6 +320,26 @@ static void pauses_grow_until_a_connection_is_made(void **state)
     zmq_ctx_term(context);
 }
 
+static void no_success_is_believed_until_the_next_attempt(void **state)
+{
+    const char *endpoint = new_endpoint();
+    void *context = zmq_ctx_new(), *router = bind_router(context, endpoint);
+    int epoll = epoll_create1(EPOLL_CLOEXEC);
+    struct sherd_dealer d = {0};
+
+    (void)state;
+    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
+    d.is_lost = true; /* as if it had been given up, and a later one had failed */
+    wait_for_news(&d, SHERD_DEALER_LOST);
+    assert_true(sherd_dealer_reconnect(&d, 1));
+    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+
+    zmq_close(router);
+    sherd_dealer_close(&d, epoll);
+    close(epoll);
+    zmq_ctx_term(context);
+}
+
 /* Every hundred frames ZeroMQ looks for news, also in the middle of a message. */
 static void what_arrived_before_a_loss_is_received_whole(void **state)
 {
@@ -420,6 +440,7 @@ int main(void)
         ON_CLUSTER(a_node_that_was_lost_in_a_pause_is_waited_for_once),
         ON_CLUSTER(who_waits_for_a_greeting_keeps_half_its_time),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
+        cmocka_unit_test(no_success_is_believed_until_the_next_attempt),
         cmocka_unit_test(what_arrived_before_a_loss_is_received_whole),
         cmocka_unit_test(what_was_sent_after_a_loss_is_not_sent_on_the_next_connection),
         cmocka_unit_test(an_attempt_that_nobody_answers_is_given_up),
