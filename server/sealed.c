@@ -7,7 +7,7 @@
 #include "coord/map_codec.h"
 #include "coord/partition.h"
 
-enum { OWN_TIMEOUT_MS = 2000, RETRY_MS = 20, FULL_RETRY_MS = 200 };
+enum { OWN_TIMEOUT_MS = 2000, DOUBLINGS_MAX = 3, RETRY_MS = 20, FULL_RETRY_MS = 200 };
 
 void sherd_sealed_init(struct sherd_sealed *s, uint16_t self, uint64_t incarnation)
 {
@@ -94,6 +94,20 @@ void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version)
     if (version > s->live_offered) s->live_offered = version;
 }
 
+/* The service answers after a commit, which may take any time; after one that failed, never. */
+static uint32_t patience_ms(const struct sherd_sealed *s)
+{
+    return (uint32_t)OWN_TIMEOUT_MS << s->doublings;
+}
+
+static void fit_patience(struct sherd_sealed *s, const struct sherd_answer *answer)
+{
+    if (answer)
+        s->doublings = 0;
+    else if (s->doublings < DOUBLINGS_MAX)
+        s->doublings++;
+}
+
 /* SEAL */
 
 static void on_sealed(void *context, const struct sherd_answer *answer)
@@ -101,6 +115,7 @@ static void on_sealed(void *context, const struct sherd_answer *answer)
     struct sherd_sealed *s = context;
 
     s->seal_asked = false;
+    fit_patience(s, answer);
     if (!answer) return; /* asked again */
     if (answer->kind != SHERD_SEALED && s->seals_in_doubt > 0) s->seals_in_doubt--;
     if (answer->kind == SHERD_SEALED)
@@ -116,7 +131,7 @@ static void ask_to_seal(struct sherd_sealed *s, const struct sherd_turn *t)
     struct sherd_request r = {.kind = SHERD_SEAL, .shard_frame = -1};
 
     r.body = (struct sherd_bytes){s->next_bytes, s->next_size};
-    if (sherd_engine_call(t->engine, t->self, &r, OWN_TIMEOUT_MS, on_sealed, s) == 0) {
+    if (sherd_engine_call(t->engine, t->self, &r, patience_ms(s), on_sealed, s) == 0) {
         s->seal_asked = true;
         s->seals_in_doubt++;
     } else {
@@ -186,6 +201,7 @@ static void on_live(void *context, const struct sherd_answer *answer)
     struct sherd_sealed *s = context;
 
     s->live_asked = false;
+    fit_patience(s, answer);
     if (!answer || answer->kind != SHERD_SEALED) s->live_told = 0; /* asked again */
 }
 
@@ -201,7 +217,7 @@ static void tell_live(struct sherd_sealed *s, const struct sherd_turn *t, uint64
 {
     struct sherd_request r = {.kind = SHERD_LIVE, .since = live, .shard_frame = -1};
 
-    if (sherd_engine_call(t->engine, t->self, &r, OWN_TIMEOUT_MS, on_live, s) == 0) {
+    if (sherd_engine_call(t->engine, t->self, &r, patience_ms(s), on_live, s) == 0) {
         s->live_asked = true;
         s->live_told = live;
     } else {

@@ -23,6 +23,7 @@ struct sherd_sealed {
     size_t next_size;
     uint64_t told_version;   /* newest that the own service said to have sealed */
     uint32_t seals_in_doubt; /* asked for since `map`, and not refused */
+    unsigned doublings;      /* of the time that the service has for an answer */
     uint64_t live_offered, live_told;
     bool seal_asked, live_asked; /* requests to the own service in flight */
     uint64_t now_ms;             /* of the turn */

@@ -55,14 +55,17 @@ static struct sherd_bytes copy(struct fake_call *c, struct sherd_bytes b)
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context)
 {
-    (void)timeout_ms;
     if (node == SHERD_KEEPER ? e->keeper_gone : e->silent[node] || e->unready[node])
         return -ENOTCONN;
     SHERD_ASSERT(e->call_count < FAKE_CALLS_MAX && done);
 
     struct fake_call *c = &e->calls[e->call_count++];
-    *c = (struct fake_call){
-        .open = true, .node = node, .request = *request, .done = done, .context = context};
+    *c = (struct fake_call){.open = true,
+                            .node = node,
+                            .timeout_ms = timeout_ms,
+                            .request = *request,
+                            .done = done,
+                            .context = context};
     if (request->key.size) memcpy(c->key, request->key.data, request->key.size);
     c->request.key.data = c->key;
     if (request->kind == SHERD_INSERT)

@@ -11,6 +11,7 @@ enum { FAKE_CALLS_MAX = 1024, FAKE_OPS_MAX = 512, FAKE_LISTED_MAX = 64 };
 struct fake_call {
     bool open; /* not answered yet */
     uint16_t node;
+    uint32_t timeout_ms;
     struct sherd_request request; /* key, shard, body: copies */
     uint8_t key[SHERD_KEY_BYTES_MAX];
     uint8_t *bytes; /* of shard or body */

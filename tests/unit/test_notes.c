@@ -140,6 +140,15 @@ static void the_map_that_was_sealed_is_there_again(void **state)
                      SHERD_REASON_NONE);
 }
 
+static void a_map_is_written_once(void **state)
+{
+    (void)state;
+    seal();
+    assert_int_equal(sherd_service_sync(s), 0);
+    seal();
+    assert_false(s->map_unsaved);
+}
+
 static void a_seal_that_was_not_synced_is_none(void **state)
 {
     (void)state;
@@ -536,6 +545,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_memory_keeps_its_name),
         TEST(the_map_that_was_sealed_is_there_again),
+        TEST(a_map_is_written_once),
         TEST(a_seal_that_was_not_synced_is_none),
         TEST(a_floor_never_sinks),
         TEST(what_was_forgotten_stays_forgotten),

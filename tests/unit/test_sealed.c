@@ -133,6 +133,32 @@ static void asks_again_when_no_answer_came(void **state)
     assert_int_equal(fake_call_count(w->engine, SHERD_SEAL), 1);
 }
 
+/* Returns how long the next request of this kind waits; no answer comes. */
+static uint32_t time_out(struct world *w, uint8_t kind)
+{
+    struct fake_call *call;
+
+    sherd_sealed_turn(&w->sealed, &w->turn);
+    call = fake_call(w->engine, kind);
+    fake_answer(call, NULL);
+    return call->timeout_ms;
+}
+
+static void waits_longer_each_time_until_an_answer_comes(void **state)
+{
+    static const uint32_t times_ms[] = {2000, 4000, 8000, 16000, 16000};
+    struct world *w = *state;
+
+    w->map->live = 0;
+    offer(w);
+    for (size_t i = 0; i < sizeof(times_ms) / sizeof(times_ms[0]); i++)
+        assert_int_equal(time_out(w, SHERD_SEAL), times_ms[i]);
+    seal(w);
+    sherd_sealed_offer_live(&w->sealed, 1);
+    assert_int_equal(time_out(w, SHERD_LIVE), times_ms[0]);
+    assert_int_equal(time_out(w, SHERD_LIVE), times_ms[1]);
+}
+
 static void drops_what_the_service_refuses(void **state)
 {
     struct world *w = *state;
@@ -338,6 +364,7 @@ int main(void)
         CASE(a_fence_does_not_hide_the_map_that_it_missed),
         CASE(a_fence_replaces_a_map_that_found_no_room),
         CASE(asks_again_when_no_answer_came),
+        CASE(waits_longer_each_time_until_an_answer_comes),
         CASE(drops_what_the_service_refuses),
         CASE(asks_again_after_a_while_when_the_service_has_no_memory),
         CASE(live_does_not_wait_for_the_memory_of_a_seal),
