@@ -135,6 +135,12 @@ static void look_at_queues(const struct sherd_engine *e, const struct sherd_run 
     if (env->queued != 0 && !sherd_peers_are_loaded(&e->peers)) env->queued = 0;
 }
 
+static bool may_ask_again(const struct sherd_operation *op)
+{
+    return op->phase == SHERD_PHASE_READING || op->phase == SHERD_PHASE_PROMISING ||
+           op->phase == SHERD_PHASE_PROPOSING;
+}
+
 void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
                    const struct sherd_event *event, struct sherd_env *env)
 {
@@ -150,6 +156,5 @@ void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
         .straggler_us = (uint32_t)e->peers.straggler_us,
     };
     look_at_nodes(e, &run->op, env);
-    if (run->op.phase == SHERD_PHASE_READING && event->kind == SHERD_EVENT_TIMER)
-        look_at_queues(e, run, env);
+    if (event->kind == SHERD_EVENT_TIMER && may_ask_again(&run->op)) look_at_queues(e, run, env);
 }

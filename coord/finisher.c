@@ -1,7 +1,5 @@
 #include "coord/finisher.h"
 
-enum { GIVE_UP_US = 500000 }; /* a request or an answer may be lost: promise again, higher */
-
 void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
                           struct sherd_effects *out)
 {
@@ -12,7 +10,8 @@ void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
     f->met_damage = false;
     f->max = f->forgotten = SHERD_BALLOT_ZERO;
     f->map_version = 0;
-    f->due_us = env->now_us + GIVE_UP_US;
+    f->begun_us = env->now_us;
+    f->due_us = env->now_us + SHERD_FINISH_PATIENCE_US;
     f->answers = sherd_answers_in(f->answers.seen, f->answers.capacity);
     sherd_effects_send(out, SHERD_PROMISE, holders, holders);
 }
@@ -26,6 +25,12 @@ static void end(struct sherd_finisher *f, enum sherd_finisher_verdict verdict)
 static uint32_t silent(const struct sherd_finisher *f)
 {
     return sherd_partition_holders(f->partition) & ~f->answered & ~f->failed;
+}
+
+static bool is_quorum_missing(const struct sherd_finisher *f)
+{
+    return sherd_slots_count(f->answers.heard & f->partition->voters) <
+           sherd_partition_quorum(f->partition).q;
 }
 
 /* The voters cannot rebuild it: a learner may have the shards that they lack, and a shard that came
@@ -52,8 +57,9 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
         end(f, SHERD_FINISHER_AGAIN);
         return;
     }
-    if (promised < quorum.q) return;
+    if (is_quorum_missing(f)) return;
     if (f->ask_all && env->now_us < f->due_us && (silent(f) & env->reachable) != 0) return;
+    f->took_us = env->now_us - f->begun_us;
     sherd_choose(f->partition, &f->answers, env->wall_ms, &f->choice);
     switch (f->choice.verdict) {
     case SHERD_CHOICE_COMPLETE:
@@ -106,7 +112,11 @@ void sherd_finisher_timer(struct sherd_finisher *f, const struct sherd_env *env)
 {
     if (f->verdict != SHERD_FINISHER_RUNNING || env->now_us < f->due_us) return;
     if (f->ask_all) look(f, env);
-    if (f->verdict == SHERD_FINISHER_RUNNING) end(f, SHERD_FINISHER_AGAIN);
+    if (f->verdict != SHERD_FINISHER_RUNNING) return;
+    if (is_quorum_missing(f) && sherd_env_is_only_delayed(env, silent(f), f->failed))
+        f->due_us = env->now_us + SHERD_FINISH_PATIENCE_US;
+    else
+        end(f, SHERD_FINISHER_AGAIN);
 }
 
 struct sherd_ballot sherd_finisher_kept(const struct sherd_finisher *f)

@@ -32,7 +32,8 @@ struct sherd_finisher {
     uint64_t map_version;          /* the newest map of a node that promised */
     struct sherd_answers answers;
     struct sherd_choice choice;
-    uint64_t due_us;
+    uint64_t begun_us, due_us;
+    uint64_t took_us; /* until q had promised, and it could choose */
 };
 
 /* A reader may forget ballots, and leave the key to a Finish; a Finish has nobody to leave it to.

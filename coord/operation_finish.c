@@ -282,6 +282,16 @@ void sherd_op_on_promise(struct sherd_turn *t)
     }
 }
 
+/* Whoever outbid a proposal needs as long for its promises as this one did, and every holder may
+ * take a turn. Where that is long, and they came back sooner, none would ever get through. */
+static uint64_t time_for_rivals_us(const struct sherd_operation *op)
+{
+    bool is_outbid = sherd_ballot_compare(op->writer.max, op->finisher.ballot) > 0;
+
+    if (!is_outbid || !sherd_op_has_time(op)) return 0;
+    return sherd_partition_slots(op->partition) * op->finisher.took_us;
+}
+
 void sherd_op_on_propose(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -303,6 +313,6 @@ void sherd_op_on_propose(struct sherd_turn *t)
         if (w->stale | w->abort_stale)
             sherd_op_refresh(t, SHERD_PHASE_PROMISING, w->stale | w->abort_stale);
         else
-            on_refused(t, w->max, 0);
+            on_refused(t, w->max, time_for_rivals_us(op));
     }
 }

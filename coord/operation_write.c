@@ -9,7 +9,6 @@ enum {
     DAMAGED_ATTEMPTS_MAX = 8, /* so many are no chance */
     QUICK_RETRIES_MAX = 6,
     QUICK_BYTES_MAX = 64 << 10, /* more is too much to be sent so often without a pause */
-    PROPOSE_PATIENCE_US = 500 * MS,
 };
 
 void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
@@ -28,7 +27,7 @@ void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
     w->holders = sherd_partition_holders(op->partition);
     /* What finishes others can be repeated, and goes on when no own attempt would begin any more.
      */
-    w->abort_at_us = w->finishes ? t->env->now_us + PROPOSE_PATIENCE_US : op->abort_at_us;
+    w->abort_at_us = w->finishes ? t->env->now_us + SHERD_FINISH_PATIENCE_US : op->abort_at_us;
     op->prepare_round = ++op->round;
     sherd_writer_start(w, t->env, t->out);
     op->phase_due_us = w->due_us;

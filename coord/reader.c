@@ -273,12 +273,12 @@ void sherd_reader_gone(struct sherd_reader *r, uint32_t slots, const struct sher
     look(r, env, out);
 }
 
-/* Nothing is lost: a new round would wait behind this one, throw its answers away, and so would
- * each after it (congestion collapse, RFC 896). */
-static bool is_only_delayed(const struct sherd_reader *r, const struct sherd_env *env)
+static bool is_worth_waiting(const struct sherd_reader *r, const struct sherd_env *env)
 {
-    return is_quorum_coming(r) && (silent(r) & ~env->behind) == 0 &&
-           (r->failed & env->reachable) == 0;
+    bool wants_the_rest = r->is_patient && (silent(r) & env->reachable) != 0;
+
+    return (is_quorum_coming(r) || wants_the_rest) &&
+           sherd_env_is_only_delayed(env, silent(r), r->failed);
 }
 
 void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
@@ -287,7 +287,7 @@ void sherd_reader_timer(struct sherd_reader *r, const struct sherd_env *env,
     uint32_t more;
 
     if (r->verdict != SHERD_READER_RUNNING || env->now_us < r->due_us) return;
-    if (env->now_us >= r->give_up_us && is_only_delayed(r, env)) give_up_later(r, env);
+    if (env->now_us >= r->give_up_us && is_worth_waiting(r, env)) give_up_later(r, env);
     sherd_choose(r->partition, &r->answers, env->wall_ms, &r->choice);
     if (env->now_us >= r->give_up_us ||
         (r->choice.verdict == SHERD_CHOICE_POSSIBLE && (holders(r) & ~r->asked) == 0)) {

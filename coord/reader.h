@@ -21,6 +21,7 @@ enum sherd_reader_verdict {
 struct sherd_reader {
     bool want_value; /* k shards are needed at hand, not only on the nodes */
     bool ask_all;    /* hear every holder that answers, not only a quorum (repair) */
+    bool is_patient; /* ... however long it takes, while it is only behind, and not late */
     bool at_once;    /* ask every holder from the start, but wait for no more than are needed */
     bool is_retry;   /* after a pause: shards only once a quorum can be reached, or has answered */
     const struct sherd_partition *partition;

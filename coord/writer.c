@@ -261,12 +261,20 @@ void sherd_writer_gone(struct sherd_writer *w, uint32_t slots, bool unsent,
     look(w, env, out);
 }
 
+static bool is_delayed_proposal(const struct sherd_writer *w, const struct sherd_env *env)
+{
+    return w->finishes && sherd_env_is_only_delayed(env, w->voters & ~w->acked & ~w->refusing,
+                                                    w->refusing & ~w->left_out);
+}
+
 void sherd_writer_timer(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out)
 {
     if (env->now_us < w->due_us) return;
     switch (w->state) {
     case SHERD_WRITER_PREPARING:
+        if (env->now_us >= w->abort_at_us && is_delayed_proposal(w, env))
+            w->abort_at_us = env->now_us + SHERD_FINISH_PATIENCE_US;
         if (env->now_us < w->abort_at_us)
             let_stand_in(w, env, out);
         else

@@ -89,7 +89,7 @@ static int make(struct sherd_jobs *jobs, const struct sherd_op *op, sherd_job_do
     job->context = context;
     job->op = *op;
     job->op.key = (struct sherd_bytes){job->key, key.size};
-    job->op.timeout_ms = JOB_TIMEOUT_MS;
+    job->op.timeout_ms = op->kind == SHERD_OP_FINISH ? SHERD_SWEEP_TIMEOUT_MS : JOB_TIMEOUT_MS;
     job->op.done = on_done;
     job->op.context = job;
     link_job(jobs, job);
@@ -171,6 +171,15 @@ int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct
 
     if (rc == 0) submit(job);
     return rc;
+}
+
+bool sherd_jobs_have(const struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key)
+{
+    for (const struct sherd_job *job = jobs->first; job; job = job->next)
+        if (job->op.kind == kind && job->op.key.size == key.size &&
+            memcmp(job->key, key.data, key.size) == 0)
+            return true;
+    return false;
 }
 
 unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context)

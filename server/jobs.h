@@ -56,6 +56,10 @@ int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t st
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                         const struct sherd_entry *entry, sherd_job_done *done, void *context);
 
+/* Whether such a job runs, or waits. */
+bool sherd_jobs_have(const struct sherd_jobs *jobs, enum sherd_op_kind kind,
+                     struct sherd_bytes key);
+
 /* Frees the jobs with this context that still wait; `done` is not called. Returns how many. */
 unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context);
 

@@ -178,9 +178,11 @@ static void finish_some(struct sherd_sweep *s, const struct sherd_turn *t)
     struct listed next;
 
     while (s->finishing < FINISHING_MAX && next_key(&s->undecided, &next)) {
-        int rc =
-            sherd_jobs_start(t->jobs, SHERD_OP_FINISH, next.key, next.value_size, on_finished, s);
-        if (rc == 0) s->finishing++;
+        if (sherd_jobs_have(t->jobs, SHERD_OP_FINISH, next.key))
+            continue; /* they would be rivals */
+        if (sherd_jobs_start(t->jobs, SHERD_OP_FINISH, next.key, next.value_size, on_finished, s) ==
+            0)
+            s->finishing++;
     }
 }
 

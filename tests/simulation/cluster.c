@@ -28,6 +28,7 @@ enum {
     LAST_CALL_US = 2 * SIM_SECOND,
     SCAN_US = 7 * SIM_SECOND, /* and the map that follows it */
     FEW_US = 20 * SIM_SECOND,
+    SLOW_US = 600 * SIM_MS,
     BUSY_US = 5 * SIM_MS, /* mean wait after a client that was busy */
 };
 
@@ -402,6 +403,27 @@ static void stay_full(struct sim_cluster *c)
     settle(c);
 }
 
+/* Where each write quorum has a node whose disk is slow, an interrupted write is finished all the
+ * same: to ask again would only add to what that disk has to do (PROTOCOL 5). */
+static void stay_slow(struct sim_cluster *c)
+{
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
+    struct sherd_quorum quorum = sherd_partition_quorum(p);
+
+    if (c->partitions != c->default_partitions) return;
+    for (uint8_t slot = 0; slot <= quorum.n - quorum.q; slot++) {
+        c->node[p->node[slot]].slow_us = SLOW_US;
+        if (sim_below(&c->world, 4) != 0) /* it misses the write */
+            sim_network_cut(c, SIM_CLIENT, (uint8_t)p->node[slot], LOOK_US);
+    }
+    interrupt_write(c, 0);
+    run_for(c, SIM_SECOND);
+    settle(c);
+    for (uint8_t i = 0; i < c->nodes; i++)
+        c->node[i].slow_us = 0;
+    run_for(c, SLOW_US);
+}
+
 static void pause(struct sim_cluster *c, uint64_t time_us)
 {
     for (int i = 0; i < 8; i++)
@@ -510,6 +532,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     if (!c->world.failed) storm(c, c->plan.storm_ms);
     if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
     if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
+    if (!c->world.failed && config->seed % 64 == 8) stay_slow(c);
     if (!c->world.failed) last_look(c);
     counts->seconds += (c->world.now_us - began_us) / SIM_SECOND;
     if (c->world.failed && c->world.trace) print_records(c);

@@ -285,6 +285,7 @@ struct sim_node {
     uint64_t started; /* counts starts: a tick of an earlier one stops */
     int64_t skew_ms;
     uint64_t frozen_until_us, full_until_us;
+    uint64_t slow_us;    /* so long its disk holds up each answer; it does not count as late */
     bool cannot_write;   /* while it is full: not even what is due to the reserve, nor a map */
     bool has_no_reserve; /* while it is full: for any shard */
     struct sherd_hlc clock;

@@ -326,7 +326,8 @@ static void on_task(struct sim_op *o)
 static void start_task(struct sim_node *n, uint8_t key, enum task task)
 {
     enum sherd_goal goal = task == TASK_SWEEP ? SHERD_GOAL_FINISH : SHERD_GOAL_REPAIR;
-    struct sim_op *o = sim_op_new(&n->daemon, goal, key, TIMEOUT_US);
+    uint64_t timeout_us = task == TASK_SWEEP ? SHERD_SWEEP_TIMEOUT_MS * SIM_MS : TIMEOUT_US;
+    struct sim_op *o = sim_op_new(&n->daemon, goal, key, timeout_us);
 
     o->task = (uint8_t)task;
     o->done = on_task;

@@ -29,7 +29,8 @@ static void greet(struct sim_client *cl, uint8_t node);
 
 static bool is_reachable(const struct sim_client *cl, uint16_t node)
 {
-    return cl->connected[node] && cl->waiting[node] < LATE_REQUESTS;
+    return cl->connected[node] &&
+           (cl->waiting[node] < LATE_REQUESTS || cl->cluster->node[node].slow_us != 0);
 }
 
 /* As client/engine_env.c: who lost its state since the epoch began has no vote in it. */
@@ -60,6 +61,15 @@ static uint32_t late_slots(const struct sim_client *cl, const struct sherd_parti
         uint16_t node = p->node[slot];
         if (cl->connected[node] && !is_reachable(cl, node)) slots |= sherd_slot(slot);
     }
+    return slots;
+}
+
+static uint32_t slow_slots(const struct sim_cluster *c, const struct sherd_partition *p)
+{
+    uint32_t slots = 0;
+
+    for (uint32_t rest = sherd_partition_holders(p); rest; rest &= rest - 1)
+        if (c->node[p->node[sherd_slots_first(rest)]].slow_us != 0) slots |= rest & -rest;
     return slots;
 }
 
@@ -103,7 +113,8 @@ static struct sherd_env env_of(struct sim_op *o)
     struct sim_client *cl = o->client;
     struct sim_cluster *c = cl->cluster;
     const struct sherd_map *map = cl->map->map;
-    uint32_t behind = sim_bad_luck(c, c->weather.patient) ? UINT32_MAX : 0;
+    const struct sherd_partition *p = sherd_map_find(map, o->op.key, o->op.key_hash);
+    uint32_t behind = sim_bad_luck(c, c->weather.patient) ? UINT32_MAX : slow_slots(c, p);
 
     return (struct sherd_env){
         .map = map,
@@ -113,8 +124,8 @@ static struct sherd_env env_of(struct sim_op *o)
         .now_us = c->world.now_us,
         .wall_ms = sim_wall_ms(c, cl->skew_ms),
         .random = sim_random(&c->world),
-        .reachable = reachable_slots(cl, sherd_map_find(map, o->op.key, o->op.key_hash)),
-        .late = late_slots(cl, sherd_map_find(map, o->op.key, o->op.key_hash)),
+        .reachable = reachable_slots(cl, p),
+        .late = late_slots(cl, p),
         .behind = behind,
         .queued = (o->op.key_hash + o->op.round) % 2 ? behind : 0, /* else as if stopped */
         .favoured = (uint32_t)(c->world.now_us / FAVOUR_US * UINT64_C(0x9e3779b97f4a7c15) >> 32),

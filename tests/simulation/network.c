@@ -87,6 +87,8 @@ static uint64_t delay_of(struct sim_cluster *c, const struct sim_message *m)
 {
     const struct sim_weather *w = &c->weather;
 
+    if (m->from < SIM_KEEPER && m->to > SIM_KEEPER && c->node[m->from].slow_us != 0)
+        return c->node[m->from].slow_us;
     if (machine_of(m->from) == machine_of(m->to)) return 10;
     if (sim_bad_luck(c, w->late)) return sim_below(&c->world, w->late_us);
     return 20 + sim_below(&c->world, 2 * w->delay_us);

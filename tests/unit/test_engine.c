@@ -531,6 +531,24 @@ static void test_a_commit_keeps_its_time(void **state)
     sherd_close(client);
 }
 
+static void ignore_end(struct sherd_op *op) { (void)op; }
+
+static void test_no_second_promise_while_nodes_are_behind(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op op = {
+        .kind = SHERD_OP_SHUT, .key = TEXT("k"), .large = 1 << 16, .done = ignore_end};
+
+    greet_all(f);
+    atomic_store(&f->cluster->modes[4], FAKE_PAUSED);
+    atomic_store(&f->cluster->modes[5], FAKE_PAUSED);
+    op.timeout_ms = 1500; /* for its READ, and twice the patience */
+    assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
+    while (op.internal)
+        assert_true(sherd_poll(f->client, 10) >= 0);
+    assert_in_range(atomic_load(&f->cluster->promises), 0, 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -556,6 +574,7 @@ int main(void)
         ON_CLUSTER(test_no_votes_before_the_epoch),
         ON_CLUSTER(test_explain_and_repair),
         ON_CLUSTER(test_ack_quorum_frees_the_key),
+        ON_CLUSTER(test_no_second_promise_while_nodes_are_behind),
         cmocka_unit_test(test_no_cluster),
         cmocka_unit_test(test_a_commit_keeps_its_time),
     };

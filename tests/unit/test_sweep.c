@@ -137,6 +137,19 @@ static void undecided_keys_are_finished_a_few_at_a_time(void **state)
     assert_non_null(list_call(w, SHERD_LIST_UNDECIDED)); /* the page is worked off */
 }
 
+static void a_key_is_finished_by_one_job_at_a_time(void **state)
+{
+    struct world *w = *state;
+
+    add_to_page(w, 0, 0);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    assert_int_equal(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms, SHERD_SWEEP_TIMEOUT_MS);
+    add_to_page(w, 0, 1);
+    pass_time(w, 500);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    assert_int_equal(fake_op_count(w->engine), 2);
+}
+
 static void large_values_wait_for_others_unless_those_are_stuck(void **state)
 {
     struct world *w = *state;
@@ -532,6 +545,7 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         CASE(undecided_keys_are_finished_a_few_at_a_time),
+        CASE(a_key_is_finished_by_one_job_at_a_time),
         CASE(large_values_wait_for_others_unless_those_are_stuck),
         CASE(any_key_may_be_as_large_as_what_came_lately),
         CASE(a_page_is_asked_for_again_only_when_due),
