@@ -94,7 +94,7 @@ void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version)
     if (version > s->live_offered) s->live_offered = version;
 }
 
-/* The service answers after a commit, which may take any time; after one that failed, never. */
+/* A commit may take any time, so this grows. One that has failed is never answered. */
 static uint32_t patience_ms(const struct sherd_sealed *s)
 {
     return (uint32_t)OWN_TIMEOUT_MS << s->doublings;
@@ -230,6 +230,7 @@ bool sherd_sealed_turn(struct sherd_sealed *s, const struct sherd_turn *t)
     bool changed = false;
 
     s->now_ms = t->now_ms;
+    if (atomic_load(&t->progress->refuses)) s->doublings = 0; /* it was not slow, it failed */
     if (s->next && s->told_version >= s->next->version) {
         take_next(s, t);
         changed = true;

@@ -157,6 +157,8 @@ static void waits_longer_each_time_until_an_answer_comes(void **state)
     sherd_sealed_offer_live(&w->sealed, 1);
     assert_int_equal(time_out(w, SHERD_LIVE), times_ms[0]);
     assert_int_equal(time_out(w, SHERD_LIVE), times_ms[1]);
+    w->progress.refuses = true;
+    assert_int_equal(time_out(w, SHERD_LIVE), times_ms[0]);
 }
 
 static void drops_what_the_service_refuses(void **state)
