@@ -15,7 +15,8 @@ enum {
     SHARDS_SHARE = 4,           /* of the room for records, at most, for those */
     DEFAULT_SHARE = 4,          /* three quarters of what there is */
     TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
-    /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. */
+    /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. A sweep may have
+     * longer, but not one that is known to lack nodes. */
     STUCK_BYTES = 48 << 20,
     TRIM_SHARE = 64, /* of the budget: the process grows by so much before it is trimmed again */
     UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */

@@ -11,7 +11,6 @@
 #include "coord/assert.h"
 
 enum {
-    JOB_TIMEOUT_MS = 3000,
     PACE_MS = 250,
     LOG_EVERY_MS = 1000,
     COPIES = 4, /* of a value in one job, about: itself, and its shards */
@@ -89,7 +88,7 @@ static int make(struct sherd_jobs *jobs, const struct sherd_op *op, sherd_job_do
     job->context = context;
     job->op = *op;
     job->op.key = (struct sherd_bytes){job->key, key.size};
-    job->op.timeout_ms = op->kind == SHERD_OP_FINISH ? SHERD_SWEEP_TIMEOUT_MS : JOB_TIMEOUT_MS;
+    if (op->timeout_ms == 0) job->op.timeout_ms = SHERD_JOB_TIMEOUT_MS;
     job->op.done = on_done;
     job->op.context = job;
     link_job(jobs, job);
@@ -149,6 +148,23 @@ int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sh
     return queue(jobs, &(struct sherd_op){.kind = kind, .key = key}, value_size, done, context);
 }
 
+static bool is_finishing(const struct sherd_jobs *jobs, struct sherd_bytes key)
+{
+    for (const struct sherd_job *job = jobs->first; job; job = job->next)
+        if (job->op.kind == SHERD_OP_FINISH && job->op.key.size == key.size &&
+            memcmp(job->key, key.data, key.size) == 0)
+            return true;
+    return false;
+}
+
+int sherd_jobs_finish(struct sherd_jobs *jobs, struct sherd_bytes key, uint32_t value_size,
+                      uint32_t timeout_ms, sherd_job_done *done, void *context)
+{
+    const struct sherd_op op = {.kind = SHERD_OP_FINISH, .key = key, .timeout_ms = timeout_ms};
+
+    return is_finishing(jobs, key) ? -EALREADY : queue(jobs, &op, value_size, done, context);
+}
+
 int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,
                     uint32_t value_size, sherd_job_done *done, void *context)
 {
@@ -171,15 +187,6 @@ int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct
 
     if (rc == 0) submit(job);
     return rc;
-}
-
-bool sherd_jobs_have(const struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key)
-{
-    for (const struct sherd_job *job = jobs->first; job; job = job->next)
-        if (job->op.kind == kind && job->op.key.size == key.size &&
-            memcmp(job->key, key.data, key.size) == 0)
-            return true;
-    return false;
 }
 
 unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context)

@@ -10,6 +10,8 @@
 #include "client/pace.h"
 #include "server/progress.h"
 
+enum { SHERD_JOB_TIMEOUT_MS = 3000 };
+
 struct sherd_job;
 
 /* Zero it before first use, but for the engine. */
@@ -48,6 +50,11 @@ static inline uint32_t sherd_jobs_size_found(const struct sherd_op *look)
 int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                      uint32_t value_size, sherd_job_done *done, void *context);
 
+/* Likewise, a FINISH with a time of its own. -EALREADY: the key has one, which this would outbid.
+ */
+int sherd_jobs_finish(struct sherd_jobs *jobs, struct sherd_bytes key, uint32_t value_size,
+                      uint32_t timeout_ms, sherd_job_done *done, void *context);
+
 /* Likewise, the SHUT of the upload with this stamp. */
 int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,
                     uint32_t value_size, sherd_job_done *done, void *context);
@@ -55,10 +62,6 @@ int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t st
 /* Likewise, EVICT or SHED, if the value is still of this entry's version. */
 int sherd_jobs_start_if(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                         const struct sherd_entry *entry, sherd_job_done *done, void *context);
-
-/* Whether such a job runs, or waits. */
-bool sherd_jobs_have(const struct sherd_jobs *jobs, enum sherd_op_kind kind,
-                     struct sherd_bytes key);
 
 /* Frees the jobs with this context that still wait; `done` is not called. Returns how many. */
 unsigned sherd_jobs_cancel(struct sherd_jobs *jobs, const void *context);

@@ -162,6 +162,14 @@ static bool next_key(struct list *l, struct listed *out)
     return true;
 }
 
+static bool can_write(const struct sherd_engine *e, struct sherd_bytes key)
+{
+    const struct sherd_map *map = sherd_engine_map(e);
+
+    return map &&
+           sherd_engine_can_write(e, sherd_map_find(map, key, sherd_hash_key(key.data, key.size)));
+}
+
 /* Undecided entries */
 
 static void on_finished(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
@@ -178,11 +186,11 @@ static void finish_some(struct sherd_sweep *s, const struct sherd_turn *t)
     struct listed next;
 
     while (s->finishing < FINISHING_MAX && next_key(&s->undecided, &next)) {
-        if (sherd_jobs_have(t->jobs, SHERD_OP_FINISH, next.key))
-            continue; /* they would be rivals */
-        if (sherd_jobs_start(t->jobs, SHERD_OP_FINISH, next.key, next.value_size, on_finished, s) ==
-            0)
-            s->finishing++;
+        /* Without a write quorum it would only keep its place from others for longer. */
+        uint32_t ms =
+            can_write(t->engine, next.key) ? SHERD_SWEEP_TIMEOUT_MS : SHERD_JOB_TIMEOUT_MS;
+        int rc = sherd_jobs_finish(t->jobs, next.key, next.value_size, ms, on_finished, s);
+        if (rc == 0) s->finishing++;
     }
 }
 
@@ -205,15 +213,6 @@ static void on_gone(void *context, struct sherd_bytes key, enum sherd_outcome ou
     remove_some(l);
 }
 
-/* Else its job would only wait, in the place of one that makes room. */
-static bool can_go(const struct sherd_engine *e, struct sherd_bytes key)
-{
-    const struct sherd_map *map = sherd_engine_map(e);
-
-    return map &&
-           sherd_engine_can_write(e, sherd_map_find(map, key, sherd_hash_key(key.data, key.size)));
-}
-
 static void remove_some(struct removal *l)
 {
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
@@ -221,8 +220,9 @@ static void remove_some(struct removal *l)
     uint8_t count = 0;
 
     while (l->running < REMOVALS_MAX && next_item(&l->list, &key, entries, &count)) {
-        if (count != 1 || (l->kind == SHERD_OP_EVICT && !can_go(l->sweep->jobs->engine, key)))
-            continue;
+        if (count != 1) continue;
+        /* Its job would only wait, in the place of one that makes room. */
+        if (l->kind == SHERD_OP_EVICT && !can_write(l->sweep->jobs->engine, key)) continue;
         if (sherd_jobs_start_if(l->sweep->jobs, l->kind, key, entries, on_gone, l) == 0)
             l->running++;
     }

@@ -143,11 +143,24 @@ static void a_key_is_finished_by_one_job_at_a_time(void **state)
 
     add_to_page(w, 0, 0);
     answer_lists(w, SHERD_LIST_UNDECIDED);
-    assert_int_equal(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms, SHERD_SWEEP_TIMEOUT_MS);
     add_to_page(w, 0, 1);
     pass_time(w, 500);
     answer_lists(w, SHERD_LIST_UNDECIDED);
     assert_int_equal(fake_op_count(w->engine), 2);
+}
+
+static void a_sweep_has_more_time_where_it_has_a_quorum(void **state)
+{
+    struct world *w = *state;
+
+    add_to_page(w, 0, 0);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    assert_int_equal(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms, SHERD_SWEEP_TIMEOUT_MS);
+    fake_finish(w->engine, SHERD_TIMEOUT);
+    w->engine->silent[1] = true;
+    pass_time(w, 500);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    assert_true(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms < SHERD_SWEEP_TIMEOUT_MS);
 }
 
 static void large_values_wait_for_others_unless_those_are_stuck(void **state)
@@ -546,6 +559,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(undecided_keys_are_finished_a_few_at_a_time),
         CASE(a_key_is_finished_by_one_job_at_a_time),
+        CASE(a_sweep_has_more_time_where_it_has_a_quorum),
         CASE(large_values_wait_for_others_unless_those_are_stuck),
         CASE(any_key_may_be_as_large_as_what_came_lately),
         CASE(a_page_is_asked_for_again_only_when_due),
