@@ -27,10 +27,9 @@ static uint32_t silent(const struct sherd_finisher *f)
     return sherd_partition_holders(f->partition) & ~f->answered & ~f->failed;
 }
 
-static bool is_quorum_missing(const struct sherd_finisher *f)
+static uint8_t count_promised(const struct sherd_finisher *f)
 {
-    return sherd_slots_count(f->answers.heard & f->partition->voters) <
-           sherd_partition_quorum(f->partition).q;
+    return sherd_slots_count(f->answers.heard & f->partition->voters);
 }
 
 /* The voters cannot rebuild it: a learner may have the shards that they lack, and a shard that came
@@ -47,7 +46,7 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
 {
     struct sherd_quorum quorum = sherd_partition_quorum(f->partition);
     uint32_t voters = f->partition->voters;
-    uint8_t promised = sherd_slots_count(f->answers.heard & voters);
+    uint8_t promised = count_promised(f);
     uint8_t failed = sherd_slots_count(f->failed & voters);
     bool is_outbid = sherd_ballot_compare(f->max, f->ballot) >= 0;
     /* A higher ballot can win over who has refused, so who is late is not needed (PROTOCOL 5.1). */
@@ -57,7 +56,7 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
         end(f, SHERD_FINISHER_AGAIN);
         return;
     }
-    if (is_quorum_missing(f)) return;
+    if (promised < quorum.q) return;
     if (f->ask_all && env->now_us < f->due_us && (silent(f) & env->reachable) != 0) return;
     f->took_us = env->now_us - f->begun_us;
     sherd_choose(f->partition, &f->answers, env->wall_ms, &f->choice);
@@ -108,12 +107,18 @@ void sherd_finisher_gone(struct sherd_finisher *f, uint32_t slots, const struct 
     look(f, env);
 }
 
+static bool is_worth_waiting(const struct sherd_finisher *f, const struct sherd_env *env)
+{
+    return !f->is_only_try && count_promised(f) < sherd_partition_quorum(f->partition).q &&
+           sherd_env_is_only_delayed(env, silent(f), f->failed);
+}
+
 void sherd_finisher_timer(struct sherd_finisher *f, const struct sherd_env *env)
 {
     if (f->verdict != SHERD_FINISHER_RUNNING || env->now_us < f->due_us) return;
     if (f->ask_all) look(f, env);
     if (f->verdict != SHERD_FINISHER_RUNNING) return;
-    if (is_quorum_missing(f) && sherd_env_is_only_delayed(env, silent(f), f->failed))
+    if (is_worth_waiting(f, env))
         f->due_us = env->now_us + SHERD_FINISH_PATIENCE_US;
     else
         end(f, SHERD_FINISHER_AGAIN);

@@ -22,6 +22,7 @@ struct sherd_finisher {
     const struct sherd_partition *partition;
     struct sherd_ballot ballot; /* above everything seen */
     bool ask_all;               /* hear every holder that answers, not only q */
+    bool is_only_try; /* its transaction holds locks, and may go elsewhere: it waits for no queue */
 
     enum sherd_finisher_verdict verdict;
     uint32_t answered, failed;

@@ -45,6 +45,7 @@ void sherd_op_promise(struct sherd_turn *t)
     op->round++;
     op->finisher.partition = op->partition;
     op->finisher.ask_all = sherd_op_wants_all_shards(op);
+    op->finisher.is_only_try = is_only_try(op);
     if (op->shut_clock != 0) aim_above_shut(op);
     if (!sherd_op_raise_above(t, op->above)) {
         sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_CLOCK);
@@ -288,7 +289,7 @@ static uint64_t time_for_rivals_us(const struct sherd_operation *op)
 {
     bool is_outbid = sherd_ballot_compare(op->writer.max, op->finisher.ballot) > 0;
 
-    if (!is_outbid || !sherd_op_has_time(op)) return 0;
+    if (!is_outbid || !sherd_op_is_patient(op)) return 0;
     return sherd_partition_slots(op->partition) * op->finisher.took_us;
 }
 

@@ -83,10 +83,10 @@ void sherd_op_on_resolved(struct sherd_turn *t, enum sherd_outcome outcome);
 void sherd_op_apply(struct sherd_turn *t);
 void sherd_op_on_propose(struct sherd_turn *t);
 
-/* Whether nobody waits for its end, as for that of a transaction or an upload. */
-static inline bool sherd_op_has_time(const struct sherd_operation *op)
+/* A server's upkeep, but no SHUT: others wait for the end of a transaction or an upload. */
+static inline bool sherd_op_is_patient(const struct sherd_operation *op)
 {
-    return sherd_goal_is_upkeep(op->goal) && op->shut_clock == 0;
+    return op->is_unnoticed && sherd_goal_is_upkeep(op->goal) && op->shut_clock == 0;
 }
 
 /* After a value came out with a wrong checksum: one shard may be wrong though it fits its CRC, and

@@ -19,7 +19,7 @@ void sherd_op_read(struct sherd_turn *t)
     op->round++;
     op->reader.partition = op->partition;
     op->reader.ask_all = must_hear_all(op) || sherd_op_wants_all_shards(op);
-    op->reader.is_patient = sherd_op_has_time(op);
+    op->reader.is_patient = sherd_op_is_patient(op);
     op->reader.at_once = op->overtaken_reads > 0 || sherd_op_wants_all_shards(op);
     op->reader.is_retry = op->pause_ms != 0;
     op->reader.want_value =

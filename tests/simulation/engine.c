@@ -391,6 +391,7 @@ struct sim_op *sim_op_new(struct sim_client *cl, enum sherd_goal goal, uint8_t k
     o->op.tag = (++cl->tag << 16) | cl->life << 48;
     o->op.key = sim_key_bytes(c, key);
     o->op.key_hash = c->key[key].hash;
+    o->op.is_unnoticed = cl->address >= SIM_DAEMON;
     o->op.deadline_us = c->world.now_us + timeout_us;
     return o;
 }

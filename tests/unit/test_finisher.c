@@ -3,7 +3,8 @@
  *   D as M, and a shard was damaged on its way
  *   N nack (9)   S STALE of a newer epoch   L STALE of this one   g gone   t its timer is due
  *   e its timer, too early   l (first) these are learners   h these are known to be late
- *   F nack, though the ballot is high enough */
+ *   F nack, though the ballot is high enough   b these are behind   r these are within reach
+ *   o it is a transaction's only try */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,6 +43,10 @@ static const struct row {
     {"an answer twice counts once",        4, 6, "M0000000=5c", "running"},
     {"who promised cannot refuse any more", 4, 6, "M0=5c N01", "running"},
     {"nobody answers: again",              4, 6, "M0=5 t", "again"},
+    {"... not if they are only behind",    4, 6, "M0123=5c b45 t t M4=5c", "clean 5"},
+    {"... but if one answer was lost",     4, 6, "M0123=5c b4 t", "again"},
+    {"... or who was gone is back",        4, 6, "M0123=5c b4 g5 r5 t", "again"},
+    {"... or for a transaction",           4, 6, "o M0123=5c b45 t", "again"},
     {"not rebuildable, one silent: again", 4, 6, "M01234=5cx t", "again"},
     {"not rebuildable, all heard: lost",   4, 6, "M012345=5cx", "lost"},
     {"... unless a shard came damaged",    4, 6, "M012=5c D3=5cx M45=5cx", "again"},
@@ -97,6 +102,7 @@ static void answer(const char *word, uint8_t slot)
 
 static void happen(const char *word)
 {
+    if (*word == 'o') f.is_only_try = true;
     if (*word == 't') env.now_us = f.due_us;
     if (*word == 't' || *word == 'e') sherd_finisher_timer(&f, &env);
     for (const char *digit = word + 1; *digit >= '0' && *digit <= '5'; digit++) {
@@ -105,6 +111,10 @@ static void happen(const char *word)
             sherd_finisher_gone(&f, sherd_slot(slot), &env);
         else if (*word == 'h')
             env.late |= sherd_slot(slot);
+        else if (*word == 'b')
+            env.behind |= sherd_slot(slot);
+        else if (*word == 'r')
+            env.reachable |= sherd_slot(slot);
         else
             answer(word, slot);
     }
