@@ -383,7 +383,7 @@ static void what_was_sent_after_a_loss_is_not_sent_on_the_next_connection(void *
     zmq_close(router);
     wait_for_news(&d, SHERD_DEALER_LOST);
     wait_for_news(&d, SHERD_DEALER_LOST);
-    zmq_send(d.socket, "old", 3, ZMQ_DONTWAIT);
+    assert_int_equal(zmq_send(d.socket, "old", 3, ZMQ_DONTWAIT), 3);
     router = bind_router(context, endpoint);
     assert_true(sherd_dealer_reconnect(&d, 1));
     wait_for_news(&d, SHERD_DEALER_CONNECTED);

@@ -542,11 +542,13 @@ static void test_no_second_promise_while_nodes_are_behind(void **state)
     greet_all(f);
     atomic_store(&f->cluster->modes[4], FAKE_PAUSED);
     atomic_store(&f->cluster->modes[5], FAKE_PAUSED);
-    op.timeout_ms = 1500; /* for its READ, and twice the patience */
+    op.timeout_ms = 30000;
     assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
-    while (op.internal)
+    while (op.internal && atomic_load(&f->cluster->promises) < 4)
         assert_true(sherd_poll(f->client, 10) >= 0);
-    assert_in_range(atomic_load(&f->cluster->promises), 0, 4);
+    assert_int_equal(sherd_poll(f->client, 2 * SHERD_FINISH_PATIENCE_US / 1000), 0);
+    assert_int_equal(atomic_load(&f->cluster->promises), 4);
+    sherd_engine_forget(f->client->engine, &op);
 }
 
 int main(void)

@@ -47,15 +47,20 @@ static int tear_down(void **state)
     return 0;
 }
 
+/* Returns how many listings are open after it. */
+static unsigned turn(struct world *w)
+{
+    sherd_auditor_turn(&w->auditor, &w->membership, (struct sherd_bytes){NULL, 0},
+                       w->membership.now_ms);
+    return w->engine->listings_open;
+}
+
 /* One listing, to its end. Returns the size of the key behind which it began. */
 static size_t list_after(struct world *w, uint64_t ms)
 {
     w->membership.now_ms += ms;
-    for (unsigned open = 1; open <= 2; open++) {
-        sherd_auditor_turn(&w->auditor, &w->membership, (struct sherd_bytes){NULL, 0},
-                           w->membership.now_ms);
-        assert_int_equal(w->engine->listings_open, open % 2);
-    }
+    assert_int_equal(turn(w), 1);
+    assert_int_equal(turn(w), 0);
     return w->engine->options.after.size;
 }
 

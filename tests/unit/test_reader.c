@@ -19,7 +19,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { VALUE = 1, ALL = 2, AT_ONCE = 4 };
+enum { VALUE = 1, ALL = 2, AT_ONCE = 4, PATIENT = 8 };
 
 #define SLOW(slots)     ((slots) << 8)
 #define FAVOURED(slots) ((slots) << 16)
@@ -100,6 +100,8 @@ static const struct row {
     {"... though longer the next time",   1, 3, VALUE | LATE(4), 3, "R01=5cx n R01=5cx n R01=5cx t t n R01=5cx z z z", "0~1 - 0~1 - 0~1 2 - - 0~1 2 - - -", "running"},
     {"... nor while the key is written",  1, 3, VALUE | LATE(4), 3, "R01=5cx n R01=6cx n R01=7cx", "0~1 - 0~1 - 0~1 -", "again"},
     {"all: not for ever",                 1, 3, VALUE | ALL, 7, "R01=5c z", "0~12 - -", "complete 5"},
+    {"... but for who is behind, if patient", 1, 3, VALUE | ALL | PATIENT | BEHIND(4), 7, "R01=5c z z", "0~12 - - -", "running"},
+    {"... and that is within reach",      1, 3, VALUE | ALL | PATIENT | BEHIND(4), 3, "R01=5c z", "0~12 - -", "complete 5"},
 };
 /* clang-format on */
 
@@ -208,6 +210,7 @@ static void start(const struct row *row, uint32_t hedge_us)
     r.partition = &partition;
     r.want_value = (row->flags & VALUE) != 0;
     r.ask_all = (row->flags & ALL) != 0;
+    r.is_patient = (row->flags & PATIENT) != 0;
     r.at_once = (row->flags & AT_ONCE) != 0;
     at = trace;
     out.count = 0;

@@ -309,6 +309,19 @@ static void a_lock_gives_up_the_late_only_for_a_rival(void **state)
 }
 
 /* 1+2: two vote, and a third learns. */
+static void only_a_proposal_waits_for_who_is_behind(void **state)
+{
+    (void)state;
+    for (int finishes = 0; finishes < 2; finishes++) {
+        struct sherd_writer w = start_beside_the_late(0x3e);
+
+        w.finishes = finishes;
+        env.behind = 0x3e;
+        feed(&w, 'D', 0);
+        assert_int_equal(w.state, finishes ? SHERD_WRITER_PREPARING : SHERD_WRITER_ABORTING);
+    }
+}
+
 static struct sherd_writer start_with_a_learner(void)
 {
     struct sherd_writer w = {
@@ -419,6 +432,7 @@ int main(void)
         cmocka_unit_test(learners_do_not_hold_a_lock),
         cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
         cmocka_unit_test(no_room_for_a_lock_is_called_full),
+        cmocka_unit_test(only_a_proposal_waits_for_who_is_behind),
         cmocka_unit_test(a_learner_outvotes_nobody),
         cmocka_unit_test(what_a_learner_holds_is_not_dead),
         cmocka_unit_test(a_full_learner_hurries_nobody),
