@@ -20,7 +20,8 @@ enum sherd_dealer_news {
     SHERD_DEALER_NO_NEWS,
     SHERD_DEALER_CONNECTED,
     /* A connection, or an attempt at one. Of a connection it is told twice: if the next attempt
-     * began in between, that counts as lost too. So does all news until the next attempt. */
+     * began in between, that counts as lost too. After this even a success is told as LOST, until
+     * the next attempt. */
     SHERD_DEALER_LOST,
 };
 

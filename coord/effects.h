@@ -84,8 +84,8 @@ struct sherd_env {
     struct sherd_met *met; /* by all operations of the client; NULL: not remembered */
 };
 
-/* With a timer: whether nothing of a round is lost, and nobody who has failed in it could do better
- * now. A new round would wait behind this one, throw its answers away, and so would each after it
+/* With a timer: whether all `silent` slots are merely behind, and no `failed` one is within reach.
+ * A new round would wait behind this one, throw its answers away, and so would each after it
  * (congestion collapse, RFC 896). */
 static inline bool sherd_env_is_only_delayed(const struct sherd_env *env, uint32_t silent,
                                              uint32_t failed)

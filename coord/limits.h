@@ -39,8 +39,8 @@ enum {
     SHERD_FLOOR_BEHIND_MS = 120000,    /* the floor stays this far behind the clock */
     SHERD_SWEEP_AFTER_MS = 2000,       /* an undecided entry this old is finished by its holder */
     SHERD_SWEEP_PER_SLOT_MS = 200,     /* ... plus this for each slot */
-    SHERD_SWEEP_TIMEOUT_MS = 10000,    /* for that: each of its rounds may wait for a slow disk */
-    SHERD_FINISH_PATIENCE_US = 500000, /* with a round of any Finish: a message may be lost */
+    SHERD_SWEEP_TIMEOUT_MS = 10000,    /* of one sweep: each round may wait for a slow disk */
+    SHERD_FINISH_PATIENCE_US = 500000, /* for a round of a Finish: a message may be lost */
 };
 
 #endif

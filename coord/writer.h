@@ -43,7 +43,8 @@ struct sherd_writer {
     struct sherd_quorum quorum;
     uint32_t voters, holders; /* of the epoch */
     uint64_t abort_at_us;     /* 3/4 of the operation's deadline; of a Finish: soon, since it can be
-                                 repeated. A refusal may bring it forward */
+                                 repeated. A refusal may bring it forward; voters that are only
+                                 behind put a Finish's off */
 
     enum sherd_writer_state state;
     enum sherd_writer_verdict verdict;

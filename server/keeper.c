@@ -285,7 +285,7 @@ void sherd_keeper_stop(struct sherd_keeper *k)
 
     if (!k) return;
     zmq_msg_init(&empty);
-    sherd_frame_send(&empty, k->stop_out, 0);
+    sherd_frame_send(&empty, k->stop_out, 0); /* not zmq_send, which a signal may interrupt */
     pthread_join(k->thread, NULL);
     keeper_free(k);
 }

@@ -47,7 +47,7 @@ static void move_bookmark(struct sherd_audit_bookmark *b, uint64_t id, struct sh
     sherd_bytes_put(b->key, key);
 }
 
-/* It lapses as a verdict does, and for the same reason. Empty: at the first key. */
+/* Empty for another audit, or if this one has stood still for as long as a verdict lasts. */
 static struct sherd_bytes bookmarked_key(const struct sherd_audit_bookmark *b, uint64_t id,
                                          uint64_t now_ms)
 {

@@ -19,7 +19,7 @@ struct sherd_audit_walk {
     struct sherd_partition foreseen;
 };
 
-/* How far an audit has got. A large partition may take longer than all its nodes are punctual. */
+/* How far an audit has got. A large partition may never be listed without one late answer. */
 struct sherd_audit_bookmark {
     uint64_t id;    /* of the audit; 0: there is none */
     uint64_t at_ms; /* when it last moved */

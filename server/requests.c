@@ -314,12 +314,12 @@ static void on_seal(struct sherd_service *s, const struct sherd_request *r,
                     struct sherd_router_reply *reply)
 {
     uint8_t drop[SHERD_PARTITIONS / 8] = {0};
-    uint64_t held = s->partitions.version;
+    uint64_t version_before = s->partitions.version;
     int rc = s->store->ops->fault(s->store) < 0 ? -ENOSPC : 0; /* it could not be kept */
 
     if (rc == 0) rc = sherd_service_take_map(s, r->body, drop);
-    /* Who asks again because the disk is slow is not to wait for the disk again. */
-    if (rc == 0 && (s->partitions.version != held || s->map_error < 0)) {
+    /* A SEAL is repeated if the disk is slow: it is not written again, unless that has failed. */
+    if (rc == 0 && (s->partitions.version != version_before || s->map_error < 0)) {
         drop_partitions(s, drop);
         s->map_unsaved = true;
     }
