@@ -73,7 +73,7 @@ static void *open_socket(void *context, const char *endpoint)
     } options[] = {
         {ZMQ_SNDHWM,          0             },
         {ZMQ_RCVHWM,          0             },
-        {ZMQ_LINGER,          LINGER_MS     },
+        {ZMQ_LINGER,          0             },
         {ZMQ_RECONNECT_IVL,   OWN_RETRY_MS  },
         {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS},
         {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS},
@@ -115,6 +115,7 @@ static int try_to_open(struct sherd_dealer *d, void *zmq_context, int epoll, con
     int rc;
 
     d->endpoint = endpoint;
+    d->is_connected = local;
     d->watches[0] = (struct sherd_watch){owner, false};
     d->watches[1] = (struct sherd_watch){owner, true};
     d->socket = open_socket(zmq_context, endpoint);
@@ -145,6 +146,8 @@ void sherd_dealer_close(struct sherd_dealer *d, int epoll)
         zmq_close(d->monitor);
     }
     if (d->socket) {
+        /* Else it would also wait for a node that has stopped before its handshake. */
+        if (d->is_connected) zmq_setsockopt(d->socket, ZMQ_LINGER, &(int){LINGER_MS}, sizeof(int));
         unwatch(epoll, d->socket);
         zmq_close(d->socket);
     }
@@ -156,9 +159,10 @@ enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d)
     uint16_t event;
 
     if (!d->monitor || sherd_monitor_receive(d->monitor, &event) < 0) return SHERD_DEALER_NO_NEWS;
-    /* An attempt that was given up lingers, and may succeed after the next one has failed. It then
-     * ends without a word: whoever believed it would never connect again. */
+    /* An attempt that was given up does not end at once, and may succeed after the next one has
+     * failed. It then ends without a word: whoever believed it would never connect again. */
     d->is_lost |= event != ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    d->is_connected = !d->is_lost;
     if (d->is_lost) return SHERD_DEALER_LOST;
     d->pause_us = 0;
     return SHERD_DEALER_CONNECTED;

@@ -32,8 +32,8 @@ struct sherd_dealer {
     struct sherd_watch {
         void *owner;
         bool is_monitor;
-    } watches[2]; /* what the epoll's events point to: a dealer must not be moved */
-    bool is_lost;
+    } watches[2];               /* what the epoll's events point to: a dealer must not be moved */
+    bool is_connected, is_lost; /* neither: an attempt is under way */
     uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
 
@@ -46,7 +46,7 @@ int sherd_dealer_new_context(int epoll, void **out);
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
                       void *owner);
 
-/* What was sent may still leave for 200 ms. A zeroed one is allowed. */
+/* On a connection, what was sent may still leave for 200 ms. A zeroed one is allowed. */
 void sherd_dealer_close(struct sherd_dealer *d, int epoll);
 
 /* The monitor's descriptor is silent until this has said NO_NEWS. */

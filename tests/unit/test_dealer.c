@@ -23,6 +23,8 @@ enum {
 
 static int calls_before_signal = -1; /* of the two functions below; negative: there is none */
 
+static _Thread_local int last_linger_ms; /* of the socket that was closed last */
+
 static bool is_interrupted(void)
 {
     if (calls_before_signal < 0 || calls_before_signal-- > 0) return false;
@@ -36,6 +38,8 @@ int __real_zmq_connect(void *socket, const char *endpoint);
 int __real_zmq_disconnect(void *socket, const char *endpoint);
 int __wrap_zmq_connect(void *socket, const char *endpoint);
 int __wrap_zmq_disconnect(void *socket, const char *endpoint);
+int __real_zmq_close(void *socket);
+int __wrap_zmq_close(void *socket);
 #pragma GCC visibility pop
 
 int __wrap_zmq_connect(void *socket, const char *endpoint)
@@ -46,6 +50,12 @@ int __wrap_zmq_connect(void *socket, const char *endpoint)
 int __wrap_zmq_disconnect(void *socket, const char *endpoint)
 {
     return is_interrupted() ? -1 : __real_zmq_disconnect(socket, endpoint);
+}
+
+int __wrap_zmq_close(void *socket)
+{
+    zmq_getsockopt(socket, ZMQ_LINGER, &last_linger_ms, &(size_t){sizeof(int)});
+    return __real_zmq_close(socket);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
@@ -320,6 +330,25 @@ static void pauses_grow_until_a_connection_is_made(void **state)
     zmq_ctx_term(context);
 }
 
+/* Its listener takes the connection, and never says a word. */
+static void closing_does_not_wait_for_a_handshake(void **state)
+{
+    const char *endpoint = new_endpoint();
+    int listener = listen_at(endpoint), epoll = epoll_create1(EPOLL_CLOEXEC);
+    void *context = zmq_ctx_new();
+    struct sherd_dealer d = {0};
+
+    (void)state;
+    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
+    assert_true(is_readable(listener, PATIENCE_MS));
+    sherd_dealer_close(&d, epoll);
+    assert_int_equal(last_linger_ms, 0);
+
+    zmq_ctx_term(context);
+    close(epoll);
+    close(listener);
+}
+
 static void no_success_is_believed_until_the_next_attempt(void **state)
 {
     const char *endpoint = new_endpoint();
@@ -336,6 +365,7 @@ static void no_success_is_believed_until_the_next_attempt(void **state)
 
     zmq_close(router);
     sherd_dealer_close(&d, epoll);
+    assert_true(last_linger_ms > 0);
     close(epoll);
     zmq_ctx_term(context);
 }
@@ -440,6 +470,7 @@ int main(void)
         ON_CLUSTER(a_node_that_was_lost_in_a_pause_is_waited_for_once),
         ON_CLUSTER(who_waits_for_a_greeting_keeps_half_its_time),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
+        cmocka_unit_test(closing_does_not_wait_for_a_handshake),
         cmocka_unit_test(no_success_is_believed_until_the_next_attempt),
         cmocka_unit_test(what_arrived_before_a_loss_is_received_whole),
         cmocka_unit_test(what_was_sent_after_a_loss_is_not_sent_on_the_next_connection),
