@@ -186,7 +186,10 @@ static void on_promised(struct sherd_turn *t, bool clean)
         bool is_last = is_only_try(op);
         op->promise_write = false;
         if (sherd_ballot_equal(op->version, op->expect)) {
-            sherd_op_write_at(t, op->finisher.ballot, true);
+            if (!is_last && t->env->now_us >= op->abort_at_us)
+                sherd_op_finish(t, SHERD_TIMEOUT); /* it would be aborted at once, and UNCERTAIN */
+            else
+                sherd_op_write_at(t, op->finisher.ballot, true);
             return;
         }
         if (is_last) {

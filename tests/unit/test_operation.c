@@ -123,6 +123,7 @@ static const struct row {
     {"update: the caller refuses",     SHERD_GOAL_UPDATE, "! R01=5c c", "r k !.", SHERD_CONFLICT, 7},
     {"update: refused, read again",    SHERD_GOAL_UPDATE, "! R01=5c k V0 B12 t R01=6c k A012 A01",
      "r k np a - r k np c !.", SHERD_OK, 7},
+    {"update: promised too late to begin", SHERD_GOAL_UPDATE, "! R01=5c k 3 t M01=5c", "r k m - m !.", SHERD_TIMEOUT, 3},
     {"update: fewer than f: promise first", SHERD_GOAL_UPDATE, "! R01=5c k M01=5c A01",
      "r k m np c!.", SHERD_OK, 3},
     {"update: ... again, if its reply had no room", SHERD_GOAL_UPDATE, "! R01=5c k M0=5c F1 M1=5c A01",
