@@ -109,6 +109,8 @@ void sherd_finisher_gone(struct sherd_finisher *f, uint32_t slots, const struct 
 
 static bool is_worth_waiting(const struct sherd_finisher *f, const struct sherd_env *env)
 {
+    /* Who has refused is there, also if it is too slow to count as within reach. */
+    if (f->full != 0 || sherd_ballot_compare(f->max, f->ballot) >= 0) return false;
     return !f->is_only_try && count_promised(f) < sherd_partition_quorum(f->partition).q &&
            sherd_env_is_only_delayed(env, silent(f), f->failed);
 }

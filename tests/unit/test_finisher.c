@@ -46,6 +46,7 @@ static const struct row {
     {"... not if they are only behind",    4, 6, "M0123=5c b45 t t M4=5c", "clean 5"},
     {"... but if one answer was lost",     4, 6, "M0123=5c b4 t", "again"},
     {"... or who was gone is back",        4, 6, "M0123=5c b4 g5 r5 t", "again"},
+    {"... or a straggler has refused",     4, 6, "M0123=5c b4 N5 t", "again"},
     {"... or for a transaction",           4, 6, "o M0123=5c b45 t", "again"},
     {"not rebuildable, one silent: again", 4, 6, "M01234=5cx t", "again"},
     {"not rebuildable, all heard: lost",   4, 6, "M012345=5cx", "lost"},
