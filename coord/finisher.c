@@ -32,6 +32,11 @@ static uint8_t count_promised(const struct sherd_finisher *f)
     return sherd_slots_count(f->answers.heard & f->partition->voters);
 }
 
+static bool is_outbid(const struct sherd_finisher *f)
+{
+    return sherd_ballot_compare(f->max, f->ballot) >= 0;
+}
+
 /* The voters cannot rebuild it: a learner may have the shards that they lack, and a shard that came
  * damaged may come whole the next time. */
 static void on_lost(struct sherd_finisher *f)
@@ -48,9 +53,8 @@ static void look(struct sherd_finisher *f, const struct sherd_env *env)
     uint32_t voters = f->partition->voters;
     uint8_t promised = count_promised(f);
     uint8_t failed = sherd_slots_count(f->failed & voters);
-    bool is_outbid = sherd_ballot_compare(f->max, f->ballot) >= 0;
     /* A higher ballot can win over who has refused, so who is late is not needed (PROTOCOL 5.1). */
-    uint32_t late = is_outbid ? env->late & silent(f) : 0;
+    uint32_t late = is_outbid(f) ? env->late & silent(f) : 0;
 
     if (failed + sherd_slots_count(late & voters) > quorum.n - quorum.q) {
         end(f, SHERD_FINISHER_AGAIN);
@@ -109,8 +113,7 @@ void sherd_finisher_gone(struct sherd_finisher *f, uint32_t slots, const struct 
 
 static bool is_worth_waiting(const struct sherd_finisher *f, const struct sherd_env *env)
 {
-    /* Who has refused is there, also if it is too slow to count as within reach. */
-    if (f->full != 0 || sherd_ballot_compare(f->max, f->ballot) >= 0) return false;
+    if (is_outbid(f)) return false; /* also by a node that is too slow to count as within reach */
     return !f->is_only_try && count_promised(f) < sherd_partition_quorum(f->partition).q &&
            sherd_env_is_only_delayed(env, silent(f), f->failed);
 }

@@ -263,7 +263,7 @@ void sherd_writer_gone(struct sherd_writer *w, uint32_t slots, bool unsent,
 
 static bool is_delayed_proposal(const struct sherd_writer *w, const struct sherd_env *env)
 {
-    if (((w->full | w->contested) & w->voters) != 0) return false; /* within reach or not */
+    if ((w->contested & w->voters) != 0) return false; /* within reach or not */
     return w->finishes && sherd_env_is_only_delayed(env, w->voters & ~w->acked & ~w->refusing,
                                                     w->refusing & ~w->left_out);
 }

@@ -253,6 +253,14 @@ static void promise_first(void)
     script.op.promises_first = true;
 }
 
+static void straggle(const char *word)
+{
+    uint32_t slot = sherd_slot((uint8_t)(word[1] - '0'));
+
+    script.env.behind |= slot;
+    script.env.reachable &= ~slot;
+}
+
 void script_happen(const char *word)
 {
     switch (*word) {
@@ -267,6 +275,7 @@ void script_happen(const char *word)
     case 'T': make_provisional(word); break;
     case 'O': script.op.own_epoch = (uint32_t)(word[1] - '0'); break;
     case 'p': promise_first(); break;
+    case 'i': straggle(word); break;
     case 'j': make_two_plus_one(); break;
     case 'l': leave_one_voter(); break;
     case 'W': script.op.gives_way = true; break;

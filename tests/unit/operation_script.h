@@ -26,6 +26,7 @@
  *   I  ... all of its epoch                    p  one attempt, at clock 7, after a PROMISE
  *   J  what became of a transaction: c committed, a aborted, o neither yet, l lost
  *   W  a FINISH that gives way                 j  the code is 2+1 (q 3, r 2)
+ *   i1 the node of slot 1 straggles: it is behind, and no longer within reach
  *   l  slots 1 and 2 are learning              r  a REPAIR of the voters only
  *
  * Held: - nothing; 5 prepared, 5c committed, 5t a tombstone, 5l the marker of a loss, 5g a large

@@ -2,6 +2,7 @@
  */
 #include <errno.h>
 #include <limits.h>
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -548,6 +549,13 @@ static void test_no_second_promise_while_nodes_are_behind(void **state)
         assert_true(sherd_poll(f->client, 10) >= 0);
     assert_int_equal(sherd_poll(f->client, 2 * SHERD_FINISH_PATIENCE_US / 1000), 0);
     assert_int_equal(atomic_load(&f->cluster->promises), 4);
+
+    /* Nor for the proposal, which is sent only when we poll. */
+    atomic_store(&f->cluster->modes[4], FAKE_GOOD);
+    assert_int_equal(poll(&(struct pollfd){sherd_fd(f->client), POLLIN, 0}, 1, 30000), 1);
+    atomic_store(&f->cluster->modes[4], FAKE_PAUSED);
+    assert_true(sherd_poll(f->client, 2 * SHERD_FINISH_PATIENCE_US / 1000) >= 0);
+    assert_true(atomic_load(&f->cluster->promises) <= 5);
     sherd_engine_forget(f->client->engine, &op);
 }
 

@@ -322,16 +322,19 @@ static void only_a_proposal_waits_for_who_is_behind(void **state)
     }
 }
 
-static void but_not_after_a_straggler_has_refused(void **state)
+/* A higher ballot makes no room. */
+static void but_not_after_a_straggler_has_refused_for_a_rival(void **state)
 {
-    struct sherd_writer w = start_beside_the_late(0x3c);
-
     (void)state;
-    w.finishes = true;
-    env.behind = 0x3f;
-    feed(&w, 'N', 1);
-    feed(&w, 'D', 0);
-    assert_int_equal(w.state, SHERD_WRITER_ABORTING);
+    for (int is_full = 0; is_full <= 1; is_full++) {
+        struct sherd_writer w = start_beside_the_late(0x3c);
+
+        w.finishes = true;
+        env.behind = 0x3f;
+        feed(&w, is_full ? 'F' : 'N', 1);
+        feed(&w, 'D', 0);
+        assert_int_equal(w.state, is_full ? SHERD_WRITER_PREPARING : SHERD_WRITER_ABORTING);
+    }
 }
 
 static struct sherd_writer start_with_a_learner(void)
@@ -445,7 +448,7 @@ int main(void)
         cmocka_unit_test(too_many_learners_are_no_matter_of_room_or_clocks),
         cmocka_unit_test(no_room_for_a_lock_is_called_full),
         cmocka_unit_test(only_a_proposal_waits_for_who_is_behind),
-        cmocka_unit_test(but_not_after_a_straggler_has_refused),
+        cmocka_unit_test(but_not_after_a_straggler_has_refused_for_a_rival),
         cmocka_unit_test(a_learner_outvotes_nobody),
         cmocka_unit_test(what_a_learner_holds_is_not_dead),
         cmocka_unit_test(a_full_learner_hurries_nobody),
