@@ -300,18 +300,22 @@ static int take_all(struct rig *r, const struct pattern *p)
     return 0;
 }
 
-/* -ECHILD: a server has ended. */
+/* -ECHILD: one has ended. */
+static int check_servers(const struct rig *r)
+{
+    for (unsigned i = 0; i < r->servers; i++)
+        if (bench_has_ended(r->pids[i])) return -ECHILD;
+    return 0;
+}
+
 static int await_answers(struct rig *r)
 {
     struct epoll_event events[SERVERS_MAX];
-    siginfo_t ended = {0};
     int count = epoll_wait(r->epoll, events, SERVERS_MAX, 100);
 
     for (int i = 0; i < count; i++)
         r->to_read |= UINT32_C(1) << events[i].data.u32;
-    if (count != 0) return 0;
-    waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT);
-    return ended.si_pid != 0 ? -ECHILD : 0;
+    return count != 0 ? 0 : check_servers(r);
 }
 
 static int drive(struct rig *r, const struct pattern *p, uint64_t batches, uint32_t in_flight)
@@ -391,6 +395,7 @@ static int measure(struct rig *r, const struct pattern *p)
         rates[r->run] = (double)(batches * o->batch) * 1e9 / (double)(bench_now_ns() - started);
     }
     cpu_us = (processor_us(r) - cpu_us) / (double)(o->runs * batches * o->batch);
+    if (rc == 0) rc = check_servers(r); /* a quorum goes on without one */
     if (rc == 0 && o->rebuild && bench_chores_made(r->chores) < o->runs * o->operations)
         rc = -ENODATA;
     if (rc == 0) print_result(r, p, rates, bench_median(rates, o->runs), cpu_us);

@@ -119,10 +119,10 @@ static int measure_rival(const struct bench_options *o)
     int code = bench_rival_start(o->with, BENCH_RIVAL_MEMORY, o, &rival);
 
     if (code != 0) return code;
-    before = bench_rival_held(rival);
-    code = bench_rival_fill(rival);
+    code = bench_rival_held(rival, &before);
+    if (code == 0) code = bench_rival_fill(rival);
     bench_sleep_ms(RIVAL_REST_MS);
-    after = bench_rival_held(rival);
+    if (code == 0) code = bench_rival_held(rival, &after);
     bench_rival_stop(rival);
     if (code == 0) print_rival(o, &before, &after);
     return code;

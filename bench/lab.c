@@ -72,11 +72,7 @@ static json_t *last_line(FILE *output)
 /* Else the node behind it would be dead, which holds nobody up. */
 static bool has_lost_proxy(const struct bench_lab *lab, enum bench_place place)
 {
-    siginfo_t ended = {0};
-
-    if (lab->proxies[place] == 0) return false;
-    waitid(P_PID, (id_t)lab->proxies[place], &ended, WEXITED | WNOHANG | WNOWAIT);
-    return ended.si_pid != 0;
+    return lab->proxies[place] != 0 && bench_has_ended(lab->proxies[place]);
 }
 
 json_t *bench_lab_ask(const struct bench_lab *lab, enum bench_place place, const char *words,

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { BUFFER_BYTES = 1 << 18, SMALL_BUFFER_BYTES = 4096, ANSWER_S = 10 };
@@ -70,6 +71,14 @@ void bench_end_with(pid_t parent, int signal)
 {
     prctl(PR_SET_PDEATHSIG, signal);
     if (getppid() != parent) raise(signal);
+}
+
+bool bench_has_ended(pid_t child)
+{
+    siginfo_t ended = {0};
+
+    waitid(P_PID, (id_t)child, &ended, WEXITED | WNOHANG | WNOWAIT);
+    return ended.si_pid != 0;
 }
 
 /* Only what may follow a fork is called here. */

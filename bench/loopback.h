@@ -2,6 +2,7 @@
 #ifndef SHERD_BENCH_LOOPBACK_H
 #define SHERD_BENCH_LOOPBACK_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/types.h>
@@ -20,6 +21,9 @@ int bench_loopback_start(const char *folder, const char *command, pid_t *out);
 
 /* In a child: `signal` comes when `parent`, which forked it, ends; or has ended already. */
 void bench_end_with(pid_t parent, int signal);
+
+/* Of a child, which is still to be waited for. */
+bool bench_has_ended(pid_t child);
 
 /* Bytes of memory that a process has; 0: there is none. */
 uint64_t bench_resident(pid_t process);

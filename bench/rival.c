@@ -63,10 +63,11 @@ static void describe_redis(const struct bench_rival *r, const struct server *s, 
              is_primary ? "" : "--replicaof 127.0.0.1", is_primary ? "" : r->servers[0].port);
 }
 
+/* -M: a set fails rather than evicts, else less would be held than was stored. */
 static void describe_memcached(const struct bench_rival *r, const struct server *s, char *command)
 {
     (void)r;
-    snprintf(command, COMMAND_SIZE, "exec memcached -l 127.0.0.1 -p %s -m 2048 -I 8m -u root",
+    snprintf(command, COMMAND_SIZE, "exec memcached -l 127.0.0.1 -p %s -m 2048 -M -I 8m -u root",
              s->port);
 }
 
@@ -94,6 +95,20 @@ static const struct kind kinds[] = {
 };
 
 /* ---- Asking ---- */
+
+static bool has_lost_a_server(const struct bench_rival *r)
+{
+    for (unsigned i = 0; i < r->kind->servers; i++)
+        if (bench_has_ended(r->servers[i].process)) return true;
+    return false;
+}
+
+/* The others may go on without it, and be faster or hold less. */
+static int check_servers(const struct bench_rival *r)
+{
+    if (!has_lost_a_server(r)) return 0;
+    return bench_fail(BENCH_ENVIRONMENT, "a server of %s has ended", bench_rival_name(r));
+}
 
 static void ask_for_replicas(struct bench_rival *r, unsigned wait_ms)
 {
@@ -187,7 +202,8 @@ static int pass(struct bench_rival *r, struct bench_chooser *c, uint64_t left)
         good = exchange(r, &b);
     }
     free(room);
-    return good ? 0 : bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
+    if (good) return check_servers(r);
+    return bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
 }
 
 int bench_rival_rate(struct bench_rival *r, const struct bench_work *work, double *rate)
@@ -210,18 +226,17 @@ int bench_rival_fill(struct bench_rival *r)
     return pass(r, &c, load.records);
 }
 
-struct bench_rival_held bench_rival_held(const struct bench_rival *r)
+int bench_rival_held(const struct bench_rival *r, struct bench_rival_held *out)
 {
-    struct bench_rival_held held = {0};
-
+    *out = (struct bench_rival_held){0};
     for (unsigned i = 0; i < r->kind->servers; i++) {
         struct bench_link link = {0};
         if (r->kind->dialect && bench_link_open(r->servers[i].port, 0, &link) == 0)
-            held.used += r->kind->dialect->held(link.in, link.out);
+            out->used += r->kind->dialect->held(link.in, link.out);
         bench_link_close(&link);
-        held.resident += bench_resident(r->servers[i].process);
+        out->resident += bench_resident(r->servers[i].process);
     }
-    return held;
+    return check_servers(r);
 }
 
 /* ---- Its life ---- */
@@ -265,7 +280,6 @@ static bool is_ready(struct bench_rival *r)
 
 static int start(struct bench_rival *r)
 {
-    struct server *first = &r->servers[0];
     char command[COMMAND_SIZE];
     int rc = 0;
 
@@ -283,10 +297,7 @@ static int start(struct bench_rival *r)
         rc = bench_loopback_start(r->folder, command, &r->servers[i].process);
     }
     for (unsigned i = 0; rc == 0 && !is_ready(r); i++) {
-        if (waitpid(first->process, NULL, WNOHANG) == first->process) {
-            first->process = 0;
-            return -ECHILD;
-        }
+        if (has_lost_a_server(r)) return -ECHILD;
         if (i == TRIES_MAX) return -ETIMEDOUT;
         bench_sleep_ms(TRY_EVERY_MS);
     }

@@ -35,6 +35,7 @@ struct bench_rival_held {
     uint64_t resident; /* RSS */
 };
 
-struct bench_rival_held bench_rival_held(const struct bench_rival *r);
+/* 0, or an exit code after a report. */
+int bench_rival_held(const struct bench_rival *r, struct bench_rival_held *out);
 
 #endif

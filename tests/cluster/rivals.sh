@@ -1,6 +1,6 @@
 #!/bin/sh
 # rivals.sh: sherd-bench compare gets right answers from the real Redis, memcached and etcd.
-# shellcheck disable=SC2154 # out is lib.sh's
+# shellcheck disable=SC2154 # out and work are lib.sh's
 set -u
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -21,3 +21,18 @@ done
 # More in both directions at once than sockets hold.
 expect 0 compare --records 128 --value 1MiB -w a --with memcached
 expect 2 compare -w e; says "has scans"
+
+# Programs of the same names, in front of the real ones: one member of three ends; memory is short.
+mkdir "$work/bin"
+cat >"$work/bin/etcd" <<END
+#!/bin/sh
+[ "\$2" = 2 ] || exec $(command -v etcd) "\$@"
+END
+cat >"$work/bin/memcached" <<END
+#!/bin/sh
+exec $(command -v memcached) "\$@" -m 64
+END
+chmod +x "$work"/bin/*
+PATH=$work/bin:$PATH
+expect 6 compare --records 500 --with etcd
+expect 1 "$SHERD_BUILD/bench/sherd-bench" held --with memcached --value 1MiB --records 200
