@@ -123,17 +123,21 @@ static int parse_all(struct bench_faults *f)
     return 0;
 }
 
-/* A fault that cannot be done would end the run without a result. */
+/* A fault that cannot be done would end the run without a result. Who holds a slow node back would
+ * end its pause at once, and knows nothing of its next process. */
 static int check_order(const struct bench_faults *f)
 {
-    bool dead[NODES_MAX] = {0};
+    bool dead[NODES_MAX] = {0}, slow[NODES_MAX] = {0};
 
     for (const struct fault *fault = f->list; fault < f->list + f->count; fault++) {
         bool is_dead = dead[fault->node];
+        if (slow[fault->node] && fault->what != KILL)
+            return bench_fail(BENCH_USAGE, "%.60s: the node is slow then", fault->text);
         if (is_dead ? fault->what >= PAUSE : fault->what == START)
             return bench_fail(BENCH_USAGE, "%.60s: the node is %s then", fault->text,
                               is_dead ? "dead" : "running");
         dead[fault->node] = fault->what == KILL;
+        slow[fault->node] |= fault->what == SLOW;
     }
     return 0;
 }

@@ -176,7 +176,7 @@ const struct bench_command bench_run = {
         "Faults: kill:N, start:N, start-empty:N, pause:N:5s, slow:N:50ms (stopped for 50 of every "
         "51 ms),\nat a share of the run, or --at warmup. The measuring does not wait for "
         "a fault.\n"
-        "Faults need one run, and all nodes up at its start.\n"
+        "Faults need one run, and all nodes up at its start. A slow node can only be killed.\n"
         "With faults, or if a server starts anew, the servers' costs are not reported.\n\n"
         "  sherd-bench run --dir /tmp/six -w b --runs 5\n"
         "  sherd-bench run --dir /tmp/six -w a --duration 60s --target 10000 --csv series.csv\n"

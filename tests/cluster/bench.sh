@@ -111,6 +111,7 @@ expect 2 bench run --dir "$cluster" --at 33% kill:2 --at 66% pause:2:1s; says "t
 expect 2 bench run --dir "$cluster" --ns nope --at warmup kill:3; says "there is no namespace 'nope'"
 expect 0 sherd status --wait 30 # what is refused kills nobody
 expect 6 bench held --records 1000 --value 1000; says "the keys are there already"
+expect 2 bench run --dir "$cluster" --at 0% slow:2:5ms --at 66% pause:2:1s; says "the node is slow then"
 
 expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
 prints "ceiling get with work:"
