@@ -224,13 +224,14 @@ void bench_report_json(const struct bench_series *s)
 {
     const struct bench_workload *load = s->work.workload;
     struct sums sums = sum_up(s);
-    json_t *rates = json_array(), *out;
+    json_t *rates = json_array(), *name = json_string(load->name), *out;
     char mix[MIX_SIZE];
 
     for (size_t i = 0; i < s->count; i++)
         json_array_append_new(rates, json_real(s->rates[i]));
+    if (!name) name = json_string("?"); /* that of a file need not be UTF-8 */
     out = json_pack(
-        "{s:s,s:I,s:I,s:i,s:i,s:I,s:f,s:f,s:o,s:o,s:o,s:I,s:I,s:I,s:I,s:o}", "workload", load->name,
+        "{s:o,s:I,s:I,s:i,s:i,s:I,s:f,s:f,s:o,s:o,s:o,s:I,s:I,s:I,s:I,s:o}", "workload", name,
         "records", (json_int_t)load->records, "value", (json_int_t)load->value_size, "clients",
         (int)s->work.clients, "depth", (int)s->work.depth, "target", (json_int_t)s->work.target,
         "ops_s", s->rates[s->median], "mb_s", megabytes(s), "runs_ops_s", rates, "latency_us",

@@ -103,6 +103,9 @@ echo 'scanlengthdistribution: zipfian' >"$work/odd"
 expect 2 bench run -P "$work/odd"; says "scanlengthdistribution is always uniform here, not 'zipfian'"
 expect 0 bench load -P "$work/odd" -p scanlengthdistribution=uniform --records 5 --target 100 --quorum --json
 prints '"target":100,'; prints '"quorum":true'
+latin1=$work/$(printf 'w\344')
+echo recordcount=5 >"$latin1"
+expect 0 bench run -P "$latin1" --operations 5 --json; prints '"workload":"?"'
 expect 2 bench run -w a -P "$work/odd"; says "give only one"
 expect 2 bench run --at 33%; says "and which fault?"
 expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
