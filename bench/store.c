@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <sherd/ecc.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +27,9 @@ static struct {
 
 static uint8_t shard[SIZE_MAX_BYTES];
 static uint64_t keys_put;
+static volatile sig_atomic_t is_interrupted;
+
+static void interrupt(int signal) { is_interrupted = signal; }
 
 _Noreturn static void stop(const char *what, int rc)
 {
@@ -67,7 +71,7 @@ static void read_options(int argc, char **argv)
 }
 
 /* What a PREPARE does to a key that is new here. */
-static void put(struct sherd_store *s)
+static int put(struct sherd_store *s)
 {
     char text[24];
     int size = snprintf(text, sizeof(text), "%020llu", (unsigned long long)keys_put++);
@@ -87,23 +91,23 @@ static void put(struct sherd_store *s)
         .crc = sherd_crc32c(shard, options.size),
         .shard = {shard,       options.size      }
     };
-    if (rc == 0) rc = s->ops->apply(s, &key, &record, &change, NULL);
-    if (rc < 0) stop("a key cannot be put", rc);
+    return rc < 0 ? rc : s->ops->apply(s, &key, &record, &change, NULL);
 }
 
-/* Keys a second, `depth` of them to a sync. */
-static double rate_of(struct sherd_store *s, unsigned depth)
+/* Keys a second, `depth` of them to a sync. 0, or negative errno. */
+static int measure(struct sherd_store *s, unsigned depth, double *rate)
 {
     uint64_t begin_us = sherd_clock_now_us(), now_us = begin_us, before = keys_put;
+    int rc = 0;
 
-    while (now_us - begin_us < options.seconds * UINT64_C(1000000)) {
-        for (unsigned i = 0; i < depth; i++)
-            put(s);
-        int rc = s->ops->sync(s);
-        if (rc < 0) stop("a sync failed", rc);
+    while (rc == 0 && now_us - begin_us < options.seconds * UINT64_C(1000000)) {
+        for (unsigned i = 0; i < depth && rc == 0; i++)
+            rc = put(s);
+        if (rc == 0) rc = is_interrupted ? -EINTR : s->ops->sync(s);
         now_us = sherd_clock_now_us();
     }
-    return (double)(keys_put - before) * 1e6 / (double)(now_us - begin_us);
+    *rate = (double)(keys_put - before) * 1e6 / (double)(now_us - begin_us);
+    return rc;
 }
 
 static int compare(const void *a, const void *b)
@@ -126,9 +130,11 @@ int main(int argc, char **argv)
     struct sherd_store *s = NULL;
     struct statfs system;
     double alone[RUNS_MAX], shared[RUNS_MAX], one, many;
-    int rc;
+    int rc, removed;
 
     read_options(argc, argv);
+    signal(SIGINT, interrupt);
+    signal(SIGTERM, interrupt);
     if (snprintf(directory, sizeof(directory), "%s/sherd-bench-store.%d", options.directory,
                  (int)getpid()) >= (int)sizeof(directory))
         stop("a long path", 0);
@@ -136,13 +142,13 @@ int main(int argc, char **argv)
     if (rc < 0) stop(directory, rc);
     if (statfs(directory, &system) == 0 && system.f_type == MEMORY_FILE_SYSTEM)
         puts("note: this is no disk, but memory");
-    for (unsigned i = 0; i < options.runs; i++) {
-        alone[i] = rate_of(s, 1);
-        shared[i] = rate_of(s, options.depth);
+    for (unsigned i = 0; i < options.runs && rc == 0; i++) {
+        rc = measure(s, 1, &alone[i]);
+        if (rc == 0) rc = measure(s, options.depth, &shared[i]);
     }
     s->ops->close(s);
-    rc = sherd_store_lmdb_remove(directory);
-    if (rc < 0) stop(directory, rc);
+    removed = sherd_store_lmdb_remove(directory);
+    if (rc < 0 || removed < 0) stop(directory, rc < 0 ? rc : removed);
     one = median(alone);
     many = median(shared);
     printf("shards of %u bytes, median of %u runs of %u s\n", options.size, options.runs,
