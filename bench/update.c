@@ -42,7 +42,7 @@ struct client {
     struct sherd_client *sherd;
     struct bench_random random;
     uint64_t tries, done, uncertain, failed; /* `tries`: those that met a conflict, too */
-    uint64_t longest_ns;
+    uint64_t longest_ns, busy_ns; /* the last operation ends after the cell, maybe long after */
     struct bench_histogram latency;
     char error[160];
 };
@@ -175,6 +175,7 @@ static const struct way ways[] = {
 
 static void count(struct client *c, enum sherd_outcome outcome, uint64_t took_ns)
 {
+    c->busy_ns += took_ns;
     if (took_ns > c->longest_ns) c->longest_ns = took_ns;
     if (outcome == SHERD_OK) {
         c->done++;
@@ -229,7 +230,7 @@ static int run_clients(struct work *w, struct client *clients, unsigned threads)
     return 0;
 }
 
-static struct result sum_up(const struct work *w, const struct client *clients, unsigned threads)
+static struct result sum_up(const struct client *clients, unsigned threads)
 {
     struct result r = {0};
     struct bench_histogram *all = calloc(1, sizeof(*all));
@@ -238,13 +239,13 @@ static struct result sum_up(const struct work *w, const struct client *clients, 
     if (all == NULL) exit(bench_fail(BENCH_ENVIRONMENT, "no memory"));
     for (const struct client *c = clients; c < clients + threads; c++) {
         bench_histogram_merge(all, &c->latency);
+        r.rate += (double)c->done * 1e9 / (double)c->busy_ns;
         done += c->done;
         tries += c->tries;
         r.uncertain += c->uncertain;
         r.failed += c->failed;
         if (c->longest_ns > longest_ns) longest_ns = c->longest_ns;
     }
-    r.rate = (double)done * 1e3 / (double)w->cell_ms;
     r.tries = done ? (double)tries / (double)done : 0;
     r.p50_us = (double)bench_histogram_quantile(all, 0.5) / 1e3;
     r.p99_us = (double)bench_histogram_quantile(all, 0.99) / 1e3;
@@ -300,7 +301,7 @@ static int run_way(struct work *w, struct client *clients, unsigned threads, str
     if (code == 0) code = run_clients(w, clients, threads);
     if (code == 0) code = add_up(w, &after);
     if (code != 0) return code;
-    *out = sum_up(w, clients, threads);
+    *out = sum_up(clients, threads);
     out->lost = lost_or_doubled(w->way, clients, threads, after - before);
     if (out->uncertain != 0) /* the counters may be off by as many */
         fprintf(stderr, "sherd-bench: %s: %" PRIu64 " ended UNCERTAIN\n", w->way->name,

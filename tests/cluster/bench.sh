@@ -111,27 +111,33 @@ expect 2 bench run --at 33%; says "and which fault?"
 expect 2 bench run --dir "$cluster" --at 33% kill:6; says "no fault 'kill:6'"
 expect 2 bench run --dir "$cluster" --at 66% kill:2 --at 33% start:2; says "start:2: the node is running then"
 expect 2 bench run --dir "$cluster" --at 33% kill:2 --at 66% pause:2:1s; says "the node is dead then"
+expect 2 bench run --dir "$cluster" --at 0% slow:2:5ms --at 66% pause:2:1s; says "the node is slow then"
 expect 2 bench run --dir "$cluster" --ns nope --at warmup kill:3; says "there is no namespace 'nope'"
 expect 0 sherd status --wait 30 # what is refused kills nobody
 expect 6 bench held --records 1000 --value 1000; says "the keys are there already"
-expect 2 bench run --dir "$cluster" --at 0% slow:2:5ms --at 66% pause:2:1s; says "the node is slow then"
 
 expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
 prints "ceiling get with work:"
 
 # A quorum does without one of six. The first has said where it listens when the last is there.
-timeout 60 "$SHERD_BUILD/bench/sherd-bench" ceiling --set --quorum --operations 5000 --batch 1 --depth 1 --runs 1 >"$out" &
-limit=$!
-stopped=
-while kill -0 $limit 2>/dev/null; do
-    # shellcheck disable=SC2046 # a word for each
-    set -- $(children_of $(children_of $limit))
-    [ $# = 6 ] && kill -STOP "$1" && stopped=$1 && break
-    sleep 0.02
-done
-wait $limit || fail "the ceiling of a quorum waits for all"
-[ -n "$stopped" ] || fail "no echo server was stopped"
-prints "ceiling set to a quorum:"
+ceiling_with() { # SIGNAL: for the first echo server
+    signal=$1
+    timeout 60 "$SHERD_BUILD/bench/sherd-bench" ceiling --set --quorum --operations 5000 --batch 1 --depth 1 --runs 1 &
+    limit=$!
+    while kill -0 $limit 2>/dev/null; do
+        # shellcheck disable=SC2046 # a word for each
+        set -- $(children_of $(children_of $limit))
+        [ $# = 6 ] && kill -s "$signal" "$1" && echo signalled && break
+        sleep 0.02
+    done
+    wait $limit
+}
+expect 0 ceiling_with STOP; prints signalled; prints "ceiling set to a quorum:"
+expect 6 ceiling_with KILL; says "an echo server has ended"
+
+# Each client's last operation ends after its millisecond: rates by that would be whole thousands.
+expect 0 bench update --clients 4 --cell 1 --runs 1 --timeout 60000 --json
+grep -qv '"ops_s":[0-9]*000\.0,' "$out" || fail "rates by the time that was planned: $(cat "$out")"
 
 expect 2 bench ceiling --work --value 4KiB; says "a --record must hold a quarter of --value"
 expect 0 bench ceiling --work --get --rebuild --records 1000 --operations 1000 --runs 2
