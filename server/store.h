@@ -182,7 +182,7 @@ int sherd_store_memory_open(uint64_t bytes_max, struct sherd_store **out);
 
 struct sherd_store_lmdb_config {
     const char *directory; /* made if it is not there, with those above it */
-    uint32_t sync_ms;      /* 0: each sync() reaches the disk. Else they do that often, and what a
+    uint32_t sync_ms;      /* 0: each sync() reaches the disk. Else at least that often, and what a
                               process that ends without close() leaves behind is damaged */
 };
 

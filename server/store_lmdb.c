@@ -298,6 +298,7 @@ static int change_shards(struct sherd_lmdb *m, const struct place *p,
         rc = mdb_put(m->txn, m->shards, &key, &value, MDB_APPEND);
         m->now.next_id = id + 1;
         m->room.put_bytes += shard.size;
+        m->unflushed_bytes += shard.size;
     }
     return rc;
 }

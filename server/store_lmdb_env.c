@@ -24,8 +24,9 @@ enum {
     FULL_BYTES = 64 << 10,
     MAP_ROOM_TIMES = 8, /* a map is kept twice, in pages that may be half empty, and may double */
     HEADROOM_BYTES_MIN = 2 << 20, /* besides the room for a map: for deletes and merges */
-    RETRY_US = 1000000,           /* of a write, during a fault */
-    ROOM_AGE_US = 100000,         /* of what is known of the file system */
+    UNFLUSHED_BYTES_MAX = 16 << 20,
+    RETRY_US = 1000000,   /* of a write, during a fault */
+    ROOM_AGE_US = 100000, /* of what is known of the file system */
 };
 
 int sherd_lmdb_errno(int rc)
@@ -483,13 +484,17 @@ static int flush(struct sherd_lmdb *m)
         m->broken = m->fault = -EIO;
     }
     m->unflushed = false;
+    m->unflushed_bytes = 0;
     m->flushed_us = sherd_clock_now_us();
     return rc;
 }
 
+/* Not by the time alone: the node takes shards as fast as memory does, and stands still until the
+ * disk has them all. After half a minute of that it would be vacated. */
 static bool is_flush_due(const struct sherd_lmdb *m)
 {
-    return m->unflushed && m->env &&
+    if (!m->unflushed || !m->env) return false;
+    return m->unflushed_bytes >= UNFLUSHED_BYTES_MAX ||
            sherd_clock_now_us() - m->flushed_us >= (uint64_t)m->sync_ms * 1000;
 }
 

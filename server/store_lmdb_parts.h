@@ -69,11 +69,12 @@ struct sherd_lmdb {
     bool unflushed; /* the disk lacks something that was committed */
     bool lost;      /* ... for good: the mark must stay */
     uint64_t map_bytes;
-    uint64_t transaction;  /* number of the last one that was synced */
-    uint64_t expected;     /* ... during a fault: what it must be when the file is opened again */
-    uint64_t flushed_us;   /* when the disk was reached last */
-    uint64_t committed_us; /* when a sync had something to commit last */
-    unsigned chores_max;   /* fewer after a fault: they may have been what did not fit */
+    uint64_t transaction; /* number of the last one that was synced */
+    uint64_t expected;    /* ... during a fault: what it must be when the file is opened again */
+    uint64_t flushed_us;  /* when the disk was reached last */
+    uint64_t unflushed_bytes; /* of shards, put since then */
+    uint64_t committed_us;    /* when a sync had something to commit last */
+    unsigned chores_max;      /* fewer after a fault: they may have been what did not fit */
 
     /* What is counted, as of now and as of the last sync. */
     struct sherd_lmdb_totals now, synced;

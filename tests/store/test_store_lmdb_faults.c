@@ -220,6 +220,26 @@ static void flush_comes_in_its_time(void **state)
     fail_no_more();
 }
 
+/* The clock stands still. How many bytes of shards are taken until the disk is found to fail? */
+static void flush_comes_before_much_has_piled_up(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    uint64_t count = 0;
+    int rc = 0;
+
+    lmdb_open(f, 60000);
+    for (; rc == 0 && count < (40 << 20) / SHARD_MAX; count++) {
+        struct sherd_store_key key = some_key;
+
+        key.hash = count;
+        if (count == (20 << 20) / SHARD_MAX) fail_with("EIO fdatasync");
+        assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){zeros, SHARD_MAX}, NULL), 0);
+        rc = f->store->ops->sync(f->store);
+    }
+    assert_in_range(count * SHARD_MAX, 32 << 20, 33 << 20); /* by the second flush */
+    fail_no_more();
+}
+
 static void flush_comes_while_writes_fail_too(void **state)
 {
     struct lmdb_fixture *f = *state;
@@ -542,6 +562,7 @@ int main(void)
         TEST(closed_in_a_fault_keeps_what_was_synced),
         TEST(failed_flush_ends_the_store),
         TEST(flush_comes_in_its_time),
+        TEST(flush_comes_before_much_has_piled_up),
         TEST(flush_comes_while_writes_fail_too),
         TEST(its_name_is_made_durable_before_it_is_used),
         TEST(cannot_be_made_on_a_bad_disk),
