@@ -180,8 +180,8 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
     if (refusal == NULL && node->stats != NULL && is_missed(h, i))
         complain(h,
-                 "node %zu runs, but does not report to %s: was it started with another keeper, or "
-                 "is the way shut?",
+                 "node %zu runs, but does not report to %s: was it started with another keeper, "
+                 "is the way shut, or does its disk stall?",
                  i, s->conf.keeper);
     if (node->is_another)
         complain(h, "%s says that it is not node %zu: are the nodes of this file in order?",
