@@ -331,6 +331,7 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
         return;
     }
     sherd_hlc_merge(ps->clock, e.clock, ps->wall_ms);
+    p->clock_offset_ms = (int64_t)sherd_clock_wall_ms(e.clock) - (int64_t)(ps->now_us / 1000);
     if (e.type == SHERD_ANSWERS)
         on_answers(ps, p, &in, &e);
     else

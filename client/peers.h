@@ -60,8 +60,9 @@ struct sherd_peer {
     } pings[SHERD_PINGS_MAX]; /* on the way, a ring */
     unsigned ping_first, ping_count;
     uint64_t pinged_us, pinged_bytes;
-    uint64_t ponged_id; /* of the last PING that was answered */
-    uint64_t heard_us;  /* when it answered anything last, in polled time */
+    uint64_t ponged_id;      /* of the last PING that was answered */
+    uint64_t heard_us;       /* when it answered anything last, in polled time */
+    int64_t clock_offset_ms; /* its clock in its last message, less our monotonic one */
     uint64_t sent_bytes, answered_bytes;
     bool is_ours;          /* has shown a map of this cluster, in this session */
     bool lacks_map;        /* has said so, in this session */
@@ -166,6 +167,9 @@ bool sherd_peers_are_full(const struct sherd_peers *ps);
 /* Whether three of the nodes that can be reached, or all of them, have something left to answer. If
  * fewer have, it is they that keep operations waiting, and not the link. */
 bool sherd_peers_are_loaded(const struct sherd_peers *ps);
+
+/* sherd_engine_clock_offset_ms(). */
+int64_t sherd_peers_clock_offset_ms(const struct sherd_peers *ps);
 
 /* The owner may not poll for long: a grant that it did not use would keep others waiting. */
 void sherd_peers_withdraw(struct sherd_peers *ps);

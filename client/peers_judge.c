@@ -1,4 +1,7 @@
-/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; who is busy. */
+/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; who is busy; what time
+ * they have. */
+#include <stdlib.h>
+
 #include "client/peers.h"
 
 enum {
@@ -68,16 +71,40 @@ void sherd_peers_judge(struct sherd_peers *ps)
         ps->list[i]->slow = is_slow(ps, ps->list[i]);
 }
 
+static bool is_reachable_node(const struct sherd_peer *p)
+{
+    return p->node != SHERD_KEEPER && p->node != SHERD_NO_PEER_NODE &&
+           sherd_peer_is_reachable(p, true);
+}
+
 bool sherd_peers_are_loaded(const struct sherd_peers *ps)
 {
     size_t nodes = 0, loaded = 0;
 
     for (size_t i = 0; i < ps->count; i++) {
         const struct sherd_peer *p = ps->list[i];
-        if (p->node == SHERD_KEEPER || p->node == SHERD_NO_PEER_NODE) continue;
-        if (!sherd_peer_is_reachable(p, true)) continue;
+        if (!is_reachable_node(p)) continue;
         nodes++;
         loaded += p->queued_count > 0 || p->wave.last_id != 0;
     }
     return loaded >= LOADED_NODES || (loaded > 0 && loaded == nodes);
+}
+
+static int compare_offsets(const void *a, const void *b)
+{
+    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+
+    return (x > y) - (x < y);
+}
+
+int64_t sherd_peers_clock_offset_ms(const struct sherd_peers *ps)
+{
+    int64_t offsets[SHERD_NODES_MAX];
+    size_t count = 0;
+
+    for (size_t i = 0; i < ps->count && count < SHERD_NODES_MAX; i++)
+        if (is_reachable_node(ps->list[i])) offsets[count++] = ps->list[i]->clock_offset_ms;
+    if (count == 0) return SHERD_NO_CLOCK_OFFSET;
+    qsort(offsets, count, sizeof(offsets[0]), compare_offsets);
+    return offsets[(count - 1) / 2];
 }

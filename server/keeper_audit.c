@@ -1,6 +1,7 @@
 #include "server/keeper_audit.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/clock.h"
 #include "client/log.h"
@@ -56,12 +57,21 @@ static struct sherd_bytes bookmarked_key(const struct sherd_audit_bookmark *b, u
     return (struct sherd_bytes){b->key, holds ? b->key_size : 0};
 }
 
+/* What has expired needs no shards: this machine's clock alone must not say so. */
+static uint64_t earliest_wall_ms(const struct sherd_auditor *a, uint64_t now_ms)
+{
+    int64_t theirs_ms = (int64_t)now_ms + sherd_engine_clock_offset_ms(a->engine);
+    uint64_t ours_ms = sherd_clock_wall_ms_now();
+
+    return MIN(ours_ms, (uint64_t)MAX(theirs_ms, 0));
+}
+
 static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m,
                  uint64_t now_ms)
 {
     const struct sherd_audit *audit = &m->audits[w->partition];
     struct sherd_audit_bookmark *bookmark = &a->bookmarks[w->partition];
-    uint64_t wall_ms = sherd_clock_wall_ms_now();
+    uint64_t wall_ms = earliest_wall_ms(a, now_ms);
 
     if (audit->id != w->id || audit->state == SHERD_AUDIT_PASSED) end_walk(w);
     for (unsigned keys = 0; w->listing && keys < KEYS_A_TURN; keys++) {

@@ -280,7 +280,9 @@ static void tick(struct sherd_service *s)
     atomic_fetch_add(&s->progress->ticks, 1);
     sherd_service_drop_decided(s);
     sherd_changes_tick(&s->changes, s->now_ms);
-    if (s->store->ops->fault(s->store) == 0) sherd_service_walk(s);
+    if (s->store->ops->fault(s->store) == 0 &&
+        !sherd_progress_doubts_clock(s->progress, s->now_ms, s->wall_ms))
+        sherd_service_walk(s);
     sherd_service_scrub(s);
 }
 

@@ -216,6 +216,11 @@ needs_hooks() {
     exit 77
 }
 
+set_clock() { # FILE MS: for SHERD_CLOCK_FILE, 8 bytes in one write, the lowest first
+    bytes=$(for bits in 0 8 16 24 32 40 48 56; do printf '\\0%o' $(($2 >> bits & 255)); done)
+    printf %b "$bytes" | dd of="$1" conv=notrunc status=none
+}
+
 dies_at() {
     export SHERD_DIE_AT="$1"
     shift

@@ -7,14 +7,11 @@ set -u
 needs_hooks
 
 export SHERD_CLOCK_FILE="$work/clock"
-# shellcheck disable=SC2059 # the escapes are the point: 8 bytes, the lowest first
-set_clocks() { printf "$1" | dd of="$SHERD_CLOCK_FILE" conv=notrunc status=none; }
-
-set_clocks '\200\356\066\0\0\0\0\0' # 3 600 000 ms
+set_clock "$SHERD_CLOCK_FILE" 3600000
 cluster_up --nodes 3 --code 2+1 --max-memory 16MiB
 expect 0 sherd ns create pages --kind cache
 expect 0 sherd set early value
-set_clocks '\0\0\0\0\0\0\0\0'
+set_clock "$SHERD_CLOCK_FILE" 0
 
 # An eviction is a write of a server's.
 mkdir "$work/files"

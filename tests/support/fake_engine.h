@@ -24,7 +24,8 @@ struct sherd_engine {
     bool silent[SHERD_NODES_MAX];
     bool unready[SHERD_NODES_MAX]; /* reachable, as far as is known; but nothing can be sent */
     bool keeper_gone;              /* calls to the keeper: -ENOTCONN */
-    unsigned taken;                /* maps taken over */
+    int64_t clock_offset_ms;
+    unsigned taken; /* maps taken over */
     size_t call_count, op_count;
     struct fake_call calls[FAKE_CALLS_MAX];
     struct sherd_op *ops[FAKE_OPS_MAX]; /* NULL: finished */

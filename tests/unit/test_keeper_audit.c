@@ -107,6 +107,28 @@ static void it_begins_anew_when_it_has_long_not_got_on(void **state)
     assert_int_equal(list_after(w, SHERD_AUDIT_AGAIN_MS), 0);
 }
 
+/* All three have the entry, and none its shard. By this machine's clock it expired long ago. */
+static void a_value_has_expired_only_if_the_nodes_say_so_too(void **state)
+{
+    enum { EXPIRES_MS = 1000000 };
+    struct world *w = *state;
+    const struct sherd_entry entry = {
+        .ballot = {.clock = 1, .epoch = 1              },
+        .version = {.clock = 1, .epoch = 1              },
+        .meta = {.size = 8,  .expires_ms = EXPIRES_MS},
+        .committed = true,
+    };
+
+    for (uint8_t slot = 0; slot < 3; slot++)
+        sherd_answers_add(&w->engine->listed[0].answers, slot, &entry, 1);
+    w->engine->end = SHERD_LISTING_END;
+    w->engine->clock_offset_ms = EXPIRES_MS - 1;
+    list_after(w, 0);
+    assert_int_equal(w->membership.audits[0].state, SHERD_AUDIT_FAILED);
+    list_after(w, SHERD_AUDIT_AGAIN_MS);
+    assert_int_equal(w->membership.audits[0].state, SHERD_AUDIT_PASSED);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -114,6 +136,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(it_goes_on_behind_the_last_key_that_survives),
         TEST(another_audit_begins_anew),
+        TEST(a_value_has_expired_only_if_the_nodes_say_so_too),
         TEST(it_begins_anew_after_a_verdict),
         TEST(it_begins_anew_when_it_has_long_not_got_on),
     };
