@@ -179,6 +179,7 @@ char *sherd_service_stats(struct sherd_service *s)
     json_object_set_new(out, "map_version", number(s->partitions.version));
     json_object_set_new(out, "live", number(s->partitions.live));
     json_object_set_new(out, "uptime_ms", number(s->now_ms - s->started_ms));
+    json_object_set_new(out, "wall_ms", number(s->wall_ms));
     json_object_set_new(out, "cpu_us", number(cpu_us()));
     json_object_set_new(out, "partitions", partitions_json(s));
     json_object_set_new(out, "store", store_json(s));

@@ -322,6 +322,7 @@ sherd_add_script(cluster cli CALM TIMEOUT 400) # two minutes, where nothing else
 sherd_add_script(cluster ns CALM TIMEOUT 180)
 sherd_add_script(cluster cache WAITS TIMEOUT 400)
 sherd_add_script(cluster set_back WAITS TIMEOUT 180)
+sherd_add_script(cluster ahead WAITS TIMEOUT 300)
 sherd_add_script(cluster in_transit WAITS TIMEOUT 180)
 sherd_add_script(cluster wrong_shard WAITS TIMEOUT 180)
 sherd_add_script(cluster bench CALM TIMEOUT 400 ARGS --small)

@@ -318,6 +318,45 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
         complain(h, "map %llu is not live yet", long_of(info->map_version));
 }
 
+static uint64_t wall_ms_of(const struct cli_node *node)
+{
+    return number(node->stats, NULL, "wall_ms");
+}
+
+/* By the lower median, as the nodes judge themselves. 0: none has told its time. */
+static uint64_t usual_wall_ms(const struct cli_health *h)
+{
+    uint64_t usual_ms = 0;
+
+    for (size_t i = 0; i < h->count; i++) {
+        uint64_t ms = wall_ms_of(&h->nodes[i]);
+        size_t told = 0, earlier = 0;
+
+        for (size_t j = 0; j < h->count; j++) {
+            told += wall_ms_of(&h->nodes[j]) != 0;
+            earlier += wall_ms_of(&h->nodes[j]) != 0 && wall_ms_of(&h->nodes[j]) < ms;
+        }
+        if (2 * earlier < told && ms > usual_ms) usual_ms = ms;
+    }
+    return usual_ms;
+}
+
+static void judge_clocks(struct cli_health *h)
+{
+    uint64_t usual_ms = usual_wall_ms(h);
+
+    for (size_t i = 0; i < h->count; i++) {
+        uint64_t ms = wall_ms_of(&h->nodes[i]);
+        uint64_t off_ms = ms > usual_ms ? ms - usual_ms : usual_ms - ms;
+
+        if (ms != 0 && off_ms > SHERD_CLOCK_AHEAD_MAX_MS)
+            complain(h,
+                     "node %zu: its clock is %llu s %s half the nodes'; writes need the same time "
+                     "on all",
+                     i, long_of((off_ms + 500) / 1000), ms > usual_ms ? "ahead of" : "behind");
+    }
+}
+
 static void judge_undecided(struct cli_health *h)
 {
     h->is_otherwise_good = json_array_size(h->problems) == 0;
@@ -400,6 +439,7 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
     judge_cluster(&h, s);
     for (size_t i = 0; i < h.count; i++)
         judge_node(&h, s, i);
+    judge_clocks(&h);
     judge_undecided(&h);
     *out = h;
     return 0;
