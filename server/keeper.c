@@ -264,6 +264,7 @@ int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_conte
         return -ENOMEM;
     }
     k->conf = conf;
+    k->auditor.zmq_context = zmq_context;
     k->file.lock = -1;
     k->serials.fd = -1;
     k->now_ms = sherd_clock_now_us() / 1000;

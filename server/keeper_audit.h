@@ -27,8 +27,9 @@ struct sherd_audit_bookmark {
     uint8_t key[SHERD_KEY_BYTES_MAX]; /* it survives, and so do all before it */
 };
 
-/* All zero to begin with. */
+/* All zero to begin with, but for the context. */
 struct sherd_auditor {
+    void *zmq_context; /* the server's: libzmq aborts if a new one's threads lack descriptors */
     struct sherd_engine *engine; /* NULL: no audit is wanted */
     uint64_t opened_ms;
     int logged_error; /* negative errno, since audits are wanted: it is not said each turn */

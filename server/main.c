@@ -22,6 +22,9 @@
 
 enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6 };
 
+/* Three to each node, of the background and of the keeper's auditor; and some being closed. */
+enum { SOCKETS_MAX = 8 * SHERD_NODES_MAX };
+
 static atomic_bool stop; /* lock-free: a signal handler may set it */
 
 static void on_signal(int signal_number)
@@ -222,7 +225,10 @@ int main(int argc, char **argv)
     catch_signals();
     sherd_accept_init(&conf);
     zmq_context = zmq_ctx_new();
-    if (!zmq_context) log_error("no memory left");
+    if (zmq_context)
+        zmq_ctx_set(zmq_context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);
+    else
+        log_error("no memory left");
     rc = zmq_context ? run(&conf, a.init, zmq_context) : -ENOMEM;
     if (zmq_context) zmq_ctx_term(zmq_context);
     sherd_conf_fini(&conf);
