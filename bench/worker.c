@@ -142,6 +142,7 @@ static void on_written(struct bench_slot *s, unsigned result)
         submit(s);
         return;
     }
+    if (result != SHERD_OK && s->reissues > 0) result = SHERD_UNCERTAIN; /* the first may stand */
     if (result == SHERD_OK && !s->op.ack_quorum && s->op.shards_held < s->op.shards_total)
         count_event(w, BENCH_EXPOSED, 1);
     if (s->kind == BENCH_CHANGE) count(w, BENCH_UPDATE, result, bench_now_ns() - s->part_ns);
