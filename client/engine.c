@@ -334,9 +334,9 @@ bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
     return sherd_peer_is_reachable(sherd_peers_of(&e->peers, node), true);
 }
 
-int64_t sherd_engine_clock_offset_ms(const struct sherd_engine *e)
+bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
 {
-    return sherd_peers_clock_offset_ms(&e->peers);
+    return sherd_peers_clock_offset(&e->peers, out);
 }
 
 const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e)

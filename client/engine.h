@@ -107,10 +107,10 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected and was not late lately. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
-/* The time of the reachable nodes is the monotonic clock, in ms, plus this: the median of what they
- * showed last, or the earlier of two. A step of our own wall clock does not change it. */
-int64_t sherd_engine_clock_offset_ms(const struct sherd_engine *e);
-#define SHERD_NO_CLOCK_OFFSET (INT64_MAX / 2) /* nobody is reachable: later than any clock */
+/* The time of the reachable nodes is the monotonic clock, in ms, plus *out: the median of what they
+ * showed last, or the earlier of two. A step of our own wall clock does not change it. False: none
+ * is reachable. */
+bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out);
 
 /* Whether the partition is not lost, and a write quorum of its voters is reachable. */
 static inline bool sherd_engine_can_write(const struct sherd_engine *e,

@@ -168,8 +168,8 @@ bool sherd_peers_are_full(const struct sherd_peers *ps);
  * fewer have, it is they that keep operations waiting, and not the link. */
 bool sherd_peers_are_loaded(const struct sherd_peers *ps);
 
-/* sherd_engine_clock_offset_ms(). */
-int64_t sherd_peers_clock_offset_ms(const struct sherd_peers *ps);
+/* sherd_engine_clock_offset(). */
+bool sherd_peers_clock_offset(const struct sherd_peers *ps, int64_t *out);
 
 /* The owner may not poll for long: a grant that it did not use would keep others waiting. */
 void sherd_peers_withdraw(struct sherd_peers *ps);

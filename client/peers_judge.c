@@ -97,14 +97,15 @@ static int compare_offsets(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-int64_t sherd_peers_clock_offset_ms(const struct sherd_peers *ps)
+bool sherd_peers_clock_offset(const struct sherd_peers *ps, int64_t *out)
 {
     int64_t offsets[SHERD_NODES_MAX];
     size_t count = 0;
 
     for (size_t i = 0; i < ps->count && count < SHERD_NODES_MAX; i++)
         if (is_reachable_node(ps->list[i])) offsets[count++] = ps->list[i]->clock_offset_ms;
-    if (count == 0) return SHERD_NO_CLOCK_OFFSET;
+    if (count == 0) return false;
     qsort(offsets, count, sizeof(offsets[0]), compare_offsets);
-    return offsets[(count - 1) / 2];
+    *out = offsets[(count - 1) / 2];
+    return true;
 }

@@ -21,7 +21,7 @@ enum {
     TURN_MS_MAX = 50,
     AWAY_MS = 1000,      /* a turn this late, or nobody heard for this long: writes were missed */
     LOOKBACK_MS = 60000, /* PROTOCOL 7.6 */
-    DOUBT_MS = 10000,    /* until it is logged: after a pause, the others' last words are old */
+    GREETING_MS = 1000,  /* after the start: who runs has answered */
 };
 
 struct sherd_background {
@@ -38,12 +38,9 @@ struct sherd_background {
     struct sherd_recovery *recovery;
     struct sherd_sweep *sweep;
     struct sherd_compare compare;
+    uint64_t started_ms;
     uint64_t heard_ms;    /* when one did last */
     uint64_t heard_clock; /* ... as a clock of ballots, LOOKBACK_MS before */
-    uint64_t started_ms;
-    uint64_t trusted_ms; /* when the wall clock was not in doubt last */
-    bool has_warned;     /* ... since */
-    bool is_map_new;     /* to the recovery */
 };
 
 /* Whether any other node can be reached; alone, there is nobody to be heard. */
@@ -71,6 +68,18 @@ static void note_absence(struct sherd_background *b)
     b->heard_clock = sherd_turn_clock_before(t, LOOKBACK_MS);
 }
 
+/* Alone, a node has only its own clock; but first the others have time to answer. */
+static void note_clocks(struct sherd_background *b)
+{
+    const struct sherd_turn *t = &b->turn;
+    int64_t offset_ms = 0;
+
+    if (b->heard_ms == 0 && t->now_ms - b->started_ms < GREETING_MS) return;
+    if (!sherd_engine_clock_offset(t->engine, &offset_ms)) return;
+    atomic_store(&t->progress->clock_offset_ms, offset_ms);
+    atomic_store(&t->progress->has_clock_offset, true);
+}
+
 /* How far back this node must look if it ends now, for its store to remember. */
 static void note_seen(struct sherd_background *b)
 {
@@ -90,56 +99,26 @@ static void note_backlog(struct sherd_background *b)
                  sherd_sweep_backlog(b->sweep) + sherd_recovery_backlog(b->recovery));
 }
 
-/* Alone, a node has only its own clock; but first the others have time to answer. */
-static bool trusts_clock(struct sherd_background *b)
-{
-    const struct sherd_turn *t = &b->turn;
-
-    if (b->heard_ms != 0 || t->now_ms - b->started_ms > AWAY_MS)
-        atomic_store(&t->progress->clock_offset_ms, sherd_engine_clock_offset_ms(t->engine));
-    if (!sherd_progress_doubts_clock(t->progress, t->now_ms, t->wall_ms)) {
-        if (b->has_warned) log_info("this node's clock is no longer ahead");
-        b->has_warned = false;
-        b->trusted_ms = t->now_ms;
-        return true;
-    }
-    if (!b->has_warned && t->now_ms - b->trusted_ms > DOUBT_MS) {
-        log_warn("this node's clock is more than %d s ahead of half the nodes': until they agree, "
-                 "it repairs and frees nothing",
-                 SHERD_CLOCK_AHEAD_MAX_MS / 1000);
-        b->has_warned = true;
-    }
-    return false;
-}
-
-/* All that looks at keys. Returns how long it may wait. */
-static uint32_t do_upkeep(struct sherd_background *b)
-{
-    uint32_t wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, b->is_map_new, &b->turn);
-
-    b->is_map_new = false;
-    sherd_sweep_turn(b->sweep, &b->sealed, &b->turn);
-    sherd_compare_turn(&b->compare, &b->sealed, &b->turn);
-    return wait_ms;
-}
-
 static uint32_t run_turn(struct sherd_background *b)
 {
     struct sherd_turn *t = &b->turn;
     uint32_t wait_ms, news_ms;
+    bool changed;
 
     t->now_us = sherd_clock_now_us();
     t->now_ms = t->now_us / 1000;
     t->wall_ms = sherd_clock_wall_ms_now();
     note_absence(b);
+    note_clocks(b);
     sherd_jobs_turn(&b->jobs, t->now_ms, t->progress);
-    if (sherd_sealed_turn(&b->sealed, t)) {
+    changed = sherd_sealed_turn(&b->sealed, t);
+    if (changed)
         log_info("map %llu, live %llu", (unsigned long long)b->sealed.report.map_version,
                  (unsigned long long)b->sealed.report.live);
-        b->is_map_new = true;
-    }
-    if (sherd_sealed_note_forgotten(&b->sealed, t->progress)) b->is_map_new = true;
-    wait_ms = trusts_clock(b) ? do_upkeep(b) : TURN_MS_MAX;
+    if (sherd_sealed_note_forgotten(&b->sealed, t->progress)) changed = true;
+    wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, changed, t);
+    sherd_sweep_turn(b->sweep, &b->sealed, t);
+    sherd_compare_turn(&b->compare, &b->sealed, t);
     news_ms = sherd_heartbeat_turn(&b->heartbeat, t, sherd_recovery_is_busy(b->recovery));
     note_backlog(b);
     note_seen(b);
@@ -208,7 +187,7 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
 
     if (!b) return -ENOMEM;
     b->conf = conf;
-    b->started_ms = b->trusted_ms = sherd_clock_now_us() / 1000;
+    b->started_ms = sherd_clock_now_us() / 1000;
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     b->sealed.report.endpoint = sherd_newcomer_hash(conf->nodes[conf->self].endpoint);
     b->sealed.report.is_store_lost = conf->is_store_lost;

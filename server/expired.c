@@ -72,6 +72,7 @@ static void search(struct sherd_service *s, const struct sherd_namespace *ns,
 
 void sherd_service_free_expired(struct sherd_service *s)
 {
+    if (s->skew.lead_ms != 0) return;
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         const struct sherd_namespace *ns = &s->partitions.namespaces.list[i];
 

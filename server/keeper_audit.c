@@ -60,10 +60,11 @@ static struct sherd_bytes bookmarked_key(const struct sherd_audit_bookmark *b, u
 /* What has expired needs no shards: this machine's clock alone must not say so. */
 static uint64_t earliest_wall_ms(const struct sherd_auditor *a, uint64_t now_ms)
 {
-    int64_t theirs_ms = (int64_t)now_ms + sherd_engine_clock_offset_ms(a->engine);
     uint64_t ours_ms = sherd_clock_wall_ms_now();
+    int64_t offset_ms = 0;
 
-    return MIN(ours_ms, (uint64_t)MAX(theirs_ms, 0));
+    if (!sherd_engine_clock_offset(a->engine, &offset_ms)) return 0;
+    return MIN(ours_ms, (uint64_t)MAX((int64_t)now_ms + offset_ms, 0));
 }
 
 static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct sherd_membership *m,

@@ -41,7 +41,8 @@ struct sherd_progress {
     _Atomic uint64_t ticks;          /* of the service, which counts them: it is not stuck */
     _Atomic uint64_t serial;         /* serial.h, as it is durable; set by the service */
     _Atomic uint64_t serial_heard;   /* ... as the keeper named it last */
-    _Atomic int64_t clock_offset_ms; /* sherd_engine_clock_offset_ms(); 0: not known yet */
+    _Atomic int64_t clock_offset_ms; /* sherd_engine_clock_offset() */
+    _Atomic bool has_clock_offset;   /* set after it */
     _Atomic bool is_answered;        /* some report was; set after `serial_heard` */
     /* Epoch and slot incarnation of a partition's last rebuild. The service saves them, and sets
        them from its store before the background starts. */
@@ -63,17 +64,6 @@ static inline bool sherd_progress_was_rebuilt(const struct sherd_progress *p, ui
 {
     return incarnation != 0 &&
            atomic_load(&p->rebuilt_in[partition]) == ((uint64_t)epoch << 32 | incarnation);
-}
-
-/* Whether this node's wall clock may be far ahead of the others'. What has expired by it, or is old
- * enough to be forgotten, need not be; and a ballot drawn by it would stay in the way (PROTOCOL 8).
- */
-static inline bool sherd_progress_doubts_clock(const struct sherd_progress *p, uint64_t now_ms,
-                                               uint64_t wall_ms)
-{
-    int64_t theirs_ms = (int64_t)now_ms + atomic_load(&p->clock_offset_ms);
-
-    return (int64_t)wall_ms > theirs_ms + SHERD_CLOCK_AHEAD_MAX_MS;
 }
 
 /* For the keeper to hear that a rebuild lacks room, until that has tried again. */

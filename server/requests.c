@@ -380,11 +380,14 @@ static bool fits_reply(const struct sherd_service *s, const struct sherd_request
     return !(r->flags & SHERD_WITH_SHARD) || reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
 }
 
-static void on_key_request(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *frame,
-                           struct sherd_router_reply *reply)
+static void on_key_request(struct sherd_service *s, struct sherd_request *r, bool is_local,
+                           zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     if (!is_current(s, r, reply)) return;
-    if (fits_reply(s, r, reply)) {
+    /* Only its own: when all clocks step at once, each node seems to be ahead for a moment. */
+    if (is_local && sherd_service_is_ahead_of_others(s, r)) {
+        answer_small(s, r, SHERD_NACK, SHERD_REASON_CLOCK, reply);
+    } else if (fits_reply(s, r, reply)) {
         on_key(s, r, frame, reply);
     } else {
         s->counters.reply_full++;
@@ -474,7 +477,7 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
         /* Again: a SEAL before it in the group may have brought other namespaces. */
         r->partition =
             sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
-        on_key_request(s, r, frame, reply);
+        on_key_request(s, r, is_local, frame, reply);
         break;
     case SHERD_LIST:
         if (names_partition(r)) {

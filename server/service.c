@@ -280,9 +280,7 @@ static void tick(struct sherd_service *s)
     atomic_fetch_add(&s->progress->ticks, 1);
     sherd_service_drop_decided(s);
     sherd_changes_tick(&s->changes, s->now_ms);
-    if (s->store->ops->fault(s->store) == 0 &&
-        !sherd_progress_doubts_clock(s->progress, s->now_ms, s->wall_ms))
-        sherd_service_walk(s);
+    if (s->store->ops->fault(s->store) == 0) sherd_service_walk(s);
     sherd_service_scrub(s);
 }
 
@@ -324,6 +322,7 @@ static void read_clocks(struct sherd_service *s)
 {
     s->now_ms = sherd_clock_now_us() / 1000;
     s->wall_ms = sherd_clock_wall_ms_now();
+    sherd_service_compare_clocks(s);
     if (!sherd_hlc_is_stranded(&s->clock, s->wall_ms)) return;
     log_warn("the clock went back, by up to %" PRIu64 " s; if most servers had the later time, "
              "writes may end with CLOCK for about as long, or until a server was rebuilt",

@@ -165,6 +165,14 @@ struct sherd_service_socket {
     bool may_have_messages;
 };
 
+/* This node's wall clock beside the others', as of this turn. */
+struct sherd_skew {
+    bool is_unknown;    /* they have not told theirs yet */
+    uint64_t lead_ms;   /* 0: not more than nodes bear of each other */
+    uint64_t agreed_ms; /* monotonic: when that was 0 last */
+    bool is_reported;   /* in the log, since then */
+};
+
 struct sherd_service {
     const struct sherd_conf *conf;
     struct sherd_progress *progress;
@@ -173,6 +181,7 @@ struct sherd_service {
     uint64_t now_ms, wall_ms, started_ms, tick_ms;
     uint64_t busy_until_ms; /* SHERD_ANSWER_BUSY */
     struct sherd_hlc clock;
+    struct sherd_skew skew;
 
     struct sherd_store *store;
     bool kept;                 /* it remembers this node from before this process */
@@ -230,6 +239,12 @@ bool sherd_service_begin_reply(struct sherd_service *s, struct sherd_router_repl
  * credit; carries out a RESERVE in it. */
 uint64_t sherd_service_take_credit(struct sherd_service *s, uint64_t id);
 void sherd_service_reserve(struct sherd_service *s, uint64_t id, uint64_t credit);
+
+/* Sets s->skew, by the clocks of this turn. */
+void sherd_service_compare_clocks(struct sherd_service *s);
+
+/* Whether it would leave a ballot here that the others refuse as ahead of their clocks. */
+bool sherd_service_is_ahead_of_others(const struct sherd_service *s, const struct sherd_request *r);
 
 /* Tells those whose turn has come. */
 void sherd_service_grant(struct sherd_service *s);

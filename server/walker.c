@@ -178,6 +178,7 @@ void sherd_service_walk(struct sherd_service *s)
     struct sherd_slice slice = sherd_slice_of(s->store, SHERD_SLICE_US);
     unsigned left;
 
+    if (s->skew.is_unknown || s->skew.lead_ms != 0) return;
     if (s->undecided_lost && !s->find_undecided && s->now_ms >= s->find_again_ms) begin_finding(s);
     if (s->find_undecided) drop_decided_spans(s);
     if (s->now_ms < s->walk_again_ms) return;

@@ -323,22 +323,24 @@ static uint64_t wall_ms_of(const struct cli_node *node)
     return number(node->stats, NULL, "wall_ms");
 }
 
-/* By the lower median, as the nodes judge themselves. 0: none has told its time. */
+static int compare_ms(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+    return (x > y) - (x < y);
+}
+
+/* The median of the nodes' clocks; where that lies between two, this machine's decides. */
 static uint64_t usual_wall_ms(const struct cli_health *h)
 {
-    uint64_t usual_ms = 0;
+    uint64_t all[SHERD_NODES_MAX + 1];
+    size_t count = 0;
 
-    for (size_t i = 0; i < h->count; i++) {
-        uint64_t ms = wall_ms_of(&h->nodes[i]);
-        size_t told = 0, earlier = 0;
-
-        for (size_t j = 0; j < h->count; j++) {
-            told += wall_ms_of(&h->nodes[j]) != 0;
-            earlier += wall_ms_of(&h->nodes[j]) != 0 && wall_ms_of(&h->nodes[j]) < ms;
-        }
-        if (2 * earlier < told && ms > usual_ms) usual_ms = ms;
-    }
-    return usual_ms;
+    for (size_t i = 0; i < h->count; i++)
+        if (wall_ms_of(&h->nodes[i]) != 0) all[count++] = wall_ms_of(&h->nodes[i]);
+    if (count % 2 == 0) all[count++] = cli_wall_ms();
+    qsort(all, count, sizeof(all[0]), compare_ms);
+    return all[count / 2];
 }
 
 static void judge_clocks(struct cli_health *h)
@@ -351,7 +353,7 @@ static void judge_clocks(struct cli_health *h)
 
         if (ms != 0 && off_ms > SHERD_CLOCK_AHEAD_MAX_MS)
             complain(h,
-                     "node %zu: its clock is %llu s %s half the nodes'; writes need the same time "
+                     "node %zu: its clock is %llu s %s the others'; writes need the same time "
                      "on all",
                      i, long_of((off_ms + 500) / 1000), ms > usual_ms ? "ahead of" : "behind");
     }

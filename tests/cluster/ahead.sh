@@ -25,7 +25,7 @@ set_clock "$work/clock" 86400000
 start_with_clock 2
 for ahead in 1 2; do
     status_says "node $ahead: its clock is 86[0-9]* s ahead"
-    file_says "$cluster/node-$ahead.log" "clock is more than 60 s ahead" # two walks were due by then
+    file_says "$cluster/node-$ahead.log" "clock is ahead of half" # two walks were due by then
 done
 ! grep -q 'node [0345]: its clock' "$out" || fail "the others are blamed: $(cat "$out")"
 

@@ -15,7 +15,6 @@ struct sherd_engine *fake_engine_new(void)
     SHERD_ASSERT(e);
     e->end = SHERD_LISTING_END;
     e->nodes_asked = 3;
-    e->clock_offset_ms = SHERD_NO_CLOCK_OFFSET;
     return e;
 }
 
@@ -103,7 +102,11 @@ bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
     return !e->silent[node];
 }
 
-int64_t sherd_engine_clock_offset_ms(const struct sherd_engine *e) { return e->clock_offset_ms; }
+bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
+{
+    *out = e->clock_offset_ms;
+    return true;
+}
 
 /* listing.h */
 

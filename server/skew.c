@@ -1,0 +1,43 @@
+/* skew.c - whether this node's wall clock is far ahead of the others'. What has expired by it, or
+ * is old enough to be forgotten, then need not be; and a ballot that was drawn by it would be in
+ * the way long after it has been set right (PROTOCOL 8). */
+#include <inttypes.h>
+
+#include "client/log.h"
+#include "server/service_parts.h"
+
+enum { QUIET_MS = 10000 }; /* after a pause, the others' last words are old for a moment */
+
+static void report(struct sherd_skew *skew, uint64_t now_ms)
+{
+    if (skew->lead_ms == 0) {
+        if (skew->is_reported) log_info("this node's clock is no longer ahead");
+        skew->is_reported = false;
+        skew->agreed_ms = now_ms;
+    } else if (!skew->is_reported && now_ms - skew->agreed_ms > QUIET_MS) {
+        log_warn("this node's clock is ahead of half the nodes' by %" PRIu64 " s: until they "
+                 "agree, it frees nothing that has expired",
+                 skew->lead_ms / 1000);
+        skew->is_reported = true;
+    }
+}
+
+void sherd_service_compare_clocks(struct sherd_service *s)
+{
+    int64_t lead_ms = 0;
+
+    s->skew.is_unknown = !atomic_load(&s->progress->has_clock_offset);
+    if (!s->skew.is_unknown)
+        lead_ms =
+            (int64_t)s->wall_ms - (int64_t)s->now_ms - atomic_load(&s->progress->clock_offset_ms);
+    s->skew.lead_ms = lead_ms > SHERD_CLOCK_AHEAD_MAX_MS ? (uint64_t)lead_ms : 0;
+    report(&s->skew, s->now_ms);
+}
+
+bool sherd_service_is_ahead_of_others(const struct sherd_service *s, const struct sherd_request *r)
+{
+    if (s->skew.lead_ms == 0 || (r->kind != SHERD_PREPARE && r->kind != SHERD_PROMISE))
+        return false;
+    return sherd_clock_wall_ms(r->ballot.clock) + s->skew.lead_ms >
+           s->wall_ms + SHERD_CLOCK_AHEAD_MAX_MS;
+}

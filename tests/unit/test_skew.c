@@ -1,0 +1,75 @@
+/* What a node does not do while its wall clock is far ahead of the others' (server/skew.c). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "tests/unit/upkeep.h"
+
+enum { LIMIT_MS = SHERD_CLOCK_AHEAD_MAX_MS };
+
+static void hear_others(int64_t behind_ms)
+{
+    atomic_store(&s->progress->clock_offset_ms, (int64_t)(s->wall_ms - s->now_ms) - behind_ms);
+    atomic_store(&s->progress->has_clock_offset, true);
+    sherd_service_compare_clocks(s);
+}
+
+static bool keeps_shard_in_a_walk(void)
+{
+    s->now_ms += MINUTE_MS;
+    sherd_service_walk(s);
+    return held().entries[0].has_shard;
+}
+
+static void what_has_expired_stays_until_the_others_agree(void **state)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, 10 * MINUTE_MS);
+
+    (void)state;
+    r.meta.expires_ms = WALL_MS - 5 * MINUTE_MS;
+    serve_then(r);
+    r.kind = SHERD_COMMIT;
+    serve_then(r);
+    atomic_store(&s->progress->has_clock_offset, false);
+    sherd_service_compare_clocks(s);
+    assert_true(keeps_shard_in_a_walk());
+    hear_others(LIMIT_MS + 1);
+    assert_true(keeps_shard_in_a_walk());
+    hear_others(LIMIT_MS);
+    assert_false(keeps_shard_in_a_walk());
+}
+
+static bool is_promised(uint64_t age_ms, bool is_local)
+{
+    struct sherd_request r = request_of(SHERD_PROMISE, age_ms);
+    struct sherd_router_reply reply = {0};
+
+    sherd_service_locate(s, &r, 1, &reply);
+    sherd_service_request(s, &r, is_local, NULL, &reply);
+    sherd_router_reply_fini(&reply);
+    return sherd_ballot_equal(held().promised, r.ballot);
+}
+
+static void it_refuses_its_own_ballots_as_the_others_do(void **state)
+{
+    (void)state;
+    hear_others(LIMIT_MS + 1000);
+    assert_true(is_promised(1000, true));
+    assert_false(is_promised(999, true));
+    assert_true(is_promised(999, false));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(what_has_expired_stays_until_the_others_agree),
+        TEST(it_refuses_its_own_ballots_as_the_others_do),
+    };
+
+    return cmocka_run_group_tests_name("skew", tests, NULL, NULL);
+}
