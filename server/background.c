@@ -21,7 +21,8 @@ enum {
     TURN_MS_MAX = 50,
     AWAY_MS = 1000,      /* a turn this late, or nobody heard for this long: writes were missed */
     LOOKBACK_MS = 60000, /* PROTOCOL 7.6 */
-    GREETING_MS = 1000,  /* after the start: who runs has answered */
+    CLOCKS_MS = 3000,
+    GREETING_MS = 1000, /* after the start: who runs has answered */
 };
 
 struct sherd_background {
@@ -39,6 +40,7 @@ struct sherd_background {
     struct sherd_sweep *sweep;
     struct sherd_compare compare;
     uint64_t started_ms;
+    uint64_t clocks_ms;   /* when all nodes are asked for their time next */
     uint64_t heard_ms;    /* when one did last */
     uint64_t heard_clock; /* ... as a clock of ballots, LOOKBACK_MS before */
 };
@@ -66,6 +68,18 @@ static void note_absence(struct sherd_background *b)
     }
     b->heard_ms = t->now_ms;
     b->heard_clock = sherd_turn_clock_before(t, LOOKBACK_MS);
+}
+
+/* Every answer tells it; but an idle node may hear none for minutes. */
+static void ask_for_clocks(struct sherd_background *b)
+{
+    const struct sherd_request ping = {.kind = SHERD_PING, .shard_frame = -1};
+
+    if (b->turn.now_ms < b->clocks_ms) return;
+    b->clocks_ms = b->turn.now_ms + CLOCKS_MS;
+    for (uint16_t node = 0; node < b->conf->node_count; node++)
+        if (sherd_engine_is_reachable(b->turn.engine, node))
+            sherd_engine_call(b->turn.engine, node, &ping, CLOCKS_MS, NULL, NULL);
 }
 
 /* Alone, a node has only its own clock; but first the others have time to answer. */
@@ -109,6 +123,7 @@ static uint32_t run_turn(struct sherd_background *b)
     t->now_ms = t->now_us / 1000;
     t->wall_ms = sherd_clock_wall_ms_now();
     note_absence(b);
+    ask_for_clocks(b);
     note_clocks(b);
     sherd_jobs_turn(&b->jobs, t->now_ms, t->progress);
     changed = sherd_sealed_turn(&b->sealed, t);
