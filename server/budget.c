@@ -100,7 +100,7 @@ void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
     if (bytes == 0) bytes = default_memory();
     s->budget.bytes = bytes;
     s->budget.spare = bytes / SPARE_SHARE;
-    s->budget.messages_max = (int)MIN(bytes / BYTES_A_MESSAGE + 1, SHERD_TURN_MESSAGES_MAX);
+    s->budget.messages_max = (int)MIN(bytes / BYTES_A_MESSAGE + 1, SHERD_TURN_MESSAGES);
     s->budget.window = bytes / WINDOW_SHARE;
     s->budget.copied =
         MIN(s->budget.window, COPIED_BYTES_MAX); /* each session has its own replies */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "client/clock.h"
@@ -18,6 +19,7 @@ enum {
     REPLIES_KEPT = 2,
     REPLY_BYTES_KEPT = 1 << 20,
     RARE_REPLY_BYTES_KEPT = 8 << 10,
+    LONG_TURN_BYTES_MAX = 2 << 20, /* more would make its sync longer, too */
 };
 
 static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
@@ -230,6 +232,17 @@ static void serve_message(struct sherd_service *s, void *socket)
     if (!is_local) s->reply_bytes += sherd_router_reply_bytes(&pending->reply);
 }
 
+/* With a slow disk, so many messages a sync would be all that a node can do for clients which send
+ * few writes in each. So a turn may go on for as long as the last sync took. */
+static bool has_room_in_turn(const struct sherd_service *s, size_t messages)
+{
+    if (s->reply_bytes > s->budget.spare) return false;
+    if (messages < SHERD_TURN_MESSAGES) return true;
+    return messages < SHERD_TURN_MESSAGES_MAX &&
+           s->bytes_in - s->turn_bytes_in < LONG_TURN_BYTES_MAX &&
+           sherd_clock_now_us() - s->turn_us < s->sync_us;
+}
+
 /* Takes what has arrived on one socket, up to the turn's bound. >= 0: how many; negative errno: the
  * socket is broken. */
 static int take_messages(struct sherd_service *s, const struct sherd_service_socket *from)
@@ -238,8 +251,7 @@ static int take_messages(struct sherd_service *s, const struct sherd_service_soc
     int taken = 0;
 
     if (!from->may_have_messages) return 0;
-    while (s->reply_count < SHERD_TURN_MESSAGES_MAX && taken < SHERD_TURN_MESSAGES_MAX &&
-           s->reply_bytes <= s->budget.spare) {
+    while (has_room_in_turn(s, MAX(s->reply_count, (size_t)taken))) {
         int rc = sherd_router_receive(socket, &s->in);
         if (rc == -EAGAIN) break;
         taken++;
@@ -268,7 +280,8 @@ static void end_replies(struct sherd_service *s, bool sure)
             s->counters.answers_dropped++;
         zmq_msg_close(&p->identity);
         /* One that was not sent still has its shards. */
-        if (!sent || p->reply.buffer.capacity > kept) sherd_router_reply_fini(&p->reply);
+        if (!sent || p->reply.buffer.capacity > kept || i >= SHERD_TURN_MESSAGES)
+            sherd_router_reply_fini(&p->reply);
     }
     s->reply_count = s->reply_bytes = 0;
 }
@@ -301,8 +314,10 @@ static void report_refusal(struct sherd_service *s)
 /* Everything of this turn, or nothing of it, becomes durable; only then may anyone hear of it. */
 static int sync_turn(struct sherd_service *s)
 {
+    uint64_t began_us = sherd_clock_now_us();
     int rc = sherd_service_sync(s);
 
+    s->sync_us = sherd_clock_now_us() - began_us;
     end_replies(s, rc == 0);
     if (rc == -ENOTRECOVERABLE) {
         log_error("what the disk has can be trusted no more: this server ends; when it is started "
@@ -320,7 +335,8 @@ static int sync_turn(struct sherd_service *s)
 /* This turn's time, for everyone. */
 static void read_clocks(struct sherd_service *s)
 {
-    s->now_ms = sherd_clock_now_us() / 1000;
+    s->turn_us = sherd_clock_now_us();
+    s->now_ms = s->turn_us / 1000;
     s->wall_ms = sherd_clock_wall_ms_now();
     sherd_service_compare_clocks(s);
     if (!sherd_hlc_is_stranded(&s->clock, s->wall_ms)) return;
@@ -337,6 +353,7 @@ static int turn(struct sherd_service *s)
 
     read_clocks(s);
     s->slices_end_us = 0;
+    s->turn_bytes_in = s->bytes_in;
     local = take_messages(s, &s->inproc);
     tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;

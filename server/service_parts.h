@@ -30,7 +30,8 @@
 #include "server/store.h"
 
 enum {
-    SHERD_TURN_MESSAGES_MAX = 128, /* of a turn: bounds the latency of answers, shares one sync */
+    SHERD_TURN_MESSAGES = 128,      /* of a turn: bounds the latency of answers, shares one sync */
+    SHERD_TURN_MESSAGES_MAX = 1024, /* ... where a sync takes longer than they do */
     SHERD_TICK_MS = 100,
     SHERD_SERVICE_GROUP = 32, /* requests of a message that are looked at together */
     SHERD_UNDECIDED_QUEUE_MAX = 1 << 20,
@@ -223,6 +224,8 @@ struct sherd_service {
     struct sherd_router_message in;
     struct sherd_pending_reply replies[SHERD_TURN_MESSAGES_MAX];
     size_t reply_count;
+    uint64_t turn_us, turn_bytes_in;        /* the time and `bytes_in` when this turn began */
+    uint64_t sync_us;                       /* what the last one's sync took */
     uint64_t slices_end_us;                 /* for the LISTs of this turn; 0: none came yet */
     size_t reply_bytes;                     /* of those that go through TCP */
     struct sherd_writer_buffer page;        /* scratch of LIST */

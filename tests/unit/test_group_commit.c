@@ -1,0 +1,104 @@
+/* How many of the messages that wait for a service share one sync. Only syncs and messages move the
+ * clock. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "server/service_parts.h"
+
+#define LEN(a) (sizeof(a) / sizeof((a)[0]))
+
+enum { MESSAGES = 2000, MESSAGE_US = 10, FRAME_BYTES_MAX = 1 << 13 };
+
+static struct row {
+    const char *name;
+    uint64_t sync_us;
+    size_t frame_bytes;   /* beside each request */
+    uint64_t least, most; /* messages in the largest turn */
+} rows[] = {
+    {"a quick sync: as ever",               1000,   0,               128,  128 },
+    {"as many as take as long as the sync", 5000,   0,               500,  500 },
+    {"... up to a limit",                   100000, 0,               1024, 1024},
+    {"... and up to 2 MiB",                 100000, FRAME_BYTES_MAX, 250,  256 },
+};
+
+static const struct row *row;
+static struct sherd_service *service;
+static uint64_t syncs, synced, largest;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
+uint64_t __wrap_sherd_clock_now_us(void);
+
+uint64_t __wrap_sherd_clock_now_us(void)
+{
+    return 1 + syncs * row->sync_us + (service ? service->messages * MESSAGE_US : 0);
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
+static int count_sync(struct sherd_store *store)
+{
+    (void)store;
+    if (service->messages - synced > largest) largest = service->messages - synced;
+    synced = service->messages;
+    syncs++;
+    return 0;
+}
+
+static void send_ping(void *dealer, uint64_t number)
+{
+    static const uint8_t frame[FRAME_BYTES_MAX];
+    const struct sherd_envelope e = {
+        .type = SHERD_REQUESTS, .count = 1, .session = 1, .number = number};
+    const struct sherd_request ping = {.id = number, .kind = SHERD_PING, .shard_frame = -1};
+    uint8_t bytes[256];
+    struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
+
+    assert_int_equal(sherd_wire_put_envelope(&out, &e), 0);
+    assert_int_equal(sherd_wire_put_request(&out, &ping), 0);
+    assert_true(zmq_send(dealer, bytes, out.size, row->frame_bytes ? ZMQ_SNDMORE : 0) > 0);
+    if (row->frame_bytes) assert_true(zmq_send(dealer, frame, row->frame_bytes, 0) > 0);
+}
+
+static void share_syncs(void **state)
+{
+    struct sherd_conf_node node = {.endpoint = "inproc://tcp-stand-in", .weight = 1};
+    const struct sherd_conf conf = {
+        .k = 1, .node_count = 1, .nodes = &node, .partitions = 1, .max_memory_bytes = 1 << 30};
+    struct sherd_progress progress = {0};
+    struct sherd_store_ops ops;
+    void *context = zmq_ctx_new(), *dealer = zmq_socket(context, ZMQ_DEALER);
+    const atomic_bool stop = true; /* when all are served */
+
+    row = *state;
+    syncs = synced = largest = 0;
+    assert_int_equal(sherd_service_open(&conf, context, 1, &progress, &service), 0);
+    ops = *service->store->ops;
+    ops.sync = count_sync;
+    service->store->ops = &ops;
+    zmq_setsockopt(dealer, ZMQ_SNDHWM, &(int){0}, sizeof(int));
+    zmq_setsockopt(dealer, ZMQ_LINGER, &(int){0}, sizeof(int));
+    assert_int_equal(zmq_connect(dealer, node.endpoint), 0);
+    for (uint64_t number = 1; number <= MESSAGES; number++)
+        send_ping(dealer, number);
+
+    assert_int_equal(sherd_service_run(service, &stop), 0);
+    assert_in_range(largest, row->least, row->most);
+
+    sherd_service_close(service);
+    service = NULL;
+    zmq_close(dealer);
+    zmq_ctx_term(context);
+}
+
+int main(void)
+{
+    struct CMUnitTest tests[LEN(rows)];
+
+    for (size_t i = 0; i < LEN(rows); i++)
+        tests[i] = (struct CMUnitTest){
+            .name = rows[i].name, .test_func = share_syncs, .initial_state = &rows[i]};
+    return cmocka_run_group_tests_name("group_commit", tests, NULL, NULL);
+}
