@@ -9,7 +9,7 @@
 #include "client/tcp.h"
 #include "server/address.h"
 
-enum { FIRST_BYTES = 4096, SEND_HWM = 1000, LINGER_MS = 200 };
+enum { FIRST_BYTES = 4096, LINGER_MS = 200 };
 
 static void drop_frames(struct sherd_router_message *m)
 {
@@ -252,9 +252,9 @@ static int open_router(void *zmq_context, const char *endpoint, int waiting_max,
     static const struct {
         int option, value;
     } options[] = {
-        {ZMQ_ROUTER_MANDATORY, 1        }, /* a vanished peer is an error to count, not a silent drop */
-        {ZMQ_SNDHWM,           SEND_HWM },
-        {ZMQ_LINGER,           LINGER_MS},
+        {ZMQ_ROUTER_MANDATORY, 1                    }, /* a vanished peer is an error to count, not a silent drop */
+        {ZMQ_SNDHWM,           SHERD_ROUTER_SEND_HWM},
+        {ZMQ_LINGER,           LINGER_MS            },
     };
     int64_t size_max = SHERD_MESSAGE_BYTES_MAX;
     void *socket = zmq_socket(zmq_context, ZMQ_ROUTER);

@@ -7,6 +7,10 @@
 
 #include "coord/wire.h"
 
+/* Messages that may wait for one connection; more are dropped. ZeroMQ learns only by halves that
+ * they have left, so only half of it is sure to be free. */
+enum { SHERD_ROUTER_SEND_HWM = 1000 };
+
 enum { SHERD_ROUTER_FRAMES_MAX = 4096 };
 
 /* One message as received. Zero it before first use; it may be received into again and again, and

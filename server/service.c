@@ -19,8 +19,11 @@ enum {
     REPLIES_KEPT = 2,
     REPLY_BYTES_KEPT = 1 << 20,
     RARE_REPLY_BYTES_KEPT = 8 << 10,
-    LONG_TURN_BYTES_MAX = 2 << 20, /* more would make its sync longer, too */
+    LONG_TURN_BYTES_MAX = 2 << 20,  /* more would make its sync longer, too */
+    LONG_TURN_SYNC_US_MAX = 300000, /* three times that, and the node would be late */
 };
+
+_Static_assert(SHERD_TURN_MESSAGES_MAX <= SHERD_ROUTER_SEND_HWM / 2, "all may answer one client");
 
 static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
 {
@@ -238,7 +241,7 @@ static bool has_room_in_turn(const struct sherd_service *s, size_t messages)
 {
     if (s->reply_bytes > s->budget.spare) return false;
     if (messages < SHERD_TURN_MESSAGES) return true;
-    return messages < SHERD_TURN_MESSAGES_MAX &&
+    return messages < SHERD_TURN_MESSAGES_MAX && s->sync_us < LONG_TURN_SYNC_US_MAX &&
            s->bytes_in - s->turn_bytes_in < LONG_TURN_BYTES_MAX &&
            sherd_clock_now_us() - s->turn_us < s->sync_us;
 }

@@ -30,8 +30,8 @@
 #include "server/store.h"
 
 enum {
-    SHERD_TURN_MESSAGES = 128,      /* of a turn: bounds the latency of answers, shares one sync */
-    SHERD_TURN_MESSAGES_MAX = 1024, /* ... where a sync takes longer than they do */
+    SHERD_TURN_MESSAGES = 128,     /* of a turn: bounds the latency of answers, shares one sync */
+    SHERD_TURN_MESSAGES_MAX = 384, /* ... where a sync takes longer than they do */
     SHERD_TICK_MS = 100,
     SHERD_SERVICE_GROUP = 32, /* requests of a message that are looked at together */
     SHERD_UNDECIDED_QUEUE_MAX = 1 << 20,

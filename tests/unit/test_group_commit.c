@@ -19,10 +19,11 @@ static struct row {
     size_t frame_bytes;   /* beside each request */
     uint64_t least, most; /* messages in the largest turn */
 } rows[] = {
-    {"a quick sync: as ever",               1000,   0,               128,  128 },
-    {"as many as take as long as the sync", 5000,   0,               500,  500 },
-    {"... up to a limit",                   100000, 0,               1024, 1024},
-    {"... and up to 2 MiB",                 100000, FRAME_BYTES_MAX, 250,  256 },
+    {"a quick sync: as ever",               1000,   0,               128, 128},
+    {"as many as take as long as the sync", 3000,   0,               300, 300},
+    {"... up to a limit",                   100000, 0,               384, 384},
+    {"... and up to 2 MiB",                 100000, FRAME_BYTES_MAX, 250, 256},
+    {"a very slow one may grow with them",  300000, 0,               128, 128},
 };
 
 static const struct row *row;
