@@ -203,7 +203,7 @@ static int pass(struct bench_rival *r, struct bench_chooser *c, uint64_t left)
     }
     free(room);
     if (good) return check_servers(r);
-    return bench_fail(BENCH_FAILED, "%s gave a wrong answer", bench_rival_name(r));
+    return bench_fail(BENCH_FAILED, "%s gave a wrong answer, or had no room", bench_rival_name(r));
 }
 
 int bench_rival_rate(struct bench_rival *r, const struct bench_work *work, double *rate)

@@ -22,11 +22,16 @@ done
 expect 0 compare --records 128 --value 1MiB -w a --with memcached
 expect 2 compare -w e; says "has scans"
 
-# Programs of the same names, in front of the real ones: one member of three ends; memory is short.
+# Programs of the same names, in front of the real ones: one member of three ends when it has
+# records; memory is short.
 mkdir "$work/bin"
 cat >"$work/bin/etcd" <<END
 #!/bin/sh
-[ "\$2" = 2 ] || exec $(command -v etcd) "\$@"
+[ "\$2" != 2 ] || while kill -0 \$\$; do
+    ! du -k --threshold=1M 2/member/snap/db | grep -q . || kill -9 \$\$
+    sleep 0.05
+done &
+exec $(command -v etcd) "\$@"
 END
 cat >"$work/bin/memcached" <<END
 #!/bin/sh
@@ -34,5 +39,6 @@ exec $(command -v memcached) "\$@" -m 64
 END
 chmod +x "$work"/bin/*
 PATH=$work/bin:$PATH
-expect 6 compare --records 500 --with etcd
-expect 1 "$SHERD_BUILD/bench/sherd-bench" held --with memcached --value 1MiB --records 200
+held() { timeout 120 "$SHERD_BUILD/bench/sherd-bench" held "$@"; }
+expect 6 held --with etcd --value 1KiB --records 10000; says "a server of etcd has ended"
+expect 1 held --with memcached --value 1MiB --records 200; says "a wrong answer"
