@@ -82,13 +82,25 @@ static void ask_for_clocks(struct sherd_background *b)
             sherd_engine_call(b->turn.engine, node, &ping, CLOCKS_MS, NULL, NULL);
 }
 
-/* Alone, a node has only its own clock; but first the others have time to answer. */
+static bool hears_everybody(const struct sherd_background *b)
+{
+    for (uint16_t node = 0; node < b->conf->node_count; node++)
+        if (!sherd_engine_is_reachable(b->turn.engine, node)) return false;
+    return true;
+}
+
+/* A node that starts alone has only its own clock, but first the others have time to answer. One
+ * that is cut off keeps what it knew. */
 static void note_clocks(struct sherd_background *b)
 {
     const struct sherd_turn *t = &b->turn;
     int64_t offset_ms = 0;
 
-    if (b->heard_ms == 0 && t->now_ms - b->started_ms < GREETING_MS) return;
+    if (atomic_load(&t->progress->has_clock_offset)) {
+        if (!hears_anybody(b)) return;
+    } else if (t->now_ms - b->started_ms < GREETING_MS && !hears_everybody(b)) {
+        return;
+    }
     if (!sherd_engine_clock_offset(t->engine, &offset_ms)) return;
     atomic_store(&t->progress->clock_offset_ms, offset_ms);
     atomic_store(&t->progress->has_clock_offset, true);

@@ -1,8 +1,8 @@
 /* keeper_audit.h - carries out the audits that the keeper's machine wants (coord/audit.h).
  *
  * For as long as there are any, the keeper's thread is a client of the nodes: it lists the keys of
- * a few partitions at a time, without shards, and changes nothing. It waits for no node; the
- * engine has a ZeroMQ context of its own, and may take some tenths of a second to close. */
+ * a few partitions at a time, without shards, and changes nothing. It waits for no node, but its
+ * engine may take some tenths of a second to close. */
 #ifndef SHERD_SERVER_KEEPER_AUDIT_H
 #define SHERD_SERVER_KEEPER_AUDIT_H
 

@@ -386,6 +386,7 @@ static void on_key_request(struct sherd_service *s, struct sherd_request *r, boo
     if (!is_current(s, r, reply)) return;
     /* Only its own: when all clocks step at once, each node seems to be ahead for a moment. */
     if (is_local && sherd_service_is_ahead_of_others(s, r)) {
+        s->counters.clock++;
         answer_small(s, r, SHERD_NACK, SHERD_REASON_CLOCK, reply);
     } else if (fits_reply(s, r, reply)) {
         on_key(s, r, frame, reply);

@@ -3,6 +3,7 @@
  *   requests.c  one request to one key; SEAL, LIVE and the small ones
  *   pages.c     LIST
  *   walker.c    the slow walk over the store: expiry, bounds, tombstones
+ *   skew.c      whether this node's clock is ahead of the others'
  *   scrub.c     reads all shards again; LIST DIGEST
  *   records.c   the store's records, when they may be damaged
  *   stats.c     STATS

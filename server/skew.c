@@ -36,8 +36,10 @@ void sherd_service_compare_clocks(struct sherd_service *s)
 
 bool sherd_service_is_ahead_of_others(const struct sherd_service *s, const struct sherd_request *r)
 {
-    if (s->skew.lead_ms == 0 || (r->kind != SHERD_PREPARE && r->kind != SHERD_PROMISE))
-        return false;
+    bool leaves_ballot =
+        r->kind == SHERD_PREPARE || r->kind == SHERD_PROMISE || r->kind == SHERD_ABORT;
+
+    if (s->skew.lead_ms == 0 || !leaves_ballot) return false;
     return sherd_clock_wall_ms(r->ballot.clock) + s->skew.lead_ms >
            s->wall_ms + SHERD_CLOCK_AHEAD_MAX_MS;
 }

@@ -42,24 +42,25 @@ static void what_has_expired_stays_until_the_others_agree(void **state)
     assert_false(keeps_shard_in_a_walk());
 }
 
-static bool is_promised(uint64_t age_ms, bool is_local)
+static bool leaves_its_ballot(enum sherd_message_kind kind, uint64_t age_ms, bool is_local)
 {
-    struct sherd_request r = request_of(SHERD_PROMISE, age_ms);
+    struct sherd_request r = request_of(kind, age_ms);
     struct sherd_router_reply reply = {0};
 
     sherd_service_locate(s, &r, 1, &reply);
     sherd_service_request(s, &r, is_local, NULL, &reply);
     sherd_router_reply_fini(&reply);
-    return sherd_ballot_equal(held().promised, r.ballot);
+    return sherd_ballot_equal(sherd_ballot_max(held().promised, held().refused), r.ballot);
 }
 
 static void it_refuses_its_own_ballots_as_the_others_do(void **state)
 {
     (void)state;
     hear_others(LIMIT_MS + 1000);
-    assert_true(is_promised(1000, true));
-    assert_false(is_promised(999, true));
-    assert_true(is_promised(999, false));
+    assert_true(leaves_its_ballot(SHERD_PROMISE, 1000, true));
+    assert_false(leaves_its_ballot(SHERD_PROMISE, 999, true));
+    assert_false(leaves_its_ballot(SHERD_ABORT, 999, true));
+    assert_true(leaves_its_ballot(SHERD_ABORT, 999, false));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
