@@ -16,6 +16,7 @@ add_library(sherd_client_objects OBJECT
   engine_runs.c
   engine_step.c
   frame.c
+  host.c
   listing.c
   maps.c
   namespaces.c

@@ -7,6 +7,7 @@
 #include "client/client_parts.h"
 #include "client/clock.h"
 #include "client/conf.h"
+#include "client/host.h"
 
 enum { SEEDS_MAX = SHERD_NODES_MAX };
 
@@ -76,19 +77,6 @@ static int open_seeds(const struct sherd_options *options, struct sherd_engine *
     return rc;
 }
 
-/* glibc keeps freed memory for the next value only up to twice the largest block that it has seen
- * freed (mallopt(3), M_MMAP_THRESHOLD). What it gives back to the kernel has to be faulted in
- * again: that made gets of 64 KiB five times as slow. Thresholds that the process has set stay. */
-static void teach_allocator(void)
-{
-#ifndef __SANITIZE_ADDRESS__ /* whose allocator learns nothing, and takes long over it */
-    enum { LARGEST = (32 << 20) - 8192 };   /* that it learns from, with its head */
-    void *volatile block = malloc(LARGEST); /* volatile: else the compiler leaves both out */
-
-    free(block);
-#endif
-}
-
 int sherd_open(const struct sherd_options *options, struct sherd_client **out, char *error,
                size_t error_size)
 {
@@ -98,6 +86,7 @@ int sherd_open(const struct sherd_options *options, struct sherd_client **out, c
     *out = NULL;
     if (!c) return fail(error, error_size, -ENOMEM, "sherd_open");
     c->timeout_ms = options->timeout_ms ? options->timeout_ms : SHERD_DEFAULT_TIMEOUT_MS;
+    sherd_host_lock();
     if (options->ns && !sherd_namespace_is_name(options->ns))
         rc = fail(error, error_size, -EINVAL, "ns is not the name of a namespace");
     else if (options->conf)
@@ -106,18 +95,19 @@ int sherd_open(const struct sherd_options *options, struct sherd_client **out, c
         rc = open_seeds(options, &c->engine, error, error_size);
     else
         rc = fail(error, error_size, -EINVAL, "neither conf nor seeds");
+    sherd_host_unlock();
     if (rc < 0) {
         free(c);
         return rc;
     }
-    teach_allocator();
+    sherd_host_teach_allocator();
     *out = c;
     return 0;
 }
 
 void sherd_close(struct sherd_client *c)
 {
-    if (!c) return;
+    if (!c || sherd_engine_is_inherited(c->engine)) return;
     sherd_engine_close(c->engine);
     sherd_txns_fini(c);
     free(c);
@@ -147,7 +137,10 @@ int sherd_fd(const struct sherd_client *c) { return sherd_engine_fd(c->engine); 
 
 int sherd_next_timeout_ms(const struct sherd_client *c)
 {
-    return sherd_engine_next_timeout_ms(c->engine);
+    int ms = sherd_engine_next_timeout_ms(c->engine);
+
+    /* Nodes tell of changes only when they are asked. */
+    return c->watches > 0 && (ms < 0 || ms > SHERD_POLL_MS) ? SHERD_POLL_MS : ms;
 }
 
 int sherd_client_wait(struct sherd_client *c, struct sherd_op *op)
@@ -238,12 +231,13 @@ int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,
                               const struct sherd_map **out)
 {
     uint64_t end_us = sherd_clock_now_us() + timeout_ms * UINT64_C(1000);
+    int rc = sherd_engine_check_poll(c->engine);
 
     *out = NULL;
-    if (sherd_engine_is_polling(c->engine)) return -EDEADLK;
+    if (rc < 0) return rc;
     while (((*out = sherd_engine_map(c->engine)) == NULL || sherd_engine_is_looking(c->engine)) &&
            sherd_clock_now_us() < end_us) {
-        int rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
+        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
         if (rc < 0) return rc;
     }
     return 0;

@@ -14,6 +14,7 @@ struct sherd_client {
     struct sherd_engine *engine;
     uint32_t timeout_ms;
     uint16_t uploads;       /* in chunks, so far */
+    unsigned watches;       /* that were not ended */
     struct sherd_txn *txns; /* that have something under way, or were not ended */
 };
 

@@ -56,7 +56,8 @@ struct sherd_conf {
 /* Reads the file at `path` and what it includes. On success *out is the caller's, for
  * sherd_conf_fini; on failure *out is not touched and `error` holds one line for humans, with file
  * and line where a line is to blame; a fault of the whole is reported at the last line.
- * -ENOENT: cannot be opened; -EINVAL: anything wrong in it; -ENOMEM. Blocks on the disk. */
+ * -ENOENT: cannot be opened; -EINVAL: anything wrong in it; -ENOMEM, -EMFILE. Blocks on the disk.
+ */
 int sherd_conf_load(const char *path, struct sherd_conf *out, char *error, size_t error_size);
 
 /* NULL and a zeroed one are allowed. */

@@ -2,12 +2,10 @@
 
 #include <bsd/stdlib.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 #include <zmq.h>
 
 #include "client/tcp.h"
@@ -21,22 +19,8 @@ enum {
     /* How long an attempt may go unanswered. TCP would go on for two minutes, at the end with a
      * minute between its tries: so long a node would stay away after the network is back. */
     CONNECT_MAX_MS = 3000,
-    SILENCE_MAX_MS = 10000,  /* of an established connection, before TCP gives it up */
-    CONTEXT_DESCRIPTORS = 5, /* three mailboxes, two epolls */
+    SILENCE_MAX_MS = 10000, /* of an established connection, before TCP gives it up */
 };
-
-int sherd_dealer_new_context(int epoll, void **out)
-{
-    int taken[CONTEXT_DESCRIPTORS], count = 0;
-
-    while (count < CONTEXT_DESCRIPTORS && (taken[count] = fcntl(epoll, F_DUPFD_CLOEXEC, 0)) >= 0)
-        count++;
-    for (int i = 0; i < count; i++)
-        close(taken[i]);
-    if (count < CONTEXT_DESCRIPTORS) return -EMFILE;
-    *out = zmq_ctx_new();
-    return *out ? 0 : -ENOMEM;
-}
 
 static int descriptor_of(void *socket)
 {
@@ -123,8 +107,8 @@ static int try_to_open(struct sherd_dealer *d, void *zmq_context, int epoll, con
     rc = watch(epoll, d->socket, &d->watches[0]);
     if (rc == 0 && !local) rc = open_monitor(d, zmq_context);
     if (rc == 0 && d->monitor) rc = watch(epoll, d->monitor, &d->watches[1]);
-    if (rc == 0 && zmq_connect(d->socket, endpoint) < 0) rc = -errno;
-    return rc;
+    if (rc < 0 || zmq_connect(d->socket, endpoint) == 0) return rc;
+    return errno == EINTR ? -EINTR : -EINVAL; /* some of ZeroMQ's numbers for that are no errno */
 }
 
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,

@@ -37,10 +37,6 @@ struct sherd_dealer {
     uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
 
-/* A context for dealers. 0, -ENOMEM, -EMFILE: too few descriptors are free for its threads, over
- * which libzmq would abort the process (and still does, if another thread takes them just now). */
-int sherd_dealer_new_context(int epoll, void **out);
-
 /* Connects. `endpoint` is borrowed until the end; `owner` comes back with every event. 0, or
  * negative errno: -EINVAL: not an endpoint; -EMFILE; -ENOMEM. Close it also after a failure. */
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,

@@ -8,6 +8,7 @@
 
 #include "client/clock.h"
 #include "client/engine_parts.h"
+#include "client/host.h"
 #include "client/test_hooks.h"
 
 enum {
@@ -67,6 +68,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
     e->feared_bytes = FEARED_BYTES;
     e->self_node = config->self_node;
+    e->generation = sherd_host_generation();
     e->now_us = sherd_clock_now_us();
     e->wall_ms = sherd_clock_wall_ms_now();
     e->peers.handlers = &sherd_engine_handlers;
@@ -274,19 +276,28 @@ static int poll_until(struct sherd_engine *e, int timeout_ms)
     return e->finished;
 }
 
+bool sherd_engine_is_inherited(const struct sherd_engine *e)
+{
+    return e->generation != sherd_host_generation();
+}
+
+int sherd_engine_check_poll(const struct sherd_engine *e)
+{
+    if (sherd_engine_is_inherited(e)) return -EPERM;
+    return e->is_polling ? -EDEADLK : 0; /* `done` still reads the message that a poll would free */
+}
+
 int sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
 {
-    int rc;
+    int rc = sherd_engine_check_poll(e);
 
-    if (e->is_polling) return -EDEADLK; /* `done` still reads the message that this would free */
+    if (rc < 0) return rc;
     e->is_polling = true;
     rc = poll_until(e, timeout_ms);
     if (rc > 0 && !is_busy(e)) sherd_peers_withdraw(&e->peers);
     e->is_polling = false;
     return rc;
 }
-
-bool sherd_engine_is_polling(const struct sherd_engine *e) { return e->is_polling; }
 
 bool sherd_engine_is_holding(const struct sherd_engine *e)
 {

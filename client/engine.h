@@ -94,8 +94,11 @@ void sherd_engine_unpin(struct sherd_engine *e);
 /* The name of a new transaction (coord/transaction.h). */
 struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e);
 
-/* Whether this is called from what a poll tells: then no other one may be begun. */
-bool sherd_engine_is_polling(const struct sherd_engine *e);
+/* Whether this is a child of the process that opened it. Its epoll is still the parent's. */
+bool sherd_engine_is_inherited(const struct sherd_engine *e);
+
+/* Whether a poll may be begun: 0; -EDEADLK: this is called from one; -EPERM: it is inherited. */
+int sherd_engine_check_poll(const struct sherd_engine *e);
 
 /* Whether a message waits for a node's credit: it leaves only in a poll, which returns when none
  * waits any more. */

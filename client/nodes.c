@@ -62,9 +62,9 @@ static bool is_any_under_way(const struct sherd_question *list, size_t count)
 int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
 {
     uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
-    int rc = 0;
+    int rc = sherd_engine_check_poll(c->engine);
 
-    if (sherd_engine_is_polling(c->engine)) return -EDEADLK;
+    if (rc < 0) return rc;
     for (size_t i = 0; i < count; i++)
         list[i].outcome = SHERD_NO_QUORUM;
     while (rc >= 0) {

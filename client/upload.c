@@ -184,9 +184,9 @@ static int fill(struct sending *s, struct sherd_bytes *more)
 
 int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more, enum sherd_outcome *outcome)
 {
-    int rc = 0;
+    int rc = u->is_closed ? -EINVAL : sherd_engine_check_poll(u->client->engine);
 
-    if (u->is_closed) return -EINVAL;
+    if (rc < 0) return rc;
     if (more.size > SHERD_LARGE_MAX - u->size) u->outcome = SHERD_TOO_BIG;
     if (u->outcome == SHERD_OK) u->size += more.size;
     while (more.size > 0 && u->outcome == SHERD_OK && rc == 0) {
@@ -240,8 +240,9 @@ static int write_value(struct sherd_upload *u, struct sherd_op *result)
 int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result)
 {
     const struct sending *only = current(u);
-    int rc = 0;
+    int rc = sherd_engine_check_poll(u->client->engine);
 
+    if (rc < 0) return rc;
     *result = (struct sherd_op){.kind = SHERD_OP_SET, .key = u->key, .ttl_ms = u->ttl_ms};
     u->is_closed = true;
     if (u->sent == 0) {

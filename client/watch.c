@@ -313,6 +313,7 @@ int sherd_watch_begin(struct sherd_client *c, struct sherd_bytes prefix, struct 
         free(w);
         return -ENOMEM;
     }
+    c->watches++;
     *out = w;
     return 0;
 }
@@ -338,6 +339,7 @@ int sherd_watch_next(struct sherd_watch *w, int timeout_ms, struct sherd_watch_e
 void sherd_watch_end(struct sherd_watch *w)
 {
     if (!w) return;
+    w->client->watches--;
     sherd_listing_close(w->look.listing);
     for (uint16_t i = 0; i < SHERD_NODES_MAX; i++) {
         if (w->streams[i]) sherd_engine_cancel(w->client->engine, w->streams[i]);

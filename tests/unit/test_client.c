@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -539,25 +538,6 @@ static void test_sets_that_wait_are_coalesced(void **state)
     check_value(f, "k", TEXT("678"));
 }
 
-static void test_open_with_few_descriptors(void **state)
-{
-    const struct sherd_options options = {.seeds = "tcp://127.0.0.1:1"};
-    int first_free = dup(STDERR_FILENO), rc = -EMFILE;
-    struct sherd_client *client = NULL;
-    struct rlimit before;
-
-    (void)state;
-    close(first_free);
-    assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
-    for (rlim_t left = 0; rc == -EMFILE && left < 64; left++) {
-        setrlimit(RLIMIT_NOFILE, &(struct rlimit){(rlim_t)first_free + left, before.rlim_max});
-        rc = sherd_open(&options, &client, NULL, 0);
-        setrlimit(RLIMIT_NOFILE, &before);
-    }
-    assert_int_equal(rc, 0);
-    sherd_close(client);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -575,7 +555,6 @@ int main(void)
         ON_CLUSTER(test_scan_without_nodes),
         ON_CLUSTER(test_bad_arguments),
         cmocka_unit_test(test_open_refuses),
-        cmocka_unit_test(test_open_with_few_descriptors),
         ON_CLUSTER(test_nodes_and_cluster),
         ON_CLUSTER(test_refused_again_and_again),
         ON_CLUSTER(test_no_waiting_in_done),

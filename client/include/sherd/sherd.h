@@ -2,10 +2,15 @@
  *
  * Threads: a client belongs to one thread at a time; open one per thread. It has no hidden thread
  *          but ZeroMQ's own, no signal handlers, no output. Caller-driven: operations move only
- *          inside sherd_poll() and the synchronous calls. After fork() only the parent may use it.
- * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini). sherd_open()
- *          makes glibc keep up to 64 MiB of freed memory a thread for what comes next, unless the
- *          process has set thresholds of its own (mallopt).
+ *          inside sherd_poll() and the synchronous calls. A signal may make sherd_poll()
+ *          return early, but no other call.
+ * Forks:   in a child, what would poll returns -EPERM and sherd_close() does nothing. It may open a
+ *          client of its own; for sure only if no other thread of the parent was using one.
+ * Costs:   two threads, and 6 descriptors and 4 for each node: 33 clients of six nodes use up the
+ *          usual limit of 1024. Descriptors 0 to 2 must be open, if anything is written to them.
+ * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini). After
+ *          sherd_open() glibc takes all blocks below 32 MiB from the heap, the program's too, and
+ *          may keep them when they are freed; unless the process has set thresholds (mallopt).
  * Values:  up to SHERD_VALUE_MAX at once; up to SHERD_LARGE_MAX by sherd_put_* and sherd_get_*.
  * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline, but for
  *          the time to clean up, where its comment says so.
@@ -56,8 +61,9 @@ struct sherd_options {
 
 /* Opens a client; does not wait for any server. On success *out is the caller's, for sherd_close.
  * On failure *out is NULL, and `error` (may be NULL) has one line for a human.
- * -ENOENT, -EINVAL, -ENOMEM, -EMFILE. Whether there is such a namespace, operations will tell:
- * NO_NAMESPACE. */
+ * -ENOENT, -EINVAL, -ENOMEM; -EMFILE, -EAGAIN: too few descriptors, or threads, are to be had (if
+ * others take the last ones during this call, libzmq aborts the process). Whether there is such a
+ * namespace, operations will tell: NO_NAMESPACE. */
 SHERD_API int sherd_open(const struct sherd_options *options, struct sherd_client **out,
                          char *error, size_t error_size);
 
@@ -219,8 +225,9 @@ SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, ui
                               uint32_t within_ms, struct sherd_upload **out);
 
 /* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
- * negative errno, is the end of the upload: nothing changed. After sherd_put_commit(): -EINVAL,
- * which ends nothing. An upload that fails takes up to 4 s more to delete what it has sent. */
+ * negative errno, is the end of the upload: nothing changed. But -EDEADLK, and -EINVAL after
+ * sherd_put_commit(), end nothing. An upload that fails takes up to 4 s more to delete what it has
+ * sent. */
 SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
@@ -391,7 +398,9 @@ SHERD_API int sherd_watch_begin(struct sherd_client *c, struct sherd_bytes prefi
 
 /* Waits for the next event, up to timeout_ms and a fifth of a second (-1: as long as it takes);
  * meanwhile the client's other operations move on. Must not be called from `done`. 1: *out is
- * filled; 0: none came; or negative errno: after -ENOMEM it may be called again. */
+ * filled; 0: none came; or negative errno: after -ENOMEM it may be called again. A watch moves only
+ * here: a loop of the caller's own calls this until it gives 0 whenever it would poll, which
+ * sherd_next_timeout_ms() then asks for every 20 ms. */
 SHERD_API int sherd_watch_next(struct sherd_watch *w, int timeout_ms,
                                struct sherd_watch_event *out);
 

@@ -1,0 +1,106 @@
+#include "client/host.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdbool.h>
+#include <stdlib.h>
+#include <unistd.h>
+#include <zmq.h>
+
+enum {
+    /* ZeroMQ takes three mailboxes and two epolls. The rest is for the clients that were opened
+     * just before, and are connecting. */
+    DESCRIPTORS = 5 + 16,
+    THREADS = 2 + 2, /* ZeroMQ's; and one that was joined may count for a moment longer */
+};
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static int cancel_state;    /* of who holds it */
+static unsigned generation; /* changes only while the process has one thread */
+
+static void take_lock(void)
+{
+    pthread_mutex_lock(&lock);
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
+}
+
+void sherd_host_unlock(void)
+{
+    int before = cancel_state;
+
+    pthread_mutex_unlock(&lock);
+    pthread_setcancelstate(before, NULL);
+}
+
+static void begin_child(void)
+{
+    generation++;
+    sherd_host_unlock();
+}
+
+static void heed_forks(void) { pthread_atfork(take_lock, sherd_host_unlock, begin_child); }
+
+void sherd_host_lock(void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    pthread_once(&once, heed_forks);
+    take_lock();
+}
+
+unsigned sherd_host_generation(void) { return generation; }
+
+static bool has_descriptors(int fd)
+{
+    int taken[DESCRIPTORS], count = 0;
+
+    while (count < DESCRIPTORS && (taken[count] = fcntl(fd, F_DUPFD_CLOEXEC, 0)) >= 0)
+        count++;
+    for (int i = 0; i < count; i++)
+        close(taken[i]);
+    return count == DESCRIPTORS;
+}
+
+static void *pass_gate(void *gate)
+{
+    pthread_mutex_lock(gate);
+    pthread_mutex_unlock(gate);
+    return NULL;
+}
+
+static bool has_threads(void)
+{
+    pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER; /* all are to be there at once */
+    pthread_t threads[THREADS];
+    int count = 0;
+
+    pthread_mutex_lock(&gate);
+    while (count < THREADS && pthread_create(&threads[count], NULL, pass_gate, &gate) == 0)
+        count++;
+    pthread_mutex_unlock(&gate);
+    for (int i = 0; i < count; i++)
+        pthread_join(threads[i], NULL);
+    return count == THREADS;
+}
+
+int sherd_host_new_context(int fd, void **out)
+{
+    if (!has_threads()) return -EAGAIN;
+    if (!has_descriptors(fd)) return -EMFILE;
+    *out = zmq_ctx_new();
+    return *out ? 0 : -ENOMEM;
+}
+
+/* glibc keeps freed memory only up to twice the largest block that it has seen freed (mallopt(3),
+ * M_MMAP_THRESHOLD). What it gives back to the kernel has to be faulted in again: that made gets of
+ * 64 KiB five times as slow. */
+void sherd_host_teach_allocator(void)
+{
+#ifndef __SANITIZE_ADDRESS__ /* whose allocator learns nothing, and takes long over it */
+    enum { LARGEST = (32 << 20) - 8192 };   /* that it learns from, with its head */
+    void *volatile block = malloc(LARGEST); /* volatile: else the compiler leaves both out */
+
+    free(block);
+#endif
+}
