@@ -90,14 +90,14 @@ static bool hears_everybody(const struct sherd_background *b)
 }
 
 /* A node that starts alone has only its own clock, but first the others have time to answer. One
- * that is cut off keeps what it knew. */
+ * that is cut off keeps what it knew of them. */
 static void note_clocks(struct sherd_background *b)
 {
     const struct sherd_turn *t = &b->turn;
     int64_t offset_ms = 0;
 
     if (atomic_load(&t->progress->has_clock_offset)) {
-        if (!hears_anybody(b)) return;
+        if (b->heard_ms != 0 && !hears_anybody(b)) return;
     } else if (t->now_ms - b->started_ms < GREETING_MS && !hears_everybody(b)) {
         return;
     }

@@ -18,6 +18,7 @@ cluster_up --nodes 6 --code 4+2 --store lmdb
 start_with_clock 1
 expect 0 sherd status --wait 60
 expect 0 sherd set fruit cherry --ttl 3600
+expect 0 sherd set nut almond --ttl 36000
 expect 0 sherd status --wait 60
 
 echo '== one jumps, and one starts like that'
@@ -35,4 +36,12 @@ node kill 5
 set_clock "$work/clock" 0
 expect 0 sherd get fruit --timeout 30000; prints cherry
 file_says "$cluster/node-1.log" "no longer ahead"
+
+echo '== one that has heard nobody goes by its own clock, also when that is set'
+for other in 0 2 3; do node kill "$other"; done
+set_clock "$work/clock" 7200000
+start_with_clock 1
+status_says '"shard_bytes": *2,' --json
+set_clock "$work/clock" 86400000
+status_says '"shard_bytes": *0,' --json
 echo ok
