@@ -144,11 +144,12 @@ static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
     if (r->kind == SHERD_INSERT) sherd_progress_note_full(s->progress, s->now_ms);
 }
 
-/* Not a marker that is proposed again, or handed on. */
-static bool is_new_loss(const struct sherd_request *r)
+/* Not a marker that is proposed again, or handed on. Nor one that only a node whose clock is behind
+ * takes: it misses the shards of what has expired. */
+static bool is_new_loss(const struct sherd_service *s, const struct sherd_request *r)
 {
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_LOST) &&
-           sherd_ballot_equal(r->ballot, r->version);
+           sherd_ballot_equal(r->ballot, r->version) && !s->skew.is_behind;
 }
 
 static bool is_read_or_write(const struct sherd_request *r)
@@ -266,7 +267,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     note_follow_ups(s, r, &key, &change);
     note_shards(s, r, &answer);
     if (answer.kind == SHERD_NACK) count_nack(s, answer.reason);
-    if (answer.kind == SHERD_ACK && is_new_loss(r)) s->counters.lost_values++;
+    if (answer.kind == SHERD_ACK && is_new_loss(s, r)) s->counters.lost_values++;
     answer.epoch = state->epoch;
     if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > s->budget.copied)
         answer.flags |= SHERD_ANSWER_FRAMED;

@@ -30,6 +30,7 @@ void sherd_service_compare_clocks(struct sherd_service *s)
     if (!s->skew.is_unknown)
         lead_ms =
             (int64_t)s->wall_ms - (int64_t)s->now_ms - atomic_load(&s->progress->clock_offset_ms);
+    s->skew.is_behind = lead_ms < -SHERD_CLOCK_AHEAD_MAX_MS;
     s->skew.lead_ms = lead_ms > SHERD_CLOCK_AHEAD_MAX_MS ? (uint64_t)lead_ms : 0;
     report(&s->skew, s->now_ms);
 }

@@ -1,4 +1,4 @@
-/* What a node does not do while its wall clock is far ahead of the others' (server/skew.c). */
+/* What a node does not do while its wall clock is far from the others' (server/skew.c). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -63,6 +63,27 @@ static void it_refuses_its_own_ballots_as_the_others_do(void **state)
     assert_true(leaves_its_ballot(SHERD_ABORT, 999, false));
 }
 
+static void mark_as_lost(uint64_t age_ms)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
+
+    r.meta = (struct sherd_meta){.flags = SHERD_META_LOST};
+    r.shard.size = 0;
+    serve(r);
+}
+
+static void one_that_is_behind_counts_no_loss(void **state)
+{
+    (void)state;
+    hear_others(-LIMIT_MS);
+    mark_as_lost(2);
+    assert_int_equal(s->counters.lost_values, 1);
+    hear_others(-LIMIT_MS - 1);
+    mark_as_lost(1);
+    assert_int_equal(held().count, 2);
+    assert_int_equal(s->counters.lost_values, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -70,6 +91,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(what_has_expired_stays_until_the_others_agree),
         TEST(it_refuses_its_own_ballots_as_the_others_do),
+        TEST(one_that_is_behind_counts_no_loss),
     };
 
     return cmocka_run_group_tests_name("skew", tests, NULL, NULL);
