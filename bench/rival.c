@@ -231,8 +231,11 @@ int bench_rival_held(const struct bench_rival *r, struct bench_rival_held *out)
     *out = (struct bench_rival_held){0};
     for (unsigned i = 0; i < r->kind->servers; i++) {
         struct bench_link link = {0};
-        if (r->kind->dialect && bench_link_open(r->servers[i].port, 0, &link) == 0)
-            out->used += r->kind->dialect->held(link.in, link.out);
+        int rc = r->kind->dialect ? bench_link_open(r->servers[i].port, 0, &link) : 0;
+        if (rc < 0)
+            return bench_fail(BENCH_ENVIRONMENT, "a server of %s cannot be asked what it holds: %s",
+                              bench_rival_name(r), strerror(-rc));
+        if (r->kind->dialect) out->used += r->kind->dialect->held(link.in, link.out);
         bench_link_close(&link);
         out->resident += bench_resident(r->servers[i].process);
     }
