@@ -338,24 +338,34 @@ static uint64_t usual_wall_ms(const struct cli_health *h)
 
     for (size_t i = 0; i < h->count; i++)
         if (wall_ms_of(&h->nodes[i]) != 0) all[count++] = wall_ms_of(&h->nodes[i]);
-    if (count % 2 == 0) all[count++] = cli_wall_ms();
+    if (count % 2 == 0) all[count++] = h->asked_wall_ms;
     qsort(all, count, sizeof(all[0]), compare_ms);
     return all[count / 2];
+}
+
+/* 0: not more than nodes bear. */
+static int64_t lead_s(uint64_t ms, uint64_t usual_ms)
+{
+    uint64_t off_ms = ms > usual_ms ? ms - usual_ms : usual_ms - ms;
+    int64_t off_s = off_ms > SHERD_CLOCK_AHEAD_MAX_MS ? (int64_t)((off_ms + 500) / 1000) : 0;
+
+    return ms > usual_ms ? off_s : -off_s;
 }
 
 static void judge_clocks(struct cli_health *h)
 {
     uint64_t usual_ms = usual_wall_ms(h);
 
+    h->own_lead_s = lead_s(h->asked_wall_ms, usual_ms);
     for (size_t i = 0; i < h->count; i++) {
         uint64_t ms = wall_ms_of(&h->nodes[i]);
-        uint64_t off_ms = ms > usual_ms ? ms - usual_ms : usual_ms - ms;
+        int64_t lead = lead_s(ms, usual_ms);
 
-        if (ms != 0 && off_ms > SHERD_CLOCK_AHEAD_MAX_MS)
+        if (ms != 0 && lead != 0)
             complain(h,
-                     "node %zu: its clock is %llu s %s the others'; writes need the same time "
-                     "on all",
-                     i, long_of((off_ms + 500) / 1000), ms > usual_ms ? "ahead of" : "behind");
+                     "node %zu: its clock is %lld s %s the others': set it, or stop the node; it "
+                     "refuses writes, and all nodes keep deleted and expired keys",
+                     i, llabs(lead), lead > 0 ? "ahead of" : "behind");
     }
 }
 
@@ -417,7 +427,7 @@ static int ask_all(struct cli_session *s, struct cli_health *h)
 
 int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_health *out)
 {
-    struct cli_health h = {.count = s->conf.node_count};
+    struct cli_health h = {.count = s->conf.node_count, .asked_wall_ms = cli_wall_ms()};
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     int rc;
 

@@ -1,4 +1,5 @@
 /* status.c - healthy or not, and why. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/bar.h"
@@ -148,6 +149,13 @@ static void print_crowded_zones(const struct cli_health *h)
     }
 }
 
+static void print_own_clock(const struct cli_health *h)
+{
+    if (h->own_lead_s == 0) return;
+    printf("warning: this machine's clock is %lld s %s the nodes': its writes are refused\n",
+           llabs(h->own_lead_s), h->own_lead_s > 0 ? "ahead of" : "behind");
+}
+
 static void print_text(const struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
@@ -158,6 +166,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     puts(cli_health_is_good(h) ? "healthy" : "NOT healthy:");
     json_array_foreach(h->problems, i, problem) printf("  %s\n", json_string_value(problem));
     print_crowded_zones(h);
+    print_own_clock(h);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), info->k, info->m,
            s->conf.keeper[0] == '\0' ? "none" : (h->keeper != NULL ? "answers" : "does not answer"),
@@ -260,7 +269,8 @@ const struct cli_command cli_status = {
         "waiting (kept its shards, which alone are too few).\n"
         "Where there are several zones, it warns of one without which keys that have parity could\n"
         "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
-        "conf/sherd.conf says what to do.\n\n"
+        "conf/sherd.conf says what to do. So it does of this machine's clock, if that is more\n"
+        "than a minute off (--json: compare .nodes[].stats.wall_ms).\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

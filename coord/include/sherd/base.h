@@ -28,7 +28,7 @@ struct sherd_bytes {
     X(BAD_ARGUMENT, 2, "an argument is outside its limits")                                 \
     X(FULL, 3, "nothing changed: the nodes have no room left for this value")               \
     X(BAD_VALUE, 3, "nothing changed: the stored value is not a number, or would overflow") \
-    X(CLOCK, 3, "nothing changed: this clock is 60 s off the nodes', or theirs was ahead")  \
+    X(CLOCK, 3, "nothing changed: a clock is 60 s off, or was ahead; see 'sherd status'")   \
     X(NO_MEMORY, 6, "this process has no memory left")                                      \
     X(NO_CLUSTER, 6, "no node of the cluster can be reached")                               \
     X(NO_NAMESPACE, 2, "there is no such namespace")                                        \
