@@ -19,8 +19,7 @@ enum {
     REPLIES_KEPT = 2,
     REPLY_BYTES_KEPT = 1 << 20,
     RARE_REPLY_BYTES_KEPT = 8 << 10,
-    LONG_TURN_BYTES_MAX = 2 << 20,  /* more would make its sync longer, too */
-    LONG_TURN_SYNC_US_MAX = 300000, /* three times that, and the node would be late */
+    LONG_TURN_BYTES_MAX = 2 << 20, /* more would make its sync longer, too */
 };
 
 _Static_assert(SHERD_TURN_MESSAGES_MAX <= SHERD_ROUTER_SEND_HWM / 2, "all may answer one client");
@@ -239,11 +238,13 @@ static void serve_message(struct sherd_service *s, void *socket)
  * few writes in each. So a turn may go on for as long as the last sync took. */
 static bool has_room_in_turn(const struct sherd_service *s, size_t messages)
 {
+    uint64_t bytes = s->bytes_in - s->turn_bytes_in;
+
     if (s->reply_bytes > s->budget.spare) return false;
+    if (bytes >= sherd_turn_limit_bytes(&s->turn_limit)) return false;
     if (messages < SHERD_TURN_MESSAGES) return true;
-    return messages < SHERD_TURN_MESSAGES_MAX && s->sync_us < LONG_TURN_SYNC_US_MAX &&
-           s->bytes_in - s->turn_bytes_in < LONG_TURN_BYTES_MAX &&
-           sherd_clock_now_us() - s->turn_us < s->sync_us;
+    return messages < SHERD_TURN_MESSAGES_MAX && s->sync_us < SHERD_TURN_SYNC_US &&
+           bytes < LONG_TURN_BYTES_MAX && sherd_clock_now_us() - s->turn_us < s->sync_us;
 }
 
 /* Takes what has arrived on one socket, up to the turn's bound. >= 0: how many; negative errno: the
@@ -322,6 +323,7 @@ static int sync_turn(struct sherd_service *s)
 
     s->sync_us = sherd_clock_now_us() - began_us;
     end_replies(s, rc == 0);
+    sherd_turn_limit_note(&s->turn_limit, s->bytes_in - s->turn_bytes_in, s->sync_us);
     if (rc == -ENOTRECOVERABLE) {
         log_error("what the disk has can be trusted no more: this server ends; when it is started "
                   "again it is rebuilt from the others");

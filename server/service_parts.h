@@ -29,6 +29,7 @@
 #include "server/sessions.h"
 #include "server/slice.h"
 #include "server/store.h"
+#include "server/turn_limit.h"
 
 enum {
     SHERD_TURN_MESSAGES = 128,     /* of a turn: bounds the latency of answers, shares one sync */
@@ -226,8 +227,9 @@ struct sherd_service {
     struct sherd_router_message in;
     struct sherd_pending_reply replies[SHERD_TURN_MESSAGES_MAX];
     size_t reply_count;
-    uint64_t turn_us, turn_bytes_in;        /* the time and `bytes_in` when this turn began */
-    uint64_t sync_us;                       /* what the last one's sync took */
+    uint64_t turn_us, turn_bytes_in; /* the time and `bytes_in` when this turn began */
+    uint64_t sync_us;                /* what the last one's sync took */
+    struct sherd_turn_limit turn_limit;
     uint64_t slices_end_us;                 /* for the LISTs of this turn; 0: none came yet */
     size_t reply_bytes;                     /* of those that go through TCP */
     struct sherd_writer_buffer page;        /* scratch of LIST */

@@ -11,40 +11,48 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { MESSAGES = 2000, MESSAGE_US = 10, FRAME_BYTES_MAX = 1 << 13 };
+enum { MESSAGES = 2000, MESSAGE_US = 10, FRAME_BYTES_MAX = 1 << 15 };
 
 static struct row {
     const char *name;
     uint64_t sync_us;
+    uint64_t write_us;    /* more for each message, from the first quarter of them on */
     size_t frame_bytes;   /* beside each request */
-    uint64_t least, most; /* messages in the largest turn */
+    uint64_t least, most; /* messages in the largest turn of the second half */
 } rows[] = {
-    {"a quick sync: as ever",               1000,   0,               128, 128},
-    {"as many as take as long as the sync", 3000,   0,               300, 300},
-    {"... up to a limit",                   100000, 0,               384, 384},
-    {"... and up to 2 MiB",                 100000, FRAME_BYTES_MAX, 250, 256},
-    {"a very slow one may grow with them",  300000, 0,               128, 128},
+    {"a quick sync: as ever",               1000,    0,     0,               128, 128},
+    {"as many as take as long as the sync", 3000,    0,     0,               300, 300},
+    {"... up to a limit",                   100000,  0,     0,               384, 384},
+    {"... and up to 2 MiB",                 100000,  0,     1 << 13,         250, 256},
+    {"a very slow one may grow with them",  300000,  0,     0,               128, 128},
+    {"what the disk writes in 0.3 s",       0,       4000,  FRAME_BYTES_MAX, 72,  76 },
+    {"... or in twice the time of 1 MiB",   0,       40000, FRAME_BYTES_MAX, 62,  66 },
+    {"no fewer where that saves no time",   2000000, 0,     FRAME_BYTES_MAX, 128, 128},
 };
 
 static const struct row *row;
 static struct sherd_service *service;
-static uint64_t syncs, synced, largest;
+static uint64_t syncing_us, synced, largest;
+static atomic_bool stop;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
 uint64_t __wrap_sherd_clock_now_us(void);
 
 uint64_t __wrap_sherd_clock_now_us(void)
 {
-    return 1 + syncs * row->sync_us + (service ? service->messages * MESSAGE_US : 0);
+    return 1 + syncing_us + (service ? service->messages * MESSAGE_US : 0);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 static int count_sync(struct sherd_store *store)
 {
+    uint64_t messages = service->messages - synced;
+
     (void)store;
-    if (service->messages - synced > largest) largest = service->messages - synced;
+    if (synced >= MESSAGES / 2) largest = MAX(largest, messages);
+    syncing_us += row->sync_us + (synced >= MESSAGES / 4 ? messages * row->write_us : 0);
     synced = service->messages;
-    syncs++;
+    stop = synced == MESSAGES;
     return 0;
 }
 
@@ -71,10 +79,10 @@ static void share_syncs(void **state)
     struct sherd_progress progress = {0};
     struct sherd_store_ops ops;
     void *context = zmq_ctx_new(), *dealer = zmq_socket(context, ZMQ_DEALER);
-    const atomic_bool stop = true; /* when all are served */
 
     row = *state;
-    syncs = synced = largest = 0;
+    syncing_us = synced = largest = 0;
+    stop = false;
     assert_int_equal(sherd_service_open(&conf, context, 1, &progress, &service), 0);
     ops = *service->store->ops;
     ops.sync = count_sync;
