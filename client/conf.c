@@ -269,7 +269,8 @@ static int read_text(const char *path, char **text, size_t *size)
     char *buffer = NULL;
 
     if (file == NULL) {
-        rc = errno == ENOMEM || errno == EMFILE ? -errno : -ENOENT;
+        rc = errno == ENOMEM ? -ENOMEM : -ENOENT;
+        if (errno == EMFILE || errno == ENFILE) rc = -EMFILE;
         fail("%s: %s", path, strerror(errno));
         if (fd >= 0) close(fd);
         goto done;

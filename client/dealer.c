@@ -107,8 +107,9 @@ static int try_to_open(struct sherd_dealer *d, void *zmq_context, int epoll, con
     rc = watch(epoll, d->socket, &d->watches[0]);
     if (rc == 0 && !local) rc = open_monitor(d, zmq_context);
     if (rc == 0 && d->monitor) rc = watch(epoll, d->monitor, &d->watches[1]);
-    if (rc < 0 || zmq_connect(d->socket, endpoint) == 0) return rc;
-    return errno == EINTR ? -EINTR : -EINVAL; /* some of ZeroMQ's numbers for that are no errno */
+    if (rc < 0) return rc;
+    if (zmq_connect(d->socket, endpoint) == 0) return 0;
+    return errno == EINTR ? -EINTR : -EINVAL; /* ZeroMQ has numbers of its own for bad endpoints */
 }
 
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,

@@ -68,7 +68,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
     e->feared_bytes = FEARED_BYTES;
     e->self_node = config->self_node;
-    e->generation = sherd_host_generation();
+    e->forks = sherd_host_forks();
     e->now_us = sherd_clock_now_us();
     e->wall_ms = sherd_clock_wall_ms_now();
     e->peers.handlers = &sherd_engine_handlers;
@@ -278,7 +278,7 @@ static int poll_until(struct sherd_engine *e, int timeout_ms)
 
 bool sherd_engine_is_inherited(const struct sherd_engine *e)
 {
-    return e->generation != sherd_host_generation();
+    return e->forks != sherd_host_forks();
 }
 
 int sherd_engine_check_poll(const struct sherd_engine *e)

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -12,12 +13,13 @@ enum {
     /* ZeroMQ takes three mailboxes and two epolls. The rest is for the clients that were opened
      * just before, and are connecting. */
     DESCRIPTORS = 5 + 16,
-    THREADS = 2 + 2, /* ZeroMQ's; and one that was joined may count for a moment longer */
+    /* ZeroMQ's two, and two spare: a joined thread counts against the limit a moment longer. */
+    THREADS = 2 + 2,
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static int cancel_state;    /* of who holds it */
-static unsigned generation; /* changes only while the process has one thread */
+static int cancel_state; /* of who holds it */
+static unsigned forks;   /* changes only while the process has one thread */
 
 static void take_lock(void)
 {
@@ -35,7 +37,7 @@ void sherd_host_unlock(void)
 
 static void begin_child(void)
 {
-    generation++;
+    forks++;
     sherd_host_unlock();
 }
 
@@ -49,7 +51,7 @@ void sherd_host_lock(void)
     take_lock();
 }
 
-unsigned sherd_host_generation(void) { return generation; }
+unsigned sherd_host_forks(void) { return forks; }
 
 static bool has_descriptors(int fd)
 {
@@ -73,12 +75,16 @@ static bool has_threads(void)
 {
     pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER; /* all are to be there at once */
     pthread_t threads[THREADS];
+    sigset_t all, before; /* no handler of the caller's is to run in them */
     int count = 0;
 
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
     pthread_mutex_lock(&gate);
     while (count < THREADS && pthread_create(&threads[count], NULL, pass_gate, &gate) == 0)
         count++;
     pthread_mutex_unlock(&gate);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
     for (int i = 0; i < count; i++)
         pthread_join(threads[i], NULL);
     return count == THREADS;

@@ -4,16 +4,17 @@
 #define SHERD_CLIENT_HOST_H
 
 /* One thread at a time opens a client: what it has found to be free must still be when ZeroMQ takes
- * it. A fork() waits for that, so that the child can open one too; and so does pthread_cancel(). */
+ * it. A fork() waits for that, so that the child can open one too. Cancellation is put off until
+ * the unlock. */
 void sherd_host_lock(void);
 void sherd_host_unlock(void);
 
 /* Another number in each child that is forked after the first sherd_host_lock(). */
-unsigned sherd_host_generation(void);
+unsigned sherd_host_forks(void);
 
-/* A context for dealers; `fd` is any open descriptor. 0, -ENOMEM; -EMFILE, -EAGAIN: too few
- * descriptors, or threads, are to be had, over which libzmq would abort the process (and still
- * does, if others take them just now). */
+/* A context for dealers, under the lock; `fd` is any open descriptor. 0, -ENOMEM; -EMFILE, -EAGAIN:
+ * too few descriptors, or threads, are to be had, over which libzmq would abort the process (and
+ * still does, if others take them just now). */
 int sherd_host_new_context(int fd, void **out);
 
 /* Makes glibc keep freed memory for the next value. Thresholds that the process has set stay. */

@@ -69,6 +69,7 @@ static void test_few_descriptors(void **state)
     for (rlim_t left = 0; rc == -EMFILE && left < 64; left++)
         rc = open_with_descriptors(&eight, left);
     assert_int_equal(rc, 0);
+    /* None for the file: that is not -ENOENT. */
     assert_int_equal(open_with_descriptors(&(struct sherd_options){.conf = "/"}, 0), -EMFILE);
 }
 
@@ -165,6 +166,7 @@ static void test_a_watch_wakes_the_loop(void **state)
     greet_all(f);
     while (sherd_next_timeout_ms(f->client) != -1 && sherd_clock_now_us() < end_us)
         sherd_poll(f->client, SHERD_POLL_MS);
+    assert_int_equal(sherd_next_timeout_ms(f->client), -1);
     assert_int_equal(sherd_watch_begin(f->client, TEXT(""), &watch, &outcome), 0);
     assert_int_equal(outcome, SHERD_OK);
     assert_int_equal(sherd_next_timeout_ms(f->client), 20);

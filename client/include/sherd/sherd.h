@@ -4,10 +4,12 @@
  *          but ZeroMQ's own, no signal handlers, no output. Caller-driven: operations move only
  *          inside sherd_poll() and the synchronous calls. A signal may make sherd_poll()
  *          return early, but no other call.
- * Forks:   in a child, what would poll returns -EPERM and sherd_close() does nothing. It may open a
- *          client of its own; for sure only if no other thread of the parent was using one.
- * Costs:   two threads, and 6 descriptors and 4 for each node: 33 clients of six nodes use up the
- *          usual limit of 1024. Descriptors 0 to 2 must be open, if anything is written to them.
+ * Forks:   in a child, calls that would poll the parent's client return -EPERM, and sherd_close()
+ *          does nothing. The child may open its own, safely only if no other thread was in the
+ *          library at the fork.
+ * Costs:   two threads (sherd_open() briefly starts four, to see that it can), and 6 descriptors
+ *          plus 4 for each node: some 30 clients of six nodes use up the usual limit of 1024. Keep
+ *          descriptors 0 to 2 open: else ZeroMQ may get one, and the program's output with it.
  * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini). After
  *          sherd_open() glibc takes all blocks below 32 MiB from the heap, the program's too, and
  *          may keep them when they are freed; unless the process has set thresholds (mallopt).
@@ -225,9 +227,9 @@ SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, ui
                               uint32_t within_ms, struct sherd_upload **out);
 
 /* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
- * negative errno, is the end of the upload: nothing changed. But -EDEADLK, and -EINVAL after
- * sherd_put_commit(), end nothing. An upload that fails takes up to 4 s more to delete what it has
- * sent. */
+ * negative errno, is the end of the upload: nothing changed. Exceptions, which leave it as it
+ * was: -EDEADLK, -EPERM, and -EINVAL after sherd_put_commit(). An upload that fails takes up to 4 s
+ * more to delete what it has sent. */
 SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
@@ -399,8 +401,8 @@ SHERD_API int sherd_watch_begin(struct sherd_client *c, struct sherd_bytes prefi
 /* Waits for the next event, up to timeout_ms and a fifth of a second (-1: as long as it takes);
  * meanwhile the client's other operations move on. Must not be called from `done`. 1: *out is
  * filled; 0: none came; or negative errno: after -ENOMEM it may be called again. A watch moves only
- * here: a loop of the caller's own calls this until it gives 0 whenever it would poll, which
- * sherd_next_timeout_ms() then asks for every 20 ms. */
+ * in this call. In a loop of your own, call it with timeout 0 until it returns 0, each time you
+ * wake; while a watch is open, sherd_next_timeout_ms() is at most 20. */
 SHERD_API int sherd_watch_next(struct sherd_watch *w, int timeout_ms,
                                struct sherd_watch_event *out);
 
