@@ -234,17 +234,17 @@ static void serve_message(struct sherd_service *s, void *socket)
     if (!is_local) s->reply_bytes += sherd_router_reply_bytes(&pending->reply);
 }
 
+static uint64_t turn_bytes(const struct sherd_service *s) { return s->bytes_in - s->turn_bytes_in; }
+
 /* With a slow disk, so many messages a sync would be all that a node can do for clients which send
  * few writes in each. So a turn may go on for as long as the last sync took. */
 static bool has_room_in_turn(const struct sherd_service *s, size_t messages)
 {
-    uint64_t bytes = s->bytes_in - s->turn_bytes_in;
-
     if (s->reply_bytes > s->budget.spare) return false;
-    if (bytes >= sherd_turn_limit_bytes(&s->turn_limit)) return false;
+    if (turn_bytes(s) >= sherd_turn_limit_bytes(&s->turn_limit)) return false;
     if (messages < SHERD_TURN_MESSAGES) return true;
-    return messages < SHERD_TURN_MESSAGES_MAX && s->sync_us < SHERD_TURN_SYNC_US &&
-           bytes < LONG_TURN_BYTES_MAX && sherd_clock_now_us() - s->turn_us < s->sync_us;
+    return messages < SHERD_TURN_MESSAGES_MAX && s->sync_us < SHERD_TURN_SYNC_US_MAX &&
+           turn_bytes(s) < LONG_TURN_BYTES_MAX && sherd_clock_now_us() - s->turn_us < s->sync_us;
 }
 
 /* Takes what has arrived on one socket, up to the turn's bound. >= 0: how many; negative errno: the
@@ -323,7 +323,7 @@ static int sync_turn(struct sherd_service *s)
 
     s->sync_us = sherd_clock_now_us() - began_us;
     end_replies(s, rc == 0);
-    sherd_turn_limit_note(&s->turn_limit, s->bytes_in - s->turn_bytes_in, s->sync_us);
+    sherd_turn_limit_note(&s->turn_limit, turn_bytes(s), s->sync_us);
     if (rc == -ENOTRECOVERABLE) {
         log_error("what the disk has can be trusted no more: this server ends; when it is started "
                   "again it is rebuilt from the others");

@@ -3,7 +3,8 @@
  * A node says nothing while it syncs. One that took all that waits would, on a disk that is behind,
  * be silent for seconds: its clients would take it for late, give up, and write again. So the limit
  * follows the disk's rate. But a sync that is slow whatever it writes is not made quicker by taking
- * less: twice the time of the smallest turn's is always allowed. */
+ * less: twice the time of the smallest turn's is always allowed. Only what comes over TCP is
+ * counted; the node's own repairs make syncs longer, and so the limit lower. */
 #ifndef SHERD_SERVER_TURN_LIMIT_H
 #define SHERD_SERVER_TURN_LIMIT_H
 
@@ -12,13 +13,13 @@
 
 enum {
     SHERD_TURN_BYTES_MIN = 1 << 20,
-    SHERD_TURN_SYNC_US = 300000, /* three times that, and the node would be late */
+    SHERD_TURN_SYNC_US_MAX = 300000, /* three times that, and the node would be late */
 };
 
 /* Zero it before first use. */
 struct sherd_turn_limit {
     uint64_t bytes;
-    uint64_t least_us; /* what a sync of SHERD_TURN_BYTES_MIN takes, as far as is known */
+    uint64_t smallest_sync_us; /* what a sync of SHERD_TURN_BYTES_MIN takes, as far as is known */
 };
 
 static inline uint64_t sherd_turn_limit_bytes(const struct sherd_turn_limit *l)
@@ -33,11 +34,13 @@ static inline void sherd_turn_limit_note(struct sherd_turn_limit *l, uint64_t by
     uint64_t allowed_us;
 
     if (bytes < SHERD_TURN_BYTES_MIN) return;
-    if (l->bytes <= SHERD_TURN_BYTES_MIN || sync_us < l->least_us) l->least_us = sync_us;
-    allowed_us = MAX(SHERD_TURN_SYNC_US, 2 * l->least_us);
+    /* At the minimum it is measured anew: the disk may have become slower. */
+    if (l->bytes <= SHERD_TURN_BYTES_MIN || sync_us < l->smallest_sync_us)
+        l->smallest_sync_us = sync_us;
+    allowed_us = MAX(SHERD_TURN_SYNC_US_MAX, 2 * l->smallest_sync_us);
     if (sync_us > allowed_us)
         l->bytes = bytes * allowed_us / sync_us;
-    else
+    else /* at most twofold */
         l->bytes = MAX(l->bytes, MIN(2 * bytes, bytes * allowed_us / (sync_us + 1)));
 }
 

@@ -52,7 +52,7 @@ static int count_sync(struct sherd_store *store)
     if (synced >= MESSAGES / 2) largest = MAX(largest, messages);
     syncing_us += row->sync_us + (synced >= MESSAGES / 4 ? messages * row->write_us : 0);
     synced = service->messages;
-    stop = synced == MESSAGES;
+    stop = synced >= MESSAGES || messages == 0; /* all were there from the start */
     return 0;
 }
 
@@ -102,9 +102,34 @@ static void share_syncs(void **state)
     zmq_ctx_term(context);
 }
 
+static void the_limit_follows_the_disk(void **state)
+{
+    static const struct {
+        uint64_t mib, sync_ms, limit_mib;
+    } turns[] = {
+        {1,  1,    2 }, /* at most twofold */
+        {16, 1,    32},
+        {2,  1,    32}, /* few clients */
+        {0,  9000, 32}, /* says nothing of the rate */
+        {32, 2400, 4 },
+        {4,  9000, 1 }, /* it hangs */
+        {1,  9000, 1 },
+        {2,  1,    4 }, /* and is back */
+        {4,  600,  2 },
+    };
+    struct sherd_turn_limit limit = {0};
+
+    (void)state;
+    for (size_t i = 0; i < LEN(turns); i++) {
+        sherd_turn_limit_note(&limit, turns[i].mib << 20, turns[i].sync_ms * 1000);
+        assert_int_equal(sherd_turn_limit_bytes(&limit) >> 20, turns[i].limit_mib);
+    }
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows)];
+    struct CMUnitTest tests[LEN(rows) + 1] = {[LEN(rows)] =
+                                                  cmocka_unit_test(the_limit_follows_the_disk)};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){
