@@ -144,8 +144,8 @@ static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
     if (r->kind == SHERD_INSERT) sherd_progress_note_full(s->progress, s->now_ms);
 }
 
-/* Not a marker that is proposed again, or handed on. Nor one that only a node whose clock is behind
- * takes: it misses the shards of what has expired. */
+/* Not a marker that is proposed again, or handed on. Nor on a node whose clock is behind: it
+ * takes values for lost that the others have freed as expired. */
 static bool is_new_loss(const struct sherd_service *s, const struct sherd_request *r)
 {
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_LOST) &&

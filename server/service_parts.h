@@ -171,8 +171,8 @@ struct sherd_service_socket {
 /* This node's wall clock beside the others', as of this turn. */
 struct sherd_skew {
     bool is_unknown;    /* they have not told theirs yet */
-    bool is_behind;     /* by more than nodes bear of each other */
-    uint64_t lead_ms;   /* 0: not more than that */
+    bool is_behind;     /* by more than SHERD_CLOCK_AHEAD_MAX_MS */
+    uint64_t lead_ms;   /* 0 if within that, or behind */
     uint64_t agreed_ms; /* monotonic: when that was 0 last */
     bool is_reported;   /* in the log, since then */
 };

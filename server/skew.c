@@ -1,6 +1,6 @@
-/* skew.c - whether this node's wall clock is far ahead of the others'. What has expired by it, or
- * is old enough to be forgotten, then need not be; and a ballot that was drawn by it would be in
- * the way long after it has been set right (PROTOCOL 8). */
+/* skew.c - whether this node's wall clock is far from the others'. If it is ahead, what has expired
+ * by it, or is old enough to be forgotten, then need not be; and a ballot that was drawn by it
+ * would be in the way long after it has been set right (PROTOCOL 8). */
 #include <inttypes.h>
 
 #include "client/log.h"

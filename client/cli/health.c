@@ -343,7 +343,7 @@ static uint64_t usual_wall_ms(const struct cli_health *h)
     return all[count / 2];
 }
 
-/* 0: not more than nodes bear. */
+/* Negative: behind. 0 if within SHERD_CLOCK_AHEAD_MAX_MS. */
 static int64_t lead_s(uint64_t ms, uint64_t usual_ms)
 {
     uint64_t off_ms = ms > usual_ms ? ms - usual_ms : usual_ms - ms;

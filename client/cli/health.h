@@ -45,7 +45,7 @@ struct cli_health {
     uint64_t lost_values;   /* of the node that counts most: each is counted by several */
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
     uint64_t asked_wall_ms; /* this machine's clock when the nodes were asked */
-    int64_t own_lead_s;     /* of that over theirs; 0: not more than they bear */
+    int64_t own_lead_s;     /* of that over theirs; negative: behind; 0: within a minute */
     bool is_otherwise_good; /* no problem, or only overdue writes */
 };
 

@@ -152,7 +152,7 @@ static void print_crowded_zones(const struct cli_health *h)
 static void print_own_clock(const struct cli_health *h)
 {
     if (h->own_lead_s == 0) return;
-    printf("warning: this machine's clock is %lld s %s the nodes': its writes are refused\n",
+    printf("warning: this machine's clock is %lld s %s the nodes': its writes may be refused\n",
            llabs(h->own_lead_s), h->own_lead_s > 0 ? "ahead of" : "behind");
 }
 
@@ -269,8 +269,8 @@ const struct cli_command cli_status = {
         "waiting (kept its shards, which alone are too few).\n"
         "Where there are several zones, it warns of one without which keys that have parity could\n"
         "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
-        "conf/sherd.conf says what to do. So it does of this machine's clock, if that is more\n"
-        "than a minute off (--json: compare .nodes[].stats.wall_ms).\n\n"
+        "conf/sherd.conf says what to do. It also warns if this machine's clock is more than a\n"
+        "minute off (--json: compare .nodes[].stats.wall_ms).\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

@@ -1,5 +1,6 @@
 #!/bin/sh
 # ahead.sh: servers whose clocks are a day ahead of the others' free nothing by them, and are named.
+# One that is alone goes by its own.
 # shellcheck disable=SC2154 # work and cluster are lib.sh's
 set -u
 # shellcheck source=tests/cluster/lib.sh
@@ -43,7 +44,7 @@ echo '== one that has heard nobody goes by its own clock, also when that is set'
 for other in 0 2 3; do node kill "$other"; done
 set_clock "$work/clock" 7200000
 start_with_clock 1
-status_says '"shard_bytes": *2,' --json
+status_says '"shard_bytes": *2,' --json # fruit has expired; this is its quarter of the almond
 set_clock "$work/clock" 86400000
 status_says '"shard_bytes": *0,' --json
 status_says "this machine's clock is 86[0-9]* s behind"
