@@ -15,7 +15,9 @@ enum { SEEDS_MAX = SHERD_NODES_MAX };
 
 static int fail(char *error, size_t error_size, int rc, const char *what)
 {
-    if (error && error_size > 0) snprintf(error, error_size, "%s: %s", what, strerror(-rc));
+    const char *why = rc == -EAGAIN ? "no thread can be started for its client" : strerror(-rc);
+
+    if (error && error_size > 0) snprintf(error, error_size, "%s: %s", what, why);
     return rc;
 }
 

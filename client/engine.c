@@ -5,10 +5,10 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "client/clock.h"
 #include "client/engine_parts.h"
-#include "client/host.h"
 #include "client/test_hooks.h"
 
 enum {
@@ -68,7 +68,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
     e->feared_bytes = FEARED_BYTES;
     e->self_node = config->self_node;
-    e->forks = sherd_host_forks();
+    e->opener = getpid();
     e->now_us = sherd_clock_now_us();
     e->wall_ms = sherd_clock_wall_ms_now();
     e->peers.handlers = &sherd_engine_handlers;
@@ -276,10 +276,7 @@ static int poll_until(struct sherd_engine *e, int timeout_ms)
     return e->finished;
 }
 
-bool sherd_engine_is_inherited(const struct sherd_engine *e)
-{
-    return e->forks != sherd_host_forks();
-}
+bool sherd_engine_is_inherited(const struct sherd_engine *e) { return e->opener != getpid(); }
 
 int sherd_engine_check_poll(const struct sherd_engine *e)
 {

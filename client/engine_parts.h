@@ -161,7 +161,7 @@ struct sherd_engine {
     sherd_push_handler *push;
     void *push_context;
 
-    unsigned forks; /* sherd_host_forks() when it was opened */
+    pid_t opener;
     bool is_polling;
     int finished;      /* operations, in this poll */
     bool happened;     /* something that a poll should return for */

@@ -19,9 +19,8 @@ enum {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int cancel_state; /* of who holds it */
-static unsigned forks;   /* changes only while the process has one thread */
 
-static void take_lock(void)
+void sherd_host_lock(void)
 {
     pthread_mutex_lock(&lock);
     pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
@@ -34,24 +33,6 @@ void sherd_host_unlock(void)
     pthread_mutex_unlock(&lock);
     pthread_setcancelstate(before, NULL);
 }
-
-static void begin_child(void)
-{
-    forks++;
-    sherd_host_unlock();
-}
-
-static void heed_forks(void) { pthread_atfork(take_lock, sherd_host_unlock, begin_child); }
-
-void sherd_host_lock(void)
-{
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-
-    pthread_once(&once, heed_forks);
-    take_lock();
-}
-
-unsigned sherd_host_forks(void) { return forks; }
 
 static bool has_descriptors(int fd)
 {

@@ -1,16 +1,12 @@
-/* host.h - the process in which the library is a guest: its descriptors, threads, forks and heap.
- */
+/* host.h - the process in which the library is a guest: its descriptors, threads and heap. */
 #ifndef SHERD_CLIENT_HOST_H
 #define SHERD_CLIENT_HOST_H
 
 /* One thread at a time opens a client: what it has found to be free must still be when ZeroMQ takes
- * it. A fork() waits for that, so that the child can open one too. Cancellation is put off until
- * the unlock. */
+ * it. Cancellation is put off until the unlock. No pthread_atfork(): its handlers would deadlock
+ * with those of a program that opens clients in them, or under a lock that they take. */
 void sherd_host_lock(void);
 void sherd_host_unlock(void);
-
-/* Another number in each child that is forked after the first sherd_host_lock(). */
-unsigned sherd_host_forks(void);
 
 /* A context for dealers, under the lock; `fd` is any open descriptor. 0, -ENOMEM; -EMFILE, -EAGAIN:
  * too few descriptors, or threads, are to be had, over which libzmq would abort the process (and

@@ -14,7 +14,6 @@
 
 #include <cmocka.h>
 
-#include "client/host.h"
 #include "tests/support/client_fixture.h"
 
 enum { OPENERS = 4, OPENS = 10, YIELDS = 20, DEADLINE_S = 20 };
@@ -119,7 +118,7 @@ static void *open_cancelled(void *client)
     return NULL;
 }
 
-/* Else nobody could ever open one again, or fork. */
+/* Else nobody could ever open one again. */
 static void test_opening_is_not_cancelled(void **state)
 {
     struct sherd_client *client = NULL;
@@ -148,7 +147,6 @@ static void test_a_child_cannot_harm_the_client(void **state)
         alarm(DEADLINE_S);
         rc = sherd_poll(f->client, 0);
         sherd_close(f->client);
-        sherd_host_lock(); /* as for a client of its own */
         _exit(rc == -EPERM ? 0 : 1);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
