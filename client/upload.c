@@ -184,9 +184,9 @@ static int fill(struct sending *s, struct sherd_bytes *more)
 
 int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more, enum sherd_outcome *outcome)
 {
-    int rc = u->is_closed ? -EINVAL : sherd_engine_check_poll(u->client->engine);
+    int rc = 0;
 
-    if (rc < 0) return rc;
+    if (u->is_closed) return -EINVAL;
     if (more.size > SHERD_LARGE_MAX - u->size) u->outcome = SHERD_TOO_BIG;
     if (u->outcome == SHERD_OK) u->size += more.size;
     while (more.size > 0 && u->outcome == SHERD_OK && rc == 0) {

@@ -182,19 +182,17 @@ static void test_seeds_of_other_kinds(void **state)
         assert_int_equal(open_and_close(&(struct sherd_options){.seeds = seeds[i]}), -EINVAL);
 }
 
-static void upload_in_done(struct sherd_op *op)
+static void commit_in_done(struct sherd_op *op)
 {
-    enum sherd_outcome outcome;
     struct sherd_op result;
 
-    op->delta = sherd_put_write(op->context, TEXT("never"), &outcome) == -EDEADLK &&
-                sherd_put_commit(op->context, &result) == -EDEADLK;
+    op->delta = sherd_put_commit(op->context, &result) == -EDEADLK;
 }
 
-static void test_an_upload_bears_calls_from_done(void **state)
+static void test_an_upload_bears_a_commit_from_done(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_op op = {.kind = SHERD_OP_LOOK, .key = TEXT("k"), .done = upload_in_done};
+    struct sherd_op op = {.kind = SHERD_OP_LOOK, .key = TEXT("k"), .done = commit_in_done};
     struct sherd_upload *upload = NULL;
     enum sherd_outcome outcome;
 
@@ -217,7 +215,7 @@ int main(void)
         cmocka_unit_test(test_seeds_of_other_kinds),
         ON_CLUSTER(test_a_child_cannot_harm_the_client),
         ON_CLUSTER(test_a_watch_wakes_the_loop),
-        ON_CLUSTER(test_an_upload_bears_calls_from_done),
+        ON_CLUSTER(test_an_upload_bears_a_commit_from_done),
         cmocka_unit_test(test_opening_is_not_cancelled), /* if it fails, what follows hangs */
     };
 

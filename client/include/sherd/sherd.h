@@ -227,9 +227,9 @@ SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, ui
                               uint32_t within_ms, struct sherd_upload **out);
 
 /* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
- * negative errno, is the end of the upload: nothing changed. Exceptions, which leave it as it
- * was: -EDEADLK, -EPERM, and -EINVAL after sherd_put_commit(). An upload that fails takes up to 4 s
- * more to delete what it has sent. */
+ * negative errno, is the end of the upload: nothing changed. So is -EDEADLK. After
+ * sherd_put_commit(): -EINVAL, which ends nothing. An upload that fails takes up to 4 s more to
+ * delete what it has sent. */
 SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
