@@ -111,11 +111,16 @@ static void the_limit_follows_the_disk(void **state)
         {16, 1,    32},
         {2,  1,    32}, /* few clients */
         {0,  9000, 32}, /* says nothing of the rate */
-        {32, 2400, 4 },
+        {32, 2400, 1 }, /* is it the bytes? */
+        {1,  75,   4 }, /* it is */
         {4,  9000, 1 }, /* it hangs */
         {1,  9000, 1 },
         {2,  1,    4 }, /* and is back */
-        {4,  600,  2 },
+        {4,  300,  4 }, /* every sync takes that long */
+        {4,  300,  4 },
+        {4,  300,  1 },
+        {1,  300,  4 },
+        {4,  300,  7 },
     };
     struct sherd_turn_limit limit = {0};
 
