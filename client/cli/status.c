@@ -152,7 +152,8 @@ static void print_crowded_zones(const struct cli_health *h)
 static void print_own_clock(const struct cli_health *h)
 {
     if (h->own_lead_s == 0) return;
-    printf("warning: this machine's clock is %lld s %s the nodes': its writes may be refused\n",
+    printf("warning: this machine's clock is %lld s %s that of the nodes that answer: its writes "
+           "may be refused\n",
            llabs(h->own_lead_s), h->own_lead_s > 0 ? "ahead of" : "behind");
 }
 
