@@ -1,11 +1,11 @@
 #include "client/host.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 #include <zmq.h>
 
@@ -34,11 +34,11 @@ void sherd_host_unlock(void)
     pthread_setcancelstate(before, NULL);
 }
 
-static bool has_descriptors(int fd)
+static bool has_descriptors(void)
 {
     int taken[DESCRIPTORS], count = 0;
 
-    while (count < DESCRIPTORS && (taken[count] = fcntl(fd, F_DUPFD_CLOEXEC, 0)) >= 0)
+    while (count < DESCRIPTORS && (taken[count] = eventfd(0, EFD_CLOEXEC)) >= 0)
         count++;
     for (int i = 0; i < count; i++)
         close(taken[i]);
@@ -71,10 +71,10 @@ static bool has_threads(void)
     return count == THREADS;
 }
 
-int sherd_host_new_context(int fd, void **out)
+int sherd_host_new_context(void **out)
 {
     if (!has_threads()) return -EAGAIN;
-    if (!has_descriptors(fd)) return -EMFILE;
+    if (!has_descriptors()) return -EMFILE;
     *out = zmq_ctx_new();
     return *out ? 0 : -ENOMEM;
 }

@@ -8,10 +8,10 @@
 void sherd_host_lock(void);
 void sherd_host_unlock(void);
 
-/* A context for dealers, under the lock; `fd` is any open descriptor. 0, -ENOMEM; -EMFILE, -EAGAIN:
+/* A context for dealers, under the lock. 0, -ENOMEM; -EMFILE, -EAGAIN:
  * too few descriptors, or threads, are to be had, over which libzmq would abort the process (and
  * still does, if others take them just now). */
-int sherd_host_new_context(int fd, void **out);
+int sherd_host_new_context(void **out);
 
 /* Makes glibc keep freed memory for the next value. Thresholds that the process has set stay. */
 void sherd_host_teach_allocator(void);

@@ -576,7 +576,7 @@ int sherd_peers_init(struct sherd_peers *ps, void *zmq_context)
     ps->zmq_context = zmq_context;
     ps->epoll = epoll_create1(EPOLL_CLOEXEC);
     if (ps->epoll < 0) return -errno;
-    return zmq_context ? 0 : sherd_host_new_context(ps->epoll, &ps->zmq_context);
+    return zmq_context ? 0 : sherd_host_new_context(&ps->zmq_context);
 }
 
 void sherd_peers_fini(struct sherd_peers *ps)
