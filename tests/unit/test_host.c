@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <zmq.h>
 
 #include "tests/support/client_fixture.h"
 
@@ -101,12 +102,16 @@ static void test_one_opens_at_a_time(void **state)
 {
     pthread_t threads[OPENERS];
     atomic_uint failures = 0;
+    /* Else libpgm, which libzmq sets up with the first context and ends with the last, has races
+     * of its own. Nothing here uses it. */
+    void *first = zmq_ctx_new();
 
     (void)state;
     for (size_t i = 0; i < LEN(threads); i++)
         assert_int_equal(pthread_create(&threads[i], NULL, open_often, &failures), 0);
     for (size_t i = 0; i < LEN(threads); i++)
         pthread_join(threads[i], NULL);
+    zmq_ctx_term(first);
     assert_int_equal(failures, 0);
     assert_int_equal(overlaps, 0);
 }
