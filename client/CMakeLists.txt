@@ -18,6 +18,7 @@ add_library(sherd_client_objects OBJECT
   frame.c
   host.c
   listing.c
+  lookup.c
   maps.c
   namespaces.c
   nodes.c
@@ -89,6 +90,7 @@ endfunction()
 set(map ${CMAKE_CURRENT_SOURCE_DIR}/sherd.map)
 sherd_public_library(sherd SHARED)
 target_link_options(sherd PRIVATE -Wl,--version-script=${map} -Wl,--no-undefined-version)
+target_link_options(sherd PRIVATE -Wl,-z,nodelete) # a thread of lookup.c may outlive its client
 if(NOT SHERD_SANITIZE) # their runtime is in the executable
   target_link_options(sherd PRIVATE -Wl,-z,defs)
 endif()

@@ -1,13 +1,16 @@
 #include "client/dealer.h"
 
 #include <bsd/stdlib.h>
+#include <bsd/string.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 #include <zmq.h>
 
+#include "client/lookup.h"
 #include "client/tcp.h"
 #include "client/transport.h"
 #include "coord/limits.h"
@@ -30,19 +33,17 @@ static int descriptor_of(void *socket)
     return zmq_getsockopt(socket, ZMQ_FD, &fd, &size) < 0 ? -errno : fd;
 }
 
-static int watch(int epoll, void *socket, struct sherd_watch *w)
+/* `fd` may be the error of the call that was to give it. */
+static int watch(int epoll, int fd, struct sherd_watch *w)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = w};
-    int fd = descriptor_of(socket);
 
     if (fd < 0) return fd;
     return epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event) < 0 ? -errno : 0;
 }
 
-static void unwatch(int epoll, void *socket)
+static void unwatch(int epoll, int fd)
 {
-    int fd = descriptor_of(socket);
-
     if (fd >= 0) epoll_ctl(epoll, EPOLL_CTL_DEL, fd, NULL);
 }
 
@@ -92,24 +93,55 @@ static int open_monitor(struct sherd_dealer *d, void *context)
     return zmq_connect(d->monitor, address) < 0 ? -errno : 0;
 }
 
+static void end_lookup(struct sherd_dealer *d)
+{
+    if (!d->is_looking_up) return;
+    unwatch(d->epoll, d->lookup);
+    close(d->lookup);
+    d->is_looking_up = false;
+}
+
+static bool begin_lookup(struct sherd_dealer *d)
+{
+    d->lookup = sherd_lookup_begin(d->endpoint);
+    d->is_looking_up = d->lookup >= 0;
+    if (watch(d->epoll, d->lookup, &d->watches[1]) < 0) end_lookup(d);
+    return d->is_looking_up;
+}
+
+/* 0, or negative errno of ZeroMQ. A look-up that lacks a thread or a descriptor is a lost attempt,
+ * and no error: those of the other nodes will give theirs back. */
+static int begin_attempt(struct sherd_dealer *d)
+{
+    if (sherd_lookup_is_name(d->endpoint)) {
+        d->is_lost = !begin_lookup(d);
+        return 0;
+    }
+    strlcpy(d->address, d->endpoint, sizeof(d->address));
+    d->is_lost = zmq_connect(d->socket, d->address) < 0;
+    return d->is_lost ? -errno : 0;
+}
+
 static int try_to_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
                        void *owner)
 {
     bool local = strncmp(endpoint, "inproc://", strlen("inproc://")) == 0;
     int rc;
 
+    d->epoll = epoll;
     d->endpoint = endpoint;
     d->is_connected = local;
     d->watches[0] = (struct sherd_watch){owner, false};
     d->watches[1] = (struct sherd_watch){owner, true};
     d->socket = open_socket(zmq_context, endpoint);
     if (!d->socket) return -errno;
-    rc = watch(epoll, d->socket, &d->watches[0]);
+    rc = watch(epoll, descriptor_of(d->socket), &d->watches[0]);
     if (rc == 0 && !local) rc = open_monitor(d, zmq_context);
-    if (rc == 0 && d->monitor) rc = watch(epoll, d->monitor, &d->watches[1]);
+    if (rc == 0 && d->monitor) rc = watch(epoll, descriptor_of(d->monitor), &d->watches[1]);
     if (rc < 0) return rc;
-    if (zmq_connect(d->socket, endpoint) == 0) return 0;
-    return errno == EINTR ? -EINTR : -EINVAL; /* ZeroMQ has numbers of its own for bad endpoints */
+    rc = begin_attempt(d);
+    return rc == 0 || rc == -EINTR ? rc
+                                   : -EINVAL; /* ZeroMQ has its own numbers for bad endpoints */
 }
 
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
@@ -119,30 +151,46 @@ int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, cons
 
     /* To bind and to connect look for what the IO thread has to say: a signal interrupts that. */
     while ((rc = try_to_open(d, zmq_context, epoll, endpoint, owner)) == -EINTR)
-        sherd_dealer_close(d, epoll);
+        sherd_dealer_close(d);
     return rc;
 }
 
-void sherd_dealer_close(struct sherd_dealer *d, int epoll)
+void sherd_dealer_close(struct sherd_dealer *d)
 {
+    end_lookup(d);
     if (d->monitor) {
-        unwatch(epoll, d->monitor);
+        unwatch(d->epoll, descriptor_of(d->monitor));
         zmq_socket_monitor(d->socket, NULL, 0);
         zmq_close(d->monitor);
     }
     if (d->socket) {
         /* Else it would also wait for a node that has stopped before its handshake. */
         if (d->is_connected) zmq_setsockopt(d->socket, ZMQ_LINGER, &(int){LINGER_MS}, sizeof(int));
-        unwatch(epoll, d->socket);
+        unwatch(d->epoll, descriptor_of(d->socket));
         zmq_close(d->socket);
     }
     *d = (struct sherd_dealer){0};
+}
+
+static enum sherd_dealer_news take_lookup(struct sherd_dealer *d)
+{
+    uint16_t event;
+    int rc;
+
+    while (sherd_monitor_receive(d->monitor, &event) == 0) /* of attempts that were given up */
+        continue;
+    rc = sherd_lookup_take(d->lookup, d->address);
+    if (rc == -EAGAIN) return SHERD_DEALER_NO_NEWS;
+    end_lookup(d);
+    d->is_lost = rc < 0 || zmq_connect(d->socket, d->address) < 0;
+    return d->is_lost ? SHERD_DEALER_LOST : SHERD_DEALER_NO_NEWS;
 }
 
 enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d)
 {
     uint16_t event;
 
+    if (d->is_looking_up) return take_lookup(d);
     if (!d->monitor || sherd_monitor_receive(d->monitor, &event) < 0) return SHERD_DEALER_NO_NEWS;
     /* An attempt that was given up does not end at once, and may succeed after the next one has
      * failed. It then ends without a word: whoever believed it would never connect again. */
@@ -161,8 +209,8 @@ bool sherd_dealer_reconnect(struct sherd_dealer *d, uint64_t now_us)
     d->paused_until_us = now_us + d->pause_us + arc4random_uniform(SHERD_DEALER_PAUSE_US);
     /* If a signal interrupts either, it stays lost and is tried again. To connect without the
      * disconnect would succeed, and do nothing. */
-    if (zmq_disconnect(d->socket, d->endpoint) == 0 || errno == ENOENT)
-        d->is_lost = zmq_connect(d->socket, d->endpoint) < 0;
+    if (d->address[0] == '\0' || zmq_disconnect(d->socket, d->address) == 0 || errno == ENOENT)
+        begin_attempt(d);
     return true;
 }
 

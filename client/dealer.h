@@ -2,13 +2,18 @@
  *
  * A lost connection is made again by sherd_dealer_reconnect(), not by ZeroMQ. ZeroMQ would never
  * try again after a violation of its protocol; and otherwise for ever, also for a client that
- * nobody polls, in whose monitor the news of each attempt would stay. */
+ * nobody polls, in whose monitor the news of each attempt would stay.
+ *
+ * Where the host is a name, each attempt begins with its look-up (lookup.h), whose end shows in the
+ * epoll as news of the monitor. */
 #ifndef SHERD_CLIENT_DEALER_H
 #define SHERD_CLIENT_DEALER_H
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/epoll.h>
+
+#include "coord/limits.h"
 
 enum {
     /* Between two attempts. It doubles up to the maximum; a random 0 to 50 ms is added. */
@@ -26,7 +31,9 @@ enum sherd_dealer_news {
 };
 
 struct sherd_dealer {
+    int epoll;
     const char *endpoint;
+    char address[SHERD_ENDPOINT_BYTES_MAX]; /* what ZeroMQ was told last; empty: nothing */
     void *socket;
     void *monitor; /* NULL of an inproc endpoint, which has no connection to watch */
     struct sherd_watch {
@@ -34,6 +41,8 @@ struct sherd_dealer {
         bool is_monitor;
     } watches[2];               /* what the epoll's events point to: a dealer must not be moved */
     bool is_connected, is_lost; /* neither: an attempt is under way */
+    bool is_looking_up;
+    int lookup;                         /* its descriptor */
     uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
 
@@ -43,7 +52,7 @@ int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, cons
                       void *owner);
 
 /* On a connection, what was sent may still leave for 200 ms. A zeroed one is allowed. */
-void sherd_dealer_close(struct sherd_dealer *d, int epoll);
+void sherd_dealer_close(struct sherd_dealer *d);
 
 /* The monitor's descriptor is silent until this has said NO_NEWS. */
 enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d);

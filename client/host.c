@@ -1,7 +1,6 @@
 #include "client/host.h"
 
 #include <errno.h>
-#include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -45,6 +44,18 @@ static bool has_descriptors(void)
     return count == DESCRIPTORS;
 }
 
+int sherd_host_start_thread(pthread_t *out, void *(*run)(void *), void *argument)
+{
+    sigset_t all, before;
+    int rc;
+
+    sigfillset(&all);
+    pthread_sigmask(SIG_SETMASK, &all, &before);
+    rc = pthread_create(out, NULL, run, argument);
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    return rc == 0 ? 0 : -EAGAIN;
+}
+
 static void *pass_gate(void *gate)
 {
     pthread_mutex_lock(gate);
@@ -56,16 +67,12 @@ static bool has_threads(void)
 {
     pthread_mutex_t gate = PTHREAD_MUTEX_INITIALIZER; /* all are to be there at once */
     pthread_t threads[THREADS];
-    sigset_t all, before; /* no handler of the caller's is to run in them */
     int count = 0;
 
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
     pthread_mutex_lock(&gate);
-    while (count < THREADS && pthread_create(&threads[count], NULL, pass_gate, &gate) == 0)
+    while (count < THREADS && sherd_host_start_thread(&threads[count], pass_gate, &gate) == 0)
         count++;
     pthread_mutex_unlock(&gate);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
     for (int i = 0; i < count; i++)
         pthread_join(threads[i], NULL);
     return count == THREADS;

@@ -390,7 +390,7 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
             forget_session(ps, p);
         }
     }
-    if (!ps->is_back || p->session == session) return;
+    if (!ps->is_back || (p->session == session && p->tried)) return;
     p->tried = false; /* a PONG, or the next attempt's end, will tell */
     ps->changed_us = ps->now_us;
 }
@@ -474,9 +474,9 @@ bool sherd_peers_are_greeting(const struct sherd_peers *ps)
 
 /* ---- which peers there are ---- */
 
-static void free_peer(struct sherd_peers *ps, struct sherd_peer *p)
+static void free_peer(struct sherd_peer *p)
 {
-    sherd_dealer_close(&p->dealer, ps->epoll);
+    sherd_dealer_close(&p->dealer);
     sherd_batch_fini(&p->batch);
     sherd_outbox_reset(&p->outbox);
     free(p->queued);
@@ -517,7 +517,7 @@ static int make(struct sherd_peers *ps, const char *endpoint, struct sherd_peer 
     strlcpy(p->endpoint, endpoint, sizeof(p->endpoint));
     rc = open_peer(ps, p);
     if (rc < 0) {
-        free_peer(ps, p);
+        free_peer(p);
         return rc;
     }
     ps->list[ps->count++] = p;
@@ -567,7 +567,7 @@ void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p)
         ps->list[i] = ps->list[--ps->count];
         break;
     }
-    free_peer(ps, p);
+    free_peer(p);
 }
 
 int sherd_peers_init(struct sherd_peers *ps, void *zmq_context)
@@ -589,7 +589,7 @@ void sherd_peers_fini(struct sherd_peers *ps)
             sherd_outbox_put(&p->outbox, p->dealer.socket, &e, &p->batch);
     }
     while (ps->count > 0)
-        free_peer(ps, ps->list[--ps->count]);
+        free_peer(ps->list[--ps->count]);
     free(ps->list);
     sherd_incoming_fini(&ps->incoming);
     if (ps->epoll >= 0) close(ps->epoll);

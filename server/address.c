@@ -1,27 +1,20 @@
 #include "server/address.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
-#include <netdb.h>
-#include <stdio.h>
 #include <string.h>
+#include <zmq.h>
 
 #include "client/log.h"
-#include "client/tcp.h"
-#include "coord/limits.h"
-
-static const char scheme[] = "tcp://";
+#include "client/lookup.h"
 
 static int bind_one(void *socket, const char *endpoint, const struct addrinfo *a)
 {
-    const struct sockaddr_in *address = (const void *)a->ai_addr;
-    char host[INET_ADDRSTRLEN], numeric[SHERD_ENDPOINT_BYTES_MAX];
+    char numeric[SHERD_ENDPOINT_BYTES_MAX];
 
-    inet_ntop(AF_INET, &address->sin_addr, host, sizeof(host));
-    snprintf(numeric, sizeof(numeric), "%s%s%s", scheme, host, strrchr(endpoint, ':'));
+    sherd_lookup_spell(endpoint, a, numeric);
     if (zmq_bind(socket, numeric) < 0) return -errno;
     /* Logged, as a name may stand for a loopback address: on Debian the machine's own does. */
-    if (strcmp(numeric, endpoint) != 0) log_info("%s is %s", endpoint, host);
+    log_info("%s is %s", endpoint, numeric);
     return 0;
 }
 
@@ -50,15 +43,10 @@ static int bind_all(void *socket, const char *endpoint, const struct addrinfo *l
 
 static int bind_name(void *socket, const char *endpoint)
 {
-    const struct addrinfo wanted = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    const char *begin = endpoint + strlen(scheme);
-    char host[SHERD_ENDPOINT_BYTES_MAX];
     struct addrinfo *list = NULL;
-    int rc;
+    int rc = sherd_lookup_now(endpoint, &list);
 
-    snprintf(host, sizeof(host), "%.*s", (int)strcspn(begin, ":"), begin);
-    rc = getaddrinfo(host, NULL, &wanted, &list);
-    if (rc != 0) return rc == EAI_MEMORY ? -ENOMEM : -ENXIO;
+    if (rc < 0) return rc;
     rc = bind_all(socket, endpoint, list);
     freeaddrinfo(list);
     return rc;
@@ -66,7 +54,6 @@ static int bind_name(void *socket, const char *endpoint)
 
 int sherd_address_bind(void *socket, const char *endpoint)
 {
-    if (strncmp(endpoint, scheme, strlen(scheme)) == 0 && !sherd_tcp_is_ipv6(endpoint))
-        return bind_name(socket, endpoint);
+    if (sherd_lookup_is_name(endpoint)) return bind_name(socket, endpoint);
     return zmq_bind(socket, endpoint) < 0 ? -errno : 0;
 }

@@ -173,6 +173,7 @@ foreach(name IN ITEMS client engine flow hedge hostile judge large listing peers
 endforeach()
 sherd_add_test(unit dealer LABELS tsan
   LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect,--wrap=zmq_close)
+sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS tsan)
 sherd_add_test(unit txn_deadline
   LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run)

@@ -61,9 +61,10 @@ int nodes_load(struct nodes *n, const char *dir, char *error, size_t error_size)
     for (unsigned i = 0; i < NODES; i++)
         snprintf(n->conf.nodes[i].endpoint, sizeof(n->conf.nodes[i].endpoint), "ipc://%s/%u",
                  n->dir, i);
-    /* One by TCP, as in the product, at a loopback address that is this process's alone. */
-    snprintf(n->conf.nodes[NODES - 1].endpoint, SHERD_ENDPOINT_BYTES_MAX, "tcp://127.%u.%u.%u:%d",
-             128 + (pid >> 16 & 63), pid >> 8 & 255, pid & 255, TCP_PORT);
+    /* One by TCP, as in the product, at a loopback address that is this process's alone. Written in
+     * two parts (inet_aton(3)), it is looked up like a name. */
+    snprintf(n->conf.nodes[NODES - 1].endpoint, SHERD_ENDPOINT_BYTES_MAX, "tcp://127.%u:%d",
+             1U << 23 | (pid & 0x3fffff), TCP_PORT);
     return 0;
 }
 

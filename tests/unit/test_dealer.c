@@ -325,7 +325,7 @@ static void pauses_grow_until_a_connection_is_made(void **state)
     assert_in_range(sherd_dealer_due_us(&d) - now_us, SHERD_DEALER_PAUSE_US,
                     2 * SHERD_DEALER_PAUSE_US);
 
-    sherd_dealer_close(&d, epoll);
+    sherd_dealer_close(&d);
     close(epoll);
     zmq_ctx_term(context);
 }
@@ -341,7 +341,7 @@ static void closing_does_not_wait_for_a_handshake(void **state)
     (void)state;
     assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
     assert_true(is_readable(listener, PATIENCE_MS));
-    sherd_dealer_close(&d, epoll);
+    sherd_dealer_close(&d);
     assert_int_equal(last_linger_ms, 0);
 
     zmq_ctx_term(context);
@@ -364,7 +364,7 @@ static void no_success_is_believed_until_the_next_attempt(void **state)
     wait_for_news(&d, SHERD_DEALER_CONNECTED);
 
     zmq_close(router);
-    sherd_dealer_close(&d, epoll);
+    sherd_dealer_close(&d);
     assert_true(last_linger_ms > 0);
     close(epoll);
     zmq_ctx_term(context);
@@ -394,7 +394,7 @@ static void what_arrived_before_a_loss_is_received_whole(void **state)
     assert_int_equal(in.count, FRAMES);
 
     sherd_incoming_fini(&in);
-    sherd_dealer_close(&d, epoll);
+    sherd_dealer_close(&d);
     close(epoll);
     zmq_ctx_term(context);
 }
@@ -424,7 +424,7 @@ static void what_was_sent_after_a_loss_is_not_sent_on_the_next_connection(void *
 
     sherd_incoming_fini(&in);
     zmq_close(router);
-    sherd_dealer_close(&d, epoll);
+    sherd_dealer_close(&d);
     close(epoll);
     zmq_ctx_term(context);
 }
@@ -453,7 +453,7 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
     wait_for_news(&d, SHERD_DEALER_LOST);
     assert_true(sherd_clock_now_us() - begun_us > 2000000); /* it was not refused */
 
-    sherd_dealer_close(&d, epoll);
+    sherd_dealer_close(&d);
     zmq_ctx_term(context);
     close(epoll);
     close(queued);

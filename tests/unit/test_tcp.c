@@ -68,7 +68,7 @@ static void a_silent_connection_ends_at_the_client_first(void **state)
 
     zmq_msg_close(&at_node);
     zmq_msg_close(&at_client);
-    sherd_dealer_close(&d, epoll);
+    sherd_dealer_close(&d);
     zmq_close(router);
     zmq_ctx_term(context);
     close(epoll);

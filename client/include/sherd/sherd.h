@@ -1,8 +1,9 @@
 /* sherd.h - client API of sherd, an erasure-coded storage cluster and cache.
  *
- * Threads: a client belongs to one thread at a time; open one per thread. It has no hidden thread
- *          but ZeroMQ's own, no signal handlers, no output. Caller-driven: operations move only
- *          inside sherd_poll() and the synchronous calls. A signal may make sherd_poll()
+ * Threads: a client belongs to one thread at a time; open one per thread. It has no signal
+ *          handlers, no output, and no hidden threads but ZeroMQ's and one for each host name
+ *          while that is looked up, which may outlast sherd_close(). Caller-driven: operations move
+ *          only inside sherd_poll() and the synchronous calls. A signal may make sherd_poll()
  *          return early, but no other call.
  * Forks:   in a child, calls that would poll the parent's client return -EPERM, and sherd_close()
  *          does nothing. The child may open its own, safely only if no other thread was in the
