@@ -112,7 +112,7 @@ bool sherd_conf_is_endpoint(const char *text)
         if (size == 0 || text[1 + size] != ']') return false;
         text += size + 2;
     } else {
-        size = strspn(text, LETTERS DIGITS ".-");
+        size = strspn(text, LETTERS DIGITS ".-_");
         if (size == 0) return false;
         text += size;
     }

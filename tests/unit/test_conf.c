@@ -171,7 +171,7 @@ static void reads_every_option(void **state)
         "cluster = 'blue-1' # with a comment's quote\n"
         "code = \"1+1\"\n"
         "keeper = \"tcp://[::1]:7599\"\n"
-        "node 1 { endpoint = \"tcp://b.example:65535\" zone = \"row/2\" weight = 1000 }\n"
+        "node 1 { endpoint = \"tcp://b_1.example:65535\" zone = \"row/2\" weight = 1000 }\n"
         "node 0 { endpoint = \"tcp://a:1\" }\n"
         "self = 1 partitions = 16 straggler_ms = 1\n"
         "keeper_dir = \"/var/lib/sherd/keeper\" state_dir = /s\n"
@@ -185,7 +185,7 @@ static void reads_every_option(void **state)
     assert_string_equal(conf.cluster, "blue-1");
     assert_string_equal(conf.keeper, "tcp://[::1]:7599");
     assert_int_equal(conf.nodes[0].id, 0); /* in order of id, not of the file */
-    assert_string_equal(conf.nodes[1].endpoint, "tcp://b.example:65535");
+    assert_string_equal(conf.nodes[1].endpoint, "tcp://b_1.example:65535");
     assert_string_equal(conf.nodes[1].zone, "row/2");
     assert_int_equal(conf.nodes[1].weight, 1000);
     assert_int_equal(conf.self, 1);
