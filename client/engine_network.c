@@ -22,7 +22,7 @@ void sherd_run_report_shard(struct sherd_engine *e, const struct sherd_run *run,
                                     .key = run->op.key,
                                     .shard_frame = -1};
 
-    if (p && p->state == SHERD_PEER_READY) (void)sherd_peer_add(&e->peers, p, &r, NULL);
+    if (sherd_engine_may_send(e, p)) (void)sherd_peer_add(&e->peers, p, &r, NULL);
 }
 
 /* Keeps the shards that came with an answer; what is broken or finds no memory is taken out of it.
@@ -86,12 +86,17 @@ static void ask_stranger(struct sherd_engine *e, struct sherd_peer *p)
     e->map_asked_us = others_us;
 }
 
-/* Whether what it says of keys does not count. */
+/* Whether it is told nothing of keys, and what it says of them does not count. */
 static bool is_ignored(struct sherd_engine *e, struct sherd_peer *p)
 {
     if (!is_strange(e, p)) return false;
     ask_stranger(e, p);
     return true;
+}
+
+bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p)
+{
+    return p && p->state == SHERD_PEER_READY && !is_ignored(e, p);
 }
 
 static void on_run_answer(struct sherd_engine *e, struct sherd_peer *p, struct sherd_answer *a,
@@ -306,6 +311,9 @@ static struct sherd_peer *callee(struct sherd_engine *e, uint16_t node)
     return sherd_peers_of(&e->peers, node);
 }
 
+/* Not for the node as such: tools ask a stranger who it is. */
+static bool is_for_keys(const struct sherd_request *r) { return r->kind < SHERD_PING; }
+
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context)
 {
@@ -318,6 +326,7 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
         sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER);
     p = callee(e, node);
     if (!p || p->state != SHERD_PEER_READY) return -ENOTCONN;
+    if (is_for_keys(&r) && is_ignored(e, p)) return -ENOTCONN;
     call = take_call(e);
     if (!call) return -ENOMEM;
     call->peer = NULL; /* not sent yet: a connection that breaks meanwhile does not fail it */

@@ -235,6 +235,9 @@ static inline bool sherd_engine_was_idle(const struct sherd_engine *e)
 /* engine_network.c */
 extern const struct sherd_peer_handlers sherd_engine_handlers;
 void sherd_engine_connect(struct sherd_engine *e); /* to the nodes of the map */
+/* Requests for keys: `p`, which may be NULL, is READY and known to be of this cluster. Another's
+ * node would carry them out on the keys of its own. */
+bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
 void sherd_engine_ask_map(struct sherd_engine *e, const struct sherd_partition *p, uint32_t slots);
 void sherd_calls_fail(struct sherd_engine *e); /* tells `done` of those that failed */
 void sherd_call_timer(struct sherd_engine *e, struct sherd_call *call);

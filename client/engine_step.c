@@ -110,7 +110,7 @@ static bool send_to(struct sherd_engine *e, struct sherd_run *run, struct sherd_
     zmq_msg_t frame;
     int rc;
 
-    if (!peer || peer->state != SHERD_PEER_READY) return false;
+    if (!sherd_engine_may_send(e, peer)) return false;
     if (sherd_operation_has_shard(op, r->kind)) {
         framed =
             sherd_shards_fill(op->shards_are_old ? &run->old : &run->fresh, r->slot, r, &frame);

@@ -168,7 +168,8 @@ sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit newcomer LINKS sherd_coord)
 sherd_add_test(unit takeover LINKS sherd_coord)
 sherd_add_test(unit epochs HEAVY LONG_ARGS 1000 6000 LINKS sherd_coord)
-foreach(name IN ITEMS client engine flow hedge hostile judge large listing peers resolve waiting)
+foreach(name IN ITEMS client engine flow hedge hostile judge large listing peers resolve strangers
+    waiting)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
 sherd_add_test(unit dealer LABELS tsan

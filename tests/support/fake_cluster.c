@@ -136,13 +136,15 @@ static void fill_partition(const struct fake_cluster *c, struct sherd_partition 
     }
 }
 
-static size_t encode_map(struct fake_cluster *c, uint8_t *out, size_t capacity)
+static size_t encode_map(const struct fake_turn *t, uint8_t *out, size_t capacity)
 {
+    struct fake_cluster *c = t->c;
     struct sherd_map *map = calloc(1, sherd_map_size(PARTITIONS));
     uint32_t version = atomic_load(&c->version);
     size_t size;
 
-    *map = (struct sherd_map){.cluster = 7,
+    *map = (struct sherd_map){.cluster =
+                                  t->mode == FAKE_FOREIGN ? FAKE_CLUSTER_ID + 1 : FAKE_CLUSTER_ID,
                               .version = version,
                               .live = version,
                               .next_incarnation = 2,
@@ -297,7 +299,7 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
     case SHERD_GET_MAP:
         t->c->maps_shown++;
         a.kind = SHERD_MAP;
-        a.body = (struct sherd_bytes){map, encode_map(t->c, map, sizeof(map))};
+        a.body = (struct sherd_bytes){map, encode_map(t, map, sizeof(map))};
         break;
     case SHERD_STATS:
         a.kind = SHERD_STATS_ARE;

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { FAKE_NODES_MAX = 8, FAKE_BABBLE = 200 };
+enum { FAKE_NODES_MAX = 8, FAKE_BABBLE = 200, FAKE_CLUSTER_ID = 7 };
 
 /* How a node behaves; set from any thread. */
 enum fake_mode {
@@ -30,6 +30,7 @@ enum fake_mode {
     FAKE_HURRIED,    /* ... that it is in a hurry */
     FAKE_UNFILTERED, /* lists keys whatever their prefix */
     FAKE_BEHIND,     /* has not sealed the map: STALE(EPOCH) to each LIST of keys */
+    FAKE_FOREIGN,    /* shows the map of another cluster */
     FAKE_BOASTING, /* says with each message that it has a map of a version that there cannot be */
 };
 
