@@ -15,6 +15,7 @@ add_library(sherd_client_objects OBJECT
   engine_network.c
   engine_runs.c
   engine_step.c
+  engine_strangers.c
   frame.c
   host.c
   listing.c

@@ -57,7 +57,7 @@ static void keep_shards(struct sherd_engine *e, struct sherd_run *run, struct sh
     }
 }
 
-static bool ask_map_of(struct sherd_engine *e, struct sherd_peer *p)
+bool sherd_engine_ask_map_of(struct sherd_engine *e, struct sherd_peer *p)
 {
     struct sherd_request r = {.kind = SHERD_GET_MAP, .id = SHERD_ID_MAP, .shard_frame = -1};
 
@@ -65,38 +65,6 @@ static bool ask_map_of(struct sherd_engine *e, struct sherd_peer *p)
     if (sherd_peer_add(&e->peers, p, &r, NULL) < 0) return false;
     e->map_asked_us = e->now_us;
     return true;
-}
-
-/* Whether a node may be of another cluster, which took the place of this one at the same endpoints:
- * in an epoch of the same number it refuses nothing, and holds nothing of what was stored. A life
- * that the map does not know has to show first that it has a map of this cluster. */
-static bool is_strange(const struct sherd_engine *e, const struct sherd_peer *p)
-{
-    return !p->is_ours && e->map && p->node >= 0 && p->node < e->map->map->node_count &&
-           e->map->map->nodes[p->node].incarnation != p->incarnation;
-}
-
-/* It may have none yet: now and then again. What others are asked is another matter. */
-static void ask_stranger(struct sherd_engine *e, struct sherd_peer *p)
-{
-    uint64_t others_us = e->map_asked_us;
-
-    if (p->map_asked_us != 0 && e->now_us - p->map_asked_us < NEWER_MAP_AGAIN_US) return;
-    if (ask_map_of(e, p)) p->map_asked_us = e->now_us;
-    e->map_asked_us = others_us;
-}
-
-/* Whether it is told nothing of keys, and what it says of them does not count. */
-static bool is_ignored(struct sherd_engine *e, struct sherd_peer *p)
-{
-    if (!is_strange(e, p)) return false;
-    ask_stranger(e, p);
-    return true;
-}
-
-bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p)
-{
-    return p && p->state == SHERD_PEER_READY && !is_ignored(e, p);
 }
 
 static void on_run_answer(struct sherd_engine *e, struct sherd_peer *p, struct sherd_answer *a,
@@ -118,7 +86,7 @@ static void on_run_answer(struct sherd_engine *e, struct sherd_peer *p, struct s
     }
     is_current = run->op.round == round; /* else to a PREPARE that an ABORT has followed */
     if (is_current && run->asked_round == round && run->asked[a->slot] > 0) run->asked[a->slot]--;
-    if (a->kind != SHERD_STALE && a->kind != SHERD_NACK && is_ignored(e, p)) {
+    if (a->kind != SHERD_STALE && a->kind != SHERD_NACK && sherd_engine_ignores(e, p)) {
         if (is_current) sherd_inbox_slots(e, run, 0, sherd_slot(a->slot));
         return;
     }
@@ -188,9 +156,10 @@ void sherd_engine_ask_map(struct sherd_engine *e, const struct sherd_partition *
 {
     if (e->now_us - e->map_asked_us < MAP_AGAIN_US) return;
     for (uint32_t rest = p ? slots : 0; rest != 0; rest &= rest - 1)
-        if (ask_map_of(e, sherd_peers_of(&e->peers, p->node[sherd_slots_first(rest)]))) return;
+        if (sherd_engine_ask_map_of(e, sherd_peers_of(&e->peers, p->node[sherd_slots_first(rest)])))
+            return;
     for (size_t i = 0; i < e->peers.count; i++)
-        if (ask_map_of(e, e->peers.list[++e->map_turn % e->peers.count])) return;
+        if (sherd_engine_ask_map_of(e, e->peers.list[++e->map_turn % e->peers.count])) return;
 }
 
 void sherd_engine_connect(struct sherd_engine *e)
@@ -326,7 +295,7 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
         sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER);
     p = callee(e, node);
     if (!p || p->state != SHERD_PEER_READY) return -ENOTCONN;
-    if (is_for_keys(&r) && is_ignored(e, p)) return -ENOTCONN;
+    if (is_for_keys(&r) && sherd_engine_ignores(e, p)) return -ENOTCONN;
     call = take_call(e);
     if (!call) return -ENOMEM;
     call->peer = NULL; /* not sent yet: a connection that breaks meanwhile does not fail it */
@@ -354,6 +323,14 @@ void sherd_engine_cancel(struct sherd_engine *e, const void *context)
 
 /* ---- what the peers report ---- */
 
+static void on_map(struct sherd_engine *e, struct sherd_peer *p, struct sherd_bytes map)
+{
+    p->lacks_map = map.size == 0;
+    p->cluster = sherd_map_peek_cluster(map);
+    if (p->lacks_map || (!e->map && !sherd_engine_seeds_agree(e, p))) return;
+    if (sherd_engine_take_map(e, map) == -EBADMSG) e->stats.bad_messages++;
+}
+
 static void on_answer(void *owner, struct sherd_peer *p, struct sherd_answer *a,
                       struct sherd_incoming *in)
 {
@@ -368,12 +345,9 @@ static void on_answer(void *owner, struct sherd_peer *p, struct sherd_answer *a,
         else if (call->peer != p)
             e->stats.bad_messages++;
         else
-            end_call(e, call, is_of_keys && is_ignored(e, p) ? NULL : a);
+            end_call(e, call, is_of_keys && sherd_engine_ignores(e, p) ? NULL : a);
     } else if (a->id & SHERD_ID_MAP) {
-        int rc = a->kind == SHERD_MAP && a->body.size != 0 ? sherd_engine_take_map(e, a->body) : -1;
-        p->lacks_map = a->kind == SHERD_MAP && a->body.size == 0;
-        if (rc == 0) p->is_ours = true;
-        if (rc == -EBADMSG) e->stats.bad_messages++;
+        if (a->kind == SHERD_MAP) on_map(e, p, a->body);
     } else {
         on_run_answer(e, p, a, in);
     }
@@ -439,9 +413,9 @@ static void on_ready(void *owner, struct sherd_peer *p)
     e->happened = true;
     p->lacks_map = false;
     if (!e->map)
-        ask_map_of(e, p);
-    else if (is_strange(e, p))
-        ask_stranger(e, p);
+        sherd_engine_ask_map_of(e, p);
+    else
+        sherd_engine_ask_stranger(e, p);
 }
 
 static void on_newer_map(void *owner, struct sherd_peer *p, uint64_t version)
@@ -458,7 +432,7 @@ static void on_newer_map(void *owner, struct sherd_peer *p, uint64_t version)
             e->wake_until_us = e->now_us + SHERD_GREET_US; /* however late it is read */
     }
     if (!is_new_term && e->now_us - e->map_asked_us < NEWER_MAP_AGAIN_US) return;
-    if (ask_map_of(e, p) && version > e->version_asked) e->version_asked = version;
+    if (sherd_engine_ask_map_of(e, p) && version > e->version_asked) e->version_asked = version;
 }
 
 const struct sherd_peer_handlers sherd_engine_handlers = {

@@ -4,6 +4,7 @@
  *   engine_env.c      what a step is told: the time, which nodes can be reached
  *   engine_step.c     one step of an operation: its effects, what follows
  *   engine_network.c  what the peers report; maps and calls
+ *   engine_strangers.c  whether who answers is who was meant
  *   resolve.c         asks what became of a transaction
  *   results.c         an operation's outcome, in the caller's terms */
 #ifndef SHERD_CLIENT_ENGINE_PARTS_H
@@ -108,6 +109,8 @@ struct sherd_engine {
     bool must_connect;                /* to the nodes of a new map */
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
     uint64_t map_asked_us;
+    uint64_t seeds_until_us; /* polled time; until then no first map is taken that silent seeds may
+                                outvote */
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
     uint64_t version_told;   /* ... asked for or not, since it last woke up */
     uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
@@ -232,12 +235,19 @@ static inline bool sherd_engine_was_idle(const struct sherd_engine *e)
     return e->now_us > e->peers.ponged_us + SHERD_IDLE_US;
 }
 
+/* engine_strangers.c */
+void sherd_engine_ask_stranger(struct sherd_engine *e, struct sherd_peer *p); /* if it is one */
+/* Whether it is told nothing of keys, and what it says of them does not count. */
+bool sherd_engine_ignores(struct sherd_engine *e, struct sherd_peer *p);
+/* Requests for keys: `p`, which may be NULL, is READY and not ignored. */
+bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
+/* Whether the map that this one has just shown may be the first. If not, it is asked again. */
+bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with);
+
 /* engine_network.c */
 extern const struct sherd_peer_handlers sherd_engine_handlers;
 void sherd_engine_connect(struct sherd_engine *e); /* to the nodes of the map */
-/* Requests for keys: `p`, which may be NULL, is READY and known to be of this cluster. Another's
- * node would carry them out on the keys of its own. */
-bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
+bool sherd_engine_ask_map_of(struct sherd_engine *e, struct sherd_peer *p); /* false: it cannot */
 void sherd_engine_ask_map(struct sherd_engine *e, const struct sherd_partition *p, uint32_t slots);
 void sherd_calls_fail(struct sherd_engine *e); /* tells `done` of those that failed */
 void sherd_call_timer(struct sherd_engine *e, struct sherd_call *call);

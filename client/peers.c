@@ -221,8 +221,7 @@ static void begin_session(struct sherd_peers *ps, struct sherd_peer *p)
 {
     if (p->state != SHERD_PEER_DOWN) forget_session(ps, p);
     p->session = random_session();
-    p->incarnation = 0;
-    p->is_ours = false;
+    p->incarnation = p->cluster = 0;
     p->map_asked_us = 0;
     p->pinged_bytes = p->sent_bytes;
     p->state = SHERD_PEER_GREETING;

@@ -13,6 +13,7 @@ enum {
     MAP_MAGIC = 0x70616d73, /* "smap" */
     MAP_FORMAT = 2,
     HEAD_BYTES = 58,
+    CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
     NAMESPACE_FIXED_BYTES = 23,
@@ -195,14 +196,17 @@ uint16_t sherd_map_peek_partitions(struct sherd_bytes in)
     return is_count(count, SHERD_PARTITIONS) ? count : 0;
 }
 
-uint64_t sherd_map_peek_version(struct sherd_bytes in)
+static uint64_t peek_u64(struct sherd_bytes in, size_t offset)
 {
     struct sherd_bytes_reader b = sherd_bytes_read(in);
 
     if (sherd_map_peek_partitions(in) == 0) return 0;
-    sherd_bytes_take(&b, VERSION_OFFSET);
+    sherd_bytes_take(&b, offset);
     return sherd_bytes_take_u64(&b);
 }
+
+uint64_t sherd_map_peek_cluster(struct sherd_bytes in) { return peek_u64(in, CLUSTER_OFFSET); }
+uint64_t sherd_map_peek_version(struct sherd_bytes in) { return peek_u64(in, VERSION_OFFSET); }
 
 /* Whether the checksum at the end is that of all before it. */
 static bool is_intact(struct sherd_bytes in)

@@ -206,6 +206,7 @@ static void check_encoded(uint8_t *data, size_t size, uint16_t partitions)
     if (rc == 0) {
         check_map(map, size);
         check_again(map, encoded);
+        SHERD_ASSERT(sherd_map_peek_cluster(encoded) == map->cluster);
         SHERD_ASSERT(sherd_map_peek_version(encoded) == map->version);
         if (has_successors(map)) check_keeper(map);
         SHERD_ASSERT(sherd_map_decode(encoded, map) == 0);

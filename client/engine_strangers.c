@@ -1,0 +1,66 @@
+/* engine_strangers.c - whether who answers at an address is the node that was meant (README.md,
+ * "Strangers"). */
+#include "client/engine_parts.h"
+
+enum { ASK_AGAIN_US = 100000 };
+
+/* Whether a node may be of another cluster, which took the place of this one at the same endpoints:
+ * in an epoch of the same number it refuses nothing, and holds nothing of what was stored. A life
+ * that the map does not know has to show first that it has a map of this cluster. */
+static bool is_strange(const struct sherd_engine *e, const struct sherd_peer *p)
+{
+    const struct sherd_map *map = e->map ? e->map->map : NULL;
+
+    return map && p->node >= 0 && p->node < map->node_count &&
+           map->nodes[p->node].incarnation != p->incarnation && p->cluster != map->cluster;
+}
+
+/* It may have none yet: now and then again. What others are asked is another matter. */
+void sherd_engine_ask_stranger(struct sherd_engine *e, struct sherd_peer *p)
+{
+    uint64_t others_us = e->map_asked_us;
+
+    if (!is_strange(e, p)) return;
+    if (p->map_asked_us != 0 && e->now_us - p->map_asked_us < ASK_AGAIN_US) return;
+    if (sherd_engine_ask_map_of(e, p)) p->map_asked_us = e->now_us;
+    e->map_asked_us = others_us;
+}
+
+bool sherd_engine_ignores(struct sherd_engine *e, struct sherd_peer *p)
+{
+    if (!is_strange(e, p)) return false;
+    sherd_engine_ask_stranger(e, p);
+    return true;
+}
+
+bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p)
+{
+    return p && p->state == SHERD_PEER_READY && !sherd_engine_ignores(e, p);
+}
+
+static bool has_abstained(const struct sherd_peer *p)
+{
+    return p->state == SHERD_PEER_DOWN ? p->tried : p->lacks_map;
+}
+
+bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with)
+{
+    unsigned seeds = 0, ayes = 0, noes = 0, silent = 0;
+
+    if (with->node != SHERD_NO_PEER_NODE) return true; /* a server's own store */
+    for (size_t i = 0; i < e->peers.count; i++) {
+        const struct sherd_peer *p = e->peers.list[i];
+
+        if (p->node != SHERD_NO_PEER_NODE) continue;
+        seeds++;
+        if (p->cluster == 0)
+            silent += !has_abstained(p);
+        else if (p->cluster == with->cluster)
+            ayes++;
+        else
+            noes++;
+    }
+    if (e->self_node >= 0) return 2 * ayes > seeds; /* it can wait for its keeper */
+    if (e->seeds_until_us == 0) e->seeds_until_us = e->peers.polled_us + SHERD_GREET_US;
+    return ayes > noes + (e->peers.polled_us < e->seeds_until_us ? silent : 0);
+}
