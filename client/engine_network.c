@@ -425,7 +425,7 @@ static void on_newer_map(void *owner, struct sherd_peer *p, uint64_t version)
     bool is_new_term = version > e->version_asked + SHERD_TERM_GAP / 2;
 
     /* Versions are epochs, of 32 bits. A larger one would look like a new term each time. */
-    if (version > UINT32_MAX) return;
+    if (version > UINT32_MAX || sherd_engine_is_foreign(e, p)) return;
     if (version > e->version_told) {
         e->version_told = version;
         if (e->has_woken)

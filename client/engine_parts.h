@@ -1,12 +1,12 @@
 /* engine_parts.h - the inside of an engine, shared by the files that make it up:
- *   engine.c          open, close, the turn
- *   engine_runs.c     operations: the pool, waiting for a start, one writer per key
- *   engine_env.c      what a step is told: the time, which nodes can be reached
- *   engine_step.c     one step of an operation: its effects, what follows
- *   engine_network.c  what the peers report; maps and calls
+ *   engine.c            open, close, the turn
+ *   engine_runs.c       operations: the pool, waiting for a start, one writer per key
+ *   engine_env.c        what a step is told: the time, which nodes can be reached
+ *   engine_step.c       one step of an operation: its effects, what follows
+ *   engine_network.c    what the peers report; maps and calls
  *   engine_strangers.c  whether who answers is who was meant
- *   resolve.c         asks what became of a transaction
- *   results.c         an operation's outcome, in the caller's terms */
+ *   resolve.c           asks what became of a transaction
+ *   results.c           an operation's outcome, in the caller's terms */
 #ifndef SHERD_CLIENT_ENGINE_PARTS_H
 #define SHERD_CLIENT_ENGINE_PARTS_H
 
@@ -108,6 +108,7 @@ struct sherd_engine {
     uint64_t ns_missing_us;           /* since when it does not */
     bool must_connect;                /* to the nodes of a new map */
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
+    uint64_t misplaced_us;            /* when to look for connections to the wrong node next */
     uint64_t map_asked_us;
     uint64_t seeds_until_us; /* polled time; until then no first map is taken that silent seeds may
                                 outvote */
@@ -241,6 +242,9 @@ void sherd_engine_ask_stranger(struct sherd_engine *e, struct sherd_peer *p); /*
 bool sherd_engine_ignores(struct sherd_engine *e, struct sherd_peer *p);
 /* Requests for keys: `p`, which may be NULL, is READY and not ignored. */
 bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
+bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_peer *p);
+/* In each turn: now and then it ends the connections that lead to another than their node. */
+void sherd_engine_leave_misplaced(struct sherd_engine *e);
 /* Whether the map that this one has just shown may be the first. If not, it is asked again. */
 bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with);
 

@@ -2,7 +2,10 @@
  * "Strangers"). */
 #include "client/engine_parts.h"
 
-enum { ASK_AGAIN_US = 100000 };
+enum {
+    ASK_AGAIN_US = 100000,
+    MISPLACED_US = 1000000, /* between two looks for them: tools have time to ask who it is */
+};
 
 /* Whether a node may be of another cluster, which took the place of this one at the same endpoints:
  * in an epoch of the same number it refuses nothing, and holds nothing of what was stored. A life
@@ -36,6 +39,35 @@ bool sherd_engine_ignores(struct sherd_engine *e, struct sherd_peer *p)
 bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p)
 {
     return p && p->state == SHERD_PEER_READY && !sherd_engine_ignores(e, p);
+}
+
+bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_peer *p)
+{
+    return e->map && p->cluster != 0 && p->cluster != e->map->map->cluster;
+}
+
+static bool is_misplaced(const struct sherd_engine *e, const struct sherd_peer *p)
+{
+    const struct sherd_map *map = e->map->map;
+
+    if (p->state != SHERD_PEER_READY || p->incarnation == map->nodes[p->node].incarnation)
+        return false;
+    for (uint16_t node = 0; node < map->node_count; node++)
+        if (map->nodes[node].incarnation == p->incarnation) return true;
+    return sherd_engine_is_foreign(e, p);
+}
+
+void sherd_engine_leave_misplaced(struct sherd_engine *e)
+{
+    if (!e->map || e->now_us < e->misplaced_us) return;
+    e->misplaced_us = e->now_us + MISPLACED_US;
+    for (uint16_t node = 0; node < e->map->map->node_count; node++) {
+        struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+        if (!p || node == e->self_node || !is_misplaced(e, p)) continue;
+        sherd_peers_disconnect(&e->peers, p);
+        e->must_connect = true;
+    }
 }
 
 static bool has_abstained(const struct sherd_peer *p)

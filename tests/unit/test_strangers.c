@@ -32,6 +32,7 @@ static struct sherd_peer *peer_of(const struct fixture *f, uint16_t node)
 static void restart_as(struct fixture *f, enum fake_mode mode)
 {
     greet_all(f);
+    f->client->engine->misplaced_us = UINT64_MAX; /* it looks when a test says so */
     f->cluster->modes[STRANGER] = FAKE_DOWN;
     POLL_UNTIL(f->client, peer_of(f, STRANGER)->state == SHERD_PEER_DOWN);
     f->cluster->modes[STRANGER] = (int)mode;
@@ -61,6 +62,37 @@ static void a_new_life_of_this_cluster_is_written_to(void **state)
     POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
     f->cluster->modes[0] = FAKE_DOWN; /* now it is needed */
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+}
+
+/* Whether the connection is made anew when the engine looks next. */
+static bool is_left(struct fixture *f)
+{
+    struct sherd_engine *e = f->client->engine;
+    uint64_t session = peer_of(f, STRANGER)->session;
+
+    e->misplaced_us = 0;
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    POLL_UNTIL(f->client, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
+    return peer_of(f, STRANGER)->session != session;
+}
+
+static void another_clusters_node_is_left(void **state)
+{
+    struct fixture *f = *state;
+
+    restart_as(f, FAKE_FOREIGN);
+    POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
+    assert_true(is_left(f));
+}
+
+static void a_new_life_is_left_only_if_it_is_another_nodes(void **state)
+{
+    struct fixture *f = *state;
+
+    restart_as(f, FAKE_GOOD);
+    assert_false(is_left(f));
+    f->client->engine->map->map->nodes[0].incarnation = peer_of(f, STRANGER)->incarnation;
+    assert_true(is_left(f));
 }
 
 static struct sherd_engine *open_with_seeds(const struct fixture *f, size_t count, int self_node)
@@ -137,6 +169,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(another_clusters_node_is_told_nothing_of_keys),
         ON_CLUSTER(a_new_life_of_this_cluster_is_written_to),
+        ON_CLUSTER(another_clusters_node_is_left),
+        ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
         cmocka_unit_test(the_first_map_is_that_of_most_seeds),
     };
 
