@@ -1,19 +1,29 @@
 #include "client/log.h"
 
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
-enum { LINE_BYTES_MAX = 2048 };
+enum {
+    LINE_BYTES_MAX = 2048, /* with a note of missing ones it fits PIPE_BUF */
+    PATIENCE_MS = 200,
+};
 
 static const char *const level_names[] = {"error", "warn", "info", "debug"};
 
 /* Set once, by log_init(), while there is one thread. */
 static const char *log_name = "sherd";
 static int log_level = SHERD_LOG_INFO;
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* two must not count on the same room */
+static unsigned long dropped;                            /* since the last line; under the lock */
 
 void log_init(const char *name, int level)
 {
@@ -40,6 +50,34 @@ static size_t put_head(char line[LINE_BYTES_MAX], int level)
     return size;
 }
 
+/* Only the first line that finds none waits for it. */
+static bool has_room(void)
+{
+    struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
+    int rc;
+
+    do {
+        rc = poll(&log, 1, dropped == 0 ? PATIENCE_MS : 0);
+    } while (rc < 0 && errno == EINTR);
+    return rc != 0;
+}
+
+static void write_line(const char *line, size_t size)
+{
+    char all[2 * LINE_BYTES_MAX];
+    size_t noted = 0;
+
+    if (dropped > 0) {
+        noted = put_head(all, SHERD_LOG_WARN);
+        noted += (size_t)snprintf(all + noted, LINE_BYTES_MAX - noted,
+                                  "%lu lines are missing: the log was not read\n", dropped);
+    }
+    dropped = 0;
+    memcpy(all + noted, line, size);
+    /* A log that cannot be written is nothing that one could log. */
+    if (write(STDERR_FILENO, all, noted + size) < 0) return;
+}
+
 static void put_line(int level, const char *format, va_list arguments)
 {
     char line[LINE_BYTES_MAX];
@@ -54,8 +92,12 @@ static void put_line(int level, const char *format, va_list arguments)
     if (text > 0) size += (size_t)text;
     if (size > sizeof(line) - 1) size = sizeof(line) - 1; /* cut, for the newline */
     line[size++] = '\n';
-    /* A log that cannot be written is nothing that one could log. */
-    if (write(STDERR_FILENO, line, size) < 0) return;
+    pthread_mutex_lock(&lock);
+    if (has_room())
+        write_line(line, size);
+    else
+        dropped++;
+    pthread_mutex_unlock(&lock);
 }
 
 #define LOG_FUNCTION(name, level)           \

@@ -1,5 +1,6 @@
 /* log.h - log lines of daemons and tools, to stderr: time, level, name, text. Never used by the
- * library itself. Any thread; one line is one write. */
+ * library itself. Any thread; one line is one write. Where stderr is a pipe, socket or terminal
+ * that has had no room for 200 ms, lines are dropped, and the next that fits says how many. */
 #ifndef SHERD_CLIENT_LOG_H
 #define SHERD_CLIENT_LOG_H
 

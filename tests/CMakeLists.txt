@@ -181,6 +181,7 @@ sherd_add_test(unit txn_deadline
 sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
 sherd_add_test(unit no_memory
   LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+sherd_add_test(unit log LINKS sherd_client_core)
 sherd_add_test(unit pieces LINKS sherd_client_core)
 sherd_add_test(unit timers LINKS sherd_client_core)
 sherd_add_test(unit transport LINKS sherd_client_core)
