@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
@@ -14,22 +15,30 @@ enum {
     DESCRIPTORS = 5 + 16,
     /* ZeroMQ's two, and two spare: a joined thread counts against the limit a moment longer. */
     THREADS = 2 + 2,
+    LOCK_AGAIN_US = 500, /* an open takes some milliseconds */
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+/* The process in which a thread holds the lock; 0: none. Not a mutex, which a child would inherit
+ * locked, and without the thread. */
+static _Atomic pid_t holder;
 static int cancel_state; /* of who holds it */
 
 void sherd_host_lock(void)
 {
-    pthread_mutex_lock(&lock);
-    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &cancel_state);
+    pid_t self = getpid();
+    int before;
+
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &before);
+    while (atomic_exchange(&holder, self) == self)
+        usleep(LOCK_AGAIN_US);
+    cancel_state = before;
 }
 
 void sherd_host_unlock(void)
 {
     int before = cancel_state;
 
-    pthread_mutex_unlock(&lock);
+    atomic_store(&holder, 0);
     pthread_setcancelstate(before, NULL);
 }
 

@@ -15,6 +15,7 @@
 #include <cmocka.h>
 #include <zmq.h>
 
+#include "client/host.h"
 #include "tests/support/client_fixture.h"
 
 enum { OPENERS = 4, OPENS = 10, YIELDS = 20, DEADLINE_S = 20 };
@@ -159,6 +160,25 @@ static void test_a_child_cannot_harm_the_client(void **state)
     check_value(f, "k", TEXT("v"));
 }
 
+/* As when another thread is opening a client at the fork. */
+static void test_a_child_does_not_inherit_the_lock(void **state)
+{
+    int status = -1;
+    pid_t child;
+
+    (void)state;
+    sherd_host_lock();
+    child = fork();
+    if (child == 0) {
+        alarm(DEADLINE_S);
+        sherd_host_lock();
+        _exit(0);
+    }
+    sherd_host_unlock();
+    assert_int_equal(waitpid(child, &status, 0), child);
+    assert_int_equal(status, 0);
+}
+
 static void test_a_watch_wakes_the_loop(void **state)
 {
     struct fixture *f = *state;
@@ -218,6 +238,7 @@ int main(void)
         cmocka_unit_test(test_no_threads),
         cmocka_unit_test(test_one_opens_at_a_time),
         cmocka_unit_test(test_seeds_of_other_kinds),
+        cmocka_unit_test(test_a_child_does_not_inherit_the_lock),
         ON_CLUSTER(test_a_child_cannot_harm_the_client),
         ON_CLUSTER(test_a_watch_wakes_the_loop),
         ON_CLUSTER(test_an_upload_bears_a_commit_from_done),
