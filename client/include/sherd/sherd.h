@@ -66,7 +66,8 @@ struct sherd_options {
  * On failure *out is NULL, and `error` (may be NULL) has one line for a human.
  * -ENOENT, -EINVAL, -ENOMEM; -EMFILE, -EAGAIN: too few descriptors, or threads, are to be had (if
  * others take the last ones during this call, libzmq aborts the process). Whether there is such a
- * namespace, operations will tell: NO_NAMESPACE. */
+ * namespace, operations will tell: NO_NAMESPACE. `conf` is read with libconfuse, which has one
+ * lexer for the process: a program that may be parsing with it meanwhile must use `seeds`. */
 SHERD_API int sherd_open(const struct sherd_options *options, struct sherd_client **out,
                          char *error, size_t error_size);
 
