@@ -45,7 +45,7 @@ int cli_txn_file_make(const struct cli *cli, char path[CLI_PATH_SIZE])
     int code = fill_head(cli, &head), fd = -1;
 
     if (code != 0) return code;
-    snprintf(path, CLI_PATH_SIZE, "%.1000s/sherd-txn-XXXXXX", folder ? folder : "/tmp");
+    snprintf(path, CLI_PATH_SIZE, "%.1000s/sherd-txn-XXXXXX", folder && *folder ? folder : "/tmp");
     fd = mkstemp(path);
     if (fd >= 0) is_written = write(fd, &head, sizeof(head)) == (ssize_t)sizeof(head);
     if (fd >= 0 && close(fd) == 0 && is_written) return 0;

@@ -193,6 +193,7 @@ expect 2 sherd txn "$t" use nowhere;          says "no such namespace"
 expect 2 sherd txn "$t" set from 1;           says "no transaction"
 no_utf8=$work/$(printf '\377'); mkdir "$no_utf8"
 expect 6 env TMPDIR="$no_utf8" "$sherd" txn begin --json; rmdir "$no_utf8" || fail "its file stays"
+expect 0 env TMPDIR= "$sherd" txn begin;      prints /tmp/sherd-txn-; rm "$(cat "$out")"
 expect 2 sherd txn begin now;                 says "'now' is one word too many"
 t=$(sherd txn begin) || fail "txn begin"
 expect 0 sherd txn "$t" get from;             prints 200
