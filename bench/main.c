@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "bench/bench.h"
+#include "client/standard.h"
 
 static const struct bench_command *const commands[] = {
     &bench_load, &bench_run,   &bench_compare, &bench_update, &bench_rebuild,
@@ -122,6 +123,7 @@ int main(int argc, char **argv)
 {
     int code;
 
+    sherd_hold_standard();
     keep_memory();
     signal(SIGPIPE, SIG_IGN); /* a store or a program that has ended is an error like others */
     code = run(argc, argv);
