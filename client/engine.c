@@ -338,11 +338,6 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
     e->push_context = context;
 }
 
-bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
-{
-    return sherd_peer_is_reachable(sherd_peers_of(&e->peers, node), true);
-}
-
 bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
 {
     return sherd_peers_clock_offset(&e->peers, out);

@@ -107,7 +107,7 @@ bool sherd_engine_is_holding(const struct sherd_engine *e);
 /* Whether some operation was submitted, and has not been started yet. */
 bool sherd_engine_has_waiting(const struct sherd_engine *e);
 
-/* Whether a node is connected and was not late lately. */
+/* Whether a node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
 /* The time of the reachable nodes is the monotonic clock, in ms, plus *out: the median of what they

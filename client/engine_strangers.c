@@ -18,6 +18,13 @@ static bool is_strange(const struct sherd_engine *e, const struct sherd_peer *p)
            map->nodes[p->node].incarnation != p->incarnation && p->cluster != map->cluster;
 }
 
+bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
+{
+    const struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+    return sherd_peer_is_reachable(p, true) && !is_strange(e, p);
+}
+
 /* It may have none yet: now and then again. What others are asked is another matter. */
 void sherd_engine_ask_stranger(struct sherd_engine *e, struct sherd_peer *p)
 {

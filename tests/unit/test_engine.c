@@ -343,7 +343,7 @@ static void test_nodes_return(void **state)
     while (sherd_engine_is_reachable(f->client->engine, 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
     atomic_store(&f->cluster->modes[2], FAKE_GOOD);
-    while (!sherd_engine_may_send(f->client->engine, sherd_peers_of(&f->client->engine->peers, 2)))
+    while (!sherd_engine_is_reachable(f->client->engine, 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_OK);

@@ -47,6 +47,7 @@ static void another_clusters_node_is_told_nothing_of_keys(void **state)
     struct sherd_engine *e = f->client->engine;
 
     restart_as(f, FAKE_FOREIGN);
+    assert_false(sherd_engine_is_reachable(e, STRANGER));
     assert_int_equal(sherd_engine_call(e, STRANGER, &forget, 1000, NULL, NULL), -ENOTCONN);
     assert_int_equal(sherd_engine_call(e, STRANGER, &stats, 1000, NULL, NULL), 0);
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
@@ -59,7 +60,7 @@ static void a_new_life_of_this_cluster_is_written_to(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_GOOD);
-    POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
+    POLL_UNTIL(f->client, sherd_engine_is_reachable(f->client->engine, STRANGER));
     f->cluster->modes[0] = FAKE_DOWN; /* now it is needed */
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
 }
