@@ -1,3 +1,4 @@
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -39,6 +40,11 @@ int tear_down(void **state)
     fake_cluster_free(f->cluster);
     free(f);
     return 0;
+}
+
+bool is_readable(int fd, int ms)
+{
+    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ms) == 1;
 }
 
 const struct sherd_engine_stats *stats_of(const struct fixture *f)

@@ -19,6 +19,18 @@ int set_up(void **state); /* *state is a struct fixture */
 int tear_down(void **state);
 #define ON_CLUSTER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
+/* Fails after 20 s. */
+#define POLL_UNTIL(client, condition)                        \
+    do {                                                     \
+        uint64_t until_us = sherd_clock_now_us() + 20000000; \
+                                                             \
+        while (!(condition)) {                               \
+            assert_true(sherd_poll(client, 10) >= 0);        \
+            assert_true(sherd_clock_now_us() < until_us);    \
+        }                                                    \
+    } while (0)
+
+bool is_readable(int fd, int ms);
 const struct sherd_engine_stats *stats_of(const struct fixture *f);
 void greet_all(struct fixture *f);                      /* polls until all nodes are well */
 void set_modes(struct fixture *f, enum fake_mode mode); /* of all nodes */

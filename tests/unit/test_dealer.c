@@ -1,7 +1,6 @@
 /* When a client connects again, and when it waits for that (dealer.h, peers.h). */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -87,11 +86,6 @@ static struct sherd_client *open_with_seed(const char *endpoint)
 
     assert_int_equal(sherd_open(&(struct sherd_options){.seeds = endpoint}, &client, NULL, 0), 0);
     return client;
-}
-
-static bool is_readable(int fd, int ms)
-{
-    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ms) == 1;
 }
 
 static int next_connection(int listener, struct sherd_client *polled)

@@ -12,7 +12,7 @@
 
 #include "client/log.h"
 
-enum { DEADLINE_S = 20, PIPE_BYTES = 1 << 16, LINES = 5000 };
+enum { DEADLINE_S = 20, PIPE_BYTES = 1 << 18 /* four of the largest pages */, LINES = 10000 };
 
 static unsigned count_lines(const char *text)
 {
@@ -28,6 +28,7 @@ static void lines_that_nobody_reads_are_counted_and_dropped(void **state)
     static char before[PIPE_BYTES + 1], after[PIPE_BYTES + 1];
     int ends[2], own = dup(STDERR_FILENO);
     char wanted[64];
+    ssize_t size;
 
     (void)state;
     assert_int_equal(pipe(ends), 0);
@@ -36,10 +37,11 @@ static void lines_that_nobody_reads_are_counted_and_dropped(void **state)
     dup2(ends[1], STDERR_FILENO);
     for (int i = 0; i < LINES; i++)
         log_error("line %d", i);
-    assert_true(read(ends[0], before, PIPE_BYTES) > 0);
+    size = read(ends[0], before, PIPE_BYTES);
     log_error("heard again");
     log_error("and again");
     dup2(own, STDERR_FILENO);
+    assert_true(size > 0);
     assert_true(read(ends[0], after, PIPE_BYTES) > 0);
 
     snprintf(wanted, sizeof(wanted), ": %u lines are missing", LINES - count_lines(before));

@@ -2,7 +2,6 @@
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <errno.h>
-#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -23,11 +22,6 @@ static const char name[] = "node.test";
 static _Atomic(const char *) address_of_name; /* NULL: it has none */
 static int asked, may_answer;                 /* semaphores, as descriptors */
 static atomic_uint answers;
-
-static bool is_readable(int fd, int ms)
-{
-    return poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, ms) == 1;
-}
 
 static bool take(int semaphore)
 {
@@ -90,11 +84,13 @@ static void answer_with(const char *address)
 /* Sleeps on the epoll, as a client does. */
 static enum sherd_dealer_news next_news(struct sherd_dealer *d)
 {
+    uint64_t end_us = sherd_clock_now_us() + PATIENCE_MS * UINT64_C(1000);
     enum sherd_dealer_news news;
 
     while ((news = sherd_dealer_take_news(d)) == SHERD_DEALER_NO_NEWS) {
         struct epoll_event event;
 
+        assert_true(sherd_clock_now_us() < end_us);
         assert_int_equal(epoll_wait(d->epoll, &event, 1, PATIENCE_MS), 1);
         if (!sherd_dealer_is_monitor(&event))
             zmq_getsockopt(d->socket, ZMQ_EVENTS, &(int){0}, &(size_t){sizeof(int)});
@@ -206,8 +202,7 @@ static void closing_does_not_wait_for_the_name_server(void **state)
     assert_int_equal(sherd_open(&options, &client, NULL, 0), 0);
     assert_true(take(asked));
     sherd_close(client);
-    assert_int_equal(answers, before);
-    answer_with(NULL);
+    assert_int_equal(answers, before); /* and the program ends while it is still being asked */
 }
 
 #define IN_WORLD(test) cmocka_unit_test_setup_teardown(test, make_world, end_world)

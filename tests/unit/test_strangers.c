@@ -13,16 +13,6 @@
 
 enum { PATIENCE_US = 20000000, STRANGER = 3 };
 
-#define POLL_UNTIL(client, condition)                           \
-    do {                                                        \
-        uint64_t until_us = sherd_clock_now_us() + PATIENCE_US; \
-                                                                \
-        while (!(condition)) {                                  \
-            assert_true(sherd_poll(client, 10) >= 0);           \
-            assert_true(sherd_clock_now_us() < until_us);       \
-        }                                                       \
-    } while (0)
-
 static struct sherd_peer *peer_of(const struct fixture *f, uint16_t node)
 {
     return sherd_peers_of(&f->client->engine->peers, node);
@@ -61,8 +51,8 @@ static void a_new_life_of_this_cluster_is_written_to(void **state)
 
     restart_as(f, FAKE_GOOD);
     POLL_UNTIL(f->client, sherd_engine_is_reachable(f->client->engine, STRANGER));
-    f->cluster->modes[0] = FAKE_DOWN; /* now it is needed */
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    POLL_UNTIL(f->client, f->cluster->requests[STRANGER] > 0);
 }
 
 /* Whether the connection is made anew when the engine looks next. */
@@ -91,78 +81,84 @@ static void a_new_life_is_left_only_if_it_is_another_nodes(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_GOOD);
+    POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
     assert_false(is_left(f));
     f->client->engine->map->map->nodes[0].incarnation = peer_of(f, STRANGER)->incarnation;
     assert_true(is_left(f));
 }
 
-static struct sherd_engine *open_with_seeds(const struct fixture *f, size_t count, int self_node)
+/* The first nodes, each as its letter says. */
+static struct sherd_engine *open_with_seeds(struct fixture *f, const char *letters, int self_node)
 {
+    static const enum fake_mode modes[] = {['g'] = FAKE_GOOD,
+                                           ['f'] = FAKE_FOREIGN,
+                                           ['s'] = FAKE_SLOW,
+                                           ['q'] = FAKE_SILENT,
+                                           ['d'] = FAKE_DOWN};
     const char *seeds[FAKE_NODES_MAX];
-    const struct sherd_engine_config config = {
-        .seeds = seeds, .seed_count = count, .self_node = self_node, .self_endpoint = "inproc://x"};
+    const struct sherd_engine_config config = {.seeds = seeds,
+                                               .seed_count = strlen(letters),
+                                               .self_node = self_node,
+                                               .self_endpoint = "inproc://x"};
     struct sherd_engine *e = NULL;
 
-    for (size_t i = 0; i < count; i++)
+    greet_all(f);
+    for (uint16_t i = 0; i < config.seed_count; i++) {
         seeds[i] = f->cluster->endpoints[i];
+        f->cluster->modes[i] = (int)modes[(unsigned char)letters[i]];
+        if (letters[i] == 'd') POLL_UNTIL(f->client, peer_of(f, i)->state == SHERD_PEER_DOWN);
+    }
     assert_int_equal(sherd_engine_open(&config, &e), 0);
     return e;
 }
 
-static const struct election {
+enum chooser { CLIENT, PATIENT_CLIENT /* whose time never runs out */, SERVER };
+enum finding { NO_MAP, OUR_MAP };
+
+static struct election {
     const char *name;
-    size_t seeds;
-    enum fake_mode modes[FAKE_NODES_MAX];
-    bool is_server, is_patient; /* the latter: no time runs out, however slow the machine */
-    bool finds_ours;            /* else none */
+    enum chooser who;
+    enum finding finds;
+    const char *seeds; /* good, foreign, slow, quiet, down */
 } elections[] = {
-    {"the quickest is outvoted",             3, {FAKE_FOREIGN, FAKE_SLOW, FAKE_SLOW}, false, true,  true },
-    {"a tie decides nothing",                2, {FAKE_FOREIGN, FAKE_GOOD},            false, true,  false},
-    {"a majority waits for nobody",          3, {FAKE_GOOD, FAKE_GOOD, FAKE_SILENT},  false, true,  true },
-    {"seeds that refuse are not waited for", 2, {FAKE_GOOD, FAKE_DOWN},               false, true,  true },
-    {"silent ones not for long",             2, {FAKE_GOOD, FAKE_SILENT},             false, false, true },
-    {"a server does not go by a minority",
-     3,                                         {FAKE_FOREIGN, FAKE_DOWN, FAKE_DOWN},
-     true,                                                                                   false,
-     false                                                                                               },
-    {"... but by a majority",                3, {FAKE_FOREIGN, FAKE_GOOD, FAKE_GOOD}, true,  false, true },
+    {"the quickest is outvoted",             PATIENT_CLIENT, OUR_MAP, "fss"},
+    {"a tie decides nothing",                PATIENT_CLIENT, NO_MAP,  "fg" },
+    {"a majority waits for nobody",          PATIENT_CLIENT, OUR_MAP, "ggq"},
+    {"seeds that refuse are not waited for", PATIENT_CLIENT, OUR_MAP, "gd" },
+    {"silent ones not for long",             CLIENT,         OUR_MAP, "gq" },
+    {"a server does not go by a minority",   SERVER,         NO_MAP,  "fdd"},
+    {"... but by a majority",                SERVER,         OUR_MAP, "fgg"},
 };
 
-static void elect(struct fixture *f, const struct election *row)
+/* Until it has a map, or has been shown several in vain. Returns the map's cluster, or 0. */
+static uint64_t elect(struct fixture *f, struct sherd_engine *e, enum finding expected)
 {
     enum { MAPS_IN_VAIN = 5 };
     uint64_t end_us = sherd_clock_now_us() + PATIENCE_US;
-    struct sherd_engine *e;
 
-    greet_all(f);
-    for (uint16_t i = 0; i < row->seeds; i++) {
-        f->cluster->modes[i] = (int)row->modes[i];
-        if (row->modes[i] == FAKE_DOWN)
-            POLL_UNTIL(f->client, peer_of(f, i)->state == SHERD_PEER_DOWN);
-    }
     f->cluster->maps_shown = 0;
-    e = open_with_seeds(f, row->seeds, row->is_server ? 5 : -1);
-    if (row->is_patient) e->seeds_until_us = UINT64_MAX;
-    while (!sherd_engine_map(e) && (row->finds_ours || f->cluster->maps_shown < MAPS_IN_VAIN)) {
+    while (!sherd_engine_map(e) && (expected == OUR_MAP || f->cluster->maps_shown < MAPS_IN_VAIN)) {
         assert_true(sherd_engine_poll(e, 10) >= 0);
         assert_true(sherd_clock_now_us() < end_us);
     }
-    assert_int_equal(sherd_engine_map(e) ? sherd_engine_map(e)->cluster : 0,
-                     row->finds_ours ? FAKE_CLUSTER_ID : 0);
-    sherd_engine_close(e);
+    return sherd_engine_map(e) ? sherd_engine_map(e)->cluster : 0;
 }
 
 static void the_first_map_is_that_of_most_seeds(void **state)
 {
-    (void)state;
-    for (size_t i = 0; i < LEN(elections); i++) {
-        void *fixture = NULL;
+    const struct election *row = *state;
+    struct sherd_engine *e;
+    struct fixture *f;
+    uint64_t found;
 
-        print_message("%s\n", elections[i].name);
-        set_up(&fixture);
-        elect(fixture, &elections[i]);
-        tear_down(&fixture);
-    }
+    set_up(state);
+    f = *state;
+    e = open_with_seeds(f, row->seeds, row->who == SERVER ? 5 : -1);
+    if (row->who == PATIENT_CLIENT) e->seeds_until_us = UINT64_MAX;
+    found = elect(f, e, row->finds);
+    sherd_engine_close(e);
+    tear_down(state);
+    assert_int_equal(found, row->finds == OUR_MAP ? FAKE_CLUSTER_ID : 0);
 }
 
 int main(void)
@@ -172,8 +168,13 @@ int main(void)
         ON_CLUSTER(a_new_life_of_this_cluster_is_written_to),
         ON_CLUSTER(another_clusters_node_is_left),
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
-        cmocka_unit_test(the_first_map_is_that_of_most_seeds),
     };
+    struct CMUnitTest rows[LEN(elections)];
 
-    return cmocka_run_group_tests_name("strangers", tests, NULL, NULL);
+    for (size_t i = 0; i < LEN(elections); i++)
+        rows[i] = (struct CMUnitTest){.name = elections[i].name,
+                                      .test_func = the_first_map_is_that_of_most_seeds,
+                                      .initial_state = &elections[i]};
+    return cmocka_run_group_tests_name("strangers", tests, NULL, NULL) +
+           cmocka_run_group_tests_name("seeds", rows, NULL, NULL);
 }
