@@ -45,7 +45,7 @@ static void drop_batch(struct sherd_peers *ps, struct sherd_peer *p, int why)
 static void forget_session(struct sherd_peers *ps, struct sherd_peer *p)
 {
     p->state = SHERD_PEER_DOWN;
-    p->session = 0;
+    p->session = p->cluster = 0;
     p->ping_count = 0;
     p->unanswered = 0;
     p->answered_bytes = p->sent_bytes;
@@ -221,7 +221,7 @@ static void begin_session(struct sherd_peers *ps, struct sherd_peer *p)
 {
     if (p->state != SHERD_PEER_DOWN) forget_session(ps, p);
     p->session = random_session();
-    p->incarnation = p->cluster = 0;
+    p->incarnation = 0;
     p->map_asked_us = 0;
     p->pinged_bytes = p->sent_bytes;
     p->state = SHERD_PEER_GREETING;

@@ -161,6 +161,18 @@ static void the_first_map_is_that_of_most_seeds(void **state)
     assert_int_equal(found, row->finds == OUR_MAP ? FAKE_CLUSTER_ID : 0);
 }
 
+static void a_seed_that_is_gone_has_no_vote(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = open_with_seeds(f, "fg", -1);
+
+    e->seeds_until_us = UINT64_MAX;
+    assert_int_equal(elect(f, e, NO_MAP), 0);
+    f->cluster->modes[0] = FAKE_DOWN;
+    assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
+    sherd_engine_close(e);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +180,7 @@ int main(void)
         ON_CLUSTER(a_new_life_of_this_cluster_is_written_to),
         ON_CLUSTER(another_clusters_node_is_left),
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
+        ON_CLUSTER(a_seed_that_is_gone_has_no_vote),
     };
     struct CMUnitTest rows[LEN(elections)];
 
