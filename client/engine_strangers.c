@@ -30,7 +30,7 @@ void sherd_engine_ask_stranger(struct sherd_engine *e, struct sherd_peer *p)
 {
     uint64_t others_us = e->map_asked_us;
 
-    if (!is_strange(e, p)) return;
+    if (!is_strange(e, p) || p->cluster != 0) return;
     if (p->map_asked_us != 0 && e->now_us - p->map_asked_us < ASK_AGAIN_US) return;
     if (sherd_engine_ask_map_of(e, p)) p->map_asked_us = e->now_us;
     e->map_asked_us = others_us;
@@ -71,7 +71,9 @@ void sherd_engine_leave_misplaced(struct sherd_engine *e)
     for (uint16_t node = 0; node < e->map->map->node_count; node++) {
         struct sherd_peer *p = sherd_peers_of(&e->peers, node);
 
-        if (!p || node == e->self_node || !is_misplaced(e, p)) continue;
+        if (!p) continue;
+        sherd_engine_ask_stranger(e, p);
+        if (node == e->self_node || !is_misplaced(e, p)) continue;
         sherd_peers_disconnect(&e->peers, p);
         e->must_connect = true;
     }

@@ -55,6 +55,19 @@ static void a_new_life_of_this_cluster_is_written_to(void **state)
     POLL_UNTIL(f->client, f->cluster->requests[STRANGER] > 0);
 }
 
+/* Nothing is sent to it meanwhile that would make anybody ask. */
+static void a_stranger_that_had_no_map_is_asked_again(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    restart_as(f, FAKE_GOOD);
+    POLL_UNTIL(f->client, sherd_engine_is_reachable(e, STRANGER));
+    peer_of(f, STRANGER)->cluster = 0;
+    e->misplaced_us = 0;
+    POLL_UNTIL(f->client, sherd_engine_is_reachable(e, STRANGER));
+}
+
 /* Whether the connection is made anew when the engine looks next. */
 static bool is_left(struct fixture *f)
 {
@@ -178,6 +191,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(another_clusters_node_is_told_nothing_of_keys),
         ON_CLUSTER(a_new_life_of_this_cluster_is_written_to),
+        ON_CLUSTER(a_stranger_that_had_no_map_is_asked_again),
         ON_CLUSTER(another_clusters_node_is_left),
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
         ON_CLUSTER(a_seed_that_is_gone_has_no_vote),
