@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "client/conf_values.h"
 #include "client/host.h"
 #include "client/tcp.h"
 
@@ -25,10 +26,9 @@ bool sherd_lookup_is_name(const char *endpoint)
     char host[SHERD_ENDPOINT_BYTES_MAX];
     struct in_addr address;
 
-    if (strncmp(endpoint, scheme, strlen(scheme)) != 0 || sherd_tcp_is_ipv6(endpoint)) return false;
+    if (!sherd_conf_is_endpoint(endpoint) || sherd_tcp_is_ipv6(endpoint)) return false;
     copy_host(endpoint, host);
-    return endpoint[strlen(scheme) + strlen(host)] == ':' &&
-           inet_pton(AF_INET, host, &address) != 1;
+    return inet_pton(AF_INET, host, &address) != 1;
 }
 
 int sherd_lookup_now(const char *endpoint, struct addrinfo **out)

@@ -11,7 +11,7 @@
 
 #include "coord/limits.h"
 
-/* Whether the endpoint is tcp://name:port. The others take only such. */
+/* Whether the endpoint is tcp://name:port. The functions below take only such. */
 bool sherd_lookup_is_name(const char *endpoint);
 
 /* Blocks. *out is for freeaddrinfo(). 0, -ENOMEM; -ENXIO: no address was found. */

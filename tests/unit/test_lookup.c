@@ -106,6 +106,7 @@ static void only_names_are_looked_up(void **state)
     assert_false(sherd_lookup_is_name("tcp://10.0.0.1:7500"));
     assert_false(sherd_lookup_is_name("tcp://[::1]:7500"));
     assert_false(sherd_lookup_is_name("tcp://no-port"));
+    assert_false(sherd_lookup_is_name("tcp://node:seven"));
     assert_false(sherd_lookup_is_name("ipc://node:1"));
 }
 
