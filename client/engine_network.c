@@ -327,7 +327,7 @@ static void on_map(struct sherd_engine *e, struct sherd_peer *p, struct sherd_by
 {
     p->lacks_map = map.size == 0;
     p->cluster = sherd_map_peek_cluster(map);
-    if (p->lacks_map || (!e->map && !sherd_engine_seeds_agree(e, p))) return;
+    if (p->lacks_map || (!e->map && p->cluster != 0 && !sherd_engine_seeds_agree(e, p))) return;
     if (sherd_engine_take_map(e, map) == -EBADMSG) e->stats.bad_messages++;
 }
 

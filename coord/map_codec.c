@@ -205,7 +205,6 @@ static uint64_t peek_u64(struct sherd_bytes in, size_t offset)
     return sherd_bytes_take_u64(&b);
 }
 
-uint64_t sherd_map_peek_cluster(struct sherd_bytes in) { return peek_u64(in, CLUSTER_OFFSET); }
 uint64_t sherd_map_peek_version(struct sherd_bytes in) { return peek_u64(in, VERSION_OFFSET); }
 
 /* Whether the checksum at the end is that of all before it. */
@@ -216,6 +215,13 @@ static bool is_intact(struct sherd_bytes in)
 
     b.at += size;
     return sherd_bytes_take_u64(&b) == XXH3_64bits(in.data, size);
+}
+
+uint64_t sherd_map_peek_cluster(struct sherd_bytes in)
+{
+    uint64_t cluster = peek_u64(in, CLUSTER_OFFSET);
+
+    return cluster != 0 && is_intact(in) ? cluster : 0;
 }
 
 static void take_head(struct sherd_bytes_reader *b, struct sherd_map *map)

@@ -20,8 +20,10 @@ size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capaci
  * (sherd_map_size()); 0: not a map. */
 uint16_t sherd_map_peek_partitions(struct sherd_bytes in);
 
-/* Its cluster, its version; 0: not a map. Nothing else is checked. */
+/* Its cluster; 0: not a map, or its checksum is wrong. */
 uint64_t sherd_map_peek_cluster(struct sherd_bytes in);
+
+/* Its version; 0: not a map. Nothing else is checked. */
 uint64_t sherd_map_peek_version(struct sherd_bytes in);
 
 /* Checks everything and fills *out, whose memory is sherd_map_size(sherd_map_peek_partitions(in)).
