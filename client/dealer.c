@@ -140,8 +140,8 @@ static int try_to_open(struct sherd_dealer *d, void *zmq_context, int epoll, con
     if (rc == 0 && d->monitor) rc = watch(epoll, descriptor_of(d->monitor), &d->watches[1]);
     if (rc < 0) return rc;
     rc = begin_attempt(d);
-    return rc == 0 || rc == -EINTR ? rc
-                                   : -EINVAL; /* ZeroMQ has its own numbers for bad endpoints */
+    if (rc == 0 || rc == -EINTR) return rc;
+    return -EINVAL; /* ZeroMQ has numbers of its own for bad endpoints */
 }
 
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,

@@ -66,9 +66,10 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded);
  * be SHERD_KEEPER. The request's bytes are copied; id is overwritten. `done` is called from poll,
  * exactly once (not after close): `answer` is NULL when none came within timeout_ms, or the
  * connection was lost; its views live until `done` returns. Nothing is ever sent twice.
- * 0, -ENOMEM, -ENOTCONN (unknown node, or not connected now): then `done` is not called. The first
- * call to the keeper from a client begins to connect to it, and is -ENOTCONN. In a client without a
- * map, `node` is the seed at that place, once that has said that it has none either. */
+ * 0, -ENOMEM, -ENOTCONN (unknown node, not connected now, or for keys and not known to be of this
+ * cluster): then `done` is not called. The first call to the keeper from a client begins to connect
+ * to it, and is -ENOTCONN. In a client without a map, `node` is the seed at that place, once that
+ * has said that it has none either. */
 typedef void sherd_call_done(void *context, const struct sherd_answer *answer);
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context);

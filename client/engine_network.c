@@ -280,9 +280,6 @@ static struct sherd_peer *callee(struct sherd_engine *e, uint16_t node)
     return sherd_peers_of(&e->peers, node);
 }
 
-/* Not for the node as such: tools ask a stranger who it is. */
-static bool is_for_keys(const struct sherd_request *r) { return r->kind < SHERD_PING; }
-
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context)
 {
@@ -295,7 +292,7 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
         sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER);
     p = callee(e, node);
     if (!p || p->state != SHERD_PEER_READY) return -ENOTCONN;
-    if (is_for_keys(&r) && sherd_engine_ignores(e, p)) return -ENOTCONN;
+    if (sherd_message_is_for_keys(r.kind) && sherd_engine_ignores(e, p)) return -ENOTCONN;
     call = take_call(e);
     if (!call) return -ENOMEM;
     call->peer = NULL; /* not sent yet: a connection that breaks meanwhile does not fail it */

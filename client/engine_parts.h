@@ -238,14 +238,17 @@ static inline bool sherd_engine_was_idle(const struct sherd_engine *e)
 
 /* engine_strangers.c */
 void sherd_engine_ask_stranger(struct sherd_engine *e, struct sherd_peer *p); /* if it is one */
-/* Whether it is told nothing of keys, and what it says of them does not count. */
+/* Whether it is told nothing of keys, and what it says of them does not count. Then it is asked for
+ * its map, too. */
 bool sherd_engine_ignores(struct sherd_engine *e, struct sherd_peer *p);
 /* Requests for keys: `p`, which may be NULL, is READY and not ignored. */
 bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
+/* Whether it has shown the map of another cluster. */
 bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_peer *p);
 /* In each turn: now and then it ends the connections that lead to another than their node. */
 void sherd_engine_leave_misplaced(struct sherd_engine *e);
-/* Whether the map that this one has just shown may be the first. If not, it is asked again. */
+/* Whether the map that this one has just shown may be the first. If not, the turn goes on asking
+ * seeds, and it is counted anew at each answer. */
 bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with);
 
 /* engine_network.c */

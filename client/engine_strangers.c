@@ -53,6 +53,7 @@ bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_pe
     return e->map && p->cluster != 0 && p->cluster != e->map->map->cluster;
 }
 
+/* Of another cluster, or a life that the map knows as another node. */
 static bool is_misplaced(const struct sherd_engine *e, const struct sherd_peer *p)
 {
     const struct sherd_map *map = e->map->map;

@@ -50,7 +50,7 @@ static size_t put_head(char line[LINE_BYTES_MAX], int level)
     return size;
 }
 
-/* Only the first line that finds none waits for it. */
+/* Only the first line that finds no room waits for it. */
 static bool has_room(void)
 {
     struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
@@ -64,18 +64,18 @@ static bool has_room(void)
 
 static void write_line(const char *line, size_t size)
 {
-    char all[2 * LINE_BYTES_MAX];
-    size_t noted = 0;
+    char text[2 * LINE_BYTES_MAX];
+    size_t note_size = 0;
 
     if (dropped > 0) {
-        noted = put_head(all, SHERD_LOG_WARN);
-        noted += (size_t)snprintf(all + noted, LINE_BYTES_MAX - noted,
-                                  "%lu lines are missing: the log was not read\n", dropped);
+        note_size = put_head(text, SHERD_LOG_WARN);
+        note_size += (size_t)snprintf(text + note_size, LINE_BYTES_MAX - note_size,
+                                      "%lu lines are missing: the log was not read\n", dropped);
     }
     dropped = 0;
-    memcpy(all + noted, line, size);
+    memcpy(text + note_size, line, size);
     /* A log that cannot be written is nothing that one could log. */
-    if (write(STDERR_FILENO, all, noted + size) < 0) return;
+    if (write(STDERR_FILENO, text, note_size + size) < 0) return;
 }
 
 static void put_line(int level, const char *format, va_list arguments)

@@ -47,6 +47,9 @@ enum sherd_message_kind {
     SHERD_HEARD = 43, /* with the highest serial heard of the store (PROTOCOL 7.13) */
 };
 
+/* Requests to a key or a partition. New ones take the free numbers below SHERD_PING. */
+static inline bool sherd_message_is_for_keys(unsigned kind) { return kind < SHERD_PING; }
+
 enum sherd_request_flags {
     SHERD_WITH_SHARD = 1, /* READ, PROMISE, LIST: send the shards too */
     SHERD_WITH_EXPECT =

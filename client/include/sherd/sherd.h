@@ -7,10 +7,11 @@
  *          return early, but no other call.
  * Forks:   in a child, calls that would poll the parent's client return -EPERM, and sherd_close()
  *          does nothing. The child may open its own, safely only if no other thread was in the
- *          library at the fork.
+ *          library at the fork, and no host name was being looked up.
  * Costs:   two threads (sherd_open() briefly starts four, to see that it can), and 6 descriptors
  *          plus 4 for each node: some 30 clients of six nodes use up the usual limit of 1024. Keep
  *          descriptors 0 to 2 open: else ZeroMQ may get one, and the program's output with it.
+ *          To look a name up takes a thread, 2 descriptors, and the resolver's, for that time.
  * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini). After
  *          sherd_open() glibc takes all blocks below 32 MiB from the heap, the program's too, and
  *          may keep them when they are freed; unless the process has set thresholds (mallopt).
