@@ -139,6 +139,8 @@ static int try_to_open(struct sherd_dealer *d, void *zmq_context, int epoll, con
     if (rc == 0 && !local) rc = open_monitor(d, zmq_context);
     if (rc == 0 && d->monitor) rc = watch(epoll, descriptor_of(d->monitor), &d->watches[1]);
     if (rc < 0) return rc;
+    d->is_lost = sherd_lookup_is_name(endpoint);
+    if (d->is_lost) return 0;
     rc = begin_attempt(d);
     if (rc == 0 || rc == -EINTR) return rc;
     return -EINVAL; /* ZeroMQ has numbers of its own for bad endpoints */

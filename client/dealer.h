@@ -46,8 +46,10 @@ struct sherd_dealer {
     uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
 
-/* Connects. `endpoint` is borrowed until the end; `owner` comes back with every event. 0, or
- * negative errno: -EINVAL: not an endpoint; -EMFILE; -ENOMEM. Close it also after a failure. */
+/* Connects; to a name the first sherd_dealer_reconnect() does, as look-ups would take the
+ * descriptors of the dealers opened next. `endpoint` is borrowed until the end; `owner` comes back
+ * with every event. 0, or negative errno: -EINVAL: not an endpoint; -EMFILE; -ENOMEM. Close it also
+ * after a failure. */
 int sherd_dealer_open(struct sherd_dealer *d, void *zmq_context, int epoll, const char *endpoint,
                       void *owner);
 

@@ -81,6 +81,19 @@ static void answer_with(const char *address)
     assert_int_equal(eventfd_write(may_answer, 1), 0);
 }
 
+static void ask_again(struct sherd_dealer *d)
+{
+    assert_true(sherd_dealer_reconnect(d, sherd_dealer_due_us(d)));
+    assert_true(take(asked));
+}
+
+static void open_named(const struct world *w, struct sherd_dealer *d)
+{
+    assert_int_equal(sherd_dealer_open(d, w->context, w->epoll, w->named, NULL), 0);
+    assert_false(d->is_looking_up);
+    ask_again(d);
+}
+
 /* Sleeps on the epoll, as a client does. */
 static enum sherd_dealer_news next_news(struct sherd_dealer *d)
 {
@@ -116,8 +129,7 @@ static void a_silent_name_server_holds_up_no_other_node(void **state)
     struct sherd_dealer named = {0}, other = {0};
     unsigned before = answers;
 
-    assert_int_equal(sherd_dealer_open(&named, w->context, w->epoll, w->named, NULL), 0);
-    assert_true(take(asked));
+    open_named(w, &named);
     assert_int_equal(sherd_dealer_open(&other, w->context, w->epoll, w->numeric, NULL), 0);
     assert_int_equal(next_news(&other), SHERD_DEALER_CONNECTED);
     assert_int_equal(answers, before);
@@ -133,18 +145,15 @@ static void each_attempt_asks_anew(void **state)
     struct world *w = *state;
     struct sherd_dealer d = {0};
 
-    assert_int_equal(sherd_dealer_open(&d, w->context, w->epoll, w->named, NULL), 0);
-    assert_true(take(asked));
+    open_named(w, &d);
     answer_with(NULL);
     assert_int_equal(next_news(&d), SHERD_DEALER_LOST);
 
-    assert_true(sherd_dealer_reconnect(&d, sherd_dealer_due_us(&d)));
-    assert_true(take(asked));
+    ask_again(&d);
     answer_with("127.0.0.2"); /* where nobody listens */
     assert_int_equal(next_news(&d), SHERD_DEALER_LOST);
 
-    assert_true(sherd_dealer_reconnect(&d, sherd_dealer_due_us(&d)));
-    assert_true(take(asked));
+    ask_again(&d);
     answer_with("127.0.0.1");
     assert_int_equal(next_news(&d), SHERD_DEALER_CONNECTED);
     sherd_dealer_close(&d);
@@ -156,8 +165,7 @@ static void old_news_does_not_end_a_lookup(void **state)
     struct world *w = *state;
     struct sherd_dealer d = {0};
 
-    assert_int_equal(sherd_dealer_open(&d, w->context, w->epoll, w->named, NULL), 0);
-    assert_true(take(asked));
+    open_named(w, &d);
     answer_with("127.0.0.1");
     assert_int_equal(next_news(&d), SHERD_DEALER_CONNECTED);
     zmq_close(w->router);
@@ -165,8 +173,7 @@ static void old_news_does_not_end_a_lookup(void **state)
     assert_int_equal(next_news(&d), SHERD_DEALER_LOST);
     assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
 
-    assert_true(sherd_dealer_reconnect(&d, sherd_dealer_due_us(&d)));
-    assert_true(take(asked));
+    ask_again(&d);
     assert_int_equal(sherd_dealer_take_news(&d), SHERD_DEALER_NO_NEWS);
     assert_int_equal(sherd_dealer_due_us(&d), UINT64_MAX);
     assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.monitor, 0, ZMQ_POLLIN, 0}, 1, 0), 0);
@@ -183,8 +190,8 @@ static void a_name_that_was_found_in_a_pause_is_waited_for(void **state)
 
     greet_all(f);
     assert_int_equal(sherd_peers_connect(&e->peers, "tcp://node.test:1", 3), 0);
-    assert_true(take(asked));
     assert_true(sherd_poll(f->client, 0) >= 0);
+    assert_true(take(asked));
     answer_with("127.0.0.1");
     assert_true(is_readable(sherd_peers_of(&e->peers, 3)->dealer.lookup, PATIENCE_MS));
     e->greet_until_us = 0;
@@ -201,6 +208,7 @@ static void closing_does_not_wait_for_the_name_server(void **state)
 
     (void)state;
     assert_int_equal(sherd_open(&options, &client, NULL, 0), 0);
+    assert_true(sherd_poll(client, 0) >= 0);
     assert_true(take(asked));
     sherd_close(client);
     assert_int_equal(answers, before); /* and the program ends while it is still being asked */
