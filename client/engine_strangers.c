@@ -102,7 +102,7 @@ bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *w
         else
             noes++;
     }
-    if (e->self_node >= 0) return 2 * ayes > seeds; /* it can wait for its keeper */
+    if (e->self_node >= 0) return ayes > 1 && 2 * ayes > seeds; /* its keeper will tell it */
     if (e->seeds_until_us == 0) e->seeds_until_us = e->peers.polled_us + SHERD_GREET_US;
     return ayes > noes + (e->peers.polled_us < e->seeds_until_us ? silent : 0);
 }

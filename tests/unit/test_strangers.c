@@ -140,6 +140,7 @@ static struct election {
     {"seeds that refuse are not waited for", PATIENT_CLIENT, OUR_MAP, "gd" },
     {"silent ones not for long",             CLIENT,         OUR_MAP, "gq" },
     {"a server does not go by a minority",   SERVER,         NO_MAP,  "fdd"},
+    {"... nor by its only peer",             SERVER,         NO_MAP,  "f"  },
     {"... but by a majority",                SERVER,         OUR_MAP, "fgg"},
 };
 
