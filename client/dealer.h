@@ -59,6 +59,13 @@ void sherd_dealer_close(struct sherd_dealer *d);
 /* The monitor's descriptor is silent until this has said NO_NEWS. */
 enum sherd_dealer_news sherd_dealer_take_news(struct sherd_dealer *d);
 
+/* As if the connection were lost, but without news of that. */
+static inline void sherd_dealer_give_up(struct sherd_dealer *d)
+{
+    d->is_connected = false;
+    d->is_lost = true;
+}
+
 /* When to reconnect. UINT64_MAX: there is a connection, or an attempt under way. */
 static inline uint64_t sherd_dealer_due_us(const struct sherd_dealer *d)
 {

@@ -209,7 +209,7 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
 
     sherd_peers_receive(&e->peers);
     e->peers.polled_us += away_us < AWAY_US ? away_us : AWAY_US;
-    sherd_engine_leave_misplaced(e); /* first: a new client keeps its connections for a second */
+    sherd_engine_check_peers(e);
     if (e->must_connect || (e->connect_us != 0 && e->connect_us <= e->now_us))
         sherd_engine_connect(e);
     sherd_inbox_drain(e);

@@ -6,7 +6,7 @@
 #include "client/engine_parts.h"
 #include "coord/map_codec.h"
 
-enum { MAP_AGAIN_US = 5000, NEWER_MAP_AGAIN_US = 100000, CONNECT_AGAIN_US = 200000 };
+enum { NEWER_MAP_AGAIN_US = 100000, CONNECT_AGAIN_US = 200000 };
 
 /* ---- answers to operations ---- */
 
@@ -154,7 +154,7 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded)
 /* One of the nodes that are said to know first, else the next one that is there. */
 void sherd_engine_ask_map(struct sherd_engine *e, const struct sherd_partition *p, uint32_t slots)
 {
-    if (e->now_us - e->map_asked_us < MAP_AGAIN_US) return;
+    if (e->now_us - e->map_asked_us < SHERD_MAP_AGAIN_US) return;
     for (uint32_t rest = p ? slots : 0; rest != 0; rest &= rest - 1)
         if (sherd_engine_ask_map_of(e, sherd_peers_of(&e->peers, p->node[sherd_slots_first(rest)])))
             return;

@@ -108,10 +108,9 @@ struct sherd_engine {
     uint64_t ns_missing_us;           /* since when it does not */
     bool must_connect;                /* to the nodes of a new map */
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
-    uint64_t misplaced_us;            /* when to look for connections to the wrong node next */
+    uint64_t check_peers_us;          /* when to look for connections to the wrong node next */
     uint64_t map_asked_us;
-    uint64_t seeds_until_us; /* polled time; until then no first map is taken that silent seeds may
-                                outvote */
+    uint64_t seeds_until_us; /* until then silent seeds may outvote a first map; 0: none came */
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
     uint64_t version_told;   /* ... asked for or not, since it last woke up */
     uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
@@ -180,6 +179,8 @@ static inline bool sherd_rules_forbid(const struct sherd_namespace *rules, uint6
 }
 
 /* engine_runs.c */
+/* Whether the first operation that waits, if any, has more than half of its time left. */
+bool sherd_runs_can_wait(const struct sherd_engine *e);
 struct sherd_run *sherd_run_of(const struct sherd_engine *e, uint32_t index);
 /* The operation that a request's id is of, if it is still under way; else NULL. */
 struct sherd_run *sherd_run_of_id(const struct sherd_engine *e, uint64_t id);
@@ -245,13 +246,13 @@ bool sherd_engine_ignores(struct sherd_engine *e, struct sherd_peer *p);
 bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
 /* Whether it has shown the map of another cluster. */
 bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_peer *p);
-/* In each turn: now and then it ends the connections that lead to another than their node. */
-void sherd_engine_leave_misplaced(struct sherd_engine *e);
-/* Whether the map that this one has just shown may be the first. If not, the turn goes on asking
- * seeds, and it is counted anew at each answer. */
+/* In each turn: counts the seeds again, and ends connections that lead to the wrong node. */
+void sherd_engine_check_peers(struct sherd_engine *e);
+/* Whether the map that this one has shown may be the first. */
 bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with);
 
 /* engine_network.c */
+enum { SHERD_MAP_AGAIN_US = 5000 }; /* between two questions for a map, at least */
 extern const struct sherd_peer_handlers sherd_engine_handlers;
 void sherd_engine_connect(struct sherd_engine *e); /* to the nodes of the map */
 bool sherd_engine_ask_map_of(struct sherd_engine *e, struct sherd_peer *p); /* false: it cannot */

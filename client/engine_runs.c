@@ -487,6 +487,16 @@ static bool is_waking_up(const struct sherd_engine *e, const struct sherd_op *op
            e->now_us + 2 * e->peers.round_trip_us < deadline_of(op);
 }
 
+static bool has_half_left(const struct sherd_engine *e, const struct sherd_op *op)
+{
+    return e->now_us + timeout_us_of(e, op) / 2 < deadline_of(op);
+}
+
+bool sherd_runs_can_wait(const struct sherd_engine *e)
+{
+    return !e->waiting_first || has_half_left(e, e->waiting_first);
+}
+
 /* A client that was just opened, or finds connections changed after a pause, waits a moment for all
  * nodes: its first write is to reach them all. One that was idle waits for the newest map. But it
  * has half of its time to do without. */
@@ -494,8 +504,7 @@ static bool must_wait_for_greeting(const struct sherd_engine *e, const struct sh
 {
     bool greets = e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers);
 
-    return (greets || is_waking_up(e, op)) &&
-           e->now_us + timeout_us_of(e, op) / 2 < deadline_of(op);
+    return (greets || is_waking_up(e, op)) && has_half_left(e, op);
 }
 
 bool sherd_runs_can_start(const struct sherd_engine *e)

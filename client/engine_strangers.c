@@ -4,7 +4,7 @@
 
 enum {
     ASK_AGAIN_US = 100000,
-    MISPLACED_US = 1000000, /* between two looks for them: tools have time to ask who it is */
+    CHECK_AGAIN_US = 1000000, /* before that, a tool that has just begun can ask who it is */
 };
 
 /* Whether a node may be of another cluster, which took the place of this one at the same endpoints:
@@ -65,44 +65,107 @@ static bool is_misplaced(const struct sherd_engine *e, const struct sherd_peer *
     return sherd_engine_is_foreign(e, p);
 }
 
-void sherd_engine_leave_misplaced(struct sherd_engine *e)
+static void leave_misplaced(struct sherd_engine *e)
 {
-    if (!e->map || e->now_us < e->misplaced_us) return;
-    e->misplaced_us = e->now_us + MISPLACED_US;
     for (uint16_t node = 0; node < e->map->map->node_count; node++) {
         struct sherd_peer *p = sherd_peers_of(&e->peers, node);
 
         if (!p) continue;
         sherd_engine_ask_stranger(e, p);
-        if (node == e->self_node || !is_misplaced(e, p)) continue;
-        sherd_peers_disconnect(&e->peers, p);
-        e->must_connect = true;
+        if (node != e->self_node && is_misplaced(e, p)) sherd_peer_give_up(&e->peers, p);
     }
 }
+
+/* ---- the first map ---- */
+
+struct votes {
+    unsigned seeds, ayes, noes, silent;
+};
+
+static bool is_seed(const struct sherd_peer *p) { return p->node == SHERD_NO_PEER_NODE; }
 
 static bool has_abstained(const struct sherd_peer *p)
 {
     return p->state == SHERD_PEER_DOWN ? p->tried : p->lacks_map;
 }
 
-bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with)
+static struct votes count_votes(const struct sherd_engine *e, uint64_t cluster)
 {
-    unsigned seeds = 0, ayes = 0, noes = 0, silent = 0;
+    struct votes v = {0};
 
-    if (with->node != SHERD_NO_PEER_NODE) return true; /* a server's own store */
     for (size_t i = 0; i < e->peers.count; i++) {
         const struct sherd_peer *p = e->peers.list[i];
 
-        if (p->node != SHERD_NO_PEER_NODE) continue;
-        seeds++;
+        if (!is_seed(p)) continue;
+        v.seeds++;
         if (p->cluster == 0)
-            silent += !has_abstained(p);
-        else if (p->cluster == with->cluster)
-            ayes++;
+            v.silent += !has_abstained(p);
+        else if (p->cluster == cluster)
+            v.ayes++;
         else
-            noes++;
+            v.noes++;
     }
-    if (e->self_node >= 0) return ayes > 1 && 2 * ayes > seeds; /* its keeper will tell it */
-    if (e->seeds_until_us == 0) e->seeds_until_us = e->peers.polled_us + SHERD_GREET_US;
-    return ayes > noes + (e->peers.polled_us < e->seeds_until_us ? silent : 0);
+    return v;
+}
+
+static bool is_time_up(const struct sherd_engine *e)
+{
+    return e->now_us >= e->seeds_until_us || !sherd_runs_can_wait(e);
+}
+
+bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with)
+{
+    struct votes v = count_votes(e, with->cluster);
+
+    if (!is_seed(with)) return true;                                  /* a server's own store */
+    if (e->self_node >= 0) return v.ayes > 1 && 2 * v.ayes > v.seeds; /* or its keeper tells it */
+    if (e->seeds_until_us == 0) e->seeds_until_us = e->now_us + SHERD_GREET_US;
+    return v.ayes > v.noes + (is_time_up(e) ? 0 : v.silent);
+}
+
+/* Seeds that refuse, have no map, or stay silent decide too, and show no map with it. */
+static void recount(struct sherd_engine *e)
+{
+    if (e->now_us - e->map_asked_us < SHERD_MAP_AGAIN_US) return;
+    if (e->seeds_until_us != 0 && is_time_up(e))
+        for (size_t i = 0; i < e->peers.count; i++)
+            e->peers.list[i]->tried = true; /* else the first operation waits for them again */
+    for (size_t i = 0; i < e->peers.count; i++) {
+        struct sherd_peer *p = e->peers.list[i];
+
+        if (p->cluster != 0 && sherd_engine_seeds_agree(e, p) && sherd_engine_ask_map_of(e, p))
+            return;
+    }
+}
+
+static bool is_tied(const struct sherd_engine *e)
+{
+    for (size_t i = 0; i < e->peers.count; i++) {
+        uint64_t cluster = e->peers.list[i]->cluster;
+
+        if (cluster != 0) return count_votes(e, cluster).noes > 0;
+    }
+    return false;
+}
+
+/* A name may have been set right meanwhile. */
+static void vote_anew(struct sherd_engine *e)
+{
+    e->seeds_until_us = 0;
+    for (size_t i = 0; i < e->peers.count; i++) {
+        struct sherd_peer *p = e->peers.list[i];
+
+        if (is_seed(p) && p->cluster != 0) sherd_peer_give_up(&e->peers, p);
+    }
+}
+
+void sherd_engine_check_peers(struct sherd_engine *e)
+{
+    if (!e->map) recount(e);
+    if (e->now_us < e->check_peers_us) return;
+    e->check_peers_us = e->now_us + CHECK_AGAIN_US;
+    if (e->map)
+        leave_misplaced(e);
+    else if (is_tied(e))
+        vote_anew(e);
 }

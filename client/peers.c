@@ -233,6 +233,13 @@ static void begin_session(struct sherd_peers *ps, struct sherd_peer *p)
     ps->handlers->ready(ps->owner, p);
 }
 
+void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p)
+{
+    forget_session(ps, p);
+    sherd_dealer_give_up(&p->dealer);
+    p->tried = false;
+}
+
 static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct sherd_answer *a)
 {
     for (unsigned i = 0; i < p->ping_count; i++) {
@@ -451,22 +458,6 @@ bool sherd_peers_are_full(const struct sherd_peers *ps)
     for (size_t i = 0; i < ps->count; i++)
         if (!ps->list[i]->late && !ps->list[i]->straggling &&
             is_beyond(ps->list[i], ps->window_bytes))
-            return true;
-    return false;
-}
-
-bool sherd_peers_are_holding(const struct sherd_peers *ps)
-{
-    for (size_t i = 0; i < ps->count; i++)
-        if (!ps->list[i]->late && sherd_outbox_is_holding(&ps->list[i]->outbox)) return true;
-    return false;
-}
-
-bool sherd_peers_are_greeting(const struct sherd_peers *ps)
-{
-    for (size_t i = 0; i < ps->count; i++)
-        if (ps->list[i]->node != SHERD_NO_PEER_NODE && ps->list[i]->node != SHERD_KEEPER &&
-            !ps->list[i]->tried)
             return true;
     return false;
 }

@@ -146,6 +146,9 @@ int sherd_peer_add(struct sherd_peers *ps, struct sherd_peer *p, const struct sh
                    zmq_msg_t *frame);
 void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p);
 
+/* Of a READY one, not inproc: its connection is made anew. Not from a handler. */
+void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p);
+
 /* Takes what has arrived, a bounded part of it; while a tick is due, from every socket. Makes lost
  * connections again. */
 void sherd_peers_receive(struct sherd_peers *ps);

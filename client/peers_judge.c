@@ -1,5 +1,5 @@
-/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; who is busy; what time
- * they have. */
+/* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; who is busy, or
+ * waited for; what time they have. */
 #include <stdlib.h>
 
 #include "client/peers.h"
@@ -75,6 +75,22 @@ static bool is_reachable_node(const struct sherd_peer *p)
 {
     return p->node != SHERD_KEEPER && p->node != SHERD_NO_PEER_NODE &&
            sherd_peer_is_reachable(p, true);
+}
+
+bool sherd_peers_are_holding(const struct sherd_peers *ps)
+{
+    for (size_t i = 0; i < ps->count; i++)
+        if (!ps->list[i]->late && sherd_outbox_is_holding(&ps->list[i]->outbox)) return true;
+    return false;
+}
+
+bool sherd_peers_are_greeting(const struct sherd_peers *ps)
+{
+    for (size_t i = 0; i < ps->count; i++)
+        if (ps->list[i]->node != SHERD_NO_PEER_NODE && ps->list[i]->node != SHERD_KEEPER &&
+            !ps->list[i]->tried)
+            return true;
+    return false;
 }
 
 bool sherd_peers_are_loaded(const struct sherd_peers *ps)

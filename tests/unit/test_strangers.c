@@ -22,7 +22,7 @@ static struct sherd_peer *peer_of(const struct fixture *f, uint16_t node)
 static void restart_as(struct fixture *f, enum fake_mode mode)
 {
     greet_all(f);
-    f->client->engine->misplaced_us = UINT64_MAX; /* it looks when a test says so */
+    f->client->engine->check_peers_us = UINT64_MAX; /* it looks when a test says so */
     f->cluster->modes[STRANGER] = FAKE_DOWN;
     POLL_UNTIL(f->client, peer_of(f, STRANGER)->state == SHERD_PEER_DOWN);
     f->cluster->modes[STRANGER] = (int)mode;
@@ -64,7 +64,7 @@ static void a_stranger_that_had_no_map_is_asked_again(void **state)
     restart_as(f, FAKE_GOOD);
     POLL_UNTIL(f->client, sherd_engine_is_reachable(e, STRANGER));
     peer_of(f, STRANGER)->cluster = 0;
-    e->misplaced_us = 0;
+    e->check_peers_us = 0;
     POLL_UNTIL(f->client, sherd_engine_is_reachable(e, STRANGER));
 }
 
@@ -74,7 +74,7 @@ static bool is_left(struct fixture *f)
     struct sherd_engine *e = f->client->engine;
     uint64_t session = peer_of(f, STRANGER)->session;
 
-    e->misplaced_us = 0;
+    e->check_peers_us = 0;
     assert_true(sherd_poll(f->client, 0) >= 0);
     POLL_UNTIL(f->client, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
     return peer_of(f, STRANGER)->session != session;
@@ -168,7 +168,7 @@ static void the_first_map_is_that_of_most_seeds(void **state)
     set_up(state);
     f = *state;
     e = open_with_seeds(f, row->seeds, row->who == SERVER ? 5 : -1);
-    if (row->who == PATIENT_CLIENT) e->seeds_until_us = UINT64_MAX;
+    if (row->who == PATIENT_CLIENT) e->seeds_until_us = e->check_peers_us = UINT64_MAX;
     found = elect(f, e, row->finds);
     sherd_engine_close(e);
     tear_down(state);
@@ -180,10 +180,50 @@ static void a_seed_that_is_gone_has_no_vote(void **state)
     struct fixture *f = *state;
     struct sherd_engine *e = open_with_seeds(f, "fg", -1);
 
-    e->seeds_until_us = UINT64_MAX;
+    e->seeds_until_us = e->check_peers_us = UINT64_MAX;
     assert_int_equal(elect(f, e, NO_MAP), 0);
     f->cluster->modes[0] = FAKE_DOWN;
     assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
+    sherd_engine_close(e);
+}
+
+/* As when its name leads to another node by now. */
+static void a_tie_is_voted_on_anew(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = open_with_seeds(f, "fg", -1);
+    uint64_t end_us = sherd_clock_now_us() + PATIENCE_US, session;
+
+    e->seeds_until_us = e->check_peers_us = UINT64_MAX;
+    while (e->peers.list[0]->cluster == 0 || e->peers.list[1]->cluster == 0) {
+        assert_true(sherd_engine_poll(e, 10) >= 0);
+        assert_true(sherd_clock_now_us() < end_us);
+    }
+    session = e->peers.list[0]->session;
+    f->cluster->modes[0] = FAKE_GOOD;
+    e->check_peers_us = 0;
+    assert_true(sherd_engine_poll(e, 0) >= 0);
+    assert_int_not_equal(e->peers.list[0]->session, session);
+    assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
+    sherd_engine_close(e);
+}
+
+/* Nor does it depend on the turn's asking of one seed after the other, which is kept from that. */
+static void a_silent_seed_takes_half_of_the_time_at_most(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = open_with_seeds(f, "gq", -1);
+    struct sherd_op op = {.kind = SHERD_OP_LOOK, .key = TEXT("k"), .timeout_ms = 3000};
+    uint64_t end_us = sherd_clock_now_us() + op.timeout_ms * UINT64_C(1000);
+
+    e->seeds_until_us = UINT64_MAX;
+    assert_int_equal(sherd_engine_submit(e, &op), 0);
+    while (!sherd_engine_map(e)) {
+        e->map_asked_us = e->now_us - SHERD_MAP_AGAIN_US;
+        assert_true(sherd_engine_poll(e, 10) >= 0);
+        assert_true(sherd_clock_now_us() < end_us);
+    }
+    assert_true(e->peers.list[1]->tried);
     sherd_engine_close(e);
 }
 
@@ -196,6 +236,8 @@ int main(void)
         ON_CLUSTER(another_clusters_node_is_left),
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
         ON_CLUSTER(a_seed_that_is_gone_has_no_vote),
+        ON_CLUSTER(a_tie_is_voted_on_anew),
+        ON_CLUSTER(a_silent_seed_takes_half_of_the_time_at_most),
     };
     struct CMUnitTest rows[LEN(elections)];
 
