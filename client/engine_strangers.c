@@ -98,9 +98,9 @@ static struct votes count_votes(const struct sherd_engine *e, uint64_t cluster)
 
         if (!is_seed(p)) continue;
         v.seeds++;
-        if (p->cluster == 0)
+        if (p->vote == 0)
             v.silent += !has_abstained(p);
-        else if (p->cluster == cluster)
+        else if (p->vote == cluster)
             v.ayes++;
         else
             v.noes++;
@@ -115,7 +115,7 @@ static bool is_time_up(const struct sherd_engine *e)
 
 bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with)
 {
-    struct votes v = count_votes(e, with->cluster);
+    struct votes v = count_votes(e, with->vote);
 
     if (!is_seed(with)) return true;                                  /* a server's own store */
     if (e->self_node >= 0) return v.ayes > 1 && 2 * v.ayes > v.seeds; /* or its keeper tells it */
@@ -133,25 +133,24 @@ static void recount(struct sherd_engine *e)
     for (size_t i = 0; i < e->peers.count; i++) {
         struct sherd_peer *p = e->peers.list[i];
 
-        if (p->cluster != 0 && sherd_engine_seeds_agree(e, p) && sherd_engine_ask_map_of(e, p))
-            return;
+        if (p->vote != 0 && sherd_engine_seeds_agree(e, p) && sherd_engine_ask_map_of(e, p)) return;
     }
 }
 
 static bool is_tied(const struct sherd_engine *e)
 {
     for (size_t i = 0; i < e->peers.count; i++) {
-        uint64_t cluster = e->peers.list[i]->cluster;
+        uint64_t cluster = e->peers.list[i]->vote;
 
         if (cluster != 0) return count_votes(e, cluster).noes > 0;
     }
     return false;
 }
 
-/* A name may have been set right meanwhile. */
+/* A name may have been set right meanwhile. Until a seed has answered again its old vote stands:
+ * else the quickest would win. */
 static void vote_anew(struct sherd_engine *e)
 {
-    e->seeds_until_us = 0;
     for (size_t i = 0; i < e->peers.count; i++) {
         struct sherd_peer *p = e->peers.list[i];
 

@@ -237,7 +237,6 @@ void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p)
 {
     forget_session(ps, p);
     sherd_dealer_give_up(&p->dealer);
-    p->tried = false;
 }
 
 static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct sherd_answer *a)
@@ -387,11 +386,13 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 
     p->check_monitor = false;
     while ((news = sherd_dealer_take_news(&p->dealer)) != SHERD_DEALER_NO_NEWS) {
-        if (news == SHERD_DEALER_CONNECTED)
+        if (news == SHERD_DEALER_CONNECTED) {
             begin_session(ps, p);
-        else
-            p->tried = true;
-        if (news == SHERD_DEALER_LOST && p->state != SHERD_PEER_DOWN) {
+            continue;
+        }
+        p->tried = true;
+        p->vote = 0;
+        if (p->state != SHERD_PEER_DOWN) {
             ps->stats->reconnects++;
             forget_session(ps, p);
         }

@@ -65,6 +65,7 @@ struct sherd_peer {
     int64_t clock_offset_ms; /* its clock in its last message, less our monotonic one */
     uint64_t sent_bytes, answered_bytes;
     uint64_t cluster;      /* of the map that it showed last in this session; 0: none */
+    uint64_t vote;         /* ... or before it, if that connection was given up and not lost */
     bool lacks_map;        /* has said so, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
     bool tried;            /* was READY, or an attempt failed; anew when it changed in a pause */

@@ -200,10 +200,12 @@ static void a_tie_is_voted_on_anew(void **state)
         assert_true(sherd_clock_now_us() < end_us);
     }
     session = e->peers.list[0]->session;
-    f->cluster->modes[0] = FAKE_GOOD;
     e->check_peers_us = 0;
+    e->seeds_until_us = 1; /* though nobody is waited for, the quicker one does not win */
     assert_true(sherd_engine_poll(e, 0) >= 0);
     assert_int_not_equal(e->peers.list[0]->session, session);
+    assert_int_equal(elect(f, e, NO_MAP), 0);
+    f->cluster->modes[0] = FAKE_GOOD;
     assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
     sherd_engine_close(e);
 }
