@@ -323,7 +323,7 @@ void sherd_engine_cancel(struct sherd_engine *e, const void *context)
 static void on_map(struct sherd_engine *e, struct sherd_peer *p, struct sherd_bytes map)
 {
     p->lacks_map = map.size == 0;
-    p->cluster = p->vote = sherd_map_peek_cluster(map);
+    sherd_engine_note_cluster(e, p, sherd_map_peek_cluster(map));
     if (p->lacks_map || (!e->map && p->cluster != 0 && !sherd_engine_seeds_agree(e, p))) return;
     if (sherd_engine_take_map(e, map) == -EBADMSG) e->stats.bad_messages++;
 }

@@ -110,7 +110,7 @@ struct sherd_engine {
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
     uint64_t check_peers_us;          /* when to look for connections to the wrong node next */
     uint64_t map_asked_us;
-    uint64_t seeds_until_us; /* until then silent seeds may outvote a first map; 0: none came */
+    uint64_t seeds_until_us; /* polled time: until then silent seeds may outvote the others */
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */
     uint64_t version_told;   /* ... asked for or not, since it last woke up */
     uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
@@ -248,8 +248,10 @@ bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
 bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_peer *p);
 /* In each turn: counts the seeds again, and ends connections that lead to the wrong node. */
 void sherd_engine_check_peers(struct sherd_engine *e);
+/* It has shown a map of this cluster; 0: none. */
+void sherd_engine_note_cluster(struct sherd_engine *e, struct sherd_peer *p, uint64_t cluster);
 /* Whether the map that this one has shown may be the first. */
-bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with);
+bool sherd_engine_seeds_agree(const struct sherd_engine *e, const struct sherd_peer *with);
 
 /* engine_network.c */
 enum { SHERD_MAP_AGAIN_US = 5000 }; /* between two questions for a map, at least */

@@ -1,5 +1,7 @@
 /* engine_strangers.c - whether who answers at an address is the node that was meant (README.md,
  * "Strangers"). */
+#include <sys/param.h>
+
 #include "client/engine_parts.h"
 
 enum {
@@ -108,18 +110,44 @@ static struct votes count_votes(const struct sherd_engine *e, uint64_t cluster)
     return v;
 }
 
-static bool is_time_up(const struct sherd_engine *e)
+static uint64_t any_vote(const struct sherd_engine *e)
 {
-    return e->now_us >= e->seeds_until_us || !sherd_runs_can_wait(e);
+    for (size_t i = 0; i < e->peers.count; i++)
+        if (e->peers.list[i]->vote != 0) return e->peers.list[i]->vote;
+    return 0;
 }
 
-bool sherd_engine_seeds_agree(struct sherd_engine *e, const struct sherd_peer *with)
+/* Who was away when it was tried last may be back as well: a name server, for one, returns for all.
+ */
+static void open_vote(struct sherd_engine *e)
+{
+    e->seeds_until_us = MAX(e->seeds_until_us, e->peers.polled_us + SHERD_GREET_US);
+    for (size_t i = 0; i < e->peers.count; i++) {
+        struct sherd_peer *p = e->peers.list[i];
+
+        if (!is_seed(p) || p->state != SHERD_PEER_DOWN) continue;
+        p->tried = false;
+        p->dealer.paused_until_us = 0;
+    }
+}
+
+void sherd_engine_note_cluster(struct sherd_engine *e, struct sherd_peer *p, uint64_t cluster)
+{
+    if (!e->map && cluster != 0 && any_vote(e) == 0) open_vote(e);
+    p->cluster = p->vote = cluster;
+}
+
+static bool is_time_up(const struct sherd_engine *e)
+{
+    return e->peers.polled_us >= e->seeds_until_us || !sherd_runs_can_wait(e);
+}
+
+bool sherd_engine_seeds_agree(const struct sherd_engine *e, const struct sherd_peer *with)
 {
     struct votes v = count_votes(e, with->vote);
 
     if (!is_seed(with)) return true;                                  /* a server's own store */
     if (e->self_node >= 0) return v.ayes > 1 && 2 * v.ayes > v.seeds; /* or its keeper tells it */
-    if (e->seeds_until_us == 0) e->seeds_until_us = e->now_us + SHERD_GREET_US;
     return v.ayes > v.noes + (is_time_up(e) ? 0 : v.silent);
 }
 
@@ -139,12 +167,9 @@ static void recount(struct sherd_engine *e)
 
 static bool is_tied(const struct sherd_engine *e)
 {
-    for (size_t i = 0; i < e->peers.count; i++) {
-        uint64_t cluster = e->peers.list[i]->vote;
+    uint64_t cluster = any_vote(e);
 
-        if (cluster != 0) return count_votes(e, cluster).noes > 0;
-    }
-    return false;
+    return cluster != 0 && count_votes(e, cluster).noes > 0;
 }
 
 /* A name may have been set right meanwhile. Until a seed has answered again its old vote stands:

@@ -229,6 +229,44 @@ static void a_silent_seed_takes_half_of_the_time_at_most(void **state)
     sherd_engine_close(e);
 }
 
+/* The true seeds refuse at first, and are back when the stranger is. */
+static void seeds_that_were_away_are_tried_again(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = open_with_seeds(f, "ddd", -1);
+    uint64_t end_us = sherd_clock_now_us() + PATIENCE_US;
+
+    e->seeds_until_us = UINT64_MAX;
+    e->peers.list[1]->dealer.paused_until_us = e->peers.list[2]->dealer.paused_until_us =
+        UINT64_MAX;
+    for (uint16_t i = 1; i < 3; i++) {
+        while (!e->peers.list[i]->tried) {
+            assert_true(sherd_engine_poll(e, 10) >= 0);
+            assert_true(sherd_clock_now_us() < end_us);
+        }
+        f->cluster->modes[i] = FAKE_GOOD;
+    }
+    POLL_UNTIL(f->client, peer_of(f, 1)->state == SHERD_PEER_READY &&
+                              peer_of(f, 2)->state == SHERD_PEER_READY);
+    f->cluster->modes[0] = FAKE_FOREIGN;
+    assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
+    sherd_engine_close(e);
+}
+
+/* The others may need polls to be greeted. */
+static void a_pause_does_not_end_the_vote(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = open_with_seeds(f, "qq", -1);
+
+    sherd_engine_note_cluster(e, e->peers.list[0], FAKE_CLUSTER_ID);
+    e->now_us += 10 * SHERD_GREET_US;
+    assert_false(sherd_engine_seeds_agree(e, e->peers.list[0]));
+    e->peers.polled_us += SHERD_GREET_US;
+    assert_true(sherd_engine_seeds_agree(e, e->peers.list[0]));
+    sherd_engine_close(e);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +276,8 @@ int main(void)
         ON_CLUSTER(another_clusters_node_is_left),
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
         ON_CLUSTER(a_seed_that_is_gone_has_no_vote),
+        ON_CLUSTER(seeds_that_were_away_are_tried_again),
+        ON_CLUSTER(a_pause_does_not_end_the_vote),
         ON_CLUSTER(a_tie_is_voted_on_anew),
         ON_CLUSTER(a_silent_seed_takes_half_of_the_time_at_most),
     };
