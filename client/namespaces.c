@@ -91,6 +91,7 @@ static enum sherd_outcome outcome_of(uint8_t reason)
     switch (reason) {
     case SHERD_REASON_EXISTS: return SHERD_CONFLICT;
     case SHERD_REASON_MISSING: return SHERD_NO_NAMESPACE;
+    case SHERD_REASON_STRANGER:
     case SHERD_REASON_NODES: return SHERD_NO_QUORUM;
     case SHERD_REASON_FULL: return SHERD_FULL;
     case SHERD_REASON_SEALING: return SHERD_TIMEOUT; /* it is still busy with another change */

@@ -30,6 +30,19 @@ static void on_call_done(void *context, const struct sherd_answer *a)
     q->text[a->body.size] = '\0';
 }
 
+/* A change names its cluster, so it waits for a map. */
+static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t end_us)
+{
+    const struct sherd_map *map = sherd_engine_map(c->engine);
+    struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
+
+    if (q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS) {
+        if (!map) return -ENOTCONN;
+        r.since = map->cluster;
+    }
+    return sherd_engine_call(c->engine, q->node, &r, sherd_clock_ms_until(end_us), on_call_done, q);
+}
+
 /* Sends those whose node is connected by now; each has what is left of the time for its answer.
  * Returns how many are left, or negative errno. */
 static int send_unsent(struct sherd_client *c, struct sherd_question *list, size_t count,
@@ -39,12 +52,10 @@ static int send_unsent(struct sherd_client *c, struct sherd_question *list, size
 
     if (sherd_clock_now_us() >= end_us) return 0;
     for (struct sherd_question *q = list; q < list + count; q++) {
-        const struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
         int rc;
 
         if (q->is_sent) continue;
-        rc = sherd_engine_call(c->engine, q->node, &r, sherd_clock_ms_until(end_us), on_call_done,
-                               q);
+        rc = send_one(c, q, end_us);
         if (rc < 0 && rc != -ENOTCONN) return rc;
         q->is_sent = rc == 0;
         left += !q->is_sent;
@@ -128,6 +139,6 @@ int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
     struct sherd_question w = {.node = SHERD_KEEPER, .kind = SHERD_ACCEPT_LOSS, .want = SHERD_ACK};
     int rc = sherd_client_ask(c, &w, 1);
 
-    *outcome = w.outcome;
+    *outcome = w.reason == SHERD_REASON_STRANGER ? SHERD_NO_QUORUM : w.outcome;
     return rc;
 }

@@ -191,10 +191,11 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
     case SHERD_NO_NAMESPACE: return not_there(cli, ns->name);
     case SHERD_CONFLICT: why = "there is a namespace of this name"; break;
     case SHERD_NO_QUORUM:
-        why = is_new ? "too few nodes are up for its code, which needs k + m, or for 'default'; or "
-                       "the keeper does not answer; nothing changed"
-                     : "too few nodes are up and can write, or the keeper does not answer; nothing "
-                       "changed";
+        why = is_new
+                  ? "too few nodes are up for its code, which needs k + m, or for 'default'; or "
+                    "this cluster's keeper does not answer; nothing changed"
+                  : "too few nodes are up and can write, or this cluster's keeper does not answer; "
+                    "nothing changed";
         break;
     case SHERD_FULL: why = "there are 16 namespaces, and there is no place for more"; break;
     case SHERD_BAD_ARGUMENT:

@@ -128,7 +128,8 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
     r.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
     if (kind < SHERD_PING && kind != SHERD_LIST) fill_keyed(&r, small);
     if (kind == SHERD_LIST) fill_list(&r, small);
-    if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_STARTING)
+    if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_STARTING ||
+        kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE)
         r.since = wire_random();
     if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE)
         r.body = wire_random_bytes(wire_below(200));

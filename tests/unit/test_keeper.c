@@ -122,7 +122,8 @@ static void send_request(struct node *n, const struct sherd_request *r)
 static void ask(struct node *n, enum sherd_message_kind kind)
 {
     send_request(n,
-                 &(struct sherd_request){.id = CALL_ID, .kind = (uint8_t)kind, .shard_frame = -1});
+                 &(struct sherd_request){
+                     .id = CALL_ID, .kind = (uint8_t)kind, .since = n->cluster, .shard_frame = -1});
 }
 
 static void beat(struct node *n)
@@ -323,6 +324,9 @@ static void test_small_requests(void **state)
     call(n, SHERD_GET_MAP);
     assert_int_equal(n->text_size, w->nodes[0].map_size);
     assert_memory_equal(n->text, w->nodes[0].map, n->text_size);
+    call(n, SHERD_ACCEPT_LOSS); /* for another cluster */
+    assert_int_equal(n->answer_kind, SHERD_NACK);
+    n->cluster = w->nodes[0].cluster;
     call(n, SHERD_ACCEPT_LOSS);
     assert_int_equal(n->answer_kind, SHERD_ACK);
     call(n, SHERD_RECOVER);
