@@ -109,6 +109,7 @@ struct sherd_engine {
     bool must_connect;                /* to the nodes of a new map */
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
     uint64_t check_peers_us;          /* when to look for connections to the wrong node next */
+    bool doubts_keeper;
     uint64_t map_asked_us;
     uint64_t seeds_until_us; /* polled time: until then silent seeds may outvote the others */
     uint64_t version_asked;  /* the newest map that a node told of, and was asked for */

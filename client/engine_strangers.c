@@ -78,6 +78,16 @@ static void leave_misplaced(struct sherd_engine *e)
     }
 }
 
+void sherd_engine_doubt_keeper(struct sherd_engine *e) { e->doubts_keeper = true; }
+
+static void leave_keeper(struct sherd_engine *e)
+{
+    struct sherd_peer *p = e->peers.keeper;
+
+    e->doubts_keeper = false;
+    if (p && p->state == SHERD_PEER_READY) sherd_peer_give_up(&e->peers, p);
+}
+
 /* ---- the first map ---- */
 
 struct votes {
@@ -188,6 +198,7 @@ void sherd_engine_check_peers(struct sherd_engine *e)
     if (!e->map) recount(e);
     if (e->now_us < e->check_peers_us) return;
     e->check_peers_us = e->now_us + CHECK_AGAIN_US;
+    if (e->doubts_keeper) leave_keeper(e);
     if (e->map)
         leave_misplaced(e);
     else if (is_tied(e))

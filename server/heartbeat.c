@@ -39,7 +39,7 @@ static void on_push(void *context, uint16_t from, const struct sherd_request *re
 void sherd_heartbeat_init(struct sherd_heartbeat *h, struct sherd_engine *engine,
                           struct sherd_sealed *sealed, struct sherd_progress *progress)
 {
-    *h = (struct sherd_heartbeat){.sealed = sealed, .progress = progress};
+    *h = (struct sherd_heartbeat){.engine = engine, .sealed = sealed, .progress = progress};
     sherd_engine_on_push(engine, on_push, h);
 }
 
@@ -65,6 +65,7 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     if (answer->kind == SHERD_NACK && !h->is_refused)
         log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;
+    if (h->is_refused) sherd_engine_doubt_keeper(h->engine);
 }
 
 static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)

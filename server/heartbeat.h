@@ -12,6 +12,7 @@
 #include "server/sealed.h"
 
 struct sherd_heartbeat {
+    struct sherd_engine *engine;
     struct sherd_sealed *sealed;
     struct sherd_progress *progress;
     uint64_t now_ms;         /* of the turn */

@@ -97,6 +97,8 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
     e->push_context = context;
 }
 
+void sherd_engine_doubt_keeper(struct sherd_engine *e) { e->doubts_keeper = true; }
+
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 {
     return !e->silent[node];

@@ -253,6 +253,27 @@ static void seeds_that_were_away_are_tried_again(void **state)
     sherd_engine_close(e);
 }
 
+/* A node stands in for it. */
+static void a_doubted_keeper_is_left(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = open_with_seeds(f, "", -1);
+    uint64_t end_us = sherd_clock_now_us() + PATIENCE_US, session = 0;
+
+    assert_int_equal(sherd_peers_connect(&e->peers, f->cluster->endpoints[0], SHERD_KEEPER), 0);
+    for (int connections = 0; connections < 2; connections++) {
+        while (e->peers.keeper->state != SHERD_PEER_READY || e->peers.keeper->session == session) {
+            assert_true(sherd_engine_poll(e, 10) >= 0);
+            assert_true(sherd_clock_now_us() < end_us);
+        }
+        assert_false(e->doubts_keeper);
+        session = e->peers.keeper->session;
+        e->check_peers_us = 0;
+        sherd_engine_doubt_keeper(e);
+    }
+    sherd_engine_close(e);
+}
+
 /* The others may need polls to be greeted. */
 static void a_pause_does_not_end_the_vote(void **state)
 {
@@ -276,6 +297,7 @@ int main(void)
         ON_CLUSTER(another_clusters_node_is_left),
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
         ON_CLUSTER(a_seed_that_is_gone_has_no_vote),
+        ON_CLUSTER(a_doubted_keeper_is_left),
         ON_CLUSTER(seeds_that_were_away_are_tried_again),
         ON_CLUSTER(a_pause_does_not_end_the_vote),
         ON_CLUSTER(a_tie_is_voted_on_anew),
