@@ -13,8 +13,10 @@ code = "1+0"
 keeper = "tcp://127.0.0.2:$((base_port + 2))"
 node 0 { endpoint = "tcp://127.0.0.1:$((base_port + 2))" }
 END
-timeout 120 "$SHERD_SERVER" --config "$other" --self 0 --init --keeper-dir "$work/keeper" 2>"$work/other.log" &
+"$SHERD_SERVER" --config "$other" --self 0 --init --keeper-dir "$work/keeper" 2>"$work/other.log" &
 server=$!
+end() { code=$?; kill -KILL "$server" 2>/dev/null; (exit $code); clean_up; }
+trap end EXIT
 expect 0 sherd status --wait 30 --conf "$other"
 
 echo '== its keys stay as they are, and new clients find their own cluster'
@@ -34,3 +36,4 @@ expect 0 sherd ns show orders --conf "$other"
 
 kill "$server"
 wait "$server" || fail "the other server: $(tail -n 3 "$work/other.log")"
+trap clean_up EXIT
