@@ -52,7 +52,8 @@ enum { SHERD_NAMESPACE_US = 500000 }; /* so long one that no map has is looked f
 /* Whether it is not in the map, but may have been made a moment ago: a newer one is on its way. */
 bool sherd_engine_is_looking(const struct sherd_engine *e);
 
-/* It has refused us, and may be another cluster's: the connection is made anew within a second. */
+/* The keeper has refused us, and may be another cluster's: the connection is made anew within a
+ * second. */
 void sherd_engine_doubt_keeper(struct sherd_engine *e);
 
 /* Asks some node for a newer map. */
