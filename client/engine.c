@@ -35,8 +35,6 @@ static int connect_first(struct sherd_engine *e, const struct sherd_engine_confi
     /* A server's keeper wants to hear of it; a client rarely has anything to say to one. */
     if (rc == 0 && config->self_node >= 0 && e->keeper[0])
         rc = sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER);
-    for (size_t i = 0; rc == 0 && i < e->peers.count; i++) /* names, now that all have sockets */
-        sherd_dealer_reconnect(&e->peers.list[i]->dealer, e->now_us);
     return rc;
 }
 

@@ -208,6 +208,7 @@ static void closing_does_not_wait_for_the_name_server(void **state)
 
     (void)state;
     assert_int_equal(sherd_open(&options, &client, NULL, 0), 0);
+    assert_true(sherd_poll(client, 0) >= 0);
     assert_true(take(asked));
     sherd_close(client);
     assert_int_equal(answers, before); /* and the program ends while it is still being asked */
