@@ -78,7 +78,7 @@ static void leave_misplaced(struct sherd_engine *e)
     }
 }
 
-void sherd_engine_doubt_keeper(struct sherd_engine *e) { e->doubts_keeper = true; }
+void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts) { e->doubts_keeper = doubts; }
 
 static void leave_keeper(struct sherd_engine *e)
 {

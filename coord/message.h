@@ -86,7 +86,7 @@ enum sherd_reason {
     SHERD_REASON_SEALING, /* STALE: the epoch is not live yet (7.3), or the map is older than `home`
                              asks: try again soon */
     SHERD_REASON_STRANGER,   /* STALE: the node has no map yet, does not hold this slot, or knows no
-                                such home; NACK of a keeper: it is another cluster's */
+                                such home; NACK of a keeper: it may be another cluster's */
     SHERD_REASON_SESSION,    /* STALE: unknown session, or the node was started anew */
     SHERD_REASON_BAD,        /* NACK: the request breaks a limit */
     SHERD_REASON_LOST,       /* STALE: the partition is lost until the loss is accepted */

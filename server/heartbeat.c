@@ -58,6 +58,8 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     h->reporting = false;
     if (!answer) return;
     heard_keeper(h);
+    sherd_engine_doubt_keeper(h->engine, answer->kind == SHERD_NACK &&
+                                             answer->reason == SHERD_REASON_STRANGER);
     if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);
     atomic_store(&h->progress->is_answered, true); /* an old copy would have got no NACK */
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
@@ -65,7 +67,6 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     if (answer->kind == SHERD_NACK && !h->is_refused)
         log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;
-    if (h->is_refused) sherd_engine_doubt_keeper(h->engine);
 }
 
 static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)

@@ -238,6 +238,16 @@ static void answer_heard(struct sherd_keeper *k, const struct sherd_request *r,
     answer(k, r, SHERD_HEARD, (struct sherd_bytes){body, sizeof(body)});
 }
 
+/* Whether the report may have been meant for another cluster's keeper. */
+static bool may_mean_another(const struct sherd_keeper *k, const struct sherd_report *r,
+                             enum sherd_newcomer verdict)
+{
+    const struct sherd_map *map = k->membership.map;
+
+    return r->node >= map->node_count || verdict == SHERD_NEWCOMER_ELSEWHERE ||
+           (r->cluster != 0 && r->cluster != map->cluster);
+}
+
 static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
 {
     struct sherd_report report;
@@ -268,7 +278,8 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         !sherd_membership_hear(&k->membership, &report, k->now_ms)) {
         k->counters.reports_refused++;
         warn_of_report(k, &report, verdict);
-        refuse(k, r, SHERD_REASON_BAD);
+        refuse(k, r,
+               may_mean_another(k, &report, verdict) ? SHERD_REASON_STRANGER : SHERD_REASON_BAD);
         return;
     }
     remember_peer(k, &report);

@@ -97,7 +97,7 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
     e->push_context = context;
 }
 
-void sherd_engine_doubt_keeper(struct sherd_engine *e) { e->doubts_keeper = true; }
+void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts) { e->doubts_keeper = doubts; }
 
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 {

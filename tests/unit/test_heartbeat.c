@@ -215,17 +215,22 @@ static void a_map_that_waits_is_told_of(void **state)
     assert_true(r.is_sealing);
 }
 
-static void a_keeper_that_refuses_is_doubted(void **state)
+/* Its own may refuse it too, and might not be found again without a name server. */
+static void only_a_keeper_that_may_be_anothers_is_doubted(void **state)
 {
+    static const struct sherd_answer answers[] = {
+        {.kind = SHERD_NACK,  .reason = SHERD_REASON_BAD     },
+        {.kind = SHERD_NACK,  .reason = SHERD_REASON_STRANGER},
+        {.kind = SHERD_HEARD, .reason = SHERD_REASON_NONE    },
+    };
     struct world *w = *state;
 
-    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
-    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_HEARD);
-    assert_false(w->engine->doubts_keeper);
-    w->turn.now_ms += 1000;
-    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
-    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_NACK);
-    assert_true(w->engine->doubts_keeper);
+    for (size_t i = 0; i < sizeof(answers) / sizeof(answers[0]); i++) {
+        w->turn.now_ms += 1000;
+        sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+        fake_answer(fake_call(w->engine, SHERD_HEARTBEAT), &answers[i]);
+        assert_int_equal(w->engine->doubts_keeper, i == 1);
+    }
 }
 
 static void only_the_keeper_may_push(void **state)
@@ -383,7 +388,7 @@ int main(void)
         CASE(only_a_whole_serial_is_passed_on),
         CASE(a_map_that_waits_is_told_of),
         CASE(only_the_keeper_may_push),
-        CASE(a_keeper_that_refuses_is_doubted),
+        CASE(only_a_keeper_that_may_be_anothers_is_doubted),
         CASE(the_keeper_may_ask_for_a_report),
         CASE(a_peers_newer_map_is_fetched_as_it_is),
         CASE(a_map_of_an_earlier_term_is_not_taken),

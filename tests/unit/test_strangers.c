@@ -269,7 +269,7 @@ static void a_doubted_keeper_is_left(void **state)
         assert_false(e->doubts_keeper);
         session = e->peers.keeper->session;
         e->check_peers_us = 0;
-        sherd_engine_doubt_keeper(e);
+        sherd_engine_doubt_keeper(e, true);
     }
     sherd_engine_close(e);
 }
