@@ -242,6 +242,9 @@ static uint64_t due_us(const struct sherd_engine *e)
 
     if (has_work(e)) return e->now_us;
     if (look_us < next_us) next_us = look_us;
+    /* Often, as in a caller's loop long sleeps hardly count as polled time. */
+    if (!e->map && e->peers.polled_us < e->seeds_until_us)
+        next_us = MIN(next_us, e->now_us + SHERD_MAP_AGAIN_US);
     if (e->flush_us < next_us) next_us = e->flush_us;
     if (e->waiting_first && sherd_pace_is_full(&e->pace) && paced_us < next_us) next_us = paced_us;
     if (e->connect_us != 0 && e->connect_us < next_us) next_us = e->connect_us;

@@ -201,9 +201,9 @@ static void a_tie_is_voted_on_anew(void **state)
     }
     session = e->peers.list[0]->session;
     e->check_peers_us = 0;
-    e->seeds_until_us = 1; /* though nobody is waited for, the quicker one does not win */
     assert_true(sherd_engine_poll(e, 0) >= 0);
     assert_int_not_equal(e->peers.list[0]->session, session);
+    assert_int_not_equal(e->peers.list[0]->vote, 0); /* or the quicker one might win */
     assert_int_equal(elect(f, e, NO_MAP), 0);
     f->cluster->modes[0] = FAKE_GOOD;
     assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
