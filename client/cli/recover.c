@@ -243,7 +243,8 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     json_t *keeper = cli_keeper_read(s);
     uint64_t lost = cli_keeper_lost(keeper), held = cli_keeper_failed_audits(keeper);
-    bool is_known = keeper != NULL && !cli_keeper_is_taking_over(keeper);
+    bool is_taking_over = keeper != NULL && cli_keeper_is_taking_over(keeper);
+    bool is_known = keeper != NULL && !is_taking_over;
     int rc;
 
     json_decref(keeper);
@@ -253,7 +254,7 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
     }
     rc = sherd_accept_loss(s->client, &outcome);
     if (rc != 0) return cli_fail_errno(cli, rc);
-    if (outcome == SHERD_DENIED)
+    if (outcome == SHERD_DENIED || (outcome == SHERD_NO_QUORUM && is_taking_over))
         return cli_fail(cli, CLI_UNHEALTHY,
                         "nothing changed: the keeper takes the map over from the nodes, and does "
                         "not know yet what is lost; 'sherd status' says what it waits for");
