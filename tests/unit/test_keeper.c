@@ -34,7 +34,7 @@ struct node {
     uint8_t map[MAP_BYTES_MAX]; /* as pushed last */
     size_t map_size;
     uint64_t answers; /* to calls; the rest is of the last answer to anything */
-    uint8_t answer_kind;
+    uint8_t answer_kind, answer_reason;
     uint64_t answer_version;
     char text[MAP_BYTES_MAX]; /* body of the last answer */
     size_t text_size;
@@ -166,6 +166,7 @@ static void take_answer(struct node *n, const struct sherd_answer *a)
 {
     if (a->id == CALL_ID) n->answers++;
     n->answer_kind = a->kind;
+    n->answer_reason = a->reason;
     n->answer_version = a->map_version;
     n->text_size = a->body.size;
     assert_true(a->body.size < sizeof(n->text));
@@ -421,6 +422,7 @@ static void test_another_clusters_node_is_ignored(void **state)
     connect_node(w, n);
     run_until_live(w, NODES, 0);
     assert_int_equal(n->answer_kind, SHERD_NACK);
+    assert_int_equal(n->answer_reason, SHERD_REASON_STRANGER);
     assert_int_equal(w->nodes[0].version, 1); /* it was not taken for a wiped one */
 }
 
