@@ -41,6 +41,9 @@ static void another_clusters_node_is_told_nothing_of_keys(void **state)
     assert_int_equal(sherd_engine_call(e, STRANGER, &forget, 1000, NULL, NULL), -ENOTCONN);
     assert_int_equal(sherd_engine_call(e, STRANGER, &stats, 1000, NULL, NULL), 0);
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
+    assert_false(sherd_engine_is_reachable(e, STRANGER)); /* nor when it has shown its map */
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     check_value(f, "k", TEXT("v"));
     assert_int_equal(f->cluster->requests[STRANGER], 0);
 }
