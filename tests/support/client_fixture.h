@@ -20,12 +20,12 @@ int tear_down(void **state);
 #define ON_CLUSTER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 /* Fails after 20 s. */
-#define POLL_UNTIL(client, condition)                        \
+#define POLL_UNTIL(engine, condition)                        \
     do {                                                     \
         uint64_t until_us = sherd_clock_now_us() + 20000000; \
                                                              \
         while (!(condition)) {                               \
-            assert_true(sherd_poll(client, 10) >= 0);        \
+            assert_true(sherd_engine_poll(engine, 10) >= 0); \
             assert_true(sherd_clock_now_us() < until_us);    \
         }                                                    \
     } while (0)

@@ -24,9 +24,9 @@ static void restart_as(struct fixture *f, enum fake_mode mode)
     greet_all(f);
     f->client->engine->check_peers_us = UINT64_MAX; /* it looks when a test says so */
     f->cluster->modes[STRANGER] = FAKE_DOWN;
-    POLL_UNTIL(f->client, peer_of(f, STRANGER)->state == SHERD_PEER_DOWN);
+    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_DOWN);
     f->cluster->modes[STRANGER] = (int)mode;
-    POLL_UNTIL(f->client, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
+    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
 }
 
 static void another_clusters_node_is_told_nothing_of_keys(void **state)
@@ -41,7 +41,7 @@ static void another_clusters_node_is_told_nothing_of_keys(void **state)
     assert_int_equal(sherd_engine_call(e, STRANGER, &forget, 1000, NULL, NULL), -ENOTCONN);
     assert_int_equal(sherd_engine_call(e, STRANGER, &stats, 1000, NULL, NULL), 0);
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
+    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->cluster != 0);
     assert_false(sherd_engine_is_reachable(e, STRANGER)); /* nor when it has shown its map */
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     check_value(f, "k", TEXT("v"));
@@ -53,9 +53,9 @@ static void a_new_life_of_this_cluster_is_written_to(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_GOOD);
-    POLL_UNTIL(f->client, sherd_engine_is_reachable(f->client->engine, STRANGER));
+    POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(f->client->engine, STRANGER));
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    POLL_UNTIL(f->client, f->cluster->requests[STRANGER] > 0);
+    POLL_UNTIL(f->client->engine, f->cluster->requests[STRANGER] > 0);
 }
 
 /* Nothing is sent to it meanwhile that would make anybody ask. */
@@ -65,10 +65,10 @@ static void a_stranger_that_had_no_map_is_asked_again(void **state)
     struct sherd_engine *e = f->client->engine;
 
     restart_as(f, FAKE_GOOD);
-    POLL_UNTIL(f->client, sherd_engine_is_reachable(e, STRANGER));
+    POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(e, STRANGER));
     peer_of(f, STRANGER)->cluster = 0;
     e->check_peers_us = 0;
-    POLL_UNTIL(f->client, sherd_engine_is_reachable(e, STRANGER));
+    POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(e, STRANGER));
 }
 
 /* Whether the connection is made anew when the engine looks next. */
@@ -79,7 +79,7 @@ static bool is_left(struct fixture *f)
 
     e->check_peers_us = 0;
     assert_true(sherd_poll(f->client, 0) >= 0);
-    POLL_UNTIL(f->client, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
+    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
     return peer_of(f, STRANGER)->session != session;
 }
 
@@ -88,7 +88,7 @@ static void another_clusters_node_is_left(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_FOREIGN);
-    POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
+    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->cluster != 0);
     assert_true(is_left(f));
 }
 
@@ -97,7 +97,7 @@ static void a_new_life_is_left_only_if_it_is_another_nodes(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_GOOD);
-    POLL_UNTIL(f->client, peer_of(f, STRANGER)->cluster != 0);
+    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->cluster != 0);
     assert_false(is_left(f));
     f->client->engine->map->map->nodes[0].incarnation = peer_of(f, STRANGER)->incarnation;
     assert_true(is_left(f));
@@ -122,7 +122,8 @@ static struct sherd_engine *open_with_seeds(struct fixture *f, const char *lette
     for (uint16_t i = 0; i < config.seed_count; i++) {
         seeds[i] = f->cluster->endpoints[i];
         f->cluster->modes[i] = (int)modes[(unsigned char)letters[i]];
-        if (letters[i] == 'd') POLL_UNTIL(f->client, peer_of(f, i)->state == SHERD_PEER_DOWN);
+        if (letters[i] == 'd')
+            POLL_UNTIL(f->client->engine, peer_of(f, i)->state == SHERD_PEER_DOWN);
     }
     assert_int_equal(sherd_engine_open(&config, &e), 0);
     return e;
@@ -195,13 +196,10 @@ static void a_tie_is_voted_on_anew(void **state)
 {
     struct fixture *f = *state;
     struct sherd_engine *e = open_with_seeds(f, "fg", -1);
-    uint64_t end_us = sherd_clock_now_us() + PATIENCE_US, session;
+    uint64_t session;
 
     e->seeds_until_us = e->check_peers_us = UINT64_MAX;
-    while (e->peers.list[0]->cluster == 0 || e->peers.list[1]->cluster == 0) {
-        assert_true(sherd_engine_poll(e, 10) >= 0);
-        assert_true(sherd_clock_now_us() < end_us);
-    }
+    POLL_UNTIL(e, e->peers.list[0]->cluster != 0 && e->peers.list[1]->cluster != 0);
     session = e->peers.list[0]->session;
     e->check_peers_us = 0;
     assert_true(sherd_engine_poll(e, 0) >= 0);
@@ -237,20 +235,16 @@ static void seeds_that_were_away_are_tried_again(void **state)
 {
     struct fixture *f = *state;
     struct sherd_engine *e = open_with_seeds(f, "ddd", -1);
-    uint64_t end_us = sherd_clock_now_us() + PATIENCE_US;
 
     e->seeds_until_us = UINT64_MAX;
     e->peers.list[1]->dealer.paused_until_us = e->peers.list[2]->dealer.paused_until_us =
         UINT64_MAX;
     for (uint16_t i = 1; i < 3; i++) {
-        while (!e->peers.list[i]->tried) {
-            assert_true(sherd_engine_poll(e, 10) >= 0);
-            assert_true(sherd_clock_now_us() < end_us);
-        }
+        POLL_UNTIL(e, e->peers.list[i]->tried);
         f->cluster->modes[i] = FAKE_GOOD;
     }
-    POLL_UNTIL(f->client, peer_of(f, 1)->state == SHERD_PEER_READY &&
-                              peer_of(f, 2)->state == SHERD_PEER_READY);
+    POLL_UNTIL(f->client->engine, peer_of(f, 1)->state == SHERD_PEER_READY &&
+                                      peer_of(f, 2)->state == SHERD_PEER_READY);
     f->cluster->modes[0] = FAKE_FOREIGN;
     assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
     sherd_engine_close(e);
@@ -261,14 +255,12 @@ static void a_doubted_keeper_is_left(void **state)
 {
     struct fixture *f = *state;
     struct sherd_engine *e = open_with_seeds(f, "", -1);
-    uint64_t end_us = sherd_clock_now_us() + PATIENCE_US, session = 0;
+    uint64_t session = 0;
 
     assert_int_equal(sherd_peers_connect(&e->peers, f->cluster->endpoints[0], SHERD_KEEPER), 0);
     for (int connections = 0; connections < 2; connections++) {
-        while (e->peers.keeper->state != SHERD_PEER_READY || e->peers.keeper->session == session) {
-            assert_true(sherd_engine_poll(e, 10) >= 0);
-            assert_true(sherd_clock_now_us() < end_us);
-        }
+        POLL_UNTIL(e, e->peers.keeper->state == SHERD_PEER_READY &&
+                          e->peers.keeper->session != session);
         assert_false(e->doubts_keeper);
         session = e->peers.keeper->session;
         e->check_peers_us = 0;
