@@ -52,7 +52,8 @@ enum { SHERD_NAMESPACE_US = 500000 }; /* so long one that no map has is looked f
 /* Whether it is not in the map, but may have been made a moment ago: a newer one is on its way. */
 bool sherd_engine_is_looking(const struct sherd_engine *e);
 
-/* While it may be another cluster's, the connection to it is made anew each second. */
+/* A keeper that is doubted, as it may be another cluster's, is connected to anew within a second.
+ */
 void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts);
 
 /* Asks some node for a newer map. */

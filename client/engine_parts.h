@@ -249,7 +249,7 @@ bool sherd_engine_may_send(struct sherd_engine *e, struct sherd_peer *p);
 bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_peer *p);
 /* In each turn: counts the seeds again, and ends connections that lead to the wrong node. */
 void sherd_engine_check_peers(struct sherd_engine *e);
-/* It has shown a map of this cluster; 0: none. */
+/* `p` has shown a map of `cluster`; 0: none. */
 void sherd_engine_note_cluster(struct sherd_engine *e, struct sherd_peer *p, uint64_t cluster);
 /* Whether the map that this one has shown may be the first. */
 bool sherd_engine_seeds_agree(const struct sherd_engine *e, const struct sherd_peer *with);

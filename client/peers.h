@@ -112,7 +112,7 @@ struct sherd_peers {
     uint64_t tick_us;
     uint64_t ponged_us;  /* when the newest PING left that was answered */
     bool is_back;        /* this turn follows a pause, with nothing under way; the owner sets it */
-    uint64_t changed_us; /* the last such turn that found a connection begun or ended, or a name */
+    uint64_t changed_us; /* the last such turn that found a look-up or a connection changed */
     uint64_t wave_us;    /* when the last wave left; 0: the next waits for nobody */
 };
 

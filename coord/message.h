@@ -137,7 +137,7 @@ struct sherd_request {
     uint64_t since;         /* LIST: only keys with an entry whose clock is at least this; 0: all.
                        LIST_REPAIR: how many pages arrived. LIST_DIGEST: the first hash. LIST_CHANGES:
                        the position. LIVE: the map version that is live. RESERVE: the credit.
- NAMESPACE, ACCEPT_LOSS: the cluster */
+                       NAMESPACE, ACCEPT_LOSS: the cluster */
     uint64_t key_hash;      /* not on the wire: the receiver computes it */
     struct sherd_bytes key; /* LIST: the cursor, the last key of the page before; empty: start */
     struct sherd_ballot ballot, version, expect;
