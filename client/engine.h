@@ -56,6 +56,11 @@ bool sherd_engine_is_looking(const struct sherd_engine *e);
  */
 void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts);
 
+/* The life that answers at an endpoint, or 0. If that is not the one `sought`, a lost connection
+ * is tried again without the pause; and within a second one is made anew that is late, or leads to
+ * a life that the map does not have there. */
+uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought);
+
 /* Asks some node for a newer map. */
 void sherd_engine_refresh(struct sherd_engine *e);
 

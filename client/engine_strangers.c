@@ -9,6 +9,8 @@ enum {
     CHECK_AGAIN_US = 1000000, /* before that, a tool that has just begun can ask who it is */
 };
 
+static bool is_seed(const struct sherd_peer *p) { return p->node == SHERD_NO_PEER_NODE; }
+
 /* Whether a node may be of another cluster, which took the place of this one at the same endpoints:
  * in an epoch of the same number it refuses nothing, and holds nothing of what was stored. A life
  * that the map does not know has to show first that it has a map of this cluster. */
@@ -88,13 +90,47 @@ static void leave_keeper(struct sherd_engine *e)
     if (p && p->state == SHERD_PEER_READY) sherd_peer_give_up(&e->peers, p);
 }
 
+/* ---- a life that is looked for ---- */
+
+uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought)
+{
+    struct sherd_peer *p;
+
+    /* It may be a seed that was left when a map moved its node. */
+    if (sherd_peers_connect(&e->peers, endpoint, SHERD_NO_PEER_NODE) < 0) return 0;
+    p = sherd_peers_at(&e->peers, endpoint);
+    if (p->sought != sought) {
+        p->sought = sought;
+        p->dealer.paused_until_us = 0;
+        sherd_peer_ping(&e->peers, p); /* a machine that has died closes no connection */
+        e->flush_us = 0;
+    }
+    return p->state == SHERD_PEER_READY ? p->incarnation : 0;
+}
+
+static bool hides_sought(const struct sherd_engine *e, const struct sherd_peer *p)
+{
+    if (p->sought == 0 || p->state == SHERD_PEER_DOWN || p->incarnation == p->sought) return false;
+    if (p->late) return true;
+    if (p->state != SHERD_PEER_READY) return false;
+    return !e->map || is_seed(p) || e->map->map->nodes[p->node].incarnation != p->incarnation;
+}
+
+static void look_again(struct sherd_engine *e)
+{
+    for (size_t i = 0; i < e->peers.count; i++) {
+        struct sherd_peer *p = e->peers.list[i];
+
+        if (hides_sought(e, p)) sherd_peer_give_up(&e->peers, p);
+        p->sought = 0;
+    }
+}
+
 /* ---- the first map ---- */
 
 struct votes {
     unsigned seeds, ayes, noes, silent;
 };
-
-static bool is_seed(const struct sherd_peer *p) { return p->node == SHERD_NO_PEER_NODE; }
 
 static bool has_abstained(const struct sherd_peer *p)
 {
@@ -199,6 +235,7 @@ void sherd_engine_check_peers(struct sherd_engine *e)
     if (e->now_us < e->check_peers_us) return;
     e->check_peers_us = e->now_us + CHECK_AGAIN_US;
     if (e->doubts_keeper) leave_keeper(e);
+    look_again(e);
     if (e->map)
         leave_misplaced(e);
     else if (is_tied(e))

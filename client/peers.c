@@ -483,7 +483,7 @@ static int open_peer(struct sherd_peers *ps, struct sherd_peer *p)
     return sherd_dealer_open(&p->dealer, ps->zmq_context, ps->epoll, p->endpoint, p);
 }
 
-static struct sherd_peer *find(const struct sherd_peers *ps, const char *endpoint)
+struct sherd_peer *sherd_peers_at(const struct sherd_peers *ps, const char *endpoint)
 {
     for (size_t i = 0; i < ps->count; i++)
         if (strcmp(ps->list[i]->endpoint, endpoint) == 0) return ps->list[i];
@@ -535,7 +535,7 @@ static void assign(struct sherd_peers *ps, struct sherd_peer *p, int node)
 
 int sherd_peers_connect(struct sherd_peers *ps, const char *endpoint, int node)
 {
-    struct sherd_peer *p = find(ps, endpoint);
+    struct sherd_peer *p = sherd_peers_at(ps, endpoint);
     bool fresh = p == NULL;
     int rc = 0;
 

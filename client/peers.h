@@ -66,6 +66,7 @@ struct sherd_peer {
     uint64_t sent_bytes, answered_bytes;
     uint64_t cluster;      /* of the map that it showed last in this session; 0: none */
     uint64_t vote;         /* ... or before it, if that connection was given up and not lost */
+    uint64_t sought;       /* a life that was looked for here since the last check; 0: none */
     bool lacks_map;        /* has said so, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
     bool tried;            /* was READY, or an attempt failed; anew when it changed in a pause */
@@ -128,6 +129,9 @@ void sherd_peers_fini(struct sherd_peers *ps);
 int sherd_peers_connect(struct sherd_peers *ps, const char *endpoint, int node);
 void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p);
 
+/* NULL: there is none. */
+struct sherd_peer *sherd_peers_at(const struct sherd_peers *ps, const char *endpoint);
+
 /* Node SHERD_KEEPER is the keeper. NULL: not known. */
 static inline struct sherd_peer *sherd_peers_of(const struct sherd_peers *ps, uint16_t node)
 {
@@ -147,7 +151,7 @@ int sherd_peer_add(struct sherd_peers *ps, struct sherd_peer *p, const struct sh
                    zmq_msg_t *frame);
 void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p);
 
-/* Of a READY one, not inproc: its connection is made anew. Not from a handler. */
+/* Of one that is not DOWN, nor inproc: its connection is made anew. Not from a handler. */
 void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p);
 
 /* Takes what has arrived, a bounded part of it; while a tick is due, from every socket. Makes lost

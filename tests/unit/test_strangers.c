@@ -11,7 +11,7 @@
 #include "client/engine_parts.h"
 #include "tests/support/client_fixture.h"
 
-enum { PATIENCE_US = 20000000, STRANGER = 3 };
+enum { PATIENCE_US = 20000000, STRANGER = 3, CLAIMED = 77 };
 
 static struct sherd_peer *peer_of(const struct fixture *f, uint16_t node)
 {
@@ -101,6 +101,58 @@ static void a_new_life_is_left_only_if_it_is_another_nodes(void **state)
     assert_false(is_left(f));
     f->client->engine->map->map->nodes[0].incarnation = peer_of(f, STRANGER)->incarnation;
     assert_true(is_left(f));
+}
+
+static bool look_for(struct fixture *f, uint64_t life)
+{
+    return sherd_engine_life_at(f->client->engine, f->cluster->endpoints[STRANGER], life) == life;
+}
+
+static void a_claim_does_not_cost_the_connection_to_the_right_node(void **state)
+{
+    struct fixture *f = *state;
+
+    greet_all(f);
+    assert_true(look_for(f, peer_of(f, STRANGER)->incarnation));
+    assert_false(look_for(f, CLAIMED));
+    assert_false(is_left(f));
+}
+
+/* It has shown no other cluster's map, and the map knows it as no other node. */
+static void an_unknown_life_is_left_if_another_is_sought(void **state)
+{
+    struct fixture *f = *state;
+
+    restart_as(f, FAKE_GOOD);
+    assert_false(look_for(f, CLAIMED));
+    assert_true(is_left(f));
+    assert_false(is_left(f));
+}
+
+static void a_silent_node_is_left_if_another_life_is_sought(void **state)
+{
+    struct fixture *f = *state;
+    uint64_t session;
+
+    greet_all(f);
+    session = peer_of(f, STRANGER)->session;
+    f->cluster->modes[STRANGER] = FAKE_SILENT;
+    POLL_UNTIL(f->client->engine,
+               !look_for(f, CLAIMED) && peer_of(f, STRANGER)->session != session);
+}
+
+static void a_life_that_is_sought_ends_the_pause_once(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_dealer *d;
+
+    greet_all(f);
+    d = &peer_of(f, STRANGER)->dealer;
+    for (int i = 0; i < 2; i++) {
+        d->paused_until_us = UINT64_MAX;
+        assert_false(look_for(f, CLAIMED));
+        assert_int_equal(d->paused_until_us, i == 0 ? 0 : UINT64_MAX);
+    }
 }
 
 /* The first nodes, each as its letter says. */
@@ -291,6 +343,10 @@ int main(void)
         ON_CLUSTER(a_stranger_that_had_no_map_is_asked_again),
         ON_CLUSTER(another_clusters_node_is_left),
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
+        ON_CLUSTER(a_claim_does_not_cost_the_connection_to_the_right_node),
+        ON_CLUSTER(an_unknown_life_is_left_if_another_is_sought),
+        ON_CLUSTER(a_silent_node_is_left_if_another_life_is_sought),
+        ON_CLUSTER(a_life_that_is_sought_ends_the_pause_once),
         ON_CLUSTER(a_seed_that_is_gone_has_no_vote),
         ON_CLUSTER(a_doubted_keeper_is_left),
         ON_CLUSTER(seeds_that_were_away_are_tried_again),
