@@ -84,7 +84,7 @@ enum sherd_reason {
     SHERD_REASON_EPOCH,     /* STALE: the partition is in another epoch: `epoch`, `map_version`;
                                NACK to a HEARTBEAT: send the keeper your map, in a SEAL */
     SHERD_REASON_SEALING, /* STALE: the epoch is not live yet (7.3), or the map is older than `home`
-                             asks: try again soon */
+                             asks: try again soon; NACK to a HEARTBEAT: likewise */
     SHERD_REASON_STRANGER,   /* STALE: the node has no map yet, does not hold this slot, or knows no
                                 such home; NACK of a keeper: it may be another cluster's */
     SHERD_REASON_SESSION,    /* STALE: unknown session, or the node was started anew */

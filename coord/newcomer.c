@@ -91,7 +91,8 @@ static bool could_answer_reads(const struct sherd_map *map, uint16_t node)
 }
 
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
-                                         const struct sherd_report *r, uint64_t now_ms)
+                                         const struct sherd_report *r, uint64_t seen,
+                                         uint64_t now_ms)
 {
     const struct sherd_node *node;
 
@@ -100,6 +101,9 @@ enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
     if (r->incarnation == node->incarnation || r->incarnation == m->members[r->node].incarnation)
         return SHERD_NEWCOMER_WELCOME;
     if (r->endpoint != sherd_newcomer_hash(node->endpoint)) return SHERD_NEWCOMER_ELSEWHERE;
+    /* That it holds our map proves nothing: any node shows it. With another one it is not heard
+     * anyway, and a takeover may need that map. */
+    if (r->incarnation != seen && sherd_membership_knows_map(m, r)) return SHERD_NEWCOMER_UNSEEN;
     if (r->is_store_lost || (node->incarnation & on_disk) == 0) return SHERD_NEWCOMER_WELCOME;
     if (sherd_newcomer_is_needed(m, r->node, now_ms)) return SHERD_NEWCOMER_WAITS;
     return could_answer_reads(m->map, r->node) ? SHERD_NEWCOMER_MAY_RETURN : SHERD_NEWCOMER_WELCOME;

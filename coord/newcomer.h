@@ -13,7 +13,9 @@
 enum sherd_newcomer {
     SHERD_NEWCOMER_WELCOME,   /* or no newcomer at all */
     SHERD_NEWCOMER_ELSEWHERE, /* it is not at the node's endpoint: another server, of the same id */
-    SHERD_NEWCOMER_WAITS, /* the node had a store on disk, which may still exist, and is needed */
+    SHERD_NEWCOMER_UNSEEN, /* it says so, but was not met there: the name may mean another machine
+                              where it runs, in another cluster */
+    SHERD_NEWCOMER_WAITS,  /* the node had a store on disk, which may still exist, and is needed */
     SHERD_NEWCOMER_MAY_RETURN, /* ... or might answer reads of its old epoch when it is back */
 };
 
@@ -29,8 +31,10 @@ uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk);
  * A cache may be: it is not to hold up the rebuild of the rest. */
 bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms);
 
-/* Before sherd_membership_hear(). */
+/* Before sherd_membership_hear(). `seen`: a life that has answered the keeper's own node at this
+ * node's endpoint, or 0. */
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
-                                         const struct sherd_report *r, uint64_t now_ms);
+                                         const struct sherd_report *r, uint64_t seen,
+                                         uint64_t now_ms);
 
 #endif

@@ -38,6 +38,7 @@ add_library(sherd_server_core STATIC
   sealed.c
   service.c
   sessions.c
+  sightings.c
   skew.c
   starting.c
   stats.c

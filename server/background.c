@@ -137,6 +137,7 @@ static uint32_t run_turn(struct sherd_background *b)
     note_absence(b);
     ask_for_clocks(b);
     note_clocks(b);
+    sherd_sightings_turn(&t->progress->sightings, b->conf, t->engine, b->sealed.report.incarnation);
     sherd_jobs_turn(&b->jobs, t->now_ms, t->progress);
     changed = sherd_sealed_turn(&b->sealed, t);
     if (changed)

@@ -64,6 +64,10 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     atomic_store(&h->progress->is_answered, true); /* an old copy would have got no NACK */
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
     if (h->is_map_wanted) return;
+    if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_SEALING) {
+        h->sealed->urgent = true; /* it is looking for this node */
+        return;
+    }
     if (answer->kind == SHERD_NACK && !h->is_refused)
         log_warn("the keeper refuses this node: its log says why");
     h->is_refused = answer->kind == SHERD_NACK;

@@ -249,7 +249,7 @@ static int start_thread(struct sherd_keeper *k)
 }
 
 int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_context,
-                       struct sherd_keeper **out)
+                       struct sherd_sightings *sightings, struct sherd_keeper **out)
 {
     struct sherd_keeper *k = NULL;
     int rc = 0;
@@ -264,6 +264,7 @@ int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_conte
         return -ENOMEM;
     }
     k->conf = conf;
+    k->sightings = sightings;
     k->auditor.zmq_context = zmq_context;
     k->file.lock = -1;
     k->serials.fd = -1;

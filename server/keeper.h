@@ -11,12 +11,14 @@
 #include <stdbool.h>
 
 #include "client/conf.h"
+#include "server/sightings.h"
 
 struct sherd_keeper;
 
 /* Binds conf->keeper, reads keeper_dir, and starts the thread. `init`: if there is no map yet, make
  * the first one as soon as all configured nodes are heard. With conf->is_keeper_lost: if there
- * is none, take it over from the nodes (coord/takeover.h). `conf` must live as long as the keeper.
+ * is none, take it over from the nodes (coord/takeover.h). `conf` and `sightings` must live as long
+ * as the keeper.
  * Every failure is logged; *out is set only on success:
  * -EINVAL   no endpoint or directory configured, or the map is of another code, more partitions or
  *           more nodes than configured
@@ -25,7 +27,7 @@ struct sherd_keeper;
  * -EBUSY    another process uses the directory
  * other     of the file, the socket, memory */
 int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_context,
-                       struct sherd_keeper **out);
+                       struct sherd_sightings *sightings, struct sherd_keeper **out);
 
 /* Stops the thread within 1 s and joins it. NULL is allowed. */
 void sherd_keeper_stop(struct sherd_keeper *k);

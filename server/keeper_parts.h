@@ -24,6 +24,8 @@ enum {
     SHERD_KEEPER_RETRY_MS = 1000,   /* after the disk refused a map */
     SHERD_KEEPER_ADOPTED_MS = 2000, /* so long other nodes have to show a newer map than one did */
     SHERD_KEEPER_UNFIT_MS = 10000,  /* none is asked for after one that did not fit */
+    SHERD_KEEPER_SEEK_MS =
+        4000, /* to meet a new life: an attempt at its old address may take 3 s */
     SHERD_KEEPER_REFUSAL_SIZE = 320,
 };
 
@@ -37,6 +39,12 @@ enum {
     X(write_errors)                                                                           \
     X(messages_dropped) /* the peer is gone or does not read */
 
+/* Reports of new lives that were not met at their node's endpoint. */
+struct sherd_keeper_search {
+    uint64_t life; /* of the last */
+    uint64_t first_ms, last_ms;
+};
+
 struct sherd_keeper_peer {
     zmq_msg_t identity; /* of the connection of the last heartbeat */
     bool known;
@@ -47,10 +55,12 @@ struct sherd_keeper_peer {
     uint64_t warned_ms;         /* last log line about a refused report; 0: none */
     uint64_t refused_ms;        /* when the last one was refused that somebody must see to ... */
     char refusal[SHERD_KEEPER_REFUSAL_SIZE]; /* ... and why: follows "node N" */
+    struct sherd_keeper_search search;
 };
 
 struct sherd_keeper {
     const struct sherd_conf *conf;
+    struct sherd_sightings *sightings;
     struct sherd_membership membership;
     struct sherd_keeper_file file;
     struct sherd_keeper_serials serials;

@@ -165,6 +165,12 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
                  "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
                  "the node has moved, restart the keeper's node with the new file",
                  map->nodes[r->node].endpoint);
+    else if (verdict == SHERD_NEWCOMER_UNSEEN)
+        snprintf(out, size,
+                 "is claimed by a new server that the keeper's node does not find at %s: is the "
+                 "way shut, the name out of date, the old server still running, or the new one "
+                 "another cluster's?",
+                 map->nodes[r->node].endpoint);
     else if (r->cluster != 0 && !sherd_membership_knows_map(&k->membership, r))
         explain_map(k, r, out);
     else if (verdict == SHERD_NEWCOMER_WAITS)
@@ -238,14 +244,33 @@ static void answer_heard(struct sherd_keeper *k, const struct sherd_request *r,
     answer(k, r, SHERD_HEARD, (struct sherd_bytes){body, sizeof(body)});
 }
 
+static bool is_from_elsewhere(enum sherd_newcomer verdict)
+{
+    return verdict == SHERD_NEWCOMER_ELSEWHERE || verdict == SHERD_NEWCOMER_UNSEEN;
+}
+
 /* Whether the report may have been meant for another cluster's keeper. */
 static bool may_mean_another(const struct sherd_keeper *k, const struct sherd_report *r,
                              enum sherd_newcomer verdict)
 {
     const struct sherd_map *map = k->membership.map;
 
-    return r->node >= map->node_count || verdict == SHERD_NEWCOMER_ELSEWHERE ||
+    return r->node >= map->node_count || is_from_elsewhere(verdict) ||
            (r->cluster != 0 && r->cluster != map->cluster);
+}
+
+/* Asks the background to look for the sender. False: it should have been found by now. */
+static bool seek(struct sherd_keeper *k, const struct sherd_report *r)
+{
+    struct sherd_keeper_search *search = &k->peers[r->node].search;
+    bool was_found = search->life == atomic_load(&k->sightings->seen[r->node]);
+
+    if (was_found || k->now_ms - search->last_ms > SHERD_KEEPER_SEEK_MS)
+        search->first_ms = k->now_ms;
+    search->life = r->incarnation;
+    search->last_ms = k->now_ms;
+    atomic_store(&k->sightings->sought[r->node], r->incarnation);
+    return k->now_ms - search->first_ms < SHERD_KEEPER_SEEK_MS;
 }
 
 static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
@@ -266,8 +291,13 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         answer_heard(k, r, &report);
         return;
     }
-    verdict = sherd_newcomer_judge(&k->membership, &report, k->now_ms);
-    if (verdict != SHERD_NEWCOMER_ELSEWHERE) {
+    verdict = sherd_newcomer_judge(&k->membership, &report,
+                                   atomic_load(&k->sightings->seen[report.node]), k->now_ms);
+    if (verdict == SHERD_NEWCOMER_UNSEEN && seek(k, &report)) {
+        refuse(k, r, SHERD_REASON_SEALING);
+        return;
+    }
+    if (!is_from_elsewhere(verdict)) {
         k->peers[report.node].cluster = report.cluster;
         if (sherd_keeper_wants(k, report.cluster, report.map_version)) {
             refuse(k, r, SHERD_REASON_EPOCH); /* which it answers with a SEAL */

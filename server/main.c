@@ -144,7 +144,8 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
     struct sherd_keeper *keeper = NULL;
     int rc = open_service(conf, zmq_context, &progress, &service);
 
-    if (rc == 0 && conf->keeper_dir[0]) rc = sherd_keeper_start(conf, init, zmq_context, &keeper);
+    if (rc == 0 && conf->keeper_dir[0])
+        rc = sherd_keeper_start(conf, init, zmq_context, &progress.sightings, &keeper);
     if (rc == 0) {
         sherd_service_life(service, &life);
         rc = sherd_background_start(conf, zmq_context, &life, &progress, &background);

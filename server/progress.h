@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "coord/limits.h"
+#include "server/sightings.h"
 
 enum sherd_progress_task {
     SHERD_TASK_IDLE,
@@ -50,6 +51,7 @@ struct sherd_progress {
     _Atomic bool has_unsaved_rebuild; /* cleared by the service */
     /* Bit p % 64 of word p / 64: the repair list overflowed. */
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
+    struct sherd_sightings sightings; /* for the keeper, if it runs here */
 };
 
 static inline void sherd_progress_set_rebuilt(struct sherd_progress *p, uint16_t partition,

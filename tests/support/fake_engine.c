@@ -99,6 +99,13 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
 
 void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts) { e->doubts_keeper = doubts; }
 
+uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought)
+{
+    (void)endpoint;
+    e->sought = sought;
+    return e->life;
+}
+
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 {
     return !e->silent[node];

@@ -25,6 +25,7 @@ struct sherd_engine {
     bool unready[SHERD_NODES_MAX]; /* reachable, as far as is known; but nothing can be sent */
     bool keeper_gone;              /* calls to the keeper: -ENOTCONN */
     bool doubts_keeper;
+    uint64_t life, sought; /* at every endpoint; what was looked for last */
     int64_t clock_offset_ms;
     unsigned taken; /* maps taken over */
     size_t call_count, op_count;

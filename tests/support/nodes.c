@@ -106,7 +106,8 @@ static int open_all(struct nodes *n, unsigned node)
     if (!one->context) return -ENOMEM;
     rc = sherd_service_open(&one->conf, one->context, incarnation, &one->progress, &one->service);
     if (rc == 0 && node == 0)
-        rc = sherd_keeper_start(&one->conf, !one->conf.is_keeper_lost, one->context, &n->keeper);
+        rc = sherd_keeper_start(&one->conf, !one->conf.is_keeper_lost, one->context,
+                                &one->progress.sightings, &n->keeper);
     if (rc < 0) return rc;
     sherd_service_life(one->service, &life);
     return sherd_background_start(&one->conf, one->context, &life, &one->progress,

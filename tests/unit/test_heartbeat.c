@@ -233,6 +233,19 @@ static void only_a_keeper_that_may_be_anothers_is_doubted(void **state)
     }
 }
 
+static void a_keeper_that_looks_for_this_node_is_asked_again_at_once(void **state)
+{
+    struct world *w = *state;
+
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    fake_answer(fake_call(w->engine, SHERD_HEARTBEAT),
+                &(struct sherd_answer){.kind = SHERD_NACK, .reason = SHERD_REASON_SEALING});
+    assert_false(w->heartbeat.is_refused);
+    w->turn.now_ms += 10;
+    sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
+    assert_non_null(fake_call(w->engine, SHERD_HEARTBEAT));
+}
+
 static void only_the_keeper_may_push(void **state)
 {
     struct world *w = *state;
@@ -389,6 +402,7 @@ int main(void)
         CASE(a_map_that_waits_is_told_of),
         CASE(only_the_keeper_may_push),
         CASE(only_a_keeper_that_may_be_anothers_is_doubted),
+        CASE(a_keeper_that_looks_for_this_node_is_asked_again_at_once),
         CASE(the_keeper_may_ask_for_a_report),
         CASE(a_peers_newer_map_is_fetched_as_it_is),
         CASE(a_map_of_an_earlier_term_is_not_taken),

@@ -34,12 +34,13 @@ static void it_holds_its_senders_up(void **state)
                               .keeper = "inproc://keeper",
                               .keeper_dir = "/tmp/sherd-keeper-XXXXXX"};
     void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_DEALER);
+    struct sherd_sightings sightings = {0};
     struct sherd_keeper *keeper = NULL;
     int none = 0, one = 1, sent = 0;
 
     (void)state;
     assert_non_null(mkdtemp(conf.keeper_dir));
-    assert_int_equal(sherd_keeper_start(&conf, true, context, &keeper), 0);
+    assert_int_equal(sherd_keeper_start(&conf, true, context, &sightings, &keeper), 0);
     zmq_setsockopt(socket, ZMQ_LINGER, &none, sizeof(none));
     zmq_setsockopt(socket, ZMQ_SNDHWM, &one, sizeof(one));
     assert_int_equal(zmq_connect(socket, conf.keeper), 0);

@@ -12,7 +12,7 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { BOOT_MS = 1000, NOW_MS = 5000, OLD = 1000, NEW = 2000 };
+enum { BOOT_MS = 1000, NOW_MS = 5000, OLD = 1000, NEW = 2000, CLUSTER = 7 };
 enum {
     IN_MEMORY = 1,   /* the old lives were */
     STORE_LOST = 2,  /* says the report */
@@ -24,6 +24,9 @@ enum {
     VACATED = 128,  /* node 0, in a map that is live ... */
     SEALING = 256,  /* ... or not yet */
     TAKEOVER = 512, /* the keeper has the map from a node: it does not say that it is live */
+    UNSEEN = 1024,  /* the life that reports has not answered at the endpoint */
+    HAS_MAP = 2048, /* it holds the keeper's ... */
+    NEWER = 4096,   /* ... or a later one */
 };
 
 /* `lives`: what each node has reported lately: o its old life, f that it has forgotten a partition,
@@ -34,34 +37,40 @@ static struct row {
     unsigned flags;
     enum sherd_newcomer verdict;
 } rows[] = {
-    {"one that can be rebuilt",                 "-ooooo", 4, 0,                      SHERD_NEWCOMER_WELCOME   },
-    {"... from just k others",                  "-oooo-", 4, 0,                      SHERD_NEWCOMER_WELCOME   },
-    {"one too few are here",                    "-ooo--", 4, 0,                      SHERD_NEWCOMER_WAITS     },
-    {"its own old life is none of them",        "oooo--", 4, 0,                      SHERD_NEWCOMER_WAITS     },
-    {"nor is one that has forgotten",           "-ooof-", 4, 0,                      SHERD_NEWCOMER_WAITS     },
-    {"nor are other new lives",                 "-ooonn", 4, 0,                      SHERD_NEWCOMER_WAITS     },
-    {"... when they are learners",              "-ooonn", 4, PUBLISHED,              SHERD_NEWCOMER_WAITS     },
-    {"k that cannot tell what was written",     "-o-",    1, 0,                      SHERD_NEWCOMER_WAITS     },
-    {"... and enough that can",                 "-oo",    1, 0,                      SHERD_NEWCOMER_WELCOME   },
-    {"the old store alone could be read",       "-o",     1, 0,                      SHERD_NEWCOMER_MAY_RETURN},
-    {"... with one that misses the next epoch", "-ooo",   2, 0,                      SHERD_NEWCOMER_MAY_RETURN},
-    {"... with two that do",                    "-oooo",  1, 0,                      SHERD_NEWCOMER_MAY_RETURN},
-    {"... not where k is more than m",          "-oooo",  3, 0,                      SHERD_NEWCOMER_WELCOME   },
-    {"... nor if it is gone for good",          "-o",     1, STORE_LOST,             SHERD_NEWCOMER_WELCOME   },
-    {"... nor once its slot is vacant",         "-ooo",   2, VACATED,                SHERD_NEWCOMER_WELCOME   },
-    {"... in a map that is live",               "-ooo",   2, VACATED | SEALING,      SHERD_NEWCOMER_MAY_RETURN},
-    {"a takeover needs it to trust the map",    "--o",    1, TAKEOVER,               SHERD_NEWCOMER_WAITS     },
-    {"... not where enough others are heard",   "-oo",    1, TAKEOVER,               SHERD_NEWCOMER_WELCOME   },
-    {"another namespace needs it",              "-ooooo", 4, WEAK_STORE,             SHERD_NEWCOMER_WAITS     },
-    {"... but is a cache",                      "-ooooo", 4, WEAK_CACHE,             SHERD_NEWCOMER_WELCOME   },
-    {"the operator gives its store up",         "------", 4, STORE_LOST,             SHERD_NEWCOMER_WELCOME   },
-    {"it had none",                             "------", 4, IN_MEMORY,              SHERD_NEWCOMER_WELCOME   },
-    {"all is lost already",                     "-oonnn", 4, PUBLISHED,              SHERD_NEWCOMER_WELCOME   },
-    {"the life that the map names",             "------", 4, RETURNS,                SHERD_NEWCOMER_WELCOME   },
-    {"one that was taken up",                   "n-----", 4, 0,                      SHERD_NEWCOMER_WELCOME   },
-    {"a new life at another address",           "oooooo", 4, ELSEWHERE | STORE_LOST,
-     SHERD_NEWCOMER_ELSEWHERE                                                                                 },
-    {"the old life has moved",                  "-ooooo", 4, ELSEWHERE | RETURNS,    SHERD_NEWCOMER_WELCOME   },
+    {"one that can be rebuilt",                   "-ooooo", 4, 0,                        SHERD_NEWCOMER_WELCOME   },
+    {"... from just k others",                    "-oooo-", 4, 0,                        SHERD_NEWCOMER_WELCOME   },
+    {"one too few are here",                      "-ooo--", 4, 0,                        SHERD_NEWCOMER_WAITS     },
+    {"its own old life is none of them",          "oooo--", 4, 0,                        SHERD_NEWCOMER_WAITS     },
+    {"nor is one that has forgotten",             "-ooof-", 4, 0,                        SHERD_NEWCOMER_WAITS     },
+    {"nor are other new lives",                   "-ooonn", 4, 0,                        SHERD_NEWCOMER_WAITS     },
+    {"... when they are learners",                "-ooonn", 4, PUBLISHED,                SHERD_NEWCOMER_WAITS     },
+    {"k that cannot tell what was written",       "-o-",    1, 0,                        SHERD_NEWCOMER_WAITS     },
+    {"... and enough that can",                   "-oo",    1, 0,                        SHERD_NEWCOMER_WELCOME   },
+    {"the old store alone could be read",         "-o",     1, 0,                        SHERD_NEWCOMER_MAY_RETURN},
+    {"... with one that misses the next epoch",   "-ooo",   2, 0,                        SHERD_NEWCOMER_MAY_RETURN},
+    {"... with two that do",                      "-oooo",  1, 0,                        SHERD_NEWCOMER_MAY_RETURN},
+    {"... not where k is more than m",            "-oooo",  3, 0,                        SHERD_NEWCOMER_WELCOME   },
+    {"... nor if it is gone for good",            "-o",     1, STORE_LOST,               SHERD_NEWCOMER_WELCOME   },
+    {"... nor once its slot is vacant",           "-ooo",   2, VACATED,                  SHERD_NEWCOMER_WELCOME   },
+    {"... in a map that is live",                 "-ooo",   2, VACATED | SEALING,        SHERD_NEWCOMER_MAY_RETURN},
+    {"a takeover needs it to trust the map",      "--o",    1, TAKEOVER,                 SHERD_NEWCOMER_WAITS     },
+    {"... not where enough others are heard",     "-oo",    1, TAKEOVER,                 SHERD_NEWCOMER_WELCOME   },
+    {"another namespace needs it",                "-ooooo", 4, WEAK_STORE,               SHERD_NEWCOMER_WAITS     },
+    {"... but is a cache",                        "-ooooo", 4, WEAK_CACHE,               SHERD_NEWCOMER_WELCOME   },
+    {"the operator gives its store up",           "------", 4, STORE_LOST,               SHERD_NEWCOMER_WELCOME   },
+    {"it had none",                               "------", 4, IN_MEMORY,                SHERD_NEWCOMER_WELCOME   },
+    {"all is lost already",                       "-oonnn", 4, PUBLISHED,                SHERD_NEWCOMER_WELCOME   },
+    {"the life that the map names",               "------", 4, RETURNS,                  SHERD_NEWCOMER_WELCOME   },
+    {"one that was taken up",                     "n-----", 4, 0,                        SHERD_NEWCOMER_WELCOME   },
+    {"a new life at another address",             "oooooo", 4, ELSEWHERE | STORE_LOST,
+     SHERD_NEWCOMER_ELSEWHERE                                                                                     },
+    {"one that only says where it is",            "oooooo", 4, UNSEEN | IN_MEMORY,       SHERD_NEWCOMER_UNSEEN    },
+    {"... whatever its operator says",            "-ooooo", 4, UNSEEN | STORE_LOST,      SHERD_NEWCOMER_UNSEEN    },
+    {"... though it has the map",                 "-ooooo", 4, UNSEEN | HAS_MAP,         SHERD_NEWCOMER_UNSEEN    },
+    {"... not with one that is yet to be judged", "-ooooo", 4, UNSEEN | HAS_MAP | NEWER,
+     SHERD_NEWCOMER_WELCOME                                                                                       },
+    {"... nor the life that the map names",       "------", 4, UNSEEN | RETURNS,         SHERD_NEWCOMER_WELCOME   },
+    {"the old life has moved",                    "-ooooo", 4, ELSEWHERE | RETURNS,      SHERD_NEWCOMER_WELCOME   },
 };
 
 static uint64_t life_of(const struct row *row, uint16_t node, bool is_new)
@@ -92,7 +101,7 @@ static void publish(struct sherd_membership *m, uint64_t now_ms)
 static void boot(struct sherd_membership *m, const struct row *row)
 {
     const struct sherd_membership_config config = {
-        .vacate_after_ms = 30000, .init = true, .cluster = 7};
+        .vacate_after_ms = 30000, .init = true, .cluster = CLUSTER};
     struct sherd_map *map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     uint8_t n = (uint8_t)strlen(row->lives);
     struct sherd_namespace_change weak = {
@@ -121,8 +130,12 @@ static void run_row(void **state)
     const struct sherd_report r = {
         .incarnation = life_of(row, 0, !(row->flags & RETURNS)),
         .endpoint = sherd_newcomer_hash(row->flags & ELSEWHERE ? "tcp://other:1" : "tcp://node0:1"),
+        .cluster = row->flags & HAS_MAP ? CLUSTER : 0,
+        .map_version = row->flags & NEWER ? 9 : (row->flags & HAS_MAP) != 0,
+        .term = 1,
         .is_store_lost = row->flags & STORE_LOST,
     };
+    uint64_t seen = row->flags & UNSEEN ? 0 : r.incarnation;
 
     boot(m, row);
     hear_all(m, row, row->lives, NOW_MS);
@@ -134,7 +147,7 @@ static void run_row(void **state)
         m->live_heard = m->map->live;
         m->map->live = 0;
     }
-    assert_int_equal(sherd_newcomer_judge(m, &r, NOW_MS), row->verdict);
+    assert_int_equal(sherd_newcomer_judge(m, &r, seen, NOW_MS), row->verdict);
     free(m->next);
     free(m->map);
     free(m);
