@@ -11,11 +11,11 @@
 #include "coord/membership.h"
 
 enum sherd_newcomer {
-    SHERD_NEWCOMER_WELCOME,   /* or no newcomer at all */
-    SHERD_NEWCOMER_ELSEWHERE, /* it is not at the node's endpoint: another server, of the same id */
-    SHERD_NEWCOMER_UNSEEN, /* it says so, but was not met there: the name may mean another machine
-                              where it runs, in another cluster */
-    SHERD_NEWCOMER_WAITS,  /* the node had a store on disk, which may still exist, and is needed */
+    SHERD_NEWCOMER_WELCOME,    /* or no newcomer at all */
+    SHERD_NEWCOMER_EARLY,      /* it cannot be told yet */
+    SHERD_NEWCOMER_ELSEWHERE,  /* not at the node's endpoint: another server, of the same id */
+    SHERD_NEWCOMER_UNSEEN,     /* it says so, but was not seen there: it may be another cluster's */
+    SHERD_NEWCOMER_WAITS,      /* the node had a store on disk, which may exist, and is needed */
     SHERD_NEWCOMER_MAY_RETURN, /* ... or might answer reads of its old epoch when it is back */
 };
 

@@ -17,6 +17,7 @@ add_library(sherd_server_core STATIC
   jobs.c
   keeper.c
   keeper_audit.c
+  keeper_claim.c
   keeper_file.c
   keeper_load.c
   keeper_serials.c

@@ -11,6 +11,7 @@
 
 #include "coord/ballot.h"
 #include "coord/membership.h"
+#include "coord/newcomer.h"
 #include "server/keeper.h"
 #include "server/keeper_audit.h"
 #include "server/keeper_file.h"
@@ -24,8 +25,6 @@ enum {
     SHERD_KEEPER_RETRY_MS = 1000,   /* after the disk refused a map */
     SHERD_KEEPER_ADOPTED_MS = 2000, /* so long other nodes have to show a newer map than one did */
     SHERD_KEEPER_UNFIT_MS = 10000,  /* none is asked for after one that did not fit */
-    SHERD_KEEPER_SEEK_MS =
-        4000, /* to meet a new life: an attempt at its old address may take 3 s */
     SHERD_KEEPER_REFUSAL_SIZE = 320,
 };
 
@@ -39,10 +38,10 @@ enum {
     X(write_errors)                                                                           \
     X(messages_dropped) /* the peer is gone or does not read */
 
-/* Reports of new lives that were not met at their node's endpoint. */
-struct sherd_keeper_search {
-    uint64_t life; /* of the last */
-    uint64_t first_ms, last_ms;
+/* That a new life is this node, as long as the keeper does not listen to it. */
+struct sherd_keeper_claim {
+    uint64_t last_ms;   /* when one reported last; 0: none since one was taken up */
+    uint64_t unseen_ms; /* since when none of them was seen at the endpoint */
 };
 
 struct sherd_keeper_peer {
@@ -55,7 +54,7 @@ struct sherd_keeper_peer {
     uint64_t warned_ms;         /* last log line about a refused report; 0: none */
     uint64_t refused_ms;        /* when the last one was refused that somebody must see to ... */
     char refusal[SHERD_KEEPER_REFUSAL_SIZE]; /* ... and why: follows "node N" */
-    struct sherd_keeper_search search;
+    struct sherd_keeper_claim claim;
 };
 
 struct sherd_keeper {
@@ -103,6 +102,10 @@ bool sherd_keeper_wants(const struct sherd_keeper *k, uint64_t cluster, uint64_t
 /* Makes it that, if it is wanted. 0, also if it is not; -EBADMSG, -ENOMEM, -EINVAL: it does not fit
  * the configuration (logged). */
 int sherd_keeper_adopt(struct sherd_keeper *k, struct sherd_bytes encoded);
+
+/* As sherd_newcomer_judge, and sees to what that needs to know. UNSEEN only after some seconds:
+ * until then it is EARLY. */
+enum sherd_newcomer sherd_keeper_judge(struct sherd_keeper *k, const struct sherd_report *r);
 
 /* Takes what has arrived, at most SHERD_KEEPER_TURN_MESSAGES_MAX. Returns 0, or negative errno:
  * the socket is broken. */

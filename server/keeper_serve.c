@@ -259,20 +259,6 @@ static bool may_mean_another(const struct sherd_keeper *k, const struct sherd_re
            (r->cluster != 0 && r->cluster != map->cluster);
 }
 
-/* Asks the background to look for the sender. False: it should have been found by now. */
-static bool seek(struct sherd_keeper *k, const struct sherd_report *r)
-{
-    struct sherd_keeper_search *search = &k->peers[r->node].search;
-    bool was_found = search->life == atomic_load(&k->sightings->seen[r->node]);
-
-    if (was_found || k->now_ms - search->last_ms > SHERD_KEEPER_SEEK_MS)
-        search->first_ms = k->now_ms;
-    search->life = r->incarnation;
-    search->last_ms = k->now_ms;
-    atomic_store(&k->sightings->sought[r->node], r->incarnation);
-    return k->now_ms - search->first_ms < SHERD_KEEPER_SEEK_MS;
-}
-
 static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
 {
     struct sherd_report report;
@@ -291,9 +277,8 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         answer_heard(k, r, &report);
         return;
     }
-    verdict = sherd_newcomer_judge(&k->membership, &report,
-                                   atomic_load(&k->sightings->seen[report.node]), k->now_ms);
-    if (verdict == SHERD_NEWCOMER_UNSEEN && seek(k, &report)) {
+    verdict = sherd_keeper_judge(k, &report);
+    if (verdict == SHERD_NEWCOMER_EARLY) {
         refuse(k, r, SHERD_REASON_SEALING);
         return;
     }

@@ -14,8 +14,7 @@
 /* Incarnations, by node; 0: none. */
 struct sherd_sightings {
     _Atomic uint64_t sought[SHERD_NODES_MAX]; /* set by the keeper, for one look */
-    _Atomic uint64_t
-        seen[SHERD_NODES_MAX]; /* who answered there at the last look that met anybody */
+    _Atomic uint64_t seen[SHERD_NODES_MAX];   /* who answered there at the last one */
 };
 
 /* In each turn of the background. `own`: the incarnation of its node. */

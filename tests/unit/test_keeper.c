@@ -17,6 +17,7 @@
 
 #include "client/clock.h"
 #include "coord/map_codec.h"
+#include "coord/newcomer.h"
 #include "server/keeper_file.h"
 #include "tests/unit/keeper_world.h"
 
@@ -204,6 +205,28 @@ static void test_a_new_life_must_be_seen_at_its_endpoint(void **state)
     beat_until(n, SHERD_REASON_SEALING); /* nor the next one */
 }
 
+/* Its address may be another machine's by the time that it could be taken up. */
+static void test_one_that_waits_is_looked_for_again(void **state)
+{
+    struct world *w = *state;
+    struct node *n = &w->nodes[1];
+
+    n->incarnation = sherd_newcomer_incarnation(n->incarnation, true);
+    start_cluster(w);
+    restart(w, false); /* it has heard nobody else */
+    wipe(w, n);
+    w->sightings.seen[1] = n->incarnation; /* long ago */
+    beat_until(n, SHERD_REASON_SEALING);
+    assert_int_equal(w->sightings.seen[1], 0);
+
+    w->sightings.seen[1] = n->incarnation;
+    w->sightings.sought[1] = 0;
+    beat(n);
+    take_messages(n, DEADLINE_MS);
+    assert_int_equal(n->answer_reason, SHERD_REASON_BAD);
+    assert_int_equal(w->sightings.sought[1], n->incarnation);
+}
+
 static void test_more_nodes_are_configured(void **state)
 {
     struct world *w = *state;
@@ -362,6 +385,7 @@ int main(void)
         WITH_WORLD(test_init_again_keeps_the_map),
         WITH_WORLD(test_another_clusters_node_is_ignored),
         WITH_WORLD(test_a_new_life_must_be_seen_at_its_endpoint),
+        WITH_WORLD(test_one_that_waits_is_looked_for_again),
         WITH_WORLD(test_more_nodes_are_configured),
         WITH_WORLD(test_other_configuration_is_refused),
         WITH_WORLD(test_one_process_a_directory),

@@ -29,6 +29,11 @@ static void who_answers_is_seen_not_who_is_sought(void **state)
     e->sought = 0;
     sherd_sightings_turn(&s, &conf, e, OWN);
     assert_int_equal(e->sought, 0); /* one look for each report */
+
+    s.sought[1] = THERE;
+    e->life = 0;
+    sherd_sightings_turn(&s, &conf, e, OWN);
+    assert_int_equal(s.seen[1], 0); /* it is gone */
     fake_engine_free(e);
 }
 

@@ -1,0 +1,45 @@
+/* keeper_claim.c - what the keeper finds out about a new life before it listens to it (PROTOCOL
+ * 7.11). */
+#include "server/keeper_parts.h"
+
+enum { CLAIM_MS = 4000 }; /* to meet a new life: an attempt at its old address may take 3 s */
+
+static bool has_lapsed(const struct sherd_keeper *k, const struct sherd_keeper_claim *claim)
+{
+    return claim->last_ms == 0 || k->now_ms - claim->last_ms > CLAIM_MS;
+}
+
+/* The present life is seen, too, while a stranger claims its place. */
+static bool is_settled(const struct sherd_keeper *k, const struct sherd_report *r, uint64_t seen)
+{
+    return r->incarnation == seen && seen != k->membership.members[r->node].incarnation;
+}
+
+/* Has the background look again, as long as it is refused: names change, and machines go. */
+static void renew_claim(struct sherd_keeper *k, const struct sherd_report *r)
+{
+    struct sherd_keeper_claim *claim = &k->peers[r->node].claim;
+
+    if (has_lapsed(k, claim)) {
+        atomic_store(&k->sightings->seen[r->node], 0);
+        claim->unseen_ms = k->now_ms;
+    }
+    claim->last_ms = k->now_ms;
+    atomic_store(&k->sightings->sought[r->node], r->incarnation);
+}
+
+enum sherd_newcomer sherd_keeper_judge(struct sherd_keeper *k, const struct sherd_report *r)
+{
+    struct sherd_keeper_claim *claim = &k->peers[r->node].claim;
+    uint64_t seen = has_lapsed(k, claim) ? 0 : atomic_load(&k->sightings->seen[r->node]);
+    enum sherd_newcomer verdict = sherd_newcomer_judge(&k->membership, r, seen, k->now_ms);
+
+    if (verdict == SHERD_NEWCOMER_WELCOME && is_settled(k, r, seen))
+        *claim = (struct sherd_keeper_claim){0};
+    if (verdict == SHERD_NEWCOMER_WELCOME || verdict == SHERD_NEWCOMER_ELSEWHERE) return verdict;
+    renew_claim(k, r);
+    if (verdict != SHERD_NEWCOMER_UNSEEN) claim->unseen_ms = k->now_ms;
+    if (verdict == SHERD_NEWCOMER_UNSEEN && k->now_ms - claim->unseen_ms < CLAIM_MS)
+        return SHERD_NEWCOMER_EARLY;
+    return verdict;
+}
