@@ -54,13 +54,6 @@ void sherd_membership_init(struct sherd_membership *m, const struct sherd_member
     note_holders(m);
 }
 
-static bool is_past(const struct sherd_member *member, uint64_t incarnation)
-{
-    for (int i = 0; i < SHERD_PAST_LIVES; i++)
-        if (member->past[i] == incarnation) return true;
-    return false;
-}
-
 static void begin_life(struct sherd_member *member, uint64_t incarnation)
 {
     struct sherd_member fresh = {.incarnation = incarnation, .past = {member->incarnation}};
@@ -149,7 +142,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
 
     pass_time(m, now_ms);
     if (r->node >= m->map->node_count || r->incarnation == 0) return false;
-    if (!sherd_membership_knows_map(m, r) || is_past(member, r->incarnation)) return false;
+    if (!sherd_membership_knows_map(m, r) || sherd_member_had(member, r->incarnation)) return false;
     if (r->incarnation != member->incarnation) {
         begin_life(member, r->incarnation);
         m->loss_ms = now_ms;

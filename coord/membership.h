@@ -98,6 +98,13 @@ static inline bool sherd_member_is_alive(const struct sherd_member *m, uint64_t 
     return m->heard_ms != 0 && (now_ms <= m->heard_ms || now_ms - m->heard_ms <= SHERD_ALIVE_MS);
 }
 
+static inline bool sherd_member_had(const struct sherd_member *m, uint64_t incarnation)
+{
+    for (int i = 0; i < SHERD_PAST_LIVES; i++)
+        if (m->past[i] == incarnation) return true;
+    return false;
+}
+
 static inline bool sherd_member_is_starting(const struct sherd_member *m, uint64_t now_ms)
 {
     return now_ms < m->starts.until_ms;

@@ -101,6 +101,8 @@ enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
     if (r->incarnation == node->incarnation || r->incarnation == m->members[r->node].incarnation)
         return SHERD_NEWCOMER_WELCOME;
     if (r->endpoint != sherd_newcomer_hash(node->endpoint)) return SHERD_NEWCOMER_ELSEWHERE;
+    if (sherd_member_had(&m->members[r->node], r->incarnation))
+        return SHERD_NEWCOMER_WELCOME; /* and then not heard */
     /* That it holds our map proves nothing: any node shows it. With another one it is not heard
      * anyway, and a takeover may need that map. */
     if (r->incarnation != seen && sherd_membership_knows_map(m, r)) return SHERD_NEWCOMER_UNSEEN;
