@@ -61,6 +61,7 @@ static void *open_socket(void *context, const char *endpoint)
         {ZMQ_LINGER,          0             },
         {ZMQ_RECONNECT_IVL,   OWN_RETRY_MS  },
         {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS},
+        {ZMQ_HANDSHAKE_IVL,   CONNECT_MAX_MS},
         {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS},
     };
     const int64_t frame_bytes_max = SHERD_MESSAGE_BYTES_MAX;
