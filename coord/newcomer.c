@@ -19,8 +19,8 @@ uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk)
     return (random & ~on_disk) | (is_on_disk ? on_disk : 0) | 1; /* never 0 */
 }
 
-/* Voters of a partition that are heard, with the memory that was given their slot. */
-static uint32_t present_voters(const struct sherd_membership *m, uint16_t index, uint64_t now_ms)
+/* Voters of a partition among `nodes`, with the memory that was given their slot. */
+static uint32_t present_voters(const struct sherd_membership *m, uint16_t index, const bool *nodes)
 {
     const struct sherd_partition *p = &m->map->partitions[index];
     uint32_t present = 0;
@@ -28,7 +28,7 @@ static uint32_t present_voters(const struct sherd_membership *m, uint16_t index,
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
 
-        if (sherd_member_is_alive(&m->members[p->node[slot]], now_ms) &&
+        if (nodes[p->node[slot]] &&
             !sherd_seal_is_gone(m, index, p->node[slot], p->incarnation[slot]))
             present |= sherd_slot(slot);
     }
@@ -43,25 +43,31 @@ static bool is_store(const struct sherd_map *map, uint16_t index)
     return ns && ns->kind != SHERD_CACHE && !map->partitions[index].lost;
 }
 
-bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms)
+/* Others count if they are alive, and were heard at `since_ms` or later. */
+static bool is_needed(const struct sherd_membership *m, uint16_t node, uint64_t since_ms,
+                      uint64_t now_ms)
 {
     bool others[SHERD_NODES_MAX] = {0};
 
     for (uint16_t i = 0; i < m->map->node_count; i++)
-        others[i] = i != node && sherd_member_is_alive(&m->members[i], now_ms);
+        others[i] = i != node && sherd_member_is_alive(&m->members[i], now_ms) &&
+                    m->members[i].heard_ms >= since_ms;
     for (uint16_t i = 0; i < m->map->partition_count; i++) {
         const struct sherd_partition *p = &m->map->partitions[i];
         int slot = sherd_partition_slot_of(p, node);
 
         if (!is_store(m->map, i)) continue;
         if (slot < 0 || !sherd_slots_has(p->voters, (uint8_t)slot)) continue;
-        if (!sherd_succession_suffices(m, p,
-                                       present_voters(m, i, now_ms) & ~sherd_slot((uint8_t)slot)))
-            return true;
+        if (!sherd_succession_suffices(m, p, present_voters(m, i, others))) return true;
         if (sherd_takeover_is_under_way(m) && !sherd_takeover_is_vouched_for(m, i, others))
             return true;
     }
     return false;
+}
+
+bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms)
+{
+    return is_needed(m, node, 0, now_ms);
 }
 
 /* A store that is given up counts as sealed (seal.c), but answers in its old epoch if it is back.
@@ -91,7 +97,7 @@ static bool could_answer_reads(const struct sherd_map *map, uint16_t node)
 }
 
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
-                                         const struct sherd_report *r, uint64_t seen,
+                                         const struct sherd_report *r, struct sherd_sighting seen,
                                          uint64_t now_ms)
 {
     const struct sherd_node *node;
@@ -105,8 +111,12 @@ enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
         return SHERD_NEWCOMER_WELCOME; /* and then not heard */
     /* That it holds our map proves nothing: any node shows it. With another one it is not heard
      * anyway, and a takeover may need that map. */
-    if (r->incarnation != seen && sherd_membership_knows_map(m, r)) return SHERD_NEWCOMER_UNSEEN;
+    if (r->incarnation != seen.life && sherd_membership_knows_map(m, r))
+        return SHERD_NEWCOMER_UNSEEN;
     if (r->is_store_lost || (node->incarnation & on_disk) == 0) return SHERD_NEWCOMER_WELCOME;
     if (sherd_newcomer_is_needed(m, r->node, now_ms)) return SHERD_NEWCOMER_WAITS;
-    return could_answer_reads(m->map, r->node) ? SHERD_NEWCOMER_MAY_RETURN : SHERD_NEWCOMER_WELCOME;
+    if (could_answer_reads(m->map, r->node)) return SHERD_NEWCOMER_MAY_RETURN;
+    /* Who was stopped together with this node still counts as alive. */
+    return is_needed(m, r->node, seen.since_ms, now_ms) ? SHERD_NEWCOMER_EARLY
+                                                        : SHERD_NEWCOMER_WELCOME;
 }

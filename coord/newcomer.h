@@ -31,10 +31,15 @@ uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk);
  * A cache may be: it is not to hold up the rebuild of the rest. */
 bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms);
 
-/* Before sherd_membership_hear(). `seen`: a life that has answered the keeper's own node at this
- * node's endpoint, or 0. */
+/* Who answers the keeper's own node at a node's endpoint. */
+struct sherd_sighting {
+    uint64_t life;     /* 0: nobody, or it was not looked */
+    uint64_t since_ms; /* monotonic */
+};
+
+/* Before sherd_membership_hear(). */
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
-                                         const struct sherd_report *r, uint64_t seen,
+                                         const struct sherd_report *r, struct sherd_sighting seen,
                                          uint64_t now_ms);
 
 #endif

@@ -65,7 +65,7 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
     if (h->is_map_wanted) return;
     if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_SEALING) {
-        h->sealed->urgent = true; /* it is looking for this node */
+        h->sealed->urgent = true; /* it cannot judge this life yet */
         return;
     }
     if (answer->kind == SHERD_NACK && !h->is_refused)

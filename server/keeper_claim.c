@@ -9,10 +9,22 @@ static bool has_lapsed(const struct sherd_keeper *k, const struct sherd_keeper_c
     return claim->last_ms == 0 || k->now_ms - claim->last_ms > CLAIM_MS;
 }
 
-/* The present life is seen, too, while a stranger claims its place. */
-static bool is_settled(const struct sherd_keeper *k, const struct sherd_report *r, uint64_t seen)
+/* Whether somebody else is seen than at the last report. */
+static bool take_sighting(struct sherd_keeper *k, uint16_t node)
 {
-    return r->incarnation == seen && seen != k->membership.members[r->node].incarnation;
+    struct sherd_keeper_claim *claim = &k->peers[node].claim;
+    uint64_t life = has_lapsed(k, claim) ? 0 : atomic_load(&k->sightings->seen[node]);
+
+    if (life == claim->seen.life) return false;
+    claim->seen = (struct sherd_sighting){life, k->now_ms};
+    return true;
+}
+
+/* The present life is seen, too, while a stranger claims its place. */
+static bool is_settled(const struct sherd_keeper *k, const struct sherd_report *r)
+{
+    return r->incarnation == k->peers[r->node].claim.seen.life &&
+           r->incarnation != k->membership.members[r->node].incarnation;
 }
 
 /* Has the background look again, as long as it is refused: names change, and machines go. */
@@ -31,13 +43,14 @@ static void renew_claim(struct sherd_keeper *k, const struct sherd_report *r)
 enum sherd_newcomer sherd_keeper_judge(struct sherd_keeper *k, const struct sherd_report *r)
 {
     struct sherd_keeper_claim *claim = &k->peers[r->node].claim;
-    uint64_t seen = has_lapsed(k, claim) ? 0 : atomic_load(&k->sightings->seen[r->node]);
-    enum sherd_newcomer verdict = sherd_newcomer_judge(&k->membership, r, seen, k->now_ms);
+    bool is_news = take_sighting(k, r->node);
+    enum sherd_newcomer verdict = sherd_newcomer_judge(&k->membership, r, claim->seen, k->now_ms);
 
-    if (verdict == SHERD_NEWCOMER_WELCOME && is_settled(k, r, seen))
+    if (verdict == SHERD_NEWCOMER_WELCOME && is_settled(k, r))
         *claim = (struct sherd_keeper_claim){0};
     if (verdict == SHERD_NEWCOMER_WELCOME || verdict == SHERD_NEWCOMER_ELSEWHERE) return verdict;
     renew_claim(k, r);
+    if (verdict == SHERD_NEWCOMER_EARLY && is_news && k->live != 0) sherd_keeper_ask_all(k);
     if (verdict != SHERD_NEWCOMER_UNSEEN) claim->unseen_ms = k->now_ms;
     if (verdict == SHERD_NEWCOMER_UNSEEN && k->now_ms - claim->unseen_ms < CLAIM_MS)
         return SHERD_NEWCOMER_EARLY;

@@ -42,6 +42,7 @@ enum {
 struct sherd_keeper_claim {
     uint64_t last_ms;   /* when one reported last; 0: none since one was taken up */
     uint64_t unseen_ms; /* since when none of them was seen at the endpoint */
+    struct sherd_sighting seen;
 };
 
 struct sherd_keeper_peer {

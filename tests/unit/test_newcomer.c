@@ -30,7 +30,8 @@ enum {
 };
 
 /* `lives`: what each node has reported lately: o its old life, f that it has forgotten a partition,
- * n a new life, - nothing. Then node 0 reports a new life. */
+ * b its old life, but before the new one was seen, n a new life, - nothing. Then node 0 reports a
+ * new life. */
 static struct row {
     const char *name, *lives;
     uint8_t k;
@@ -40,6 +41,8 @@ static struct row {
     {"one that can be rebuilt",                   "-ooooo", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"... from just k others",                    "-oooo-", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"one too few are here",                      "-ooo--", 4, 0,                            SHERD_NEWCOMER_WAITS     },
+    {"one may have ended with it",                "-ooob-", 4, 0,                            SHERD_NEWCOMER_EARLY     },
+    {"... but is not needed",                     "-oooob", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"its own old life is none of them",          "oooo--", 4, 0,                            SHERD_NEWCOMER_WAITS     },
     {"nor is one that has forgotten",             "-ooof-", 4, 0,                            SHERD_NEWCOMER_WAITS     },
     {"nor are other new lives",                   "-ooonn", 4, 0,                            SHERD_NEWCOMER_WAITS     },
@@ -89,7 +92,7 @@ static void hear_all(struct sherd_membership *m, const struct row *row, const ch
         r.cluster = m->map->cluster;
         r.map_version = m->map->version;
         r.forgotten[0] = lives[i] == 'f';
-        if (lives[i] != '-') assert_true(sherd_membership_hear(m, &r, now_ms));
+        if (lives[i] != '-') assert_true(sherd_membership_hear(m, &r, now_ms - (lives[i] == 'b')));
     }
 }
 
@@ -137,7 +140,7 @@ static void run_row(void **state)
         .term = 1,
         .is_store_lost = row->flags & STORE_LOST,
     };
-    uint64_t seen = row->flags & UNSEEN ? 0 : r.incarnation;
+    const struct sherd_sighting seen = {row->flags & UNSEEN ? 0 : r.incarnation, NOW_MS};
 
     boot(m, row);
     hear_all(m, row, row->lives, NOW_MS);
