@@ -151,6 +151,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
 
     member->heard_ms = now_ms != 0 ? now_ms : 1;
     member->silent_ms = 0;
+    member->endpoint = r->endpoint;
     member->is_sealing = r->is_sealing;
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;

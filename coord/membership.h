@@ -77,6 +77,7 @@ struct sherd_member {
     uint64_t behind_ms;   /* so long it was heard, and did not seal what most others did:
                              its disk fails, or hangs */
     uint64_t incarnation; /* as last reported; 0: never heard */
+    uint64_t endpoint;    /* likewise, as a hash; the owner may set the map's former one */
     uint64_t map_version; /* sealed */
     bool is_sealing;      /* as last reported */
     bool refuses;         /* likewise ... */

@@ -7,6 +7,8 @@
 #include "coord/succession.h"
 #include "coord/takeover.h"
 
+enum { CONNECT_MS = 2000 };
+
 static const uint64_t on_disk = UINT64_C(1) << 63; /* of an incarnation */
 
 uint64_t sherd_newcomer_hash(const char *endpoint)
@@ -96,6 +98,18 @@ static bool could_answer_reads(const struct sherd_map *map, uint16_t node)
     return false;
 }
 
+/* Whether the present life may still run where the node was before. A keeper that has just started
+ * gives it the time to connect. */
+static bool may_run_elsewhere(const struct sherd_membership *m, const struct sherd_report *r,
+                              uint64_t now_ms)
+{
+    const struct sherd_member *member = &m->members[r->node];
+
+    if (member->endpoint == 0 || member->endpoint == r->endpoint) return false;
+    if (member->heard_ms != 0) return sherd_member_is_alive(member, now_ms);
+    return m->began_ms == 0 || now_ms - m->began_ms < CONNECT_MS;
+}
+
 enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
                                          const struct sherd_report *r, struct sherd_sighting seen,
                                          uint64_t now_ms)
@@ -113,6 +127,9 @@ enum sherd_newcomer sherd_newcomer_judge(const struct sherd_membership *m,
      * anyway, and a takeover may need that map. */
     if (r->incarnation != seen.life && sherd_membership_knows_map(m, r))
         return SHERD_NEWCOMER_UNSEEN;
+    if (may_run_elsewhere(m, r, now_ms))
+        return m->members[r->node].heard_ms > seen.since_ms ? SHERD_NEWCOMER_OCCUPIED
+                                                            : SHERD_NEWCOMER_EARLY;
     if (r->is_store_lost || (node->incarnation & on_disk) == 0) return SHERD_NEWCOMER_WELCOME;
     if (sherd_newcomer_is_needed(m, r->node, now_ms)) return SHERD_NEWCOMER_WAITS;
     if (could_answer_reads(m->map, r->node)) return SHERD_NEWCOMER_MAY_RETURN;

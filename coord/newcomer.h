@@ -15,6 +15,7 @@ enum sherd_newcomer {
     SHERD_NEWCOMER_EARLY,      /* it cannot be told yet */
     SHERD_NEWCOMER_ELSEWHERE,  /* not at the node's endpoint: another server, of the same id */
     SHERD_NEWCOMER_UNSEEN,     /* it says so, but was not seen there: it may be another cluster's */
+    SHERD_NEWCOMER_OCCUPIED,   /* the life before it still reports, from another endpoint */
     SHERD_NEWCOMER_WAITS,      /* the node had a store on disk, which may exist, and is needed */
     SHERD_NEWCOMER_MAY_RETURN, /* ... or might answer reads of its old epoch when it is back */
 };

@@ -173,6 +173,11 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
                  map->nodes[r->node].endpoint);
     else if (r->cluster != 0 && !sherd_membership_knows_map(&k->membership, r))
         explain_map(k, r, out);
+    else if (verdict == SHERD_NEWCOMER_OCCUPIED)
+        snprintf(out, size,
+                 "is claimed by a new server at %s, but still runs where it was before: if it is "
+                 "to move, stop it there; else the nodes were numbered anew, which must be undone",
+                 map->nodes[r->node].endpoint);
     else if (verdict == SHERD_NEWCOMER_WAITS)
         snprintf(out, size,
                  "has not the store that it had, and too few others are here for a rebuild: start "

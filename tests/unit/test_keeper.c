@@ -227,6 +227,26 @@ static void test_one_that_waits_is_looked_for_again(void **state)
     assert_int_equal(w->sightings.sought[1], n->incarnation);
 }
 
+/* Also if the new server is quicker to reach a keeper that has just started. */
+static void test_a_node_that_runs_is_not_moved(void **state)
+{
+    struct world *w = *state;
+    struct node *n = &w->nodes[NODES];
+
+    start_cluster(w);
+    stop(w);
+    w->conf_nodes[1] = w->conf_nodes[NODES];
+    n->id = w->conf_nodes[1].id = 1;
+    restart(w, false);
+    beat_until(n, SHERD_REASON_SEALING);
+    w->sightings.seen[1] = n->incarnation;
+    beat_until(n, SHERD_REASON_SEALING);
+    run_until_live(w, NODES, 0);
+    beat_until(n, SHERD_REASON_BAD);
+    call(n, SHERD_STATS);
+    assert_non_null(strstr(n->text, "still runs where it was before"));
+}
+
 static void test_more_nodes_are_configured(void **state)
 {
     struct world *w = *state;
@@ -386,6 +406,7 @@ int main(void)
         WITH_WORLD(test_another_clusters_node_is_ignored),
         WITH_WORLD(test_a_new_life_must_be_seen_at_its_endpoint),
         WITH_WORLD(test_one_that_waits_is_looked_for_again),
+        WITH_WORLD(test_a_node_that_runs_is_not_moved),
         WITH_WORLD(test_more_nodes_are_configured),
         WITH_WORLD(test_other_configuration_is_refused),
         WITH_WORLD(test_one_process_a_directory),

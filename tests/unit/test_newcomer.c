@@ -27,6 +27,7 @@ enum {
     UNSEEN = 1024,  /* the life that reports has not answered at the endpoint */
     HAS_MAP = 2048, /* it holds the keeper's ... */
     NEWER = 4096,   /* ... or a later one */
+    MOVED = 8192,   /* the old life reports another endpoint */
 };
 
 /* `lives`: what each node has reported lately: o its old life, f that it has forgotten a partition,
@@ -75,6 +76,10 @@ static struct row {
     {"... nor the life that the map names",       "------", 4, UNSEEN | RETURNS,             SHERD_NEWCOMER_WELCOME   },
     {"... nor one that was replaced",             "nooooo", 4, UNSEEN | RETURNS | PUBLISHED,
      SHERD_NEWCOMER_WELCOME                                                                                           },
+    {"the old life runs on elsewhere",            "oooooo", 4, MOVED | STORE_LOST,           SHERD_NEWCOMER_OCCUPIED  },
+    {"... or did a moment ago",                   "booooo", 4, MOVED | IN_MEMORY,            SHERD_NEWCOMER_EARLY     },
+    {"... but has ended",                         "-ooooo", 4, MOVED,                        SHERD_NEWCOMER_WELCOME   },
+    {"a quick restart in the same place",         "booooo", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"the old life has moved",                    "-ooooo", 4, ELSEWHERE | RETURNS,          SHERD_NEWCOMER_WELCOME   },
 };
 
@@ -91,8 +96,10 @@ static void hear_all(struct sherd_membership *m, const struct row *row, const ch
 
         r.cluster = m->map->cluster;
         r.map_version = m->map->version;
+        r.endpoint = row->flags & MOVED ? 1 : sherd_newcomer_hash(m->map->nodes[i].endpoint);
         r.forgotten[0] = lives[i] == 'f';
-        if (lives[i] != '-') assert_true(sherd_membership_hear(m, &r, now_ms - (lives[i] == 'b')));
+        if (lives[i] != '-')
+            assert_true(sherd_membership_hear(m, &r, lives[i] == 'b' ? now_ms - 2 : now_ms));
     }
 }
 
@@ -140,7 +147,7 @@ static void run_row(void **state)
         .term = 1,
         .is_store_lost = row->flags & STORE_LOST,
     };
-    const struct sherd_sighting seen = {row->flags & UNSEEN ? 0 : r.incarnation, NOW_MS};
+    const struct sherd_sighting seen = {row->flags & UNSEEN ? 0 : r.incarnation, NOW_MS - 1};
 
     boot(m, row);
     hear_all(m, row, row->lives, NOW_MS);
