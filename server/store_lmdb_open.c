@@ -73,13 +73,6 @@ int sherd_lmdb_mark(const struct sherd_lmdb *m, const char *mark)
     return write_file(m->directory, mark, (struct sherd_bytes){"", 0});
 }
 
-int sherd_lmdb_unmark(const struct sherd_lmdb *m, const char *mark)
-{
-    int rc = remove_file(m->directory, mark);
-
-    return rc < 0 ? rc : sherd_directory_sync(m->directory);
-}
-
 /* Making one */
 
 int sherd_lmdb_put_format(struct sherd_lmdb *m)
@@ -316,7 +309,9 @@ static int take_directory(struct sherd_lmdb *m, const char *directory)
     if (!m->directory) return -ENOMEM;
     memcpy(m->directory, directory, size);
     m->lock = sherd_directory_lock(directory);
-    return m->lock < 0 ? m->lock : 0;
+    if (m->lock < 0) return m->lock;
+    m->folder = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return m->folder < 0 ? -errno : 0;
 }
 
 static void free_store(struct sherd_lmdb *m)
@@ -326,6 +321,7 @@ static void free_store(struct sherd_lmdb *m)
         if (m->note_now[i].data != m->note_synced[i].data) free(m->note_now[i].data);
         free(m->note_synced[i].data);
     }
+    if (m->folder >= 0) close(m->folder);
     if (m->lock >= 0) close(m->lock);
     sherd_lmdb_journal_fini(&m->pending);
     free(m->value);
@@ -341,7 +337,7 @@ int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct s
     if (!m) return -ENOMEM;
     sherd_lmdb_catch_faults();
     m->store.ops = &sherd_lmdb_ops;
-    m->lock = -1;
+    m->lock = m->folder = -1;
     m->sync_ms = config->sync_ms;
     m->pending.bytes_max = SHERD_LMDB_JOURNAL_BYTES;
     m->chores_max = SHERD_LMDB_CHORES_MAX;
@@ -359,8 +355,9 @@ void sherd_lmdb_close(struct sherd_lmdb *m)
 {
     sherd_lmdb_end(m);
     /* What was committed reaches the disk before the mark goes. */
-    if (m->unclean && !m->lost && m->env && mdb_env_sync(m->env, 1) == 0)
-        sherd_lmdb_unmark(m, SHERD_LMDB_MARK_UNCLEAN);
+    if (m->unclean && !m->lost && m->env && mdb_env_sync(m->env, 1) == 0 &&
+        unlinkat(m->folder, SHERD_LMDB_MARK_UNCLEAN, 0) == 0)
+        fsync(m->folder);
     free_store(m);
 }
 

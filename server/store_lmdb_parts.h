@@ -57,7 +57,7 @@ struct sherd_lmdb_room {
 struct sherd_lmdb {
     struct sherd_store store; /* first: struct sherd_store * points here */
     char *directory;
-    int lock; /* descriptor */
+    int lock, folder; /* descriptors; that of `directory` still holds if it is renamed */
     uint32_t sync_ms;
     uint64_t identity;
 
@@ -162,9 +162,8 @@ void sherd_lmdb_want_cleaning(struct sherd_lmdb *m); /* shards were dropped */
 
 /* store_lmdb_open.c */
 
-/* Makes a mark, or removes it; durable when it returns 0. */
+/* Makes a mark; durable when it returns 0. */
 int sherd_lmdb_mark(const struct sherd_lmdb *m, const char *mark);
-int sherd_lmdb_unmark(const struct sherd_lmdb *m, const char *mark);
 
 /* Makes a store, filled by `fill`, under another name until it is complete and on the disk; then it
  * takes the place of what there was. */
