@@ -44,10 +44,28 @@ static void renamed_while_open_it_is_closed_in_order(void **state)
     assert_int_equal(keys_of(f), keys);
 }
 
+static void without_its_identity_it_is_not_called_damaged(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    uint64_t keys = fill(f);
+    char identity[PATH_SIZE], other[PATH_SIZE];
+
+    lmdb_close(f);
+    snprintf(identity, sizeof(identity), "%s/identity", f->directory);
+    snprintf(other, sizeof(other), "%s/other", f->directory);
+    assert_int_equal(rename(identity, other), 0);
+    assert_int_equal(lmdb_try_open(f, SYNC_MS), -ENOKEY);
+    assert_int_equal(rename(other, identity), 0);
+    lmdb_open(f, SYNC_MS);
+    assert_int_equal(keys_of(f), keys);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(renamed_while_open_it_is_closed_in_order, lmdb_setup,
+                                        lmdb_teardown),
+        cmocka_unit_test_setup_teardown(without_its_identity_it_is_not_called_damaged, lmdb_setup,
                                         lmdb_teardown),
     };
 
