@@ -6,7 +6,8 @@
 static int judge(const struct sherd_partitions *all, const struct sherd_map *map, uint64_t hash)
 {
     if (all->cluster != 0 && map->cluster != all->cluster) return -EPROTO;
-    if (map->partition_count < all->count) return -EPROTO; /* they never get fewer */
+    /* They never get fewer; but before the first map their number is only the configuration's. */
+    if (all->version != 0 && map->partition_count < all->count) return -EPROTO;
     if (map->version < all->version) return -ESTALE;
     if (map->version == all->version) return hash == all->hash ? 0 : -EPROTO;
     if (!sherd_map_descends(map, all->term, all->version)) return -EPROTO; /* PROTOCOL 7.12 */

@@ -170,6 +170,15 @@ static void test_live_is_not_believed_ahead(void **state)
     assert_int_equal(f->all.live, 1);
 }
 
+static void test_first_map_says_how_many(void **state)
+{
+    struct fixture *f = *state;
+
+    f->map->partition_count--;
+    assert_int_equal(seal(f, 100), 0);
+    assert_int_equal(f->all.count, PARTITIONS - 1);
+}
+
 static void test_maps_refused(void **state)
 {
     struct fixture *f = *state;
@@ -430,6 +439,7 @@ int main(void)
         WITH_FIXTURE(test_who_is_turned_away),
         WITH_FIXTURE(test_a_seal_shuts_the_old_epoch),
         WITH_FIXTURE(test_live_is_not_believed_ahead),
+        WITH_FIXTURE(test_first_map_says_how_many),
         WITH_FIXTURE(test_maps_refused),
         WITH_FIXTURE(test_maps_of_peers),
         WITH_FIXTURE(test_new_term),
