@@ -149,6 +149,24 @@ static void print_crowded_zones(const struct cli_health *h)
     }
 }
 
+/* As when a file has lost its line `store`: that shows only when all are restarted. */
+static void print_mixed_stores(const struct cli_health *h)
+{
+    size_t answering = 0, in_memory = 0, first = 0;
+
+    for (size_t i = 0; i < h->count; i++) {
+        const json_t *store = json_object_get(h->nodes[i].stats, "store");
+        const char *kind = json_string_value(json_object_get(store, "kind"));
+
+        answering += kind != NULL;
+        if (kind && strcmp(kind, "memory") == 0 && in_memory++ == 0) first = i;
+    }
+    if (in_memory == 0 || in_memory == answering) return;
+    printf("warning: %zu of %zu nodes that answer hold their shards only in memory, the others on "
+           "disk (first: node %zu)\n",
+           in_memory, answering, first);
+}
+
 static void print_own_clock(const struct cli_health *h)
 {
     if (h->own_lead_s == 0) return;
@@ -167,6 +185,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     puts(cli_health_is_good(h) ? "healthy" : "NOT healthy:");
     json_array_foreach(h->problems, i, problem) printf("  %s\n", json_string_value(problem));
     print_crowded_zones(h);
+    print_mixed_stores(h);
     print_own_clock(h);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), info->k, info->m,
@@ -271,7 +290,8 @@ const struct cli_command cli_status = {
         "Where there are several zones, it warns of one without which keys that have parity could\n"
         "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
         "conf/sherd.conf says what to do. It also warns if this machine's clock is more than a\n"
-        "minute off (--json: compare .nodes[].stats.wall_ms).\n\n"
+        "minute off (--json: compare .nodes[].stats.wall_ms), and if some nodes have their store\n"
+        "on disk and others in memory (.nodes[].stats.store.kind).\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

@@ -200,3 +200,11 @@ stop_last
 serve 1 ''
 is_whole
 stop_all
+
+echo '== --init is left on; the file of one node does not say lmdb'
+serve 0 '' --init
+file_says "$log" 'take --init away'
+serve 1 ''
+serve 2 '/^store/d; /^state_dir/d'
+status_says 'warning: 1 of 3 nodes .* only in memory'
+stop_all
