@@ -27,7 +27,9 @@ void sherd_peer_note_pong(struct sherd_peers *ps, struct sherd_peer *p,
     uint64_t real_us = ps->now_us - answered->now_us; /* a pause of the owner cannot shorten this */
 
     note_round_trip(p, took_us);
-    if (p->least_us == 0 || real_us < p->least_us) p->least_us = real_us;
+    /* A longer one is such a pause, and may be the only sample of a new session. */
+    if (real_us < SHERD_LATE_US && (p->least_us == 0 || real_us < p->least_us))
+        p->least_us = real_us;
     if (took_us <= ps->straggler_us) p->straggling = false;
     if (p->overdue && took_us > SLOW_US) ps->tick_us = 0; /* judged before it is asked again */
     p->overdue = false;

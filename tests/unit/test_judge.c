@@ -149,6 +149,17 @@ static void a_pause_does_not_shorten_the_round_trip(void **state)
     assert_true(p->least_us >= REAL_PAUSE_US);
 }
 
+/* Else the next write would see no time to ask for the namespace's present rules. */
+static void nor_is_a_long_one_taken_for_it(void **state)
+{
+    struct sherd_peer p = {.state = SHERD_PEER_GREETING};
+    struct sherd_peers ps = {.now_us = PAUSE_US};
+
+    (void)state;
+    sherd_peer_note_pong(&ps, &p, &(struct sherd_ping){0});
+    assert_int_equal(p.least_us, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -159,6 +170,7 @@ int main(void)
         ON_CLUSTER(what_came_during_a_pause_took_no_time),
         ON_CLUSTER(who_was_silent_during_a_pause_is_blamed_for_a_little_of_it),
         ON_CLUSTER(a_pause_does_not_shorten_the_round_trip),
+        cmocka_unit_test(nor_is_a_long_one_taken_for_it),
     };
 
     return cmocka_run_group_tests_name("judge", tests, NULL, NULL);
