@@ -236,6 +236,7 @@ int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,
     int rc = sherd_engine_check_poll(c->engine);
 
     *out = NULL;
+    if (rc == 0) rc = sherd_engine_catch_up(c->engine, timeout_ms);
     if (rc < 0) return rc;
     while (((*out = sherd_engine_map(c->engine)) == NULL || sherd_engine_is_looking(c->engine)) &&
            sherd_clock_now_us() < end_us) {

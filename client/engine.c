@@ -333,6 +333,30 @@ bool sherd_engine_is_looking(const struct sherd_engine *e)
     return sherd_engine_lacks_namespace(e) && e->now_us - e->ns_missing_us < SHERD_NAMESPACE_US;
 }
 
+int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms)
+{
+    uint64_t begun_us = sherd_clock_now_us(), most_us = timeout_ms * UINT64_C(1000) / 2;
+    bool is_told;
+    int rc;
+
+    /* Not for each call, where nobody answers. */
+    if (!e->map || begun_us <= MAX(e->peers.ponged_us, e->caught_up_us) + SHERD_IDLE_US) return 0;
+    e->version_told = 0;
+    rc = sherd_engine_poll(e, 0); /* connections may have ended meanwhile */
+    if (rc < 0) return rc;
+    for (size_t i = 0; i < e->peers.count; i++)
+        sherd_peer_ping(&e->peers, e->peers.list[i]);
+    e->flush_us = 0;
+    do {
+        rc = sherd_engine_poll(e, 1);
+        if (rc < 0) return rc;
+        is_told = e->version_told > e->map->map->version;
+    } while ((is_told || sherd_engine_was_idle(e)) &&
+             e->now_us - begun_us < MIN(most_us, (is_told ? 2U : 1U) * SHERD_GREET_US));
+    e->caught_up_us = e->now_us;
+    return 0;
+}
+
 void sherd_engine_refresh(struct sherd_engine *e) { sherd_engine_ask_map(e, NULL, 0); }
 
 void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, void *context)

@@ -61,6 +61,11 @@ void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts);
  * a life that the map does not have there. */
 uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought);
 
+/* For who goes by the map without an operation: after a pause, polls until a node has said whether
+ * there is a newer one, and that has come; as long as an operation would, and half of `timeout_ms`
+ * at most. 0, or an error of sherd_engine_poll(). */
+int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms);
+
 /* Asks some node for a newer map. */
 void sherd_engine_refresh(struct sherd_engine *e);
 

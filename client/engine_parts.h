@@ -116,6 +116,7 @@ struct sherd_engine {
     uint64_t version_told;   /* ... asked for or not, since it last woke up */
     uint64_t wake_until_us;  /* until then it waits to hear whether its map is the newest */
     bool has_woken;          /* that wait has begun, and no operation has left the queue since */
+    uint64_t caught_up_us;   /* when such a wait without an operation ended last */
     uint64_t greet_until_us; /* until then nodes that are not `tried` are waited for */
     size_t map_turn;         /* of the peer asked last */
     /* If so, a step need not look at the nodes of its key. Set in each turn, once stragglers and

@@ -158,6 +158,23 @@ static void not_if_it_has_no_time_for_that(void **state)
     assert_false(waits_after_a_pause(f, &op));
 }
 
+/* Else a namespace that was made meanwhile would never be found by who only scans, or watches. */
+static void a_call_without_an_operation_learns_of_a_newer_map(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_cluster_info info = {0};
+    enum sherd_outcome outcome;
+
+    greet_all(f);
+    atomic_store(&f->cluster->version, 2);
+    for (int i = 0; i < 50 && info.map_version != 2; i++) { /* a busy machine may take too long */
+        e->peers.ponged_us = e->caught_up_us = 0;
+        assert_int_equal(sherd_cluster_info(f->client, &outcome, &info), 0);
+    }
+    assert_int_equal(info.map_version, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -168,6 +185,7 @@ int main(void)
         ON_CLUSTER(two_requests_of_one_id_are_both_heard),
         ON_CLUSTER(a_write_waits_for_a_pong_only_once),
         ON_CLUSTER(not_if_it_has_no_time_for_that),
+        ON_CLUSTER(a_call_without_an_operation_learns_of_a_newer_map),
     };
 
     return cmocka_run_group_tests_name("peers", tests, NULL, NULL);
