@@ -75,6 +75,7 @@ int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t
     uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
     int rc = sherd_engine_check_poll(c->engine);
 
+    if (rc == 0) rc = sherd_engine_poll(c->engine, 0); /* connections may have ended in a pause */
     if (rc < 0) return rc;
     for (size_t i = 0; i < count; i++)
         list[i].outcome = SHERD_NO_QUORUM;

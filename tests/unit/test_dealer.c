@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -266,6 +267,21 @@ static void a_node_that_was_lost_in_a_pause_is_waited_for_once(void **state)
     assert_true(p->tried); /* a refusal ends the wait */
 }
 
+static void a_question_is_not_sent_on_a_connection_that_ended_in_a_pause(void **state)
+{
+    struct fixture *f = *state;
+    enum sherd_outcome outcome;
+    char *json = NULL;
+    uint16_t node;
+
+    greet_all(f);
+    node = (uint16_t)lose_a_node(f)->node;
+    set_modes(f, FAKE_GOOD);
+    assert_int_equal(sherd_node_stats(f->client, node, &outcome, &json), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    free(json);
+}
+
 static void who_waits_for_a_greeting_keeps_half_its_time(void **state)
 {
     struct fixture *f = *state;
@@ -478,6 +494,7 @@ int main(void)
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
         ON_CLUSTER(a_node_that_is_lost_while_polling_is_not_waited_for),
         ON_CLUSTER(a_node_that_was_lost_in_a_pause_is_waited_for_once),
+        ON_CLUSTER(a_question_is_not_sent_on_a_connection_that_ended_in_a_pause),
         ON_CLUSTER(who_waits_for_a_greeting_keeps_half_its_time),
         cmocka_unit_test(pauses_grow_until_a_connection_is_made),
         cmocka_unit_test(closing_does_not_wait_for_a_handshake),
