@@ -227,6 +227,22 @@ static void test_one_that_waits_is_looked_for_again(void **state)
     assert_int_equal(w->sightings.sought[1], n->incarnation);
 }
 
+/* They were heard a moment ago, but have ended together with it. */
+static void test_a_store_is_not_given_up_for_nodes_that_have_stopped(void **state)
+{
+    struct world *w = *state;
+    struct node *n = &w->nodes[1];
+
+    n->incarnation = sherd_newcomer_incarnation(n->incarnation, true);
+    start_cluster(w);
+    call(n, SHERD_STATS); /* their last reports are in */
+    wipe(w, n);
+    for (uint64_t ms = sherd_clock_now_us() / 1000; sherd_clock_now_us() / 1000 <= ms;)
+        beat_until(n, SHERD_REASON_SEALING);
+    w->sightings.seen[1] = n->incarnation;
+    beat_until(n, SHERD_REASON_BAD);
+}
+
 /* Also if the new server is quicker to reach a keeper that has just started. */
 static void test_a_node_that_runs_is_not_moved(void **state)
 {
@@ -406,6 +422,7 @@ int main(void)
         WITH_WORLD(test_another_clusters_node_is_ignored),
         WITH_WORLD(test_a_new_life_must_be_seen_at_its_endpoint),
         WITH_WORLD(test_one_that_waits_is_looked_for_again),
+        WITH_WORLD(test_a_store_is_not_given_up_for_nodes_that_have_stopped),
         WITH_WORLD(test_a_node_that_runs_is_not_moved),
         WITH_WORLD(test_more_nodes_are_configured),
         WITH_WORLD(test_other_configuration_is_refused),

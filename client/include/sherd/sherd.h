@@ -68,9 +68,8 @@ struct sherd_options {
  * -ENOENT, -EINVAL, -ENOMEM; -EMFILE, -EAGAIN: too few descriptors, or threads, are to be had (if
  * others take the last ones during this call, libzmq aborts the process). Whether there is such a
  * namespace, operations will tell: NO_NAMESPACE. `conf` is read with libconfuse, which has one
- * lexer for the process: a program that may be parsing with it meanwhile must use `seeds`. It is
- * read once: open anew if the keeper has moved, or all nodes at once, or the cluster was made anew.
- */
+ * lexer for the process: a program that may be parsing with it meanwhile must use `seeds`.
+ * Open anew if the keeper has moved, or all nodes at once, or the cluster was made anew. */
 SHERD_API int sherd_open(const struct sherd_options *options, struct sherd_client **out,
                          char *error, size_t error_size);
 
