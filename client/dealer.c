@@ -61,7 +61,6 @@ static void *open_socket(void *context, const char *endpoint)
         {ZMQ_LINGER,          0             },
         {ZMQ_RECONNECT_IVL,   OWN_RETRY_MS  },
         {ZMQ_CONNECT_TIMEOUT, CONNECT_MAX_MS},
-        {ZMQ_HANDSHAKE_IVL,   CONNECT_MAX_MS},
         {ZMQ_TCP_MAXRT,       SILENCE_MAX_MS},
     };
     const int64_t frame_bytes_max = SHERD_MESSAGE_BYTES_MAX;
@@ -215,6 +214,12 @@ bool sherd_dealer_reconnect(struct sherd_dealer *d, uint64_t now_us)
     if (d->address[0] == '\0' || zmq_disconnect(d->socket, d->address) == 0 || errno == ENOENT)
         begin_attempt(d);
     return true;
+}
+
+void sherd_dealer_hurry(struct sherd_dealer *d)
+{
+    d->paused_until_us = 0;
+    zmq_setsockopt(d->socket, ZMQ_HANDSHAKE_IVL, &(int){CONNECT_MAX_MS}, sizeof(int));
 }
 
 void *sherd_dealer_owner(const struct epoll_event *event)

@@ -76,6 +76,11 @@ static inline uint64_t sherd_dealer_due_us(const struct sherd_dealer *d)
  * swallow the news that a message has arrived. */
 bool sherd_dealer_reconnect(struct sherd_dealer *d, uint64_t now_us);
 
+/* Ends the pause, and gives later attempts 3 s for their handshake instead of 30: the kernel
+ * accepts for a process that is frozen. Not for all: a link with round trips of seconds needs
+ * longer. */
+void sherd_dealer_hurry(struct sherd_dealer *d);
+
 void *sherd_dealer_owner(const struct epoll_event *event);
 bool sherd_dealer_is_monitor(const struct epoll_event *event);
 

@@ -101,7 +101,7 @@ uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint
     p = sherd_peers_at(&e->peers, endpoint);
     if (p->sought != sought) {
         p->sought = sought;
-        p->dealer.paused_until_us = 0;
+        sherd_dealer_hurry(&p->dealer);
         sherd_peer_ping(&e->peers, p); /* a machine that has died closes no connection */
         e->flush_us = 0;
     }

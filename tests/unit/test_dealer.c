@@ -139,17 +139,20 @@ static void is_tried_again(void **state)
 }
 
 /* As the kernel does for a process that is frozen: its name may lead to another one by now. */
-static void one_that_only_accepts_is_tried_again(void **state)
+static void who_is_sought_and_only_accepts_is_tried_again(void **state)
 {
     const char *endpoint = new_endpoint();
     int listener = listen_at(endpoint);
     struct sherd_client *client = open_with_seed(endpoint);
-    int first = next_connection(listener, client);
+    int frozen = next_connection(listener, client);
 
     (void)state;
+    sherd_engine_life_at(client->engine, endpoint, 1);
+    close(frozen);
+    frozen = next_connection(listener, client);
     close(next_connection(listener, client));
     sherd_close(client);
-    close(first);
+    close(frozen);
     close(listener);
 }
 
@@ -488,7 +491,7 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_that_only_accepts_is_tried_again),
+        cmocka_unit_test(who_is_sought_and_only_accepts_is_tried_again),
         cmocka_unit_test(a_signal_at_any_call_does_no_harm),
         cmocka_unit_test(a_client_that_nobody_polls_does_not_connect_again),
         ON_CLUSTER(an_idle_client_wakes_to_connect_again),
