@@ -186,6 +186,12 @@ static void start_and_flush(struct sherd_engine *e)
     sherd_calls_fail(e);
 }
 
+/* Its PONG came, but not the map. */
+static bool has_failed_to_catch_up(const struct sherd_engine *e)
+{
+    return e->now_us < e->caught_up_us + SHERD_IDLE_US && sherd_engine_is_behind(e);
+}
+
 /* No node refuses what is written by a namespace's old rules. So the first operation after a pause
  * waits for a PONG, which tells of a newer map. Servers write by no rules. */
 static void wake_up(struct sherd_engine *e)
@@ -195,9 +201,12 @@ static void wake_up(struct sherd_engine *e)
     if (e->now_us > e->peers.ponged_us + SHERD_IDLE_US / 2) e->peers.tick_us = 0;
     if (e->has_woken) return;
     /* Not for each operation, where nobody answers. */
-    if (!sherd_engine_was_idle(e) || e->now_us < e->wake_until_us + SHERD_IDLE_US) return;
+    if (e->now_us < e->wake_until_us + SHERD_IDLE_US) return;
+    if (sherd_engine_was_idle(e))
+        e->version_told = 0;
+    else if (!has_failed_to_catch_up(e))
+        return;
     e->wake_until_us = e->now_us + SHERD_GREET_US;
-    e->version_told = 0;
     e->has_woken = true;
 }
 
@@ -333,28 +342,30 @@ bool sherd_engine_is_looking(const struct sherd_engine *e)
     return sherd_engine_lacks_namespace(e) && e->now_us - e->ns_missing_us < SHERD_NAMESPACE_US;
 }
 
+/* The map that a PONG tells of has as long again as the PONG had. */
+static bool is_catching_up(const struct sherd_engine *e, uint64_t begun_us)
+{
+    if (sherd_engine_is_behind(e)) return e->now_us < begun_us + SHERD_GREET_US + SHERD_GREET_US;
+    return sherd_engine_was_idle(e) && e->now_us < begun_us + SHERD_GREET_US;
+}
+
 int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms)
 {
     uint64_t begun_us = sherd_clock_now_us(), most_us = timeout_ms * UINT64_C(1000) / 2;
-    bool is_told;
     int rc;
 
     /* Not for each call, where nobody answers. */
     if (!e->map || begun_us <= MAX(e->peers.ponged_us, e->caught_up_us) + SHERD_IDLE_US) return 0;
+    if (e->peers.round_trip_us >= most_us) return 0;
     e->version_told = 0;
     rc = sherd_engine_poll(e, 0); /* connections may have ended meanwhile */
-    if (rc < 0) return rc;
     for (size_t i = 0; i < e->peers.count; i++)
         sherd_peer_ping(&e->peers, e->peers.list[i]);
     e->flush_us = 0;
-    do {
+    while (rc >= 0 && is_catching_up(e, begun_us) && e->now_us - begun_us < most_us)
         rc = sherd_engine_poll(e, 1);
-        if (rc < 0) return rc;
-        is_told = e->version_told > e->map->map->version;
-    } while ((is_told || sherd_engine_was_idle(e)) &&
-             e->now_us - begun_us < MIN(most_us, (is_told ? 2U : 1U) * SHERD_GREET_US));
     e->caught_up_us = e->now_us;
-    return 0;
+    return MIN(rc, 0);
 }
 
 void sherd_engine_refresh(struct sherd_engine *e) { sherd_engine_ask_map(e, NULL, 0); }

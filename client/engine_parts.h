@@ -239,6 +239,11 @@ static inline bool sherd_engine_was_idle(const struct sherd_engine *e)
     return e->now_us > e->peers.ponged_us + SHERD_IDLE_US;
 }
 
+static inline bool sherd_engine_is_behind(const struct sherd_engine *e)
+{
+    return e->map && e->version_told > e->map->map->version;
+}
+
 /* engine_strangers.c */
 void sherd_engine_ask_stranger(struct sherd_engine *e, struct sherd_peer *p); /* if it is one */
 /* Whether it is told nothing of keys, and what it says of them does not count. Then it is asked for

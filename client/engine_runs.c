@@ -483,7 +483,7 @@ static bool is_too_late(const struct sherd_engine *e, const struct sherd_op *op)
 static bool is_waking_up(const struct sherd_engine *e, const struct sherd_op *op)
 {
     return e->now_us < e->wake_until_us &&
-           (sherd_engine_was_idle(e) || e->version_told > e->map->map->version) &&
+           (sherd_engine_was_idle(e) || sherd_engine_is_behind(e)) &&
            e->now_us + 2 * e->peers.round_trip_us < deadline_of(op);
 }
 

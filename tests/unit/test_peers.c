@@ -175,6 +175,35 @@ static void a_call_without_an_operation_learns_of_a_newer_map(void **state)
     assert_int_equal(info.map_version, 2);
 }
 
+/* A commit would have no time left for its write. */
+static void nor_does_that_ask_if_the_answer_would_be_late(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    greet_all(f);
+    e->peers.ponged_us = e->caught_up_us = 0;
+    e->peers.round_trip_us = 60000;
+    assert_int_equal(sherd_engine_catch_up(e, 100), 0);
+    assert_int_equal(e->caught_up_us, 0);
+}
+
+static void a_write_waits_for_the_map_that_such_a_call_was_told_of(void **state)
+{
+    static struct sherd_op op;
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a"), .timeout_ms = 60000};
+    greet_all(f);
+    set_modes(f, FAKE_SILENT);
+    e->peers.ponged_us = e->caught_up_us = sherd_clock_now_us();
+    e->version_told = 2;
+    assert_int_equal(sherd_submit(f->client, &op), 0);
+    assert_true(sherd_poll(f->client, 0) >= 0);
+    assert_true(sherd_engine_has_waiting(e));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -186,6 +215,8 @@ int main(void)
         ON_CLUSTER(a_write_waits_for_a_pong_only_once),
         ON_CLUSTER(not_if_it_has_no_time_for_that),
         ON_CLUSTER(a_call_without_an_operation_learns_of_a_newer_map),
+        ON_CLUSTER(nor_does_that_ask_if_the_answer_would_be_late),
+        ON_CLUSTER(a_write_waits_for_the_map_that_such_a_call_was_told_of),
     };
 
     return cmocka_run_group_tests_name("peers", tests, NULL, NULL);

@@ -462,7 +462,8 @@ struct sherd_ns {
     uint64_t ttl_ms;    /* of what is written without one; 0: it never expires */
 };
 
-/* All there are, as the newest map the client has says; waits for one. */
+/* All there are, as the newest map the client has says. Waits for one; after a pause, up to 0.4 s
+ * for a newer one. */
 SHERD_API int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX],
                             size_t *count, enum sherd_outcome *outcome);
 
