@@ -136,8 +136,9 @@ static int open_lmdb(struct sherd_service *s)
         log_error("%s: another process has it open", directory);
     else if (rc == -EPROTONOSUPPORT)
         log_error("%s: written by another version of sherd-server", directory);
-    else if (rc == -ENOKEY)
-        log_error("%s: its file `identity` is missing: put it back; or, only if the other nodes "
+    else if (rc == -EIDRM)
+        log_error("%s: its file `identity` is missing, or cut short: put it back; or, only if the "
+                  "other nodes "
                   "have their stores, move the folder away to have this node rebuilt",
                   directory);
     else if (rc == -ENOSPC)

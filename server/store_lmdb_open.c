@@ -137,8 +137,8 @@ static int make_new(struct sherd_lmdb *m)
 
 /* Opening one */
 
-/* 0; 1: it is missing; or negative errno. One that is wrong is for the check to find. It may have
- * been copied here a moment ago, and without it all that is written is worthless. */
+/* -EIDRM: it is missing, or cut short. One that is wrong is for the check to find. It may have been
+ * copied here a moment ago, and without it all that is written is worthless. */
 static int read_identity(struct sherd_lmdb *m)
 {
     char path[PATH_BYTES_MAX];
@@ -147,9 +147,12 @@ static int read_identity(struct sherd_lmdb *m)
 
     if (rc < 0) return rc;
     fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) return errno == ENOENT ? 1 : -errno;
+    if (fd < 0) return errno == ENOENT ? -EIDRM : -errno;
     got = read(fd, &m->identity, sizeof(m->identity));
-    if (got < 0 || (got == sizeof(m->identity) && fsync(fd) < 0)) rc = -errno;
+    if (got >= 0 && got != sizeof(m->identity))
+        rc = -EIDRM;
+    else if (got < 0 || fsync(fd) < 0)
+        rc = -errno;
     close(fd);
     return rc;
 }
@@ -288,7 +291,7 @@ static int open_store(struct sherd_lmdb *m)
     if (there < 0) rc = there;
     if (rc == 0) rc = there ? read_identity(m) : make_new(m);
     /* No damage, but a copy that lacks a file; unless it is of another format. */
-    if (rc == 1) rc = check_data(m) == -EPROTONOSUPPORT ? -EPROTONOSUPPORT : -ENOKEY;
+    if (rc == -EIDRM && check_data(m) == -EPROTONOSUPPORT) rc = -EPROTONOSUPPORT;
     if (rc == 0) rc = check_or_mend(m);
     if (rc == 0) rc = sherd_lmdb_open_env(m, SHERD_LMDB_DATA, false);
     if (rc == 0) rc = sherd_lmdb_begin(m);

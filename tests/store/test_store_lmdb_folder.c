@@ -54,7 +54,9 @@ static void without_its_identity_it_is_not_called_damaged(void **state)
     snprintf(identity, sizeof(identity), "%s/identity", f->directory);
     snprintf(other, sizeof(other), "%s/other", f->directory);
     assert_int_equal(rename(identity, other), 0);
-    assert_int_equal(lmdb_try_open(f, SYNC_MS), -ENOKEY);
+    assert_int_equal(lmdb_try_open(f, SYNC_MS), -EIDRM);
+    write_whole(identity, "", 0);
+    assert_int_equal(lmdb_try_open(f, SYNC_MS), -EIDRM);
     assert_int_equal(rename(other, identity), 0);
     lmdb_open(f, SYNC_MS);
     assert_int_equal(keys_of(f), keys);
