@@ -32,12 +32,18 @@ static void renew_claim(struct sherd_keeper *k, const struct sherd_report *r)
 {
     struct sherd_keeper_claim *claim = &k->peers[r->node].claim;
 
-    if (has_lapsed(k, claim)) {
-        atomic_store(&k->sightings->seen[r->node], 0);
-        claim->unseen_ms = k->now_ms;
-    }
+    if (has_lapsed(k, claim)) atomic_store(&k->sightings->seen[r->node], 0);
     claim->last_ms = k->now_ms;
     atomic_store(&k->sightings->sought[r->node], r->incarnation);
+}
+
+/* Returns for how many ms such reports have been coming. */
+static uint64_t note_unseen(const struct sherd_keeper *k, struct sherd_keeper_claim *claim)
+{
+    if (claim->last_unseen_ms == 0 || k->now_ms - claim->last_unseen_ms > CLAIM_MS)
+        claim->first_unseen_ms = k->now_ms;
+    claim->last_unseen_ms = k->now_ms;
+    return k->now_ms - claim->first_unseen_ms;
 }
 
 enum sherd_newcomer sherd_keeper_judge(struct sherd_keeper *k, const struct sherd_report *r)
@@ -51,8 +57,7 @@ enum sherd_newcomer sherd_keeper_judge(struct sherd_keeper *k, const struct sher
     if (verdict == SHERD_NEWCOMER_WELCOME || verdict == SHERD_NEWCOMER_ELSEWHERE) return verdict;
     renew_claim(k, r);
     if (verdict == SHERD_NEWCOMER_EARLY && is_news && k->live != 0) sherd_keeper_ask_all(k);
-    if (verdict != SHERD_NEWCOMER_UNSEEN) claim->unseen_ms = k->now_ms;
-    if (verdict == SHERD_NEWCOMER_UNSEEN && k->now_ms - claim->unseen_ms < CLAIM_MS)
+    if (verdict == SHERD_NEWCOMER_UNSEEN && note_unseen(k, claim) < CLAIM_MS)
         return SHERD_NEWCOMER_EARLY;
     return verdict;
 }
