@@ -54,6 +54,12 @@ void sherd_membership_init(struct sherd_membership *m, const struct sherd_member
     note_holders(m);
 }
 
+void sherd_membership_recall_endpoints(struct sherd_membership *m, const struct sherd_map *before)
+{
+    for (uint16_t i = 0; i < before->node_count && i < m->map->node_count; i++)
+        m->members[i].endpoint = sherd_newcomer_hash(before->nodes[i].endpoint);
+}
+
 static void begin_life(struct sherd_member *member, uint64_t incarnation)
 {
     struct sherd_member fresh = {.incarnation = incarnation, .past = {member->incarnation}};

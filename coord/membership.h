@@ -77,7 +77,7 @@ struct sherd_member {
     uint64_t behind_ms;   /* so long it was heard, and did not seal what most others did:
                              its disk fails, or hangs */
     uint64_t incarnation; /* as last reported; 0: never heard */
-    uint64_t endpoint;    /* likewise, as a hash; the owner may set the map's former one */
+    uint64_t endpoint;    /* likewise, as a hash; before that, as recalled */
     uint64_t map_version; /* sealed */
     bool is_sealing;      /* as last reported */
     bool refuses;         /* likewise ... */
@@ -177,6 +177,9 @@ struct sherd_membership {
  * map->live says whether it was live. Both maps stay the owner's. */
 void sherd_membership_init(struct sherd_membership *m, const struct sherd_membership_config *config,
                            struct sherd_map *map, struct sherd_map *next);
+
+/* After init(): where nodes were before the owner changed nodes[], and may still run. */
+void sherd_membership_recall_endpoints(struct sherd_membership *m, const struct sherd_map *before);
 
 /* Whether the node holds no map, or the keeper's, or one that this comes from. */
 bool sherd_membership_knows_map(const struct sherd_membership *m, const struct sherd_report *r);

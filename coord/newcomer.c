@@ -7,7 +7,7 @@
 #include "coord/succession.h"
 #include "coord/takeover.h"
 
-enum { CONNECT_MS = 2000 };
+enum { CONNECT_MS = 2000 }; /* nodes try a keeper that is away about twice a second */
 
 static const uint64_t on_disk = UINT64_C(1) << 63; /* of an incarnation */
 
@@ -105,6 +105,7 @@ static bool may_run_elsewhere(const struct sherd_membership *m, const struct she
 {
     const struct sherd_member *member = &m->members[r->node];
 
+    if (!sherd_membership_knows_map(m, r)) return false; /* a takeover may need its map now */
     if (member->endpoint == 0 || member->endpoint == r->endpoint) return false;
     if (member->heard_ms != 0) return sherd_member_is_alive(member, now_ms);
     return m->began_ms == 0 || now_ms - m->began_ms < CONNECT_MS;

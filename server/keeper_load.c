@@ -41,8 +41,7 @@ void sherd_keeper_begin(struct sherd_keeper *k, struct sherd_membership_config c
     while (config.cluster == 0)
         arc4random_buf(&config.cluster, sizeof(config.cluster));
     sherd_membership_init(&k->membership, &config, map, next);
-    for (uint16_t i = 0; i < next->node_count && i < map->node_count; i++)
-        k->membership.members[i].endpoint = sherd_newcomer_hash(next->nodes[i].endpoint);
+    sherd_membership_recall_endpoints(&k->membership, next);
 }
 
 static bool fits(const struct sherd_conf *conf, const struct sherd_map *map, const char *whose)

@@ -78,6 +78,8 @@ static struct row {
      SHERD_NEWCOMER_WELCOME                                                                                           },
     {"the old life runs on elsewhere",            "oooooo", 4, MOVED | STORE_LOST,           SHERD_NEWCOMER_OCCUPIED  },
     {"... or did a moment ago",                   "booooo", 4, MOVED | IN_MEMORY,            SHERD_NEWCOMER_EARLY     },
+    {"... not for one with a newer map",          "oooooo", 4, MOVED | HAS_MAP | NEWER,
+     SHERD_NEWCOMER_WELCOME                                                                                           },
     {"... but has ended",                         "-ooooo", 4, MOVED,                        SHERD_NEWCOMER_WELCOME   },
     {"a quick restart in the same place",         "booooo", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"the old life has moved",                    "-ooooo", 4, ELSEWHERE | RETURNS,          SHERD_NEWCOMER_WELCOME   },
