@@ -173,15 +173,20 @@ static void test_another_clusters_node_is_ignored(void **state)
     assert_int_equal(w->nodes[0].version, 1); /* it was not taken for a wiped one */
 }
 
-/* Until the answer to a report of it has this reason. */
+static enum sherd_reason reason_for_a_beat(struct node *n)
+{
+    n->answer_reason = SHERD_REASON_NONE;
+    beat(n);
+    take_messages(n, DEADLINE_MS);
+    return n->answer_reason;
+}
+
 static void beat_until(struct node *n, enum sherd_reason reason)
 {
     uint64_t end_us = sherd_clock_now_us() + DEADLINE_MS * 1000ULL;
 
-    for (n->answer_reason = 0; n->answer_reason != reason; take_messages(n, DEADLINE_MS)) {
+    while (reason_for_a_beat(n) != reason)
         assert_true(sherd_clock_now_us() < end_us);
-        beat(n);
-    }
 }
 
 static void test_a_new_life_must_be_seen_at_its_endpoint(void **state)
@@ -216,15 +221,26 @@ static void test_one_that_waits_is_looked_for_again(void **state)
     restart(w, false); /* it has heard nobody else */
     wipe(w, n);
     w->sightings.seen[1] = n->incarnation; /* long ago */
-    beat_until(n, SHERD_REASON_SEALING);
+    assert_int_equal(reason_for_a_beat(n), SHERD_REASON_SEALING);
     assert_int_equal(w->sightings.seen[1], 0);
 
     w->sightings.seen[1] = n->incarnation;
     w->sightings.sought[1] = 0;
-    beat(n);
-    take_messages(n, DEADLINE_MS);
-    assert_int_equal(n->answer_reason, SHERD_REASON_BAD);
+    assert_int_equal(reason_for_a_beat(n), SHERD_REASON_BAD);
     assert_int_equal(w->sightings.sought[1], n->incarnation);
+}
+
+/* By the keeper's clock, which stands still during a turn. */
+static json_int_t uptime_ms(struct node *n)
+{
+    json_t *stats;
+    json_int_t ms;
+
+    call(n, SHERD_STATS);
+    stats = json_loads(n->text, 0, NULL);
+    ms = json_integer_value(json_object_get(stats, "uptime_ms"));
+    json_decref(stats);
+    return ms;
 }
 
 /* They were heard a moment ago, but have ended together with it. */
@@ -232,13 +248,17 @@ static void test_a_store_is_not_given_up_for_nodes_that_have_stopped(void **stat
 {
     struct world *w = *state;
     struct node *n = &w->nodes[1];
+    uint64_t end_us = sherd_clock_now_us() + DEADLINE_MS * 1000ULL;
+    json_int_t heard_ms;
 
     n->incarnation = sherd_newcomer_incarnation(n->incarnation, true);
     start_cluster(w);
-    call(n, SHERD_STATS); /* their last reports are in */
+    uptime_ms(&w->nodes[0]); /* its last report is in */
+    heard_ms = uptime_ms(&w->nodes[2]);
+    while (uptime_ms(n) == heard_ms)
+        assert_true(sherd_clock_now_us() < end_us);
     wipe(w, n);
-    for (uint64_t ms = sherd_clock_now_us() / 1000; sherd_clock_now_us() / 1000 <= ms;)
-        beat_until(n, SHERD_REASON_SEALING);
+    beat_until(n, SHERD_REASON_SEALING);
     w->sightings.seen[1] = n->incarnation;
     beat_until(n, SHERD_REASON_BAD);
 }
