@@ -485,7 +485,7 @@ SHERD_API int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns,
                            enum sherd_outcome *outcome);
 SHERD_API int sherd_ns_drop(struct sherd_client *c, const char *name, enum sherd_outcome *outcome);
 
-/* The code and the nodes, as the newest map the client has says; waits for one. */
+/* The code and the nodes, as the newest map the client has says; waits as sherd_ns_list(). */
 struct sherd_cluster_info {
     uint64_t cluster, map_version;
     uint8_t k, m; /* of `default` */
