@@ -140,7 +140,10 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded)
         sherd_map_ref_release(ref);
         return rc;
     }
-    if (!held) e->greet_until_us = e->now_us + SHERD_GREET_US;
+    if (held)
+        sherd_engine_note_replaced(e, ref->map);
+    else
+        e->greet_until_us = e->now_us + SHERD_GREET_US;
     sherd_map_ref_release(e->map);
     e->map = ref;
     e->are_all_well = false;

@@ -257,6 +257,9 @@ bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_pe
 void sherd_engine_check_peers(struct sherd_engine *e);
 /* `p` has shown a map of `cluster`; 0: none. */
 void sherd_engine_note_cluster(struct sherd_engine *e, struct sherd_peer *p, uint64_t cluster);
+
+/* Before `next` takes the place of the map that is held. */
+void sherd_engine_note_replaced(struct sherd_engine *e, const struct sherd_map *next);
 /* Whether the map that this one has shown may be the first. */
 bool sherd_engine_seeds_agree(const struct sherd_engine *e, const struct sherd_peer *with);
 

@@ -57,13 +57,27 @@ bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_pe
     return e->map && p->cluster != 0 && p->cluster != e->map->map->cluster;
 }
 
-/* Of another cluster, or a life that the map knows as another node. */
+void sherd_engine_note_replaced(struct sherd_engine *e, const struct sherd_map *next)
+{
+    const struct sherd_map *map = e->map->map;
+
+    for (uint16_t node = 0; node < map->node_count && node < next->node_count; node++) {
+        struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+        if (!p || map->nodes[node].incarnation == next->nodes[node].incarnation) continue;
+        if (p->replaced == 0 || p->incarnation != p->replaced) /* else that one is still there */
+            p->replaced = map->nodes[node].incarnation;
+    }
+}
+
+/* Of another cluster; or a life that was replaced, or that the map knows as another node. */
 static bool is_misplaced(const struct sherd_engine *e, const struct sherd_peer *p)
 {
     const struct sherd_map *map = e->map->map;
 
     if (p->state != SHERD_PEER_READY || p->incarnation == map->nodes[p->node].incarnation)
         return false;
+    if (p->incarnation == p->replaced) return true;
     for (uint16_t node = 0; node < map->node_count; node++)
         if (map->nodes[node].incarnation == p->incarnation) return true;
     return sherd_engine_is_foreign(e, p);

@@ -67,6 +67,7 @@ struct sherd_peer {
     uint64_t cluster;      /* of the map that it showed last in this session; 0: none */
     uint64_t vote;         /* ... or before it, if that connection was given up and not lost */
     uint64_t sought;       /* a life that was looked for here since the last check; 0: none */
+    uint64_t replaced;     /* a life that a map had here, and the next did not; 0: none */
     bool lacks_map;        /* has said so, in this session */
     uint64_t map_asked_us; /* it was asked to; 0: not yet */
     bool tried;            /* was READY, or an attempt failed; anew when it changed in a pause */

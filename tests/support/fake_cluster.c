@@ -151,8 +151,10 @@ static size_t encode_map(const struct fake_turn *t, uint8_t *out, size_t capacit
                               .node_count = (uint16_t)c->n};
     sherd_map_begin(map, (uint8_t)c->k, (uint8_t)c->m, PARTITIONS);
     for (uint16_t i = 0; i < c->n; i++) {
-        map->nodes[i] = (struct sherd_node){
-            .id = i, .weight = 1, .incarnation = 1, .since = atomic_load(&c->since[i])};
+        map->nodes[i] = (struct sherd_node){.id = i,
+                                            .weight = 1,
+                                            .incarnation = 1 + atomic_load(&c->replaced[i]),
+                                            .since = atomic_load(&c->since[i])};
         strcpy(map->nodes[i].endpoint, c->endpoints[i]);
     }
     for (unsigned i = 0; i < PARTITIONS; i++)

@@ -56,6 +56,7 @@ struct fake_cluster {
     atomic_uint deletes;                   /* tombstones, likewise */
     atomic_uint version;                   /* of the map; a higher one moves every partition on */
     atomic_uint since[FAKE_NODES_MAX];     /* of the map's nodes; 2: this life holds nothing yet */
+    atomic_uint replaced[FAKE_NODES_MAX];  /* so often, says the map; whoever answers */
     atomic_bool stop;
     pthread_t thread;
     struct fake_node *nodes[FAKE_NODES_MAX];

@@ -129,6 +129,22 @@ static void an_unknown_life_is_left_if_another_is_sought(void **state)
     assert_false(is_left(f));
 }
 
+/* Its process may be frozen, and keep the connection, while the name leads to the new one. */
+static void a_life_that_was_replaced_is_left(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    greet_all(f);
+    e->check_peers_us = UINT64_MAX;
+    for (unsigned version = 2; version <= 3; version++) {
+        f->cluster->replaced[STRANGER]++;
+        f->cluster->version = version;
+        POLL_UNTIL(e, (sherd_engine_refresh(e), sherd_engine_map(e)->version == version));
+    }
+    assert_true(is_left(f));
+}
+
 static void a_silent_node_is_left_if_another_life_is_sought(void **state)
 {
     struct fixture *f = *state;
@@ -345,6 +361,7 @@ int main(void)
         ON_CLUSTER(a_new_life_is_left_only_if_it_is_another_nodes),
         ON_CLUSTER(a_claim_does_not_cost_the_connection_to_the_right_node),
         ON_CLUSTER(an_unknown_life_is_left_if_another_is_sought),
+        ON_CLUSTER(a_life_that_was_replaced_is_left),
         ON_CLUSTER(a_silent_node_is_left_if_another_life_is_sought),
         ON_CLUSTER(a_life_that_is_sought_ends_the_pause_once),
         ON_CLUSTER(a_seed_that_is_gone_has_no_vote),
