@@ -142,13 +142,14 @@ static void is_tried_again(void **state)
 static void who_is_sought_and_only_accepts_is_tried_again(void **state)
 {
     const char *endpoint = new_endpoint();
-    int listener = listen_at(endpoint);
     struct sherd_client *client = open_with_seed(endpoint);
-    int frozen = next_connection(listener, client);
+    struct sherd_engine *e = client->engine;
+    int listener, frozen;
 
     (void)state;
-    sherd_engine_life_at(client->engine, endpoint, 1);
-    close(frozen);
+    sherd_engine_life_at(e, endpoint, 1);
+    POLL_UNTIL(e, sherd_peers_at(&e->peers, endpoint)->dealer.is_lost); /* none from before */
+    listener = listen_at(endpoint);
     frozen = next_connection(listener, client);
     close(next_connection(listener, client));
     sherd_close(client);
