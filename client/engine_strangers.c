@@ -57,6 +57,11 @@ bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_pe
     return e->map && p->cluster != 0 && p->cluster != e->map->map->cluster;
 }
 
+static bool leads_to_replaced(const struct sherd_peer *p)
+{
+    return p->replaced != 0 && p->incarnation == p->replaced;
+}
+
 void sherd_engine_note_replaced(struct sherd_engine *e, const struct sherd_map *next)
 {
     const struct sherd_map *map = e->map->map;
@@ -65,8 +70,7 @@ void sherd_engine_note_replaced(struct sherd_engine *e, const struct sherd_map *
         struct sherd_peer *p = sherd_peers_of(&e->peers, node);
 
         if (!p || map->nodes[node].incarnation == next->nodes[node].incarnation) continue;
-        if (p->replaced == 0 || p->incarnation != p->replaced) /* else that one is still there */
-            p->replaced = map->nodes[node].incarnation;
+        if (!leads_to_replaced(p)) p->replaced = map->nodes[node].incarnation;
     }
 }
 
@@ -77,7 +81,7 @@ static bool is_misplaced(const struct sherd_engine *e, const struct sherd_peer *
 
     if (p->state != SHERD_PEER_READY || p->incarnation == map->nodes[p->node].incarnation)
         return false;
-    if (p->incarnation == p->replaced) return true;
+    if (leads_to_replaced(p)) return true;
     for (uint16_t node = 0; node < map->node_count; node++)
         if (map->nodes[node].incarnation == p->incarnation) return true;
     return sherd_engine_is_foreign(e, p);
@@ -90,7 +94,9 @@ static void leave_misplaced(struct sherd_engine *e)
 
         if (!p) continue;
         sherd_engine_ask_stranger(e, p);
-        if (node != e->self_node && is_misplaced(e, p)) sherd_peer_give_up(&e->peers, p);
+        if (node == e->self_node || !is_misplaced(e, p)) continue;
+        if (leads_to_replaced(p)) sherd_dealer_hurry(&p->dealer); /* the name may lag behind */
+        sherd_peer_give_up(&e->peers, p);
     }
 }
 

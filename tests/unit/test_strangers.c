@@ -138,7 +138,8 @@ static void a_life_that_was_replaced_is_left(void **state)
     greet_all(f);
     e->check_peers_us = UINT64_MAX;
     for (unsigned version = 2; version <= 3; version++) {
-        f->cluster->replaced[STRANGER]++;
+        for (unsigned i = 0; i < f->cluster->n; i++) /* else it would be known as another node */
+            f->cluster->replaced[i]++;
         f->cluster->version = version;
         POLL_UNTIL(e, (sherd_engine_refresh(e), sherd_engine_map(e)->version == version));
     }
