@@ -37,13 +37,19 @@ static void renew_claim(struct sherd_keeper *k, const struct sherd_report *r)
     atomic_store(&k->sightings->sought[r->node], r->incarnation);
 }
 
-/* Returns for how many ms such reports have been coming. */
-static uint64_t note_unseen(const struct sherd_keeper *k, struct sherd_keeper_claim *claim)
+/* The time begins anew when the last that was not seen has been, or is silent. */
+static void note_unseen(struct sherd_keeper *k, const struct sherd_report *r, bool is_unseen)
 {
-    if (claim->last_unseen_ms == 0 || k->now_ms - claim->last_unseen_ms > CLAIM_MS)
+    struct sherd_keeper_claim *claim = &k->peers[r->node].claim;
+
+    if (!is_unseen) {
+        if (r->incarnation == claim->unseen) claim->unseen = 0;
+        return;
+    }
+    if (claim->unseen == 0 || k->now_ms - claim->last_unseen_ms > CLAIM_MS)
         claim->first_unseen_ms = k->now_ms;
+    claim->unseen = r->incarnation;
     claim->last_unseen_ms = k->now_ms;
-    return k->now_ms - claim->first_unseen_ms;
 }
 
 enum sherd_newcomer sherd_keeper_judge(struct sherd_keeper *k, const struct sherd_report *r)
@@ -56,8 +62,9 @@ enum sherd_newcomer sherd_keeper_judge(struct sherd_keeper *k, const struct sher
         *claim = (struct sherd_keeper_claim){0};
     if (verdict == SHERD_NEWCOMER_WELCOME || verdict == SHERD_NEWCOMER_ELSEWHERE) return verdict;
     renew_claim(k, r);
+    note_unseen(k, r, verdict == SHERD_NEWCOMER_UNSEEN);
     if (verdict == SHERD_NEWCOMER_EARLY && is_news && k->live != 0) sherd_keeper_ask_all(k);
-    if (verdict == SHERD_NEWCOMER_UNSEEN && note_unseen(k, claim) < CLAIM_MS)
+    if (verdict == SHERD_NEWCOMER_UNSEEN && k->now_ms - claim->first_unseen_ms < CLAIM_MS)
         return SHERD_NEWCOMER_EARLY;
     return verdict;
 }

@@ -41,7 +41,8 @@ enum {
 /* That a new life is this node, as long as the keeper does not listen to it. */
 struct sherd_keeper_claim {
     uint64_t last_ms; /* when one reported last; 0: none since one was taken up */
-    uint64_t first_unseen_ms, last_unseen_ms; /* of reports that were not seen at the endpoint */
+    uint64_t unseen;  /* the last that reported, and is not seen at the endpoint; 0: none */
+    uint64_t first_unseen_ms, last_unseen_ms; /* of such reports */
     struct sherd_sighting seen;
 };
 

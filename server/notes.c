@@ -138,8 +138,7 @@ static int open_lmdb(struct sherd_service *s)
         log_error("%s: written by another version of sherd-server", directory);
     else if (rc == -EIDRM)
         log_error("%s: its file `identity` is missing, or cut short: put it back; or, only if the "
-                  "other nodes "
-                  "have their stores, move the folder away to have this node rebuilt",
+                  "other nodes have their stores, move the folder away to have this node rebuilt",
                   directory);
     else if (rc == -ENOSPC)
         log_error("%s: no space left; to mend a damaged store takes as much room again as it has",
