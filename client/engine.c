@@ -356,12 +356,11 @@ int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms)
 
     /* Not for each call, where nobody answers. */
     if (!e->map || begun_us <= MAX(e->peers.ponged_us, e->caught_up_us) + SHERD_IDLE_US) return 0;
-    if (sherd_peers_quickest_us(&e->peers) >= most_us) most_us = 0; /* a later call profits */
     e->version_told = 0;
     rc = sherd_engine_poll(e, 0); /* connections may have ended meanwhile */
     for (size_t i = 0; i < e->peers.count; i++)
         sherd_peer_ping(&e->peers, e->peers.list[i]);
-    if (rc >= 0) rc = sherd_engine_poll(e, 0); /* sends them */
+    e->flush_us = 0;
     while (rc >= 0 && is_catching_up(e, begun_us) && e->now_us - begun_us < most_us)
         rc = sherd_engine_poll(e, 1);
     e->caught_up_us = e->now_us;

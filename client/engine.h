@@ -62,8 +62,8 @@ void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts);
 uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought);
 
 /* For who goes by the map without an operation: after a pause, polls until a node has said whether
- * there is a newer one, and that has come. For 0.4 s, and half of `timeout_ms`, at most; if that is
- * less than any round trip, it only asks. 0, or an error of sherd_engine_poll(). */
+ * there is a newer one, and that has come. For 0.4 s, and half of `timeout_ms`, at most. 0, or an
+ * error of sherd_engine_poll(). */
 int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms);
 
 /* Asks some node for a newer map. */

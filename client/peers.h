@@ -130,9 +130,6 @@ void sherd_peers_fini(struct sherd_peers *ps);
 int sherd_peers_connect(struct sherd_peers *ps, const char *endpoint, int node);
 void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p);
 
-/* The lowest `least_us`; 0: there is none. */
-uint64_t sherd_peers_quickest_us(const struct sherd_peers *ps);
-
 /* NULL: there is none. */
 struct sherd_peer *sherd_peers_at(const struct sherd_peers *ps, const char *endpoint);
 

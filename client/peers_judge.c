@@ -35,18 +35,6 @@ void sherd_peer_note_pong(struct sherd_peers *ps, struct sherd_peer *p,
     p->overdue = false;
 }
 
-uint64_t sherd_peers_quickest_us(const struct sherd_peers *ps)
-{
-    uint64_t quickest_us = 0;
-
-    for (size_t i = 0; i < ps->count; i++) {
-        uint64_t least_us = ps->list[i]->least_us;
-
-        if (least_us != 0 && (quickest_us == 0 || least_us < quickest_us)) quickest_us = least_us;
-    }
-    return quickest_us;
-}
-
 /* When all nodes have much to do, none of them is slow. */
 static bool is_slow(const struct sherd_peers *ps, const struct sherd_peer *p)
 {

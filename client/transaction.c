@@ -525,14 +525,22 @@ static enum sherd_outcome refuse(const struct sherd_txn *t, const struct sherd_m
     return is_late(t->end_us) ? SHERD_TIMEOUT : SHERD_OK;
 }
 
+/* With its namespace at hand no time is spent on a newer map: its operations ask for that. */
+static int map_to_commit_by(struct sherd_txn *t, const struct sherd_map **out)
+{
+    if (sherd_client_namespace(t->client) == 0)
+        return sherd_client_wait_for_map(t->client, time_left_ms(t), out);
+    *out = sherd_engine_map(t->client->engine);
+    return sherd_engine_check_poll(t->client->engine);
+}
+
 int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
                      struct sherd_bytes *failed_key)
 {
     const struct sherd_transaction *m = &t->machine;
     const struct sherd_map *map;
     uint16_t failed_index = t->machine.count;
-    int rc =
-        t->commit_called ? -EINVAL : sherd_client_wait_for_map(t->client, time_left_ms(t), &map);
+    int rc = t->commit_called ? -EINVAL : map_to_commit_by(t, &map);
 
     if (rc < 0) return rc;
     t->commit_called = true;

@@ -175,31 +175,21 @@ static void a_call_without_an_operation_learns_of_a_newer_map(void **state)
     assert_int_equal(info.map_version, 2);
 }
 
-/* Whether such a call, with 300 ms, waits for a PONG that does not come. The first node is so far
- * away, the others farther. */
-static bool waits_to_catch_up(struct fixture *f, uint64_t round_trip_us)
-{
-    struct sherd_engine *e = f->client->engine;
-    uint64_t begun_us = sherd_clock_now_us();
-
-    e->peers.ponged_us = e->caught_up_us = 0;
-    for (size_t i = 0; i < e->peers.count; i++)
-        e->peers.list[i]->least_us = i == 0 ? round_trip_us : 500000;
-    assert_int_equal(sherd_engine_catch_up(e, 300), 0);
-    return e->caught_up_us >= begun_us + 150000;
-}
-
-/* A commit would have no time left for its write. */
-static void it_waits_only_if_some_node_can_answer_in_time(void **state)
+/* It may have little time, and its write asks anyway. */
+static void a_commit_does_not(void **state)
 {
     struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_txn *txn;
+    enum sherd_outcome outcome;
 
     greet_all(f);
-    set_modes(f, FAKE_SILENT);
-    for (int tries = 1; waits_to_catch_up(f, 200000); tries++) /* a busy machine may take as long */
-        assert_true(tries < 5);
-    for (int tries = 1; !waits_to_catch_up(f, 1000); tries++) /* a PONG may have been on its way */
-        assert_true(tries < 5);
+    assert_int_equal(sherd_txn_begin(f->client, 0, &txn), 0);
+    e->peers.ponged_us = e->caught_up_us = 0;
+    assert_int_equal(sherd_txn_commit(txn, &outcome, NULL), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    assert_int_equal(e->caught_up_us, 0);
+    sherd_txn_end(txn);
 }
 
 static void a_write_waits_for_the_map_that_such_a_call_was_told_of(void **state)
@@ -229,7 +219,7 @@ int main(void)
         ON_CLUSTER(a_write_waits_for_a_pong_only_once),
         ON_CLUSTER(not_if_it_has_no_time_for_that),
         ON_CLUSTER(a_call_without_an_operation_learns_of_a_newer_map),
-        ON_CLUSTER(it_waits_only_if_some_node_can_answer_in_time),
+        ON_CLUSTER(a_commit_does_not),
         ON_CLUSTER(a_write_waits_for_the_map_that_such_a_call_was_told_of),
     };
 
