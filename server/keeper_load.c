@@ -172,8 +172,8 @@ int sherd_keeper_load(struct sherd_keeper *k, bool init)
     if (rc == 0) {
         rc = sherd_keeper_file_read(&k->file, &k->bytes, &k->size, &k->live);
         if (rc == 0 && init)
-            log_warn("keeper: has a map already: take --init away, which makes a new, empty "
-                     "cluster whenever the disks are not mounted");
+            log_warn("keeper: has a map already, so take --init away: left on, it makes a new, "
+                     "empty cluster whenever the disks are not mounted");
         if (rc == 0) return begin_with_file(k);
         if (rc == -ENOENT && may_lack) {
             begin_without(k, init);
