@@ -181,7 +181,8 @@ struct sherd_answer {
     uint8_t flags;
     uint8_t slot; /* as the request said */
     uint8_t reason;
-    uint32_t epoch;          /* the node's epoch of the partition */
+    uint32_t
+        epoch; /* the node's epoch of the partition; to a HEARTBEAT: sherd_newcomer_replaced_in() */
     uint64_t map_version;    /* STALE, PROMISED, PONG, SEALED: the newest map the node has */
     struct sherd_ballot max; /* NACK: the highest ballot promised, held or refused; PROMISED: up to
                                 its epoch, and its clock, tombstones may have been forgotten */

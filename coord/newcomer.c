@@ -72,6 +72,12 @@ bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, u
     return is_needed(m, node, 0, now_ms);
 }
 
+uint32_t sherd_newcomer_replaced_in(const struct sherd_membership *m, const struct sherd_report *r)
+{
+    if (r->node >= m->map->node_count || !sherd_membership_knows_map(m, r)) return 0;
+    return r->incarnation != m->map->nodes[r->node].incarnation ? (uint32_t)m->map->version : 0;
+}
+
 /* A store that is given up counts as sealed (seal.c), but answers in its old epoch if it is back.
  * As few as r voters may go on, and write with q of those: the rest must not be a read quorum. */
 static bool could_answer_in(const struct sherd_epoch *x, uint8_t k, uint16_t node)

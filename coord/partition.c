@@ -117,6 +117,7 @@ enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uin
                                          uint32_t epoch, uint8_t slot)
 {
     if (all->version == 0 || partition >= all->count) return SHERD_REASON_STRANGER;
+    if (sherd_partitions_is_replaced(all)) return SHERD_REASON_STRANGER;
 
     const struct sherd_partition_state *mine = &all->states[partition];
 

@@ -31,10 +31,17 @@ struct sherd_partitions {
     uint64_t hash;                        /* of that map's encoded form */
     uint32_t term;                        /* of that map */
     uint64_t live;                        /* highest version known to be live */
+    uint32_t replaced_in;                 /* the keeper says: this map names another memory; or 0 */
     struct sherd_namespaces namespaces;   /* of that map */
     uint16_t count;                       /* of that map; before there is one, at most so many */
     struct sherd_partition_state *states; /* SHERD_PARTITIONS, the owner's memory */
 };
+
+/* Such a memory serves nothing, but keeps its data until it is given that map (PROTOCOL 7.11). */
+static inline bool sherd_partitions_is_replaced(const struct sherd_partitions *all)
+{
+    return all->version < all->replaced_in;
+}
 
 /* SEAL: takes over a newer map. Sets bit p of `drop` for every partition whose data must be dropped
  * first (I start as learner there, or hold no slot any more). Returns 0 (also for the map already

@@ -244,9 +244,24 @@ static void answer_heard(struct sherd_keeper *k, const struct sherd_request *r,
                          const struct sherd_report *report)
 {
     uint8_t body[sizeof(uint64_t)];
+    struct sherd_answer a = {
+        .kind = SHERD_HEARD,
+        .epoch = sherd_newcomer_replaced_in(&k->membership, report),
+        .body = {body, sizeof(body)}
+    };
 
     sherd_bytes_put_u64(body, sherd_keeper_serials_heard(&k->serials, report));
-    answer(k, r, SHERD_HEARD, (struct sherd_bytes){body, sizeof(body)});
+    send(k, r, &a);
+}
+
+static void refuse_report(struct sherd_keeper *k, const struct sherd_request *r,
+                          const struct sherd_report *report, enum sherd_reason reason)
+{
+    struct sherd_answer a = {.kind = SHERD_NACK,
+                             .reason = (uint8_t)reason,
+                             .epoch = sherd_newcomer_replaced_in(&k->membership, report)};
+
+    send(k, r, &a);
 }
 
 static bool is_from_elsewhere(enum sherd_newcomer verdict)
@@ -284,13 +299,13 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
     }
     verdict = sherd_keeper_judge(k, &report);
     if (verdict == SHERD_NEWCOMER_EARLY) {
-        refuse(k, r, SHERD_REASON_SEALING);
+        refuse_report(k, r, &report, SHERD_REASON_SEALING);
         return;
     }
     if (!is_from_elsewhere(verdict)) {
         k->peers[report.node].cluster = report.cluster;
         if (sherd_keeper_wants(k, report.cluster, report.map_version)) {
-            refuse(k, r, SHERD_REASON_EPOCH); /* which it answers with a SEAL */
+            refuse_report(k, r, &report, SHERD_REASON_EPOCH); /* which it answers with a SEAL */
             return;
         }
     }
@@ -298,8 +313,9 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         !sherd_membership_hear(&k->membership, &report, k->now_ms)) {
         k->counters.reports_refused++;
         warn_of_report(k, &report, verdict);
-        refuse(k, r,
-               may_mean_another(k, &report, verdict) ? SHERD_REASON_STRANGER : SHERD_REASON_BAD);
+        refuse_report(k, r, &report,
+                      may_mean_another(k, &report, verdict) ? SHERD_REASON_STRANGER
+                                                            : SHERD_REASON_BAD);
         return;
     }
     remember_peer(k, &report);

@@ -1,4 +1,5 @@
-/* old_copy.c - a service does not serve from a store that has gone back in time (serial.h). */
+/* old_copy.c - a service does not serve from a store that has gone back in time (serial.h),
+ * or that another has replaced (PROTOCOL 7.11). */
 #include <errno.h>
 #include <inttypes.h>
 #include <unistd.h>
@@ -9,11 +10,32 @@
 
 enum { VERDICT_WAIT_US = 1000000, VERDICT_LOOK_US = 1000 };
 
+static bool holds_a_slot(const struct sherd_service *s)
+{
+    for (uint16_t i = 0; i < s->partitions.count; i++)
+        if (s->states[i].incarnation != 0) return true;
+    return false;
+}
+
+/* The keeper says it to every new life, too, until a map names that. */
+static void heed_replacement(struct sherd_service *s)
+{
+    bool was_replaced = sherd_partitions_is_replaced(&s->partitions);
+
+    s->partitions.replaced_in = atomic_load(&s->progress->replaced_in);
+    if (!was_replaced && sherd_partitions_is_replaced(&s->partitions) && holds_a_slot(s))
+        log_warn("this store serves nothing: another has taken its place (it has map %" PRIu64
+                 ", the keeper %" PRIu32 "). Start with that one, or see \"Backups\" in README, "
+                 "and what follows it",
+                 s->partitions.version, s->partitions.replaced_in);
+}
+
 int sherd_service_heed_keeper(struct sherd_service *s)
 {
     struct sherd_serial *serial = &s->serial;
     bool is_written_down = sherd_serial_is_behind(serial);
 
+    heed_replacement(s);
     sherd_serial_hear(serial, atomic_load(&s->progress->serial_heard));
     if (!sherd_serial_is_refused(serial)) return 0;
     if (!is_written_down) {

@@ -42,9 +42,10 @@ struct sherd_progress {
     _Atomic uint64_t ticks;          /* of the service, which counts them: it is not stuck */
     _Atomic uint64_t serial;         /* serial.h, as it is durable; set by the service */
     _Atomic uint64_t serial_heard;   /* ... as the keeper named it last */
+    _Atomic uint32_t replaced_in;    /* coord/partition.h, as the keeper said last */
     _Atomic int64_t clock_offset_ms; /* sherd_engine_clock_offset() */
     _Atomic bool has_clock_offset;   /* set after it */
-    _Atomic bool is_answered;        /* some report was; set after `serial_heard` */
+    _Atomic bool is_answered;        /* some report was; set after what the keeper said */
     /* Epoch and slot incarnation of a partition's last rebuild. The service saves them, and sets
        them from its store before the background starts. */
     _Atomic uint64_t rebuilt_in[SHERD_PARTITIONS];

@@ -380,7 +380,7 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
  * turn counts. */
 int sherd_service_sync(struct sherd_service *s);
 
-/* Between turns: takes in the serial that the keeper has named. 0, or -EPERM, logged: the store is
+/* Between turns: takes in what the keeper has said of the store. 0, or -EPERM, logged: the store is
  * an old copy, which is written down in it, and the service must end. */
 int sherd_service_heed_keeper(struct sherd_service *s);
 

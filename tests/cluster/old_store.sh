@@ -4,10 +4,10 @@
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-pid=
+pid='' others=''
 end() {
     was=$?
-    [ -z "$pid" ] || kill -9 "$pid"
+    for each in $pid $others; do kill -9 "$each"; done
     (exit $was)
     clean_up
 }
@@ -160,3 +160,36 @@ rm -r "$cluster"
 cp -a "$work/backup" "$cluster"
 expect 0 sherd cluster up --dir "$cluster"
 is_whole
+
+echo '== all nodes were rebuilt since that backup, whose stores are put back without the keeper'
+for number in 0 1 2; do
+    node wipe $number
+    node start $number
+    is_whole
+done
+expect 0 sherd set fruit plum
+stop_servers
+for number in 0 1 2; do
+    mv "$cluster/node-$number.state" "$work/new-$number"
+    cp -a "$work/backup/node-$number.state" "$cluster"
+done
+for number in 0 1 2; do
+    serve "$cluster/node-$number.conf"
+    others="$others $pid" pid=
+    file_says "$log" 'this store serves nothing'
+done
+expect 5 sherd get fruit --timeout 300
+for pid in $others; do
+    kill "$pid"
+    ends_with 0
+done
+others=
+
+echo '== ... and that is undone'
+for number in 0 1 2; do
+    rm -r "$cluster/node-$number.state"
+    mv "$work/new-$number" "$cluster/node-$number.state"
+done
+expect 0 sherd cluster up --dir "$cluster"
+expect 0 sherd get fruit
+prints plum

@@ -137,6 +137,13 @@ static void boot(struct sherd_membership *m, const struct row *row)
     publish(m, BOOT_MS);
 }
 
+static void free_keeper(struct sherd_membership *m)
+{
+    free(m->next);
+    free(m->map);
+    free(m);
+}
+
 static void run_row(void **state)
 {
     const struct row *row = *state;
@@ -162,14 +169,31 @@ static void run_row(void **state)
         m->map->live = 0;
     }
     assert_int_equal(sherd_newcomer_judge(m, &r, seen, NOW_MS), row->verdict);
-    free(m->next);
-    free(m->map);
-    free(m);
+    free_keeper(m);
+}
+
+static void only_its_own_keeper_tells_a_life_that_it_was_replaced(void **state)
+{
+    const struct row row = {.lives = "nooooo", .k = 4};
+    struct sherd_membership *m = malloc(sizeof(*m));
+    struct sherd_report r = {
+        .incarnation = life_of(&row, 0, false), .cluster = CLUSTER, .map_version = 1, .term = 1};
+
+    (void)state;
+    boot(m, &row);
+    hear_all(m, &row, row.lives, NOW_MS);
+    assert_int_equal(sherd_newcomer_replaced_in(m, &r), 0); /* no map says so yet */
+    publish(m, NOW_MS);
+    assert_int_equal(sherd_newcomer_replaced_in(m, &r), 2);
+    r.cluster++;
+    assert_int_equal(sherd_newcomer_replaced_in(m, &r), 0);
+    free_keeper(m);
 }
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows)];
+    struct CMUnitTest tests[LEN(rows) + 1] = {
+        [LEN(rows)] = cmocka_unit_test(only_its_own_keeper_tells_a_life_that_it_was_replaced)};
 
     for (size_t i = 0; i < LEN(rows); i++)
         tests[i] = (struct CMUnitTest){

@@ -137,6 +137,20 @@ static void test_who_is_turned_away(void **state)
     assert_int_equal(sherd_partitions_check(&f->all, PARTITIONS, 1, SLOT), SHERD_REASON_STRANGER);
 }
 
+static void test_who_was_replaced_serves_nothing_under_an_older_map(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(seal(f, 100), 0);
+    sherd_partitions_live(&f->all, 1);
+    f->all.replaced_in = 2;
+    assert_int_equal(check(f, 1, SLOT), SHERD_REASON_STRANGER);
+    next_map(f); /* it names this memory, as for a new life whose keeper has ended just then */
+    assert_int_equal(seal(f, 200), 0);
+    sherd_partitions_live(&f->all, 2);
+    assert_int_equal(check(f, 2, SLOT), SHERD_REASON_NONE);
+}
+
 static void test_a_seal_shuts_the_old_epoch(void **state)
 {
     struct fixture *f = *state;
@@ -437,6 +451,7 @@ int main(void)
         WITH_FIXTURE(test_first_map),
         WITH_FIXTURE(test_a_slot_stays_named_until_another_has_it),
         WITH_FIXTURE(test_who_is_turned_away),
+        WITH_FIXTURE(test_who_was_replaced_serves_nothing_under_an_older_map),
         WITH_FIXTURE(test_a_seal_shuts_the_old_epoch),
         WITH_FIXTURE(test_live_is_not_believed_ahead),
         WITH_FIXTURE(test_first_map_says_how_many),
