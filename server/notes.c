@@ -143,6 +143,9 @@ static int open_lmdb(struct sherd_service *s)
     else if (rc == -ENOSPC)
         log_error("%s: no space left; to mend a damaged store takes as much room again as it has",
                   directory);
+    else if (rc == -ENOMEM)
+        log_error("%s: no memory left, or no addresses (`ulimit -v`): it maps 1 GiB at least",
+                  directory);
     else if (rc < 0)
         log_error("%s: %s", directory, strerror(-rc));
     return rc;

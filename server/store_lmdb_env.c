@@ -59,18 +59,28 @@ static bool has_addresses(uint64_t bytes)
     return at != MAP_FAILED && munmap(at, bytes) == 0;
 }
 
-/* Room for all that the file system can hold: nothing meets the end of the map within a turn. But
- * half of the addresses that are left at most: a pool of disks may have more. */
-static uint64_t map_bytes(const struct sherd_lmdb *m)
+static bool is_nearly_full(uint64_t map_bytes, uint64_t file_bytes)
+{
+    return file_bytes > map_bytes / 8 * 7;
+}
+
+/* Room for all that the file system can hold. But half of the addresses that are left at most: a
+ * pool of disks may have more, and `ulimit -v` leaves few. Then as much more as grow_map() gave. */
+static uint64_t map_bytes(const struct sherd_lmdb *m, const char *path)
 {
     struct statvfs system;
+    struct stat file;
     uint64_t bytes = 0;
 
     if (statvfs(m->directory, &system) == 0) bytes = (uint64_t)system.f_blocks * system.f_frsize;
     bytes = MIN(bytes, MAP_BYTES_MAX);
     while (bytes > MAP_BYTES_MIN && !has_addresses(2 * bytes))
         bytes /= 2;
-    return MAX(bytes, MAP_BYTES_MIN);
+    bytes = MAX(bytes, MAP_BYTES_MIN);
+    if (stat(path, &file) < 0) return bytes;
+    while (is_nearly_full(bytes, (uint64_t)file.st_size) && has_addresses(3 * bytes))
+        bytes *= 2;
+    return bytes;
 }
 
 static int open_databases(struct sherd_lmdb *m, bool create)
@@ -117,7 +127,7 @@ int sherd_lmdb_open_env(struct sherd_lmdb *m, const char *name, bool create)
         m->env = NULL;
         return sherd_lmdb_errno(rc);
     }
-    if (m->map_bytes == 0) m->map_bytes = map_bytes(m);
+    if (m->map_bytes == 0) m->map_bytes = map_bytes(m, path);
     rc = mdb_env_set_mapsize(m->env, m->map_bytes);
     if (rc == 0) rc = mdb_env_set_maxdbs(m->env, DATABASES);
     if (rc == 0) rc = mdb_env_open(m->env, path, flags | (m->sync_ms ? MDB_NOSYNC : 0), 0600);
@@ -150,10 +160,10 @@ static uint64_t end_of_pages(const struct sherd_lmdb *m)
     return ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
 }
 
-/* A larger map before the file fills it. */
+/* A larger map before the file fills it, if as many addresses again are left for the heap. */
 static void grow_map(struct sherd_lmdb *m)
 {
-    if (end_of_pages(m) <= m->map_bytes / 8 * 7) return;
+    if (!is_nearly_full(m->map_bytes, end_of_pages(m)) || !has_addresses(2 * m->map_bytes)) return;
     if (mdb_env_set_mapsize(m->env, m->map_bytes * 2) == 0)
         m->map_bytes *= 2;
     else
@@ -183,6 +193,14 @@ static void measure_file(struct sherd_lmdb *m)
     if (r->file_used_bytes < bytes) r->file_free_bytes = bytes - r->file_used_bytes;
 }
 
+/* What the file can still take of the file system, if that has it. */
+static uint64_t left_of_map(const struct sherd_lmdb *m)
+{
+    uint64_t taken = MAX(end_of_pages(m), m->room.allocated_to);
+
+    return m->map_bytes > taken ? m->map_bytes - taken : 0;
+}
+
 /* Not all the time, unless much of what there was is gone. */
 static bool is_room_known(const struct sherd_lmdb_room *r, uint64_t now_us)
 {
@@ -201,7 +219,7 @@ static void ask_room(struct sherd_lmdb *m)
     if (statvfs(m->directory, &system) < 0) return;
     r->asked_us = now_us;
     r->system_bytes = (uint64_t)system.f_blocks * system.f_frsize;
-    r->system_free_bytes = (uint64_t)system.f_bavail * system.f_frsize;
+    r->system_free_bytes = MIN((uint64_t)system.f_bavail * system.f_frsize, left_of_map(m));
     r->put_bytes = 0;
     measure_file(m);
     if (r->file_used_bytes < r->failed_at_bytes / 2) r->useless_bytes = 0; /* pieces have joined */

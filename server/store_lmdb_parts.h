@@ -43,15 +43,15 @@ struct sherd_lmdb_note {
 
 /* What the file system has left, as it was when it was asked last. */
 struct sherd_lmdb_room {
-    uint64_t asked_us;     /* 0: it is to be asked at once */
-    uint64_t system_bytes; /* all that the file system can hold */
-    uint64_t system_free_bytes;
-    uint64_t file_free_bytes; /* of pages of the file that are not in use */
-    uint64_t useless_bytes;   /* ... of which so many did not help when space was needed */
-    uint64_t file_used_bytes; /* of pages that are in use */
-    uint64_t failed_at_bytes; /* ... when space was needed */
-    uint64_t put_bytes;       /* since it was asked */
-    uint64_t allocated_to;    /* offset in the file: where the headroom ends */
+    uint64_t asked_us;          /* 0: it is to be asked at once */
+    uint64_t system_bytes;      /* all that the file system can hold */
+    uint64_t system_free_bytes; /* as far as the file can be mapped */
+    uint64_t file_free_bytes;   /* of pages of the file that are not in use */
+    uint64_t useless_bytes;     /* ... of which so many did not help when space was needed */
+    uint64_t file_used_bytes;   /* of pages that are in use */
+    uint64_t failed_at_bytes;   /* ... when space was needed */
+    uint64_t put_bytes;         /* since it was asked */
+    uint64_t allocated_to;      /* offset in the file: where the headroom ends */
 };
 
 struct sherd_lmdb {
