@@ -13,7 +13,7 @@ void sherd_host_unlock(void);
 /* A thread in which no signal handler of the caller's runs. 0, or -EAGAIN. */
 int sherd_host_start_thread(pthread_t *out, void *(*run)(void *), void *argument);
 
-/* A context for dealers, under the lock. 0, -ENOMEM; -EMFILE, -EAGAIN:
+/* A context for dealers, under the lock if there are other threads. 0, -ENOMEM; -EMFILE, -EAGAIN:
  * too few descriptors, or threads, are to be had, over which libzmq would abort the process (and
  * still does, if others take them just now). */
 int sherd_host_new_context(void **out);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "server/service_parts.h"
@@ -14,6 +15,7 @@ enum {
     OTHER_SHARDS = 8,           /* ... and so many large ones, on their way in or being repaired */
     SHARDS_SHARE = 4,           /* of the room for records, at most, for those */
     DEFAULT_SHARE = 4,          /* three quarters of what there is */
+    MAPPED_BYTES = 64 << 20,    /* addresses that stacks and libraries take, and hardly use */
     TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
     /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. A sweep may have
      * longer, but not one that is known to lack nodes. */
@@ -67,12 +69,21 @@ static uint64_t limit_of_groups(void)
     return least;
 }
 
+/* What `ulimit -v` leaves for the heap. Beyond it libzmq aborts. */
+static uint64_t limit_of_addresses(void)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_AS, &limit) < 0) return UINT64_MAX;
+    return limit.rlim_cur - MIN(limit.rlim_cur / 2, MAPPED_BYTES);
+}
+
 static uint64_t default_memory(void)
 {
     uint64_t pages = (uint64_t)sysconf(_SC_PHYS_PAGES), size = (uint64_t)sysconf(_SC_PAGESIZE);
-    uint64_t limit = limit_of_groups();
+    uint64_t of_groups = limit_of_groups(), of_addresses = limit_of_addresses();
 
-    return (limit < pages * size ? limit : pages * size) / DEFAULT_SHARE * (DEFAULT_SHARE - 1);
+    return MIN(MIN(of_groups, of_addresses), pages * size) / DEFAULT_SHARE * (DEFAULT_SHARE - 1);
 }
 
 /* `most`, a power of two as the capacities of a queue are, or a smaller one that fits. */

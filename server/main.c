@@ -11,6 +11,7 @@
 #include <zmq.h>
 
 #include "client/conf.h"
+#include "client/host.h"
 #include "client/log.h"
 #include "client/standard.h"
 #include "coord/newcomer.h"
@@ -227,13 +228,14 @@ int main(int argc, char **argv)
     log_init("sherd-server", (int)conf.log_level);
     catch_signals();
     sherd_accept_init(&conf);
-    zmq_context = zmq_ctx_new();
-    if (zmq_context)
+    rc = sherd_host_new_context(&zmq_context);
+    if (rc == 0) {
         zmq_ctx_set(zmq_context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);
-    else
-        log_error("no memory left");
-    rc = zmq_context ? run(&conf, a.init, zmq_context) : -ENOMEM;
-    if (zmq_context) zmq_ctx_term(zmq_context);
+        rc = run(&conf, a.init, zmq_context);
+        zmq_ctx_term(zmq_context);
+    } else {
+        log_error("too few threads or descriptors, or no memory left: %s", strerror(-rc));
+    }
     sherd_conf_fini(&conf);
     if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
     return rc < 0 ? EXIT_ENVIRONMENT : 0;

@@ -1,0 +1,27 @@
+#!/bin/sh
+# limits.sh: a server that has few addresses says FULL, and stays; with too few for threads it says
+# so. Not with a sanitizer, which needs terabytes of them.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+server=$SHERD_SERVER
+export SHERD_SERVER="$work/limited"
+cat >"$SHERD_SERVER" <<END
+#!/bin/sh
+sed -i /^max_memory/d "\$2" # --config FILE
+exec prlimit --as=$((160 << 20)) "$server" "\$@"
+END
+chmod +x "$SHERD_SERVER"
+
+echo '== max_memory is not set'
+cluster_up --nodes 1 --code 1+0
+head -c 1000000 /dev/zero >"$work/value"
+for key in $(seq 200); do
+    sherd set "$key" --file "$work/value" >"$out" 2>"$err" || break
+done
+says 'no room left'
+expect 0 sherd del 1
+
+echo '== its threads find no room for their stacks'
+expect 6 prlimit --as=$((1 << 30)) --stack=$((1 << 30)) "$server" --config "$work/cluster/node-0.conf"
+says 'too few threads'
