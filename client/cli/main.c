@@ -1,6 +1,7 @@
 /* main.c - the command line of sherd: a table of commands. Each group of commands has its file. */
 #include <errno.h>
 #include <locale.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -224,7 +225,8 @@ int main(int argc, char **argv)
     int code;
 
     sherd_hold_standard();
-    setlocale(LC_CTYPE, ""); /* so that keys in other alphabets are shown as they are */
+    signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
+    setlocale(LC_CTYPE, "");  /* so that keys in other alphabets are shown as they are */
     code = run(&cli, argc, argv);
     free(cli.word_memory);
     if (!cli_flush(&cli) || output_error != 0) {

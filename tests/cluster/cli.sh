@@ -134,6 +134,7 @@ expect 0 sherd get film --out "$work/back";   cmp "$work/value" "$work/back" || 
 expect 0 sherd explain film;                  prints "not of its chunks"
 expect 0 sherd explain film --json;           prints '"survives":null'; prints '"large":true'
 expect 6 sherd get film --range 0-1048575 --out /dev/full; says "No space left"
+expect 6 prlimit --fsize=100000 "$sherd" get film --out "$work/back"; says "File too large"
 sherd get film --out - | cmp - "$work/value" || fail "--out - is not standard output"
 expect 0 sherd get film --range 4194303-4194304
 [ "$(wc -c <"$out")" -eq 2 ] || fail "two bytes across two chunks"
