@@ -170,6 +170,19 @@ static bool is_missed(const struct cli_health *h, size_t node)
     return json_integer_value(ago) >= MISSED_MS;
 }
 
+static void complain_of_silence(struct cli_health *h, const struct cli_session *s, size_t node)
+{
+    const char *mapped = cli_health_endpoint(h, s, node),
+               *configured = s->conf.nodes[node].endpoint;
+
+    complain(h, "node %zu (%s) does not answer", node, mapped);
+    if (strcmp(mapped, configured) != 0)
+        complain(h,
+                 "this file has node %zu at %s: if it has moved there, restart the keeper's node "
+                 "with the new file",
+                 node, configured);
+}
+
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
@@ -181,7 +194,8 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     if (refusal == NULL && node->stats != NULL && is_missed(h, i))
         complain(h,
                  "node %zu runs, but does not report to %s: was it started with another keeper, "
-                 "is the way shut, or does its disk stall?",
+                 "is the way shut, or does its disk stall? After vacate_after_ms of that it may "
+                 "lose its shards",
                  i, s->conf.keeper);
     if (node->is_another)
         complain(h, "%s says that it is not node %zu: are the nodes of this file in order?",
@@ -189,7 +203,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     else if (node->stats == NULL && cli_keeper_node_is(cli_keeper_node(h->keeper, i), "starting"))
         complain(h, "node %zu is still opening its store", i);
     else if (node->stats == NULL)
-        complain(h, "node %zu (%s) does not answer", i, cli_health_endpoint(h, s, i));
+        complain_of_silence(h, s, i);
     else if (node->live < cli_health_live(h))
         complain(h, "node %zu works under map %llu, the newest is %llu", i, long_of(node->live),
                  long_of(cli_health_live(h)));

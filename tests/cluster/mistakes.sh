@@ -104,6 +104,12 @@ status_says 'node 1 is claimed by a server whose file does not say tcp://127.0.0
 prints 'map 1, live 1'
 stop_all
 
+echo "== a node has moved with its store, and the keeper's node was not restarted"
+for node in 0 1; do serve $node ''; done
+serve 2 '/^node 2/s/127.0.0.1/127.0.0.2/'
+status_says 'this file has node 2 at tcp://127.0.0.2:.* restart' --conf "$file"
+stop_all
+
 echo '== a node does not reach the keeper: that was never heard, or is no more'
 serve 2 '/^keeper /s/127.0.0.1/127.0.0.2/'
 for node in 0 1; do serve $node ''; done
