@@ -22,6 +22,6 @@ done
 says 'no room left'
 expect 0 sherd del 1
 
-echo '== its threads find no room for their stacks'
-expect 6 prlimit --as=$((1 << 30)) --stack=$((1 << 30)) "$server" --config "$work/cluster/node-0.conf"
+echo '== only two threads find room for their stacks'
+expect 6 prlimit --as=$((1 << 30)) --stack=$((400 << 20)) "$server" --config "$work/cluster/node-0.conf"
 says 'too few threads'
