@@ -315,6 +315,14 @@ static void report_refusal(struct sherd_service *s)
         log_info("the store takes changes again");
 }
 
+static void report_deletion(struct sherd_service *s)
+{
+    if (s->store->is_deleted && !s->has_told_deletion)
+        log_warn("the store in %s was deleted: what it holds ends with this process",
+                 s->conf->state_dir);
+    s->has_told_deletion = s->store->is_deleted;
+}
+
 /* Everything of this turn, or nothing of it, becomes durable; only then may anyone hear of it. */
 static int sync_turn(struct sherd_service *s)
 {
@@ -330,6 +338,7 @@ static int sync_turn(struct sherd_service *s)
         return rc;
     }
     report_refusal(s);
+    report_deletion(s);
     if (rc == 0) return 0;
     s->counters.store_fault++;
     sherd_changes_reset(&s->changes);

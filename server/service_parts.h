@@ -194,9 +194,10 @@ struct sherd_service {
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
     uint64_t live_saved;       /* ... and `live` */
     struct sherd_serial serial;
-    int broken;    /* negative errno: the store cannot be read any more */
-    int map_error; /* negative errno: why the map that came last was not kept */
-    int refusal;   /* sherd_service_refusal(), as of the last turn */
+    int broken;             /* negative errno: the store cannot be read any more */
+    int map_error;          /* negative errno: why the map that came last was not kept */
+    int refusal;            /* sherd_service_refusal(), as of the last turn */
+    bool has_told_deletion; /* of the store, in the log */
     struct sherd_partitions partitions;
     struct sherd_partition_state states[SHERD_PARTITIONS];
     uint8_t *map; /* encoded, as sealed last; NULL: none */

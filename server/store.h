@@ -67,6 +67,8 @@ struct sherd_store {
     /* Likewise: records of partition p may name shards that are gone; `damaged` says which, when
      * they are read. */
     uint8_t lacking[SHERD_PARTITIONS / 8];
+    /* Somebody has deleted its file: it serves on, but nothing outlives the process. */
+    bool is_deleted;
 };
 
 /* For load() and next() with shards: sets `damaged`, and takes those shards out of the record. */

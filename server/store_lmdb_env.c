@@ -72,7 +72,7 @@ static uint64_t map_bytes(const struct sherd_lmdb *m, const char *path)
     struct stat file;
     uint64_t bytes = 0;
 
-    if (statvfs(m->directory, &system) == 0) bytes = (uint64_t)system.f_blocks * system.f_frsize;
+    if (fstatvfs(m->folder, &system) == 0) bytes = (uint64_t)system.f_blocks * system.f_frsize;
     bytes = MIN(bytes, MAP_BYTES_MAX);
     while (bytes > MAP_BYTES_MIN && !has_addresses(2 * bytes))
         bytes /= 2;
@@ -188,6 +188,7 @@ static void measure_file(struct sherd_lmdb *m)
         pages += tree.ms_branch_pages + tree.ms_leaf_pages + tree.ms_overflow_pages;
     }
     if (mdb_env_get_fd(m->env, &fd) != 0 || fstat(fd, &file) < 0) return;
+    m->store.is_deleted = file.st_nlink == 0;
     bytes = (uint64_t)file.st_blocks * BLOCK_BYTES;
     r->file_used_bytes = pages * tree.ms_psize;
     if (r->file_used_bytes < bytes) r->file_free_bytes = bytes - r->file_used_bytes;
@@ -216,7 +217,7 @@ static void ask_room(struct sherd_lmdb *m)
 
     if (is_room_known(r, now_us)) return;
     if (m->changed) return; /* the file system would not count what is yet to be committed */
-    if (statvfs(m->directory, &system) < 0) return;
+    if (fstatvfs(m->folder, &system) < 0) return;
     r->asked_us = now_us;
     r->system_bytes = (uint64_t)system.f_blocks * system.f_frsize;
     r->system_free_bytes = MIN((uint64_t)system.f_bavail * system.f_frsize, left_of_map(m));
@@ -230,7 +231,7 @@ static bool has_less_free(const struct sherd_lmdb *m, uint64_t bytes)
 {
     struct statvfs system;
 
-    return statvfs(m->directory, &system) == 0 &&
+    return fstatvfs(m->folder, &system) == 0 &&
            (uint64_t)system.f_bavail * system.f_frsize < bytes;
 }
 

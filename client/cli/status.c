@@ -167,6 +167,19 @@ static void print_mixed_stores(const struct cli_health *h)
            in_memory, answering, first);
 }
 
+/* No problem, lest `status --wait` be of no use to who restarts several of them in turn. */
+static void print_deleted_stores(const struct cli_health *h)
+{
+    for (size_t i = 0; i < h->count; i++) {
+        const json_t *store = json_object_get(h->nodes[i].stats, "store");
+
+        if (json_is_true(json_object_get(store, "deleted")))
+            printf("warning: the store of node %zu was deleted while it runs: restart it, one node "
+                   "at a time and while all is healthy, to have it rebuilt\n",
+                   i);
+    }
+}
+
 static void print_own_clock(const struct cli_health *h)
 {
     if (h->own_lead_s == 0) return;
@@ -186,6 +199,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     json_array_foreach(h->problems, i, problem) printf("  %s\n", json_string_value(problem));
     print_crowded_zones(h);
     print_mixed_stores(h);
+    print_deleted_stores(h);
     print_own_clock(h);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), info->k, info->m,
@@ -290,8 +304,9 @@ const struct cli_command cli_status = {
         "Where there are several zones, it warns of one without which keys that have parity could\n"
         "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
         "conf/sherd.conf says what to do. It also warns if this machine's clock is more than a\n"
-        "minute off (--json: compare .nodes[].stats.wall_ms), and if some nodes have their store\n"
-        "on disk and others in memory (.nodes[].stats.store.kind).\n\n"
+        "minute off (--json: compare .nodes[].stats.wall_ms), if some nodes have their store on\n"
+        "disk and others in memory (.nodes[].stats.store.kind), and if the file of an open store\n"
+        "was deleted (.nodes[].stats.store.deleted).\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

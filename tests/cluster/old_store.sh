@@ -193,3 +193,10 @@ done
 expect 0 sherd cluster up --dir "$cluster"
 expect 0 sherd get fruit
 prints plum
+
+echo '== a store is deleted while it is open'
+expect 0 sherd status --wait 60
+! grep -q 'was deleted' "$out" || fail "a store that is there is missed"
+rm -r "$state"
+status_says 'warning: the store of node 2 was deleted'
+file_says "$cluster/node-2.log" 'ends with this process'
