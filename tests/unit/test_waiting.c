@@ -150,6 +150,9 @@ static void the_longest_timeout_is_not_the_shortest(void **state)
     f->cluster->modes[0] = FAKE_SLOW;
     f->client->timeout_ms = UINT32_MAX;
     ask_for_stats_often(f);
+    /* That rounds up to 2^32 only if the clock is read twice in one microsecond. */
+    assert_int_equal(sherd_clock_ms_until(sherd_clock_now_us() + UINT64_C(1500) * UINT32_MAX),
+                     UINT32_MAX);
 }
 
 static void who_asks_all_does_not_wait_for_the_late(void **state)
