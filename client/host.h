@@ -13,9 +13,9 @@ void sherd_host_unlock(void);
 /* A thread in which no signal handler of the caller's runs. 0, or -EAGAIN. */
 int sherd_host_start_thread(pthread_t *out, void *(*run)(void *), void *argument);
 
-/* A context for dealers, under the lock if there are other threads. 0, -ENOMEM; -EMFILE, -EAGAIN:
- * too few descriptors, or threads, are to be had, over which libzmq would abort the process (and
- * still does, if others take them just now). */
+/* A ZeroMQ context; under the lock, if there are other threads. 0, -ENOMEM; -EMFILE, -EAGAIN: too
+ * few descriptors, or threads, are to be had, over which libzmq would abort the process (and still
+ * does, if others take them just now). */
 int sherd_host_new_context(void **out);
 
 /* Makes glibc keep freed memory for the next value. Thresholds that the process has set stay. */

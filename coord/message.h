@@ -85,8 +85,8 @@ enum sherd_reason {
                                NACK to a HEARTBEAT: send the keeper your map, in a SEAL */
     SHERD_REASON_SEALING, /* STALE: the epoch is not live yet (7.3), or the map is older than `home`
                              asks: try again soon; NACK to a HEARTBEAT: likewise */
-    SHERD_REASON_STRANGER,   /* STALE: the node has no map yet, does not hold this slot, or knows no
-                                such home; NACK of a keeper: it may be another cluster's */
+    SHERD_REASON_STRANGER,   /* STALE: the node has no map, lacks this slot, was replaced, or knows
+                                no such home; NACK of a keeper: it may be another cluster's */
     SHERD_REASON_SESSION,    /* STALE: unknown session, or the node was started anew */
     SHERD_REASON_BAD,        /* NACK: the request breaks a limit */
     SHERD_REASON_LOST,       /* STALE: the partition is lost until the loss is accepted */
@@ -181,8 +181,8 @@ struct sherd_answer {
     uint8_t flags;
     uint8_t slot; /* as the request said */
     uint8_t reason;
-    uint32_t
-        epoch; /* the node's epoch of the partition; to a HEARTBEAT: sherd_newcomer_replaced_in() */
+    uint32_t epoch;          /* the node's epoch of the partition; to a HEARTBEAT: a map version,
+                                or 0 (sherd_newcomer_replaced_in) */
     uint64_t map_version;    /* STALE, PROMISED, PONG, SEALED: the newest map the node has */
     struct sherd_ballot max; /* NACK: the highest ballot promised, held or refused; PROMISED: up to
                                 its epoch, and its clock, tombstones may have been forgotten */

@@ -32,8 +32,8 @@ uint64_t sherd_newcomer_incarnation(uint64_t random, bool is_on_disk);
  * A cache may be: it is not to hold up the rebuild of the rest. */
 bool sherd_newcomer_is_needed(const struct sherd_membership *m, uint16_t node, uint64_t now_ms);
 
-/* The version of the keeper's map, if that comes from the reporter's and names another life of its
- * node; else 0. Whatever slots an older map gives the reporter, they are its own no more. */
+/* The version of the keeper's map, if that descends from the reporter's and names another life of
+ * its node; else 0. Whatever slots an older map gives the reporter, they are its own no more. */
 uint32_t sherd_newcomer_replaced_in(const struct sherd_membership *m, const struct sherd_report *r);
 
 /* Who answers the keeper's own node at a node's endpoint. */

@@ -31,7 +31,7 @@ struct sherd_partitions {
     uint64_t hash;                        /* of that map's encoded form */
     uint32_t term;                        /* of that map */
     uint64_t live;                        /* highest version known to be live */
-    uint32_t replaced_in;                 /* the keeper says: this map names another memory; or 0 */
+    uint32_t replaced_in;                 /* of a keeper's map that names another life; 0: none */
     struct sherd_namespaces namespaces;   /* of that map */
     uint16_t count;                       /* of that map; before there is one, at most so many */
     struct sherd_partition_state *states; /* SHERD_PARTITIONS, the owner's memory */

@@ -15,7 +15,7 @@ enum {
     OTHER_SHARDS = 8,           /* ... and so many large ones, on their way in or being repaired */
     SHARDS_SHARE = 4,           /* of the room for records, at most, for those */
     DEFAULT_SHARE = 4,          /* three quarters of what there is */
-    MAPPED_BYTES = 64 << 20,    /* addresses that stacks and libraries take, and hardly use */
+    STACKS_AND_CODE_BYTES = 64 << 20,        /* addresses that these take, and hardly use */
     TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
     /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. A sweep may have
      * longer, but not one that is known to lack nodes. */
@@ -69,13 +69,14 @@ static uint64_t limit_of_groups(void)
     return least;
 }
 
-/* What `ulimit -v` leaves for the heap. Beyond it libzmq aborts. */
+/* What `ulimit -v` leaves for the heap, and for the map of a store on disk. Beyond it libzmq
+ * aborts. */
 static uint64_t limit_of_addresses(void)
 {
     struct rlimit limit;
 
     if (getrlimit(RLIMIT_AS, &limit) < 0) return UINT64_MAX;
-    return limit.rlim_cur - MIN(limit.rlim_cur / 2, MAPPED_BYTES);
+    return limit.rlim_cur - MIN(limit.rlim_cur / 2, STACKS_AND_CODE_BYTES);
 }
 
 static uint64_t default_memory(void)

@@ -61,8 +61,8 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     sherd_engine_doubt_keeper(h->engine, answer->kind == SHERD_NACK &&
                                              answer->reason == SHERD_REASON_STRANGER);
     if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);
-    atomic_store(&h->progress->replaced_in, answer->epoch);
-    atomic_store(&h->progress->is_answered, true); /* an old copy would have got no NACK */
+    atomic_store(&h->progress->replaced_in, answer->epoch); /* a takeover takes it back */
+    atomic_store(&h->progress->is_answered, true);          /* an old copy would have got no NACK */
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
     if (h->is_map_wanted) return;
     if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_SEALING) {

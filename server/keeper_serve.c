@@ -138,8 +138,8 @@ static void explain_map(const struct sherd_keeper *k, const struct sherd_report 
     else if (r->map_version > map->version)
         snprintf(out, size,
                  "holds map %llu, newer than the keeper's %llu: unless another keeper runs, or has "
-                 "taken "
-                 "over, keeper_dir is an old copy; move it away, and start once with --keeper-lost",
+                 "taken over, keeper_dir is an old copy; move it away, and start once with "
+                 "--keeper-lost",
                  (unsigned long long)r->map_version, (unsigned long long)map->version);
     else
         snprintf(out, size,

@@ -234,7 +234,8 @@ int main(int argc, char **argv)
         rc = run(&conf, a.init, zmq_context);
         zmq_ctx_term(zmq_context);
     } else {
-        log_error("too few threads or descriptors, or no memory left: %s", strerror(-rc));
+        log_error("%s",
+                  rc == -EAGAIN ? "too few threads can be started (ulimit -u, -v)" : strerror(-rc));
     }
     sherd_conf_fini(&conf);
     if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */

@@ -17,7 +17,7 @@ static bool holds_a_slot(const struct sherd_service *s)
     return false;
 }
 
-/* The keeper says it to every new life, too, until a map names that. */
+/* A new life is told so too, until a map names it; it holds no slot, and gets no warning. */
 static void heed_replacement(struct sherd_service *s)
 {
     bool was_replaced = sherd_partitions_is_replaced(&s->partitions);

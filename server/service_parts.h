@@ -8,7 +8,7 @@
  *   records.c   the store's records, when they may be damaged
  *   stats.c     STATS
  *   notes.c     the store, and what is kept in it beside the records
- *   old_copy.c  a store that has gone back in time
+ *   old_copy.c  a store that has gone back in time, or was replaced
  *   budget.c    how much memory there is
  *   credit.c    how much each session may send
  *   pressure.c  what goes from a cache

@@ -59,9 +59,10 @@ static bool has_addresses(uint64_t bytes)
     return at != MAP_FAILED && munmap(at, bytes) == 0;
 }
 
-static bool is_nearly_full(uint64_t map_bytes, uint64_t file_bytes)
+/* Before the file fills it; if that leaves its old size for the heap. `mapped`: of it, now. */
+static bool is_to_double(uint64_t map_bytes, uint64_t mapped, uint64_t file_bytes)
 {
-    return file_bytes > map_bytes / 8 * 7;
+    return file_bytes > map_bytes / 8 * 7 && has_addresses(3 * map_bytes - mapped);
 }
 
 /* Room for all that the file system can hold. But half of the addresses that are left at most: a
@@ -78,7 +79,7 @@ static uint64_t map_bytes(const struct sherd_lmdb *m, const char *path)
         bytes /= 2;
     bytes = MAX(bytes, MAP_BYTES_MIN);
     if (stat(path, &file) < 0) return bytes;
-    while (is_nearly_full(bytes, (uint64_t)file.st_size) && has_addresses(3 * bytes))
+    while (is_to_double(bytes, 0, (uint64_t)file.st_size))
         bytes *= 2;
     return bytes;
 }
@@ -160,10 +161,9 @@ static uint64_t end_of_pages(const struct sherd_lmdb *m)
     return ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
 }
 
-/* A larger map before the file fills it, if as many addresses again are left for the heap. */
 static void grow_map(struct sherd_lmdb *m)
 {
-    if (!is_nearly_full(m->map_bytes, end_of_pages(m)) || !has_addresses(2 * m->map_bytes)) return;
+    if (!is_to_double(m->map_bytes, m->map_bytes, end_of_pages(m))) return;
     if (mdb_env_set_mapsize(m->env, m->map_bytes * 2) == 0)
         m->map_bytes *= 2;
     else
@@ -194,7 +194,7 @@ static void measure_file(struct sherd_lmdb *m)
     if (r->file_used_bytes < bytes) r->file_free_bytes = bytes - r->file_used_bytes;
 }
 
-/* What the file can still take of the file system, if that has it. */
+/* By how much the file can grow within its map. */
 static uint64_t left_of_map(const struct sherd_lmdb *m)
 {
     uint64_t taken = MAX(end_of_pages(m), m->room.allocated_to);
@@ -231,8 +231,7 @@ static bool has_less_free(const struct sherd_lmdb *m, uint64_t bytes)
 {
     struct statvfs system;
 
-    return fstatvfs(m->folder, &system) == 0 &&
-           (uint64_t)system.f_bavail * system.f_frsize < bytes;
+    return fstatvfs(m->folder, &system) == 0 && (uint64_t)system.f_bavail * system.f_frsize < bytes;
 }
 
 /* Allocates blocks behind the last page, which nobody else who fills the disk can take. With them a

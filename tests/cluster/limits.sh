@@ -4,12 +4,16 @@
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+if [ "$(prlimit --stack --output HARD --noheadings --raw)" != unlimited ]; then
+    echo "stacks have a hard limit here"
+    exit 77
+fi
 server=$SHERD_SERVER
 export SHERD_SERVER="$work/limited"
 cat >"$SHERD_SERVER" <<END
 #!/bin/sh
 sed -i /^max_memory/d "\$2" # --config FILE
-exec prlimit --as=$((160 << 20)) "$server" "\$@"
+exec prlimit --as=$((160 << 20)) --stack=$((8 << 20)) "$server" "\$@"
 END
 chmod +x "$SHERD_SERVER"
 

@@ -1,6 +1,6 @@
 #!/bin/sh
 # old_store.sh: a server that is started on an old copy of its store ends, and says what to do; each
-# of those things works (PROTOCOL 7.13).
+# of those things works (PROTOCOL 7.13). One on a store that was replaced serves nothing (7.11).
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -161,7 +161,7 @@ cp -a "$work/backup" "$cluster"
 expect 0 sherd cluster up --dir "$cluster"
 is_whole
 
-echo '== all nodes were rebuilt since that backup, whose stores are put back without the keeper'
+echo '== all nodes were rebuilt since that backup, whose stores are put back, but not its map'
 for number in 0 1 2; do
     node wipe $number
     node start $number
@@ -179,13 +179,19 @@ for number in 0 1 2; do
     file_says "$log" 'this store serves nothing'
 done
 expect 5 sherd get fruit --timeout 300
-for pid in $others; do
-    kill "$pid"
-    ends_with 0
-done
+for each in $others; do kill "$each"; done
+for each in $others; do wait "$each" || fail "a server did not end in order"; done
 others=
 
-echo '== ... and that is undone'
+echo '== ... a takeover makes them the cluster'
+mv "$cluster/keeper" "$work/keeper"
+expect 0 sherd cluster up --dir "$cluster"
+is_whole
+stop_servers
+
+echo '== ... and all that is undone'
+rm -r "$cluster/keeper"
+mv "$work/keeper" "$cluster"
 for number in 0 1 2; do
     rm -r "$cluster/node-$number.state"
     mv "$work/new-$number" "$cluster/node-$number.state"

@@ -22,10 +22,12 @@ static void leave_addresses(uint64_t bytes)
     char pages[128];
     struct rlimit limit;
 
+    assert_non_null(in);
     assert_non_null(fgets(pages, sizeof(pages), in));
     fclose(in);
     assert_int_equal(getrlimit(RLIMIT_AS, &limit), 0);
     limit.rlim_cur = strtoull(pages, NULL, 10) * (uint64_t)sysconf(_SC_PAGESIZE) + bytes;
+    if (limit.rlim_cur > limit.rlim_max) skip();
     assert_int_equal(setrlimit(RLIMIT_AS, &limit), 0);
 }
 
@@ -45,7 +47,7 @@ static void the_reserve_is_kept_of_the_map(void **state)
     lmdb_open(f, 0);
     assert_true(f->store->ops->has_room(f->store, 1, 1, false));
     sherd_lmdb_close_env(lmdb_of(f));
-    lmdb_of(f)->map_bytes = 8 << 20;
+    lmdb_of(f)->map_bytes = 8 << 20; /* less than the least reserve */
     lmdb_of(f)->room.asked_us = 0;
     assert_int_equal(f->store->ops->sync(f->store), 0);
     assert_false(f->store->ops->has_room(f->store, 1, 1, false));

@@ -145,7 +145,7 @@ static void test_who_was_replaced_serves_nothing_under_an_older_map(void **state
     sherd_partitions_live(&f->all, 1);
     f->all.replaced_in = 2;
     assert_int_equal(check(f, 1, SLOT), SHERD_REASON_STRANGER);
-    next_map(f); /* it names this memory, as for a new life whose keeper has ended just then */
+    next_map(f); /* it names this life, which needs no further word from the keeper */
     assert_int_equal(seal(f, 200), 0);
     sherd_partitions_live(&f->all, 2);
     assert_int_equal(check(f, 2, SLOT), SHERD_REASON_NONE);
