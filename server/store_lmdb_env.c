@@ -25,8 +25,9 @@ enum {
     MAP_ROOM_TIMES = 8, /* a map is kept twice, in pages that may be half empty, and may double */
     HEADROOM_BYTES_MIN = 2 << 20, /* besides the room for a map: for deletes and merges */
     UNFLUSHED_BYTES_MAX = 16 << 20,
-    RETRY_US = 1000000,   /* of a write, during a fault */
-    ROOM_AGE_US = 100000, /* of what is known of the file system */
+    MAP_MARGIN_BYTES = 16 << 20, /* no more than the least reserve: not for new values */
+    RETRY_US = 1000000,          /* of a write, during a fault */
+    ROOM_AGE_US = 100000,        /* of what is known of the file system */
 };
 
 int sherd_lmdb_errno(int rc)
@@ -59,29 +60,40 @@ static bool has_addresses(uint64_t bytes)
     return at != MAP_FAILED && munmap(at, bytes) == 0;
 }
 
-/* Before the file fills it; if that leaves its old size for the heap. `mapped`: of it, now. */
-static bool is_to_double(uint64_t map_bytes, uint64_t mapped, uint64_t file_bytes)
+static bool is_nearly_full(uint64_t map_bytes, uint64_t file_bytes)
 {
-    return file_bytes > map_bytes / 8 * 7 && has_addresses(3 * map_bytes - mapped);
+    return file_bytes > map_bytes / 8 * 7;
+}
+
+/* If some addresses are then left for the heap. `mapped`: what the map has of them now. */
+static bool can_double(uint64_t map_bytes, uint64_t mapped)
+{
+    return has_addresses(2 * map_bytes + map_bytes / 4 - mapped);
+}
+
+static uint64_t data_bytes(const struct sherd_lmdb *m)
+{
+    struct stat file;
+
+    return fstatat(m->folder, SHERD_LMDB_DATA, &file, 0) == 0 ? (uint64_t)file.st_size : 0;
 }
 
 /* Room for all that the file system can hold. But half of the addresses that are left at most: a
- * pool of disks may have more, and `ulimit -v` leaves few. Then as much more as grow_map() gave. */
-static uint64_t map_bytes(const struct sherd_lmdb *m, const char *path)
+ * pool of disks may have more, and `ulimit -v` leaves few. Then as much more as grow_map() gave,
+ * and in any case enough to start, and to delete. */
+static uint64_t map_bytes(const struct sherd_lmdb *m)
 {
     struct statvfs system;
-    struct stat file;
-    uint64_t bytes = 0;
+    uint64_t bytes = 0, file_bytes = data_bytes(m);
 
     if (fstatvfs(m->folder, &system) == 0) bytes = (uint64_t)system.f_blocks * system.f_frsize;
     bytes = MIN(bytes, MAP_BYTES_MAX);
     while (bytes > MAP_BYTES_MIN && !has_addresses(2 * bytes))
         bytes /= 2;
     bytes = MAX(bytes, MAP_BYTES_MIN);
-    if (stat(path, &file) < 0) return bytes;
-    while (is_to_double(bytes, 0, (uint64_t)file.st_size))
+    while (is_nearly_full(bytes, file_bytes) && can_double(bytes, 0))
         bytes *= 2;
-    return bytes;
+    return MAX(bytes, file_bytes + MAP_MARGIN_BYTES);
 }
 
 static int open_databases(struct sherd_lmdb *m, bool create)
@@ -128,7 +140,7 @@ int sherd_lmdb_open_env(struct sherd_lmdb *m, const char *name, bool create)
         m->env = NULL;
         return sherd_lmdb_errno(rc);
     }
-    if (m->map_bytes == 0) m->map_bytes = map_bytes(m, path);
+    if (m->map_bytes == 0) m->map_bytes = map_bytes(m);
     rc = mdb_env_set_mapsize(m->env, m->map_bytes);
     if (rc == 0) rc = mdb_env_set_maxdbs(m->env, DATABASES);
     if (rc == 0) rc = mdb_env_open(m->env, path, flags | (m->sync_ms ? MDB_NOSYNC : 0), 0600);
@@ -161,9 +173,11 @@ static uint64_t end_of_pages(const struct sherd_lmdb *m)
     return ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
 }
 
+/* A larger map before the file fills it. */
 static void grow_map(struct sherd_lmdb *m)
 {
-    if (!is_to_double(m->map_bytes, m->map_bytes, end_of_pages(m))) return;
+    if (!is_nearly_full(m->map_bytes, end_of_pages(m))) return;
+    if (!can_double(m->map_bytes, m->map_bytes)) return;
     if (mdb_env_set_mapsize(m->env, m->map_bytes * 2) == 0)
         m->map_bytes *= 2;
     else
@@ -194,12 +208,13 @@ static void measure_file(struct sherd_lmdb *m)
     if (r->file_used_bytes < bytes) r->file_free_bytes = bytes - r->file_used_bytes;
 }
 
-/* By how much the file can grow within its map. */
-static uint64_t left_of_map(const struct sherd_lmdb *m)
+/* As much of what the file system has free as can be mapped. */
+static uint64_t within_map(const struct sherd_lmdb *m, uint64_t free_bytes)
 {
     uint64_t taken = MAX(end_of_pages(m), m->room.allocated_to);
+    uint64_t left = m->map_bytes > taken ? m->map_bytes - taken : 0;
 
-    return m->map_bytes > taken ? m->map_bytes - taken : 0;
+    return free_bytes <= left || can_double(m->map_bytes, m->map_bytes) ? free_bytes : left;
 }
 
 /* Not all the time, unless much of what there was is gone. */
@@ -220,7 +235,7 @@ static void ask_room(struct sherd_lmdb *m)
     if (fstatvfs(m->folder, &system) < 0) return;
     r->asked_us = now_us;
     r->system_bytes = (uint64_t)system.f_blocks * system.f_frsize;
-    r->system_free_bytes = MIN((uint64_t)system.f_bavail * system.f_frsize, left_of_map(m));
+    r->system_free_bytes = within_map(m, (uint64_t)system.f_bavail * system.f_frsize);
     r->put_bytes = 0;
     measure_file(m);
     if (r->file_used_bytes < r->failed_at_bytes / 2) r->useless_bytes = 0; /* pieces have joined */

@@ -40,18 +40,44 @@ static int teardown(void **state)
     return setrlimit(RLIMIT_AS, &limit) < 0 ? -1 : lmdb_teardown(state);
 }
 
-static void the_reserve_is_kept_of_the_map(void **state)
+static bool has_room_for_a_value(struct lmdb_fixture *f)
 {
+    lmdb_of(f)->room.asked_us = 0;
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    return f->store->ops->has_room(f->store, 1, 1, false);
+}
+
+static bool has_room_for_a_delete(struct lmdb_fixture *f)
+{
+    return f->store->ops->has_room(f->store, 1, 0, true);
+}
+
+static void the_reserve_is_kept_of_a_map_that_cannot_grow(void **state)
+{
+    const uint64_t small = 8 << 20; /* less than the least reserve */
     struct lmdb_fixture *f = *state;
 
     lmdb_open(f, 0);
-    assert_true(f->store->ops->has_room(f->store, 1, 1, false));
     sherd_lmdb_close_env(lmdb_of(f));
-    lmdb_of(f)->map_bytes = 8 << 20; /* less than the least reserve */
-    lmdb_of(f)->room.asked_us = 0;
-    assert_int_equal(f->store->ops->sync(f->store), 0);
-    assert_false(f->store->ops->has_room(f->store, 1, 1, false));
-    assert_true(f->store->ops->has_room(f->store, 1, 0, true)); /* a delete */
+    lmdb_of(f)->map_bytes = small;
+    assert_true(has_room_for_a_value(f));
+    leave_addresses(small);
+    assert_false(has_room_for_a_value(f));
+    assert_true(has_room_for_a_delete(f));
+}
+
+/* As when the limit was set later. */
+static void a_file_is_mapped_with_a_margin(void **state)
+{
+    const uint64_t size = UINT64_C(1100) << 20;
+    struct lmdb_fixture *f = *state;
+
+    lmdb_open(f, 0);
+    lmdb_close(f);
+    assert_int_equal(truncate(f->data, (off_t)size), 0);
+    leave_addresses(size + size / 4);
+    lmdb_open(f, 0);
+    assert_true(lmdb_of(f)->map_bytes > size);
 }
 
 static void a_map_that_had_grown_is_as_large_again(void **state)
@@ -72,7 +98,9 @@ static void a_map_that_had_grown_is_as_large_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_reserve_is_kept_of_the_map, lmdb_setup, teardown),
+        cmocka_unit_test_setup_teardown(the_reserve_is_kept_of_a_map_that_cannot_grow, lmdb_setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_file_is_mapped_with_a_margin, lmdb_setup, teardown),
         cmocka_unit_test_setup_teardown(a_map_that_had_grown_is_as_large_again, lmdb_setup,
                                         teardown),
     };
