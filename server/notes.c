@@ -144,7 +144,8 @@ static int open_lmdb(struct sherd_service *s)
         log_error("%s: no space left; to mend a damaged store takes as much room again as it has",
                   directory);
     else if (rc == -ENOMEM)
-        log_error("%s: no memory left, or no addresses (`ulimit -v`): it maps 1 GiB at least",
+        log_error("%s: no memory left, or no addresses (`ulimit -v`): all of it is mapped, and 1 "
+                  "GiB at least",
                   directory);
     else if (rc < 0)
         log_error("%s: %s", directory, strerror(-rc));

@@ -318,7 +318,8 @@ static void report_refusal(struct sherd_service *s)
 static void report_deletion(struct sherd_service *s)
 {
     if (s->store->is_deleted && !s->has_told_deletion)
-        log_warn("the store in %s was deleted: what it holds ends with this process",
+        log_warn("the store in %s was deleted: what it holds ends with this process, or with its "
+                 "next fault",
                  s->conf->state_dir);
     s->has_told_deletion = s->store->is_deleted;
 }

@@ -25,9 +25,9 @@ enum {
     MAP_ROOM_TIMES = 8, /* a map is kept twice, in pages that may be half empty, and may double */
     HEADROOM_BYTES_MIN = 2 << 20, /* besides the room for a map: for deletes and merges */
     UNFLUSHED_BYTES_MAX = 16 << 20,
-    MAP_MARGIN_BYTES = 16 << 20, /* no more than the least reserve: not for new values */
-    RETRY_US = 1000000,          /* of a write, during a fault */
-    ROOM_AGE_US = 100000,        /* of what is known of the file system */
+    MAP_STEP_BYTES = 64 << 20,
+    RETRY_US = 1000000,   /* of a write, during a fault */
+    ROOM_AGE_US = 100000, /* of what is known of the file system */
 };
 
 int sherd_lmdb_errno(int rc)
@@ -79,8 +79,7 @@ static uint64_t data_bytes(const struct sherd_lmdb *m)
 }
 
 /* Room for all that the file system can hold. But half of the addresses that are left at most: a
- * pool of disks may have more, and `ulimit -v` leaves few. Then as much more as grow_map() gave,
- * and in any case enough to start, and to delete. */
+ * pool of disks may have more, and `ulimit -v` leaves few. Then as much more as grow_map() gave. */
 static uint64_t map_bytes(const struct sherd_lmdb *m)
 {
     struct statvfs system;
@@ -93,7 +92,7 @@ static uint64_t map_bytes(const struct sherd_lmdb *m)
     bytes = MAX(bytes, MAP_BYTES_MIN);
     while (is_nearly_full(bytes, file_bytes) && can_double(bytes, 0))
         bytes *= 2;
-    return MAX(bytes, file_bytes + MAP_MARGIN_BYTES);
+    return bytes;
 }
 
 static int open_databases(struct sherd_lmdb *m, bool create)
@@ -123,6 +122,14 @@ static int create_file(const char *path)
     return rc;
 }
 
+/* Of a file that is larger than its map, as when the limit was set later, LMDB maps no page more
+ * than it has. No fixed margin: that would be filled, and given again at each start. */
+static int round_map_up(struct sherd_lmdb *m, uint64_t bytes)
+{
+    m->map_bytes = roundup(bytes, (uint64_t)MAP_STEP_BYTES);
+    return mdb_env_set_mapsize(m->env, m->map_bytes);
+}
+
 int sherd_lmdb_open_env(struct sherd_lmdb *m, const char *name, bool create)
 {
     /* The directory is locked, and everything happens in one thread. */
@@ -146,6 +153,7 @@ int sherd_lmdb_open_env(struct sherd_lmdb *m, const char *name, bool create)
     if (rc == 0) rc = mdb_env_open(m->env, path, flags | (m->sync_ms ? MDB_NOSYNC : 0), 0600);
     if (rc == 0) rc = open_databases(m, create);
     if (rc == 0) rc = mdb_env_info(m->env, &info);
+    if (rc == 0 && info.me_mapsize > m->map_bytes) rc = round_map_up(m, info.me_mapsize);
     if (rc == 0) {
         m->transaction = info.me_last_txnid;
         /* A commit is there although it failed: what is read would not be what is promised. */

@@ -66,18 +66,14 @@ static void the_reserve_is_kept_of_a_map_that_cannot_grow(void **state)
     assert_true(has_room_for_a_delete(f));
 }
 
-/* As when the limit was set later. */
-static void a_file_is_mapped_with_a_margin(void **state)
+static void a_file_above_its_map_gets_pages_to_spare(void **state)
 {
-    const uint64_t size = UINT64_C(1100) << 20;
     struct lmdb_fixture *f = *state;
 
     lmdb_open(f, 0);
-    lmdb_close(f);
-    assert_int_equal(truncate(f->data, (off_t)size), 0);
-    leave_addresses(size + size / 4);
-    lmdb_open(f, 0);
-    assert_true(lmdb_of(f)->map_bytes > size);
+    sherd_lmdb_close_env(lmdb_of(f));
+    lmdb_of(f)->map_bytes = 4096;
+    lmdb_change(f, 50, 50);
 }
 
 static void a_map_that_had_grown_is_as_large_again(void **state)
@@ -100,7 +96,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_reserve_is_kept_of_a_map_that_cannot_grow, lmdb_setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_file_is_mapped_with_a_margin, lmdb_setup, teardown),
+        cmocka_unit_test_setup_teardown(a_file_above_its_map_gets_pages_to_spare, lmdb_setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_map_that_had_grown_is_as_large_again, lmdb_setup,
                                         teardown),
     };
