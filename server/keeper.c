@@ -16,6 +16,10 @@
 
 enum { WAITING_MAX = 16 }; /* messages of a connection: heartbeats go on while a disk hangs */
 
+/* Where only large packets are lost, a map is stuck while heartbeats still come, each of which
+ * queues another copy. And TCP would try again up to two minutes after the network is whole. */
+enum { STUCK_MAX_MS = 10000 };
+
 /* Decisions made durable */
 
 static void log_map(const struct sherd_map *map)
@@ -198,7 +202,7 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
 {
     char endpoint[64];
     uint64_t unique;
-    int rc = sherd_router_bind(zmq_context, k->conf->keeper, WAITING_MAX, &k->socket);
+    int rc = sherd_router_bind(zmq_context, k->conf->keeper, WAITING_MAX, STUCK_MAX_MS, &k->socket);
 
     if (rc < 0) return rc;
     /* An address would not do: ZeroMQ gives a name back only some time after its socket is closed,

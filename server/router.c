@@ -247,7 +247,8 @@ void sherd_router_reply_fini(struct sherd_router_reply *r)
 }
 
 /* Never with ZMQ_HEARTBEAT_IVL: together with a limit on what waits, libzmq 4.3.4 aborts. */
-static int open_router(void *zmq_context, const char *endpoint, int waiting_max, void **out)
+static int open_router(void *zmq_context, const char *endpoint, int waiting_max, int stuck_max_ms,
+                       void **out)
 {
     static const struct {
         int option, value;
@@ -267,6 +268,7 @@ static int open_router(void *zmq_context, const char *endpoint, int waiting_max,
         rc = zmq_setsockopt(socket, options[i].option, &options[i].value, sizeof(int));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &size_max, sizeof(size_max));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_RCVHWM, &waiting_max, sizeof(waiting_max));
+    if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_TCP_MAXRT, &stuck_max_ms, sizeof(stuck_max_ms));
     rc = rc < 0 ? -errno : sherd_address_bind(socket, endpoint);
     if (rc < 0) {
         zmq_close(socket);
@@ -276,9 +278,10 @@ static int open_router(void *zmq_context, const char *endpoint, int waiting_max,
     return 0;
 }
 
-int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out)
+int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, int stuck_max_ms,
+                      void **out)
 {
-    int rc = open_router(zmq_context, endpoint, waiting_max, out);
+    int rc = open_router(zmq_context, endpoint, waiting_max, stuck_max_ms, out);
 
     if (rc < 0)
         log_error("cannot listen on %s: %s", endpoint,

@@ -54,7 +54,9 @@ void sherd_router_reply_fini(struct sherd_router_reply *r);
 size_t sherd_router_reply_bytes(const struct sherd_router_reply *r);
 
 /* A ROUTER with the options every server socket has. While `waiting_max` messages of a connection
- * wait here, no more are read from it; 0: no limit. 0, or negative errno, logged. */
-int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, void **out);
+ * wait here, no more are read from it; 0: no limit. One ends whose peer has not acknowledged what
+ * was sent for `stuck_max_ms`; 0: when TCP gives up. 0, or negative errno, logged. */
+int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, int stuck_max_ms,
+                      void **out);
 
 #endif

@@ -38,9 +38,10 @@ static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
 static int open_sockets(struct sherd_service *s, void *zmq_context)
 {
     int rc = sherd_router_bind(zmq_context, s->conf->nodes[s->conf->self].endpoint,
-                               s->budget.messages_max, &s->tcp.router);
+                               s->budget.messages_max, 0, &s->tcp.router);
 
-    if (rc == 0) rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, 0, &s->inproc.router);
+    if (rc == 0)
+        rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, 0, 0, &s->inproc.router);
     if (rc < 0) return rc;
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
     rc = s->epoll < 0 ? -errno : watch(s, &s->tcp);
