@@ -18,7 +18,7 @@ enum {
     /* Of a scan or catch-up whose repairs fail: each try may read all values. */
     IN_VAIN_AGAIN_MS_MAX = 30000,
     ROOM_AGAIN_MS_MAX = 5000, /* between tries for room: less than progress.h remembers one */
-    GATE_MS = 100,            /* between two looks whether all voters answer */
+    GATE_MS = 100,            /* between two looks whether enough voters answer */
     RESCAN_AFTER_MS = 1000,   /* whoever was away may do it itself */
     BUSY_MS = 5,
     BURST_MS = 4 * BUSY_MS, /* clients' requests wait behind it, and turns may be late */
@@ -418,7 +418,9 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     sherd_pass_reset(pass);
 }
 
-/* Scan and catch-up can only succeed when every voter answers: until then, nothing is tried. */
+/* Scan and catch-up can only succeed when every voter answers: until then, nothing is tried. Nor
+ * is a rebuild that has failed, with fewer than k: it would fetch all their shards, and make none.
+ */
 static bool may_start(struct work *w, enum sherd_pass_kind kind, uint16_t index,
                       const struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
@@ -426,7 +428,10 @@ static bool may_start(struct work *w, enum sherd_pass_kind kind, uint16_t index,
 
     if (!sherd_sealed_is_open(sealed, index) || sherd_sealed_own_slot(sealed, index) < 0)
         return false;
-    if (kind == SHERD_PASS_REBUILD || sherd_turn_hears(t, p, p->voters)) return true;
+    if (sherd_turn_hears(t, p, p->voters)) return true;
+    if (kind == SHERD_PASS_REBUILD &&
+        (w->again_ms == 0 || sherd_turn_count_heard(t, p, p->voters) >= p->k))
+        return true;
     w->due_ms = t->now_ms + GATE_MS;
     return false;
 }
@@ -539,12 +544,8 @@ static bool is_urgent(const struct sherd_recovery *r, const struct sherd_map *ma
 {
     for (unsigned i = 0; i < r->count; i++) {
         const struct sherd_partition *p = &map->partitions[i];
-        unsigned heard = 0;
 
-        if (!r->work[i].rebuild) continue;
-        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
-            heard += sherd_turn_hears(t, p, sherd_slot(sherd_slots_first(rest)));
-        if (heard <= p->k) return true;
+        if (r->work[i].rebuild && sherd_turn_count_heard(t, p, p->voters) <= p->k) return true;
     }
     return false;
 }

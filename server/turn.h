@@ -22,7 +22,11 @@ static inline uint64_t sherd_turn_clock_before(const struct sherd_turn *t, uint6
     return t->wall_ms > before_ms ? (t->wall_ms - before_ms) << 16 : 0;
 }
 
-/* Whether all nodes that hold these slots of `p` are connected, and answered lately. */
+/* How many of the nodes that hold these slots of `p` are connected, and answered lately. */
+unsigned sherd_turn_count_heard(const struct sherd_turn *t, const struct sherd_partition *p,
+                                uint32_t slots);
+
+/* Whether all of them are. */
 bool sherd_turn_hears(const struct sherd_turn *t, const struct sherd_partition *p, uint32_t slots);
 
 #endif

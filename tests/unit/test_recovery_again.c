@@ -59,6 +59,22 @@ static void what_failed_is_repeated_more_and_more_slowly(void **state)
     assert_false(sherd_bit(w->sealed.report.rebuilt, 0));
 }
 
+static void a_rebuild_is_not_repeated_with_fewer_than_k(void **state)
+{
+    struct world *w = *state;
+    const struct sherd_partition *p = &w->sealed.map->partitions[0];
+
+    make_learner(w, 0);
+    w->engine->end = SHERD_LISTING_FAILED;
+    w->engine->silent[p->node[1]] = true;
+    turn(w, true);
+    pass_time(w, 5000);
+    assert_int_equal(w->engine->listings_opened, 1);
+    w->engine->silent[p->node[1]] = false;
+    pass_time(w, 100);
+    assert_int_equal(w->engine->listings_opened, 2);
+}
+
 /* Lets time pass, in which all that a rebuild inserts is answered so. How many passes began. */
 static unsigned passes_within(struct world *w, unsigned ms, const struct sherd_answer *answer)
 {
@@ -393,6 +409,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
+        TEST(a_rebuild_is_not_repeated_with_fewer_than_k),
         cmocka_unit_test(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
         TEST(so_does_a_scan),
