@@ -70,6 +70,14 @@ static void note_absence(struct sherd_background *b)
     b->heard_clock = sherd_turn_clock_before(t, LOOKBACK_MS);
 }
 
+static void note_reached(struct sherd_background *b)
+{
+    for (uint16_t node = 0; node < b->conf->node_count; node++)
+        if (sherd_engine_is_reachable(b->turn.engine, node))
+            atomic_store_explicit(&b->turn.progress->reached_ms[node], b->turn.now_ms,
+                                  memory_order_relaxed);
+}
+
 /* Every answer tells it; but an idle node may hear none for minutes. */
 static void ask_for_clocks(struct sherd_background *b)
 {
@@ -135,6 +143,7 @@ static uint32_t run_turn(struct sherd_background *b)
     t->now_ms = t->now_us / 1000;
     t->wall_ms = sherd_clock_wall_ms_now();
     note_absence(b);
+    note_reached(b);
     ask_for_clocks(b);
     note_clocks(b);
     sherd_sightings_turn(&t->progress->sightings, b->conf, t->engine, b->sealed.report.incarnation);

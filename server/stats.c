@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #include <jansson.h>
@@ -168,6 +169,21 @@ static uint64_t rescans(const struct sherd_service *s)
     return count;
 }
 
+/* The other nodes that the background has not reached for some seconds. */
+static json_t *unreached_json(const struct sherd_service *s)
+{
+    enum { UNREACHED_MS = 3000 };
+    json_t *nodes = json_array();
+
+    for (size_t i = 0; i < s->conf->node_count; i++) {
+        uint64_t reached_ms = atomic_load(&s->progress->reached_ms[i]);
+
+        if (i != s->partitions.node && s->now_ms > MAX(reached_ms, s->started_ms) + UNREACHED_MS)
+            json_array_append_new(nodes, number(i));
+    }
+    return nodes;
+}
+
 char *sherd_service_stats(struct sherd_service *s)
 {
     uint64_t keeper_ms = atomic_load(&s->progress->keeper_heard_ms);
@@ -193,6 +209,7 @@ char *sherd_service_stats(struct sherd_service *s)
     json_object_set_new(out, "counters", counters_json(s));
     json_object_set_new(out, "recovery", recovery_json(s));
     json_object_set_new(out, "scrub", scrub_json(s));
+    json_object_set_new(out, "unreached", unreached_json(s));
     if (keeper_ms) json_object_set_new(out, "keeper_heard_ms_ago", number(s->now_ms - keeper_ms));
     text = json_dumps(out, JSON_COMPACT);
     json_decref(out);

@@ -170,6 +170,16 @@ static bool is_missed(const struct cli_health *h, size_t node)
     return json_integer_value(ago) >= MISSED_MS;
 }
 
+/* A map is the only large thing that the keeper sends. */
+static bool is_deaf(const struct cli_health *h, size_t node)
+{
+    const json_t *seen = cli_keeper_node(h->keeper, node);
+
+    return json_is_integer(json_object_get(seen, "heard_ms_ago")) && !is_missed(h, node) &&
+           h->nodes[node].keeper_ms >= MISSED_MS &&
+           number(seen, NULL, "map_version") < number(h->keeper, NULL, "version");
+}
+
 static void complain_of_silence(struct cli_health *h, const struct cli_session *s, size_t node)
 {
     const char *mapped = cli_health_endpoint(h, s, node),
@@ -197,6 +207,11 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
                  "is the way shut, or does its disk stall? After vacate_after_ms of that it may "
                  "lose its shards",
                  i, s->conf.keeper);
+    if (is_deaf(h, i))
+        complain(h,
+                 "node %zu reports, but gets neither map nor answers from the keeper: are large "
+                 "packets lost (MTU)?",
+                 i);
     if (node->is_another)
         complain(h, "%s says that it is not node %zu: are the nodes of this file in order?",
                  s->conf.nodes[i].endpoint, i);

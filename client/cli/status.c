@@ -180,6 +180,34 @@ static void print_deleted_stores(const struct cli_health *h)
     }
 }
 
+/* One that has just started has yet to be found. */
+static bool is_up_for_a_while(const struct cli_health *h, json_int_t node)
+{
+    enum { A_WHILE_MS = 4000 };
+
+    return node >= 0 && (size_t)node < h->count &&
+           json_integer_value(json_object_get(h->nodes[node].stats, "uptime_ms")) > A_WHILE_MS;
+}
+
+/* Clients may not notice, and the keeper hears both. */
+static void print_cuts(const struct cli_health *h)
+{
+    for (size_t i = 0; i < h->count; i++) {
+        const json_t *other;
+        size_t j, count = 0;
+
+        json_array_foreach(json_object_get(h->nodes[i].stats, "unreached"), j, other)
+        {
+            if (!is_up_for_a_while(h, json_integer_value(other))) continue;
+            if (count++ == 0) printf("warning: node %zu does not reach node", i);
+            printf("%s %lld", count > 1 ? "," : "", json_integer_value(other));
+        }
+        if (count > 0)
+            puts(", unlike this client: rebuilds and the forgetting of deleted keys may wait for "
+                 "that");
+    }
+}
+
 static void print_own_clock(const struct cli_health *h)
 {
     if (h->own_lead_s == 0) return;
@@ -200,6 +228,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     print_crowded_zones(h);
     print_mixed_stores(h);
     print_deleted_stores(h);
+    print_cuts(h);
     print_own_clock(h);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), info->k, info->m,
@@ -305,8 +334,10 @@ const struct cli_command cli_status = {
         "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
         "conf/sherd.conf says what to do. It also warns if this machine's clock is more than a\n"
         "minute off (--json: compare .nodes[].stats.wall_ms), if some nodes have their store on\n"
-        "disk and others in memory (.nodes[].stats.store.kind), and if the file of an open store\n"
-        "was deleted (.nodes[].stats.store.deleted).\n\n"
+        "disk and others in memory (.nodes[].stats.store.kind), if the file of an open store was\n"
+        "deleted (.nodes[].stats.store.deleted), and if a node does not reach another that "
+        "answers\n"
+        "(.nodes[].stats.unreached).\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

@@ -37,6 +37,7 @@ serve() { # HOSTS OPTION...
 
 serve ours --self 0 --init --keeper-dir "$work/keeper"
 serve ours --self 2
+last=$!
 serve ours --self 1
 ours=$!
 expect 0 sherd status --wait 30
@@ -57,3 +58,11 @@ serve ours --self 1
 status_says 'map 2, live 2'
 status_says "$claim"
 prints 'map 2, live 2'
+
+echo '== a node to which that name means nobody is told of'
+echo '127.0.1.9 n1' >"$work/wrong"
+kill "$last"
+wait "$last" || fail "node 2: $(tail -n 3 "$work/log")"
+serve wrong --self 2
+status_says 'warning: node 2 does not reach node 1, unlike'
+! grep 'node 0 does not reach' "$out" || fail "one that reaches all is blamed"
