@@ -454,7 +454,7 @@ static bool is_end_of_page(const struct sherd_pass *pass)
     return pass->kind == SHERD_PASS_CATCH_UP && pass->listed.answers.count == 0;
 }
 
-/* With too few voters only a rebuild is of use: it copies what is certain. */
+/* With too few voters to miss no key, only a rebuild is of use: it copies what is certain. */
 static void take_pulled(struct sherd_pass *pass, const struct sherd_partition *p)
 {
     if (hears_enough(pass, p))

@@ -418,9 +418,16 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
     sherd_pass_reset(pass);
 }
 
-/* Scan and catch-up can only succeed when every voter answers: until then, nothing is tried. Nor
- * is a rebuild that has failed, with fewer than k: it would fetch all their shards, and make none.
- */
+/* With fewer than r voters a rebuild fetches all their shards, and makes none. It is tried once. */
+static bool is_worth_rebuilding(const struct work *w, const struct sherd_partition *p,
+                                const struct sherd_turn *t)
+{
+    bool has_failed = w->again_ms != 0;
+
+    return !has_failed || sherd_turn_count_heard(t, p, p->voters) >= sherd_partition_quorum(p).r;
+}
+
+/* Scan and catch-up can only succeed when every voter answers: until then, nothing is tried. */
 static bool may_start(struct work *w, enum sherd_pass_kind kind, uint16_t index,
                       const struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
@@ -428,10 +435,8 @@ static bool may_start(struct work *w, enum sherd_pass_kind kind, uint16_t index,
 
     if (!sherd_sealed_is_open(sealed, index) || sherd_sealed_own_slot(sealed, index) < 0)
         return false;
+    if (kind == SHERD_PASS_REBUILD && is_worth_rebuilding(w, p, t)) return true;
     if (sherd_turn_hears(t, p, p->voters)) return true;
-    if (kind == SHERD_PASS_REBUILD &&
-        (w->again_ms == 0 || sherd_turn_count_heard(t, p, p->voters) >= p->k))
-        return true;
     w->due_ms = t->now_ms + GATE_MS;
     return false;
 }

@@ -59,7 +59,7 @@ static void what_failed_is_repeated_more_and_more_slowly(void **state)
     assert_false(sherd_bit(w->sealed.report.rebuilt, 0));
 }
 
-static void a_rebuild_is_not_repeated_with_fewer_than_k(void **state)
+static void a_rebuild_is_not_repeated_without_a_read_quorum(void **state)
 {
     struct world *w = *state;
     const struct sherd_partition *p = &w->sealed.map->partitions[0];
@@ -409,7 +409,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(what_failed_is_repeated_more_and_more_slowly),
-        TEST(a_rebuild_is_not_repeated_with_fewer_than_k),
+        TEST(a_rebuild_is_not_repeated_without_a_read_quorum),
         cmocka_unit_test(rebuilds_without_room_take_turns),
         TEST(a_catch_up_whose_repairs_fail_rests_longer),
         TEST(so_does_a_scan),
