@@ -7,8 +7,7 @@
  * cut, says nothing of it. A node would keep that connection, with its descriptor and queues, for
  * ever. It closes an idle one after all probes (120 s). A client closes after the first (70 s,
  * by SILENCE_MAX_MS in dealer.c), so it does not write into a connection that the node has dropped.
- * The keeper closes after the first, too (STUCK_MAX_MS in keeper.c): all that it is asked is
- * repeated.
+ * The keeper closes after the first, too (STUCK_MAX_MS in keeper.c).
  */
 #ifndef SHERD_CLIENT_TCP_H
 #define SHERD_CLIENT_TCP_H

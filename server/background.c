@@ -70,10 +70,13 @@ static void note_absence(struct sherd_background *b)
     b->heard_clock = sherd_turn_clock_before(t, LOOKBACK_MS);
 }
 
+/* Without a map it cannot be told who is which node, and nobody is missed. */
 static void note_reached(struct sherd_background *b)
 {
+    bool has_map = sherd_engine_map(b->turn.engine) != NULL;
+
     for (uint16_t node = 0; node < b->conf->node_count; node++)
-        if (sherd_engine_is_reachable(b->turn.engine, node))
+        if (!has_map || sherd_engine_is_reachable(b->turn.engine, node))
             atomic_store_explicit(&b->turn.progress->reached_ms[node], b->turn.now_ms,
                                   memory_order_relaxed);
 }

@@ -170,13 +170,21 @@ static bool is_missed(const struct cli_health *h, size_t node)
     return json_integer_value(ago) >= MISSED_MS;
 }
 
+/* Else its disk may stall. */
+static bool keeper_answers_some_node(const struct cli_health *h)
+{
+    for (size_t i = 0; i < h->count; i++)
+        if (h->nodes[i].keeper_ms >= 0 && h->nodes[i].keeper_ms < MISSED_MS) return true;
+    return false;
+}
+
 /* A map is the only large thing that the keeper sends. */
 static bool is_deaf(const struct cli_health *h, size_t node)
 {
     const json_t *seen = cli_keeper_node(h->keeper, node);
 
     return json_is_integer(json_object_get(seen, "heard_ms_ago")) && !is_missed(h, node) &&
-           h->nodes[node].keeper_ms >= MISSED_MS &&
+           h->nodes[node].keeper_ms >= MISSED_MS && keeper_answers_some_node(h) &&
            number(seen, NULL, "map_version") < number(h->keeper, NULL, "version");
 }
 

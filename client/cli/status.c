@@ -180,7 +180,7 @@ static void print_deleted_stores(const struct cli_health *h)
     }
 }
 
-/* One that has just started has yet to be found. */
+/* One that has just started has yet to be found: an attempt to connect may take 3 s. */
 static bool is_up_for_a_while(const struct cli_health *h, json_int_t node)
 {
     enum { A_WHILE_MS = 4000 };
@@ -335,9 +335,8 @@ const struct cli_command cli_status = {
         "conf/sherd.conf says what to do. It also warns if this machine's clock is more than a\n"
         "minute off (--json: compare .nodes[].stats.wall_ms), if some nodes have their store on\n"
         "disk and others in memory (.nodes[].stats.store.kind), if the file of an open store was\n"
-        "deleted (.nodes[].stats.store.deleted), and if a node does not reach another that "
-        "answers\n"
-        "(.nodes[].stats.unreached).\n\n"
+        "deleted (.nodes[].stats.store.deleted), and if a node does not reach another that\n"
+        "answers (.nodes[].stats.unreached).\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",

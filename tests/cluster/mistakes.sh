@@ -145,6 +145,8 @@ prints 'does not answer, and the first map comes from it'
 prints "node 2 (tcp://127.0.0.1:$((base_port + 2))) does not answer"
 expect 5 timeout 60 "$sherd" recover 1 --watch
 says 'has no cluster map yet'
+status_says '"uptime_ms":\([5-9]\|[0-9][0-9]\)[0-9]\{3\}' --json
+! grep -q '"unreached":\[[0-9]' "$out" || fail "without a map the others count as unreached"
 sed 's/^node 1/node X/; s/^node 2/node 1/; s/^node X/node 2/' "$SHERD_CONF" >"$work/swapped.conf"
 status_says ":$base_port  *starting" --conf "$work/swapped.conf"
 status_says ":$((base_port + 1)) says that it is not node 2" --conf "$work/swapped.conf"
