@@ -66,6 +66,10 @@ target_link_libraries(sherd_client_core
     Threads::Threads
   PRIVATE sherd_flags)
 
+# What users of the static library link. Not by these libraries' own .pc files: Debian 12's of libzmq
+# leads to an archive that does not exist.
+set(static_needs isal zmq bsd confuse lz4 pthread)
+
 # The public library, shared and static: what sherd.h and base.h declare, and nothing else.
 function(sherd_public_library name type)
   add_library(${name} ${type}
@@ -81,8 +85,8 @@ function(sherd_public_library name type)
     $<BUILD_INTERFACE:PkgConfig::ZMQ> $<BUILD_INTERFACE:PkgConfig::BSD>
     $<BUILD_INTERFACE:PkgConfig::CONFUSE> $<BUILD_INTERFACE:PkgConfig::LZ4>
     $<BUILD_INTERFACE:Threads::Threads>)
-  if(type STREQUAL STATIC) # its users link what it needs
-    foreach(library IN ITEMS isal zmq bsd confuse lz4 pthread)
+  if(type STREQUAL STATIC)
+    foreach(library IN LISTS static_needs)
       target_link_libraries(${name} PRIVATE $<INSTALL_INTERFACE:${library}>)
     endforeach()
   endif()
@@ -113,6 +117,7 @@ configure_package_config_file(sherdConfig.cmake.in sherdConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd)
 write_basic_package_version_file(sherdConfigVersion.cmake COMPATIBILITY SameMinorVersion)
 file(RELATIVE_PATH SHERD_PC_UP /${CMAKE_INSTALL_LIBDIR}/pkgconfig /) # it may be moved
+list(JOIN static_needs " -l" SHERD_PC_NEEDS)
 configure_file(sherd.pc.in sherd.pc @ONLY)
 install(FILES
   ${CMAKE_CURRENT_BINARY_DIR}/sherdConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/sherdConfigVersion.cmake
