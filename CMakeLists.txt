@@ -65,7 +65,8 @@ if(SHERD_LTO)
 endif()
 
 # Installed programs find libsherd beside them, whatever the prefix.
-set(CMAKE_INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
+file(RELATIVE_PATH bin_to_lib ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_LIBDIR})
+set(CMAKE_INSTALL_RPATH "$ORIGIN/${bin_to_lib}")
 set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the static parts end up in libsherd.so
 
 set(parts ecc coord client server bench)

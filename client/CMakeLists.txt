@@ -116,7 +116,9 @@ install(EXPORT sherdTargets NAMESPACE sherd:: DESTINATION ${CMAKE_INSTALL_LIBDIR
 configure_package_config_file(sherdConfig.cmake.in sherdConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd)
 write_basic_package_version_file(sherdConfigVersion.cmake COMPATIBILITY SameMinorVersion)
-file(RELATIVE_PATH SHERD_PC_UP /${CMAKE_INSTALL_LIBDIR}/pkgconfig /) # it may be moved
+# Relative to sherd.pc, so that all may be moved.
+file(RELATIVE_PATH SHERD_PC_INCLUDEDIR
+  ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
 list(JOIN static_needs " -l" SHERD_PC_NEEDS)
 configure_file(sherd.pc.in sherd.pc @ONLY)
 install(FILES
