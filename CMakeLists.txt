@@ -3,7 +3,14 @@ cmake_minimum_required(VERSION 3.21)
 project(sherd VERSION 0.1.0 DESCRIPTION "erasure-coded storage cluster and cache" LANGUAGES C)
 
 include(GNUInstallDirs)
-include(CTest) # BUILD_TESTING
+if(PROJECT_IS_TOP_LEVEL)
+  include(CTest) # BUILD_TESTING
+  if(NOT CMAKE_BUILD_TYPE) # would not be optimized
+    set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "None: no flags but those given" FORCE)
+  endif()
+else()
+  set(BUILD_TESTING OFF) # here and below; the other project's stays as it is
+endif()
 
 set(SHERD_SANITIZE "" CACHE STRING "for -fsanitize=, such as address,undefined or thread")
 option(SHERD_DEBUGGER "with a sanitizer, describe variables as well as lines" OFF)
