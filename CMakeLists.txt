@@ -76,6 +76,10 @@ file(RELATIVE_PATH bin_to_lib ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_
 set(CMAKE_INSTALL_RPATH "$ORIGIN/${bin_to_lib}")
 set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the static parts end up in libsherd.so
 
+# What help texts and messages refer to.
+install(FILES README.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES conf/sherd.conf conf/local-6.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/conf)
+
 set(parts ecc coord client server bench)
 if(BUILD_TESTING)
   list(APPEND parts tests)
