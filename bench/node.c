@@ -25,7 +25,7 @@ int bench_node_map(struct sherd_client *client, struct sherd_cluster_info *out)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
 
-    if (sherd_cluster_info(client, &outcome, out) == 0 && outcome == SHERD_OK) return 0;
+    if (sherd_cluster_describe(client, &outcome, out) == 0 && outcome == SHERD_OK) return 0;
     return bench_fail(BENCH_ENVIRONMENT, "no map of the cluster");
 }
 

@@ -263,8 +263,8 @@ static void count_partition(const struct sherd_partition *p, struct sherd_cluste
     if (p->open_count > 1) out->unclean++;
 }
 
-int sherd_cluster_info(struct sherd_client *c, enum sherd_outcome *outcome,
-                       struct sherd_cluster_info *out)
+int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
+                           struct sherd_cluster_info *out)
 {
     const struct sherd_map *map;
     int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);

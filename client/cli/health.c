@@ -481,7 +481,7 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
         h.damaged += h.nodes[i].damaged;
         if (h.nodes[i].lost_values > h.lost_values) h.lost_values = h.nodes[i].lost_values;
     }
-    h.has_info = sherd_cluster_info(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
+    h.has_info = sherd_cluster_describe(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
     if (!h.has_info)
         h.info = (struct sherd_cluster_info){.k = (uint8_t)s->conf.k, .m = (uint8_t)s->conf.m};
     count_degraded(&h);

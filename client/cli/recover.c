@@ -94,7 +94,8 @@ static enum progress judge(struct cli_session *s, struct watch *w, const struct 
     bool is_refused;
 
     if (!cli_node_is_settled(node) || node->recover_done < w->asked) return GOES_ON;
-    if (sherd_cluster_info(s->client, &outcome, &info) != 0 || outcome != SHERD_OK) return GOES_ON;
+    if (sherd_cluster_describe(s->client, &outcome, &info) != 0 || outcome != SHERD_OK)
+        return GOES_ON;
     keeper = cli_keeper_read(s);
     w->lost = keeper != NULL ? cli_keeper_lost(keeper) : info.lost;
     is_refused = cli_keeper_refusal(cli_keeper_node(keeper, w->node)) != NULL;

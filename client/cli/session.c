@@ -80,7 +80,7 @@ bool cli_session_has_map(struct cli_session *s)
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     struct sherd_cluster_info info;
 
-    return sherd_cluster_info(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
+    return sherd_cluster_describe(s->client, &outcome, &info) == 0 && outcome == SHERD_OK;
 }
 
 json_t *cli_stats_take(char *text)

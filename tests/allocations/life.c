@@ -153,7 +153,8 @@ static const char *ask_cluster(struct life *l)
     struct sherd_cluster_info info = {0};
     enum sherd_outcome outcome = SHERD_OUTCOME_COUNT;
 
-    if (sherd_cluster_info(l->client, &outcome, &info) < 0 || outcome != SHERD_OK) return "no map";
+    if (sherd_cluster_describe(l->client, &outcome, &info) < 0 || outcome != SHERD_OK)
+        return "no map";
     if (info.degraded || info.learning) return "partitions lack voters";
     return info.lost ? "partitions are lost" : info.unclean ? "partitions are unclean" : NULL;
 }

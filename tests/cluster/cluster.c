@@ -408,7 +408,7 @@ static bool is_healthy(void *context)
     struct cluster_node_stats first = {0}, stats;
 
     expect_alive(c);
-    if (sherd_cluster_info(c->client, &outcome, &info) < 0 || outcome != SHERD_OK) {
+    if (sherd_cluster_describe(c->client, &outcome, &info) < 0 || outcome != SHERD_OK) {
         snprintf(trouble, sizeof(trouble), "no map: %s", sherd_outcome_name(outcome));
         return false;
     }

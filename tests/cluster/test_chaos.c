@@ -153,7 +153,7 @@ static void make_namespace(void)
     if (sherd_open(&options, &client, error, sizeof(error)) < 0) test_fail("%s", error);
     if (sherd_ns_create(client, &ns, &outcome) < 0 || outcome != SHERD_OK)
         test_fail("no second namespace: %s", sherd_outcome_name(outcome));
-    if (sherd_cluster_info(client, &outcome, &info) < 0 || outcome != SHERD_OK)
+    if (sherd_cluster_describe(client, &outcome, &info) < 0 || outcome != SHERD_OK)
         test_fail("no map: %s", sherd_outcome_name(outcome));
     chaos.partitions = info.partitions; /* of both */
     sherd_close(client);

@@ -306,7 +306,7 @@ static void ask_all(struct sherd_client *client)
     char *json = NULL;
     unsigned keys = 0;
 
-    sherd_cluster_info(client, &outcome, &info);
+    sherd_cluster_describe(client, &outcome, &info);
     if (sherd_node_stats(client, 1, &outcome, &json) == 0 && outcome == SHERD_OK) free(json);
     sherd_scan(client, (struct sherd_bytes){"k", 1}, (struct sherd_bytes){"", 0}, go_on, &keys,
                &outcome);

@@ -376,8 +376,8 @@ int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
     return change_ns(c, name, outcome);
 }
 
-int sherd_cluster_info(struct sherd_client *c, enum sherd_outcome *outcome,
-                       struct sherd_cluster_info *out)
+int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
+                           struct sherd_cluster_info *out)
 {
     SHERD_ASSERT(c != NULL);
     *outcome = cli_world_outcome();

@@ -387,7 +387,7 @@ static void test_nodes_and_cluster(void **state)
     enum sherd_outcome outcome;
     char *json = NULL;
 
-    assert_int_equal(sherd_cluster_info(f->client, &outcome, &info), 0);
+    assert_int_equal(sherd_cluster_describe(f->client, &outcome, &info), 0);
     assert_int_equal(outcome, SHERD_OK);
     assert_int_equal(info.k, 4);
     assert_int_equal(info.node_count, 6);

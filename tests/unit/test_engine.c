@@ -506,7 +506,7 @@ static void test_no_cluster(void **state)
     assert_int_equal(sherd_open(&options, &client, NULL, 0), 0);
     assert_int_equal(sherd_run(client, &op), 0);
     assert_int_equal(op.outcome, SHERD_NO_CLUSTER);
-    assert_int_equal(sherd_cluster_info(client, &outcome, &info), 0);
+    assert_int_equal(sherd_cluster_describe(client, &outcome, &info), 0);
     assert_int_equal(outcome, SHERD_NO_CLUSTER);
     sherd_close(client);
 }

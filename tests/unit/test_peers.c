@@ -170,7 +170,7 @@ static void a_call_without_an_operation_learns_of_a_newer_map(void **state)
     atomic_store(&f->cluster->version, 2);
     for (int i = 0; i < 50 && info.map_version != 2; i++) { /* a busy machine may take too long */
         e->peers.ponged_us = e->caught_up_us = 0;
-        assert_int_equal(sherd_cluster_info(f->client, &outcome, &info), 0);
+        assert_int_equal(sherd_cluster_describe(f->client, &outcome, &info), 0);
     }
     assert_int_equal(info.map_version, 2);
 }

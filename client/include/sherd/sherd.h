@@ -495,8 +495,8 @@ struct sherd_cluster_info {
     uint16_t learning, lost;
     uint16_t unclean; /* an older epoch is still open */
 };
-SHERD_API int sherd_cluster_info(struct sherd_client *c, enum sherd_outcome *outcome,
-                                 struct sherd_cluster_info *out);
+SHERD_API int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
+                                     struct sherd_cluster_info *out);
 
 #ifdef __cplusplus
 }
