@@ -7,6 +7,7 @@
 #include "client/client_parts.h"
 #include "client/clock.h"
 #include "client/conf.h"
+#include "client/conf_values.h"
 #include "client/host.h"
 
 enum { SEEDS_MAX = SHERD_NODES_MAX };
@@ -63,18 +64,23 @@ static int open_seeds(const struct sherd_options *options, struct sherd_engine *
 {
     const char *seeds[SEEDS_MAX];
     char *text = strdup(options->seeds), *rest = text, *seed;
+    const char *odd = NULL; /* only blamed, not refused: ZeroMQ's ipc:// does for tests */
     size_t count = 0;
     int rc = 0;
 
     if (!text) return fail(error, error_size, -ENOMEM, "seeds");
     while (rc == 0 && (seed = strsep(&rest, ",")) != NULL) {
+        if (!odd && !sherd_conf_is_endpoint(seed)) odd = seed;
         if (seed[0] == '\0' || count == SEEDS_MAX || strlen(seed) >= SHERD_ENDPOINT_BYTES_MAX)
             rc = -EINVAL;
         else
             seeds[count++] = seed;
     }
     if (rc == 0) rc = open_engine(options, seeds, count, NULL, out);
-    if (rc < 0) fail(error, error_size, rc, options->seeds);
+    if (rc == -EINVAL && odd && error)
+        snprintf(error, error_size, "the seed '%s' is not tcp://HOST:PORT", odd);
+    else if (rc < 0)
+        fail(error, error_size, rc, options->seeds);
     free(text);
     return rc;
 }

@@ -361,6 +361,17 @@ static void test_bad_arguments(void **state)
     assert_int_equal(sherd_submit(f->client, &op), -EINVAL);
 }
 
+static void test_open_names_the_bad_seed(void **state)
+{
+    const struct sherd_options options = {.seeds = "tcp://127.0.0.1:1,127.0.0.1:2"};
+    struct sherd_client *client;
+    char error[200];
+
+    (void)state;
+    assert_int_equal(sherd_open(&options, &client, error, sizeof(error)), -EINVAL);
+    assert_string_equal(error, "the seed '127.0.0.1:2' is not tcp://HOST:PORT");
+}
+
 static void test_open_refuses(void **state)
 {
     static const struct sherd_options bad[] = {{0},
@@ -555,6 +566,7 @@ int main(void)
         ON_CLUSTER(test_scan_without_nodes),
         ON_CLUSTER(test_bad_arguments),
         cmocka_unit_test(test_open_refuses),
+        cmocka_unit_test(test_open_names_the_bad_seed),
         ON_CLUSTER(test_nodes_and_cluster),
         ON_CLUSTER(test_refused_again_and_again),
         ON_CLUSTER(test_no_waiting_in_done),
