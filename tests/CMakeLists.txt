@@ -395,6 +395,8 @@ sherd_add_test(cluster memory SERIAL TIMEOUT 180 ARGS --small LONG LINKS sherd_c
   LABELS release)
 if(NOT SHERD_SANITIZE)
   sherd_add_script(cluster held SERIAL TIMEOUT 300 LABELS release)
+  sherd_add_script(cluster installed LABELS release)
+  add_dependencies(release_tests sherd_static)
   sherd_add_script(cluster limits TIMEOUT 120 LABELS release)
   sherd_add_script(cluster resident SERIAL TIMEOUT 300 LABELS release)
 endif()
