@@ -64,7 +64,7 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
     s->conf = conf;
     s->progress = progress;
     s->epoll = -1;
-    s->now_ms = s->started_ms = sherd_clock_now_us() / 1000;
+    s->now_ms = sherd_clock_now_us() / 1000;
     s->partitions.node = (uint16_t)conf->self;
     s->partitions.incarnation = incarnation;
     s->partitions.states = s->states;
@@ -76,6 +76,7 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
         sherd_service_close(s);
         return rc;
     }
+    s->now_ms = s->started_ms = sherd_clock_now_us() / 1000; /* the store may have taken long */
     *out = s;
     return 0;
 }

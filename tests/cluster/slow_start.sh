@@ -15,6 +15,8 @@ start_slowly() {
 end_fault() {
     rm "$work/fault"
     wait $starter || fail "it does not start: $(cat "$work/started")"
+    # Others are given some seconds to find a new node: opening its store does not use them up.
+    status_says '"node":2,"incarnation":[^{]*"uptime_ms":[0-9]\{1,4\},' --json
     expect 0 sherd status --wait 60
 }
 
