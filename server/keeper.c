@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/clock.h"
 #include "client/frame.h"
@@ -39,6 +40,35 @@ static void log_map(const struct sherd_map *map)
              "slots, %u await a scan, %u are lost",
              (unsigned long long)map->version, map->partition_count, changed, learning, vacant,
              open, lost);
+}
+
+static const char *why_vacated(const struct sherd_membership *m, uint16_t node)
+{
+    const struct sherd_member *member = &m->members[node];
+    uint64_t limit_ms = m->config.vacate_after_ms;
+
+    if (member->silent_ms >= limit_ms) return ": it is silent";
+    if (member->refuses_ms >= limit_ms) return ": its store takes no changes";
+    if (member->behind_ms >= limit_ms)
+        return ": it reports, but seals no map (does its disk hang, are large packets lost?)";
+    return member->full_ms >= limit_ms ? ": it has no room for its rebuild" : "";
+}
+
+/* Of what `next` takes from a node, which then erases its shards. */
+static void log_vacated(const struct sherd_membership *m, uint16_t node)
+{
+    unsigned slots = 0;
+
+    for (uint16_t i = 0; i < MIN(m->map->partition_count, m->next->partition_count); i++) {
+        const struct sherd_partition *before = &m->map->partitions[i];
+        const struct sherd_partition *after = &m->next->partitions[i];
+
+        slots += after->k != 0 && sherd_partition_slot_of(before, node) >= 0 &&
+                 sherd_partition_slot_of(after, node) < 0;
+    }
+    if (slots > 0)
+        log_warn("keeper: node %u loses %u slots, and their shards%s", node, slots,
+                 why_vacated(m, node));
 }
 
 /* 0, or negative errno; nothing more is written before hold_ms then. */
@@ -83,6 +113,8 @@ static bool publish(struct sherd_keeper *k)
 
     m->next->predecessor = k->bytes ? sherd_map_hash((struct sherd_bytes){k->bytes, k->size}) : 0;
     if (!write_next(k)) return false;
+    for (uint16_t node = 0; node < m->map->node_count; node++)
+        log_vacated(m, node);
     sherd_membership_commit(m);
     log_map(m->map);
     sherd_keeper_push_all(k);

@@ -218,7 +218,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     if (is_deaf(h, i))
         complain(h,
                  "node %zu reports, but gets neither map nor answers from the keeper: are large "
-                 "packets lost (MTU)?",
+                 "packets lost (MTU)? After vacate_after_ms of that it may lose its shards",
                  i);
     if (node->is_another)
         complain(h, "%s says that it is not node %zu: are the nodes of this file in order?",
