@@ -75,7 +75,7 @@ static int put(struct sherd_store *s)
 {
     char text[24];
     int size = snprintf(text, sizeof(text), "%020llu", (unsigned long long)keys_put++);
-    uint64_t hash = sherd_hash_key(text, (size_t)size);
+    uint64_t hash = sherd_checksum(text, (size_t)size);
     struct sherd_store_key key = {
         (uint16_t)(hash % SHERD_DEFAULT_PARTITIONS), hash, {text, (size_t)size}
     };

@@ -72,7 +72,7 @@ bool bench_value_is_whole(const unsigned char *value, size_t size)
 
 void bench_value_mark(const struct bench_key *key, unsigned char *value, size_t size)
 {
-    uint64_t hash = sherd_hash_key(key->text, key->size);
+    uint64_t hash = sherd_checksum(key->text, key->size);
     size_t part = size < sizeof(hash) ? size : sizeof(hash);
 
     memcpy(value + size - part, &hash, part);
@@ -81,7 +81,7 @@ void bench_value_mark(const struct bench_key *key, unsigned char *value, size_t 
 
 bool bench_value_is_of(const struct bench_key *key, const unsigned char *value, size_t size)
 {
-    uint64_t hash = sherd_hash_key(key->text, key->size);
+    uint64_t hash = sherd_checksum(key->text, key->size);
     size_t part = size < sizeof(hash) ? size : sizeof(hash);
 
     if (size == 0) return true;

@@ -86,7 +86,7 @@ static uint64_t mark_of(const struct sherd_store_key *key, const struct sherd_re
     at = sherd_bytes_put_u64(at, e->version.client);
     at = sherd_bytes_put_u32(at, e->version.epoch);
     at = sherd_bytes_put_u32(at, e->has_shard || e->shed);
-    return sherd_hash_key(bytes, (size_t)(at - bytes));
+    return sherd_checksum(bytes, (size_t)(at - bytes));
 }
 
 static bool is_young(const struct sherd_record *record, uint64_t young_clock)

@@ -82,7 +82,7 @@ void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_stored_name na
     if (records.size == 0) return;
     sherd_stored_db_key(name, bytes);
     sherd_bytes_put_u32(bytes + db_key.size, sherd_stored_crc(db_key, records));
-    part->digest ^= sherd_hash_key(bytes, sizeof(bytes));
+    part->digest ^= sherd_checksum(bytes, sizeof(bytes));
 }
 
 static void check_fini(struct check *c)
@@ -234,7 +234,7 @@ static uint64_t shard_mark(uint64_t id, uint64_t hash, uint64_t size)
 {
     const uint64_t all[] = {id, hash, size};
 
-    return sherd_hash_key(all, sizeof(all));
+    return sherd_checksum(all, sizeof(all));
 }
 
 static int count_record(struct check *c, struct sherd_stored_name name)

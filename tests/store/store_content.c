@@ -21,7 +21,7 @@ static uint64_t mix(uint64_t hash, uint64_t value)
 {
     uint64_t pair[] = {hash, value};
 
-    return sherd_hash_key(pair, sizeof(pair));
+    return sherd_checksum(pair, sizeof(pair));
 }
 
 static uint64_t mix_ballot(uint64_t hash, struct sherd_ballot b)
@@ -31,7 +31,7 @@ static uint64_t mix_ballot(uint64_t hash, struct sherd_ballot b)
 
 static uint64_t hash_bytes(struct sherd_bytes b)
 {
-    return mix(1, b.size != 0 ? sherd_hash_key(b.data, b.size) : 0) | 1;
+    return mix(1, b.size != 0 ? sherd_checksum(b.data, b.size) : 0) | 1;
 }
 
 /* Reading */
