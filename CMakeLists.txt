@@ -29,6 +29,7 @@ pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET GLOBAL libzmq>=4.3.4)
 pkg_check_modules(CZMQ REQUIRED IMPORTED_TARGET GLOBAL libczmq>=4.2.1)
 pkg_check_modules(BSD REQUIRED IMPORTED_TARGET GLOBAL libbsd)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET GLOBAL libxxhash>=0.8)
+pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET GLOBAL libsodium) # SipHash
 pkg_check_modules(CONFUSE REQUIRED IMPORTED_TARGET GLOBAL libconfuse>=3.3)
 pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET GLOBAL jansson>=2.13)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET GLOBAL lmdb>=0.9.24)

@@ -68,7 +68,7 @@ target_link_libraries(sherd_client_core
 
 # What users of the static library link. Not by these libraries' own .pc files: Debian 12's of libzmq
 # leads to an archive that does not exist.
-set(static_needs isal zmq bsd confuse lz4 pthread)
+set(static_needs isal zmq bsd confuse lz4 sodium pthread)
 
 # The public library, shared and static: what sherd.h and base.h declare, and nothing else.
 function(sherd_public_library name type)
@@ -84,7 +84,7 @@ function(sherd_public_library name type)
     $<BUILD_INTERFACE:sherd_flags> $<BUILD_INTERFACE:PkgConfig::ISAL>
     $<BUILD_INTERFACE:PkgConfig::ZMQ> $<BUILD_INTERFACE:PkgConfig::BSD>
     $<BUILD_INTERFACE:PkgConfig::CONFUSE> $<BUILD_INTERFACE:PkgConfig::LZ4>
-    $<BUILD_INTERFACE:Threads::Threads>)
+    $<BUILD_INTERFACE:PkgConfig::SODIUM> $<BUILD_INTERFACE:Threads::Threads>)
   if(type STREQUAL STATIC)
     foreach(library IN LISTS static_needs)
       target_link_libraries(${name} PRIVATE $<INSTALL_INTERFACE:${library}>)

@@ -10,7 +10,7 @@
 set -eu
 
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
-    libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev"
+    libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev"
 tests="libcmocka-dev clang libclang-rt-14-dev spin gcovr patch e2fsprogs
     iproute2 nftables" # network namespaces: tests/chaos
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox

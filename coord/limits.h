@@ -8,7 +8,7 @@ enum {
     SHERD_ENTRIES_MAX = 16,  /* entries of one key on one node, the committed one included */
     SHERD_SEEN_MAX = 32,     /* distinct ballots that one reader follows */
     SHERD_FINISHER_SEEN_MAX = SHERD_SLOTS_MAX * SHERD_ENTRIES_MAX, /* ... a Finish, at most */
-    SHERD_DEFAULT_PARTITIONS = 256,  /* of the namespace `default`; XXH3_64(key) mod 256 */
+    SHERD_DEFAULT_PARTITIONS = 256,  /* of the namespace `default`; sherd_hash_key() mod 256 */
     SHERD_NAMESPACE_PARTITIONS = 64, /* of any other */
     SHERD_NAMESPACES_MAX = 16,       /* at a time, `default` included */
     SHERD_PARTITIONS =

@@ -11,7 +11,7 @@ target_include_directories(sherd_ecc PUBLIC
   ${CMAKE_CURRENT_SOURCE_DIR}/include) # <sherd/ecc.h>
 target_include_directories(sherd_ecc SYSTEM PRIVATE
   ${XXHASH_INCLUDE_DIRS}) # inlined from its header: nothing of it to link
-target_link_libraries(sherd_ecc PRIVATE sherd_flags PkgConfig::ISAL)
+target_link_libraries(sherd_ecc PRIVATE sherd_flags PkgConfig::ISAL PkgConfig::SODIUM)
 if(SHERD_SANITIZE)
   target_compile_definitions(sherd_ecc PRIVATE SHERD_SANITIZED) # for sanitizer.h
 endif()

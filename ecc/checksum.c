@@ -1,6 +1,8 @@
-/* checksum.c - CRC-32C for shards, XXH3 for whole values and for keys. */
+/* checksum.c - CRC-32C for shards, XXH3 for whole values, SipHash for keys. */
+#include <endian.h>
 #include <isa-l/crc.h>
 #include <sherd/ecc.h>
+#include <sodium/crypto_shorthash_siphash24.h>
 
 #include "ecc/checksum_pieces.h"
 #include "ecc/sanitizer.h"
@@ -51,4 +53,14 @@ uint64_t sherd_checksum_of_pieces(unsigned k, const void *const pieces[], size_t
     return xxh3_of_pieces(k, pieces, value_size);
 }
 
-uint64_t sherd_hash_key(const void *key, size_t size) { return XXH3_64bits(key, size); }
+/* Keys may come from strangers, and any number with one XXH3 can be written down at once. The seed
+ * is no secret (README.md); it is that of the paper's examples. Needs no sodium_init(). */
+uint64_t sherd_hash_key(const void *key, size_t size)
+{
+    static const unsigned char seed[crypto_shorthash_siphash24_KEYBYTES] = {
+        0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
+    uint64_t hash;
+
+    crypto_shorthash_siphash24((unsigned char *)&hash, key, size, seed);
+    return le64toh(hash);
+}

@@ -6,7 +6,7 @@
  * an entry committed or shown leaves them valid). Large shards stay in a ZeroMQ frame, and leave in
  * a shared copy of it, so that nobody copies their bytes.
  *
- * Keys of one partition have an order, the same on every node: by XXH3_64 of the key as a number,
+ * Keys of one partition have an order, the same on every node: by the hash of the key as a number,
  * then by the key's bytes (memcmp, then the shorter first). LIST pages depend on it.
  *
  * A durable store keeps what was changed before a sync() that returned 0, and, of what came after
@@ -41,7 +41,7 @@ struct sherd_store_stats {
 
 struct sherd_store_key {
     uint16_t partition;
-    uint64_t hash; /* XXH3_64 of the key */
+    uint64_t hash; /* sherd_hash_key() */
     struct sherd_bytes key;
 };
 

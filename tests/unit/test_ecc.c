@@ -499,8 +499,16 @@ static void xxh3_is_stable(void **state)
     assert_true(sherd_checksum(NULL, 0) == 0x2d06800538d394c2);
     assert_true(sherd_checksum(data, 1000) == 0xd33dd80b46f60e50);
     assert_true(sherd_checksum(data, sizeof(data)) == 0x1b74bda2c82a8c7a); /* by AVX2, if there */
-    assert_true(sherd_hash_key("", 0) == 0x2d06800538d394c2);
-    assert_true(sherd_hash_key("key", 3) == 0xbbea0d63a05165e3);
+}
+
+/* Appendix A of the paper, and the first vector of its reference code. */
+static void keys_are_hashed_with_siphash(void **state)
+{
+    static const unsigned char key[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14};
+
+    (void)state;
+    assert_true(sherd_hash_key(key, sizeof(key)) == 0xa129ca6149be45e5);
+    assert_true(sherd_hash_key(NULL, 0) == 0x726fdb47dd0e0e31);
 }
 
 /* XXH3 has other ways up to 240 bytes, and in blocks of 1 KiB; from there on it is AVX2's. */
@@ -534,6 +542,7 @@ int main(void)
         cmocka_unit_test(full_cache_drops_what_was_unused_for_longest),
         cmocka_unit_test(crc32c_is_that_of_the_rfc),
         cmocka_unit_test(xxh3_is_stable),
+        cmocka_unit_test(keys_are_hashed_with_siphash),
         cmocka_unit_test(pieces_have_the_checksum_of_their_value),
     };
     struct CMUnitTest tests[LEN(rows) + LEN(others)];

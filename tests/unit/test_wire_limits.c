@@ -64,7 +64,7 @@ static struct limit {
 } limits[] = {
     {"nothing changed",          ANY,             0,      0, 0,                           GOOD},
     {"magic",                    ANY,             0,      1, 0,                           BAD },
-    {"wire version",             ANY,             2,      1, 2,                           BAD },
+    {"wire version",             ANY,             2,      1, 1,                           BAD },
     {"envelope type 0",          ANY,             3,      1, 0,                           BAD },
     {"envelope type 3",          ANY,             3,      1, 3,                           BAD },
     {"requests among answers",   ANY,             3,      1, SHERD_ANSWERS,               BAD },
@@ -312,7 +312,7 @@ static void bytes_are_as_documented(void **state)
     static const uint8_t
         expected[] =
             {
-                0x73, 0x68, 1,    1,    1, 0, 0, 0, /* magic, version, requests, one record */
+                0x73, 0x68, 2,    1,    1, 0, 0, 0, /* magic, version, requests, one record */
                 11,   0,    0,    0,    0, 0, 0, 0, 12,   0,   0,   0, 0, 0, 0, 0, 13,
                 0,    0,    0,    0,    0, 0, 0,                                   /* session ... */
                 14,   0,    0,    0,    0, 0, 0, 0, 15,   0,   0,   0, 0, 0, 0, 0, /* map version,
