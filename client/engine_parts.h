@@ -174,12 +174,6 @@ struct sherd_engine {
     struct sherd_engine_stats stats;
 };
 
-/* Whether a namespace takes no values of this size. */
-static inline bool sherd_rules_forbid(const struct sherd_namespace *rules, uint64_t size)
-{
-    return rules->value_bytes_max != 0 && size > rules->value_bytes_max;
-}
-
 /* engine_runs.c */
 /* Whether the first operation that waits, if any, has more than half of its time left. */
 bool sherd_runs_can_wait(const struct sherd_engine *e);

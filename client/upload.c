@@ -146,12 +146,20 @@ static int see_off(struct sherd_engine *e, const struct sherd_op *op)
     return rc;
 }
 
+/* The engine holds no chunk to the namespace's limit: it would refuse only the commit. */
+static bool is_too_big(const struct sherd_upload *u)
+{
+    return sherd_client_namespace(u->client) == u->ns &&
+           sherd_rules_forbid(sherd_engine_namespace(u->client->engine), u->size);
+}
+
 /* Sends the current chunk, and makes room for the next one. */
 static int send_current(struct sherd_upload *u)
 {
     struct sending *s = current(u);
     int rc = find_namespace(u);
 
+    if (rc == 0 && u->outcome == SHERD_OK && is_too_big(u)) u->outcome = SHERD_TOO_BIG;
     if (rc < 0 || u->outcome != SHERD_OK) return rc;
     /* It gets its number with its first chunk: small values would use all up in seconds. */
     if (u->sent == 0) u->stamp = sherd_chunk_before(u->stamp) | u->client->uploads++;

@@ -122,4 +122,10 @@ static inline uint16_t sherd_namespaces_partition_of(const struct sherd_namespac
 /* The name that nodes have for the key `within` a namespace; returns its size. */
 size_t sherd_key_in(uint16_t id, struct sherd_bytes within, uint8_t out[SHERD_KEY_BYTES_MAX]);
 
+/* Whether a namespace takes no values of this size. */
+static inline bool sherd_rules_forbid(const struct sherd_namespace *rules, uint64_t size)
+{
+    return rules->value_bytes_max != 0 && size > rules->value_bytes_max;
+}
+
 #endif

@@ -371,6 +371,23 @@ static void chunks_are_given_back_when_later_ones_find_no_room(void **state)
     free(bytes);
 }
 
+/* It could fill a store, or empty a cache, with what is refused in the end. */
+static void no_more_is_sent_than_the_namespace_allows(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_upload *u = begin(f, "key", 0);
+    enum sherd_outcome outcome = SHERD_OK;
+
+    add(u, bytes, SIZE);
+    f->client->engine->map->map->namespaces.list[0].value_bytes_max = SIZE;
+    assert_int_equal(sherd_put_write(u, (struct sherd_bytes){bytes, SIZE}, &outcome), 0);
+    assert_int_equal(outcome, SHERD_TOO_BIG);
+    assert_true(f->cluster->deletes > f->cluster->n); /* of more than one chunk */
+    sherd_put_end(u);
+    free(bytes);
+}
+
 static void limits(void **state)
 {
     struct fixture *f = *state;
@@ -406,6 +423,7 @@ int main(void)
         ON_CLUSTER(it_is_as_safe_as_its_weakest_chunk),
         ON_CLUSTER(chunks_are_given_back_when_later_ones_find_no_room),
         ON_CLUSTER(a_look_of_a_server_keeps_nothing_in_a_cache),
+        ON_CLUSTER(no_more_is_sent_than_the_namespace_allows),
         ON_CLUSTER(limits),
     };
 
