@@ -21,8 +21,9 @@ struct sending {
 struct sherd_upload {
     struct sherd_client *client;
     uint64_t stamp, ttl_ms, size, end_us;
-    bool is_closed;             /* a commit was tried: nothing is added any more */
-    bool is_uncertain;          /* a commit ended UNCERTAIN: the value may stand */
+    bool is_closed;    /* a commit was tried: nothing is added any more */
+    bool is_uncertain; /* a commit ended UNCERTAIN: the value may stand */
+    bool is_committed;
     uint8_t shards_missing;     /* of the chunk that lacked most */
     uint32_t ns;                /* of all that it writes; 0: not known yet */
     uint32_t sent;              /* chunks; the next one is filled in sending[sent % AHEAD] */
@@ -239,7 +240,8 @@ static int write_value(struct sherd_upload *u, struct sherd_op *result)
     if (rc < 0) return rc;
     rc = sherd_client_wait(u->client, result);
     if (rc < 0) u->is_uncertain = true;
-    if (rc == 0 && result->outcome == SHERD_OK)
+    u->is_committed = rc == 0 && result->outcome == SHERD_OK;
+    if (u->is_committed)
         result->shards_held =
             (uint8_t)MIN(result->shards_held, result->shards_total - u->shards_missing);
     return rc;
@@ -251,6 +253,7 @@ int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result)
     int rc = sherd_engine_check_poll(u->client->engine);
 
     if (rc < 0) return rc;
+    if (u->is_committed) return -EINVAL;
     *result = (struct sherd_op){.kind = SHERD_OP_SET, .key = u->key, .ttl_ms = u->ttl_ms};
     u->is_closed = true;
     if (u->sent == 0) {

@@ -319,6 +319,20 @@ static void nothing_is_added_after_a_commit(void **state)
     free(bytes);
 }
 
+static void what_was_committed_is_not_written_again(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_upload *u = begin(f, "key", 0);
+    struct sherd_op op;
+
+    add(u, (const uint8_t *)"old", 3);
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    put(f, "key", (const uint8_t *)"newer", 5);
+    assert_int_equal(sherd_put_commit(u, &op), -EINVAL);
+    sherd_put_end(u);
+    sherd_get_end(open_value(f, "key", 5));
+}
+
 /* The sweep looks at the entry of a large value every few minutes, for its chunks. */
 static void a_look_of_a_server_keeps_nothing_in_a_cache(void **state)
 {
@@ -420,6 +434,7 @@ int main(void)
         ON_CLUSTER(a_chunk_may_be_gone),
         ON_CLUSTER(a_value_that_leaves_a_cache_while_it_is_read_is_a_miss),
         ON_CLUSTER(nothing_is_added_after_a_commit),
+        ON_CLUSTER(what_was_committed_is_not_written_again),
         ON_CLUSTER(it_is_as_safe_as_its_weakest_chunk),
         ON_CLUSTER(chunks_are_given_back_when_later_ones_find_no_room),
         ON_CLUSTER(a_look_of_a_server_keeps_nothing_in_a_cache),

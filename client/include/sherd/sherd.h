@@ -238,7 +238,9 @@ SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
 /* All that was written becomes the value. `result` is filled as that of a SHERD_OP_SET,
- * `shards_held` of the chunk that has fewest. After UNCERTAIN it may be called again. */
+ * `shards_held` of the chunk that has fewest. After UNCERTAIN it may be called again; that is
+ * another write, so the value may land twice, before and after somebody else's. After OK: -EINVAL.
+ */
 SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 
 /* Frees the upload; one that was not committed changes nothing. NULL is allowed. */
