@@ -297,9 +297,9 @@ SHERD_API int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct
 /* The keys of the calls that follow are in this namespace (sherd_ns_find(); 0: the client's). */
 SHERD_API void sherd_txn_use(struct sherd_txn *t, uint32_t ns);
 
-/* As sherd_get(); what the transaction wrote itself is read as such. CONFLICT: it was read before,
- * and has changed since: the commit would fail. Only what ended with OK or NOT_FOUND counts as
- * read. 0, or as sherd_txn_set(). */
+/* As sherd_get(); what the transaction wrote itself is read as such, with no version or expiry yet.
+ * CONFLICT: it was read before, and has changed since: the commit would fail. Only what ended with
+ * OK or NOT_FOUND counts as read. 0, or as sherd_txn_set(). */
 SHERD_API int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key,
                             enum sherd_outcome *outcome, struct sherd_value *value);
 
