@@ -53,13 +53,13 @@ static int compare(const struct sherd_store_slot *slot, uint64_t hash, struct sh
 }
 
 /* From the home of `upper` on, this holds up to some slot and for none behind it. */
-static bool is_below(const struct sherd_store_table *t, uint32_t i, uint32_t upper)
+static bool is_below(const struct sherd_store_table *t, uint32_t i, uint64_t upper)
 {
     return i < t->length && t->slots[i].chain.at && t->slots[i].hash_upper < upper;
 }
 
 /* The first slot from `i` on that is not below: by exponential search (Bentley and Yao, 1976). */
-static uint32_t search_far(const struct sherd_store_table *t, uint32_t i, uint32_t upper)
+static uint32_t search_far(const struct sherd_store_table *t, uint32_t i, uint64_t upper)
 {
     uint32_t step = NEAR_SLOTS;
 
@@ -84,10 +84,19 @@ static uint32_t lower_bound_of(const struct sherd_store_table *t, uint32_t upper
 static uint32_t lower_bound(const struct sherd_store_table *t, uint64_t hash,
                             struct sherd_bytes key)
 {
-    uint32_t i = lower_bound_of(t, upper_half(hash));
+    uint64_t above = upper_half(hash) + UINT64_C(1);
+    uint32_t i = lower_bound_of(t, upper_half(hash)), end = i;
 
-    while (i < t->length && t->slots[i].chain.at && compare(&t->slots[i], hash, key) < 0)
-        i++;
+    if (is_below(t, end, above)) end++;
+    if (is_below(t, end, above)) end = search_far(t, end, above); /* many, if they were chosen */
+    while (i < end) {
+        uint32_t middle = i + (end - i) / 2;
+
+        if (compare(&t->slots[middle], hash, key) < 0)
+            i = middle + 1;
+        else
+            end = middle;
+    }
     return i;
 }
 
@@ -101,14 +110,12 @@ uint64_t sherd_store_slot_hash(const struct sherd_store_slot *slot)
 struct sherd_store_slot *sherd_store_table_find(const struct sherd_store_table *t, uint64_t hash,
                                                 struct sherd_bytes key)
 {
-    uint32_t upper = upper_half(hash);
+    uint64_t above = upper_half(hash) + UINT64_C(1);
+    uint32_t i = lower_bound_of(t, upper_half(hash));
 
-    for (uint32_t i = lower_bound_of(t, upper); i < t->length; i++) {
-        struct sherd_store_slot *slot = &t->slots[i];
-        if (!slot->chain.at || slot->hash_upper != upper) break;
-        if (sherd_store_compare_keys(key_of(slot), key) == 0) return slot;
-    }
-    return NULL;
+    if (is_below(t, i + 1, above)) i = lower_bound(t, hash, key); /* several have that half */
+    if (!is_below(t, i, above)) return NULL;
+    return sherd_store_compare_keys(key_of(&t->slots[i]), key) == 0 ? &t->slots[i] : NULL;
 }
 
 void sherd_store_table_fetch_slot(const struct sherd_store_table *t, uint64_t hash)

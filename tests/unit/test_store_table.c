@@ -52,6 +52,7 @@ static struct row {
 };
 
 static const struct row *running; /* whose hashes all keys have */
+static unsigned hashed;           /* keys, by the table */
 
 uint64_t __wrap_sherd_hash_key(const void *key, size_t size); /* NOLINT: the linker's name */
 uint64_t __wrap_sherd_hash_key(const void *key, size_t size)  /* NOLINT */
@@ -60,6 +61,7 @@ uint64_t __wrap_sherd_hash_key(const void *key, size_t size)  /* NOLINT */
 
     assert_int_equal(size, sizeof(i));
     memcpy(&i, key, sizeof(i));
+    hashed++;
     return running->hash(i);
 }
 
@@ -109,7 +111,9 @@ static void check(const struct sherd_store_table *t)
             assert_true(sherd_store_slot_hash(last) < sherd_store_slot_hash(slot) ||
                         (sherd_store_slot_hash(last) == sherd_store_slot_hash(slot) &&
                          memcmp(a.data, b.data, a.size) < 0));
+            hashed = 0;
             assert_ptr_equal(sherd_store_table_after(t, sherd_store_slot_hash(last), a), slot);
+            assert_in_range(hashed, 0, 16); /* however many are alike */
         }
         last = slot;
     }
