@@ -168,6 +168,9 @@ enum { CLI_SHOWN_SIZE = 4 * SHERD_KEY_MAX + 8 };
 /* The bytes for a human: control characters escaped, at most `bytes_max` of them. */
 const char *cli_show(char out[CLI_SHOWN_SIZE], struct sherd_bytes bytes, size_t bytes_max);
 
+/* The key, and the end of its line. For a pipe as it is, unless it would make more lines. */
+void cli_print_key_line(struct sherd_bytes key, bool is_terminal);
+
 /* "1.5 MiB"; `out` is returned. */
 enum { CLI_SIZE_TEXT = 16 };
 const char *cli_show_size(char out[CLI_SIZE_TEXT], uint64_t bytes);

@@ -33,6 +33,17 @@ const char *cli_show(char out[CLI_SHOWN_SIZE], struct sherd_bytes bytes, size_t 
     return out;
 }
 
+void cli_print_key_line(struct sherd_bytes key, bool is_terminal)
+{
+    char shown[CLI_SHOWN_SIZE];
+
+    if (is_terminal || memchr(key.data, '\n', key.size) != NULL)
+        fputs(cli_show(shown, key, SHERD_KEY_MAX), stdout);
+    else
+        fwrite(key.data, 1, key.size, stdout);
+    putchar('\n');
+}
+
 const char *cli_show_size(char out[CLI_SIZE_TEXT], uint64_t bytes)
 {
     int64_t number = bytes > INT64_MAX ? INT64_MAX : (int64_t)bytes;

@@ -24,17 +24,6 @@ static void print_json(const struct scan *scan, struct sherd_bytes key, uint64_t
     json_decref(row);
 }
 
-static void print_text(const struct scan *scan, struct sherd_bytes key)
-{
-    char shown[CLI_SHOWN_SIZE];
-
-    if (scan->is_terminal)
-        fputs(cli_show(shown, key, SHERD_KEY_MAX), stdout);
-    else
-        fwrite(key.data, 1, key.size, stdout);
-    putchar('\n');
-}
-
 static bool each(void *context, struct sherd_bytes key, uint64_t size)
 {
     struct scan *scan = context;
@@ -42,7 +31,7 @@ static bool each(void *context, struct sherd_bytes key, uint64_t size)
     if (scan->cli->options.json)
         print_json(scan, key, size);
     else
-        print_text(scan, key);
+        cli_print_key_line(key, scan->is_terminal);
     if (ferror(stdout)) return cli_flush(scan->cli);
     scan->count++;
     scan->bytes += size;
@@ -99,7 +88,8 @@ const struct cli_command cli_scan = {
     .arguments = "[PREFIX]",
     .summary = "prints the keys that begin with PREFIX",
     .help = "One key a line, in an order that only says how to go on. Each is read as of now; the\n"
-            "whole is no snapshot, but has every key that was there all the time.\n\n"
+            "whole is no snapshot, but has every key that was there all the time. A key with a\n"
+            "newline is printed escaped: --json has every key as it is.\n\n"
             "  sherd scan user/ --limit 1000\n"
             "  sherd scan user/ --limit 1000 --after \"$last_of_these\"\n",
     .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER),

@@ -13,15 +13,9 @@ struct list {
 
 static void print_text(const struct list *list, const struct sherd_txn_key *key, const char *txn)
 {
-    char shown[CLI_SHOWN_SIZE];
-
     printf("%s\t%llu.%03llu\t%s\t", txn, (unsigned long long)key->age_ms / 1000,
            (unsigned long long)key->age_ms % 1000, key->ns);
-    if (list->is_terminal)
-        fputs(cli_show(shown, key->key, SHERD_KEY_MAX), stdout);
-    else
-        fwrite(key->key.data, 1, key->key.size, stdout);
-    putchar('\n');
+    cli_print_key_line(key->key, list->is_terminal);
 }
 
 static void each(void *context, const struct sherd_txn_key *key)

@@ -40,14 +40,8 @@ static void print_json(const struct sherd_watch_event *e, const char *version)
 static void print_text(const struct watch *w, const struct sherd_watch_event *e,
                        const char *version)
 {
-    char shown[CLI_SHOWN_SIZE];
-
     printf("%s%s\t%s\t%" PRIu64 "\t", name_of(e->kind), e->found ? "*" : "", version, e->size);
-    if (w->is_terminal)
-        fputs(cli_show(shown, e->key, SHERD_KEY_MAX), stdout);
-    else
-        fwrite(e->key.data, 1, e->key.size, stdout);
-    putchar('\n');
+    cli_print_key_line(e->key, w->is_terminal);
 }
 
 /* False: that was the last one. */

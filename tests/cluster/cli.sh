@@ -254,6 +254,8 @@ while expect 0 sherd scan n --limit 70 ${last:+--after "$last"}; [ -s "$out" ]; 
 done
 [ "$(sort -u "$work/all" | wc -l)" -eq 301 ] && [ "$(wc -l <"$work/all")" -eq 301 ] ||
     fail "a scan in portions" # with `n` of before
+expect 0 sherd set "$(printf 'lines/a\nprecious')" x # must not be read as two keys
+expect 0 sherd scan lines/;                   [ "$(cat "$out")" = 'lines/a\nprecious' ] || fail "a key with a newline"
 mkdir -p "$work/tree/sub"
 for i in 1 2 3 4 5 6 7 8 9; do head -c "${i}000" /dev/urandom >"$work/tree/sub/$i"; done
 expect 0 sherd import "$work/tree" --prefix p:; prints "stored: 9 files"
