@@ -414,7 +414,7 @@ static void fill_run(struct sherd_engine *e, struct sherd_run *run, struct sherd
     op->is_unnoticed = e->self_node >= 0;
     op->ack_quorum = user->ack_quorum;
     op->tag = sherd_run_tag(run);
-    op->key_hash = sherd_hash_key(op->key.data, op->key.size);
+    op->key_hash = sherd_maps_hash_key(e->map->map, op->key);
     sherd_prefetch(sherd_map_find(e->map->map, op->key, op->key_hash),
                    offsetof(struct sherd_partition, open));
     op->deadline_us = deadline_of(user);

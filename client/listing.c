@@ -1,7 +1,6 @@
 #include "client/listing.h"
 
 #include <errno.h>
-#include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -95,7 +94,7 @@ static void take_item(struct stream *s)
         s->state = s->flags & SHERD_ANSWER_END ? STREAM_END : STREAM_EMPTY;
         return;
     }
-    s->hash = rc < 0 ? 0 : sherd_hash_key(s->key.data, s->key.size);
+    s->hash = rc < 0 ? 0 : sherd_maps_hash_key(s->listing->engine->map->map, s->key);
     if (rc < 0 || !was_asked_for(s) ||
         (cursor.size != 0 && sherd_listing_compare(s->hash, s->key, s->cursor_hash, cursor) <= 0)) {
         silence(s);
@@ -368,7 +367,7 @@ static int add_stream(struct sherd_listing *l, const struct sherd_partition *p, 
     s->slot = slot;
     s->node = p->node[slot];
     s->is_voter = sherd_slots_has(p->voters, slot);
-    s->cursor_hash = sherd_hash_key(after.data, after.size);
+    s->cursor_hash = sherd_maps_hash_key(l->engine->map->map, after);
     s->cursor_size = after.size;
     if (after.size != 0) memcpy(s->cursor, after.data, after.size);
     l->streams[l->stream_count++] = s;

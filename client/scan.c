@@ -1,9 +1,9 @@
 /* scan.c - sherd_scan: partition by partition, key by key. */
 #include <errno.h>
-#include <sherd/ecc.h>
 #include <string.h>
 
 #include "client/clock.h"
+#include "client/maps.h"
 #include "client/walk.h"
 
 enum { FIRST_RECORDS = 128 }; /* many callers stop after a few keys */
@@ -60,8 +60,7 @@ static uint16_t begin_behind(struct sherd_walk *w, const struct sherd_namespace 
 
     if (after.size == 0) return 0;
     w->last_size = last.size;
-    return (uint16_t)(sherd_map_partition_of(map, last, sherd_hash_key(last.data, last.size)) -
-                      ns->first);
+    return (uint16_t)(sherd_maps_partition_of(map, last) - ns->first);
 }
 
 /* Partition by partition, as long as there is the namespace. */

@@ -1,13 +1,13 @@
 /* transaction.c - many keys at once: runs the tasks that coord/transaction.h asks for. */
 #include <bsd/stdlib.h>
 #include <errno.h>
-#include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/client_parts.h"
 #include "client/clock.h"
 #include "client/compute.h"
+#include "client/maps.h"
 #include "client/resolve.h"
 #include "coord/decision.h"
 #include "coord/transaction.h"
@@ -403,7 +403,7 @@ static uint16_t home_of(const struct sherd_map *map, struct sherd_ballot id)
     uint8_t name[SHERD_DECISION_KEY_BYTES];
     struct sherd_bytes key = sherd_decision_key(id, name);
 
-    return sherd_map_partition_of(map, key, sherd_hash_key(key.data, key.size));
+    return sherd_maps_partition_of(map, key);
 }
 
 /* One whose record can be written, if there is any: the keys stay locked while that waits. */

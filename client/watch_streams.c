@@ -1,9 +1,9 @@
 #include <errno.h>
-#include <sherd/ecc.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/clock.h"
+#include "client/maps.h"
 #include "client/watch_parts.h"
 #include "coord/bytes.h"
 #include "coord/wire.h"
@@ -39,7 +39,7 @@ static void add_item(struct sherd_watch *w, uint16_t node, struct sherd_bytes ke
                      const struct sherd_entry *entries, uint8_t count)
 {
     const struct sherd_map *map = sherd_engine_map(w->client->engine);
-    uint64_t hash = sherd_hash_key(key.data, key.size);
+    uint64_t hash = sherd_maps_hash_key(map, key);
     struct sherd_watched *k = NULL;
     uint16_t part = 0;
     int slot = -1;

@@ -53,14 +53,12 @@ uint64_t sherd_checksum_of_pieces(unsigned k, const void *const pieces[], size_t
     return xxh3_of_pieces(k, pieces, value_size);
 }
 
-/* Keys may come from strangers, and any number with one XXH3 can be written down at once. The seed
- * is no secret (README.md); it is that of the paper's examples. Needs no sodium_init(). */
-uint64_t sherd_hash_key(const void *key, size_t size)
+/* SipHash's key is the seed, and then the bytes 8 to 15. It needs no sodium_init(). */
+uint64_t sherd_hash_key(uint64_t seed, const void *key, size_t size)
 {
-    static const unsigned char seed[crypto_shorthash_siphash24_KEYBYTES] = {
-        0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
+    const uint64_t secret[] = {htole64(seed), htole64(0x0f0e0d0c0b0a0908)};
     uint64_t hash;
 
-    crypto_shorthash_siphash24((unsigned char *)&hash, key, size, seed);
+    crypto_shorthash_siphash24((unsigned char *)&hash, key, size, (const unsigned char *)secret);
     return le64toh(hash);
 }

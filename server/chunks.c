@@ -212,7 +212,7 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
     check->key_size = key.size;
     check->owner_size = sherd_key_in(sherd_key_namespace(key), chunk.owner, check->owner);
     check->upload =
-        (struct upload){chunk.stamp, chunk.client, sherd_hash_key(check->owner, check->owner_size)};
+        (struct upload){chunk.stamp, chunk.client, sherd_checksum(check->owner, check->owner_size)};
     known = find(c, &check->upload);
     is_being_asked = is_asked(c, &check->upload);
     if (is_being_asked && !is_grace_over(known, t->now_ms)) return; /* it cannot go yet */

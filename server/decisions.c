@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <sherd/ecc.h>
-
 #include "coord/decision.h"
 
 enum { RUNNING_MAX = 32, TIMEOUT_MS = 3000 };
@@ -70,8 +68,7 @@ static void go_on(struct decision *d)
 
     if (!has_key && !d->keys.broken)
         begin(d, SHERD_OP_DELETE, (struct sherd_bytes){d->key, sizeof(d->key)});
-    else if (has_key && sherd_sealed_hears_holders(d->sealed, d->turn, key,
-                                                   sherd_hash_key(key.data, key.size)))
+    else if (has_key && sherd_sealed_hears_holders(d->sealed, d->turn, key))
         begin(d, SHERD_OP_LOOK, key);
     else
         end(d);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <sherd/ecc.h>
+#include "client/maps.h"
 
 enum { ROUNDS_MAX = 64, CALL_TIMEOUT_MS = 1000 };
 
@@ -53,7 +53,6 @@ static struct sherd_request request_of(const struct round *r, uint8_t kind, uint
         .slot = slot,
         .epoch = r->epoch,
         .key = {r->key, r->key_size},
-        .key_hash = sherd_hash_key(r->key, r->key_size),
         .ballot = r->ballot,
         .version = r->ballot,
         .shard_frame = -1,
@@ -146,12 +145,11 @@ static void ask_all(struct round *r)
 void sherd_forget_start(struct sherd_forget *f, struct sherd_bytes key,
                         const struct sherd_sealed *sealed, const struct sherd_turn *t)
 {
-    uint64_t hash = sherd_hash_key(key.data, key.size);
     struct round *r = take_free(f);
 
     if (!r || !sealed->map || key.size == 0 || key.size > SHERD_KEY_BYTES_MAX) return;
 
-    uint16_t index = sherd_map_partition_of(sealed->map, key, hash);
+    uint16_t index = sherd_maps_partition_of(sealed->map, key);
     if (index == SHERD_NO_PARTITION) return;
     const struct sherd_partition *p = &sealed->map->partitions[index];
     int slot = sherd_sealed_own_slot(sealed, index);

@@ -315,6 +315,7 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
     if (rc == 0) rc = sherd_map_decode(bytes, map);
     if (rc == 0) rc = sherd_partitions_seal(&s->partitions, map, sherd_map_hash(bytes), drop);
     if (rc == 0) {
+        s->store->hash_seed = s->partitions.cluster;
         sherd_service_fit_caches(s);
         memcpy(copy, bytes.data, bytes.size);
         free(s->map);

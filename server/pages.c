@@ -114,7 +114,8 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
 
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
     if (sherd_service_must_forget_soon(s)) a->flags |= SHERD_ANSWER_HURRY;
-    if (r->key.size != 0) cursor.hash = sherd_hash_key(r->key.data, r->key.size);
+    if (r->key.size != 0)
+        cursor.hash = sherd_hash_key(s->partitions.cluster, r->key.data, r->key.size);
     while ((rc = sherd_service_next(s, &cursor, loads, &key, &record)) == 1) {
         bool wanted = is_wanted(r, &key, &record);
         cursor = key;

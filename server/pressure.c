@@ -229,21 +229,6 @@ static const struct sherd_entry *newest_at(struct sherd_service *s, uint16_t par
     return newest_of(record);
 }
 
-/* The hash has left its queue, where it stood for the first of its keys only. Should there be
- * others, they lose their heat: the walk queues them again, until they are the first. */
-static void unqueue_colliding(struct sherd_service *s, uint16_t partition, uint64_t hash)
-{
-    struct sherd_store_key cursor = {.partition = partition, .hash = hash}, key;
-    struct sherd_record record;
-
-    while (sherd_service_next(s, &cursor, false, &key, &record) == 1 && key.hash == hash) {
-        const struct sherd_entry *e = cursor.key.size > 0 ? newest_of(&record) : NULL;
-
-        if (e) s->store->ops->set_heat(e->handle, SHERD_HEAT_NONE);
-        cursor = key;
-    }
-}
-
 /* Whether it is a value, and one for this queue: nodes come and go. */
 static bool belongs(struct sherd_service *s, const struct sherd_entry *e, uint16_t partition,
                     const struct sherd_evict *queue)
@@ -372,7 +357,6 @@ static uint64_t look(struct sherd_service *s, struct sherd_evict *queue, uint16_
     enum sherd_heat then = sherd_evict_judge(queue, heat);
 
     if (e) s->store->ops->set_heat(e->handle, then);
-    if (then == SHERD_HEAT_NONE) unqueue_colliding(s, partition, hash);
     if (heat == SHERD_HEAT_NONE || then != SHERD_HEAT_NONE) return 0;
 
     struct sherd_queue_item item = {
@@ -393,14 +377,10 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
 
     for (unsigned i = 0; i < LOOKS_MAX && sherd_evict_count(queue) > 2 * values + LOOKS_MAX; i++) {
         if (!sherd_evict_peek(queue, &hash)) return;
-        uint16_t partition = sherd_namespace_partition(ns, hash);
-
-        if (queued_value(s, queue, partition, hash, &record)) {
+        if (queued_value(s, queue, sherd_namespace_partition(ns, hash), hash, &record))
             sherd_evict_tidy(queue);
-        } else {
+        else
             sherd_evict_judge(queue, SHERD_HEAT_NONE);
-            unqueue_colliding(s, partition, hash);
-        }
     }
 }
 

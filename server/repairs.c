@@ -7,6 +7,8 @@
 
 #include <sherd/ecc.h>
 
+#include "client/maps.h"
+
 enum {
     KEYS_MAX = 4096,
     RUNNING_MAX = 32,
@@ -72,10 +74,9 @@ static struct repair *take_free(struct sherd_repairs *q)
     return NULL;
 }
 
-static void mark_partition(const struct sherd_turn *t, struct sherd_bytes key, uint64_t hash)
+static void mark_partition(const struct sherd_turn *t, struct sherd_bytes key)
 {
-    const struct sherd_map *map = sherd_engine_map(t->engine);
-    uint16_t index = map ? sherd_map_partition_of(map, key, hash) : (uint16_t)SHERD_NO_PARTITION;
+    uint16_t index = sherd_maps_partition_of(sherd_engine_map(t->engine), key);
 
     if (index == SHERD_NO_PARTITION) return;
     atomic_fetch_or(&t->progress->rescan_asked[index / 64], UINT64_C(1) << (index % 64));
@@ -84,7 +85,7 @@ static void mark_partition(const struct sherd_turn *t, struct sherd_bytes key, u
 void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, uint32_t value_size,
                        const struct sherd_turn *t)
 {
-    uint64_t hash = sherd_hash_key(key.data, key.size);
+    uint64_t hash = sherd_checksum(key.data, key.size); /* only to compare quickly */
 
     if (key.size == 0) return;
     struct repair *r = find(q, key, hash);
@@ -96,7 +97,7 @@ void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, uint32_t
     r = take_free(q);
     uint8_t *copy = r ? malloc(key.size) : NULL;
     if (!copy) {
-        mark_partition(t, key, hash);
+        mark_partition(t, key);
         return;
     }
     memcpy(copy, key.data, key.size);
@@ -152,7 +153,7 @@ static void on_repaired(void *context, struct sherd_bytes key, enum sherd_outcom
 /* Others wait for its place, which could be repaired. */
 static void leave_to_pass(struct sherd_repairs *q, struct repair *r, const struct sherd_turn *t)
 {
-    mark_partition(t, (struct sherd_bytes){r->key, r->key_size}, r->hash);
+    mark_partition(t, (struct sherd_bytes){r->key, r->key_size});
     remove_key(q, r);
 }
 
@@ -160,7 +161,7 @@ static void try_key(struct sherd_repairs *q, struct repair *r, const struct sher
                     const struct sherd_turn *t)
 {
     struct sherd_bytes key = {r->key, r->key_size};
-    bool is_heard = sherd_sealed_hears_holders(sealed, t, key, r->hash);
+    bool is_heard = sherd_sealed_hears_holders(sealed, t, key);
     bool is_overdue = !sherd_repairs_has_room(q) && t->now_ms - r->since_ms >= PATIENCE_MS;
 
     if (is_heard &&

@@ -438,6 +438,14 @@ static bool will_load_shards(const struct sherd_service *s, const struct sherd_r
            sherd_partitions_check_request(&s->partitions, r) == SHERD_REASON_NONE;
 }
 
+/* 0: there is no map yet, which has the seed. */
+static uint64_t hash_of(const struct sherd_service *s, struct sherd_bytes key)
+{
+    uint64_t cluster = s->partitions.cluster;
+
+    return cluster != 0 ? sherd_hash_key(cluster, key.data, key.size) : 0;
+}
+
 void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count,
                           const struct sherd_router_reply *reply)
 {
@@ -448,7 +456,7 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
 
     for (struct sherd_request *r = group; r < group + count; r++) {
         if (r->key.size == 0 || r->kind == SHERD_LIST) continue;
-        r->key_hash = sherd_hash_key(r->key.data, r->key.size);
+        r->key_hash = hash_of(s, r->key);
         r->partition =
             sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
         if (r->partition >= s->partitions.count) continue;
@@ -476,7 +484,8 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
     case SHERD_FORGET:
     case SHERD_INSERT:
     case SHERD_SHED:
-        /* Again: a SEAL before it in the group may have brought other namespaces. */
+        /* Again: a SEAL before it in the group may have brought other namespaces, or the seed. */
+        if (r->key_hash == 0) r->key_hash = hash_of(s, r->key);
         r->partition =
             sherd_namespaces_partition_of(&s->partitions.namespaces, r->key, r->key_hash);
         on_key_request(s, r, is_local, frame, reply);

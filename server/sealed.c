@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/maps.h"
 #include "coord/map_codec.h"
 #include "coord/partition.h"
 
@@ -303,10 +304,10 @@ void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t e
 }
 
 bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,
-                                struct sherd_bytes key, uint64_t hash)
+                                struct sherd_bytes key)
 {
     const struct sherd_map *map = s->map;
-    uint16_t index = map ? sherd_map_partition_of(map, key, hash) : (uint16_t)SHERD_NO_PARTITION;
+    uint16_t index = sherd_maps_partition_of(map, key);
 
     if (index == SHERD_NO_PARTITION) return false;
     return sherd_sealed_is_open(s, index) &&

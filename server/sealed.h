@@ -62,7 +62,7 @@ int sherd_sealed_own_slot(const struct sherd_sealed *s, uint16_t index);
 bool sherd_sealed_is_open(const struct sherd_sealed *s, uint16_t index);
 /* Whether the key's partition is open, and all its holders answer: else a repair would fail. */
 bool sherd_sealed_hears_holders(const struct sherd_sealed *s, const struct sherd_turn *t,
-                                struct sherd_bytes key, uint64_t hash);
+                                struct sherd_bytes key);
 
 /* sherd_map_is_dropped_for_good(), by what is sealed here. */
 static inline bool sherd_sealed_is_dropped(const struct sherd_sealed *s, struct sherd_bytes key)

@@ -58,6 +58,9 @@ struct sherd_store_ops;
 
 struct sherd_store {
     const struct sherd_store_ops *ops;
+    /* That of sherd_store_key.hash, for a store that does not keep hashes. Its owner sets it before
+     * the first record comes. */
+    uint64_t hash_seed;
     /* Of the last load() or next() with shards: bit i: the shard of entries[i] does not fit its
      * CRC; the entry is shown without a shard. */
     uint16_t damaged;

@@ -114,7 +114,7 @@ static void remove_key(struct memory *m, struct sherd_store_table *t, struct she
 static int reserve_slot(struct memory *m, struct sherd_store_table *t)
 {
     uint64_t before = sherd_store_table_bytes(t), after = 0;
-    int rc = sherd_store_table_reserve(t);
+    int rc = sherd_store_table_reserve(t, m->store.hash_seed);
 
     after = sherd_store_table_bytes(t);
     m->stats.bytes += after - before;
@@ -372,7 +372,7 @@ static int memory_next(struct sherd_store *s, uint16_t partition,
 
     if (!slot) return 0;
     key->partition = partition;
-    key->hash = sherd_store_slot_hash(slot);
+    key->hash = sherd_store_table_hash(t, slot);
     key->key = sherd_store_cell_key(sherd_store_chain_first(slot->chain));
     fill_record(slot->chain, out);
     if (with_shards) sherd_store_check_shards(s, out);
@@ -383,8 +383,9 @@ static void exchange_cell(struct memory *m, uint16_t partition, const struct she
                           struct sherd_store_cell *by)
 {
     struct sherd_bytes key = sherd_store_cell_key(cell);
+    const struct sherd_store_table *t = &m->tables[partition];
     struct sherd_store_slot *slot =
-        sherd_store_table_find(&m->tables[partition], sherd_hash_key(key.data, key.size), key);
+        sherd_store_table_find(t, sherd_hash_key(t->seed, key.data, key.size), key);
 
     SHERD_ASSERT(slot);
     slot->chain = sherd_store_chain_exchange(slot->chain, cell, by);

@@ -39,7 +39,8 @@ static struct sherd_bytes key_of(const struct sherd_store_slot *slot)
     return sherd_store_cell_key(sherd_store_chain_first(slot->chain));
 }
 
-static int compare(const struct sherd_store_slot *slot, uint64_t hash, struct sherd_bytes key)
+static int compare(const struct sherd_store_table *t, const struct sherd_store_slot *slot,
+                   uint64_t hash, struct sherd_bytes key)
 {
     uint32_t upper = upper_half(hash);
     int order;
@@ -47,19 +48,19 @@ static int compare(const struct sherd_store_slot *slot, uint64_t hash, struct sh
     if (slot->hash_upper != upper) return slot->hash_upper < upper ? -1 : 1;
     order = sherd_store_compare_keys(key_of(slot), key);
     if (order == 0) return 0;
-    uint64_t other = sherd_store_slot_hash(slot);
+    uint64_t other = sherd_store_table_hash(t, slot);
     if (other != hash) return other < hash ? -1 : 1;
     return order;
 }
 
 /* From the home of `upper` on, this holds up to some slot and for none behind it. */
-static bool is_below(const struct sherd_store_table *t, uint32_t i, uint64_t upper)
+static bool is_below(const struct sherd_store_table *t, uint32_t i, uint32_t upper)
 {
     return i < t->length && t->slots[i].chain.at && t->slots[i].hash_upper < upper;
 }
 
 /* The first slot from `i` on that is not below: by exponential search (Bentley and Yao, 1976). */
-static uint32_t search_far(const struct sherd_store_table *t, uint32_t i, uint64_t upper)
+static uint32_t search_far(const struct sherd_store_table *t, uint32_t i, uint32_t upper)
 {
     uint32_t step = NEAR_SLOTS;
 
@@ -84,38 +85,32 @@ static uint32_t lower_bound_of(const struct sherd_store_table *t, uint32_t upper
 static uint32_t lower_bound(const struct sherd_store_table *t, uint64_t hash,
                             struct sherd_bytes key)
 {
-    uint64_t above = upper_half(hash) + UINT64_C(1);
-    uint32_t i = lower_bound_of(t, upper_half(hash)), end = i;
+    uint32_t i = lower_bound_of(t, upper_half(hash));
 
-    if (is_below(t, end, above)) end++;
-    if (is_below(t, end, above)) end = search_far(t, end, above); /* many, if they were chosen */
-    while (i < end) {
-        uint32_t middle = i + (end - i) / 2;
-
-        if (compare(&t->slots[middle], hash, key) < 0)
-            i = middle + 1;
-        else
-            end = middle;
-    }
+    while (i < t->length && t->slots[i].chain.at && compare(t, &t->slots[i], hash, key) < 0)
+        i++;
     return i;
 }
 
-uint64_t sherd_store_slot_hash(const struct sherd_store_slot *slot)
+uint64_t sherd_store_table_hash(const struct sherd_store_table *t,
+                                const struct sherd_store_slot *slot)
 {
     struct sherd_bytes key = key_of(slot);
 
-    return sherd_hash_key(key.data, key.size);
+    return sherd_hash_key(t->seed, key.data, key.size);
 }
 
 struct sherd_store_slot *sherd_store_table_find(const struct sherd_store_table *t, uint64_t hash,
                                                 struct sherd_bytes key)
 {
-    uint64_t above = upper_half(hash) + UINT64_C(1);
-    uint32_t i = lower_bound_of(t, upper_half(hash));
+    uint32_t upper = upper_half(hash);
 
-    if (is_below(t, i + 1, above)) i = lower_bound(t, hash, key); /* several have that half */
-    if (!is_below(t, i, above)) return NULL;
-    return sherd_store_compare_keys(key_of(&t->slots[i]), key) == 0 ? &t->slots[i] : NULL;
+    for (uint32_t i = lower_bound_of(t, upper); i < t->length; i++) {
+        struct sherd_store_slot *slot = &t->slots[i];
+        if (!slot->chain.at || slot->hash_upper != upper) break;
+        if (sherd_store_compare_keys(key_of(slot), key) == 0) return slot;
+    }
+    return NULL;
 }
 
 void sherd_store_table_fetch_slot(const struct sherd_store_table *t, uint64_t hash)
@@ -151,7 +146,7 @@ struct sherd_store_slot *sherd_store_table_after(const struct sherd_store_table 
 
     if (t->count == 0) return NULL;
     slot = sherd_store_table_walk(t, t->slots + lower_bound(t, hash, key));
-    if (slot && compare(slot, hash, key) == 0) slot = sherd_store_table_walk(t, slot + 1);
+    if (slot && compare(t, slot, hash, key) == 0) slot = sherd_store_table_walk(t, slot + 1);
     if (slot && t->slots + t->length - slot > WALK_AHEAD)
         sherd_prefetch(slot[WALK_AHEAD].chain.at, FETCHED_BYTES);
     return slot;
@@ -189,8 +184,10 @@ static int resize(struct sherd_store_table *t, uint32_t capacity)
     return 0;
 }
 
-int sherd_store_table_reserve(struct sherd_store_table *t)
+int sherd_store_table_reserve(struct sherd_store_table *t, uint64_t seed)
 {
+    SHERD_ASSERT(t->count == 0 || t->seed == seed);
+    t->seed = seed;
     if (t->capacity == 0) return resize(t, CAPACITY_MIN);
     if (((uint64_t)t->count + 1) * PARTS > (uint64_t)t->capacity * (PARTS - 1)) {
         uint32_t more = t->capacity / GROW_PART;

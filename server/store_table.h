@@ -24,16 +24,18 @@ struct sherd_store_slot {
     struct sherd_store_chain chain; /* the key's cells; empty: so is the slot */
 } __attribute__((packed, aligned(4)));
 
-/* Of the key of a slot in use. */
-uint64_t sherd_store_slot_hash(const struct sherd_store_slot *slot);
-
 /* All zero is an empty table. */
 struct sherd_store_table {
     struct sherd_store_slot *slots;
+    uint64_t seed;     /* of the keys' hashes */
     uint32_t capacity; /* homes */
     uint32_t length;   /* slots: the capacity and the slack */
     uint32_t count;    /* keys */
 };
+
+/* Of the key of a slot in use. */
+uint64_t sherd_store_table_hash(const struct sherd_store_table *t,
+                                const struct sherd_store_slot *slot);
 
 /* NULL: the key is not there. The slot stays valid until a key comes or goes. */
 struct sherd_store_slot *sherd_store_table_find(const struct sherd_store_table *t, uint64_t hash,
@@ -44,8 +46,8 @@ struct sherd_store_slot *sherd_store_table_find(const struct sherd_store_table *
 void sherd_store_table_fetch_slot(const struct sherd_store_table *t, uint64_t hash);
 void sherd_store_table_fetch_cell(const struct sherd_store_table *t, uint64_t hash);
 
-/* Makes sure that one more key fits. 0, or -ENOMEM. */
-int sherd_store_table_reserve(struct sherd_store_table *t);
+/* Makes sure that one more key fits; all have one seed. 0, or -ENOMEM. */
+int sherd_store_table_reserve(struct sherd_store_table *t, uint64_t seed);
 
 /* After sherd_store_table_reserve, and only for a key that is not there. */
 void sherd_store_table_insert(struct sherd_store_table *t, uint64_t hash,

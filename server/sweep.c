@@ -4,8 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <sherd/ecc.h>
-
+#include "client/maps.h"
 #include "coord/decision.h"
 #include "coord/wire.h"
 #include "server/chunks.h"
@@ -167,7 +166,7 @@ static bool can_write(const struct sherd_engine *e, struct sherd_bytes key)
     const struct sherd_map *map = sherd_engine_map(e);
 
     return map &&
-           sherd_engine_can_write(e, sherd_map_find(map, key, sherd_hash_key(key.data, key.size)));
+           sherd_engine_can_write(e, sherd_map_find(map, key, sherd_maps_hash_key(map, key)));
 }
 
 /* Undecided entries */

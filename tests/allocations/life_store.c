@@ -20,7 +20,7 @@ static void key_of(unsigned i, char name[8], struct sherd_store_key *out)
     int size = snprintf(name, 8, "key-%u", i % 1000);
 
     *out = (struct sherd_store_key){
-        1, sherd_hash_key(name, (size_t)size), {name, (size_t)size}
+        1, sherd_hash_key(0, name, (size_t)size), {name, (size_t)size}
     };
 }
 

@@ -400,6 +400,15 @@ static bool node_is_well(unsigned node, const struct cluster_node_stats *s, uint
     return well;
 }
 
+uint64_t cluster_hash_seed(struct sherd_client *client)
+{
+    struct sherd_cluster_info info = {0};
+    enum sherd_outcome outcome = SHERD_NO_QUORUM;
+
+    TEST_CHECK(sherd_cluster_describe(client, &outcome, &info) == 0 && outcome == SHERD_OK);
+    return info.cluster;
+}
+
 static bool is_healthy(void *context)
 {
     struct cluster *c = context;

@@ -77,6 +77,9 @@ struct cluster_node_stats {
 /* False: no answer. */
 bool cluster_node_stats(struct cluster *c, unsigned node, struct cluster_node_stats *out);
 
+/* What sherd_hash_key() is given for this client's keys. */
+uint64_t cluster_hash_seed(struct sherd_client *client);
+
 /* One number of a node's STATS, such as "store.damaged.shards". */
 uint64_t cluster_number(struct cluster *c, unsigned node, const char *path);
 

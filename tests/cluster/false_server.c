@@ -62,7 +62,7 @@ static uint8_t fitting_kind(uint8_t request)
  * of half of the keys are not what their checksums say, and the bytes never are. */
 static struct sherd_entry common_entry(const struct false_server *s, const struct sherd_request *r)
 {
-    uint64_t hash = sherd_hash_key(r->key.data, r->key.size);
+    uint64_t hash = sherd_checksum(r->key.data, r->key.size);
     struct sherd_entry e = {
         .ballot = {(hash >> 8 & 0xffff) << 16, hash, r->epoch},
         .committed = true,
@@ -89,7 +89,7 @@ static struct sherd_answer plausible_answer(struct false_server *s, const struct
     if (a.kind == SHERD_MAP) a.body = (struct sherd_bytes){s->encoded, s->encoded_size};
     if (a.kind == SHERD_STATS_ARE) a.body = (struct sherd_bytes){"{}", 2};
     if ((a.kind == SHERD_STATE || a.kind == SHERD_PROMISED) && r->key.data != NULL &&
-        sherd_hash_key(r->key.data, r->key.size) & 4)
+        sherd_checksum(r->key.data, r->key.size) & 4)
         a.entries[a.entry_count++] = common_entry(s, r);
     return a;
 }

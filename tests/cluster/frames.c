@@ -7,6 +7,7 @@
 #include <sherd/ecc.h>
 #include <zmq.h>
 
+#include "client/maps.h"
 #include "tests/support/wire_messages.h"
 
 enum { BURN_MAX = 1000003, MUTATIONS_MAX = 4, CLOCK_SPREAD_MS = 50000, SHARD_BYTES = 1000 };
@@ -115,7 +116,7 @@ static uint64_t plausible_clock(void)
 
 static void aim(struct sherd_request *r, const struct frames_target *t)
 {
-    uint64_t hash = sherd_hash_key(r->key.data, r->key.size);
+    uint64_t hash = sherd_maps_hash_key(t->map, r->key);
     uint16_t partition =
         r->kind == SHERD_LIST ? r->partition : sherd_map_partition_of(t->map, r->key, hash);
     const struct sherd_partition *p = &t->map->partitions[partition % t->map->partition_count];

@@ -27,12 +27,13 @@ static struct sherd_bytes text(const char *s) { return (struct sherd_bytes){s, s
 static void write_keys(struct sherd_client *client)
 {
     static struct sherd_op ops[KEYS];
+    uint64_t seed = cluster_hash_seed(client);
 
     for (unsigned i = 0; i < KEYS; i++) {
         unsigned salt = 0;
         do {
             snprintf(names[i], NAME_BYTES, "%s/%u/%u", i < RARE_KEYS ? "rare" : "usual", i, salt++);
-        } while (sherd_hash_key(names[i], strlen(names[i])) % SHERD_DEFAULT_PARTITIONS != 0);
+        } while (sherd_hash_key(seed, names[i], strlen(names[i])) % SHERD_DEFAULT_PARTITIONS != 0);
         ops[i] = (struct sherd_op){.kind = SHERD_OP_SET, .key = text(names[i]), .value = text("v")};
     }
     if (sherd_run_all(client, ops, KEYS) < 0) test_fail("the keys could not be written");

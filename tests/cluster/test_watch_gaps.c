@@ -16,6 +16,7 @@ enum { HALF = SHERD_DEFAULT_PARTITIONS / 2 };
 struct scene {
     struct sherd_client *writer, *client;
     struct sherd_watch *watch;
+    uint64_t seed; /* of hashes */
 };
 
 static struct sherd_bytes text(const char *s) { return (struct sherd_bytes){s, strlen(s)}; }
@@ -25,19 +26,20 @@ static bool is_of(const struct sherd_watch_event *event, const char *name)
     return event->key.size == strlen(name) && memcmp(event->key.data, name, event->key.size) == 0;
 }
 
-static uint64_t partition_of(const char *name)
+static uint64_t partition_of(const struct scene *s, const char *name)
 {
-    return sherd_hash_key(name, strlen(name)) % SHERD_DEFAULT_PARTITIONS;
+    return sherd_hash_key(s->seed, name, strlen(name)) % SHERD_DEFAULT_PARTITIONS;
 }
 
 /* A key of that partition of `default`. */
-static void name_in(unsigned partition, const char *prefix, char name[NAME_SIZE])
+static void name_in(const struct scene *s, unsigned partition, const char *prefix,
+                    char name[NAME_SIZE])
 {
     unsigned salt = 0;
 
     do {
         snprintf(name, NAME_SIZE, "%s%u", prefix, salt++);
-    } while (partition_of(name) != partition);
+    } while (partition_of(s, name) != partition);
 }
 
 static void write_one(struct scene *s, enum sherd_op_kind kind, const char *name, uint32_t ttl_ms)
@@ -74,8 +76,11 @@ static void write_many(struct scene *s, char letter, unsigned count, int width, 
 
 static struct scene open_scene(const struct cluster *c, const char *ns)
 {
-    return (struct scene){.writer = cluster_client_of(c, ns, CLIENT_MS * test_patience()),
-                          .client = cluster_client_of(c, ns, CLIENT_MS * test_patience())};
+    struct scene s = {.writer = cluster_client_of(c, ns, CLIENT_MS * test_patience()),
+                      .client = cluster_client_of(c, ns, CLIENT_MS * test_patience())};
+
+    s.seed = cluster_hash_seed(s.writer);
+    return s;
 }
 
 static void close_scene(struct scene *s)
@@ -132,9 +137,9 @@ static void what_is_gone_is_not_told_as_set(const struct cluster *c, void (*gap)
     struct scene s = open_scene(c, NULL);
     struct sherd_watch_event event;
 
-    name_in(1, "g-expired", expired);
-    name_in(2, "g-first", first);
-    name_in(0, "g-deleted", deleted);
+    name_in(&s, 1, "g-expired", expired);
+    name_in(&s, 2, "g-first", first);
+    name_in(&s, 0, "g-deleted", deleted);
     write_one(&s, SHERD_OP_SET, expired, 1);
     write_one(&s, SHERD_OP_SET, first, 0);
     begin_watch(&s, "g-");
@@ -187,7 +192,7 @@ static void write_far_ahead(struct scene *s)
         for (unsigned i = 0; i < BATCH; i++) {
             do {
                 snprintf(names[i], NAME_SIZE, "w%x", salt++);
-            } while (partition_of(names[i]) < HALF);
+            } while (partition_of(s, names[i]) < HALF);
             ops[i] = (struct sherd_op){.kind = SHERD_OP_SET, .key = text(names[i])};
         }
         write_all(s, ops, BATCH);
@@ -202,7 +207,7 @@ static void what_a_look_will_find_holds_up_nothing(const struct cluster *c)
     struct sherd_watch_event event;
     char near[NAME_SIZE];
 
-    name_in(1, "w-near", near);
+    name_in(&s, 1, "w-near", near);
     write_one(&s, SHERD_OP_SET, near, 0);
     begin_watch(&s, "w");
     event = next_event(&s);

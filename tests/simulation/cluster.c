@@ -49,7 +49,7 @@ void sim_key_set(struct sim_cluster *c, uint8_t key, struct sherd_bytes name,
 
     SHERD_ASSERT(key < SIM_NAMES_MAX && name.size < sizeof(k->text));
     *k = (struct sim_key){.size = (uint8_t)name.size,
-                          .hash = sherd_hash_key(name.data, name.size),
+                          .hash = sherd_hash_key(SIM_CLUSTER_ID, name.data, name.size),
                           .code = has_other_code ? &c->config.other : &c->config.code};
     memcpy(k->text, name.data, name.size);
     k->partition = sherd_namespace_partition(ns, k->hash);

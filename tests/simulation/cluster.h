@@ -31,6 +31,7 @@ enum {
     SIM_PARTITIONS_MAX = 3,
     SIM_SLOTS_MAX = 11,
     SIM_MAPS_MAX = 256, /* versions of one schedule */
+    SIM_CLUSTER_ID = 77,
     SIM_VALUE_BYTES_MAX = 48,
     SIM_KEEPER = SIM_NODES_MAX,
     SIM_CLIENT,

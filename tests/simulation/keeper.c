@@ -145,7 +145,7 @@ static void take_up(struct sim_keeper *k, const struct sim_map *map)
     struct sherd_membership_config config = {.vacate_after_ms = k->cluster->vacate_ms,
                                              .init = !k->file,
                                              .provisional = k->is_file_lost,
-                                             .cluster = 77};
+                                             .cluster = SIM_CLUSTER_ID};
 
     k->held = map;
     if (map)

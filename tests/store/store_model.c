@@ -159,7 +159,7 @@ static void init_model(struct model *m)
     }
     m->keys[KEYS / 2 - 1].key.size = SHERD_KEY_BYTES_MAX;
     for (uint32_t i = 0; i < KEYS; i++)
-        m->keys[i].hash = sherd_hash_key(m->keys[i].key.data, m->keys[i].key.size);
+        m->keys[i].hash = sherd_hash_key(0, m->keys[i].key.data, m->keys[i].key.size);
 }
 
 static void drop_model_entry(struct sherd_record *r, uint8_t i)

@@ -43,15 +43,16 @@ static struct store_kind kinds[] = {
 
 static const unsigned char zeros[SHARD_MAX];
 
-uint64_t __wrap_sherd_hash_key(const void *key, size_t size); /* NOLINT: the linker's names */
-uint64_t __real_sherd_hash_key(const void *key, size_t size); /* NOLINT */
+uint64_t __wrap_sherd_hash_key(uint64_t seed, const void *key,
+                               size_t size); /* NOLINT: the linker's names */
+uint64_t __real_sherd_hash_key(uint64_t seed, const void *key, size_t size); /* NOLINT */
 
 /* A store may ask for a key's hash instead of keeping it, so this is what all keys hash to: what is
  * hard on a table, equal hashes, in full or in their upper half, and those at both ends. Short keys
  * have hashes that are known: 4 those that begin with 0xff, 5 the others. */
-uint64_t __wrap_sherd_hash_key(const void *key, size_t size) /* NOLINT */
+uint64_t __wrap_sherd_hash_key(uint64_t seed, const void *key, size_t size) /* NOLINT */
 {
-    uint64_t spread = __real_sherd_hash_key(key, size);
+    uint64_t spread = __real_sherd_hash_key(seed, key, size);
     const uint64_t hashes[] = {7, UINT64_MAX, 0, spread << 8, spread << 40, spread >> 32};
 
     if (size > 2) return hashes[spread % LEN(hashes)];
@@ -70,7 +71,7 @@ static struct sherd_store *open_store(void **state, uint64_t bytes_max)
 static struct sherd_store_key key_of(uint16_t partition, const char *text)
 {
     return (struct sherd_store_key){
-        partition, sherd_hash_key(text, strlen(text)), {text, strlen(text)}
+        partition, sherd_hash_key(0, text, strlen(text)), {text, strlen(text)}
     };
 }
 
@@ -258,7 +259,7 @@ static void fill(struct sherd_store *s, uint32_t *number, size_t shard_size, boo
             (uint16_t)(*number % 4), 0, {text, sizeof(text)}
         };
         memcpy(text, number, sizeof(*number));
-        key.hash = __real_sherd_hash_key(text, sizeof(text)); /* well spread */
+        key.hash = __real_sherd_hash_key(0, text, sizeof(text)); /* well spread */
         if (!s->ops->has_room(s, key.key.size, shard.size, use_reserve)) return;
         assert_int_equal(put_new(s, &key, shard, NULL), 0);
     }

@@ -197,7 +197,8 @@ static void put_item(struct fake_turn *t, const struct sherd_request *r, struct 
 static void put_list(struct fake_turn *t, const struct sherd_request *r, struct sherd_answer *a)
 {
     struct fake_key *list[KEYS_MAX], *last = NULL;
-    uint64_t cursor_hash = r->key.size ? sherd_hash_key(r->key.data, r->key.size) : 0;
+    uint64_t cursor_hash =
+        r->key.size ? sherd_hash_key(FAKE_CLUSTER_ID, r->key.data, r->key.size) : 0;
     size_t count = 0;
 
     t->page.size = 0;
@@ -259,7 +260,7 @@ static void serve_key(struct fake_turn *t, struct sherd_request *r, struct sherd
     struct sherd_change change;
     struct fake_key *key;
 
-    r->key_hash = sherd_hash_key(r->key.data, r->key.size);
+    r->key_hash = sherd_hash_key(FAKE_CLUSTER_ID, r->key.data, r->key.size);
     atomic_fetch_add(&t->c->requests[t->index], 1);
     if (r->epoch != a->epoch) {
         a->kind = SHERD_STALE;

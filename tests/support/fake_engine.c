@@ -246,7 +246,7 @@ struct sherd_map *fake_map(uint16_t partitions, uint16_t node_count)
     struct sherd_map *map = calloc(1, sherd_map_size(partitions));
 
     SHERD_ASSERT(map && node_count > 0);
-    map->cluster = 99;
+    map->cluster = FAKE_ENGINE_CLUSTER;
     map->version = map->live = 1;
     sherd_map_begin(map, 2, 1, partitions);
     map->node_count = node_count;

@@ -6,6 +6,8 @@
 #include "client/engine.h"
 #include "client/listing.h"
 
+enum { FAKE_ENGINE_CLUSTER = 99 };
+
 enum { FAKE_CALLS_MAX = 1024, FAKE_OPS_MAX = 512, FAKE_LISTED_MAX = 64 };
 
 struct fake_call {

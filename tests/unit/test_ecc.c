@@ -505,10 +505,12 @@ static void xxh3_is_stable(void **state)
 static void keys_are_hashed_with_siphash(void **state)
 {
     static const unsigned char key[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14};
+    const uint64_t seed = 0x0706050403020100;
 
     (void)state;
-    assert_true(sherd_hash_key(key, sizeof(key)) == 0xa129ca6149be45e5);
-    assert_true(sherd_hash_key(NULL, 0) == 0x726fdb47dd0e0e31);
+    assert_true(sherd_hash_key(seed, key, sizeof(key)) == 0xa129ca6149be45e5);
+    assert_true(sherd_hash_key(seed, NULL, 0) == 0x726fdb47dd0e0e31);
+    assert_true(sherd_hash_key(seed + 1, NULL, 0) != 0x726fdb47dd0e0e31);
 }
 
 /* XXH3 has other ways up to 240 bytes, and in blocks of 1 KiB; from there on it is AVX2's. */

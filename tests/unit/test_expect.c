@@ -1,10 +1,12 @@
-/* What the service tells its store in advance of the requests of a message. */
+/* What the service works out, and tells its store, in advance of the requests of a message. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include <cmocka.h>
+
+#include <sherd/ecc.h>
 
 #include "tests/unit/upkeep.h"
 
@@ -50,10 +52,28 @@ static void only_shards_that_will_be_answered_are_expected(void **state)
     assert_string_equal(told_of(group, COUNT, SHERD_REPLY_FULL_BYTES + 1), "---");
 }
 
+/* The keys of a message are hashed before the first of its requests is served. */
+static void the_first_map_may_come_in_the_same_message(void **state)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, 0);
+    struct sherd_router_reply reply = {0};
+
+    (void)state;
+    r.crc = sherd_crc32c(r.shard.data, r.shard.size);
+    s->partitions.cluster = 0;
+    sherd_service_locate(s, &r, 1, &reply);
+    s->partitions.cluster = CLUSTER;
+    sherd_service_request(s, &r, false, NULL, &reply);
+    sherd_router_reply_fini(&reply);
+    assert_int_equal(held().count, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_shards_that_will_be_answered_are_expected, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_first_map_may_come_in_the_same_message, set_up,
                                         tear_down),
     };
 

@@ -47,7 +47,7 @@ static void only_parity_goes_and_only_without_room(void **state)
 static void parity_is_missed_with_room_again(void **state)
 {
     struct sherd_store_key key = {
-        0, sherd_hash_key("k", 1), {"k", 1}
+        0, sherd_hash_key(CLUSTER, "k", 1), {"k", 1}
     };
     struct sherd_record record;
 
@@ -171,7 +171,7 @@ static void the_entry_of_a_large_value_goes_like_a_value(void **state)
         change_small(i, 10000);
     sherd_service_relieve(s);
     assert_true(s->victims.count > 0);
-    assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key("k", 1));
+    assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key(CLUSTER, "k", 1));
 }
 
 /* Many small values in one cache, and fewer large ones, which take more room, in another. */
@@ -271,7 +271,7 @@ static void a_value_that_is_written_again_is_not_the_first_to_go(void **state)
     change_aged(0, 0, 10000, 0);
     change_small(1, 10000); /* the same version once more is no use of it */
     sherd_service_relieve(s);
-    assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key("000001", 6));
+    assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key(CLUSTER, "000001", 6));
 }
 
 /* Each is queued as often as it comes, and no room is ever wanted. */
@@ -422,7 +422,7 @@ static void what_was_freed_is_not_evicted(void **state)
     while (used_percent() < 97)
         change_small((unsigned)keys++, 1000);
     relieved_after(GRACE_MS);
-    assert_int_equal(sherd_queue_at(&s->victims, 1)->hash, sherd_hash_key("000002", 6));
+    assert_int_equal(sherd_queue_at(&s->victims, 1)->hash, sherd_hash_key(CLUSTER, "000002", 6));
 }
 
 static void an_expired_value_whose_parity_was_shed_counts_as_a_tombstone(void **state)

@@ -81,7 +81,7 @@ static void reports_only_what_is_sealed(void **state)
     answer_seal(w, 1);
     assert_true(sherd_sealed_turn(&w->sealed, &w->turn));
     assert_int_equal(w->sealed.report.map_version, 1);
-    assert_int_equal(w->sealed.report.cluster, 99);
+    assert_int_equal(w->sealed.report.cluster, FAKE_ENGINE_CLUSTER);
     assert_int_equal(w->sealed.report.live, 1);
     assert_true(w->sealed.urgent);
     assert_int_equal(w->engine->taken, 1);

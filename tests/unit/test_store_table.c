@@ -13,6 +13,8 @@
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
+enum { SEED = 42 };
+
 static uint64_t random_state;
 
 static uint64_t next_random(void)
@@ -52,16 +54,16 @@ static struct row {
 };
 
 static const struct row *running; /* whose hashes all keys have */
-static unsigned hashed;           /* keys, by the table */
 
-uint64_t __wrap_sherd_hash_key(const void *key, size_t size); /* NOLINT: the linker's name */
-uint64_t __wrap_sherd_hash_key(const void *key, size_t size)  /* NOLINT */
+uint64_t __wrap_sherd_hash_key(uint64_t seed, const void *key,
+                               size_t size); /* NOLINT: the linker's name */
+uint64_t __wrap_sherd_hash_key(uint64_t seed, const void *key, size_t size) /* NOLINT */
 {
     uint32_t i = 0;
 
+    assert_int_equal(seed, SEED);
     assert_int_equal(size, sizeof(i));
     memcpy(&i, key, sizeof(i));
-    hashed++;
     return running->hash(i);
 }
 
@@ -84,7 +86,7 @@ static void insert(struct sherd_store_table *t, const struct row *row, uint32_t 
 
     assert_non_null(c);
     assert_null(sherd_store_table_find(t, row->hash(i), key_of(&i)));
-    assert_int_equal(sherd_store_table_reserve(t), 0);
+    assert_int_equal(sherd_store_table_reserve(t, SEED), 0);
     sherd_store_table_insert(t, row->hash(i), (struct sherd_store_chain){c});
 }
 
@@ -108,17 +110,15 @@ static void check(const struct sherd_store_table *t)
         if (last) {
             struct sherd_bytes a = sherd_store_cell_key(cell_of(last));
             struct sherd_bytes b = sherd_store_cell_key(cell_of(slot));
-            assert_true(sherd_store_slot_hash(last) < sherd_store_slot_hash(slot) ||
-                        (sherd_store_slot_hash(last) == sherd_store_slot_hash(slot) &&
+            assert_true(sherd_store_table_hash(t, last) < sherd_store_table_hash(t, slot) ||
+                        (sherd_store_table_hash(t, last) == sherd_store_table_hash(t, slot) &&
                          memcmp(a.data, b.data, a.size) < 0));
-            hashed = 0;
-            assert_ptr_equal(sherd_store_table_after(t, sherd_store_slot_hash(last), a), slot);
-            assert_in_range(hashed, 0, 16); /* however many are alike */
+            assert_ptr_equal(sherd_store_table_after(t, sherd_store_table_hash(t, last), a), slot);
         }
         last = slot;
     }
     if (last)
-        assert_null(sherd_store_table_after(t, sherd_store_slot_hash(last),
+        assert_null(sherd_store_table_after(t, sherd_store_table_hash(t, last),
                                             sherd_store_cell_key(cell_of(last))));
     assert_int_equal(count, t->count);
 }

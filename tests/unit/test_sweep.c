@@ -82,7 +82,7 @@ static struct sherd_bytes key_of(uint16_t partition, unsigned i, char text[16])
 {
     for (unsigned n = 0;; n++) {
         int size = snprintf(text, 16, "key%u", n);
-        if (sherd_hash_key(text, (size_t)size) % 2 != partition) continue;
+        if (sherd_hash_key(FAKE_ENGINE_CLUSTER, text, (size_t)size) % 2 != partition) continue;
         if (i-- == 0) return (struct sherd_bytes){text, (size_t)size};
     }
 }

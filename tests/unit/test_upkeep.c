@@ -68,7 +68,7 @@ static void what_the_queue_of_the_sweep_lost_is_found_at_once(void **state)
         serve_key(SHERD_COMMIT, names[i]);
     sherd_service_walk(s);
     assert_int_equal(take_undecided(&hash), 1);
-    assert_true(hash == sherd_hash_key("lost", 4));
+    assert_true(hash == sherd_hash_key(CLUSTER, "lost", 4));
 }
 
 static void what_is_queued_is_not_queued_twice(void **state)
@@ -437,7 +437,7 @@ static struct sherd_digest digest_of(uint64_t first, const uint64_t *last)
 
 static void a_digest_tells_versions_and_shards(void **state)
 {
-    uint64_t hash = sherd_hash_key("k", 1), before = hash - 1;
+    uint64_t hash = sherd_hash_key(CLUSTER, "k", 1), before = hash - 1;
     struct sherd_digest digest;
 
     (void)state;

@@ -14,12 +14,13 @@ int set_up(void **state)
     (void)state;
     s = calloc(1, sizeof(*s));
     if (!s || sherd_store_memory_open(1 << 20, &s->store) < 0) return -1;
+    s->store->hash_seed = CLUSTER;
     s->conf = &conf;
     s->progress = &progress;
     s->now_ms = 10 * MINUTE_MS;
     s->wall_ms = WALL_MS;
     s->partitions = (struct sherd_partitions){
-        .cluster = 5,
+        .cluster = CLUSTER,
         .version = EPOCH,
         .live = EPOCH,
         .count = 1,
@@ -96,7 +97,7 @@ void serve_then(struct sherd_request r)
 struct sherd_record held(void)
 {
     struct sherd_store_key key = {
-        0, sherd_hash_key("k", 1), {"k", 1}
+        0, sherd_hash_key(CLUSTER, "k", 1), {"k", 1}
     };
     struct sherd_record record;
 

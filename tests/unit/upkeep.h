@@ -5,7 +5,7 @@
 
 #include "server/service_parts.h"
 
-enum { SLOT = 1, EPOCH = 3, MINUTE_MS = 60000 };
+enum { CLUSTER = 5, SLOT = 1, EPOCH = 3, MINUTE_MS = 60000 };
 #define WALL_MS UINT64_C(1700000000000)
 
 extern struct sherd_service *s;

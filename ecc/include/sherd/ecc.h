@@ -81,7 +81,8 @@ struct sherd_ecc_plan_counts sherd_ecc_plan_counts(const struct sherd_ecc *e);
 /* The three functions below are stable: their results are stored and sent. */
 uint32_t sherd_crc32c(const void *data, size_t size);   /* of a shard: CRC-32C, RFC 3720 B.4 */
 uint64_t sherd_checksum(const void *data, size_t size); /* of a whole value: XXH3, 64 bits */
-uint64_t sherd_hash_key(const void *key, size_t size);  /* for placement: SipHash-2-4 */
+/* For placement: SipHash-2-4. Who does not know the seed cannot choose where keys fall. */
+uint64_t sherd_hash_key(uint64_t seed, const void *key, size_t size);
 
 /* sherd_checksum of a value that lies in its k data shards, as from sherd_ecc_split. 1 <= k. */
 uint64_t sherd_checksum_of_pieces(unsigned k, const void *const pieces[], size_t value_size);
