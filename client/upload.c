@@ -116,14 +116,14 @@ static struct sherd_bytes key_of(const struct sherd_upload *u, uint32_t index,
     return (struct sherd_bytes){out, sherd_chunk_key(&chunk, out)};
 }
 
-/* A value of which a chunk was refused never becomes whole: what it took is free again at once, for
- * who is told to make room. What cannot be deleted now, servers delete later (PROTOCOL 8). */
+/* A value that was refused, or given up, never becomes whole: what it took is free again at once,
+ * for who is told to make room. What cannot be deleted now, servers delete later (PROTOCOL 8). */
 static void give_back(struct sherd_upload *u)
 {
     uint64_t end_us = sherd_clock_now_us() + GIVE_BACK_MS * 1000;
     uint8_t key[SHERD_KEY_BYTES_MAX];
 
-    if (u->is_uncertain) return; /* the value may stand */
+    if (u->is_committed || u->is_uncertain) return; /* the value stands, or may */
     for (; u->sent > 0 && sherd_clock_now_us() < end_us; u->sent--) {
         struct sherd_op op = {.kind = SHERD_OP_DELETE,
                               .ns = u->ns,
@@ -279,6 +279,8 @@ void sherd_put_end(struct sherd_upload *u)
     if (!u) return;
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         if (u->sending[i].op.internal) sherd_engine_forget(u->client->engine, &u->sending[i].op);
+    /* One that has failed has tried already. */
+    if (u->outcome == SHERD_OK && sherd_engine_check_poll(u->client->engine) == 0) give_back(u);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         free(u->sending[i].bytes);
     sherd_engine_unpin(u->client->engine);

@@ -402,6 +402,20 @@ static void no_more_is_sent_than_the_namespace_allows(void **state)
     free(bytes);
 }
 
+static void an_upload_that_is_given_up_leaves_no_chunks(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_upload *u = begin(f, "key", 0);
+
+    put(f, "other", bytes, SIZE);
+    add(u, bytes, SIZE);
+    assert_int_equal(f->cluster->deletes, 0);
+    sherd_put_end(u);
+    assert_true(f->cluster->deletes > f->cluster->n); /* of more than one chunk */
+    free(bytes);
+}
+
 static void limits(void **state)
 {
     struct fixture *f = *state;
@@ -439,6 +453,7 @@ int main(void)
         ON_CLUSTER(chunks_are_given_back_when_later_ones_find_no_room),
         ON_CLUSTER(a_look_of_a_server_keeps_nothing_in_a_cache),
         ON_CLUSTER(no_more_is_sent_than_the_namespace_allows),
+        ON_CLUSTER(an_upload_that_is_given_up_leaves_no_chunks),
         ON_CLUSTER(limits),
     };
 

@@ -224,9 +224,9 @@ struct sherd_download;
 enum { SHERD_WITHIN_MS_MAX = 6 * 60 * 1000 };
 
 /* Begins to write the value of `key`, which is copied. It must be committed within `within_ms` (0,
- * and at most: SHERD_WITHIN_MS_MAX); of an upload that was not, the servers take away what they
- * have soon after. It waits only where the wall clock was set back (above), for the default
- * timeout at most. 0, -EINVAL (as sherd_submit), -ENOMEM. */
+ * and at most: SHERD_WITHIN_MS_MAX); what is left of an upload that was not, the servers take away
+ * some three minutes after that. It waits only where the wall clock was set back (above), for the
+ * default timeout at most. 0, -EINVAL (as sherd_submit), -ENOMEM. */
 SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl_ms,
                               uint32_t within_ms, struct sherd_upload **out);
 
@@ -238,12 +238,12 @@ SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
                               enum sherd_outcome *outcome);
 
 /* All that was written becomes the value. `result` is filled as that of a SHERD_OP_SET,
- * `shards_held` of the chunk that has fewest. After UNCERTAIN it may be called again; that is
- * another write, so the value may land twice, before and after somebody else's. After OK: -EINVAL.
- */
+ * `shards_held` of the chunk that has fewest. After OK: -EINVAL. After UNCERTAIN it may be called
+ * again; that is another write, so the value may land twice, before and after somebody else's. */
 SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 
-/* Frees the upload; one that was not committed changes nothing. NULL is allowed. */
+/* Frees the upload; one that was not committed changes nothing, and waits up to 4 s to delete what
+ * it has sent (not in `done`). NULL is allowed. */
 SHERD_API void sherd_put_end(struct sherd_upload *u);
 
 /* Looks at the value of `key`, whatever its size. `look` is filled as that of a SHERD_OP_LOOK; *out
