@@ -147,11 +147,26 @@ static int see_off(struct sherd_engine *e, const struct sherd_op *op)
     return rc;
 }
 
-/* The engine holds no chunk to the namespace's limit: it would refuse only the commit. */
+/* Of the namespace that it began in, which may be gone. */
 static bool is_too_big(const struct sherd_upload *u)
 {
     return sherd_client_namespace(u->client) == u->ns &&
            sherd_rules_forbid(sherd_engine_namespace(u->client->engine), u->size);
+}
+
+/* Ends an upload whose commit would be refused: until then its chunks take others' room. */
+static int check_limits(struct sherd_upload *u)
+{
+    const struct sherd_map *map = NULL;
+    int rc = 0;
+
+    if (is_too_big(u)) /* by a map from before the caller's pause, maybe */
+        rc = sherd_client_wait_for_map(u->client, u->client->timeout_ms, &map);
+    if (rc == 0 && is_too_big(u))
+        u->outcome = SHERD_TOO_BIG;
+    else if (rc == 0 && is_over(u))
+        u->outcome = SHERD_TIMEOUT;
+    return rc;
 }
 
 /* Sends the current chunk, and makes room for the next one. */
@@ -160,7 +175,7 @@ static int send_current(struct sherd_upload *u)
     struct sending *s = current(u);
     int rc = find_namespace(u);
 
-    if (rc == 0 && u->outcome == SHERD_OK && is_too_big(u)) u->outcome = SHERD_TOO_BIG;
+    if (rc == 0 && u->outcome == SHERD_OK) rc = check_limits(u);
     if (rc < 0 || u->outcome != SHERD_OK) return rc;
     /* It gets its number with its first chunk: small values would use all up in seconds. */
     if (u->sent == 0) u->stamp = sherd_chunk_before(u->stamp) | u->client->uploads++;

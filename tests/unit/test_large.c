@@ -231,7 +231,10 @@ static void it_may_end_too_late(void **state)
     struct sherd_upload *u = begin(f, "late", 1);
     struct sherd_op op, look = {.kind = SHERD_OP_LOOK, .key = TEXT("late")};
 
-    add(u, bytes, SIZE);
+    for (uint64_t end_us = sherd_clock_now_us() + 1000; sherd_clock_now_us() < end_us;)
+        assert_true(sherd_poll(f->client, 1) >= 0);
+    assert_int_equal(sherd_put_write(u, (struct sherd_bytes){bytes, SIZE}, &op.outcome), 0);
+    assert_int_equal(op.outcome, SHERD_TIMEOUT); /* nothing is sent in vain */
     assert_int_equal(sherd_put_commit(u, &op), 0);
     assert_int_equal(op.outcome, SHERD_TIMEOUT);
     sherd_put_end(u);
