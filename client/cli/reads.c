@@ -378,9 +378,11 @@ const struct cli_command cli_mget = {
     .summary = "prints the values under many keys",
     .help =
         "A line each, in the order of the keys; an empty one where there is no value, and then\n"
-        "exit code 1. Each is read as of now; only 'sherd txn' reads them as of one moment.\n\n"
+        "exit code 1. Each is read as of now; only 'sherd txn' reads them as of one moment.\n"
+        "Values are printed as they are: where they may have newlines, only --json tells them "
+        "apart.\n\n"
         "  sherd mget first second third\n"
-        "  sherd mget first second --json | jq -r .value\n",
+        "  sherd mget first second --json | jq .value\n",
     .only_reads = true,
     .words_min = 1,
     .words_max = INT_MAX,

@@ -89,7 +89,7 @@ const struct cli_command cli_scan = {
     .summary = "prints the keys that begin with PREFIX",
     .help = "One key a line, in an order that only says how to go on. Each is read as of now; the\n"
             "whole is no snapshot, but has every key that was there all the time. A key with a\n"
-            "newline is printed escaped: --json has every key as it is.\n\n"
+            "newline is printed escaped, so that line is not the key: take it from --json.\n\n"
             "  sherd scan user/ --limit 1000\n"
             "  sherd scan user/ --limit 1000 --after \"$last_of_these\"\n",
     .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER),
