@@ -42,16 +42,18 @@ static void log_map(const struct sherd_map *map)
              open, lost);
 }
 
+/* For the log only: coord/succession.c decides. */
 static const char *why_vacated(const struct sherd_membership *m, uint16_t node)
 {
     const struct sherd_member *member = &m->members[node];
     uint64_t limit_ms = m->config.vacate_after_ms;
 
-    if (member->silent_ms >= limit_ms) return ": it is silent";
-    if (member->refuses_ms >= limit_ms) return ": its store takes no changes";
+    if (member->silent_ms >= limit_ms) return "it is silent";
+    if (member->refuses_ms >= limit_ms) return "its store takes no changes";
     if (member->behind_ms >= limit_ms)
-        return ": it reports, but seals no map (does its disk hang, are large packets lost?)";
-    return member->full_ms >= limit_ms ? ": it has no room for its rebuild" : "";
+        return "it reports, but seals no map (does its disk hang, are large packets lost?)";
+    if (member->full_ms >= limit_ms) return "it has no room for its rebuild";
+    return "the new epoch does without it";
 }
 
 /* Of what `next` takes from a node, which then erases its shards. */
@@ -67,7 +69,7 @@ static void log_vacated(const struct sherd_membership *m, uint16_t node)
                  sherd_partition_slot_of(after, node) < 0;
     }
     if (slots > 0)
-        log_warn("keeper: node %u loses %u slots, and their shards%s", node, slots,
+        log_warn("keeper: node %u loses %u slots, and their shards: %s", node, slots,
                  why_vacated(m, node));
 }
 
