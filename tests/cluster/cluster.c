@@ -362,6 +362,15 @@ bool cluster_node_stats(struct cluster *c, unsigned node, struct cluster_node_st
     return true;
 }
 
+uint64_t cluster_hash_seed(struct sherd_client *client)
+{
+    struct sherd_cluster_info info = {0};
+    enum sherd_outcome outcome = SHERD_NO_QUORUM;
+
+    TEST_CHECK(sherd_cluster_describe(client, &outcome, &info) == 0 && outcome == SHERD_OK);
+    return info.cluster;
+}
+
 uint64_t cluster_number(struct cluster *c, unsigned node, const char *path)
 {
     json_t *object = NULL;
@@ -398,15 +407,6 @@ static bool node_is_well(unsigned node, const struct cluster_node_stats *s, uint
                  (unsigned long long)s->lost, (unsigned long long)s->repair_list,
                  (unsigned long long)s->rescan, (unsigned long long)s->backlog);
     return well;
-}
-
-uint64_t cluster_hash_seed(struct sherd_client *client)
-{
-    struct sherd_cluster_info info = {0};
-    enum sherd_outcome outcome = SHERD_NO_QUORUM;
-
-    TEST_CHECK(sherd_cluster_describe(client, &outcome, &info) == 0 && outcome == SHERD_OK);
-    return info.cluster;
 }
 
 static bool is_healthy(void *context)

@@ -41,7 +41,7 @@ last=$!
 serve ours --self 1
 ours=$!
 expect 0 sherd status --wait 30
-keys=$(seq 10)
+keys=$(seq 30)
 for key in $keys; do expect 0 sherd set "$key" kept; done
 
 echo '== it is refused, though the other nodes show it their map; no value is lost'
