@@ -168,10 +168,10 @@ sherd_add_test(unit namespaces LINKS sherd_coord)
 sherd_add_test(unit newcomer LINKS sherd_coord)
 sherd_add_test(unit takeover LINKS sherd_coord)
 sherd_add_test(unit epochs HEAVY LONG_ARGS 1000 6000 LINKS sherd_coord)
-foreach(name IN ITEMS client engine flow hedge hostile judge large listing peers resolve strangers
-    waiting)
+foreach(name IN ITEMS client engine flow hedge hostile judge listing peers resolve strangers waiting)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
+sherd_add_test(unit large LINKS sherd_fake_cluster -Wl,--wrap=sherd_client_wait LABELS tsan)
 sherd_add_test(unit dealer LABELS tsan
   LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect,--wrap=zmq_close)
 sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)

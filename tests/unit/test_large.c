@@ -17,6 +17,21 @@
 
 enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000, STALL_MS = 10000 };
 
+static bool hides_commits; /* they happen, and end UNCERTAIN */
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
+int __real_sherd_client_wait(struct sherd_client *c, struct sherd_op *op);
+int __wrap_sherd_client_wait(struct sherd_client *c, struct sherd_op *op);
+
+int __wrap_sherd_client_wait(struct sherd_client *c, struct sherd_op *op)
+{
+    int rc = __real_sherd_client_wait(c, op);
+
+    if (hides_commits && op->kind == SHERD_OP_JOIN) op->outcome = SHERD_UNCERTAIN;
+    return rc;
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
 static struct sherd_upload *begin(struct fixture *f, const char *key, uint32_t within_ms)
 {
     struct sherd_upload *u = NULL;
@@ -228,7 +243,7 @@ static void it_may_end_too_late(void **state)
 {
     struct fixture *f = *state;
     uint8_t *bytes = noise(SIZE);
-    struct sherd_upload *u = begin(f, "late", 1);
+    struct sherd_upload *u = begin(f, "late", 1), *small = begin(f, "late", 1);
     struct sherd_op op, look = {.kind = SHERD_OP_LOOK, .key = TEXT("late")};
 
     for (uint64_t end_us = sherd_clock_now_us() + 1000; sherd_clock_now_us() < end_us;)
@@ -238,6 +253,9 @@ static void it_may_end_too_late(void **state)
     assert_int_equal(sherd_put_commit(u, &op), 0);
     assert_int_equal(op.outcome, SHERD_TIMEOUT);
     sherd_put_end(u);
+    assert_int_equal(sherd_put_commit(small, &op), 0); /* has no chunk that would notice */
+    assert_int_equal(op.outcome, SHERD_TIMEOUT);
+    sherd_put_end(small);
     run(f, &look);
     assert_int_equal(look.outcome, SHERD_NOT_FOUND);
     free(bytes);
@@ -419,6 +437,23 @@ static void an_upload_that_is_given_up_leaves_no_chunks(void **state)
     free(bytes);
 }
 
+static void a_value_that_may_stand_keeps_its_chunks(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_upload *u = begin(f, "key", 0);
+    struct sherd_op op;
+
+    add(u, bytes, SIZE);
+    hides_commits = true;
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    hides_commits = false;
+    assert_int_equal(op.outcome, SHERD_UNCERTAIN);
+    sherd_put_end(u);
+    assert_int_equal(f->cluster->deletes, 0);
+    free(bytes);
+}
+
 static void limits(void **state)
 {
     struct fixture *f = *state;
@@ -457,6 +492,7 @@ int main(void)
         ON_CLUSTER(a_look_of_a_server_keeps_nothing_in_a_cache),
         ON_CLUSTER(no_more_is_sent_than_the_namespace_allows),
         ON_CLUSTER(an_upload_that_is_given_up_leaves_no_chunks),
+        ON_CLUSTER(a_value_that_may_stand_keeps_its_chunks),
         ON_CLUSTER(limits),
     };
 
