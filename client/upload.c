@@ -294,7 +294,7 @@ void sherd_put_end(struct sherd_upload *u)
     if (!u) return;
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         if (u->sending[i].op.internal) sherd_engine_forget(u->client->engine, &u->sending[i].op);
-    /* One that has failed has tried already. */
+    /* One that has failed has tried already, or lacks the memory to. */
     if (u->outcome == SHERD_OK && sherd_engine_check_poll(u->client->engine) == 0) give_back(u);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         free(u->sending[i].bytes);

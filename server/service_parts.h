@@ -257,8 +257,8 @@ bool sherd_service_is_ahead_of_others(const struct sherd_service *s, const struc
 /* Tells those whose turn has come. */
 void sherd_service_grant(struct sherd_service *s);
 
-/* Sets key_hash of at most SHERD_SERVICE_GROUP requests, before sherd_service_request gets them,
- * and has the store fetch what they will need. */
+/* Sets key_hash (0 before the first map) of at most SHERD_SERVICE_GROUP requests, before
+ * sherd_service_request gets them, and has the store fetch what they will need. */
 void sherd_service_locate(const struct sherd_service *s, struct sherd_request *group, size_t count,
                           const struct sherd_router_reply *reply);
 

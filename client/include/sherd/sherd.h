@@ -242,8 +242,9 @@ SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
  * again; that is another write, so the value may land twice, before and after somebody else's. */
 SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 
-/* Frees the upload; one that was not committed changes nothing, and waits up to 4 s to delete what
- * it has sent (not in `done`). NULL is allowed. */
+/* Frees the upload; one that was not committed changes nothing. It waits up to 4 s to delete what
+ * that has sent, and moves other operations on meanwhile; called from `done`, it leaves this to the
+ * servers. NULL is allowed. */
 SHERD_API void sherd_put_end(struct sherd_upload *u);
 
 /* Looks at the value of `key`, whatever its size. `look` is filled as that of a SHERD_OP_LOOK; *out
@@ -489,7 +490,8 @@ SHERD_API int sherd_ns_drop(struct sherd_client *c, const char *name, enum sherd
 
 /* The code and the nodes, as the newest map the client has says; waits as sherd_ns_list(). */
 struct sherd_cluster_info {
-    uint64_t cluster, map_version;
+    uint64_t cluster; /* also the seed of the keys' hash: not for those who choose keys */
+    uint64_t map_version;
     uint8_t k, m; /* of `default` */
     uint16_t node_count;
     uint16_t partitions;
