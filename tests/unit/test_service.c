@@ -456,7 +456,7 @@ static size_t list_all(uint32_t limit, size_t *pages)
                 keys++;
             }
             end = (a.flags & SHERD_ANSWER_END) != 0;
-            ++*pages;
+            assert_true(++*pages < 1000); /* they may go round in a circle */
         }
     }
     return keys;
