@@ -117,6 +117,7 @@ configure_package_config_file(sherdConfig.cmake.in sherdConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd)
 write_basic_package_version_file(sherdConfigVersion.cmake COMPATIBILITY SameMinorVersion)
 # Relative to sherd.pc, so that all may be moved.
+file(RELATIVE_PATH SHERD_PC_PREFIX ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
 file(RELATIVE_PATH SHERD_PC_INCLUDEDIR
   ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_FULL_INCLUDEDIR})
 list(JOIN static_needs " -l" SHERD_PC_NEEDS)
