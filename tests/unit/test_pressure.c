@@ -68,36 +68,6 @@ static void parity_is_missed_with_room_again(void **state)
     assert_false(record.entries[0].shed);
 }
 
-/* Key number i of the cache with this number: written with a shard of this size, or deleted (0). */
-static void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms)
-{
-    static const uint8_t shard[10000];
-    const bool deletes = size == 0;
-    char name[12];
-    uint8_t key[SHERD_KEY_BYTES_MAX];
-    struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
-
-    snprintf(name, sizeof(name), "%06u", i);
-    r.key = (struct sherd_bytes){key, sherd_key_in(ns, (struct sherd_bytes){name, 6}, key)};
-    r.slot = 0;
-    r.shard = (struct sherd_bytes){shard, size};
-    r.meta.expires_ms = expires_ms;
-    if (deletes) {
-        r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
-        r.shard = (struct sherd_bytes){NULL, 0};
-    }
-    serve(r);
-    r.kind = SHERD_COMMIT;
-    serve(r);
-}
-
-static void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
-{
-    change_until(ns, i, size, age_ms, 0);
-}
-
-static void change_small(unsigned i, size_t size) { change_aged(0, i, size, size == 0 ? 0 : 1000); }
-
 static uint64_t used_percent(void)
 {
     struct sherd_store_stats stats;
@@ -441,76 +411,6 @@ static void an_expired_value_whose_parity_was_shed_counts_as_a_tombstone(void **
     assert_int_equal(relieved_after(2 * GRACE_MS).tombstones, 1);
 }
 
-static void a_page_has_the_records_asked_for_and_tells_of_clients(void **state)
-{
-    unsigned keys;
-
-    (void)state;
-    s->states[0].slot = 0;
-    for (unsigned i = 0; i < 5; i++)
-        change_small(i, 500);
-    assert_int_equal(list(3, &keys).flags, SHERD_ANSWER_BUSY);
-    assert_int_equal(keys, 3);
-    s->now_ms += 1000;
-    assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
-    assert_int_equal(keys, 5);
-}
-
-static void a_page_is_short_among_clients_unless_more_is_asked_for(void **state)
-{
-    unsigned keys;
-
-    (void)state;
-    s->states[0].slot = 0;
-    for (unsigned i = 0; i < 1500; i++)
-        change_small(i, 1);
-    assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_BUSY);
-    assert_int_equal(keys, 1000);
-    assert_int_equal(list(SHERD_LIST_RECORDS_MOST, &keys).flags,
-                     SHERD_ANSWER_BUSY | SHERD_ANSWER_END);
-    s->now_ms += 1000;
-    assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
-}
-
-/* For how long pages tell of clients after so many such requests. */
-static unsigned busy_ms_after(unsigned count, struct sherd_request r)
-{
-    unsigned keys, ms = 0;
-
-    r.slot = 0;
-    while (count-- > 0)
-        serve(r);
-    for (; list(1, &keys).flags & SHERD_ANSWER_BUSY; s->now_ms++)
-        ms++;
-    return ms;
-}
-
-static void a_few_reads_make_a_node_busy_for_a_moment(void **state)
-{
-    struct sherd_request read = request_of(SHERD_READ, 0);
-
-    (void)state;
-    s->states[0].slot = 0;
-    assert_int_equal(busy_ms_after(1, read), 10);
-    s->now_ms += 5000;
-    assert_int_equal(busy_ms_after(30, read), 300);
-    assert_int_equal(busy_ms_after(500, read), 1000);
-}
-
-static void large_shards_make_it_busy_for_longer(void **state)
-{
-    static const uint8_t shard[12 << 10];
-    struct sherd_request write = request_of(SHERD_PREPARE, 0), read = request_of(SHERD_READ, 0);
-
-    (void)state;
-    s->states[0].slot = 0;
-    write.shard = (struct sherd_bytes){shard, sizeof(shard)};
-    assert_int_equal(busy_ms_after(1, write), 13);
-    assert_int_equal(busy_ms_after(1, read), 10);
-    read.flags = SHERD_WITH_SHARD;
-    assert_int_equal(busy_ms_after(1, read), 13);
-}
-
 /* They stay until the epoch is clean. */
 static void with_many_tombstones_passes_are_told_to_hurry(void **state)
 {
@@ -585,10 +485,6 @@ int main(void)
         ALONE(a_freed_key_is_queued_once_though_parity_was_shed),
         ALONE(what_was_freed_is_not_evicted),
         ALONE(an_expired_value_whose_parity_was_shed_counts_as_a_tombstone),
-        ALONE(a_page_has_the_records_asked_for_and_tells_of_clients),
-        ALONE(a_page_is_short_among_clients_unless_more_is_asked_for),
-        ALONE(a_few_reads_make_a_node_busy_for_a_moment),
-        ALONE(large_shards_make_it_busy_for_longer),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),

@@ -1,6 +1,7 @@
 #include "tests/unit/upkeep.h"
 
 #include <sherd/ecc.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 struct sherd_service *s;
@@ -123,3 +124,32 @@ struct sherd_answer list(uint16_t records, unsigned *keys)
     a.body = (struct sherd_bytes){NULL, 0};
     return a;
 }
+
+void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms)
+{
+    static const uint8_t shard[10000];
+    const bool deletes = size == 0;
+    char name[12];
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+    struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
+
+    snprintf(name, sizeof(name), "%06u", i);
+    r.key = (struct sherd_bytes){key, sherd_key_in(ns, (struct sherd_bytes){name, 6}, key)};
+    r.slot = 0;
+    r.shard = (struct sherd_bytes){shard, size};
+    r.meta.expires_ms = expires_ms;
+    if (deletes) {
+        r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
+        r.shard = (struct sherd_bytes){NULL, 0};
+    }
+    serve(r);
+    r.kind = SHERD_COMMIT;
+    serve(r);
+}
+
+void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
+{
+    change_until(ns, i, size, age_ms, 0);
+}
+
+void change_small(unsigned i, size_t size) { change_aged(0, i, size, size == 0 ? 0 : 1000); }

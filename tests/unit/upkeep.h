@@ -20,7 +20,13 @@ void serve(struct sherd_request r); /* with the CRC of its shard */
 void serve_as_it_is(struct sherd_request r);
 void serve_then(struct sherd_request r); /* as when its ballot was drawn */
 
-/* What is held under that key. */
+/* Key number i of the namespace with this number, in slot 0: written with a shard of this size, or
+ * deleted (0). */
+void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms);
+void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms);
+void change_small(unsigned i, size_t size);
+
+/* What is held under "k". */
 struct sherd_record held(void);
 void rot(void); /* a bit of its first shard flips in the store */
 
