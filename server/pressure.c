@@ -384,10 +384,16 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
     }
 }
 
+/* What a write leaves of a new key when it fails takes as much room as a tombstone, for as long. */
+static uint64_t count_tombstones(const struct sherd_store_stats *stats)
+{
+    return stats->tombstones + stats->bounds_only;
+}
+
 static uint64_t tombstone_bytes(const struct sherd_service *s,
                                 const struct sherd_store_stats *stats)
 {
-    return (stats->tombstones + s->pressure.going) * bytes_beside(stats);
+    return (count_tombstones(stats) + s->pressure.going) * bytes_beside(stats);
 }
 
 bool sherd_service_must_forget_soon(const struct sherd_service *s)
@@ -420,7 +426,7 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     uint64_t shard = stats->shard_bytes / (stats->shards + 1);
     uint64_t room = TOMBSTONE_PARTS * part * beside / (beside + shard + 1);
     uint64_t begin = BEGIN_PARTS * part - room, end = END_PARTS * part - room;
-    uint64_t free_soon = stats->tombstones * beside, used;
+    uint64_t free_soon = count_tombstones(stats) * beside, used;
 
     if (s->now_ms - s->pressure.went_ms > STAYS_MS) /* it could not */
         s->pressure.going = s->pressure.going_bytes = 0;
@@ -446,7 +452,7 @@ void sherd_service_relieve(struct sherd_service *s)
         sherd_service_free_expired(s);
         s->store->ops->stats(s->store, &stats);
     }
-    values = stats.keys > stats.tombstones ? stats.keys - stats.tombstones : 0;
+    values = stats.keys > count_tombstones(&stats) ? stats.keys - count_tombstones(&stats) : 0;
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         tidy(s, &s->pressure.caches[i].led, &all[i], values);
         tidy(s, &s->pressure.caches[i].others, &all[i], values);

@@ -308,6 +308,7 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     for (size_t i = 0; i < KEYS; i++) {
         const struct sherd_record *r = &m->records[i];
         want.keys += holds(r);
+        want.bounds_only += holds(r) && r->count == 0;
         for (uint8_t j = 0; j < r->count; j++) {
             const struct sherd_entry *e = &r->entries[j];
             want.shards += e->has_shard;
@@ -322,6 +323,7 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     assert_int_equal(stats.shard_bytes, want.shard_bytes);
     assert_int_equal(stats.undecided, want.undecided);
     assert_int_equal(stats.tombstones, want.tombstones);
+    if (s->ops->heat) assert_int_equal(stats.bounds_only, want.bounds_only);
     assert_true(stats.bytes > stats.shard_bytes);
     for (uint16_t p = 0; s->ops->shard_bytes && p < SHERD_PARTITIONS; p++)
         want.shard_bytes -= s->ops->shard_bytes(s, p);

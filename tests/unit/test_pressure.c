@@ -446,6 +446,34 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
     assert_true(s->victims.count > 0);
 }
 
+/* The bounds of a new key are all that stays. */
+static void abort_write(unsigned i)
+{
+    struct sherd_request r = request_of(SHERD_ABORT, 0);
+
+    r.key = (struct sherd_bytes){&i, sizeof(i)};
+    r.slot = 0;
+    serve(r);
+}
+
+static void failed_writes_do_not_take_the_place_of_all_values(void **state)
+{
+    struct sherd_store_stats stats;
+    unsigned keys = 0, next = 0, failed = 0;
+
+    (void)state;
+    lead_a_cache();
+    while (used_percent() < 75)
+        change_small(keys++, 500);
+    do {
+        while (used_percent() < 97)
+            abort_write(++failed << 8 | 'a');
+        sherd_service_relieve(s);
+    } while (delete_oldest(&next) > 0);
+    s->store->ops->stats(s->store, &stats);
+    assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
+}
+
 static void only_what_is_undecided_waits_for_the_sweep(void **state)
 {
     (void)state;
@@ -487,6 +515,7 @@ int main(void)
         ALONE(an_expired_value_whose_parity_was_shed_counts_as_a_tombstone),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
+        ALONE(failed_writes_do_not_take_the_place_of_all_values),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
     };
 #undef ALONE
