@@ -4,46 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/client_parts.h"
 #include "client/clock.h"
 #include "client/compute.h"
 #include "client/maps.h"
 #include "client/resolve.h"
-#include "coord/decision.h"
-#include "coord/transaction.h"
+#include "client/transaction_parts.h"
 
 enum {
     HURRIED_PART = 4, /* a try that begins in the last quarter of the time is hurried */
+    DOOM_PART = 4,    /* of an operation's time: so long is asked whether a commit can succeed */
     IDS_MAX = 256,    /* that are drawn for one try */
-};
-
-/* One key, and what the present phase does with it. The decision record is the last. */
-struct item {
-    struct sherd_transaction_task task; /* op.context points to it */
-    struct sherd_txn *txn;
-    uint16_t index;
-    struct sherd_op op;
-    uint32_t ns; /* as in struct sherd_op */
-    struct sherd_bytes key;
-    struct sherd_value value; /* to be written */
-    uint64_t ttl_ms;
-    bool deletes;
-};
-
-struct sherd_txn {
-    struct sherd_client *client;
-    struct sherd_txn *next, **link;
-    uint64_t end_us;
-    uint32_t within_ms;
-    uint32_t ns;        /* of the keys that are named now */
-    size_t bytes;       /* of keys and values */
-    bool commit_called; /* nothing can be added any more */
-    bool released;      /* by the caller: freed when nothing is under way */
-    struct sherd_transaction machine;
-    struct sherd_transaction_key keys[SHERD_TXN_KEYS_MAX];
-    struct item *items[SHERD_TXN_KEYS_MAX];
-    struct item decision;
-    uint8_t decision_key[SHERD_DECISION_KEY_BYTES];
 };
 
 static uint64_t within_us(uint32_t within_ms)
@@ -128,7 +98,7 @@ static bool number_namespaces(struct sherd_txn *t)
     return all;
 }
 
-static struct item *find(const struct sherd_txn *t, uint32_t ns, struct sherd_bytes key)
+static struct sherd_txn_item *find(const struct sherd_txn *t, uint32_t ns, struct sherd_bytes key)
 {
     for (uint16_t i = 0; i < t->machine.count; i++)
         if (t->items[i]->ns == ns && t->items[i]->key.size == key.size &&
@@ -138,10 +108,10 @@ static struct item *find(const struct sherd_txn *t, uint32_t ns, struct sherd_by
 }
 
 /* The item of a key, made if there is none. 0 or negative errno. */
-static int get_item(struct sherd_txn *t, struct sherd_bytes key, struct item **out)
+static int get_item(struct sherd_txn *t, struct sherd_bytes key, struct sherd_txn_item **out)
 {
     uint32_t ns = t->ns ? t->ns : sherd_client_namespace(t->client);
-    struct item *item = NULL;
+    struct sherd_txn_item *item = NULL;
     uint8_t *copy = NULL;
 
     if (!sherd_client_is_key(key) || t->commit_called) return -EINVAL;
@@ -177,7 +147,7 @@ static int write_key(struct sherd_txn *t, struct sherd_bytes key, struct sherd_b
                      uint64_t ttl_ms, bool deletes)
 {
     struct sherd_value copy;
-    struct item *item = NULL;
+    struct sherd_txn_item *item = NULL;
     int rc = value.size > SHERD_VALUE_MAX ? -EMSGSIZE : get_item(t, key, &item);
 
     if (rc < 0) return rc;
@@ -204,7 +174,8 @@ int sherd_txn_delete(struct sherd_txn *t, struct sherd_bytes key)
     return write_key(t, key, (struct sherd_bytes){NULL, 0}, 0, true);
 }
 
-static int read_own(const struct item *item, enum sherd_outcome *outcome, struct sherd_value *value)
+static int read_own(const struct sherd_txn_item *item, enum sherd_outcome *outcome,
+                    struct sherd_value *value)
 {
     *outcome = item->deletes ? SHERD_NOT_FOUND : SHERD_OK;
     if (item->deletes) return 0;
@@ -229,7 +200,7 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
 {
     struct sherd_op op = {
         .kind = SHERD_OP_GET, .key = key, .timeout_ms = time_left_ms(t), .tell_deletion = true};
-    struct item *item = NULL;
+    struct sherd_txn_item *item = NULL;
     int rc = get_item(t, key, &item);
 
     if (rc < 0) return rc;
@@ -284,7 +255,7 @@ static void on_task_done(struct sherd_txn *t, uint16_t index, enum sherd_outcome
 
 static void on_done(struct sherd_op *op)
 {
-    struct item *item = op->context;
+    struct sherd_txn_item *item = op->context;
 
     on_task_done(item->txn, item->index, op->outcome, item->task.ballot, item->task.held);
 }
@@ -294,7 +265,7 @@ static void on_resolved(void *context, uint64_t tag, enum sherd_outcome outcome)
     on_task_done(context, (uint16_t)tag, outcome, SHERD_BALLOT_ZERO, 0);
 }
 
-static int submit(struct sherd_txn *t, struct item *item)
+static int submit(struct sherd_txn *t, struct sherd_txn_item *item)
 {
     bool deletes = item->deletes || t->machine.phase == SHERD_TRANSACTION_CLEARING;
     /* What comes after the decision has all the time that an operation has. */
@@ -321,11 +292,11 @@ static int submit(struct sherd_txn *t, struct item *item)
  * gone, or in another phase, after that. */
 static void run_tasks(struct sherd_txn *t)
 {
-    struct item *tasks[SHERD_TXN_KEYS_MAX + 1];
+    struct sherd_txn_item *tasks[SHERD_TXN_KEYS_MAX + 1];
     uint16_t count = 0;
 
     for (uint16_t i = 0; i <= t->machine.count; i++) {
-        struct item *item = i < t->machine.count ? t->items[i] : &t->decision;
+        struct sherd_txn_item *item = i < t->machine.count ? t->items[i] : &t->decision;
         if (sherd_transaction_get_task(&t->machine, i, &item->task)) tasks[count++] = item;
     }
     for (uint16_t i = 0; i < count; i++)
@@ -345,7 +316,7 @@ static size_t decision_bytes(const struct sherd_txn *t)
 /* Of this try: its key, and the keys written as nodes know them. */
 static int fill_decision(struct sherd_txn *t, struct sherd_ballot id)
 {
-    struct item *item = &t->decision;
+    struct sherd_txn_item *item = &t->decision;
     uint8_t name[SHERD_KEY_BYTES_MAX], *at = malloc(decision_bytes(t));
 
     if (!at) return -ENOMEM;
@@ -462,7 +433,7 @@ static int try_once(struct sherd_txn *t)
  * that one has had its time. It leaves time for another try, which tells if nodes have gone. */
 static int look_at_failed(struct sherd_txn *t)
 {
-    const struct item *item = NULL;
+    const struct sherd_txn_item *item = NULL;
     struct sherd_op op = {.kind = SHERD_OP_LOOK, .timeout_ms = time_left_ms(t) / 2 + 1};
 
     if (t->machine.failed_index == t->machine.count) return 0;
@@ -474,9 +445,16 @@ static int look_at_failed(struct sherd_txn *t)
 
 static int try_all(struct sherd_txn *t)
 {
-    const struct sherd_transaction *m = &t->machine;
-    int rc = try_once(t);
+    struct sherd_transaction *m = &t->machine;
+    struct sherd_txn_doom doom;
+    int rc;
 
+    number_namespaces(t);
+    rc = sherd_txn_find_doom(t, time_left_ms(t) / DOOM_PART + 1, &doom);
+    m->outcome = doom.outcome;
+    m->failed_index = doom.index;
+    if (rc < 0 || doom.outcome != SHERD_OK) return rc;
+    rc = try_once(t);
     while (rc == 0 && m->failed && m->again && !is_late(t->end_us)) {
         rc = poll_until(t, SHERD_TRANSACTION_DONE);
         if (rc == 0) rc = look_at_failed(t);
@@ -499,7 +477,7 @@ static bool is_alone(const struct sherd_txn *t)
 static int write_alone(struct sherd_txn *t, enum sherd_outcome *outcome)
 {
     const struct sherd_transaction_key *key = &t->keys[0];
-    const struct item *item = t->items[0];
+    const struct sherd_txn_item *item = t->items[0];
     struct sherd_op op = {
         .kind = key->reads ? SHERD_OP_CAS : SHERD_OP_SET,
         .ns = item->ns,

@@ -310,6 +310,7 @@ set_property(TEST cluster.large APPEND PROPERTY ENVIRONMENT # why: in that file
 foreach(name IN ITEMS bank burst damage dead_clients stale_map watch)
   sherd_add_test(cluster ${name} WAITS TIMEOUT 180 ARGS --small LINKS sherd_cluster_tests)
 endforeach()
+sherd_add_test(cluster doomed LINKS sherd_cluster_tests)
 sherd_add_test(cluster scan LINKS sherd_cluster_tests sherd_ecc)
 sherd_add_test(cluster watch_gaps WAITS TIMEOUT 400 LONG_ARGS --full
   LINKS sherd_cluster_tests sherd_ecc)

@@ -94,6 +94,18 @@ void cluster_endpoint(const struct cluster *c, unsigned node, char out[CLUSTER_E
     snprintf(out, CLUSTER_ENDPOINT_SIZE, "tcp://127.0.0.1:%u", c->base_port + node);
 }
 
+struct sherd_client *cluster_client_by_conf(const struct cluster *c, const char *ns,
+                                            uint32_t timeout_ms)
+{
+    char path[CLUSTER_DIR_SIZE + 32], error[256] = "";
+    const struct sherd_options options = {.conf = path, .ns = ns, .timeout_ms = timeout_ms};
+    struct sherd_client *client = NULL;
+
+    snprintf(path, sizeof(path), "%s/cluster.conf", c->dir);
+    if (sherd_open(&options, &client, error, sizeof(error)) < 0) test_fail("%s", error);
+    return client;
+}
+
 struct sherd_client *cluster_client(const struct cluster *c, uint32_t timeout_ms)
 {
     return cluster_client_of(c, NULL, timeout_ms);

@@ -44,6 +44,9 @@ struct sherd_client *cluster_client(const struct cluster *c, uint32_t timeout_ms
 /* One whose keys are in a namespace; NULL: in `default`. */
 struct sherd_client *cluster_client_of(const struct cluster *c, const char *ns,
                                        uint32_t timeout_ms);
+/* ... that knows the keeper, too, and so can change namespaces. */
+struct sherd_client *cluster_client_by_conf(const struct cluster *c, const char *ns,
+                                            uint32_t timeout_ms);
 
 /* "tcp://127.0.0.1:PORT" of a node. */
 enum { CLUSTER_ENDPOINT_SIZE = 32 };

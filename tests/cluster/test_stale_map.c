@@ -1,26 +1,12 @@
 /* test_stale_map.c - a client that was idle while another changed the namespaces does not go by its
  * old map. */
-#include <stdio.h>
-
 #include "tests/cluster/cluster.h"
 
 enum { CLIENT_MS = 10000, IDLE_MS = 1300, AWAY_MS = 300 };
 
-/* One that knows the keeper. */
-static struct sherd_client *open_client(const struct cluster *c, const char *ns)
-{
-    char path[CLUSTER_DIR_SIZE + 32], error[256] = "";
-    const struct sherd_options options = {.conf = path, .ns = ns, .timeout_ms = CLIENT_MS};
-    struct sherd_client *client = NULL;
-
-    snprintf(path, sizeof(path), "%s/cluster.conf", c->dir);
-    if (sherd_open(&options, &client, error, sizeof(error)) < 0) test_fail("%s", error);
-    return client;
-}
-
 static void create(struct sherd_client *client)
 {
-    const struct sherd_ns ns = {.name = "a", .k = 2, .m = 1, .ttl_ms = 60000};
+    const struct sherd_ns ns = {.name = "a", .k = 2, .m = 1, .value_max = 1, .ttl_ms = 60000};
     enum sherd_outcome outcome = SHERD_LOST;
 
     TEST_CHECK(sherd_ns_create(client, &ns, &outcome) == 0 && outcome == SHERD_OK);
@@ -66,15 +52,28 @@ static void check_lasts(struct sherd_client *client, const char *key)
 
 static void set_by_transaction(struct sherd_client *client, const char *key, const char *other_key)
 {
-    const struct sherd_bytes nothing = {"", 0};
+    const struct sherd_bytes value = {"12", 2};
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_txn *txn = NULL;
 
     TEST_CHECK(sherd_txn_begin(client, 0, &txn) == 0);
-    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){key, 1}, nothing, 0) == 0);
-    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){other_key, 1}, nothing, 0) == 0);
+    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){key, 1}, value, 0) == 0);
+    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){other_key, 1}, value, 0) == 0);
     TEST_CHECK(sherd_txn_commit(txn, &outcome, NULL) == 0 && outcome == SHERD_OK);
     sherd_txn_end(txn);
+}
+
+static void upload(struct sherd_client *client, const char *key)
+{
+    static const uint8_t value[SHERD_VALUE_MAX + 1];
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_upload *u = NULL;
+    struct sherd_op result = {0};
+
+    TEST_CHECK(sherd_put_begin(client, (struct sherd_bytes){key, 1}, 0, 0, &u) == 0);
+    TEST_CHECK(sherd_put_write(u, (struct sherd_bytes){value, sizeof(value)}, &outcome) == 0);
+    TEST_CHECK(sherd_put_commit(u, &result) == 0 && result.outcome == SHERD_OK);
+    sherd_put_end(u);
 }
 
 /* It is away for longer than it would wait for a PONG. */
@@ -86,7 +85,7 @@ static void run_with_a_pause(struct sherd_client *client, struct sherd_op *op)
         TEST_CHECK(sherd_poll(client, -1) >= 0);
 }
 
-enum { SETS, TRANSACTS, POLLS_RARELY, IDLE_CLIENTS };
+enum { SETS, TRANSACTS, UPLOADS, POLLS_RARELY, IDLE_CLIENTS };
 
 static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_client *other)
 {
@@ -98,7 +97,7 @@ static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_cl
     enum sherd_outcome outcome = SHERD_LOST;
 
     for (size_t i = 0; i < IDLE_CLIENTS; i++) {
-        idle[i] = open_client(c, "a");
+        idle[i] = cluster_client_by_conf(c, "a", CLIENT_MS);
         TEST_CHECK(sherd_run(idle[i], &op) == 0 && op.outcome == SHERD_OK);
     }
     TEST_CHECK(sherd_ns_set(other, &lasting, &outcome) == 0 && outcome == SHERD_OK);
@@ -107,6 +106,7 @@ static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_cl
     check_lasts(other, "k");
     set_by_transaction(idle[TRANSACTS], "t", "u");
     check_lasts(other, "t");
+    upload(idle[UPLOADS], "l");
     op.key.data = "r";
     run_with_a_pause(idle[POLLS_RARELY], &op);
     check_lasts(other, "r");
@@ -117,7 +117,7 @@ static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_cl
 static void it_reads_from_the_namespace_that_has_the_name_now(const struct cluster *c,
                                                               struct sherd_client *other)
 {
-    struct sherd_client *idle = open_client(c, "a");
+    struct sherd_client *idle = cluster_client_by_conf(c, "a", CLIENT_MS);
     struct sherd_op op = {
         .kind = SHERD_OP_LOOK, .key = {"k", 1}
     };
@@ -138,8 +138,8 @@ int main(int argc, char **argv)
 
     test_begin(&test, "stale_map", argc, argv);
     cluster_up(&c, "1+2", NULL);
-    idle = open_client(&c, NULL);
-    other = open_client(&c, NULL);
+    idle = cluster_client_by_conf(&c, NULL, CLIENT_MS);
+    other = cluster_client_by_conf(&c, NULL, CLIENT_MS);
     its_change_is_proved_by_a_new_map(idle, other);
     they_write_by_the_new_rules(&c, other);
     it_reads_from_the_namespace_that_has_the_name_now(&c, other);

@@ -1,0 +1,51 @@
+/* transaction_parts.h - the inside of a transaction's handle:
+ *
+ *   transaction.c         what is read and written, and the commit
+ *   transaction_doomed.c  what is known to fail before any value is sent */
+#ifndef SHERD_CLIENT_TRANSACTION_PARTS_H
+#define SHERD_CLIENT_TRANSACTION_PARTS_H
+
+#include "client/client_parts.h"
+#include "coord/decision.h"
+#include "coord/transaction.h"
+
+/* One key, and what the present phase does with it. The decision record is the last. */
+struct sherd_txn_item {
+    struct sherd_transaction_task task; /* op.context points to it */
+    struct sherd_txn *txn;
+    uint16_t index;
+    struct sherd_op op;
+    uint32_t ns; /* as in struct sherd_op */
+    struct sherd_bytes key;
+    struct sherd_value value; /* to be written */
+    uint64_t ttl_ms;
+    bool deletes;
+};
+
+struct sherd_txn {
+    struct sherd_client *client;
+    struct sherd_txn *next, **link;
+    uint64_t end_us;
+    uint32_t within_ms;
+    uint32_t ns;        /* of the keys that are named now */
+    size_t bytes;       /* of keys and values */
+    bool commit_called; /* nothing can be added any more */
+    bool released;      /* by the caller: freed when nothing is under way */
+    struct sherd_transaction machine;
+    struct sherd_transaction_key keys[SHERD_TXN_KEYS_MAX];
+    struct sherd_txn_item *items[SHERD_TXN_KEYS_MAX];
+    struct sherd_txn_item decision;
+    uint8_t decision_key[SHERD_DECISION_KEY_BYTES];
+};
+
+/* Why a commit would fail, and for which key; SHERD_OK: no reason is known. */
+struct sherd_txn_doom {
+    enum sherd_outcome outcome;
+    uint16_t index;
+};
+
+/* Before the first try, with a map. Changes nothing in the cluster, and waits at most `timeout_ms`
+ * for each of a newer map and the keys that were read. 0, or negative errno. */
+int sherd_txn_find_doom(struct sherd_txn *t, uint32_t timeout_ms, struct sherd_txn_doom *out);
+
+#endif
