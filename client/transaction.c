@@ -12,7 +12,6 @@
 
 enum {
     HURRIED_PART = 4, /* a try that begins in the last quarter of the time is hurried */
-    DOOM_PART = 4,    /* of an operation's time: so long is asked whether a commit can succeed */
     IDS_MAX = 256,    /* that are drawn for one try */
 };
 
@@ -445,15 +444,10 @@ static int look_at_failed(struct sherd_txn *t)
 
 static int try_all(struct sherd_txn *t)
 {
-    struct sherd_transaction *m = &t->machine;
-    struct sherd_txn_doom doom;
-    int rc;
+    const struct sherd_transaction *m = &t->machine;
+    int rc = number_namespaces(t) ? sherd_txn_precheck(t, time_left_ms(t)) : 0;
 
-    number_namespaces(t);
-    rc = sherd_txn_find_doom(t, time_left_ms(t) / DOOM_PART + 1, &doom);
-    m->outcome = doom.outcome;
-    m->failed_index = doom.index;
-    if (rc < 0 || doom.outcome != SHERD_OK) return rc;
+    if (rc < 0 || m->outcome != SHERD_OK) return rc;
     rc = try_once(t);
     while (rc == 0 && m->failed && m->again && !is_late(t->end_us)) {
         rc = poll_until(t, SHERD_TRANSACTION_DONE);

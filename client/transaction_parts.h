@@ -1,7 +1,7 @@
 /* transaction_parts.h - the inside of a transaction's handle:
  *
- *   transaction.c         what is read and written, and the commit
- *   transaction_doomed.c  what is known to fail before any value is sent */
+ *   transaction.c           what is read and written, and the commit
+ *   transaction_precheck.c  what is known to fail before any value is sent */
 #ifndef SHERD_CLIENT_TRANSACTION_PARTS_H
 #define SHERD_CLIENT_TRANSACTION_PARTS_H
 
@@ -38,14 +38,9 @@ struct sherd_txn {
     uint8_t decision_key[SHERD_DECISION_KEY_BYTES];
 };
 
-/* Why a commit would fail, and for which key; SHERD_OK: no reason is known. */
-struct sherd_txn_doom {
-    enum sherd_outcome outcome;
-    uint16_t index;
-};
-
-/* Before the first try, with a map. Changes nothing in the cluster, and waits at most `timeout_ms`
- * for each of a newer map and the keys that were read. 0, or negative errno. */
-int sherd_txn_find_doom(struct sherd_txn *t, uint32_t timeout_ms, struct sherd_txn_doom *out);
+/* Before the first try, when all namespaces have their numbers. If the commit would fail, sets
+ * `outcome` and `failed_index` of the machine. Writes nothing, and takes half of `operation_ms` at
+ * most. 0, or negative errno. */
+int sherd_txn_precheck(struct sherd_txn *t, uint32_t operation_ms);
 
 #endif

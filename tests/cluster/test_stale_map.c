@@ -63,19 +63,6 @@ static void set_by_transaction(struct sherd_client *client, const char *key, con
     sherd_txn_end(txn);
 }
 
-static void upload(struct sherd_client *client, const char *key)
-{
-    static const uint8_t value[SHERD_VALUE_MAX + 1];
-    enum sherd_outcome outcome = SHERD_LOST;
-    struct sherd_upload *u = NULL;
-    struct sherd_op result = {0};
-
-    TEST_CHECK(sherd_put_begin(client, (struct sherd_bytes){key, 1}, 0, 0, &u) == 0);
-    TEST_CHECK(sherd_put_write(u, (struct sherd_bytes){value, sizeof(value)}, &outcome) == 0);
-    TEST_CHECK(sherd_put_commit(u, &result) == 0 && result.outcome == SHERD_OK);
-    sherd_put_end(u);
-}
-
 /* It is away for longer than it would wait for a PONG. */
 static void run_with_a_pause(struct sherd_client *client, struct sherd_op *op)
 {
@@ -85,7 +72,7 @@ static void run_with_a_pause(struct sherd_client *client, struct sherd_op *op)
         TEST_CHECK(sherd_poll(client, -1) >= 0);
 }
 
-enum { SETS, TRANSACTS, UPLOADS, POLLS_RARELY, IDLE_CLIENTS };
+enum { SETS, TRANSACTS, POLLS_RARELY, IDLE_CLIENTS };
 
 static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_client *other)
 {
@@ -106,7 +93,6 @@ static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_cl
     check_lasts(other, "k");
     set_by_transaction(idle[TRANSACTS], "t", "u");
     check_lasts(other, "t");
-    upload(idle[UPLOADS], "l");
     op.key.data = "r";
     run_with_a_pause(idle[POLLS_RARELY], &op);
     check_lasts(other, "r");
@@ -130,6 +116,30 @@ static void it_reads_from_the_namespace_that_has_the_name_now(const struct clust
     sherd_close(idle);
 }
 
+static void its_upload_goes_by_a_limit_that_was_raised(const struct cluster *c,
+                                                       struct sherd_client *other)
+{
+    static const uint8_t bytes[SHERD_VALUE_MAX + 1];
+    const struct sherd_bytes half = {bytes, sizeof(bytes)};
+    struct sherd_ns ns = {.name = "a", .value_max = sizeof(bytes)};
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_upload *u = NULL;
+    struct sherd_op result = {0};
+    struct sherd_client *idle;
+
+    TEST_CHECK(sherd_ns_set(other, &ns, &outcome) == 0 && outcome == SHERD_OK);
+    idle = cluster_client_by_conf(c, "a", CLIENT_MS);
+    TEST_CHECK(sherd_put_begin(idle, (struct sherd_bytes){"l", 1}, 0, 0, &u) == 0);
+    TEST_CHECK(sherd_put_write(u, half, &outcome) == 0 && outcome == SHERD_OK);
+    ns.value_max = 0;
+    TEST_CHECK(sherd_ns_set(other, &ns, &outcome) == 0 && outcome == SHERD_OK);
+    test_pause_ms(IDLE_MS);
+    TEST_CHECK(sherd_put_write(u, half, &outcome) == 0 && outcome == SHERD_OK);
+    TEST_CHECK(sherd_put_commit(u, &result) == 0 && result.outcome == SHERD_OK);
+    sherd_put_end(u);
+    sherd_close(idle);
+}
+
 int main(int argc, char **argv)
 {
     struct sherd_client *idle, *other;
@@ -143,6 +153,7 @@ int main(int argc, char **argv)
     its_change_is_proved_by_a_new_map(idle, other);
     they_write_by_the_new_rules(&c, other);
     it_reads_from_the_namespace_that_has_the_name_now(&c, other);
+    its_upload_goes_by_a_limit_that_was_raised(&c, other);
     sherd_close(other);
     sherd_close(idle);
     cluster_down(&c);
