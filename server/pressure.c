@@ -384,16 +384,11 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
     }
 }
 
-/* What a write leaves of a new key when it fails takes as much room as a tombstone, for as long. */
-static uint64_t count_tombstones(const struct sherd_store_stats *stats)
+/* What stays of a key for two minutes: a tombstone, or the bounds that a write left when it failed.
+ */
+static uint64_t mark_bytes(const struct sherd_service *s, const struct sherd_store_stats *stats)
 {
-    return stats->tombstones + stats->bounds_only;
-}
-
-static uint64_t tombstone_bytes(const struct sherd_service *s,
-                                const struct sherd_store_stats *stats)
-{
-    return (count_tombstones(stats) + s->pressure.going) * bytes_beside(stats);
+    return (stats->tombstones + s->pressure.going) * bytes_beside(stats) + stats->bounds_bytes;
 }
 
 bool sherd_service_must_forget_soon(const struct sherd_service *s)
@@ -402,7 +397,7 @@ bool sherd_service_must_forget_soon(const struct sherd_service *s)
 
     if (!s->store->ops->heat) return false; /* it evicts nothing */
     s->store->ops->stats(s->store, &stats);
-    return tombstone_bytes(s, &stats) > stats.bytes_soft_max / PARTS * (FLOODED_PARTS / 2);
+    return mark_bytes(s, &stats) > stats.bytes_soft_max / PARTS * (FLOODED_PARTS / 2);
 }
 
 /* New keys that come fast enough would leave nothing but tombstones. Then writes are refused until
@@ -412,7 +407,7 @@ static bool is_flooded(const struct sherd_service *s, const struct sherd_store_s
 {
     uint64_t reserve = stats->bytes_max - stats->bytes_soft_max;
 
-    return tombstone_bytes(s, stats) > stats->bytes_soft_max / PARTS * FLOODED_PARTS &&
+    return mark_bytes(s, stats) > stats->bytes_soft_max / PARTS * FLOODED_PARTS &&
            stats->bytes < stats->bytes_soft_max + reserve / 4;
 }
 
@@ -426,7 +421,7 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     uint64_t shard = stats->shard_bytes / (stats->shards + 1);
     uint64_t room = TOMBSTONE_PARTS * part * beside / (beside + shard + 1);
     uint64_t begin = BEGIN_PARTS * part - room, end = END_PARTS * part - room;
-    uint64_t free_soon = count_tombstones(stats) * beside, used;
+    uint64_t free_soon = stats->tombstones * beside + stats->bounds_bytes, used;
 
     if (s->now_ms - s->pressure.went_ms > STAYS_MS) /* it could not */
         s->pressure.going = s->pressure.going_bytes = 0;
@@ -452,7 +447,7 @@ void sherd_service_relieve(struct sherd_service *s)
         sherd_service_free_expired(s);
         s->store->ops->stats(s->store, &stats);
     }
-    values = stats.keys > count_tombstones(&stats) ? stats.keys - count_tombstones(&stats) : 0;
+    values = stats.keys > stats.tombstones ? stats.keys - stats.tombstones : 0;
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         tidy(s, &s->pressure.caches[i].led, &all[i], values);
         tidy(s, &s->pressure.caches[i].others, &all[i], values);

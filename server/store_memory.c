@@ -78,9 +78,12 @@ static void drop_cell(struct memory *m, struct sherd_store_cell *c)
     sherd_store_cell_free(&m->slabs, c);
 }
 
-static bool has_only_bounds(const struct sherd_store_cells *cells)
+/* 0 for a key that has an entry. */
+static uint64_t bounds_bytes(const struct sherd_store_cells *cells)
 {
-    return cells->count == 1 && (cells->at[0]->flags & SHERD_CELL_BOUNDS);
+    bool has_only_bounds = cells->count == 1 && (cells->at[0]->flags & SHERD_CELL_BOUNDS);
+
+    return has_only_bounds ? sherd_store_cell_bytes(cells->at[0]) : 0;
 }
 
 static void drop_chain(struct memory *m, struct sherd_store_chain chain)
@@ -88,7 +91,7 @@ static void drop_chain(struct memory *m, struct sherd_store_chain chain)
     struct sherd_store_cells cells;
 
     sherd_store_chain_cells(chain, &cells);
-    m->stats.bounds_only -= has_only_bounds(&cells);
+    m->stats.bounds_bytes -= bounds_bytes(&cells);
     for (uint8_t i = 0; i < cells.count; i++)
         drop_cell(m, cells.at[i]);
     m->stats.bytes -= sherd_store_chain_bytes(chain);
@@ -275,7 +278,7 @@ static struct sherd_store_chain apply_to_chain(struct memory *m, struct sherd_st
 
     sherd_store_chain_cells(chain, &before);
     bounds = bounds_of(&before);
-    m->stats.bounds_only -= has_only_bounds(&before);
+    m->stats.bounds_bytes -= bounds_bytes(&before);
     change_entries(m, &before, change);
     if (new->entry) count_cell(m, new->entry, 1);
     if (new->bounds) count_cell(m, new->bounds, 1);
@@ -286,7 +289,7 @@ static struct sherd_store_chain apply_to_chain(struct memory *m, struct sherd_st
     if (new->bounds) bounds = new->bounds;
     if (bounds) sherd_store_cell_set_bounds(bounds, record->promised, record->refused);
     list_cells(record, new->entry, bounds, &after);
-    m->stats.bounds_only += has_only_bounds(&after);
+    m->stats.bounds_bytes += bounds_bytes(&after);
     m->stats.bytes -= sherd_store_chain_bytes(chain);
     chain = sherd_store_chain_replace(&m->spares, chain, &after, new->block);
     m->stats.bytes += sherd_store_chain_bytes(chain);

@@ -16,6 +16,7 @@
 
 enum {
     KEYS = 320,
+    BOUNDS_BYTES = 48, /* at least, beside the key; less than twice that */
     OPERATIONS = 100000,
     CHECK_STATS_EVERY = 64,
     CHECK_ORDER_EVERY = 4096,
@@ -308,7 +309,7 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     for (size_t i = 0; i < KEYS; i++) {
         const struct sherd_record *r = &m->records[i];
         want.keys += holds(r);
-        want.bounds_only += holds(r) && r->count == 0;
+        if (holds(r) && r->count == 0) want.bounds_bytes += m->keys[i].key.size + BOUNDS_BYTES;
         for (uint8_t j = 0; j < r->count; j++) {
             const struct sherd_entry *e = &r->entries[j];
             want.shards += e->has_shard;
@@ -323,7 +324,7 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     assert_int_equal(stats.shard_bytes, want.shard_bytes);
     assert_int_equal(stats.undecided, want.undecided);
     assert_int_equal(stats.tombstones, want.tombstones);
-    if (s->ops->heat) assert_int_equal(stats.bounds_only, want.bounds_only);
+    if (s->ops->heat) assert_in_range(stats.bounds_bytes, want.bounds_bytes, 2 * want.bounds_bytes);
     assert_true(stats.bytes > stats.shard_bytes);
     for (uint16_t p = 0; s->ops->shard_bytes && p < SHERD_PARTITIONS; p++)
         want.shard_bytes -= s->ops->shard_bytes(s, p);
