@@ -27,8 +27,9 @@ int sherd_pack(struct sherd_bytes value, uint8_t **out, size_t *size)
         return 0;
     }
     sherd_bytes_put_u32(packed, (uint32_t)block);
-    *out = packed;
     *size = HEAD_BYTES + (size_t)block;
+    *out = realloc(packed, *size); /* it is kept as long as the write takes */
+    if (!*out) *out = packed;
     return 1;
 }
 
