@@ -181,26 +181,40 @@ static int join_without_one(struct sherd_ecc *ecc, const void *shards[], size_t 
     return rc == -ENODATA ? -EBADMSG : rc;
 }
 
-/* Of the first piece of this version; 0: there is none. */
-static size_t size_at_hand(const struct sherd_pieces *p, struct sherd_ballot version)
+/* Of the first piece of this version that has not the size `other`; 0: there is none. */
+static size_t size_at_hand(const struct sherd_pieces *p, struct sherd_ballot version, size_t other)
 {
     for (size_t i = 0; i < p->count; i++)
-        if (sherd_ballot_equal(p->list[i].version, version)) return p->list[i].size;
+        if (sherd_ballot_equal(p->list[i].version, version) && p->list[i].size != other)
+            return p->list[i].size;
     return 0;
+}
+
+static int join_of_size(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,
+                        size_t size, const struct sherd_meta *meta, struct sherd_joined *out)
+{
+    const void *shards[SHERD_SLOTS_MAX] = {NULL};
+    int rc;
+
+    out->left_out = 0;
+    gather(p, ecc, version, size, shards);
+    rc = sherd_shards_join(ecc, shards, size, meta, out);
+    return rc == -EBADMSG ? join_without_one(ecc, shards, size, meta, out) : rc;
 }
 
 int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,
                       const struct sherd_meta *meta, struct sherd_joined *out)
 {
-    const void *shards[SHERD_SLOTS_MAX] = {NULL};
     size_t size = sherd_ecc_shard_size(sherd_ecc_k(ecc), meta->size);
     int rc;
 
-    out->left_out = 0;
-    if (meta->flags & SHERD_META_PACKED) size = size_at_hand(p, version);
-    gather(p, ecc, version, size, shards);
-    rc = sherd_shards_join(ecc, shards, size, meta, out);
-    return rc == -EBADMSG ? join_without_one(ecc, shards, size, meta, out) : rc;
+    if (!(meta->flags & SHERD_META_PACKED)) return join_of_size(p, ecc, version, size, meta, out);
+    /* Only its pieces tell their size, and the first may be the one that is wrong. */
+    size = size_at_hand(p, version, 0);
+    rc = join_of_size(p, ecc, version, size, meta, out);
+    if (rc == 0 || rc == -ENOMEM) return rc;
+    size = size_at_hand(p, version, size);
+    return size != 0 ? join_of_size(p, ecc, version, size, meta, out) : rc;
 }
 
 /* ---- out ---- */

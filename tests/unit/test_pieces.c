@@ -1,6 +1,7 @@
 /* Values to shards, over the wire's entries, and back: each row is a code and a size; every loss of
  * up to m shards. */
 #include <errno.h>
+#include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "client/packed.h"
 #include "client/pieces.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -225,6 +227,51 @@ static void test_one_wrong_shard_of_five_is_left_out(void **state)
     tear_down(&f);
 }
 
+static void join_packed_with_a_short_piece(const struct row *row, uint8_t short_slot)
+{
+    uint8_t *packed = NULL;
+    struct fixture f;
+    size_t size = 0;
+
+    set_up(&f, row);
+    assert_int_equal(sherd_pack((struct sherd_bytes){f.value, row->size}, &packed, &size), 1);
+    assert_int_equal(sherd_shards_encode(&f.shards, f.ecc, (struct sherd_bytes){packed, size}), 0);
+    f.meta.flags = SHERD_META_PACKED;
+    for (uint8_t slot = 0; slot < f.n; slot++) {
+        struct sherd_entry e = {.version = version, .meta = f.meta, .has_shard = true};
+
+        e.shard = (struct sherd_bytes){f.shards.data[row->k > 1 ? slot : 0],
+                                       f.shards.size - (slot == short_slot)};
+        assert_int_equal(sherd_pieces_add(&f.pieces, slot, &e, NULL), 0);
+    }
+    assert_int_equal(join(&f), 0);
+    assert_memory_equal(f.joined, f.value, row->size);
+    free(f.out.packed);
+    tear_down(&f);
+    free(packed);
+}
+
+static void test_a_packed_piece_of_another_size_is_left_out(void **state)
+{
+    (void)state;
+    for (uint8_t slot = 0; slot < 3; slot++) {
+        join_packed_with_a_short_piece(&(struct row){"", 4, 2, 10000}, slot);
+        join_packed_with_a_short_piece(&(struct row){"", 1, 2, 10000}, slot);
+    }
+}
+
+static void test_what_is_packed_takes_little_memory(void **state)
+{
+    static const uint8_t zeros[1 << 20];
+    uint8_t *packed = NULL;
+    size_t size = 0;
+
+    (void)state;
+    assert_int_equal(sherd_pack((struct sherd_bytes){zeros, sizeof(zeros)}, &packed, &size), 1);
+    assert_true(malloc_usable_size(packed) < sizeof(zeros) / 8); /* a page may have 64 KiB */
+    free(packed);
+}
+
 static void test_first_piece_stays(void **state)
 {
     const struct row row = {"", 4, 2, 1000};
@@ -278,16 +325,18 @@ static void test_no_shards_after_a_reset(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[LEN(rows) + 6] = {
+    struct CMUnitTest tests[LEN(rows) + 8] = {
         cmocka_unit_test(test_broken_entries),
         cmocka_unit_test(test_mixed_values),
         cmocka_unit_test(test_first_piece_stays),
         cmocka_unit_test(test_limit),
+        cmocka_unit_test(test_a_packed_piece_of_another_size_is_left_out),
+        cmocka_unit_test(test_what_is_packed_takes_little_memory),
         cmocka_unit_test(test_no_shards_after_a_reset),
         cmocka_unit_test(test_one_wrong_shard_of_five_is_left_out)};
 
     for (size_t i = 0; i < LEN(rows); i++)
-        tests[i + 6] = (struct CMUnitTest){.name = rows[i].name,
+        tests[i + 8] = (struct CMUnitTest){.name = rows[i].name,
                                            .test_func = run_row,
                                            .initial_state = (void *)(uintptr_t)&rows[i]};
     return cmocka_run_group_tests_name("pieces", tests, NULL, NULL);
