@@ -28,6 +28,7 @@ add_library(sherd_server_core STATIC
   old_copy.c
   pages.c
   pass.c
+  prefault.c
   pressure.c
   queue.c
   records.c

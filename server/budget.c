@@ -29,6 +29,8 @@ enum {
     PERIOD_MS = 5000,           /* a large value is remembered for one or two */
     KEPT_SHARE = 32,            /* of the budget: free at the end of a heap, and not given back */
     KEPT_BYTES_MAX = 64 << 20,
+    AHEAD_SHARE = 256, /* of the budget: prefaulted; well below what makes it trim again */
+    AHEAD_BYTES_MAX = 1 << 20,
     COPIED_BYTES_MAX = 1 << 20, /* far below SHERD_ANSWERS_BYTES_MAX */
     QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
@@ -118,6 +120,7 @@ void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
         MIN(s->budget.window, COPIED_BYTES_MAX); /* each session has its own replies */
     s->grants.bytes_max = s->budget.spare;
     tune_allocator(bytes);
+    sherd_prefault_init(&s->budget.prefault, MIN(bytes / AHEAD_SHARE, AHEAD_BYTES_MAX));
     s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);
     s->repair.count_max = items_within(bytes / QUEUE_SHARE, SHERD_REPAIR_QUEUE_MAX);
     s->dead.count_max = s->chunks.count_max = s->victims.count_max = s->sheds.count_max =

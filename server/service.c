@@ -13,6 +13,7 @@
 #include "server/service_parts.h"
 
 enum {
+    PREFAULT_BYTES_MIN = 64 << 10, /* in a turn, while the heap grows: some 50 us */
     DRAIN_MS = 1000,
     /* Larger buffers are given back after use. Only the first few of a turn are used often; each of
        the others would stay as large as it once was. */
@@ -380,6 +381,8 @@ static int turn(struct sherd_service *s)
     rc = s->broken < 0 ? s->broken : sync_turn(s);
     if (rc < 0) return rc;
     sherd_service_grant(s);
+    /* After the answers, and faster than values come. */
+    sherd_prefault_step(&s->budget.prefault, PREFAULT_BYTES_MIN + 2 * turn_bytes(s));
     return tcp + local;
 }
 

@@ -21,6 +21,7 @@
 #include "server/digest.h"
 #include "server/evict.h"
 #include "server/grants.h"
+#include "server/prefault.h"
 #include "server/queue.h"
 #include "server/rate.h"
 #include "server/router.h"
@@ -135,6 +136,7 @@ struct sherd_budget {
         uint32_t value, shard; /* bytes */
     } lately, in_period;       /* lately: also in the period before */
     uint64_t period_end_ms;
+    struct sherd_prefault prefault;
 };
 
 /* What readers find under a key of a cache. All zero: nothing, or no reader asks here. */
