@@ -321,7 +321,7 @@ static void on_compute(struct sherd_engine *e, struct sherd_run *run)
         outcome = SHERD_TOO_BIG;
     if (outcome == SHERD_OK && !keep_value(run, &value)) outcome = no_memory(run);
     if (outcome == SHERD_OK) {
-        sherd_run_drop_decoded(run); /* what is needed of it was copied */
+        if (run->value.data != run->decoded.value) sherd_run_drop_decoded(run);
         set_meta(run, &value);
         follow(e, run, SHERD_EVENT_COMPUTED, SHERD_OK);
     } else {

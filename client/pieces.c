@@ -206,15 +206,15 @@ int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sher
                       const struct sherd_meta *meta, struct sherd_joined *out)
 {
     size_t size = sherd_ecc_shard_size(sherd_ecc_k(ecc), meta->size);
-    int rc;
+    int rc, second_rc;
 
     if (!(meta->flags & SHERD_META_PACKED)) return join_of_size(p, ecc, version, size, meta, out);
     /* Only its pieces tell their size, and the first may be the one that is wrong. */
     size = size_at_hand(p, version, 0);
     rc = join_of_size(p, ecc, version, size, meta, out);
     if (rc == 0 || rc == -ENOMEM) return rc;
-    size = size_at_hand(p, version, size);
-    return size != 0 ? join_of_size(p, ecc, version, size, meta, out) : rc;
+    second_rc = join_of_size(p, ecc, version, size_at_hand(p, version, size), meta, out);
+    return second_rc == -ENODATA ? rc : second_rc;
 }
 
 /* ---- out ---- */

@@ -77,7 +77,7 @@ int sherd_txn_precheck(struct sherd_txn *t, uint32_t operation_ms)
     int rc;
 
     if (!is_large && forbidden == t->machine.count) return 0;
-    /* The map may be old: get the newest before refusing, and before sending much. */
+    /* After a pause the map may be old: catch up before refusing, and before sending much. */
     rc = sherd_client_wait_for_map(t->client, timeout_ms, &map);
     if (rc < 0) return rc;
     forbidden = find_forbidden(t);
