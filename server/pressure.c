@@ -384,8 +384,7 @@ static void tidy(struct sherd_service *s, struct sherd_evict *queue,
     }
 }
 
-/* What stays of a key for two minutes: a tombstone, or the bounds that a write left when it failed.
- */
+/* Marks stay for two minutes: tombstones, and the bounds that failed writes leave of new keys. */
 static uint64_t mark_bytes(const struct sherd_service *s, const struct sherd_store_stats *stats)
 {
     return (stats->tombstones + s->pressure.going) * bytes_beside(stats) + stats->bounds_bytes;
@@ -400,7 +399,7 @@ bool sherd_service_must_forget_soon(const struct sherd_service *s)
     return mark_bytes(s, &stats) > stats.bytes_soft_max / PARTS * (FLOODED_PARTS / 2);
 }
 
-/* New keys that come fast enough would leave nothing but tombstones. Then writes are refused until
+/* New keys that come fast enough would leave nothing but marks. Then writes are refused until
  * these are forgotten, and the warmest values stay. But repairs must find room: nothing is
  * forgotten until they have made the epoch clean. */
 static bool is_flooded(const struct sherd_service *s, const struct sherd_store_stats *stats)

@@ -13,7 +13,7 @@
 #include "server/service_parts.h"
 
 enum {
-    PREFAULT_BYTES_MIN = 64 << 10, /* in a turn, while the heap grows: some 50 us */
+    PREFAULT_BYTES_MIN = 64 << 10, /* in a turn, while the heap grows */
     DRAIN_MS = 1000,
     /* Larger buffers are given back after use. Only the first few of a turn are used often; each of
        the others would stay as large as it once was. */

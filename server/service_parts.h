@@ -350,7 +350,7 @@ void sherd_service_free_expired(struct sherd_service *s);
 
 /* Chooses what must go, if there is little room left. */
 void sherd_service_relieve(struct sherd_service *s);
-/* Whether tombstones take so much room that writes will be refused, unless they are forgotten. */
+/* Whether tombstones and bounds take so much room that writes will be refused, unless they go. */
 bool sherd_service_must_forget_soon(const struct sherd_service *s);
 
 /* Once the partitions are known; then each tick as much of the scrub as its rate and time allow. */
