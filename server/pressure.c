@@ -340,10 +340,12 @@ static void shed_parity(struct sherd_service *s, const struct sherd_store_stats 
     }
 }
 
-/* What a key takes beside its shard; its tombstone takes as much. */
+/* What a key with an entry takes beside its shard; its tombstone takes as much. */
 static uint64_t bytes_beside(const struct sherd_store_stats *stats)
 {
-    return (stats->bytes - stats->shard_bytes) / (stats->keys + 1);
+    uint64_t bytes = stats->bytes - stats->shard_bytes - stats->bounds_bytes;
+
+    return bytes / (stats->keys - stats->bounds_keys + 1);
 }
 
 /* Looks at one key. If it is to go it counts as going, and the bytes that it gives back are
@@ -412,8 +414,7 @@ static bool is_flooded(const struct sherd_service *s, const struct sherd_store_s
 
 /* Bytes that are to be chosen now, beside what is going already. A value that goes leaves a
  * tombstone for two minutes; that of a small value takes nearly as much room as the value did. So
- * tombstones count as free, and `room` is kept for them: else all small values would go, in vain.
- */
+ * marks count as free, and `room` is kept for them: else all small values would go, in vain. */
 static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *stats)
 {
     uint64_t part = stats->bytes_soft_max / PARTS, beside = bytes_beside(stats);

@@ -78,12 +78,12 @@ static void drop_cell(struct memory *m, struct sherd_store_cell *c)
     sherd_store_cell_free(&m->slabs, c);
 }
 
-/* 0 for a key that has an entry. */
-static uint64_t bounds_bytes(const struct sherd_store_cells *cells)
+/* Adds a key that has only bounds, and takes it away again (`times` -1). */
+static void count_bounds(struct memory *m, const struct sherd_store_cells *cells, int times)
 {
-    bool has_only_bounds = cells->count == 1 && (cells->at[0]->flags & SHERD_CELL_BOUNDS);
-
-    return has_only_bounds ? sherd_store_cell_bytes(cells->at[0]) : 0;
+    if (cells->count != 1 || !(cells->at[0]->flags & SHERD_CELL_BOUNDS)) return;
+    m->stats.bounds_keys += (uint64_t)times;
+    m->stats.bounds_bytes += (uint64_t)times * sherd_store_cell_bytes(cells->at[0]);
 }
 
 static void drop_chain(struct memory *m, struct sherd_store_chain chain)
@@ -91,7 +91,7 @@ static void drop_chain(struct memory *m, struct sherd_store_chain chain)
     struct sherd_store_cells cells;
 
     sherd_store_chain_cells(chain, &cells);
-    m->stats.bounds_bytes -= bounds_bytes(&cells);
+    count_bounds(m, &cells, -1);
     for (uint8_t i = 0; i < cells.count; i++)
         drop_cell(m, cells.at[i]);
     m->stats.bytes -= sherd_store_chain_bytes(chain);
@@ -278,7 +278,7 @@ static struct sherd_store_chain apply_to_chain(struct memory *m, struct sherd_st
 
     sherd_store_chain_cells(chain, &before);
     bounds = bounds_of(&before);
-    m->stats.bounds_bytes -= bounds_bytes(&before);
+    count_bounds(m, &before, -1);
     change_entries(m, &before, change);
     if (new->entry) count_cell(m, new->entry, 1);
     if (new->bounds) count_cell(m, new->bounds, 1);
@@ -289,7 +289,7 @@ static struct sherd_store_chain apply_to_chain(struct memory *m, struct sherd_st
     if (new->bounds) bounds = new->bounds;
     if (bounds) sherd_store_cell_set_bounds(bounds, record->promised, record->refused);
     list_cells(record, new->entry, bounds, &after);
-    m->stats.bounds_bytes += bounds_bytes(&after);
+    count_bounds(m, &after, 1);
     m->stats.bytes -= sherd_store_chain_bytes(chain);
     chain = sherd_store_chain_replace(&m->spares, chain, &after, new->block);
     m->stats.bytes += sherd_store_chain_bytes(chain);

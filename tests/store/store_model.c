@@ -16,7 +16,7 @@
 
 enum {
     KEYS = 320,
-    BOUNDS_BYTES = 48, /* at least, beside the key; less than twice that */
+    BOUNDS_BYTES = 48, /* at least, beside the key; both may be rounded up to twice as much */
     OPERATIONS = 100000,
     CHECK_STATS_EVERY = 64,
     CHECK_ORDER_EVERY = 4096,
@@ -305,11 +305,15 @@ static void check_undecided(const struct sherd_store *s, const struct sherd_entr
 static void check_stats(const struct sherd_store *s, const struct model *m)
 {
     struct sherd_store_stats stats = stats_of(s), want = {0};
+    bool is_in_memory = s->ops->limit != NULL;
 
     for (size_t i = 0; i < KEYS; i++) {
         const struct sherd_record *r = &m->records[i];
         want.keys += holds(r);
-        if (holds(r) && r->count == 0) want.bounds_bytes += m->keys[i].key.size + BOUNDS_BYTES;
+        if (holds(r) && r->count == 0 && is_in_memory) {
+            want.bounds_keys++;
+            want.bounds_bytes += m->keys[i].key.size + BOUNDS_BYTES;
+        }
         for (uint8_t j = 0; j < r->count; j++) {
             const struct sherd_entry *e = &r->entries[j];
             want.shards += e->has_shard;
@@ -324,7 +328,8 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     assert_int_equal(stats.shard_bytes, want.shard_bytes);
     assert_int_equal(stats.undecided, want.undecided);
     assert_int_equal(stats.tombstones, want.tombstones);
-    if (s->ops->heat) assert_in_range(stats.bounds_bytes, want.bounds_bytes, 2 * want.bounds_bytes);
+    assert_int_equal(stats.bounds_keys, want.bounds_keys);
+    assert_in_range(stats.bounds_bytes, want.bounds_bytes, 2 * want.bounds_bytes);
     assert_true(stats.bytes > stats.shard_bytes);
     for (uint16_t p = 0; s->ops->shard_bytes && p < SHERD_PARTITIONS; p++)
         want.shard_bytes -= s->ops->shard_bytes(s, p);

@@ -447,11 +447,12 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
 }
 
 /* The bounds of a new key are all that stays. */
-static void abort_write(unsigned i)
+static void abort_write(unsigned i, int key_size)
 {
     struct sherd_request r = request_of(SHERD_ABORT, 0);
+    char key[SHERD_KEY_BYTES_MAX + 1];
 
-    r.key = (struct sherd_bytes){&i, sizeof(i)};
+    r.key = (struct sherd_bytes){key, (size_t)snprintf(key, sizeof(key), "f%0*u", key_size - 1, i)};
     r.slot = 0;
     serve(r);
 }
@@ -467,11 +468,27 @@ static void failed_writes_do_not_take_the_place_of_all_values(void **state)
         change_small(keys++, 500);
     do {
         while (used_percent() < 97)
-            abort_write(++failed << 8 | 'a');
+            abort_write(failed++, 6);
         sherd_service_relieve(s);
     } while (delete_oldest(&next) > 0);
     s->store->ops->stats(s->store, &stats);
     assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
+}
+
+static void long_keys_of_failed_writes_make_no_tombstone_larger(void **state)
+{
+    unsigned keys, next = 0;
+
+    (void)state;
+    lead_a_cache();
+    while (used_percent() < 16)
+        abort_write(next++, SHERD_KEY_BYTES_MAX);
+    while (used_percent() < 22)
+        change_small(next++, 0);
+    assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY);
+    while (used_percent() < 30)
+        change_small(next++, 0);
+    assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY);
 }
 
 static void only_what_is_undecided_waits_for_the_sweep(void **state)
@@ -516,6 +533,7 @@ int main(void)
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(failed_writes_do_not_take_the_place_of_all_values),
+        ALONE(long_keys_of_failed_writes_make_no_tombstone_larger),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
     };
 #undef ALONE
