@@ -39,7 +39,7 @@ struct sherd_txn {
 };
 
 /* Before the first try, when all namespaces have their numbers. If the commit would fail, sets
- * `outcome` and `failed_index` of the machine. Writes nothing, and takes half of `operation_ms` at
+ * `outcome` and `failed_index` of the machine. Sends no value, and takes half of `operation_ms` at
  * most. 0, or negative errno. */
 int sherd_txn_precheck(struct sherd_txn *t, uint32_t operation_ms);
 

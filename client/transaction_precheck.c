@@ -10,12 +10,14 @@ enum {
     TIME_PART = 4,         /* of an operation's time: for a newer map, and again for the looks */
 };
 
-/* As the engine would refuse its write. */
+/* As the engine would refuse its task. A key whose read has failed has none. */
 static enum sherd_outcome check_rules(const struct sherd_txn *t, const struct sherd_txn_item *item)
 {
+    const struct sherd_transaction_key *key = &t->keys[item->index];
     const struct sherd_namespaces *all = &sherd_engine_map(t->client->engine)->namespaces;
     const struct sherd_namespace *ns = sherd_namespaces_numbered(all, (uint16_t)(item->ns - 1));
 
+    if (!key->reads && !key->writes) return SHERD_OK;
     if (!ns) return SHERD_NO_NAMESPACE;
     return sherd_rules_forbid(ns, item->value.size) ? SHERD_TOO_BIG : SHERD_OK;
 }

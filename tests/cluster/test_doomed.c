@@ -1,4 +1,6 @@
 /* test_doomed.c - a large transaction that cannot succeed takes no room from a cache. */
+#include <string.h>
+
 #include "tests/cluster/cluster.h"
 #include "tests/cluster/keys.h"
 
@@ -58,6 +60,7 @@ static void commit(struct sherd_txn *txn, enum sherd_outcome expected)
     if (outcome != expected)
         test_fail("%s instead of %s", sherd_outcome_name(outcome), sherd_outcome_name(expected));
     TEST_CHECK(failed.size == (expected == SHERD_OK ? 0 : culprit.size));
+    TEST_CHECK(failed.size == 0 || memcmp(failed.data, culprit.data, culprit.size) == 0);
     sherd_txn_end(txn);
 }
 
@@ -88,6 +91,19 @@ static void one_namespace_is_gone(struct sherd_client *client)
     TEST_CHECK(sherd_txn_set(txn, culprit, small, 0) == 0);
     TEST_CHECK(sherd_ns_drop(client, gone.name, &outcome) == 0 && outcome == SHERD_OK);
     commit(txn, SHERD_NO_NAMESPACE);
+}
+
+static void a_read_that_failed_does_not_count(struct sherd_client *client)
+{
+    const struct sherd_ns gone = {.name = "gone", .k = 1, .m = 2};
+    struct sherd_txn *txn = begin(client, 2);
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_value value = {0};
+
+    sherd_txn_use(txn, create(client, &gone));
+    TEST_CHECK(sherd_ns_drop(client, gone.name, &outcome) == 0 && outcome == SHERD_OK);
+    TEST_CHECK(sherd_txn_get(txn, culprit, &outcome, &value) == 0 && outcome == SHERD_NO_NAMESPACE);
+    commit(txn, SHERD_OK);
 }
 
 static void nothing_is_wrong(struct sherd_client *client)
@@ -124,6 +140,7 @@ int main(int argc, char **argv)
     keys_expect_all(&keys, client, "after TOO_BIG");
     one_namespace_is_gone(client);
     keys_expect_all(&keys, client, "after NO_NAMESPACE");
+    a_read_that_failed_does_not_count(client);
     nothing_is_wrong(client); /* there was no value */
     nothing_is_wrong(client);
     keys_fini(&keys);
