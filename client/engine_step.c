@@ -249,11 +249,12 @@ static bool on_encode_new(struct sherd_engine *e, struct sherd_run *run)
 static bool keep_value(struct sherd_run *run, const struct sherd_new_value *v)
 {
     size_t size = v->head.size + v->tail.size;
+    struct sherd_bytes given = run->user->value;
     uint8_t *made;
 
     run->number = v->number;
     run->value = v->head;
-    if (v->tombstone || v->head.data == run->user->value.data) return true;
+    if (v->tombstone || (v->head.data == given.data && size == given.size)) return true;
     made = malloc(size ? size : 1);
     if (!made) return false;
     if (v->head.size) memcpy(made, v->head.data, v->head.size);
@@ -321,7 +322,7 @@ static void on_compute(struct sherd_engine *e, struct sherd_run *run)
         outcome = SHERD_TOO_BIG;
     if (outcome == SHERD_OK && !keep_value(run, &value)) outcome = no_memory(run);
     if (outcome == SHERD_OK) {
-        if (run->value.data != run->decoded.value) sherd_run_drop_decoded(run);
+        sherd_run_drop_decoded(run);
         set_meta(run, &value);
         follow(e, run, SHERD_EVENT_COMPUTED, SHERD_OK);
     } else {
