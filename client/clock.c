@@ -29,13 +29,17 @@ static uint64_t add_offset(uint64_t wall_ms)
 static uint64_t add_offset(uint64_t wall_ms) { return wall_ms; }
 #endif
 
-uint64_t sherd_clock_now_us(void)
+static uint64_t read_us(clockid_t clock)
 {
     struct timespec t;
 
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * US_PER_S + (uint64_t)t.tv_nsec / NS_PER_US + 1;
+    clock_gettime(clock, &t);
+    return (uint64_t)t.tv_sec * US_PER_S + (uint64_t)t.tv_nsec / NS_PER_US;
 }
+
+uint64_t sherd_clock_now_us(void) { return read_us(CLOCK_MONOTONIC) + 1; }
+
+uint64_t sherd_clock_thread_us(void) { return read_us(CLOCK_THREAD_CPUTIME_ID); }
 
 uint64_t sherd_clock_wall_ms_now(void)
 {

@@ -7,6 +7,9 @@
 /* Microseconds, monotonic: deadlines, hedges, latencies. Never 0. */
 uint64_t sherd_clock_now_us(void);
 
+/* Microseconds that the calling thread has had a processor. A system call. */
+uint64_t sherd_clock_thread_us(void);
+
 /* As a time-out: rounded up, and 1 at least. */
 static inline uint32_t sherd_clock_ms_until(uint64_t end_us)
 {

@@ -59,6 +59,7 @@ add_library(sherd_server_core STATIC
   store_lmdb_pages.c
   store_lmdb_prefetch.c
   store_lmdb_record.c
+  store_lmdb_shard.c
   store_memory.c
   store_table.c
   sweep.c

@@ -6,7 +6,6 @@
 
 #include "coord/assert.h"
 #include "coord/wire.h"
-#include "server/store_lmdb_fault.h"
 #include "server/store_lmdb_parts.h"
 
 #define RESERVE_BYTES_MIN                                                  \
@@ -18,7 +17,6 @@ enum {
     RESERVE_PART = 8,
     KEPT_PART = 4, /* of the reserve, that no shard may take: for deletes, and others' files */
     PAGE_BYTES = 4096,
-    PREFETCH_BYTES_MIN = 4096, /* of a shard: a smaller one mostly lies in one page */
     PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
 };
 
@@ -87,43 +85,31 @@ static void drop_frames(struct sherd_lmdb *m)
     m->framed = 0;
 }
 
-/* Copies a shard to where its view may stay. One that the disk does not give stays without. */
-static int copy_shard(struct sherd_lmdb *m, uint8_t i, MDB_val value, struct sherd_entry *e)
+/* Copies a shard to where its view may stay. One that is missing, or that the disk does not give,
+ * stays without: as one that does not fit its CRC. */
+static int load_shard(struct sherd_lmdb *m, struct sherd_stored_name name,
+                      struct sherd_stored_record *stored, uint8_t i)
 {
+    struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(name, stored, i);
     void *to = m->shard_bytes[i];
+    int rc;
 
-    if (value.mv_size > SHERD_SHARD_SMALL_MAX) {
-        if (zmq_msg_init_size(&m->frames[i], value.mv_size) < 0) return -ENOMEM;
+    if (shard.size > SHERD_SHARD_SMALL_MAX) {
+        if (zmq_msg_init_size(&m->frames[i], shard.size) < 0) return -ENOMEM;
         m->framed |= (uint16_t)(1u << i);
         to = zmq_msg_data(&m->frames[i]);
     }
-    if (value.mv_size >= PREFETCH_BYTES_MIN) sherd_lmdb_prefetch_value(value);
-    if (sherd_lmdb_try_copy(to, value.mv_data, value.mv_size)) e->shard.data = to;
-    return 0;
-}
-
-static int load_shard(struct sherd_lmdb *m, struct sherd_stored_name name, uint8_t i, uint64_t id,
-                      struct sherd_entry *e)
-{
-    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
-    MDB_val key = {sizeof(bytes), bytes}, value;
-    int rc;
-
-    sherd_stored_numbered_key(id, name, bytes);
-    rc = mdb_get(m->txn, m->shards, &key, &value);
-    if (rc == MDB_NOTFOUND) return 0; /* as one that does not fit its CRC */
-    if (rc != 0) return sherd_lmdb_read_error(m, rc);
-    return value.mv_size == e->shard.size ? copy_shard(m, i, value, e) : 0;
+    rc = sherd_lmdb_shard_copy(m, &shard, to);
+    if (rc == 0) stored->record.entries[i].shard.data = to;
+    return rc == 0 || rc == MDB_NOTFOUND ? 0 : sherd_lmdb_read_error(m, rc);
 }
 
 static int load_shards(struct sherd_lmdb *m, struct sherd_stored_name name,
                        struct sherd_stored_record *stored)
 {
     for (uint8_t i = 0; i < stored->record.count; i++) {
-        struct sherd_entry *e = &stored->record.entries[i];
-        int rc = 0;
-        if (!e->has_shard) continue;
-        if (stored->shard_ids[i] != 0) rc = load_shard(m, name, i, stored->shard_ids[i], e);
+        if (!stored->record.entries[i].has_shard || stored->shard_ids[i] == 0) continue;
+        int rc = load_shard(m, name, stored, i);
         if (rc < 0) return rc;
     }
     sherd_store_check_shards(&m->store, &stored->record);
@@ -278,25 +264,17 @@ static bool names_shard(const struct sherd_stored_record *r, uint64_t id)
 static int change_shards(struct sherd_lmdb *m, const struct place *p,
                          const struct sherd_stored_record *after)
 {
-    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
-    MDB_val key = {sizeof(bytes), bytes};
     int rc = 0;
 
     for (uint8_t i = 0; rc == 0 && i < p->stored.record.count; i++) {
-        uint64_t id = p->stored.shard_ids[i];
-        if (id == 0 || names_shard(after, id)) continue;
-        sherd_stored_numbered_key(id, p->name, bytes);
-        rc = mdb_del(m->txn, m->shards, &key, NULL);
-        if (rc == MDB_NOTFOUND) rc = 0; /* lost with a damaged page */
+        struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, &p->stored, i);
+        if (shard.id != 0 && !names_shard(after, shard.id)) rc = sherd_lmdb_shard_delete(m, &shard);
     }
     for (uint8_t i = 0; rc == 0 && i < after->record.count; i++) {
-        struct sherd_bytes shard = after->record.entries[i].shard;
-        MDB_val value = sherd_lmdb_val(shard.data, shard.size);
-        uint64_t id = after->shard_ids[i];
-        if (id == 0 || names_shard(&p->stored, id)) continue;
-        sherd_stored_numbered_key(id, p->name, bytes);
-        rc = mdb_put(m->txn, m->shards, &key, &value, MDB_APPEND);
-        m->now.next_id = id + 1;
+        struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, after, i);
+        if (shard.id == 0 || names_shard(&p->stored, shard.id)) continue;
+        rc = sherd_lmdb_shard_put(m, &shard, after->record.entries[i].shard.data);
+        m->now.next_id = shard.id + 1;
         m->room.put_bytes += shard.size;
         m->unflushed_bytes += shard.size;
     }

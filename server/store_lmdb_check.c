@@ -145,10 +145,15 @@ static int take_piece(struct check *c, struct sherd_bytes key, struct sherd_byte
     return 0;
 }
 
+static bool is_known(uint32_t format)
+{
+    return format == SHERD_LMDB_FORMAT || format == SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS;
+}
+
 static void take_state(struct check *c, struct sherd_bytes_reader *in)
 {
     c->transaction = sherd_bytes_take_u64(in) ^ c->identity;
-    if (c->is_older || c->format != SHERD_LMDB_FORMAT) return; /* 'f' comes before 's' */
+    if (c->is_older || !is_known(c->format)) return; /* 'f' comes before 's' */
     c->totals->next_id = sherd_bytes_take_u64(in);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         c->totals->note_crcs[i] = sherd_bytes_take_u32(in);
@@ -196,8 +201,12 @@ static int read_label(const struct check *c, enum tree tree, const struct sherd_
     int rc;
 
     out->number = 0;
-    rc = tree == RECORDS ? sherd_stored_split(node->key, &out->name)
-                         : sherd_stored_split_numbered(node->key, &out->number, &out->name);
+    if (tree == RECORDS)
+        rc = sherd_stored_split(node->key, &out->name);
+    else if (tree == SHARDS)
+        rc = sherd_stored_split_segment(node->key, &out->number, &out->name);
+    else
+        rc = sherd_stored_split_numbered(node->key, &out->number, &out->name);
     if (rc < 0 || node->is_tree) return -EUCLEAN;
     if (tree == SHARDS && out->number >= c->totals->next_id) return -EUCLEAN;
     out->is_dropped = out->name.generation < c->noted[out->name.partition].generation;
@@ -229,12 +238,13 @@ static int index_entry(void *context, const struct sherd_lmdb_node *node)
     return 0;
 }
 
-/* Sets of shards are told apart without keeping them: by sums of these. */
+/* Sets of shards are told apart without keeping them: by sums of these. Those of a shard's segments
+ * add up to its own. */
 static uint64_t shard_mark(uint64_t id, uint64_t hash, uint64_t size)
 {
-    const uint64_t all[] = {id, hash, size};
+    const uint64_t all[] = {id, hash};
 
-    return sherd_checksum(all, sizeof(all));
+    return (sherd_checksum(all, sizeof(all)) | 1) * size;
 }
 
 static int count_record(struct check *c, struct sherd_stored_name name)
@@ -325,7 +335,7 @@ static int check_notes(struct check *c, struct sherd_lmdb_pages *p, const struct
     rc = sherd_lmdb_pages_walk(p, &c->trees[NOTES], how, visit_note, c);
     if (rc < 0) return rc;
     /* Another format has other trees, and is not damaged for that. */
-    if (c->format != SHERD_LMDB_FORMAT) return c->format != 0 ? -EPROTONOSUPPORT : -EUCLEAN;
+    if (!is_known(c->format)) return c->format != 0 ? -EPROTONOSUPPORT : -EUCLEAN;
     if (c->trees_seen != (1u << TREES) - 1) return -EUCLEAN;
     return c->transaction == m->transaction ? 0 : -EUCLEAN;
 }

@@ -34,7 +34,8 @@
 #define SHERD_LMDB_DB_JOURNAL "journal"
 
 enum {
-    SHERD_LMDB_FORMAT = 3,
+    SHERD_LMDB_FORMAT = 4,
+    SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS = 3, /* is read, too; the first segment ends it */
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,

@@ -35,7 +35,7 @@ static int clean_records(struct sherd_lmdb *m, uint16_t partition, unsigned *lef
     return 0;
 }
 
-/* Looks at the next shard. MDB_NOTFOUND: there is none. */
+/* Looks at the next shard, or segment of a dropped one. MDB_NOTFOUND: there is none. */
 static int clean_shard(struct sherd_lmdb *m, MDB_cursor *cursor, size_t *deleted_bytes)
 {
     struct sherd_stored_name name = {0};
@@ -47,9 +47,10 @@ static int clean_shard(struct sherd_lmdb *m, MDB_cursor *cursor, size_t *deleted
     sherd_stored_numbered_key(m->now.dirt_id, name, bytes);
     rc = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
     if (rc != 0) return rc;
-    if (sherd_stored_split_numbered(sherd_lmdb_bytes(key), &id, &name) < 0) return MDB_CORRUPTED;
+    if (sherd_stored_split_segment(sherd_lmdb_bytes(key), &id, &name) < 0) return MDB_CORRUPTED;
     m->now.dirt_id = id + 1;
     if (!sherd_lmdb_is_dropped(m, name)) return 0;
+    m->now.dirt_id = id; /* it may have more segments */
     m->changed = true;
     *deleted_bytes += value.mv_size;
     return mdb_cursor_del(cursor, 0);

@@ -2,6 +2,7 @@
  *   store_lmdb.c          records and notes: what store.h asks for
  *   store_lmdb_journal.c  where changed records lie until they are merged
  *   store_lmdb_index.c    ... and how they are found there
+ *   store_lmdb_shard.c    large shards: whole, or in segments
  *   store_lmdb_prefetch.c has the disk read many pages at once
  *   store_lmdb_fault.c    copies what the disk may not give
  *   store_lmdb_clean.c    deletes what dropped partitions left behind
@@ -24,6 +25,7 @@
 #include "server/store_lmdb_journal.h"
 #include "server/store_lmdb_prefetch.h"
 #include "server/store_lmdb_record.h"
+#include "server/store_lmdb_shard.h"
 #include "server/store_lmdb_shift.h"
 
 #define SHERD_LMDB_DATA         "data"
@@ -88,6 +90,7 @@ struct sherd_lmdb {
     int broken; /* 0, or why nothing can be read any more */
     uint64_t retry_us;
     struct sherd_lmdb_room room;
+    struct sherd_lmdb_search search;
     struct sherd_lmdb_prefetch prefetch;
     struct sherd_lmdb_shift cleaning, merging;
 

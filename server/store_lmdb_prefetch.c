@@ -21,10 +21,7 @@ enum {
 
 /* Shards that lie outside of their records. */
 struct shards {
-    struct shard {
-        uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
-        size_t size;
-    } list[BATCH_SHARDS_MAX];
+    struct sherd_lmdb_shard list[BATCH_SHARDS_MAX];
     size_t count, bytes;
 };
 
@@ -105,12 +102,10 @@ static void add_shards(struct shards *shards, struct sherd_stored_name name,
 
     while (sherd_stored_next(&in, &stored) == 1) {
         for (uint8_t i = 0; i < stored.record.count && !is_full(shards); i++) {
-            struct shard *shard = &shards->list[shards->count];
-            if (stored.shard_ids[i] == 0) continue;
-            sherd_stored_numbered_key(stored.shard_ids[i], name, shard->key);
-            shard->size = stored.record.entries[i].shard.size;
-            shards->bytes += shard->size;
-            shards->count++;
+            struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(name, &stored, i);
+            if (shard.id == 0) continue;
+            shards->list[shards->count++] = shard;
+            shards->bytes += shard.size;
         }
     }
 }
@@ -118,18 +113,17 @@ static void add_shards(struct shards *shards, struct sherd_stored_name name,
 /* A small shard is in its leaf; of a large one the leaf says where it is. */
 static int prefetch_shards(struct sherd_lmdb *m, const struct shards *shards)
 {
-    const struct shard *end = shards->list + shards->count;
+    const struct sherd_lmdb_shard *end = shards->list + shards->count;
+    uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
     int rc = 0;
 
-    for (const struct shard *s = shards->list; rc == 0 && s < end; s++)
-        rc = prefetch_leaf(m, SHERD_LMDB_DB_SHARDS, (struct sherd_bytes){s->key, sizeof(s->key)});
-    for (const struct shard *s = shards->list; rc == 0 && s < end; s++) {
-        MDB_val key = sherd_lmdb_val(s->key, sizeof(s->key)), value;
-        if (s->size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX) continue;
-        rc = mdb_get(m->txn, m->shards, &key, &value);
-        if (rc == 0 && value.mv_size == s->size) sherd_lmdb_prefetch_value(value);
-        rc = unless_harmless(rc);
+    for (const struct sherd_lmdb_shard *s = shards->list; rc == 0 && s < end; s++) {
+        sherd_stored_numbered_key(s->id, s->name, key);
+        rc = prefetch_leaf(m, SHERD_LMDB_DB_SHARDS, (struct sherd_bytes){key, sizeof(key)});
     }
+    for (const struct sherd_lmdb_shard *s = shards->list; rc == 0 && s < end; s++)
+        if (s->size > SHERD_LMDB_LEAF_SHARD_BYTES_MAX)
+            rc = unless_harmless(sherd_lmdb_shard_prefetch(m, s));
     return rc;
 }
 

@@ -35,6 +35,16 @@ void sherd_stored_numbered_key(uint64_t number, struct sherd_stored_name name,
     sherd_stored_db_key(name, out + sizeof(number));
 }
 
+size_t sherd_stored_segment_key(uint64_t id, struct sherd_stored_name name, uint16_t segment,
+                                uint8_t out[SHERD_STORED_SEGMENT_KEY_BYTES])
+{
+    sherd_stored_numbered_key(id, name, out);
+    if (segment == 0) return SHERD_STORED_NUMBERED_KEY_BYTES;
+    segment = htobe16(segment);
+    memcpy(out + SHERD_STORED_NUMBERED_KEY_BYTES, &segment, sizeof(segment));
+    return SHERD_STORED_SEGMENT_KEY_BYTES;
+}
+
 int sherd_stored_split(struct sherd_bytes db_key, struct sherd_stored_name *name)
 {
     const uint8_t *at = db_key.data;
@@ -60,6 +70,12 @@ int sherd_stored_split_numbered(struct sherd_bytes key, uint64_t *number,
     if (*number == 0 || *number > INT64_MAX) return -EBADMSG;
     return sherd_stored_split((struct sherd_bytes){at + sizeof(*number), SHERD_STORED_DB_KEY_BYTES},
                               name);
+}
+
+int sherd_stored_split_segment(struct sherd_bytes key, uint64_t *id, struct sherd_stored_name *name)
+{
+    if (key.size == SHERD_STORED_SEGMENT_KEY_BYTES) key.size = SHERD_STORED_NUMBERED_KEY_BYTES;
+    return sherd_stored_split_numbered(key, id, name);
 }
 
 uint32_t sherd_stored_crc(struct sherd_bytes db_key, struct sherd_bytes bytes)

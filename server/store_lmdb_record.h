@@ -16,7 +16,8 @@
  *
  * A numbered key is a big-endian `u64` above 0, then a database key. In `journal` it has the number
  * of the entry, and a value as above, which may have no record; in `shards` the id of the shard,
- * which is all of its value. */
+ * which is all of its value, or its first segment (store_lmdb_shard.h). The keys of further
+ * segments have their index behind that, a big-endian `u16` above 0. */
 #ifndef SHERD_SERVER_STORE_LMDB_RECORD_H
 #define SHERD_SERVER_STORE_LMDB_RECORD_H
 
@@ -29,6 +30,7 @@ enum {
     SHERD_STORED_INLINE_MAX = 256,
     SHERD_STORED_DB_KEY_BYTES = 14,
     SHERD_STORED_NUMBERED_KEY_BYTES = 8 + SHERD_STORED_DB_KEY_BYTES,
+    SHERD_STORED_SEGMENT_KEY_BYTES = SHERD_STORED_NUMBERED_KEY_BYTES + 2, /* at most */
     SHERD_STORED_CRC_BYTES = 4,
     SHERD_STORED_BALLOT_BYTES = 20,
     SHERD_STORED_ENTRY_BYTES_MAX =
@@ -53,11 +55,16 @@ struct sherd_stored_name {
 void sherd_stored_db_key(struct sherd_stored_name name, uint8_t out[SHERD_STORED_DB_KEY_BYTES]);
 void sherd_stored_numbered_key(uint64_t number, struct sherd_stored_name name,
                                uint8_t out[SHERD_STORED_NUMBERED_KEY_BYTES]);
+/* Returns its size. */
+size_t sherd_stored_segment_key(uint64_t id, struct sherd_stored_name name, uint16_t segment,
+                                uint8_t out[SHERD_STORED_SEGMENT_KEY_BYTES]);
 
 /* And back. -EBADMSG: it is not of that size, of no partition, or of a number that cannot be. */
 int sherd_stored_split(struct sherd_bytes db_key, struct sherd_stored_name *name);
 int sherd_stored_split_numbered(struct sherd_bytes key, uint64_t *number,
                                 struct sherd_stored_name *name);
+int sherd_stored_split_segment(struct sherd_bytes key, uint64_t *id,
+                               struct sherd_stored_name *name);
 
 /* What stands at the end of a value: of the bytes before it, and of the database key. */
 uint32_t sherd_stored_crc(struct sherd_bytes db_key, struct sherd_bytes bytes);

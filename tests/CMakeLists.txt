@@ -223,6 +223,8 @@ sherd_add_test(store store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_
 sherd_add_test(store store_lmdb TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_prefetch TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model
   -Wl,--wrap=madvise,--wrap=posix_fadvise,--wrap=getrusage,--wrap=sherd_clock_now_us)
+sherd_add_test(store store_lmdb_segments TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model
+  -Wl,--wrap=sherd_clock_thread_us)
 sherd_add_test(store store_lmdb_addresses LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_folder LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_page_size LINKS sherd_lmdb_fixture sherd_store_model)

@@ -37,7 +37,7 @@ sherd_add_fuzz(store RUNS 1000
     ${server}/store_lmdb_index.c
     ${server}/store_lmdb_journal.c
     ${server}/store_lmdb_mend.c ${server}/store_lmdb_open.c ${server}/store_lmdb_pages.c
-    ${server}/store_lmdb_prefetch.c ${server}/store_lmdb_record.c
+    ${server}/store_lmdb_prefetch.c ${server}/store_lmdb_record.c ${server}/store_lmdb_shard.c
     ${PROJECT_SOURCE_DIR}/client/clock.c
   LINKS sherd_coord sherd_ecc PkgConfig::LMDB PkgConfig::ZMQ)
 sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/conf.c ${PROJECT_SOURCE_DIR}/client/conf_values.c

@@ -1,0 +1,278 @@
+/* Large shards in a file whose free pages lie apart. The clock by which LMDB's search for pages is
+ * judged is a stand-in. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/stat.h>
+
+#include <cmocka.h>
+
+#include "server/store_lmdb_parts.h"
+#include "tests/store/lmdb_fixture.h"
+#include "tests/store/store_model.h"
+#include "tests/support/random.h"
+
+enum {
+    SEGMENT = SHERD_LMDB_SEGMENT_BYTES,
+    HOLES = 12000, /* of one page each */
+    LARGE = 100 * SEGMENT,
+    BEARABLE_US = 100 * 50, /* for the pages of a large one */
+    EXCESS_US_MAX = 50000,
+    SYNC_EVERY = 100,
+};
+
+static uint8_t noise[LARGE];
+static uint64_t search_us;
+
+uint64_t __wrap_sherd_clock_thread_us(void);
+uint64_t __wrap_sherd_clock_thread_us(void)
+{
+    static uint64_t now_us;
+
+    return now_us += search_us;
+}
+
+static struct sherd_lmdb *lmdb_of(struct lmdb_fixture *f) { return (struct sherd_lmdb *)f->store; }
+
+static void sync_store(struct lmdb_fixture *f)
+{
+    lmdb_of(f)->room.asked_us = 0; /* as if some time had passed */
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+}
+
+static struct sherd_store_key key_of(uint16_t partition, uint64_t hash)
+{
+    return (struct sherd_store_key){
+        partition, hash, {"k", 1}
+    };
+}
+
+static uint64_t values_of_shards(struct lmdb_fixture *f)
+{
+    MDB_stat stat;
+
+    assert_int_equal(sherd_lmdb_begin(lmdb_of(f)), 0);
+    assert_int_equal(mdb_stat(lmdb_of(f)->txn, lmdb_of(f)->shards, &stat), 0);
+    return stat.ms_entries;
+}
+
+/* Returns in how many values the shard lies. */
+static uint64_t put(struct lmdb_fixture *f, uint16_t partition, uint64_t hash, size_t size)
+{
+    struct sherd_store_key key = key_of(partition, hash);
+    uint64_t before = values_of_shards(f);
+
+    assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){noise, size}, NULL), 0);
+    return values_of_shards(f) - before;
+}
+
+static void forget(struct lmdb_fixture *f, uint16_t partition, uint64_t hash)
+{
+    struct sherd_store_key key = key_of(partition, hash);
+
+    forget_key(f->store, &key);
+}
+
+static bool is_read(struct lmdb_fixture *f, uint16_t partition, uint64_t hash, size_t size)
+{
+    struct sherd_store_key key = key_of(partition, hash);
+    struct sherd_record record;
+
+    assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
+    assert_int_equal(record.count, 1);
+    if (f->store->damaged) return false;
+    assert_int_equal(record.entries[0].shard.size, size);
+    assert_memory_equal(record.entries[0].shard.data, noise, size);
+    return true;
+}
+
+/* Of partition 0 every other page becomes free. */
+static void open_with_holes(struct lmdb_fixture *f)
+{
+    lmdb_open(f, 0);
+    for (unsigned i = 0; i < 2 * HOLES; i++) {
+        put(f, 0, i, SEGMENT);
+        if (i % SYNC_EVERY == 0) sync_store(f);
+    }
+    for (unsigned i = 0; i < HOLES; i++) {
+        forget(f, 0, 2 * (uint64_t)i);
+        if (i % SYNC_EVERY == 0) sync_store(f);
+    }
+    lmdb_merge_all(f);
+    sync_store(f);
+}
+
+/* Puts a large shard after a search of so many microseconds, and forgets it. */
+static bool is_put_whole(struct lmdb_fixture *f, uint64_t us)
+{
+    uint64_t values;
+
+    search_us = us;
+    values = put(f, 0, UINT64_MAX, LARGE);
+    forget(f, 0, UINT64_MAX);
+    return values == 1;
+}
+
+/* The next large shards are put as segments. */
+static void search_long(struct lmdb_fixture *f)
+{
+    assert_true(is_put_whole(f, 2 * (uint64_t)EXCESS_US_MAX));
+}
+
+static void open_again(struct lmdb_fixture *f)
+{
+    struct stat before, after;
+
+    sync_store(f);
+    lmdb_close(f);
+    assert_int_equal(stat(f->data, &before), 0);
+    lmdb_open(f, 0);
+    assert_int_equal(stat(f->data, &after), 0);
+    assert_int_equal(after.st_ino, before.st_ino); /* not even mended */
+}
+
+static void segments_follow_long_searches_for_a_while(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    open_with_holes(f);
+    for (unsigned i = 0; i < 3; i++) {
+        assert_true(is_put_whole(f, BEARABLE_US + EXCESS_US_MAX));
+        for (unsigned j = 0; j < EXCESS_US_MAX / BEARABLE_US; j++)
+            assert_true(is_put_whole(f, 0));
+    }
+    assert_true(is_put_whole(f, BEARABLE_US + EXCESS_US_MAX));
+    assert_true(is_put_whole(f, BEARABLE_US + 1));
+    for (unsigned segments = 0; segments <= EXCESS_US_MAX; segments += LARGE / SEGMENT)
+        assert_false(is_put_whole(f, 0));
+    assert_true(is_put_whole(f, BEARABLE_US + 1));
+    assert_true(is_put_whole(f, 0));
+}
+
+static void segments_use_the_holes_up_and_then_end(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct stat before, after;
+    unsigned count = 0;
+
+    open_with_holes(f);
+    search_long(f);
+    sync_store(f);
+    assert_int_equal(stat(f->data, &before), 0);
+    for (; put(f, 1, count, LARGE) > 1; count++)
+        sync_store(f);
+    assert_in_range(count * (LARGE / SEGMENT), HOLES / 4, HOLES);
+    assert_int_equal(stat(f->data, &after), 0);
+    assert_int_equal(after.st_size, before.st_size);
+    assert_int_equal(put(f, 2, 0, LARGE), 1); /* however long the last one took */
+}
+
+static void segments_are_read_kept_and_deleted(void **state)
+{
+    static const struct {
+        size_t size, values;
+    } rows[] = {
+        {SEGMENT,     1  },
+        {SEGMENT + 1, 2  },
+        {8160,        2  },
+        {8161,        3  },
+        {LARGE - 1,   100}
+    };
+    const size_t count = sizeof(rows) / sizeof(rows[0]);
+    struct lmdb_fixture *f = *state;
+
+    open_with_holes(f);
+    search_long(f);
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(put(f, 1, i, rows[i].size), rows[i].values);
+        assert_int_equal(put(f, 2, i, rows[i].size), rows[i].values);
+        assert_true(is_read(f, 1, i, rows[i].size));
+    }
+    open_again(f);
+    assert_int_equal(f->store->lacking[0], 0);
+    f->store->ops->drop_partition(f->store, 2);
+    for (unsigned i = 0; i < 1000 && lmdb_of(f)->now.dirt_id != 0; i++)
+        sync_store(f);
+    for (size_t i = 0; i < count; i++) {
+        assert_true(is_read(f, 1, i, rows[i].size));
+        forget(f, 1, i);
+    }
+    assert_int_equal(values_of_shards(f), HOLES);
+}
+
+/* Puts a shard, and takes one segment away, as a damaged page could. */
+static void put_without(struct lmdb_fixture *f, uint16_t partition, uint16_t segment)
+{
+    struct sherd_lmdb *m = lmdb_of(f);
+    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
+    MDB_val key = {0, bytes};
+
+    key.mv_size =
+        sherd_stored_segment_key(m->now.next_id, sherd_lmdb_name(m, partition, 0), segment, bytes);
+    put(f, partition, 0, LARGE);
+    assert_int_equal(mdb_del(m->txn, m->shards, &key, NULL), 0);
+}
+
+static void a_missing_segment_is_found_and_the_others_go(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    open_with_holes(f);
+    search_long(f);
+    put_without(f, 1, 0);
+    put_without(f, 2, 50);
+    put_without(f, 3, 99);
+    open_again(f);
+    assert_int_equal(f->store->lacking[0], 1 << 1 | 1 << 2 | 1 << 3);
+    for (uint16_t partition = 1; partition <= 3; partition++) {
+        assert_false(is_read(f, partition, 0, LARGE));
+        forget(f, partition, 0);
+    }
+    assert_int_equal(values_of_shards(f), HOLES);
+}
+
+static uint8_t format_of(struct lmdb_fixture *f)
+{
+    MDB_val key = sherd_lmdb_val("f", 1), value;
+
+    assert_int_equal(mdb_get(lmdb_of(f)->txn, lmdb_of(f)->notes, &key, &value), 0);
+    return *(const uint8_t *)value.mv_data;
+}
+
+/* A server from before would take segments for damage, and delete them. */
+static void the_format_before_is_read_and_ends_with_a_segment(void **state)
+{
+    static const uint8_t format[4] = {SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS};
+    struct lmdb_fixture *f = *state;
+
+    open_with_holes(f);
+    put(f, 1, 0, LARGE);
+    assert_int_equal(sherd_lmdb_put_note(lmdb_of(f), (struct sherd_bytes){"f", 1},
+                                         (struct sherd_bytes){format, sizeof(format)}),
+                     0);
+    open_again(f);
+    assert_true(is_read(f, 1, 0, LARGE));
+    search_long(f);
+    assert_int_equal(format_of(f), SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS);
+    put(f, 1, 1, LARGE);
+    assert_int_equal(format_of(f), SHERD_LMDB_FORMAT);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(segments_follow_long_searches_for_a_while),
+        TEST(segments_use_the_holes_up_and_then_end),
+        TEST(segments_are_read_kept_and_deleted),
+        TEST(a_missing_segment_is_found_and_the_others_go),
+        TEST(the_format_before_is_read_and_ends_with_a_segment),
+    };
+    uint64_t random = 1;
+
+    for (size_t i = 0; i < sizeof(noise); i++)
+        noise[i] = (uint8_t)random_next(&random);
+    return cmocka_run_group_tests_name("store_lmdb_segments", tests, NULL, NULL);
+}
