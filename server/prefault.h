@@ -3,7 +3,7 @@
  * A store that grows meets each new page by a fault, which is a third of what that page costs
  * (bench/NOTES.md). So malloc takes more than it needs when the heap grows (M_TOP_PAD, mallopt(3)),
  * and that is populated (MADV_POPULATE_WRITE, madvise(2)). Before Linux 5.14, or with an allocator
- * that does not move the program break, nothing happens. All calls belong to one thread. */
+ * that does not move the program break, nothing is populated. All calls belong to one thread. */
 #ifndef SHERD_SERVER_PREFAULT_H
 #define SHERD_SERVER_PREFAULT_H
 
