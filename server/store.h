@@ -38,7 +38,7 @@ struct sherd_store_stats {
     uint64_t undecided;      /* entries not committed */
     uint64_t tombstones;     /* committed tombstones, and entries that were given to expire() */
     uint64_t bounds_keys;    /* keys that have only bounds; a store on disk does not count them */
-    uint64_t bounds_bytes;   /* of those */
+    uint64_t bounds_bytes;   /* of those, with their share of the index */
 };
 
 struct sherd_store_key {

@@ -23,6 +23,7 @@ struct memory {
     struct sherd_store store; /* first: struct sherd_store * points here */
     struct sherd_store_stats stats;
     struct sherd_store_undecided undecided;
+    uint64_t tables_bytes;    /* of all tables */
     uint64_t table_bytes_max; /* of the largest table; the next growth may take this much again */
     uint64_t grown_bytes;     /* by the entries of this turn */
     struct sherd_slabs slabs;
@@ -104,6 +105,7 @@ static void count_shrinking(struct memory *m, const struct sherd_store_table *t,
     uint64_t after = sherd_store_table_bytes(t);
 
     m->stats.bytes -= before - after;
+    m->tables_bytes -= before - after;
     if (after == before || before != m->table_bytes_max) return;
     m->table_bytes_max = 0;
     for (size_t i = 0; i < SHERD_PARTITIONS; i++)
@@ -127,6 +129,7 @@ static int reserve_slot(struct memory *m, struct sherd_store_table *t)
 
     after = sherd_store_table_bytes(t);
     m->stats.bytes += after - before;
+    m->tables_bytes += after - before;
     if (after > m->table_bytes_max) m->table_bytes_max = after;
     return rc;
 }
@@ -532,6 +535,7 @@ static void memory_stats(const struct sherd_store *s, struct sherd_store_stats *
 
     *out = m->stats;
     out->undecided = m->undecided.entries;
+    out->bounds_bytes += out->bounds_keys * (m->tables_bytes / (out->keys + 1));
 }
 
 static void memory_close(struct sherd_store *s)

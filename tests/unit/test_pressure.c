@@ -475,20 +475,36 @@ static void failed_writes_do_not_take_the_place_of_all_values(void **state)
     assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
 }
 
-static void long_keys_of_failed_writes_make_no_tombstone_larger(void **state)
+/* Passes are told to hurry when marks have a quarter of the room. */
+static void check_marks_beside_failed_writes(int key_size)
 {
+    struct sherd_store_stats empty, stats;
     unsigned keys, next = 0;
 
-    (void)state;
     lead_a_cache();
+    s->store->ops->stats(s->store, &empty);
     while (used_percent() < 16)
-        abort_write(next++, SHERD_KEY_BYTES_MAX);
+        abort_write(next++, key_size);
+    s->store->ops->stats(s->store, &stats);
+    assert_in_range(stats.bytes - empty.bytes - stats.bounds_bytes, 0, stats.bounds_bytes / 32);
     while (used_percent() < 22)
         change_small(next++, 0);
     assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY);
     while (used_percent() < 30)
         change_small(next++, 0);
     assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY);
+}
+
+static void long_keys_of_failed_writes_make_no_tombstone_larger(void **state)
+{
+    (void)state;
+    check_marks_beside_failed_writes(SHERD_KEY_BYTES_MAX);
+}
+
+static void short_keys_of_failed_writes_make_no_tombstone_smaller(void **state)
+{
+    (void)state;
+    check_marks_beside_failed_writes(6);
 }
 
 static void only_what_is_undecided_waits_for_the_sweep(void **state)
@@ -534,6 +550,7 @@ int main(void)
         ALONE(tombstones_do_not_take_the_place_of_all_values),
         ALONE(failed_writes_do_not_take_the_place_of_all_values),
         ALONE(long_keys_of_failed_writes_make_no_tombstone_larger),
+        ALONE(short_keys_of_failed_writes_make_no_tombstone_smaller),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
     };
 #undef ALONE
