@@ -254,6 +254,7 @@ static bool keep_value(struct sherd_run *run, const struct sherd_new_value *v)
 
     run->number = v->number;
     run->value = v->head;
+    /* By its size too: an empty one that is appended may point anywhere. */
     if (v->tombstone || (v->head.data == given.data && size == given.size)) return true;
     made = malloc(size ? size : 1);
     if (!made) return false;

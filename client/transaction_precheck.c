@@ -10,7 +10,7 @@ enum {
     TIME_PART = 4,         /* of an operation's time: for a newer map, and again for the looks */
 };
 
-/* As the engine would refuse its task. A key whose read has failed has none. */
+/* As the engine would refuse it. A key that is only there because its read failed is left out. */
 static enum sherd_outcome check_rules(const struct sherd_txn *t, const struct sherd_txn_item *item)
 {
     const struct sherd_transaction_key *key = &t->keys[item->index];
