@@ -462,6 +462,7 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
     const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
     uint64_t reserve = m->room.system_bytes / RESERVE_PART;
     uint64_t need = key_size + shard_size + (uint64_t)PUT_PAGES * PAGE_BYTES;
+    bool single = shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX || sherd_lmdb_shard_may_be_split(m);
 
     if (m->fault) return false;
     if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
@@ -469,7 +470,7 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
     if (use_reserve)
         reserve = shard_size == 0 ? 0 : reserve / KEPT_PART + SHERD_LMDB_HEADROOM_BYTES;
     reserve += sherd_lmdb_room_for_map(m);
-    return need + reserve <= sherd_lmdb_room(m, shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX);
+    return need + reserve <= sherd_lmdb_room(m, single);
 }
 
 static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_sync(lmdb_of(s)); }

@@ -7,6 +7,7 @@
 #include "server/store.h"
 #include "server/store_lmdb_index.h"
 #include "server/store_lmdb_pages.h"
+#include "server/store_lmdb_shard.h"
 
 enum {
     PAGE_BYTES = 4096,       /* what a large shard is rounded up to; about right is enough */
@@ -191,7 +192,8 @@ static int visit_note(void *context, const struct sherd_lmdb_node *node)
 /* What the key of a node says. */
 struct label {
     struct sherd_stored_name name;
-    uint64_t number; /* 0: it is of `records` */
+    uint64_t number;  /* 0: it is of `records` */
+    uint16_t segment; /* of `shards` */
     bool is_dropped;
 };
 
@@ -204,7 +206,7 @@ static int read_label(const struct check *c, enum tree tree, const struct sherd_
     if (tree == RECORDS)
         rc = sherd_stored_split(node->key, &out->name);
     else if (tree == SHARDS)
-        rc = sherd_stored_split_segment(node->key, &out->number, &out->name);
+        rc = sherd_stored_split_segment(node->key, &out->number, &out->name, &out->segment);
     else
         rc = sherd_stored_split_numbered(node->key, &out->number, &out->name);
     if (rc < 0 || node->is_tree) return -EUCLEAN;
@@ -238,13 +240,13 @@ static int index_entry(void *context, const struct sherd_lmdb_node *node)
     return 0;
 }
 
-/* Sets of shards are told apart without keeping them: by sums of these. Those of a shard's segments
- * add up to its own. */
-static uint64_t shard_mark(uint64_t id, uint64_t hash, uint64_t size)
+/* Sets of shards are told apart without keeping them: by sums of these. That of a range of bytes is
+ * the sum of those of its parts: segments add up to their shard. */
+static uint64_t shard_mark(uint64_t id, uint64_t hash, uint64_t at, uint64_t size)
 {
-    const uint64_t all[] = {id, hash};
+    const uint64_t begin[] = {id, hash, at}, end[] = {id, hash, at + size};
 
-    return (sherd_checksum(all, sizeof(all)) | 1) * size;
+    return sherd_checksum(end, sizeof(end)) - sherd_checksum(begin, sizeof(begin));
 }
 
 static int count_record(struct check *c, struct sherd_stored_name name)
@@ -256,7 +258,7 @@ static int count_record(struct check *c, struct sherd_stored_name name)
         if (r->shard_ids[i] == 0) continue;
         if (r->shard_ids[i] >= c->totals->next_id) return -EUCLEAN;
         c->shards[name.partition] +=
-            shard_mark(r->shard_ids[i], name.hash, r->record.entries[i].shard.size);
+            shard_mark(r->shard_ids[i], name.hash, 0, r->record.entries[i].shard.size);
     }
     return 0;
 }
@@ -316,7 +318,9 @@ static int visit_shard(void *context, const struct sherd_lmdb_node *node)
     if (read_label(c, SHARDS, node, &l) < 0) return -EUCLEAN;
     if (l.is_dropped && c->totals->dirt_id == 0) c->totals->dirt_id = l.number;
     if (!l.is_dropped)
-        c->shards[l.name.partition] -= shard_mark(l.number, l.name.hash, node->value.size);
+        c->shards[l.name.partition] -=
+            shard_mark(l.number, l.name.hash, (uint64_t)l.segment * SHERD_LMDB_SEGMENT_BYTES,
+                       node->value.size);
     return 0;
 }
 

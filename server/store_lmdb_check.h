@@ -35,7 +35,7 @@
 
 enum {
     SHERD_LMDB_FORMAT = 4,
-    SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS = 3, /* is read, too; the first segment ends it */
+    SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS = 3, /* is read, too; a segment or a mend ends it */
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,
@@ -93,9 +93,9 @@ static inline void sherd_lmdb_piece_key(char kind, uint8_t note, uint32_t piece,
     out[3] = (uint8_t)piece;
 }
 
-/* Reads the whole file but the shards that are not in a record. 0: *out counts all of it. -EUCLEAN:
- * it is damaged; -EPROTONOSUPPORT: it is of another format; or negative errno (-ENOMEM, of
- * reading). */
+/* Reads the whole file but shards and segments with pages of their own: of those the head. 0: *out
+ * counts all of it. -EUCLEAN: it is damaged; -EPROTONOSUPPORT: it is of another format; or negative
+ * errno (-ENOMEM, of reading). */
 int sherd_lmdb_check(int fd, uint64_t identity, struct sherd_lmdb_totals *out);
 
 /* Where something is damaged: the partitions of which everything is there after all. Who has not

@@ -35,19 +35,24 @@ static int clean_records(struct sherd_lmdb *m, uint16_t partition, unsigned *lef
     return 0;
 }
 
-/* Looks at the next shard, or segment of a dropped one. MDB_NOTFOUND: there is none. */
-static int clean_shard(struct sherd_lmdb *m, MDB_cursor *cursor, size_t *deleted_bytes)
+/* Looks at the next shard, or segment of a dropped one. A shard is one chore: its segments share
+ * leaves. MDB_NOTFOUND: there is none. */
+static int clean_shard(struct sherd_lmdb *m, MDB_cursor *cursor, unsigned *left,
+                       size_t *deleted_bytes)
 {
     struct sherd_stored_name name = {0};
     uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
     MDB_val key = {sizeof(bytes), bytes}, value;
     uint64_t id = 0;
+    uint16_t segment = 0;
     int rc;
 
     sherd_stored_numbered_key(m->now.dirt_id, name, bytes);
     rc = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
     if (rc != 0) return rc;
-    if (sherd_stored_split_segment(sherd_lmdb_bytes(key), &id, &name) < 0) return MDB_CORRUPTED;
+    if (sherd_stored_split_segment(sherd_lmdb_bytes(key), &id, &name, &segment) < 0)
+        return MDB_CORRUPTED;
+    if (segment == 0) --*left;
     m->now.dirt_id = id + 1;
     if (!sherd_lmdb_is_dropped(m, name)) return 0;
     m->now.dirt_id = id; /* it may have more segments */
@@ -64,9 +69,8 @@ static int clean_shards(struct sherd_lmdb *m, unsigned left)
     int rc = mdb_cursor_open(m->txn, m->shards, &cursor);
 
     if (rc != 0) return rc;
-    for (; rc == 0 && left > 0 && bytes < CLEAN_BYTES && sherd_lmdb_shift_take(&m->cleaning);
-         left--)
-        rc = clean_shard(m, cursor, &bytes);
+    while (rc == 0 && left > 0 && bytes < CLEAN_BYTES && sherd_lmdb_shift_take(&m->cleaning))
+        rc = clean_shard(m, cursor, &left, &bytes);
     mdb_cursor_close(cursor);
     if (rc != 0 && rc != MDB_NOTFOUND) return rc;
     if (m->now.again_id != 0 && (rc == MDB_NOTFOUND || m->now.dirt_id >= m->now.again_id)) {

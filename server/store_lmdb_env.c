@@ -213,6 +213,7 @@ static void measure_file(struct sherd_lmdb *m)
     m->store.is_deleted = file.st_nlink == 0;
     bytes = (uint64_t)file.st_blocks * BLOCK_BYTES;
     r->file_used_bytes = pages * tree.ms_psize;
+    r->freed_bytes = MAX(end_of_pages(m), r->file_used_bytes) - r->file_used_bytes;
     if (r->file_used_bytes < bytes) r->file_free_bytes = bytes - r->file_used_bytes;
 }
 

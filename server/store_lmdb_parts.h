@@ -49,7 +49,8 @@ struct sherd_lmdb_room {
     uint64_t system_bytes;      /* all that the file system can hold */
     uint64_t system_free_bytes; /* as far as the file can be mapped */
     uint64_t file_free_bytes;   /* of pages of the file that are not in use */
-    uint64_t useless_bytes;     /* ... of which so many did not help when space was needed */
+    uint64_t freed_bytes;       /* ... without those behind its last page: what LMDB searches */
+    uint64_t useless_bytes;     /* so many free ones did not help when space was needed */
     uint64_t file_used_bytes;   /* of pages that are in use */
     uint64_t failed_at_bytes;   /* ... when space was needed */
     uint64_t put_bytes;         /* since it was asked */

@@ -110,7 +110,8 @@ static void add_shards(struct shards *shards, struct sherd_stored_name name,
     }
 }
 
-/* A small shard is in its leaf; of a large one the leaf says where it is. */
+/* A small shard is in its leaf; of a large one the leaf says where it is, or where its segments
+ * begin. */
 static int prefetch_shards(struct sherd_lmdb *m, const struct shards *shards)
 {
     const struct sherd_lmdb_shard *end = shards->list + shards->count;

@@ -72,9 +72,16 @@ int sherd_stored_split_numbered(struct sherd_bytes key, uint64_t *number,
                               name);
 }
 
-int sherd_stored_split_segment(struct sherd_bytes key, uint64_t *id, struct sherd_stored_name *name)
+int sherd_stored_split_segment(struct sherd_bytes key, uint64_t *id, struct sherd_stored_name *name,
+                               uint16_t *segment)
 {
-    if (key.size == SHERD_STORED_SEGMENT_KEY_BYTES) key.size = SHERD_STORED_NUMBERED_KEY_BYTES;
+    *segment = 0;
+    if (key.size == SHERD_STORED_SEGMENT_KEY_BYTES) {
+        key.size = SHERD_STORED_NUMBERED_KEY_BYTES;
+        memcpy(segment, (const uint8_t *)key.data + key.size, sizeof(*segment));
+        *segment = be16toh(*segment);
+        if (*segment == 0) return -EBADMSG;
+    }
     return sherd_stored_split_numbered(key, id, name);
 }
 

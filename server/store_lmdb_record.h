@@ -63,8 +63,8 @@ size_t sherd_stored_segment_key(uint64_t id, struct sherd_stored_name name, uint
 int sherd_stored_split(struct sherd_bytes db_key, struct sherd_stored_name *name);
 int sherd_stored_split_numbered(struct sherd_bytes key, uint64_t *number,
                                 struct sherd_stored_name *name);
-int sherd_stored_split_segment(struct sherd_bytes key, uint64_t *id,
-                               struct sherd_stored_name *name);
+int sherd_stored_split_segment(struct sherd_bytes key, uint64_t *id, struct sherd_stored_name *name,
+                               uint16_t *segment);
 
 /* What stands at the end of a value: of the bytes before it, and of the database key. */
 uint32_t sherd_stored_crc(struct sherd_bytes db_key, struct sherd_bytes bytes);

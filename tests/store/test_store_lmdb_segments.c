@@ -17,12 +17,15 @@ enum {
     SEGMENT = SHERD_LMDB_SEGMENT_BYTES,
     HOLES = 12000, /* of one page each */
     LARGE = 100 * SEGMENT,
+    HUGE_BYTES = 1000 * SEGMENT,
     BEARABLE_US = 100 * 50, /* for the pages of a large one */
+    BEARABLE_US_MAX = 12500,
     EXCESS_US_MAX = 50000,
     SYNC_EVERY = 100,
+    SYNC_MS = 60000,
 };
 
-static uint8_t noise[LARGE];
+static uint8_t noise[HUGE_BYTES];
 static uint64_t search_us;
 
 uint64_t __wrap_sherd_clock_thread_us(void);
@@ -90,7 +93,8 @@ static bool is_read(struct lmdb_fixture *f, uint16_t partition, uint64_t hash, s
 /* Of partition 0 every other page becomes free. */
 static void open_with_holes(struct lmdb_fixture *f)
 {
-    lmdb_open(f, 0);
+    search_us = 0;
+    lmdb_open(f, SYNC_MS);
     for (unsigned i = 0; i < 2 * HOLES; i++) {
         put(f, 0, i, SEGMENT);
         if (i % SYNC_EVERY == 0) sync_store(f);
@@ -127,7 +131,7 @@ static void open_again(struct lmdb_fixture *f)
     sync_store(f);
     lmdb_close(f);
     assert_int_equal(stat(f->data, &before), 0);
-    lmdb_open(f, 0);
+    lmdb_open(f, SYNC_MS);
     assert_int_equal(stat(f->data, &after), 0);
     assert_int_equal(after.st_ino, before.st_ino); /* not even mended */
 }
@@ -148,6 +152,47 @@ static void segments_follow_long_searches_for_a_while(void **state)
         assert_false(is_put_whole(f, 0));
     assert_true(is_put_whole(f, BEARABLE_US + 1));
     assert_true(is_put_whole(f, 0));
+}
+
+static void the_largest_shards_may_not_search_in_proportion(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    open_with_holes(f);
+    search_us = BEARABLE_US_MAX + EXCESS_US_MAX + 1;
+    assert_int_equal(put(f, 1, 0, HUGE_BYTES), 1);
+    assert_int_equal(put(f, 1, 1, HUGE_BYTES), HUGE_BYTES / SEGMENT);
+}
+
+static void after_enospc_a_file_that_cannot_grow_gets_segments(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_lmdb_room *room = NULL;
+
+    open_with_holes(f);
+    put(f, 1, 0, 1); /* the room is not asked for again before the next sync */
+    room = &lmdb_of(f)->room;
+    room->system_free_bytes = 0;
+    room->system_bytes = 1; /* the least reserve */
+    assert_true(is_put_whole(f, 0));
+    room->useless_bytes = room->file_free_bytes; /* as ENOSPC leaves it */
+    assert_true(f->store->ops->has_room(f->store, 1, LARGE, false));
+    assert_false(is_put_whole(f, 0));
+    room->system_free_bytes = UINT32_MAX;
+    assert_true(is_put_whole(f, 0));
+}
+
+static void a_dropped_shard_is_one_chore(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    open_with_holes(f);
+    search_long(f);
+    put(f, 1, 0, HUGE_BYTES);
+    f->store->ops->drop_partition(f->store, 1);
+    lmdb_of(f)->now.dirt_id = lmdb_of(f)->now.next_id - 1; /* as if the cleaning had come so far */
+    sync_store(f);
+    assert_int_equal(values_of_shards(f), HOLES);
 }
 
 static void segments_use_the_holes_up_and_then_end(void **state)
@@ -173,11 +218,11 @@ static void segments_are_read_kept_and_deleted(void **state)
     static const struct {
         size_t size, values;
     } rows[] = {
-        {SEGMENT,     1  },
-        {SEGMENT + 1, 2  },
-        {8160,        2  },
-        {8161,        3  },
-        {LARGE - 1,   100}
+        {SEGMENT,                 1  },
+        {SEGMENT + 1,             2  },
+        {2 * (size_t)SEGMENT,     2  },
+        {2 * (size_t)SEGMENT + 1, 3  },
+        {LARGE - 1,               100}
     };
     const size_t count = sizeof(rows) / sizeof(rows[0]);
     struct lmdb_fixture *f = *state;
@@ -212,6 +257,23 @@ static void put_without(struct lmdb_fixture *f, uint16_t partition, uint16_t seg
         sherd_stored_segment_key(m->now.next_id, sherd_lmdb_name(m, partition, 0), segment, bytes);
     put(f, partition, 0, LARGE);
     assert_int_equal(mdb_del(m->txn, m->shards, &key, NULL), 0);
+}
+
+static void a_segment_with_a_wrong_index_is_missed(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_lmdb *m = NULL;
+    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
+    MDB_val key = {sizeof(bytes), bytes}, value = {SEGMENT, noise};
+
+    open_with_holes(f);
+    search_long(f);
+    m = lmdb_of(f);
+    sherd_stored_segment_key(m->now.next_id, sherd_lmdb_name(m, 1, 0), 100, bytes);
+    put_without(f, 1, 99);
+    assert_int_equal(mdb_put(m->txn, m->shards, &key, &value, 0), 0);
+    open_again(f);
+    assert_int_equal(f->store->lacking[0], 1 << 1);
 }
 
 static void a_missing_segment_is_found_and_the_others_go(void **state)
@@ -259,14 +321,19 @@ static void the_format_before_is_read_and_ends_with_a_segment(void **state)
     assert_int_equal(format_of(f), SHERD_LMDB_FORMAT);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
+/* On disk: /dev/shm may be too small. */
+#define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup_on_disk, lmdb_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(segments_follow_long_searches_for_a_while),
+        TEST(the_largest_shards_may_not_search_in_proportion),
+        TEST(after_enospc_a_file_that_cannot_grow_gets_segments),
+        TEST(a_dropped_shard_is_one_chore),
         TEST(segments_use_the_holes_up_and_then_end),
         TEST(segments_are_read_kept_and_deleted),
+        TEST(a_segment_with_a_wrong_index_is_missed),
         TEST(a_missing_segment_is_found_and_the_others_go),
         TEST(the_format_before_is_read_and_ends_with_a_segment),
     };
