@@ -150,6 +150,7 @@ static uint64_t take_shard(struct sherd_bytes_reader *in, uint8_t flags, struct 
     if (flags & ELSEWHERE) {
         id = sherd_bytes_take_u64(in);
         sherd_bytes_require(in, id != 0 && size > SHERD_STORED_INLINE_MAX);
+        sherd_bytes_require(in, size <= SHERD_MESSAGE_BYTES_MAX);
         e->shard.size = size;
     } else {
         sherd_bytes_require(in, size <= SHERD_STORED_INLINE_MAX);

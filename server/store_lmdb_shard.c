@@ -17,7 +17,8 @@ enum {
     SEGMENTS_A_US = 1,     /* of that excess: so trying again costs little beside them */
 };
 
-_Static_assert(SHERD_VALUE_BYTES_MAX / SHERD_LMDB_SEGMENT_BYTES < UINT16_MAX, "an index is a u16");
+_Static_assert(SHERD_MESSAGE_BYTES_MAX / SHERD_LMDB_SEGMENT_BYTES < UINT16_MAX,
+               "an index is a u16");
 
 /* The key of what begins at this offset of a shard; a view of `bytes`. */
 static MDB_val key_at(const struct sherd_lmdb_shard *s, size_t at,

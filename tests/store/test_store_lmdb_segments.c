@@ -1,5 +1,6 @@
 /* Large shards in a file whose free pages lie apart. The clock by which LMDB's search for pages is
  * judged is a stand-in. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -294,6 +295,27 @@ static void a_missing_segment_is_found_and_the_others_go(void **state)
     assert_int_equal(values_of_shards(f), HOLES);
 }
 
+/* Memory is taken, and segments are counted, by that size before any value is looked at. */
+static void a_record_names_no_shard_larger_than_a_message(void **state)
+{
+    struct sherd_stored_record r =
+                                   {
+                                       .key = {"k", 1},
+                                         .record.count = 1, .shard_ids = {1  }
+    },
+                               read;
+    uint8_t bytes[SHERD_STORED_RECORD_BYTES_MAX];
+
+    (void)state;
+    r.record.entries[0] = (struct sherd_entry){.ballot.clock = 1, .has_shard = true};
+    for (size_t over = 0; over < 2; over++) {
+        r.record.entries[0].shard.size = SHERD_MESSAGE_BYTES_MAX + over;
+        size_t size = (size_t)(sherd_stored_put(bytes, &r) - bytes);
+        struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){bytes, size});
+        assert_int_equal(sherd_stored_next(&in, &read), over ? -EBADMSG : 1);
+    }
+}
+
 static uint8_t format_of(struct lmdb_fixture *f)
 {
     MDB_val key = sherd_lmdb_val("f", 1), value;
@@ -335,6 +357,7 @@ int main(void)
         TEST(segments_are_read_kept_and_deleted),
         TEST(a_segment_with_a_wrong_index_is_missed),
         TEST(a_missing_segment_is_found_and_the_others_go),
+        cmocka_unit_test(a_record_names_no_shard_larger_than_a_message),
         TEST(the_format_before_is_read_and_ends_with_a_segment),
     };
     uint64_t random = 1;
