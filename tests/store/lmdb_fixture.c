@@ -1,9 +1,11 @@
 #include "tests/store/lmdb_fixture.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -125,6 +127,24 @@ void write_whole(const char *path, const void *data, size_t size)
     assert_non_null(file);
     assert_int_equal(fwrite(data, 1, size, file), size);
     assert_int_equal(fclose(file), 0);
+}
+
+void flip_in_file(const struct lmdb_fixture *f, const void *bytes, size_t size)
+{
+    size_t whole = 0, found = 0;
+    unsigned char *data = read_whole(f->data, &whole), *at = data;
+    int fd = open(f->data, O_WRONLY | O_CLOEXEC);
+
+    assert_true(fd >= 0);
+    while ((at = memmem(at, whole - (size_t)(at - data), bytes, size))) {
+        *at ^= 1;
+        assert_int_equal(pwrite(fd, at, 1, at - data), 1);
+        at++;
+        found++;
+    }
+    assert_true(found > 0);
+    close(fd);
+    free(data);
 }
 
 void spoil_next_page(void *address)

@@ -35,6 +35,9 @@ uint64_t lmdb_journal_entries(struct lmdb_fixture *f);
 unsigned char *read_whole(const char *path, size_t *size);
 void write_whole(const char *path, const void *data, size_t size);
 
+/* Flips a bit of these bytes wherever they are in the file. */
+void flip_in_file(const struct lmdb_fixture *f, const void *bytes, size_t size);
+
 /* To read the page of a mapping that follows this address is a SIGBUS from now on. */
 void spoil_next_page(void *address);
 

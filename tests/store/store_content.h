@@ -1,5 +1,5 @@
 /* store_content.h - what a store holds, to be compared with what it holds later, and random changes
- * of it. For stores that are opened again. */
+ * of it. For durable stores. */
 #ifndef SHERD_TESTS_STORE_CONTENT_H
 #define SHERD_TESTS_STORE_CONTENT_H
 
@@ -33,5 +33,8 @@ bool content_equals(const struct content *now, const struct content *then, bool 
 /* Changes something, the same for the same *random and store: puts, commits, strips, forgets, drops
  * partitions, saves notes. 0, or what the store said. */
 int content_change(struct sherd_store *s, uint64_t *random);
+
+/* The next large shard of this turn is put as segments, as if the file had aged. */
+void split_next_shard(struct sherd_store *s);
 
 #endif

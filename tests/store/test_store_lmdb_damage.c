@@ -213,15 +213,15 @@ static void what_cannot_be_read_is_damage(void **state)
 {
     struct lmdb_fixture *f = *state;
     struct whole w = make_whole(f);
-    unsigned forgotten = 0;
+    unsigned partly_lost = 0;
 
-    for (size_t at = 2 * PAGE; at < w.size; at += 5 * PAGE) {
+    for (size_t at = 2 * PAGE; at < w.size; at += 3 * PAGE) {
         bad_sector = (off_t)at;
         file_with_it = 0;
         unsigned lost = lost_of(f, w.data, w.size, &w.content);
-        if (lost != ALL) forgotten += lost;
+        partly_lost += lost != 0 && lost != ALL;
     }
-    assert_true(forgotten > 10);
+    assert_true(partly_lost >= 3);
     free_whole(&w);
 }
 
@@ -441,25 +441,6 @@ static void pages_of_another_store_are_noticed(void **state)
 }
 
 /* Damage that is met later */
-
-/* Flips a bit of these bytes wherever they are in the file. The same again undoes it. */
-static void flip_in_file(const struct lmdb_fixture *f, const void *bytes, size_t size)
-{
-    size_t whole = 0, found = 0;
-    unsigned char *data = read_whole(f->data, &whole), *at = data;
-    int fd = open(f->data, O_WRONLY | O_CLOEXEC);
-
-    assert_true(fd >= 0);
-    while ((at = memmem(at, whole - (size_t)(at - data), bytes, size))) {
-        *at ^= 1;
-        assert_int_equal(pwrite(fd, at, 1, at - data), 1);
-        at++;
-        found++;
-    }
-    assert_true(found > 0);
-    close(fd);
-    free(data);
-}
 
 static void damaged_shard_is_not_shown(void **state)
 {

@@ -18,6 +18,7 @@
 #include "server/store_lmdb_pages.h"
 #include "server/store_lmdb_parts.h"
 #include "tests/store/lmdb_fixture.h"
+#include "tests/store/store_content.h"
 #include "tests/store/store_model.h"
 #include "tests/support/random.h"
 
@@ -35,7 +36,7 @@ enum {
     AHEAD_BYTES_MAX = (1 << 20) + SHARD_BYTES_MAX,
 };
 
-enum { IN_RECORD, IN_LEAF, ONE_PAGE, LARGE };
+enum { IN_RECORD, IN_LEAF, ONE_PAGE, LARGE, SPLIT };
 
 static const struct row {
     const char *name;
@@ -46,6 +47,7 @@ static const struct row {
     [IN_LEAF] = {"shards that share leaves", 1000,            1500},
     [ONE_PAGE] = {"shards of one page",       3000,            300 },
     [LARGE] = {"large shards",             SHARD_BYTES_MAX, 12  },
+    [SPLIT] = {"shards in segments",       SHARD_BYTES_MAX, 12  },
 };
 
 /* The disk: how much the thread seems to read from it, and what was asked for in advance. */
@@ -117,9 +119,23 @@ __attribute__((no_sanitize("address"))) int __wrap_madvise(void *at, size_t size
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
+/* Whole, or as segments in their order. */
 static bool was_asked(struct sherd_bytes bytes)
 {
-    return memmem(disk.asked, disk.size, bytes.data, bytes.size) != NULL;
+    const uint8_t *found = disk.asked, *end = disk.asked + disk.size;
+
+    for (size_t at = 0; found && at < bytes.size; at += SHERD_LMDB_SEGMENT_BYTES)
+        found = memmem(found, (size_t)(end - found), (const uint8_t *)bytes.data + at,
+                       MIN(bytes.size - at, SHERD_LMDB_SEGMENT_BYTES));
+    return found != NULL;
+}
+
+/* To ask for one shard of it. Each segment is asked for from where its page of the kernel begins.
+ */
+static size_t bytes_needed(const struct row *row)
+{
+    if (row != &rows[SPLIT]) return row->shard_size;
+    return howmany(row->shard_size, SHERD_LMDB_SEGMENT_BYTES) * (size_t)sysconf(_SC_PAGESIZE);
 }
 
 /* In the order of their numbers. The key borrows `text`. */
@@ -152,6 +168,7 @@ static void fill(struct lmdb_fixture *f, const struct row *row)
     for (unsigned i = 0; i < row->keys; i++) {
         unsigned number = i * 7 % row->keys;
         struct sherd_store_key key = key_of(number, text);
+        if (row == &rows[SPLIT]) split_next_shard(f->store);
         assert_int_equal(put_new(f->store, &key, shard_of(row, number), NULL), 0);
     }
     lmdb_merge_all(f);
@@ -200,7 +217,7 @@ static void check_groups(struct sherd_store *s, const struct row *row)
         if (i % GROUP == 0) expect_group(s, i, all_shards);
         assert_true(was_asked(key_of(i, text).key));
         assert_true(was_asked(shard_of(row, i)));
-        assert_true(disk.size <= GROUP * (row->shard_size + 3 * page_size));
+        assert_true(disk.size <= GROUP * (bytes_needed(row) + 3 * page_size));
     }
 }
 
@@ -221,7 +238,7 @@ static void check_walk(struct sherd_store *s, const struct row *row)
         assert_int_equal(s->ops->next(s, PARTITION, &cursor, true, &key, &record), 1);
         assert_memory_equal(record.entries[0].shard.data, shard_of(row, i).data, row->shard_size);
         /* Not much further than it has come, and not again and again. */
-        assert_true(disk.size < (i + 1) * 2 * (row->shard_size + page_size) + AHEAD_BYTES_MAX);
+        assert_true(disk.size < (i + 1) * 2 * (bytes_needed(row) + page_size) + AHEAD_BYTES_MAX);
     }
     if (row->shard_size > SHERD_STORED_INLINE_MAX) assert_true(unasked <= count / 4);
 }
@@ -280,10 +297,8 @@ static void no_leaf_is_asked_for_one_key_or_for_what_was_just_written(void **sta
     assert_int_equal(disk.leaves, GROUP - 1);
 }
 
-static void a_large_shard_is_always_read_as_a_whole(void **state)
+static void check_warm_load(struct lmdb_fixture *f, const struct row *row)
 {
-    const struct row *row = &rows[LARGE];
-    struct lmdb_fixture *f = *state;
     char text[KEY_BYTES];
     struct sherd_store_key key = key_of(0, text);
     struct sherd_record record;
@@ -292,8 +307,15 @@ static void a_large_shard_is_always_read_as_a_whole(void **state)
     disk.size = 0;
     assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
     assert_true(was_asked(shard_of(row, 0)));
-    assert_true(disk.size < row->shard_size + (size_t)sysconf(_SC_PAGESIZE));
+    assert_true(disk.size < bytes_needed(row) + (size_t)sysconf(_SC_PAGESIZE));
 }
+
+static void a_large_shard_is_always_read_as_a_whole(void **state)
+{
+    check_warm_load(*state, &rows[LARGE]);
+}
+
+static void so_is_one_in_segments(void **state) { check_warm_load(*state, &rows[SPLIT]); }
 
 static void a_cold_store_gives_the_same_results(void **state)
 {
@@ -487,6 +509,7 @@ int main(void)
         TEST(nothing_is_asked_while_the_disk_is_hardly_needed),
         TEST(no_leaf_is_asked_for_one_key_or_for_what_was_just_written),
         TEST(a_large_shard_is_always_read_as_a_whole),
+        TEST(so_is_one_in_segments),
         TEST(cleaning_waits_for_the_disk_only_briefly),
         TEST(so_does_a_merge_in_a_pause),
         TEST(a_cold_store_gives_the_same_results),

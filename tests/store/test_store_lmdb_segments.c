@@ -11,6 +11,7 @@
 
 #include "server/store_lmdb_parts.h"
 #include "tests/store/lmdb_fixture.h"
+#include "tests/store/store_content.h"
 #include "tests/store/store_model.h"
 #include "tests/support/random.h"
 
@@ -247,17 +248,60 @@ static void segments_are_read_kept_and_deleted(void **state)
     assert_int_equal(values_of_shards(f), HOLES);
 }
 
-/* Puts a shard, and takes one segment away, as a damaged page could. */
-static void put_without(struct lmdb_fixture *f, uint16_t partition, uint16_t segment)
+/* Puts a large shard as segments. Returns the key of one, a view of `bytes`. */
+static MDB_val put_split(struct lmdb_fixture *f, uint16_t partition, uint16_t segment,
+                         uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES])
 {
     struct sherd_lmdb *m = lmdb_of(f);
-    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
     MDB_val key = {0, bytes};
 
     key.mv_size =
         sherd_stored_segment_key(m->now.next_id, sherd_lmdb_name(m, partition, 0), segment, bytes);
-    put(f, partition, 0, LARGE);
-    assert_int_equal(mdb_del(m->txn, m->shards, &key, NULL), 0);
+    split_next_shard(f->store);
+    assert_int_equal(put(f, partition, 0, LARGE), LARGE / SEGMENT);
+    return key;
+}
+
+/* ... and takes that one away, as a damaged page could. */
+static void put_without(struct lmdb_fixture *f, uint16_t partition, uint16_t segment)
+{
+    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
+    MDB_val key = put_split(f, partition, segment, bytes);
+
+    assert_int_equal(mdb_del(lmdb_of(f)->txn, lmdb_of(f)->shards, &key, NULL), 0);
+}
+
+static void a_flipped_bit_in_any_segment_is_noticed(void **state)
+{
+    static const uint16_t segments[] = {0, 50, 99};
+    struct lmdb_fixture *f = *state;
+    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
+
+    lmdb_open(f, 0);
+    for (size_t i = 0; i < sizeof(segments) / sizeof(segments[0]); i++) {
+        put_split(f, 1, 0, bytes);
+        sync_store(f);
+        assert_true(is_read(f, 1, 0, LARGE));
+        flip_in_file(f, noise + (size_t)segments[i] * SEGMENT, SEGMENT);
+        assert_false(is_read(f, 1, 0, LARGE));
+        forget(f, 1, 0);
+    }
+}
+
+/* As with a bad sector: its page is a SIGBUS. */
+static void a_read_survives_an_unreadable_segment(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
+    MDB_val key, value;
+
+    lmdb_open(f, 0);
+    key = put_split(f, 1, 50, bytes);
+    sync_store(f);
+    assert_true(is_read(f, 1, 0, LARGE));
+    assert_int_equal(mdb_get(lmdb_of(f)->txn, lmdb_of(f)->shards, &key, &value), 0);
+    spoil_next_page((uint8_t *)value.mv_data - SEGMENT);
+    assert_false(is_read(f, 1, 0, LARGE));
 }
 
 static void a_segment_with_a_wrong_index_is_missed(void **state)
@@ -267,8 +311,7 @@ static void a_segment_with_a_wrong_index_is_missed(void **state)
     uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
     MDB_val key = {sizeof(bytes), bytes}, value = {SEGMENT, noise};
 
-    open_with_holes(f);
-    search_long(f);
+    lmdb_open(f, 0);
     m = lmdb_of(f);
     sherd_stored_segment_key(m->now.next_id, sherd_lmdb_name(m, 1, 0), 100, bytes);
     put_without(f, 1, 99);
@@ -281,8 +324,7 @@ static void a_missing_segment_is_found_and_the_others_go(void **state)
 {
     struct lmdb_fixture *f = *state;
 
-    open_with_holes(f);
-    search_long(f);
+    lmdb_open(f, 0);
     put_without(f, 1, 0);
     put_without(f, 2, 50);
     put_without(f, 3, 99);
@@ -292,7 +334,7 @@ static void a_missing_segment_is_found_and_the_others_go(void **state)
         assert_false(is_read(f, partition, 0, LARGE));
         forget(f, partition, 0);
     }
-    assert_int_equal(values_of_shards(f), HOLES);
+    assert_int_equal(values_of_shards(f), 0);
 }
 
 /* Memory is taken, and segments are counted, by that size before any value is looked at. */
@@ -355,6 +397,8 @@ int main(void)
         TEST(a_dropped_shard_is_one_chore),
         TEST(segments_use_the_holes_up_and_then_end),
         TEST(segments_are_read_kept_and_deleted),
+        TEST(a_flipped_bit_in_any_segment_is_noticed),
+        TEST(a_read_survives_an_unreadable_segment),
         TEST(a_segment_with_a_wrong_index_is_missed),
         TEST(a_missing_segment_is_found_and_the_others_go),
         cmocka_unit_test(a_record_names_no_shard_larger_than_a_message),
