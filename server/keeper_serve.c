@@ -183,7 +183,7 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
         snprintf(out, size,
                  "has not the store that it had, and too few others are here for a rebuild: start "
                  "those, or it with the right store and state_dir; if that is gone for good, with "
-                 "--store-lost (which erases an older one: see \"Backups\" in README)");
+                 "--store-lost (which erases an older one: see server/OPERATIONS.md)");
     else if (verdict == SHERD_NEWCOMER_MAY_RETURN)
         snprintf(out, size,
                  "has not the store that it had, which with this code could answer with older "

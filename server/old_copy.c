@@ -25,8 +25,8 @@ static void heed_replacement(struct sherd_service *s)
     s->partitions.replaced_in = atomic_load(&s->progress->replaced_in);
     if (!was_replaced && sherd_partitions_is_replaced(&s->partitions) && holds_a_slot(s))
         log_warn("this store serves nothing: another has taken its place (it has map %" PRIu64
-                 ", the keeper %" PRIu32 "). Start with that one, or see \"Backups\" in README, "
-                 "and what follows it",
+                 ", the keeper %" PRIu32 "). Start with that one, or see \"Backups\" in "
+                 "server/OPERATIONS.md",
                  s->partitions.version, s->partitions.replaced_in);
 }
 
@@ -45,7 +45,7 @@ int sherd_service_heed_keeper(struct sherd_service *s)
     log_error("the store in %s is an old copy, or a copy of it has run (serial %" PRIu64
               ", the keeper has heard %" PRIu64
               "): start with the right one; or, only if the other nodes have theirs, move it away "
-              "to have this node rebuilt. Else see \"Backups\" in README, and what follows it",
+              "to have this node rebuilt. Else see \"Backups\" in server/OPERATIONS.md",
               s->conf->state_dir, serial->own, serial->heard);
     return -EPERM;
 }

@@ -18,7 +18,7 @@ seed=tcp://127.0.0.1:$base_port
 
 # The files that the server's help names.
 expect 0 "$prefix/bin/sherd-server" --help
-for file in $(grep -o 'conf/[a-z0-9-]*\.conf' "$out") README.md; do
+for file in $(grep -o 'conf/[a-z0-9-]*\.conf' "$out") README.md server/OPERATIONS.md; do
     [ -f "$prefix/share/doc/sherd/$file" ] || fail "$file is not installed"
 done
 
