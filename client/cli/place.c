@@ -136,13 +136,22 @@ void cli_place_file(const char *dir, unsigned node, const char *suffix, char out
     snprintf(out, CLI_PATH_SIZE, "%.1000s/node-%u.%s", dir, node, suffix);
 }
 
+/* As one word of a shell. A local cluster's folder has no newline, which this would lose. */
+static void put_escaped(char *out, const char *path)
+{
+    for (const char *end = path + strnlen(path, CLI_PATH_SIZE); path < end; path++) {
+        if (strchr(" \t!#&'()*;<>?[]`{|}~", *path) != NULL) *out++ = '\\';
+        *out++ = *path;
+    }
+    *out = '\0';
+}
+
 const char *cli_place_again(const struct cli *cli, char out[CLI_AGAIN_SIZE])
 {
     const struct cli_options *o = &cli->options;
 
     out[0] = '\0';
     if (o->name != NULL) snprintf(out, CLI_AGAIN_SIZE, " --name %s", o->name);
-    if (o->dir != NULL) snprintf(out, CLI_AGAIN_SIZE, " --dir %s", o->dir);
-    if (o->conf != NULL) snprintf(out, CLI_AGAIN_SIZE, " --conf %s", o->conf);
+    if (o->dir != NULL) put_escaped(stpcpy(out, " --dir "), o->dir);
     return out;
 }

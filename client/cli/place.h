@@ -32,10 +32,9 @@ int cli_place_home(const struct cli *cli, char out[CLI_PATH_SIZE]);
  * an exit code; a cluster that is not there is named as such. */
 int cli_place_load(const struct cli *cli, const struct cli_place *place, struct sherd_conf *out);
 
-/* What other commands need to mean the same cluster, such as " --name kept"; "" for the default
- * one.
- */
-enum { CLI_AGAIN_SIZE = CLI_PATH_SIZE + 8 };
+/* What other commands need to mean the same local cluster, such as " --name kept", to be pasted
+ * into a shell; "" for the default one. */
+enum { CLI_AGAIN_SIZE = 2 * CLI_PATH_SIZE + 8 };
 const char *cli_place_again(const struct cli *cli, char out[CLI_AGAIN_SIZE]);
 
 /* The number of a node in words[0]. 0, or an exit code. */

@@ -56,10 +56,10 @@ expect 0 sherd cluster down --dir "$cluster"
 [ -f "$cluster/keeper/map" ] || fail "the keeper's file of a store elsewhere is gone"
 
 echo '== a first start that was cut short before there was a map'
-cluster=$work/cut
+cluster="$work/cut & run"
 # shellcheck disable=SC2086
 expect 0 sherd cluster up --dir "$cluster" --base-port "$base_port" $small --store lmdb
-expect 0 sherd cluster down --dir "$cluster"
+expect 0 sherd cluster down --dir "$cluster"; prints '/cut\ \&\ run --purge' # to be pasted
 rm -r "$cluster/keeper/map" "$cluster"/node-0.state/*
 expect 6 sherd cluster up --dir "$cluster" --timeout 200; says "never got through its first start"
 expect 0 sherd cluster down --dir "$cluster" --purge
