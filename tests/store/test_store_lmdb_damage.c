@@ -142,17 +142,21 @@ static int is_refused(struct lmdb_fixture *f, const void *data, size_t size,
     return lost_of(f, data, size, then) != 0;
 }
 
-/* Whether opening makes another file of it, in which no record is missing. */
-static int is_made_anew(struct lmdb_fixture *f, const void *data, size_t size,
-                        const struct content *then)
+/* Whether opening makes another file of its first `size` bytes, in which no record is missing; nor
+ * any shard, if those are all. */
+static int is_made_anew(struct lmdb_fixture *f, const struct whole *w, size_t size)
 {
     struct stat before, after;
+    struct content now = {0};
 
-    write_whole(f->data, data, size);
+    write_whole(f->data, w->data, size);
     assert_int_equal(stat(f->data, &before), 0);
     lmdb_open(f, 0);
     assert_int_equal(stat(f->data, &after), 0);
-    assert_int_equal(go_on(f, then), 0);
+    assert_int_equal(content_read(f->store, &now), 0);
+    assert_true(content_equals(&now, &w->content, size < w->size));
+    content_free(&now);
+    assert_int_equal(go_on(f, &w->content), 0);
     lmdb_close(f);
     return before.st_ino != after.st_ino;
 }
@@ -166,8 +170,7 @@ static void cut_file_is_refused(void **state)
     int refused = 0;
 
     for (size_t i = 0; i < LEN(sizes); i++) /* it may have lost nothing but shards */
-        refused += is_refused(f, w.data, sizes[i], &w.content) ||
-                   is_made_anew(f, w.data, sizes[i], &w.content);
+        refused += is_refused(f, w.data, sizes[i], &w.content) || is_made_anew(f, &w, sizes[i]);
     assert_true(refused >= 8);
     assert_int_equal(is_refused(f, w.data, w.size, &w.content), 0);
     free_whole(&w);
@@ -306,9 +309,9 @@ static void page_in_use_is_not_free(void **state)
     while ((at = memmem(at, w.size - (size_t)(at - w.data), p.list, p.list_size))) {
         unsigned char *first = at + sizeof(uint64_t);
         memcpy(first, &p.records.root, sizeof(uint64_t));
-        found += is_made_anew(f, w.data, w.size, &w.content);
+        found += is_made_anew(f, &w, w.size);
         memcpy(first, p.list + 2 * sizeof(uint64_t), sizeof(uint64_t));
-        found += is_made_anew(f, w.data, w.size, &w.content);
+        found += is_made_anew(f, &w, w.size);
         memcpy(at, p.list, p.list_size);
         at++;
     }
