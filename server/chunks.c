@@ -22,6 +22,7 @@ enum step { IDLE, WAIT, LOOK, SHUT, LOOK_AGAIN, DELETE };
 
 struct upload {
     uint64_t stamp, client, owner_hash;
+    uint16_t ns; /* which the owner's key includes */
 };
 
 struct check {
@@ -103,17 +104,31 @@ static struct replaced *find(struct sherd_chunks *c, const struct upload *upload
     return NULL;
 }
 
-/* A free place, or that of a dead upload, or of one that was noted hours ago: another node looks
- * after its chunks now, or its namespace is gone. The worst that can come of it is another look.
- * NULL: all wait for their grace to pass, after which there are places. */
-static struct replaced *place(struct sherd_chunks *c, uint64_t now_ms)
+static const struct sherd_namespace *namespace_of(const struct sherd_chunks *c,
+                                                  const struct upload *upload)
 {
+    const struct sherd_map *map = sherd_engine_map(c->engine);
+
+    return map ? sherd_namespaces_numbered(&map->namespaces, upload->ns) : NULL;
+}
+
+static bool is_cache(const struct sherd_namespace *ns) { return ns && ns->kind == SHERD_NS_CACHE; }
+
+/* A free place, or that of an upload whose chunks need not come again: it is dead, its namespace is
+ * gone, or it was noted hours ago and another node looks after them. Or a cache has evicted them;
+ * that is not known here, but a store has no other way to be rid of its own. The worst that can
+ * come of it is another look. NULL: all wait for their grace to pass. */
+static struct replaced *place(const struct check *c)
+{
+    bool is_for_store = !is_cache(namespace_of(c->all, &c->upload));
     struct replaced *oldest = NULL;
 
-    for (struct replaced *r = c->replaced; r < c->replaced + REPLACED_MAX; r++) {
+    for (struct replaced *r = c->all->replaced; r < c->all->replaced + REPLACED_MAX; r++) {
         if (r->upload.stamp == 0) return r;
-        bool is_over = r->is_dead || r->since_ms + NOTED_MS <= now_ms;
-        if (is_over && (!oldest || r->since_ms < oldest->since_ms)) oldest = r;
+        const struct sherd_namespace *ns = namespace_of(c->all, &r->upload);
+        bool is_over = r->is_dead || !ns || r->since_ms + NOTED_MS <= c->now_ms;
+        if (!is_over && !(is_for_store && is_cache(ns))) continue;
+        if (!oldest || r->since_ms < oldest->since_ms) oldest = r;
     }
     return oldest;
 }
@@ -142,7 +157,7 @@ static const struct replaced *note_replaced(const struct check *c)
     struct replaced *r = find(c->all, &c->upload);
 
     if (r) return r;
-    r = place(c->all, c->now_ms);
+    r = place(c);
     if (r) *r = (struct replaced){c->upload, c->now_ms, false};
     return r;
 }
@@ -212,7 +227,8 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
     check->key_size = key.size;
     check->owner_size = sherd_key_in(sherd_key_namespace(key), chunk.owner, check->owner);
     check->upload =
-        (struct upload){chunk.stamp, chunk.client, sherd_checksum(check->owner, check->owner_size)};
+        (struct upload){chunk.stamp, chunk.client, sherd_checksum(check->owner, check->owner_size),
+                        sherd_key_namespace(key)};
     known = find(c, &check->upload);
     is_being_asked = is_asked(c, &check->upload);
     if (is_being_asked && !is_grace_over(known, t->now_ms)) return; /* it cannot go yet */

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -11,9 +12,11 @@
 #include "server/chunks.h"
 #include "tests/support/fake_engine.h"
 
-enum { STAMP = 7 << 16, CLIENT = 5, MINUTE_MS = 60000 };
+enum { STAMP = 7 << 16, CLIENT = 5, MINUTE_MS = 60000, PLACES = 4096 };
+enum { STORE, CACHE, DROPPED }; /* numbers of namespaces */
 
 static struct sherd_engine *engine;
+static struct sherd_map *map;
 static struct sherd_chunks *chunks;
 static struct sherd_jobs jobs;
 static struct sherd_turn now;
@@ -22,6 +25,9 @@ static int set_up(void **state)
 {
     (void)state;
     engine = fake_engine_new();
+    engine->map = map = fake_map(1, 3);
+    map->namespaces.list[map->namespaces.count++] =
+        (struct sherd_namespace){.name = "cache", .id = CACHE, .k = 1, .kind = SHERD_NS_CACHE};
     jobs = (struct sherd_jobs){.engine = engine};
     now = (struct sherd_turn){.engine = engine, .jobs = &jobs, .now_ms = 1000};
     return sherd_chunks_new(&chunks);
@@ -33,17 +39,25 @@ static int tear_down(void **state)
     sherd_chunks_free(chunks);
     sherd_jobs_fini(&jobs);
     fake_engine_free(engine);
+    free(map);
     return 0;
 }
 
-static void start_of(const char owner[4], uint64_t stamp, uint32_t index)
+static void start_in(uint16_t ns, const char owner[4], uint64_t stamp, uint32_t index)
 {
     const struct sherd_chunk chunk = {
         stamp, CLIENT, index, {owner, 4}
     };
-    uint8_t key[SHERD_KEY_BYTES_MAX];
+    uint8_t within[SHERD_KEY_BYTES_MAX], key[SHERD_KEY_BYTES_MAX];
+    size_t size = sherd_chunk_key(&chunk, within);
 
-    sherd_chunks_start(chunks, (struct sherd_bytes){key, sherd_chunk_key(&chunk, key)}, &now);
+    size = sherd_key_in(ns, (struct sherd_bytes){within, size}, key);
+    sherd_chunks_start(chunks, (struct sherd_bytes){key, size}, &now);
+}
+
+static void start_of(const char owner[4], uint64_t stamp, uint32_t index)
+{
+    start_in(STORE, owner, stamp, index);
 }
 
 static void start(uint32_t index) { start_of("film", STAMP, index); }
@@ -52,7 +66,7 @@ static struct sherd_op *asked(enum sherd_op_kind kind)
 {
     struct sherd_op *op = fake_op(engine, kind);
 
-    assert_int_equal(op->key.size, kind == SHERD_OP_DELETE ? 26 : 4);
+    assert_int_equal(sherd_key_within(op->key).size, kind == SHERD_OP_DELETE ? 26 : 4);
     return op;
 }
 
@@ -161,20 +175,52 @@ static void another_key_has_another_upload(void **state)
     asked(SHERD_OP_LOOK);
 }
 
-/* Uploads of which this node never hears again. */
-static void places_come_free_again(void **state)
+/* With uploads of which this node never hears again. */
+static void take_all_places(uint16_t ns)
 {
-    enum { PLACES = 4096 };
-
-    (void)state;
     for (uint64_t i = 1; i <= PLACES; i++) {
-        start_of("film", STAMP + i, 0);
+        start_in(ns, "film", STAMP + i, 0);
         find_value(0);
         expect_nothing();
         engine->op_count = 0; /* it remembers only so many */
     }
-    now.now_ms += 120 * (uint64_t)MINUTE_MS;
-    begin_to_shut_out();
+}
+
+/* Whether an upload that is found replaced is shut out a minute later. */
+static bool finds_a_place(uint16_t ns)
+{
+    for (unsigned i = 0; i < 2; i++, now.now_ms += MINUTE_MS) {
+        start_in(ns, "song", STAMP, 0);
+        find_value(0);
+    }
+    return fake_op_count(engine) != 0;
+}
+
+/* Not sooner, or where a walk is slow none would keep its place until it is listed again. */
+static void places_come_free_after_hours(void **state)
+{
+    (void)state;
+    take_all_places(STORE);
+    now.now_ms += 114 * (uint64_t)MINUTE_MS;
+    assert_false(finds_a_place(STORE));
+    assert_false(finds_a_place(CACHE));
+    now.now_ms += 2 * (uint64_t)MINUTE_MS;
+    assert_true(finds_a_place(STORE));
+}
+
+static void a_cache_keeps_no_place_from_a_store(void **state)
+{
+    (void)state;
+    take_all_places(CACHE);
+    assert_false(finds_a_place(CACHE));
+    assert_true(finds_a_place(STORE));
+}
+
+static void a_namespace_that_is_dropped_keeps_none(void **state)
+{
+    (void)state;
+    take_all_places(DROPPED);
+    assert_true(finds_a_place(CACHE));
 }
 
 /* To shut out is to read what stands there now. */
@@ -206,7 +252,9 @@ int main(void)
         ALONE(nothing_goes_that_may_come_to_be),
         ALONE(it_may_come_to_be_while_it_is_shut_out),
         ALONE(another_key_has_another_upload),
-        ALONE(places_come_free_again),
+        ALONE(places_come_free_after_hours),
+        ALONE(a_cache_keeps_no_place_from_a_store),
+        ALONE(a_namespace_that_is_dropped_keeps_none),
         ALONE(megabytes_are_shut_one_after_the_other),
     };
 
