@@ -375,10 +375,10 @@ SHERD_API int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix,
  * then READY, once every partition was looked through, but for those that are lost. Nodes keep the
  * last 8 MiB of changes for those who watch, and nothing more for a slow one: he is told what he
  * missed as far as it still stands, marked `found`. The same happens when a partition's nodes have
- * changed. Takes about 200 bytes here for each key, beside the key, and 2 KiB for each of up to
- * 65536 keys with changes that were not told yet. Each expiry takes a read, so some thousand are
- * told a second; a key that is set again before its turn has none. While they are half a minute
- * behind, changes wait for them. */
+ * changed. Takes about 200 bytes here for each key, beside the key, until five minutes after it
+ * has gone; and 2 KiB for each of up to 65536 keys with changes that were not told yet. Each expiry
+ * takes a read, one round trip after the other; a key that is set again before its turn has none.
+ * While they are half a minute behind, changes wait for them. */
 struct sherd_watch;
 
 enum sherd_watch_kind {
