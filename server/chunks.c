@@ -22,7 +22,7 @@ enum step { IDLE, WAIT, LOOK, SHUT, LOOK_AGAIN, DELETE };
 
 struct upload {
     uint64_t stamp, client, owner_hash;
-    uint16_t ns; /* which the owner's key includes */
+    uint16_t ns; /* not compared: owner_hash covers it */
 };
 
 struct check {
@@ -114,23 +114,28 @@ static const struct sherd_namespace *namespace_of(const struct sherd_chunks *c,
 
 static bool is_cache(const struct sherd_namespace *ns) { return ns && ns->kind == SHERD_NS_CACHE; }
 
-/* A free place, or that of an upload whose chunks need not come again: it is dead, its namespace is
- * gone, or it was noted hours ago and another node looks after them. Or a cache has evicted them;
- * that is not known here, but a store has no other way to be rid of its own. The worst that can
- * come of it is another look. NULL: all wait for their grace to pass. */
+static struct replaced *older_of(struct replaced *a, struct replaced *b)
+{
+    return a && a->since_ms <= b->since_ms ? a : b;
+}
+
+/* Who loses a place begins the grace anew. So it is a free one, or that of an upload that is over:
+ * dead, of a namespace that is gone, or noted hours ago (another node looks after its chunks now).
+ * Else a store takes a cache's, whose chunks may have been evicted and then are never listed again.
+ * NULL: all wait for their grace to pass. */
 static struct replaced *place(const struct check *c)
 {
-    bool is_for_store = !is_cache(namespace_of(c->all, &c->upload));
-    struct replaced *oldest = NULL;
+    struct replaced *over = NULL, *cached = NULL;
 
     for (struct replaced *r = c->all->replaced; r < c->all->replaced + REPLACED_MAX; r++) {
         if (r->upload.stamp == 0) return r;
         const struct sherd_namespace *ns = namespace_of(c->all, &r->upload);
-        bool is_over = r->is_dead || !ns || r->since_ms + NOTED_MS <= c->now_ms;
-        if (!is_over && !(is_for_store && is_cache(ns))) continue;
-        if (!oldest || r->since_ms < oldest->since_ms) oldest = r;
+        if (r->is_dead || !ns || r->since_ms + NOTED_MS <= c->now_ms)
+            over = older_of(over, r);
+        else if (is_cache(ns))
+            cached = older_of(cached, r);
     }
-    return oldest;
+    return over || is_cache(namespace_of(c->all, &c->upload)) ? over : cached;
 }
 
 /* Whether the answer says that the upload is its owner's value. */

@@ -12,7 +12,7 @@
 #include "server/chunks.h"
 #include "tests/support/fake_engine.h"
 
-enum { STAMP = 7 << 16, CLIENT = 5, MINUTE_MS = 60000, PLACES = 4096 };
+enum { STAMP = 7 << 16, CLIENT = 5, MINUTE_MS = 60000, PLACES = 4096, NOTED_MS = 120 * MINUTE_MS };
 enum { STORE, CACHE, DROPPED }; /* numbers of namespaces */
 
 static struct sherd_engine *engine;
@@ -199,12 +199,14 @@ static bool finds_a_place(uint16_t ns)
 /* Not sooner, or where a walk is slow none would keep its place until it is listed again. */
 static void places_come_free_after_hours(void **state)
 {
+    const uint64_t taken_ms = now.now_ms;
+
     (void)state;
     take_all_places(STORE);
-    now.now_ms += 114 * (uint64_t)MINUTE_MS;
+    now.now_ms = taken_ms + NOTED_MS - 10 * (uint64_t)MINUTE_MS;
     assert_false(finds_a_place(STORE));
     assert_false(finds_a_place(CACHE));
-    now.now_ms += 2 * (uint64_t)MINUTE_MS;
+    now.now_ms = taken_ms + NOTED_MS;
     assert_true(finds_a_place(STORE));
 }
 
@@ -214,6 +216,20 @@ static void a_cache_keeps_no_place_from_a_store(void **state)
     take_all_places(CACHE);
     assert_false(finds_a_place(CACHE));
     assert_true(finds_a_place(STORE));
+}
+
+static void but_loses_none_while_there_are_others(void **state)
+{
+    (void)state;
+    start_in(CACHE, "song", STAMP, 0);
+    find_value(0);
+    now.now_ms += MINUTE_MS;
+    take_all_places(DROPPED);
+    start_of("film", STAMP, 0);
+    find_value(0);
+    start_in(CACHE, "song", STAMP, 0);
+    find_value(0);
+    asked(SHERD_OP_SHUT);
 }
 
 static void a_namespace_that_is_dropped_keeps_none(void **state)
@@ -254,6 +270,7 @@ int main(void)
         ALONE(another_key_has_another_upload),
         ALONE(places_come_free_after_hours),
         ALONE(a_cache_keeps_no_place_from_a_store),
+        ALONE(but_loses_none_while_there_are_others),
         ALONE(a_namespace_that_is_dropped_keeps_none),
         ALONE(megabytes_are_shut_one_after_the_other),
     };
