@@ -163,8 +163,9 @@ static struct sherd_bytes some_bytes(uint64_t *random, size_t size)
 void split_next_shard(struct sherd_store *s)
 {
     struct sherd_lmdb *m = (struct sherd_lmdb *)s;
+    int rc = sherd_lmdb_begin(m); /* first: a new transaction measures the room anew */
 
-    SHERD_ASSERT(sherd_lmdb_begin(m) == 0); /* which would measure the file anew */
+    SHERD_ASSERT(rc == 0);
     m->room.freed_bytes = UINT32_MAX;
     m->search.segments_due = 1;
 }

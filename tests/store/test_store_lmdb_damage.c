@@ -142,8 +142,8 @@ static int is_refused(struct lmdb_fixture *f, const void *data, size_t size,
     return lost_of(f, data, size, then) != 0;
 }
 
-/* Whether opening makes another file of its first `size` bytes, in which no record is missing; nor
- * any shard, if those are all. */
+/* Whether opening the first `size` bytes makes another file. No record may be missing in it, and
+ * shards only if the file was cut. */
 static int is_made_anew(struct lmdb_fixture *f, const struct whole *w, size_t size)
 {
     struct stat before, after;
@@ -224,7 +224,7 @@ static void what_cannot_be_read_is_damage(void **state)
         unsigned lost = lost_of(f, w.data, w.size, &w.content);
         partly_lost += lost != 0 && lost != ALL;
     }
-    assert_true(partly_lost >= 3);
+    assert_true(partly_lost >= 3); /* few pages are of records */
     free_whole(&w);
 }
 

@@ -43,11 +43,11 @@ static const struct row {
     size_t shard_size;
     unsigned keys;
 } rows[] = {
-    [IN_RECORD] = {"shards in their records",  100,             1500},
-    [IN_LEAF] = {"shards that share leaves", 1000,            1500},
-    [ONE_PAGE] = {"shards of one page",       3000,            300 },
-    [LARGE] = {"large shards",             SHARD_BYTES_MAX, 12  },
-    [SPLIT] = {"shards in segments",       SHARD_BYTES_MAX, 12  },
+    [IN_RECORD] = {"shards in their records",  100,                                   1500},
+    [IN_LEAF] = {"shards that share leaves", 1000,                                  1500},
+    [ONE_PAGE] = {"shards of one page",       3000,                                  300 },
+    [LARGE] = {"large shards",             SHARD_BYTES_MAX,                       12  },
+    [SPLIT] = {"shards in segments",       10 * (size_t)SHERD_LMDB_SEGMENT_BYTES, 12  },
 };
 
 /* The disk: how much the thread seems to read from it, and what was asked for in advance. */
@@ -130,8 +130,7 @@ static bool was_asked(struct sherd_bytes bytes)
     return found != NULL;
 }
 
-/* To ask for one shard of it. Each segment is asked for from where its page of the kernel begins.
- */
+/* Bytes that are asked for, for one shard: of a segment up to a whole page of the kernel. */
 static size_t bytes_needed(const struct row *row)
 {
     if (row != &rows[SPLIT]) return row->shard_size;
@@ -170,6 +169,8 @@ static void fill(struct lmdb_fixture *f, const struct row *row)
         struct sherd_store_key key = key_of(number, text);
         if (row == &rows[SPLIT]) split_next_shard(f->store);
         assert_int_equal(put_new(f->store, &key, shard_of(row, number), NULL), 0);
+        assert_int_equal(((struct sherd_lmdb *)f->store)->search.segments_due,
+                         0); /* it was split */
     }
     lmdb_merge_all(f);
 }
@@ -232,13 +233,14 @@ static void check_walk(struct sherd_store *s, const struct row *row)
     struct sherd_store_key cursor = {.partition = PARTITION}, key;
     struct sherd_record record;
     unsigned count = MIN(row->keys, 100), unasked = 0;
+    const size_t ahead = AHEAD_BYTES_MAX * bytes_needed(row) / row->shard_size;
 
     for (unsigned i = 0; i < count; i++, cursor = key) {
         unasked += !was_asked(shard_of(row, i));
         assert_int_equal(s->ops->next(s, PARTITION, &cursor, true, &key, &record), 1);
         assert_memory_equal(record.entries[0].shard.data, shard_of(row, i).data, row->shard_size);
         /* Not much further than it has come, and not again and again. */
-        assert_true(disk.size < (i + 1) * 2 * (bytes_needed(row) + page_size) + AHEAD_BYTES_MAX);
+        assert_true(disk.size < (i + 1) * 2 * (bytes_needed(row) + page_size) + ahead);
     }
     if (row->shard_size > SHERD_STORED_INLINE_MAX) assert_true(unasked <= count / 4);
 }

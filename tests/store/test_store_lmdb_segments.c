@@ -300,7 +300,8 @@ static void a_read_survives_an_unreadable_segment(void **state)
     sync_store(f);
     assert_true(is_read(f, 1, 0, LARGE));
     assert_int_equal(mdb_get(lmdb_of(f)->txn, lmdb_of(f)->shards, &key, &value), 0);
-    spoil_next_page((uint8_t *)value.mv_data - SEGMENT);
+    spoil_next_page((uint8_t *)value.mv_data -
+                    SEGMENT); /* its own, or with large pages a later one */
     assert_false(is_read(f, 1, 0, LARGE));
 }
 

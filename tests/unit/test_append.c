@@ -14,7 +14,8 @@ static const char old_text[] = "the old value";
 static struct fixture *fixture;
 static struct sherd_op append;
 static bool is_computed, pauses_nodes;
-static _Thread_local const void *old_value; /* as the client has decoded it; NULL: freed */
+/* As the client has decoded it; NULL: freed. The nodes' thread calls free() too. */
+static _Thread_local const void *old_value;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
 __typeof__(sherd_compute) __real_sherd_compute, __wrap_sherd_compute;
@@ -28,7 +29,7 @@ enum sherd_outcome __wrap_sherd_compute(const struct sherd_op *op,
     if (op == &append) {
         is_computed = true;
         old_value = current->bytes.data;
-        if (append.value.size == 0) append.value.data = old_value; /* a stale pointer may be any */
+        if (append.value.size == 0) append.value.data = old_value; /* as by chance */
         if (pauses_nodes) set_modes(fixture, FAKE_PAUSED);
     }
     return __real_sherd_compute(op, current, wall_ms, out);
