@@ -87,14 +87,27 @@ void lmdb_sync_after_pause(struct lmdb_fixture *f)
     assert_int_equal(f->store->ops->sync(f->store), 0);
 }
 
+static uint64_t entries_of(struct sherd_lmdb *m, const MDB_dbi *database)
+{
+    MDB_stat stat;
+
+    assert_int_equal(sherd_lmdb_begin(m), 0); /* may open the databases anew */
+    assert_int_equal(mdb_stat(m->txn, *database, &stat), 0);
+    return stat.ms_entries;
+}
+
 uint64_t lmdb_journal_entries(struct lmdb_fixture *f)
 {
     struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
-    MDB_stat stat;
 
-    assert_int_equal(sherd_lmdb_begin(m), 0);
-    assert_int_equal(mdb_stat(m->txn, m->journal, &stat), 0);
-    return stat.ms_entries;
+    return entries_of(m, &m->journal);
+}
+
+uint64_t lmdb_shard_values(struct lmdb_fixture *f)
+{
+    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
+
+    return entries_of(m, &m->shards);
 }
 
 void lmdb_merge_all(struct lmdb_fixture *f)

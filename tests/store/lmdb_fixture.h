@@ -30,6 +30,7 @@ void lmdb_change(struct lmdb_fixture *f, unsigned count, unsigned sync_every);
 void lmdb_sync_after_pause(struct lmdb_fixture *f);
 void lmdb_merge_all(struct lmdb_fixture *f);
 uint64_t lmdb_journal_entries(struct lmdb_fixture *f);
+uint64_t lmdb_shard_values(struct lmdb_fixture *f); /* whole shards, and segments */
 
 /* A file's bytes, for free(); and a file of these bytes. */
 unsigned char *read_whole(const char *path, size_t *size);

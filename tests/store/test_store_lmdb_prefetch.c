@@ -169,9 +169,8 @@ static void fill(struct lmdb_fixture *f, const struct row *row)
         struct sherd_store_key key = key_of(number, text);
         if (row == &rows[SPLIT]) split_next_shard(f->store);
         assert_int_equal(put_new(f->store, &key, shard_of(row, number), NULL), 0);
-        assert_int_equal(((struct sherd_lmdb *)f->store)->search.segments_due,
-                         0); /* it was split */
     }
+    if (row == &rows[SPLIT]) assert_true(lmdb_shard_values(f) > row->keys);
     lmdb_merge_all(f);
 }
 

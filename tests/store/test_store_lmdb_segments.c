@@ -53,23 +53,14 @@ static struct sherd_store_key key_of(uint16_t partition, uint64_t hash)
     };
 }
 
-static uint64_t values_of_shards(struct lmdb_fixture *f)
-{
-    MDB_stat stat;
-
-    assert_int_equal(sherd_lmdb_begin(lmdb_of(f)), 0);
-    assert_int_equal(mdb_stat(lmdb_of(f)->txn, lmdb_of(f)->shards, &stat), 0);
-    return stat.ms_entries;
-}
-
 /* Returns in how many values the shard lies. */
 static uint64_t put(struct lmdb_fixture *f, uint16_t partition, uint64_t hash, size_t size)
 {
     struct sherd_store_key key = key_of(partition, hash);
-    uint64_t before = values_of_shards(f);
+    uint64_t before = lmdb_shard_values(f);
 
     assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){noise, size}, NULL), 0);
-    return values_of_shards(f) - before;
+    return lmdb_shard_values(f) - before;
 }
 
 static void forget(struct lmdb_fixture *f, uint16_t partition, uint64_t hash)
@@ -194,7 +185,7 @@ static void a_dropped_shard_is_one_chore(void **state)
     f->store->ops->drop_partition(f->store, 1);
     lmdb_of(f)->now.dirt_id = lmdb_of(f)->now.next_id - 1; /* as if the cleaning had come so far */
     sync_store(f);
-    assert_int_equal(values_of_shards(f), HOLES);
+    assert_int_equal(lmdb_shard_values(f), HOLES);
 }
 
 static void segments_use_the_holes_up_and_then_end(void **state)
@@ -245,7 +236,7 @@ static void segments_are_read_kept_and_deleted(void **state)
         assert_true(is_read(f, 1, i, rows[i].size));
         forget(f, 1, i);
     }
-    assert_int_equal(values_of_shards(f), HOLES);
+    assert_int_equal(lmdb_shard_values(f), HOLES);
 }
 
 /* Puts a large shard as segments. Returns the key of one, a view of `bytes`. */
@@ -335,7 +326,7 @@ static void a_missing_segment_is_found_and_the_others_go(void **state)
         assert_false(is_read(f, partition, 0, LARGE));
         forget(f, partition, 0);
     }
-    assert_int_equal(values_of_shards(f), 0);
+    assert_int_equal(lmdb_shard_values(f), 0);
 }
 
 /* Memory is taken, and segments are counted, by that size before any value is looked at. */
