@@ -136,11 +136,11 @@ void cli_place_file(const char *dir, unsigned node, const char *suffix, char out
     snprintf(out, CLI_PATH_SIZE, "%.1000s/node-%u.%s", dir, node, suffix);
 }
 
-/* As one word of a shell. A local cluster's folder has no newline, which this would lose. */
+/* As one word of a shell; but for a newline, which no local cluster's folder has. */
 static void put_escaped(char *out, const char *path)
 {
     for (const char *end = path + strnlen(path, CLI_PATH_SIZE); path < end; path++) {
-        if (strchr(" \t!#&'()*;<>?[]`{|}~", *path) != NULL) *out++ = '\\';
+        if (strchr(" \t!\"#$&'()*;<>?[\\]`{|}~", *path) != NULL) *out++ = '\\';
         *out++ = *path;
     }
     *out = '\0';
