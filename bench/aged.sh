@@ -4,14 +4,15 @@
 # a random half of them is written over with 100 bytes, which leaves free pages that lie apart.
 # Prints the server's processor time for an operation, one at a time: medians of RUNS (5) stores.
 # The build is $SHERD_BUILD, or build/release. The store is in $TMPDIR, and takes 5 KB a record.
+# Far fewer records than that leave too few such pages: their ratios are noise.
 # shellcheck disable=SC2154 # sherd, bench and scratch are local.sh's
 set -u
 root=$(cd "$(dirname "$0")/.." && pwd) || exit 6
 build=${SHERD_BUILD:-$root/build/release}
-usage() { sed -n '2,6s/^# \{0,1\}//p' "$0"; }
+usage() { sed -n '2,7s/^# \{0,1\}//p' "$0"; }
 case "$*" in
 -h | --help) usage && exit ;;
-*[!0-9\ ]* | 0* | *\ 0* | *\ *\ *) usage >&2 && exit 2 ;;
+*[!0-9\ ]* | 0* | *\ 0* | *\ *\ *) echo "aged.sh: takes two numbers above 0 at most" >&2 && exit 2 ;;
 esac
 records=${1:-200000} runs=${2:-5}
 # shellcheck source=bench/local.sh
@@ -27,7 +28,7 @@ note_cost() { # FILE COMMAND...
     echo "$line" | value_of servers_cpu_us_op >>"$scratch/$file"
 }
 
-# The length makes the keys new: to write over a large value would free pages in a row.
+# Keys of another length are new ones: to write over a large value would free pages in a row.
 measure() { # STATE KEY_BYTES
     for row in $rows; do
         values="--key $2 --value ${row%:*} --records ${row#*:}"
@@ -53,7 +54,7 @@ for _ in $(seq "$runs"); do
     cluster_down
     rm -rf "$dir"
 done
-echo "  bytes      fresh, us  aged, us  aged / fresh"
+echo "  bytes op   fresh, us  aged, us  aged / fresh"
 for kind in set get; do
     for row in $rows; do
         echo "${row%:*} $kind $(median "$row-$kind-fresh") $(median "$row-$kind-aged")"
