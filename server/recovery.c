@@ -8,6 +8,7 @@
 #include "client/log.h"
 #include "coord/bytes.h"
 #include "server/pass.h"
+#include "server/precedence.h"
 
 enum {
     PASSES_MAX = 16,       /* some decode while others wait for pages */
@@ -40,7 +41,7 @@ struct work {
     bool running;
     bool catch_up_again; /* asked for while a pass runs, which may be past what it is for */
     uint64_t since;      /* of the catch-up */
-    uint64_t due_ms;
+    uint64_t due_ms, began_ms;
     uint32_t again_ms;
     bool lacked_room;      /* the last pass of this rebuild */
     bool takes_unverified; /* this rebuild: pass.h */
@@ -59,10 +60,11 @@ struct sherd_recovery {
     uint64_t missed_since;
     uint64_t room_due_ms; /* then one of the rebuilds that lacked room may try again */
     uint32_t room_again_ms;
-    uint16_t next;         /* partition to look at first */
-    uint64_t recover_seen; /* RECOVERs taken up */
-    uint32_t task, done;   /* as in progress */
-    uint64_t keys, bytes;  /* of passes that are over, in this task */
+    struct sherd_precedence precedence;
+    uint16_t next[SHERD_PASS_KINDS]; /* partition to look at first */
+    uint64_t recover_seen;           /* RECOVERs taken up */
+    uint32_t task, done;             /* as in progress */
+    uint64_t keys, bytes;            /* of passes that are over, in this task */
     /* Apart, as few are ever touched. */
     uint8_t bookmark_keys[SHERD_PARTITIONS][SHERD_KEY_BYTES_MAX];
 };
@@ -410,6 +412,8 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
         bool is_in_vain = pass->kind != SHERD_PASS_REBUILD && pass->unresolved != 0;
         uint32_t most_ms = is_in_vain ? IN_VAIN_AGAIN_MS_MAX : AGAIN_MS_MAX;
 
+        if (w->again_ms != 0)
+            sherd_precedence_yield(&r->precedence, pass->kind, w->began_ms, t->now_ms);
         w->again_ms = w->again_ms == 0 ? AGAIN_MS : MIN(w->again_ms * 2, most_ms);
         w->due_ms = is_old(pass, sealed) ? 0 : t->now_ms + w->again_ms;
         set_bookmark(r, pass);
@@ -478,7 +482,7 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
     uint16_t count = sealed->map->partition_count;
 
     for (uint16_t i = 0; i < count; i++) {
-        uint16_t index = (uint16_t)((r->next + i) % count);
+        uint16_t index = (uint16_t)((r->next[wanted] + i) % count);
         struct work *w = &r->work[index];
         struct sherd_pass_order order;
         enum sherd_pass_kind kind;
@@ -493,7 +497,8 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
         }
         w->running = true;
         w->catch_up_again = false;
-        r->next = (uint16_t)((index + 1) % count);
+        w->began_ms = t->now_ms;
+        r->next[wanted] = (uint16_t)((index + 1) % count);
         return true;
     }
     return false;
@@ -502,13 +507,14 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
 static void start_passes(struct sherd_recovery *r, const struct sherd_sealed *sealed,
                          const struct sherd_turn *t)
 {
-    unsigned kind = SHERD_PASS_REBUILD;
+    unsigned rank = 0;
 
     for (unsigned i = 0; i < PASSES_MAX && i < r->passes_fitting; i++) {
         if (r->passes[i].state != SHERD_PASS_IDLE) continue;
-        while (kind <= SHERD_PASS_CATCH_UP &&
-               !start_one(r, &r->passes[i], (enum sherd_pass_kind)kind, sealed, t))
-            kind++;
+        for (; rank < SHERD_PASS_KINDS; rank++) {
+            enum sherd_pass_kind kind = sherd_precedence_kind(&r->precedence, rank, t->now_ms);
+            if (start_one(r, &r->passes[i], kind, sealed, t)) break;
+        }
     }
 }
 
