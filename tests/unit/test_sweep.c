@@ -1,5 +1,4 @@
-/* What the own service lists is looked after: keys finished, repaired, forgotten. This node is 0;
- * partition 0 is its own to lead (slot 0), in partition 1 it holds slot 2. */
+/* What the own service lists is looked after: keys finished, repaired, forgotten. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -12,113 +11,9 @@
 #include <sherd/ecc.h>
 
 #include "coord/wire.h"
-#include "server/sweep.h"
-#include "tests/support/fake_engine.h"
+#include "tests/unit/sweep_world.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
-
-enum { SLOTS = 3, WALL_MS = 1000000 };
-
-struct world {
-    struct sherd_engine *engine;
-    struct sherd_progress progress;
-    struct sherd_sealed sealed;
-    struct sherd_jobs jobs;
-    struct sherd_turn turn;
-    struct sherd_sweep *sweep;
-    uint8_t page[1 << 16];
-    size_t page_size;
-    struct sherd_entry entry; /* of each key on it */
-};
-
-static int set_up(void **state)
-{
-    struct world *w = calloc(1, sizeof(*w));
-
-    w->engine = fake_engine_new();
-    w->jobs.engine = w->engine;
-    w->turn = (struct sherd_turn){.engine = w->engine,
-                                  .jobs = &w->jobs,
-                                  .progress = &w->progress,
-                                  .now_ms = 1000,
-                                  .wall_ms = WALL_MS};
-    sherd_sealed_init(&w->sealed, 0, 1);
-    w->sealed.map = fake_map(2, SLOTS);
-    w->sealed.report.live = 1;
-    w->engine->map = w->sealed.map;
-    assert_int_equal(sherd_sweep_new(&w->sweep), 0);
-    *state = w;
-    return 0;
-}
-
-static int tear_down(void **state)
-{
-    struct world *w = *state;
-
-    sherd_sweep_free(w->sweep);
-    sherd_jobs_fini(&w->jobs);
-    sherd_sealed_fini(&w->sealed);
-    fake_engine_free(w->engine);
-    free(w);
-    return 0;
-}
-
-static void turn(struct world *w)
-{
-    sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->progress);
-    sherd_sweep_turn(w->sweep, &w->sealed, &w->turn);
-}
-
-static void pass_time(struct world *w, unsigned ms)
-{
-    for (; ms > 0; ms -= 50) {
-        w->turn.now_ms += 50;
-        turn(w);
-    }
-}
-
-/* The i-th key of a partition. */
-static struct sherd_bytes key_of(uint16_t partition, unsigned i, char text[16])
-{
-    for (unsigned n = 0;; n++) {
-        int size = snprintf(text, 16, "key%u", n);
-        if (sherd_hash_key(FAKE_ENGINE_CLUSTER, text, (size_t)size) % 2 != partition) continue;
-        if (i-- == 0) return (struct sherd_bytes){text, (size_t)size};
-    }
-}
-
-static void add_to_page(struct world *w, uint16_t partition, unsigned i)
-{
-    char text[16];
-    struct sherd_writer_buffer out = {w->page, w->page_size, sizeof(w->page)};
-
-    assert_int_equal(sherd_wire_put_item(&out, key_of(partition, i, text), &w->entry, 1), 0);
-    w->page_size = out.size;
-}
-
-static struct fake_call *list_call(struct world *w, uint8_t what)
-{
-    for (size_t i = 0; i < w->engine->call_count; i++) {
-        struct fake_call *c = &w->engine->calls[i];
-        if (c->open && c->request.kind == SHERD_LIST && c->request.what == what) return c;
-    }
-    return NULL;
-}
-
-/* Answers a LIST with the page made so far, and all others with empty ones. */
-static void answer_lists(struct world *w, uint8_t what)
-{
-    struct sherd_answer empty = {.kind = SHERD_PAGE, .flags = SHERD_ANSWER_END};
-    struct sherd_answer page = empty;
-
-    page.body = (struct sherd_bytes){w->page, w->page_size};
-    turn(w);
-    for (unsigned i = SHERD_LIST_UNDECIDED; i <= SHERD_LIST_EVICT; i++) {
-        struct fake_call *call = list_call(w, (uint8_t)i);
-        if (call) fake_answer(call, i == what ? &page : &empty);
-    }
-    turn(w);
-}
 
 static void undecided_keys_are_finished_a_few_at_a_time(void **state)
 {
