@@ -4,6 +4,8 @@
  * stay behind (PROTOCOL 8). The holder of its lowest slot decides: it sees the reads, and nobody
  * evicts against anybody, unless some node has less room than others. What is chosen here is
  * deleted by the background thread (LIST EVICT). What has expired is freed before (expired.c). */
+#include <sys/param.h>
+
 #include "server/service_parts.h"
 
 enum {
@@ -188,16 +190,19 @@ static size_t count_of(const struct sherd_cache *cache)
     return sherd_evict_count(&cache->led) + sherd_evict_count(&cache->others);
 }
 
-/* What each cache takes here, about. */
+/* What each cache takes here, about, in the partitions from which anything can be evicted. */
 static void weigh_caches(struct sherd_service *s, uint64_t beside)
 {
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         const struct sherd_namespace *ns = &s->partitions.namespaces.list[i];
         struct sherd_cache *cache = &s->pressure.caches[i];
 
-        cache->bytes = count_of(cache) * beside;
-        for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
+        cache->bytes = 0;
+        for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
+            if (atomic_load(&s->progress->is_unwritable[p])) continue;
             cache->bytes += s->store->ops->shard_bytes(s->store, p);
+            cache->bytes += howmany(count_of(cache) * beside, ns->partitions);
+        }
     }
 }
 
@@ -210,7 +215,7 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         struct sherd_cache *c = &s->pressure.caches[i];
-        if (count_of(c) == 0 || (most && c->bytes <= most->bytes)) continue;
+        if (count_of(c) == 0 || c->bytes <= (most ? most->bytes : 0)) continue;
         most = c;
         *ns = &s->partitions.namespaces.list[i];
     }

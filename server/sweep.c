@@ -17,6 +17,7 @@ enum {
     PAGE_BYTES = 64 << 10,
     OWN_TIMEOUT_MS = 2000,
     FINISHING_MAX = 64,
+    TRY_MS = SWEEP_MS / 2, /* without a write quorum */
     REMOVALS_MAX = 128,
     KEYS_A_TURN = 256,
 };
@@ -44,6 +45,8 @@ struct sherd_sweep {
     struct list undecided, repair, dead, leftover;
     struct removal evict, shed;
     unsigned finishing;
+    bool is_trying;       /* one of them has no write quorum */
+    uint64_t tell_due_ms; /* which partitions have none */
     struct sherd_progress *progress;
     struct sherd_jobs *jobs;
     struct sherd_repairs *repairs;
@@ -180,16 +183,32 @@ static void on_finished(void *context, struct sherd_bytes key, enum sherd_outcom
     if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND) atomic_fetch_add(&s->progress->swept, 1);
 }
 
+static void on_tried(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
+{
+    struct sherd_sweep *s = context;
+
+    s->is_trying = false;
+    on_finished(s, key, outcome);
+}
+
+/* Without a write quorum it is mostly in vain, and all other jobs may have to wait for it. */
+static void try_briefly(struct sherd_sweep *s, const struct listed *key)
+{
+    if (s->is_trying) return; /* it is listed again */
+    s->is_trying = sherd_jobs_finish(s->jobs, key->key, key->value_size, TRY_MS, on_tried, s) == 0;
+    s->finishing += s->is_trying;
+}
+
 static void finish_some(struct sherd_sweep *s, const struct sherd_turn *t)
 {
     struct listed next;
 
     while (s->finishing < FINISHING_MAX && next_key(&s->undecided, &next)) {
-        /* Without a write quorum it would only keep its place from others for longer. */
-        uint32_t ms =
-            can_write(t->engine, next.key) ? SHERD_SWEEP_TIMEOUT_MS : SHERD_JOB_TIMEOUT_MS;
-        int rc = sherd_jobs_finish(t->jobs, next.key, next.value_size, ms, on_finished, s);
-        if (rc == 0) s->finishing++;
+        if (!can_write(t->engine, next.key))
+            try_briefly(s, &next);
+        else if (sherd_jobs_finish(t->jobs, next.key, next.value_size, SHERD_SWEEP_TIMEOUT_MS,
+                                   on_finished, s) == 0)
+            s->finishing++;
     }
 }
 
@@ -227,6 +246,18 @@ static void remove_some(struct removal *l)
     }
 }
 
+/* The service is not to count on room from there. */
+static void tell_unwritable(struct sherd_sweep *s, const struct sherd_turn *t)
+{
+    const struct sherd_map *map = sherd_engine_map(t->engine);
+
+    if (!map || t->now_ms < s->tell_due_ms) return;
+    s->tell_due_ms = t->now_ms + SWEEP_MS;
+    for (uint16_t i = 0; i < map->partition_count; i++)
+        atomic_store(&t->progress->is_unwritable[i],
+                     !sherd_engine_can_write(t->engine, &map->partitions[i]));
+}
+
 static bool has_cache(const struct sherd_map *map)
 {
     for (uint16_t i = 0; map && i < map->namespaces.count; i++)
@@ -240,6 +271,7 @@ static void look_after(struct sherd_sweep *s, struct sherd_bytes key,
 {
     struct sherd_ballot id;
 
+    if (!can_write(t->engine, key)) return; /* it could not go, and would keep others waiting */
     if (sherd_decision_parse(key, &id))
         sherd_decisions_start(s->decisions, key, sealed, t);
     else
@@ -258,6 +290,7 @@ void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
     fill(&s->dead, t);
     fill(&s->leftover, t);
     if (has_cache(sealed->map)) {
+        tell_unwritable(s, t);
         fill(&s->evict.list, t);
         fill(&s->shed.list, t);
     }

@@ -145,13 +145,12 @@ static void the_entry_of_a_large_value_goes_like_a_value(void **state)
 }
 
 /* Many small values in one cache, and fewer large ones, which take more room, in another. */
-static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
+/* Cache 0 has most keys, 1 most bytes. Returns how many values the latter has. */
+static unsigned fill_two_caches(void)
 {
     struct sherd_namespaces *all = &s->partitions.namespaces;
-    struct sherd_queue_item item;
     unsigned large = 0;
 
-    (void)state;
     lead_a_cache();
     all->list[0].partitions /= 2;
     all->list[1] = all->list[0];
@@ -162,13 +161,45 @@ static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
         change_small(i, 1);
     while (used_percent() < 95)
         change_aged(1, large++, 10000, 0);
+    return large;
+}
+
+static void assert_victims_are_of(const struct sherd_namespace *ns)
+{
+    struct sherd_queue_item item;
+
+    assert_true(s->victims.count > 0);
+    while (sherd_queue_pop_due(&s->victims, UINT64_MAX, &item))
+        assert_in_range(item.partition, ns->first, ns->first + ns->partitions - 1U);
+}
+
+static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
+{
+    unsigned large = fill_two_caches();
+
+    (void)state;
     for (unsigned i = 0; i < 1000; i++) /* what is written most is not what takes the room */
         change_aged(1, large, 1, 0);
     for (unsigned turn = 0; turn < 20; turn++) /* before any of them has gone */
         sherd_service_relieve(s);
     assert_in_range(s->victims.count, large / 20, large / 3);
-    while (sherd_queue_pop_due(&s->victims, UINT64_MAX, &item))
-        assert_true(item.partition >= all->list[1].first);
+    assert_victims_are_of(&s->partitions.namespaces.list[1]);
+}
+
+static void unless_it_cannot_be_written_to(void **state)
+{
+    const struct sherd_namespace *all = s->partitions.namespaces.list;
+
+    (void)state;
+    fill_two_caches();
+    for (unsigned i = 0; i < all[1].first + all[1].partitions; i++)
+        s->progress->is_unwritable[i] = true;
+    sherd_service_relieve(s);
+    assert_int_equal(s->victims.count, 0); /* they would only lose their heat */
+    for (unsigned i = 0; i < all[1].first; i++)
+        s->progress->is_unwritable[i] = false;
+    sherd_service_relieve(s);
+    assert_victims_are_of(&all[0]);
 }
 
 /* The oldest values are chosen: `small` ones of one byte, then large ones. Returns the next key. */
@@ -532,6 +563,7 @@ int main(void)
         ALONE(the_entry_of_a_large_value_goes_like_a_value),
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(the_cache_with_most_bytes_makes_room_and_no_more),
+        ALONE(unless_it_cannot_be_written_to),
         ALONE(victims_are_still_going_when_other_values_have_gone),
         ALONE(large_victims_are_still_going_when_small_ones_have_gone),
         ALONE(victims_that_are_written_again_are_going_no_more),

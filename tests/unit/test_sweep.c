@@ -10,6 +10,7 @@
 
 #include <sherd/ecc.h>
 
+#include "coord/decision.h"
 #include "coord/wire.h"
 #include "tests/unit/sweep_world.h"
 
@@ -42,20 +43,6 @@ static void a_key_is_finished_by_one_job_at_a_time(void **state)
     pass_time(w, 500);
     answer_lists(w, SHERD_LIST_UNDECIDED);
     assert_int_equal(fake_op_count(w->engine), 2);
-}
-
-static void a_sweep_has_more_time_where_it_has_a_quorum(void **state)
-{
-    struct world *w = *state;
-
-    add_to_page(w, 0, 0);
-    answer_lists(w, SHERD_LIST_UNDECIDED);
-    assert_int_equal(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms, SHERD_SWEEP_TIMEOUT_MS);
-    fake_finish(w->engine, SHERD_TIMEOUT);
-    w->engine->silent[1] = true;
-    pass_time(w, 500);
-    answer_lists(w, SHERD_LIST_UNDECIDED);
-    assert_true(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms < SHERD_SWEEP_TIMEOUT_MS);
 }
 
 static void large_values_wait_for_others_unless_those_are_stuck(void **state)
@@ -434,18 +421,74 @@ static void a_voter_that_cannot_be_asked_spoils_the_round(void **state)
     assert_null(fake_call(w->engine, SHERD_FORGET));
 }
 
+/* Partition 0 does with the two nodes that are left; 1 needs all three. */
+static void begin_outage(struct world *w)
+{
+    w->sealed.map->partitions[0].k = 1;
+    w->engine->silent[1] = true;
+}
+
 static void nothing_is_evicted_where_nothing_can_be_written(void **state)
 {
     struct world *w = *state;
 
     w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
-    w->sealed.map->partitions[0].k = 1; /* it does with two nodes; the other needs all */
-    w->engine->silent[1] = true;
+    begin_outage(w);
     add_to_page(w, 1, 0);
     add_to_page(w, 0, 0);
     answer_lists(w, SHERD_LIST_EVICT);
     assert_int_equal(fake_op_count(w->engine), 1);
     assert_int_equal(w->engine->ops[0]->kind, SHERD_OP_EVICT);
+}
+
+static void the_service_is_told_where_that_is(void **state)
+{
+    struct world *w = *state;
+
+    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
+    begin_outage(w);
+    turn(w);
+    assert_false(w->progress.is_unwritable[0]);
+    assert_true(w->progress.is_unwritable[1]);
+    w->engine->silent[1] = false;
+    pass_time(w, 500);
+    assert_false(w->progress.is_unwritable[1]);
+}
+
+static void without_a_write_quorum_one_key_is_tried_at_a_time(void **state)
+{
+    struct world *w = *state;
+
+    begin_outage(w);
+    for (unsigned i = 0; i < 70; i++)
+        add_to_page(w, 1, i);
+    add_to_page(w, 0, 0);
+    for (unsigned round = 0; round < 2; round++) {
+        answer_lists(w, SHERD_LIST_UNDECIDED);
+        assert_int_equal(fake_op_count(w->engine), 2);
+        assert_true(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms < 500);
+        fake_finish(w->engine, SHERD_NO_QUORUM);
+        assert_int_equal(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms, SHERD_SWEEP_TIMEOUT_MS);
+        fake_finish(w->engine, SHERD_OK);
+        pass_time(w, 500);
+    }
+}
+
+static void leftovers_that_could_not_be_deleted_take_no_place(void **state)
+{
+    struct world *w = *state;
+    uint8_t bytes[SHERD_DECISION_KEY_BYTES];
+    unsigned writable = 0;
+
+    begin_outage(w);
+    for (uint64_t clock = 1; clock <= 30; clock++) {
+        sherd_decision_key((struct sherd_ballot){.clock = clock}, bytes);
+        add_key_to_page(w, (struct sherd_bytes){bytes, sizeof(bytes)});
+        writable += sherd_hash_key(FAKE_ENGINE_CLUSTER, bytes, sizeof(bytes)) % 2 == 0;
+    }
+    answer_lists(w, SHERD_LIST_LEFTOVERS);
+    assert_in_range(writable, 1, 29);
+    assert_int_equal(fake_op_count(w->engine), writable);
 }
 
 int main(void)
@@ -454,7 +497,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(undecided_keys_are_finished_a_few_at_a_time),
         CASE(a_key_is_finished_by_one_job_at_a_time),
-        CASE(a_sweep_has_more_time_where_it_has_a_quorum),
         CASE(large_values_wait_for_others_unless_those_are_stuck),
         CASE(any_key_may_be_as_large_as_what_came_lately),
         CASE(a_page_is_asked_for_again_only_when_due),
@@ -470,6 +512,9 @@ int main(void)
         CASE(repairs_that_fail_slowly_take_turns),
         CASE(more_repairs_than_fit_become_a_rescan),
         CASE(nothing_is_evicted_where_nothing_can_be_written),
+        CASE(the_service_is_told_where_that_is),
+        CASE(without_a_write_quorum_one_key_is_tried_at_a_time),
+        CASE(leftovers_that_could_not_be_deleted_take_no_place),
         CASE(no_round_where_another_leads),
         CASE(no_round_while_an_older_epoch_is_open),
         CASE(no_round_without_all_voters),
