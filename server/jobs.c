@@ -103,15 +103,28 @@ static void submit(struct sherd_job *job)
     SHERD_ASSERT(rc == 0); /* only its key could be wrong, and make() has looked at that */
 }
 
+static uint64_t cost_of(const struct sherd_jobs *jobs, uint32_t value_size)
+{
+    return (uint64_t)COPIES * (value_size > jobs->lately_size ? value_size : jobs->lately_size);
+}
+
+static bool has_room_after(const struct sherd_jobs *jobs, uint64_t bytes)
+{
+    return sherd_pace_bytes(&jobs->pace) + bytes < SHERD_PACE_BYTES + jobs->spare_bytes;
+}
+
+bool sherd_jobs_would_hold_up(const struct sherd_jobs *jobs, uint32_t value_size)
+{
+    return jobs->first_waiting || !has_room_after(jobs, cost_of(jobs, value_size));
+}
+
 static void start_waiting(struct sherd_jobs *jobs)
 {
-    while (jobs->first_waiting &&
-           sherd_pace_bytes(&jobs->pace) < SHERD_PACE_BYTES + jobs->spare_bytes) {
+    while (jobs->first_waiting && has_room_after(jobs, 0)) {
         struct sherd_job *job = jobs->first_waiting;
-        uint64_t size = job->value_size > jobs->lately_size ? job->value_size : jobs->lately_size;
 
         jobs->first_waiting = job->next_waiting;
-        job->share = sherd_pace_take(&jobs->pace, COPIES * size);
+        job->share = sherd_pace_take(&jobs->pace, cost_of(jobs, job->value_size));
         submit(job);
     }
 }

@@ -44,6 +44,9 @@ static inline uint32_t sherd_jobs_size_found(const struct sherd_op *look)
     return look->large ? 0 : (uint32_t)look->size;
 }
 
+/* Whether the next job would have to wait for one that is started now. */
+bool sherd_jobs_would_hold_up(const struct sherd_jobs *jobs, uint32_t value_size);
+
 /* `value_size`: as far as it is known.
  * `done` is called from a later poll of the engine, exactly once, unless jobs are ended before.
  * 0; -ENOMEM, -EINVAL (no key): `done` is not called. */

@@ -4,8 +4,6 @@
  * stay behind (PROTOCOL 8). The holder of its lowest slot decides: it sees the reads, and nobody
  * evicts against anybody, unless some node has less room than others. What is chosen here is
  * deleted by the background thread (LIST EVICT). What has expired is freed before (expired.c). */
-#include <sys/param.h>
-
 #include "server/service_parts.h"
 
 enum {
@@ -196,17 +194,19 @@ static void weigh_caches(struct sherd_service *s, uint64_t beside)
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         const struct sherd_namespace *ns = &s->partitions.namespaces.list[i];
         struct sherd_cache *cache = &s->pressure.caches[i];
+        uint64_t writable = 0;
 
         cache->bytes = 0;
         for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
             if (atomic_load(&s->progress->is_unwritable[p])) continue;
             cache->bytes += s->store->ops->shard_bytes(s->store, p);
-            cache->bytes += howmany(count_of(cache) * beside, ns->partitions);
+            writable++;
         }
+        if (writable != 0) cache->bytes += count_of(cache) * beside * writable / ns->partitions;
     }
 }
 
-/* The cache with most bytes, and its queue whose turn it is. Nobody evicts against anybody as long
+/* The cache that weighs most, and its queue whose turn it is. Nobody evicts against anybody as long
  * as each node has enough of its own: one with less room than the others would soon have none of
  * that, and still be full. */
 static struct sherd_evict *next_queue(struct sherd_service *s, const struct sherd_namespace **ns)
@@ -215,7 +215,8 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         struct sherd_cache *c = &s->pressure.caches[i];
-        if (count_of(c) == 0 || c->bytes <= (most ? most->bytes : 0)) continue;
+        if (count_of(c) == 0 || c->bytes == 0) continue; /* nothing can go */
+        if (most && c->bytes <= most->bytes) continue;
         most = c;
         *ns = &s->partitions.namespaces.list[i];
     }

@@ -17,7 +17,8 @@ enum {
     PAGE_BYTES = 64 << 10,
     OWN_TIMEOUT_MS = 2000,
     FINISHING_MAX = 64,
-    TRY_MS = SWEEP_MS / 2, /* without a write quorum */
+    BRIEF_MS = 300,    /* of a FINISH that may well be in vain, and that other jobs wait for */
+    OUTAGE_MS = 10000, /* without a write quorum, until other caches make room instead */
     REMOVALS_MAX = 128,
     KEYS_A_TURN = 256,
 };
@@ -45,8 +46,9 @@ struct sherd_sweep {
     struct list undecided, repair, dead, leftover;
     struct removal evict, shed;
     unsigned finishing;
-    bool is_trying;       /* one of them has no write quorum */
-    uint64_t tell_due_ms; /* which partitions have none */
+    bool has_brief;                       /* one of those has BRIEF_MS */
+    uint8_t unwritable[SHERD_PARTITIONS]; /* times in a row that each had no write quorum */
+    uint64_t count_due_ms;                /* when that is looked at next */
     struct sherd_progress *progress;
     struct sherd_jobs *jobs;
     struct sherd_repairs *repairs;
@@ -183,32 +185,41 @@ static void on_finished(void *context, struct sherd_bytes key, enum sherd_outcom
     if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND) atomic_fetch_add(&s->progress->swept, 1);
 }
 
-static void on_tried(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
+static void on_brief_finished(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
 {
     struct sherd_sweep *s = context;
 
-    s->is_trying = false;
+    s->has_brief = false;
     on_finished(s, key, outcome);
 }
 
-/* Without a write quorum it is mostly in vain, and all other jobs may have to wait for it. */
-static void try_briefly(struct sherd_sweep *s, const struct listed *key)
+/* Without a write quorum only a decision can be handed on, as of a dead client's transaction. The
+ * other keys of an outage fail, again and again. False: its turn has not come. */
+static bool finish(struct sherd_sweep *s, const struct listed *key)
 {
-    if (s->is_trying) return; /* it is listed again */
-    s->is_trying = sherd_jobs_finish(s->jobs, key->key, key->value_size, TRY_MS, on_tried, s) == 0;
-    s->finishing += s->is_trying;
+    bool has_quorum = can_write(s->jobs->engine, key->key);
+    bool is_brief = !has_quorum && sherd_jobs_would_hold_up(s->jobs, key->value_size);
+    uint32_t ms = has_quorum ? SHERD_SWEEP_TIMEOUT_MS : is_brief ? BRIEF_MS : SHERD_JOB_TIMEOUT_MS;
+
+    if (is_brief && s->has_brief) return false;
+    if (sherd_jobs_finish(s->jobs, key->key, key->value_size, ms,
+                          is_brief ? on_brief_finished : on_finished, s) == 0) {
+        s->finishing++;
+        if (is_brief) s->has_brief = true;
+    }
+    return true;
 }
 
-static void finish_some(struct sherd_sweep *s, const struct sherd_turn *t)
+static void finish_some(struct sherd_sweep *s)
 {
-    struct listed next;
+    while (s->finishing < FINISHING_MAX) {
+        struct list rest = s->undecided;
+        struct listed next;
+        bool has_next = next_key(&rest, &next);
 
-    while (s->finishing < FINISHING_MAX && next_key(&s->undecided, &next)) {
-        if (!can_write(t->engine, next.key))
-            try_briefly(s, &next);
-        else if (sherd_jobs_finish(t->jobs, next.key, next.value_size, SHERD_SWEEP_TIMEOUT_MS,
-                                   on_finished, s) == 0)
-            s->finishing++;
+        if (has_next && !finish(s, &next)) return;
+        s->undecided.at = rest.at;
+        if (!has_next) return;
     }
 }
 
@@ -246,16 +257,21 @@ static void remove_some(struct removal *l)
     }
 }
 
-/* The service is not to count on room from there. */
+/* The service is not to count on room from there. But a short outage is to cost other caches
+ * nothing. */
 static void tell_unwritable(struct sherd_sweep *s, const struct sherd_turn *t)
 {
     const struct sherd_map *map = sherd_engine_map(t->engine);
 
-    if (!map || t->now_ms < s->tell_due_ms) return;
-    s->tell_due_ms = t->now_ms + SWEEP_MS;
-    for (uint16_t i = 0; i < map->partition_count; i++)
-        atomic_store(&t->progress->is_unwritable[i],
-                     !sherd_engine_can_write(t->engine, &map->partitions[i]));
+    if (!map || t->now_ms < s->count_due_ms) return;
+    s->count_due_ms = t->now_ms + SWEEP_MS;
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        if (sherd_engine_can_write(t->engine, &map->partitions[i]))
+            s->unwritable[i] = 0;
+        else if (s->unwritable[i] < OUTAGE_MS / SWEEP_MS)
+            s->unwritable[i]++;
+        atomic_store(&t->progress->is_unwritable[i], s->unwritable[i] == OUTAGE_MS / SWEEP_MS);
+    }
 }
 
 static bool has_cache(const struct sherd_map *map)
@@ -294,7 +310,7 @@ void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
         fill(&s->evict.list, t);
         fill(&s->shed.list, t);
     }
-    finish_some(s, t);
+    finish_some(s);
     remove_some(&s->evict);
     remove_some(&s->shed);
     for (int i = 0; i < KEYS_A_TURN && sherd_repairs_has_room(s->repairs); i++) {

@@ -144,8 +144,8 @@ static void the_entry_of_a_large_value_goes_like_a_value(void **state)
     assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key(CLUSTER, "k", 1));
 }
 
-/* Many small values in one cache, and fewer large ones, which take more room, in another. */
-/* Cache 0 has most keys, 1 most bytes. Returns how many values the latter has. */
+/* Many small values in one cache, and fewer large ones, which take more room, in another.
+ * Returns how many of those. */
 static unsigned fill_two_caches(void)
 {
     struct sherd_namespaces *all = &s->partitions.namespaces;

@@ -441,36 +441,56 @@ static void nothing_is_evicted_where_nothing_can_be_written(void **state)
     assert_int_equal(w->engine->ops[0]->kind, SHERD_OP_EVICT);
 }
 
-static void the_service_is_told_where_that_is(void **state)
+static void the_service_is_told_of_an_outage_that_lasts(void **state)
 {
     struct world *w = *state;
 
     w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
-    begin_outage(w);
-    turn(w);
-    assert_false(w->progress.is_unwritable[0]);
-    assert_true(w->progress.is_unwritable[1]);
-    w->engine->silent[1] = false;
-    pass_time(w, 500);
-    assert_false(w->progress.is_unwritable[1]);
+    for (unsigned i = 0; i < 2; i++) {
+        begin_outage(w);
+        pass_time(w, 9000);
+        assert_false(w->progress.is_unwritable[1]);
+        pass_time(w, 1500);
+        assert_true(w->progress.is_unwritable[1]);
+        assert_false(w->progress.is_unwritable[0]);
+        w->engine->silent[1] = false;
+        pass_time(w, 500);
+        assert_false(w->progress.is_unwritable[1]);
+    }
 }
 
-static void without_a_write_quorum_one_key_is_tried_at_a_time(void **state)
+static void without_a_write_quorum_keys_have_less_time(void **state)
 {
     struct world *w = *state;
 
     begin_outage(w);
-    for (unsigned i = 0; i < 70; i++)
+    for (unsigned i = 0; i < 10; i++)
         add_to_page(w, 1, i);
     add_to_page(w, 0, 0);
-    for (unsigned round = 0; round < 2; round++) {
-        answer_lists(w, SHERD_LIST_UNDECIDED);
-        assert_int_equal(fake_op_count(w->engine), 2);
-        assert_true(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms < 500);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    assert_int_equal(fake_op_count(w->engine), 11);
+    assert_int_equal(w->engine->ops[9]->timeout_ms, SHERD_JOB_TIMEOUT_MS);
+    assert_int_equal(w->engine->ops[10]->timeout_ms, SHERD_SWEEP_TIMEOUT_MS);
+}
+
+static void where_others_would_wait_each_is_tried_briefly_in_turn(void **state)
+{
+    struct world *w = *state;
+    char text[16];
+
+    begin_outage(w);
+    w->progress.lately_size = 4 << 20;
+    w->progress.is_tight = true;
+    for (unsigned i = 0; i < 10; i++)
+        add_to_page(w, 1, i);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    for (unsigned i = 0; i < 10; i++) {
+        const struct sherd_op *op = fake_op(w->engine, SHERD_OP_FINISH);
+        assert_memory_equal(op->key.data, key_of(1, i, text).data, op->key.size);
+        assert_in_range(op->timeout_ms, 1, 500);
+        assert_null(w->jobs.first_waiting);
         fake_finish(w->engine, SHERD_NO_QUORUM);
-        assert_int_equal(fake_op(w->engine, SHERD_OP_FINISH)->timeout_ms, SHERD_SWEEP_TIMEOUT_MS);
-        fake_finish(w->engine, SHERD_OK);
-        pass_time(w, 500);
+        turn(w);
     }
 }
 
@@ -512,8 +532,9 @@ int main(void)
         CASE(repairs_that_fail_slowly_take_turns),
         CASE(more_repairs_than_fit_become_a_rescan),
         CASE(nothing_is_evicted_where_nothing_can_be_written),
-        CASE(the_service_is_told_where_that_is),
-        CASE(without_a_write_quorum_one_key_is_tried_at_a_time),
+        CASE(the_service_is_told_of_an_outage_that_lasts),
+        CASE(without_a_write_quorum_keys_have_less_time),
+        CASE(where_others_would_wait_each_is_tried_briefly_in_turn),
         CASE(leftovers_that_could_not_be_deleted_take_no_place),
         CASE(no_round_where_another_leads),
         CASE(no_round_while_an_older_epoch_is_open),
