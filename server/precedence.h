@@ -1,36 +1,38 @@
 /* precedence.h - which kind of pass gets a place that is free.
  *
  * The most urgent one that is due. But a few partitions whose passes are stuck would then have all
- * places for as long as that lasts. So after a pass that has failed once more, the kinds behind its
- * own come first, for as long as it took. */
+ * places for as long as that lasts. So when a pass fails that had failed before, its kind yields to
+ * the others: for twice as long as it took, in which both of them get a turn. */
 #ifndef SHERD_SERVER_PRECEDENCE_H
 #define SHERD_SERVER_PRECEDENCE_H
 
 #include <sys/param.h>
 
-#include "server/pass.h"
+#include "server/throttle.h"
 
-enum { SHERD_PASS_KINDS = SHERD_PASS_CATCH_UP + 1, SHERD_PRECEDENCE_MS_MAX = 10000 };
+enum { SHERD_PRECEDENCE_MS_MAX = 10000 };
 
 /* Zero it before first use. */
 struct sherd_precedence {
-    unsigned first; /* kind */
-    uint64_t until_ms;
+    uint64_t yields_until_ms[SHERD_PASS_KINDS];
 };
 
-static inline void sherd_precedence_yield(struct sherd_precedence *p, enum sherd_pass_kind failed,
-                                          uint64_t began_ms, uint64_t now_ms)
+static inline void sherd_precedence_yield(struct sherd_precedence *p, enum sherd_pass_kind kind,
+                                          uint64_t took_ms, uint64_t now_ms)
 {
-    p->first = (unsigned)failed + 1;
-    p->until_ms = now_ms + MIN(now_ms - began_ms, SHERD_PRECEDENCE_MS_MAX);
+    uint64_t until_ms = now_ms + MIN(2 * took_ms, SHERD_PRECEDENCE_MS_MAX);
+
+    p->yields_until_ms[kind] = MAX(p->yields_until_ms[kind], until_ms);
 }
 
-/* The kind that comes at this rank, from 0 to SHERD_PASS_KINDS - 1. */
-static inline enum sherd_pass_kind sherd_precedence_kind(const struct sherd_precedence *p,
-                                                         unsigned rank, uint64_t now_ms)
+/* All kinds, first those that do not yield. */
+static inline void sherd_precedence_order(const struct sherd_precedence *p, uint64_t now_ms,
+                                          enum sherd_pass_kind out[SHERD_PASS_KINDS])
 {
-    return (enum sherd_pass_kind)(((now_ms < p->until_ms ? p->first : 0) + rank) %
-                                  SHERD_PASS_KINDS);
+    for (unsigned kind = 0; kind < SHERD_PASS_KINDS; kind++)
+        if (now_ms >= p->yields_until_ms[kind]) *out++ = (enum sherd_pass_kind)kind;
+    for (unsigned kind = 0; kind < SHERD_PASS_KINDS; kind++)
+        if (now_ms < p->yields_until_ms[kind]) *out++ = (enum sherd_pass_kind)kind;
 }
 
 #endif

@@ -409,11 +409,12 @@ static void end_pass(struct sherd_recovery *r, struct sherd_pass *pass, struct s
         w->bookmark.key_size = 0;
         on_done(r, pass, sealed, t);
     } else {
+        bool is_stuck = w->again_ms != 0 && !is_old(pass, sealed);
         bool is_in_vain = pass->kind != SHERD_PASS_REBUILD && pass->unresolved != 0;
         uint32_t most_ms = is_in_vain ? IN_VAIN_AGAIN_MS_MAX : AGAIN_MS_MAX;
 
-        if (w->again_ms != 0)
-            sherd_precedence_yield(&r->precedence, pass->kind, w->began_ms, t->now_ms);
+        if (is_stuck)
+            sherd_precedence_yield(&r->precedence, pass->kind, t->now_ms - w->began_ms, t->now_ms);
         w->again_ms = w->again_ms == 0 ? AGAIN_MS : MIN(w->again_ms * 2, most_ms);
         w->due_ms = is_old(pass, sealed) ? 0 : t->now_ms + w->again_ms;
         set_bookmark(r, pass);
@@ -474,7 +475,7 @@ static struct sherd_pass_order order_of(const struct sherd_recovery *r, enum she
     };
 }
 
-/* Starts the most urgent pass that is due, in a free place. False: there is none. */
+/* Starts a pass of this kind that is due, in a free place. False: there is none. */
 static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
                       enum sherd_pass_kind wanted, const struct sherd_sealed *sealed,
                       const struct sherd_turn *t)
@@ -507,14 +508,14 @@ static bool start_one(struct sherd_recovery *r, struct sherd_pass *pass,
 static void start_passes(struct sherd_recovery *r, const struct sherd_sealed *sealed,
                          const struct sherd_turn *t)
 {
+    enum sherd_pass_kind kinds[SHERD_PASS_KINDS];
     unsigned rank = 0;
 
+    sherd_precedence_order(&r->precedence, t->now_ms, kinds);
     for (unsigned i = 0; i < PASSES_MAX && i < r->passes_fitting; i++) {
         if (r->passes[i].state != SHERD_PASS_IDLE) continue;
-        for (; rank < SHERD_PASS_KINDS; rank++) {
-            enum sherd_pass_kind kind = sherd_precedence_kind(&r->precedence, rank, t->now_ms);
-            if (start_one(r, &r->passes[i], kind, sealed, t)) break;
-        }
+        while (rank < SHERD_PASS_KINDS && !start_one(r, &r->passes[i], kinds[rank], sealed, t))
+            rank++;
     }
 }
 

@@ -2,7 +2,8 @@
  *
  * REBUILD where this node is learner, SCAN where it holds the lowest voter slot of a partition with
  * older epochs open, CATCH_UP where it was away, was asked to look, or the list of keys to repair
- * overflowed. A few passes run side by side; one that did not succeed is repeated after a while. */
+ * overflowed. A few passes run side by side; one that did not succeed is repeated after a while
+ * (precedence.h). */
 #ifndef SHERD_SERVER_RECOVERY_H
 #define SHERD_SERVER_RECOVERY_H
 

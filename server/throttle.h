@@ -15,6 +15,7 @@
 #include "server/rate.h"
 
 enum sherd_pass_kind { SHERD_PASS_REBUILD, SHERD_PASS_SCAN, SHERD_PASS_CATCH_UP };
+enum { SHERD_PASS_KINDS = SHERD_PASS_CATCH_UP + 1 };
 
 /* What the passes of one node share. All zero: no cap. */
 struct sherd_throttle {

@@ -5,6 +5,7 @@
 
 #include <cmocka.h>
 
+#include "server/precedence.h"
 #include "tests/unit/recovery_world.h"
 
 enum { PARTITIONS = 6, STUCK_MS = 3000 };
@@ -39,28 +40,47 @@ static uint16_t next_after_failure(struct world *w, unsigned ms)
     return w->engine->options.partition;
 }
 
-static void after_a_second_failure_the_next_kind_has_a_turn(void **state)
+/* Each rebuild fails once, and the first one again. */
+static void get_stuck(struct world *w)
 {
-    static const uint16_t order[] = {2, 4, 0, 1, 2, 3, 4, 5, 0};
-    struct world *w = *state;
-
     want_all(w);
-    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)
-        assert_int_equal(next_after_failure(w, STUCK_MS), order[i]);
+    assert_int_equal(next_after_failure(w, STUCK_MS), 2);
+    assert_int_equal(next_after_failure(w, STUCK_MS), 4);
+    assert_int_equal(next_after_failure(w, STUCK_MS), 0);
+    assert_int_equal(next_after_failure(w, STUCK_MS), 1);
 }
 
-static void for_as_long_as_that_pass_took(void **state)
+static void a_kind_that_fails_again_yields_for_twice_as_long(void **state)
 {
     struct world *w = *state;
 
-    want_all(w);
-    for (unsigned i = 0; i < 3; i++)
-        next_after_failure(w, STUCK_MS);
-    assert_int_equal(next_after_failure(w, STUCK_MS), 1);
+    get_stuck(w);
+    assert_int_equal(next_after_failure(w, STUCK_MS), 3);
+    assert_int_equal(next_after_failure(w, STUCK_MS + 500), 2);
+}
+
+static void not_for_long_after_a_quick_failure(void **state)
+{
+    struct world *w = *state;
+
+    get_stuck(w);
+    assert_int_equal(next_after_failure(w, 3 * STUCK_MS), 2);
     assert_int_equal(next_after_failure(w, 100), 3);
-    assert_int_equal(next_after_failure(w, 100), 5);
-    assert_int_equal(next_after_failure(w, STUCK_MS), 2);
-    assert_int_equal(next_after_failure(w, 0), 4);
+    assert_int_equal(next_after_failure(w, 500), 4);
+}
+
+static void rebuilds_stay_first_when_scans_yield(void **state)
+{
+    const enum sherd_pass_kind wanted[] = {SHERD_PASS_REBUILD, SHERD_PASS_CATCH_UP,
+                                           SHERD_PASS_SCAN};
+    enum sherd_pass_kind order[SHERD_PASS_KINDS];
+    struct sherd_precedence p = {0};
+
+    (void)state;
+    sherd_precedence_yield(&p, SHERD_PASS_SCAN, STUCK_MS, 1000);
+    sherd_precedence_yield(&p, SHERD_PASS_SCAN, 0, 1000); /* does not end that */
+    sherd_precedence_order(&p, 2000, order);
+    assert_memory_equal(order, wanted, sizeof(wanted));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_one_place, tear_down)
@@ -68,8 +88,9 @@ static void for_as_long_as_that_pass_took(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(after_a_second_failure_the_next_kind_has_a_turn),
-        TEST(for_as_long_as_that_pass_took),
+        TEST(a_kind_that_fails_again_yields_for_twice_as_long),
+        TEST(not_for_long_after_a_quick_failure),
+        cmocka_unit_test(rebuilds_stay_first_when_scans_yield),
     };
 
     return cmocka_run_group_tests_name("precedence", tests, NULL, NULL);
