@@ -112,7 +112,7 @@ static const struct sherd_namespace *namespace_of(const struct sherd_chunks *c,
     return map ? sherd_namespaces_numbered(&map->namespaces, upload->ns) : NULL;
 }
 
-static bool is_cache(const struct sherd_namespace *ns) { return ns && ns->kind == SHERD_NS_CACHE; }
+static bool is_cache(const struct sherd_namespace *ns) { return ns && ns->kind == SHERD_CACHE; }
 
 static struct replaced *older_of(struct replaced *a, struct replaced *b)
 {
@@ -135,7 +135,8 @@ static struct replaced *place(const struct check *c)
         else if (is_cache(ns))
             cached = older_of(cached, r);
     }
-    return over || is_cache(namespace_of(c->all, &c->upload)) ? over : cached;
+    if (over) return over;
+    return is_cache(namespace_of(c->all, &c->upload)) ? NULL : cached;
 }
 
 /* Whether the answer says that the upload is its owner's value. */

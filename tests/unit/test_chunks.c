@@ -27,7 +27,7 @@ static int set_up(void **state)
     engine = fake_engine_new();
     engine->map = map = fake_map(1, 3);
     map->namespaces.list[map->namespaces.count++] =
-        (struct sherd_namespace){.name = "cache", .id = CACHE, .k = 1, .kind = SHERD_NS_CACHE};
+        (struct sherd_namespace){.name = "cache", .id = CACHE, .k = 1, .kind = SHERD_CACHE};
     jobs = (struct sherd_jobs){.engine = engine};
     now = (struct sherd_turn){.engine = engine, .jobs = &jobs, .now_ms = 1000};
     return sherd_chunks_new(&chunks);
