@@ -14,6 +14,7 @@ enum {
     PACE_MS = 250,
     LOG_EVERY_MS = 1000,
     COPIES = 4, /* of a value in one job, about: itself, and its shards */
+    SMALL_COST_BYTES = SHERD_PACE_BYTES / 128, /* dozens of such jobs leave room for others */
 };
 
 struct sherd_job {
@@ -115,7 +116,9 @@ static bool has_room_after(const struct sherd_jobs *jobs, uint64_t bytes)
 
 bool sherd_jobs_would_hold_up(const struct sherd_jobs *jobs, uint32_t value_size)
 {
-    return jobs->first_waiting || !has_room_after(jobs, cost_of(jobs, value_size));
+    uint64_t cost = cost_of(jobs, value_size);
+
+    return cost > SMALL_COST_BYTES && (jobs->first_waiting || !has_room_after(jobs, cost));
 }
 
 static void start_waiting(struct sherd_jobs *jobs)

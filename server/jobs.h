@@ -44,7 +44,7 @@ static inline uint32_t sherd_jobs_size_found(const struct sherd_op *look)
     return look->large ? 0 : (uint32_t)look->size;
 }
 
-/* Whether the next job would have to wait for one that is started now. */
+/* Whether the next job would have to wait for the memory of one that is started now. */
 bool sherd_jobs_would_hold_up(const struct sherd_jobs *jobs, uint32_t value_size);
 
 /* `value_size`: as far as it is known.

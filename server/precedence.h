@@ -2,7 +2,8 @@
  *
  * The most urgent one that is due. But a few partitions whose passes are stuck would then have all
  * places for as long as that lasts. So when a pass fails that had failed before, its kind yields to
- * the others: for twice as long as it took, in which both of them get a turn. */
+ * the two others, for twice as long as it took and ten seconds at most. A pass that begins
+ * meanwhile keeps its place to its end. */
 #ifndef SHERD_SERVER_PRECEDENCE_H
 #define SHERD_SERVER_PRECEDENCE_H
 

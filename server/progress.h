@@ -52,7 +52,8 @@ struct sherd_progress {
     _Atomic bool has_unsaved_rebuild; /* cleared by the service */
     /* Bit p % 64 of word p / 64: the repair list overflowed. */
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
-    _Atomic bool is_unwritable[SHERD_PARTITIONS]; /* for long; told while there is a cache */
+    /* It has had no write quorum for ten seconds. Kept up only while there is a cache. */
+    _Atomic bool is_unwritable[SHERD_PARTITIONS];
     _Atomic uint64_t reached_ms[SHERD_NODES_MAX]; /* monotonic: when each was reachable last */
     struct sherd_sightings sightings;             /* for the keeper, if it runs here */
 };

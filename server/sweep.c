@@ -193,33 +193,38 @@ static void on_brief_finished(void *context, struct sherd_bytes key, enum sherd_
     on_finished(s, key, outcome);
 }
 
+static bool start_finish(struct sherd_sweep *s, const struct listed *key, uint32_t ms,
+                         sherd_job_done *done)
+{
+    if (sherd_jobs_finish(s->jobs, key->key, key->value_size, ms, done, s) < 0) return false;
+    s->finishing++;
+    return true;
+}
+
 /* Without a write quorum only a decision can be handed on, as of a dead client's transaction. The
- * other keys of an outage fail, again and again. False: its turn has not come. */
+ * other keys of an outage fail, again and again. False: the key must wait for its turn. */
 static bool finish(struct sherd_sweep *s, const struct listed *key)
 {
-    bool has_quorum = can_write(s->jobs->engine, key->key);
-    bool is_brief = !has_quorum && sherd_jobs_would_hold_up(s->jobs, key->value_size);
-    uint32_t ms = has_quorum ? SHERD_SWEEP_TIMEOUT_MS : is_brief ? BRIEF_MS : SHERD_JOB_TIMEOUT_MS;
-
-    if (is_brief && s->has_brief) return false;
-    if (sherd_jobs_finish(s->jobs, key->key, key->value_size, ms,
-                          is_brief ? on_brief_finished : on_finished, s) == 0) {
-        s->finishing++;
-        if (is_brief) s->has_brief = true;
-    }
+    if (can_write(s->jobs->engine, key->key))
+        start_finish(s, key, SHERD_SWEEP_TIMEOUT_MS, on_finished);
+    else if (!sherd_jobs_would_hold_up(s->jobs, key->value_size))
+        start_finish(s, key, SHERD_JOB_TIMEOUT_MS, on_finished);
+    else if (!s->has_brief)
+        s->has_brief = start_finish(s, key, BRIEF_MS, on_brief_finished);
+    else
+        return false;
     return true;
 }
 
 static void finish_some(struct sherd_sweep *s)
 {
-    while (s->finishing < FINISHING_MAX) {
-        struct list rest = s->undecided;
-        struct listed next;
-        bool has_next = next_key(&rest, &next);
+    struct listed next;
 
-        if (has_next && !finish(s, &next)) return;
-        s->undecided.at = rest.at;
-        if (!has_next) return;
+    for (size_t at = s->undecided.at; s->finishing < FINISHING_MAX; at = s->undecided.at) {
+        if (!next_key(&s->undecided, &next)) return;
+        if (finish(s, &next)) continue;
+        s->undecided.at = at;
+        return;
     }
 }
 

@@ -494,6 +494,23 @@ static void where_others_would_wait_each_is_tried_briefly_in_turn(void **state)
     }
 }
 
+static void small_ones_hold_nobody_up_and_need_no_turns(void **state)
+{
+    struct world *w = *state;
+
+    begin_outage(w);
+    w->progress.is_tight = true;
+    w->entry.meta.size = 4 << 20;
+    add_to_page(w, 0, 0);
+    w->entry.meta.size = 1000;
+    for (unsigned i = 0; i < 10; i++)
+        add_to_page(w, 1, i);
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    fake_finish(w->engine, SHERD_OK); /* they have waited for it */
+    sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->progress);
+    assert_int_equal(fake_op_count(w->engine), 10);
+}
+
 static void leftovers_that_could_not_be_deleted_take_no_place(void **state)
 {
     struct world *w = *state;
@@ -535,6 +552,7 @@ int main(void)
         CASE(the_service_is_told_of_an_outage_that_lasts),
         CASE(without_a_write_quorum_keys_have_less_time),
         CASE(where_others_would_wait_each_is_tried_briefly_in_turn),
+        CASE(small_ones_hold_nobody_up_and_need_no_turns),
         CASE(leftovers_that_could_not_be_deleted_take_no_place),
         CASE(no_round_where_another_leads),
         CASE(no_round_while_an_older_epoch_is_open),
