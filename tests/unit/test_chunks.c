@@ -210,6 +210,21 @@ static void places_come_free_after_hours(void **state)
     assert_true(finds_a_place(STORE));
 }
 
+static void that_of_a_dead_upload_at_once(void **state)
+{
+    (void)state;
+    begin_to_shut_out();
+    fake_finish(engine, SHERD_OK);
+    find_value(0);
+    asked(SHERD_OP_DELETE);
+    fake_finish(engine, SHERD_OK);
+    take_all_places(STORE);
+    now.now_ms += MINUTE_MS;
+    start_of("film", STAMP + PLACES, 0); /* the last of those has got it */
+    find_value(0);
+    asked(SHERD_OP_SHUT);
+}
+
 static void a_cache_keeps_no_place_from_a_store(void **state)
 {
     (void)state;
@@ -269,6 +284,7 @@ int main(void)
         ALONE(it_may_come_to_be_while_it_is_shut_out),
         ALONE(another_key_has_another_upload),
         ALONE(places_come_free_after_hours),
+        ALONE(that_of_a_dead_upload_at_once),
         ALONE(a_cache_keeps_no_place_from_a_store),
         ALONE(but_loses_none_while_there_are_others),
         ALONE(a_namespace_that_is_dropped_keeps_none),

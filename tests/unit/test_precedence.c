@@ -69,6 +69,29 @@ static void not_for_long_after_a_quick_failure(void **state)
     assert_int_equal(next_after_failure(w, 500), 4);
 }
 
+static void nor_for_more_than_ten_seconds(void **state)
+{
+    struct world *w = *state;
+
+    get_stuck(w);
+    assert_int_equal(next_after_failure(w, 3 * STUCK_MS), 2);
+    assert_int_equal(next_after_failure(w, 20000), 3);
+    assert_int_equal(next_after_failure(w, 10500), 4);
+}
+
+static void a_pass_whose_epoch_is_over_was_not_stuck(void **state)
+{
+    struct world *w = *state;
+
+    get_stuck(w);
+    assert_int_equal(next_after_failure(w, 3 * STUCK_MS), 2);
+    pass_time(w, STUCK_MS);
+    w->sealed.map->partitions[2].epoch++;
+    turn(w, true);
+    pass_time(w, 50);
+    assert_int_equal(w->engine->options.partition, 4);
+}
+
 static void rebuilds_stay_first_when_scans_yield(void **state)
 {
     const enum sherd_pass_kind wanted[] = {SHERD_PASS_REBUILD, SHERD_PASS_CATCH_UP,
@@ -90,6 +113,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_kind_that_fails_again_yields_for_twice_as_long),
         TEST(not_for_long_after_a_quick_failure),
+        TEST(nor_for_more_than_ten_seconds),
+        TEST(a_pass_whose_epoch_is_over_was_not_stuck),
         cmocka_unit_test(rebuilds_stay_first_when_scans_yield),
     };
 

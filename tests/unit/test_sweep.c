@@ -11,7 +11,6 @@
 #include <sherd/ecc.h>
 
 #include "coord/decision.h"
-#include "coord/wire.h"
 #include "tests/unit/sweep_world.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
