@@ -153,3 +153,26 @@ void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms)
 }
 
 void change_small(unsigned i, size_t size) { change_aged(0, i, size, size == 0 ? 0 : 1000); }
+
+uint64_t used_percent(void)
+{
+    struct sherd_store_stats stats;
+
+    s->store->ops->stats(s->store, &stats);
+    return stats.bytes * 100 / stats.bytes_soft_max;
+}
+
+void lead_a_cache(void)
+{
+    enum { PARTITIONS = 16 };
+
+    s->states[0].slot = 0;
+    for (uint16_t i = 1; i < PARTITIONS;
+         i++) /* many small tables: a single one would fill the store when it doubles */
+        s->states[i] = s->states[0];
+    s->partitions.count = PARTITIONS;
+    s->partitions.namespaces.list[0].partitions = PARTITIONS;
+    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
+    s->victims.count_max = 1 << 16;
+    s->undecided.count_max = 1 << 16;
+}

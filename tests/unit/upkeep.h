@@ -26,6 +26,10 @@ void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_
 void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms);
 void change_small(unsigned i, size_t size);
 
+/* The namespace becomes a cache of 16 partitions, all with slot 0 here. */
+void lead_a_cache(void);
+uint64_t used_percent(void); /* of the room for values */
+
 /* What is held under "k". */
 struct sherd_record held(void);
 void rot(void); /* a bit of its first shard flips in the store */
