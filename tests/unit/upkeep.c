@@ -17,6 +17,7 @@ int set_up(void **state)
     if (!s || sherd_store_memory_open(1 << 20, &s->store) < 0) return -1;
     s->store->hash_seed = CLUSTER;
     s->conf = &conf;
+    progress = (struct sherd_progress){0};
     s->progress = &progress;
     s->now_ms = 10 * MINUTE_MS;
     s->wall_ms = WALL_MS;
