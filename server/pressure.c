@@ -20,7 +20,7 @@ enum {
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
     SHEDS_MAX = 1024,        /* values whose parity is going */
-    STAYS_MS = 500,          /* by then something that was chosen has gone, or none will */
+    STAYS_MS = 500,          /* by then what was chosen has gone, is being evicted, or stays */
 };
 
 /* ---- who is warm ---- */
@@ -418,6 +418,15 @@ static bool is_flooded(const struct sherd_service *s, const struct sherd_store_s
            stats->bytes < stats->bytes_soft_max + reserve / 4;
 }
 
+/* While a node hangs nothing goes, but all that waits for it may go afterwards. */
+static void give_up_on_going(struct sherd_service *s)
+{
+    struct sherd_pressure *p = &s->pressure;
+
+    if (atomic_load(&s->progress->is_evicting)) p->went_ms = s->now_ms;
+    if (s->now_ms - p->went_ms > STAYS_MS) p->going = p->going_bytes = 0;
+}
+
 /* Bytes that are to be chosen now, beside what is going already. A value that goes leaves a
  * tombstone for two minutes; that of a small value takes nearly as much room as the value did. So
  * marks count as free, and `room` is kept for them: else all small values would go, in vain. */
@@ -429,8 +438,6 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     uint64_t begin = BEGIN_PARTS * part - room, end = END_PARTS * part - room;
     uint64_t free_soon = stats->tombstones * beside + stats->bounds_bytes, used;
 
-    if (s->now_ms - s->pressure.went_ms > STAYS_MS) /* it could not */
-        s->pressure.going = s->pressure.going_bytes = 0;
     if (is_flooded(s, stats)) return 0;
     /* Where shards are the larger part, each value that goes gives room at once. */
     if (free_soon > room && shard > beside) free_soon = room;
@@ -459,6 +466,7 @@ void sherd_service_relieve(struct sherd_service *s)
         tidy(s, &s->pressure.caches[i].others, &all[i], values);
     }
     shed_parity(s, &stats);
+    give_up_on_going(s);
     enough = excess(s, &stats);
     beside = bytes_beside(&stats);
     if (enough > 0) weigh_caches(s, beside);

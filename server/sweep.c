@@ -317,6 +317,7 @@ void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
     }
     finish_some(s);
     remove_some(&s->evict);
+    atomic_store(&t->progress->is_evicting, s->evict.running > 0);
     remove_some(&s->shed);
     for (int i = 0; i < KEYS_A_TURN && sherd_repairs_has_room(s->repairs); i++) {
         if (!next_key(&s->repair, &next)) break;

@@ -236,6 +236,25 @@ static void victims_that_are_written_again_are_going_no_more(void **state)
     assert_true(chosen_after_refill(keys) > 0);
 }
 
+static void victims_are_waited_for_as_long_as_they_are_being_evicted(void **state)
+{
+    size_t chosen;
+
+    (void)state;
+    choose_victims(0);
+    chosen = s->victims.count;
+    s->progress->is_evicting = true;
+    s->now_ms += 2000;
+    sherd_service_relieve(s);
+    s->progress->is_evicting = false;
+    s->now_ms += 500;
+    sherd_service_relieve(s);
+    assert_int_equal(s->victims.count, chosen);
+    s->now_ms++;
+    sherd_service_relieve(s);
+    assert_true(s->victims.count > chosen);
+}
+
 static void a_value_that_is_written_again_is_not_the_first_to_go(void **state)
 {
     struct sherd_cache *cache = &s->pressure.caches[0];
@@ -411,6 +430,7 @@ int main(void)
         ALONE(victims_are_still_going_when_other_values_have_gone),
         ALONE(large_victims_are_still_going_when_small_ones_have_gone),
         ALONE(victims_that_are_written_again_are_going_no_more),
+        ALONE(victims_are_waited_for_as_long_as_they_are_being_evicted),
         ALONE(a_value_that_is_written_again_is_not_the_first_to_go),
         ALONE(keys_that_come_back_do_not_fill_the_queue),
         ALONE(room_is_made_for_more_than_is_kept_free),

@@ -440,6 +440,19 @@ static void nothing_is_evicted_where_nothing_can_be_written(void **state)
     assert_int_equal(w->engine->ops[0]->kind, SHERD_OP_EVICT);
 }
 
+static void the_service_is_told_while_something_is_being_evicted(void **state)
+{
+    struct world *w = *state;
+
+    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
+    add_to_page(w, 0, 0);
+    answer_lists(w, SHERD_LIST_EVICT);
+    assert_true(w->progress.is_evicting);
+    fake_finish(w->engine, SHERD_NO_QUORUM);
+    turn(w);
+    assert_false(w->progress.is_evicting);
+}
+
 static void the_service_is_told_of_an_outage_that_lasts(void **state)
 {
     struct world *w = *state;
@@ -548,6 +561,7 @@ int main(void)
         CASE(repairs_that_fail_slowly_take_turns),
         CASE(more_repairs_than_fit_become_a_rescan),
         CASE(nothing_is_evicted_where_nothing_can_be_written),
+        CASE(the_service_is_told_while_something_is_being_evicted),
         CASE(the_service_is_told_of_an_outage_that_lasts),
         CASE(without_a_write_quorum_keys_have_less_time),
         CASE(where_others_would_wait_each_is_tried_briefly_in_turn),
