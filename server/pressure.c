@@ -9,8 +9,7 @@
 enum {
     LOOKS_MAX = 512,         /* keys looked at in one turn */
     PARTS = 16,              /* of the room: it is relieved ... */
-    BEGIN_PARTS = 15,        /* ... when more than so many are used */
-    END_PARTS = 14,          /* ... until so many are */
+    BEGIN_PARTS = 15,        /* ... when more than so many are used, by one part beyond that */
     TOMBSTONE_PARTS = 2,     /* kept free at most, for tombstones */
     FLOODED_PARTS = 8,       /* when they take so many, nothing more is evicted */
     SHED_PARTS = 12,         /* with more than that parity goes ... */
@@ -435,7 +434,7 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     uint64_t part = stats->bytes_soft_max / PARTS, beside = bytes_beside(stats);
     uint64_t shard = stats->shard_bytes / (stats->shards + 1);
     uint64_t room = TOMBSTONE_PARTS * part * beside / (beside + shard + 1);
-    uint64_t begin = BEGIN_PARTS * part - room, end = END_PARTS * part - room;
+    uint64_t begin = BEGIN_PARTS * part - room;
     uint64_t free_soon = stats->tombstones * beside + stats->bounds_bytes, used;
 
     if (is_flooded(s, stats)) return 0;
@@ -445,14 +444,33 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     used = stats->bytes > free_soon ? stats->bytes - free_soon : 0;
     if (s->pressure.refused < stats->bytes_soft_max / 2) used += s->pressure.refused;
     s->pressure.refused = 0;
-    return used > begin ? used - end : 0;
+    return used > begin ? used - begin : 0;
+}
+
+/* Chooses what this node lacks, and its share of one part more: all that hold shards of a cache are
+ * full at about the same time, and what one of them chooses goes from all. */
+static void choose(struct sherd_service *s, const struct sherd_store_stats *stats, uint64_t lacking)
+{
+    const struct sherd_namespace *ns = NULL;
+    uint64_t beside = bytes_beside(stats), hash, enough;
+
+    weigh_caches(s, beside);
+    if (!next_queue(s, &ns)) return;
+    enough = lacking + stats->bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
+    for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {
+        struct sherd_evict *queue = next_queue(s, &ns);
+        bool listed = s->victims.count < s->victims.count_max;
+        if (!listed || !queue || !sherd_evict_peek(queue, &hash)) return;
+        uint64_t freed = look(s, queue, sherd_namespace_partition(ns, hash), hash, beside);
+        enough -= freed < enough ? freed : enough;
+    }
 }
 
 void sherd_service_relieve(struct sherd_service *s)
 {
-    const struct sherd_namespace *all = s->partitions.namespaces.list, *ns = NULL;
+    const struct sherd_namespace *all = s->partitions.namespaces.list;
     struct sherd_store_stats stats;
-    uint64_t hash, enough, values, beside;
+    uint64_t lacking, values;
 
     if (!s->store->ops->heat) return;
     s->store->ops->stats(s->store, &stats);
@@ -467,14 +485,6 @@ void sherd_service_relieve(struct sherd_service *s)
     }
     shed_parity(s, &stats);
     give_up_on_going(s);
-    enough = excess(s, &stats);
-    beside = bytes_beside(&stats);
-    if (enough > 0) weigh_caches(s, beside);
-    for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {
-        struct sherd_evict *queue = next_queue(s, &ns);
-        bool listed = s->victims.count < s->victims.count_max;
-        if (!listed || !queue || !sherd_evict_peek(queue, &hash)) return;
-        uint64_t freed = look(s, queue, sherd_namespace_partition(ns, hash), hash, beside);
-        enough -= freed < enough ? freed : enough;
-    }
+    lacking = excess(s, &stats);
+    if (lacking > 0) choose(s, &stats, lacking);
 }

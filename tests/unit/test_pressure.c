@@ -217,7 +217,7 @@ static void victims_are_still_going_when_other_values_have_gone(void **state)
 
 static void large_victims_are_still_going_when_small_ones_have_gone(void **state)
 {
-    enum { SMALL = 100 };
+    enum { SMALL = 30 };
     unsigned keys = choose_victims(SMALL);
 
     (void)state;
@@ -253,6 +253,24 @@ static void victims_are_waited_for_as_long_as_they_are_being_evicted(void **stat
     s->now_ms++;
     sherd_service_relieve(s);
     assert_true(s->victims.count > chosen);
+}
+
+static void each_holder_makes_its_share_of_the_room(void **state)
+{
+    enum { SHARD = 1000 };
+    const struct sherd_namespace *ns = s->partitions.namespaces.list;
+    struct sherd_store_stats stats;
+    uint64_t share;
+
+    (void)state;
+    lead_a_cache();
+    for (unsigned i = 0; s->victims.count == 0 && used_percent() < 99; i++) {
+        change_small(i, SHARD);
+        sherd_service_relieve(s);
+    }
+    s->store->ops->stats(s->store, &stats);
+    share = stats.bytes_soft_max / 16 / ((uint64_t)ns->k + ns->m);
+    assert_in_range(s->victims.count * SHARD, share * 3 / 4, share + 2 * SHARD);
 }
 
 static void a_value_that_is_written_again_is_not_the_first_to_go(void **state)
@@ -431,6 +449,7 @@ int main(void)
         ALONE(large_victims_are_still_going_when_small_ones_have_gone),
         ALONE(victims_that_are_written_again_are_going_no_more),
         ALONE(victims_are_waited_for_as_long_as_they_are_being_evicted),
+        ALONE(each_holder_makes_its_share_of_the_room),
         ALONE(a_value_that_is_written_again_is_not_the_first_to_go),
         ALONE(keys_that_come_back_do_not_fill_the_queue),
         ALONE(room_is_made_for_more_than_is_kept_free),
