@@ -9,7 +9,7 @@
 enum {
     LOOKS_MAX = 512,         /* keys looked at in one turn */
     PARTS = 16,              /* of the room: it is relieved ... */
-    BEGIN_PARTS = 15,        /* ... when more than so many are used, by one part beyond that */
+    BEGIN_PARTS = 15,        /* ... when more are used; all holders together free one more */
     TOMBSTONE_PARTS = 2,     /* kept free at most, for tombstones */
     FLOODED_PARTS = 8,       /* when they take so many, nothing more is evicted */
     SHED_PARTS = 12,         /* with more than that parity goes ... */
@@ -19,7 +19,7 @@ enum {
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
     SHEDS_MAX = 1024,        /* values whose parity is going */
-    STAYS_MS = 500,          /* by then what was chosen has gone, is being evicted, or stays */
+    STAYS_MS = 500,          /* so long after the last eviction, victims are taken to stay */
 };
 
 /* ---- who is warm ---- */
@@ -417,8 +417,9 @@ static bool is_flooded(const struct sherd_service *s, const struct sherd_store_s
            stats->bytes < stats->bytes_soft_max + reserve / 4;
 }
 
-/* While a node hangs nothing goes, but all that waits for it may go afterwards. */
-static void give_up_on_going(struct sherd_service *s)
+/* Victims that do not go stop counting as free. But not while evictions run: those that wait for a
+ * hung node may all succeed later, and so would any that were chosen in their place. */
+static void give_up_on_victims(struct sherd_service *s)
 {
     struct sherd_pressure *p = &s->pressure;
 
@@ -426,7 +427,7 @@ static void give_up_on_going(struct sherd_service *s)
     if (s->now_ms - p->went_ms > STAYS_MS) p->going = p->going_bytes = 0;
 }
 
-/* Bytes that are to be chosen now, beside what is going already. A value that goes leaves a
+/* Bytes that this node has too many, beside what is going already. A value that goes leaves a
  * tombstone for two minutes; that of a small value takes nearly as much room as the value did. So
  * marks count as free, and `room` is kept for them: else all small values would go, in vain. */
 static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *stats)
@@ -447,16 +448,16 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     return used > begin ? used - begin : 0;
 }
 
-/* Chooses what this node lacks, and its share of one part more: all that hold shards of a cache are
- * full at about the same time, and what one of them chooses goes from all. */
-static void choose(struct sherd_service *s, const struct sherd_store_stats *stats, uint64_t lacking)
+/* Chooses victims for `bytes`, and for about 1 / (k + m) of a part more: the holders of a cache
+ * fill up together, and each victim frees room on all of them. */
+static void choose(struct sherd_service *s, const struct sherd_store_stats *stats, uint64_t bytes)
 {
     const struct sherd_namespace *ns = NULL;
     uint64_t beside = bytes_beside(stats), hash, enough;
 
     weigh_caches(s, beside);
     if (!next_queue(s, &ns)) return;
-    enough = lacking + stats->bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
+    enough = bytes + stats->bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
     for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {
         struct sherd_evict *queue = next_queue(s, &ns);
         bool listed = s->victims.count < s->victims.count_max;
@@ -470,7 +471,7 @@ void sherd_service_relieve(struct sherd_service *s)
 {
     const struct sherd_namespace *all = s->partitions.namespaces.list;
     struct sherd_store_stats stats;
-    uint64_t lacking, values;
+    uint64_t too_many, values;
 
     if (!s->store->ops->heat) return;
     s->store->ops->stats(s->store, &stats);
@@ -484,7 +485,7 @@ void sherd_service_relieve(struct sherd_service *s)
         tidy(s, &s->pressure.caches[i].others, &all[i], values);
     }
     shed_parity(s, &stats);
-    give_up_on_going(s);
-    lacking = excess(s, &stats);
-    if (lacking > 0) choose(s, &stats, lacking);
+    give_up_on_victims(s);
+    too_many = excess(s, &stats);
+    if (too_many > 0) choose(s, &stats, too_many);
 }

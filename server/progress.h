@@ -28,7 +28,7 @@ struct sherd_progress {
     _Atomic uint64_t rebuilt_keys, rebuilt_bytes;               /* since start, all tasks */
     _Atomic uint64_t swept, repaired, forgotten, evicted, shed; /* keys, since start */
     _Atomic uint64_t unshed;          /* keys whose parity could not go, since start */
-    _Atomic bool is_evicting;         /* some of what was listed for that is not done with */
+    _Atomic bool is_evicting;         /* an EVICT job is running */
     _Atomic uint64_t keeper_heard_ms; /* monotonic; 0: never */
     _Atomic bool refuses;             /* sherd_service_refusal(); set by the service */
     _Atomic uint32_t lately_size;   /* of the largest value that came lately; set by the service */

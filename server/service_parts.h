@@ -150,7 +150,7 @@ struct sherd_cached {
 struct sherd_pressure {
     uint64_t going;       /* values that were chosen and are still here, about */
     uint64_t going_bytes; /* of their shards */
-    uint64_t went_ms;     /* when the first was chosen, they became fewer, or were waited for */
+    uint64_t went_ms;     /* when one last went or an eviction ran; at first, when one was chosen */
     uint64_t refused; /* the largest shard without room in this turn: it may need more than is kept
                          free */
     uint64_t shed_ms; /* when parity was chosen last */

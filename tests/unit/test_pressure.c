@@ -217,7 +217,7 @@ static void victims_are_still_going_when_other_values_have_gone(void **state)
 
 static void large_victims_are_still_going_when_small_ones_have_gone(void **state)
 {
-    enum { SMALL = 30 };
+    enum { SMALL = 30 }; /* so few that large ones are chosen too */
     unsigned keys = choose_victims(SMALL);
 
     (void)state;
@@ -238,16 +238,17 @@ static void victims_that_are_written_again_are_going_no_more(void **state)
 
 static void victims_are_waited_for_as_long_as_they_are_being_evicted(void **state)
 {
+    enum { STAYS_MS = 500, HANG_MS = 4 * STAYS_MS };
     size_t chosen;
 
     (void)state;
     choose_victims(0);
     chosen = s->victims.count;
     s->progress->is_evicting = true;
-    s->now_ms += 2000;
+    s->now_ms += HANG_MS;
     sherd_service_relieve(s);
     s->progress->is_evicting = false;
-    s->now_ms += 500;
+    s->now_ms += STAYS_MS;
     sherd_service_relieve(s);
     assert_int_equal(s->victims.count, chosen);
     s->now_ms++;
@@ -255,9 +256,9 @@ static void victims_are_waited_for_as_long_as_they_are_being_evicted(void **stat
     assert_true(s->victims.count > chosen);
 }
 
-static void each_holder_makes_its_share_of_the_room(void **state)
+static void a_holder_chooses_only_its_share(void **state)
 {
-    enum { SHARD = 1000 };
+    enum { SHARD = 1000, PARTS = 16 };
     const struct sherd_namespace *ns = s->partitions.namespaces.list;
     struct sherd_store_stats stats;
     uint64_t share;
@@ -269,7 +270,8 @@ static void each_holder_makes_its_share_of_the_room(void **state)
         sherd_service_relieve(s);
     }
     s->store->ops->stats(s->store, &stats);
-    share = stats.bytes_soft_max / 16 / ((uint64_t)ns->k + ns->m);
+    share = stats.bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
+    /* Less, as keys count too; more, by what was lacking and by rounding up. */
     assert_in_range(s->victims.count * SHARD, share * 3 / 4, share + 2 * SHARD);
 }
 
@@ -449,7 +451,7 @@ int main(void)
         ALONE(large_victims_are_still_going_when_small_ones_have_gone),
         ALONE(victims_that_are_written_again_are_going_no_more),
         ALONE(victims_are_waited_for_as_long_as_they_are_being_evicted),
-        ALONE(each_holder_makes_its_share_of_the_room),
+        ALONE(a_holder_chooses_only_its_share),
         ALONE(a_value_that_is_written_again_is_not_the_first_to_go),
         ALONE(keys_that_come_back_do_not_fill_the_queue),
         ALONE(room_is_made_for_more_than_is_kept_free),

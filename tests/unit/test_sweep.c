@@ -446,10 +446,13 @@ static void the_service_is_told_while_something_is_being_evicted(void **state)
 
     w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
     add_to_page(w, 0, 0);
+    add_to_page(w, 0, 1);
     answer_lists(w, SHERD_LIST_EVICT);
-    assert_true(w->progress.is_evicting);
-    fake_finish(w->engine, SHERD_NO_QUORUM);
-    turn(w);
+    for (unsigned i = 0; i < 2; i++) {
+        assert_true(w->progress.is_evicting);
+        fake_finish(w->engine, i == 0 ? SHERD_OK : SHERD_NO_QUORUM);
+        turn(w);
+    }
     assert_false(w->progress.is_evicting);
 }
 
