@@ -103,3 +103,9 @@ void answer_lists(struct world *w, uint8_t what)
     }
     turn(w);
 }
+
+void begin_outage(struct world *w)
+{
+    w->sealed.map->partitions[0].k = 1;
+    w->engine->silent[1] = true;
+}

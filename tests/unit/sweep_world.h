@@ -38,4 +38,7 @@ struct fake_call *list_call(struct world *w, uint8_t what);
 /* Answers a LIST with the page made so far, and all others with empty ones. */
 void answer_lists(struct world *w, uint8_t what);
 
+/* Partition 0 does with the two nodes that are left; 1 needs all three. */
+void begin_outage(struct world *w);
+
 #endif

@@ -420,60 +420,6 @@ static void a_voter_that_cannot_be_asked_spoils_the_round(void **state)
     assert_null(fake_call(w->engine, SHERD_FORGET));
 }
 
-/* Partition 0 does with the two nodes that are left; 1 needs all three. */
-static void begin_outage(struct world *w)
-{
-    w->sealed.map->partitions[0].k = 1;
-    w->engine->silent[1] = true;
-}
-
-static void nothing_is_evicted_where_nothing_can_be_written(void **state)
-{
-    struct world *w = *state;
-
-    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
-    begin_outage(w);
-    add_to_page(w, 1, 0);
-    add_to_page(w, 0, 0);
-    answer_lists(w, SHERD_LIST_EVICT);
-    assert_int_equal(fake_op_count(w->engine), 1);
-    assert_int_equal(w->engine->ops[0]->kind, SHERD_OP_EVICT);
-}
-
-static void the_service_is_told_while_something_is_being_evicted(void **state)
-{
-    struct world *w = *state;
-
-    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
-    add_to_page(w, 0, 0);
-    add_to_page(w, 0, 1);
-    answer_lists(w, SHERD_LIST_EVICT);
-    for (unsigned i = 0; i < 2; i++) {
-        assert_true(w->progress.is_evicting);
-        fake_finish(w->engine, i == 0 ? SHERD_OK : SHERD_NO_QUORUM);
-        turn(w);
-    }
-    assert_false(w->progress.is_evicting);
-}
-
-static void the_service_is_told_of_an_outage_that_lasts(void **state)
-{
-    struct world *w = *state;
-
-    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
-    for (unsigned i = 0; i < 2; i++) {
-        begin_outage(w);
-        pass_time(w, 9000);
-        assert_false(w->progress.is_unwritable[1]);
-        pass_time(w, 1500);
-        assert_true(w->progress.is_unwritable[1]);
-        assert_false(w->progress.is_unwritable[0]);
-        w->engine->silent[1] = false;
-        pass_time(w, 500);
-        assert_false(w->progress.is_unwritable[1]);
-    }
-}
-
 static void without_a_write_quorum_keys_have_less_time(void **state)
 {
     struct world *w = *state;
@@ -563,9 +509,6 @@ int main(void)
         CASE(repairs_that_go_on_failing_make_room_for_others),
         CASE(repairs_that_fail_slowly_take_turns),
         CASE(more_repairs_than_fit_become_a_rescan),
-        CASE(nothing_is_evicted_where_nothing_can_be_written),
-        CASE(the_service_is_told_while_something_is_being_evicted),
-        CASE(the_service_is_told_of_an_outage_that_lasts),
         CASE(without_a_write_quorum_keys_have_less_time),
         CASE(where_others_would_wait_each_is_tried_briefly_in_turn),
         CASE(small_ones_hold_nobody_up_and_need_no_turns),
