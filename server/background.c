@@ -139,7 +139,7 @@ static void note_backlog(struct sherd_background *b)
 static uint32_t run_turn(struct sherd_background *b)
 {
     struct sherd_turn *t = &b->turn;
-    uint32_t wait_ms, news_ms;
+    uint32_t wait_ms, sweep_ms, news_ms;
     bool changed;
 
     t->now_us = sherd_clock_now_us();
@@ -157,11 +157,12 @@ static uint32_t run_turn(struct sherd_background *b)
                  (unsigned long long)b->sealed.report.live);
     if (sherd_sealed_note_forgotten(&b->sealed, t->progress)) changed = true;
     wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, changed, t);
-    sherd_sweep_turn(b->sweep, &b->sealed, t);
+    sweep_ms = sherd_sweep_turn(b->sweep, &b->sealed, t);
     sherd_compare_turn(&b->compare, &b->sealed, t);
     news_ms = sherd_heartbeat_turn(&b->heartbeat, t, sherd_recovery_is_busy(b->recovery));
     note_backlog(b);
     note_seen(b);
+    if (sweep_ms < wait_ms) wait_ms = sweep_ms;
     if (news_ms < wait_ms) wait_ms = news_ms;
     return wait_ms < TURN_MS_MAX ? wait_ms : TURN_MS_MAX;
 }

@@ -14,6 +14,8 @@ enum {
     SWEEP_MS = 500,
     FORGET_MS = 2000,
     REMOVAL_MS = 50,
+    BRISK_MS = 10,       /* instead of that, for victims ... */
+    BRISK_FOR_MS = 1000, /* ... so long after the last were listed */
     PAGE_BYTES = 64 << 10,
     OWN_TIMEOUT_MS = 2000,
     FINISHING_MAX = 64,
@@ -45,6 +47,7 @@ struct removal {
 struct sherd_sweep {
     struct list undecided, repair, dead, leftover;
     struct removal evict, shed;
+    uint64_t brisk_until_ms;
     unsigned finishing;
     bool has_brief;                       /* one of those has BRIEF_MS */
     uint8_t unwritable[SHERD_PARTITIONS]; /* times in a row that each had no write quorum */
@@ -262,6 +265,17 @@ static void remove_some(struct removal *l)
     }
 }
 
+/* Writers of a full cache get little more than a sixteenth of its room from one list to the next.
+ */
+static void fill_victims(struct sherd_sweep *s, const struct sherd_turn *t)
+{
+    struct list *l = &s->evict.list;
+
+    if (l->size != 0) s->brisk_until_ms = t->now_ms + BRISK_FOR_MS;
+    l->every_ms = t->now_ms < s->brisk_until_ms ? BRISK_MS : REMOVAL_MS;
+    fill(l, t);
+}
+
 /* The service is not to count on room from there. But a short outage is to cost other caches
  * nothing. */
 static void tell_unwritable(struct sherd_sweep *s, const struct sherd_turn *t)
@@ -299,8 +313,8 @@ static void look_after(struct sherd_sweep *s, struct sherd_bytes key,
         sherd_chunks_start(s->chunks, key, t);
 }
 
-void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
-                      const struct sherd_turn *t)
+uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
+                          const struct sherd_turn *t)
 {
     struct listed next;
 
@@ -312,7 +326,7 @@ void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
     fill(&s->leftover, t);
     if (has_cache(sealed->map)) {
         tell_unwritable(s, t);
-        fill(&s->evict.list, t);
+        fill_victims(s, t);
         fill(&s->shed.list, t);
     }
     finish_some(s);
@@ -329,4 +343,5 @@ void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
     while (sherd_chunks_have_room(s->chunks) && sherd_decisions_have_room(s->decisions) &&
            next_key(&s->leftover, &next))
         look_after(s, next.key, sealed, t);
+    return t->now_ms < s->brisk_until_ms ? BRISK_MS : REMOVAL_MS;
 }

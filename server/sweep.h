@@ -12,8 +12,9 @@ int sherd_sweep_new(struct sherd_sweep **out);
 /* After the engine was closed. NULL is allowed. */
 void sherd_sweep_free(struct sherd_sweep *s);
 
-void sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
-                      const struct sherd_turn *t);
+/* Returns the ms after which the next turn is wanted at the latest. */
+uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *sealed,
+                          const struct sherd_turn *t);
 
 /* Keys known to need a repair. */
 uint32_t sherd_sweep_backlog(const struct sherd_sweep *s);

@@ -43,10 +43,10 @@ int tear_down(void **state)
     return 0;
 }
 
-void turn(struct world *w)
+uint32_t turn(struct world *w)
 {
     sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->progress);
-    sherd_sweep_turn(w->sweep, &w->sealed, &w->turn);
+    return sherd_sweep_turn(w->sweep, &w->sealed, &w->turn);
 }
 
 void pass_time(struct world *w, unsigned ms)

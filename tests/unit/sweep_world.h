@@ -24,7 +24,8 @@ struct world {
 int set_up(void **state);
 int tear_down(void **state);
 
-void turn(struct world *w);
+/* Returns the ms until the sweep wants the next. */
+uint32_t turn(struct world *w);
 void pass_time(struct world *w, unsigned ms); /* with a turn every 50 */
 
 /* The i-th key of a partition; a view of `text`. */

@@ -55,6 +55,37 @@ static void the_service_is_told_of_an_outage_that_lasts(void **state)
     }
 }
 
+/* Lets `ms` pass, and returns whether victims are asked for then; there are none. */
+static bool asks_after(struct world *w, unsigned ms)
+{
+    bool asks;
+
+    w->turn.now_ms += ms;
+    turn(w);
+    asks = list_call(w, SHERD_LIST_EVICT) != NULL;
+    answer_lists(w, SHERD_LIST_UNDECIDED);
+    return asks;
+}
+
+static void victims_are_asked_for_often_while_there_are_some(void **state)
+{
+    enum { BRISK_MS = 10, IDLE_MS = 50, BRISK_FOR_MS = 1000 };
+    struct world *w = *state;
+
+    w->sealed.map->namespaces.list[0].kind = SHERD_CACHE;
+    add_to_page(w, 0, 0);
+    answer_lists(w, SHERD_LIST_EVICT);
+    w->page_size = 0;
+    assert_true(asks_after(w, IDLE_MS));
+    for (unsigned ms = BRISK_MS; ms < BRISK_FOR_MS; ms += BRISK_MS) {
+        assert_int_equal(turn(w), BRISK_MS);
+        assert_true(asks_after(w, BRISK_MS));
+    }
+    assert_true(asks_after(w, BRISK_MS));
+    assert_int_equal(turn(w), IDLE_MS);
+    assert_false(asks_after(w, IDLE_MS - 1));
+}
+
 int main(void)
 {
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -62,6 +93,7 @@ int main(void)
         ALONE(nothing_is_evicted_where_nothing_can_be_written),
         ALONE(the_service_is_told_while_something_is_being_evicted),
         ALONE(the_service_is_told_of_an_outage_that_lasts),
+        ALONE(victims_are_asked_for_often_while_there_are_some),
     };
 #undef ALONE
 
