@@ -18,6 +18,7 @@ enum {
     SHED_EVERY_MS = 250,     /* by then what was chosen has gone */
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
+    LOPSIDED = 2,            /* times as full as other partitions, where no reader asks here */
     SHEDS_MAX = 1024,        /* values whose parity is going */
     STAYS_MS = 500,          /* so long after the last eviction, victims are taken to stay */
 };
@@ -29,9 +30,12 @@ void sherd_service_clear_cache(struct sherd_cache *cache, uint16_t id,
 {
     sherd_evict_fini(&cache->led);
     sherd_evict_fini(&cache->others);
+    sherd_evict_fini(&cache->unread);
     sherd_evict_fini(&cache->whole);
-    *cache =
-        (struct sherd_cache){.ns = id, .led = {.policy = policy}, .others = {.policy = policy}};
+    *cache = (struct sherd_cache){.ns = id,
+                                  .led = {.policy = policy},
+                                  .others = {.policy = policy},
+                                  .unread = {.policy = SHERD_EVICT_LRU}};
 }
 
 void sherd_service_fit_caches(struct sherd_service *s)
@@ -51,7 +55,7 @@ void sherd_service_fit_caches(struct sherd_service *s)
 /* Readers ask the first k slots. Where that is one, another one can make room, too. */
 static uint8_t slots_read(const struct sherd_namespace *ns) { return ns->k > 1 ? ns->k : 2; }
 
-/* The queue for values of this partition; NULL: it is no cache, or no reader asks this node. */
+/* The queue for values of this partition; NULL: it is no cache, or is not held here. */
 static struct sherd_evict *queue_of(struct sherd_service *s, uint16_t partition)
 {
     const struct sherd_namespaces *all = &s->partitions.namespaces;
@@ -62,7 +66,7 @@ static struct sherd_evict *queue_of(struct sherd_service *s, uint16_t partition)
         return NULL;
     if (sherd_slots_first(state->holders) == state->slot)
         return &s->pressure.caches[ns - all->list].led;
-    if (state->slot >= slots_read(ns)) return NULL;
+    if (state->slot >= slots_read(ns)) return &s->pressure.caches[ns - all->list].unread;
     return &s->pressure.caches[ns - all->list].others;
 }
 
@@ -187,22 +191,35 @@ static size_t count_of(const struct sherd_cache *cache)
     return sherd_evict_count(&cache->led) + sherd_evict_count(&cache->others);
 }
 
-/* What each cache takes here, about, in the partitions from which anything can be evicted. */
-static void weigh_caches(struct sherd_service *s, uint64_t beside)
-{
-    for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
-        const struct sherd_namespace *ns = &s->partitions.namespaces.list[i];
-        struct sherd_cache *cache = &s->pressure.caches[i];
-        uint64_t writable = 0;
+struct weight {
+    uint64_t bytes, partitions;
+};
 
-        cache->bytes = 0;
-        for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
-            if (atomic_load(&s->progress->is_unwritable[p])) continue;
-            cache->bytes += s->store->ops->shard_bytes(s->store, p);
-            writable++;
-        }
-        if (writable != 0) cache->bytes += count_of(cache) * beside * writable / ns->partitions;
+/* What a cache takes here, about, in the partitions from which anything can be evicted. */
+static void weigh(struct sherd_service *s, struct sherd_cache *cache,
+                  const struct sherd_namespace *ns, uint64_t beside)
+{
+    struct weight read = {0}, unread = {0};
+    uint64_t writable = 0;
+
+    for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
+        if (atomic_load(&s->progress->is_unwritable[p])) continue;
+        const struct sherd_evict *queue = queue_of(s, p);
+        struct weight *w = queue == &cache->unread ? &unread : &read;
+        w->bytes += s->store->ops->shard_bytes(s->store, p);
+        w->partitions += queue != NULL;
+        writable++;
     }
+    cache->bytes = read.bytes + unread.bytes;
+    if (writable != 0) cache->bytes += count_of(cache) * beside * writable / ns->partitions;
+    cache->is_lopsided = unread.bytes * read.partitions > LOPSIDED * read.bytes * unread.partitions;
+}
+
+/* A node with less room than the others is the only one that evicts. If it spared the values of
+ * which it sees no reads, it would end with nothing else, and be full for good. */
+static bool is_turn_of_unread(const struct sherd_cache *cache)
+{
+    return cache->is_lopsided && sherd_evict_count(&cache->unread) > 0;
 }
 
 /* The cache that weighs most, and its queue whose turn it is. Nobody evicts against anybody as long
@@ -214,12 +231,14 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         struct sherd_cache *c = &s->pressure.caches[i];
-        if (count_of(c) == 0 || c->bytes == 0) continue; /* nothing can go */
+        if (c->bytes == 0 || (count_of(c) == 0 && !is_turn_of_unread(c)))
+            continue; /* none can go */
         if (most && c->bytes <= most->bytes) continue;
         most = c;
         *ns = &s->partitions.namespaces.list[i];
     }
     if (!most) return NULL;
+    if (is_turn_of_unread(most)) return &most->unread;
     /* Of the led ones, where all have as much room. */
     size_t share = count_of(most) / slots_read(*ns);
     return sherd_evict_count(&most->led) >= share - share / 8 ? &most->led : &most->others;
@@ -455,7 +474,8 @@ static void choose(struct sherd_service *s, const struct sherd_store_stats *stat
     const struct sherd_namespace *ns = NULL;
     uint64_t beside = bytes_beside(stats), hash, enough;
 
-    weigh_caches(s, beside);
+    for (uint16_t i = 0; i < s->partitions.namespaces.count; i++)
+        weigh(s, &s->pressure.caches[i], &s->partitions.namespaces.list[i], beside);
     if (!next_queue(s, &ns)) return;
     enough = bytes + stats->bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
     for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {
@@ -483,6 +503,7 @@ void sherd_service_relieve(struct sherd_service *s)
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         tidy(s, &s->pressure.caches[i].led, &all[i], values);
         tidy(s, &s->pressure.caches[i].others, &all[i], values);
+        tidy(s, &s->pressure.caches[i].unread, &all[i], values);
     }
     shed_parity(s, &stats);
     give_up_on_victims(s);

@@ -113,7 +113,9 @@ struct sherd_cache {
     uint16_t ns;               /* its number */
     struct sherd_evict led;    /* keys whose lowest slot is here */
     struct sherd_evict others; /* keys of which readers ask for the shard here, too */
+    struct sherd_evict unread; /* the rest: this node cannot tell which of them are warm */
     uint64_t bytes;            /* that it took here when room was last wanted */
+    bool is_lopsided;          /* then, partitions of `unread` were far fuller than the others */
     bool sheds;                /* parity goes: shed_parity, and little room. Then there are ... */
     struct sherd_evict whole;  /* those of `led` that have their parity */
     enum sherd_heat goes;      /* what is this warm, or colder, goes now */

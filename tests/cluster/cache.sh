@@ -108,4 +108,12 @@ stored=$(number stored)
 [ "$stored" -gt 30 ] || fail "a store took only $stored of 260"
 expect 0 sherd scan --json
 [ "$(number count)" -ge "$stored" ] || fail "a store lost something: $stored were stored"
+
+# ---- One server has less room than the others; a third of the files would fill it with parity ----
+cluster_up --nodes 3 --code 2+1 --max-memory 128MiB
+restart_with_memory 1 16MiB
+expect 0 sherd status --wait 60
+expect 0 sherd ns create uneven --kind cache
+head -c 40000000 /dev/urandom | split -b 100000 -a 2 - "$work/files/more"
+fill_cache uneven "$work/files"; prints "stored: 660 files"
 echo ok

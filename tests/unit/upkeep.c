@@ -126,17 +126,32 @@ struct sherd_answer list(uint16_t records, unsigned *keys)
     return a;
 }
 
+static struct sherd_bytes numbered_key(uint16_t ns, unsigned i, uint8_t key[SHERD_KEY_BYTES_MAX])
+{
+    char name[12];
+
+    snprintf(name, sizeof(name), "%06u", i);
+    return (struct sherd_bytes){key, sherd_key_in(ns, (struct sherd_bytes){name, 6}, key)};
+}
+
+uint8_t slot_of(uint16_t ns, unsigned i)
+{
+    uint8_t room[SHERD_KEY_BYTES_MAX];
+    struct sherd_bytes key = numbered_key(ns, i, room);
+    uint64_t hash = sherd_hash_key(CLUSTER, key.data, key.size);
+
+    return s->states[sherd_namespace_partition(&s->partitions.namespaces.list[ns], hash)].slot;
+}
+
 void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms)
 {
     static const uint8_t shard[10000];
     const bool deletes = size == 0;
-    char name[12];
     uint8_t key[SHERD_KEY_BYTES_MAX];
     struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
 
-    snprintf(name, sizeof(name), "%06u", i);
-    r.key = (struct sherd_bytes){key, sherd_key_in(ns, (struct sherd_bytes){name, 6}, key)};
-    r.slot = 0;
+    r.key = numbered_key(ns, i, key);
+    r.slot = slot_of(ns, i);
     r.shard = (struct sherd_bytes){shard, size};
     r.meta.expires_ms = expires_ms;
     if (deletes) {

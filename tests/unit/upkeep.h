@@ -20,7 +20,7 @@ void serve(struct sherd_request r); /* with the CRC of its shard */
 void serve_as_it_is(struct sherd_request r);
 void serve_then(struct sherd_request r); /* as when its ballot was drawn */
 
-/* Key number i of the namespace with this number, in slot 0: written with a shard of this size, or
+/* Key number i of the namespace with this number: written with a shard of this size, or
  * deleted (0). */
 void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms);
 void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms);
@@ -36,5 +36,8 @@ void rot(void); /* a bit of its first shard flips in the store */
 
 /* The answer to a LIST of so many records, without its body; *keys: how many that had. */
 struct sherd_answer list(uint16_t records, unsigned *keys);
+
+/* That which this node holds of key number i. */
+uint8_t slot_of(uint16_t ns, unsigned i);
 
 #endif
