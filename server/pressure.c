@@ -19,6 +19,7 @@ enum {
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
     LOPSIDED = 2,            /* times as full as other partitions, where no reader asks here */
+    LOPSIDED_VALUES = 32,    /* with fewer there, that may be chance */
     SHEDS_MAX = 1024,        /* values whose parity is going */
     STAYS_MS = 500,          /* so long after the last eviction, victims are taken to stay */
 };
@@ -191,16 +192,29 @@ static size_t count_of(const struct sherd_cache *cache)
     return sherd_evict_count(&cache->led) + sherd_evict_count(&cache->others);
 }
 
+/* What a key with an entry takes beside its shard; its tombstone takes as much. */
+static uint64_t bytes_beside(const struct sherd_store_stats *stats)
+{
+    uint64_t bytes = stats->bytes - stats->shard_bytes - stats->bounds_bytes;
+
+    return bytes / (stats->keys - stats->bounds_keys + 1);
+}
+
+static uint64_t mean_shard(const struct sherd_store_stats *stats)
+{
+    return stats->shard_bytes / (stats->shards + 1);
+}
+
 struct weight {
     uint64_t bytes, partitions;
 };
 
 /* What a cache takes here, about, in the partitions from which anything can be evicted. */
 static void weigh(struct sherd_service *s, struct sherd_cache *cache,
-                  const struct sherd_namespace *ns, uint64_t beside)
+                  const struct sherd_namespace *ns, const struct sherd_store_stats *stats)
 {
     struct weight read = {0}, unread = {0};
-    uint64_t writable = 0;
+    uint64_t writable = 0, beside = bytes_beside(stats);
 
     for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
         if (atomic_load(&s->progress->is_unwritable[p])) continue;
@@ -213,6 +227,8 @@ static void weigh(struct sherd_service *s, struct sherd_cache *cache,
     cache->bytes = read.bytes + unread.bytes;
     if (writable != 0) cache->bytes += count_of(cache) * beside * writable / ns->partitions;
     cache->is_lopsided = unread.bytes * read.partitions > LOPSIDED * read.bytes * unread.partitions;
+    if (unread.bytes < LOPSIDED_VALUES * mean_shard(stats) && count_of(cache) > 0)
+        cache->is_lopsided = false;
 }
 
 /* A node with less room than the others is the only one that evicts. If it spared the values of
@@ -240,8 +256,8 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
     if (!most) return NULL;
     if (is_turn_of_unread(most)) return &most->unread;
     /* Of the led ones, where all have as much room. */
-    size_t share = count_of(most) / slots_read(*ns);
-    return sherd_evict_count(&most->led) >= share - share / 8 ? &most->led : &most->others;
+    size_t share = count_of(most) / slots_read(*ns), led = sherd_evict_count(&most->led);
+    return led > 0 && led >= share - share / 8 ? &most->led : &most->others;
 }
 
 static const struct sherd_entry *newest_at(struct sherd_service *s, uint16_t partition,
@@ -364,14 +380,6 @@ static void shed_parity(struct sherd_service *s, const struct sherd_store_stats 
     }
 }
 
-/* What a key with an entry takes beside its shard; its tombstone takes as much. */
-static uint64_t bytes_beside(const struct sherd_store_stats *stats)
-{
-    uint64_t bytes = stats->bytes - stats->shard_bytes - stats->bounds_bytes;
-
-    return bytes / (stats->keys - stats->bounds_keys + 1);
-}
-
 /* Looks at one key. If it is to go it counts as going, and the bytes that it gives back are
  * returned; 0 if it stays or is gone. */
 static uint64_t look(struct sherd_service *s, struct sherd_evict *queue, uint16_t partition,
@@ -452,7 +460,7 @@ static void give_up_on_victims(struct sherd_service *s)
 static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *stats)
 {
     uint64_t part = stats->bytes_soft_max / PARTS, beside = bytes_beside(stats);
-    uint64_t shard = stats->shard_bytes / (stats->shards + 1);
+    uint64_t shard = mean_shard(stats);
     uint64_t room = TOMBSTONE_PARTS * part * beside / (beside + shard + 1);
     uint64_t begin = BEGIN_PARTS * part - room;
     uint64_t free_soon = stats->tombstones * beside + stats->bounds_bytes, used;
@@ -475,7 +483,7 @@ static void choose(struct sherd_service *s, const struct sherd_store_stats *stat
     uint64_t beside = bytes_beside(stats), hash, enough;
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++)
-        weigh(s, &s->pressure.caches[i], &s->partitions.namespaces.list[i], beside);
+        weigh(s, &s->pressure.caches[i], &s->partitions.namespaces.list[i], stats);
     if (!next_queue(s, &ns)) return;
     enough = bytes + stats->bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
     for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {

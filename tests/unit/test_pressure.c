@@ -231,6 +231,48 @@ static void when_all_of_those_are_chosen_others_go(void **state)
     assert_first_victim_is_of(0);
 }
 
+/* Among few values, chance alone makes some partitions far fuller than others. */
+static void fill_beside_a_little_parity(void)
+{
+    enum { FEW = 20, LARGE = 10000 };
+    unsigned i = 0;
+
+    lead_a_cache();
+    s->states[0].slot = PARITY_SLOT;
+    for (unsigned written = 0; written < FEW; i++) {
+        if (slot_of(0, i) != PARITY_SLOT) continue;
+        change_small(i, LARGE);
+        written++;
+    }
+    for (; used_percent() < 95; i++)
+        if (slot_of(0, i) != PARITY_SLOT) change_small(i, LARGE);
+}
+
+static void a_few_of_those_stay(void **state)
+{
+    (void)state;
+    fill_beside_a_little_parity();
+    assert_first_victim_is_of(0);
+}
+
+static void unless_nothing_else_can_go(void **state)
+{
+    (void)state;
+    fill_beside_a_little_parity();
+    sherd_evict_fini(&s->pressure.caches[0].led);
+    assert_first_victim_is_of(PARITY_SLOT);
+}
+
+static void the_last_value_that_another_node_leads_goes_too(void **state)
+{
+    (void)state;
+    fill_beside_a_little_parity();
+    sherd_evict_fini(&s->pressure.caches[0].led);
+    assert_true(sherd_evict_add(&s->pressure.caches[0].others, 1));
+    sherd_service_relieve(s);
+    assert_int_equal(sherd_evict_count(&s->pressure.caches[0].others), 0);
+}
+
 /* The oldest values are chosen: `small` ones of one byte, then large ones. Returns the next key. */
 static unsigned choose_victims(unsigned small)
 {
@@ -502,6 +544,9 @@ int main(void)
         ALONE(unless_it_cannot_be_written_to),
         ALONE(values_whose_reads_are_not_seen_go_only_when_they_abound),
         ALONE(when_all_of_those_are_chosen_others_go),
+        ALONE(a_few_of_those_stay),
+        ALONE(unless_nothing_else_can_go),
+        ALONE(the_last_value_that_another_node_leads_goes_too),
         ALONE(victims_are_still_going_when_other_values_have_gone),
         ALONE(large_victims_are_still_going_when_small_ones_have_gone),
         ALONE(victims_that_are_written_again_are_going_no_more),
