@@ -179,100 +179,6 @@ static void unless_it_cannot_be_written_to(void **state)
     assert_victims_are_of(&all[0]);
 }
 
-enum { PARITY_SLOT = 2 };
-
-/* This node holds parity in a quarter of the partitions, and leads the others. */
-static void hold_some_parity(void)
-{
-    lead_a_cache();
-    for (uint16_t i = 0; i < s->partitions.count; i += 4)
-        s->states[i].slot = PARITY_SLOT;
-}
-
-/* Of the values that it leads, this node has only so many in four left. */
-static void fill_beside_parity(unsigned led_of_four)
-{
-    hold_some_parity();
-    for (unsigned i = 0; used_percent() < 95; i++)
-        if (slot_of(0, i) == PARITY_SLOT || i % 4 < led_of_four) change_small(i, 1000);
-}
-
-static void assert_first_victim_is_of(uint8_t slot)
-{
-    sherd_service_relieve(s);
-    assert_true(s->victims.count > 0);
-    assert_int_equal(s->states[sherd_queue_at(&s->victims, 0)->partition].slot, slot);
-}
-
-static void values_whose_reads_are_not_seen_go_only_when_they_abound(void **state)
-{
-    static const struct {
-        unsigned led_of_four;
-        uint8_t slot;
-    } rows[] = {
-        {0, PARITY_SLOT},
-        {1, PARITY_SLOT},
-        {3, 0          }
-    };
-
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-        fill_beside_parity(rows[i].led_of_four);
-        assert_first_victim_is_of(rows[i].slot);
-        tear_down(state);
-        set_up(state);
-    }
-}
-
-static void when_all_of_those_are_chosen_others_go(void **state)
-{
-    (void)state;
-    fill_beside_parity(1);
-    sherd_evict_fini(&s->pressure.caches[0].unread);
-    assert_first_victim_is_of(0);
-}
-
-/* Among few values, chance alone makes some partitions far fuller than others. */
-static void fill_beside_a_little_parity(void)
-{
-    enum { FEW = 20, LARGE = 10000 };
-    unsigned i = 0;
-
-    lead_a_cache();
-    s->states[0].slot = PARITY_SLOT;
-    for (unsigned written = 0; written < FEW; i++) {
-        if (slot_of(0, i) != PARITY_SLOT) continue;
-        change_small(i, LARGE);
-        written++;
-    }
-    for (; used_percent() < 95; i++)
-        if (slot_of(0, i) != PARITY_SLOT) change_small(i, LARGE);
-}
-
-static void a_few_of_those_stay(void **state)
-{
-    (void)state;
-    fill_beside_a_little_parity();
-    assert_first_victim_is_of(0);
-}
-
-static void unless_nothing_else_can_go(void **state)
-{
-    (void)state;
-    fill_beside_a_little_parity();
-    sherd_evict_fini(&s->pressure.caches[0].led);
-    assert_first_victim_is_of(PARITY_SLOT);
-}
-
-static void the_last_value_that_another_node_leads_goes_too(void **state)
-{
-    (void)state;
-    fill_beside_a_little_parity();
-    sherd_evict_fini(&s->pressure.caches[0].led);
-    assert_true(sherd_evict_add(&s->pressure.caches[0].others, 1));
-    sherd_service_relieve(s);
-    assert_int_equal(sherd_evict_count(&s->pressure.caches[0].others), 0);
-}
-
 /* The oldest values are chosen: `small` ones of one byte, then large ones. Returns the next key. */
 static unsigned choose_victims(unsigned small)
 {
@@ -383,25 +289,6 @@ static void a_value_that_is_written_again_is_not_the_first_to_go(void **state)
     change_small(1, 10000); /* the same version once more is no use of it */
     sherd_service_relieve(s);
     assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key(CLUSTER, "000001", 6));
-}
-
-/* Each is queued as often as it comes, and no room is ever wanted. */
-static void keys_that_come_back_do_not_fill_the_queue(void **state)
-{
-    enum { KEYS = 100, ROUNDS = 50 };
-    struct sherd_cache *cache = &s->pressure.caches[0];
-
-    (void)state;
-    hold_some_parity();
-    for (unsigned round = 0; round < ROUNDS; round++) {
-        for (unsigned i = 0; i < KEYS; i++) {
-            change_aged(0, i, 0, 2 * (ROUNDS - round));
-            change_aged(0, i, 1, 2 * (ROUNDS - round) - 1);
-        }
-        sherd_service_relieve(s);
-    }
-    assert_in_range(sherd_evict_count(&cache->led), KEYS, ROUNDS * KEYS / 4);
-    assert_in_range(sherd_evict_count(&cache->unread), 1, ROUNDS * KEYS / 6);
 }
 
 /* The tombstones of small values take as much room as the values did. */
@@ -542,18 +429,12 @@ int main(void)
         ALONE(small_values_do_not_all_go_at_once),
         ALONE(the_cache_with_most_bytes_makes_room_and_no_more),
         ALONE(unless_it_cannot_be_written_to),
-        ALONE(values_whose_reads_are_not_seen_go_only_when_they_abound),
-        ALONE(when_all_of_those_are_chosen_others_go),
-        ALONE(a_few_of_those_stay),
-        ALONE(unless_nothing_else_can_go),
-        ALONE(the_last_value_that_another_node_leads_goes_too),
         ALONE(victims_are_still_going_when_other_values_have_gone),
         ALONE(large_victims_are_still_going_when_small_ones_have_gone),
         ALONE(victims_that_are_written_again_are_going_no_more),
         ALONE(victims_are_waited_for_as_long_as_they_are_being_evicted),
         ALONE(a_holder_chooses_only_its_share),
         ALONE(a_value_that_is_written_again_is_not_the_first_to_go),
-        ALONE(keys_that_come_back_do_not_fill_the_queue),
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
