@@ -265,14 +265,18 @@ static void remove_some(struct removal *l)
     }
 }
 
-/* Writers of a full cache get little more than a sixteenth of its room from one list to the next.
- */
+/* Writers of a full cache get only about a sixteenth of its room from one list to the next. */
+static uint32_t victims_every_ms(const struct sherd_sweep *s, const struct sherd_turn *t)
+{
+    return t->now_ms < s->brisk_until_ms ? BRISK_MS : REMOVAL_MS;
+}
+
 static void fill_victims(struct sherd_sweep *s, const struct sherd_turn *t)
 {
     struct list *l = &s->evict.list;
 
     if (l->size != 0) s->brisk_until_ms = t->now_ms + BRISK_FOR_MS;
-    l->every_ms = t->now_ms < s->brisk_until_ms ? BRISK_MS : REMOVAL_MS;
+    l->every_ms = victims_every_ms(s, t);
     fill(l, t);
 }
 
@@ -343,5 +347,5 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
     while (sherd_chunks_have_room(s->chunks) && sherd_decisions_have_room(s->decisions) &&
            next_key(&s->leftover, &next))
         look_after(s, next.key, sealed, t);
-    return t->now_ms < s->brisk_until_ms ? BRISK_MS : REMOVAL_MS;
+    return victims_every_ms(s, t);
 }
