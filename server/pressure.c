@@ -9,7 +9,7 @@
 enum {
     LOOKS_MAX = 512,         /* keys looked at in one turn */
     PARTS = 16,              /* of the room: it is relieved ... */
-    BEGIN_PARTS = 15,        /* ... when more are used; all holders together free one more */
+    BEGIN_PARTS = 15,        /* ... when more than so many are used */
     TOMBSTONE_PARTS = 2,     /* kept free at most, for tombstones */
     FLOODED_PARTS = 8,       /* when they take so many, nothing more is evicted */
     SHED_PARTS = 12,         /* with more than that parity goes ... */
@@ -18,7 +18,7 @@ enum {
     SHED_EVERY_MS = 250,     /* by then what was chosen has gone */
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
-    LOPSIDED = 2,            /* times as full as other partitions, where no reader asks here */
+    LOPSIDED = 2,            /* times the values of other partitions: then those of `unread` go */
     LOPSIDED_VALUES = 32,    /* with fewer there, that may be chance */
     SHEDS_MAX = 1024,        /* values whose parity is going */
     STAYS_MS = 500,          /* so long after the last eviction, victims are taken to stay */
@@ -187,7 +187,8 @@ void sherd_service_regain(struct sherd_service *s, const struct sherd_store_key 
 
 /* ---- who goes ---- */
 
-static size_t count_of(const struct sherd_cache *cache)
+/* Keys whose reads this node sees. */
+static size_t count_read(const struct sherd_cache *cache)
 {
     return sherd_evict_count(&cache->led) + sherd_evict_count(&cache->others);
 }
@@ -200,35 +201,41 @@ static uint64_t bytes_beside(const struct sherd_store_stats *stats)
     return bytes / (stats->keys - stats->bounds_keys + 1);
 }
 
-static uint64_t mean_shard(const struct sherd_store_stats *stats)
-{
-    return stats->shard_bytes / (stats->shards + 1);
-}
-
 struct weight {
-    uint64_t bytes, partitions;
+    uint64_t values, partitions;
 };
 
-/* What a cache takes here, about, in the partitions from which anything can be evicted. */
+/* Whether partitions of `unread` have far more values than the others. Their bytes would not tell:
+ * a few large values make any partition heavy. */
+static bool is_lopsided(const struct sherd_cache *cache, struct weight read, struct weight unread)
+{
+    if (read.partitions == 0) return true;
+    if (unread.values < LOPSIDED_VALUES && count_read(cache) > 0) return false;
+    return unread.values * read.partitions > LOPSIDED * read.values * unread.partitions;
+}
+
+/* What a cache takes here, about, and how evenly: in the partitions from which anything can be
+ * evicted. */
 static void weigh(struct sherd_service *s, struct sherd_cache *cache,
                   const struct sherd_namespace *ns, const struct sherd_store_stats *stats)
 {
     struct weight read = {0}, unread = {0};
-    uint64_t writable = 0, beside = bytes_beside(stats);
+    uint64_t writable = 0, bytes = 0;
 
     for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
         if (atomic_load(&s->progress->is_unwritable[p])) continue;
-        const struct sherd_evict *queue = queue_of(s, p);
-        struct weight *w = queue == &cache->unread ? &unread : &read;
-        w->bytes += s->store->ops->shard_bytes(s->store, p);
-        w->partitions += queue != NULL;
         writable++;
+        const struct sherd_evict *queue = queue_of(s, p);
+        if (!queue) continue;
+        struct sherd_store_shards shards = s->store->ops->shards(s->store, p);
+        struct weight *w = queue == &cache->unread ? &unread : &read;
+        bytes += shards.bytes;
+        w->values += shards.count;
+        w->partitions++;
     }
-    cache->bytes = read.bytes + unread.bytes;
-    if (writable != 0) cache->bytes += count_of(cache) * beside * writable / ns->partitions;
-    cache->is_lopsided = unread.bytes * read.partitions > LOPSIDED * read.bytes * unread.partitions;
-    if (unread.bytes < LOPSIDED_VALUES * mean_shard(stats) && count_of(cache) > 0)
-        cache->is_lopsided = false;
+    if (writable != 0) bytes += count_read(cache) * bytes_beside(stats) * writable / ns->partitions;
+    cache->bytes = bytes;
+    cache->is_lopsided = is_lopsided(cache, read, unread);
 }
 
 /* A node with less room than the others is the only one that evicts. If it spared the values of
@@ -247,7 +254,7 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         struct sherd_cache *c = &s->pressure.caches[i];
-        if (c->bytes == 0 || (count_of(c) == 0 && !is_turn_of_unread(c)))
+        if (c->bytes == 0 || (count_read(c) == 0 && !is_turn_of_unread(c)))
             continue; /* none can go */
         if (most && c->bytes <= most->bytes) continue;
         most = c;
@@ -256,7 +263,7 @@ static struct sherd_evict *next_queue(struct sherd_service *s, const struct sher
     if (!most) return NULL;
     if (is_turn_of_unread(most)) return &most->unread;
     /* Of the led ones, where all have as much room. */
-    size_t share = count_of(most) / slots_read(*ns), led = sherd_evict_count(&most->led);
+    size_t share = count_read(most) / slots_read(*ns), led = sherd_evict_count(&most->led);
     return led > 0 && led >= share - share / 8 ? &most->led : &most->others;
 }
 
@@ -460,7 +467,7 @@ static void give_up_on_victims(struct sherd_service *s)
 static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *stats)
 {
     uint64_t part = stats->bytes_soft_max / PARTS, beside = bytes_beside(stats);
-    uint64_t shard = mean_shard(stats);
+    uint64_t shard = stats->shard_bytes / (stats->shards + 1);
     uint64_t room = TOMBSTONE_PARTS * part * beside / (beside + shard + 1);
     uint64_t begin = BEGIN_PARTS * part - room;
     uint64_t free_soon = stats->tombstones * beside + stats->bounds_bytes, used;
@@ -479,11 +486,11 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
  * fill up together, and each victim frees room on all of them. */
 static void choose(struct sherd_service *s, const struct sherd_store_stats *stats, uint64_t bytes)
 {
-    const struct sherd_namespace *ns = NULL;
+    const struct sherd_namespace *all = s->partitions.namespaces.list, *ns = NULL;
     uint64_t beside = bytes_beside(stats), hash, enough;
 
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++)
-        weigh(s, &s->pressure.caches[i], &s->partitions.namespaces.list[i], stats);
+        if (all[i].kind == SHERD_CACHE) weigh(s, &s->pressure.caches[i], &all[i], stats);
     if (!next_queue(s, &ns)) return;
     enough = bytes + stats->bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
     for (unsigned i = 0; i < LOOKS_MAX && enough > 0; i++) {

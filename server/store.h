@@ -28,6 +28,10 @@
 /* What a node remembers beside its records, each note one piece of bytes (node_state.h). */
 enum sherd_store_note { SHERD_NOTE_NODE, SHERD_NOTE_MAP, SHERD_NOTES };
 
+struct sherd_store_shards {
+    uint64_t count, bytes;
+};
+
 struct sherd_store_stats {
     uint64_t bytes;     /* held, everything counted: records, index, shards, allocator's rounding */
     uint64_t bytes_max; /* upper bound of `bytes`; on disk an estimate: they and the room left */
@@ -168,8 +172,8 @@ struct sherd_store_ops {
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */
     void (*limit)(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld);
 
-    /* The part of stats.shard_bytes that is of this partition. */
-    uint64_t (*shard_bytes)(const struct sherd_store *s, uint16_t partition);
+    /* The part of stats.shards and stats.shard_bytes that is of this partition. */
+    struct sherd_store_shards (*shards)(const struct sherd_store *s, uint16_t partition);
 
     /* A committed value has expired: strip(), if it has a shard; and from now on it counts among
      * stats.tombstones. May be repeated. 0 or -ENOMEM. */

@@ -29,7 +29,7 @@ struct memory {
     struct sherd_slabs slabs;
     struct sherd_store_spares spares;
     struct sherd_store_table tables[SHERD_PARTITIONS];
-    uint64_t shard_bytes[SHERD_PARTITIONS];
+    struct sherd_store_shards shards[SHERD_PARTITIONS];
 };
 
 /* What one apply() allocates, all of it before it changes anything. */
@@ -339,10 +339,11 @@ static int memory_apply(struct sherd_store *s, const struct sherd_store_key *key
                         zmq_msg_t *frame)
 {
     struct memory *m = memory_of(s);
-    uint64_t before = m->stats.shard_bytes;
+    struct sherd_store_shards before = {.count = m->stats.shards, .bytes = m->stats.shard_bytes};
     int rc = apply_to_key(s, key, record, change, frame);
 
-    m->shard_bytes[key->partition] += m->stats.shard_bytes - before;
+    m->shards[key->partition].count += m->stats.shards - before.count;
+    m->shards[key->partition].bytes += m->stats.shard_bytes - before.bytes;
     return rc;
 }
 
@@ -419,7 +420,8 @@ static struct sherd_store_cell *strip_cell(struct memory *m, const struct sherd_
     bare->meta_flags = cell->meta_flags; /* with its heat */
     exchange_cell(m, key->partition, cell, bare);
     count_cell(m, bare, 1);
-    m->shard_bytes[key->partition] -= sherd_store_cell_shard_size(cell);
+    if (cell->flags & SHERD_CELL_SHARD) m->shards[key->partition].count--;
+    m->shards[key->partition].bytes -= sherd_store_cell_shard_size(cell);
     drop_cell(m, cell);
     return bare;
 }
@@ -452,7 +454,7 @@ static void memory_drop_partition(struct sherd_store *s, uint16_t partition)
     for (; slot; slot = sherd_store_table_walk(t, slot + 1))
         drop_chain(m, slot->chain);
     m->stats.keys -= t->count;
-    m->shard_bytes[partition] = 0;
+    m->shards[partition] = (struct sherd_store_shards){0};
     sherd_store_table_fini(t);
     count_shrinking(m, t, before);
 }
@@ -509,9 +511,9 @@ static void memory_limit(struct sherd_store *s, uint64_t bytes_max, uint64_t wit
     memory_of(s)->stats.bytes_soft_max = soft_max(bytes_max - withheld);
 }
 
-static uint64_t memory_shard_bytes(const struct sherd_store *s, uint16_t partition)
+static struct sherd_store_shards memory_shards(const struct sherd_store *s, uint16_t partition)
 {
-    return ((const struct memory *)s)->shard_bytes[partition];
+    return ((const struct memory *)s)->shards[partition];
 }
 
 static enum sherd_heat memory_heat(const void *handle)
@@ -561,7 +563,7 @@ static const struct sherd_store_ops memory_ops = {
     .sync = memory_sync,
     .fault = memory_fault,
     .limit = memory_limit,
-    .shard_bytes = memory_shard_bytes,
+    .shards = memory_shards,
     .has_shards_at_hand = true,
     .has_undecided = memory_has_undecided,
     .expire = memory_expire,

@@ -331,9 +331,14 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     assert_int_equal(stats.bounds_keys, want.bounds_keys);
     assert_in_range(stats.bounds_bytes, want.bounds_bytes, 2 * want.bounds_bytes);
     assert_true(stats.bytes > stats.shard_bytes);
-    for (uint16_t p = 0; s->ops->shard_bytes && p < SHERD_PARTITIONS; p++)
-        want.shard_bytes -= s->ops->shard_bytes(s, p);
-    if (s->ops->shard_bytes) assert_int_equal(want.shard_bytes, 0);
+    if (!s->ops->shards) return;
+    for (uint16_t p = 0; p < SHERD_PARTITIONS; p++) {
+        struct sherd_store_shards shards = s->ops->shards(s, p);
+        want.shards -= shards.count;
+        want.shard_bytes -= shards.bytes;
+    }
+    assert_int_equal(want.shards, 0);
+    assert_int_equal(want.shard_bytes, 0);
 }
 
 /* A key of the model, for sorting. */

@@ -8,7 +8,7 @@
 
 #include "tests/unit/upkeep.h"
 
-enum { PARITY_SLOT = 2 };
+enum { PARITY_SLOT = 2, LARGE = 10000 };
 
 /* This node holds parity in a quarter of the partitions, and leads the others. */
 static void hold_some_parity(void)
@@ -60,10 +60,22 @@ static void when_all_of_those_are_chosen_others_go(void **state)
     assert_first_victim_is_of(0);
 }
 
-/* Among few values, chance alone makes some partitions far fuller than others. */
-static void fill_beside_a_little_parity(void)
+static void a_node_that_holds_only_parity_makes_room(void **state)
 {
-    enum { FEW = 20, LARGE = 10000 };
+    (void)state;
+    lead_a_cache();
+    for (uint16_t i = 0; i < s->partitions.count; i++)
+        s->states[i].slot = PARITY_SLOT;
+    for (unsigned i = 0; used_percent() < 95; i++)
+        change_small(i, 1000);
+    assert_first_victim_is_of(PARITY_SLOT);
+}
+
+/* Among few values, chance alone makes some partitions far fuller than others. Those with parity
+ * here are LARGE, the others of this size. */
+static void fill_beside_a_little_parity(size_t size)
+{
+    enum { FEW = 20 };
     unsigned i = 0;
 
     lead_a_cache();
@@ -74,20 +86,27 @@ static void fill_beside_a_little_parity(void)
         written++;
     }
     for (; used_percent() < 95; i++)
-        if (slot_of(0, i) != PARITY_SLOT) change_small(i, LARGE);
+        if (slot_of(0, i) != PARITY_SLOT) change_small(i, size);
 }
 
 static void a_few_of_those_stay(void **state)
 {
     (void)state;
-    fill_beside_a_little_parity();
+    fill_beside_a_little_parity(LARGE);
+    assert_first_victim_is_of(0);
+}
+
+static void also_beside_smaller_values(void **state)
+{
+    (void)state;
+    fill_beside_a_little_parity(LARGE / 10);
     assert_first_victim_is_of(0);
 }
 
 static void unless_nothing_else_can_go(void **state)
 {
     (void)state;
-    fill_beside_a_little_parity();
+    fill_beside_a_little_parity(LARGE);
     sherd_evict_fini(&s->pressure.caches[0].led);
     assert_first_victim_is_of(PARITY_SLOT);
 }
@@ -95,7 +114,7 @@ static void unless_nothing_else_can_go(void **state)
 static void the_last_value_that_another_node_leads_goes_too(void **state)
 {
     (void)state;
-    fill_beside_a_little_parity();
+    fill_beside_a_little_parity(LARGE);
     sherd_evict_fini(&s->pressure.caches[0].led);
     assert_true(sherd_evict_add(&s->pressure.caches[0].others, 1));
     sherd_service_relieve(s);
@@ -127,7 +146,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ALONE(values_whose_reads_are_not_seen_go_only_when_they_abound),
         ALONE(when_all_of_those_are_chosen_others_go),
+        ALONE(a_node_that_holds_only_parity_makes_room),
         ALONE(a_few_of_those_stay),
+        ALONE(also_beside_smaller_values),
         ALONE(unless_nothing_else_can_go),
         ALONE(the_last_value_that_another_node_leads_goes_too),
         ALONE(keys_that_come_back_do_not_fill_the_queue),
