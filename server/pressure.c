@@ -19,7 +19,7 @@ enum {
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
     LOPSIDED = 2,            /* times the values of other partitions: then those of `unread` go */
-    LOPSIDED_VALUES = 32,    /* with fewer there, that may be chance */
+    CHANCE = 2,              /* standard deviations above that may still be chance */
     SHEDS_MAX = 1024,        /* values whose parity is going */
     STAYS_MS = 500,          /* so long after the last eviction, victims are taken to stay */
 };
@@ -205,13 +205,18 @@ struct weight {
     uint64_t values, partitions;
 };
 
-/* Whether partitions of `unread` have far more values than the others. Their bytes would not tell:
- * a few large values make any partition heavy. */
+/* Whether partitions of `unread` have far more values than the others, and not by chance: a count
+ * of n varies by about its root (Poisson). Their bytes would not tell: a few large values make any
+ * partition heavy. */
 static bool is_lopsided(const struct sherd_cache *cache, struct weight read, struct weight unread)
 {
     if (read.partitions == 0) return true;
-    if (unread.values < LOPSIDED_VALUES && count_read(cache) > 0) return false;
-    return unread.values * read.partitions > LOPSIDED * read.values * unread.partitions;
+
+    uint64_t allowed = LOPSIDED * read.values * unread.partitions / read.partitions;
+    uint64_t beyond = unread.values > allowed ? unread.values - allowed : 0;
+
+    if (count_read(cache) == 0) return beyond > 0; /* nothing else can go */
+    return beyond * beyond > CHANCE * CHANCE * unread.values;
 }
 
 /* What a cache takes here, about, and how evenly: in the partitions from which anything can be

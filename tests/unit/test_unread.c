@@ -75,7 +75,7 @@ static void a_node_that_holds_only_parity_makes_room(void **state)
  * here are LARGE, the others of this size. */
 static void fill_beside_a_little_parity(size_t size)
 {
-    enum { FEW = 20 };
+    enum { FEW = 14 };
     unsigned i = 0;
 
     lead_a_cache();
@@ -121,6 +121,19 @@ static void the_last_value_that_another_node_leads_goes_too(void **state)
     assert_int_equal(sherd_evict_count(&s->pressure.caches[0].others), 0);
 }
 
+/* Else they would keep the room for ever, and each other value would go as soon as it has come. */
+static void a_few_go_that_are_nearly_all_there_are(void **state)
+{
+    enum { OTHERS = 4 };
+    unsigned others = 0;
+
+    (void)state;
+    hold_some_parity();
+    for (unsigned i = 0; used_percent() < 95; i++)
+        if (slot_of(0, i) == PARITY_SLOT || others++ < OTHERS) change_small(i, 4 * LARGE);
+    assert_first_victim_is_of(PARITY_SLOT);
+}
+
 /* Each is queued as often as it comes, and no room is ever wanted. */
 static void keys_that_come_back_do_not_fill_the_queue(void **state)
 {
@@ -151,6 +164,7 @@ int main(void)
         ALONE(also_beside_smaller_values),
         ALONE(unless_nothing_else_can_go),
         ALONE(the_last_value_that_another_node_leads_goes_too),
+        ALONE(a_few_go_that_are_nearly_all_there_are),
         ALONE(keys_that_come_back_do_not_fill_the_queue),
     };
 #undef ALONE
