@@ -4,6 +4,8 @@
  * stay behind (PROTOCOL 8). The holder of its lowest slot decides: it sees the reads, and nobody
  * evicts against anybody, unless some node has less room than others. What is chosen here is
  * deleted by the background thread (LIST EVICT). What has expired is freed before (expired.c). */
+#include <sys/param.h>
+
 #include "server/service_parts.h"
 
 enum {
@@ -12,6 +14,7 @@ enum {
     BEGIN_PARTS = 15,        /* ... when more than so many are used */
     TOMBSTONE_PARTS = 2,     /* kept free at most, for tombstones */
     FLOODED_PARTS = 8,       /* when they take so many, nothing more is evicted */
+    REPAIR_STEPS = 4,        /* of the reserve: one is freed for repairs that lack room */
     SHED_PARTS = 12,         /* with more than that parity goes ... */
     REGAIN_PARTS = 10,       /* ... which comes back with less than that */
     EXPIRED_PARTS = 11,      /* with more than that goes what has expired */
@@ -19,7 +22,7 @@ enum {
     WHOLE_AGAIN_MS = 600000, /* so often all are looked at again */
     WHOLE_SHARE = 4,         /* of the values one in so many, at least, has its parity */
     LOPSIDED = 2,            /* times the values of other partitions: then those of `unread` go */
-    CHANCE = 2,              /* standard deviations above that may still be chance */
+    CHANCE = 2,              /* times the root of a count: so far it may be off by chance */
     SHEDS_MAX = 1024,        /* values whose parity is going */
     STAYS_MS = 500,          /* so long after the last eviction, victims are taken to stay */
 };
@@ -487,6 +490,26 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
     return used > begin ? used - begin : 0;
 }
 
+/* Whether a rebuild or repair has lacked room lately, while some marks wait for a clean epoch. */
+static bool may_be_stuck(const struct sherd_service *s)
+{
+    if (s->now_ms >= atomic_load(&s->progress->full_until_ms)) return false;
+    for (uint16_t p = 0; p < s->partitions.count; p++)
+        if (s->states[p].incarnation != 0 && !s->states[p].lost && !s->states[p].clean) return true;
+    return false;
+}
+
+/* Bytes to free so that repairs go on. Only shards count, no marks; so a little at a time, or all
+ * small values would go at once. */
+static uint64_t excess_for_repairs(const struct sherd_service *s,
+                                   const struct sherd_store_stats *stats)
+{
+    uint64_t step = (stats->bytes_max - stats->bytes_soft_max) / REPAIR_STEPS;
+    uint64_t allowed = stats->bytes_max - step + s->pressure.going_bytes;
+
+    return stats->bytes > allowed && may_be_stuck(s) ? stats->bytes - allowed : 0;
+}
+
 /* Chooses victims for `bytes`, and for about 1 / (k + m) of a part more: the holders of a cache
  * fill up together, and each victim frees room on all of them. */
 static void choose(struct sherd_service *s, const struct sherd_store_stats *stats, uint64_t bytes)
@@ -528,5 +551,6 @@ void sherd_service_relieve(struct sherd_service *s)
     shed_parity(s, &stats);
     give_up_on_victims(s);
     too_many = excess(s, &stats);
+    too_many = MAX(too_many, excess_for_repairs(s, &stats));
     if (too_many > 0) choose(s, &stats, too_many);
 }

@@ -73,7 +73,7 @@ static inline bool sherd_progress_was_rebuilt(const struct sherd_progress *p, ui
            atomic_load(&p->rebuilt_in[partition]) == ((uint64_t)epoch << 32 | incarnation);
 }
 
-/* For the keeper to hear that a rebuild lacks room, until that has tried again. */
+/* For the keeper and caches to hear that a rebuild lacks room, until that has tried again. */
 static inline void sherd_progress_note_full(struct sherd_progress *p, uint64_t now_ms)
 {
     enum { FULL_MS = 10000 };

@@ -342,6 +342,42 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
     assert_true(s->victims.count > 0);
 }
 
+/* Repairs have used up the reserve; half of the keys are marks, which count as free. */
+static struct sherd_store_stats fill_with_marks_and_small_values(void)
+{
+    struct sherd_store_stats stats;
+
+    lead_a_cache();
+    for (unsigned i = 0; used_percent() < 95; i++)
+        change_small(i, i % 2 ? 40 : 0);
+    s->store->ops->stats(s->store, &stats);
+    s->store->ops->limit(s->store, stats.bytes, 0);
+    return stats;
+}
+
+static void some_small_values_go_for_the_repairs_that_marks_wait_for(void **state)
+{
+    struct sherd_store_stats stats = fill_with_marks_and_small_values();
+
+    (void)state;
+    s->states[s->partitions.count - 1].clean = false;
+    sherd_service_relieve(s);
+    assert_int_equal(s->victims.count, 0); /* no repair has lacked room */
+    sherd_progress_note_full(s->progress, s->now_ms);
+    for (unsigned turn = 0; turn < 100; turn++)
+        sherd_service_relieve(s);
+    assert_in_range(s->victims.count, 1, stats.shards / 4);
+}
+
+static void but_none_where_marks_wait_only_for_their_time(void **state)
+{
+    (void)state;
+    fill_with_marks_and_small_values();
+    sherd_progress_note_full(s->progress, s->now_ms);
+    sherd_service_relieve(s);
+    assert_int_equal(s->victims.count, 0);
+}
+
 /* The bounds of a new key are all that stays. */
 static void abort_write(unsigned i, int key_size)
 {
@@ -438,6 +474,8 @@ int main(void)
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
         ALONE(tombstones_do_not_take_the_place_of_all_values),
+        ALONE(some_small_values_go_for_the_repairs_that_marks_wait_for),
+        ALONE(but_none_where_marks_wait_only_for_their_time),
         ALONE(failed_writes_do_not_take_the_place_of_all_values),
         ALONE(long_keys_of_failed_writes_make_no_tombstone_larger),
         ALONE(short_keys_of_failed_writes_make_no_tombstone_smaller),

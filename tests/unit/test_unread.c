@@ -75,7 +75,7 @@ static void a_node_that_holds_only_parity_makes_room(void **state)
  * here are LARGE, the others of this size. */
 static void fill_beside_a_little_parity(size_t size)
 {
-    enum { FEW = 14 };
+    enum { FEW = 14 }; /* beside LARGE ones, more than twice their share, and within chance */
     unsigned i = 0;
 
     lead_a_cache();
