@@ -145,7 +145,7 @@ uint8_t slot_of(uint16_t ns, unsigned i)
 
 void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms)
 {
-    static const uint8_t shard[10000];
+    static const uint8_t shard[40000];
     const bool deletes = size == 0;
     uint8_t key[SHERD_KEY_BYTES_MAX];
     struct sherd_request r = request_of(SHERD_PREPARE, age_ms);

@@ -20,8 +20,8 @@ void serve(struct sherd_request r); /* with the CRC of its shard */
 void serve_as_it_is(struct sherd_request r);
 void serve_then(struct sherd_request r); /* as when its ballot was drawn */
 
-/* Key number i of the namespace with this number: written with a shard of this size, or
- * deleted (0). */
+/* Key number i of the namespace with this number: written with a shard of this size, 40 000
+ * at most, or deleted (0). */
 void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms);
 void change_aged(uint16_t ns, unsigned i, size_t size, uint64_t age_ms);
 void change_small(unsigned i, size_t size);
