@@ -22,6 +22,7 @@ static const struct text {
      "straggler_ms = 1 self = 1 keeper_dir = \"/a\" state_dir = \"/b\" store = memory\n"
      "max_memory = \"64MiB\" recovery_rate = 2GiB vacate_after_ms = 1000 log_level = debug\n"
      NODES},
+    {"on-disk", "store = lmdb sync = 10ms scrub_rate = 1MiB code = \"1+2\"\n" NODES},
     {"include", "include(\"other.conf\")\ncode = \"1+2\"\n\001" NODES},
     {"include-itself", "include(\"other.conf\")\n\001include(\"other.conf\")\n"},
     {"include-missing", "include(\"third.conf\")\n" NODES},

@@ -84,7 +84,8 @@ static void check_conf(const struct sherd_conf *c)
     SHERD_ASSERT(c->keeper_dir[0] == '\0' || c->keeper[0] != '\0');
     check_path(c->keeper_dir);
     check_path(c->state_dir);
-    SHERD_ASSERT(strcmp(c->store, "memory") == 0);
+    SHERD_ASSERT(strcmp(c->store, "memory") == 0 || strcmp(c->store, "lmdb") == 0);
+    SHERD_ASSERT(c->sync_ms <= 60000);
     SHERD_ASSERT((unsigned)c->log_level <= SHERD_CONF_DEBUG);
     check_nodes(c);
 }
@@ -113,8 +114,11 @@ static struct sherd_bytes text_of(const struct sherd_conf *c, char out[TEXT_SIZE
     fprintf(file, "max_memory = %llu recovery_rate = %llu log_level = %s\n",
             (unsigned long long)c->max_memory_bytes, (unsigned long long)c->recovery_rate_bytes,
             levels[c->log_level]);
-    fprintf(file, "partitions = %u straggler_ms = %u vacate_after_ms = %u store = memory\n",
-            c->partitions, c->straggler_ms, c->vacate_after_ms);
+    fprintf(file, "partitions = %u straggler_ms = %u vacate_after_ms = %u\n", c->partitions,
+            c->straggler_ms, c->vacate_after_ms);
+    fprintf(file, "store = %s scrub_rate = %llu\n", c->store,
+            (unsigned long long)c->scrub_rate_bytes);
+    if (c->sync_ms != 0) fprintf(file, "sync = %ums\n", c->sync_ms);
     if (c->self != SHERD_CONF_NO_SELF) fprintf(file, "self = %d\n", c->self);
     long size = ftell(file);
     SHERD_ASSERT(size > 0 && size < TEXT_SIZE - 1);
@@ -129,6 +133,8 @@ static void check_same(const struct sherd_conf *a, const struct sherd_conf *b)
     SHERD_ASSERT(a->vacate_after_ms == b->vacate_after_ms && a->log_level == b->log_level);
     SHERD_ASSERT(a->max_memory_bytes == b->max_memory_bytes);
     SHERD_ASSERT(a->recovery_rate_bytes == b->recovery_rate_bytes);
+    SHERD_ASSERT(a->scrub_rate_bytes == b->scrub_rate_bytes && a->sync_ms == b->sync_ms);
+    SHERD_ASSERT(strcmp(a->store, b->store) == 0);
     SHERD_ASSERT(strcmp(a->cluster, b->cluster) == 0 && strcmp(a->keeper, b->keeper) == 0);
     SHERD_ASSERT(strcmp(a->keeper_dir, b->keeper_dir) == 0);
     SHERD_ASSERT(strcmp(a->state_dir, b->state_dir) == 0 && a->node_count == b->node_count);
