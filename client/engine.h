@@ -125,6 +125,9 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
+/* -ENOMEM or -EMFILE while some node of the map has no socket for lack of them; else 0. */
+int sherd_engine_connect_error(const struct sherd_engine *e);
+
 /* The time of the reachable nodes is the monotonic clock, in ms, plus *out: the median of what they
  * showed last, or the earlier of two. A step of our own wall clock does not change it. False: none
  * is reachable. */

@@ -108,6 +108,7 @@ struct sherd_engine {
     uint64_t ns_missing_us;           /* since when it does not */
     bool must_connect;                /* to the nodes of a new map */
     uint64_t connect_us;              /* when to try again what failed of it; 0: nothing did */
+    int connect_error;                /* why it did, or 0 */
     uint64_t check_peers_us;          /* when to look for connections to the wrong node next */
     bool doubts_keeper;
     uint64_t map_asked_us;

@@ -88,6 +88,7 @@ static void walk(struct sherd_auditor *a, struct sherd_audit_walk *w, struct she
             sherd_membership_audited(m, w->partition, state == SHERD_LISTING_END);
             bookmark->id = 0;
         } else {
+            log_error_once(a, sherd_engine_connect_error(a->engine));
             sherd_membership_put_off_audit(m, w->partition);
         }
         end_walk(w);

@@ -38,7 +38,10 @@ status_says 'node 3 is full'
 echo '== a keeper that cannot check the keys says why, once'
 keeper=$(cat "$cluster/node-0.pid")
 limit=$(prlimit --pid "$keeper" --nofile --output SOFT --noheadings --raw)
-prlimit --pid "$keeper" --nofile=8:
+# One is left: enough to begin the check, but not to connect to a node.
+free=0
+while [ -L "/proc/$keeper/fd/$free" ]; do free=$((free + 1)); done
+prlimit --pid "$keeper" --nofile=$((free + 1)):
 kill -KILL "$(cat "$cluster/node-4.pid")" "$(cat "$cluster/node-5.pid")"
 file_says "$cluster/node-0.log" 'cannot check keys: Too many open files'
 sleep 1 # further turns of the keeper: nothing tells of them, if it is silent as it should be

@@ -27,11 +27,13 @@ void fake_engine_free(struct sherd_engine *e)
 
 /* engine.h */
 
+int fake_engine_open_error;
+
 int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_engine **out)
 {
     (void)config;
-    *out = fake_engine_new();
-    return 0;
+    *out = fake_engine_open_error == 0 ? fake_engine_new() : NULL;
+    return fake_engine_open_error;
 }
 
 void sherd_engine_close(struct sherd_engine *e) { fake_engine_free(e); }
@@ -110,6 +112,8 @@ bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 {
     return !e->silent[node];
 }
+
+int sherd_engine_connect_error(const struct sherd_engine *e) { return e->connect_error; }
 
 bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
 {

@@ -27,6 +27,7 @@ struct sherd_engine {
     bool unready[SHERD_NODES_MAX]; /* reachable, as far as is known; but nothing can be sent */
     bool keeper_gone;              /* calls to the keeper: -ENOTCONN */
     bool doubts_keeper;
+    int connect_error;
     uint64_t life, sought; /* at every endpoint; what was looked for last */
     int64_t clock_offset_ms;
     unsigned taken; /* maps taken over */
@@ -48,6 +49,8 @@ struct sherd_engine {
     unsigned listings_open, listings_opened;
     struct sherd_listing_options options; /* of the last one opened */
 };
+
+extern int fake_engine_open_error; /* negative: sherd_engine_open() fails with it */
 
 struct sherd_engine *fake_engine_new(void);
 void fake_engine_free(struct sherd_engine *e);

@@ -1,4 +1,5 @@
-/* Where the keeper's audits begin, when a node has not answered in time. */
+/* Where the keeper's audits begin, when a node has not answered in time, and what they log. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -129,6 +130,23 @@ static void a_value_has_expired_only_if_the_nodes_say_so_too(void **state)
     assert_int_equal(w->membership.audits[0].state, SHERD_AUDIT_PASSED);
 }
 
+static void only_a_want_of_its_own_is_logged(void **state)
+{
+    struct world *w = *state;
+
+    list_after(w, 0);
+    assert_int_equal(w->auditor.logged_error, 0);
+    w->engine->connect_error = -EMFILE;
+    list_after(w, SHERD_AUDIT_AGAIN_MS);
+    assert_int_equal(w->auditor.logged_error, -EMFILE);
+
+    sherd_auditor_reset(&w->auditor);
+    fake_engine_open_error = -ENOMEM;
+    assert_false(sherd_auditor_turn(&w->auditor, &w->membership, (struct sherd_bytes){0}, 0));
+    fake_engine_open_error = 0;
+    assert_int_equal(w->auditor.logged_error, -ENOMEM);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -139,6 +157,7 @@ int main(void)
         TEST(a_value_has_expired_only_if_the_nodes_say_so_too),
         TEST(it_begins_anew_after_a_verdict),
         TEST(it_begins_anew_when_it_has_long_not_got_on),
+        TEST(only_a_want_of_its_own_is_logged),
     };
 
     return cmocka_run_group_tests_name("keeper_audit", tests, NULL, NULL);
