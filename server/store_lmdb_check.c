@@ -40,7 +40,8 @@ struct check {
     uint32_t format;
     struct sherd_lmdb_part noted[SHERD_PARTITIONS];
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
-    uint64_t first_entry, last_entry;  /* numbers, of the journal */
+    uint64_t last_entry;               /* number, of the journal; 0: none so far */
+    bool has_gap;                      /* some entry of it does not follow the one before */
     uint64_t shards[SHERD_PARTITIONS]; /* the marks of those named, less those of those found */
     struct sherd_stored_record record;
 };
@@ -232,7 +233,7 @@ static int index_entry(void *context, const struct sherd_lmdb_node *node)
     if (read_label(c, JOURNAL, node, &l) < 0 ||
         sherd_stored_check_named(l.name, node->value, &bytes) < 0)
         return -EUCLEAN;
-    if (c->first_entry == 0) c->first_entry = l.number;
+    if (c->last_entry != 0 && l.number != c->last_entry + 1) c->has_gap = true;
     c->last_entry = l.number;
     if (l.is_dropped) return 0;
     if (sherd_lmdb_index_reserve(&c->index[l.name.partition]) < 0) return -ENOMEM;
@@ -373,8 +374,7 @@ static int check_all(struct check *c, struct sherd_lmdb_pages *p)
     if (rc == 0) rc = sherd_lmdb_pages_walk(p, &c->trees[SHARDS], SHERD_LMDB_USE, visit_shard, c);
     if (rc == 0) rc = sherd_lmdb_pages_check_free(p);
     if (rc < 0) return rc;
-    if (c->first_entry != 0 && c->last_entry - c->first_entry + 1 != c->trees[JOURNAL].entries)
-        return -EUCLEAN;
+    if (c->has_gap) return -EUCLEAN;
     for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
         if (!is_complete(c, i)) return -EUCLEAN;
         c->totals->parts[i].lacks_shards = c->shards[i] != 0;

@@ -337,16 +337,17 @@ static struct sherd_entry some_entry(const uint8_t *shard, size_t size, uint64_t
 }
 
 /* Puts an entry instead of all others. */
-static void put(struct sherd_store *s, const uint8_t *shard, size_t size, uint64_t clock)
+static void put(struct sherd_store *s, const struct sherd_store_key *key, const uint8_t *shard,
+                size_t size, uint64_t clock)
 {
     struct sherd_record record;
     struct sherd_change change = {.put = true};
 
-    assert_int_equal(s->ops->load(s, &some_key, false, &record), 0);
+    assert_int_equal(s->ops->load(s, key, false, &record), 0);
     change.dropped = (uint16_t)((1u << record.count) - 1);
     record.count = 1;
     record.entries[0] = some_entry(shard, size, clock);
-    assert_int_equal(s->ops->apply(s, &some_key, &record, &change, NULL), 0);
+    assert_int_equal(s->ops->apply(s, key, &record, &change, NULL), 0);
     assert_int_equal(s->ops->sync(s), 0);
 }
 
@@ -395,9 +396,9 @@ static void what_does_not_add_up_is_noticed(void **state)
 
     for (size_t i = 0; i < LEN(rows); i++) {
         lmdb_open(f, 0);
-        put(f->store, shard, sizeof(shard), 1);
+        put(f->store, &some_key, shard, sizeof(shard), 1);
         lmdb_merge_all(f);
-        if (rows[i].how != LOSE_RECORD) put(f->store, shard, sizeof(shard), 2);
+        if (rows[i].how != LOSE_RECORD) put(f->store, &some_key, shard, sizeof(shard), 2);
         meddle((struct sherd_lmdb *)f->store, rows[i].how);
         lmdb_close(f);
         lmdb_open(f, 0);
@@ -408,7 +409,7 @@ static void what_does_not_add_up_is_noticed(void **state)
         assert_int_equal(record.count, rows[i].has_record);
         assert_int_equal(f->store->damaged, rows[i].has_record && !rows[i].has_shard);
         assert_int_equal(f->store->lacking[0], f->store->damaged << some_key.partition);
-        put(f->store, shard, sizeof(shard), 3); /* and it can be repaired */
+        put(f->store, &some_key, shard, sizeof(shard), 3); /* and it can be repaired */
         lmdb_close(f);
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
     }
@@ -424,7 +425,7 @@ static void pages_of_another_store_are_noticed(void **state)
     for (uint8_t i = 0; i < 2; i++) {
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
         lmdb_open(f, 0);
-        put(f->store, &i, 1, 1);
+        put(f->store, &some_key, &i, 1, 1);
         assert_int_equal(content_read(f->store, &both[i].content), 0);
         lmdb_close(f);
         both[i].data = read_whole(f->data, &both[i].size);
@@ -457,7 +458,7 @@ static void damaged_shard_is_not_shown(void **state)
     for (size_t i = 0; i < LEN(sizes); i++) {
         struct sherd_change none = {.committed = 1};
         lmdb_open(f, 0);
-        put(f->store, shard, sizes[i], i + 1);
+        put(f->store, &some_key, shard, sizes[i], i + 1);
         lmdb_close(f);
         flip_in_file(f, shard, sizes[i]);
         lmdb_open(f, 0);
@@ -494,7 +495,7 @@ static void damage_while_open_costs_the_partition(void **state)
     for (int i = 0; i < 4; i++) {
         bool by_next = i % 2, is_merged = i / 2;
         lmdb_open(f, 0);
-        put(f->store, shard, sizeof(shard), 1);
+        put(f->store, &some_key, shard, sizeof(shard), 1);
         flip_in_file(f, shard, sizeof(shard));
         if (is_merged) lmdb_merge_all(f);
         if (by_next)
@@ -523,9 +524,9 @@ static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
     uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
 
     lmdb_open(f, 0);
-    put(f->store, shard, sizeof(shard), 1);
+    put(f->store, &some_key, shard, sizeof(shard), 1);
     lmdb_merge_all(f);
-    put(f->store, shard, sizeof(shard), 2);
+    put(f->store, &some_key, shard, sizeof(shard), 2);
     sherd_stored_numbered_key(2, some_name, key);
     flip_in_file(f, key + 9, sizeof(key) - 9); /* now it is of another partition */
     ((struct sherd_lmdb *)f->store)->committed_us = 0;
@@ -533,6 +534,24 @@ static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
     lmdb_close(f);
     lmdb_open(f, 0);
     assert_true(f->store->forgotten[0] >> some_key.partition & 1);
+}
+
+/* The first and the last are right, and the keys ascend: the next entry is of a later partition. */
+static void entry_with_the_number_of_the_next_is_mended(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct sherd_store_key later = some_key;
+    uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
+
+    lmdb_open(f, 0);
+    later.partition++;
+    for (uint8_t i = 1; i <= 4; i++)
+        put(f->store, i <= 2 ? &some_key : &later, &i, 1, i);
+    lmdb_close(f);
+    sherd_stored_numbered_key(2, some_name, key);
+    flip_in_file(f, key + 7, sizeof(key) - 7);
+    lmdb_open(f, 0);
+    assert_int_equal(drop_forgotten(f->store), 0);
 }
 
 /* As with a bad sector: its second page is a SIGBUS. */
@@ -545,7 +564,7 @@ static void unreadable_shard_is_not_shown(void **state)
     struct sherd_record record;
 
     lmdb_open(f, 0);
-    put(f->store, shard, sizeof(shard), 1);
+    put(f->store, &some_key, shard, sizeof(shard), 1);
     struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
     sherd_stored_numbered_key(m->now.next_id - 1, some_name, bytes);
     assert_true(sherd_lmdb_begin(m) == 0 && mdb_get(m->txn, m->shards, &key, &value) == 0);
@@ -572,6 +591,7 @@ int main(int argc, char **argv)
         TEST(what_cannot_be_read_is_damage),
         TEST(pages_of_another_store_are_noticed),
         TEST(entry_with_a_damaged_key_is_not_thrown_away),
+        TEST(entry_with_the_number_of_the_next_is_mended),
     };
 
     if (argc > 1 && strcmp(argv[1], "--small") == 0) flips /= 4;
