@@ -530,14 +530,16 @@ int sherd_lmdb_pages_find_leaf(int fd, uint32_t page_size, const struct sherd_lm
 
 /* What is free */
 
-/* A list: how many, then page numbers; there may be room after them. */
+/* A list: how many, then page numbers; there may be room after them. Its key is the number of a
+ * commit. To LMDB 0 means that it has read no list yet: it would take those pages twice. */
 static int visit_free(void *context, const struct sherd_lmdb_node *node)
 {
     struct sherd_lmdb_pages *p = context;
-    struct sherd_bytes_reader in = sherd_bytes_read(node->value);
+    struct sherd_bytes_reader key = sherd_bytes_read(node->key), in = sherd_bytes_read(node->value);
     uint64_t count = sherd_bytes_take_u64(&in);
     int rc = 0;
 
+    if (sherd_bytes_take_u64(&key) == 0) return -EUCLEAN;
     if (node->is_tree || in.broken || count > sherd_bytes_left(&in) / sizeof(uint64_t))
         return -EUCLEAN;
     for (uint64_t i = 0; rc == 0 && i < count; i++)

@@ -230,6 +230,7 @@ sherd_add_test(store store_lmdb_segments TIMEOUT 300 LINKS sherd_lmdb_fixture sh
   -Wl,--wrap=sherd_clock_thread_us)
 sherd_add_test(store store_lmdb_addresses LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_folder LINKS sherd_lmdb_fixture sherd_store_model)
+sherd_add_test(store store_lmdb_free_list LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_page_size LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300
   LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
