@@ -105,11 +105,12 @@ fuzz() {
     # does so is slow. The replay looks for ours.
     leaks=1
     [ "$1" != conf ] || leaks=0
+    # The log is stderr alone: cli writes what it downloads to stdout, which is no text.
     # shellcheck disable=SC2086 # $dict is no word, or one
     TMPDIR=$tmp timeout $((seconds * 2 + 120)) "build/fuzz/tests/fuzz/fuzz_$1" \
         -max_total_time="$(seconds_of "$1")" -timeout="$timeout" -rss_limit_mb="$rss_mb" \
         -max_len="$length" -detect_leaks="$leaks" -print_final_stats=1 \
-        -artifact_prefix="$folder/crash/" $dict "$folder/corpus" >"$folder/log" 2>&1 &
+        -artifact_prefix="$folder/crash/" $dict "$folder/corpus" >/dev/null 2>"$folder/log" &
     child=$!
     wait $child
     echo $? >"$folder/code"
@@ -140,6 +141,7 @@ report() {
         grep -v 'fuzzer::' | cut -c 1-160
     crash=$(sed -n 's/.*Test unit written to \(.*\)$/\1/p' "$folder/log" | tail -n 1)
     [ -z "$crash" ] || echo "again: build/fuzz/tests/fuzz/fuzz_$1 $crash"
+    [ -z "$crash" ] || echo "the input, in base64: $(base64 -w 0 "$crash")" # a CI keeps no files
     echo "log: $folder/log"
 }
 
