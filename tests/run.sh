@@ -27,8 +27,8 @@
 # An acceptance script finds the binaries in $SHERD_BUILD: build/release, or another preset that it
 # asks for in a line `# preset: NAME`. Exit code 0 is passed, all others are failed.
 #
-# Prints what ran and how long it took; the last line is `N passed, N failed`: stages that
-# configure and build count as one each, then every test. Exit code 1 if anything failed.
+# Ends with why tests failed, what ran and how long it took; the last line is `N passed, N failed`:
+# stages that configure and build count as one each, then every test. Exit code 1 if anything failed.
 # JOBS is the number of compilers and tests that run at once; the number of processors unless set.
 set -u
 
@@ -38,6 +38,7 @@ passed=0
 failed=0
 skipped=0
 summary=
+failures=
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' tests/run.sh; }
 
@@ -49,6 +50,14 @@ die() {
 # note NAME RESULT SECONDS: a line of the closing summary.
 note() {
     summary="$summary$(printf '%-28s %-24s %4d s' "$1" "$2" "$3")
+"
+}
+
+# recall NAME TEXT: why a stage failed is said again before the summary. A CI may show only the end
+# of the output, and what failed by chance does not fail again on request.
+recall() {
+    failures="$failures== why $1 failed
+$2
 "
 }
 
@@ -89,6 +98,15 @@ tests() {
     # shellcheck disable=SC2086 # $long is no word, or two
     ctest --preset "$preset" --no-tests=error -j "$jobs" --output-log "build/$preset-tests.log" $long "$@"
     add_up "test $preset" $? "build/$preset-tests.log" "$began"
+}
+
+run_fuzz() {
+    # shellcheck disable=SC2086 # an option, or none
+    said=$(tests/fuzz/run.sh $long_option 2>&1)
+    code=$?
+    printf '%s\n' "$said"
+    [ $code -eq 0 ] || recall fuzz "$said"
+    return $code
 }
 
 # Chaos mostly waits for time to pass, and what runs beside it does no harm: more chaos.
@@ -174,6 +192,7 @@ end_logged() {
         else
             failed=$((failed + 1))
             note "$name" FAILED "$seconds"
+            recall "$name" "$(tail -n 30 "$logs/$name.log")"
         fi
     done <"$logs/ended"
 }
@@ -189,6 +208,7 @@ add_up() {
     result="$good passed"
     [ "$idle" -eq 0 ] || result="$result, $idle skipped"
     [ "$bad" -eq 0 ] || result="$result, $bad FAILED"
+    [ "$bad" -eq 0 ] || recall "$1" "$(failed_tests "$3" | head -n 60)"
     note "$1" "$result" $(($(date +%s) - $4))
 }
 
@@ -201,8 +221,15 @@ count() {
     bad=$((all - good - idle))
 }
 
+# failed_tests LOG: ctest's line for each, and what it printed.
+failed_tests() {
+    awk '/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: / { shown = !/ Passed |\*\*\*Skipped / }
+        /^ *Start +[0-9]+: |^[0-9]+% tests passed/ { shown = 0 }
+        shown' "$1"
+}
+
 finish() {
-    printf '\n%s' "$summary"
+    printf '%s\n%s' "$failures" "$summary"
     [ "$skipped" -eq 0 ] || echo "$skipped skipped: they say why above"
     echo "$passed passed, $failed failed"
     [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
@@ -278,8 +305,7 @@ fi
 fuzz=
 if build fuzz; then fuzz=built; fi
 [ -z "$dev" ] || begin_chaos # it and fuzz last as long as they are told to: they share that time
-# shellcheck disable=SC2086
-[ -z "$fuzz" ] || step fuzz tests/fuzz/run.sh $long_option
+[ -z "$fuzz" ] || step fuzz run_fuzz
 tsan=
 if build tsan; then tsan=built; fi
 [ -z "$chaos_pid" ] || end_chaos
