@@ -91,7 +91,7 @@ fuzz() {
     mkdir -p "$folder/corpus" "$folder/crash"
     tmp=
     child=
-    trap 'kill $child 2>/dev/null; wait; rm -rf "$tmp"; exit 143' TERM
+    trap 'kill $child 2>/dev/null; wait; rm -rf "$tmp"; exit 143' INT TERM
     # Memory if there is some: the keeper's file is synced for each input.
     tmp=$(mktemp -d -p /dev/shm 2>/dev/null || mktemp -d)
     for seeds in $(seeds_of "$1"); do
