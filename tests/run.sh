@@ -27,8 +27,9 @@
 # An acceptance script finds the binaries in $SHERD_BUILD: build/release, or another preset that it
 # asks for in a line `# preset: NAME`. Exit code 0 is passed, all others are failed.
 #
-# Ends with why tests failed, what ran and how long it took; the last line is `N passed, N failed`:
-# stages that configure and build count as one each, then every test. Exit code 1 if anything failed.
+# Prints what ran and how long it took; the last line is `N passed, N failed`: stages that
+# configure and build count as one each, then every test. Exit code 1 if anything failed. Before
+# that it repeats why tests of ctest, fuzz targets and stages in the background failed.
 # JOBS is the number of compilers and tests that run at once; the number of processors unless set.
 set -u
 
@@ -208,24 +209,27 @@ add_up() {
     result="$good passed"
     [ "$idle" -eq 0 ] || result="$result, $idle skipped"
     [ "$bad" -eq 0 ] || result="$result, $bad FAILED"
-    [ "$bad" -eq 0 ] || recall "$1" "$(failed_tests "$3" | head -n 60)"
+    [ "$bad" -eq 0 ] || recall "$1" "$(failed_tests "$3")"
     note "$1" "$result" $(($(date +%s) - $4))
 }
 
 # The lines of ctest, such as `1/9 Test #1: unit.conf .......   Passed    0.02 sec`.
+test_line='^ *[0-9]+[/][0-9]+ Test +#[0-9]+: '
 count() {
     [ -e "$1" ] || : >"$1"
-    good=$(grep -cE '^ *[0-9]+/[0-9]+ Test +#[0-9]+: .* Passed ' "$1")
-    idle=$(grep -cE '^ *[0-9]+/[0-9]+ Test +#[0-9]+: .*\*\*\*Skipped ' "$1")
-    all=$(grep -cE '^ *[0-9]+/[0-9]+ Test +#[0-9]+: ' "$1")
+    good=$(grep -cE "$test_line.* Passed " "$1")
+    idle=$(grep -cE "$test_line.*\*\*\*Skipped " "$1")
+    all=$(grep -cE "$test_line" "$1")
     bad=$((all - good - idle))
 }
 
-# failed_tests LOG: ctest's line for each, and what it printed.
+# failed_tests LOG: ctest's line for each, and the end of what it printed.
 failed_tests() {
-    awk '/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: / { shown = !/ Passed |\*\*\*Skipped / }
-        /^ *Start +[0-9]+: |^[0-9]+% tests passed/ { shown = 0 }
-        shown' "$1"
+    grep -aE "$test_line" "$1" | grep -vE ' Passed |\*\*\*Skipped ' | while IFS= read -r line; do
+        printf '%s\n' "$line"
+        grep -aFx -A 10000 -- "$line" "$1" |
+            sed -E "1d; /$test_line|^ *Start +[0-9]+: |^[0-9]+% tests passed/,\$d" | tail -n 20
+    done
 }
 
 finish() {
