@@ -40,9 +40,9 @@ struct sherd_auditor {
 };
 
 /* Moves on by a bounded number of keys, and tells `m` the verdicts. `map` is m->map as published.
- * An engine, a socket or a listing that cannot be opened is logged, and tried again; an audit that
- * does not reach its nodes is put off in silence, and goes on where it was. Returns whether the
- * next turn should come soon. */
+ * An engine, a ZeroMQ socket or a listing that cannot be opened is logged, and tried again; an
+ * audit whose connections fail, for whatever reason, is put off in silence, and goes on where it
+ * was. Returns whether the next turn should come soon. */
 bool sherd_auditor_turn(struct sherd_auditor *a, struct sherd_membership *m, struct sherd_bytes map,
                         uint64_t now_ms);
 

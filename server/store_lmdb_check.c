@@ -233,6 +233,7 @@ static int index_entry(void *context, const struct sherd_lmdb_node *node)
     if (read_label(c, JOURNAL, node, &l) < 0 ||
         sherd_stored_check_named(l.name, node->value, &bytes) < 0)
         return -EUCLEAN;
+    /* No error here: a mend, which skips what is damaged, needs the entries behind a gap. */
     if (c->last_entry != 0 && l.number != c->last_entry + 1) c->has_gap = true;
     c->last_entry = l.number;
     if (l.is_dropped) return 0;

@@ -38,7 +38,7 @@ status_says 'node 3 is full'
 echo '== a keeper that cannot check the keys says why, once'
 keeper=$(cat "$cluster/node-0.pid")
 limit=$(prlimit --pid "$keeper" --nofile --output SOFT --noheadings --raw)
-# One is left: enough to begin the check, but not to connect to a node.
+# One is left, and a few more after the kills: enough to begin the check, but not for its sockets.
 free=0
 while [ -L "/proc/$keeper/fd/$free" ]; do free=$((free + 1)); done
 prlimit --pid "$keeper" --nofile=$((free + 1)):

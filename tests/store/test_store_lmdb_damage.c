@@ -536,7 +536,7 @@ static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
     assert_true(f->store->forgotten[0] >> some_key.partition & 1);
 }
 
-/* The first and the last are right, and the keys ascend: the next entry is of a later partition. */
+/* The journal has 1, 3, 3, 4. Its keys still ascend, as the second 3 is of a later partition. */
 static void entry_with_the_number_of_the_next_is_mended(void **state)
 {
     struct lmdb_fixture *f = *state;

@@ -130,7 +130,7 @@ static void a_value_has_expired_only_if_the_nodes_say_so_too(void **state)
     assert_int_equal(w->membership.audits[0].state, SHERD_AUDIT_PASSED);
 }
 
-static void only_a_want_of_its_own_is_logged(void **state)
+static void lack_of_sockets_is_logged_and_a_silent_node_is_not(void **state)
 {
     struct world *w = *state;
 
@@ -157,7 +157,7 @@ int main(void)
         TEST(a_value_has_expired_only_if_the_nodes_say_so_too),
         TEST(it_begins_anew_after_a_verdict),
         TEST(it_begins_anew_when_it_has_long_not_got_on),
-        TEST(only_a_want_of_its_own_is_logged),
+        TEST(lack_of_sockets_is_logged_and_a_silent_node_is_not),
     };
 
     return cmocka_run_group_tests_name("keeper_audit", tests, NULL, NULL);
