@@ -196,7 +196,8 @@ int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome, struct sh
 
 void sherd_txn_end(struct sherd_txn *t) { free(t); }
 
-void sherd_txn_use(struct sherd_txn *t, uint32_t ns) { SHERD_ASSERT(t != NULL && ns != 0); }
+/* 0 is the client's namespace; 1 is what sherd_ns_find() gives. */
+void sherd_txn_use(struct sherd_txn *t, uint32_t ns) { SHERD_ASSERT(t != NULL && ns <= 1); }
 
 int sherd_txn_list(struct sherd_client *c,
                    void (*each)(void *context, const struct sherd_txn_key *key), void *context,

@@ -62,6 +62,7 @@ static const struct text commands[] = {
     {"mset", OKS "@@mset@a@1@b@2"},
     {"txn-ls", OKS "@@txn@ls"},
     {"txn-resolve", OKS "@@txn@resolve@0-1-2"},
+    {"txn-two", OKS "@rollback\nset k v\ncommit\n@txn"},
     {"txn-use", OKS "@use other\nset k v\ncommit\n@txn"},
     {"scan-after", OKS "@abc@scan@--after@k"},
     {"help-json", "\037@@--json@help@cluster@up"},
