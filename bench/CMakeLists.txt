@@ -11,6 +11,7 @@ add_executable(sherd_bench
   compare.c
   delay.c
   dialect.c
+  echo.c
   faults.c
   goals.c
   held.c

@@ -31,8 +31,10 @@ enum {
 };
 
 struct bench_options {
+    int argc; /* the command line, from the command's name on */
+    char **argv;
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work, rebuild;
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work, rebuild, echo;
     const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
     const char *workload, *wanted, *format, *csv, *with;
     const char *properties[BENCH_PROPERTIES_MAX + 1]; /* files, up to the first NULL */
@@ -89,6 +91,7 @@ enum bench_option {
     BENCH_ROUNDS,
     BENCH_WORK,
     BENCH_REBUILD,
+    BENCH_ECHO,
     BENCH_GOAL,
 };
 

@@ -1,16 +1,15 @@
 /* ceiling.c - sherd-bench ceiling: what ZeroMQ alone does here with the messages of our protocol.
  *
- * Echo servers, each a process with a ROUTER and a loop that only answers; one client with a DEALER
- * for each. An operation is one record to every server and one from it (a set's COMMIT rides with
- * the next PREPARE); records go in batches, one message each. No erasure code, no store, no checks:
- * what is left to us to lose. With --work there is the least of these (chores.h). */
+ * Echo servers (echo.h), and one client with a DEALER for each. An operation is one record to every
+ * server and one from it (a set's COMMIT rides with the next PREPARE); records go in batches, one
+ * message each. No erasure code, no store, no checks: what is left to us to lose. With --work there
+ * is the least of these (chores.h). */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -18,128 +17,16 @@
 
 #include "bench/bench.h"
 #include "bench/chores.h"
+#include "bench/echo.h"
 #include "bench/histogram.h"
 #include "bench/loopback.h"
 
 enum {
     SERVERS_MAX = 32,
-    ENDPOINT_SIZE = 64,
     ROUNDS_MAX = 2,
     IN_FLIGHT_MAX = 65536,
     FAVOUR_NS = 10000000, /* gets go to the same servers for so long, as the client's do */
 };
-
-/* Frames from here on are sent without copying, as the client does with large shards. */
-enum { BORROW_FROM = 16 << 10 };
-
-/* What every message begins with; the server echoes it. */
-struct head {
-    uint32_t batch;       /* which of the client's batches */
-    uint32_t turn;        /* of that batch: with a quorum, answers to earlier ones still come */
-    uint32_t answer_size; /* bytes the server is to answer with, this head included */
-};
-
-/* Written to: pages that never were are all the same one, which is always in the cache. */
-static void *make_bytes(size_t size)
-{
-    void *bytes = malloc(size);
-
-    return bytes == NULL ? NULL : memset(bytes, 1, size);
-}
-
-/* ---- A server ---- */
-
-/* Echo servers know their process id, as ours do (server/getpid.c). No other process of this
- * program does: it stands for a client, and forks. */
-static pid_t server_pid;
-
-__attribute__((visibility("default"))) pid_t getpid(void)
-{
-    return server_pid != 0 ? server_pid : (pid_t)syscall(SYS_getpid);
-}
-
-static void do_not_free(void *data, void *hint)
-{
-    (void)data;
-    (void)hint;
-}
-
-/* A message of `size` bytes that begins with `head`: small ones in one frame, large ones as the
- * head and a borrowed frame. */
-static int send_message(void *socket, const struct head *head, void *bytes, size_t size)
-{
-    zmq_msg_t frame;
-
-    if (size < BORROW_FROM) {
-        zmq_msg_init_size(&frame, size);
-        memcpy(zmq_msg_data(&frame), bytes, size);
-        memcpy(zmq_msg_data(&frame), head, sizeof(*head));
-        return zmq_msg_send(&frame, socket, 0) < 0 ? -errno : 0;
-    }
-    if (zmq_send(socket, head, sizeof(*head), ZMQ_SNDMORE) < 0) return -errno;
-    zmq_msg_init_data(&frame, bytes, size, do_not_free, NULL);
-    return zmq_msg_send(&frame, socket, 0) < 0 ? -errno : 0;
-}
-
-/* Receives one message; *head is its beginning, *last its last frame. */
-static int receive_message(void *socket, struct head *head, zmq_msg_t *last, int flags)
-{
-    if (zmq_msg_recv(last, socket, flags) < 0) return -errno;
-    if (zmq_msg_size(last) < sizeof(*head)) return -EBADMSG;
-    memcpy(head, zmq_msg_data(last), sizeof(*head));
-    while (zmq_msg_more(last))
-        if (zmq_msg_recv(last, socket, 0) < 0) return -errno;
-    return 0;
-}
-
-/* Whether there is work to be done with a message of this size: it has shards. */
-static bool needs_work(const struct bench_options *o, size_t size)
-{
-    return o->work && size == o->record * o->batch;
-}
-
-static void set_unlimited(void *socket)
-{
-    int none = 0;
-
-    zmq_setsockopt(socket, ZMQ_SNDHWM, &none, sizeof(none));
-    zmq_setsockopt(socket, ZMQ_RCVHWM, &none, sizeof(none));
-    zmq_setsockopt(socket, ZMQ_LINGER, &none, sizeof(none));
-}
-
-/* Binds, tells its endpoint through the pipe, and answers until it is killed. */
-static _Noreturn void serve(const struct bench_options *o, int pipe, size_t answer_max)
-{
-    void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_ROUTER);
-    char endpoint[ENDPOINT_SIZE] = "";
-    size_t size = sizeof(endpoint);
-    void *bytes = make_bytes(answer_max);
-    struct bench_chores *chores = o->work ? bench_chores_new(o, o->records) : NULL;
-
-    set_unlimited(socket);
-    if (bytes == NULL || (o->work && !chores) || zmq_bind(socket, "tcp://127.0.0.1:*") < 0)
-        _exit(1);
-    zmq_getsockopt(socket, ZMQ_LAST_ENDPOINT, endpoint, &size);
-    if (write(pipe, endpoint, sizeof(endpoint)) != sizeof(endpoint)) _exit(1);
-    for (;;) {
-        struct head head;
-        zmq_msg_t identity, frame;
-        void *answer;
-
-        zmq_msg_init(&identity);
-        zmq_msg_init(&frame);
-        if (zmq_msg_recv(&identity, socket, 0) < 0) _exit(1);
-        if (receive_message(socket, &head, &frame, 0) < 0) _exit(1);
-        if (needs_work(o, zmq_msg_size(&frame))) bench_chores_keep(chores, &frame);
-        zmq_msg_close(&frame);
-        answer = needs_work(o, head.answer_size) ? bench_chores_fetch(chores) : bytes;
-        if (head.answer_size < sizeof(head) || head.answer_size > answer_max) _exit(1);
-        if (zmq_msg_send(&identity, socket, ZMQ_SNDMORE) < 0) _exit(1);
-        if (send_message(socket, &head, answer, head.answer_size) < 0) _exit(1);
-    }
-}
-
-/* ---- The client ---- */
 
 struct pattern {
     const char *name;
@@ -153,7 +40,7 @@ struct rig {
     const struct bench_options *options;
     unsigned servers;
     pid_t pids[SERVERS_MAX];
-    char endpoints[SERVERS_MAX][ENDPOINT_SIZE];
+    char endpoints[SERVERS_MAX][BENCH_ECHO_ENDPOINT_SIZE];
     void *context, *sockets[SERVERS_MAX];
     int epoll;
     uint32_t to_read;     /* sockets that were signalled, or sent on: that may swallow the signal */
@@ -169,34 +56,6 @@ struct rig {
     uint64_t batches_left, batches_done;
 };
 
-static size_t message_size(const struct rig *r, size_t record)
-{
-    size_t size = record * (size_t)r->options->batch;
-
-    return size < sizeof(struct head) ? sizeof(struct head) : size;
-}
-
-static int start_server(struct rig *r, unsigned index, size_t answer_max)
-{
-    pid_t self = getpid();
-    int ends[2];
-    ssize_t got;
-
-    if (pipe(ends) < 0) return -errno;
-    r->pids[index] = fork();
-    if (r->pids[index] == 0) {
-        bench_end_with(self, SIGKILL);
-        close(ends[0]);
-        server_pid = getpid();
-        serve(r->options, ends[1], answer_max);
-    }
-    close(ends[1]);
-    got = r->pids[index] < 0 ? -1 : read(ends[0], r->endpoints[index], ENDPOINT_SIZE);
-    close(ends[0]);
-    if (r->pids[index] > 0) r->servers = index + 1;
-    return got == ENDPOINT_SIZE ? 0 : -ECHILD;
-}
-
 static int connect_all(struct rig *r)
 {
     r->context = zmq_ctx_new();
@@ -208,7 +67,7 @@ static int connect_all(struct rig *r)
         size_t size = sizeof(fd);
         r->sockets[i] = zmq_socket(r->context, ZMQ_DEALER);
         if (r->sockets[i] == NULL) return -errno;
-        set_unlimited(r->sockets[i]);
+        bench_echo_unlimit(r->sockets[i]);
         if (zmq_connect(r->sockets[i], r->endpoints[i]) < 0) return -errno;
         zmq_getsockopt(r->sockets[i], ZMQ_FD, &fd, &size);
         if (epoll_ctl(r->epoll, EPOLL_CTL_ADD, fd, &event) < 0) return -errno;
@@ -235,10 +94,11 @@ static void take_down(struct rig *r)
 static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
 {
     unsigned round = r->batches[batch].round;
-    struct head head = {batch, r->batches[batch].turn, (uint32_t)message_size(r, p->answer[round])};
+    struct bench_echo_head head = {batch, r->batches[batch].turn,
+                                   (uint32_t)bench_echo_size(r->options, p->answer[round])};
     unsigned first = (unsigned)(bench_now_ns() / FAVOUR_NS % r->servers);
-    size_t size = message_size(r, p->ask[round]);
-    bool encodes = needs_work(r->options, size);
+    size_t size = bench_echo_size(r->options, p->ask[round]);
+    bool encodes = bench_echo_needs_work(r->options, size);
     unsigned char *encoded[BENCH_CHORES_SERVERS];
 
     if (round == 0) r->batches[batch].began_ns = bench_now_ns();
@@ -246,7 +106,7 @@ static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
     r->batches[batch].missing = p->needed;
     for (unsigned i = 0; i < p->asked; i++) {
         unsigned server = (first + i) % r->servers;
-        int rc = send_message(r->sockets[server], &head, encodes ? encoded[i] : r->bytes, size);
+        int rc = bench_echo_send(r->sockets[server], &head, encodes ? encoded[i] : r->bytes, size);
         if (rc < 0) return rc;
         r->to_read |= UINT32_C(1) << server;
     }
@@ -254,7 +114,7 @@ static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
 }
 
 /* An answer came: the next round, or the next batch, when it was the last one needed. */
-static int take_answer(struct rig *r, const struct pattern *p, const struct head *head)
+static int take_answer(struct rig *r, const struct pattern *p, const struct bench_echo_head *head)
 {
     uint32_t batch = head->batch;
 
@@ -270,14 +130,14 @@ static int take_answer(struct rig *r, const struct pattern *p, const struct head
     return send_round(r, p, batch);
 }
 
-static int receive_answer(struct rig *r, unsigned server, struct head *head)
+static int receive_answer(struct rig *r, unsigned server, struct bench_echo_head *head)
 {
     zmq_msg_t frame;
     int rc;
 
     zmq_msg_init(&frame);
-    rc = receive_message(r->sockets[server], head, &frame, ZMQ_DONTWAIT);
-    if (rc == 0 && needs_work(r->options, zmq_msg_size(&frame)))
+    rc = bench_echo_receive(r->sockets[server], head, &frame, ZMQ_DONTWAIT);
+    if (rc == 0 && bench_echo_needs_work(r->options, zmq_msg_size(&frame)))
         bench_chores_check(r->chores, zmq_msg_data(&frame));
     zmq_msg_close(&frame);
     return rc;
@@ -287,7 +147,7 @@ static int receive_answer(struct rig *r, unsigned server, struct head *head)
 static int take_all(struct rig *r, const struct pattern *p)
 {
     for (unsigned i = 0; i < r->servers; i++) {
-        struct head head;
+        struct bench_echo_head head;
         int rc;
         if ((r->to_read >> i & 1) == 0) continue;
         while ((rc = receive_answer(r, i, &head)) == 0) {
@@ -412,16 +272,16 @@ static uint64_t rebuilt_shards(const struct bench_options *o)
 static int set_up(struct rig *r)
 {
     const struct bench_options *o = r->options;
-    size_t largest = message_size(r, o->record > o->answer ? o->record : o->answer);
     int rc = 0;
 
-    r->bytes = make_bytes(largest);
+    r->bytes = bench_echo_new_bytes(o);
     r->batches = calloc(IN_FLIGHT_MAX, sizeof(*r->batches));
     r->latencies = calloc(o->runs, sizeof(*r->latencies));
     if (r->bytes == NULL || r->batches == NULL || r->latencies == NULL) return -ENOMEM;
-    for (unsigned i = 0; i < o->servers && rc == 0; i++)
-        rc = start_server(r, i, largest); /* before there is a context, or a thread */
-    if (rc != 0) return rc;
+    for (; r->servers < o->servers; r->servers++) {
+        rc = bench_echo_start(o, &r->pids[r->servers], r->endpoints[r->servers]);
+        if (rc < 0) return rc;
+    }
     if (o->work) r->chores = bench_chores_new(o, BENCH_CHORES_K * o->depth);
     if (o->work && !r->chores) return -ENOMEM;
     if (o->rebuild) rc = bench_chores_rebuild(r->chores, rebuilt_shards(o));
@@ -469,6 +329,7 @@ static int run(const struct bench_options *o)
     if (rc != 0) return rc;
     if (o->record * o->batch > UINT32_MAX || o->answer * o->batch > UINT32_MAX)
         return bench_fail(BENCH_USAGE, "--record times --batch must be less than 4 GiB");
+    if (o->echo) return bench_echo_serve(o);
     rc = set_up(&r);
     if (rc == 0 && (both || o->set)) rc = measure(&r, &patterns[0]);
     if (rc == 0 && (both || o->get)) rc = measure(&r, &patterns[1]);
@@ -496,6 +357,6 @@ const struct bench_command bench_ceiling = {
                BENCH_TAKES(ANSWER) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DEPTH) |
                BENCH_TAKES(RUNS) | BENCH_TAKES(ROUNDS) | BENCH_TAKES(SET) | BENCH_TAKES(GET) |
                BENCH_TAKES(CELL) | BENCH_TAKES(WORK) | BENCH_TAKES(REBUILD) | BENCH_TAKES(VALUE) |
-               BENCH_TAKES(RECORDS) | BENCH_TAKES(QUORUM),
+               BENCH_TAKES(RECORDS) | BENCH_TAKES(QUORUM) | BENCH_TAKES(ECHO),
     .run = run,
 };

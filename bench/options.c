@@ -110,6 +110,8 @@ static const struct row {
                     "also encode, check and keep --records values of --value bytes"},
     [BENCH_REBUILD] = {"rebuild", FLAG, FIELD(rebuild), 0, 0, "",
                        "with --work --get: make one shard in new memory, instead of the value"},
+    [BENCH_ECHO] = {"echo", FLAG, FIELD(echo), 0, 0, "",
+                    "be one echo server, and print its endpoint; ceiling starts them so itself"},
     [BENCH_GOAL] = {"goal", NUMBER, FIELD(goal), 1, BENCH_GOAL_MAX, "N", "only this one (default: all)"},
 };
 /* clang-format on */
@@ -309,7 +311,9 @@ int bench_options_parse(const struct bench_command *command, int argc, char **ar
     uint64_t takes = bench_options_of(command);
     int answer;
 
-    *out = (struct bench_options){.value_size = 1024,
+    *out = (struct bench_options){.argc = argc,
+                                  .argv = argv,
+                                  .value_size = 1024,
                                   .key_size = BENCH_KEY_SIZE_MIN,
                                   .records = 100000,
                                   .operations = 100000,

@@ -38,15 +38,22 @@ static _Noreturn void become(const char *file, const char *const words[], int ou
     _exit(NOT_EXECUTED);
 }
 
-int bench_program_run(const char *file, const char *const words[], int output, int errors)
+pid_t bench_program_start(const char *file, const char *const words[], int output, int errors)
 {
     pid_t self = getpid(), child = fork();
-    int status = 0;
 
     if (child == 0) {
         bench_end_with(self, SIGTERM);
         become(file, words, output, errors);
     }
+    return child;
+}
+
+int bench_program_run(const char *file, const char *const words[], int output, int errors)
+{
+    pid_t child = bench_program_start(file, words, output, errors);
+    int status = 0;
+
     while (child > 0 && waitpid(child, &status, 0) < 0)
         if (errno != EINTR) child = -1;
     if (child < 0)

@@ -2,6 +2,8 @@
 #ifndef SHERD_BENCH_PROGRAM_H
 #define SHERD_BENCH_PROGRAM_H
 
+#include <sys/types.h>
+
 #include "bench/bench.h"
 
 enum { BENCH_PATH_SIZE = 4096 };
@@ -10,9 +12,11 @@ enum { BENCH_PATH_SIZE = 4096 };
  * when built. Else the bare name, for $PATH. */
 void bench_program_find(const char *name, char out[BENCH_PATH_SIZE]);
 
-/* Runs it and waits for its end. `words` begins with its name and ends with NULL; its output and
- * errors go to these files. Its exit code; -1 after a report: it could not be run, or was killed.
- */
+/* Starts it; it gets SIGTERM when the caller ends. `words` begins with its name and ends with NULL;
+ * its output and errors go to these files. Its process, for the caller to wait for; -1: errno. */
+pid_t bench_program_start(const char *file, const char *const words[], int output, int errors);
+
+/* ... and waits. Its exit code; -1 after a report: it could not be run, or was killed. */
 int bench_program_run(const char *file, const char *const words[], int output, int errors);
 
 #endif

@@ -127,12 +127,13 @@ ceiling_with() { # SIGNAL: for the first echo server
     while kill -0 $limit 2>/dev/null; do
         # shellcheck disable=SC2046 # a word for each
         set -- $(children_of $(children_of $limit))
-        [ $# = 6 ] && kill -s "$signal" "$1" && echo signalled && break
+        [ $# = 6 ] && tr '\0' ' ' <"/proc/$1/cmdline" && kill -s "$signal" "$1" && echo signalled && break
         sleep 0.02
     done
     wait $limit
 }
 expect 0 ceiling_with STOP; prints signalled; prints "ceiling set to a quorum:"
+prints "ceiling --echo" # a program of its own: a fork would share the addresses of libzmq
 expect 6 ceiling_with KILL; says "an echo server has ended"
 
 # Each client's last operation ends after its millisecond: rates by that would be whole thousands.
