@@ -232,8 +232,11 @@ sherd_add_test(store store_lmdb_addresses LINKS sherd_lmdb_fixture sherd_store_m
 sherd_add_test(store store_lmdb_folder LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_free_list LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_test(store store_lmdb_page_size LINKS sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300
+sherd_add_support(sherd_lmdb_damage store/lmdb_damage.c
   LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
+set(damage sherd_lmdb_damage sherd_lmdb_fixture sherd_store_model)
+sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300 LINKS ${damage})
+sherd_add_test(store store_lmdb_structure ARGS 2 LONG_ARGS 1000 LINKS ${damage})
 sherd_add_test(store store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c
   LINKS sherd_lmdb_fixture sherd_store_model ${CMAKE_DL_LIBS} -Wl,--wrap=sherd_clock_now_us)
 # The same disk that fails, for other processes: LD_PRELOAD, so without a sanitizer of its own.

@@ -17,8 +17,7 @@
 
 #include "server/store_lmdb_pages.h"
 #include "server/store_lmdb_parts.h"
-#include "tests/store/lmdb_fixture.h"
-#include "tests/store/store_content.h"
+#include "tests/store/lmdb_damage.h"
 #include "tests/store/store_model.h"
 #include "tests/support/random.h"
 
@@ -28,112 +27,14 @@ enum {
     CHANGES = 400,
     OLD_FILES = 12,
     PAGE = 4096,
-    ALL = 1000,
     HEADS = 64, /* bytes at the start of a page: its head, and where its nodes are */
-};
-
-/* A closed store, and what it held. */
-struct whole {
-    unsigned char *data;
-    size_t size;
-    struct content content;
 };
 
 static struct whole make_whole(struct lmdb_fixture *f)
 {
-    struct whole w;
-
     lmdb_open(f, 0);
     lmdb_change(f, CHANGES, 10);
-    assert_int_equal(f->store->ops->sync(f->store), 0);
-    assert_int_equal(content_read(f->store, &w.content), 0);
-    lmdb_close(f);
-    w.data = read_whole(f->data, &w.size);
-    return w;
-}
-
-static void free_whole(struct whole *w)
-{
-    free(w->data);
-    content_free(&w->content);
-}
-
-/* What the store has forgotten is dropped, and it is as any other. Returns how many partitions. */
-static unsigned drop_forgotten(struct sherd_store *s)
-{
-    unsigned count = 0;
-
-    for (uint16_t p = 0; p < SHERD_PARTITIONS; p++) {
-        if (!(s->forgotten[p / 8] >> p % 8 & 1)) continue;
-        s->ops->drop_partition(s, p);
-        count++;
-    }
-    memset(s->forgotten, 0, sizeof(s->forgotten));
-    assert_int_equal(s->ops->sync(s), 0);
-    return count;
-}
-
-/* Nothing read is wrong, and everything goes on. Returns how many partitions it has forgotten. */
-static unsigned go_on(struct lmdb_fixture *f, const struct content *then)
-{
-    struct content now = {0};
-    struct sherd_store *s = f->store;
-    unsigned forgotten;
-
-    assert_int_equal(content_read(s, &now), 0);
-    assert_true(content_equals(&now, then, true));
-    content_free(&now);
-    forgotten = drop_forgotten(s);
-    for (unsigned i = 0; i < 30; i++) {
-        assert_int_equal(content_change(s, &f->random), 0);
-        if (i % 10 == 9) assert_int_equal(s->ops->sync(s), 0);
-    }
-    return forgotten;
-}
-
-/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
-ssize_t __real_pread(int fd, void *out, size_t size, off_t at);
-ssize_t __wrap_pread(int fd, void *out, size_t size, off_t at);
-
-static off_t bad_sector;   /* 0: the disk is well */
-static ino_t file_with_it; /* the first that is read; what is made of it lies elsewhere */
-
-ssize_t __wrap_pread(int fd, void *out, size_t size, off_t at)
-{
-    struct stat status = {0};
-
-    if (bad_sector != 0 && fstat(fd, &status) == 0) {
-        if (file_with_it == 0) file_with_it = status.st_ino;
-        if (status.st_ino == file_with_it && at <= bad_sector && bad_sector < at + (off_t)size) {
-            errno = EIO;
-            return -1;
-        }
-    }
-    return __real_pread(fd, out, size, at);
-}
-/* NOLINTEND(bugprone-reserved-identifier) */
-
-/* Opens what was made of the file. ALL: nothing of it could be saved; else how many partitions it
- * has forgotten, and all that it gives is right. */
-static unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size,
-                        const struct content *then)
-{
-    int rc;
-
-    write_whole(f->data, data, size);
-    rc = lmdb_try_open(f, 0);
-    bad_sector = 0;
-    if (rc < 0) {
-        assert_int_equal(rc, -EUCLEAN);
-        assert_null(f->store);
-        return ALL;
-    }
-    unsigned forgotten = go_on(f, then);
-    lmdb_close(f);
-    lmdb_open(f, 0); /* what was dropped is not missed any more */
-    assert_int_equal(drop_forgotten(f->store), 0);
-    lmdb_close(f);
-    return forgotten;
+    return close_whole(f);
 }
 
 static int is_refused(struct lmdb_fixture *f, const void *data, size_t size,
@@ -202,8 +103,8 @@ static void flipped_bits_are_noticed(void **state)
         unsigned lost = lost_of(f, w.data, w.size, &w.content);
         w.data[at] ^= bit;
         noticed += lost != 0;
-        if (at >= 2 * PAGE) all += lost == ALL; /* without the metas there is nothing */
-        if (lost != ALL) forgotten += lost;
+        if (at >= 2 * PAGE) all += lost == LOST_ALL; /* without the metas there is nothing */
+        if (lost != LOST_ALL) forgotten += lost;
     }
     assert_true(noticed > flips / 8);
     assert_true(forgotten > flips / 20);
@@ -219,10 +120,9 @@ static void what_cannot_be_read_is_damage(void **state)
     unsigned partly_lost = 0;
 
     for (size_t at = 2 * PAGE; at < w.size; at += 3 * PAGE) {
-        bad_sector = (off_t)at;
-        file_with_it = 0;
+        spoil_sector((off_t)at);
         unsigned lost = lost_of(f, w.data, w.size, &w.content);
-        partly_lost += lost != 0 && lost != ALL;
+        partly_lost += lost != 0 && lost != LOST_ALL;
     }
     assert_true(partly_lost >= 3); /* few pages are of records */
     free_whole(&w);
@@ -245,10 +145,7 @@ static void lost_writes_are_noticed(void **state)
         old[i] = read_whole(f->data, &sizes[i]);
         lmdb_change(f, 3, 1000);
     }
-    assert_int_equal(f->store->ops->sync(f->store), 0);
-    assert_int_equal(content_read(f->store, &w.content), 0);
-    lmdb_close(f);
-    w.data = read_whole(f->data, &w.size);
+    w = close_whole(f);
     for (unsigned i = 0; i < OLD_FILES; i++) {
         for (size_t at = 2 * PAGE; at + PAGE <= w.size && at + PAGE <= sizes[i]; at += PAGE) {
             unsigned char page[PAGE];
@@ -426,9 +323,7 @@ static void pages_of_another_store_are_noticed(void **state)
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
         lmdb_open(f, 0);
         put(f->store, &some_key, &i, 1, 1);
-        assert_int_equal(content_read(f->store, &both[i].content), 0);
-        lmdb_close(f);
-        both[i].data = read_whole(f->data, &both[i].size);
+        both[i] = close_whole(f);
     }
     assert_int_equal(own->size, both[0].size);
     for (size_t at = own->size - PAGE; at > 0; at -= PAGE) {
@@ -542,16 +437,18 @@ static void entry_with_the_number_of_the_next_is_mended(void **state)
     struct lmdb_fixture *f = *state;
     struct sherd_store_key later = some_key;
     uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
+    struct whole w;
 
     lmdb_open(f, 0);
     later.partition++;
     for (uint8_t i = 1; i <= 4; i++)
         put(f->store, i <= 2 ? &some_key : &later, &i, 1, i);
-    lmdb_close(f);
+    w = close_whole(f);
     sherd_stored_numbered_key(2, some_name, key);
     flip_in_file(f, key + 7, sizeof(key) - 7);
     lmdb_open(f, 0);
-    assert_int_equal(drop_forgotten(f->store), 0);
+    assert_int_equal(go_on(f, &w.content), 0);
+    free_whole(&w);
 }
 
 /* As with a bad sector: its second page is a SIGBUS. */
