@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -109,7 +110,7 @@ static int open_server(struct server *s)
 
     s->bytes = bench_echo_new_bytes(o);
     s->chores = o->work ? bench_chores_new(o, o->records) : NULL;
-    if (s->bytes == NULL || (o->work && !s->chores)) return -ENOMEM;
+    if (s->bytes == NULL || (o->work && s->chores == NULL)) return -ENOMEM;
     s->context = zmq_ctx_new();
     s->socket = zmq_socket(s->context, ZMQ_ROUTER);
     if (s->socket == NULL) return -errno;
@@ -119,17 +120,29 @@ static int open_server(struct server *s)
     return puts(endpoint) < 0 || fflush(stdout) != 0 ? -errno : 0;
 }
 
-static int answer(struct server *s, zmq_msg_t *identity, zmq_msg_t *frame)
+/* Its bytes are let go before the answer is made. */
+static int take_request(struct server *s, struct bench_echo_head *head)
+{
+    zmq_msg_t frame;
+    int rc;
+
+    zmq_msg_init(&frame);
+    rc = bench_echo_receive(s->socket, head, &frame, 0);
+    if (rc == 0 && bench_echo_needs_work(s->options, zmq_msg_size(&frame)))
+        bench_chores_keep(s->chores, &frame);
+    zmq_msg_close(&frame);
+    return rc;
+}
+
+static int answer(struct server *s, zmq_msg_t *identity)
 {
     const struct bench_options *o = s->options;
     struct bench_echo_head head = {0};
     void *bytes = s->bytes;
-    int rc = zmq_msg_recv(identity, s->socket, 0) < 0 ? -errno : 0;
+    int rc = zmq_msg_recv(identity, s->socket, 0) < 0 ? -errno : take_request(s, &head);
 
-    if (rc == 0) rc = bench_echo_receive(s->socket, &head, frame, 0);
     if (rc < 0) return rc;
     if (head.answer_size < sizeof(head) || head.answer_size > largest_size(o)) return -EBADMSG;
-    if (bench_echo_needs_work(o, zmq_msg_size(frame))) bench_chores_keep(s->chores, frame);
     if (bench_echo_needs_work(o, head.answer_size)) bytes = bench_chores_fetch(s->chores);
     if (zmq_msg_send(identity, s->socket, ZMQ_SNDMORE) < 0) return -errno;
     return bench_echo_send(s->socket, &head, bytes, head.answer_size);
@@ -141,15 +154,15 @@ int bench_echo_serve(const struct bench_options *o)
     int rc;
 
     server_pid = getpid();
+    prctl(PR_SET_NAME, "sherd-bench");  /* for ps and perf, instead of "exe" */
+    bench_end_with(getppid(), SIGKILL); /* also while it is stopped */
     rc = open_server(&s);
     while (rc == 0) {
-        zmq_msg_t identity, frame;
+        zmq_msg_t identity;
 
         zmq_msg_init(&identity);
-        zmq_msg_init(&frame);
-        rc = answer(&s, &identity, &frame);
+        rc = answer(&s, &identity);
         zmq_msg_close(&identity);
-        zmq_msg_close(&frame);
     }
     if (s.socket != NULL) zmq_close(s.socket);
     if (s.context != NULL) zmq_ctx_term(s.context);
@@ -174,26 +187,32 @@ static const char **new_words(const struct bench_options *o)
     return words;
 }
 
+/* The line comes in one piece. False: the server has ended without it. */
+static bool read_endpoint(int fd, char endpoint[BENCH_ECHO_ENDPOINT_SIZE])
+{
+    ssize_t size = read(fd, endpoint, BENCH_ECHO_ENDPOINT_SIZE);
+
+    if (size <= 0 || endpoint[size - 1] != '\n') return false;
+    endpoint[size - 1] = '\0';
+    return true;
+}
+
 static int start(const char *const words[], pid_t *pid, char endpoint[BENCH_ECHO_ENDPOINT_SIZE])
 {
-    char self[BENCH_PATH_SIZE];
-    ssize_t size = 0;
+    pid_t child;
     int ends[2], rc;
 
-    bench_program_find(words[0], self);
     if (pipe2(ends, O_CLOEXEC) < 0) return -errno;
-    *pid = bench_program_start(self, words, ends[1], STDERR_FILENO);
-    rc = *pid < 0 ? -errno : 0;
+    child = bench_program_start("/proc/self/exe", words, ends[1], STDERR_FILENO);
+    rc = child < 0 ? -errno : 0;
     close(ends[1]);
-    if (rc == 0) size = read(ends[0], endpoint, BENCH_ECHO_ENDPOINT_SIZE); /* one line, at once */
-    close(ends[0]);
-    if (size > 0) {
-        endpoint[size - 1] = '\0';
-    } else if (rc == 0) {
-        kill(*pid, SIGKILL);
-        waitpid(*pid, NULL, 0);
+    if (rc == 0 && !read_endpoint(ends[0], endpoint)) {
+        kill(child, SIGKILL);
+        waitpid(child, NULL, 0);
         rc = -ECHILD;
     }
+    close(ends[0]);
+    if (rc == 0) *pid = child;
     return rc;
 }
 

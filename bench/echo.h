@@ -1,8 +1,8 @@
 /* echo.h - the servers of sherd-bench ceiling, and the messages between them and their client.
  *
  * Each is a process with a ROUTER and a loop that only answers. It is this program started anew, as
- * real servers are. Mere forks would have libzmq at the same addresses as each other, and where
- * they share processors they are faster for that than any cluster can be (NOTES.md). */
+ * real servers are. Mere forks would have libzmq at the same addresses as each other, and on
+ * shared processors that makes them faster than servers that were started apart (NOTES.md). */
 #ifndef SHERD_BENCH_ECHO_H
 #define SHERD_BENCH_ECHO_H
 
@@ -28,7 +28,7 @@ int bench_echo_start(const struct bench_options *o, pid_t *pid,
 /* Is that server: prints its endpoint, and answers. Returns only if that fails: an exit code. */
 int bench_echo_serve(const struct bench_options *o);
 
-/* Of a message with a batch of records that have so many bytes each. */
+/* The bytes of a message: a batch of records that have so many each. */
 size_t bench_echo_size(const struct bench_options *o, size_t record);
 
 /* Whether there is work to be done with a message of this size: it has shards. */

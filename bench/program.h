@@ -16,7 +16,8 @@ void bench_program_find(const char *name, char out[BENCH_PATH_SIZE]);
  * its output and errors go to these files. Its process, for the caller to wait for; -1: errno. */
 pid_t bench_program_start(const char *file, const char *const words[], int output, int errors);
 
-/* ... and waits. Its exit code; -1 after a report: it could not be run, or was killed. */
+/* Starts it likewise, and waits for its end. Its exit code; -1 after a report: it could not be run,
+ * or was killed. */
 int bench_program_run(const char *file, const char *const words[], int output, int errors);
 
 #endif

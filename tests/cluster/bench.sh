@@ -127,7 +127,10 @@ ceiling_with() { # SIGNAL: for the first echo server
     while kill -0 $limit 2>/dev/null; do
         # shellcheck disable=SC2046 # a word for each
         set -- $(children_of $(children_of $limit))
-        [ $# = 6 ] && tr '\0' ' ' <"/proc/$1/cmdline" && kill -s "$signal" "$1" && echo signalled && break
+        if [ $# = 6 ]; then
+            tr '\0' ' ' <"/proc/$1/cmdline" # how it was started
+            kill -s "$signal" "$1" && echo signalled && break
+        fi
         sleep 0.02
     done
     wait $limit
