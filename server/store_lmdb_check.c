@@ -385,7 +385,8 @@ static int check_all(struct check *c, struct sherd_lmdb_pages *p)
     return p->older.transaction == 0 ? 0 : check_notes(c, p, &p->older, 0);
 }
 
-int sherd_lmdb_check(int fd, uint64_t identity, struct sherd_lmdb_totals *out)
+static int check_file(int fd, uint64_t identity, enum sherd_lmdb_newest which,
+                      struct sherd_lmdb_totals *out)
 {
     struct sherd_lmdb_pages pages;
     struct check *c = calloc(1, sizeof(*c));
@@ -395,12 +396,17 @@ int sherd_lmdb_check(int fd, uint64_t identity, struct sherd_lmdb_totals *out)
     *out = (struct sherd_lmdb_totals){0};
     c->totals = out;
     c->identity = identity;
-    rc = sherd_lmdb_pages_open(&pages, fd);
+    rc = sherd_lmdb_pages_open(&pages, fd, which);
     if (rc == 0) rc = check_all(c, &pages);
     sherd_lmdb_pages_close(&pages);
     check_fini(c);
     free(c);
     return rc;
+}
+
+int sherd_lmdb_check(int fd, uint64_t identity, struct sherd_lmdb_totals *out)
+{
+    return check_file(fd, identity, SHERD_LMDB_HIGHER, out);
 }
 
 /* What is whole of a damaged one */
@@ -452,11 +458,15 @@ int sherd_lmdb_rest_find(int fd, uint64_t identity, struct sherd_lmdb_totals *ou
 
     *rest = r;
     if (!r) return -ENOMEM;
+    /* Damage to its number can hide the last commit, which was acknowledged. LMDB hides one whose
+     * meta it could not write in just that way; if that is whole, it does no harm to have it. */
+    rc = check_file(fd, identity, SHERD_LMDB_LOWER, out);
+    if (rc < 0 && rc != -EUCLEAN) return rc;
     c = &r->check;
     *out = (struct sherd_lmdb_totals){0};
     c->totals = out;
     c->identity = identity;
-    rc = sherd_lmdb_pages_open(&r->pages, fd);
+    rc = sherd_lmdb_pages_open(&r->pages, fd, rc == 0 ? SHERD_LMDB_LOWER : SHERD_LMDB_HIGHER);
     if (rc == 0) rc = find_notes(r);
     if (rc == 0) rc = check_records(c, &r->pages, SKIP_ALL);
     if (rc == 0) find_whole(c);

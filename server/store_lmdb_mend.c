@@ -19,6 +19,15 @@ static int commit(struct copy *c)
     return sherd_lmdb_errno(sherd_lmdb_commit(c->to));
 }
 
+/* Pages that are not appended to are left with one node less than fits: of some shards, half. But
+ * the journal's keys come after those of the records, and damage may put others out of order. */
+static int append_or_put(const struct copy *c, MDB_val *key, MDB_val *value)
+{
+    int rc = mdb_put(c->to->txn, c->database, key, value, MDB_APPEND);
+
+    return rc == MDB_KEYEXIST ? mdb_put(c->to->txn, c->database, key, value, 0) : rc;
+}
+
 static int put(void *context, struct sherd_bytes key, struct sherd_bytes value)
 {
     struct copy *c = context;
@@ -26,7 +35,7 @@ static int put(void *context, struct sherd_bytes key, struct sherd_bytes value)
             bytes = sherd_lmdb_val(value.data, value.size);
     int rc = sherd_lmdb_begin(c->to);
 
-    if (rc == 0) rc = sherd_lmdb_errno(mdb_put(c->to->txn, c->database, &name, &bytes, 0));
+    if (rc == 0) rc = sherd_lmdb_errno(append_or_put(c, &name, &bytes));
     if (rc < 0) return rc == -EUCLEAN ? -EIO : rc; /* it is not the old one that is damaged */
     c->bytes += value.size;
     return c->bytes < BATCH_BYTES ? 0 : commit(c);

@@ -185,7 +185,7 @@ int sherd_lmdb_pages_begin(int fd)
     return (size_t)written == sizeof(pages) ? 0 : -ENOSPC;
 }
 
-int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd)
+int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd, enum sherd_lmdb_newest which)
 {
     struct sherd_lmdb_meta metas[2];
     struct stat status;
@@ -202,6 +202,8 @@ int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd)
     if (rc < 0) return rc;
     if (fstat(fd, &status) < 0) return -errno;
     p->page_count = (uint64_t)status.st_size / p->page_size;
+    if (which == SHERD_LMDB_LOWER)
+        metas[metas[1].transaction < metas[0].transaction].transaction += 2;
     rc = choose_meta(p, metas);
     if (rc < 0) return rc;
     p->used = calloc(p->newest.last_page / 8 + 1, 1);
@@ -465,9 +467,9 @@ int sherd_lmdb_pages_walk(struct sherd_lmdb_pages *p, const struct sherd_lmdb_tr
     struct walk w = {.pages = p, .tree = tree, .how = how};
     int rc = 0;
 
-    if (tree->depth > LEVELS_MAX) return -EUCLEAN;
-    if (tree->root != NO_PAGE) {
-        if (tree->depth == 0) return -EUCLEAN;
+    if (tree->depth > LEVELS_MAX || (tree->depth == 0) != (tree->root == NO_PAGE)) {
+        rc = -EUCLEAN;
+    } else if (tree->root != NO_PAGE) {
         rc = enter(&w, tree->root);
         for (bool done = false; rc == 0 && !done;) {
             if (w.levels[w.top].index < w.levels[w.top].count)
@@ -477,8 +479,6 @@ int sherd_lmdb_pages_walk(struct sherd_lmdb_pages *p, const struct sherd_lmdb_tr
             else
                 done = true;
         }
-    } else if (tree->depth != 0) {
-        return -EUCLEAN;
     }
     if (rc == 0 && !is_as_counted(&w)) rc = -EUCLEAN;
     if (rc != -EUCLEAN || !(how & SHERD_LMDB_SKIP)) return rc;

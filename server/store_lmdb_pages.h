@@ -48,8 +48,12 @@ struct sherd_lmdb_node {
 
 typedef int (*sherd_lmdb_visit_fn)(void *context, const struct sherd_lmdb_node *node);
 
+/* Which meta is taken for the newest: that with the higher number, as by LMDB; or that with the
+ * lower, as if its number were the next. */
+enum sherd_lmdb_newest { SHERD_LMDB_HIGHER, SHERD_LMDB_LOWER };
+
 /* Borrows the descriptor. -ENOMEM too. To be closed in either case. */
-int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd);
+int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd, enum sherd_lmdb_newest which);
 void sherd_lmdb_pages_close(struct sherd_lmdb_pages *p);
 
 enum sherd_lmdb_walk {

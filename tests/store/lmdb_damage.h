@@ -31,7 +31,7 @@ unsigned go_on(struct lmdb_fixture *f, const struct content *then);
  * it has forgotten, and all that it gives is right. */
 unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size, const struct content *then);
 
-/* The next lost_of() cannot read this byte of the file. */
+/* The next lost_of() cannot read this byte of the file, which is not the first. */
 void spoil_sector(off_t at);
 
 #endif

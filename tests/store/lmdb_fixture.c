@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <sherd/ecc.h>
 
 #include "server/store_lmdb_parts.h"
 #include "tests/store/store_content.h"
@@ -79,6 +80,24 @@ void lmdb_change(struct lmdb_fixture *f, unsigned count, unsigned sync_every)
         assert_int_equal(content_change(f->store, &f->random), 0);
         if (i % sync_every == 0) assert_int_equal(f->store->ops->sync(f->store), 0);
     }
+}
+
+void lmdb_put(struct sherd_store *s, const struct sherd_store_key *key, const uint8_t *shard,
+              size_t size, uint64_t clock)
+{
+    const struct sherd_ballot ballot = {clock, 2, 3};
+    struct sherd_record record;
+    struct sherd_change change = {.put = true};
+
+    assert_int_equal(s->ops->load(s, key, false, &record), 0);
+    change.dropped = (uint16_t)((1u << record.count) - 1);
+    record.count = 1;
+    record.entries[0] = (struct sherd_entry){.ballot = ballot, .version = ballot};
+    record.entries[0].has_shard = true;
+    record.entries[0].crc = sherd_crc32c(shard, size);
+    record.entries[0].shard = (struct sherd_bytes){shard, size};
+    assert_int_equal(s->ops->apply(s, key, &record, &change, NULL), 0);
+    assert_int_equal(s->ops->sync(s), 0);
 }
 
 void lmdb_sync_after_pause(struct lmdb_fixture *f)

@@ -26,6 +26,10 @@ void lmdb_close(struct lmdb_fixture *f);
  * `sync_every` of them. */
 void lmdb_change(struct lmdb_fixture *f, unsigned count, unsigned sync_every);
 
+/* Puts an entry with this shard instead of all others, and syncs. */
+void lmdb_put(struct sherd_store *s, const struct sherd_store_key *key, const uint8_t *shard,
+              size_t size, uint64_t clock);
+
 /* A sync as after some time without a change: a part of the journal is merged. */
 void lmdb_sync_after_pause(struct lmdb_fixture *f);
 void lmdb_merge_all(struct lmdb_fixture *f);

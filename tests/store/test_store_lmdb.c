@@ -234,7 +234,7 @@ static struct tally tally_of(const struct lmdb_fixture *f)
     int fd = open(f->data, O_RDONLY | O_CLOEXEC);
 
     assert_true(fd >= 0);
-    assert_int_equal(sherd_lmdb_pages_open(&pages, fd), 0);
+    assert_int_equal(sherd_lmdb_pages_open(&pages, fd, SHERD_LMDB_HIGHER), 0);
     assert_int_equal(sherd_lmdb_pages_walk(&pages, &pages.newest.main, 0, find_trees, &t), 0);
     sherd_lmdb_pages_close(&pages);
     close(fd);

@@ -197,7 +197,7 @@ static void page_in_use_is_not_free(void **state)
     int found = 0, fd = open(f->data, O_RDONLY | O_CLOEXEC);
 
     assert_true(fd >= 0);
-    assert_int_equal(sherd_lmdb_pages_open(&file, fd), 0);
+    assert_int_equal(sherd_lmdb_pages_open(&file, fd, SHERD_LMDB_HIGHER), 0);
     assert_int_equal(sherd_lmdb_pages_walk(&file, &file.newest.main, 0, find_records, &p), 0);
     assert_int_equal(sherd_lmdb_pages_walk(&file, &file.newest.free, 0, find_list, &p), 0);
     sherd_lmdb_pages_close(&file);
@@ -221,32 +221,6 @@ static void page_in_use_is_not_free(void **state)
 static const struct sherd_store_key some_key = {
     3, 33, {"some", 4}
 };
-
-static struct sherd_entry some_entry(const uint8_t *shard, size_t size, uint64_t clock)
-{
-    return (struct sherd_entry){
-        .ballot = {clock, 2, 3},
-        .version = {clock,     2,  3},
-        .has_shard = true,
-        .crc = sherd_crc32c(shard, size),
-        .shard = {shard,    size   }
-    };
-}
-
-/* Puts an entry instead of all others. */
-static void put(struct sherd_store *s, const struct sherd_store_key *key, const uint8_t *shard,
-                size_t size, uint64_t clock)
-{
-    struct sherd_record record;
-    struct sherd_change change = {.put = true};
-
-    assert_int_equal(s->ops->load(s, key, false, &record), 0);
-    change.dropped = (uint16_t)((1u << record.count) - 1);
-    record.count = 1;
-    record.entries[0] = some_entry(shard, size, clock);
-    assert_int_equal(s->ops->apply(s, key, &record, &change, NULL), 0);
-    assert_int_equal(s->ops->sync(s), 0);
-}
 
 static const struct sherd_stored_name some_name = {3, 0, 33};
 
@@ -293,9 +267,9 @@ static void what_does_not_add_up_is_noticed(void **state)
 
     for (size_t i = 0; i < LEN(rows); i++) {
         lmdb_open(f, 0);
-        put(f->store, &some_key, shard, sizeof(shard), 1);
+        lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
         lmdb_merge_all(f);
-        if (rows[i].how != LOSE_RECORD) put(f->store, &some_key, shard, sizeof(shard), 2);
+        if (rows[i].how != LOSE_RECORD) lmdb_put(f->store, &some_key, shard, sizeof(shard), 2);
         meddle((struct sherd_lmdb *)f->store, rows[i].how);
         lmdb_close(f);
         lmdb_open(f, 0);
@@ -306,7 +280,7 @@ static void what_does_not_add_up_is_noticed(void **state)
         assert_int_equal(record.count, rows[i].has_record);
         assert_int_equal(f->store->damaged, rows[i].has_record && !rows[i].has_shard);
         assert_int_equal(f->store->lacking[0], f->store->damaged << some_key.partition);
-        put(f->store, &some_key, shard, sizeof(shard), 3); /* and it can be repaired */
+        lmdb_put(f->store, &some_key, shard, sizeof(shard), 3); /* and it can be repaired */
         lmdb_close(f);
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
     }
@@ -322,7 +296,7 @@ static void pages_of_another_store_are_noticed(void **state)
     for (uint8_t i = 0; i < 2; i++) {
         assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
         lmdb_open(f, 0);
-        put(f->store, &some_key, &i, 1, 1);
+        lmdb_put(f->store, &some_key, &i, 1, 1);
         both[i] = close_whole(f);
     }
     assert_int_equal(own->size, both[0].size);
@@ -353,7 +327,7 @@ static void damaged_shard_is_not_shown(void **state)
     for (size_t i = 0; i < LEN(sizes); i++) {
         struct sherd_change none = {.committed = 1};
         lmdb_open(f, 0);
-        put(f->store, &some_key, shard, sizes[i], i + 1);
+        lmdb_put(f->store, &some_key, shard, sizes[i], i + 1);
         lmdb_close(f);
         flip_in_file(f, shard, sizes[i]);
         lmdb_open(f, 0);
@@ -390,7 +364,7 @@ static void damage_while_open_costs_the_partition(void **state)
     for (int i = 0; i < 4; i++) {
         bool by_next = i % 2, is_merged = i / 2;
         lmdb_open(f, 0);
-        put(f->store, &some_key, shard, sizeof(shard), 1);
+        lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
         flip_in_file(f, shard, sizeof(shard));
         if (is_merged) lmdb_merge_all(f);
         if (by_next)
@@ -419,9 +393,9 @@ static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
     uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
 
     lmdb_open(f, 0);
-    put(f->store, &some_key, shard, sizeof(shard), 1);
+    lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
     lmdb_merge_all(f);
-    put(f->store, &some_key, shard, sizeof(shard), 2);
+    lmdb_put(f->store, &some_key, shard, sizeof(shard), 2);
     sherd_stored_numbered_key(2, some_name, key);
     flip_in_file(f, key + 9, sizeof(key) - 9); /* now it is of another partition */
     ((struct sherd_lmdb *)f->store)->committed_us = 0;
@@ -437,18 +411,19 @@ static void entry_with_the_number_of_the_next_is_mended(void **state)
     struct lmdb_fixture *f = *state;
     struct sherd_store_key later = some_key;
     uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
-    struct whole w;
+    struct content content;
 
     lmdb_open(f, 0);
     later.partition++;
     for (uint8_t i = 1; i <= 4; i++)
-        put(f->store, i <= 2 ? &some_key : &later, &i, 1, i);
-    w = close_whole(f);
+        lmdb_put(f->store, i <= 2 ? &some_key : &later, &i, 1, i);
+    assert_int_equal(content_read(f->store, &content), 0);
+    lmdb_close(f); /* without another sync, which might merge them */
     sherd_stored_numbered_key(2, some_name, key);
     flip_in_file(f, key + 7, sizeof(key) - 7);
     lmdb_open(f, 0);
-    assert_int_equal(go_on(f, &w.content), 0);
-    free_whole(&w);
+    assert_int_equal(go_on(f, &content), 0);
+    content_free(&content);
 }
 
 /* As with a bad sector: its second page is a SIGBUS. */
@@ -461,7 +436,7 @@ static void unreadable_shard_is_not_shown(void **state)
     struct sherd_record record;
 
     lmdb_open(f, 0);
-    put(f->store, &some_key, shard, sizeof(shard), 1);
+    lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
     struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
     sherd_stored_numbered_key(m->now.next_id - 1, some_name, bytes);
     assert_true(sherd_lmdb_begin(m) == 0 && mdb_get(m->txn, m->shards, &key, &value) == 0);

@@ -23,7 +23,7 @@ static void zero_first_key(const char *path)
     int fd = open(path, O_RDWR | O_CLOEXEC);
     off_t leaf;
 
-    assert_int_equal(sherd_lmdb_pages_open(&file, fd), 0);
+    assert_int_equal(sherd_lmdb_pages_open(&file, fd, SHERD_LMDB_HIGHER), 0);
     assert_int_equal(file.newest.free.depth, 1);
     leaf = (off_t)(file.newest.free.root * file.page_size);
     sherd_lmdb_pages_close(&file);
