@@ -17,7 +17,8 @@ struct scan {
 
 static void hand_out(struct scan *s, struct sherd_bytes key, uint64_t size)
 {
-    if (!s->each(s->context, key, size)) sherd_walk_end(&s->walk, SHERD_OK);
+    /* LOST stays: the next scan goes on behind what was lost. */
+    if (!s->each(s->context, key, size)) sherd_walk_end(&s->walk, s->walk.outcome);
 }
 
 /* The answers leave it open whether there is a value: look, which decides. */

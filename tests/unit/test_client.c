@@ -287,6 +287,19 @@ static void test_scan_looks_for_a_newer_map(void **state)
     assert_int_equal(scan(f, "scan-", 0, "OK").count, 1);
 }
 
+/* The next portion begins behind the loss, and would not tell of it either. */
+static void test_scan_that_is_stopped_tells_of_a_loss(void **state)
+{
+    struct fixture *f = *state;
+    const struct sherd_map *map = NULL;
+
+    for (char key[] = "scan-0"; key[5] <= '9'; key[5]++)
+        assert_int_equal(set(f, key, TEXT("v")), SHERD_OK);
+    map = sherd_engine_map(f->client->engine);
+    ((struct sherd_map *)(uintptr_t)map)->partitions[0].lost = true;
+    assert_int_equal(scan(f, "scan-", 1, "LOST").count, 1);
+}
+
 /* In portions, each of which goes on where the one before it ended. */
 static void test_scan_goes_on(void **state)
 {
@@ -561,6 +574,7 @@ int main(void)
         ON_CLUSTER(test_expiry),
         ON_CLUSTER(test_scan),
         ON_CLUSTER(test_scan_looks_for_a_newer_map),
+        ON_CLUSTER(test_scan_that_is_stopped_tells_of_a_loss),
         ON_CLUSTER(test_scan_goes_on),
         ON_CLUSTER(test_run_all),
         ON_CLUSTER(test_scan_without_nodes),
