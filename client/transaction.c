@@ -106,8 +106,10 @@ static struct sherd_txn_item *find(const struct sherd_txn *t, uint32_t ns, struc
     return NULL;
 }
 
-/* The item of a key, made if there is none. 0 or negative errno. */
-static int get_item(struct sherd_txn *t, struct sherd_bytes key, struct sherd_txn_item **out)
+/* The item of a key; made if there is none, and room for it with a value of so many bytes. 0 or
+ * negative errno. */
+static int get_item(struct sherd_txn *t, struct sherd_bytes key, size_t value_size,
+                    struct sherd_txn_item **out)
 {
     uint32_t ns = t->ns ? t->ns : sherd_client_namespace(t->client);
     struct sherd_txn_item *item = NULL;
@@ -117,7 +119,8 @@ static int get_item(struct sherd_txn *t, struct sherd_bytes key, struct sherd_tx
     number_namespaces(t);
     *out = find(t, ns, key);
     if (*out) return 0;
-    if (t->machine.count == SHERD_TXN_KEYS_MAX || t->bytes + key.size > SHERD_TXN_BYTES_MAX)
+    if (t->machine.count == SHERD_TXN_KEYS_MAX ||
+        t->bytes + key.size + value_size > SHERD_TXN_BYTES_MAX)
         return -E2BIG;
     item = calloc(1, sizeof(*item) + key.size);
     if (!item) return -ENOMEM;
@@ -145,14 +148,16 @@ static int copy_value(struct sherd_bytes from, struct sherd_value *to)
 static int write_key(struct sherd_txn *t, struct sherd_bytes key, struct sherd_bytes value,
                      uint64_t ttl_ms, bool deletes)
 {
-    struct sherd_value copy;
+    struct sherd_value copy = {0};
     struct sherd_txn_item *item = NULL;
-    int rc = value.size > SHERD_VALUE_MAX ? -EMSGSIZE : get_item(t, key, &item);
+    int rc = value.size > SHERD_VALUE_MAX ? -EMSGSIZE : copy_value(value, &copy);
 
-    if (rc < 0) return rc;
-    if (t->bytes - item->value.size + value.size > SHERD_TXN_BYTES_MAX) return -E2BIG;
-    rc = copy_value(value, &copy);
-    if (rc < 0) return rc;
+    if (rc == 0) rc = get_item(t, key, value.size, &item);
+    if (rc == 0 && t->bytes - item->value.size + value.size > SHERD_TXN_BYTES_MAX) rc = -E2BIG;
+    if (rc < 0) {
+        sherd_value_fini(&copy);
+        return rc;
+    }
     t->bytes = t->bytes - item->value.size + value.size;
     sherd_value_fini(&item->value);
     item->value = copy;
@@ -200,7 +205,7 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
     struct sherd_op op = {
         .kind = SHERD_OP_GET, .key = key, .timeout_ms = time_left_ms(t), .tell_deletion = true};
     struct sherd_txn_item *item = NULL;
-    int rc = get_item(t, key, &item);
+    int rc = get_item(t, key, 0, &item);
 
     if (rc < 0) return rc;
     if (t->keys[item->index].writes) return read_own(item, outcome, value);

@@ -178,6 +178,7 @@ sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS tsan)
 sherd_add_test(unit txn_deadline
   LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run)
+sherd_add_test(unit txn_limits LINKS sherd_fake_cluster)
 sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
 sherd_add_test(unit append LINKS sherd_fake_cluster -Wl,--wrap=sherd_compute,--wrap=free)
 sherd_add_test(unit no_memory
@@ -234,9 +235,9 @@ sherd_add_test(store store_lmdb_free_list LINKS sherd_lmdb_fixture sherd_store_m
 sherd_add_test(store store_lmdb_page_size LINKS sherd_lmdb_fixture sherd_store_model)
 sherd_add_support(sherd_lmdb_damage store/lmdb_damage.c
   LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
-set(damage sherd_lmdb_damage sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300 LINKS ${damage})
-sherd_add_test(store store_lmdb_structure ARGS 2 LONG_ARGS 1000 LINKS ${damage})
+set(lmdb_damage sherd_lmdb_damage sherd_lmdb_fixture sherd_store_model)
+sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300 LINKS ${lmdb_damage})
+sherd_add_test(store store_lmdb_structure LONG_ARGS 1000 LINKS ${lmdb_damage})
 sherd_add_test(store store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c
   LINKS sherd_lmdb_fixture sherd_store_model ${CMAKE_DL_LIBS} -Wl,--wrap=sherd_clock_now_us)
 # The same disk that fails, for other processes: LD_PRELOAD, so without a sanitizer of its own.

@@ -1,0 +1,46 @@
+/* What a transaction does not take, and that it is as before then. */
+#include <errno.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "tests/support/client_fixture.h"
+
+static int set_numbered(struct sherd_txn *t, unsigned number, size_t size)
+{
+    static uint8_t zeros[SHERD_VALUE_MAX];
+    char key[16];
+
+    snprintf(key, sizeof(key), "%u", number);
+    return sherd_txn_set(t, TEXT(key), (struct sherd_bytes){zeros, size}, 0);
+}
+
+static void a_refused_write_takes_no_place(void **state)
+{
+    enum { FITTING = SHERD_TXN_BYTES_MAX / SHERD_VALUE_MAX - 1 }; /* keys count, too */
+    struct fixture *f = *state;
+    struct sherd_txn *t = NULL;
+
+    assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
+    for (unsigned i = 0; i < FITTING; i++)
+        assert_int_equal(set_numbered(t, i, SHERD_VALUE_MAX), 0);
+    assert_int_equal(set_numbered(t, SHERD_TXN_KEYS_MAX, SHERD_VALUE_MAX), -E2BIG);
+    for (unsigned i = FITTING; i < SHERD_TXN_KEYS_MAX; i++)
+        assert_int_equal(set_numbered(t, i, 1), 0);
+    assert_int_equal(set_numbered(t, SHERD_TXN_KEYS_MAX, 1), -E2BIG);
+    assert_int_equal(set_numbered(t, FITTING, SHERD_VALUE_MAX), -E2BIG);
+    assert_int_equal(set_numbered(t, 0, SHERD_VALUE_MAX), 0); /* in the place of its own */
+    sherd_txn_end(t);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {ON_CLUSTER(a_refused_write_takes_no_place)};
+
+    return cmocka_run_group_tests_name("txn_limits", tests, NULL, NULL);
+}
