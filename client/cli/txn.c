@@ -15,7 +15,7 @@ struct script {
     struct sherd_client *client;
     struct sherd_txn *txn;
     FILE *file;    /* between commands; NULL: a script */
-    bool is_over;  /* or about to be committed: its file goes */
+    bool is_over;  /* its file goes */
     unsigned line; /* of the script */
     bool is_begun; /* something came since the last commit or rollback */
     uint32_t within_ms;
@@ -74,11 +74,16 @@ static int note(const struct script *s, const struct cli_txn_step *step)
     return code == 0 ? GO_ON : code;
 }
 
+/* Before the value is printed. Whoever reads it may act on its first line, go away, or give the
+ * next command before he has read the rest. */
 static int note_read(const struct script *s, struct sherd_bytes key,
                      const struct sherd_value *value)
 {
-    return note(s,
-                &(struct cli_txn_step){.verb = CLI_TXN_GET, .key = key, .version = value->version});
+    const struct cli_txn_step step = {.verb = CLI_TXN_GET, .key = key, .version = value->version};
+    int code = note(s, &step);
+
+    if (code == GO_ON) cli_txn_file_unlock(s->file);
+    return code;
 }
 
 static int fail_large(const struct script *s, struct sherd_bytes key)
@@ -100,8 +105,8 @@ static int run_get(struct script *s, struct sherd_bytes key, struct sherd_bytes 
     if (outcome == SHERD_TOO_BIG) return fail_large(s, key);
     if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND)
         return cli_fail_outcome(s->cli, key, outcome);
-    code = print_value(s, key, outcome, &value);
-    if (code == GO_ON && s->file) code = note_read(s, key, &value);
+    code = s->file ? note_read(s, key, &value) : GO_ON;
+    if (code == GO_ON) code = print_value(s, key, outcome, &value);
     sherd_value_fini(&value);
     return code;
 }
@@ -353,9 +358,6 @@ static int run_step(struct script *s)
 
     if (cli->count > 2) key = (struct sherd_bytes){cli->words[2], strlen(cli->words[2])};
     if (cli->count > 3) value = (struct sherd_bytes){cli->words[3], strlen(cli->words[3])};
-    /* It is committed once: whoever is interrupted here does not know whether it was. */
-    if (code == 0 && key.size == 0 && value.data == NULL && strcmp(cli->words[1], "commit") == 0)
-        s->is_over = true;
     if (s->is_over) remove(cli->words[0]);
     if (code == 0) code = run_verb(s, cli->words[1], key, value);
     /* Else what follows would be written to another namespace. */
@@ -378,6 +380,13 @@ static int begin(const struct cli *cli)
     return CLI_ENVIRONMENT;
 }
 
+/* An empty word after it is none. */
+static bool is_commit(const struct cli *cli)
+{
+    return strcmp(cli->words[1], "commit") == 0 &&
+           (cli->count == 2 || (cli->count == 3 && cli->words[2][0] == '\0'));
+}
+
 static int run_txn(struct cli *cli)
 {
     struct script s = {.cli = cli};
@@ -397,6 +406,9 @@ static int run_txn(struct cli *cli)
                         cli->words[0]);
     s.file = cli_txn_file_open(cli, cli->words[0]);
     if (s.file == NULL) return CLI_USAGE;
+    /* It is committed once, whatever comes of it: who is interrupted does not know whether it was.
+     */
+    if (is_commit(cli)) remove(cli->words[0]);
     if (strcmp(cli->words[1], "rollback") == 0 && remove(cli->words[0]) == 0)
         code = end_well(&s, false);
     else

@@ -83,6 +83,8 @@ FILE *cli_txn_file_open(const struct cli *cli, const char *path)
     return NULL;
 }
 
+void cli_txn_file_unlock(FILE *file) { flock(fileno(file), LOCK_UN); }
+
 int cli_txn_file_add(const struct cli *cli, FILE *file, const struct cli_txn_step *step)
 {
     const struct step_head head = {.ttl_ms = step->ttl_ms,

@@ -23,6 +23,9 @@ int cli_txn_file_make(const struct cli *cli, char path[CLI_PATH_SIZE]);
  * another cluster or namespace. */
 FILE *cli_txn_file_open(const struct cli *cli, const char *path);
 
+/* Lets other commands in before that. It is only to be closed then. */
+void cli_txn_file_unlock(FILE *file);
+
 /* Adds a step at the end. 0, or an exit code. */
 int cli_txn_file_add(const struct cli *cli, FILE *file, const struct cli_txn_step *step);
 
