@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -42,22 +43,57 @@ static int fail_file(const struct cli *cli, const char *what, const char *path)
 
 /* ---- to the cluster ---- */
 
-static int write_parts(const struct cli *cli, const char *path, FILE *file, uint64_t total,
-                       struct sherd_upload *upload, enum sherd_outcome *outcome)
+/* A file on its way. */
+struct storing {
+    FILE *file;
+    struct sherd_upload *upload; /* NULL: not begun */
+    enum sherd_outcome outcome;
+    uint64_t done; /* bytes */
+};
+
+static uint64_t size_of(FILE *file)
+{
+    struct stat status;
+
+    return fstat(fileno(file), &status) == 0 && S_ISREG(status.st_mode) ? (uint64_t)status.st_size
+                                                                        : 0;
+}
+
+/* The time begins when the first chunk has been read: a small value may be what a long job prints
+ * at its end. 0 or negative errno. */
+static int begin_upload(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
+                        struct storing *st)
+{
+    void *first = malloc(SHERD_VALUE_MAX);
+    int rc;
+
+    if (first == NULL) return -ENOMEM;
+    st->done = fread(first, 1, SHERD_VALUE_MAX, st->file);
+    s->deadline_ms = cli_now_ms() + s->timeout_ms;
+    rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
+                         &st->upload);
+    if (rc == 0)
+        rc = sherd_put_write(st->upload, (struct sherd_bytes){first, st->done}, &st->outcome);
+    free(first);
+    return rc;
+}
+
+static int write_rest(const struct cli *cli, const char *path, struct storing *st)
 {
     static char part[PART_BYTES];
+    uint64_t total = size_of(st->file);
     struct cli_bar bar;
-    uint64_t done = 0;
     size_t size;
     int rc = 0;
 
     cli_bar_init(&bar, cli, "storing, MiB", 0);
-    while (rc == 0 && *outcome == SHERD_OK && (size = fread(part, 1, sizeof(part), file)) > 0) {
-        rc = sherd_put_write(upload, (struct sherd_bytes){part, size}, outcome);
-        show(&bar, done += size, total);
+    while (rc == 0 && st->outcome == SHERD_OK &&
+           (size = fread(part, 1, sizeof(part), st->file)) > 0) {
+        rc = sherd_put_write(st->upload, (struct sherd_bytes){part, size}, &st->outcome);
+        show(&bar, st->done += size, total);
     }
     cli_bar_clear(&bar);
-    if (ferror(file)) return fail_file(cli, "read", path);
+    if (ferror(st->file)) return fail_file(cli, "read", path);
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 
@@ -76,41 +112,29 @@ static int commit(const struct cli *cli, const struct cli_session *s, struct she
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 
-static uint64_t size_of(FILE *file)
-{
-    struct stat status;
-
-    return fstat(fileno(file), &status) == 0 && S_ISREG(status.st_mode) ? (uint64_t)status.st_size
-                                                                        : 0;
-}
-
 int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                    const char *path, struct sherd_op *result)
 {
     bool is_stdin = strcmp(path, "-") == 0;
-    FILE *file = is_stdin ? stdin : fopen(path, "re");
-    struct sherd_upload *upload = NULL;
-    enum sherd_outcome outcome = SHERD_OK;
-    int code, rc;
+    struct storing st = {.file = is_stdin ? stdin : fopen(path, "re"), .outcome = SHERD_OK};
+    int code, rc = 0;
 
     *result = (struct sherd_op){.kind = SHERD_OP_SET, .key = key};
-    if (file == NULL) return fail_file(cli, "read", path);
-    if (size_of(file) > SHERD_LARGE_MAX) outcome = SHERD_TOO_BIG; /* known before it is read */
-    rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
-                         &upload);
+    if (st.file == NULL) return fail_file(cli, "read", path);
+    if (size_of(st.file) > SHERD_LARGE_MAX) st.outcome = SHERD_TOO_BIG; /* before it is read */
+    if (st.outcome == SHERD_OK) rc = begin_upload(cli, s, key, &st);
     code = rc < 0 ? cli_fail_errno(cli, rc) : 0;
-    if (code == 0 && outcome == SHERD_OK)
-        code = write_parts(cli, path, file, size_of(file), upload, &outcome);
-    if (code == 0 && outcome == SHERD_OK) code = commit(cli, s, upload, result);
-    if (code == 0 && outcome == SHERD_TOO_BIG)
+    if (code == 0 && st.outcome == SHERD_OK) code = write_rest(cli, path, &st);
+    if (code == 0 && st.outcome == SHERD_OK) code = commit(cli, s, st.upload, result);
+    if (code == 0 && st.outcome == SHERD_TOO_BIG)
         code = cli_fail(
             cli, CLI_USAGE,
             "%s is larger than the limit of 1 GiB, or than its namespace allows; nothing changed",
             is_stdin ? "standard input" : path);
-    if (outcome != SHERD_OK) result->outcome = outcome;
+    if (st.outcome != SHERD_OK) result->outcome = st.outcome;
     result->key = key; /* the upload's own goes with it */
-    sherd_put_end(upload);
-    if (!is_stdin) fclose(file);
+    sherd_put_end(st.upload);
+    if (!is_stdin) fclose(st.file);
     return code;
 }
 

@@ -20,19 +20,46 @@ static void empty(struct cli_pump_slot *slot)
     *slot = (struct cli_pump_slot){.pump = slot->pump};
 }
 
+/* Operations stand still meanwhile, and their deadlines do not. */
+static int with_file(int (*work)(struct cli_pump *pump, struct cli_pump_slot *slot),
+                     struct cli_pump_slot *slot)
+{
+    uint64_t began_ms = cli_now_ms();
+    int code = work(slot->pump, slot);
+
+    slot->pump->files_ms += cli_now_ms() - began_ms;
+    return code;
+}
+
+/* It gets its whole time anew. */
+static void begin(struct cli_pump_slot *slot)
+{
+    slot->began_ms = cli_now_ms();
+    slot->files_ms = slot->pump->files_ms;
+}
+
+/* Whether it ran out of time, of which other files have taken more than half. */
+static bool was_held_up(const struct cli_pump_slot *slot)
+{
+    enum sherd_outcome outcome = slot->op.outcome;
+    bool is_late = outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER ||
+                   outcome == SHERD_NO_QUORUM || outcome == SHERD_UNCERTAIN;
+
+    return is_late && slot->pump->files_ms - slot->files_ms > slot->pump->session.timeout_ms / 2;
+}
+
 /* Called from sherd_poll. A set that may or may not have happened is simply set again. */
 static void on_done(struct sherd_op *op)
 {
     struct cli_pump_slot *slot = op->context;
-    uint64_t now_ms = cli_now_ms();
+    bool again = was_held_up(slot);
 
+    if (again) begin(slot);
     if (slot->is_uncertain && op->outcome != SHERD_OK) op->outcome = SHERD_UNCERTAIN;
     slot->is_uncertain = op->outcome == SHERD_UNCERTAIN;
-    if (slot->is_uncertain && op->kind == SHERD_OP_SET &&
-        now_ms - slot->began_ms < slot->pump->session.timeout_ms &&
-        sherd_submit(slot->pump->session.client, op) == 0)
-        return;
-    slot->is_done = true;
+    if (slot->is_uncertain && op->kind == SHERD_OP_SET)
+        again = cli_now_ms() - slot->began_ms < slot->pump->session.timeout_ms;
+    slot->is_done = !again || sherd_submit(slot->pump->session.client, op) != 0;
 }
 
 static int make_key(const struct cli *cli, struct cli_pump_slot *slot)
@@ -53,10 +80,10 @@ static int start(struct cli_pump *pump, struct cli_pump_slot *slot)
     slot->op.kind = SHERD_OP_GET;
     slot->op.done = on_done;
     slot->op.context = slot;
-    slot->began_ms = cli_now_ms();
     code = make_key(pump->cli, slot);
-    if (code == 0 && pump->prepare != NULL) code = pump->prepare(pump, slot);
+    if (code == 0 && pump->prepare != NULL) code = with_file(pump->prepare, slot);
     if (code != 0) return code;
+    begin(slot);
     rc = sherd_submit(pump->session.client, &slot->op);
     if (rc != 0) return cli_fail_errno(pump->cli, rc);
     slot->is_busy = true;
@@ -85,7 +112,7 @@ static void drain(struct cli_pump *pump)
     for (size_t i = 0; i < LEN(pump->slots); i++) {
         struct cli_pump_slot *slot = &pump->slots[i];
         if (!slot->is_done) continue;
-        note(pump, pump->judge(pump, slot));
+        note(pump, with_file(pump->judge, slot));
         empty(slot);
         pump->busy--;
     }

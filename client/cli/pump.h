@@ -17,6 +17,7 @@ struct cli_pump_slot {
     char *key;    /* malloc'ed */
     void *memory; /* malloc'ed value, or NULL */
     uint64_t began_ms;
+    uint64_t files_ms; /* the pump's, then */
     bool is_busy, is_done;
     bool is_uncertain; /* some attempt of a set was */
 };
@@ -38,6 +39,7 @@ struct cli_pump {
 
     struct cli_session session;
     struct cli_bar bar;
+    uint64_t files_ms; /* spent in `prepare` and `judge`, so far */
     size_t next;
     unsigned busy;
     struct cli_pump_slot slots[CLI_PUMP_DEPTH];

@@ -282,6 +282,28 @@ expect 0 sherd verify --sums "$work/odd.sums"; prints "equal: 1 file"
 echo changed >"$work/tree/sub/5"
 expect 1 sherd verify "$work/tree" --prefix p:; says "sub/5: differs"
 
+# ---- Slow and hasty neighbours in a pipe ----
+slowly() { sleep 3.2; echo late; }
+slowly | sherd set piped - --timeout 3000 >/dev/null &
+setter=$!
+mkfifo "$work/slow" && { slowly >"$work/slow" & }
+expect 0 sherd import "$work/tree/sub/1" "$work/slow" --timeout 3000; prints "stored: 2 files"
+wait $setter || fail "the wait for a small value has counted against its write"
+expect 0 sherd get piped;                     prints late
+seq 100000 >"$work/lines"                    # more than a pipe holds
+expect 0 sherd set lines --file "$work/lines"
+t=$(sherd txn begin) || fail "txn begin"
+sherd txn "$t" get lines 2>/dev/null | { read -r first && timeout 60 "$sherd" txn "$t" set first "$first"; } ||
+    fail "a transaction is locked while its value is printed"
+expect 0 sherd set lines other
+expect 3 sherd txn "$t" commit;               says "lines: nothing changed"
+t=$(sherd txn begin) || fail "txn begin"
+expect 0 sherd txn "$t" get lines
+expect 0 sherd set lines --file "$work/value" # which it cannot read again
+expect 2 sherd txn "$t" commit
+expect 2 sherd txn "$t" commit;               says "no transaction"
+expect 0 sherd del lines
+
 # ---- Changes ----
 expect 0 sherd watch m --existing --limit 3;  [ "$(grep -c '^set[*]' "$out")" -eq 3 ] || fail "three keys are there"
 expect 0 sherd watch m --timeout 1500 --json; [ "$(grep -cv '"change":"ready"' "$out")" -eq 0 ] || fail "nothing has changed"
