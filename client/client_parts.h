@@ -45,7 +45,7 @@ struct sherd_question {
 };
 
 /* All at once: each waits for its connection first, then for the answer. NO_QUORUM: neither came in
- * time. 0, or negative errno. */
+ * time; but UNCERTAIN if a change was sent. 0, or negative errno. */
 int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t count);
 
 /* *out is the newest map, or NULL: none came in time. It has the namespace, if there is one; after

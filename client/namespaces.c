@@ -118,7 +118,6 @@ static int ask(struct sherd_client *c, const struct sherd_namespace_change *chan
     } while (rc >= 0 && q.reason == SHERD_REASON_SEALING && sherd_clock_now_us() < end_us);
     *before = q.map_version;
     *outcome = q.outcome == SHERD_DENIED ? outcome_of(q.reason) : q.outcome;
-    if (q.outcome == SHERD_NO_QUORUM && q.done) *outcome = SHERD_UNCERTAIN; /* no answer */
     return rc < 0 ? rc : 0;
 }
 

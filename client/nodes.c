@@ -6,6 +6,11 @@
 #include "client/client_parts.h"
 #include "client/clock.h"
 
+static bool is_change(const struct sherd_question *q)
+{
+    return q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS;
+}
+
 static void on_call_done(void *context, const struct sherd_answer *a)
 {
     struct sherd_question *q = context;
@@ -16,6 +21,7 @@ static void on_call_done(void *context, const struct sherd_answer *a)
         return;
     }
     q->done = true;
+    if (!a && is_change(q)) q->outcome = SHERD_UNCERTAIN;
     if (!a) return;
     q->outcome = a->kind == q->want ? SHERD_OK : SHERD_DENIED;
     q->reason = a->reason;
@@ -36,7 +42,7 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
     const struct sherd_map *map = sherd_engine_map(c->engine);
     struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
 
-    if (q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS) {
+    if (is_change(q)) {
         if (!map) return -ENOTCONN;
         r.since = map->cluster;
     }

@@ -339,7 +339,8 @@ const struct cli_command cli_ns_set = {
     .summary = "changes the rules of a namespace, for what is written from now on",
     .help =
         "What is not given stays as it is: the defaults are those of 'ns create'. Clients that\n"
-        "are open follow within about a second.\n\n"
+        "are open follow within about a second. Of two such commands at the same time, for one\n"
+        "namespace, one may undo the other.\n\n"
         "  sherd ns set sessions --default-ttl 600\n"
         "  sherd ns set sessions --default-ttl 0\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |

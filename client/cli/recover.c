@@ -259,6 +259,10 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
         return cli_fail(cli, CLI_UNHEALTHY,
                         "nothing changed: the keeper takes the map over from the nodes, and does "
                         "not know yet what is lost; 'sherd status' says what it waits for");
+    if (outcome == SHERD_UNCERTAIN)
+        return cli_report(cli, outcome, NULL,
+                          "the keeper did not answer, and may have accepted the loss; 'sherd "
+                          "status' says whether partitions are still lost");
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", 6}, outcome);
     if (cli->options.json) return 0;

@@ -208,6 +208,29 @@ static void a_write_waits_for_the_map_that_such_a_call_was_told_of(void **state)
     assert_true(sherd_engine_has_waiting(e));
 }
 
+/* It may have been heard: then data is gone. */
+static void an_unanswered_acceptance_of_a_loss_is_uncertain(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    void *deaf = zmq_socket(f->cluster->context, ZMQ_ROUTER);
+    size_t size = sizeof(e->keeper);
+    enum sherd_outcome outcome = SHERD_OK;
+
+    greet_all(f);
+    f->client->timeout_ms = 100;
+    assert_int_equal(sherd_accept_loss(f->client, &outcome), 0);
+    assert_int_equal(outcome, SHERD_NO_QUORUM); /* it knows no keeper */
+    assert_int_equal(zmq_bind(deaf, "tcp://127.0.0.1:*"), 0);
+    assert_int_equal(zmq_getsockopt(deaf, ZMQ_LAST_ENDPOINT, e->keeper, &size), 0);
+    assert_int_equal(sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER), 0);
+    POLL_UNTIL(e, e->peers.keeper->state == SHERD_PEER_READY);
+    for (int i = 0; i < 50 && outcome == SHERD_NO_QUORUM; i++) /* in time, on a busy machine */
+        assert_int_equal(sherd_accept_loss(f->client, &outcome), 0);
+    zmq_close(deaf);
+    assert_int_equal(outcome, SHERD_UNCERTAIN);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -221,6 +244,7 @@ int main(void)
         ON_CLUSTER(a_call_without_an_operation_learns_of_a_newer_map),
         ON_CLUSTER(a_commit_does_not),
         ON_CLUSTER(a_write_waits_for_the_map_that_such_a_call_was_told_of),
+        ON_CLUSTER(an_unanswered_acceptance_of_a_loss_is_uncertain),
     };
 
     return cmocka_run_group_tests_name("peers", tests, NULL, NULL);

@@ -441,7 +441,7 @@ SHERD_API int sherd_node_recover(struct sherd_client *c, uint16_t node,
  * or cannot write, and kept slots because values need their shards, lose them if others can go on
  * within 30 s: those values are LOST. A keeper that restarts before it could act has forgotten
  * this. DENIED: the keeper takes the map over from the nodes, and does not know yet what is lost;
- * nothing changed. */
+ * nothing changed. UNCERTAIN: it did not answer, and may have acted. */
 SHERD_API int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome);
 
 /* ---- Namespaces: keys of their own, with a code and rules of their own ---- */
@@ -477,11 +477,12 @@ SHERD_API int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *
                             enum sherd_outcome *outcome);
 
 /* Changes, made by the keeper: a client opened by `seeds` does not know it, and gets NO_QUORUM. OK
- * once the nodes are told. `set` takes over what may change. What is in a
- * namespace that is dropped is gone at once and for good; `default` stays.
- * CONFLICT: there is one of this name; NO_NAMESPACE: there is none; NO_QUORUM: fewer nodes are up
- * than the code needs, or too few of `default` (to create or drop), or the keeper is not; FULL:
- * there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come. -EINVAL: the name is too long. */
+ * once the nodes are told. `set` takes over all that may change, also over a change that came
+ * after the caller had looked. What is in a namespace that is dropped is gone at once and for good;
+ * `default` stays. CONFLICT: there is one of this name; NO_NAMESPACE: there is none; NO_QUORUM:
+ * fewer nodes are up than the code needs, or too few of `default` (to create or drop), or the
+ * keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come. -EINVAL: the name
+ * is too long. */
 SHERD_API int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns,
                               enum sherd_outcome *outcome);
 SHERD_API int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns,
