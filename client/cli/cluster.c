@@ -314,25 +314,42 @@ static int print_up(const struct cli *cli, const struct cli_place *place)
     return CLI_OK;
 }
 
-static int run_up(struct cli *cli)
+static int bring_up(struct cli *cli, const struct cli_place *place)
 {
     unsigned count = (unsigned)cli->options.nodes, kept = 0;
+    int code = look_at_old(cli, place, &kept);
+
+    if (code == 0 && kept > 0) {
+        code = start_all(cli, place, kept, false);
+        return code != 0 ? code : print_again(cli, place, kept);
+    }
+    if (code == 0) code = cli_layout_check_ports(cli);
+    if (code == 0) code = cli_layout_write(cli, place);
+    if (code != 0) return code;
+    code = start_all(cli, place, count, true);
+    if (code == 0) return print_up(cli, place);
+    cli_layout_remove(place, count);
+    return code;
+}
+
+/* One at a time: who fails ends all servers of the folder, and removes their files. */
+static int run_up(struct cli *cli)
+{
     struct cli_place place;
-    int code = cli_layout_check(cli);
+    int code = cli_layout_check(cli), lock;
+    bool is_new;
 
     catch_interrupts();
     if (code == 0) code = cli_place_find_local(cli, &place);
-    if (code == 0) code = look_at_old(cli, &place, &kept);
-    if (code == 0 && kept > 0) {
-        code = start_all(cli, &place, kept, false);
-        return code != 0 ? code : print_again(cli, &place, kept);
-    }
-    if (code == 0) code = cli_layout_check_ports(cli);
-    if (code == 0) code = cli_layout_write(cli, &place);
     if (code != 0) return code;
-    code = start_all(cli, &place, count, true);
-    if (code == 0) return print_up(cli, &place);
-    cli_layout_remove(&place, count);
+    is_new = access(place.dir, F_OK) != 0;
+    lock = cli_local_lock_folder(place.dir);
+    if (lock == -EWOULDBLOCK)
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "the cluster in %s is being started by another command", place.dir);
+    code = bring_up(cli, &place);              /* it reports a folder that cannot be made */
+    if (code != 0 && is_new) rmdir(place.dir); /* unless it has logs */
+    if (lock >= 0) close(lock);
     return code;
 }
 

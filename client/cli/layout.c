@@ -222,8 +222,10 @@ static int write_file(const struct cli_options *o, const struct cli_place *place
 static bool find_in_the_way(const struct cli_place *place, unsigned count, char out[CLI_PATH_SIZE])
 {
     keeper_of(place, out);
-    for (unsigned i = 0; i < count && access(out, F_OK) != 0; i++)
+    for (unsigned i = 0; i < count && access(out, F_OK) != 0; i++) {
         cli_place_file(place->dir, i, "conf", out);
+        if (access(out, F_OK) != 0) cli_place_file(place->dir, i, "pid", out);
+    }
     return access(out, F_OK) == 0;
 }
 

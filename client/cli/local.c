@@ -7,6 +7,7 @@
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -260,6 +261,19 @@ int cli_local_make_folder(const char *path)
         *c = '/';
     }
     return mkdir(part, 0755) != 0 && errno != EEXIST ? -errno : 0;
+}
+
+int cli_local_lock_folder(const char *path)
+{
+    int rc = cli_local_make_folder(path), fd;
+
+    if (rc < 0) return rc;
+    fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return -errno;
+    if (flock(fd, LOCK_EX | LOCK_NB) == 0) return fd;
+    rc = -errno;
+    close(fd);
+    return rc;
 }
 
 static int remove_one(const char *path, const struct stat *status, int type, struct FTW *where)

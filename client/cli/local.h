@@ -39,6 +39,10 @@ void cli_local_last_log(const char *dir, unsigned node, char out[CLI_LOG_LINE_SI
 /* Makes a folder and those above it. 0, or a negative errno. */
 int cli_local_make_folder(const char *path);
 
+/* Makes it likewise, and locks it: a descriptor, for the caller to close; or negative errno,
+ * -EWOULDBLOCK: another process has it. */
+int cli_local_lock_folder(const char *path);
+
 /* Removes a file, or a folder with all that is in it. What is not there is no error. */
 void cli_local_remove(const char *path);
 

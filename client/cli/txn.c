@@ -288,6 +288,9 @@ static int run_script(struct script *s)
     }
     free(line);
     if (code != GO_ON) return code;
+    if (!feof(stdin))
+        return cli_fail(s->cli, CLI_ENVIRONMENT, "cannot read standard input after line %u: %s",
+                        s->line, strerror(errno));
     if (has_ended && !s->is_begun) return CLI_OK;
     return cli_fail(s->cli, CLI_USAGE, "nothing changed%s: the script ends without 'commit'",
                     has_ended ? " since the last 'commit' or 'rollback'" : "");

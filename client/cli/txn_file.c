@@ -2,6 +2,7 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -27,13 +28,14 @@ static const char magic[8] = "sherdtx1";
 static int fill_head(const struct cli *cli, struct head *head)
 {
     struct cli_place place;
+    char real[PATH_MAX]; /* a relative name is another cluster's in another folder */
     int code = cli_place_find(cli, &place);
 
     if (code != 0) return code;
     memset(head, 0, sizeof(*head));
     memcpy(head->magic, magic, sizeof(magic));
     strlcpy(head->ns, cli->options.ns ? cli->options.ns : "default", sizeof(head->ns));
-    strlcpy(head->conf, place.conf, sizeof(head->conf));
+    strlcpy(head->conf, realpath(place.conf, real) ? real : place.conf, sizeof(head->conf));
     return 0;
 }
 

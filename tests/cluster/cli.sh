@@ -185,6 +185,7 @@ expect 0 txn '  set first 1\n\tcommit\nset second 2\ncommit\n'
 expect 0 sherd mget first second
 expect 2 txn 'set first 3\ncommit\nset second 3\n'; says "nothing changed since the last 'commit'"
 expect 0 sherd mget first second --json;      prints '"value":"3"'; prints '"value":"2"'
+expect 6 sherd txn <"$work";                  says "cannot read standard input"
 unseen_txn() { printf 'get from\nset unseen 1\ncommit\n' | "$sherd" txn >/dev/full; }
 expect 6 unseen_txn;                          expect 1 sherd get unseen
 unseen_json() { printf 'get from\nset unseen 1\ncommit\n' | "$sherd" txn --json >/dev/full; }
@@ -286,7 +287,7 @@ expect 1 sherd verify "$work/tree" --prefix p:; says "sub/5: differs"
 slowly() { sleep 3.2; echo late; }
 slowly | sherd set piped - --timeout 3000 >/dev/null &
 setter=$!
-mkfifo "$work/slow" && { slowly >"$work/slow" & }
+mkfifo "$work/slow" && { slowly | timeout 60 tee "$work/slow" >/dev/null & }
 expect 0 sherd import "$work/tree/sub/1" "$work/slow" --timeout 3000; prints "stored: 2 files"
 wait $setter || fail "the wait for a small value has counted against its write"
 expect 0 sherd get piped;                     prints late

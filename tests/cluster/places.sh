@@ -73,6 +73,9 @@ expect 6 sherd cluster up --dir "$cluster" --base-port "$base_port" $small; says
 mv "$cluster/keeper" "$cluster/node-0.conf"
 # shellcheck disable=SC2086
 expect 6 sherd cluster up --dir "$cluster" --base-port "$base_port" $small; says "node-0.conf is there already"
+mv "$cluster/node-0.conf" "$cluster/node-0.pid"
+# shellcheck disable=SC2086
+expect 6 sherd cluster up --dir "$cluster" --base-port "$base_port" $small; says "node-0.pid is there already"
 expect 6 sherd cluster down --dir "$work/production"; says "not written by"
 expect 6 sherd cluster up --dir "$work/production"; says "not written by"
 
@@ -87,6 +90,15 @@ rm "$kept/node-0.state" && mv "$work/disk" "$kept/node-0.state"
 mv "$kept/keeper" "$work/disk" && ln -s "$work/disk" "$kept/keeper"
 expect 6 sherd cluster up --dir "$kept";            says "another folder"
 rm "$kept/keeper" && mv "$work/disk" "$kept/keeper"
+
+echo '== two that start one cluster at once would end each other'
+expect 6 flock "$kept" "$sherd" cluster up --dir "$kept"; says "is being started"
+
+echo '== a transaction stays with its cluster, whatever the folder that it is used in'
+from() { (cd "$1" && shift && "$sherd" txn --conf cluster.conf "$@"); }
+t=$(from "$kept" begin) || fail "txn begin"
+expect 2 from "$work/production" "$t" commit;       says "was begun in"
+expect 0 sherd txn --dir "$kept" "$t" rollback
 
 echo '== the first one is as it was, by whatever path'
 ln -s "$kept" "$work/link"

@@ -152,6 +152,12 @@ ssize_t world_readlink(const char *path, char *out, size_t size)
     return fail(ENOENT);
 }
 
+char *world_realpath(const char *path, char *out)
+{
+    errno = path != NULL && out != NULL ? ENOENT : EINVAL;
+    return NULL;
+}
+
 char *world_getcwd(char *out, size_t size)
 {
     snprintf(out, size, "/here");

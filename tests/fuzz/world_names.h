@@ -31,6 +31,7 @@ FTS *world_fts_open(char *const *paths, int options,
                     int (*order)(const FTSENT **, const FTSENT **));
 DIR *world_opendir(const char *path);
 ssize_t world_readlink(const char *path, char *out, size_t size);
+char *world_realpath(const char *path, char *out);
 char *world_getcwd(char *out, size_t size);
 char *world_getenv(const char *name);
 int world_isatty(int fd);
@@ -54,10 +55,12 @@ int world_listen(int fd, int backlog);
 #define mkstemp(path)                   world_mkstemp(path)
 #define mkdir(path, mode)               world_mkdir(path, mode)
 #define remove(path)                    world_remove(path)
+#define rmdir(path)                     world_remove(path)
 #define nftw(path, each, fds, flags)    world_nftw(path, each, fds, flags)
 #define fts_open(paths, options, order) world_fts_open(paths, options, order)
 #define opendir(path)                   world_opendir(path)
 #define readlink(path, out, size)       world_readlink(path, out, size)
+#define realpath(path, out)             world_realpath(path, out)
 #define getcwd(out, size)               world_getcwd(out, size)
 #define getenv(name)                    world_getenv(name)
 #define isatty(fd)                      world_isatty(fd)
