@@ -59,16 +59,17 @@ static uint64_t size_of(FILE *file)
                                                                         : 0;
 }
 
-/* The time begins when the first chunk has been read: a small value may be what a long job prints
- * at its end. 0 or negative errno. */
+/* The time begins when the value is known to have several chunks, or is all there: a small one may
+ * be what a long job prints at its end. 0 or negative errno. */
 static int begin_upload(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                         struct storing *st)
 {
-    void *first = malloc(SHERD_VALUE_MAX);
+    const size_t size = SHERD_VALUE_MAX + 1;
+    void *first = malloc(size);
     int rc;
 
     if (first == NULL) return -ENOMEM;
-    st->done = fread(first, 1, SHERD_VALUE_MAX, st->file);
+    st->done = fread(first, 1, size, st->file);
     s->deadline_ms = cli_now_ms() + s->timeout_ms;
     rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
                          &st->upload);
@@ -83,12 +84,13 @@ static int write_rest(const struct cli *cli, const char *path, struct storing *s
     static char part[PART_BYTES];
     uint64_t total = size_of(st->file);
     struct cli_bar bar;
-    size_t size;
     int rc = 0;
 
     cli_bar_init(&bar, cli, "storing, MiB", 0);
-    while (rc == 0 && st->outcome == SHERD_OK &&
-           (size = fread(part, 1, sizeof(part), st->file)) > 0) {
+    while (rc == 0 && st->outcome == SHERD_OK && !feof(st->file) && !ferror(st->file)) {
+        size_t size = fread(part, 1, sizeof(part), st->file);
+
+        if (size == 0) break;
         rc = sherd_put_write(st->upload, (struct sherd_bytes){part, size}, &st->outcome);
         show(&bar, st->done += size, total);
     }

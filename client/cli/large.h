@@ -13,7 +13,7 @@ struct cli_range {
 int cli_range(const struct cli *cli, struct cli_range *out);
 
 /* Stores what the file has, whatever its size; "-" is standard input. 0 with result->outcome set,
- * or an exit code. */
+ * or an exit code. The session's deadline begins anew when the first 4 MiB have been read. */
 int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                    const char *path, struct sherd_op *result);
 

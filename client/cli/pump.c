@@ -35,7 +35,7 @@ static int with_file(int (*work)(struct cli_pump *pump, struct cli_pump_slot *sl
 static void begin(struct cli_pump_slot *slot)
 {
     slot->began_ms = cli_now_ms();
-    slot->files_ms = slot->pump->files_ms;
+    slot->files_before_ms = slot->pump->files_ms;
 }
 
 /* Whether it ran out of time, of which other files have taken more than half. */
@@ -45,21 +45,29 @@ static bool was_held_up(const struct cli_pump_slot *slot)
     bool is_late = outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER ||
                    outcome == SHERD_NO_QUORUM || outcome == SHERD_UNCERTAIN;
 
-    return is_late && slot->pump->files_ms - slot->files_ms > slot->pump->session.timeout_ms / 2;
+    return is_late &&
+           slot->pump->files_ms - slot->files_before_ms > slot->pump->session.timeout_ms / 2;
 }
 
-/* Called from sherd_poll. A set that may or may not have happened is simply set again. */
+/* A set that may or may not have happened is simply set again. */
+static bool may_set_again(const struct cli_pump_slot *slot)
+{
+    return slot->is_uncertain && slot->op.kind == SHERD_OP_SET &&
+           cli_now_ms() - slot->began_ms < slot->pump->session.timeout_ms;
+}
+
+/* Called from sherd_poll. */
 static void on_done(struct sherd_op *op)
 {
     struct cli_pump_slot *slot = op->context;
-    bool again = was_held_up(slot);
+    bool is_held_up = was_held_up(slot);
 
-    if (again) begin(slot);
     if (slot->is_uncertain && op->outcome != SHERD_OK) op->outcome = SHERD_UNCERTAIN;
     slot->is_uncertain = op->outcome == SHERD_UNCERTAIN;
-    if (slot->is_uncertain && op->kind == SHERD_OP_SET)
-        again = cli_now_ms() - slot->began_ms < slot->pump->session.timeout_ms;
-    slot->is_done = !again || sherd_submit(slot->pump->session.client, op) != 0;
+    if (is_held_up) begin(slot);
+    if ((is_held_up || may_set_again(slot)) && sherd_submit(slot->pump->session.client, op) == 0)
+        return;
+    slot->is_done = true;
 }
 
 static int make_key(const struct cli *cli, struct cli_pump_slot *slot)

@@ -17,7 +17,7 @@ struct cli_pump_slot {
     char *key;    /* malloc'ed */
     void *memory; /* malloc'ed value, or NULL */
     uint64_t began_ms;
-    uint64_t files_ms; /* the pump's, then */
+    uint64_t files_before_ms; /* the pump's `files_ms` when it began */
     bool is_busy, is_done;
     bool is_uncertain; /* some attempt of a set was */
 };

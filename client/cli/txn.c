@@ -76,8 +76,8 @@ static int note(const struct script *s, const struct cli_txn_step *step)
 
 /* Before the value is printed. Whoever reads it may act on its first line, go away, or give the
  * next command before he has read the rest. */
-static int note_read(const struct script *s, struct sherd_bytes key,
-                     const struct sherd_value *value)
+static int note_and_unlock(const struct script *s, struct sherd_bytes key,
+                           const struct sherd_value *value)
 {
     const struct cli_txn_step step = {.verb = CLI_TXN_GET, .key = key, .version = value->version};
     int code = note(s, &step);
@@ -105,7 +105,7 @@ static int run_get(struct script *s, struct sherd_bytes key, struct sherd_bytes 
     if (outcome == SHERD_TOO_BIG) return fail_large(s, key);
     if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND)
         return cli_fail_outcome(s->cli, key, outcome);
-    code = s->file ? note_read(s, key, &value) : GO_ON;
+    code = s->file ? note_and_unlock(s, key, &value) : GO_ON;
     if (code == GO_ON) code = print_value(s, key, outcome, &value);
     sherd_value_fini(&value);
     return code;
@@ -409,8 +409,7 @@ static int run_txn(struct cli *cli)
                         cli->words[0]);
     s.file = cli_txn_file_open(cli, cli->words[0]);
     if (s.file == NULL) return CLI_USAGE;
-    /* It is committed once, whatever comes of it: who is interrupted does not know whether it was.
-     */
+    /* Only once, whatever comes of it: who is interrupted does not know whether it was. */
     if (is_commit(cli)) remove(cli->words[0]);
     if (strcmp(cli->words[1], "rollback") == 0 && remove(cli->words[0]) == 0)
         code = end_well(&s, false);

@@ -23,7 +23,7 @@ int cli_txn_file_make(const struct cli *cli, char path[CLI_PATH_SIZE]);
  * another cluster or namespace. */
 FILE *cli_txn_file_open(const struct cli *cli, const char *path);
 
-/* Lets other commands in before that. It is only to be closed then. */
+/* Lets other commands in before it is closed. Nothing else is to be done with it then. */
 void cli_txn_file_unlock(FILE *file);
 
 /* Adds a step at the end. 0, or an exit code. */

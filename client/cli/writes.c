@@ -224,8 +224,9 @@ const struct cli_command cli_set = {
     .help =
         "Keys have 1 to 1024 bytes, values up to 1 GiB (from the command line itself 4 MiB). The\n"
         "value is there as a whole or not at all; above 4 MiB it must be within 6 minutes, or a\n"
-        "shorter --timeout. A write that may or may not have happened is repeated within the\n"
-        "deadline: it may land twice, before and after another's ('sherd cas' never does).\n"
+        "shorter --timeout, from when so much has been read. A write that may or may not have\n"
+        "happened is repeated within the deadline: it may land twice, before and after another's\n"
+        "('sherd cas' never does).\n"
         "Without --ttl it expires as its namespace says: never, unless --default-ttl was given.\n\n"
         "  sherd set greeting 'Good morning'\n"
         "  sherd set photo --file photo.jpg --ttl 3600\n"
