@@ -100,6 +100,8 @@ static int open_and_restore(struct sherd_service *s, const char *directory)
     struct sherd_node_state state;
     int rc = sherd_store_lmdb_open(&config, &s->store);
 
+    if (rc == 0 && s->store->was_mended)
+        log_warn("%s was damaged, and is made anew of what was whole: look at the disk", directory);
     if (rc == 0) rc = restore(s, &state);
     if (rc == 0) tell_rebuilt(s, &state);
     if (rc != -EBADMSG || !s->store) return rc;
@@ -127,7 +129,7 @@ static int open_lmdb(struct sherd_service *s)
 
     snprintf(directory, sizeof(directory), "%s/store-%d", s->conf->state_dir, s->conf->self);
     rc = open_and_restore(s, directory);
-    if (rc == -EUCLEAN || rc == -ESTALE) {
+    if (rc == -EUCLEAN || rc == -EOWNERDEAD) {
         begin_anew(s, &fresh);
         rc = rc == -EUCLEAN ? set_aside(s->conf, directory) : remove_unclean(directory);
         if (rc == 0) rc = open_and_restore(s, directory);

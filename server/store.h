@@ -78,6 +78,7 @@ struct sherd_store {
     uint8_t lacking[SHERD_PARTITIONS / 8];
     /* Somebody has deleted its file: it serves on, but nothing outlives the process. */
     bool is_deleted;
+    bool was_mended; /* when it was opened */
 };
 
 /* For load() and next() with shards: sets `damaged`, and takes those shards out of the record. */
@@ -152,7 +153,9 @@ struct sherd_store_ops {
 
     /* Makes everything since the last sync() durable; called once a turn, also when there was
      * nothing. Negative errno: all of that is undone, notes too, and no answer that tells of it may
-     * leave; -ENOTRECOVERABLE: nothing can be read any more, either. In memory: closes gaps. */
+     * leave; -ENOTRECOVERABLE: nothing can be read any more, either. On disk, what was undone may
+     * be back after the next open, unless a later sync() has succeeded with changes. In memory:
+     * closes gaps. */
     int (*sync)(struct sherd_store *s);
 
     /* 0, or the negative errno for which changes are refused at present. */
@@ -198,10 +201,10 @@ struct sherd_store_lmdb_config {
 };
 
 /* On disk (store_lmdb_parts.h). Opening reads everything but the shards. 0, -EBUSY: another process
- * has it, -EUCLEAN: what is there is damaged, and nothing of it can be saved, -ESTALE: it was open
- * with a `sync_ms`, and not closed: what it lacks nobody knows, -EPROTONOSUPPORT: it is of another
- * format, -EIDRM: its file `identity` is missing or cut short, or negative errno of the file
- * system. */
+ * has it, -EUCLEAN: what is there is damaged, and nothing of it can be saved, -EOWNERDEAD: it was
+ * open with a `sync_ms`, and not closed: what it lacks nobody knows, -EPROTONOSUPPORT: it is of
+ * another format, -EIDRM: its file `identity` is missing or cut short, or negative errno of the
+ * file system, which never says -EOWNERDEAD. */
 int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct sherd_store **out);
 
 /* Removes a store that is not open. 0, or negative errno. */

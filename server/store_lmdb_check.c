@@ -449,24 +449,36 @@ static void find_whole(struct check *c)
     }
 }
 
+/* Damage to its number can hide the last commit, which was acknowledged. LMDB hides one whose meta
+ * it could not write in just that way. To have that after all is as if its requests had come late:
+ * none was answered, and nothing has been promised since. */
+static int find_newest(int fd, uint64_t identity, enum sherd_lmdb_newest *out,
+                       struct sherd_lmdb_totals *scratch)
+{
+    int rc = check_file(fd, identity, SHERD_LMDB_LOWER, scratch);
+
+    if (rc < 0 && rc != -EUCLEAN) return rc;
+    *out = rc == 0 ? SHERD_LMDB_LOWER : SHERD_LMDB_HIGHER;
+    return 0;
+}
+
 int sherd_lmdb_rest_find(int fd, uint64_t identity, struct sherd_lmdb_totals *out,
                          struct sherd_lmdb_rest **rest)
 {
     struct sherd_lmdb_rest *r = calloc(1, sizeof(*r));
+    enum sherd_lmdb_newest newest = SHERD_LMDB_HIGHER;
     struct check *c;
     int rc;
 
     *rest = r;
     if (!r) return -ENOMEM;
-    /* Damage to its number can hide the last commit, which was acknowledged. LMDB hides one whose
-     * meta it could not write in just that way; if that is whole, it does no harm to have it. */
-    rc = check_file(fd, identity, SHERD_LMDB_LOWER, out);
-    if (rc < 0 && rc != -EUCLEAN) return rc;
+    rc = find_newest(fd, identity, &newest, out);
+    if (rc < 0) return rc;
     c = &r->check;
     *out = (struct sherd_lmdb_totals){0};
     c->totals = out;
     c->identity = identity;
-    rc = sherd_lmdb_pages_open(&r->pages, fd, rc == 0 ? SHERD_LMDB_LOWER : SHERD_LMDB_HIGHER);
+    rc = sherd_lmdb_pages_open(&r->pages, fd, newest);
     if (rc == 0) rc = find_notes(r);
     if (rc == 0) rc = check_records(c, &r->pages, SKIP_ALL);
     if (rc == 0) find_whole(c);

@@ -314,6 +314,8 @@ int sherd_lmdb_begin(struct sherd_lmdb *m)
         m->txn = NULL;
         return sherd_lmdb_errno(rc);
     }
+    /* LMDB chooses a meta for each: damage to a number would have it pass over the last commit. */
+    if (mdb_txn_id(m->txn) != m->transaction + !m->fault) return sherd_lmdb_damaged(m);
     ask_room(m);
     if (!m->pending.is_indexed) rc = sherd_lmdb_journal_index(m);
     if (rc == 0) return 0;

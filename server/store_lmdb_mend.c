@@ -19,8 +19,9 @@ static int commit(struct copy *c)
     return sherd_lmdb_errno(sherd_lmdb_commit(c->to));
 }
 
-/* Pages that are not appended to are left with one node less than fits: of some shards, half. But
- * the journal's keys come after those of the records, and damage may put others out of order. */
+/* Unless it appends, LMDB leaves each page with one node less than fits: half empty, where two fit.
+ * But the journal's keys come after those of the records, and damage may put others out of order.
+ */
 static int append_or_put(const struct copy *c, MDB_val *key, MDB_val *value)
 {
     int rc = mdb_put(c->to->txn, c->database, key, value, MDB_APPEND);

@@ -161,7 +161,7 @@ static int check_marks(const struct sherd_lmdb *m)
 {
     int unclean = is_there(m->directory, SHERD_LMDB_MARK_UNCLEAN);
 
-    return unclean == 1 ? -ESTALE : unclean;
+    return unclean == 1 ? -EOWNERDEAD : unclean;
 }
 
 static int open_data(const struct sherd_lmdb *m)
@@ -215,6 +215,7 @@ static int check_or_mend(struct sherd_lmdb *m)
         rc = fd < 0 ? fd : sherd_lmdb_mend(m, fd);
         if (fd >= 0) close(fd);
         if (rc == 0) rc = check_data(m);
+        m->store.was_mended = true;
     }
     return rc;
 }

@@ -187,7 +187,7 @@ int sherd_lmdb_pages_begin(int fd)
 
 int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd, enum sherd_lmdb_newest which)
 {
-    struct sherd_lmdb_meta metas[2];
+    struct sherd_lmdb_meta metas[2], *lower;
     struct stat status;
     int rc;
 
@@ -202,8 +202,8 @@ int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd, enum sherd_lmdb_ne
     if (rc < 0) return rc;
     if (fstat(fd, &status) < 0) return -errno;
     p->page_count = (uint64_t)status.st_size / p->page_size;
-    if (which == SHERD_LMDB_LOWER)
-        metas[metas[1].transaction < metas[0].transaction].transaction += 2;
+    lower = metas[1].transaction < metas[0].transaction ? &metas[1] : &metas[0];
+    if (which == SHERD_LMDB_LOWER) lower->transaction += 2;
     rc = choose_meta(p, metas);
     if (rc < 0) return rc;
     p->used = calloc(p->newest.last_page / 8 + 1, 1);

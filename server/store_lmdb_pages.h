@@ -49,7 +49,7 @@ struct sherd_lmdb_node {
 typedef int (*sherd_lmdb_visit_fn)(void *context, const struct sherd_lmdb_node *node);
 
 /* Which meta is taken for the newest: that with the higher number, as by LMDB; or that with the
- * lower, as if its number were the next. */
+ * lower, as if that were higher by two. */
 enum sherd_lmdb_newest { SHERD_LMDB_HIGHER, SHERD_LMDB_LOWER };
 
 /* Borrows the descriptor. -ENOMEM too. To be closed in either case. */

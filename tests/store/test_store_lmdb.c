@@ -187,8 +187,8 @@ static void killed_between_flushes_is_damaged(void **state)
     }
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
-    assert_int_equal(lmdb_try_open(f, 0), -ESTALE);
-    assert_int_equal(lmdb_try_open(f, 1000), -ESTALE);
+    assert_int_equal(lmdb_try_open(f, 0), -EOWNERDEAD);
+    assert_int_equal(lmdb_try_open(f, 1000), -EOWNERDEAD);
     assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
     lmdb_open(f, 1000);
     assert_int_equal(stats_of(f->store).keys, 0);

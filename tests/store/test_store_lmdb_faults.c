@@ -203,7 +203,7 @@ static void failed_flush_ends_the_store(void **state)
     assert_int_equal(f->store->ops->sync(f->store), -ENOTRECOVERABLE);
     assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), -EIO);
     lmdb_close(f);
-    assert_int_equal(lmdb_try_open(f, 500), -ESTALE);
+    assert_int_equal(lmdb_try_open(f, 500), -EOWNERDEAD);
     content_free(&synced);
 }
 

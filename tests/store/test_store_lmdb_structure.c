@@ -5,6 +5,8 @@
  * Nearly all bytes of a file are under a CRC, or unused, and a blind edit seldom meets one of the
  * few that LMDB goes by. Stores and edits follow from their number, but for the store's identity
  * and for how much of its journal it finds time to merge. */
+#include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,6 +15,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -171,19 +174,46 @@ static struct whole make_small(struct lmdb_fixture *f, unsigned commits)
     return close_whole(f);
 }
 
-/* Less by two, it makes the last commit look like the one before last. */
+/* Less by two, its number makes the last commit look like the one before last. */
+static void hide_last_commit(uint8_t *file)
+{
+    uint8_t *even = &file[COMMIT_AT], *odd = even + PAGE;
+
+    *(*even > *odd ? even : odd) -= 2;
+}
+
 static void wrong_number_of_a_commit_does_not_undo_it(void **state)
 {
     struct lmdb_fixture *f = *state;
 
     for (unsigned commits = 1; commits <= 4; commits++) {
         struct whole w = make_small(f, commits);
-        uint8_t *even = &w.data[COMMIT_AT], *odd = even + PAGE, *last = *even > *odd ? even : odd;
 
-        *last -= 2;
+        hide_last_commit(w.data);
         assert_int_equal(lost_of(f, w.data, w.size, &w.content), 0);
         free_whole(&w);
     }
+}
+
+/* LMDB looks at the numbers for each transaction, and would write over that commit. */
+static void nor_does_it_under_an_open_store(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct whole w = make_small(f, 3);
+    int fd = open(f->data, O_WRONLY | O_CLOEXEC);
+
+    lmdb_open(f, 0);
+    assert_false(f->store->was_mended);
+    hide_last_commit(w.data);
+    assert_int_equal(pwrite(fd, w.data, METAS * PAGE, 0), METAS * PAGE);
+    close(fd);
+    assert_true(f->store->ops->sync(f->store) < 0);
+    assert_int_equal(f->store->ops->sync(f->store), -ENOTRECOVERABLE);
+    lmdb_close(f);
+    lmdb_open(f, 0);
+    assert_true(f->store->was_mended);
+    assert_int_equal(go_on(f, &w.content), 0);
+    free_whole(&w);
 }
 
 static void wrong_depth_of_an_empty_tree_costs_nothing(void **state)
@@ -239,9 +269,8 @@ static void mended_file_is_no_larger(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(wrong_number_of_a_commit_does_not_undo_it),
-        TEST(wrong_depth_of_an_empty_tree_costs_nothing),
-        TEST(mended_file_is_no_larger),
+        TEST(wrong_number_of_a_commit_does_not_undo_it),  TEST(nor_does_it_under_an_open_store),
+        TEST(wrong_depth_of_an_empty_tree_costs_nothing), TEST(mended_file_is_no_larger),
         TEST(damaged_structure_is_mended_or_refused),
     };
 
