@@ -55,6 +55,16 @@ static int put_piece(void *context, struct sherd_bytes key, struct sherd_bytes v
         sherd_lmdb_put_piece(c->to, name[1], (uint32_t)name[2] << 8 | name[3], bytes));
 }
 
+/* Before the copy takes the old file's place. A walk skips what it cannot read: that may be what
+ * was found whole a moment ago, and will be again at the next start. */
+static int check_copy(struct sherd_lmdb *m)
+{
+    int fd = -1, rc = sherd_lmdb_errno(mdb_env_get_fd(m->env, &fd));
+
+    if (rc == 0) rc = sherd_lmdb_check(fd, m->identity, &m->now);
+    return rc == -EUCLEAN ? -EIO : rc;
+}
+
 /* In the end all counts, and twice, so that each of LMDB's two metas is of a commit. */
 static int copy_rest(struct sherd_lmdb *m, void *context)
 {
@@ -72,7 +82,7 @@ static int copy_rest(struct sherd_lmdb *m, void *context)
         rc = sherd_lmdb_put_format(m);
         if (rc == 0) rc = commit(&c);
     }
-    return rc;
+    return rc < 0 ? rc : check_copy(m);
 }
 
 int sherd_lmdb_mend(struct sherd_lmdb *m, int fd)

@@ -70,7 +70,11 @@ static int write_file(const char *directory, const char *name, struct sherd_byte
 
 int sherd_lmdb_mark(const struct sherd_lmdb *m, const char *mark)
 {
-    return write_file(m->directory, mark, (struct sherd_bytes){"", 0});
+    int rc = write_file(m->directory, mark, (struct sherd_bytes){"", 0});
+
+    if (rc < 0)
+        remove_file(m->directory, mark); /* it may be there, and nobody would take it away */
+    return rc;
 }
 
 /* Making one */
@@ -167,16 +171,16 @@ static int check_marks(const struct sherd_lmdb *m)
 static int open_data(const struct sherd_lmdb *m)
 {
     char path[PATH_BYTES_MAX];
-    int rc = path_of(m->directory, SHERD_LMDB_DATA, path);
-
     struct stat status;
+    int rc = path_of(m->directory, SHERD_LMDB_DATA, path), fd;
 
     if (rc < 0) return rc;
-    rc = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* it might be a FIFO */
-    if (rc < 0) return -errno;
-    if (fstat(rc, &status) == 0 && S_ISREG(status.st_mode)) return rc;
-    close(rc);
-    return -EUCLEAN;
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* it might be a FIFO */
+    if (fd < 0) return -errno;
+    rc = fstat(fd, &status) < 0 ? -errno : 0;
+    if (rc == 0 && S_ISREG(status.st_mode)) return fd;
+    close(fd);
+    return rc < 0 ? rc : -EUCLEAN;
 }
 
 /* The look at the tree would wait for each page: it finds them in memory, if that has room. */
@@ -214,7 +218,6 @@ static int check_or_mend(struct sherd_lmdb *m)
         fd = open_data(m);
         rc = fd < 0 ? fd : sherd_lmdb_mend(m, fd);
         if (fd >= 0) close(fd);
-        if (rc == 0) rc = check_data(m);
         m->store.was_mended = true;
     }
     return rc;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -62,27 +63,38 @@ unsigned go_on(struct lmdb_fixture *f, const struct content *then)
 ssize_t __real_pread(int fd, void *out, size_t size, off_t at);
 ssize_t __wrap_pread(int fd, void *out, size_t size, off_t at);
 
-static off_t bad_sector;   /* 0: the disk is well */
-static ino_t file_with_it; /* the first that is read; what is made of it lies elsewhere */
+static off_t bad_sector;         /* 0: the disk is well */
+static const char *outage_while; /* NULL: there is none */
+static ino_t file_with_it;       /* the first that is read; what is made of it lies elsewhere */
 
-ssize_t __wrap_pread(int fd, void *out, size_t size, off_t at)
+static bool is_unreadable(int fd, size_t size, off_t at)
 {
     struct stat status = {0};
 
-    if (bad_sector != 0 && fstat(fd, &status) == 0) {
-        if (file_with_it == 0) file_with_it = status.st_ino;
-        if (status.st_ino == file_with_it && at <= bad_sector && bad_sector < at + (off_t)size) {
-            errno = EIO;
-            return -1;
-        }
-    }
-    return __real_pread(fd, out, size, at);
+    if ((bad_sector == 0 && !outage_while) || fstat(fd, &status) < 0) return false;
+    if (file_with_it == 0) file_with_it = status.st_ino;
+    if (status.st_ino != file_with_it) return false;
+    if (outage_while) return access(outage_while, F_OK) == 0;
+    return at <= bad_sector && bad_sector < at + (off_t)size;
+}
+
+ssize_t __wrap_pread(int fd, void *out, size_t size, off_t at)
+{
+    if (!is_unreadable(fd, size, at)) return __real_pread(fd, out, size, at);
+    errno = EIO;
+    return -1;
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 void spoil_sector(off_t at)
 {
     bad_sector = at;
+    file_with_it = 0;
+}
+
+void spoil_reads_while(const char *path)
+{
+    outage_while = path;
     file_with_it = 0;
 }
 

@@ -34,4 +34,7 @@ unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size, const st
 /* The next lost_of() cannot read this byte of the file, which is not the first. */
 void spoil_sector(off_t at);
 
+/* Nothing of the file that is read next can be read while there is one at `path`. NULL ends it. */
+void spoil_reads_while(const char *path);
+
 #endif

@@ -207,6 +207,20 @@ static void failed_flush_ends_the_store(void **state)
     content_free(&synced);
 }
 
+/* Nothing was written that the mark would stand for. */
+static void mark_that_failed_does_not_condemn_the_store(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    lmdb_open(f, 500);
+    fail_with("EIO fsync");
+    assert_int_equal(put_new(f->store, &some_key, (struct sherd_bytes){zeros, 10}, NULL), 0);
+    assert_int_equal(f->store->ops->sync(f->store), -EIO);
+    lmdb_close(f);
+    fail_no_more();
+    lmdb_open(f, 500);
+}
+
 static void flush_comes_in_its_time(void **state)
 {
     struct lmdb_fixture *f = *state;
@@ -561,6 +575,7 @@ int main(void)
         TEST(fault_undoes_and_is_over_again),
         TEST(closed_in_a_fault_keeps_what_was_synced),
         TEST(failed_flush_ends_the_store),
+        TEST(mark_that_failed_does_not_condemn_the_store),
         TEST(flush_comes_in_its_time),
         TEST(flush_comes_before_much_has_piled_up),
         TEST(flush_comes_while_writes_fail_too),

@@ -11,6 +11,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -235,6 +236,32 @@ static void wrong_depth_of_an_empty_tree_costs_nothing(void **state)
     free_whole(&w);
 }
 
+/* It has to be mended, and nothing of it is missing. */
+static void damage_harmlessly(const struct lmdb_fixture *f, struct whole *w)
+{
+    for (size_t i = 0; i < METAS; i++)
+        w->data[i * PAGE + FREE_ENTRIES_AT] ^= 1;
+    write_whole(f->data, w->data, w->size);
+}
+
+static void outage_during_a_mend_leaves_the_file(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct whole w = make_small(f, 10);
+    char copy[sizeof(f->data)];
+    int rc;
+
+    damage_harmlessly(f, &w);
+    snprintf(copy, sizeof(copy), "%s/new", f->directory);
+    spoil_reads_while(copy);
+    rc = lmdb_try_open(f, 0);
+    spoil_reads_while(NULL);
+    assert_int_equal(rc, -EIO);
+    lmdb_open(f, 0);
+    assert_int_equal(go_on(f, &w.content), 0);
+    free_whole(&w);
+}
+
 /* Two such shards fill a page. Unless they are appended, LMDB leaves each page with one. */
 static void mended_file_is_no_larger(void **state)
 {
@@ -252,9 +279,7 @@ static void mended_file_is_no_larger(void **state)
         lmdb_put(f->store, &key, shard, sizeof(shard), i);
     }
     w = close_whole(f);
-    w.data[FREE_ENTRIES_AT] ^= 1;
-    w.data[PAGE + FREE_ENTRIES_AT] ^= 1;
-    write_whole(f->data, w.data, w.size);
+    damage_harmlessly(f, &w);
     assert_int_equal(stat(f->data, &before), 0);
     lmdb_open(f, 0);
     assert_int_equal(stat(f->data, &after), 0);
@@ -269,8 +294,11 @@ static void mended_file_is_no_larger(void **state)
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
-        TEST(wrong_number_of_a_commit_does_not_undo_it),  TEST(nor_does_it_under_an_open_store),
-        TEST(wrong_depth_of_an_empty_tree_costs_nothing), TEST(mended_file_is_no_larger),
+        TEST(wrong_number_of_a_commit_does_not_undo_it),
+        TEST(nor_does_it_under_an_open_store),
+        TEST(wrong_depth_of_an_empty_tree_costs_nothing),
+        TEST(outage_during_a_mend_leaves_the_file),
+        TEST(mended_file_is_no_larger),
         TEST(damaged_structure_is_mended_or_refused),
     };
 
