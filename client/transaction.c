@@ -519,6 +519,7 @@ int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
     uint16_t failed_index = t->machine.count;
     int rc = t->commit_called ? -EINVAL : map_to_commit_by(t, &map);
 
+    *outcome = SHERD_UNCERTAIN;
     if (rc < 0) return rc;
     t->commit_called = true;
     t->machine.phase = SHERD_TRANSACTION_DONE; /* so far */
@@ -531,6 +532,7 @@ int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
         *outcome = m->outcome;
         failed_index = m->failed_index;
     }
+    if (rc < 0) *outcome = SHERD_UNCERTAIN;
     if (failed_key) *failed_key = (struct sherd_bytes){NULL, 0};
     if (failed_key && *outcome != SHERD_OK && failed_index < m->count)
         *failed_key = t->items[failed_index]->key;

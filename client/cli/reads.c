@@ -160,11 +160,16 @@ static int show_one(const struct cli *cli, const struct sherd_op *op)
     return code;
 }
 
-/* Exit code: that of the first that failed. */
+/* That of the first that failed; but "no value" only if every empty line means just that. */
+static int worse(int so_far, int code)
+{
+    return so_far == CLI_OK || (so_far == CLI_NOT_FOUND && code != CLI_OK) ? code : so_far;
+}
+
 static int get_some(const struct cli *cli, struct cli_session *s, char **words, int count)
 {
     struct sherd_op ops[KEYS_AT_ONCE];
-    int first = 0, rc;
+    int result = 0, rc;
 
     for (int i = 0; i < count; i++)
         ops[i] = (struct sherd_op){
@@ -174,17 +179,17 @@ static int get_some(const struct cli *cli, struct cli_session *s, char **words, 
     rc = sherd_run_all(s->client, ops, (size_t)count);
     for (int i = 0; i < count; i++) {
         int code = rc == 0 ? show_one(cli, &ops[i]) : CLI_OK;
-        if (first == 0) first = code;
+        result = worse(result, code);
         sherd_value_fini(&ops[i].result);
     }
-    return rc == 0 ? first : cli_fail_errno(cli, rc);
+    return rc == 0 ? result : cli_fail_errno(cli, rc);
 }
 
 static int run_mget(struct cli *cli)
 {
     struct cli_session session;
     struct sherd_bytes key;
-    int code = 0, first = 0;
+    int code = 0, result = 0;
 
     for (int i = 0; code == 0 && i < cli->count; i++)
         code = cli_key(cli, cli->words[i], &key);
@@ -192,11 +197,10 @@ static int run_mget(struct cli *cli)
     if (code != 0) return code;
     for (int at = 0; at < cli->count; at += KEYS_AT_ONCE) {
         int count = cli->count - at < KEYS_AT_ONCE ? cli->count - at : KEYS_AT_ONCE;
-        code = get_some(cli, &session, cli->words + at, count);
-        if (first == 0) first = code;
+        result = worse(result, get_some(cli, &session, cli->words + at, count));
     }
     cli_session_close(&session);
-    return first;
+    return result;
 }
 
 /* ---- exists, ttl ---- */
@@ -378,7 +382,8 @@ const struct cli_command cli_mget = {
     .summary = "prints the values under many keys",
     .help =
         "A line each, in the order of the keys; an empty one where there is no value, and then\n"
-        "exit code 1. Each is read as of now; only 'sherd txn' reads them as of one moment.\n"
+        "exit code 1. A key that cannot be read has an empty one too, and another exit code.\n"
+        "Each is read as of now; only 'sherd txn' reads them as of one moment.\n"
         "Values are printed as they are: where they may have newlines, only --json tells them "
         "apart.\n\n"
         "  sherd mget first second third\n"

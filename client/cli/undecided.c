@@ -90,6 +90,10 @@ static int run_resolve(struct cli *cli)
     if (outcome == SHERD_NOT_FOUND)
         return cli_report(cli, outcome, NULL,
                           "no key waits for this transaction: it is over, or never was");
+    if (outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT)
+        return cli_report(cli, outcome, NULL,
+                          "too few nodes answer; it may have been ended, for some of its keys or "
+                          "all: say it again when 'sherd status' is healthy");
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){name, strlen(name)}, outcome);
     return show_end(cli, committed, keys);

@@ -303,6 +303,7 @@ expect 0 sherd txn "$t" get lines
 expect 0 sherd set lines --file "$work/value" # which it cannot read again
 expect 2 sherd txn "$t" commit
 expect 2 sherd txn "$t" commit;               says "no transaction"
+expect 2 sherd mget none lines                # not 1: an empty line is no proof of absence then
 expect 0 sherd del lines
 
 # ---- Changes ----
@@ -366,6 +367,7 @@ watcher=$!
 for _ in $(seq 300); do grep -q ready "$work/lost" || sleep 0.1; done
 grep -q ready "$work/lost" || fail "the watcher has not begun"
 expect 0 sherd cluster kill 4 --dir "$cluster"
+expect 5 sherd txn resolve 0-18f2ab34c1d0000-9d2c01aa77e3b5f0 --timeout 300; says "may have been ended"
 expect 5 sherd scan --json --timeout 1000;    one_object
 expect 5 sherd watch --timeout 1000;          grep -q "has not begun everywhere yet" "$err" || fail "watch"
 expect 0 sherd cluster start 2 --dir "$cluster"

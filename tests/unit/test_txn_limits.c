@@ -38,9 +38,26 @@ static void a_refused_write_takes_no_place(void **state)
     sherd_txn_end(t);
 }
 
+static void a_commit_with_an_errno_is_not_ok(void **state)
+{
+    struct fixture *f = *state;
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_txn *t = NULL;
+
+    assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
+    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), -EINVAL);
+    assert_int_equal(outcome, SHERD_UNCERTAIN);
+    sherd_txn_end(t);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {ON_CLUSTER(a_refused_write_takes_no_place)};
+    const struct CMUnitTest tests[] = {
+        ON_CLUSTER(a_refused_write_takes_no_place),
+        ON_CLUSTER(a_commit_with_an_errno_is_not_ok),
+    };
 
     return cmocka_run_group_tests_name("txn_limits", tests, NULL, NULL);
 }
