@@ -482,7 +482,13 @@ int sherd_lmdb_rest_find(int fd, uint64_t identity, struct sherd_lmdb_totals *ou
     if (rc == 0) rc = find_notes(r);
     if (rc == 0) rc = check_records(c, &r->pages, SKIP_ALL);
     if (rc == 0) find_whole(c);
+    r->pages.has_unreadable = false;
     return rc;
+}
+
+bool sherd_lmdb_rest_met_bad_disk(const struct sherd_lmdb_rest *rest)
+{
+    return rest->pages.has_unreadable;
 }
 
 void sherd_lmdb_rest_free(struct sherd_lmdb_rest *rest)

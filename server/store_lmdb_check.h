@@ -118,4 +118,7 @@ int sherd_lmdb_rest_each(struct sherd_lmdb_rest *rest, enum sherd_lmdb_database 
                                      struct sherd_bytes value),
                          void *context);
 
+/* Whether the disk has refused a read of sherd_lmdb_rest_each(). */
+bool sherd_lmdb_rest_met_bad_disk(const struct sherd_lmdb_rest *rest);
+
 #endif

@@ -57,12 +57,12 @@ static int put_piece(void *context, struct sherd_bytes key, struct sherd_bytes v
 
 /* Before the copy takes the old file's place. A walk skips what it cannot read: that may be what
  * was found whole a moment ago, and will be again at the next start. */
-static int check_copy(struct sherd_lmdb *m)
+static int check_copy(struct sherd_lmdb *m, const struct sherd_lmdb_rest *rest)
 {
     int fd = -1, rc = sherd_lmdb_errno(mdb_env_get_fd(m->env, &fd));
 
     if (rc == 0) rc = sherd_lmdb_check(fd, m->identity, &m->now);
-    return rc == -EUCLEAN ? -EIO : rc;
+    return rc == -EUCLEAN && sherd_lmdb_rest_met_bad_disk(rest) ? -EIO : rc;
 }
 
 /* In the end all counts, and twice, so that each of LMDB's two metas is of a commit. */
@@ -82,7 +82,7 @@ static int copy_rest(struct sherd_lmdb *m, void *context)
         rc = sherd_lmdb_put_format(m);
         if (rc == 0) rc = commit(&c);
     }
-    return rc < 0 ? rc : check_copy(m);
+    return rc < 0 ? rc : check_copy(m, rest);
 }
 
 int sherd_lmdb_mend(struct sherd_lmdb *m, int fd)

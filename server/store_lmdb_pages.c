@@ -67,11 +67,13 @@ static int read_at(int fd, void *out, size_t size, uint64_t at)
 }
 
 /* What lies on a sector that cannot be read is damaged like anything else: the others have it. */
-static int read_page(int fd, void *out, size_t size, uint64_t at)
+static int read_page(struct sherd_lmdb_pages *p, void *out, size_t size, uint64_t at)
 {
-    int rc = read_at(fd, out, size, at);
+    int rc = read_at(p->fd, out, size, at);
 
-    return rc == -EIO ? -EUCLEAN : rc;
+    if (rc != -EIO) return rc;
+    p->has_unreadable = true;
+    return -EUCLEAN;
 }
 
 static uint16_t u16_at(const uint8_t *at)
@@ -306,7 +308,7 @@ static int enter(struct walk *w, uint64_t number)
     uint8_t *page = p->levels + (size_t)w->top * p->page_size;
     int rc = use_pages(p, number, 1, w->how & SHERD_LMDB_USE);
 
-    if (rc == 0) rc = read_page(p->fd, page, p->page_size, number * p->page_size);
+    if (rc == 0) rc = read_page(p, page, p->page_size, number * p->page_size);
     if (rc < 0) return rc;
     *l = (struct level){.is_leaf = w->top + 1u == w->tree->depth};
     if (w->how & SHERD_LMDB_SKIP) w->last_size = 0;
@@ -389,7 +391,7 @@ static int read_big(struct walk *w, const uint8_t *at, struct sherd_bytes *value
 
     memcpy(&number, at, sizeof(number));
     rc = use_pages(p, number, least, false);
-    if (rc == 0) rc = read_page(p->fd, head, sizeof(head), number * p->page_size);
+    if (rc == 0) rc = read_page(p, head, sizeof(head), number * p->page_size);
     if (rc < 0) return rc;
     memcpy(&own, head, sizeof(own));
     memcpy(&count, head + 12, sizeof(count)); /* more where a larger value was */
@@ -400,7 +402,7 @@ static int read_big(struct walk *w, const uint8_t *at, struct sherd_bytes *value
     rc = use_pages(p, number, count, w->how & SHERD_LMDB_USE);
     if (rc < 0 || !(w->how & SHERD_LMDB_VALUES)) return rc;
     rc = reserve_value(p, value->size);
-    if (rc == 0) rc = read_page(p->fd, p->value, value->size, number * p->page_size + HEAD_BYTES);
+    if (rc == 0) rc = read_page(p, p->value, value->size, number * p->page_size + HEAD_BYTES);
     value->data = p->value;
     return rc;
 }
@@ -519,7 +521,7 @@ int sherd_lmdb_pages_find_leaf(int fd, uint32_t page_size, const struct sherd_lm
     if (tree->depth > LEVELS_MAX || page_size > sizeof(page)) return -EUCLEAN;
     for (unsigned level = 1; level < tree->depth; level++) {
         unsigned count = 0;
-        int rc = read_page(fd, page, page_size, number * page_size);
+        int rc = read_at(fd, page, page_size, number * page_size);
         if (rc == 0) rc = check_page(page, page_size, number, false, &count);
         if (rc < 0) return rc;
         number = child_of(find_node(page, count, key));

@@ -37,7 +37,8 @@ struct sherd_lmdb_pages {
     uint8_t *levels;                      /* a page for each level of a tree */
     uint8_t *value;                       /* a value with pages of its own */
     size_t value_capacity;
-    uint64_t skipped; /* by walks with SHERD_LMDB_SKIP */
+    uint64_t skipped;    /* by walks with SHERD_LMDB_SKIP */
+    bool has_unreadable; /* the disk did not give some page */
 };
 
 struct sherd_lmdb_node {

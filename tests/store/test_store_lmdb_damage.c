@@ -141,6 +141,10 @@ static void lost_writes_are_noticed(void **state)
     lmdb_open(f, 0);
     lmdb_change(f, CHANGES, 10);
     for (unsigned i = 0; i < OLD_FILES; i++) {
+        static const uint8_t map[3 * PAGE]; /* of several pieces; old ones have another size */
+        struct sherd_bytes note = {map, sizeof(map) - i};
+
+        assert_int_equal(f->store->ops->save(f->store, SHERD_NOTE_MAP, note), 0);
         assert_int_equal(f->store->ops->sync(f->store), 0);
         old[i] = read_whole(f->data, &sizes[i]);
         lmdb_change(f, 3, 1000);
