@@ -49,7 +49,16 @@ struct storing {
     struct sherd_upload *upload; /* NULL: not begun */
     enum sherd_outcome outcome;
     uint64_t done; /* bytes */
+    int error;     /* errno of reading; 0: none */
 };
+
+static size_t read_part(struct storing *st, void *out, size_t size)
+{
+    size = fread(out, 1, size, st->file);
+    if (ferror(st->file)) st->error = errno;
+    st->done += size;
+    return size;
+}
 
 static uint64_t size_of(FILE *file)
 {
@@ -64,17 +73,16 @@ static uint64_t size_of(FILE *file)
 static int begin_upload(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                         struct storing *st)
 {
-    const size_t size = SHERD_VALUE_MAX + 1;
+    size_t size = SHERD_VALUE_MAX + 1;
     void *first = malloc(size);
     int rc;
 
     if (first == NULL) return -ENOMEM;
-    st->done = fread(first, 1, size, st->file);
+    size = read_part(st, first, size);
     s->deadline_ms = cli_now_ms() + s->timeout_ms;
     rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
                          &st->upload);
-    if (rc == 0)
-        rc = sherd_put_write(st->upload, (struct sherd_bytes){first, st->done}, &st->outcome);
+    if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
     free(first);
     return rc;
 }
@@ -87,15 +95,15 @@ static int write_rest(const struct cli *cli, const char *path, struct storing *s
     int rc = 0;
 
     cli_bar_init(&bar, cli, "storing, MiB", 0);
-    while (rc == 0 && st->outcome == SHERD_OK && !feof(st->file) && !ferror(st->file)) {
-        size_t size = fread(part, 1, sizeof(part), st->file);
+    while (rc == 0 && st->outcome == SHERD_OK && !feof(st->file) && st->error == 0) {
+        size_t size = read_part(st, part, sizeof(part));
 
-        if (size == 0) break;
         rc = sherd_put_write(st->upload, (struct sherd_bytes){part, size}, &st->outcome);
-        show(&bar, st->done += size, total);
+        show(&bar, st->done, total);
     }
     cli_bar_clear(&bar);
-    if (ferror(st->file)) return fail_file(cli, "read", path);
+    errno = st->error;
+    if (errno != 0) return fail_file(cli, "read", path);
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 

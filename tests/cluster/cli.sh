@@ -185,6 +185,7 @@ expect 0 txn '  set first 1\n\tcommit\nset second 2\ncommit\n'
 expect 0 sherd mget first second
 expect 2 txn 'set first 3\ncommit\nset second 3\n'; says "nothing changed since the last 'commit'"
 expect 0 sherd mget first second --json;      prints '"value":"3"'; prints '"value":"2"'
+expect 6 sherd set k - <"$work";              says "Is a directory"
 expect 6 sherd txn <"$work";                  says "cannot read standard input"
 unseen_txn() { printf 'get from\nset unseen 1\ncommit\n' | "$sherd" txn >/dev/full; }
 expect 6 unseen_txn;                          expect 1 sherd get unseen
