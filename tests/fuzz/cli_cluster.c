@@ -101,7 +101,7 @@ int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl
 
 int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more, enum sherd_outcome *outcome)
 {
-    SHERD_ASSERT(u != NULL && more.size > 0);
+    SHERD_ASSERT(u != NULL && (more.size == 0 || more.data != NULL));
     *outcome = cli_world_byte() & 1 ? SHERD_OK : cli_world_outcome();
     return 0;
 }
