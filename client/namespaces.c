@@ -11,6 +11,11 @@ _Static_assert((int)SHERD_NS_CACHE == (int)SHERD_CACHE, "kinds have the same num
 _Static_assert((int)SHERD_NS_LRU == (int)SHERD_EVICT_LRU &&
                    (int)SHERD_NS_SIEVE == (int)SHERD_EVICT_SIEVE,
                "policies have the same numbers");
+_Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
+                   (int)SHERD_NS_SHED_PARITY == (int)SHERD_RULE_SHED_PARITY &&
+                   (int)SHERD_NS_VALUE_MAX == (int)SHERD_RULE_VALUE_MAX &&
+                   (int)SHERD_NS_TTL == (int)SHERD_RULE_TTL,
+               "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
 
 int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], size_t *count,
@@ -69,10 +74,12 @@ static bool is_in(const struct sherd_map *map, const struct sherd_namespace_chan
 {
     const struct sherd_namespace *want = &change->ns;
     const struct sherd_namespace *ns = sherd_namespaces_named(&map->namespaces, want->name);
+    struct sherd_namespace copy;
 
     if (change->action == SHERD_NAMESPACE_DROP) return !ns;
-    return ns && ns->compress == want->compress && ns->shed_parity == want->shed_parity &&
-           ns->value_bytes_max == want->value_bytes_max && ns->ttl_ms == want->ttl_ms;
+    if (!ns) return false;
+    copy = *ns;
+    return !sherd_namespace_take_rules(&copy, want, change->rules);
 }
 
 /* A keeper that restarts forgets what it had taken up, and may give the name to somebody else. */
@@ -143,10 +150,12 @@ static int change(struct sherd_client *c, const struct sherd_namespace_change *w
 }
 
 /* -EINVAL: the name is too long to be one. */
-static int describe(const struct sherd_ns *ns, uint8_t action, struct sherd_namespace_change *out)
+static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
+                    struct sherd_namespace_change *out)
 {
     *out = (struct sherd_namespace_change){
         .action = action,
+        .rules = rules,
         .ns = {.k = ns->k,
                .m = ns->m,
                .kind = (uint8_t)ns->kind,
@@ -163,16 +172,18 @@ static int describe(const struct sherd_ns *ns, uint8_t action, struct sherd_name
 int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sherd_outcome *outcome)
 {
     struct sherd_namespace_change wanted;
-    int rc = describe(ns, SHERD_NAMESPACE_CREATE, &wanted);
+    int rc = describe(ns, SHERD_NAMESPACE_CREATE, SHERD_RULES_ALL, &wanted);
 
     return rc < 0 ? rc : change(c, &wanted, outcome);
 }
 
-int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, enum sherd_outcome *outcome)
+int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
+                 enum sherd_outcome *outcome)
 {
     struct sherd_namespace_change wanted;
-    int rc = describe(ns, SHERD_NAMESPACE_SET, &wanted);
+    int rc = describe(ns, SHERD_NAMESPACE_SET, (uint8_t)rules, &wanted);
 
+    if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
     return rc < 0 ? rc : change(c, &wanted, outcome);
 }
 

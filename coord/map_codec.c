@@ -434,7 +434,9 @@ int sherd_map_decode(struct sherd_bytes in, struct sherd_map *out)
 size_t sherd_namespace_change_encode(const struct sherd_namespace_change *c,
                                      uint8_t out[SHERD_NAMESPACE_CHANGE_BYTES_MAX])
 {
-    return (size_t)(put_namespace(sherd_bytes_put_u8(out, c->action), &c->ns) - out);
+    uint8_t *at = put_namespace(sherd_bytes_put_u8(out, c->action), &c->ns);
+
+    return (size_t)(sherd_bytes_put_u8(at, c->rules) - out);
 }
 
 int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_change *out)
@@ -444,6 +446,7 @@ int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_
     struct sherd_bytes_reader b = sherd_bytes_read(in);
     out->action = sherd_bytes_take_u8(&b);
     take_namespace(&b, &out->ns);
+    out->rules = sherd_bytes_take_u8(&b);
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }
 

@@ -43,6 +43,15 @@ struct sherd_namespace {
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
 };
 
+/* What can be changed of a namespace that is there. */
+enum sherd_namespace_rule {
+    SHERD_RULE_COMPRESS = 1,
+    SHERD_RULE_SHED_PARITY = 2,
+    SHERD_RULE_VALUE_MAX = 4,
+    SHERD_RULE_TTL = 8,
+    SHERD_RULES_ALL = 15,
+};
+
 struct sherd_namespaces {
     uint16_t next_id; /* the number of the next one that is made */
     uint16_t count;   /* places in use; the first is that of `default` */
@@ -53,6 +62,10 @@ enum { SHERD_NO_PARTITION = UINT16_MAX };
 
 /* 1 to 31 of a-z, 0-9, '.', '_' and '-'; the first is a letter or a digit. */
 bool sherd_namespace_is_name(const char *name);
+
+/* Takes these rules over (enum sherd_namespace_rule), and no others. False: they were so before. */
+bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_namespace *from,
+                                uint8_t rules);
 
 /* The number of the namespace that the key is in. */
 static inline uint16_t sherd_key_namespace(struct sherd_bytes key)

@@ -127,7 +127,7 @@ static enum sherd_reason refuse(struct sherd_membership *m,
     if (change->action < SHERD_NAMESPACE_CREATE || change->action > SHERD_NAMESPACE_DROP ||
         !sherd_namespace_is_name(ns->name) || ns->value_bytes_max > SHERD_LARGE_BYTES_MAX ||
         ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_SIEVE ||
-        ns->shed_parity > 1)
+        ns->shed_parity > 1 || (change->rules & ~SHERD_RULES_ALL) != 0)
         return SHERD_REASON_BAD;
     if (m->map->version == 0 || m->change.action != 0 || sherd_takeover_is_under_way(m))
         return SHERD_REASON_SEALING;
@@ -212,12 +212,7 @@ void sherd_namespaces_change(struct sherd_membership *m, const bool *alive)
     switch (m->change.action) {
     case SHERD_NAMESPACE_CREATE: create(m, alive); break;
     case SHERD_NAMESPACE_DROP: drop(m->next, ns); break;
-    case SHERD_NAMESPACE_SET:
-        ns->compress = wanted->compress;
-        ns->shed_parity = wanted->shed_parity;
-        ns->value_bytes_max = wanted->value_bytes_max;
-        ns->ttl_ms = wanted->ttl_ms;
-        break;
+    case SHERD_NAMESPACE_SET: sherd_namespace_take_rules(ns, wanted, m->change.rules); break;
     default: break;
     }
 }

@@ -209,20 +209,25 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
     return cli_report(cli, outcome, NULL, text);
 }
 
-typedef int change_function(struct sherd_client *c, const struct sherd_ns *ns,
-                            enum sherd_outcome *outcome);
-
-static int drop(struct sherd_client *c, const struct sherd_ns *ns, enum sherd_outcome *outcome)
+static unsigned rules_of(uint64_t given)
 {
-    return sherd_ns_drop(c, ns->name, outcome);
+    return (given & CLI_TAKES(COMPRESS) ? SHERD_NS_COMPRESS : 0u) |
+           (given & CLI_TAKES(SHED_PARITY) ? SHERD_NS_SHED_PARITY : 0u) |
+           (given & CLI_TAKES(MAX_VALUE) ? SHERD_NS_VALUE_MAX : 0u) |
+           (given & CLI_TAKES(DEFAULT_TTL) ? SHERD_NS_TTL : 0u);
 }
 
-static int change(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns,
-                  change_function *function)
+static int change(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
 {
     enum sherd_outcome outcome = SHERD_OK;
-    int rc = function(s->client, ns, &outcome);
+    int rc;
 
+    if (cli->command == &cli_ns_create)
+        rc = sherd_ns_create(s->client, ns, &outcome);
+    else if (cli->command == &cli_ns_set)
+        rc = sherd_ns_set(s->client, ns, rules_of(cli->options.given), &outcome);
+    else
+        rc = sherd_ns_drop(s->client, ns->name, &outcome);
     if (rc != 0) return cli_fail_errno(cli, rc);
     return outcome == SHERD_OK ? 0 : fail(cli, ns, outcome);
 }
@@ -252,7 +257,7 @@ static int run_create(struct cli *cli)
     if (code != 0) return code;
     code = begin(cli, &session, &ns);
     if (code == 0) code = choose(cli, &ns);
-    if (code == 0) code = change(cli, &session, &ns, sherd_ns_create);
+    if (code == 0) code = change(cli, &session, &ns);
     if (code == 0) code = show(cli, &ns);
     cli_session_close(&session);
     return code;
@@ -270,7 +275,8 @@ static int run_set(struct cli *cli)
     if (code != 0) return code;
     code = find(cli, &session, &ns);
     if (code == 0) code = choose(cli, &ns);
-    if (code == 0) code = change(cli, &session, &ns, sherd_ns_set);
+    if (code == 0) code = change(cli, &session, &ns);
+    if (code == 0) code = find(cli, &session, &ns); /* with what others have changed meanwhile */
     if (code == 0) code = show(cli, &ns);
     cli_session_close(&session);
     return code;
@@ -284,7 +290,7 @@ static int run_drop(struct cli *cli)
 
     if (code != 0) return code;
     code = find(cli, &session, &ns);
-    if (code == 0) code = change(cli, &session, &ns, drop);
+    if (code == 0) code = change(cli, &session, &ns);
     cli_session_close(&session);
     if (code != 0) return code;
     if (cli->options.json) return cli_print_json(json_pack("{s:s}", "dropped", ns.name));
@@ -339,8 +345,7 @@ const struct cli_command cli_ns_set = {
     .summary = "changes the rules of a namespace, for what is written from now on",
     .help =
         "What is not given stays as it is: the defaults are those of 'ns create'. Clients that\n"
-        "are open follow within about a second. Of two such commands at the same time, for one\n"
-        "namespace, one may undo the other.\n\n"
+        "are open follow within about a second.\n\n"
         "  sherd ns set sessions --default-ttl 600\n"
         "  sherd ns set sessions --default-ttl 0\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |

@@ -82,6 +82,16 @@ expect 0 sherd -n brief set rock v --ttl 0;   expect 0 sherd -n brief ttl rock; 
 expect 0 sherd ns set brief --default-ttl 0
 expect 0 sherd -n brief set fly v;            expect 0 sherd -n brief ttl fly; prints never
 
+# ---- Changes at the same time do not undo each other ----
+expect 0 sherd ns create busy --code 1+1 --kind cache
+pids=
+for rule in --compress=lz4 --shed-parity=on --max-value=1KiB --default-ttl=70; do
+    sherd ns set busy "$rule" >/dev/null & pids="$pids $!"
+done
+for pid in $pids; do wait "$pid" || fail "one of four changes"; done
+expect 0 sherd ns show busy;                  prints 'sheds'; prints '1024 B'; prints lz4; prints '70 s'
+expect 0 sherd ns drop busy
+
 # ---- Failures are mended in all of them ----
 expect 0 sherd cluster kill 1 --dir "$cluster"
 expect 0 sherd -n wide get k;                 prints broad

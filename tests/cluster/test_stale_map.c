@@ -87,7 +87,8 @@ static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_cl
         idle[i] = cluster_client_by_conf(c, "a", CLIENT_MS);
         TEST_CHECK(sherd_run(idle[i], &op) == 0 && op.outcome == SHERD_OK);
     }
-    TEST_CHECK(sherd_ns_set(other, &lasting, &outcome) == 0 && outcome == SHERD_OK);
+    TEST_CHECK(sherd_ns_set(other, &lasting, SHERD_NS_TTL | SHERD_NS_VALUE_MAX, &outcome) == 0);
+    TEST_CHECK(outcome == SHERD_OK);
     test_pause_ms(IDLE_MS);
     TEST_CHECK(sherd_run(idle[SETS], &op) == 0 && op.outcome == SHERD_OK);
     check_lasts(other, "k");
@@ -127,12 +128,12 @@ static void its_upload_goes_by_a_limit_that_was_raised(const struct cluster *c,
     struct sherd_op result = {0};
     struct sherd_client *idle;
 
-    TEST_CHECK(sherd_ns_set(other, &ns, &outcome) == 0 && outcome == SHERD_OK);
+    TEST_CHECK(sherd_ns_set(other, &ns, SHERD_NS_VALUE_MAX, &outcome) == 0 && outcome == SHERD_OK);
     idle = cluster_client_by_conf(c, "a", CLIENT_MS);
     TEST_CHECK(sherd_put_begin(idle, (struct sherd_bytes){"l", 1}, 0, 0, &u) == 0);
     TEST_CHECK(sherd_put_write(u, half, &outcome) == 0 && outcome == SHERD_OK);
     ns.value_max = 0;
-    TEST_CHECK(sherd_ns_set(other, &ns, &outcome) == 0 && outcome == SHERD_OK);
+    TEST_CHECK(sherd_ns_set(other, &ns, SHERD_NS_VALUE_MAX, &outcome) == 0 && outcome == SHERD_OK);
     test_pause_ms(IDLE_MS);
     TEST_CHECK(sherd_put_write(u, half, &outcome) == 0 && outcome == SHERD_OK);
     TEST_CHECK(sherd_put_commit(u, &result) == 0 && result.outcome == SHERD_OK);

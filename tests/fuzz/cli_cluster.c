@@ -360,8 +360,10 @@ int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sher
     return change_ns(c, ns->name, outcome);
 }
 
-int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, enum sherd_outcome *outcome)
+int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
+                 enum sherd_outcome *outcome)
 {
+    if (rules == 0) return -EINVAL;
     return change_ns(c, ns->name, outcome);
 }
 

@@ -85,7 +85,7 @@ static int teardown(void **state)
 static enum sherd_reason ask(uint8_t action, const char *name, uint8_t k, uint8_t m)
 {
     struct sherd_namespace_change change = {
-        .action = action, .ns = {.k = k, .m = m, .ttl_ms = 77}
+        .action = action, .ns = {.k = k, .m = m, .ttl_ms = 77}, .rules = SHERD_RULE_TTL
     };
 
     snprintf(change.ns.name, sizeof(change.ns.name), "%s", name);
@@ -185,6 +185,26 @@ static void rules_change_and_the_code_stays(void **state)
     assert_int_equal(find("images")->ttl_ms, 77);
     assert_int_equal(find("images")->k, 4);
     assert_int_equal(w.map->partitions[PARTITIONS].m, 2);
+}
+
+/* Else of two changes at the same time the later one would undo the other. */
+static void rules_that_are_not_named_stay(void **state)
+{
+    struct sherd_namespace_change change = {
+        .action = SHERD_NAMESPACE_SET,
+        .ns = {.name = "images", .compress = 1, .value_bytes_max = 5},
+        .rules = SHERD_RULES_ALL + 1
+    };
+
+    (void)state;
+    create("images", 4, 2);
+    assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_BAD);
+    change.rules = SHERD_RULE_VALUE_MAX;
+    assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_NONE);
+    expect_map();
+    assert_int_equal(find("images")->value_bytes_max, 5);
+    assert_int_equal(find("images")->compress, 0);
+    assert_int_equal(find("images")->ttl_ms, 77);
 }
 
 static void what_cannot_be_is_refused(void **state)
@@ -374,7 +394,7 @@ static void no_partition_is_drawn_behind_such_a_drop(void **state)
 static void a_cache_begins_anew_whatever_default_does(void **state)
 {
     const struct sherd_namespace_change cache = {
-        SHERD_NAMESPACE_CREATE, {.name = "c", .k = 1, .kind = SHERD_CACHE}
+        .action = SHERD_NAMESPACE_CREATE, .ns = {.name = "c", .k = 1, .kind = SHERD_CACHE}
     };
 
     (void)state;
@@ -399,6 +419,7 @@ int main(void)
         CASE(one_is_made_beside_the_others),
         CASE(one_that_is_dropped_leaves_nothing),
         CASE(rules_change_and_the_code_stays),
+        CASE(rules_that_are_not_named_stay),
         CASE(what_cannot_be_is_refused),
         CASE(only_caches_shed_parity),
         CASE(there_are_sixteen_at_most),

@@ -119,7 +119,7 @@ static void boot(struct sherd_membership *m, const struct row *row)
     struct sherd_map *map = calloc(1, sherd_map_size(SHERD_PARTITIONS));
     uint8_t n = (uint8_t)strlen(row->lives);
     struct sherd_namespace_change weak = {
-        SHERD_NAMESPACE_CREATE, {.name = "weak", .k = n}
+        .action = SHERD_NAMESPACE_CREATE, .ns = {.name = "weak", .k = n}
     };
 
     sherd_map_begin(map, row->k, n - row->k, 4);

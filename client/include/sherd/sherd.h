@@ -465,6 +465,14 @@ struct sherd_ns {
     uint64_t ttl_ms;    /* of what is written without one; 0: it never expires */
 };
 
+/* The members of struct sherd_ns that sherd_ns_set() can change. */
+enum sherd_ns_rule {
+    SHERD_NS_COMPRESS = 1,
+    SHERD_NS_SHED_PARITY = 2,
+    SHERD_NS_VALUE_MAX = 4,
+    SHERD_NS_TTL = 8,
+};
+
 /* All there are, as the newest map the client has says. Waits for one; after a pause, up to 0.4 s
  * for a newer one. */
 SHERD_API int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX],
@@ -477,15 +485,15 @@ SHERD_API int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *
                             enum sherd_outcome *outcome);
 
 /* Changes, made by the keeper: a client opened by `seeds` does not know it, and gets NO_QUORUM. OK
- * once the nodes are told. `set` takes over all that may change, also over a change that came
- * after the caller had looked. What is in a namespace that is dropped is gone at once and for good;
- * `default` stays. CONFLICT: there is one of this name; NO_NAMESPACE: there is none; NO_QUORUM:
- * fewer nodes are up than the code needs, or too few of `default` (to create or drop), or the
- * keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come. -EINVAL: the name
- * is too long. */
+ * once the nodes are told. `set` changes the `rules` that are named (enum sherd_ns_rule, or-ed), so
+ * it undoes no change of others. What is in a namespace that is dropped is gone at once and for
+ * good; `default` stays. CONFLICT: there is one of this name; NO_NAMESPACE: there is none;
+ * NO_QUORUM: fewer nodes are up than the code needs, or too few of `default` (to create or drop),
+ * or the keeper is not; FULL: there are 16; BAD_ARGUMENT; UNCERTAIN: it may still come. -EINVAL:
+ * the name is too long, or `rules` names none or an unknown one. */
 SHERD_API int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns,
                               enum sherd_outcome *outcome);
-SHERD_API int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns,
+SHERD_API int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
                            enum sherd_outcome *outcome);
 SHERD_API int sherd_ns_drop(struct sherd_client *c, const char *name, enum sherd_outcome *outcome);
 
