@@ -170,8 +170,8 @@ enum sherd_answer_flags {
     SHERD_ANSWER_FRAMED = 8,  /* STATE, PROMISED: all shards but small ones are frames (wire.h) */
     SHERD_ANSWER_BUSY = 16,   /* PAGE of KEYS, LOCKED: the node has just had reads or writes */
     SHERD_ANSWER_HURRY = 32,  /* ... it needs room, and only a clean epoch forgets tombstones */
-    /* Never on the wire: the receiver sets it when it takes out a shard that does not fit its CRC.
-     */
+    /* STATE, PROMISED: a shard is left out that may come the next time. The node's disk did not
+     * give it; or the receiver took it out, as it does not fit its CRC. */
     SHERD_ANSWER_DAMAGED = 64,
 };
 

@@ -33,7 +33,7 @@ struct sherd_reader {
     uint32_t answered; /* latest request answered, or known to stay unanswered */
     uint32_t failed;   /* STALE, connection lost, passed by */
     uint32_t stale;    /* know a newer epoch */
-    bool met_damage;   /* a shard came that does not fit its CRC */
+    bool met_damage;   /* a shard may come the next time (SHERD_ANSWER_DAMAGED) */
     /* These two last from round to round: zero them before the first. */
     uint8_t stuck_rounds;             /* in a row, that only who was not heard could have settled */
     struct sherd_ballot last_highest; /* of the last round that ended AGAIN */

@@ -1,21 +1,31 @@
 /* records.c - reading the store, when what it holds may be damaged.
  *
- * A shard that does not fit its CRC is absent, and repaired from others. A record that is damaged,
- * or may be missing, is worse: this node no longer knows what it promised. It forgets the whole
- * partition then, answers no more for it, and is rebuilt there like a node that came back empty. */
+ * A shard that does not fit its CRC is absent, and repaired from others. One that the disk does not
+ * give is repaired too, but kept until then: the fault may pass, and the others may share it. A
+ * record that is damaged, or may be missing, is worse: this node no longer knows what it promised.
+ * It forgets the whole partition then, answers no more for it, and is rebuilt there like a node
+ * that came back empty. */
 #include <errno.h>
 #include <string.h>
 
 #include "client/log.h"
 #include "server/service_parts.h"
 
-static void remember(struct sherd_last_keys *last, struct sherd_bytes key)
+enum {
+    PASSING_FAULT_MS = 600000,   /* then a value that cannot be repaired must be able to be LOST */
+    UNREADABLE_REPAIR_MS = 1000, /* a repair reads it too, and so asks for the next one */
+};
+
+/* False: it was among them. */
+static bool remember(struct sherd_last_keys *last, struct sherd_bytes key)
 {
     for (unsigned i = 0; i < SHERD_LAST_KEYS; i++)
-        if (last->size[i] == key.size && memcmp(last->key[i], key.data, key.size) == 0) return;
+        if (last->size[i] == key.size && memcmp(last->key[i], key.data, key.size) == 0)
+            return false;
     memcpy(last->key[last->next], key.data, key.size);
     last->size[last->next] = (uint16_t)key.size;
     last->next = (last->next + 1) % SHERD_LAST_KEYS;
+    return true;
 }
 
 /* A shard of this key did not fit its CRC: counted, named, and to be repaired. */
@@ -24,6 +34,22 @@ static void note_damage(struct sherd_service *s, const struct sherd_store_key *k
     s->damage.shards++;
     sherd_service_repair_later(s, key, s->now_ms);
     remember(&s->damage.keys, key->key);
+}
+
+/* The disk did not give a shard of this key. False: it has failed for too long to be waited for. */
+static bool keeps_unreadable(struct sherd_service *s, const struct sherd_store_key *key)
+{
+    struct sherd_damage *d = &s->damage;
+
+    if (d->unreadable_last_ms == 0 || s->now_ms - d->unreadable_last_ms > PASSING_FAULT_MS) {
+        log_warn("the disk does not give a shard: look at the disk; 'sherd status' names the keys");
+        d->unreadable_first_ms = s->now_ms;
+    }
+    d->unreadable_last_ms = s->now_ms;
+    if (s->now_ms - d->unreadable_first_ms > PASSING_FAULT_MS) return false;
+    if (remember(&d->keys, key->key)) d->shards++; /* not again with each read */
+    sherd_service_repair_later(s, key, s->now_ms + UNREADABLE_REPAIR_MS);
+    return true;
 }
 
 /* Logged once: each read of the value brings another report. */
@@ -68,7 +94,12 @@ static int strip_damaged(struct sherd_service *s, const struct sherd_store_key *
     int rc = 0;
 
     while (rc == 0 && s->store->damaged != 0) {
-        unsigned at = (unsigned)__builtin_ctz(s->store->damaged);
+        uint16_t kept = s->store->unreadable;
+        unsigned at;
+
+        if (kept != 0 && !keeps_unreadable(s, key)) kept = 0;
+        if (s->store->damaged == kept) return 0;
+        at = (unsigned)__builtin_ctz(s->store->damaged & ~kept);
         if (ops->strip(s->store, key, record->entries[at].handle) < 0) return 0;
         note_damage(s, key);
         rc = ops->load(s->store, key, true, record);

@@ -176,13 +176,17 @@ static void note_shards(struct sherd_service *s, const struct sherd_request *r,
 /* Whether the store is to load the shards, and so check them. A PROMISE vouches for its shards,
  * or a Finish could not tell a link's damage from a loss. A reader checks for itself, and asks for
  * a CHECK if it finds fault. A disk checks all that it sends; to read the rest for each repair
- * would slow a catch-up down, so there only a user's CHECK counts. */
+ * would slow a catch-up down, so there only a user's CHECK counts. But a shard that the disk did
+ * not give is kept (records.c): its repair must see that it is missing, and replace it. */
 static bool must_load_shards(const struct sherd_service *s, const struct sherd_request *r)
 {
     bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
+    bool may_be_unreadable = s->damage.unreadable_last_ms != 0;
 
+    if (r->kind == SHERD_INSERT && may_be_unreadable) return true;
     if (r->kind != SHERD_READ) return sends;
     if (s->store->ops->has_shards_at_hand) return (r->flags & SHERD_CHECK) != 0;
+    if (may_be_unreadable && (r->flags & SHERD_CHECK)) return true;
     return sends || (r->flags & (SHERD_CHECK | SHERD_UNNOTICED)) == SHERD_CHECK;
 }
 
@@ -254,6 +258,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     cached = sherd_service_cached(s, &key, &record);
     if (is_watched) before = record;
     sherd_participant_step(&env, r, &record, &change, &answer);
+    if (answer.entry_count > 0 && s->store->unreadable != 0) answer.flags |= SHERD_ANSWER_DAMAGED;
     if (sherd_change_is_any(&change) && (rc = keep_change(s, &key, &record, &change, frame)) < 0) {
         /* not stored, so not answered: the sender's deadline decides */
         if (rc == -ENOMEM)
@@ -377,6 +382,7 @@ static bool is_current(struct sherd_service *s, const struct sherd_request *r,
 static bool fits_reply(const struct sherd_service *s, const struct sherd_request *r,
                        const struct sherd_router_reply *reply)
 {
+    if (r->kind == SHERD_INSERT) return true; /* its NACK would mean that the store is full */
     if (reply->checked_bytes > SHERD_REPLY_FULL_BYTES && must_load_shards(s, r)) return false;
     return !(r->flags & SHERD_WITH_SHARD) || reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
 }

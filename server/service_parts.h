@@ -83,6 +83,9 @@ struct sherd_last_keys {
 /* Shards that did not fit their CRC when they were read, and partitions that were forgotten. */
 struct sherd_damage {
     uint64_t shards, partitions;
+    /* The first and the last shard that the disk did not give, without a long pause between them.
+     * 0: it has given all. */
+    uint64_t unreadable_first_ms, unreadable_last_ms;
     struct sherd_last_keys keys;
     uint8_t key_now[SHERD_KEY_BYTES_MAX]; /* being looked at */
 };

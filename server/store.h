@@ -70,6 +70,7 @@ struct sherd_store {
     /* Of the last load() or next() with shards: bit i: the shard of entries[i] does not fit its
      * CRC; the entry is shown without a shard. */
     uint16_t damaged;
+    uint16_t unreadable; /* of these: the disk did not give it, and may the next time */
     /* Set when it was opened: bit p: what it had of partition p was damaged, and cannot be read,
      * until drop_partition(). */
     uint8_t forgotten[SHERD_PARTITIONS / 8];

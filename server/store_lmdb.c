@@ -101,7 +101,8 @@ static int load_shard(struct sherd_lmdb *m, struct sherd_stored_name name,
     }
     rc = sherd_lmdb_shard_copy(m, &shard, to);
     if (rc == 0) stored->record.entries[i].shard.data = to;
-    return rc == 0 || rc == MDB_NOTFOUND ? 0 : sherd_lmdb_read_error(m, rc);
+    if (rc == -EIO) m->store.unreadable |= (uint16_t)(1u << i);
+    return rc == 0 || rc == MDB_NOTFOUND || rc == -EIO ? 0 : sherd_lmdb_read_error(m, rc);
 }
 
 static int load_shards(struct sherd_lmdb *m, struct sherd_stored_name name,
@@ -125,7 +126,7 @@ static int show(struct sherd_lmdb *m, struct sherd_stored_name name, struct sher
     int rc = 0;
 
     drop_frames(m);
-    m->store.damaged = 0;
+    m->store.damaged = m->store.unreadable = 0;
     SHERD_ASSERT(bytes.size <= sizeof(m->record_bytes));
     sherd_bytes_put(m->record_bytes, bytes);
     in = sherd_bytes_read((struct sherd_bytes){m->record_bytes, bytes.size});

@@ -1,5 +1,6 @@
 #include "server/store_lmdb_shard.h"
 
+#include <errno.h>
 #include <sys/param.h>
 
 #include "client/clock.h"
@@ -80,8 +81,7 @@ int sherd_lmdb_shard_copy(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s
 
     if (rc == 0 && s->size >= PREFETCH_BYTES_MIN) rc = prefetch_all(m, s, value);
     for (size_t at = 0; rc == 0; rc = get_at(m, s, at, &value)) {
-        if (!sherd_lmdb_try_copy((uint8_t *)out + at, value.mv_data, value.mv_size))
-            return MDB_NOTFOUND;
+        if (!sherd_lmdb_try_copy((uint8_t *)out + at, value.mv_data, value.mv_size)) return -EIO;
         at += value.mv_size;
         if (at == s->size) break;
     }

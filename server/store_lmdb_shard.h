@@ -49,7 +49,7 @@ int sherd_lmdb_shard_delete(struct sherd_lmdb *m, const struct sherd_lmdb_shard 
 /* Asks the disk for all its pages at once. MDB_NOTFOUND: some of it is missing. */
 int sherd_lmdb_shard_prefetch(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s);
 
-/* MDB_NOTFOUND: some of it is missing, or the disk does not give it. */
+/* MDB_NOTFOUND: some of it is missing; -EIO: the disk does not give it. */
 int sherd_lmdb_shard_copy(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, void *out);
 
 #endif

@@ -1,0 +1,131 @@
+/* A shard that the disk does not give: the fault may pass, and may be that of other nodes too. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "tests/support/folder.h"
+#include "tests/unit/upkeep.h"
+
+static const uint8_t shard[20000];
+static char folder[32];
+static bool disk_fails;
+static struct sherd_answer answered; /* its shards are gone */
+
+bool __wrap_sherd_lmdb_try_copy(void *to, const void *from, size_t size);
+int __wrap_sherd_router_add_answer(struct sherd_router_reply *reply, const struct sherd_answer *a,
+                                   zmq_msg_t *const *framed);
+
+bool __wrap_sherd_lmdb_try_copy(void *to, const void *from, size_t size)
+{
+    if (!disk_fails) memcpy(to, from, size);
+    return !disk_fails;
+}
+
+int __wrap_sherd_router_add_answer(struct sherd_router_reply *reply, const struct sherd_answer *a,
+                                   zmq_msg_t *const *framed)
+{
+    (void)reply;
+    (void)framed;
+    answered = *a;
+    return 0;
+}
+
+static void ask(enum sherd_message_kind kind, uint8_t flags)
+{
+    struct sherd_request r = request_of(kind, kind == SHERD_PROMISE ? 0 : 1000);
+
+    r.id = 1;
+    r.flags = flags;
+    r.meta.size = 2 * sizeof(shard);
+    r.shard = (struct sherd_bytes){shard, sizeof(shard)};
+    answered = (struct sherd_answer){0};
+    serve(r);
+}
+
+static void assert_shown(bool has_shard, bool may_come)
+{
+    assert_int_equal(answered.entry_count, 1);
+    assert_int_equal(answered.entries[0].has_shard, has_shard);
+    assert_int_equal((answered.flags & SHERD_ANSWER_DAMAGED) != 0, may_come);
+}
+
+static int set_up_on_failing_disk(void **state)
+{
+    strcpy(folder, "/tmp/sherd-unreadable-XXXXXX");
+    if (set_up(state) < 0 || !mkdtemp(folder)) return -1;
+    s->store->ops->close(s->store);
+    if (sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){folder, 0}, &s->store) < 0)
+        return -1;
+    s->store->hash_seed = CLUSTER;
+    disk_fails = false;
+    ask(SHERD_INSERT, SHERD_COMMITTED);
+    disk_fails = true;
+    return 0;
+}
+
+static int tear_down_disk(void **state) { return tear_down(state) + folder_remove(folder); }
+
+static void it_is_there_again_when_the_fault_has_passed(void **state)
+{
+    (void)state;
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    assert_shown(false, true);
+    ask(SHERD_PROMISE, SHERD_WITH_SHARD); /* without the flag the value could be marked LOST */
+    assert_shown(false, true);
+    assert_int_equal(s->damage.shards, 1);
+    disk_fails = false;
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    assert_shown(true, false);
+}
+
+static void a_repair_misses_and_replaces_it(void **state)
+{
+    (void)state;
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    assert_int_equal(s->repair.count, 1);
+    ask(SHERD_READ, SHERD_CHECK | SHERD_UNNOTICED);
+    assert_shown(false, true);
+    s->serial.has_changes = false;
+    ask(SHERD_INSERT, SHERD_COMMITTED);
+    assert_true(answered.kind == SHERD_ACK && s->serial.has_changes);
+}
+
+static void it_is_given_up_when_the_fault_lasts(void **state)
+{
+    (void)state;
+    for (unsigned minute = 0; minute <= 10; minute++, s->now_ms += MINUTE_MS) {
+        ask(SHERD_READ, SHERD_WITH_SHARD);
+        assert_shown(false, true);
+    }
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    assert_shown(false, false);
+    assert_false(held().entries[0].has_shard);
+}
+
+static void a_later_fault_is_waited_for_anew(void **state)
+{
+    (void)state;
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    s->now_ms += 11 * MINUTE_MS;
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    assert_true(held().entries[0].has_shard);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_on_failing_disk, tear_down_disk)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(it_is_there_again_when_the_fault_has_passed),
+        TEST(a_repair_misses_and_replaces_it),
+        TEST(it_is_given_up_when_the_fault_lasts),
+        TEST(a_later_fault_is_waited_for_anew),
+    };
+
+    return cmocka_run_group_tests_name("unreadable", tests, NULL, NULL);
+}
