@@ -40,7 +40,7 @@ struct sherd_question {
     bool is_sent, done;
     enum sherd_outcome outcome; /* DENIED: another answer; `reason` says why */
     uint8_t reason;
-    uint64_t map_version; /* of SEALED */
+    uint64_t map_version; /* of SEALED, or of the keeper that said STALE */
     char *text;           /* of STATS_ARE; malloc'ed, the caller's */
 };
 

@@ -20,6 +20,12 @@ static void on_call_done(void *context, const struct sherd_answer *a)
         q->is_sent = false;
         return;
     }
+    /* The keeper has a map that this client does not know yet: it is asked again, for that one. */
+    if (a && a->kind == SHERD_STALE && a->reason == SHERD_REASON_EPOCH && is_change(q)) {
+        q->map_version = a->map_version;
+        q->is_sent = false;
+        return;
+    }
     q->done = true;
     if (!a && is_change(q)) q->outcome = SHERD_UNCERTAIN;
     if (!a) return;
@@ -36,7 +42,7 @@ static void on_call_done(void *context, const struct sherd_answer *a)
     q->text[a->body.size] = '\0';
 }
 
-/* A change names its cluster, so it waits for a map. */
+/* A change names its cluster and map, so it waits for a map. */
 static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t end_us)
 {
     const struct sherd_map *map = sherd_engine_map(c->engine);
@@ -45,6 +51,7 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
     if (is_change(q)) {
         if (!map) return -ENOTCONN;
         r.since = map->cluster;
+        r.epoch = (uint32_t)(q->map_version != 0 ? q->map_version : map->version);
     }
     return sherd_engine_call(c->engine, q->node, &r, sherd_clock_ms_until(end_us), on_call_done, q);
 }

@@ -344,13 +344,21 @@ static void on_stats(struct sherd_keeper *k, const struct sherd_request *r)
     free(text);
 }
 
-/* What an operator asks cannot be undone, and addresses are used again. */
-static bool refuses_as_stranger(struct sherd_keeper *k, const struct sherd_request *r)
+/* What an operator asks cannot be undone. Addresses are used again, and so are names: a request
+ * that was long on its way must not drop the namespace that has its name now. */
+static bool refuses_other_map(struct sherd_keeper *k, const struct sherd_request *r)
 {
     const struct sherd_map *map = k->membership.map;
+    struct sherd_answer stale = {
+        .kind = SHERD_STALE, .reason = SHERD_REASON_EPOCH, .map_version = map->version};
 
-    if (map->version == 0 || r->since == map->cluster) return false;
-    refuse(k, r, SHERD_REASON_STRANGER);
+    if (map->version == 0) return false;
+    if (r->since != map->cluster)
+        refuse(k, r, SHERD_REASON_STRANGER);
+    else if (r->epoch != map->version)
+        send(k, r, &stale);
+    else
+        return false;
     return true;
 }
 
@@ -359,7 +367,7 @@ static void on_namespace(struct sherd_keeper *k, const struct sherd_request *r)
     struct sherd_namespace_change change;
     enum sherd_reason reason = SHERD_REASON_BAD;
 
-    if (refuses_as_stranger(k, r)) return;
+    if (refuses_other_map(k, r)) return;
     if (sherd_namespace_change_decode(r->body, &change) == 0)
         reason = sherd_membership_change(&k->membership, &change, k->now_ms);
     if (reason != SHERD_REASON_NONE) {
@@ -376,7 +384,7 @@ static void on_namespace(struct sherd_keeper *k, const struct sherd_request *r)
 
 static void on_accept_loss(struct sherd_keeper *k, const struct sherd_request *r)
 {
-    if (refuses_as_stranger(k, r)) return;
+    if (refuses_other_map(k, r)) return;
     if (!sherd_membership_accept_loss(&k->membership)) {
         refuse(k, r, SHERD_REASON_SEALING);
         return;

@@ -131,6 +131,7 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
     if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_STARTING ||
         kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE)
         r.since = wire_random();
+    if (kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE) r.epoch = (uint32_t)wire_random();
     if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE)
         r.body = wire_random_bytes(wire_below(200));
     return r;

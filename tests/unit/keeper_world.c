@@ -87,9 +87,11 @@ void send_request(struct node *n, const struct sherd_request *r)
 
 void ask(struct node *n, enum sherd_message_kind kind)
 {
-    send_request(n,
-                 &(struct sherd_request){
-                     .id = CALL_ID, .kind = (uint8_t)kind, .since = n->cluster, .shard_frame = -1});
+    send_request(n, &(struct sherd_request){.id = CALL_ID,
+                                            .kind = (uint8_t)kind,
+                                            .epoch = (uint32_t)n->version,
+                                            .since = n->cluster,
+                                            .shard_frame = -1});
 }
 
 void beat(struct node *n)

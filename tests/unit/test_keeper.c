@@ -75,11 +75,16 @@ static void test_small_requests(void **state)
     call(n, SHERD_ACCEPT_LOSS); /* for another cluster */
     assert_int_equal(n->answer_kind, SHERD_NACK);
     n->cluster = w->nodes[0].cluster;
-    call(n, SHERD_ACCEPT_LOSS);
-    assert_int_equal(n->answer_kind, SHERD_ACK);
+    call(n, SHERD_ACCEPT_LOSS); /* for an earlier map: it may have been long on its way */
+    assert_true(n->answer_kind == SHERD_STALE && n->answer_version == 1);
+    call(n, SHERD_NAMESPACE);
+    assert_int_equal(n->answer_kind, SHERD_STALE);
     call(n, SHERD_RECOVER);
     assert_int_equal(n->answer_kind, SHERD_NACK);
     assert_int_equal(n->version, 0); /* nothing was pushed to it */
+    n->version = 1;
+    call(n, SHERD_ACCEPT_LOSS);
+    assert_int_equal(n->answer_kind, SHERD_ACK);
 }
 
 static void test_stats(void **state)
