@@ -66,6 +66,13 @@ static void trim_shards(struct sherd_record *record, bool with_shards)
             record->entries[i].shard = (struct sherd_bytes){NULL, 0};
 }
 
+static bool fits_message(const struct sherd_writer_buffer *reply, struct sherd_bytes key,
+                         const struct sherd_record *record)
+{
+    return reply->size + sherd_wire_item_bytes(key, record->entries, record->count) <=
+           SHERD_MESSAGE_BYTES_MAX;
+}
+
 /* Whoever reads a list may choose by it: what it shows is shown (participant.h). False: that cannot
  * be kept now, so it must not be shown. */
 static bool show(struct sherd_service *s, const struct sherd_store_key *key,
@@ -122,6 +129,8 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
         if (wanted) {
             if (!show(s, &key, &record)) return;
             trim_shards(&record, with_shards);
+            /* Many large undecided shards fit no message; the reader then repairs the key. */
+            if (with_shards && !fits_message(out, key.key, &record)) trim_shards(&record, false);
             if (!put_item(out, key.key, record.entries, record.count)) return;
         }
         if (out->size >= end) return;

@@ -359,6 +359,11 @@ static void on_list(struct sherd_service *s, const struct sherd_request *r,
 {
     struct sherd_answer a;
 
+    /* A page that nobody gets is not made: one message could ask for gigabytes of them. */
+    if (r->id == 0 || reply->buffer.size > SHERD_ANSWERS_BYTES_MAX) {
+        s->counters.answers_dropped++;
+        return;
+    }
     memset(&a, 0, offsetof(struct sherd_answer, entries));
     a.kind = SHERD_PAGE;
     a.max = SHERD_BALLOT_ZERO;

@@ -200,7 +200,7 @@ sherd_add_test(unit keeper
   LINKS sherd_server_core LABELS tsan)
 sherd_add_test(unit keeper_file LINKS sherd_server_core -Wl,--wrap=fsync,--wrap=rename)
 sherd_add_test(unit service LINKS sherd_server_core sherd_client_core LABELS tsan)
-foreach(name IN ITEMS upkeep pressure unread expired busy reserve expect skew)
+foreach(name IN ITEMS upkeep pressure pages unread expired busy reserve expect skew)
   sherd_add_test(unit ${name} SOURCES unit/upkeep.c LINKS sherd_server_core sherd_client_core)
 endforeach()
 sherd_add_test(unit scrub SOURCES unit/upkeep.c
