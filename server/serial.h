@@ -24,7 +24,7 @@ struct sherd_serial {
 
 static inline void sherd_serial_hear(struct sherd_serial *s, uint64_t heard)
 {
-    if (heard > s->heard) s->heard = heard;
+    if (s->is_on_disk && heard > s->heard) s->heard = heard;
 }
 
 static inline bool sherd_serial_is_behind(const struct sherd_serial *s)

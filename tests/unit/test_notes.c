@@ -537,6 +537,7 @@ static void a_store_in_memory_has_no_serial(void **state)
     snprintf(conf.store, sizeof(conf.store), "memory");
     assert_int_equal(begin(LIFE), 0);
     assert_int_equal(serial_after(0, 0), 0);
+    assert_int_equal(serial_after(0, 7), 0); /* nor does it end as an old copy */
 }
 
 int main(void)
