@@ -316,6 +316,8 @@ bool sherd_engine_is_holding(const struct sherd_engine *e)
 
 bool sherd_engine_has_waiting(const struct sherd_engine *e) { return e->waiting_first != NULL; }
 
+uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e) { return e->peers.round_trip_us; }
+
 int sherd_engine_fd(const struct sherd_engine *e) { return e->peers.epoll; }
 
 int sherd_engine_next_timeout_ms(const struct sherd_engine *e)

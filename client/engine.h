@@ -125,6 +125,9 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
+/* To the farthest node that is not late, without any queue. */
+uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e);
+
 /* -ENOMEM or -EMFILE while some node of the map has no socket for lack of them; else 0. */
 int sherd_engine_connect_error(const struct sherd_engine *e);
 

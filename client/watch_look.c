@@ -8,6 +8,7 @@
 enum {
     AGAIN_US = 20000, /* after a look that came to nothing */
     LOOK_MS = 200,    /* at one key, for which the caller has to wait */
+    LOOK_TRIPS = 6,   /* beside that: it may have to read twice, and to finish a write */
 };
 
 static bool can_be_read(const struct sherd_watch *w, uint16_t part)
@@ -22,10 +23,11 @@ static bool can_be_read(const struct sherd_watch *w, uint16_t part)
 
 static int look(struct sherd_watch *w, struct sherd_watched *k, struct sherd_watch_state *out)
 {
+    uint64_t trip_ms = sherd_engine_round_trip_us(w->client->engine) / 1000;
     struct sherd_op op = {.kind = SHERD_OP_LOOK,
                           .ns = w->ns + 1U,
                           .key = sherd_key_within(sherd_watched_key(k)),
-                          .timeout_ms = LOOK_MS,
+                          .timeout_ms = (uint32_t)(LOOK_MS + LOOK_TRIPS * trip_ms),
                           .tell_deletion = true};
     int rc = can_be_read(w, k->part) ? sherd_run(w->client, &op) : -EAGAIN;
 

@@ -405,11 +405,12 @@ struct sherd_watch_event {
 SHERD_API int sherd_watch_begin(struct sherd_client *c, struct sherd_bytes prefix,
                                 struct sherd_watch **out, enum sherd_outcome *outcome);
 
-/* Waits for the next event, up to timeout_ms and a fifth of a second (-1: as long as it takes);
- * meanwhile the client's other operations move on. Must not be called from `done`. 1: *out is
- * filled; 0: none came; or negative errno: after -ENOMEM it may be called again. A watch moves only
- * in this call. In a loop of your own, call it with timeout 0 until it returns 0, each time you
- * wake; while a watch is open, sherd_next_timeout_ms() is at most 20. */
+/* Waits for the next event, up to timeout_ms (-1: as long as it takes), and at worst a fifth of a
+ * second and six round trips more; meanwhile the client's other operations move on. Must not be
+ * called from `done`. 1: *out is filled; 0: none came; or negative errno: after -ENOMEM it may be
+ * called again. A watch moves only in this call. In a loop of your own, call it with timeout 0
+ * until it returns 0, each time you wake; while a watch is open, sherd_next_timeout_ms() is at most
+ * 20. */
 SHERD_API int sherd_watch_next(struct sherd_watch *w, int timeout_ms,
                                struct sherd_watch_event *out);
 
