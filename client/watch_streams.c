@@ -158,6 +158,30 @@ bool sherd_watch_is_heard(const struct sherd_watch *w, const struct sherd_partit
     return true;
 }
 
+/* One that is late for a moment, on a busy machine, has still just answered. */
+static bool answers(const struct sherd_watch *w, uint16_t node, uint64_t now_us)
+{
+    const struct sherd_watch_stream *s = w->streams[node];
+
+    return sherd_engine_is_reachable(w->client->engine, node) ||
+           (s && s->heard_us + ANSWER_MS * 1000 > now_us);
+}
+
+bool sherd_watch_hears(const struct sherd_watch *w)
+{
+    uint64_t now_us = sherd_clock_now_us();
+
+    for (uint16_t i = 0; i < w->part_count && sherd_watch_has_namespace(w); i++) {
+        const struct sherd_partition *p = sherd_watch_partition_of(w, i);
+        uint8_t count = 0;
+
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+            count += answers(w, p->node[sherd_slots_first(rest)], now_us);
+        if (!p->lost && count < sherd_partition_quorum(p).r) return false;
+    }
+    return true;
+}
+
 uint32_t sherd_watch_told_slots(const struct sherd_watch *w, const struct sherd_partition *p,
                                 uint64_t looked)
 {

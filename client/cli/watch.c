@@ -63,6 +63,24 @@ static bool take(struct watch *w, const struct sherd_watch_event *e)
     return cli_flush(w->cli) && ++w->count != w->cli->options.limit; /* limit 0: none */
 }
 
+/* For as long as it takes. */
+static int wait_for_next(struct sherd_watch *watch, struct sherd_watch_event *e)
+{
+    bool has_heard = true;
+    int rc;
+
+    while ((rc = sherd_watch_next(watch, CLI_TIMEOUT_MS, e)) == 0) {
+        bool hears = sherd_watch_hears(watch);
+
+        if (has_heard && !hears)
+            fputs("sherd watch: too few servers answer: changes wait until they do ('sherd status' "
+                  "shows them)\n",
+                  stderr);
+        has_heard = hears;
+    }
+    return rc;
+}
+
 /* As sherd_watch_next(), of which --timeout counts from when it has begun. Who waits in vain
  * because servers are missing is told that he does, whatever comes from the others. */
 static int next(struct watch *w, struct sherd_watch *watch, struct sherd_watch_event *e)
@@ -71,6 +89,7 @@ static int next(struct watch *w, struct sherd_watch *watch, struct sherd_watch_e
     uint64_t waited_ms = cli_now_ms() - w->begun_ms;
     int rc = 0;
 
+    if (w->is_ready && timeout_ms < 0) return wait_for_next(watch, e);
     if (w->is_ready || w->has_warned) return sherd_watch_next(watch, timeout_ms, e);
     if (waited_ms < CLI_TIMEOUT_MS)
         rc = sherd_watch_next(watch, CLI_TIMEOUT_MS - (int)waited_ms, e);
@@ -93,7 +112,7 @@ static int follow(struct watch *w, struct sherd_watch *watch)
         if (!take(w, &e)) break;
     }
     if (rc < 0) return cli_fail_errno(w->cli, rc);
-    if (rc == 0 && !w->is_ready)
+    if (rc == 0 && !(w->is_ready && sherd_watch_hears(watch)))
         return cli_fail_outcome(w->cli, (struct sherd_bytes){"", 0}, SHERD_NO_QUORUM);
     return CLI_OK;
 }
@@ -132,10 +151,11 @@ const struct cli_command cli_watch = {
         "the key.\n"
         "Those of one key come in their order, and each once. With a *, it was found by "
         "looking,\n"
-        "after a failure or because this was too slow: earlier ones of the key may be missing.\n"
+        "after a failure, dozens of changes of the key at once, or because this was too slow:\n"
+        "earlier ones of the key may be missing.\n"
         "Begins when it has looked through all keys, a part of them after the other: a million\n"
         "take some seconds. With --json a line \"change\":\"ready\" says so. With --timeout it\n"
-        "ends when nothing has changed for so long.\n\n"
+        "ends when nothing has changed for so long; with exit code 5 if too few servers answer.\n\n"
         "  sherd watch user/\n"
         "  sherd watch --existing --json | while read -r line; do ...\n",
     .options = CLI_TAKES(LIMIT) | CLI_TAKES(EXISTING),

@@ -363,14 +363,18 @@ expect 0 sherd verify --sums "$work/sums" --prefix "p:$work/tree/"; prints "equa
 expect 0 sherd get during;                    prints one-down
 
 # ---- More than the code can rebuild ----
-timeout 300 "$sherd" watch m3 --json --limit 1 >"$work/lost" 2>/dev/null &
+timeout 300 "$sherd" watch m3 --json --limit 1 >"$work/lost" 2>"$work/warned" &
 watcher=$!
-for _ in $(seq 300); do grep -q ready "$work/lost" || sleep 0.1; done
-grep -q ready "$work/lost" || fail "the watcher has not begun"
+file_says "$work/lost" ready
+"$sherd" watch m3 --json --timeout 5000 >"$work/deaf" 2>&1 &
+deaf=$!
+file_says "$work/deaf" ready
 expect 0 sherd cluster kill 4 --dir "$cluster"
 expect 5 sherd txn resolve 0-18f2ab34c1d0000-9d2c01aa77e3b5f0 --timeout 300; says "may have been ended"
 expect 5 sherd scan --json --timeout 1000;    one_object
 expect 5 sherd watch --timeout 1000;          grep -q "has not begun everywhere yet" "$err" || fail "watch"
+wait $deaf;                                   [ $? -eq 5 ] || fail "silence was taken for no change"
+file_says "$work/warned" 'too few servers answer'
 expect 0 sherd cluster start 2 --dir "$cluster"
 expect 0 sherd cluster start 3 --dir "$cluster"
 expect 0 sherd cluster start 4 --dir "$cluster"

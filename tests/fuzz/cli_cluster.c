@@ -292,7 +292,8 @@ int sherd_watch_next(struct sherd_watch *w, int timeout_ms, struct sherd_watch_e
     uint8_t kind = cli_world_byte();
 
     SHERD_ASSERT(w != NULL && timeout_ms != 0);
-    if (kind == 0 || kind > SHERD_WATCH_END + 1) return 0;
+    if (kind == 0) return -ENOMEM; /* the input is over: without --timeout it would go on */
+    if (kind > SHERD_WATCH_END + 1) return 0;
     kind--;
     *out = (struct sherd_watch_event){
         .kind = kind, .found = cli_world_byte() % 2, .size = cli_world_byte()};
@@ -300,6 +301,12 @@ int sherd_watch_next(struct sherd_watch *w, int timeout_ms, struct sherd_watch_e
         out->key = cli_world_file.size != 0 ? cli_world_file : (struct sherd_bytes){"k", 1};
     if (out->key.size > SHERD_KEY_MAX) out->key.size = SHERD_KEY_MAX;
     return 1;
+}
+
+bool sherd_watch_hears(const struct sherd_watch *w)
+{
+    SHERD_ASSERT(w != NULL);
+    return cli_world_byte() % 2 == 0;
 }
 
 void sherd_watch_end(struct sherd_watch *w) { free(w); }

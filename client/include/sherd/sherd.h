@@ -375,10 +375,12 @@ SHERD_API int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix,
  * then READY, once every partition was looked through, but for those that are lost. Nodes keep the
  * last 8 MiB of changes for those who watch, and nothing more for a slow one: he is told what he
  * missed as far as it still stands, marked `found`. The same happens when a partition's nodes have
- * changed. Takes about 200 bytes here for each key, beside the key, until five minutes after it
- * has gone; and 2 KiB for each of up to 65536 keys with changes that were not told yet. Each expiry
- * takes a read, one round trip after the other; a key that is set again before its turn has none.
- * While they are half a minute behind, changes wait for them. */
+ * changed, and to a key that changes more than 24 times in 20 ms; an eviction may then be told as a
+ * delete. Partitions are looked through one after the other, each in a round trip at least, and
+ * their changes wait for that. Takes about 200 bytes here for each key, beside the key, until five
+ * minutes after it has gone; and 2 KiB for each of up to 65536 keys with changes that were not told
+ * yet. Each expiry takes a read, one round trip after the other; a key that is set again before its
+ * turn has none. While they are half a minute behind, changes wait for them. */
 struct sherd_watch;
 
 enum sherd_watch_kind {
@@ -413,6 +415,10 @@ SHERD_API int sherd_watch_begin(struct sherd_client *c, struct sherd_bytes prefi
  * 20. */
 SHERD_API int sherd_watch_next(struct sherd_watch *w, int timeout_ms,
                                struct sherd_watch_event *out);
+
+/* Whether enough nodes answer for each partition that is not lost. If not, that no event has come
+ * does not mean that nothing has changed. A cluster that was made anew is never heard. */
+SHERD_API bool sherd_watch_hears(const struct sherd_watch *w);
 
 SHERD_API void sherd_watch_end(struct sherd_watch *w); /* NULL is allowed */
 
