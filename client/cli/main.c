@@ -201,21 +201,29 @@ static int check_words(const struct cli *cli)
                     usage);
 }
 
-static int run(struct cli *cli, int argc, char **argv)
+static int run_command(struct cli *cli)
 {
-    int used = 0;
-    int code = cli_options_parse(cli, argc, argv);
+    int code;
 
-    if (code != 0) return code;
-    cli->command = find(cli->words, cli->count, &used);
-    if (cli->command == NULL) return no_command(cli);
-    cli->words += used;
-    cli->count -= used;
     if (cli->options.help && cli->command != &help_command) return show_help(cli, cli->command, "");
     if (cli->options.version) return run_version(cli);
     code = cli_options_check(cli);
     if (code == 0) code = check_words(cli);
     return code != 0 ? code : cli->command->run(cli);
+}
+
+static int run(struct cli *cli, int argc, char **argv)
+{
+    int used = 0;
+    int code = cli_options_parse(cli, argc, argv);
+
+    cli->command = find(cli->words, cli->count, &used);
+    if (cli->command == NULL) return code != 0 ? code : no_command(cli);
+    cli->words += used;
+    cli->count -= used;
+    if (code == 0) code = run_command(cli);
+    if (code != 0 && cli->command->failed) cli->command->failed(cli);
+    return code;
 }
 
 int main(int argc, char **argv)

@@ -363,8 +363,6 @@ static int run_step(struct script *s)
     if (cli->count > 3) value = (struct sherd_bytes){cli->words[3], strlen(cli->words[3])};
     if (s->is_over) remove(cli->words[0]);
     if (code == 0) code = run_verb(s, cli->words[1], key, value);
-    /* Else what follows would be written to another namespace. */
-    if (code != GO_ON && strcmp(cli->words[1], "use") == 0) remove(cli->words[0]);
     return code == GO_ON ? CLI_OK : code;
 }
 
@@ -393,6 +391,7 @@ static bool is_commit(const struct cli *cli)
 static int run_txn(struct cli *cli)
 {
     struct script s = {.cli = cli};
+    bool is_rollback = cli->count > 1 && strcmp(cli->words[1], "rollback") == 0;
     int code;
 
     if (cli->count == 0) return with_txn(&s, run_script);
@@ -410,13 +409,21 @@ static int run_txn(struct cli *cli)
     s.file = cli_txn_file_open(cli, cli->words[0]);
     if (s.file == NULL) return CLI_USAGE;
     /* Only once, whatever comes of it: who is interrupted does not know whether it was. */
-    if (is_commit(cli)) remove(cli->words[0]);
-    if (strcmp(cli->words[1], "rollback") == 0 && remove(cli->words[0]) == 0)
-        code = end_well(&s, false);
+    if ((is_commit(cli) || is_rollback) && remove(cli->words[0]) != 0)
+        code = cli_fail(cli, CLI_ENVIRONMENT, "cannot remove %.200s: %s", cli->words[0],
+                        strerror(errno));
     else
-        code = with_txn(&s, run_step);
+        code = is_rollback ? end_well(&s, false) : with_txn(&s, run_step);
     fclose(s.file);
     return code;
+}
+
+/* Else a commit would write a part of what was meant, or to another namespace. */
+static void end_after_failure(const struct cli *cli)
+{
+    if (cli->count >= 2 && strcmp(cli->words[1], "get") != 0 &&
+        strcmp(cli->words[1], "commit") != 0)
+        cli_txn_file_discard(cli->words[0]);
 }
 
 const struct cli_command cli_txn = {
@@ -428,18 +435,15 @@ const struct cli_command cli_txn = {
         "changed\n"
         "(exit code 3). Up to 256 keys and 64 MiB. 'begin' prints what to call the transaction "
         "by;\n"
-        "it is over with its 'commit', whatever comes of it; a command before that may end it "
-        "with\n"
-        "exit code 3 already.\n"
-        "'use' names the namespace of the keys that follow; if there is none, the transaction is "
-        "over.\n"
+        "it is over with its 'commit', whatever comes of it; with any 'set', 'del' or 'use' that\n"
+        "fails; and with a 'get' that has exit code 3. Each command needs the -n of 'begin'.\n"
+        "'use' names the namespace of the keys that follow.\n"
         "A script has 30 seconds, unless --timeout says otherwise; after 'begin' each command "
         "has.\n"
         "A VALUE is taken as it is, also '-'.\n"
         "'get' prints the value and a newline; only the newline if there is none. Without words:\n"
-        "one command a line on standard input; VALUE is the rest of the line. After 'commit' "
-        "another one\n"
-        "may follow.\n\n"
+        "one command a line on standard input; KEY has no blank, VALUE is the rest of the line, with\n"
+        "any quotes and options in it. After 'commit' another one may follow.\n\n"
         "  T=$(sherd txn begin)\n"
         "  n=$(sherd txn $T get stock) && sherd txn $T set stock $((n - 1)) && sherd txn $T "
         "commit\n"
@@ -447,4 +451,5 @@ const struct cli_command cli_txn = {
     .options = CLI_TAKES(TTL),
     .words_max = 4,
     .run = run_txn,
+    .failed = end_after_failure,
 };

@@ -56,13 +56,18 @@ int cli_txn_file_make(const struct cli *cli, char path[CLI_PATH_SIZE])
     return code;
 }
 
+static bool read_head(FILE *file, struct head *out)
+{
+    return fread(out, sizeof(*out), 1, file) == 1 && memcmp(out->magic, magic, sizeof(magic)) == 0;
+}
+
 /* Whether it is a transaction of this cluster and this namespace; if not, that is reported. */
 static bool is_ours(const struct cli *cli, FILE *file, const char *path)
 {
     struct head head, ours;
 
     if (fill_head(cli, &ours) != 0) return false;
-    if (fread(&head, sizeof(head), 1, file) != 1 || memcmp(head.magic, magic, sizeof(magic)) != 0)
+    if (!read_head(file, &head))
         cli_fail(cli, CLI_USAGE, "'%.200s' is no transaction: 'sherd txn begin' begins one", path);
     else if (memcmp(&head, &ours, sizeof(head)) != 0)
         cli_fail(cli, CLI_USAGE, "this transaction was begun in namespace '%.31s' of %.200s",
@@ -78,11 +83,22 @@ FILE *cli_txn_file_open(const struct cli *cli, const char *path)
 
     /* Whoever had it locked may have ended it. */
     if (file == NULL || flock(fileno(file), LOCK_EX) != 0 || access(path, F_OK) != 0)
-        cli_fail(cli, CLI_USAGE, "no transaction '%.200s': 'sherd txn begin' begins one", path);
+        cli_fail(cli, CLI_USAGE, "no transaction '%.200s', or it is over: see 'sherd txn --help'",
+                 path);
     else if (is_ours(cli, file, path))
         return file;
     if (file != NULL) fclose(file);
     return NULL;
+}
+
+void cli_txn_file_discard(const char *path)
+{
+    FILE *file = fopen(path, "r+e");
+    struct head head;
+
+    if (file == NULL) return;
+    if (read_head(file, &head)) remove(path);
+    fclose(file);
 }
 
 void cli_txn_file_unlock(FILE *file) { flock(fileno(file), LOCK_UN); }

@@ -194,6 +194,15 @@ expect 6 unseen_json;                         expect 1 sherd get unseen
 t=$(sherd txn begin) || fail "txn begin"
 expect 2 sherd txn "$t" use nowhere;          says "no such namespace"
 expect 2 sherd txn "$t" set from 1;           says "no transaction"
+for refused in 'set to' 'set to 1 --ttl 1h' 'set to 1 --limit 1' 'del to -n other'; do
+    t=$(sherd txn begin) || fail "txn begin"
+    expect 0 sherd txn "$t" set from half
+    # shellcheck disable=SC2086 # its words
+    expect 2 sherd txn "$t" $refused
+    expect 2 sherd txn "$t" commit;           says "no transaction"
+done
+seq 1000 >"$work/no-txn"
+expect 2 sherd txn "$work/no-txn" set to 1;   [ -e "$work/no-txn" ] || fail "another file was removed"
 no_utf8=$work/$(printf '\377'); mkdir "$no_utf8"
 expect 6 env TMPDIR="$no_utf8" "$sherd" txn begin --json; rmdir "$no_utf8" || fail "its file stays"
 expect 0 env TMPDIR= "$sherd" txn begin;      prints /tmp/sherd-txn-; rm "$(cat "$out")"
@@ -201,7 +210,6 @@ expect 2 sherd txn begin now;                 says "'now' is one word too many"
 t=$(sherd txn begin) || fail "txn begin"
 expect 0 sherd txn "$t" get from;             prints 200
 expect 0 sherd txn "$t" set from 150
-expect 2 sherd txn "$t" set from;             says "usage: set KEY VALUE"
 expect 0 sherd txn "$t" set to ' 50 '
 expect 0 sherd txn "$t" get from;             prints 150
 expect 0 sherd get from;                      prints 200
