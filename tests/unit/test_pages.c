@@ -9,7 +9,7 @@
 #include "tests/unit/upkeep.h"
 
 static const struct sherd_request with_shards = {
-    .id = 1, .kind = SHERD_LIST, .flags = SHERD_WITH_SHARD, .epoch = EPOCH};
+    .id = 1, .kind = SHERD_LIST, .flags = SHERD_WITH_SHARD, .slot = SLOT, .epoch = EPOCH};
 
 static void prepare_largest(uint64_t age_ms)
 {
