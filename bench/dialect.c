@@ -21,17 +21,19 @@ static void redis_set(FILE *out, const struct bench_key *key, const unsigned cha
     fputs("\r\n", out);
 }
 
-static void redis_get(FILE *out, const struct bench_key *key)
+static void redis_get(FILE *out, const struct bench_key *key, bool is_first, bool is_last)
 {
+    (void)is_first, (void)is_last;
     fprintf(out, "*2\r\n$3\r\nGET\r\n$%zu\r\n%.*s\r\n", key->size, (int)key->size, key->text);
 }
 
 static bool redis_is_stored(FILE *in) { return is_line(in, "+OK\r\n"); }
 
-static bool redis_value(FILE *in, unsigned char *value, size_t size)
+static bool redis_value(FILE *in, unsigned char *value, size_t size, bool is_last)
 {
     char head[32];
 
+    (void)is_last;
     snprintf(head, sizeof(head), "$%zu\r\n", size);
     return is_line(in, head) && fread(value, 1, size, in) == size && is_line(in, "\r\n");
 }
@@ -58,19 +60,23 @@ static void memcached_set(FILE *out, const struct bench_key *key, const unsigned
     fputs("\r\n", out);
 }
 
-static void memcached_get(FILE *out, const struct bench_key *key)
+/* All keys in one line, as its clients send them: with a line for each it is several times slower.
+ */
+static void memcached_get(FILE *out, const struct bench_key *key, bool is_first, bool is_last)
 {
-    fprintf(out, "get %.*s\r\n", (int)key->size, key->text);
+    fprintf(out, "%s %.*s%s", is_first ? "get" : "", (int)key->size, key->text,
+            is_last ? "\r\n" : "");
 }
 
 static bool memcached_is_stored(FILE *in) { return is_line(in, "STORED\r\n"); }
 
-static bool memcached_value(FILE *in, unsigned char *value, size_t size)
+static bool memcached_value(FILE *in, unsigned char *value, size_t size, bool is_last)
 {
     char head[256];
 
     return fgets(head, sizeof(head), in) != NULL && memcmp(head, "VALUE ", 6) == 0 &&
-           fread(value, 1, size, in) == size && is_line(in, "\r\n") && is_line(in, "END\r\n");
+           fread(value, 1, size, in) == size && is_line(in, "\r\n") &&
+           (!is_last || is_line(in, "END\r\n"));
 }
 
 static uint64_t memcached_held(FILE *in, FILE *out)

@@ -12,9 +12,10 @@
 
 struct bench_dialect {
     void (*set)(FILE *out, const struct bench_key *key, const unsigned char *value, size_t size);
-    void (*get)(FILE *out, const struct bench_key *key);
+    /* Of the reads of one batch: they follow each other. */
+    void (*get)(FILE *out, const struct bench_key *key, bool is_first, bool is_last);
     bool (*is_stored)(FILE *in);
-    bool (*take_value)(FILE *in, unsigned char *value, size_t size);
+    bool (*take_value)(FILE *in, unsigned char *value, size_t size, bool is_last);
     /* Bytes, by its own account; 0: it does not say. Nothing else can be asked afterwards. */
     uint64_t (*held)(FILE *in, FILE *out);
 };

@@ -148,7 +148,7 @@ static void ask(struct bench_rival *r, const struct bench_batch *b)
         if (r->etcd)
             bench_etcd_get(r->etcd, &key);
         else
-            r->kind->dialect->get(r->link.out, &key);
+            r->kind->dialect->get(r->link.out, &key, i == 0, i + 1 == b->reads.count);
     }
 }
 
@@ -179,7 +179,8 @@ static bool exchange(struct bench_rival *r, const struct bench_batch *b)
         if (!r->kind->dialect->is_stored(r->link.in)) return false;
     for (size_t i = 0; i < b->reads.count; i++) {
         struct bench_key key = key_of(r, b->reads.list[i]);
-        if (!r->kind->dialect->take_value(r->link.in, r->value, size)) return false;
+        if (!r->kind->dialect->take_value(r->link.in, r->value, size, i + 1 == b->reads.count))
+            return false;
         if (!bench_value_is_of(&key, r->value, size)) return false;
     }
     return !waits || is_with_replicas(r);
