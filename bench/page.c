@@ -238,13 +238,29 @@ static void add_other_runs(const struct picture *p, json_t *all, json_t *lines)
 
 /* ---- Pictures ---- */
 
-/* As gnuplot reads it: names of files and of workloads may have anything in them. */
-static void put_quoted(FILE *plot, const char *text, const char *more)
+/* Names of files and of workloads may have anything in them; after a newline gnuplot would take the
+ * rest for a command. */
+static void put_text(FILE *plot, const char *text)
+{
+    for (; *text; text++) {
+        if (*text == '\'') fputc('\'', plot);
+        fputc((unsigned char)*text < ' ' ? '?' : *text, plot);
+    }
+}
+
+static void put_quoted(FILE *plot, const char *text)
 {
     fputc('\'', plot);
-    for (; *text; text++)
-        fputs(*text == '\'' ? "''" : (char[]){*text, '\0'}, plot);
-    fprintf(plot, "%s'", more);
+    put_text(plot, text);
+    fputc('\'', plot);
+}
+
+/* With a folder: a name that begins with '<' or '|' is a command of the shell. */
+static void put_file(FILE *plot, const char *name, const char *ending)
+{
+    fputs("'./", plot);
+    put_text(plot, name);
+    fprintf(plot, "%s'", ending);
 }
 
 static void begin_picture(FILE *plot, const char *name, const char *title, const char *x,
@@ -253,9 +269,9 @@ static void begin_picture(FILE *plot, const char *name, const char *title, const
     fputs("reset\nset terminal svg size 800,480 dynamic background 'white' font 'sans-serif,14'\n"
           "set output ",
           plot);
-    put_quoted(plot, name, ".svg");
+    put_file(plot, name, ".svg");
     fputs("\nset title ", plot);
-    put_quoted(plot, title, "");
+    put_quoted(plot, title);
     fprintf(plot,
             "\nset xlabel '%s'\nset ylabel '%s'\n"
             "set key outside right\nset grid\nset yrange [0:*]\nset format y '%%.10g'\n",
@@ -284,7 +300,7 @@ static void draw_lines(FILE *plot, const struct picture *p, json_t *lines)
     {
         fprintf(plot, "%s$line%zu smooth unique with linespoints lw 2 pt 7 ps 0.6 title ",
                 line == 0 ? "" : ", ", line);
-        put_quoted(plot, name, "");
+        put_quoted(plot, name);
         line++;
     }
     fputc('\n', plot);
@@ -316,7 +332,7 @@ static void draw_latency(FILE *plot, const char *name, const char *title, json_t
                 i == 0 ? "" : ", ", i);
         name_run(text_at(one, "workload"), one, run);
         append(run, ", %.0f B, depth %.0f", number_at(one, "value"), number_at(one, "depth"));
-        put_quoted(plot, run, "");
+        put_quoted(plot, run);
     }
     fputc('\n', plot);
 }
@@ -327,7 +343,7 @@ static void draw_seconds(FILE *plot, const char *name, const char *file)
     fputs("set datafile separator ','\nset y2label 'p99, microseconds'\nset y2tics\n"
           "set y2range [0:*]\nset format y2 '%.10g'\nplot ",
           plot);
-    put_quoted(plot, file, "");
+    put_file(plot, file, "");
     fputs(" skip 1 using 2:3 with lines lw 2 title 'operations', "
           "'' skip 1 using 2:($5 > 0 ? $5 : NaN) axes x1y2 with lines title 'p99', "
           "'' skip 1 using 2:7 with impulses lw 3 title 'failed'\n",

@@ -36,7 +36,7 @@ mkdir "$results/folder.csv"
 expect 0 bench report "$results"
 row='| 7 | get | 1.5 | 1 | 2 | 25 % | at most 1.3 | **missed** |'
 grep -qxF "$row" "$results/report.md" || fail "the page: $(cat "$results/report.md")"
-grep -qF "plot 'b.csv'" "$results/drawn" || fail "the seconds are not drawn"
+grep -qF "plot './b.csv'" "$results/drawn" || fail "the seconds are not drawn"
 ! grep -F short "$results/drawn" || fail "no seconds are drawn"
 
 # Runs that make no line still show their latencies.
@@ -67,6 +67,11 @@ for begun in '| file (100 % read, latest) |' \
     '| redis | read | 8 | 2 | 20 | 2.00 |' '| etcd | f | 8 | 2 | 3 | 4.00 |'; do
     grep -qF "$begun" "$results/report.md" || fail "no '$begun' in: $(cat "$results/report.md")"
 done
+
+# What somebody else has measured is no command.
+printf '%s\n' '{"workload":"a\nsystem(1)","ops_s":5,"latency_us":{"p99":1}}' >"$results/more.json"
+expect 0 bench report "$results"
+! grep '^system' "$results/drawn" || fail "a name is run"
 
 # A file that is damaged is named, and the page stays.
 refuse() { # FILE COMPLAINT LINE...
