@@ -45,6 +45,7 @@ struct bench_faults {
     unsigned node_count;
     struct bench_node before[NODES_MAX];
     bool dead[NODES_MAX];
+    uint64_t paused_until_ns[NODES_MAX];
     struct fault list[BENCH_FAULTS_MAX]; /* in the order in which they happen */
     size_t count;
     pid_t slow[BENCH_FAULTS_MAX]; /* who holds nodes back */
@@ -176,12 +177,13 @@ static _Noreturn void resume_later(pid_t server, uint64_t ms)
     _exit(0);
 }
 
-static int pause_node(const struct bench_faults *f, const struct fault *fault)
+static int pause_node(struct bench_faults *f, const struct fault *fault)
 {
     pid_t server = process_of(f, fault->node), child;
 
     if (server == 0 || kill(server, SIGSTOP) < 0)
         return bench_fail(BENCH_ENVIRONMENT, "node %u does not run", fault->node);
+    f->paused_until_ns[fault->node] = bench_now_ns() + fault->ms * 1000000;
     child = fork();
     if (child == 0) resume_later(server, fault->ms);
     if (child > 0 && waitpid(child, NULL, 0) == child) return 0;
@@ -247,6 +249,7 @@ static int end_node(struct bench_faults *f, const struct fault *fault, const cha
 
     if (code != 0) return code;
     f->dead[fault->node] = true;
+    f->paused_until_ns[fault->node] = 0;
     return check_in_time(f, fault);
 }
 
@@ -263,6 +266,9 @@ static int do_fault(struct bench_faults *f, const struct fault *fault)
     int code = check_in_time(f, fault);
 
     if (code != 0) return code;
+    /* Whichever ended first would end both. */
+    if (fault->what >= PAUSE && bench_now_ns() < f->paused_until_ns[fault->node])
+        return bench_fail(BENCH_FAILED, "%.60s: the node is still paused", fault->text);
     switch (fault->what) {
     case KILL: return end_node(f, fault, "kill");
     case START: return start_node(f, fault);

@@ -152,6 +152,7 @@ static void name_run(const char *name, const json_t *line, char out[TITLE_SIZE])
     if (number_at(line, "target") > 0) append(out, ", at %.0f/s", number_at(line, "target"));
     if (json_object_get(line, "dead_nodes")) append(out, ", with faults");
     if (json_is_true(json_object_get(line, "quorum"))) append(out, ", quorum");
+    if (json_is_true(json_object_get(line, "verify"))) append(out, ", verified");
     if (json_is_true(json_object_get(line, "coalesce"))) append(out, ", coalesced");
 }
 
@@ -389,6 +390,19 @@ static void show(FILE *page, const char *name, const char *title)
     fprintf(page, "![%s](%s.svg)\n\n", title, name);
 }
 
+/* There is none if all operations have failed. */
+static bool has_latency(json_t *runs)
+{
+    json_t *one;
+    size_t i;
+
+    json_array_foreach(runs, i, one)
+    {
+        if (number_at(json_object_get(one, "latency_us"), "p99") > 0) return true;
+    }
+    return false;
+}
+
 /* A picture for each group of runs. */
 static void show_latencies(FILE *page, FILE *plot, json_t *lines)
 {
@@ -399,6 +413,7 @@ static void show_latencies(FILE *page, FILE *plot, json_t *lines)
 
     json_object_foreach(lines, line, points)
     {
+        if (!has_latency(points)) continue;
         snprintf(name, sizeof(name), "latency-%u", ++i);
         snprintf(title, sizeof(title), "Latency: %s", line);
         draw_latency(plot, name, title, points);
@@ -459,6 +474,8 @@ static void write_runs(FILE *page, json_t *all)
                   page);
         begun = true;
         name_run(text_at(one, "workload"), one, name);
+        if (number_at(one, "not_begun") > 0)
+            append(name, ", **%.0f not begun**", number_at(one, "not_begun"));
         fprintf(page, "| %s | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f | %.0f |\n", name,
                 number_at(one, "records"), number_at(one, "value"),
                 number_at(one, "depth") * number_at(one, "clients"), number_at(one, "ops_s"),

@@ -32,6 +32,7 @@ static void end_second(struct bench_progress *p, uint64_t now)
         fprintf(p->csv, "%zu,%.1f,%.0f,%.0f,%.0f,%.0f,%" PRIu64 "\n", p->run + 1, at_s, rate,
                 bench_seen_us(all, 0.5), bench_seen_us(all, 0.99), (double)all->latency.max / 1e3,
                 failed);
+    p->slowest_ns = all->latency.max;
     memset(p->second, 0, sizeof(*p->second));
     p->second_ns = now;
 }
@@ -63,10 +64,12 @@ static struct bench_cost cost_of_run(const struct bench_progress *p)
 static void end(void *context)
 {
     struct bench_progress *p = context;
+    const struct bench_seen *all = &p->second->seen[BENCH_ALL];
 
-    /* Of a moment alone no rate can be told, unless that was all; but failures must be. */
+    /* Of a moment alone no rate can be told, unless that was all; but failures and stalls must be.
+     */
     if (bench_now_ns() - p->second_ns >= 200000000 || p->second_ns == p->began_ns ||
-        bench_seen_failed(&p->second->seen[BENCH_ALL]) > 0)
+        bench_seen_failed(all) > 0 || all->latency.max > 2 * p->slowest_ns)
         end_second(p, bench_now_ns());
     if (p->is_live) fputc('\n', stderr);
     p->cost = cost_of_run(p);

@@ -20,6 +20,7 @@ struct bench_progress {
     bool is_live;
     size_t run;
     uint64_t began_ns, second_ns; /* the run, and this second of it */
+    uint64_t slowest_ns;          /* latency, in the second before */
     struct bench_tally *second;
     struct bench_cost cost; /* of the run, when it has ended; all zero: not known */
     bool cost_known;

@@ -22,16 +22,16 @@ static double of_operations(const struct bench_series *s, uint64_t amount)
     return count == 0 ? 0 : (double)amount / (double)count;
 }
 
-/* Per cent of the reads, of the later half of the runs: by then a cache is warm. */
+/* Per cent of the reads that were answered, of the later half of the runs: then a cache is warm. */
 static double hits(const struct bench_series *s)
 {
-    uint64_t reads = 0, misses = 0;
+    uint64_t found = 0, misses = 0;
 
     for (size_t i = s->count / 2; i < s->count; i++) {
-        reads += bench_seen_count(&s->runs[i].tally.seen[BENCH_READ]);
+        found += s->runs[i].tally.events[BENCH_HIT];
         misses += s->runs[i].tally.events[BENCH_MISS];
     }
-    return reads == 0 ? 0 : 100 - 100 * (double)misses / (double)reads;
+    return found == 0 ? 0 : 100 * (double)found / (double)(found + misses);
 }
 
 /* Of all runs. */
@@ -56,6 +56,7 @@ static struct sums sum_up(const struct bench_series *s)
 /* ---- Text ---- */
 
 static const char *const events[] = {
+    [BENCH_HIT] = "reads found their value",
     [BENCH_MISS] = "reads found nothing, and wrote the value",
     [BENCH_REISSUED] = "writes ended UNCERTAIN and were submitted anew",
     [BENCH_EXPOSED] = "writes ended without some server: it was out, late, or had a newer one",
@@ -242,6 +243,7 @@ void bench_report_json(const struct bench_series *s)
     json_object_set_new(out, "mix", json_string(show_mix(mix, load)));
     json_object_set_new(out, "wanted", json_string(bench_wanted_names[load->wanted]));
     json_object_set_new(out, "quorum", json_boolean(s->work.ack_quorum));
+    json_object_set_new(out, "verify", json_boolean(s->work.verify));
     json_object_set_new(out, "coalesce", json_boolean(s->work.coalesce));
     if (s->work.ack_quorum) json_object_set_new(out, "exposed", json_null()); /* nobody waited */
     json_object_set_new(out, "failed", json_integer((json_int_t)failed(s)));

@@ -11,6 +11,7 @@ enum { BENCH_WRONG = SHERD_OUTCOME_COUNT, BENCH_RESULTS }; /* read, but other by
 
 /* What is no outcome of an operation. */
 enum bench_event {
+    BENCH_HIT,       /* of a run that fills */
     BENCH_MISS,      /* filled: no failure */
     BENCH_REISSUED,  /* a write ended UNCERTAIN and was submitted anew */
     BENCH_EXPOSED,   /* a write ended well with fewer shards than there should be */

@@ -121,6 +121,7 @@ static void on_read(struct bench_slot *s, unsigned result)
 
     if (s->op.degraded) count_event(w, BENCH_DEGRADED, 1);
     if (s->kind == BENCH_CHANGE) count(w, BENCH_READ, result, bench_now_ns() - s->part_ns);
+    if (result == SHERD_OK && w->work->fill) count_event(w, BENCH_HIT, 1);
     if (result == SHERD_NOT_FOUND && w->work->fill) {
         /* What would be fetched from elsewhere is written. */
         count_event(w, BENCH_MISS, 1);

@@ -161,6 +161,10 @@ awk -F, 'NR > 1 { count += $3 * ($2 - before); before = $2; failed += $7 } NR ==
 expect 0 bench run -w read --records 1000 --value 1000 --operations 1 --csv "$work/short" "$patience"
 [ "$(wc -l <"$work/short")" -ge 2 ] || fail "a short run has no line"
 
+# One pause would end the other.
+expect 1 bench run --dir "$cluster" -w read --records 1000 --value 1000 --target 100 --duration 500ms --warmup 0 \
+    "$patience" --at 0% pause:2:2s --at 0% pause:2:3s; grep -q "still paused" "$err" || fail "two pauses at once"
+
 # Who cannot keep up says so.
 expect 0 bench run -w read --records 1000 --value 1000 --target 1000000 --depth 1 --duration 200ms --warmup 0 \
     --json "$patience"

@@ -68,6 +68,11 @@ for begun in '| file (100 % read, latest) |' \
     grep -qF "$begun" "$results/report.md" || fail "no '$begun' in: $(cat "$results/report.md")"
 done
 
+echo '{"workload":"a","verify":true,"not_begun":9,"ops_s":0,"latency_us":{"p99":0}}' >"$results/more.json"
+expect 0 bench report "$results"
+grep -qF '| a, verified, **9 not begun** |' "$results/report.md" || fail "overload: $(cat "$results/report.md")"
+! grep 'set logscale y' "$results/drawn" || fail "latencies are drawn of runs that have none"
+
 # What somebody else has measured is no command.
 printf '%s\n' '{"workload":"a\nsystem(1)","ops_s":5,"latency_us":{"p99":1}}' >"$results/more.json"
 expect 0 bench report "$results"
