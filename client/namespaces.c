@@ -39,7 +39,10 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                 .compress = ns->compress != 0,
                                 .shed_parity = ns->shed_parity != 0,
                                 .value_max = ns->value_bytes_max,
-                                .ttl_ms = ns->ttl_ms};
+                                .ttl_ms = ns->ttl_ms,
+                                .partitions = ns->partitions};
+        for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
+            if (map->partitions[p].lost) to->lost++;
         memcpy(to->name, ns->name, sizeof(to->name));
         (*count)++;
     }

@@ -313,6 +313,25 @@ static void judge_audits(struct cli_health *h)
                  cli_show_count(text, held, "partition"));
 }
 
+/* Who accepts a loss should know of what. */
+static void judge_losses(struct cli_health *h, const struct cli_session *s)
+{
+    struct sherd_ns all[SHERD_NS_MAX];
+    enum sherd_outcome outcome = SHERD_OK;
+    size_t count = 0;
+
+    if (h->info.lost == 0) return;
+    complain(h,
+             "%u of %u partitions lost: too few nodes kept their shards; 'sherd recover "
+             "--accept-loss' gives up all keys in them",
+             h->info.lost, h->info.partitions);
+    if (sherd_ns_list(s->client, all, &count, &outcome) != 0 || count < 2) return;
+    for (const struct sherd_ns *ns = all; ns < all + count; ns++)
+        if (ns->lost > 0)
+            complain(h, "namespace '%s' has lost %u of its %u partitions", ns->name, ns->lost,
+                     ns->partitions);
+}
+
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
@@ -335,11 +354,7 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
                  info->node_count, h->count);
     if (is_keeper_silent)
         complain(h, "the keeper (%s) does not answer: epochs do not move", s->conf.keeper);
-    if (info->lost > 0)
-        complain(h,
-                 "%u of %u partitions lost: too few nodes kept their shards; 'sherd recover "
-                 "--accept-loss' gives up all keys in them",
-                 info->lost, info->partitions);
+    judge_losses(h, s);
     judge_degraded(h);
     judge_quorums(h);
     if (info->learning > 0)

@@ -22,6 +22,8 @@ for verb in kill start; do
     node $verb 5
 done
 status_says '256 of [0-9]* partitions lost'
+expect 5 sherd status; prints "namespace 'default' has lost 256 of its 256 partitions"
+! grep "'copies' has lost" "$out" || fail "it has five shards to spare"
 
 echo '== while it is lost'
 expect 7 set_both second

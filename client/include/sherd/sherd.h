@@ -470,6 +470,7 @@ struct sherd_ns {
                        */
     uint32_t value_max; /* largest value, in bytes; 0: SHERD_LARGE_MAX */
     uint64_t ttl_ms;    /* of what is written without one; 0: it never expires */
+    uint16_t partitions, lost; /* only told, by sherd_ns_list(); how many of them are lost */
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
