@@ -291,8 +291,9 @@ static int print_again(const struct cli *cli, const struct cli_place *place, uns
         return cli_print_json(json_pack("{s:s, s:o, s:o, s:i}", "outcome", "OK", "dir",
                                         cli_json_text(place->dir), "conf",
                                         cli_json_text(place->conf), "nodes", (int)count));
-    printf("%s started again, with what they had; files and logs in %s\n",
-           cli_show_count(nodes, count, "node"), place->dir);
+    printf("%s started again, with what they had%s; files and logs in %s\n",
+           cli_show_count(nodes, count, "node"),
+           would_lose(cli, place, count) ? ", unless they were killed (--sync)" : "", place->dir);
     return CLI_OK;
 }
 
