@@ -11,21 +11,15 @@
 #include "client/log.h"
 #include "server/service_parts.h"
 
-enum {
-    PASSING_FAULT_MS = 600000,   /* then a value that cannot be repaired must be able to be LOST */
-    UNREADABLE_REPAIR_MS = 1000, /* a repair reads it too, and so asks for the next one */
-};
+enum { UNREADABLE_REPAIR_MS = 1000 }; /* the fault may have passed by then */
 
-/* False: it was among them. */
-static bool remember(struct sherd_last_keys *last, struct sherd_bytes key)
+static void remember(struct sherd_last_keys *last, struct sherd_bytes key)
 {
     for (unsigned i = 0; i < SHERD_LAST_KEYS; i++)
-        if (last->size[i] == key.size && memcmp(last->key[i], key.data, key.size) == 0)
-            return false;
+        if (last->size[i] == key.size && memcmp(last->key[i], key.data, key.size) == 0) return;
     memcpy(last->key[last->next], key.data, key.size);
     last->size[last->next] = (uint16_t)key.size;
     last->next = (last->next + 1) % SHERD_LAST_KEYS;
-    return true;
 }
 
 /* A shard of this key did not fit its CRC: counted, named, and to be repaired. */
@@ -36,20 +30,26 @@ static void note_damage(struct sherd_service *s, const struct sherd_store_key *k
     remember(&s->damage.keys, key->key);
 }
 
-/* The disk did not give a shard of this key. False: it has failed for too long to be waited for. */
-static bool keeps_unreadable(struct sherd_service *s, const struct sherd_store_key *key)
+/* The disk did not give a shard of this key. Returns whether that is kept: a cache has a miss
+ * instead of a wait. */
+static bool note_unreadable(struct sherd_service *s, const struct sherd_store_key *key)
 {
-    struct sherd_damage *d = &s->damage;
+    const struct sherd_namespace *ns =
+        sherd_namespaces_of_partition(&s->partitions.namespaces, key->partition);
+    enum sherd_unreadable_age age;
 
-    if (d->unreadable_last_ms == 0 || s->now_ms - d->unreadable_last_ms > PASSING_FAULT_MS) {
+    if (ns && ns->kind == SHERD_CACHE) return false;
+    if (!s->damage.unreadable.is_any)
         log_warn("the disk does not give a shard: look at the disk; 'sherd status' names the keys");
-        d->unreadable_first_ms = s->now_ms;
+    age = sherd_unreadable_note(&s->damage.unreadable, key->hash, s->now_ms);
+    if (age == SHERD_UNREADABLE_NEW) {
+        s->damage.shards++;
+        remember(&s->damage.keys, key->key);
     }
-    d->unreadable_last_ms = s->now_ms;
-    if (s->now_ms - d->unreadable_first_ms > PASSING_FAULT_MS) return false;
-    if (remember(&d->keys, key->key)) d->shards++; /* not again with each read */
-    sherd_service_repair_later(s, key, s->now_ms + UNREADABLE_REPAIR_MS);
-    return true;
+    /* Not when it is known: its repair reads it too, and would ask for the next one. */
+    if (age == SHERD_UNREADABLE_NEW || age == SHERD_UNREADABLE_UNTIMED)
+        sherd_service_repair_later(s, key, s->now_ms + UNREADABLE_REPAIR_MS);
+    return age != SHERD_UNREADABLE_LASTING;
 }
 
 /* Logged once: each read of the value brings another report. */
@@ -91,15 +91,14 @@ static int strip_damaged(struct sherd_service *s, const struct sherd_store_key *
                          struct sherd_record *record)
 {
     const struct sherd_store_ops *ops = s->store->ops;
+    bool strips_unreadable = s->store->unreadable != 0 && !note_unreadable(s, key);
     int rc = 0;
 
-    while (rc == 0 && s->store->damaged != 0) {
-        uint16_t kept = s->store->unreadable;
-        unsigned at;
+    while (rc == 0) {
+        unsigned bad = s->store->damaged & ~(strips_unreadable ? 0u : s->store->unreadable), at;
 
-        if (kept != 0 && !keeps_unreadable(s, key)) kept = 0;
-        if (s->store->damaged == kept) return 0;
-        at = (unsigned)__builtin_ctz(s->store->damaged & ~kept);
+        if (bad == 0) break;
+        at = (unsigned)__builtin_ctz(bad);
         if (ops->strip(s->store, key, record->entries[at].handle) < 0) return 0;
         note_damage(s, key);
         rc = ops->load(s->store, key, true, record);
@@ -112,6 +111,8 @@ int sherd_service_load(struct sherd_service *s, const struct sherd_store_key *ke
 {
     int rc = s->store->ops->load(s->store, key, with_shards, record);
 
+    if (rc == 0 && with_shards && s->store->unreadable == 0)
+        sherd_unreadable_forget(&s->damage.unreadable, key->hash);
     if (rc == 0 && with_shards) rc = strip_damaged(s, key, record);
     if (rc < 0) return fail(s, key->partition, rc);
     sherd_service_mark_shed(s, key->partition, record);

@@ -181,7 +181,7 @@ static void note_shards(struct sherd_service *s, const struct sherd_request *r,
 static bool must_load_shards(const struct sherd_service *s, const struct sherd_request *r)
 {
     bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
-    bool may_be_unreadable = s->damage.unreadable_last_ms != 0;
+    bool may_be_unreadable = s->damage.unreadable.is_any;
 
     if (r->kind == SHERD_INSERT && may_be_unreadable) return true;
     if (r->kind != SHERD_READ) return sends;

@@ -31,6 +31,7 @@
 #include "server/slice.h"
 #include "server/store.h"
 #include "server/turn_limit.h"
+#include "server/unreadable.h"
 
 enum {
     SHERD_TURN_MESSAGES = 128,     /* of a turn: bounds the latency of answers, shares one sync */
@@ -83,11 +84,9 @@ struct sherd_last_keys {
 /* Shards that did not fit their CRC when they were read, and partitions that were forgotten. */
 struct sherd_damage {
     uint64_t shards, partitions;
-    /* The first and the last shard that the disk did not give, without a long pause between them.
-     * 0: it has given all. */
-    uint64_t unreadable_first_ms, unreadable_last_ms;
     struct sherd_last_keys keys;
     uint8_t key_now[SHERD_KEY_BYTES_MAX]; /* being looked at */
+    struct sherd_unreadable unreadable;
 };
 
 /* READs that said SHERD_SUSPECT. */

@@ -93,6 +93,7 @@ static void a_repair_misses_and_replaces_it(void **state)
     s->serial.has_changes = false;
     ask(SHERD_INSERT, SHERD_COMMITTED);
     assert_true(answered.kind == SHERD_ACK && s->serial.has_changes);
+    assert_int_equal(s->repair.count, 1); /* it asks for no further one */
 }
 
 static void it_is_given_up_when_the_fault_lasts(void **state)
@@ -116,6 +117,36 @@ static void a_later_fault_is_waited_for_anew(void **state)
     assert_true(held().entries[0].has_shard);
 }
 
+static void short_faults_do_not_add_up(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 60; i++, s->now_ms += MINUTE_MS / 4) {
+        disk_fails = i % 2 == 0;
+        ask(SHERD_READ, SHERD_WITH_SHARD);
+        assert_shown(!disk_fails, disk_fails);
+    }
+}
+
+static void a_cache_has_a_miss_at_once(void **state)
+{
+    (void)state;
+    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    assert_shown(false, false);
+}
+
+static void a_key_keeps_its_place_while_it_fails(void **state)
+{
+    struct sherd_unreadable *u = &s->damage.unreadable;
+
+    (void)state;
+    assert_int_equal(sherd_unreadable_note(u, 1, 1), SHERD_UNREADABLE_NEW);
+    assert_int_equal(sherd_unreadable_note(u, 2, 2), SHERD_UNREADABLE_UNTIMED);
+    sherd_unreadable_forget(u, 2);
+    assert_int_equal(sherd_unreadable_note(u, 1, 3), SHERD_UNREADABLE_KNOWN);
+    assert_int_equal(sherd_unreadable_note(u, 2, 2 * MINUTE_MS), SHERD_UNREADABLE_NEW);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_on_failing_disk, tear_down_disk)
 
 int main(void)
@@ -125,6 +156,9 @@ int main(void)
         TEST(a_repair_misses_and_replaces_it),
         TEST(it_is_given_up_when_the_fault_lasts),
         TEST(a_later_fault_is_waited_for_anew),
+        TEST(short_faults_do_not_add_up),
+        TEST(a_cache_has_a_miss_at_once),
+        TEST(a_key_keeps_its_place_while_it_fails),
     };
 
     return cmocka_run_group_tests_name("unreadable", tests, NULL, NULL);
