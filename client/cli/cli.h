@@ -90,7 +90,6 @@ struct cli_command {
     bool only_reads;     /* values: its reports need not say that nothing changed */
     int words_min, words_max;
     int (*run)(struct cli *cli);
-    void (*failed)(const struct cli *cli); /* or NULL; also if it was not run, with any words */
 };
 
 struct cli {

@@ -25,4 +25,8 @@ extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;
 /* status.c, recover.c */
 extern const struct cli_command cli_status, cli_recover;
 
+/* Ends the transaction that this command line was to write to: else its commit would write a part
+ * of what was meant. By the line itself, which may have been refused at any word. */
+void cli_txn_end_after_failure(int argc, char **argv);
+
 #endif

@@ -201,29 +201,21 @@ static int check_words(const struct cli *cli)
                     usage);
 }
 
-static int run_command(struct cli *cli)
-{
-    int code;
-
-    if (cli->options.help && cli->command != &help_command) return show_help(cli, cli->command, "");
-    if (cli->options.version) return run_version(cli);
-    code = cli_options_check(cli);
-    if (code == 0) code = check_words(cli);
-    return code != 0 ? code : cli->command->run(cli);
-}
-
 static int run(struct cli *cli, int argc, char **argv)
 {
     int used = 0;
     int code = cli_options_parse(cli, argc, argv);
 
+    if (code != 0) return code;
     cli->command = find(cli->words, cli->count, &used);
-    if (cli->command == NULL) return code != 0 ? code : no_command(cli);
+    if (cli->command == NULL) return no_command(cli);
     cli->words += used;
     cli->count -= used;
-    if (code == 0) code = run_command(cli);
-    if (code != 0 && cli->command->failed) cli->command->failed(cli);
-    return code;
+    if (cli->options.help && cli->command != &help_command) return show_help(cli, cli->command, "");
+    if (cli->options.version) return run_version(cli);
+    code = cli_options_check(cli);
+    if (code == 0) code = check_words(cli);
+    return code != 0 ? code : cli->command->run(cli);
 }
 
 int main(int argc, char **argv)
@@ -236,6 +228,8 @@ int main(int argc, char **argv)
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
     setlocale(LC_CTYPE, "");  /* so that keys in other alphabets are shown as they are */
     code = run(&cli, argc, argv);
+    if (code != 0 && (cli.command == NULL || cli.command == &cli_txn))
+        cli_txn_end_after_failure(argc, argv);
     free(cli.word_memory);
     if (!cli_flush(&cli) || output_error != 0) {
         bool has_changed = code == 0 && cli.command != NULL && !cli.command->only_reads;

@@ -210,6 +210,13 @@ static const struct verb {
     {"rollback", "rollback",      0, run_rollback},
 };
 
+static const struct verb *verb_named(const char *name)
+{
+    for (size_t i = 0; i < LEN(verbs); i++)
+        if (strcmp(name, verbs[i].name) == 0) return &verbs[i];
+    return NULL;
+}
+
 /* Takes the next word off the line, and the blank after it. */
 static struct sherd_bytes next_word(char **line)
 {
@@ -225,11 +232,9 @@ static int run_verb(struct script *s, const char *name, struct sherd_bytes key,
                     struct sherd_bytes rest)
 {
     int words = rest.data != NULL ? 2 : key.size != 0;
-    const struct verb *verb = NULL;
+    const struct verb *verb = verb_named(name);
     char place[CLI_COUNT_TEXT];
 
-    for (size_t i = 0; i < LEN(verbs); i++)
-        if (strcmp(name, verbs[i].name) == 0) verb = &verbs[i];
     if (verb == NULL)
         return cli_fail(s->cli, CLI_USAGE,
                         "%s'%.60s' is none of get, set, del, use, commit, rollback",
@@ -418,12 +423,26 @@ static int run_txn(struct cli *cli)
     return code;
 }
 
-/* Else a commit would write a part of what was meant, or to another namespace. */
-static void end_after_failure(const struct cli *cli)
+/* The first word that is one, wherever options stand; "" if none is. */
+static const char *first_verb(int argc, char **argv)
 {
-    if (cli->count >= 2 && strcmp(cli->words[1], "get") != 0 &&
-        strcmp(cli->words[1], "commit") != 0)
-        cli_txn_file_discard(cli->words[0]);
+    for (int i = 0; i < argc; i++)
+        if (verb_named(argv[i])) return argv[i];
+    return "";
+}
+
+void cli_txn_end_after_failure(int argc, char **argv)
+{
+    const char *verb = NULL;
+    int at = 1;
+
+    while (at < argc && strcmp(argv[at], cli_txn.name) != 0)
+        at++;
+    while (at < argc && !cli_txn_file_is_one(argv[at]))
+        at++;
+    if (at >= argc) return;
+    verb = first_verb(argc - at, argv + at);
+    if (strcmp(verb, "get") != 0 && strcmp(verb, "commit") != 0) remove(argv[at]);
 }
 
 const struct cli_command cli_txn = {
@@ -435,15 +454,15 @@ const struct cli_command cli_txn = {
         "changed\n"
         "(exit code 3). Up to 256 keys and 64 MiB. 'begin' prints what to call the transaction "
         "by;\n"
-        "it is over with its 'commit', whatever comes of it; with any 'set', 'del' or 'use' that\n"
-        "fails; and with a 'get' that has exit code 3. Each command needs the -n of 'begin'.\n"
+        "it is over with its 'commit', whatever comes of it; with a 'get' that has exit code 3;\n"
+        "and with any other command that fails. Each command needs the -n of 'begin'.\n"
         "'use' names the namespace of the keys that follow.\n"
         "A script has 30 seconds, unless --timeout says otherwise; after 'begin' each command "
         "has.\n"
         "A VALUE is taken as it is, also '-'.\n"
         "'get' prints the value and a newline; only the newline if there is none. Without words:\n"
-        "one command a line on standard input; KEY has no blank, VALUE is the rest of the line, with\n"
-        "any quotes and options in it. After 'commit' another one may follow.\n\n"
+        "one command a line on standard input; KEY has no blank, VALUE is the rest of the line,\n"
+        "with any quotes and options in it. After 'commit' another one may follow.\n\n"
         "  T=$(sherd txn begin)\n"
         "  n=$(sherd txn $T get stock) && sherd txn $T set stock $((n - 1)) && sherd txn $T "
         "commit\n"
@@ -451,5 +470,4 @@ const struct cli_command cli_txn = {
     .options = CLI_TAKES(TTL),
     .words_max = 4,
     .run = run_txn,
-    .failed = end_after_failure,
 };

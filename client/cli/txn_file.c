@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* At the beginning of the file. It is read again by the same program, on the same machine. */
@@ -91,14 +92,15 @@ FILE *cli_txn_file_open(const struct cli *cli, const char *path)
     return NULL;
 }
 
-void cli_txn_file_discard(const char *path)
+bool cli_txn_file_is_one(const char *path)
 {
-    FILE *file = fopen(path, "r+e");
+    struct stat status;
     struct head head;
+    FILE *file = stat(path, &status) == 0 && S_ISREG(status.st_mode) ? fopen(path, "re") : NULL;
+    bool is_one = file != NULL && read_head(file, &head);
 
-    if (file == NULL) return;
-    if (read_head(file, &head)) remove(path);
-    fclose(file);
+    if (file != NULL) fclose(file);
+    return is_one;
 }
 
 void cli_txn_file_unlock(FILE *file) { flock(fileno(file), LOCK_UN); }

@@ -23,8 +23,8 @@ int cli_txn_file_make(const struct cli *cli, char path[CLI_PATH_SIZE]);
  * another cluster or namespace. */
 FILE *cli_txn_file_open(const struct cli *cli, const char *path);
 
-/* Removes the file, if it is a transaction: of whatever cluster. */
-void cli_txn_file_discard(const char *path);
+/* Of whatever cluster; reports nothing. */
+bool cli_txn_file_is_one(const char *path);
 
 /* Lets other commands in before it is closed. Nothing else is to be done with it then. */
 void cli_txn_file_unlock(FILE *file);

@@ -194,7 +194,7 @@ expect 6 unseen_json;                         expect 1 sherd get unseen
 t=$(sherd txn begin) || fail "txn begin"
 expect 2 sherd txn "$t" use nowhere;          says "no such namespace"
 expect 2 sherd txn "$t" set from 1;           says "no transaction"
-for refused in 'set to' 'set to 1 --ttl 1h' 'set to 1 --limit 1' 'del to -n other'; do
+for refused in 'set to' 'set to 1 --ttl 1h' '--tll 5 set to 1' 'set to 1 --limit 1' 'del to -n other'; do
     t=$(sherd txn begin) || fail "txn begin"
     expect 0 sherd txn "$t" set from half
     # shellcheck disable=SC2086 # its words
