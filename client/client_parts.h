@@ -38,9 +38,10 @@ struct sherd_question {
     uint16_t node;
     struct sherd_bytes body;
     bool is_sent, done;
+    uint64_t for_map;           /* of a change: the version that the keeper has named; 0: ours */
     enum sherd_outcome outcome; /* DENIED: another answer; `reason` says why */
     uint8_t reason;
-    uint64_t map_version; /* of SEALED, or of the keeper that said STALE */
+    uint64_t map_version; /* of SEALED */
     char *text;           /* of STATS_ARE; malloc'ed, the caller's */
 };
 

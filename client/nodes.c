@@ -22,7 +22,7 @@ static void on_call_done(void *context, const struct sherd_answer *a)
     }
     /* The keeper has a map that this client does not know yet: it is asked again, for that one. */
     if (a && a->kind == SHERD_STALE && a->reason == SHERD_REASON_EPOCH && is_change(q)) {
-        q->map_version = a->map_version;
+        q->for_map = a->map_version;
         q->is_sent = false;
         return;
     }
@@ -51,7 +51,7 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
     if (is_change(q)) {
         if (!map) return -ENOTCONN;
         r.since = map->cluster;
-        r.epoch = (uint32_t)(q->map_version != 0 ? q->map_version : map->version);
+        r.epoch = (uint32_t)(q->for_map != 0 ? q->for_map : map->version);
     }
     return sherd_engine_call(c->engine, q->node, &r, sherd_clock_ms_until(end_us), on_call_done, q);
 }

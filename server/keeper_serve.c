@@ -353,12 +353,12 @@ static bool refuses_other_map(struct sherd_keeper *k, const struct sherd_request
         .kind = SHERD_STALE, .reason = SHERD_REASON_EPOCH, .map_version = map->version};
 
     if (map->version == 0) return false;
-    if (r->since != map->cluster)
+    if (r->since != map->cluster) {
         refuse(k, r, SHERD_REASON_STRANGER);
-    else if (r->epoch != map->version)
-        send(k, r, &stale);
-    else
-        return false;
+        return true;
+    }
+    if (r->epoch == map->version) return false; /* versions fit 32 bits, as epochs do */
+    send(k, r, &stale);
     return true;
 }
 

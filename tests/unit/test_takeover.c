@@ -214,7 +214,8 @@ static void test_maps_that_were_missed(void **state)
 
 static void test_namespaces_wait(void **state)
 {
-    const struct sherd_namespace_change change = {.action = SHERD_NAMESPACE_SET, .ns.name = "default"};
+    const struct sherd_namespace_change change = {.action = SHERD_NAMESPACE_SET,
+                                                  .ns.name = "default"};
     struct sherd_membership *m = keeper_new(&rows[0]);
 
     (void)state;
