@@ -59,12 +59,12 @@ static const struct rule {
     {"straggler_ms", NULL, NULL, 1, 60000},
     {"self", NULL, NULL, 0, SHERD_NODES_MAX - 1},
     {"keeper_dir", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
-    {"state_dir", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
     {"store", sherd_conf_is_store, "\"memory\" or \"lmdb\"", 0, 0},
     {"sync", sherd_conf_is_sync, "\"always\", or milliseconds from \"1ms\" to \"60000ms\"", 0, 0},
     {"max_memory", sherd_conf_is_size, SIZE, 0, 0},
-    {"recovery_rate", sherd_conf_is_size, SIZE, 0, 0},
-    {"scrub_rate", sherd_conf_is_size, SIZE, 0, 0},
+    {"recovery_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
+    {"scrub_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"vacate_after_ms", NULL, NULL, 1000, 7L * 24 * 3600 * 1000},
     {"log_level", sherd_conf_is_log_level, "error, warn, info or debug", 0, 0},
     {"node|endpoint", sherd_conf_is_endpoint, ENDPOINT, 0, 0},
@@ -220,6 +220,7 @@ static const char *fault_of(char c, char next, char quote)
     if ((unsigned char)c < ' ' && !strchr("\t\r\n", c)) return "a control character";
     if (c == '\0' || c == 127) return "a control character";
     if (c == '\\') return "a backslash: there are no escape sequences";
+    if (c == '#' && !quote) return "a '#' in a word: that needs quotes, a comment a blank";
     if (c == '$') return "a '$': there are no variables";
     if (c == '/' && (next == '/' || next == '*') && !quote)
         return "'//' outside of quotes: endpoints need quotes, comments begin with '#'";
@@ -234,7 +235,7 @@ static int prepare_text(const char *path, char *text, size_t size)
     unsigned line = 1;
 
     for (size_t i = 0; i < size; i++) {
-        if (text[i] == '#' && !quote) {
+        if (text[i] == '#' && !quote && (i == 0 || strchr(" \t\r\n\"'{})", text[i - 1]))) {
             const char *newline = memchr(text + i, '\n', size - i);
             size_t end = newline != NULL ? (size_t)(newline - text) : size;
             memset(text + i, ' ', end - i);

@@ -1,6 +1,7 @@
 /* conf_values.c - what the values of a configuration may be. */
 #include "client/conf_values.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -73,6 +74,13 @@ bool sherd_conf_is_size(const char *text)
     return sherd_parse_size(text, &bytes) == 0;
 }
 
+/* A larger one would overflow in server/rate.h. */
+bool sherd_conf_is_rate(const char *text)
+{
+    uint64_t bytes;
+    return sherd_parse_size(text, &bytes) == 0 && bytes <= UINT64_C(1) << 40;
+}
+
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS  "0123456789"
 
@@ -90,6 +98,18 @@ bool sherd_conf_is_zone(const char *text)
 }
 
 bool sherd_conf_is_path(const char *text) { return strlen(text) < SHERD_CONF_PATH_BYTES_MAX; }
+
+bool sherd_conf_is_folder(const char *text) { return *text != '\0' && sherd_conf_is_path(text); }
+
+/* The resolver would take 10.0.0.010 for 10.0.0.8. */
+static bool is_host(const char *text, size_t size)
+{
+    char copy[SHERD_ENDPOINT_BYTES_MAX] = "";
+    struct in_addr address;
+
+    memcpy(copy, text, size);
+    return strspn(copy, DIGITS ".") < size || inet_pton(AF_INET, copy, &address) == 1;
+}
 
 static bool is_port(const char *text)
 {
@@ -113,7 +133,7 @@ bool sherd_conf_is_endpoint(const char *text)
         text += size + 2;
     } else {
         size = strspn(text, LETTERS DIGITS ".-_");
-        if (size == 0) return false;
+        if (!is_host(text, size)) return false;
         text += size;
     }
     return *text == ':' && is_port(text + 1);
