@@ -85,7 +85,7 @@ measure_redis() { # SIZE COUNT: sets used, redis_rss
 # ---- The table ----
 failed=''
 judge() { # WHAT FIGURE LIMIT
-    awk -v a="$2" -v b="$3" 'BEGIN { exit !(a <= b) }' && return
+    awk -v a="$2" -v b="$3" 'BEGIN { exit !(a != "" && a <= b) }' && return
     echo "    that is too much: $1 $2, the limit is $3"
     failed=yes
 }

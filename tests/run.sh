@@ -34,6 +34,7 @@
 set -u
 
 cd "$(dirname "$0")/.." || exit 2
+unset SHERD_BUILD SHERD_SERVER # else other programs would be tested than those built here
 jobs=${JOBS:-$(nproc)}
 passed=0
 failed=0

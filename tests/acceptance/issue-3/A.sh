@@ -4,7 +4,7 @@
 # preset: release
 set -u
 runs=${RUNS:-5}
-clone=$(mktemp -d)
+clone=$(mktemp -d) || exit 2
 trap 'rm -rf "$clone"' EXIT
 
 for run in $(seq "$runs"); do

@@ -4,7 +4,7 @@
 # computes runs beside the chaos, which is about time that passes.
 # preset: release
 set -u
-logs=$(mktemp -d)
+logs=$(mktemp -d) || exit 2
 trap 'rm -rf "$logs"' EXIT
 failed=0
 (

@@ -4,7 +4,7 @@
 # preset: release
 set -eu
 build=${SHERD_BUILD:?names the build folder}
-work=$(mktemp -d)
+work=$(mktemp -d) || exit 2
 trap 'rm -rf "$work"' EXIT
 
 tests/tidy/promises.sh

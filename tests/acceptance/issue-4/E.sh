@@ -28,7 +28,8 @@ rate() { # COMMAND...: MB/s of 1 GiB
 }
 
 of_bench() { # COMMAND...: MB/s of 1 024 values of 1 MiB
-    "$bench" "$@" --json --dir "$dir" --value 1MiB --records 1024 --depth 16 | value_of mb_s
+    result=$("$bench" "$@" --json --dir "$dir" --value 1MiB --records 1024 --depth 16) || exit 1
+    echo "$result" | value_of mb_s
 }
 
 fetch() { # FILE
@@ -41,7 +42,7 @@ for round in 0 1 2 3 4 5; do
     cold=$(fetch "$film/out") || exit 1
     dd if=/dev/zero of="$scratch/pages" bs=4M count=384 status=none && rm "$scratch/pages" || exit 6
     get=$(fetch "$scratch/out") || exit 1
-    sets=$(of_bench load) gets=$(of_bench run -w read)
+    sets=$(of_bench load) && gets=$(of_bench run -w read) || exit 1
     bare=$(rate "$sherd" get film --out /dev/null --dir "$dir") || exit 1
     echo "MB/s: set $set, of small ones $sets; get $get, of small ones $gets; into /dev/shm $cold, into no file $bare"
     [ "$round" -eq 0 ] || echo "$set $sets $get $gets $cold" >>"$scratch/rates"
