@@ -54,7 +54,7 @@ finish() {
     rm -rf "$scratch"
 }
 trap finish EXIT
-trap 'exit 130' INT TERM
+trap 'exit 130' HUP INT TERM
 
 value_of() {
     sed -n "s/.*\"$1\":\([0-9.]*\).*/\1/p"

@@ -52,7 +52,7 @@ clean_up() {
 }
 began=$(date +%s)
 trap clean_up EXIT
-trap 'exit 1' INT TERM
+trap 'exit 1' HUP INT TERM
 
 build_it() {
     # Without the tests' libraries there are no tests to build.

@@ -11,7 +11,7 @@ set -eu
 
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev"
-tests="libcmocka-dev clang libclang-rt-14-dev spin gcovr patch e2fsprogs
+tests="libcmocka-dev clang libclang-rt-14-dev spin gcovr git patch e2fsprogs
     iproute2 nftables" # network namespaces: tests/chaos
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox
     linux-perf" # bench, by hand; the one test that needs them skips without
@@ -54,8 +54,8 @@ packages=$build
 for option in "$@"; do
     case $option in
     --check) check=yes ;;
-    --tests) packages="$build $tests" ;;
-    --compare) packages="$build $compare" ;;
+    --tests) packages="$packages $tests" ;;
+    --compare) packages="$packages $compare" ;;
     --help | -h)
         usage
         exit 0

@@ -95,13 +95,13 @@ cluster_down() {
 
 clean_up() {
     code=$?
-    trap '' EXIT INT TERM
+    trap '' EXIT HUP INT TERM
     (cluster_down) || code=1
     rm -rf "$work"
     exit "$code"
 }
 trap clean_up EXIT
-trap 'exit 1' INT TERM
+trap 'exit 1' HUP INT TERM
 
 fail() {
     echo "FAILED: $1" >&2
@@ -231,9 +231,9 @@ dies_at() {
 faulty() {
     cat >"$work/faulty-${1##*/}" <<SCRIPT
 #!/bin/sh
-export LD_PRELOAD=$SHERD_BUILD/tests/libio_fault.so SHERD_IO_FAULT=$work/fault
+export LD_LIBRARY_PATH="$SHERD_BUILD/tests" LD_PRELOAD=libio_fault.so SHERD_IO_FAULT="$work/fault"
 export ASAN_OPTIONS=\$ASAN_OPTIONS:verify_asan_link_order=0
-exec $1 "\$@"
+exec "$1" "\$@"
 SCRIPT
     chmod +x "$work/faulty-${1##*/}"
     echo "$work/faulty-${1##*/}"
