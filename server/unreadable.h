@@ -10,7 +10,7 @@
 
 enum {
     SHERD_UNREADABLE_PLACES = 4096,
-    SHERD_UNREADABLE_GAP_MS = 60000, /* a repair that fails tries again sooner */
+    SHERD_UNREADABLE_GAP_MS = 60000,      /* a repair that fails tries again sooner */
     SHERD_UNREADABLE_LASTING_MS = 600000, /* then a value that cannot be repaired may be LOST */
 };
 

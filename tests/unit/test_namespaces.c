@@ -85,7 +85,8 @@ static int teardown(void **state)
 static enum sherd_reason ask(uint8_t action, const char *name, uint8_t k, uint8_t m)
 {
     struct sherd_namespace_change change = {
-        .action = action, .ns = {.k = k, .m = m, .ttl_ms = 77}, .rules = SHERD_RULE_TTL
+        .action = action, .ns = {.k = k, .m = m, .ttl_ms = 77},
+             .rules = SHERD_RULE_TTL
     };
 
     snprintf(change.ns.name, sizeof(change.ns.name), "%s", name);

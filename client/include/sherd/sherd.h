@@ -468,8 +468,8 @@ struct sherd_ns {
     bool compress;             /* by LZ4, what gets an eighth smaller or more by that */
     bool shed_parity; /* of a cache: parity shards of values go, the coldest first, before any value
                        */
-    uint32_t value_max; /* largest value, in bytes; 0: SHERD_LARGE_MAX */
-    uint64_t ttl_ms;    /* of what is written without one; 0: it never expires */
+    uint32_t value_max;        /* largest value, in bytes; 0: SHERD_LARGE_MAX */
+    uint64_t ttl_ms;           /* of what is written without one; 0: it never expires */
     uint16_t partitions, lost; /* only told, by sherd_ns_list(); how many of them are lost */
 };
 
