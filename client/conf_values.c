@@ -1,7 +1,6 @@
 /* conf_values.c - what the values of a configuration may be. */
 #include "client/conf_values.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -102,13 +101,12 @@ bool sherd_conf_is_path(const char *text) { return strlen(text) < SHERD_CONF_PAT
 bool sherd_conf_is_folder(const char *text) { return *text != '\0' && sherd_conf_is_path(text); }
 
 /* The resolver would take 10.0.0.010 for 10.0.0.8. */
-static bool is_host(const char *text, size_t size)
+static bool is_octal(const char *host, size_t size)
 {
-    char copy[SHERD_ENDPOINT_BYTES_MAX] = "";
-    struct in_addr address;
-
-    memcpy(copy, text, size);
-    return strspn(copy, DIGITS ".") < size || inet_pton(AF_INET, copy, &address) == 1;
+    if (strspn(host, DIGITS ".") < size) return false;
+    for (size_t i = 0; i + 1 < size; i++)
+        if (host[i] == '0' && host[i + 1] != '.' && (i == 0 || host[i - 1] == '.')) return true;
+    return false;
 }
 
 static bool is_port(const char *text)
@@ -133,7 +131,7 @@ bool sherd_conf_is_endpoint(const char *text)
         text += size + 2;
     } else {
         size = strspn(text, LETTERS DIGITS ".-_");
-        if (!is_host(text, size)) return false;
+        if (size == 0 || is_octal(text, size)) return false;
         text += size;
     }
     return *text == ':' && is_port(text + 1);
