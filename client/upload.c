@@ -241,16 +241,56 @@ static void be_consistent(struct sherd_upload *u, struct sherd_op *result)
     if (u->is_uncertain && result->outcome != SHERD_OK) result->outcome = SHERD_UNCERTAIN;
 }
 
+static uint32_t timeout_ms_of(const struct sherd_upload *u)
+{
+    return MIN(sherd_clock_ms_until(u->end_us), u->client->timeout_ms);
+}
+
+/* There a chunk may be evicted at any time, and the value is a miss. */
+static bool is_in_cache(const struct sherd_upload *u)
+{
+    return sherd_client_namespace(u->client) == u->ns &&
+           sherd_engine_namespace(u->client->engine)->kind == SHERD_CACHE;
+}
+
+/* Chunks were acknowledged up to minutes ago. A value that has lost one since must not be
+ * acknowledged, nor replace one that is whole. *outcome is changed if that is not ruled out. */
+static int check_chunks(struct sherd_upload *u, enum sherd_outcome *outcome)
+{
+    struct look {
+        struct sherd_op op;
+        uint8_t key[SHERD_KEY_BYTES_MAX];
+    } *looks = calloc(u->sent, sizeof(*looks));
+    uint32_t count = 0;
+    int rc = looks ? 0 : -ENOMEM;
+
+    while (rc == 0 && count < u->sent) {
+        looks[count].op = (struct sherd_op){.kind = SHERD_OP_LOOK,
+                                            .ns = u->ns,
+                                            .key = key_of(u, count, looks[count].key),
+                                            .timeout_ms = timeout_ms_of(u)};
+        rc = sherd_engine_submit(u->client->engine, &looks[count].op);
+        if (rc == 0) count++;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        struct sherd_op *op = &looks[i].op;
+        int waited = sherd_client_wait(u->client, op);
+
+        if (rc == 0) rc = waited;
+        if (rc == 0 && op->outcome != SHERD_OK && *outcome != SHERD_LOST)
+            *outcome = op->outcome == SHERD_NOT_FOUND ? SHERD_LOST : op->outcome;
+    }
+    free(looks);
+    return rc;
+}
+
 static int write_value(struct sherd_upload *u, struct sherd_op *result)
 {
-    uint32_t left_ms = sherd_clock_ms_until(u->end_us);
-    int rc;
+    int rc = u->sent > 0 && !is_over(u) && !is_in_cache(u) ? check_chunks(u, &result->outcome) : 0;
 
-    if (sherd_clock_now_us() >= u->end_us) {
-        result->outcome = SHERD_TIMEOUT;
-        return 0;
-    }
-    result->timeout_ms = left_ms < u->client->timeout_ms ? left_ms : u->client->timeout_ms;
+    if (result->outcome == SHERD_OK && is_over(u)) result->outcome = SHERD_TIMEOUT;
+    if (rc < 0 || result->outcome != SHERD_OK) return rc;
+    result->timeout_ms = timeout_ms_of(u);
     rc = sherd_engine_submit(u->client->engine, result);
     if (rc < 0) return rc;
     rc = sherd_client_wait(u->client, result);

@@ -17,7 +17,9 @@
 
 enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000, STALL_MS = 10000 };
 
-static bool hides_commits; /* they happen, and end UNCERTAIN */
+static bool hides_commits;                    /* they happen, and end UNCERTAIN */
+static uint8_t last_set[SHERD_KEY_BYTES_MAX]; /* the key that was waited for last */
+static size_t last_set_size;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
 int __real_sherd_client_wait(struct sherd_client *c, struct sherd_op *op);
@@ -28,6 +30,10 @@ int __wrap_sherd_client_wait(struct sherd_client *c, struct sherd_op *op)
     int rc = __real_sherd_client_wait(c, op);
 
     if (hides_commits && op->kind == SHERD_OP_JOIN) op->outcome = SHERD_UNCERTAIN;
+    if (op->kind == SHERD_OP_SET && op->key.size != 0) {
+        memcpy(last_set, op->key.data, op->key.size);
+        last_set_size = op->key.size;
+    }
     return rc;
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
@@ -262,6 +268,15 @@ static void it_may_end_too_late(void **state)
 }
 
 /* As a server does with a chunk that nobody needs. */
+static void delete_own(struct fixture *f, struct sherd_bytes key)
+{
+    struct sherd_op op = {.kind = SHERD_OP_DELETE, .key = key};
+
+    assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
+    assert_int_equal(sherd_client_wait(f->client, &op), 0);
+    assert_int_equal(op.outcome, SHERD_OK);
+}
+
 static void delete_chunk(struct fixture *f, const char *key, uint32_t index)
 {
     struct sherd_op look = {.kind = SHERD_OP_LOOK, .key = TEXT(key)};
@@ -269,12 +284,27 @@ static void delete_chunk(struct fixture *f, const char *key, uint32_t index)
 
     run(f, &look);
     struct sherd_chunk chunk = {look.large, look.result.version.client, index, TEXT(key)};
-    struct sherd_op op = {
-        .kind = SHERD_OP_DELETE, .key = {name, sherd_chunk_key(&chunk, name)}
-    };
-    assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
-    assert_int_equal(sherd_client_wait(f->client, &op), 0);
-    assert_int_equal(op.outcome, SHERD_OK);
+    delete_own(f, (struct sherd_bytes){name, sherd_chunk_key(&chunk, name)});
+}
+
+static void one_that_has_lost_a_chunk_replaces_nothing(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_upload *u = begin(f, "key", 0);
+    struct sherd_chunk chunk;
+    struct sherd_op op;
+
+    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
+    add(u, bytes, SIZE);
+    add(u, bytes, SIZE);
+    assert_true(sherd_chunk_parse((struct sherd_bytes){last_set, last_set_size}, &chunk));
+    delete_own(f, (struct sherd_bytes){last_set, last_set_size});
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    assert_int_equal(op.outcome, SHERD_LOST);
+    sherd_put_end(u);
+    sherd_get_end(open_value(f, "key", strlen("old")));
+    free(bytes);
 }
 
 static enum sherd_outcome read_a_byte(struct sherd_download *d)
@@ -484,6 +514,7 @@ int main(void)
         ON_CLUSTER(the_caller_may_be_slow),
         ON_CLUSTER(it_may_end_too_late),
         ON_CLUSTER(a_chunk_may_be_gone),
+        ON_CLUSTER(one_that_has_lost_a_chunk_replaces_nothing),
         ON_CLUSTER(a_value_that_leaves_a_cache_while_it_is_read_is_a_miss),
         ON_CLUSTER(nothing_is_added_after_a_commit),
         ON_CLUSTER(what_was_committed_is_not_written_again),
