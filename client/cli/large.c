@@ -48,6 +48,7 @@ struct storing {
     FILE *file;
     struct sherd_upload *upload; /* NULL: not begun */
     enum sherd_outcome outcome;
+    uint64_t begun_ms;
     uint64_t done; /* bytes */
     int error;     /* errno of reading; 0: none */
 };
@@ -79,7 +80,8 @@ static int begin_upload(const struct cli *cli, struct cli_session *s, struct she
 
     if (first == NULL) return -ENOMEM;
     size = read_part(st, first, size);
-    s->deadline_ms = cli_now_ms() + s->timeout_ms;
+    st->begun_ms = cli_now_ms();
+    s->deadline_ms = st->begun_ms + s->timeout_ms;
     rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
                          &st->upload);
     if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
@@ -142,6 +144,11 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
             "%s is larger than the limit of 1 GiB, or than its namespace allows; nothing changed",
             is_stdin ? "standard input" : path);
     if (st.outcome != SHERD_OK) result->outcome = st.outcome;
+    if (code == 0 && result->outcome == SHERD_TIMEOUT &&
+        cli_now_ms() - st.begun_ms >= SHERD_WITHIN_MS_MAX)
+        code = cli_report(cli, SHERD_TIMEOUT, NULL,
+                          "nothing changed: a large value must be written within 6 minutes; if it "
+                          "comes slowly, put it into a file first");
     result->key = key; /* the upload's own goes with it */
     sherd_put_end(st.upload);
     if (!is_stdin) fclose(st.file);
