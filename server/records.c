@@ -91,14 +91,16 @@ static int strip_damaged(struct sherd_service *s, const struct sherd_store_key *
                          struct sherd_record *record)
 {
     const struct sherd_store_ops *ops = s->store->ops;
-    bool strips_unreadable = s->store->unreadable != 0 && !note_unreadable(s, key);
+    bool keeps_unreadable = true;
     int rc = 0;
 
+    if (s->store->unreadable != 0) keeps_unreadable = note_unreadable(s, key);
     while (rc == 0) {
-        unsigned bad = s->store->damaged & ~(strips_unreadable ? 0u : s->store->unreadable), at;
+        unsigned bad = s->store->damaged;
 
+        if (keeps_unreadable) bad &= ~(unsigned)s->store->unreadable;
         if (bad == 0) break;
-        at = (unsigned)__builtin_ctz(bad);
+        unsigned at = (unsigned)__builtin_ctz(bad);
         if (ops->strip(s->store, key, record->entries[at].handle) < 0) return 0;
         note_damage(s, key);
         rc = ops->load(s->store, key, true, record);

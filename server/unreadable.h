@@ -1,7 +1,7 @@
 /* unreadable.h - for how long the disk has not given the shards of a key (records.c). Pure.
  *
- * Each key is timed by itself: short faults of a disk must not add up to a long one. A key whose
- * place is taken is not timed until that is free. */
+ * Each key is timed by itself: short faults of a disk must not add up to a long one. Beyond some
+ * thousand keys at a time there may be no place; until there is, each refusal asks for a repair. */
 #ifndef SHERD_SERVER_UNREADABLE_H
 #define SHERD_SERVER_UNREADABLE_H
 
@@ -9,7 +9,8 @@
 #include <stdint.h>
 
 enum {
-    SHERD_UNREADABLE_PLACES = 4096,
+    SHERD_UNREADABLE_ROWS = 256,
+    SHERD_UNREADABLE_WAYS = 16,           /* places in each */
     SHERD_UNREADABLE_GAP_MS = 60000,      /* a repair that fails tries again sooner */
     SHERD_UNREADABLE_LASTING_MS = 600000, /* then a value that cannot be repaired may be LOST */
 };
@@ -19,7 +20,7 @@ struct sherd_unreadable {
     bool is_any; /* or was, ever */
     struct sherd_unreadable_key {
         uint64_t hash, first_ms, last_ms; /* monotonic; 0: the place is free */
-    } places[SHERD_UNREADABLE_PLACES];
+    } rows[SHERD_UNREADABLE_ROWS][SHERD_UNREADABLE_WAYS];
 };
 
 enum sherd_unreadable_age {
@@ -30,34 +31,39 @@ enum sherd_unreadable_age {
 };
 
 /* By the upper bits: the lower ones are the same in all of a partition. */
-static inline struct sherd_unreadable_key *sherd_unreadable_place(struct sherd_unreadable *u,
-                                                                  uint64_t hash)
+static inline struct sherd_unreadable_key *sherd_unreadable_row(struct sherd_unreadable *u,
+                                                                uint64_t hash)
 {
-    return &u->places[(hash >> 32) % SHERD_UNREADABLE_PLACES];
+    return u->rows[(hash >> 32) % SHERD_UNREADABLE_ROWS];
 }
 
 static inline enum sherd_unreadable_age sherd_unreadable_note(struct sherd_unreadable *u,
                                                               uint64_t hash, uint64_t now_ms)
 {
-    struct sherd_unreadable_key *k = sherd_unreadable_place(u, hash);
+    struct sherd_unreadable_key *row = sherd_unreadable_row(u, hash), *vacant = NULL;
 
     u->is_any = true;
-    if (k->last_ms == 0 || now_ms - k->last_ms > SHERD_UNREADABLE_GAP_MS) {
-        *k = (struct sherd_unreadable_key){hash, now_ms, now_ms};
-        return SHERD_UNREADABLE_NEW;
+    for (struct sherd_unreadable_key *k = row; k < row + SHERD_UNREADABLE_WAYS; k++) {
+        if (k->last_ms == 0 || now_ms - k->last_ms > SHERD_UNREADABLE_GAP_MS) {
+            vacant = k;
+        } else if (k->hash == hash) {
+            k->last_ms = now_ms;
+            return now_ms - k->first_ms > SHERD_UNREADABLE_LASTING_MS ? SHERD_UNREADABLE_LASTING
+                                                                      : SHERD_UNREADABLE_KNOWN;
+        }
     }
-    if (k->hash != hash) return SHERD_UNREADABLE_UNTIMED;
-    k->last_ms = now_ms;
-    return now_ms - k->first_ms > SHERD_UNREADABLE_LASTING_MS ? SHERD_UNREADABLE_LASTING
-                                                              : SHERD_UNREADABLE_KNOWN;
+    if (!vacant) return SHERD_UNREADABLE_UNTIMED;
+    *vacant = (struct sherd_unreadable_key){hash, now_ms, now_ms};
+    return SHERD_UNREADABLE_NEW;
 }
 
 /* The disk has given them. */
 static inline void sherd_unreadable_forget(struct sherd_unreadable *u, uint64_t hash)
 {
-    struct sherd_unreadable_key *k = sherd_unreadable_place(u, hash);
+    struct sherd_unreadable_key *row = sherd_unreadable_row(u, hash);
 
-    if (u->is_any && k->hash == hash) *k = (struct sherd_unreadable_key){0};
+    for (unsigned i = 0; u->is_any && i < SHERD_UNREADABLE_WAYS; i++)
+        if (row[i].hash == hash) row[i] = (struct sherd_unreadable_key){0};
 }
 
 #endif

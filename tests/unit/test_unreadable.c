@@ -140,11 +140,12 @@ static void a_key_keeps_its_place_while_it_fails(void **state)
     struct sherd_unreadable *u = &s->damage.unreadable;
 
     (void)state;
-    assert_int_equal(sherd_unreadable_note(u, 1, 1), SHERD_UNREADABLE_NEW);
-    assert_int_equal(sherd_unreadable_note(u, 2, 2), SHERD_UNREADABLE_UNTIMED);
-    sherd_unreadable_forget(u, 2);
+    for (uint64_t hash = 1; hash <= SHERD_UNREADABLE_WAYS; hash++)
+        assert_int_equal(sherd_unreadable_note(u, hash, 1), SHERD_UNREADABLE_NEW);
+    assert_int_equal(sherd_unreadable_note(u, 99, 2), SHERD_UNREADABLE_UNTIMED);
+    sherd_unreadable_forget(u, 99);
     assert_int_equal(sherd_unreadable_note(u, 1, 3), SHERD_UNREADABLE_KNOWN);
-    assert_int_equal(sherd_unreadable_note(u, 2, 2 * MINUTE_MS), SHERD_UNREADABLE_NEW);
+    assert_int_equal(sherd_unreadable_note(u, 99, 2 * MINUTE_MS), SHERD_UNREADABLE_NEW);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up_on_failing_disk, tear_down_disk)
