@@ -254,8 +254,8 @@ static bool is_in_cache(const struct sherd_upload *u)
 }
 
 /* Chunks were acknowledged up to minutes ago. A value that has lost one since must not be
- * acknowledged, nor replace one that is whole. *outcome is changed if that is not ruled out. */
-static int check_chunks(struct sherd_upload *u, enum sherd_outcome *outcome)
+ * acknowledged, nor replace one that is whole. Damage that no node has found yet is not seen. */
+static int look_at_chunks(struct sherd_upload *u, enum sherd_outcome *outcome)
 {
     struct look {
         struct sherd_op op;
@@ -264,6 +264,7 @@ static int check_chunks(struct sherd_upload *u, enum sherd_outcome *outcome)
     uint32_t count = 0;
     int rc = looks ? 0 : -ENOMEM;
 
+    *outcome = SHERD_OK;
     while (rc == 0 && count < u->sent) {
         looks[count].op = (struct sherd_op){.kind = SHERD_OP_LOOK,
                                             .ns = u->ns,
@@ -284,9 +285,20 @@ static int check_chunks(struct sherd_upload *u, enum sherd_outcome *outcome)
     return rc;
 }
 
+/* As patiently as the chunks were written. */
+static int check_chunks(struct sherd_upload *u, enum sherd_outcome *outcome)
+{
+    int rc;
+
+    if (u->sent == 0 || is_over(u) || is_in_cache(u)) return 0;
+    rc = look_at_chunks(u, outcome);
+    if (rc == 0 && is_passing(*outcome, 0) && !is_over(u)) rc = look_at_chunks(u, outcome);
+    return rc;
+}
+
 static int write_value(struct sherd_upload *u, struct sherd_op *result)
 {
-    int rc = u->sent > 0 && !is_over(u) && !is_in_cache(u) ? check_chunks(u, &result->outcome) : 0;
+    int rc = check_chunks(u, &result->outcome);
 
     if (result->outcome == SHERD_OK && is_over(u)) result->outcome = SHERD_TIMEOUT;
     if (rc < 0 || result->outcome != SHERD_OK) return rc;

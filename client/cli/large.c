@@ -124,6 +124,22 @@ static int commit(const struct cli *cli, const struct cli_session *s, struct she
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 
+/* Where the usual advice would be wrong for a value in chunks. 0, or an exit code. */
+static int explain_failure(const struct cli *cli, const struct storing *st,
+                           enum sherd_outcome outcome)
+{
+    if (st->done <= SHERD_VALUE_MAX) return 0;
+    if (outcome == SHERD_TIMEOUT && cli_now_ms() - st->begun_ms >= SHERD_WITHIN_MS_MAX)
+        return cli_report(cli, outcome, NULL,
+                          "nothing changed: a large value must be written within 6 minutes; if it "
+                          "comes slowly, put it into a file first");
+    if (outcome == SHERD_LOST)
+        return cli_report(cli, outcome, NULL,
+                          "nothing changed: a part of the new value was lost, or belongs to a lost "
+                          "partition; try again when 'sherd status' shows none");
+    return 0;
+}
+
 int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                    const char *path, struct sherd_op *result)
 {
@@ -144,11 +160,7 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
             "%s is larger than the limit of 1 GiB, or than its namespace allows; nothing changed",
             is_stdin ? "standard input" : path);
     if (st.outcome != SHERD_OK) result->outcome = st.outcome;
-    if (code == 0 && result->outcome == SHERD_TIMEOUT &&
-        cli_now_ms() - st.begun_ms >= SHERD_WITHIN_MS_MAX)
-        code = cli_report(cli, SHERD_TIMEOUT, NULL,
-                          "nothing changed: a large value must be written within 6 minutes; if it "
-                          "comes slowly, put it into a file first");
+    if (code == 0) code = explain_failure(cli, &st, result->outcome);
     result->key = key; /* the upload's own goes with it */
     sherd_put_end(st.upload);
     if (!is_stdin) fclose(st.file);

@@ -240,7 +240,7 @@ SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
 /* All that was written becomes the value. `result` is filled as that of a SHERD_OP_SET,
  * `shards_held` of the chunk that has fewest. After OK: -EINVAL. After UNCERTAIN it may be called
  * again; that is another write, so the value may land twice, before and after somebody else's.
- * LOST: a chunk was lost since it was written, and nothing changed. */
+ * LOST: a chunk is known to be lost since it was written, and nothing changed. */
 SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 
 /* Frees the upload; one that was not committed changes nothing. It waits up to 4 s to delete what
