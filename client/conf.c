@@ -41,7 +41,7 @@ static struct load *current; /* under lock */
 
 /* ---- Options: one row each, checked while their line is known ---- */
 
-#define ENDPOINT "tcp://host:port, in quotes, with a port from 1 to 65535"
+#define ENDPOINT "tcp://host:port, in quotes, with a port from 1 to 65535 and no leading zeros"
 #define SIZE     "a number of bytes, or one with KiB, MiB or GiB"
 
 /* Formatted by hand: clang-format would align the columns beyond 100. */
@@ -220,11 +220,18 @@ static const char *fault_of(char c, char next, char quote)
     if ((unsigned char)c < ' ' && !strchr("\t\r\n", c)) return "a control character";
     if (c == '\0' || c == 127) return "a control character";
     if (c == '\\') return "a backslash: there are no escape sequences";
-    if (c == '#' && !quote) return "a '#' in a word: that needs quotes, a comment a blank";
+    if (c == '#' && !quote)
+        return "a '#' in a word: quote the value, or put a blank before the comment";
     if (c == '$') return "a '$': there are no variables";
     if (c == '/' && (next == '/' || next == '*') && !quote)
         return "'//' outside of quotes: endpoints need quotes, comments begin with '#'";
     return NULL;
+}
+
+static bool is_within_word(const char *text, size_t at, size_t size)
+{
+    return at > 0 && !strchr(" \t\r\n\"'{})", text[at - 1]) && at + 1 < size &&
+           !strchr(" \t\r\n", text[at + 1]);
 }
 
 /* Names the first thing in `text` that would leave libconfuse's lexer in the middle of a token, and
@@ -235,7 +242,7 @@ static int prepare_text(const char *path, char *text, size_t size)
     unsigned line = 1;
 
     for (size_t i = 0; i < size; i++) {
-        if (text[i] == '#' && !quote && (i == 0 || strchr(" \t\r\n\"'{})", text[i - 1]))) {
+        if (text[i] == '#' && !quote && !is_within_word(text, i, size)) {
             const char *newline = memchr(text + i, '\n', size - i);
             size_t end = newline != NULL ? (size_t)(newline - text) : size;
             memset(text + i, ' ', end - i);

@@ -423,7 +423,7 @@ static int run_txn(struct cli *cli)
     return code;
 }
 
-/* The first word that is one, wherever options stand; "" if none is. */
+/* The first word that names a verb, wherever options stand; "" if none is. */
 static const char *first_verb(int argc, char **argv)
 {
     for (int i = 0; i < argc; i++)
@@ -438,8 +438,8 @@ void cli_txn_end_after_failure(int argc, char **argv)
 
     while (at < argc && strcmp(argv[at], cli_txn.name) != 0)
         at++;
-    while (at < argc && !cli_txn_file_is_one(argv[at]))
-        at++;
+    for (; at < argc && !cli_txn_file_is_one(argv[at]); at++)
+        if (verb_named(argv[at])) return; /* what follows is a key or a value */
     if (at >= argc) return;
     verb = first_verb(argc - at, argv + at);
     if (strcmp(verb, "get") != 0 && strcmp(verb, "commit") != 0) remove(argv[at]);
