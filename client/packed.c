@@ -28,8 +28,8 @@ int sherd_pack(struct sherd_bytes value, uint8_t **out, size_t *size)
     }
     sherd_bytes_put_u32(packed, (uint32_t)block);
     *size = HEAD_BYTES + (size_t)block;
-    *out = realloc(packed, *size); /* it is kept as long as the write takes */
-    if (!*out) *out = packed;
+    void *shrunk = realloc(packed, *size); /* it is kept as long as the write takes */
+    *out = shrunk ? shrunk : packed;
     return 1;
 }
 
