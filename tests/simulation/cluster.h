@@ -441,6 +441,8 @@ struct sim_cluster {
     bool lossy;                                /* state was lost beyond what can lose no value */
     bool shed;  /* parity has gone: any loss of state may lose a value */
     bool cache; /* what is lost is a miss */
+    uint32_t data_learner[SIM_PARTITIONS_MAX][SHERD_SLOTS_MAX]; /* incarnations; 0: none learns */
+    bool has_lost_data_learner;
     bool has_transactions;
     bool undone; /* records were given up with their partition: what was committed under them, and
                     not known to be everywhere, is as if it had not been */

@@ -131,12 +131,27 @@ static bool may_be_given_up(const struct sim_cluster *c, const struct sherd_map 
     return c->lossy && !can_be_traced(c, i, p);
 }
 
+/* Where parity goes, a learner may have the only copy of a data shard. It need not have lost that
+ * after the SHED: one may be on its way. */
+static void note_learners(struct sim_cluster *c, uint16_t partition,
+                          const struct sherd_partition *p)
+{
+    for (uint8_t slot = 0; slot < p->k; slot++) {
+        uint32_t *learner = &c->data_learner[partition][slot];
+
+        if (*learner != 0 && *learner != p->incarnation[slot]) c->has_lost_data_learner = true;
+        *learner = sherd_slots_has(p->learners, slot) ? p->incarnation[slot] : 0;
+    }
+    if (c->shed && c->has_lost_data_learner) c->lossy = true;
+}
+
 void sim_losses_judge_map(struct sim_cluster *c, const struct sherd_map *map)
 {
     for (uint16_t i = 0; i < c->partitions; i++) {
         const struct sherd_partition *p = &map->partitions[i];
         bool is_lost = p->lost && p->k != 0; /* else no namespace has it */
 
+        note_learners(c, i, p);
         for (uint32_t j = 0; j < p->open_count; j++)
             if (to_spare(c, i, p, &p->open[j]) < 0) c->lossy = true;
         if (is_lost && !c->lost[i] && !may_be_given_up(c, map, i))
