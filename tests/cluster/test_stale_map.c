@@ -50,15 +50,15 @@ static void check_lasts(struct sherd_client *client, const char *key)
     sherd_value_fini(&op.result);
 }
 
-static void set_by_transaction(struct sherd_client *client, const char *key, const char *other_key)
+static void set_by_transaction(struct sherd_client *client, const char *key, size_t size)
 {
-    const struct sherd_bytes value = {"12", 2};
+    const struct sherd_bytes value = {"12", size};
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_txn *txn = NULL;
 
     TEST_CHECK(sherd_txn_begin(client, 0, &txn) == 0);
     TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){key, 1}, value, 0) == 0);
-    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){other_key, 1}, value, 0) == 0);
+    TEST_CHECK(sherd_txn_set(txn, (struct sherd_bytes){"z", 1}, value, 0) == 0);
     TEST_CHECK(sherd_txn_commit(txn, &outcome, NULL) == 0 && outcome == SHERD_OK);
     sherd_txn_end(txn);
 }
@@ -72,7 +72,7 @@ static void run_with_a_pause(struct sherd_client *client, struct sherd_op *op)
         TEST_CHECK(sherd_poll(client, -1) >= 0);
 }
 
-enum { SETS, TRANSACTS, POLLS_RARELY, IDLE_CLIENTS };
+enum { SETS, TRANSACTS, EXCEEDS_THE_OLD_LIMIT, POLLS_RARELY, IDLE_CLIENTS };
 
 static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_client *other)
 {
@@ -92,8 +92,11 @@ static void they_write_by_the_new_rules(const struct cluster *c, struct sherd_cl
     test_pause_ms(IDLE_MS);
     TEST_CHECK(sherd_run(idle[SETS], &op) == 0 && op.outcome == SHERD_OK);
     check_lasts(other, "k");
-    set_by_transaction(idle[TRANSACTS], "t", "u");
+    set_by_transaction(idle[TRANSACTS], "t", 1);
     check_lasts(other, "t");
+    /* That one asks for a map before it refuses, so it does not show that the others wait. */
+    set_by_transaction(idle[EXCEEDS_THE_OLD_LIMIT], "u", 2);
+    check_lasts(other, "u");
     op.key.data = "r";
     run_with_a_pause(idle[POLLS_RARELY], &op);
     check_lasts(other, "r");
