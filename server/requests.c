@@ -387,9 +387,9 @@ static bool is_current(struct sherd_service *s, const struct sherd_request *r,
 static bool fits_reply(const struct sherd_service *s, const struct sherd_request *r,
                        const struct sherd_router_reply *reply)
 {
-    if (r->kind == SHERD_INSERT) return true; /* its NACK would mean that the store is full */
     if (reply->checked_bytes > SHERD_REPLY_FULL_BYTES && must_load_shards(s, r)) return false;
-    return !(r->flags & SHERD_WITH_SHARD) || reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
+    return r->kind == SHERD_INSERT || !(r->flags & SHERD_WITH_SHARD) ||
+           reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
 }
 
 static void on_key_request(struct sherd_service *s, struct sherd_request *r, bool is_local,
@@ -404,7 +404,8 @@ static void on_key_request(struct sherd_service *s, struct sherd_request *r, boo
         on_key(s, r, frame, reply);
     } else {
         s->counters.reply_full++;
-        answer_small(s, r, SHERD_NACK, SHERD_REASON_FULL, reply);
+        /* The NACK of an INSERT would mean that the store is full: its deadline decides. */
+        if (r->kind != SHERD_INSERT) answer_small(s, r, SHERD_NACK, SHERD_REASON_FULL, reply);
     }
 }
 

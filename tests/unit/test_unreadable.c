@@ -96,6 +96,21 @@ static void a_repair_misses_and_replaces_it(void **state)
     assert_int_equal(s->repair.count, 1); /* it asks for no further one */
 }
 
+static void repairs_of_one_message_have_only_so_much_loaded(void **state)
+{
+    struct sherd_router_reply reply = {.checked_bytes = SHERD_REPLY_FULL_BYTES + 1};
+    struct sherd_request r = request_of(SHERD_INSERT, 1000);
+
+    (void)state;
+    ask(SHERD_READ, SHERD_WITH_SHARD);
+    answered = (struct sherd_answer){0};
+    r.id = 1;
+    sherd_service_locate(s, &r, 1, &reply);
+    sherd_service_request(s, &r, false, NULL, &reply);
+    assert_int_equal(s->counters.reply_full, 1);
+    assert_int_equal(answered.kind, 0); /* a NACK would be taken for a full store */
+}
+
 static void it_is_given_up_when_the_fault_lasts(void **state)
 {
     (void)state;
@@ -155,6 +170,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(it_is_there_again_when_the_fault_has_passed),
         TEST(a_repair_misses_and_replaces_it),
+        TEST(repairs_of_one_message_have_only_so_much_loaded),
         TEST(it_is_given_up_when_the_fault_lasts),
         TEST(a_later_fault_is_waited_for_anew),
         TEST(short_faults_do_not_add_up),
