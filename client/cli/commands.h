@@ -26,7 +26,8 @@ extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;
 extern const struct cli_command cli_status, cli_recover;
 
 /* Ends the transaction that this command line was to write to: else its commit would write a part
- * of what was meant. By the line itself, which may have been refused at any word. */
-void cli_txn_end_after_failure(int argc, char **argv);
+ * of what was meant. That is the first one that it names, wherever: it may have been refused at any
+ * word, and one that is ended needlessly has changed nothing. A `get` does not count. */
+void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv);
 
 #endif

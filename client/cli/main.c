@@ -229,7 +229,7 @@ int main(int argc, char **argv)
     setlocale(LC_CTYPE, "");  /* so that keys in other alphabets are shown as they are */
     code = run(&cli, argc, argv);
     if (code != 0 && (cli.command == NULL || cli.command == &cli_txn))
-        cli_txn_end_after_failure(argc, argv);
+        cli_txn_end_after_failure(&cli, argc, argv);
     free(cli.word_memory);
     if (!cli_flush(&cli) || output_error != 0) {
         bool has_changed = code == 0 && cli.command != NULL && !cli.command->only_reads;

@@ -423,26 +423,16 @@ static int run_txn(struct cli *cli)
     return code;
 }
 
-/* The first word that names a verb, wherever options stand; "" if none is. */
-static const char *first_verb(int argc, char **argv)
+void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv)
 {
-    for (int i = 0; i < argc; i++)
-        if (verb_named(argv[i])) return argv[i];
-    return "";
-}
-
-void cli_txn_end_after_failure(int argc, char **argv)
-{
-    const char *verb = NULL;
     int at = 1;
 
+    if (cli->command == &cli_txn && cli->count > 1 && strcmp(cli->words[1], "get") == 0) return;
     while (at < argc && strcmp(argv[at], cli_txn.name) != 0)
         at++;
-    for (; at < argc && !cli_txn_file_is_one(argv[at]); at++)
-        if (verb_named(argv[at])) return; /* what follows is a key or a value */
-    if (at >= argc) return;
-    verb = first_verb(argc - at, argv + at);
-    if (strcmp(verb, "get") != 0 && strcmp(verb, "commit") != 0) remove(argv[at]);
+    while (at < argc && !cli_txn_file_is_one(argv[at]))
+        at++;
+    if (at < argc) remove(argv[at]);
 }
 
 const struct cli_command cli_txn = {

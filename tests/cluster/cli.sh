@@ -194,13 +194,18 @@ expect 6 unseen_json;                         expect 1 sherd get unseen
 t=$(sherd txn begin) || fail "txn begin"
 expect 2 sherd txn "$t" use nowhere;          says "no such namespace"
 expect 2 sherd txn "$t" set from 1;           says "no transaction"
-for refused in 'set to' 'set to 1 --ttl 1h' '--tll 5 set to 1' 'set to 1 --limit 1' 'del to -n other'; do
+for refused in 'set to' 'set to 1 --ttl 1h' '--tll 5 set to 1' 'set to 1 --limit 1' 'del to -n other' \
+    'put get 1'; do
     t=$(sherd txn begin) || fail "txn begin"
     expect 0 sherd txn "$t" set from half
     # shellcheck disable=SC2086 # its words
     expect 2 sherd txn "$t" $refused
     expect 2 sherd txn "$t" commit;           says "no transaction"
 done
+t=$(sherd txn begin) || fail "txn begin"
+expect 2 sherd txn "$t" get;                  expect 0 sherd txn "$t" set from half
+expect 2 sherd txn set "$t" to 1
+expect 2 sherd txn "$t" commit;               says "no transaction"
 seq 1000 >"$work/no-txn"
 expect 2 sherd txn "$work/no-txn" set to 1;   [ -e "$work/no-txn" ] || fail "another file was removed"
 no_utf8=$work/$(printf '\377'); mkdir "$no_utf8"
