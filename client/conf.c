@@ -62,7 +62,7 @@ static const struct rule {
     {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
     {"store", sherd_conf_is_store, "\"memory\" or \"lmdb\"", 0, 0},
     {"sync", sherd_conf_is_sync, "\"always\", or milliseconds from \"1ms\" to \"60000ms\"", 0, 0},
-    {"max_memory", sherd_conf_is_size, SIZE, 0, 0},
+    {"max_memory", sherd_conf_is_memory, SIZE ", from 1MiB on, or 0", 0, 0},
     {"recovery_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"scrub_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"vacate_after_ms", NULL, NULL, 1000, 7L * 24 * 3600 * 1000},

@@ -67,10 +67,11 @@ bool sherd_conf_is_code(const char *text)
     return sherd_parse_code(text, &k, &m) == 0;
 }
 
-bool sherd_conf_is_size(const char *text)
+/* Less is a unit that was forgotten: such a server would start, and refuse every write. */
+bool sherd_conf_is_memory(const char *text)
 {
     uint64_t bytes;
-    return sherd_parse_size(text, &bytes) == 0;
+    return sherd_parse_size(text, &bytes) == 0 && (bytes == 0 || bytes >= 1 << 20);
 }
 
 /* A larger one would overflow in server/rate.h. */

@@ -88,6 +88,7 @@ static struct bad {
     {"a sync without unit", "sync = \"100\"\n", "1: sync = \"100\": must be \"always\""},
     {"a sync of no time", "sync = \"0ms\"\n", "1: sync = \"0ms\": must be"},
     {"a sync too rare", "sync = \"60001ms\"\n", "1: sync = \"60001ms\": must be"},
+    {"memory without its unit", "max_memory = 512\n", "from 1MiB on, or 0"},
     {"a size with an unknown unit", "max_memory = \"1GB\"\n", "1: max_memory = \"1GB\": must be"},
     {"a size that overflows", "recovery_rate = \"99999999999999999999\"\n", "1: recovery_rate = "},
     {"no partition", "partitions = 0\n", "1: partitions = 0: must be 1 to 256"},
