@@ -287,24 +287,40 @@ static void delete_chunk(struct fixture *f, const char *key, uint32_t index)
     delete_own(f, (struct sherd_bytes){name, sherd_chunk_key(&chunk, name)});
 }
 
-static void one_that_has_lost_a_chunk_replaces_nothing(void **state)
+static enum sherd_outcome put_and_lose_a_chunk(struct fixture *f)
 {
-    struct fixture *f = *state;
     uint8_t *bytes = noise(SIZE);
     struct sherd_upload *u = begin(f, "key", 0);
     struct sherd_chunk chunk;
     struct sherd_op op;
 
-    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
     add(u, bytes, SIZE);
     add(u, bytes, SIZE);
     assert_true(sherd_chunk_parse((struct sherd_bytes){last_set, last_set_size}, &chunk));
     delete_own(f, (struct sherd_bytes){last_set, last_set_size});
     assert_int_equal(sherd_put_commit(u, &op), 0);
-    assert_int_equal(op.outcome, SHERD_LOST);
     sherd_put_end(u);
-    sherd_get_end(open_value(f, "key", strlen("old")));
     free(bytes);
+    return op.outcome;
+}
+
+static void one_that_has_lost_a_chunk_replaces_nothing(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
+    assert_int_equal(put_and_lose_a_chunk(f), SHERD_LOST);
+    sherd_get_end(open_value(f, "key", strlen("old")));
+}
+
+/* Else the old value would stay, and be a hit. */
+static void in_a_cache_it_replaces_the_value_all_the_same(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
+    f->client->engine->map->map->namespaces.list[0].kind = SHERD_CACHE;
+    assert_int_equal(put_and_lose_a_chunk(f), SHERD_OK);
 }
 
 static enum sherd_outcome read_a_byte(struct sherd_download *d)
@@ -515,6 +531,7 @@ int main(void)
         ON_CLUSTER(it_may_end_too_late),
         ON_CLUSTER(a_chunk_may_be_gone),
         ON_CLUSTER(one_that_has_lost_a_chunk_replaces_nothing),
+        ON_CLUSTER(in_a_cache_it_replaces_the_value_all_the_same),
         ON_CLUSTER(a_value_that_leaves_a_cache_while_it_is_read_is_a_miss),
         ON_CLUSTER(nothing_is_added_after_a_commit),
         ON_CLUSTER(what_was_committed_is_not_written_again),
