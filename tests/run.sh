@@ -69,13 +69,12 @@ step() {
     shift
     printf '== %s\n' "$name"
     began=$(date +%s)
-    if "$@"; then
-        passed=$((passed + 1))
-        result=ok
-    else
-        failed=$((failed + 1))
-        result=FAILED
-    fi
+    "$@"
+    case $?:$name in
+    0:*) passed=$((passed + 1)) result=ok ;;
+    77:*chaos) skipped=$((skipped + 1)) result=skipped ;; # as the short chaos is, without root
+    *) failed=$((failed + 1)) result=FAILED ;;
+    esac
     note "$name" "$result" $(($(date +%s) - began))
     [ "$result" = ok ]
 }

@@ -7,7 +7,7 @@
 #
 # Every third keeps its state on disk. Built with -O2 (preset hooks), to get through much: the normal
 # run has the sanitizers. Prints how each ended and the sums of all; the last line is
-# `N passed, N failed`. What a failed one printed stays in build/chaos.
+# `N passed, N failed`. What a failed one printed stays in build/chaos. Exit code 77: not root.
 set -u
 
 cd "$(dirname "$0")/../.." || exit 2
@@ -21,6 +21,11 @@ case "$#${1:-}" in
     exit
     ;;
 esac
+
+if [ "$(id -u)" -ne 0 ]; then
+    echo "skipped: this needs root" >&2
+    exit 77
+fi
 
 logs=build/chaos
 rm -rf "$logs" && mkdir -p "$logs" || exit 2
