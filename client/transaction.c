@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/clock.h"
 #include "client/compute.h"
@@ -11,8 +12,9 @@
 #include "client/transaction_parts.h"
 
 enum {
-    HURRIED_PART = 4, /* a try that begins in the last quarter of the time is hurried */
-    IDS_MAX = 256,    /* that are drawn for one try */
+    HURRIED_PART = 4,  /* a try that begins in the last quarter of the time is hurried */
+    MS_PER_MIB = 1000, /* that values have for a slow link */
+    IDS_MAX = 256,     /* that are drawn for one try */
 };
 
 static uint64_t within_us(uint32_t within_ms)
@@ -35,6 +37,17 @@ static uint32_t time_left_ms(const struct sherd_txn *t)
     uint32_t left = sherd_clock_ms_until(t->end_us);
 
     return left < t->client->timeout_ms ? left : t->client->timeout_ms;
+}
+
+/* All values are sent at once, and the time of the last runs while it waits for the link. */
+static uint32_t task_time_ms(const struct sherd_txn *t)
+{
+    uint32_t more_ms = (uint32_t)(t->bytes >> 20) * MS_PER_MIB;
+
+    /* What comes after the decision has all the time that an operation has. */
+    if (t->machine.phase >= SHERD_TRANSACTION_APPLYING) return t->client->timeout_ms;
+    if (t->machine.phase != SHERD_TRANSACTION_PREPARING) return time_left_ms(t);
+    return MIN(sherd_clock_ms_until(t->end_us), time_left_ms(t) + more_ms);
 }
 
 int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn **out)
@@ -106,16 +119,29 @@ static struct sherd_txn_item *find(const struct sherd_txn *t, uint32_t ns, struc
     return NULL;
 }
 
+/* Only a map tells whether the client's own namespace is one that was named by its number. */
+static int tell_namespaces_apart(struct sherd_txn *t)
+{
+    const struct sherd_map *map = NULL;
+    bool are_mixed = t->machine.count > 0 && (t->items[0]->ns == 0) != (t->ns == 0);
+
+    if (!are_mixed || sherd_client_namespace(t->client) != 0) return 0;
+    int rc = sherd_client_wait_for_map(t->client, time_left_ms(t), &map);
+    return rc == 0 && !map ? -ENOTCONN : rc;
+}
+
 /* The item of a key; made if there is none, and room for it with a value of so many bytes. 0 or
  * negative errno. */
 static int get_item(struct sherd_txn *t, struct sherd_bytes key, size_t value_size,
                     struct sherd_txn_item **out)
 {
+    bool is_valid = sherd_client_is_key(key) && !t->commit_called && t->ns <= UINT16_MAX;
+    int rc = is_valid ? tell_namespaces_apart(t) : -EINVAL;
     uint32_t ns = t->ns ? t->ns : sherd_client_namespace(t->client);
     struct sherd_txn_item *item = NULL;
     uint8_t *copy = NULL;
 
-    if (!sherd_client_is_key(key) || t->commit_called) return -EINVAL;
+    if (rc < 0) return rc;
     number_namespaces(t);
     *out = find(t, ns, key);
     if (*out) return 0;
@@ -202,15 +228,18 @@ static bool note_read(struct sherd_transaction_key *key, const struct sherd_op *
 int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcome *outcome,
                   struct sherd_value *value)
 {
-    struct sherd_op op = {
-        .kind = SHERD_OP_GET, .key = key, .timeout_ms = time_left_ms(t), .tell_deletion = true};
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = key, .tell_deletion = true};
     struct sherd_txn_item *item = NULL;
     int rc = get_item(t, key, 0, &item);
 
     if (rc < 0) return rc;
     if (t->keys[item->index].writes) return read_own(item, outcome, value);
     op.ns = item->ns;
-    rc = sherd_run(t->client, &op);
+    op.timeout_ms = time_left_ms(t);
+    if (is_late(t->end_us))
+        op.outcome = SHERD_TIMEOUT;
+    else
+        rc = sherd_run(t->client, &op);
     if (rc < 0) return rc;
     if ((op.outcome == SHERD_OK || op.outcome == SHERD_NOT_FOUND) &&
         !note_read(&t->keys[item->index], &op))
@@ -272,7 +301,6 @@ static void on_resolved(void *context, uint64_t tag, enum sherd_outcome outcome)
 static int submit(struct sherd_txn *t, struct sherd_txn_item *item)
 {
     bool deletes = item->deletes || t->machine.phase == SHERD_TRANSACTION_CLEARING;
-    /* What comes after the decision has all the time that an operation has. */
     bool is_decided = t->machine.phase >= SHERD_TRANSACTION_APPLYING;
 
     if (t->machine.phase == SHERD_TRANSACTION_RESOLVING)
@@ -285,7 +313,7 @@ static int submit(struct sherd_txn *t, struct sherd_txn_item *item)
  /* A COMMIT carries no value, and is to take no room in the congestion window. */
         .value = {item->value.data, is_decided ? 0 : item->value.size},
         .ttl_ms = item->ttl_ms,
-        .timeout_ms = is_decided ? t->client->timeout_ms : time_left_ms(t),
+        .timeout_ms = task_time_ms(t),
         .done = on_done,
         .context = item,
     };
@@ -520,6 +548,7 @@ int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
     int rc = t->commit_called ? -EINVAL : map_to_commit_by(t, &map);
 
     *outcome = SHERD_UNCERTAIN;
+    if (failed_key) *failed_key = (struct sherd_bytes){NULL, 0};
     if (rc < 0) return rc;
     t->commit_called = true;
     t->machine.phase = SHERD_TRANSACTION_DONE; /* so far */
@@ -533,7 +562,6 @@ int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
         failed_index = m->failed_index;
     }
     if (rc < 0) *outcome = SHERD_UNCERTAIN;
-    if (failed_key) *failed_key = (struct sherd_bytes){NULL, 0};
     if (failed_key && *outcome != SHERD_OK && failed_index < m->count)
         *failed_key = t->items[failed_index]->key;
     return rc;

@@ -90,6 +90,43 @@ static void test_a_hurried_try_does_not_hide_the_rival(void **state)
     assert_int_equal(commit_into_outage(*state, LAST_QUARTER_MS), SHERD_CONFLICT);
 }
 
+static void test_large_values_have_time_to_queue_for_the_link(void **state)
+{
+    static const uint8_t zeros[SHERD_VALUE_MAX];
+    struct fixture *f = *state;
+    enum sherd_outcome outcome = SHERD_OK;
+    struct sherd_txn *t = NULL;
+    uint64_t before_us = skipped_us;
+
+    f->client->timeout_ms = 5000;
+    greet_all(f);
+    assert_int_equal(sherd_txn_begin(f->client, WITHIN_MS, &t), 0);
+    assert_int_equal(sherd_txn_set(t, TEXT("a"), (struct sherd_bytes){zeros, sizeof(zeros)}, 0), 0);
+    assert_int_equal(sherd_txn_set(t, TEXT("b"), (struct sherd_bytes){zeros, sizeof(zeros)}, 0), 0);
+    set_modes(f, FAKE_SILENT);
+    outage.has_begun = true;
+    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
+    outage.has_begun = false;
+    assert_int_not_equal(outcome, SHERD_OK);
+    assert_true((skipped_us - before_us) / 1000000 >= 5 + 8); /* a second for each MiB */
+    sherd_txn_end(t);
+}
+
+static void test_a_late_read_does_not_blame_the_nodes(void **state)
+{
+    struct fixture *f = *state;
+    enum sherd_outcome outcome = SHERD_OK;
+    struct sherd_value value = {0};
+    struct sherd_txn *t = NULL;
+
+    greet_all(f);
+    assert_int_equal(sherd_txn_begin(f->client, POLL_MS, &t), 0);
+    skip_ms(POLL_MS);
+    assert_int_equal(sherd_txn_get(t, TEXT("a"), &outcome, &value), 0);
+    assert_int_equal(outcome, SHERD_TIMEOUT);
+    sherd_txn_end(t);
+}
+
 struct work {
     uint32_t conflict_ms;    /* so long its first call takes, which meets a conflict */
     enum sherd_outcome next; /* of its second */
@@ -128,6 +165,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(test_a_rival_does_not_hide_an_outage),
         ON_CLUSTER(test_a_hurried_try_does_not_hide_the_rival),
+        ON_CLUSTER(test_large_values_have_time_to_queue_for_the_link),
+        ON_CLUSTER(test_a_late_read_does_not_blame_the_nodes),
         ON_CLUSTER(test_work_that_is_repeated),
     };
 

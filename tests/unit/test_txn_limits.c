@@ -42,14 +42,45 @@ static void a_commit_with_an_errno_is_not_ok(void **state)
 {
     struct fixture *f = *state;
     enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_bytes failed_key = TEXT("left over");
     struct sherd_txn *t = NULL;
 
     assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
     assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
     assert_int_equal(outcome, SHERD_OK);
-    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), -EINVAL);
+    assert_int_equal(sherd_txn_commit(t, &outcome, &failed_key), -EINVAL);
     assert_int_equal(outcome, SHERD_UNCERTAIN);
+    assert_int_equal(failed_key.size, 0);
     sherd_txn_end(t);
+}
+
+static void no_namespace_has_so_high_a_number(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_txn *t = NULL;
+
+    assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
+    sherd_txn_use(t, UINT16_MAX + 2);
+    assert_int_equal(set_numbered(t, 0, 1), -EINVAL);
+    sherd_txn_end(t);
+}
+
+static void a_key_is_one_by_both_names_of_its_namespace_before_any_map(void **state)
+{
+    enum { DEFAULT = 1 };
+    struct fixture *f = *state;
+    enum sherd_outcome outcome = SHERD_LOST;
+    struct sherd_txn *t = NULL;
+
+    assert_null(sherd_engine_map(f->client->engine));
+    assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
+    assert_int_equal(sherd_txn_set(t, TEXT("k"), TEXT("first"), 0), 0);
+    sherd_txn_use(t, DEFAULT);
+    assert_int_equal(sherd_txn_set(t, TEXT("k"), TEXT("second"), 0), 0);
+    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    sherd_txn_end(t);
+    check_value(f, "k", TEXT("second"));
 }
 
 int main(void)
@@ -57,6 +88,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(a_refused_write_takes_no_place),
         ON_CLUSTER(a_commit_with_an_errno_is_not_ok),
+        ON_CLUSTER(no_namespace_has_so_high_a_number),
+        ON_CLUSTER(a_key_is_one_by_both_names_of_its_namespace_before_any_map),
     };
 
     return cmocka_run_group_tests_name("txn_limits", tests, NULL, NULL);
