@@ -33,6 +33,7 @@ add_library(sherd_client_objects OBJECT
   scan.c
   timers.c
   transaction.c
+  transaction_commit.c
   transaction_precheck.c
   transport.c
   undecided.c
