@@ -92,13 +92,13 @@
      .beside = {BENCH_ALONE, "held --key 24 --with redis-wait", records}, AT_MOST(0.45),           \
      .once = true}
 
-/* The rebuild is to outlast the run, which has two of the maps that admit what is done so far. To
- * kill and start a process takes these processors a tenth of a second: `when` says whether that
- * counts. */
+/* The rebuild is to outlast the warm-up and the run, which has two of the maps that admit what is
+ * done so far. To kill and start a process takes these processors a tenth of a second: `when` says
+ * whether that counts. */
 #define REBUILD(what, field, load, when, place, records, sense)                                    \
     {10, what " beside none", "kinds." field,                                                      \
      .ours = {place, load " --duration 10s --at " when " start-empty:3", records},                 \
-     .beside = {place, load " --duration 10s", records}, sense, .rebuilds_s = 10}
+     .beside = {place, load " --duration 10s", records}, sense, .rebuilds_s = 1 + 10}
 
 #define REBUILDS(size, place, records)                                                             \
     REBUILD("get " size " during a rebuild: p99", "read.us.p99", SOME_LOAD, "warmup", place,       \

@@ -39,8 +39,8 @@ struct bench_goal {
     enum { BENCH_AT_LEAST, BENCH_AT_MOST, BENCH_IN_NO_RUN, BENCH_CONTROL } sense;
     double limit;
     bool once; /* a second time would find it done */
-    double
-        rebuilds_s; /* a run of ours that is protected again sooner has measured something else */
+    /* A run of ours that is protected again sooner after its fault has measured something else. */
+    double rebuilds_s;
 };
 
 extern const struct bench_goal bench_goals[];

@@ -159,7 +159,7 @@ static void read_run(const struct suite *s, const struct bench_goal *g, size_t r
     bool has_failed = number_at(ours, "failed") > 0 || number_at(beside, "failed") > 0;
 
     *number = has_failed && g->sense != BENCH_IN_NO_RUN ? NAN : number_at(ours, g->field);
-    if (number_at(ours, "protected_s") < g->rebuilds_s) {
+    if (g->rebuilds_s > 0 && number_at(ours, "protected_s") < g->rebuilds_s) {
         bench_fail(BENCH_FAILED, "%s: the rebuild ended before the run", g->what);
         *number = NAN;
     }

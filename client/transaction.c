@@ -87,14 +87,16 @@ static int tell_namespaces_apart(struct sherd_txn *t)
 static int get_item(struct sherd_txn *t, struct sherd_bytes key, size_t value_size,
                     struct sherd_txn_item **out)
 {
-    bool is_valid = sherd_client_is_key(key) && !t->commit_called && t->ns <= UINT16_MAX;
-    int rc = is_valid ? tell_namespaces_apart(t) : -EINVAL;
-    uint32_t ns = t->ns ? t->ns : sherd_client_namespace(t->client);
     struct sherd_txn_item *item = NULL;
     uint8_t *copy = NULL;
+    uint32_t ns;
+    int rc;
 
+    if (!sherd_client_is_key(key) || t->commit_called || t->ns > UINT16_MAX) return -EINVAL;
+    rc = tell_namespaces_apart(t);
     if (rc < 0) return rc;
     sherd_txn_number_namespaces(t);
+    ns = t->ns ? t->ns : sherd_client_namespace(t->client);
     *out = find(t, ns, key);
     if (*out) return 0;
     if (t->machine.count == SHERD_TXN_KEYS_MAX ||
@@ -184,6 +186,10 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
     struct sherd_txn_item *item = NULL;
     int rc = get_item(t, key, 0, &item);
 
+    if (rc == -ENOTCONN) {
+        *outcome = SHERD_NO_CLUSTER;
+        return 0;
+    }
     if (rc < 0) return rc;
     if (t->keys[item->index].writes) return read_own(item, outcome, value);
     op.ns = item->ns;

@@ -10,9 +10,9 @@
 #include "client/transaction_parts.h"
 
 enum {
-    HURRIED_PART = 4,  /* a try that begins in the last quarter of the time is hurried */
-    MS_PER_MIB = 1000, /* that values have for a slow link */
-    IDS_MAX = 256,     /* that are drawn for one try */
+    HURRIED_PART = 4, /* a try that begins in the last quarter of the time is hurried */
+    MS_PER_MIB = 250, /* twice what 100 Mbit/s takes at 4+2; an outage is told so much later, too */
+    IDS_MAX = 256,    /* that are drawn for one try */
 };
 
 static bool is_hurried(uint64_t end_us, uint32_t within_ms)

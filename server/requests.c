@@ -388,8 +388,8 @@ static bool fits_reply(const struct sherd_service *s, const struct sherd_request
                        const struct sherd_router_reply *reply)
 {
     if (reply->checked_bytes > SHERD_REPLY_FULL_BYTES && must_load_shards(s, r)) return false;
-    return r->kind == SHERD_INSERT || !(r->flags & SHERD_WITH_SHARD) ||
-           reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
+    if (r->kind == SHERD_INSERT) return true; /* its answer has no shard, whatever its flags */
+    return !(r->flags & SHERD_WITH_SHARD) || reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
 }
 
 static void on_key_request(struct sherd_service *s, struct sherd_request *r, bool is_local,

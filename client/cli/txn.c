@@ -432,6 +432,7 @@ void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv)
         at++;
     while (at < argc && !cli_txn_file_is_one(argv[at]))
         at++;
+    if (at + 1 < argc && strcmp(argv[at + 1], "get") == 0) return; /* with a refused option */
     if (at < argc) remove(argv[at]);
 }
 

@@ -203,7 +203,8 @@ for refused in 'set to' 'set to 1 --ttl 1h' '--tll 5 set to 1' 'set to 1 --limit
     expect 2 sherd txn "$t" commit;           says "no transaction"
 done
 t=$(sherd txn begin) || fail "txn begin"
-expect 2 sherd txn "$t" get;                  expect 0 sherd txn "$t" set from half
+expect 2 sherd txn "$t" get from --bogus
+expect 2 sherd txn "$t" --timeout 900 get;    expect 0 sherd txn "$t" set from half
 expect 2 sherd txn set "$t" to 1
 expect 2 sherd txn "$t" commit;               says "no transaction"
 seq 1000 >"$work/no-txn"

@@ -108,7 +108,7 @@ static void test_large_values_have_time_to_queue_for_the_link(void **state)
     assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
     outage.has_begun = false;
     assert_int_not_equal(outcome, SHERD_OK);
-    assert_true((skipped_us - before_us) / 1000000 >= 5 + 8); /* a second for each MiB */
+    assert_true((skipped_us - before_us) / 1000000 >= 5 + 2); /* 250 ms for each MiB */
     sherd_txn_end(t);
 }
 

@@ -83,6 +83,23 @@ static void a_key_is_one_by_both_names_of_its_namespace_before_any_map(void **st
     check_value(f, "k", TEXT("second"));
 }
 
+static void without_a_map_both_names_are_refused(void **state)
+{
+    struct fixture *f = *state;
+    enum sherd_outcome outcome = SHERD_OK;
+    struct sherd_value value = {0};
+    struct sherd_txn *t = NULL;
+
+    set_modes(f, FAKE_SILENT);
+    assert_int_equal(sherd_txn_begin(f->client, 20, &t), 0);
+    assert_int_equal(set_numbered(t, 0, 1), 0);
+    sherd_txn_use(t, 1);
+    assert_int_equal(set_numbered(t, 0, 1), -ENOTCONN);
+    assert_int_equal(sherd_txn_get(t, TEXT("0"), &outcome, &value), 0);
+    assert_int_equal(outcome, SHERD_NO_CLUSTER);
+    sherd_txn_end(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -90,6 +107,7 @@ int main(void)
         ON_CLUSTER(a_commit_with_an_errno_is_not_ok),
         ON_CLUSTER(no_namespace_has_so_high_a_number),
         ON_CLUSTER(a_key_is_one_by_both_names_of_its_namespace_before_any_map),
+        ON_CLUSTER(without_a_map_both_names_are_refused),
     };
 
     return cmocka_run_group_tests_name("txn_limits", tests, NULL, NULL);

@@ -292,14 +292,16 @@ enum {
     SHERD_TXN_WITHIN_MS = 30000,
 };
 
-/* It must be committed within `within_ms` (0: SHERD_TXN_WITHIN_MS); later reads end with TIMEOUT.
- * Each step also has only the client's timeout, and that which sends the values a second more for
- * each MiB. *out is the caller's, for sherd_txn_end(), before sherd_close(). Several may be open at
- * a time. 0 or -ENOMEM. */
+/* It must be committed within `within_ms` (0: SHERD_TXN_WITHIN_MS); later reads from the cluster
+ * end with TIMEOUT. Each step also has only the client's timeout. That which sends the values of
+ * several keys has 250 ms more for each MiB, for links from 100 Mbit/s on (slower ones: PROTOCOL
+ * 10), and may tell of an outage so much later. *out is the caller's, for sherd_txn_end(), before
+ * sherd_close(). Several may be open at a time. 0 or -ENOMEM. */
 SHERD_API int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn **out);
 
 /* The keys of the calls that follow are in this namespace (sherd_ns_find(); 0: the client's).
- * If a transaction has both 0 and numbers before the client has a map, that call waits for one. */
+ * Where both 0 and a number are used before the client has a map, get, set and delete wait for one.
+ */
 SHERD_API void sherd_txn_use(struct sherd_txn *t, uint32_t ns);
 
 /* As sherd_get(); what the transaction wrote itself is read as such, with no version or expiry yet.
@@ -308,9 +310,9 @@ SHERD_API void sherd_txn_use(struct sherd_txn *t, uint32_t ns);
 SHERD_API int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key,
                             enum sherd_outcome *outcome, struct sherd_value *value);
 
-/* Key and value are copied. 0, -EINVAL (no key, or number of a namespace; or commit was called),
+/* Key and value are copied. 0, -EINVAL (no key; a namespace above 65535; commit was called),
  * -EMSGSIZE (value above SHERD_VALUE_MAX), -E2BIG (too many keys or bytes), -ENOTCONN (no map came:
- * sherd_txn_use()), -ENOMEM: then nothing changed. */
+ * see sherd_txn_use(); a get ends with NO_CLUSTER instead), -ENOMEM: then nothing changed. */
 SHERD_API int sherd_txn_set(struct sherd_txn *t, struct sherd_bytes key, struct sherd_bytes value,
                             uint64_t ttl_ms);
 SHERD_API int sherd_txn_delete(struct sherd_txn *t, struct sherd_bytes key);
