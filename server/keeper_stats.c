@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "coord/placement.h"
+#include "coord/seal.h"
 #include "coord/succession.h"
 #include "coord/takeover.h"
 #include "server/keeper_parts.h"
@@ -94,7 +95,7 @@ static json_t *partitions_json(const struct sherd_map *map)
                      "open_epochs_max", open);
 }
 
-/* Partitions of which the keeper hears too few voters. */
+/* Partitions of which the keeper hears too few voters that still have their memory. */
 static json_t *without_quorum_json(const struct sherd_keeper *k)
 {
     const struct sherd_membership *m = &k->membership;
@@ -102,12 +103,15 @@ static json_t *without_quorum_json(const struct sherd_keeper *k)
 
     for (uint16_t i = 0; i < m->map->partition_count && m->map->version != 0; i++) {
         const struct sherd_partition *p = &m->map->partitions[i];
-        uint8_t heard = 0;
+        unsigned heard = 0;
 
         if (p->k == 0 || p->lost) continue;
-        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
-            heard +=
-                sherd_member_is_alive(&m->members[p->node[sherd_slots_first(rest)]], k->now_ms);
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+            uint8_t slot = sherd_slots_first(rest);
+
+            heard += sherd_member_is_alive(&m->members[p->node[slot]], k->now_ms) &&
+                     !sherd_seal_is_gone(m, i, p->node[slot], p->incarnation[slot]);
+        }
         to_write += heard < sherd_partition_quorum(p).q;
         to_read += heard < sherd_partition_quorum(p).r;
     }

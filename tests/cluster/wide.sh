@@ -17,6 +17,10 @@ echo '== status says what cannot be done'
 status_says '[1-9][0-9]* of 320 partitions cannot be written, 0 of them not read'
 node kill 3
 status_says 'cannot be written, [1-9][0-9]* of them not read'
+node start 3 # empty: it is heard, and of no use to those that it shares with node 4
+status_says 'node 3: .* whose rebuild has not begun'
+sleep 2
+status_says 'cannot be written, [1-9][0-9]* of them not read'
 
 echo '== ... and what one more loss would cost'
 stop_servers --purge
