@@ -162,10 +162,12 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
         snprintf(out, size,
                  "is not in the keeper's file: restart the keeper's node with the new one");
     else if (verdict == SHERD_NEWCOMER_ELSEWHERE)
-        snprintf(out, size,
-                 "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
-                 "the node has moved, restart the keeper's node with the new file",
-                 map->nodes[r->node].endpoint);
+        snprintf(
+            out, size,
+            "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
+            "the node has moved, restart the keeper's node with the new file (without lmdb that is "
+            "a second loss: see server/OPERATIONS.md first)",
+            map->nodes[r->node].endpoint);
     else if (verdict == SHERD_NEWCOMER_UNSEEN)
         snprintf(out, size,
                  "is claimed by a new server that the keeper's node does not find at %s: is the "
@@ -182,8 +184,9 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
     else if (verdict == SHERD_NEWCOMER_WAITS)
         snprintf(out, size,
                  "has not the store that it had, and too few others are here for a rebuild: start "
-                 "those, or it with the right store and state_dir; if that is gone for good, with "
-                 "--store-lost (which erases an older one: see server/OPERATIONS.md)");
+                 "those, or it with the right store and state_dir (first stop all that lack "
+                 "theirs); if that is gone for good, with --store-lost (which erases an older one: "
+                 "see server/OPERATIONS.md)");
     else if (verdict == SHERD_NEWCOMER_MAY_RETURN)
         snprintf(out, size,
                  "has not the store that it had, which with this code could answer with older "

@@ -197,7 +197,8 @@ static void complain_of_silence(struct cli_health *h, const struct cli_session *
     if (strcmp(mapped, configured) != 0)
         complain(h,
                  "this file has node %zu at %s: if it has moved there, restart the keeper's node "
-                 "with the new file",
+                 "with the new file (without lmdb that is a second loss: see server/OPERATIONS.md "
+                 "first)",
                  node, configured);
 }
 
