@@ -27,7 +27,7 @@ extern const struct cli_command cli_status, cli_recover;
 
 /* Ends the transaction that this command line was to write to: else its commit would write a part
  * of what was meant. That is the first one that it names, wherever: it may have been refused at any
- * word, and one that is ended needlessly has changed nothing. A `get` does not count. */
+ * word, and one that is ended needlessly has changed nothing. Not after get or commit. */
 void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv);
 
 #endif

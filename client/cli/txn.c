@@ -423,16 +423,22 @@ static int run_txn(struct cli *cli)
     return code;
 }
 
+/* A commit that has begun ends it by itself; one that was refused may be given again. */
+static bool adds_nothing(const char *verb)
+{
+    return strcmp(verb, "get") == 0 || strcmp(verb, "commit") == 0;
+}
+
 void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv)
 {
     int at = 1;
 
-    if (cli->command == &cli_txn && cli->count > 1 && strcmp(cli->words[1], "get") == 0) return;
+    if (cli->command == &cli_txn && cli->count > 1 && adds_nothing(cli->words[1])) return;
     while (at < argc && strcmp(argv[at], cli_txn.name) != 0)
         at++;
     while (at < argc && !cli_txn_file_is_one(argv[at]))
         at++;
-    if (at + 1 < argc && strcmp(argv[at + 1], "get") == 0) return; /* with a refused option */
+    if (at + 1 < argc && adds_nothing(argv[at + 1])) return; /* with a refused option */
     if (at < argc) remove(argv[at]);
 }
 
