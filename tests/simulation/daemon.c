@@ -43,6 +43,13 @@ static const struct sherd_partition *partition_of(const struct sim_node *n, uint
     return &n->map->map->partitions[index];
 }
 
+static bool is_current(const struct sim_node *n, uint16_t index)
+{
+    const struct sim_job *job = &n->jobs[index];
+
+    return job->epoch == n->states[index].epoch && job->incarnation == n->states[index].incarnation;
+}
+
 static void end_job(struct sim_node *n, uint16_t index, bool good)
 {
     struct sim_job *job = &n->jobs[index];
@@ -50,7 +57,7 @@ static void end_job(struct sim_node *n, uint16_t index, bool good)
     sim_trace(&n->cluster->world, "node %u: %s of partition %u, epoch %u: %s", n->id,
               job->scan ? "scan" : "rebuild", index, job->epoch, good ? "done" : "failed");
     job->active = false;
-    if (!good) return;
+    if (!good || !is_current(n, index)) return; /* as server/sealed.c: a SEAL may have come */
     set_bit(job->scan ? n->scanned : n->rebuilt, index);
     if (!job->scan) set_bit(n->was_rebuilt, index);
     sim_node_report(n);
@@ -282,9 +289,8 @@ void sim_daemon_answer(struct sim_client *daemon, const struct sherd_answer *a)
 static void look_at_job(struct sim_node *n, uint16_t index)
 {
     struct sim_job *job = &n->jobs[index];
-    const struct sherd_partition_state *mine = &n->states[index];
 
-    if (job->epoch != mine->epoch || job->incarnation != mine->incarnation) {
+    if (!is_current(n, index)) {
         job->active = false;
         return;
     }

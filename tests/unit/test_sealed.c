@@ -309,6 +309,8 @@ static void bits_of_another_epoch_are_not_set(void **state)
     seal(w);
     sherd_sealed_set_rebuilt(&w->sealed, 1, 2, &w->progress);
     sherd_sealed_set_rebuilt(&w->sealed, 200, 1, &w->progress);
+    sherd_sealed_set_scanned(&w->sealed, 1, 2);
+    assert_false(sherd_bit(w->sealed.report.scanned, 1));
     assert_false(sherd_bit(w->sealed.report.rebuilt, 1));
     sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->progress);
     assert_true(sherd_bit(w->sealed.report.rebuilt, 1));
