@@ -211,6 +211,10 @@ static int run(struct cli *cli, int argc, char **argv)
     if (cli->command == NULL) return no_command(cli);
     cli->words += used;
     cli->count -= used;
+    /* It may be a key or a value, and with exit code 0 the rest would be committed without it. */
+    if (cli->command == &cli_txn && cli->count > 1 && (cli->options.help || cli->options.version))
+        return cli_fail(cli, CLI_USAGE,
+                        "a step takes no --help or --version; '--' ends the options");
     if (cli->options.help && cli->command != &help_command) return show_help(cli, cli->command, "");
     if (cli->options.version) return run_version(cli);
     code = cli_options_check(cli);

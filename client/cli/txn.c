@@ -423,23 +423,25 @@ static int run_txn(struct cli *cli)
     return code;
 }
 
-/* A commit that has begun ends it by itself; one that was refused may be given again. */
-static bool adds_nothing(const char *verb)
+/* A commit that has begun ends it by itself; one that was refused may be given again. A get with a
+ * value was meant for a set. */
+static bool adds_nothing(const struct cli *cli)
 {
-    return strcmp(verb, "get") == 0 || strcmp(verb, "commit") == 0;
+    int at = cli->command == NULL; /* after a refused option, "txn" is still among the words */
+    int count = cli->count - at;
+
+    if (count < 2 || !cli_txn_file_is_one(cli->words[at])) return false;
+    return strcmp(cli->words[at + 1], "commit") == 0 ||
+           (strcmp(cli->words[at + 1], "get") == 0 && count <= 3);
 }
 
 void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv)
 {
     int at = 1;
 
-    if (cli->command == &cli_txn && cli->count > 1 && adds_nothing(cli->words[1])) return;
-    while (at < argc && strcmp(argv[at], cli_txn.name) != 0)
-        at++;
     while (at < argc && !cli_txn_file_is_one(argv[at]))
         at++;
-    if (at + 1 < argc && adds_nothing(argv[at + 1])) return; /* with a refused option */
-    if (at < argc) remove(argv[at]);
+    if (at < argc && !adds_nothing(cli)) remove(argv[at]);
 }
 
 const struct cli_command cli_txn = {
@@ -451,12 +453,13 @@ const struct cli_command cli_txn = {
         "changed\n"
         "(exit code 3). Up to 256 keys and 64 MiB. 'begin' prints what to call the transaction "
         "by;\n"
-        "it is over with its 'commit', whatever comes of it; with a 'get' that has exit code 3;\n"
-        "and with any other command that fails. Each command needs the -n of 'begin'.\n"
+        "it is over with a 'commit' that has begun, whatever comes of it; with a 'get' that has\n"
+        "exit code 3; and with any other command that fails, but not with one that is killed.\n"
+        "Each command needs the -n of 'begin'.\n"
         "'use' names the namespace of the keys that follow.\n"
         "A script has 30 seconds, unless --timeout says otherwise; after 'begin' each command "
         "has.\n"
-        "A VALUE is taken as it is, also '-'.\n"
+        "A VALUE is taken as it is, also '-'; put '--' before what may look like an option.\n"
         "'get' prints the value and a newline; only the newline if there is none. Without words:\n"
         "one command a line on standard input; KEY has no blank, VALUE is the rest of the line,\n"
         "with any quotes and options in it. After 'commit' another one may follow.\n\n"

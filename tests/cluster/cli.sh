@@ -195,7 +195,7 @@ t=$(sherd txn begin) || fail "txn begin"
 expect 2 sherd txn "$t" use nowhere;          says "no such namespace"
 expect 2 sherd txn "$t" set from 1;           says "no transaction"
 for refused in 'set to' 'set to 1 --ttl 1h' '--tll 5 set to 1' 'set to 1 --limit 1' 'del to -n other' \
-    'put get 1'; do
+    'put get 1' 'get to 1' 'set to -h' 'set to --version'; do
     t=$(sherd txn begin) || fail "txn begin"
     expect 0 sherd txn "$t" set from half
     # shellcheck disable=SC2086 # its words
@@ -205,7 +205,11 @@ done
 t=$(sherd txn begin) || fail "txn begin"
 expect 2 sherd txn "$t" get from --bogus
 expect 2 sherd txn "$t" --timeout 900 get;    expect 0 sherd txn "$t" set from half
-expect 2 sherd txn set "$t" to 1
+expect 0 sherd txn "$t" set -- to -h;         expect 0 sherd txn "$t" get to; prints -h
+expect 2 sherd txn set "$t" commit 1
+expect 2 sherd txn "$t" commit;               says "no transaction"
+t=$(sherd txn begin) || fail "txn begin"
+expect 2 sherd tnx "$t" set to 1
 expect 2 sherd txn "$t" commit;               says "no transaction"
 seq 1000 >"$work/no-txn"
 expect 2 sherd txn "$work/no-txn" set to 1;   [ -e "$work/no-txn" ] || fail "another file was removed"
