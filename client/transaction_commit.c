@@ -23,12 +23,12 @@ static bool is_hurried(uint64_t end_us, uint32_t within_ms)
 /* All values are sent at once, and the time of the last runs while it waits for the link. */
 static uint32_t task_time_ms(const struct sherd_txn *t)
 {
-    uint32_t more_ms = (uint32_t)(t->bytes >> 20) * MS_PER_MIB;
+    uint64_t more_ms = (uint64_t)(t->bytes >> 20) * MS_PER_MIB;
 
     /* What comes after the decision has all the time that an operation has. */
     if (t->machine.phase >= SHERD_TRANSACTION_APPLYING) return t->client->timeout_ms;
     if (t->machine.phase != SHERD_TRANSACTION_PREPARING) return sherd_txn_time_left_ms(t);
-    return MIN(sherd_clock_ms_until(t->end_us), sherd_txn_time_left_ms(t) + more_ms);
+    return (uint32_t)MIN(sherd_clock_ms_until(t->end_us), sherd_txn_time_left_ms(t) + more_ms);
 }
 
 static void run_tasks(struct sherd_txn *t);

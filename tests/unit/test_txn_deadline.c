@@ -14,6 +14,7 @@
 enum { WITHIN_MS = 600000, LAST_QUARTER_MS = 480000, POLL_MS = 1000 };
 
 static _Atomic uint64_t skipped_us;
+static uint32_t value_timeout_ms; /* of the last value that a commit sent */
 
 static struct {
     struct fixture *f; /* whose nodes fall silent during the next look; NULL: nobody's */
@@ -25,6 +26,8 @@ uint64_t __real_sherd_clock_now_us(void);
 uint64_t __wrap_sherd_clock_now_us(void);
 int __real_sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
 int __wrap_sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
+int __real_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
+int __wrap_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
 int __real_sherd_run(struct sherd_client *c, struct sherd_op *op);
 int __wrap_sherd_run(struct sherd_client *c, struct sherd_op *op);
 
@@ -37,6 +40,12 @@ int __wrap_sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
     if (!outage.has_begun) return __real_sherd_engine_poll(e, timeout_ms);
     skip_ms(POLL_MS);
     return __real_sherd_engine_poll(e, 0);
+}
+
+int __wrap_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
+{
+    if (op->value.size == SHERD_VALUE_MAX) value_timeout_ms = op->timeout_ms;
+    return __real_sherd_engine_submit(e, op);
 }
 
 int __wrap_sherd_run(struct sherd_client *c, struct sherd_op *op)
@@ -90,25 +99,43 @@ static void test_a_hurried_try_does_not_hide_the_rival(void **state)
     assert_int_equal(commit_into_outage(*state, LAST_QUARTER_MS), SHERD_CONFLICT);
 }
 
-static void test_large_values_have_time_to_queue_for_the_link(void **state)
+static struct sherd_txn *begin_large(struct fixture *f, uint32_t timeout_ms, uint32_t within_ms)
 {
     static const uint8_t zeros[SHERD_VALUE_MAX];
-    struct fixture *f = *state;
-    enum sherd_outcome outcome = SHERD_OK;
     struct sherd_txn *t = NULL;
-    uint64_t before_us = skipped_us;
 
-    f->client->timeout_ms = 5000;
+    f->client->timeout_ms = timeout_ms;
     greet_all(f);
-    assert_int_equal(sherd_txn_begin(f->client, WITHIN_MS, &t), 0);
+    assert_int_equal(sherd_txn_begin(f->client, within_ms, &t), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("a"), (struct sherd_bytes){zeros, sizeof(zeros)}, 0), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("b"), (struct sherd_bytes){zeros, sizeof(zeros)}, 0), 0);
+    return t;
+}
+
+static void test_large_values_have_time_to_queue_for_the_link(void **state)
+{
+    struct fixture *f = *state;
+    enum sherd_outcome outcome = SHERD_OK;
+    uint64_t before_us = skipped_us;
+    struct sherd_txn *t = begin_large(f, 5000, WITHIN_MS);
+
     set_modes(f, FAKE_SILENT);
     outage.has_begun = true;
     assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
     outage.has_begun = false;
     assert_int_not_equal(outcome, SHERD_OK);
     assert_true((skipped_us - before_us) / 1000000 >= 5 + 2); /* 250 ms for each MiB */
+    sherd_txn_end(t);
+}
+
+static void test_more_time_does_not_wrap_the_longest_timeout(void **state)
+{
+    enum sherd_outcome outcome = SHERD_TIMEOUT;
+    struct sherd_txn *t = begin_large(*state, UINT32_MAX, UINT32_MAX);
+
+    assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    assert_in_range(value_timeout_ms, WITHIN_MS, UINT32_MAX);
     sherd_txn_end(t);
 }
 
@@ -166,6 +193,7 @@ int main(void)
         ON_CLUSTER(test_a_rival_does_not_hide_an_outage),
         ON_CLUSTER(test_a_hurried_try_does_not_hide_the_rival),
         ON_CLUSTER(test_large_values_have_time_to_queue_for_the_link),
+        ON_CLUSTER(test_more_time_does_not_wrap_the_longest_timeout),
         ON_CLUSTER(test_a_late_read_does_not_blame_the_nodes),
         ON_CLUSTER(test_work_that_is_repeated),
     };

@@ -293,15 +293,16 @@ enum {
 };
 
 /* It must be committed within `within_ms` (0: SHERD_TXN_WITHIN_MS); later reads from the cluster
- * end with TIMEOUT. Each step also has only the client's timeout. That which sends the values of
- * several keys has 250 ms more for each MiB, for links from 100 Mbit/s on (slower ones: PROTOCOL
- * 10), and may tell of an outage so much later. *out is the caller's, for sherd_txn_end(), before
- * sherd_close(). Several may be open at a time. 0 or -ENOMEM. */
+ * end with TIMEOUT. Each step also has only the client's timeout; but to send the values of several
+ * keys a commit has 250 ms more for each MiB, and may tell of an outage so much later. With less
+ * than 100 Mbit/s to itself, one of tens of MB can end with CONFLICT though there is no rival
+ * (PROTOCOL 10). *out is the caller's, for sherd_txn_end(), before sherd_close(). Several may be
+ * open at a time. 0 or -ENOMEM. */
 SHERD_API int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn **out);
 
 /* The keys of the calls that follow are in this namespace (sherd_ns_find(); 0: the client's).
- * Where both 0 and a number are used before the client has a map, get, set and delete wait for one.
- */
+ * Where both 0 and a number are used before the client has a map, get, set and delete wait for
+ * that map. */
 SHERD_API void sherd_txn_use(struct sherd_txn *t, uint32_t ns);
 
 /* As sherd_get(); what the transaction wrote itself is read as such, with no version or expiry yet.
