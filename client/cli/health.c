@@ -269,8 +269,8 @@ static void judge_quorums(struct cli_health *h)
     if (number(h->keeper, NULL, "uptime_ms") < MISSED_MS) return; /* it may not have heard all */
     if (h->silent > 0 && to_write > 0)
         complain(h,
-                 "%llu of %u partitions cannot be written, %llu of them not read either: the "
-                 "keeper hears too few of their nodes",
+                 "%llu of %u partitions cannot be written, %llu of them not read either: too "
+                 "few of their nodes are heard and have their shards",
                  long_of(to_write), h->info.partitions,
                  long_of(number(h->keeper, "without_quorum", "to_read")));
 }

@@ -19,7 +19,7 @@ node kill 3
 status_says 'cannot be written, [1-9][0-9]* of them not read'
 node start 3 # empty: it is heard, and of no use to those that it shares with node 4
 status_says 'node 3: .* whose rebuild has not begun'
-sleep 2
+sleep 2 # nothing is to happen: heartbeats must not make the keeper count on it
 status_says 'cannot be written, [1-9][0-9]* of them not read'
 
 echo '== ... and what one more loss would cost'
