@@ -16,6 +16,7 @@ add_executable(sherd_bench
   goals.c
   held.c
   histogram.c
+  host.c
   lab.c
   loopback.c
   main.c

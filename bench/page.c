@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bench/bench.h"
+#include "bench/host.h"
 #include "bench/progress.h"
 #include "bench/workload.h"
 
@@ -437,23 +438,6 @@ static void show_seconds(FILE *page, FILE *plot, json_t *series)
     }
 }
 
-static void describe_machine(FILE *page)
-{
-    char line[256], model[200] = "unknown";
-    double load = 0;
-    FILE *in = fopen("/proc/cpuinfo", "re");
-
-    while (in && fgets(line, sizeof(line), in))
-        if (sscanf(line, "model name : %199[^\n]", model) == 1) break;
-    if (in) fclose(in);
-    getloadavg(&load, 1);
-    fprintf(
-        page,
-        "%ld processors (%s), which servers and clients share. Load of the last minute when this "
-        "was written: %.1f.\n\n",
-        sysconf(_SC_NPROCESSORS_ONLN), model, load);
-}
-
 /* A picture needs several runs that differ in one thing. */
 static void write_runs(FILE *page, json_t *all)
 {
@@ -522,7 +506,7 @@ static void write_page(FILE *page, FILE *plot, const struct input *in)
     json_t *all = in->lines;
 
     fputs("# What was measured\n\n", page);
-    describe_machine(page);
+    bench_host_describe(page);
     write_goals(page, all);
     for (size_t i = 0; i < LEN(pictures); i++) {
         json_t *lines = choose_lines(&pictures[i], all);

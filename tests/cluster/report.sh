@@ -36,6 +36,8 @@ mkdir "$results/folder.csv"
 expect 0 bench report "$results"
 row='| 7 | get | 1.5 | 1 | 2 | 25 % | at most 1.3 | **missed** |'
 grep -qxF "$row" "$results/report.md" || fail "the page: $(cat "$results/report.md")"
+grep -qF "congestion control: $(cat /proc/sys/net/ipv4/tcp_congestion_control)." "$results/report.md" ||
+    fail "the machine: $(head -n 4 "$results/report.md")"
 grep -qF "plot './b.csv'" "$results/drawn" || fail "the seconds are not drawn"
 ! grep -F short "$results/drawn" || fail "no seconds are drawn"
 
