@@ -92,27 +92,30 @@
      .beside = {BENCH_ALONE, "held --key 24 --with redis-wait", records}, AT_MOST(0.45),           \
      .once = true}
 
-/* The rebuild is to outlast the warm-up and the run, which has two of the maps that admit what is
- * done so far. To kill and start a process takes these processors a tenth of a second: `when` says
- * whether that counts. */
-#define REBUILD(what, field, load, when, place, records, sense)                                    \
+/* The rebuild is to outlast a second of warm-up and the run; one of ten seconds has two of the maps
+ * that admit what is done so far. To kill and start a process takes these processors a tenth of a
+ * second: `when` says whether that counts. */
+#define REBUILD(what, field, load, seconds, when, place, records, sense)                           \
     {10, what " beside none", "kinds." field,                                                      \
-     .ours = {place, load " --duration 10s --at " when " start-empty:3", records},                 \
-     .beside = {place, load " --duration 10s", records}, sense, .rebuilds_s = 1 + 10}
+     .ours = {place, load " --duration " #seconds "s --at " when " start-empty:3", records},       \
+     .beside = {place, load " --duration " #seconds "s", records}, sense,                          \
+     .rebuilds_s = 1 + (seconds)}
 
 #define REBUILDS(size, place, records)                                                             \
-    REBUILD("get " size " during a rebuild: p99", "read.us.p99", SOME_LOAD, "warmup", place,       \
+    REBUILD("get " size " during a rebuild: p99", "read.us.p99", SOME_LOAD, 10, "warmup", place,   \
             records, AT_MOST(1.5)),                                                                \
-    REBUILD("set " size " during a rebuild: p99", "update.us.p99", SOME_LOAD, "warmup", place,     \
+    REBUILD("set " size " during a rebuild: p99", "update.us.p99", SOME_LOAD, 10, "warmup", place, \
             records, AT_MOST(1.5)),                                                                \
-    REBUILD("set " size " during a rebuild: median", "update.us.p50", SOME_LOAD, "warmup", place,  \
-            records, CONTROL),                                                                     \
+    REBUILD("set " size " during a rebuild: median", "update.us.p50", SOME_LOAD, 10, "warmup",     \
+            place, records, CONTROL),                                                              \
     REBUILD("set " size " with a quorum during a rebuild: p99", "update.us.p99",                   \
-            SOME_LOAD " --quorum", "warmup", place, records, AT_MOST(1.5))
+            SOME_LOAD " --quorum", 10, "warmup", place, records, AT_MOST(1.5))
 
-#define REBUILD_CONTROLS(what, load, when)                                                         \
-    REBUILD("get 64 KiB " what ": p99", "read.us.p99", load, when, BENCH_SIX, FEW_KEYS, CONTROL),  \
-    REBUILD("set 64 KiB " what ": p99", "update.us.p99", load, when, BENCH_SIX, FEW_KEYS, CONTROL)
+#define REBUILD_CONTROLS(what, load, seconds, when)                                                \
+    REBUILD("get 64 KiB " what ": p99", "read.us.p99", load, seconds, when, BENCH_SIX, FEW_KEYS,   \
+            CONTROL),                                                                              \
+    REBUILD("set 64 KiB " what ": p99", "update.us.p99", load, seconds, when, BENCH_SIX, FEW_KEYS, \
+            CONTROL)
 
 #define SCALE(what, load)                                                                          \
     {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \
@@ -220,8 +223,9 @@ const struct bench_goal bench_goals[] = {
      CONTROL},
 
     REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS),
-    REBUILD_CONTROLS("at 400 a second during a rebuild", "run -w a --target 400", "warmup"),
-    REBUILD_CONTROLS("while a node is killed, started and rebuilt", SOME_LOAD, "0%"),
+    /* So little load may not slow it down: at its cap it takes six seconds. */
+    REBUILD_CONTROLS("at 400 a second during a rebuild", "run -w a --target 400", 5, "warmup"),
+    REBUILD_CONTROLS("while a node is killed, started and rebuilt", SOME_LOAD, 10, "0%"),
     REBUILDS("1 KiB", BENCH_SIX_MORE, MANY_KEYS),
 
     SCALE("a set", "write"), SCALE("a set with a quorum", "write --quorum"),
