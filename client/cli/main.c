@@ -214,12 +214,23 @@ static int run(struct cli *cli, int argc, char **argv)
     /* It may be a key or a value, and with exit code 0 the rest would be committed without it. */
     if (cli->command == &cli_txn && cli->count > 1 && (cli->options.help || cli->options.version))
         return cli_fail(cli, CLI_USAGE,
-                        "a step takes no --help or --version; '--' ends the options");
+                        "a step takes no --help or --version, and one that writes has now ended "
+                        "its transaction; '--' ends the options");
     if (cli->options.help && cli->command != &help_command) return show_help(cli, cli->command, "");
     if (cli->options.version) return run_version(cli);
     code = cli_options_check(cli);
     if (code == 0) code = check_words(cli);
     return code != 0 ? code : cli->command->run(cli);
+}
+
+/* After a refused option the command has not been looked up. An unknown one may be mistyped. */
+static bool may_be_txn(const struct cli *cli)
+{
+    int used = 0;
+    const struct cli_command *command =
+        cli->command != NULL ? cli->command : find(cli->words, cli->count, &used);
+
+    return command == NULL || command == &cli_txn;
 }
 
 int main(int argc, char **argv)
@@ -232,8 +243,7 @@ int main(int argc, char **argv)
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
     setlocale(LC_CTYPE, "");  /* so that keys in other alphabets are shown as they are */
     code = run(&cli, argc, argv);
-    if (code != 0 && (cli.command == NULL || cli.command == &cli_txn))
-        cli_txn_end_after_failure(&cli, argc, argv);
+    if (code != 0 && may_be_txn(&cli)) cli_txn_end_after_failure(&cli, argc, argv);
     free(cli.word_memory);
     if (!cli_flush(&cli) || output_error != 0) {
         bool has_changed = code == 0 && cli.command != NULL && !cli.command->only_reads;

@@ -427,7 +427,7 @@ static int run_txn(struct cli *cli)
  * value was meant for a set. */
 static bool adds_nothing(const struct cli *cli)
 {
-    int at = cli->command == NULL; /* after a refused option, "txn" is still among the words */
+    int at = cli->command == NULL ? 1 : 0; /* a command that was not looked up, or not found */
     int count = cli->count - at;
 
     if (count < 2 || !cli_txn_file_is_one(cli->words[at])) return false;
@@ -437,11 +437,13 @@ static bool adds_nothing(const struct cli *cli)
 
 void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv)
 {
-    int at = 1;
+    bool follows_txn = false;
+    int at;
 
-    while (at < argc && !cli_txn_file_is_one(argv[at]))
-        at++;
-    if (at < argc && !adds_nothing(cli)) remove(argv[at]);
+    for (at = 1; at < argc && !cli_txn_file_is_one(argv[at]); at++)
+        if (strcmp(argv[at], cli_txn.name) == 0) follows_txn = true;
+    if (at >= argc || adds_nothing(cli)) return;
+    if (follows_txn || (at + 1 < argc && verb_named(argv[at + 1]) != NULL)) remove(argv[at]);
 }
 
 const struct cli_command cli_txn = {

@@ -209,6 +209,11 @@ expect 0 sherd txn "$t" set -- to -h;         expect 0 sherd txn "$t" get to; pr
 expect 2 sherd txn set "$t" commit 1
 expect 2 sherd txn "$t" commit;               says "no transaction"
 t=$(sherd txn begin) || fail "txn begin"
+for other in 'set txn' 'improt' '--bogus import'; do # these only mention it
+    # shellcheck disable=SC2086 # its words
+    expect 2 sherd $other "$t" --ttl never
+    expect 0 sherd txn "$t" set from half
+done
 expect 2 sherd tnx "$t" set to 1
 expect 2 sherd txn "$t" commit;               says "no transaction"
 seq 1000 >"$work/no-txn"
