@@ -10,6 +10,7 @@
 #include <pthread.h>
 
 #include "coord/ballot.h"
+#include "coord/limits.h"
 #include "coord/membership.h"
 #include "coord/newcomer.h"
 #include "server/keeper.h"
@@ -25,7 +26,7 @@ enum {
     SHERD_KEEPER_RETRY_MS = 1000,   /* after the disk refused a map */
     SHERD_KEEPER_ADOPTED_MS = 2000, /* so long other nodes have to show a newer map than one did */
     SHERD_KEEPER_UNFIT_MS = 10000,  /* none is asked for after one that did not fit */
-    SHERD_KEEPER_REFUSAL_SIZE = 352,
+    SHERD_KEEPER_REFUSAL_SIZE = 224 + SHERD_ENDPOINT_BYTES_MAX, /* the longest text names one */
 };
 
 /* What was refused or odd: for STATS. */
