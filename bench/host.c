@@ -47,7 +47,7 @@ void bench_host_describe(FILE *page)
     find_congestion_control(congestion_control);
     getloadavg(&load, 1);
     fprintf(page,
-            "%ld processors (%s), which servers and clients share. TCP's congestion control: %s.\n"
-            "Load of the last minute when this was written: %.1f.\n\n",
+            "Where and when this page was written: %ld processors (%s), which servers and clients "
+            "share.\nTCP's congestion control: %s. Load of the last minute: %.1f.\n\n",
             sysconf(_SC_NPROCESSORS_ONLN), processor, congestion_control, load);
 }
