@@ -26,9 +26,9 @@ extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;
 extern const struct cli_command cli_status, cli_recover;
 
 /* Ends the transaction that this command line was to write to: else its commit would write a part
- * of what was meant. That is the first one that it names, anywhere after `txn` or right before a
- * verb: it may have been refused at any word. Not after `TXN get KEY` or `TXN commit`, unless an
- * option before these words was refused. */
+ * of what was meant. That is the first one that it names, anywhere after `txn` or before a verb:
+ * it may have been refused at any word, and one that is ended needlessly has changed nothing. Not
+ * after `txn TXN get KEY` or `txn TXN commit`, unless an option before these words was refused. */
 void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv);
 
 #endif

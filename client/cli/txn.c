@@ -437,13 +437,15 @@ static bool adds_nothing(const struct cli *cli)
 
 void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv)
 {
-    bool follows_txn = false;
+    bool is_step = false;
     int at;
 
     for (at = 1; at < argc && !cli_txn_file_is_one(argv[at]); at++)
-        if (strcmp(argv[at], cli_txn.name) == 0) follows_txn = true;
+        if (strcmp(argv[at], cli_txn.name) == 0) is_step = true;
     if (at >= argc || adds_nothing(cli)) return;
-    if (follows_txn || (at + 1 < argc && verb_named(argv[at + 1]) != NULL)) remove(argv[at]);
+    for (int later = at + 1; later < argc; later++) /* options may stand before the verb */
+        if (verb_named(argv[later]) != NULL) is_step = true;
+    if (is_step) remove(argv[at]);
 }
 
 const struct cli_command cli_txn = {

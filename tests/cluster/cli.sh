@@ -216,6 +216,9 @@ for other in 'set txn' 'improt' '--bogus import'; do # these only mention it
 done
 expect 2 sherd tnx "$t" set to 1
 expect 2 sherd txn "$t" commit;               says "no transaction"
+t=$(sherd txn begin) || fail "txn begin"
+expect 2 sherd tnx "$t" --ttl 5 set to 1
+expect 2 sherd txn "$t" commit;               says "no transaction"
 seq 1000 >"$work/no-txn"
 expect 2 sherd txn "$work/no-txn" set to 1;   [ -e "$work/no-txn" ] || fail "another file was removed"
 no_utf8=$work/$(printf '\377'); mkdir "$no_utf8"
