@@ -115,9 +115,7 @@ sherd_add_support(sherd_lmdb_fixture store/lmdb_fixture.c store/store_content.c
 
 # Style and layers, as tests.
 sherd_add_script(tidy layers)
-sherd_add_script(tidy sizes)
 sherd_add_script(tidy words)
-sherd_add_script(tidy mutants)
 sherd_add_script(tidy promises)
 add_test(NAME tidy.pure
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/pure.sh $<TARGET_OBJECTS:sherd_coord>
@@ -449,3 +447,8 @@ target_include_directories(test_cli_memory PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_cli_memory PRIVATE sherd_flags sherd PkgConfig::ZMQ PkgConfig::BSD
   PkgConfig::CONFUSE PkgConfig::JANSSON PkgConfig::MD Threads::Threads ${wrap_options})
 sherd_add_script(cluster cli_memory SERIAL TIMEOUT 300 LONG)
+
+file(GLOB groups CONFIGURE_DEPENDS *.cmake)
+foreach(group IN LISTS groups)
+  include(${group})
+endforeach()

@@ -19,7 +19,6 @@
 #   simulation  200 000 schedules of the release build, with their figures
 #   clang       what ships is compiled; with --long the tests too
 #   model       the small configurations of the Promela model, searched to the end
-#   mutants     a sample of the planted mistakes, unless --long
 # --long adds, beside its hour of chaos:
 #   mutants     all of them, and that a harmless one is not "found"
 #   coverage    lines and branches of coord and ecc
@@ -161,7 +160,6 @@ begin_rest() {
         # shellcheck disable=SC2086
         logged "build clang" configure_and_build clang $shipped
         logged model tests/model/run.sh ${long_option:---small}
-        [ -n "$long" ] || logged "mutants, a sample" tests/mutants/run.sh --sample
         wait $simulation
     ) &
     logged_pids="$logged_pids $!"

@@ -3,8 +3,6 @@
 # tests find it.
 #
 #   tests/mutants/run.sh                all of them
-#   tests/mutants/run.sh --sample       those with `# sample: yes`, by the first of their tests:
-#                                       under a minute
 #   tests/mutants/run.sh NAME...        these
 #   tests/mutants/run.sh --self-test    whether this script would notice a mistake that is not found
 #   tests/mutants/run.sh --help
@@ -27,7 +25,6 @@ log=$work/log
 jobs=${JOBS:-$(nproc)}
 limit=${LIMIT:-900}
 small=1000 # schedules of a command on the good code
-tests=99   # of a mistake that may be tried
 passed=0
 failed=0
 table=
@@ -139,7 +136,7 @@ fail() {
 # The good code must pass what the mistakes must fail.
 check_good() {
     began=$SECONDS
-    mapfile -t commands < <(for name in "$@"; do header "$name" 'found by' | head -n $tests; done |
+    mapfile -t commands < <(for name in "$@"; do header "$name" 'found by'; done |
         sed "s/--runs [0-9]*/--runs $small/" | sort -u)
     : >"$log/good"
     if ! build "$log/good" "${commands[@]}"; then
@@ -193,7 +190,7 @@ plant() { # NAME
     began=$SECONDS
     patch=$folder/$1.patch
     : >"$log/$1"
-    mapfile -t commands < <(header "$1" 'found by' | head -n $tests)
+    mapfile -t commands < <(header "$1" 'found by')
     if [ ${#commands[@]} -eq 0 ]; then
         fail "$1" "has no line \`# found by:\`"
     elif ! patch -p1 --fuzz=0 -d "$src" --dry-run --batch --forward <"$patch" >>"$log/$1" 2>&1; then
@@ -250,10 +247,8 @@ self_test() {
 }
 
 names=()
-sample=no
 while [ $# -gt 0 ]; do
     case $1 in
-    --sample) sample=yes tests=1 ;;
     --self-test) self_test ;;
     --help | -h)
         usage
@@ -269,8 +264,7 @@ while [ $# -gt 0 ]; do
 done
 if [ ${#names[@]} -eq 0 ]; then
     for file in "$folder"/*.patch; do
-        name=$(basename "$file" .patch)
-        if [ $sample = no ] || [ "$(header "$name" sample)" = yes ]; then names+=("$name"); fi
+        names+=("$(basename "$file" .patch)")
     done
 fi
 
