@@ -41,6 +41,7 @@ struct sherd_store_stats {
     uint64_t shard_bytes;    /* of those, payload alone */
     uint64_t undecided;      /* entries not committed */
     uint64_t tombstones;     /* committed tombstones, and entries that were given to expire() */
+    uint64_t lost;           /* committed markers of a lost value */
     uint64_t bounds_keys;    /* keys that have only bounds; a store on disk does not count them */
     uint64_t bounds_bytes;   /* of those, with their share of the index */
 };
