@@ -26,6 +26,7 @@ enum {
     FILE_BYTES_MAX = 1 << 20,
     INCLUDE_DEPTH_MAX = 8,
     PATH_BYTES_MAX = 4096,
+    MOVE_AFTER_MS = 10 * 60 * 1000,
 };
 
 struct load {
@@ -375,6 +376,12 @@ static int on_include(cfg_t *cfg, cfg_opt_t *option, int argc, const char **argv
 
 static void copy(char *to, size_t size, const char *from) { snprintf(to, size, "%s", from); }
 
+/* True if a file gave the option a value, even one that equals its default. */
+static bool is_set(cfg_t *cfg, const char *name)
+{
+    return (cfg_getopt(cfg, name)->flags & CFGF_MODIFIED) != 0;
+}
+
 static void fill_nodes(cfg_t *cfg, struct sherd_conf_node *nodes, size_t count)
 {
     for (unsigned i = 0; i < count; i++) {
@@ -408,6 +415,7 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     conf.partitions = (uint32_t)cfg_getint(cfg, "partitions");
     conf.straggler_ms = (uint32_t)cfg_getint(cfg, "straggler_ms");
     conf.vacate_after_ms = (uint32_t)cfg_getint(cfg, "vacate_after_ms");
+    conf.move_after_ms = is_set(cfg, "vacate_after_ms") ? conf.vacate_after_ms : MOVE_AFTER_MS;
     conf.self = (int)cfg_getint(cfg, "self");
     conf.log_level = (enum sherd_conf_log)sherd_conf_log_level_of(cfg_getstr(cfg, "log_level"));
     *out = conf;

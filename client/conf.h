@@ -50,6 +50,9 @@ struct sherd_conf {
     uint64_t recovery_rate_bytes; /* a second; 0: unlimited */
     uint64_t scrub_rate_bytes;    /* a second; 0: no scrub */
     uint32_t vacate_after_ms;
+    /* How long a node is unreachable before its data on disk moves to a spare. This is no option
+     * of its own: it equals vacate_after_ms if the file sets that, and 10 minutes otherwise. */
+    uint32_t move_after_ms;
     enum sherd_conf_log log_level;
 };
 

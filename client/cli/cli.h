@@ -59,19 +59,22 @@ enum cli_option {
     CLI_SHED_PARITY,
     CLI_EXISTING,
     CLI_AFTER,
+    CLI_TIER,
+    CLI_MIN_SHARDS,
+    CLI_LOST,
 };
 
 #define CLI_TAKES(option) (UINT64_C(1) << CLI_##option)
 
 struct cli_options {
-    bool json, help, version, watch, accept_loss, purge, existing;
+    bool json, help, version, watch, accept_loss, purge, existing, lost;
     uint64_t given;                     /* CLI_TAKES() of what the command line has */
     const char *dir, *conf, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
-    const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity;
+    const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
     uint64_t timeout_ms; /* 0: not given */
     uint64_t ttl_s, limit, wait_s, default_ttl_s;
-    uint64_t nodes, base_port, zones;
+    uint64_t nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
 };
 

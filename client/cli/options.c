@@ -86,6 +86,11 @@ static const struct row {
     [CLI_EXISTING] = {"existing", FLAG, FIELD(existing), 0, 0, "", "first what there is already"},
     [CLI_AFTER] = {"after", TEXT, FIELD(after), 0, 0, "KEY",
                    "go on where another scan ended: behind its last key"},
+    [CLI_TIER] = {"tier", TEXT, FIELD(tier), 0, 0, "WHERE",
+                  "disk (default for a store) or memory (default for a cache)"},
+    [CLI_MIN_SHARDS] = {"min-shards", NUMBER, FIELD(min_shards), 0, SHERD_SLOTS_MAX, "N",
+                        "refuse a write that would have fewer shards; 0: the default"},
+    [CLI_LOST] = {"lost", FLAG, FIELD(lost), 0, 0, "", "only the keys whose values are lost"},
 };
 /* clang-format on */
 
