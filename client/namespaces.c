@@ -14,9 +14,17 @@ _Static_assert((int)SHERD_NS_LRU == (int)SHERD_EVICT_LRU &&
 _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                    (int)SHERD_NS_SHED_PARITY == (int)SHERD_RULE_SHED_PARITY &&
                    (int)SHERD_NS_VALUE_MAX == (int)SHERD_RULE_VALUE_MAX &&
-                   (int)SHERD_NS_TTL == (int)SHERD_RULE_TTL,
+                   (int)SHERD_NS_TTL == (int)SHERD_RULE_TTL &&
+                   (int)SHERD_NS_MIN_SHARDS == (int)SHERD_RULE_MIN_SHARDS,
                "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
+
+static bool have_disks(const struct sherd_map *map)
+{
+    for (uint16_t i = 0; i < map->node_count; i++)
+        if (!map->nodes[i].has_disk) return false;
+    return true;
+}
 
 int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], size_t *count,
                   enum sherd_outcome *outcome)
@@ -40,7 +48,12 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                 .shed_parity = ns->shed_parity != 0,
                                 .value_max = ns->value_bytes_max,
                                 .ttl_ms = ns->ttl_ms,
-                                .partitions = ns->partitions};
+                                .partitions = ns->partitions,
+                                .tier = ns->tier == SHERD_TIER_DISK && have_disks(map)
+                                            ? SHERD_NS_DISK
+                                            : SHERD_NS_MEMORY,
+                                .min_shards = ns->min_shards,
+                                .shards_needed = sherd_namespace_min_shards(ns)};
         for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
             if (map->partitions[p].lost) to->lost++;
         memcpy(to->name, ns->name, sizeof(to->name));
@@ -93,7 +106,7 @@ static bool is_taken(const struct sherd_map *map, const struct sherd_namespace_c
 
     return change->action == SHERD_NAMESPACE_CREATE && ns &&
            (ns->k != want->k || ns->m != want->m || ns->kind != want->kind ||
-            ns->evict != want->evict);
+            ns->evict != want->evict || ns->tier != want->tier);
 }
 
 static enum sherd_outcome outcome_of(uint8_t reason)
@@ -152,6 +165,13 @@ static int change(struct sherd_client *c, const struct sherd_namespace_change *w
     return rc < 0 ? rc : 0;
 }
 
+static uint8_t tier_of(const struct sherd_ns *ns)
+{
+    if (ns->tier == SHERD_NS_DEFAULT_TIER)
+        return ns->kind == SHERD_NS_CACHE ? SHERD_TIER_MEMORY : SHERD_TIER_DISK;
+    return ns->tier == SHERD_NS_MEMORY ? SHERD_TIER_MEMORY : SHERD_TIER_DISK;
+}
+
 /* -EINVAL: the name is too long to be one. */
 static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
                     struct sherd_namespace_change *out)
@@ -165,6 +185,8 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
                .evict = (uint8_t)ns->evict,
                .compress = ns->compress,
                .shed_parity = ns->shed_parity,
+               .tier = tier_of(ns),
+               .min_shards = ns->min_shards,
                .value_bytes_max = ns->value_max,
                .ttl_ms = ns->ttl_ms}
     };
@@ -175,8 +197,14 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
 int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sherd_outcome *outcome)
 {
     struct sherd_namespace_change wanted;
+    const struct sherd_map *map = NULL;
     int rc = describe(ns, SHERD_NAMESPACE_CREATE, SHERD_RULES_ALL, &wanted);
 
+    if (rc == 0 && ns->tier == SHERD_NS_DISK) {
+        rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+        *outcome = map ? SHERD_BAD_ARGUMENT : SHERD_NO_CLUSTER;
+        if (!map || !have_disks(map)) return rc;
+    }
     return rc < 0 ? rc : change(c, &wanted, outcome);
 }
 

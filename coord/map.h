@@ -28,6 +28,7 @@ struct sherd_node {
     uint64_t incarnation; /* of the node's memory as a whole; 0: never heard of */
     uint32_t since;       /* slot incarnations below this were given to earlier lives of the node:
                              what they name is gone */
+    bool has_disk;        /* its store outlives the process */
     char endpoint[SHERD_ENDPOINT_BYTES_MAX];
     char zone[SHERD_ZONE_BYTES_MAX];
 };
@@ -50,6 +51,8 @@ struct sherd_partition {
     uint32_t learners;
     uint32_t lost; /* 1: too few kept their state, k or those an open epoch needs; waits for
                       accept-loss. Also 1 when the namespace was dropped */
+    bool salvage;  /* fewer than k voters have their state, but nodes that were marked out may make
+                      up the rest with the shards that they retained (retained.h) */
     uint16_t node[SHERD_SLOTS_MAX];        /* holder of each slot; of a vacant one the last holder,
                                               to whom it goes back; SHERD_NO_NODE from n on */
     uint32_t incarnation[SHERD_SLOTS_MAX]; /* of the holder, voter or learner; 0: vacant */

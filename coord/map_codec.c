@@ -11,13 +11,14 @@
 /* The layout: WIRE.md, "Map" and "Report". */
 enum {
     MAP_MAGIC = 0x70616d73, /* "smap" */
-    MAP_FORMAT = 2,
+    MAP_FORMAT = 3,
+    MAP_FORMAT_OLDEST = 2, /* lacks tier, min_shards, has_disk and salvage */
     HEAD_BYTES = 58,
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
-    NAMESPACE_FIXED_BYTES = 23,
-    NODE_FIXED_BYTES = 18,
+    NAMESPACE_FIXED_BYTES = 25,
+    NODE_FIXED_BYTES = 19,
     PARTITION_FIXED_BYTES = 10,
     SLOT_BYTES = 2,   /* who holds it, or held it last */
     HOLDER_BYTES = 4, /* of a slot that is held: the incarnation */
@@ -25,6 +26,9 @@ enum {
     VOTER_BYTES = 6,
     CHECKSUM_BYTES = 8,
     REPORT_FIXED_BYTES = 2 + 6 * 8 + 4 + 2 + 1,
+    REPORT_SETS = 5,
+    PARTITION_LOST = 1,
+    PARTITION_SALVAGE = 2,
 };
 
 /* A map has room for a successor: an epoch is a version in 32 bits, and every slot may be given a
@@ -32,7 +36,8 @@ enum {
 static const uint64_t version_max = UINT32_MAX - 1;
 static const uint32_t next_incarnation_max = UINT32_MAX - SHERD_PARTITIONS * SHERD_SLOTS_MAX;
 
-_Static_assert(REPORT_FIXED_BYTES + 4 * SHERD_PARTITIONS / 8 <= (int)SHERD_REPORT_BYTES_MAX,
+_Static_assert(REPORT_FIXED_BYTES + REPORT_SETS * SHERD_PARTITIONS / 8 + SHERD_PARTITIONS <=
+                   (int)SHERD_REPORT_BYTES_MAX,
                "the limit in the header holds");
 
 uint64_t sherd_map_hash(struct sherd_bytes encoded)
@@ -119,6 +124,8 @@ static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
     at = sherd_bytes_put_u8(at, ns->evict);
     at = sherd_bytes_put_u8(at, ns->compress);
     at = sherd_bytes_put_u8(at, ns->shed_parity);
+    at = sherd_bytes_put_u8(at, ns->tier);
+    at = sherd_bytes_put_u8(at, ns->min_shards);
     at = sherd_bytes_put_u32(at, ns->value_bytes_max);
     at = sherd_bytes_put_u64(at, ns->ttl_ms);
     return put_text(at, text_of(ns->name, SHERD_NAMESPACE_BYTES_MAX));
@@ -130,6 +137,7 @@ static uint8_t *put_node(uint8_t *at, const struct sherd_node *n)
     at = sherd_bytes_put_u16(at, n->weight);
     at = sherd_bytes_put_u64(at, n->incarnation);
     at = sherd_bytes_put_u32(at, n->since);
+    at = sherd_bytes_put_u8(at, n->has_disk);
     at = put_text(at, text_of(n->endpoint, SHERD_ENDPOINT_BYTES_MAX));
     return put_text(at, text_of(n->zone, SHERD_ZONE_BYTES_MAX));
 }
@@ -151,7 +159,8 @@ static uint8_t *put_partition(uint8_t *at, const struct sherd_partition *p)
     if (p->k == 0) return at;
     at = sherd_bytes_put_u32(at, p->voters);
     at = sherd_bytes_put_u32(at, p->learners);
-    at = sherd_bytes_put_u8(at, p->lost != 0);
+    at = sherd_bytes_put_u8(
+        at, (uint8_t)((p->lost ? PARTITION_LOST : 0) | (p->salvage ? PARTITION_SALVAGE : 0)));
     at = sherd_bytes_put_u8(at, (uint8_t)p->open_count);
     for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++) {
         at = sherd_bytes_put_u16(at, p->node[slot]);
@@ -185,12 +194,22 @@ size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capaci
 
 static bool is_count(uint16_t count, uint16_t max) { return count >= 1 && count <= max; }
 
-uint16_t sherd_map_peek_partitions(struct sherd_bytes in)
+/* 0: not a map. */
+static uint16_t format_of(struct sherd_bytes in)
 {
     if (in.size < HEAD_BYTES + CHECKSUM_BYTES) return 0;
 
     struct sherd_bytes_reader b = sherd_bytes_read(in);
-    if (sherd_bytes_take_u32(&b) != MAP_MAGIC || sherd_bytes_take_u16(&b) != MAP_FORMAT) return 0;
+    return sherd_bytes_take_u32(&b) == MAP_MAGIC ? sherd_bytes_take_u16(&b) : 0;
+}
+
+bool sherd_map_is_of_newer_format(struct sherd_bytes in) { return format_of(in) > MAP_FORMAT; }
+
+uint16_t sherd_map_peek_partitions(struct sherd_bytes in)
+{
+    if (format_of(in) < MAP_FORMAT_OLDEST || format_of(in) > MAP_FORMAT) return 0;
+
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
     b.at = (const uint8_t *)in.data + PEEK_OFFSET;
     uint16_t count = sherd_bytes_take_u16(&b);
     return is_count(count, SHERD_PARTITIONS) ? count : 0;
@@ -264,13 +283,15 @@ static bool is_namespace(const struct sherd_map *map, const struct sherd_namespa
     if (ns->name[0] == '\0')
         return ns->id != 0 && ns->k == 0 && ns->m == 0 && ns->kind == 0 && ns->evict == 0 &&
                ns->compress == 0 && ns->shed_parity == 0 && ns->value_bytes_max == 0 &&
-               ns->ttl_ms == 0;
+               ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0;
     return sherd_namespace_is_name(ns->name) && ns->k >= 1 && ns->k + ns->m <= SHERD_SLOTS_MAX &&
            ns->compress <= 1 && ns->kind <= SHERD_CACHE && ns->evict <= SHERD_EVICT_SIEVE &&
-           ns->shed_parity <= (ns->kind == SHERD_CACHE) && ns->id < map->namespaces.next_id;
+           ns->shed_parity <= (ns->kind == SHERD_CACHE) && ns->id < map->namespaces.next_id &&
+           ns->tier <= SHERD_TIER_MEMORY && sherd_namespace_allows_min_shards(ns, ns->min_shards);
 }
 
-static void take_namespace(struct sherd_bytes_reader *b, struct sherd_namespace *out)
+static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
+                           struct sherd_namespace *out)
 {
     *out = (struct sherd_namespace){.id = sherd_bytes_take_u16(b)};
     out->partitions = sherd_bytes_take_u16(b);
@@ -280,16 +301,20 @@ static void take_namespace(struct sherd_bytes_reader *b, struct sherd_namespace 
     out->evict = sherd_bytes_take_u8(b);
     out->compress = sherd_bytes_take_u8(b);
     out->shed_parity = sherd_bytes_take_u8(b);
+    if (format > MAP_FORMAT_OLDEST) {
+        out->tier = sherd_bytes_take_u8(b);
+        out->min_shards = sherd_bytes_take_u8(b);
+    }
     out->value_bytes_max = sherd_bytes_take_u32(b);
     out->ttl_ms = sherd_bytes_take_u64(b);
     take_text(b, out->name, SHERD_NAMESPACE_BYTES_MAX);
 }
 
 /* `default` is the first, and the only one with the number 0. */
-static void take_place(struct sherd_bytes_reader *b, const struct sherd_map *map, uint16_t index,
-                       struct sherd_namespace *out)
+static void take_place(struct sherd_bytes_reader *b, uint16_t format, const struct sherd_map *map,
+                       uint16_t index, struct sherd_namespace *out)
 {
-    take_namespace(b, out);
+    take_namespace(b, format, out);
     out->first = index == 0 ? 0 : (uint16_t)(out[-1].first + out[-1].partitions);
     sherd_bytes_require(b, is_count(out->partitions, SHERD_PARTITIONS) &&
                                out->first + out->partitions <= map->partition_count &&
@@ -300,25 +325,29 @@ static void take_place(struct sherd_bytes_reader *b, const struct sherd_map *map
                    (o->id != out->id && memcmp(o->name, out->name, sizeof(o->name)) != 0));
 }
 
-static void take_namespaces(struct sherd_bytes_reader *b, struct sherd_map *map)
+static void take_namespaces(struct sherd_bytes_reader *b, uint16_t format, struct sherd_map *map)
 {
     const struct sherd_namespace *last = &map->namespaces.list[map->namespaces.count - 1];
 
     for (uint16_t i = 0; i < map->namespaces.count && !b->broken; i++)
-        take_place(b, map, i, &map->namespaces.list[i]);
+        take_place(b, format, map, i, &map->namespaces.list[i]);
     sherd_bytes_require(b, last->first + last->partitions == map->partition_count);
 }
 
-static void take_node(struct sherd_bytes_reader *b, uint16_t index, struct sherd_node *out)
+static void take_node(struct sherd_bytes_reader *b, uint16_t format, uint16_t index,
+                      struct sherd_node *out)
 {
     *out = (struct sherd_node){0};
     out->id = sherd_bytes_take_u16(b);
     out->weight = sherd_bytes_take_u16(b);
     out->incarnation = sherd_bytes_take_u64(b);
     out->since = sherd_bytes_take_u32(b);
+    /* An old map does not say. The keeper corrects this when the node reports. */
+    uint8_t has_disk = format > MAP_FORMAT_OLDEST ? sherd_bytes_take_u8(b) : 1;
+    out->has_disk = has_disk != 0;
     take_text(b, out->endpoint, SHERD_ENDPOINT_BYTES_MAX);
     take_text(b, out->zone, SHERD_ZONE_BYTES_MAX);
-    sherd_bytes_require(b, out->id == index);
+    sherd_bytes_require(b, out->id == index && has_disk <= 1);
 }
 
 static uint16_t take_node_id(struct sherd_bytes_reader *b, const struct sherd_map *map)
@@ -398,10 +427,13 @@ static void take_partition(struct sherd_bytes_reader *b, const struct sherd_map 
     out->m = ns->m;
     out->voters = sherd_bytes_take_u32(b);
     out->learners = sherd_bytes_take_u32(b);
-    out->lost = sherd_bytes_take_u8(b);
+    uint8_t flags = sherd_bytes_take_u8(b);
+    out->lost = (flags & PARTITION_LOST) != 0;
+    out->salvage = (flags & PARTITION_SALVAGE) != 0;
     out->open_count = sherd_bytes_take_u8(b);
     sherd_bytes_require(b, (out->voters & out->learners) == 0 &&
-                               (sherd_partition_holders(out) & ~slots) == 0 && out->lost <= 1 &&
+                               (sherd_partition_holders(out) & ~slots) == 0 &&
+                               flags <= (PARTITION_LOST | PARTITION_SALVAGE) &&
                                is_count((uint16_t)out->open_count, SHERD_OPEN_EPOCHS_MAX));
     if (b->broken) return;
     take_slots(b, map, out);
@@ -410,7 +442,7 @@ static void take_partition(struct sherd_bytes_reader *b, const struct sherd_map 
 
 int sherd_map_decode(struct sherd_bytes in, struct sherd_map *out)
 {
-    uint16_t partitions = sherd_map_peek_partitions(in);
+    uint16_t partitions = sherd_map_peek_partitions(in), format = format_of(in);
 
     if (partitions == 0 || !is_intact(in)) return -EBADMSG;
 
@@ -418,9 +450,9 @@ int sherd_map_decode(struct sherd_bytes in, struct sherd_map *out)
     struct sherd_bytes_reader b = sherd_bytes_read(in);
     memset(out, 0, offsetof(struct sherd_map, nodes)); /* nodes there are not stay as they were */
     take_head(&b, out);
-    if (!b.broken) take_namespaces(&b, out);
+    if (!b.broken) take_namespaces(&b, format, out);
     for (uint16_t i = 0; i < out->node_count && !b.broken; i++)
-        take_node(&b, i, &out->nodes[i]);
+        take_node(&b, format, i, &out->nodes[i]);
     for (const struct sherd_namespace *ns = out->namespaces.list; !b.broken; ns++) {
         for (uint16_t i = 0; i < ns->partitions && !b.broken; i++)
             take_partition(&b, out, ns, &out->partitions[ns->first + i]);
@@ -445,7 +477,7 @@ int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_
 
     struct sherd_bytes_reader b = sherd_bytes_read(in);
     out->action = sherd_bytes_take_u8(&b);
-    take_namespace(&b, &out->ns);
+    take_namespace(&b, MAP_FORMAT, &out->ns);
     out->rules = sherd_bytes_take_u8(&b);
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }
@@ -461,7 +493,7 @@ enum { REPORT_REFUSES = 1, REPORT_FULL = 2, REPORT_STORE_LOST = 4, REPORT_SEALIN
 
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
 {
-    size_t size = REPORT_FIXED_BYTES + 4 * ((r->partitions + 7u) / 8);
+    size_t size = REPORT_FIXED_BYTES + REPORT_SETS * ((r->partitions + 7u) / 8) + r->partitions;
 
     SHERD_ASSERT(r->partitions <= SHERD_PARTITIONS);
     if (capacity < size) return 0;
@@ -481,7 +513,9 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);
     at = put_bits(at, r->was_rebuilt, r->partitions);
-    put_bits(at, r->forgotten, r->partitions);
+    at = put_bits(at, r->forgotten, r->partitions);
+    at = put_bits(at, r->frozen, r->partitions);
+    sherd_bytes_put(at, (struct sherd_bytes){r->retained, r->partitions});
     return size;
 }
 
@@ -520,5 +554,8 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     take_bits(&b, out->scanned, out->partitions);
     take_bits(&b, out->was_rebuilt, out->partitions);
     take_bits(&b, out->forgotten, out->partitions);
+    take_bits(&b, out->frozen, out->partitions);
+    struct sherd_bytes retained = sherd_bytes_take(&b, out->partitions);
+    if (retained.size != 0) memcpy(out->retained, retained.data, retained.size);
     return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
 }

@@ -20,6 +20,9 @@ size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capaci
  * (sherd_map_size()); 0: not a map. */
 uint16_t sherd_map_peek_partitions(struct sherd_bytes in);
 
+/* Whether it is a map that a later release has written. */
+bool sherd_map_is_of_newer_format(struct sherd_bytes in);
+
 /* Its cluster; 0: not a map, or its checksum is wrong. */
 uint64_t sherd_map_peek_cluster(struct sherd_bytes in);
 
@@ -56,6 +59,6 @@ int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_
  * SHERD_NODES_MAX, or more partitions than there can be; then *out is undefined. */
 size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity);
 int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out);
-enum { SHERD_REPORT_BYTES_MAX = 672 };
+enum { SHERD_REPORT_BYTES_MAX = 2048 };
 
 #endif

@@ -158,6 +158,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     member->heard_ms = now_ms != 0 ? now_ms : 1;
     member->silent_ms = 0;
     member->endpoint = r->endpoint;
+    member->has_disk = r->serial != 0;
     member->is_sealing = r->is_sealing;
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;
@@ -172,6 +173,8 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     memcpy(member->rebuilt, r->rebuilt, sizeof(member->rebuilt));
     memcpy(member->scanned, r->scanned, sizeof(member->scanned));
     memcpy(member->was_rebuilt, r->was_rebuilt, sizeof(member->was_rebuilt));
+    memcpy(member->frozen, r->frozen, sizeof(member->frozen));
+    memcpy(member->retained, r->retained, m->map->partition_count);
     note_forgotten(m, r);
     return true;
 }
@@ -202,11 +205,18 @@ static bool has_new_life(const struct sherd_membership *m, uint16_t node)
     return reported != 0 && reported != m->map->nodes[node].incarnation;
 }
 
+static bool has_disk(const struct sherd_membership *m, uint16_t node)
+{
+    return m->members[node].heard_ms != 0 ? m->members[node].has_disk
+                                          : m->map->nodes[node].has_disk;
+}
+
 static void begin_next(struct sherd_membership *m)
 {
     sherd_map_copy(m->next, m->map);
     m->next->version = m->map->version + 1;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
+        m->next->nodes[i].has_disk = has_disk(m, i);
         if (!has_new_life(m, i)) continue;
         m->next->nodes[i].incarnation = m->members[i].incarnation;
         m->next->nodes[i].since = m->next->next_incarnation;
@@ -294,7 +304,7 @@ static bool is_due(const struct sherd_succession_env *env)
 
     if (m->config.republish || m->change.action != 0) return true;
     for (uint16_t i = 0; i < m->map->node_count; i++)
-        if (has_new_life(m, i)) return true;
+        if (has_new_life(m, i) || has_disk(m, i) != m->map->nodes[i].has_disk) return true;
     for (uint16_t i = 0; i < m->map->partition_count; i++)
         if (sherd_succession_plan(env, i, &plan)) return true;
     return false;

@@ -61,6 +61,10 @@ struct sherd_report {
     /* What map_version gave me to remember there is damaged: I do not answer for it any more, and
      * wait to be given another incarnation. */
     uint8_t forgotten[SHERD_PARTITIONS / 8];
+    /* I hold a ballot or floor of the partition's epoch in map_version that is far in the future.
+     * Only a new epoch lets writers pass it. */
+    uint8_t frozen[SHERD_PARTITIONS / 8];
+    uint8_t retained[SHERD_PARTITIONS]; /* whose shards my store has (retained.h) */
 };
 
 /* Processes of a node that were slow to open its store, since it last ran for vacate_after_ms. */
@@ -79,7 +83,8 @@ struct sherd_member {
     uint64_t incarnation; /* as last reported; 0: never heard */
     uint64_t endpoint;    /* likewise, as a hash; before that, as recalled */
     uint64_t map_version; /* sealed */
-    bool is_sealing;      /* as last reported */
+    bool has_disk;        /* as last reported */
+    bool is_sealing;      /* likewise */
     bool refuses;         /* likewise ... */
     uint64_t refuses_ms;  /* ... for so long */
     bool is_full;         /* likewise */
@@ -91,6 +96,8 @@ struct sherd_member {
     uint8_t rebuilt[SHERD_PARTITIONS / 8];
     uint8_t scanned[SHERD_PARTITIONS / 8];
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8];
+    uint8_t frozen[SHERD_PARTITIONS / 8];
+    uint8_t retained[SHERD_PARTITIONS];
     uint32_t forgotten[SHERD_PARTITIONS]; /* slot incarnations; 0: none, it is as it should be */
 };
 
@@ -132,6 +139,7 @@ struct sherd_namespace_change {
 
 struct sherd_membership_config {
     uint32_t vacate_after_ms; /* 30000: PROTOCOL 7.7, and member.silent_ms */
+    uint32_t move_after_ms;   /* a node with a disk keeps its slots so long, if writes can go on */
     bool init;                /* no map yet, and told to make the first one */
     bool provisional;         /* the file is lost: the map, if any, is a node's (takeover.h) */
     bool republish;           /* the owner changed nodes[] of the map it gave (more nodes, other

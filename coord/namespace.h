@@ -30,6 +30,9 @@ enum sherd_namespace_kind {
 /* What goes first from a cache. */
 enum sherd_evict_policy { SHERD_EVICT_S3FIFO, SHERD_EVICT_LRU, SHERD_EVICT_SIEVE };
 
+/* Where a namespace's shards are kept. A node without a disk store keeps both kinds in memory. */
+enum sherd_tier { SHERD_TIER_DISK, SHERD_TIER_MEMORY };
+
 struct sherd_namespace {
     char name[SHERD_NAMESPACE_BYTES_MAX]; /* empty: there is none in this place now */
     uint16_t id;
@@ -39,6 +42,8 @@ struct sherd_namespace {
     uint8_t evict;            /* enum sherd_evict_policy */
     uint8_t compress;         /* 1: by LZ4, where that is worth it */
     uint8_t shed_parity;      /* 1: of a cache: parity of cold values goes before any value */
+    uint8_t tier;             /* enum sherd_tier */
+    uint8_t min_shards;       /* 0: the default, see sherd_namespace_min_shards() */
     uint32_t value_bytes_max; /* 0: as large as any */
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
 };
@@ -49,7 +54,8 @@ enum sherd_namespace_rule {
     SHERD_RULE_SHED_PARITY = 2,
     SHERD_RULE_VALUE_MAX = 4,
     SHERD_RULE_TTL = 8,
-    SHERD_RULES_ALL = 15,
+    SHERD_RULE_MIN_SHARDS = 16,
+    SHERD_RULES_ALL = 31,
 };
 
 struct sherd_namespaces {
@@ -66,6 +72,21 @@ bool sherd_namespace_is_name(const char *name);
 /* Takes these rules over (enum sherd_namespace_rule), and no others. False: they were so before. */
 bool sherd_namespace_take_rules(struct sherd_namespace *ns, const struct sherd_namespace *from,
                                 uint8_t rules);
+
+/* How many voters must hold a new write before it is acknowledged. By default a store with two or
+ * more parity shards needs k + 1, so that the next failure does not lose the value. */
+static inline uint8_t sherd_namespace_min_shards(const struct sherd_namespace *ns)
+{
+    if (ns->min_shards != 0) return ns->min_shards;
+    return (uint8_t)(ns->k + (ns->kind == SHERD_STORE && ns->m >= 2));
+}
+
+/* Whether `min_shards` is 0, or a number that the code of `ns` can satisfy. */
+static inline bool sherd_namespace_allows_min_shards(const struct sherd_namespace *ns,
+                                                     uint8_t min_shards)
+{
+    return min_shards == 0 || (min_shards >= ns->k && min_shards <= ns->k + ns->m);
+}
 
 /* The number of the namespace that the key is in. */
 static inline uint16_t sherd_key_namespace(struct sherd_bytes key)

@@ -116,6 +116,8 @@ static enum sherd_reason refuse_new(struct sherd_membership *m, const struct she
 {
     if (ns->k < 1 || ns->k + ns->m > SHERD_SLOTS_MAX || ns->shed_parity > (ns->kind == SHERD_CACHE))
         return SHERD_REASON_BAD;
+    if (ns->tier > SHERD_TIER_MEMORY || !sherd_namespace_allows_min_shards(ns, ns->min_shards))
+        return SHERD_REASON_BAD;
     return find_place(m->map) ? SHERD_REASON_NONE : SHERD_REASON_FULL;
 }
 
@@ -136,6 +138,9 @@ static enum sherd_reason refuse(struct sherd_membership *m,
         return old ? SHERD_REASON_EXISTS : refuse_new(m, ns);
     if (!old) return SHERD_REASON_MISSING;
     if (ns->shed_parity > (old->kind == SHERD_CACHE)) return SHERD_REASON_BAD;
+    if ((change->rules & SHERD_RULE_MIN_SHARDS) &&
+        !sherd_namespace_allows_min_shards(old, ns->min_shards))
+        return SHERD_REASON_BAD;
     return change->action == SHERD_NAMESPACE_DROP && old->id == 0 ? SHERD_REASON_BAD
                                                                   : SHERD_REASON_NONE;
 }

@@ -1,4 +1,5 @@
 /* operation_common.c - what the phases of an operation share: waiting, ballots, the end. */
+#include "coord/decision.h"
 #include "coord/operation_parts.h"
 
 void sherd_op_bind(struct sherd_turn *t)
@@ -45,6 +46,15 @@ bool sherd_op_is_cached(const struct sherd_operation *op)
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&op->map->namespaces, op->key);
 
     return ns && ns->kind == SHERD_CACHE;
+}
+
+uint8_t sherd_op_min_shards(const struct sherd_operation *op)
+{
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(&op->map->namespaces, op->key);
+    struct sherd_ballot transaction;
+
+    if (!ns || op->is_unnoticed || sherd_decision_parse(op->key, &transaction)) return 0;
+    return sherd_namespace_min_shards(ns);
 }
 
 uint64_t sherd_op_backoff_max_us(const struct sherd_operation *op)

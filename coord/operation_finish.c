@@ -76,6 +76,17 @@ static bool is_buried(const struct sherd_operation *op)
     return passed_over && !may_be_forgotten(op);
 }
 
+/* Whether an own write that a Finish has completed may be acknowledged. A Finish needs only a write
+ * quorum, and may have run in an epoch with fewer voters. */
+static bool has_min_shards(const struct sherd_operation *op)
+{
+    uint8_t need = sherd_op_min_shards(op);
+
+    return sherd_partition_quorum(op->partition).q >= need ||
+           sherd_slots_count(op->partition->voters & (op->held | op->finisher.choice.shards)) >=
+               need;
+}
+
 /* The value that stands is known (op->version, found, exists, chosen): go on with the goal. */
 static void after_finish(struct sherd_turn *t)
 {
@@ -84,7 +95,7 @@ static void after_finish(struct sherd_turn *t)
     if (op->alive) {
         if (sherd_ballot_equal(op->version, op->attempt)) {
             op->alive = false;
-            sherd_op_finish(t, SHERD_OK);
+            sherd_op_finish(t, has_min_shards(op) ? SHERD_OK : SHERD_UNCERTAIN);
         } else if (is_buried(op)) {
             op->alive = false; /* buried: see the header */
             op->bury = SHERD_BALLOT_ZERO;

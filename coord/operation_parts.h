@@ -39,6 +39,10 @@ static inline bool sherd_op_is_empty(const struct sherd_turn *t, const struct sh
 /* Whether the key is in a namespace that makes room, and forgets (PROTOCOL 7.8 and 8). */
 bool sherd_op_is_cached(const struct sherd_operation *op);
 
+/* How many voters must hold an own write before it is acknowledged. Decision records and what
+ * servers write to clean up are exempt, so that reads go on. */
+uint8_t sherd_op_min_shards(const struct sherd_operation *op);
+
 void sherd_op_bind(struct sherd_turn *t);
 /* That of the next own attempt; what finishes others has a ballot of its own. */
 struct sherd_ballot sherd_op_own_ballot(struct sherd_turn *t);

@@ -22,6 +22,7 @@ void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
     w->meta = *meta;
     w->expect = w->finishes ? sherd_finisher_kept(&op->finisher) : op->expect;
     w->is_provisional = op->is_provisional && !w->finishes;
+    w->min_shards = w->finishes ? 0 : sherd_op_min_shards(op);
     w->quorum = sherd_partition_quorum(op->partition);
     w->voters = op->partition->voters;
     w->holders = sherd_partition_holders(op->partition);
@@ -60,8 +61,10 @@ static uint8_t least_voters(const struct sherd_operation *op)
 {
     struct sherd_quorum quorum = sherd_partition_quorum(op->partition);
     uint8_t holders = sherd_slots_count(sherd_partition_holders(op->partition));
+    uint8_t least = op->is_provisional ? sherd_quorum_of_lock(quorum, holders) : quorum.q;
+    uint8_t min_shards = sherd_op_min_shards(op);
 
-    return op->is_provisional ? sherd_quorum_of_lock(quorum, holders) : quorum.q;
+    return least > min_shards ? least : min_shards;
 }
 
 void sherd_op_write(struct sherd_turn *t)

@@ -123,9 +123,18 @@ static void lose(const struct sherd_membership *m, const struct sherd_partition 
     out->fresh = gone | gone_slots(m, p, p->learners);
 }
 
-static bool is_writable(const struct sherd_succession_env *env, const struct sherd_partition *p)
+static const struct sherd_namespace *namespace_of(const struct sherd_membership *m, uint16_t index)
 {
-    return sherd_slots_count(slots_where(p, p->voters, env->alive)) >= sherd_partition_quorum(p).q;
+    return sherd_namespaces_of_partition(&m->map->namespaces, index);
+}
+
+static bool is_writable(const struct sherd_succession_env *env, uint16_t index)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint8_t alive = sherd_slots_count(slots_where(p, p->voters, env->alive));
+
+    return alive >= sherd_partition_quorum(p).q &&
+           alive >= sherd_namespace_min_shards(namespace_of(env->m, index));
 }
 
 /* Admits all learners of the partition together, since each new epoch makes the others begin again;
@@ -150,7 +159,7 @@ static void admit(const struct sherd_succession_env *env, uint16_t index,
     if (were_ready != 0 && sherd_slots_count(present | ready) < p->k) {
         ready |= were_ready; /* they cannot be rebuilt again, and lack only what they missed */
     } else if (sherd_slots_count(out->voters) >= p->k) {
-        bool writable = is_writable(env, p), paced = writable ? env->paced : env->paced_urgent;
+        bool writable = is_writable(env, index), paced = writable ? env->paced : env->paced_urgent;
         if (env->sealing && writable) return;
         if (ready != out->learners || !paced) ready = slots_where(p, ready, env->done);
     }
@@ -271,7 +280,7 @@ static bool can_go_on(const struct sherd_succession_env *env, const struct sherd
 
 static bool is_cache(const struct sherd_membership *m, uint16_t index)
 {
-    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
+    const struct sherd_namespace *ns = namespace_of(m, index);
 
     return ns && ns->kind == SHERD_CACHE;
 }
@@ -494,6 +503,23 @@ static bool begin_anew(const struct sherd_succession_env *env, uint16_t index,
     return true;
 }
 
+/* Whether the partition gets a new epoch for the same holders, because a voter holds a ballot from
+ * a time when the clocks were ahead. Every ballot of the new epoch is higher. */
+static bool must_thaw(const struct sherd_succession_env *env, uint16_t index)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+
+        if (reports(m, index, slot, m->members[p->node[slot]].frozen))
+            return env->paced_urgent && !env->is_stuck && gone_slots(m, p, p->voters) == 0 &&
+                   has_room(m->map, p, p->voters, p->learners) && can_be_live(env, p, p->voters);
+    }
+    return false;
+}
+
 bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t index,
                            struct sherd_succession *out)
 {
@@ -518,7 +544,7 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
     fill(env, index, &filled);
     if (has_room(m->map, p, filled.voters, filled.learners)) *out = filled;
     if (has_new_holders(p, out)) fit(env, p, out);
-    out->epoch = has_new_holders(p, out);
+    out->epoch = has_new_holders(p, out) || must_thaw(env, index);
     out->clean = !out->epoch && out->fresh == 0 && awaits_scan(m->map, p) &&
                  (env->paced || (env->scanned && !env->sealing)) && is_scanned(m, index);
     return out->epoch || out->clean || out->fresh != 0;

@@ -12,6 +12,7 @@
  *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
  *   many leave that a value might go with them, only after an audit (audit.h).
  * - fill: a vacant slot goes back to its node, or to a spare one, as learner.
+ * - thaw: a partition that holds ballots from the future gets a new epoch.
  * - clean: a scanned partition forgets its older epochs, even if some slot still learns.
  *
  * A partition that is live changes its epoch only when enough nodes are heard to make the new one

@@ -27,7 +27,7 @@ static bool is_enough(const struct sherd_writer *w, uint32_t slots)
 
     if (w->is_provisional && count < sherd_quorum_of_lock(w->quorum, sherd_slots_count(w->holders)))
         return false;
-    return count >= need_of(w);
+    return count >= need_of(w) && count >= w->min_shards;
 }
 
 /* Nobody will ever find enough of it to finish it, whatever is lost later (PROTOCOL 3.3): k shards,

@@ -40,6 +40,7 @@ struct sherd_writer {
     bool finishes;       /* the proposal of a Finish; `expect` is the ballot that it chose */
     bool from_reserve;   /* a delete or a Finish */
     bool is_provisional; /* of a transaction: PREPARE is all */
+    uint8_t min_shards;  /* voters that must ACK, if that is more than the quorum */
     struct sherd_quorum quorum;
     uint32_t voters, holders; /* of the epoch */
     uint64_t abort_at_us;     /* 3/4 of the operation's deadline; of a Finish: soon, since it can be

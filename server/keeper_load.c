@@ -37,6 +37,7 @@ void sherd_keeper_begin(struct sherd_keeper *k, struct sherd_membership_config c
     sherd_map_copy(map, next);
     map->live = k->live; /* newer than when it was encoded */
     config.vacate_after_ms = k->conf->vacate_after_ms;
+    config.move_after_ms = k->conf->move_after_ms;
     config.republish = configure_nodes(map, k->conf) && map->version != 0;
     while (config.cluster == 0)
         arc4random_buf(&config.cluster, sizeof(config.cluster));

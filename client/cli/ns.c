@@ -11,6 +11,7 @@ static const char *const kinds[] = {[SHERD_NS_STORE] = "store", [SHERD_NS_CACHE]
 static const char *const policies[] = {
     [SHERD_NS_S3FIFO] = "s3fifo", [SHERD_NS_LRU] = "lru", [SHERD_NS_SIEVE] = "sieve"};
 static const char *const compressions[] = {"none", "lz4"};
+static const char *const tiers[] = {"disk", "memory"}; /* from SHERD_NS_DISK on */
 static const char *const switches[] = {"off", "on"};
 
 /* ---- what is there ---- */
@@ -58,11 +59,12 @@ static uint64_t value_max_of(const struct sherd_ns *ns)
 
 static json_t *json_of(const struct sherd_ns *ns)
 {
-    return json_pack("{s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I}", "name", ns->name, "kind",
-                     kinds[ns->kind], "evict", policies[ns->evict], "shed_parity",
+    return json_pack("{s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i}", "name", ns->name,
+                     "kind", kinds[ns->kind], "evict", policies[ns->evict], "shed_parity",
                      (int)ns->shed_parity, "k", (int)ns->k, "m", (int)ns->m, "compress",
                      compressions[ns->compress], "max_value", (json_int_t)value_max_of(ns),
-                     "default_ttl_s", (json_int_t)(ns->ttl_ms / MS));
+                     "default_ttl_s", (json_int_t)(ns->ttl_ms / MS), "tier",
+                     tiers[ns->tier - SHERD_NS_DISK], "min_shards", (int)ns->shards_needed);
 }
 
 static void print_row(const struct sherd_ns *ns)
@@ -75,14 +77,15 @@ static void print_row(const struct sherd_ns *ns)
     if (ns->kind == SHERD_NS_CACHE)
         snprintf(kind, sizeof(kind), "cache, %s%s", policies[ns->evict],
                  ns->shed_parity ? ", sheds" : "");
-    printf("%-31s  %-20s  %-5s  %9s  %-8s  %s\n", ns->name, kind, code,
-           cli_show_size(size, value_max_of(ns)), compressions[ns->compress], ttl);
+    printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %u\n", ns->name, kind, code,
+           cli_show_size(size, value_max_of(ns)), compressions[ns->compress], ttl,
+           tiers[ns->tier - SHERD_NS_DISK], ns->shards_needed);
 }
 
 static void print_head(void)
 {
     puts("namespace                        kind                  code   max value  compress  "
-         "expires");
+         "expires    tier    min shards");
 }
 
 static int show(const struct cli *cli, const struct sherd_ns *ns)
@@ -138,11 +141,32 @@ static int pick(const struct cli *cli, const char *option, const char *text,
     char all[64] = "";
 
     for (*out = 0; *out < count; (*out)++) {
-        if (strcmp(words[*out], text) == 0) return 0;
+        if (strcasecmp(words[*out], text) == 0) return 0;
         if (*out > 0) strlcat(all, *out + 1 == count ? " or " : ", ", sizeof(all));
         strlcat(all, words[*out], sizeof(all));
     }
     return cli_fail(cli, CLI_USAGE, "--%s must be %s, not '%.60s'", option, all, text);
+}
+
+/* --tier and --min-shards. 0, or an exit code. */
+static int choose_protection(const struct cli *cli, struct sherd_ns *ns)
+{
+    uint64_t min_shards = cli->options.min_shards;
+    unsigned tier = 0;
+
+    if (cli->options.given & CLI_TAKES(MIN_SHARDS)) {
+        if (min_shards != 0 && (min_shards < ns->k || min_shards > ns->k + ns->m))
+            return cli_fail(
+                cli, CLI_USAGE,
+                "--min-shards must be %u to %u for the code %u+%u, or 0 for the default", ns->k,
+                ns->k + ns->m, ns->k, ns->m);
+        ns->min_shards = (uint8_t)min_shards;
+    }
+    if (!(cli->options.given & CLI_TAKES(TIER))) return 0;
+
+    int code = pick(cli, "tier", cli->options.tier, tiers, 2, &tier);
+    ns->tier = (enum sherd_ns_tier)(SHERD_NS_DISK + tier);
+    return code;
 }
 
 /* Takes over what the command line says. 0, or an exit code. */
@@ -171,6 +195,7 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
         code = pick(cli, "shed-parity", cli->options.shed_parity, switches, 2, &shed);
     if (code == 0 && shed != 0 && kind != SHERD_NS_CACHE)
         code = cli_fail(cli, CLI_USAGE, "--shed-parity on is for caches");
+    if (code == 0) code = choose_protection(cli, ns);
     if (code != 0) return code;
     ns->kind = (enum sherd_ns_kind)kind;
     ns->evict = (enum sherd_ns_evict)evict;
@@ -199,8 +224,10 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
         break;
     case SHERD_FULL: why = "there are 16 namespaces, and there is no place for more"; break;
     case SHERD_BAD_ARGUMENT:
-        why = is_new ? "a name has 1 to 31 of a-z, 0-9, '.', '_' and '-', a code 32 shards at most"
-                     : "'default' cannot be dropped";
+        why = is_new
+                  ? "a name has 1 to 31 of a-z, 0-9, '.', '_' and '-', a code 32 shards at most, "
+                    "and --tier disk needs servers that all have a disk store"
+                  : "'default' cannot be dropped";
         break;
     case SHERD_UNCERTAIN: why = "it may still take effect; 'sherd ns list' shows it"; break;
     default: break;
@@ -214,7 +241,8 @@ static unsigned rules_of(uint64_t given)
     return (given & CLI_TAKES(COMPRESS) ? SHERD_NS_COMPRESS : 0u) |
            (given & CLI_TAKES(SHED_PARITY) ? SHERD_NS_SHED_PARITY : 0u) |
            (given & CLI_TAKES(MAX_VALUE) ? SHERD_NS_VALUE_MAX : 0u) |
-           (given & CLI_TAKES(DEFAULT_TTL) ? SHERD_NS_TTL : 0u);
+           (given & CLI_TAKES(DEFAULT_TTL) ? SHERD_NS_TTL : 0u) |
+           (given & CLI_TAKES(MIN_SHARDS) ? SHERD_NS_MIN_SHARDS : 0u);
 }
 
 static int change(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
@@ -258,6 +286,7 @@ static int run_create(struct cli *cli)
     code = begin(cli, &session, &ns);
     if (code == 0) code = choose(cli, &ns);
     if (code == 0) code = change(cli, &session, &ns);
+    if (code == 0) code = find(cli, &session, &ns); /* with what the defaults stand for */
     if (code == 0) code = show(cli, &ns);
     cli_session_close(&session);
     return code;
@@ -325,6 +354,10 @@ const struct cli_command cli_ns_create = {
     .help =
         "Without --code it has that of 'default'. The code stays as it is; there must be as many\n"
         "nodes up as it has shards. There may be 16 namespaces.\n\n"
+        "A store is kept on disk and a cache in memory, unless --tier says otherwise. A store with "
+        "two\n"
+        "or more parity shards acknowledges a write only when k + 1 servers hold it; --min-shards\n"
+        "changes that number.\n\n"
         "A cache with --shed-parity on keeps more values. One without its parity cannot be read\n"
         "while a server that holds a part of it is out, and is gone if that server is. Only in\n"
         "memory, not on disk.\n\n"
@@ -333,7 +366,8 @@ const struct cli_command cli_ns_create = {
         "  sherd ns create sessions --code 1+2 --kind cache --default-ttl 3600 --max-value 64KiB\n"
         "  sherd -n sessions set alice token\n",
     .options = CLI_TAKES(CODE) | CLI_TAKES(KIND) | CLI_TAKES(EVICT) | CLI_TAKES(MAX_VALUE) |
-               CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY),
+               CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY) |
+               CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS),
     .words_min = 1,
     .words_max = 1,
     .run = run_create,
@@ -349,7 +383,7 @@ const struct cli_command cli_ns_set = {
         "  sherd ns set sessions --default-ttl 600\n"
         "  sherd ns set sessions --default-ttl 0\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
-               CLI_TAKES(SHED_PARITY),
+               CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS),
     .words_min = 1,
     .words_max = 1,
     .run = run_set,

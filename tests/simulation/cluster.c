@@ -267,6 +267,22 @@ static bool is_lost(struct sim_cluster *c, uint8_t key)
     return o && o->op.outcome == SHERD_LOST && !sim_expiry_is_due(c, &o->op.found);
 }
 
+/* Whether its namespace needs more shards for a write than the nodes at hand can take. */
+static bool lacks_min_shards(const struct sim_op *o)
+{
+    const struct sim_cluster *c = o->client->cluster;
+    const struct sherd_map *map = c->keeper.file->map;
+    const struct sherd_partition *p = &map->partitions[sim_partition_of(c, o->key)];
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(&map->namespaces, o->op.key);
+    int able = 0;
+
+    for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
+        const struct sim_node *n = &c->node[p->node[sherd_slots_first(rest)]];
+        able += n->up && n->full_until_us <= c->world.now_us;
+    }
+    return ns && sherd_namespace_min_shards(ns) > p->k && able < sherd_namespace_min_shards(ns);
+}
+
 /* `until_us`: it may be asked again so long. */
 static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint64_t until_us)
 {
@@ -278,6 +294,7 @@ static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint
         if (outcome == SHERD_OK ||
             ((kind == HISTORY_GET || kind == HISTORY_REMOVE) && outcome == SHERD_NOT_FOUND))
             return;
+        if (kind != HISTORY_GET && lacks_min_shards(o)) return;
         if (kind == HISTORY_INCREMENT && outcome == SHERD_TOO_BIG && c->uploads) return;
         if (kind != HISTORY_SET && outcome == SHERD_LOST &&
             (c->lossy || sim_expiry_is_due(c, &o->op.found)))

@@ -478,6 +478,12 @@ static inline uint64_t sim_wall_ms(const struct sim_cluster *c, int64_t skew_ms)
     return (uint64_t)((int64_t)(SIM_WALL_BASE_MS + c->world.now_us / 1000) + skew_ms);
 }
 
+/* Of `default`: k in half of the schedules, so that epochs with k voters are written too. */
+static inline uint8_t sim_min_shards(const struct sim_cluster *c)
+{
+    return c->config.seed / 2 % 2 ? c->config.code.k : 0;
+}
+
 /* Whether the next chance of this kind comes true, outside the calm and scenes. */
 static inline bool sim_bad_luck(struct sim_cluster *c, uint32_t per_million)
 {

@@ -301,7 +301,10 @@ static struct sherd_event carry_out(struct sim_op *o, const struct sherd_effect 
     case SHERD_EFFECT_COMPUTE: return compute(o);
     case SHERD_EFFECT_REFRESH: refresh(o, effect->slots); return none;
     case SHERD_EFFECT_RESOLVE: sim_resolve_for(o); return none;
-    case SHERD_EFFECT_ANSWER: o->answered = true; return none;
+    case SHERD_EFFECT_ANSWER:
+        o->answered = true;
+        sim_losses_judge_write(o);
+        return none;
     default: unlink_op(o); return none;
     }
 }

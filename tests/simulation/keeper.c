@@ -130,6 +130,7 @@ static void configure(struct sim_keeper *k)
     sherd_map_begin(k->map, c->config.code.k, c->config.code.m, c->default_partitions);
     if (c->config.namespaces) sim_namespaces_make_place(c, k->map);
     if (c->cache) k->map->namespaces.list[0].kind = SHERD_CACHE;
+    k->map->namespaces.list[0].min_shards = sim_min_shards(c);
     k->map->node_count = c->nodes;
     for (uint8_t i = 0; i < c->nodes; i++) {
         struct sherd_node *n = &k->map->nodes[i];
@@ -284,7 +285,8 @@ static bool is_news(struct sim_keeper *k, const struct sherd_report *report)
                    memcmp(last->rebuilt, report->rebuilt, sizeof(last->rebuilt)) == 0 &&
                    memcmp(last->scanned, report->scanned, sizeof(last->scanned)) == 0 &&
                    memcmp(last->was_rebuilt, report->was_rebuilt, sizeof(last->was_rebuilt)) == 0 &&
-                   memcmp(last->forgotten, report->forgotten, sizeof(last->forgotten)) == 0;
+                   memcmp(last->forgotten, report->forgotten, sizeof(last->forgotten)) == 0 &&
+                   memcmp(last->frozen, report->frozen, sizeof(last->frozen)) == 0;
 
     *last = *report;
     return !is_same;

@@ -181,3 +181,17 @@ void sim_losses_judge_transaction(struct sim_cluster *c, uint8_t key, struct she
         sim_fail(&c->world, "key %u is called lost, for a transaction that began after the loss",
                  key);
 }
+
+void sim_losses_judge_write(const struct sim_op *o)
+{
+    struct sim_cluster *c = o->client->cluster;
+    bool writes = o->op.goal == SHERD_GOAL_SET || o->op.goal == SHERD_GOAL_UPDATE;
+
+    if (!writes || o->op.outcome != SHERD_OK || o->key >= c->keys ||
+        o->client->address >= SIM_DAEMON || sherd_ballot_is_zero(o->op.attempt))
+        return;
+
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(&o->op.map->namespaces, o->op.key);
+    if (ns && sherd_slots_count(o->op.partition->voters) < sherd_namespace_min_shards(ns))
+        sim_fail(&c->world, "key %u: a write is acknowledged with too few shards", o->key);
+}

@@ -27,4 +27,8 @@ void sim_losses_note_transaction(struct sim_cluster *c, uint8_t record,
  * that record but a loss which its client, or every node, knew of when the transaction began. */
 void sim_losses_judge_transaction(struct sim_cluster *c, uint8_t key, struct sherd_ballot id);
 
+/* An operation was answered: a caller's write must not be acknowledged in an epoch with fewer
+ * voters than its namespace asks for. */
+void sim_losses_judge_write(const struct sim_op *o);
+
 #endif

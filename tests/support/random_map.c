@@ -86,6 +86,8 @@ static void fill_namespaces(struct sherd_map *map, uint16_t partition_count)
             ns->evict = (uint8_t)below(3);
             ns->compress = (uint8_t)below(2);
             ns->shed_parity = (uint8_t)below(ns->kind == SHERD_CACHE ? 2 : 1);
+            ns->tier = (uint8_t)below(2);
+            ns->min_shards = below(2) ? ns->k : 0;
             ns->value_bytes_max = below(1000);
             ns->ttl_ms = next_random();
         }

@@ -468,6 +468,13 @@ enum sherd_ns_kind {
 
 enum sherd_ns_evict { SHERD_NS_S3FIFO, SHERD_NS_LRU, SHERD_NS_SIEVE };
 
+/* Where a namespace keeps its shards. What is in memory is rebuilt when a server restarts. */
+enum sherd_ns_tier {
+    SHERD_NS_DEFAULT_TIER, /* for sherd_ns_create(): disk for a store, memory for a cache */
+    SHERD_NS_DISK,         /* needs a disk store on every server */
+    SHERD_NS_MEMORY,
+};
+
 struct sherd_ns {
     char name[SHERD_NS_NAME_SIZE]; /* 1 to 31 of a-z, 0-9, '.', '_', '-'; first a letter or digit */
     uint8_t k, m;                  /* the code; it, kind and evict stay as they are */
@@ -479,6 +486,11 @@ struct sherd_ns {
     uint32_t value_max;        /* largest value, in bytes; 0: SHERD_LARGE_MAX */
     uint64_t ttl_ms;           /* of what is written without one; 0: it never expires */
     uint16_t partitions, lost; /* only told, by sherd_ns_list(); how many of them are lost */
+    enum sherd_ns_tier tier;   /* stays as it is */
+    /* A write is acknowledged only when so many nodes hold it, from k to k + m; else it ends with
+     * NO_QUORUM. 0: k + 1 for a store with m of 2 or more, and k otherwise. */
+    uint8_t min_shards;
+    uint8_t shards_needed; /* only told: min_shards, or what 0 stands for */
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
@@ -487,6 +499,7 @@ enum sherd_ns_rule {
     SHERD_NS_SHED_PARITY = 2,
     SHERD_NS_VALUE_MAX = 4,
     SHERD_NS_TTL = 8,
+    SHERD_NS_MIN_SHARDS = 16,
 };
 
 /* All there are, as the newest map the client has says. Waits for one; after a pause, up to 0.4 s
