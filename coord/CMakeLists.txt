@@ -7,6 +7,7 @@ add_library(sherd_coord OBJECT
   ballot.c
   choose.c
   chunk.c
+  cluster_time.c
   decision.c
   feed.c
   finisher.c

@@ -75,4 +75,11 @@ static inline bool sherd_hlc_is_stranded(const struct sherd_hlc *h, uint64_t wal
 /* Whether a node whose wall clock shows `wall_ms` must refuse this ballot (PROTOCOL 2). */
 bool sherd_ballot_is_ahead(struct sherd_ballot b, uint64_t wall_ms);
 
+/* True if `b` is of the partition's present `epoch` and so far ahead that no ballot which nodes
+ * accept can pass it. Only a new epoch makes its key writable before that time has come. */
+static inline bool sherd_ballot_freezes(struct sherd_ballot b, uint32_t epoch, uint64_t wall_ms)
+{
+    return b.epoch == epoch && sherd_clock_is_ahead(b.clock, wall_ms);
+}
+
 #endif

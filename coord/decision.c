@@ -27,6 +27,14 @@ bool sherd_decision_parse(struct sherd_bytes key, struct sherd_ballot *out)
     return true;
 }
 
+bool sherd_decision_is_shut_in_future(struct sherd_bytes key, uint64_t clock, uint64_t wall_ms)
+{
+    struct sherd_ballot id;
+
+    return sherd_decision_parse(key, &id) && clock > id.clock &&
+           sherd_clock_is_ahead(sherd_decision_shut_clock(id), wall_ms);
+}
+
 bool sherd_decision_next(struct sherd_bytes_reader *in, struct sherd_bytes *key)
 {
     if (in->broken || sherd_bytes_left(in) == 0) return false;

@@ -44,6 +44,11 @@ static inline uint64_t sherd_decision_shut_clock(struct sherd_ballot id)
     return (id.clock | UINT16_MAX) + 1;
 }
 
+/* True if `key` is the decision record of a transaction that began while the clocks were ahead, and
+ * a ballot with this `clock` shuts it out. No epoch is known to be above that transaction, so nodes
+ * accept such ballots although they are ahead. They block no key but this record. */
+bool sherd_decision_is_shut_in_future(struct sherd_bytes key, uint64_t clock, uint64_t wall_ms);
+
 /* What became of the transaction, from the outcome of a look at its record and the version found.
  * TIMEOUT: not decided. Only a tombstone says ABORTED. Where nothing is, the record may still come,
  * even after an attempt to end it: if that met a loss it wrote nothing, and the partition may have
