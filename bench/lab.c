@@ -121,7 +121,8 @@ int bench_lab_start(struct bench_lab *lab, enum bench_place place)
 
     if (place == BENCH_ALONE || lab->is_up[place]) return 0;
     snprintf(command, sizeof(command),
-             "exec \"$0\" cluster up --dir \"$1\" %s --max-memory 8GiB --base-port %d >/dev/null",
+             "exec \"$0\" cluster up --dir \"$1\" --store memory %s --max-memory 8GiB "
+             "--base-port %d >/dev/null",
              places[place].options, port_of(place, 0));
     lab->is_up[place] = true; /* a part of it may be, whatever the outcome */
     return run(lab, lab->sherd, place, command, stderr);

@@ -3,7 +3,7 @@
 # was started is stopped again, and the scratch folder removed.
 #
 #   $sherd $bench $scratch     the two programs, and a folder for whatever is not to stay
-#   cluster_up OPTION...       starts a local cluster in $dir
+#   cluster_up OPTION...       starts a local cluster in $dir, in memory unless --store says otherwise
 #   cluster_try OPTION...      the same; false if it does not start, $scratch/up says why
 #   free_cluster_up OPTION...  as cluster_up, on ports that are free
 #   cluster_down               stops it
@@ -23,7 +23,8 @@ scratch=$(mktemp -d "${TMPDIR:-/tmp}/sherd-bench.XXXXXX") || exit 6
 running=''
 
 cluster_try() {
-    "$sherd" cluster up --dir "$dir" --max-memory 2GiB "$@" >"$scratch/up" 2>&1 && running=yes
+    "$sherd" cluster up --dir "$dir" --store memory --max-memory 2GiB "$@" >"$scratch/up" 2>&1 &&
+        running=yes
 }
 
 cluster_up() {

@@ -10,7 +10,9 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
+#include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -43,7 +45,7 @@ static struct load *current; /* under lock */
 /* ---- Options: one row each, checked while their line is known ---- */
 
 #define ENDPOINT "tcp://host:port, in quotes, with a port from 1 to 65535 and no leading zeros"
-#define SIZE     "a number of bytes, or one with KiB, MiB or GiB"
+#define SIZE     "a size such as 64MiB or 1.5G"
 
 /* Formatted by hand: clang-format would align the columns beyond 100. */
 /* clang-format off */
@@ -61,8 +63,8 @@ static const struct rule {
     {"self", NULL, NULL, 0, SHERD_NODES_MAX - 1},
     {"keeper_dir", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
-    {"store", sherd_conf_is_store, "\"memory\" or \"lmdb\"", 0, 0},
-    {"sync", sherd_conf_is_sync, "\"always\", or milliseconds from \"1ms\" to \"60000ms\"", 0, 0},
+    {"store", sherd_conf_is_store, "\"disk\" (or \"lmdb\") or \"memory\"", 0, 0},
+    {"sync", sherd_conf_is_sync, "\"always\", or a duration from \"1ms\" to \"60s\"", 0, 0},
     {"max_memory", sherd_conf_is_memory, SIZE ", from 1MiB on, or 0", 0, 0},
     {"recovery_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"scrub_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
@@ -91,6 +93,19 @@ static int parse_number(cfg_t *cfg, cfg_opt_t *option, const char *text, void *o
     *(long *)out = strtol(text, &end, 10); /* what is too large is so for its rule, too */
     if (end != text && *end == '\0') return 0;
     cfg_error(cfg, "%s = %.80s: must be a decimal number", cfg_opt_name(option), text);
+    return -1;
+}
+
+static int parse_milliseconds(cfg_t *cfg, cfg_opt_t *option, const char *text, void *out)
+{
+    uint64_t ms = 0;
+
+    if (sherd_parse_duration(text, 1, &ms) == 0 && ms <= LONG_MAX) {
+        *(long *)out = (long)ms;
+        return 0;
+    }
+    cfg_error(cfg, "%s = %.80s: must be milliseconds, or a duration such as 30s or 10min",
+              cfg_opt_name(option), text);
     return -1;
 }
 
@@ -188,6 +203,36 @@ static int check_whole(cfg_t *cfg)
 
 /* ---- Files ---- */
 
+/* The home folder of `user`, or of this process if that is "". NULL if it is not known. */
+static const char *home_of(const char *user, char *buffer, size_t size)
+{
+    const char *home = getenv("HOME");
+    struct passwd entry, *found = NULL;
+
+    if (user[0] != '\0')
+        getpwnam_r(user, &entry, buffer, size, &found);
+    else if (home != NULL && home[0] == '/')
+        return home;
+    else
+        getpwuid_r(geteuid(), &entry, buffer, size, &found);
+    return found != NULL && found->pw_dir[0] == '/' ? found->pw_dir : NULL;
+}
+
+int sherd_expand_home(const char *path, char *out, size_t size)
+{
+    char user[LOGIN_NAME_MAX], buffer[PATH_BYTES_MAX];
+    const char *home = "";
+
+    if (path[0] == '~') {
+        size_t user_size = strcspn(++path, "/");
+        snprintf(user, sizeof(user), "%.*s", (int)user_size, path);
+        home = home_of(user, buffer, sizeof(buffer));
+        path += user_size;
+    }
+    if (home == NULL) return -ENOENT;
+    return (size_t)snprintf(out, size, "%s%s", home, path) < size ? 0 : -ENAMETOOLONG;
+}
+
 /* Keeps the first error, in one line without control characters. */
 __attribute__((format(printf, 1, 0))) static void keep_error(const char *format, va_list args)
 {
@@ -235,14 +280,41 @@ static bool is_within_word(const char *text, size_t at, size_t size)
            !strchr(" \t\r\n", text[at + 1]);
 }
 
+/* Blanks a byte order mark, and makes a line that ends in a lone CR end in LF. */
+static void normalize_lines(char *text, size_t size)
+{
+    if (strncmp(text, "\xef\xbb\xbf", 3) == 0) memset(text, ' ', 3);
+    for (size_t i = 0; i < size; i++)
+        if (text[i] == '\r' && text[i + 1] != '\n') text[i] = '\n';
+}
+
+/* Turns an unquoted "64 MiB" at `value` into "64MiB ", because libconfuse would take the unit for
+ * the name of the next option. */
+static void join_unit(char *value)
+{
+    char *number = value + strspn(value, " \t"), *gap = number + strspn(number, "0123456789.");
+    size_t gap_size = strspn(gap, " \t"), unit_size = strcspn(gap + gap_size, " \t\r\n#}");
+    char joined[64];
+    uint64_t unused = 0;
+
+    if (gap == number || !isalpha((unsigned char)gap[gap_size])) return;
+    snprintf(joined, sizeof(joined), "1%.*s", (int)unit_size, gap + gap_size);
+    if (sherd_parse_size(joined, &unused) != 0 && sherd_parse_duration(joined, 0, &unused) != 0)
+        return;
+    memmove(gap, gap + gap_size, unit_size);
+    memset(gap + unit_size, ' ', gap_size);
+}
+
 /* Names the first thing in `text` that would leave libconfuse's lexer in the middle of a token, and
- * blanks the comments: it counts their lines wrongly. */
+ * blanks the comments: it counts their lines wrongly. A zero byte follows the text. */
 static int prepare_text(const char *path, char *text, size_t size)
 {
     char quote = '\0';
     unsigned line = 1;
 
+    normalize_lines(text, size);
     for (size_t i = 0; i < size; i++) {
+        if (text[i] == '=' && !quote) join_unit(text + i + 1);
         if (text[i] == '#' && !quote && !is_within_word(text, i, size)) {
             const char *newline = memchr(text + i, '\n', size - i);
             size_t end = newline != NULL ? (size_t)(newline - text) : size;
@@ -298,6 +370,7 @@ static int read_text(const char *path, char **text, size_t *size)
         fail("%s: %s", path, ferror(file) ? "cannot be read" : "larger than 1 MiB");
         goto done;
     }
+    buffer[*size] = '\0';
     rc = prepare_text(path, buffer, *size);
     if (rc != 0) goto done;
     *text = buffer;
@@ -350,7 +423,8 @@ static int load_file(cfg_t *cfg, const char *path)
 /* include("file"): libconfuse's own leaves its lexer inside the file when that has an error. */
 static int on_include(cfg_t *cfg, cfg_opt_t *option, int argc, const char **argv)
 {
-    char path[PATH_BYTES_MAX];
+    char path[PATH_BYTES_MAX], expanded[PATH_BYTES_MAX];
+    const char *name;
     int size, rc;
 
     (void)option;
@@ -362,7 +436,8 @@ static int on_include(cfg_t *cfg, cfg_opt_t *option, int argc, const char **argv
         cfg_error(cfg, "includes are nested too deeply");
         return -1;
     }
-    size = snprintf(path, sizeof(path), "%s%s", argv[0][0] == '/' ? "" : current->folder, argv[0]);
+    name = sherd_expand_home(argv[0], expanded, sizeof(expanded)) == 0 ? expanded : argv[0];
+    size = snprintf(path, sizeof(path), "%s%s", name[0] == '/' ? "" : current->folder, name);
     if (size < 0 || (size_t)size >= sizeof(path)) {
         cfg_error(cfg, "the name of the included file is too long");
         return -1;
@@ -406,7 +481,8 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     copy(conf.keeper, sizeof(conf.keeper), cfg_getstr(cfg, "keeper"));
     copy(conf.keeper_dir, sizeof(conf.keeper_dir), cfg_getstr(cfg, "keeper_dir"));
     copy(conf.state_dir, sizeof(conf.state_dir), cfg_getstr(cfg, "state_dir"));
-    copy(conf.store, sizeof(conf.store), cfg_getstr(cfg, "store"));
+    copy(conf.store, sizeof(conf.store), sherd_conf_store_of(cfg_getstr(cfg, "store")));
+    conf.is_store_unchosen = !is_set(cfg, "store") && !is_set(cfg, "state_dir");
     sherd_conf_parse_sync(cfg_getstr(cfg, "sync"), &conf.sync_ms);
     sherd_parse_code(cfg_getstr(cfg, "code"), &conf.k, &conf.m); /* all of them checked before */
     sherd_parse_size(cfg_getstr(cfg, "max_memory"), &conf.max_memory_bytes);
@@ -432,22 +508,22 @@ static cfg_t *new_cfg(void)
         CFG_STR("code", "4+2", CFGF_NONE),
         CFG_STR("keeper", "", CFGF_NONE),
         CFG_INT_CB("partitions", SHERD_DEFAULT_PARTITIONS, CFGF_NONE, parse_number),
-        CFG_INT_CB("straggler_ms", 20, CFGF_NONE, parse_number),
+        CFG_INT_CB("straggler_ms", 20, CFGF_NONE, parse_milliseconds),
         CFG_INT_CB("self", SHERD_CONF_NO_SELF, CFGF_NONE, parse_number),
         CFG_STR("keeper_dir", "", CFGF_NONE),
         CFG_STR("state_dir", "/var/lib/sherd", CFGF_NONE),
-        CFG_STR("store", "memory", CFGF_NONE),
+        CFG_STR("store", "disk", CFGF_NONE),
         CFG_STR("sync", "always", CFGF_NONE),
         CFG_STR("max_memory", "0", CFGF_NONE),
         CFG_STR("recovery_rate", "64MiB", CFGF_NONE),
         CFG_STR("scrub_rate", "8MiB", CFGF_NONE),
-        CFG_INT_CB("vacate_after_ms", 30000, CFGF_NONE, parse_number),
+        CFG_INT_CB("vacate_after_ms", 30000, CFGF_NONE, parse_milliseconds),
         CFG_STR("log_level", "info", CFGF_NONE),
         CFG_SEC("node", node, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES),
         CFG_FUNC("include", on_include),
         CFG_END(),
     };
-    cfg_t *cfg = cfg_init(options, CFGF_NONE);
+    cfg_t *cfg = cfg_init(options, CFGF_NOCASE);
 
     if (cfg == NULL) return NULL;
     cfg_set_error_function(cfg, on_error);
@@ -479,8 +555,10 @@ static int load_locked(const char *path, struct sherd_conf *out)
 int sherd_conf_load(const char *path, struct sherd_conf *out, char *error, size_t error_size)
 {
     struct load load = {.error = error, .error_size = error_size};
+    char expanded[PATH_BYTES_MAX];
     int rc = 0;
 
+    if (sherd_expand_home(path, expanded, sizeof(expanded)) == 0) path = expanded;
     if (error_size > 0) error[0] = '\0';
     pthread_mutex_lock(&lock);
     current = &load;
@@ -490,6 +568,37 @@ int sherd_conf_load(const char *path, struct sherd_conf *out, char *error, size_
     current = NULL;
     pthread_mutex_unlock(&lock);
     return rc;
+}
+
+static int expand_folder(const char *option, char path[SHERD_CONF_PATH_BYTES_MAX], char *error,
+                         size_t error_size)
+{
+    char expanded[SHERD_CONF_PATH_BYTES_MAX];
+    int rc = sherd_expand_home(path, expanded, sizeof(expanded));
+
+    if (rc == 0) {
+        copy(path, SHERD_CONF_PATH_BYTES_MAX, expanded);
+        return 0;
+    }
+    snprintf(error, error_size, "%s = \"%.80s\": %s", option, path,
+             rc == -ENOENT ? "that home folder is not known; give the full path"
+                           : "with the home folder, the path is longer than 1023 bytes");
+    return -EINVAL;
+}
+
+int sherd_conf_prepare_server(struct sherd_conf *conf, char *error, size_t error_size)
+{
+    int rc;
+
+    if (conf->is_store_unchosen) {
+        snprintf(error, error_size,
+                 "the configuration does not say where to keep the data: set state_dir = "
+                 "\"/var/lib/sherd\" (or another folder) to keep it on disk, or store = \"memory\" "
+                 "to lose it when the servers stop");
+        return -EINVAL;
+    }
+    rc = expand_folder("state_dir", conf->state_dir, error, error_size);
+    return rc != 0 ? rc : expand_folder("keeper_dir", conf->keeper_dir, error, error_size);
 }
 
 void sherd_conf_fini(struct sherd_conf *conf)

@@ -41,7 +41,8 @@ struct sherd_conf {
     int self;                                   /* id of this node, or SHERD_CONF_NO_SELF */
     char keeper_dir[SHERD_CONF_PATH_BYTES_MAX]; /* "": this node does not carry the keeper */
     char state_dir[SHERD_CONF_PATH_BYTES_MAX];
-    char store[16];               /* "memory" or "lmdb" */
+    char store[16];               /* "memory" or "lmdb", however the file spells it */
+    bool is_store_unchosen;       /* the file sets neither `store` nor `state_dir` */
     bool is_store_lost;           /* not in the file: --store-lost of sherd-server */
     bool is_keeper_lost;          /* likewise --keeper-lost */
     bool accepts_old_store;       /* ... and --accept-old-store */
@@ -63,17 +64,33 @@ struct sherd_conf {
  */
 int sherd_conf_load(const char *path, struct sherd_conf *out, char *error, size_t error_size);
 
+/* Does what only a server needs, once its command line has been applied to `conf`: refuses a
+ * configuration that chooses no store, and expands a leading '~' in state_dir and keeper_dir.
+ * Returns 0, or -EINVAL with one line in `error`. */
+int sherd_conf_prepare_server(struct sherd_conf *conf, char *error, size_t error_size);
+
 /* NULL and a zeroed one are allowed. */
 void sherd_conf_fini(struct sherd_conf *conf);
 
 /* "4+2" -> 4, 2. Plain decimals, 1 <= k, k + m <= SHERD_SLOTS_MAX; -EINVAL. */
 int sherd_parse_code(const char *text, unsigned *k, unsigned *m);
 
-/* Whether the options `store` and `sync` may be that. */
-bool sherd_conf_is_store(const char *text);
+/* The store that `text` names: "lmdb" (also for "disk") or "memory". NULL if it names none. */
+const char *sherd_conf_store_of(const char *text);
+
+/* Whether the option `sync` may be that. */
 bool sherd_conf_is_sync(const char *text);
 
-/* "4096", "64KiB", "16MiB", "2GiB" -> bytes. -EINVAL: anything else; -ERANGE: above 2^64 - 1. */
+/* Parses "4096", "1G", "64MB", "1.5GiB" or "64 mib" into bytes. Every unit is a power of 1024, and
+ * a fraction is rounded up. -EINVAL: anything else; -ERANGE: above 2^64 - 1. */
 int sherd_parse_size(const char *text, uint64_t *bytes);
+
+/* Parses "500ms", "30s", "1.5 h" or "1h30m" into milliseconds. A number without a unit counts in
+ * units of `bare_ms`, and is refused if that is 0. Errors are those of sherd_parse_size. */
+int sherd_parse_duration(const char *text, uint64_t bare_ms, uint64_t *ms);
+
+/* Copies `path` to `out`, with a leading "~" or "~user" replaced by the home folder as a shell
+ * does it. -ENOENT: that home folder is not known; -ENAMETOOLONG: the result does not fit. */
+int sherd_expand_home(const char *path, char *out, size_t size);
 
 #endif

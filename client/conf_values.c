@@ -4,8 +4,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #define LEN(array) (sizeof(array) / sizeof((array)[0]))
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define DIGITS  "0123456789"
+#define BLANKS  " \t"
 
 enum { SYNC_MS_MAX = 60000 };
 
@@ -37,29 +42,124 @@ int sherd_parse_code(const char *text, unsigned *k, unsigned *m)
     return 0;
 }
 
+/* ---- Sizes and durations ---- */
+
+struct unit {
+    const char *names; /* each one is followed by a space */
+    uint64_t factor;
+};
+
+/* Formatted by hand: one unit a line. */
+/* clang-format off */
+static const struct unit size_units[] = {
+    {"b byte bytes ", 1},
+    {"k kb ki kib ", UINT64_C(1) << 10},
+    {"m mb mi mib ", UINT64_C(1) << 20},
+    {"g gb gi gib ", UINT64_C(1) << 30},
+    {"t tb ti tib ", UINT64_C(1) << 40},
+    {NULL, 0},
+};
+
+static const struct unit duration_units[] = {
+    {"ms msec millisecond milliseconds ", 1},
+    {"s sec secs second seconds ", 1000},
+    {"m min mins minute minutes ", UINT64_C(60) * 1000},
+    {"h hr hrs hour hours ", UINT64_C(3600) * 1000},
+    {"d day days ", UINT64_C(24) * 3600 * 1000},
+    {"w week weeks ", UINT64_C(7) * 24 * 3600 * 1000},
+    {NULL, 0},
+};
+/* clang-format on */
+
+/* The factor of the unit with this name, or 0 if there is none. */
+static uint64_t factor_of(const struct unit *units, const char *name, size_t size)
+{
+    for (; units->names != NULL; units++)
+        for (const char *known = units->names; *known != '\0'; known = strchr(known, ' ') + 1)
+            if (strncasecmp(known, name, size) == 0 && known[size] == ' ') return units->factor;
+    return 0;
+}
+
+/* A number and its unit, such as "1.5 GiB". */
+struct quantity {
+    uint64_t whole;
+    const char *decimals, *unit;
+    size_t decimal_count, unit_size; /* 0: there are none */
+};
+
+/* Moves *text behind the quantity and the blanks around it. 0, -EINVAL or -ERANGE. */
+static int read_quantity(const char **text, struct quantity *out)
+{
+    const char *c = *text + strspn(*text, BLANKS);
+    int rc;
+
+    *out = (struct quantity){0};
+    if (*c == '+') c++;
+    rc = *c == '.' ? 0 : sherd_conf_parse_digits(&c, &out->whole);
+    if (rc != 0) return rc;
+    if (*c == '.') {
+        out->decimals = ++c;
+        out->decimal_count = strspn(c, DIGITS);
+        if (out->decimal_count == 0) return -EINVAL;
+        c += out->decimal_count;
+    }
+    out->unit = c + strspn(c, BLANKS);
+    out->unit_size = strspn(out->unit, LETTERS);
+    c = out->unit + out->unit_size;
+    *text = c + strspn(c, BLANKS);
+    return 0;
+}
+
+/* Adds the quantity times `factor` to *sum, rounded up, because zero often means "unlimited" or
+ * "never". A factor of 0 stands for an unknown unit. 0, -EINVAL or -ERANGE. */
+static int add_quantity(const struct quantity *q, uint64_t factor, uint64_t *sum)
+{
+    uint64_t fraction = 0, value = 0;
+
+    if (factor == 0) return -EINVAL;
+    for (size_t i = q->decimal_count; i-- > 0;)
+        fraction = (fraction + (uint64_t)(q->decimals[i] - '0') * factor + 9) / 10;
+    if (factor == 1 && fraction != 0) return -EINVAL; /* the unit was probably left out */
+    if (__builtin_mul_overflow(q->whole, factor, &value) ||
+        __builtin_add_overflow(value, fraction, &value) || __builtin_add_overflow(*sum, value, sum))
+        return -ERANGE;
+    return 0;
+}
+
 int sherd_parse_size(const char *text, uint64_t *bytes)
 {
-    static const struct {
-        const char *name;
-        uint64_t bytes;
-    } units[] = {
-        {"",    1      },
-        {"KiB", 1 << 10},
-        {"MiB", 1 << 20},
-        {"GiB", 1 << 30}
-    };
-    uint64_t value = 0;
-    int rc = sherd_conf_parse_digits(&text, &value);
+    struct quantity q;
+    uint64_t sum = 0;
+    int rc = read_quantity(&text, &q);
 
     if (rc != 0) return rc;
-    for (size_t i = 0; i < LEN(units); i++) {
-        if (strcmp(text, units[i].name) != 0) continue;
-        if (__builtin_mul_overflow(value, units[i].bytes, &value)) return -ERANGE;
-        *bytes = value;
-        return 0;
-    }
-    return -EINVAL;
+    if (*text != '\0') return -EINVAL;
+    rc = add_quantity(&q, q.unit_size > 0 ? factor_of(size_units, q.unit, q.unit_size) : 1, &sum);
+    if (rc == 0) *bytes = sum;
+    return rc;
 }
+
+int sherd_parse_duration(const char *text, uint64_t bare_ms, uint64_t *ms)
+{
+    uint64_t sum = 0;
+
+    do {
+        struct quantity q;
+        int rc = read_quantity(&text, &q);
+        if (rc != 0) return rc;
+        if (q.unit_size == 0 && *text != '\0') return -EINVAL;
+        /* To many programs, "M" is a month. Taken for a minute, it would make values expire. */
+        if (q.unit_size == 1 && q.unit[0] == 'M') return -EINVAL;
+        rc = add_quantity(
+            &q, q.unit_size > 0 ? factor_of(duration_units, q.unit, q.unit_size) : bare_ms, &sum);
+        if (rc != 0) return rc;
+        bare_ms = 0; /* "1h30" is ambiguous */
+    } while (*text != '\0');
+    *ms = sum;
+    return 0;
+}
+
+/* ---- The values of single options ---- */
 
 bool sherd_conf_is_code(const char *text)
 {
@@ -80,9 +180,6 @@ bool sherd_conf_is_rate(const char *text)
     uint64_t bytes;
     return sherd_parse_size(text, &bytes) == 0 && bytes <= UINT64_C(1) << 40;
 }
-
-#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define DIGITS  "0123456789"
 
 bool sherd_conf_is_name(const char *text)
 {
@@ -143,10 +240,13 @@ bool sherd_conf_is_keeper(const char *text)
     return *text == '\0' || sherd_conf_is_endpoint(text);
 }
 
-bool sherd_conf_is_store(const char *text)
+const char *sherd_conf_store_of(const char *text)
 {
-    return strcmp(text, "memory") == 0 || strcmp(text, "lmdb") == 0;
+    if (strcasecmp(text, "disk") == 0 || strcasecmp(text, "lmdb") == 0) return "lmdb";
+    return strcasecmp(text, "memory") == 0 ? "memory" : NULL;
 }
+
+bool sherd_conf_is_store(const char *text) { return sherd_conf_store_of(text) != NULL; }
 
 /* "always": 0; "100ms": 100. */
 int sherd_conf_parse_sync(const char *text, uint32_t *ms)
@@ -154,8 +254,8 @@ int sherd_conf_parse_sync(const char *text, uint32_t *ms)
     uint64_t value = 0;
 
     *ms = 0;
-    if (strcmp(text, "always") == 0) return 0;
-    if (sherd_conf_parse_digits(&text, &value) != 0 || strcmp(text, "ms") != 0) return -EINVAL;
+    if (strcasecmp(text, "always") == 0) return 0;
+    if (sherd_parse_duration(text, 0, &value) != 0) return -EINVAL;
     if (value < 1 || value > SYNC_MS_MAX) return -EINVAL;
     *ms = (uint32_t)value;
     return 0;
@@ -178,7 +278,7 @@ static const char *const log_levels[] = {
 size_t sherd_conf_log_level_of(const char *text)
 {
     size_t i = 0;
-    while (i < LEN(log_levels) && strcmp(text, log_levels[i]) != 0)
+    while (i < LEN(log_levels) && strcasecmp(text, log_levels[i]) != 0)
         i++;
     return i;
 }

@@ -10,6 +10,7 @@ int sherd_conf_parse_digits(const char **text, uint64_t *out);
 /* "always": 0; "100ms": 100. 0 or -EINVAL. */
 int sherd_conf_parse_sync(const char *text, uint32_t *ms);
 
+bool sherd_conf_is_store(const char *text);
 bool sherd_conf_is_code(const char *text);
 bool sherd_conf_is_memory(const char *text);
 bool sherd_conf_is_rate(const char *text);

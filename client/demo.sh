@@ -1,7 +1,7 @@
 #!/bin/sh
 # demo.sh - sherd in a few minutes, from nothing: builds it, stores real files on six servers at
-# 4+2, kills two, reads everything back, starts the two empty, watches them being rebuilt, kills two
-# others, and reads everything back again.
+# 4+2, kills two, reads everything back, starts the two with empty disks, watches them being rebuilt,
+# kills two others, and reads everything back again.
 #
 #   client/demo.sh
 #
@@ -39,7 +39,7 @@ clean_up() {
     trap '' EXIT
     if [ -n "$work" ]; then
         [ ! -f "$work/cluster/cluster.conf" ] ||
-            "$sherd" cluster down --dir "$work/cluster" >/dev/null || code=1
+            "$sherd" cluster down --purge --dir "$work/cluster" >/dev/null || code=1
         if [ "$code" -ne 0 ]; then tail -n 3 "$work"/cluster/*.log 2>/dev/null || :; fi
         rm -rf "$work"
     fi
@@ -145,8 +145,10 @@ cluster kill 1
 cluster kill 4
 check_all
 
-step="starting 1 and 4 again, empty, and rebuilding them"
+step="wiping the disks of 1 and 4, starting them again, and rebuilding them"
 say "$step"
+cluster wipe 1
+cluster wipe 4
 cluster start 1
 cluster start 4
 "$sherd" recover 1 --watch

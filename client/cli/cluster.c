@@ -71,6 +71,14 @@ static int check_start_all(const struct cli *cli, const struct local *local)
     return code;
 }
 
+static int spawn_node(const struct cli *cli, const struct cli_place *place, unsigned node,
+                      bool init)
+{
+    int code = cli_layout_make_state(cli, place, node);
+
+    return code != 0 ? code : cli_local_spawn(cli, place->dir, node, init);
+}
+
 /* Ends all servers; if `may_kill`, by force in the end. False: some have not ended. */
 static bool end_all(const char *dir, unsigned count, bool may_kill)
 {
@@ -229,8 +237,9 @@ static bool would_lose(const struct cli *cli, const struct cli_place *place, uns
 }
 
 /* Looks at the cluster that was in the folder before. What it kept in memory only is gone with its
- * servers: room is made. What it has on disk is taken up again, as it is: *nodes is set. */
-static int look_at_old(const struct cli *cli, const struct cli_place *place, unsigned *nodes)
+ * servers: room is made. What it has on disk is taken up again, as it is: *nodes is set.
+ * Either way it keeps its kind of store, unless the options choose one. */
+static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned *nodes)
 {
     char again[CLI_AGAIN_SIZE];
     struct local old = {.place = *place};
@@ -248,6 +257,8 @@ static int look_at_old(const struct cli *cli, const struct cli_place *place, uns
     }
     code = load_local(cli, &old);
     if (code != 0) return code;
+    if ((cli->options.given & (CLI_TAKES(STORE) | CLI_TAKES(SYNC))) == 0)
+        cli->options.store = sherd_conf_store_of(old.conf.store);
     running = cli_local_count_running(place->dir, (unsigned)old.conf.node_count);
     if (running > 0)
         code = cli_fail(
@@ -277,7 +288,7 @@ static int start_all(struct cli *cli, const struct cli_place *place, unsigned co
     int code = 0;
 
     for (unsigned i = 0; i < count && code == 0; i++)
-        code = cli_local_spawn(cli, place->dir, i, init && i == 0);
+        code = spawn_node(cli, place, i, init && i == 0);
     if (code == 0) code = wait_ready(cli, place, 0, count - 1, true);
     if (code != 0) end_all(place->dir, count, init || !would_lose(cli, place, count));
     return code;
@@ -310,8 +321,9 @@ static int print_up(const struct cli *cli, const struct cli_place *place)
                                         o->code, "base_port", (int)first, "keeper_node", 0,
                                         "keeper_port", (int)last + 1));
     printf("%s at %s on ports %llu to %llu; node 0 carries the keeper, on port %llu\n"
-           "files and logs in %s\n",
-           cli_show_count(nodes, o->nodes, "node"), o->code, first, last, last + 1, place->dir);
+           "%s; files and logs in %s\n",
+           cli_show_count(nodes, o->nodes, "node"), o->code, first, last, last + 1,
+           cli_layout_is_on_disk(cli) ? "data on disk" : "data in memory only", place->dir);
     return CLI_OK;
 }
 
@@ -459,7 +471,7 @@ static int start_stopped(struct cli *cli)
     code = check_start_all(cli, &local);
     for (unsigned i = 0; i < local.conf.node_count && code == 0; i++) {
         if (cli_local_pid(local.place.dir, i) != 0) continue;
-        code = cli_local_spawn(cli, local.place.dir, i, false);
+        code = spawn_node(cli, &local.place, i, false);
         started++;
     }
     if (code == 0)
@@ -480,7 +492,7 @@ static int run_start(struct cli *cli)
 
     if (code != 0 || cli->count == 0) return code;
     code = check_start(cli, &local, node);
-    if (code == 0) code = cli_local_spawn(cli, local.place.dir, node, false);
+    if (code == 0) code = spawn_node(cli, &local.place, node, false);
     if (code == 0) {
         code = wait_ready(cli, &local.place, node, node, false);
         if (code != 0 && !would_lose(cli, &local.place, (unsigned)local.conf.node_count))
@@ -506,6 +518,8 @@ static int run_wipe(struct cli *cli)
         cli_local_remove(path);
         if (access(path, F_OK) == 0)
             code = cli_fail(cli, CLI_ENVIRONMENT, "%s cannot be removed", path);
+        else
+            code = cli_layout_make_state(cli, &local.place, node);
     }
     sherd_conf_fini(&local.conf);
     return code != 0 ? code : print_node(cli, node, 0, "stopped, its state removed");
@@ -517,14 +531,14 @@ const struct cli_command cli_cluster_up = {
     .summary = "starts a local cluster in the background",
     .help =
         "Returns when every server answers; on failure nothing stays running. The servers keep\n"
-        "everything in memory, or with --store lmdb on disk. 'sherd cluster down' stops those,\n"
-        "and 'up', alone or with the same options, starts them again with all they had.\n"
+        "their data on disk: 'sherd cluster down' stops them, and 'up', alone or with the same\n"
+        "options, starts them again with all they had. With --store memory, 'down' loses it all.\n"
         "--sync 100ms is faster, and what is not stopped in order counts as lost. Files and logs\n"
         "are in $XDG_STATE_HOME/sherd/NAME (without it: ~/.local/state/sherd/NAME), or --dir.\n"
         "Node 0 carries the keeper, on the port after the last node's; when node 0 is killed,\n"
         "epochs do not move until it is back.\n\n"
         "  sherd cluster up\n"
-        "  sherd cluster up --store lmdb\n"
+        "  sherd cluster up --store memory\n"
         "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",
     .options = SHAPE,
     .takes_no_ns = true,
@@ -535,12 +549,11 @@ const struct cli_command cli_cluster_down = {
     .name = "cluster down",
     .arguments = "",
     .summary = "stops a local cluster; what it had in memory is gone",
-    .help =
-        "What a cluster with --store lmdb has stays on disk, unless --purge removes it. One with\n"
-        "--sync 100ms has two minutes to write it.\n\n"
-        "  sherd cluster down\n"
-        "  sherd cluster down --purge\n"
-        "  sherd cluster down --dir /tmp/eleven\n",
+    .help = "What a cluster has on disk stays there, unless --purge removes it. A cluster with\n"
+            "--sync 100ms has two minutes to write it.\n\n"
+            "  sherd cluster down\n"
+            "  sherd cluster down --purge\n"
+            "  sherd cluster down --dir /tmp/eleven\n",
     .options = CLI_TAKES(PURGE),
     .takes_no_ns = true,
     .run = run_down,
@@ -550,7 +563,7 @@ const struct cli_command cli_cluster_kill = {
     .name = "cluster kill",
     .arguments = "NODE",
     .summary = "kills a server (SIGKILL), to see what happens",
-    .help = "With --store lmdb its disk keeps what it had.\n\n"
+    .help = "What it had on disk stays there.\n\n"
             "  sherd cluster kill 2\n",
     .words_min = 1,
     .words_max = 1,
@@ -563,7 +576,7 @@ const struct cli_command cli_cluster_start = {
     .arguments = "[NODE]",
     .summary = "starts a server again, or all that are stopped",
     .help =
-        "With --store lmdb it goes on with what it had and catches up; else it begins empty and\n"
+        "It goes on with what it had on disk and catches up; what it had only in memory\n"
         "is rebuilt. Returns when it answers; 'sherd recover NODE --watch' when it is whole.\n\n"
         "  sherd cluster start 2\n"
         "  sherd cluster start\n",

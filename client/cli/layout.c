@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -16,6 +17,11 @@
 enum { CONNECT_MS = 100 };
 
 static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
+
+bool cli_layout_is_on_disk(const struct cli *cli)
+{
+    return strcmp(sherd_conf_store_of(cli->options.store), "lmdb") == 0;
+}
 
 int cli_layout_check(const struct cli *cli)
 {
@@ -33,14 +39,13 @@ int cli_layout_check(const struct cli *cli)
                         "code %u+%u needs at least %u nodes, not %llu: use --nodes %u or a smaller "
                         "code",
                         k, m, k + m, (unsigned long long)o->nodes, k + m);
-    if (!sherd_conf_is_store(o->store))
-        return cli_fail(cli, CLI_USAGE, "--store must be memory or lmdb, not '%.60s'", o->store);
+    if (sherd_conf_store_of(o->store) == NULL)
+        return cli_fail(cli, CLI_USAGE, "--store must be disk or memory, not '%.60s'", o->store);
     if (!sherd_conf_is_sync(o->sync))
         return cli_fail(cli, CLI_USAGE,
-                        "--sync must be always, or milliseconds such as 100ms, not '%.60s'",
-                        o->sync);
-    if ((o->given & CLI_TAKES(SYNC)) != 0 && strcmp(o->store, "lmdb") != 0)
-        return cli_fail(cli, CLI_USAGE, "--sync is for --store lmdb: memory is never on the disk");
+                        "--sync must be always, or a duration such as 100ms, not '%.60s'", o->sync);
+    if ((o->given & CLI_TAKES(SYNC)) != 0 && !cli_layout_is_on_disk(cli))
+        return cli_fail(cli, CLI_USAGE, "--sync is for --store disk: memory is never on the disk");
     if (last > UINT16_MAX)
         return cli_fail(cli, CLI_USAGE,
                         "ports %llu to %llu end beyond 65535: use a lower --base-port", first,
@@ -151,7 +156,8 @@ static void print_cluster(FILE *file, const struct cli_options *o, const struct 
 
     name_of(place->dir, name);
     fprintf(file, "%scluster = \"%s\"\n", first_line, name);
-    fprintf(file, "code = \"%s\"\nstore = \"%s\"\nsync = \"%s\"\n", o->code, o->store, o->sync);
+    fprintf(file, "code = \"%s\"\nstore = \"%s\"\nsync = \"%s\"\n", o->code,
+            sherd_conf_store_of(o->store), o->sync);
     fprintf(file, "keeper = \"tcp://127.0.0.1:%llu\"\n", port + o->nodes);
     for (uint64_t i = 0; i < o->nodes; i++) {
         fprintf(file, "node %llu { endpoint = \"tcp://127.0.0.1:%llu\"", (unsigned long long)i,
@@ -314,9 +320,48 @@ static bool is_link(const char *path)
     return lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
 }
 
-bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
+/* False if the node's server would refuse the file. The server then says why. */
+static bool load_node(const struct cli_place *place, unsigned node, struct sherd_conf *out)
 {
     char path[CLI_PATH_SIZE], error[1];
+
+    cli_place_file(place->dir, node, "conf", path);
+    if (sherd_conf_load(path, out, error, sizeof(error)) != 0) return false;
+    if (sherd_conf_prepare_server(out, error, sizeof(error)) == 0) return true;
+    sherd_conf_fini(out);
+    return false;
+}
+
+/* The parent is synced, or a power failure could take the folder away with the store in it. 0 or
+ * negative errno. */
+static int make_durable_folder(const char *path, const char *parent)
+{
+    int fd, rc;
+
+    if (mkdir(path, 0700) != 0) return errno == EEXIST ? 0 : -errno;
+    fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return -errno;
+    rc = fsync(fd) == 0 ? 0 : -errno;
+    close(fd);
+    return rc;
+}
+
+int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, unsigned node)
+{
+    struct sherd_conf conf;
+    int rc = 0, code = 0;
+
+    if (!load_node(place, node, &conf)) return 0;
+    if (strcmp(conf.store, "lmdb") == 0) rc = make_durable_folder(conf.state_dir, place->dir);
+    if (rc != 0)
+        code = cli_fail(cli, CLI_ENVIRONMENT, "cannot make %s: %s", conf.state_dir, strerror(-rc));
+    sherd_conf_fini(&conf);
+    return code;
+}
+
+bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
+{
+    char path[CLI_PATH_SIZE];
     struct sherd_conf conf;
     bool is_here;
 
@@ -324,9 +369,7 @@ bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
     if (is_link(path)) return true;
     keeper_of(place, path);
     if (node == 0 && is_link(path)) return true;
-    cli_place_file(place->dir, node, "conf", path);
-    if (sherd_conf_load(path, &conf, error, sizeof(error)) != 0)
-        return false; /* its server says why */
+    if (!load_node(place, node, &conf)) return false;
     is_here = lies_in(conf.state_dir, place->dir) &&
               (conf.keeper_dir[0] == '\0' || lies_in(conf.keeper_dir, place->dir));
     sherd_conf_fini(&conf);

@@ -7,6 +7,9 @@
 /* Checks the options of `cluster up`: code, number of nodes, ports, zones. 0, or an exit code. */
 int cli_layout_check(const struct cli *cli);
 
+/* True if those options, once checked, ask for a cluster on disk. */
+bool cli_layout_is_on_disk(const struct cli *cli);
+
 /* Whether all ports of the nodes and the keeper can be bound now. 0, or an exit code. */
 int cli_layout_check_ports(const struct cli *cli);
 
@@ -18,6 +21,10 @@ bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf);
 
 /* Makes the folder and writes cluster.conf and node-N.conf. 0, or an exit code. */
 int cli_layout_write(const struct cli *cli, const struct cli_place *place);
+
+/* Makes the state_dir of a node that keeps its data on disk, unless it exists. A server refuses to
+ * start without it. 0, or an exit code. */
+int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, unsigned node);
 
 /* Whether those files are there, as it would write them for these options. */
 bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place);

@@ -60,6 +60,8 @@ static void write_conf(struct chaos *c)
     if (c->durable)
         fprintf(file, "store = \"lmdb\"\nsync = \"always\"\nstate_dir = \"%s/" STATE "\"\n",
                 process_root());
+    else
+        fputs("store = \"memory\"\n", file);
     for (unsigned i = 0; i < c->nodes; i++) {
         net_address(i, address);
         fprintf(file, "node %u { endpoint = \"tcp://%s:%u\" }\n", i, address, NET_PORT);

@@ -134,9 +134,9 @@ static int try_up(struct cluster *c, const char *code, const char *const *option
                   struct process_result *result)
 {
     char nodes[16], port[16];
-    const char *words[WORDS_MAX] = {"cluster", "up", "--nodes",     nodes,
-                                    "--code",  code, "--base-port", port};
-    unsigned count = 8;
+    const char *words[WORDS_MAX] = {"cluster", "up",          "--nodes", nodes,     "--code",
+                                    code,      "--base-port", port,      "--store", "memory"};
+    unsigned count = 10;
 
     for (; options != NULL && *options != NULL; options++)
         words[count++] = *options;

@@ -32,7 +32,8 @@ struct cluster {
     struct sherd_client *client; /* for asking the nodes; tests open their own for work */
 };
 
-/* `code` such as "4+2". `options`: more words for `sherd cluster up`, up to a NULL; may be NULL. */
+/* `code` such as "4+2". `options`: more words for `sherd cluster up`, up to a NULL; may be NULL.
+ * The cluster keeps its data in memory, unless they say `--store disk`. */
 void cluster_up(struct cluster *c, const char *code, const char *const *options);
 
 /* Ends all servers with SIGTERM: whoever was running must exit with 0, and no sanitizer may have

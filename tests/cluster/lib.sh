@@ -3,7 +3,8 @@
 # of their own; whatever happens, all that was started is stopped again, and the folder removed.
 #
 #   cluster_up [OPTION...]   starts one and sets SHERD_CONF, so that `sherd` means it; $cluster is its
-#                            folder. One at a time: the one before is stopped.
+#                            folder. One at a time: the one before is stopped. It keeps its data in
+#                            memory, unless an OPTION is `--store disk`.
 #   stop_servers [--purge]   `cluster down`, also done at the end; fails unless each that ran ends in order
 #   expect CODE COMMAND...   runs it, output to $out and $err; fails unless it exits with CODE
 #   until_it_prints TEXT COMMAND...  `expect 0`, again and again for a minute, until it prints TEXT
@@ -116,7 +117,8 @@ cluster_up() {
     dir=$work/cluster
     for attempt in 1 2 3 4 5; do
         base_port=$(random_port)
-        if "$sherd" cluster up --dir "$dir" --base-port "$base_port" "$@" >"$out" 2>"$err"; then
+        if "$sherd" cluster up --dir "$dir" --base-port "$base_port" --store memory "$@" \
+            >"$out" 2>"$err"; then
             cluster=$dir
             export SHERD_CONF="$dir/cluster.conf"
             return 0

@@ -58,12 +58,12 @@ cluster_up --nodes 3 --code 2+1 --store lmdb
 expect 0 sherd set fruit cherry
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 
-echo '== the disks are not mounted; the file does not say lmdb'
-for change in 's/\.state"/.other"/' '/^store/d; /^state_dir/d'; do
+echo '== the disks are not mounted; the file says memory'
+for change in 's/\.state"/.other"/' 's/^store.*/store = memory/; /^state_dir/d'; do
     serve_all "$change"
     for node in 0 1 2; do status_says "node $node has not the store that it had"; done
     keeper_is_blamed
-    case $change in s*) recover_is_refused 'has not the store' ;; esac # once: it takes seconds
+    case $change in *other*) recover_is_refused 'has not the store' ;; esac # once: it takes seconds
     stop_all
 done
 
@@ -209,10 +209,10 @@ serve 1 ''
 is_whole
 stop_all
 
-echo '== --init is left on; the file of one node does not say lmdb'
+echo '== --init is left on; the file of one node says memory'
 serve 0 '' --init
 file_says "$log" 'take --init away'
 serve 1 ''
-serve 2 '/^store/d; /^state_dir/d'
+serve 2 's/^store.*/store = memory/; /^state_dir/d'
 status_says 'warning: 1 of 3 nodes .* only in memory'
 stop_all

@@ -12,6 +12,7 @@ port=$(random_port)
 export SHERD_CONF="$work/cluster.conf"
 cat >"$SHERD_CONF" <<END
 code = "1+0"
+store = "memory"
 keeper = "tcp://127.0.1.1:$port"
 node 0 { endpoint = "tcp://127.0.1.2:$port" }
 node 1 { endpoint = "tcp://n1:$port" }

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 
 export XDG_STATE_HOME="$work/home" # where the default cluster would be
-small='--nodes 1 --code 1+0'
+small='--nodes 1 --code 1+0 --store memory'
 
 # shellcheck disable=SC2086 # words
 cluster_up $small --store lmdb

@@ -10,6 +10,7 @@ node kill 2
 other=$work/other.conf
 cat >"$other" <<END
 code = "1+0"
+store = "memory"
 keeper = "tcp://127.0.0.2:$((base_port + 2))"
 node 0 { endpoint = "tcp://127.0.0.1:$((base_port + 2))" }
 END

@@ -33,6 +33,7 @@ int nodes_write_conf(const char *dir, unsigned k, unsigned m, uint32_t vacate_af
     int size, rc;
 
     size = snprintf(text, sizeof(text),
+                    "store = \"memory\"\n"
                     "code = \"%u+%u\"\nkeeper = \"tcp://127.0.0.1:1\"\npartitions = %d\n"
                     "max_memory = \"64MiB\"\nrecovery_rate = \"0\"\nkeeper_dir = \"%s/keeper\"\n"
                     "vacate_after_ms = %u\nlog_level = \"error\"\ninclude(\"nodes.conf\")\n",

@@ -83,13 +83,15 @@ static struct bad {
     {"a code without data", "code = \"0+2\"\n", "1: code = \"0+2\": must be \"K+M\""},
     {"a code with 33 slots", "\n\ncode = \"30+3\"\n", "3: code = \"30+3\": must be"},
     {"a code with a minus", "code = \"4-2\"\n", "1: code = \"4-2\": must be"},
-    {"a store that does not exist", "store = \"disk\"\n",
-     "1: store = \"disk\": must be \"memory\" or \"lmdb\""},
+    {"a store that does not exist", "store = \"tape\"\n", "1: store = \"tape\": must be \"disk\""},
+    {"a duration with an unknown unit", "vacate_after_ms = 3x\n", "1: vacate_after_ms = 3x: must be"},
+    {"a duration that is too long", "straggler_ms = 2min\n", "1: straggler_ms = 120000: must be"},
+    {"a line after CRLF", "# a\r\n\r\ncolour = 1\r\n", "3: no such option 'colour'"},
     {"a sync without unit", "sync = \"100\"\n", "1: sync = \"100\": must be \"always\""},
     {"a sync of no time", "sync = \"0ms\"\n", "1: sync = \"0ms\": must be"},
     {"a sync too rare", "sync = \"60001ms\"\n", "1: sync = \"60001ms\": must be"},
     {"memory without its unit", "max_memory = 512\n", "from 1MiB on, or 0"},
-    {"a size with an unknown unit", "max_memory = \"1GB\"\n", "1: max_memory = \"1GB\": must be"},
+    {"a size with an unknown unit", "max_memory = \"1GX\"\n", "1: max_memory = \"1GX\": must be"},
     {"a size that overflows", "recovery_rate = \"99999999999999999999\"\n", "1: recovery_rate = "},
     {"no partition", "partitions = 0\n", "1: partitions = 0: must be 1 to 256"},
     {"257 partitions", "partitions = 257\n", "1: partitions = 257: must be 1 to 256"},
@@ -163,7 +165,7 @@ static void gives_the_defaults(void **state)
     assert_int_equal(conf.straggler_ms, 20);
     assert_int_equal(conf.partitions, 256);
     assert_int_equal(conf.log_level, SHERD_CONF_INFO);
-    assert_string_equal(conf.store, "memory");
+    assert_true(conf.is_store_unchosen);
     assert_int_equal(conf.sync_ms, 0);
     sherd_conf_fini(&conf);
     assert_null(conf.nodes);
@@ -207,6 +209,63 @@ static void reads_every_option(void **state)
     assert_int_equal(conf.move_after_ms, 1000);
     assert_int_equal(conf.log_level, SHERD_CONF_DEBUG);
     sherd_conf_fini(&conf);
+}
+
+static void reads_files_as_people_save_them(void **state)
+{
+    static const char *const texts[] = {
+        "\xef\xbb\xbf# it's ours\r\nmax_memory = 1.5GiB\r\nsync = 1s\r\nstore = disk\r\n"
+        "vacate_after_ms = 90s\r\nlog_level = warn\r\n" THREE,
+        "# old Mac\rmax_memory = 1536M\rsync = 1000ms\rstore = lmdb\rvacate_after_ms = 1m30s\r"
+        "log_level = warn\r" THREE,
+        "\tMAX_MEMORY\t=\t1536 mib \nSync = \"1 S\" # often\nSTORE = DISK\n"
+        "Vacate_After_Ms = 1.5 min# long\nLOG_LEVEL = Warn\nCODE = \"2+1\"\n"
+        "NODE 0 { ENDPOINT = \"tcp://a:1\" }\n" NODE(1, 2) NODE(2, 3),
+    };
+    char error[256];
+
+    (void)state;
+    for (size_t i = 0; i < LEN(texts); i++) {
+        struct sherd_conf conf = {0};
+        if (load(texts[i], &conf, error, sizeof(error)) != 0) fail_msg("%zu: %s", i, error);
+        assert_int_equal(conf.max_memory_bytes, 1536 << 20);
+        assert_int_equal(conf.sync_ms, 1000);
+        assert_string_equal(conf.store, "lmdb");
+        assert_int_equal(conf.vacate_after_ms, 90000);
+        assert_int_equal(conf.log_level, SHERD_CONF_WARN);
+        sherd_conf_fini(&conf);
+    }
+}
+
+static void prepares_a_server(void **state)
+{
+    static const struct {
+        const char *text, *store, *state_dir, *error;
+    } rows[] = {
+        {THREE,                                   NULL,     NULL,              "store = \"memory\""      },
+        {THREE "state_dir = /s",                  "lmdb",   "/s",              NULL                      },
+        {THREE "state_dir = /var/lib/sherd",      "lmdb",   "/var/lib/sherd",  NULL                      },
+        {THREE "store = disk",                    "lmdb",   "/var/lib/sherd",  NULL                      },
+        {THREE "store = memory state_dir = /s",   "memory", "/s",              NULL                      },
+        {THREE "state_dir = \"~/sherd\"",         "lmdb",   "/home/ann/sherd", NULL                      },
+        {THREE "state_dir = ~",                   "lmdb",   "/home/ann",       NULL                      },
+        {THREE "state_dir = /a/~/b",              "lmdb",   "/a/~/b",          NULL                      },
+        {THREE "state_dir = \"~no such user/s\"", NULL,     NULL,              "home folder is not known"},
+    };
+    char error[256];
+
+    (void)state;
+    setenv("HOME", "/home/ann", 1);
+    for (size_t i = 0; i < LEN(rows); i++) {
+        struct sherd_conf conf = {0};
+        assert_int_equal(load(rows[i].text, &conf, error, sizeof(error)), 0); /* as a client */
+        int rc = sherd_conf_prepare_server(&conf, error, sizeof(error));
+        assert_int_equal(rc, rows[i].error != NULL ? -EINVAL : 0);
+        if (rc != 0) assert_non_null(strstr(error, rows[i].error));
+        if (rc == 0) assert_string_equal(conf.store, rows[i].store);
+        if (rc == 0) assert_string_equal(conf.state_dir, rows[i].state_dir);
+        sherd_conf_fini(&conf);
+    }
 }
 
 static void reads_256_nodes(void **state)
@@ -339,6 +398,7 @@ static void reads_the_examples(void **state)
     for (size_t i = 0; i < LEN(paths); i++) {
         if (sherd_conf_load(paths[i], &conf, error, sizeof(error)) != 0) fail_msg("%s", error);
         assert_int_equal(conf.node_count, 6);
+        assert_false(conf.is_store_unchosen);
         assert_int_equal(conf.k + conf.m, 6);
         sherd_conf_fini(&conf);
     }
@@ -401,11 +461,20 @@ static void parses_sizes(void **state)
         {"",                        -EINVAL, 0                },
         {"MiB",                     -EINVAL, 0                },
         {"-1",                      -EINVAL, 0                },
-        {"1.5GiB",                  -EINVAL, 0                },
-        {"1mib",                    -EINVAL, 0                },
+        {"1.5GiB",                  0,       1536 << 20       },
+        {".5k",                     0,       512              },
+        {"0.0001k",                 0,       1                },
+        {"1G",                      0,       1 << 30          },
+        {"64MB",                    0,       64 << 20         },
+        {" 64 mib ",                0,       64 << 20         },
+        {"2Ti",                     0,       UINT64_C(2) << 40},
+        {"10 B",                    0,       10               },
+        {"1.5",                     -EINVAL, 0                },
+        {"1.",                      -EINVAL, 0                },
+        {"1,5G",                    -EINVAL, 0                },
+        {"1e3",                     -EINVAL, 0                },
+        {"1 000",                   -EINVAL, 0                },
         {"1MiBs",                   -EINVAL, 0                },
-        {" 1",                      -EINVAL, 0                },
-        {"1 KiB",                   -EINVAL, 0                },
     };
 
     (void)state;
@@ -414,6 +483,44 @@ static void parses_sizes(void **state)
         int rc = sherd_parse_size(rows[i].text, &bytes);
         if (rc != rows[i].rc || bytes != rows[i].bytes)
             fail_msg("'%s': %d, %llu", rows[i].text, rc, (unsigned long long)bytes);
+    }
+}
+
+static void parses_durations(void **state)
+{
+    static const struct {
+        const char *text;
+        uint64_t bare_ms;
+        int rc;
+        uint64_t ms;
+    } rows[] = {
+        {"30",              1,    0,       30       },
+        {"30",              1000, 0,       30000    },
+        {"1.5",             1000, 0,       1500     },
+        {"30s",             1,    0,       30000    },
+        {"500 MS",          1000, 0,       500      },
+        {"1H",              0,    0,       3600000  },
+        {"1h 30m",          0,    0,       5400000  },
+        {"2 days",          0,    0,       172800000},
+        {"0.1s",            0,    0,       100      },
+        {"0.00001s",        0,    0,       1        },
+        {"30",              0,    -EINVAL, 0        },
+        {"1.5",             1,    -EINVAL, 0        },
+        {"1h30",            1000, -EINVAL, 0        },
+        {"1 30s",           1000, -EINVAL, 0        },
+        {"1M",              1000, -EINVAL, 0        },
+        {"-1s",             1000, -EINVAL, 0        },
+        {"s",               1000, -EINVAL, 0        },
+        {"",                1000, -EINVAL, 0        },
+        {"99999999999999w", 0,    -ERANGE, 0        },
+    };
+
+    (void)state;
+    for (size_t i = 0; i < LEN(rows); i++) {
+        uint64_t ms = 0;
+        int rc = sherd_parse_duration(rows[i].text, rows[i].bare_ms, &ms);
+        if (rc != rows[i].rc || ms != rows[i].ms)
+            fail_msg("'%s': %d, %llu", rows[i].text, rc, (unsigned long long)ms);
     }
 }
 
@@ -431,6 +538,9 @@ int main(void)
         cmocka_unit_test(reads_the_examples),
         cmocka_unit_test(parses_codes),
         cmocka_unit_test(parses_sizes),
+        cmocka_unit_test(parses_durations),
+        cmocka_unit_test(reads_files_as_people_save_them),
+        cmocka_unit_test(prepares_a_server),
     };
     struct CMUnitTest tests[LEN(bads) + LEN(single)] = {0};
     char name[] = "/tmp/test_conf.XXXXXX";
