@@ -64,6 +64,7 @@ add_library(sherd_server_core STATIC
   store_table.c
   sweep.c
   throttle.c
+  tiers.c
   turn.c
   walker.c)
 target_include_directories(sherd_server_core PUBLIC ${PROJECT_SOURCE_DIR}) # "server/store.h"

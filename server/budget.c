@@ -127,14 +127,16 @@ void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
         items_within(bytes / QUEUE_SHARE, SHERD_DEAD_QUEUE_MAX);
 }
 
-static uint64_t resident_bytes(void)
+/* Beside a store on disk, pages of files are left out: the kernel takes those back when it must. */
+static uint64_t resident_bytes(const struct sherd_budget *b)
 {
-    unsigned long long all = 0, resident = 0;
+    unsigned long long all = 0, resident = 0, of_files = 0;
     FILE *file = fopen("/proc/self/statm", "re");
-    int fields = file ? fscanf(file, "%llu %llu", &all, &resident) : 0;
+    int fields = file ? fscanf(file, "%llu %llu %llu", &all, &resident, &of_files) : 0;
 
     if (file) fclose(file);
-    return fields == 2 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+    if (b->is_beside_disk) resident -= MIN(of_files, resident);
+    return fields == 3 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
 }
 
 static bool is_tight(const struct sherd_budget *b, uint64_t resident)
@@ -151,19 +153,19 @@ static uint64_t trim(struct sherd_budget *b, uint64_t resident)
     if (!is_tight(b, resident) || resident < b->trimmed + b->bytes / TRIM_SHARE) return resident;
     malloc_trim(0);
     b->peak = 0;
-    b->trimmed = resident_bytes();
+    b->trimmed = resident_bytes(b);
     return b->trimmed;
 }
 
 /* Returns what the process takes beside records, where that matters. What records once had stays
  * with it, for others that come. */
-static uint64_t trim_and_measure(struct sherd_service *s)
+static uint64_t trim_and_measure(struct sherd_service *s, const struct sherd_store *memory)
 {
     struct sherd_budget *b = &s->budget;
-    uint64_t resident = trim(b, resident_bytes());
+    uint64_t resident = trim(b, resident_bytes(b));
     struct sherd_store_stats stats;
 
-    s->store->ops->stats(s->store, &stats);
+    memory->ops->stats(memory, &stats);
     b->peak = MAX(b->peak, stats.bytes);
     atomic_store(&s->progress->is_tight, is_tight(b, resident + STUCK_BYTES));
     return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
@@ -172,20 +174,21 @@ static uint64_t trim_and_measure(struct sherd_service *s)
 /* `max_memory` is for the whole process, of which records have half at least. The rest is kept free
  * in advance: when it is needed, records cannot go fast enough. What it takes beyond that is
  * withheld from new values alone, as what a node once had must always fit again. */
-static void limit_store(struct sherd_service *s)
+static void limit_store(struct sherd_service *s, struct sherd_store *memory)
 {
     const struct sherd_budget *b = &s->budget;
-    uint64_t other = trim_and_measure(s), half = b->bytes / 2;
+    uint64_t other = trim_and_measure(s, memory), half = b->bytes / 2;
     uint64_t most = b->bytes - MIN(OTHER_BYTES_MIN, half);
     uint64_t left = MIN(b->bytes - MIN(other, half), most);
 
     left -= MIN((uint64_t)OTHER_SHARDS * b->lately.shard, left / SHARDS_SHARE);
-    s->store->ops->limit(s->store, most, most - left);
+    memory->ops->limit(memory, most, most - left);
 }
 
 void sherd_service_fit_budget(struct sherd_service *s)
 {
     struct sherd_budget *b = &s->budget;
+    struct sherd_store *memory = sherd_service_memory(s);
     uint64_t traffic = s->bytes_in + s->bytes_out;
 
     if (s->now_ms < b->due_ms && traffic < b->due_traffic) return;
@@ -198,7 +201,7 @@ void sherd_service_fit_budget(struct sherd_service *s)
         b->in_period = (struct sherd_largest){0, 0};
     }
     atomic_store(&s->progress->lately_size, b->lately.value);
-    if (s->store->ops->limit) limit_store(s);
+    if (memory) limit_store(s, memory);
 }
 
 static void raise_to(struct sherd_largest *l, const struct sherd_request *r)

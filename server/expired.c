@@ -18,6 +18,7 @@ enum {
 static size_t free_if_expired(struct sherd_service *s, const struct sherd_store_key *key,
                               const struct sherd_record *record)
 {
+    struct sherd_store *memory = sherd_service_memory(s);
     const struct sherd_entry *e = &record->entries[0];
 
     if (record->count != 1 || !sherd_entry_is_gone_from_cache(e, s->wall_ms)) return 0;
@@ -28,7 +29,7 @@ static size_t free_if_expired(struct sherd_service *s, const struct sherd_store_
     if (cached.is_there && cached.heat == SHERD_HEAT_NONE) return 0;
 
     size_t gain = e->has_shard ? MAX(e->shard.size, SHARD_GAIN_MIN) : 0;
-    return s->store->ops->expire(s->store, key, e->handle) == 0 ? gain : 0;
+    return memory->ops->expire(memory, key, e->handle) == 0 ? gain : 0;
 }
 
 static void next_partition(struct sherd_expired_search *at, const struct sherd_namespace *ns)
@@ -76,6 +77,8 @@ void sherd_service_free_expired(struct sherd_service *s)
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {
         const struct sherd_namespace *ns = &s->partitions.namespaces.list[i];
 
-        if (ns->k != 0 && ns->kind == SHERD_CACHE) search(s, ns, &s->pressure.caches[i].expired);
+        if (ns->k != 0 && ns->kind == SHERD_CACHE &&
+            sherd_service_store_of(s, ns->first)->ops->expire)
+            search(s, ns, &s->pressure.caches[i].expired);
     }
 }

@@ -78,6 +78,7 @@ static int restore(struct sherd_service *s, struct sherd_node_state *state)
     sherd_partitions_live(&s->partitions, live);
     for (uint16_t i = 0; i < state->count; i++)
         s->states[i].floor = sherd_ballot_max(s->states[i].floor, state->floors[i]);
+    sherd_tiers_reconcile(&s->tiers, &s->partitions);
     s->seen_saved = state->seen;
     s->live_saved = state->live;
     s->serial.own = state->serial;
@@ -192,11 +193,13 @@ int sherd_service_open_store(struct sherd_service *s)
         if (rc < 0) log_error("store: %s", strerror(-rc));
         return rc;
     }
+    s->budget.is_beside_disk = true;
     s->serial = (struct sherd_serial){.is_on_disk = true, .accepts_older = conf->accepts_old_store};
     rc = open_lmdb(s);
     if (rc < 0) return rc;
     if (sherd_service_heed_keeper(s) < 0) return -EPERM;
     s->kept = rc == 0;
+    s->serial.opened = s->serial.own;
     s->serial.has_changes = s->kept; /* and who copies a store mostly stops its server first */
     s->unsaved = rc == 1;            /* a memory that begins now */
     atomic_store(&s->progress->seen, seen_before(s));
@@ -291,6 +294,7 @@ int sherd_service_sync(struct sherd_service *s)
     bool has_new_map = s->map_unsaved, may_have_forgotten = s->unsaved || s->map_unsaved;
     int saved = save_notes(s), rc = s->store->ops->sync(s->store); /* in either case */
 
+    if (s->tiers.memory) s->tiers.memory->ops->sync(s->tiers.memory); /* which cannot fail */
     if (rc == 0) rc = saved;
     if (has_new_map) s->map_error = rc;
     if (rc == 0 && may_have_forgotten) tell_forgotten(s);
@@ -318,6 +322,7 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
     if (rc == 0) rc = sherd_partitions_seal(&s->partitions, map, sherd_map_hash(bytes), drop);
     if (rc == 0) {
         s->store->hash_seed = s->partitions.cluster;
+        sherd_tiers_assign(&s->tiers, &s->partitions);
         sherd_service_fit_caches(s);
         memcpy(copy, bytes.data, bytes.size);
         free(s->map);
@@ -333,6 +338,8 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
 int sherd_service_restore(struct sherd_service *s)
 {
     struct sherd_node_state state;
+    int rc = restore(s, &state);
 
-    return restore(s, &state);
+    if (rc == 0) tell_forgotten(s); /* memory partitions, which a restart would forget too */
+    return rc;
 }

@@ -56,6 +56,11 @@ void sherd_service_fit_caches(struct sherd_service *s)
     }
 }
 
+static bool is_in_memory(const struct sherd_service *s, uint16_t partition)
+{
+    return sherd_service_store_of(s, partition)->ops->heat != NULL;
+}
+
 /* Readers ask the first k slots. Where that is one, another one can make room, too. */
 static uint8_t slots_read(const struct sherd_namespace *ns) { return ns->k > 1 ? ns->k : 2; }
 
@@ -66,7 +71,7 @@ static struct sherd_evict *queue_of(struct sherd_service *s, uint16_t partition)
     const struct sherd_partition_state *state = &s->states[partition];
     const struct sherd_namespace *ns = sherd_namespaces_of_partition(all, partition);
 
-    if (!ns || ns->kind != SHERD_CACHE || !s->store->ops->heat || state->incarnation == 0)
+    if (!ns || ns->kind != SHERD_CACHE || !is_in_memory(s, partition) || state->incarnation == 0)
         return NULL;
     if (sherd_slots_first(state->holders) == state->slot)
         return &s->pressure.caches[ns - all->list].led;
@@ -98,7 +103,7 @@ struct sherd_cached sherd_service_cached(struct sherd_service *s, const struct s
 
     if (!e) return (struct sherd_cached){0};
     return (struct sherd_cached){.is_there = is_value(s, e),
-                                 .heat = s->store->ops->heat(e->handle),
+                                 .heat = sherd_service_memory(s)->ops->heat(e->handle),
                                  .version = e->version,
                                  .shard_size = e->shard.size};
 }
@@ -145,7 +150,7 @@ void sherd_service_warm(struct sherd_service *s, const struct sherd_store_key *k
     if ((reads || is_written_again) && now < SHERD_HEAT_HOT) now++;
     if (!is_queued && sherd_evict_add(queue, key->hash)) now = SHERD_HEAT_COLD;
     if (comes && s->pressure.pressed) note_whole(s, key, queue);
-    s->store->ops->set_heat(e->handle, now);
+    sherd_service_memory(s)->ops->set_heat(e->handle, now);
 }
 
 /* ---- parity ---- */
@@ -156,7 +161,7 @@ static const struct sherd_namespace *cache_with_parity(const struct sherd_servic
 {
     const struct sherd_namespace *ns =
         sherd_namespaces_of_partition(&s->partitions.namespaces, partition);
-    bool is_it = ns && ns->kind == SHERD_CACHE && s->store->ops->heat;
+    bool is_it = ns && ns->kind == SHERD_CACHE && is_in_memory(s, partition);
 
     return is_it && s->states[partition].slot >= ns->k ? ns : NULL;
 }
@@ -227,6 +232,7 @@ static bool is_lopsided(const struct sherd_cache *cache, struct weight read, str
 static void weigh(struct sherd_service *s, struct sherd_cache *cache,
                   const struct sherd_namespace *ns, const struct sherd_store_stats *stats)
 {
+    const struct sherd_store *memory = sherd_service_memory(s);
     struct weight read = {0}, unread = {0};
     uint64_t writable = 0, bytes = 0;
 
@@ -235,7 +241,7 @@ static void weigh(struct sherd_service *s, struct sherd_cache *cache,
         writable++;
         const struct sherd_evict *queue = queue_of(s, p);
         if (!queue) continue;
-        struct sherd_store_shards shards = s->store->ops->shards(s->store, p);
+        struct sherd_store_shards shards = memory->ops->shards(memory, p);
         struct weight *w = queue == &cache->unread ? &unread : &read;
         bytes += shards.bytes;
         w->values += shards.count;
@@ -300,7 +306,7 @@ static const struct sherd_entry *queued_value(struct sherd_service *s,
     const struct sherd_entry *e = newest_at(s, partition, hash, record);
 
     if (!e || belongs(s, e, partition, queue)) return e;
-    s->store->ops->set_heat(e->handle, SHERD_HEAT_NONE);
+    sherd_service_memory(s)->ops->set_heat(e->handle, SHERD_HEAT_NONE);
     return NULL;
 }
 
@@ -357,7 +363,7 @@ static uint64_t shed(struct sherd_service *s, struct sherd_cache *cache,
         const struct sherd_entry *e = newest_at(s, partition, hash, &record);
         /* The key stays in `led`. The entry of a large value has no parity. */
         if (!belongs(s, e, partition, &cache->led) || !e->has_shard) e = NULL;
-        if (e && s->store->ops->heat(e->handle) > cache->goes) {
+        if (e && sherd_service_memory(s)->ops->heat(e->handle) > cache->goes) {
             sherd_evict_spare(&cache->whole);
             continue;
         }
@@ -402,10 +408,10 @@ static uint64_t look(struct sherd_service *s, struct sherd_evict *queue, uint16_
 {
     struct sherd_record record;
     const struct sherd_entry *e = queued_value(s, queue, partition, hash, &record);
-    enum sherd_heat heat = e ? s->store->ops->heat(e->handle) : SHERD_HEAT_NONE;
+    enum sherd_heat heat = e ? sherd_service_memory(s)->ops->heat(e->handle) : SHERD_HEAT_NONE;
     enum sherd_heat then = sherd_evict_judge(queue, heat);
 
-    if (e) s->store->ops->set_heat(e->handle, then);
+    if (e) sherd_service_memory(s)->ops->set_heat(e->handle, then);
     if (heat == SHERD_HEAT_NONE || then != SHERD_HEAT_NONE) return 0;
 
     struct sherd_queue_item item = {
@@ -441,10 +447,11 @@ static uint64_t mark_bytes(const struct sherd_service *s, const struct sherd_sto
 
 bool sherd_service_must_forget_soon(const struct sherd_service *s)
 {
+    const struct sherd_store *memory = sherd_service_memory(s);
     struct sherd_store_stats stats;
 
-    if (!s->store->ops->heat) return false; /* it evicts nothing */
-    s->store->ops->stats(s->store, &stats);
+    if (!memory) return false; /* it evicts nothing */
+    memory->ops->stats(memory, &stats);
     return mark_bytes(s, &stats) > stats.bytes_soft_max / PARTS * (FLOODED_PARTS / 2);
 }
 
@@ -495,7 +502,9 @@ static bool may_be_stuck(const struct sherd_service *s)
 {
     if (s->now_ms >= atomic_load(&s->progress->full_until_ms)) return false;
     for (uint16_t p = 0; p < s->partitions.count; p++)
-        if (s->states[p].incarnation != 0 && !s->states[p].lost && !s->states[p].clean) return true;
+        if (s->states[p].incarnation != 0 && !s->states[p].lost && !s->states[p].clean &&
+            is_in_memory(s, p))
+            return true;
     return false;
 }
 
@@ -533,14 +542,15 @@ static void choose(struct sherd_service *s, const struct sherd_store_stats *stat
 void sherd_service_relieve(struct sherd_service *s)
 {
     const struct sherd_namespace *all = s->partitions.namespaces.list;
+    const struct sherd_store *memory = sherd_service_memory(s);
     struct sherd_store_stats stats;
     uint64_t too_many, values;
 
-    if (!s->store->ops->heat) return;
-    s->store->ops->stats(s->store, &stats);
+    if (!memory) return;
+    memory->ops->stats(memory, &stats);
     if (stats.bytes > stats.bytes_soft_max / PARTS * EXPIRED_PARTS) {
         sherd_service_free_expired(s);
-        s->store->ops->stats(s->store, &stats);
+        memory->ops->stats(memory, &stats);
     }
     values = stats.keys > stats.tombstones ? stats.keys - stats.tombstones : 0;
     for (uint16_t i = 0; i < s->partitions.namespaces.count; i++) {

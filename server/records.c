@@ -68,6 +68,7 @@ void sherd_service_forget(struct sherd_service *s, uint16_t partition)
     s->damage.partitions++;
     sherd_partitions_forget(&s->partitions, partition);
     s->store->ops->drop_partition(s->store, partition);
+    sherd_tiers_drop(&s->tiers, partition);
     s->unsaved = true;
 }
 
@@ -90,20 +91,21 @@ static int fail(struct sherd_service *s, uint16_t partition, int rc)
 static int strip_damaged(struct sherd_service *s, const struct sherd_store_key *key,
                          struct sherd_record *record)
 {
-    const struct sherd_store_ops *ops = s->store->ops;
+    struct sherd_store *store = sherd_service_store_of(s, key->partition);
+    const struct sherd_store_ops *ops = store->ops;
     bool keeps_unreadable = true;
     int rc = 0;
 
-    if (s->store->unreadable != 0) keeps_unreadable = note_unreadable(s, key);
+    if (store->unreadable != 0) keeps_unreadable = note_unreadable(s, key);
     while (rc == 0) {
-        unsigned bad = s->store->damaged;
+        unsigned bad = store->damaged;
 
-        if (keeps_unreadable) bad &= ~(unsigned)s->store->unreadable;
+        if (keeps_unreadable) bad &= ~(unsigned)store->unreadable;
         if (bad == 0) break;
         unsigned at = (unsigned)__builtin_ctz(bad);
-        if (ops->strip(s->store, key, record->entries[at].handle) < 0) return 0;
+        if (ops->strip(store, key, record->entries[at].handle) < 0) return 0;
         note_damage(s, key);
-        rc = ops->load(s->store, key, true, record);
+        rc = ops->load(store, key, true, record);
     }
     return rc;
 }
@@ -111,9 +113,10 @@ static int strip_damaged(struct sherd_service *s, const struct sherd_store_key *
 int sherd_service_load(struct sherd_service *s, const struct sherd_store_key *key, bool with_shards,
                        struct sherd_record *record)
 {
-    int rc = s->store->ops->load(s->store, key, with_shards, record);
+    struct sherd_store *store = sherd_service_store_of(s, key->partition);
+    int rc = store->ops->load(store, key, with_shards, record);
 
-    if (rc == 0 && with_shards && s->store->unreadable == 0)
+    if (rc == 0 && with_shards && store->unreadable == 0)
         sherd_unreadable_forget(&s->damage.unreadable, key->hash);
     if (rc == 0 && with_shards) rc = strip_damaged(s, key, record);
     if (rc < 0) return fail(s, key->partition, rc);
@@ -124,9 +127,10 @@ int sherd_service_load(struct sherd_service *s, const struct sherd_store_key *ke
 int sherd_service_next(struct sherd_service *s, const struct sherd_store_key *cursor,
                        bool with_shards, struct sherd_store_key *key, struct sherd_record *record)
 {
-    int rc = s->store->ops->next(s->store, cursor->partition, cursor, with_shards, key, record);
+    struct sherd_store *store = sherd_service_store_of(s, cursor->partition);
+    int rc = store->ops->next(store, cursor->partition, cursor, with_shards, key, record);
 
-    if (rc == 1 && with_shards && s->store->damaged) {
+    if (rc == 1 && with_shards && store->damaged) {
         memcpy(s->damage.key_now, key->key.data, key->key.size); /* the view will be gone */
         key->key.data = s->damage.key_now;
         rc = strip_damaged(s, key, record);

@@ -117,11 +117,12 @@ static void note_follow_ups(struct sherd_service *s, const struct sherd_request 
 static bool has_room(struct sherd_service *s, const struct sherd_request *r,
                      const struct sherd_record *record)
 {
+    const struct sherd_store *store = sherd_service_store_of(s, r->partition);
     bool may_add = r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT || r->kind == SHERD_ABORT ||
                    r->kind == SHERD_PROMISE;
 
-    return !may_add || s->store->ops->has_room(s->store, r->key.size, r->shard.size,
-                                               sherd_request_may_use_reserve(r, record));
+    return !may_add || store->ops->has_room(store, r->key.size, r->shard.size,
+                                            sherd_request_may_use_reserve(r, record));
 }
 
 /* In memory a delete of a value gives back more than it takes, whatever has used up the reserve.
@@ -130,8 +131,9 @@ static bool frees_room(const struct sherd_service *s, const struct sherd_request
                        const struct sherd_record *record)
 {
     const struct sherd_entry *oldest = &record->entries[0];
+    bool is_in_memory = sherd_service_store_of(s, r->partition)->ops->limit != NULL;
 
-    if (!s->store->ops->limit || record->count == 0 || !oldest->has_shard) return false;
+    if (!is_in_memory || record->count == 0 || !oldest->has_shard) return false;
     if (r->kind == SHERD_PROMISE)
         return (r->flags & SHERD_FROM_RESERVE) && oldest->shard.size >= r->key.size + PROMISE_BYTES;
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_TOMBSTONE);
@@ -140,7 +142,9 @@ static bool frees_room(const struct sherd_service *s, const struct sherd_request
 /* For a cache to make some, and for the keeper to find another node. */
 static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
 {
-    if (r->shard.size > s->pressure.refused) s->pressure.refused = r->shard.size;
+    bool is_in_memory = sherd_service_store_of(s, r->partition)->ops->limit != NULL;
+
+    if (is_in_memory && r->shard.size > s->pressure.refused) s->pressure.refused = r->shard.size;
     if (r->kind == SHERD_INSERT) sherd_progress_note_full(s->progress, s->now_ms);
 }
 
@@ -185,7 +189,8 @@ static bool must_load_shards(const struct sherd_service *s, const struct sherd_r
 
     if (r->kind == SHERD_INSERT && may_be_unreadable) return true;
     if (r->kind != SHERD_READ) return sends;
-    if (s->store->ops->has_shards_at_hand) return (r->flags & SHERD_CHECK) != 0;
+    if (sherd_service_store_of(s, r->partition)->ops->has_shards_at_hand)
+        return (r->flags & SHERD_CHECK) != 0;
     if (may_be_unreadable && (r->flags & SHERD_CHECK)) return true;
     return sends || (r->flags & (SHERD_CHECK | SHERD_UNNOTICED)) == SHERD_CHECK;
 }
@@ -201,12 +206,13 @@ static int keep_change(struct sherd_service *s, const struct sherd_store_key *ke
                        const struct sherd_record *record, const struct sherd_change *change,
                        zmq_msg_t *frame)
 {
+    struct sherd_store *store = sherd_service_store_of(s, key->partition);
     unsigned at;
 
-    s->serial.has_changes = true;
-    if (change->stripped == 0) return s->store->ops->apply(s->store, key, record, change, frame);
+    if (store == s->store) s->serial.has_changes = true;
+    if (change->stripped == 0) return store->ops->apply(store, key, record, change, frame);
     at = (unsigned)__builtin_ctz(change->stripped);
-    return s->store->ops->strip(s->store, key, record->entries[at].handle);
+    return store->ops->strip(store, key, record->entries[at].handle);
 }
 
 /* For who watches: a step may have made something visible. */
@@ -225,6 +231,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
                    struct sherd_router_reply *reply)
 {
     struct sherd_partition_state *state = &s->states[r->partition];
+    struct sherd_store *store = sherd_service_store_of(s, r->partition);
     struct sherd_store_key key = {r->partition, r->key_hash, r->key};
     struct sherd_participant_env env = {
         .wall_ms = s->wall_ms,
@@ -258,7 +265,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     cached = sherd_service_cached(s, &key, &record);
     if (is_watched) before = record;
     sherd_participant_step(&env, r, &record, &change, &answer);
-    if (answer.entry_count > 0 && s->store->unreadable != 0) answer.flags |= SHERD_ANSWER_DAMAGED;
+    if (answer.entry_count > 0 && store->unreadable != 0) answer.flags |= SHERD_ANSWER_DAMAGED;
     if (sherd_change_is_any(&change) && (rc = keep_change(s, &key, &record, &change, frame)) < 0) {
         /* not stored, so not answered: the sender's deadline decides */
         if (rc == -ENOMEM)
@@ -278,7 +285,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
         answer.flags |= SHERD_ANSWER_FRAMED;
     for (uint8_t i = 0; i < answer.entry_count; i++)
         framed[i] = answer.entries[i].shard.data && answer.entries[i].handle
-                        ? s->store->ops->frame(s->store, answer.entries[i].handle)
+                        ? store->ops->frame(store, answer.entries[i].handle)
                         : NULL;
     sherd_service_answer(s, r, &answer, framed, reply);
 }
@@ -307,8 +314,12 @@ static void drop_partitions(struct sherd_service *s, const uint8_t drop[SHERD_PA
     struct sherd_store_stats before, after;
 
     s->store->ops->stats(s->store, &before);
-    for (uint16_t p = 0; p < s->partitions.count; p++)
-        if (drop[p / 8] >> (p % 8) & 1) s->store->ops->drop_partition(s->store, p);
+    for (uint16_t p = 0; p < s->partitions.count; p++) {
+        if (!(drop[p / 8] >> (p % 8) & 1)) continue;
+        s->store->ops->drop_partition(s->store, p);
+        sherd_tiers_drop(&s->tiers, p);
+    }
+    sherd_tiers_adopt(&s->tiers, &s->partitions);
     s->store->ops->stats(s->store, &after);
     if (after.keys < before.keys)
         log_warn("map %" PRIu64 " erases %" PRIu64 " of this store's %" PRIu64
@@ -371,12 +382,21 @@ static void on_list(struct sherd_service *s, const struct sherd_request *r,
     sherd_service_answer(s, r, &a, NULL, reply);
 }
 
+/* If the sync of this turn fails, the seal is undone, but not what the memory tier has stored. */
+static bool awaits_durable_seal(const struct sherd_service *s, uint16_t partition)
+{
+    return s->map_unsaved && s->tiers.is_in_memory[partition] &&
+           s->states[partition].epoch > s->live_saved;
+}
+
 /* Requests that name a partition are served only in the epoch that both know and that is live. */
 static bool is_current(struct sherd_service *s, const struct sherd_request *r,
                        struct sherd_router_reply *reply)
 {
     enum sherd_reason reason = sherd_partitions_check_request(&s->partitions, r);
 
+    if (reason == SHERD_REASON_NONE && awaits_durable_seal(s, r->partition))
+        reason = SHERD_REASON_SEALING;
     if (reason == SHERD_REASON_NONE) return true;
     count_stale(s, reason);
     answer_small(s, r, SHERD_STALE, reason, reply);
@@ -462,9 +482,10 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
                           const struct sherd_router_reply *reply)
 {
     const struct sherd_request *requests[SHERD_SERVICE_GROUP];
-    struct sherd_store_key keys[SHERD_SERVICE_GROUP];
+    struct sherd_store_key keys[SHERD_SERVICE_GROUP], memory_keys[SHERD_SERVICE_GROUP];
+    static const bool unchecked[SHERD_SERVICE_GROUP];
     bool with_shards[SHERD_SERVICE_GROUP];
-    size_t found = 0;
+    size_t found = 0, in_memory = 0;
 
     for (struct sherd_request *r = group; r < group + count; r++) {
         if (r->key.size == 0 || r->kind == SHERD_LIST) continue;
@@ -474,12 +495,18 @@ void sherd_service_locate(const struct sherd_service *s, struct sherd_request *g
         if (r->partition >= s->partitions.count) continue;
         __builtin_prefetch(&s->states[r->partition].floor);
         __builtin_prefetch(&s->states[r->partition].holders);
+        if (s->tiers.is_in_memory[r->partition]) {
+            memory_keys[in_memory++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
+            continue;
+        }
         requests[found] = r;
         keys[found++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
     }
     for (size_t i = 0; i < found; i++) /* only now: the states are on their way */
         with_shards[i] = will_load_shards(s, requests[i], reply);
-    s->store->ops->expect(s->store, keys, with_shards, found);
+    if (found > 0) s->store->ops->expect(s->store, keys, with_shards, found);
+    if (in_memory > 0)
+        s->tiers.memory->ops->expect(s->tiers.memory, memory_keys, unchecked, in_memory);
 }
 
 void sherd_service_request(struct sherd_service *s, struct sherd_request *r, bool is_local,

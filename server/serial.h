@@ -14,12 +14,14 @@
 enum { SHERD_SERIAL_EVERY_MS = 1000 }; /* at most so often a note is saved for it alone */
 
 struct sherd_serial {
-    uint64_t own;       /* of the note that is saved in this turn, or was last */
-    uint64_t heard;     /* the highest that a keeper has named */
-    uint64_t next_ms;   /* monotonic: it is not due before */
-    bool is_on_disk;    /* else there are no copies, and it stays 0 */
-    bool has_changes;   /* records may have changed since it grew */
-    bool accepts_older; /* the operator wants this store, even if it is an old copy */
+    uint64_t own;        /* of the note that is saved in this turn, or was last */
+    uint64_t opened;     /* `own` when this process opened the store; 0: it began empty */
+    uint64_t heard;      /* the highest that a keeper has named */
+    uint64_t next_ms;    /* monotonic: it is not due before */
+    bool is_on_disk;     /* else there are no copies, and it stays 0 */
+    bool is_unconfirmed; /* it is from before this process, and may be an old copy */
+    bool has_changes;    /* records may have changed since it grew */
+    bool accepts_older;  /* the operator wants this store, even if it is an old copy */
 };
 
 static inline void sherd_serial_hear(struct sherd_serial *s, uint64_t heard)

@@ -111,6 +111,7 @@ void sherd_service_close(struct sherd_service *s)
     for (size_t i = 0; i < SHERD_NAMESPACES_MAX; i++)
         sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
     if (s->store) s->store->ops->close(s->store);
+    if (s->tiers.memory) s->tiers.memory->ops->close(s->tiers.memory);
     sherd_changes_fini(&s->changes);
     free(s->page.data);
     free(s->repair_page.data);
@@ -300,7 +301,7 @@ static void tick(struct sherd_service *s)
     atomic_fetch_add(&s->progress->ticks, 1);
     sherd_service_drop_decided(s);
     sherd_changes_tick(&s->changes, s->now_ms);
-    if (s->store->ops->fault(s->store) == 0) sherd_service_walk(s);
+    sherd_service_walk(s);
     sherd_service_scrub(s);
 }
 

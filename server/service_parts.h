@@ -30,6 +30,7 @@
 #include "server/sessions.h"
 #include "server/slice.h"
 #include "server/store.h"
+#include "server/tiers.h"
 #include "server/turn_limit.h"
 #include "server/unreadable.h"
 
@@ -104,6 +105,18 @@ struct sherd_scrub {
     uint8_t key[SHERD_KEY_BYTES_MAX];
 };
 
+/* Where a background scan stands. Each tier has its own, so that a large disk does not delay the
+ * collection of a cache's tombstones. */
+struct sherd_walk {
+    uint64_t again_ms;
+    unsigned visited, gone;       /* records, in the last tick */
+    uint64_t began_ms, walked_ms; /* wall clock, when this walk and the one before began */
+    uint64_t all_chunks_ms;       /* when the next walk is to look after all chunks */
+    bool all_chunks;              /* this one is */
+    struct sherd_store_key at;
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+};
+
 /* Where the search for the expired values of a cache goes on, and when. */
 struct sherd_expired_search {
     uint16_t partition; /* counted from the namespace's first */
@@ -129,6 +142,7 @@ struct sherd_cache {
 struct sherd_budget {
     uint64_t bytes;       /* of the process */
     uint64_t spare;       /* service.h */
+    bool is_beside_disk;  /* the process maps a store on disk */
     int messages_max;     /* that wait, of one connection */
     uint64_t window;      /* credit that each session has without asking */
     uint64_t copied;      /* of a reply: shards beyond are shared, but for small ones */
@@ -193,7 +207,8 @@ struct sherd_service {
     struct sherd_hlc clock;
     struct sherd_skew skew;
 
-    struct sherd_store *store;
+    struct sherd_store *store; /* the configured one, which also keeps the node metadata */
+    struct sherd_tiers tiers;
     bool kept;                 /* it remembers this node from before this process */
     bool unsaved, map_unsaved; /* since the note was saved */
     uint64_t seen_ms;          /* when the node's note was saved last ... */
@@ -215,13 +230,8 @@ struct sherd_service {
     struct sherd_changes changes;
     bool undecided_lost, find_undecided; /* the queue lost some; this walk looks for them */
     uint64_t lost_spans; /* bits: counters of store_undecided.h that have not been 0 in this walk */
-    uint64_t walk_again_ms, find_again_ms;
-    unsigned walk_visited, walk_gone;  /* records, in the last tick */
-    uint64_t walk_began_ms, walked_ms; /* wall clock, when this walk and the one before began */
-    uint64_t all_chunks_ms;            /* when the next walk is to look after all chunks */
-    bool all_chunks;                   /* this one is */
-    struct sherd_store_key walk;       /* the walker's position */
-    uint8_t walk_key[SHERD_KEY_BYTES_MAX];
+    uint64_t find_again_ms;
+    struct sherd_walk walk, memory_walk; /* of `store`, and of the memory tier beside it */
     struct sherd_scrub scrub;
     struct sherd_sessions sessions;
     struct sherd_grants grants;
@@ -244,6 +254,27 @@ struct sherd_service {
     struct sherd_writer_buffer repair_page; /* of LIST REPAIR: the last one, until it has arrived */
     uint64_t repair_pages;                  /* made so far */
 };
+
+/* The store that holds a partition's records. */
+static inline struct sherd_store *sherd_service_store_of(const struct sherd_service *s,
+                                                         uint16_t partition)
+{
+    return s->tiers.is_in_memory[partition] ? s->tiers.memory : s->store;
+}
+
+/* The store that `max_memory` bounds, and from which caches evict. NULL: all is on disk. */
+static inline struct sherd_store *sherd_service_memory(const struct sherd_service *s)
+{
+    if (s->tiers.is_used) return s->tiers.memory;
+    return s->store->ops->limit ? s->store : NULL;
+}
+
+/* As has_undecided() of store.h, over both tiers. */
+static inline bool sherd_service_has_undecided(const struct sherd_service *s, uint64_t clock)
+{
+    return s->store->ops->has_undecided(s->store, clock) ||
+           (s->tiers.is_used && s->tiers.memory->ops->has_undecided(s->tiers.memory, clock));
+}
 
 /* Begins a message of answers. False: no memory, which is counted. */
 bool sherd_service_begin_reply(struct sherd_service *s, struct sherd_router_reply *reply,

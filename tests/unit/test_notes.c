@@ -51,6 +51,7 @@ static void end(void)
     sherd_queue_fini(&s->repair);
     sherd_queue_fini(&s->dead);
     if (s->store) s->store->ops->close(s->store);
+    if (s->tiers.memory) s->tiers.memory->ops->close(s->tiers.memory);
     free(s->map);
     free(s);
 }

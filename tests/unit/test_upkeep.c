@@ -352,8 +352,8 @@ static size_t chunks_due(int64_t ended_ms, bool all, uint32_t holders)
     serve(r);
     r.kind = SHERD_COMMIT;
     serve(r);
-    s->all_chunks = all;
-    s->walked_ms = WALL_MS - 1000;
+    s->walk.all_chunks = all;
+    s->walk.walked_ms = WALL_MS - 1000;
     s->states[0].holders = holders;
     sherd_service_walk(s);
     count = s->chunks.count;
