@@ -8,6 +8,7 @@
 #include <sherd/ecc.h>
 
 #include "client/log.h"
+#include "coord/cluster_time.h"
 #include "coord/feed.h"
 #include "coord/map_codec.h"
 #include "server/service_parts.h"
@@ -343,6 +344,15 @@ static void on_seal(struct sherd_service *s, const struct sherd_request *r,
     answer_seal(s, r, rc, reply);
 }
 
+static void on_ping(struct sherd_service *s, const struct sherd_request *r,
+                    struct sherd_router_reply *reply)
+{
+    uint8_t body[SHERD_PONG_BODY_BYTES];
+    struct sherd_answer a = {.kind = SHERD_PONG, .body = sherd_pong_body(s->wall_ms, body)};
+
+    sherd_service_answer(s, r, &a, NULL, reply);
+}
+
 static void on_get_map(struct sherd_service *s, const struct sherd_request *r,
                        struct sherd_router_reply *reply)
 {
@@ -433,7 +443,7 @@ static void on_node_request(struct sherd_service *s, const struct sherd_request 
                             struct sherd_router_reply *reply)
 {
     switch (r->kind) {
-    case SHERD_PING: answer_small(s, r, SHERD_PONG, SHERD_REASON_NONE, reply); return;
+    case SHERD_PING: on_ping(s, r, reply); return;
     case SHERD_GET_MAP: on_get_map(s, r, reply); return;
     case SHERD_STATS: on_stats(s, r, reply); return;
     case SHERD_RECOVER:
