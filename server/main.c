@@ -221,6 +221,11 @@ int main(int argc, char **argv)
         sherd_conf_fini(&conf);
         return EXIT_USAGE;
     }
+    if (sherd_conf_prepare_server(&conf, error, sizeof(error)) < 0) {
+        fprintf(stderr, "sherd-server: %s: %s\n", a.config, error);
+        sherd_conf_fini(&conf);
+        return EXIT_USAGE;
+    }
     if (a.check_only) {
         sherd_conf_fini(&conf);
         return 0;
