@@ -5,6 +5,7 @@
 
 #include "client/client_parts.h"
 #include "client/clock.h"
+#include "client/engine_parts.h"
 
 static bool is_change(const struct sherd_question *q)
 {
@@ -155,4 +156,40 @@ int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
 
     *outcome = w.reason == SHERD_REASON_STRANGER ? SHERD_NO_QUORUM : w.outcome;
     return rc;
+}
+
+/* A node that came back empty answers, but the map may still name its earlier incarnation. */
+static bool has_its_shards(const struct sherd_engine *e, const struct sherd_partition *p,
+                           uint8_t slot)
+{
+    const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
+
+    return peer && sherd_map_is_same_life(sherd_engine_map(e), p->node[slot], p->incarnation[slot],
+                                          peer->incarnation);
+}
+
+struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const bool *is_serving,
+                                         size_t count)
+{
+    const struct sherd_map *map = sherd_engine_map(c->engine);
+    struct sherd_outage outage = {0};
+
+    for (uint16_t i = 0; map && i < map->partition_count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, i);
+        uint8_t serving = 0;
+
+        if (!ns || p->lost) continue;
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+            uint8_t slot = sherd_slots_first(rest);
+            uint16_t node = p->node[slot];
+
+            if (node < count ? is_serving[node] : sherd_engine_is_reachable(c->engine, node))
+                serving += has_its_shards(c->engine, p, slot);
+        }
+        if (serving < sherd_partition_quorum(p).q || serving < sherd_namespace_min_shards(ns))
+            outage.unwritable++;
+        if (serving < sherd_partition_quorum(p).r) outage.unreadable++;
+    }
+    return outage;
 }

@@ -90,14 +90,14 @@ static json_t *store_json(const struct sherd_service *s)
     int fault = sherd_service_refusal(s);
 
     s->store->ops->stats(s->store, &stats);
-    return json_pack("{s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "kind",
+    return json_pack("{s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "kind",
                      s->conf->store, "deleted", s->store->is_deleted, "full", !has_room, "fault",
                      fault ? json_string(strerror(-fault)) : json_null(), "damaged",
                      damaged_json(&s->damage), "suspect", suspect_json(&s->suspicion), "bytes",
                      number(stats.bytes), "bytes_max", number(stats.bytes_max), "keys",
                      number(stats.keys), "shards", number(stats.shards), "shard_bytes",
                      number(stats.shard_bytes), "undecided", number(stats.undecided), "tombstones",
-                     number(stats.tombstones));
+                     number(stats.tombstones), "lost", number(stats.lost));
 }
 
 static json_t *counters_json(const struct sherd_service *s)

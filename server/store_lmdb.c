@@ -496,6 +496,7 @@ static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *ou
         out->shard_bytes += part->shard_bytes;
         out->undecided += part->undecided;
         out->tombstones += part->tombstones;
+        out->lost += part->lost;
     }
     out->bytes_max = out->bytes + sherd_lmdb_room(m, true);
 }

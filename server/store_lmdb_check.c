@@ -8,6 +8,7 @@
 #include "server/store_lmdb_index.h"
 #include "server/store_lmdb_pages.h"
 #include "server/store_lmdb_shard.h"
+#include "server/store_lost.h"
 
 enum {
     PAGE_BYTES = 4096,       /* what a large shard is rounded up to; about right is enough */
@@ -68,6 +69,7 @@ void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
             sherd_store_undecided_count(&totals->undecided, e->ballot.clock, times);
         }
         if (e->committed && (e->meta.flags & SHERD_META_TOMBSTONE)) s->tombstones += by;
+        if (e->committed && sherd_store_counts_as_lost(r->key, e->meta.flags)) s->lost += by;
         if (!e->has_shard) continue;
         s->shards += by;
         s->shard_bytes += by * e->shard.size;

@@ -7,6 +7,7 @@
 
 #include "coord/assert.h"
 #include "server/store.h"
+#include "server/store_lost.h"
 #include "server/store_table.h"
 #include "server/store_undecided.h"
 
@@ -57,6 +58,8 @@ static void count_decision(struct memory *m, const struct sherd_store_cell *c, i
     if (!committed) sherd_store_undecided_count(&m->undecided, c->clock, times);
     if (committed && (c->is_expired || (c->meta_flags & SHERD_META_TOMBSTONE)))
         m->stats.tombstones += by;
+    if (committed && sherd_store_counts_as_lost(sherd_store_cell_key(c), c->meta_flags))
+        m->stats.lost += by;
 }
 
 /* Every cell is counted when it comes, and when it goes. */

@@ -11,6 +11,7 @@ add_executable(sherd_cli
   large.c
   layout.c
   local.c
+  losses.c
   main.c
   ns.c
   options.c

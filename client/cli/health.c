@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "coord/limits.h"
 
@@ -83,7 +84,7 @@ static void take_stats(uint16_t node, json_t *stats, struct cli_node *out)
     out->damaged = number(json_object_get(stats, "store"), "damaged", "shards");
     out->suspected = number(json_object_get(stats, "store"), "suspect", "reports");
     out->came_damaged = number(json_object_get(stats, "counters"), "refused", "damaged");
-    out->lost_values = number(json_object_get(stats, "counters"), "refused", "lost_values");
+    out->lost_markers = number(stats, "store", "lost");
     out->is_full = json_is_true(json_object_get(json_object_get(stats, "store"), "full"));
     out->fault = json_string_value(json_object_get(json_object_get(stats, "store"), "fault"));
     out->live = number(stats, NULL, "live");
@@ -244,7 +245,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     if (node->fault != NULL)
         complain(h, "node %zu refuses writes: its store says '%s'; reads go on", i, node->fault);
     else if (node->is_full)
-        complain(h, "node %zu is full: %s of %s used; writes fail", i,
+        complain(h, "node %zu is full: %s of %s used; it refuses writes", i,
                  cli_show_size(used, node->bytes), cli_show_size(limit, node->bytes_max));
 }
 
@@ -262,17 +263,19 @@ static void judge_degraded(struct cli_health *h)
                  long_of(h->degraded), h->info.partitions, why);
 }
 
-static void judge_quorums(struct cli_health *h)
+/* Goes by who answers this client. Whom the keeper hears says nothing about what clients can do. */
+static void judge_quorums(struct cli_health *h, const struct cli_session *s)
 {
-    uint64_t to_write = number(h->keeper, "without_quorum", "to_write");
+    bool is_serving[SHERD_NODES_MAX];
 
-    if (number(h->keeper, NULL, "uptime_ms") < MISSED_MS) return; /* it may not have heard all */
-    if (h->silent > 0 && to_write > 0)
+    for (size_t i = 0; i < h->count; i++)
+        is_serving[i] = h->nodes[i].stats != NULL;
+    h->outage = sherd_cluster_outage(s->client, is_serving, h->count);
+    if (h->outage.unwritable > 0)
         complain(h,
-                 "%llu of %u partitions cannot be written, %llu of them not read either: too "
-                 "few of their nodes are heard and have their shards",
-                 long_of(to_write), h->info.partitions,
-                 long_of(number(h->keeper, "without_quorum", "to_read")));
+                 "%u of %u partitions cannot be written, %u of them not read either: too few of "
+                 "their nodes answer and have their shards",
+                 h->outage.unwritable, h->info.partitions, h->outage.unreadable);
 }
 
 static void judge_keeper(struct cli_health *h)
@@ -323,14 +326,46 @@ static void judge_losses(struct cli_health *h, const struct cli_session *s)
 
     if (h->info.lost == 0) return;
     complain(h,
-             "%u of %u partitions lost: too few nodes kept their shards; 'sherd recover "
-             "--accept-loss' gives up all keys in them",
+             "%u of %u partitions lost: too few nodes kept their shards. First bring back every node "
+             "that is down or was marked out, with its store: a partition recovers by itself once "
+             "enough of them return. Only if their stores are gone, 'sherd recover --accept-loss' "
+             "gives up all keys in these partitions",
              h->info.lost, h->info.partitions);
     if (sherd_ns_list(s->client, all, &count, &outcome) != 0 || count < 2) return;
     for (const struct sherd_ns *ns = all; ns < all + count; ns++)
         if (ns->lost > 0)
             complain(h, "namespace '%s' has lost %u of its %u partitions", ns->name, ns->lost,
                      ns->partitions);
+}
+
+/* Each marker is on all nodes of its partition, so the sum of the nodes' counts is too high, and
+ * where there are more nodes than shards, the highest count is too low. */
+static uint64_t estimate_lost_values(const struct cli_health *h)
+{
+    uint64_t most = 0, sum = 0, shards = (uint64_t)h->info.k + h->info.m;
+
+    for (size_t i = 0; i < h->count; i++) {
+        most = MAX(most, h->nodes[i].lost_markers);
+        sum += h->nodes[i].lost_markers;
+    }
+    return MAX(most, sum / MAX(shards, 1));
+}
+
+static void judge_lost_values(struct cli_health *h, const struct cli_session *s)
+{
+    const struct cli_losses *losses = &h->losses;
+    char text[CLI_COUNT_TEXT];
+
+    cli_losses_count(s->client, estimate_lost_values(h), &h->losses);
+    if (losses->values == 0) return;
+    complain(h,
+             "%s%s LOST: too few shards are left. 'sherd scan --lost' lists the keys of a "
+             "namespace; set them again from a backup, or delete them all with 'sherd recover "
+             "--accept-loss'",
+             losses->is_exact ? "" : "about ", cli_show_count(text, losses->values, "value"));
+    for (size_t i = 0; i < losses->namespace_count; i++)
+        complain(h, "namespace '%s' has %s", losses->namespaces[i].name,
+                 cli_show_count(text, losses->namespaces[i].values, "LOST value"));
 }
 
 static void judge_cluster(struct cli_health *h, const struct cli_session *s)
@@ -356,8 +391,9 @@ static void judge_cluster(struct cli_health *h, const struct cli_session *s)
     if (is_keeper_silent)
         complain(h, "the keeper (%s) does not answer: epochs do not move", s->conf.keeper);
     judge_losses(h, s);
+    judge_lost_values(h, s);
     judge_degraded(h);
-    judge_quorums(h);
+    judge_quorums(h, s);
     if (info->learning > 0)
         complain(h, "%u of %u partitions with a learner", info->learning, info->partitions);
     if (info->unclean > 0)
@@ -495,7 +531,6 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
     for (size_t i = 0; i < h.count; i++) {
         h.bytes += h.nodes[i].bytes;
         h.damaged += h.nodes[i].damaged;
-        if (h.nodes[i].lost_values > h.lost_values) h.lost_values = h.nodes[i].lost_values;
     }
     h.has_info = sherd_cluster_describe(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
     if (!h.has_info)

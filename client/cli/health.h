@@ -2,6 +2,7 @@
 #ifndef SHERD_CLI_HEALTH_H
 #define SHERD_CLI_HEALTH_H
 
+#include "client/cli/losses.h"
 #include "client/cli/session.h"
 
 enum { CLI_HEALTH_TIMEOUT_MS = 1000 }; /* for all nodes together */
@@ -21,7 +22,7 @@ struct cli_node {
     uint64_t damaged;          /* stored shards that did not fit their CRC, since it started */
     uint64_t came_damaged;     /* shards that it refused as damaged on their way, likewise */
     uint64_t suspected;        /* how often a reader left out a wrong shard of it, likewise */
-    uint64_t lost_values;      /* that were marked LOST there, since it started */
+    uint64_t lost_markers;     /* of lost values and chunks, in its store */
     bool is_full;              /* it refuses even small values */
     const char *fault;         /* why its store refuses changes, or NULL; a part of `stats` */
     uint64_t live, recover_asked, recover_done;
@@ -42,7 +43,8 @@ struct cli_health {
     json_t *problems;       /* array of sentences; empty: healthy */
     uint64_t bytes;         /* of all nodes that answer */
     uint64_t damaged;       /* shards, likewise */
-    uint64_t lost_values;   /* of the node that counts most: each is counted by several */
+    struct sherd_outage outage; /* as this client sees it */
+    struct cli_losses losses;
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
     uint64_t asked_wall_ms; /* this machine's clock when the nodes were asked */
     int64_t own_lead_s;     /* of that over theirs; negative: behind; 0: within a minute */

@@ -113,8 +113,8 @@ static int report_lost(const struct cli *cli, const struct watch *w)
     char text[CLI_LINE_SIZE], lost[CLI_COUNT_TEXT];
 
     snprintf(text, sizeof(text),
-             "node %u: %s lost, more nodes forgot their shards than the code can rebuild; 'sherd "
-             "recover --accept-loss' lets them begin anew, and costs all keys in them",
+             "node %u: %s lost, more nodes forgot their shards than the code can rebuild; bring back the nodes that are down or were marked out, with their stores. If those are gone, 'sherd "
+             "recover --accept-loss' lets the partitions begin anew, and costs all keys in them",
              w->node, cli_show_count(lost, w->lost, "partition"));
     return cli_report(
         cli, SHERD_LOST,
@@ -232,14 +232,18 @@ static void print_accepted(uint64_t lost, uint64_t held)
     if (held > 0)
         printf("the nodes that are out or cannot write lose their slots in %s, if enough others "
                "can go on within 30 s: values that needed their shards are LOST; 'sherd status' "
-               "says whether more wait\n",
+               "says whether more wait. No LOST value was deleted: list them with 'sherd scan --lost', then run this again\n",
                cli_show_count(text, held, "partition"));
     if (lost > 0)
         puts("lost partitions begin anew, empty, once enough servers are here: all keys in them "
              "are gone. If the keeper restarts before that, say it again");
 }
 
-static int accept_loss(const struct cli *cli, struct cli_session *s)
+enum accepted { NOTHING, PARTITIONS, MARKING_OUT };
+
+/* 0, or an exit code. */
+static int ask_keeper_to_accept(const struct cli *cli, struct cli_session *s,
+                                enum accepted *accepted)
 {
     enum sherd_outcome outcome = SHERD_NO_QUORUM;
     json_t *keeper = cli_keeper_read(s);
@@ -250,7 +254,7 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
 
     json_decref(keeper);
     if (is_known && lost == 0 && held == 0) {
-        if (!cli->options.json) puts("no partition is lost, and nothing changed");
+        if (!cli->options.json) puts("no partition is lost");
         return 0;
     }
     rc = sherd_accept_loss(s->client, &outcome);
@@ -265,6 +269,7 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
                           "status' says whether partitions are still lost");
     if (outcome != SHERD_OK)
         return cli_fail_outcome(cli, (struct sherd_bytes){"keeper", 6}, outcome);
+    *accepted = is_known && held == 0 ? PARTITIONS : MARKING_OUT;
     if (cli->options.json) return 0;
     if (is_known)
         print_accepted(lost, held);
@@ -272,6 +277,36 @@ static int accept_loss(const struct cli *cli, struct cli_session *s)
         puts("the keeper has accepted, but did not say in time what waited for that: lost "
              "partitions begin anew, and nodes that are out or cannot write may lose their slots; "
              "'sherd status' says whether values are LOST");
+    return 0;
+}
+
+/* *deleted counts the keys whose values were lost. 0, or an exit code. */
+static int accept_loss(const struct cli *cli, struct cli_session *s, uint64_t *deleted)
+{
+    enum sherd_outcome outcome = SHERD_OK;
+    char text[CLI_LINE_SIZE], count[CLI_COUNT_TEXT];
+    enum accepted accepted = NOTHING;
+    int rc = ask_keeper_to_accept(cli, s, &accepted);
+
+    /* Which values are lost with the nodes that are marked out is not known yet. The operator is
+     * to see their keys before they are deleted. */
+    if (rc != 0 || accepted == MARKING_OUT) return rc;
+    rc = cli_losses_delete(s->client, deleted, &outcome);
+    if (rc != 0) return cli_fail_errno(cli, rc);
+    cli_show_count(count, *deleted, "LOST value");
+    if (outcome == SHERD_OK) {
+        if (!cli->options.json) printf("deleted %s\n", count);
+        return 0;
+    }
+    snprintf(text, sizeof(text),
+             "deleted %s, but there may be more (%s); run this again if 'sherd status' reports "
+             "LOST values",
+             count, sherd_outcome_name(outcome));
+    if (accepted == NOTHING)
+        return cli_report(cli, outcome, json_pack("{s:I}", "deleted_values", (json_int_t)*deleted),
+                          text);
+    /* Partitions are expected to lack a quorum until the keeper has acted on what it accepted. */
+    if (!cli->options.json) puts(text);
     return 0;
 }
 
@@ -292,6 +327,7 @@ static int recover_node(const struct cli *cli, struct cli_session *s, uint16_t n
 static int run_recover(struct cli *cli)
 {
     struct cli_session session;
+    uint64_t deleted = 0;
     uint16_t node = 0;
     int code;
 
@@ -300,11 +336,11 @@ static int run_recover(struct cli *cli)
     code = cli_session_open(cli, 2 * CLI_HEALTH_TIMEOUT_MS, &session);
     if (code != 0) return code;
     if (cli->count > 0) code = cli_place_node(cli, &session.conf, cli->words[0], &node);
-    if (code == 0 && cli->options.accept_loss) code = accept_loss(cli, &session);
+    if (code == 0 && cli->options.accept_loss) code = accept_loss(cli, &session, &deleted);
     if (code == 0 && cli->count > 0)
         code = recover_node(cli, &session, node);
     else if (code == 0 && cli->options.json)
-        code = cli_print_json(json_pack("{s:s}", "outcome", "OK"));
+        code = cli_print_json(json_pack("{s:s, s:I}", "outcome", "OK", "deleted_values", (json_int_t)deleted));
     cli_session_close(&session);
     return code;
 }
@@ -320,9 +356,12 @@ const struct cli_command cli_recover = {
         "silent, the keeper refuses it, or no node has a map; 7: partitions are lost.\n"
         "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
         "empty; all keys in them are gone for good, also if a node with their shards came back\n"
-        "later. Nodes that are out, or that run and cannot write, and kept slots because values\n"
+        "later. So first bring back the nodes that are down or were marked out: they may have enough.\n"
+        "Nodes that are out, or that run and cannot write, and kept slots because values\n"
         "need their shards, lose them if the others can go on within 30 s: those values are\n"
-        "LOST. Exit code 5 while the keeper takes the map over from the nodes.\n\n"
+        "LOST. Unless it has just done that, it deletes the keys that 'sherd scan --lost' lists, in\n"
+        "all namespaces; a value that is written meanwhile stays. Exit code 5 while the keeper takes\n"
+        "the map over from the nodes, or if too few nodes answer to find all LOST values.\n\n"
         "  sherd recover 3 --watch\n"
         "  sherd recover --accept-loss\n",
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),

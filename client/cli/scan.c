@@ -11,6 +11,7 @@ struct scan {
     const struct cli *cli;
     struct cli_bar bar;
     uint64_t count, bytes;
+    uint64_t left_out; /* keys whose values are lost */
     bool is_terminal; /* stdout: keys are shown escaped, and need no bar */
 };
 
@@ -24,35 +25,54 @@ static void print_json(const struct scan *scan, struct sherd_bytes key, uint64_t
     json_decref(row);
 }
 
-static bool each(void *context, struct sherd_bytes key, uint64_t size)
+static bool each(void *context, const struct sherd_scanned *found)
 {
     struct scan *scan = context;
 
+    if (found->is_lost != scan->cli->options.lost) {
+        scan->left_out += found->is_lost;
+        return true;
+    }
     if (scan->cli->options.json)
-        print_json(scan, key, size);
+        print_json(scan, found->key, found->size);
     else
-        cli_print_key_line(key, scan->is_terminal);
+        cli_print_key_line(found->key, scan->is_terminal);
     if (ferror(stdout)) return cli_flush(scan->cli);
     scan->count++;
-    scan->bytes += size;
+    scan->bytes += found->size;
     if (!scan->is_terminal) cli_bar_set(&scan->bar, scan->count, scan->cli->options.limit, 0);
     return scan->count != scan->cli->options.limit; /* limit 0: none */
 }
 
+static const char *explain(const struct scan *scan, struct sherd_bytes prefix,
+                           enum sherd_outcome outcome, char text[CLI_LINE_SIZE])
+{
+    char count[CLI_COUNT_TEXT];
+
+    if (scan->left_out == 0 || (outcome != SHERD_OK && outcome != SHERD_LOST))
+        return cli_outcome_text(scan->cli, prefix, outcome, text);
+    snprintf(text, CLI_LINE_SIZE,
+             "left out %s%s; 'sherd scan --lost' lists their keys, and 'sherd "
+             "status' says what to do",
+             cli_show_count(count, scan->left_out, "LOST value"),
+             outcome == SHERD_LOST ? ", and all keys of the lost partitions" : "");
+    return text;
+}
+
 /* Says how it ended: with --json inside of the object that the keys are in. Returns the exit code.
  */
-static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd_outcome outcome)
+static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd_outcome ended)
 {
+    enum sherd_outcome outcome = ended == SHERD_OK && scan->left_out > 0 ? SHERD_LOST : ended;
     int code = sherd_outcome_exit_code(outcome);
     char text[CLI_LINE_SIZE], line[CLI_LINE_SIZE];
     json_t *tail;
 
-    if (outcome != SHERD_OK)
-        cli_complain(scan->cli, cli_outcome_text(scan->cli, prefix, outcome, text), line);
+    if (outcome != SHERD_OK) cli_complain(scan->cli, explain(scan, prefix, ended, text), line);
     if (!scan->cli->options.json) return code;
-    tail = json_pack("{s:I, s:I, s:s, s:i}", "count", (json_int_t)scan->count, "bytes",
-                     (json_int_t)scan->bytes, "outcome", sherd_outcome_name(outcome), "exit_code",
-                     code);
+    tail = json_pack("{s:I, s:I, s:I, s:s, s:i}", "count", (json_int_t)scan->count, "bytes",
+                     (json_int_t)scan->bytes, "left_out", (json_int_t)scan->left_out, "outcome",
+                     sherd_outcome_name(outcome), "exit_code", code);
     if (outcome != SHERD_OK) json_object_set_new(tail, "error", json_string(line));
     fputs("],", stdout);
     json_dumpf(tail, stdout, JSON_COMPACT | JSON_EMBED); /* without its braces */
@@ -64,23 +84,23 @@ static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd
 static int run_scan(struct cli *cli)
 {
     struct scan scan = {.cli = cli, .is_terminal = isatty(STDOUT_FILENO) == 1};
-    struct sherd_bytes prefix = {"", 0}, after = {"", 0};
+    struct sherd_scan_options range = {.prefix = {"", 0}, .after = {"", 0}};
     enum sherd_outcome outcome = SHERD_OK;
     struct cli_session session;
     int code = 0, rc;
 
-    if (cli->count > 0 && cli->words[0][0] != '\0') code = cli_key(cli, cli->words[0], &prefix);
+    if (cli->count > 0 && cli->words[0][0] != '\0') code = cli_key(cli, cli->words[0], &range.prefix);
     if (code == 0 && cli->options.after && cli->options.after[0] != '\0')
-        code = cli_key(cli, cli->options.after, &after);
+        code = cli_key(cli, cli->options.after, &range.after);
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
     cli_bar_init(&scan.bar, cli, "scan", 0);
     if (cli->options.json) fputs("{\"keys\":[", stdout);
-    rc = sherd_scan(session.client, prefix, after, each, &scan, &outcome);
+    rc = sherd_scan_keys(session.client, &range, each, &scan, &outcome);
     cli_bar_clear(&scan.bar);
     cli_session_close(&session);
     if (rc != 0) outcome = rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT;
-    return finish(&scan, prefix, outcome);
+    return finish(&scan, range.prefix, outcome);
 }
 
 const struct cli_command cli_scan = {
@@ -89,10 +109,14 @@ const struct cli_command cli_scan = {
     .summary = "prints the keys that begin with PREFIX",
     .help = "One key a line, in an order that only says how to go on. Each is read as of now; the\n"
             "whole is no snapshot, but has every key that was there all the time. A key with a\n"
-            "newline is printed escaped, so that line is not the key: take it from --json.\n\n"
+            "newline is printed escaped, so that line is not the key: take it from --json.\n"
+            "Keys whose values are LOST are left out: it then says how many (--json: .left_out),\n"
+            "and the exit code is 7. --lost lists those keys instead of the others. Nobody knows\n"
+            "the keys of a lost partition: then the exit code is 7 with --lost too.\n\n"
+            "  sherd scan --lost\n"
             "  sherd scan user/ --limit 1000\n"
             "  sherd scan user/ --limit 1000 --after \"$last_of_these\"\n",
-    .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER),
+    .options = CLI_TAKES(LIMIT) | CLI_TAKES(AFTER) | CLI_TAKES(LOST),
     .only_reads = true,
     .words_max = 1,
     .run = run_scan,

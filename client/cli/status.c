@@ -46,6 +46,8 @@ static json_t *json_of_info(const struct cli_health *h, const struct cli_session
                                      (int)info->partitions, "degraded", degraded, "degraded_in_map",
                                      (int)info->degraded, "learning", (int)info->learning,
                                      "unclean", (int)info->unclean, "lost", (int)info->lost));
+    json_object_update_new(out, json_pack("{s:i, s:i}", "unwritable", (int)h->outage.unwritable,
+                                          "unreadable", (int)h->outage.unreadable));
     return out;
 }
 
@@ -54,12 +56,12 @@ static void print_json(const struct cli_health *h, const struct cli_session *s)
     bool is_good = cli_health_is_good(h);
     const char *error = is_good ? NULL : "the cluster is not healthy; 'problems' says why";
 
-    cli_print_json(json_pack("{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:I, s:I, s:O?, s:o}", "outcome",
+    cli_print_json(json_pack("{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o}", "outcome",
                              is_good ? "OK" : "UNHEALTHY", "exit_code",
                              is_good ? CLI_OK : CLI_UNHEALTHY, "error", error, "healthy",
                              (int)is_good, "problems", h->problems, "cluster", json_of_info(h, s),
-                             "bytes_held", (json_int_t)h->bytes, "lost_values",
-                             (json_int_t)h->lost_values, "damaged_shards", (json_int_t)h->damaged,
+                             "bytes_held", (json_int_t)h->bytes, "lost_values_exact", (int)h->losses.is_exact, "lost_values",
+                             (json_int_t)h->losses.values, "damaged_shards", (json_int_t)h->damaged,
                              "keeper", h->keeper, "nodes", json_of_nodes(h, s)));
 }
 
@@ -79,17 +81,6 @@ static void print_node(const struct cli_node *node, size_t id, const char *endpo
     if (strcmp(node->state, "up") != 0 && node->total > 0)
         printf("  %llu of %llu", (unsigned long long)node->done, (unsigned long long)node->total);
     putchar('\n');
-}
-
-/* No repair mends them, so status cannot wait for that. */
-static void print_lost_values(const struct cli_health *h)
-{
-    char text[CLI_COUNT_TEXT];
-
-    if (h->lost_values > 0)
-        printf("LOST since the nodes started: about %s, with too few shards left; such a key "
-               "reads as LOST until it is set or deleted\n",
-               cli_show_count(text, h->lost_values, "value"));
 }
 
 /* Ends the line with the keys that the node's store names under `field`. */
@@ -247,7 +238,6 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
         print_node(&h->nodes[i], i, cli_health_endpoint(h, s, i));
     for (i = 0; i < h->count; i++)
         print_damage(&h->nodes[i], i);
-    print_lost_values(h);
 }
 
 static void show_progress(struct cli_bar *bar, const struct cli_health *h)
@@ -319,9 +309,13 @@ const struct cli_command cli_status = {
     .only_reads = true,
     .help =
         "Exit code 0: every node is in the file, answers and reports to the keeper, every slot\n"
-        "votes, nothing waits to be repaired; else 5. What cannot be counted is ? (--json: null).\n"
-        "Values that are LOST, and damage that was repaired, are told, and leave it 0 (--json:\n"
-        ".lost_values, .damaged_shards; both since the nodes started). So are shards that came\n"
+        "votes, nothing waits to be repaired, and no value is LOST; else 5. What cannot be counted\n"
+        "is ? (--json: null). LOST values (--json: .lost_values) are counted by a scan if the nodes\n"
+        "report any. If that takes more than a second, the number is an estimate (\"about\";\n"
+        ".lost_values_exact is false), which may include, for some minutes, values that have\n"
+        "expired and large ones that were replaced.\n"
+        "Damage that was repaired is told, and leaves the exit code 0 (--json: .damaged_shards,\n"
+        "since the nodes started). So are shards that came\n"
         "damaged and were refused (.nodes[].stats.counters.refused.damaged), and wrong ones that\n"
         "fit their CRC and that reads left out (.nodes[].stats.store.suspect).\n"
         "While there are writes under way it takes some seconds, to see whether one is stuck.\n"

@@ -32,10 +32,11 @@ prints precious
 
 echo '== an operator does without them: that value is LOST, and no other'
 leave_three_shards second
-accept_loss_until '"vacant":256,'
+accept_loss_until '"audits":{"wanted":0,"failed":0}'
+status_says '"vacant":256,' --json
 grep -q 'lose their slots in 1 partition' "$work/accepted" || fail "it says: $(cat "$work/accepted")"
 expect 7 sherd get second --timeout 30000
-status_says 'LOST since the nodes started: about [1-9]'
+status_says '1 value LOST'
 status_says '"lost_values":[1-9][0-9]*,"damaged_shards":0,' --json
 expect 0 sherd del second --timeout 30000
 expect 1 sherd get second --timeout 30000

@@ -37,7 +37,8 @@ both_give 0 second
 
 echo '== an operator does without them: it is LOST, and what it replaced does not return'
 leave_three_shards third
-accept_loss_until '"vacant":256,'
+accept_loss_until '"audits":{"wanted":0,"failed":0}'
+status_says '"vacant":256,' --json
 both_give 7
 expect 0 set_both fourth
 both_give 0 fourth

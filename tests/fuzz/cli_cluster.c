@@ -260,20 +260,39 @@ int sherd_poll(struct sherd_client *c, int timeout_ms)
     return (int)count;
 }
 
-int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix, struct sherd_bytes after,
-               bool (*each)(void *context, struct sherd_bytes key, uint64_t size), void *context,
-               enum sherd_outcome *outcome)
+int sherd_delete_lost(struct sherd_client *c, uint32_t ns, uint64_t *deleted,
+                      enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL && ns != 0);
+    *outcome = cli_world_outcome();
+    *deleted = cli_world_byte();
+    return 0;
+}
+
+struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const bool *is_serving,
+                                         size_t count)
+{
+    SHERD_ASSERT(c != NULL && count > 0);
+    return (struct sherd_outage){.unwritable = !is_serving[0]};
+}
+
+int sherd_scan_keys(struct sherd_client *c, const struct sherd_scan_options *options,
+                    bool (*each)(void *context, const struct sherd_scanned *key), void *context,
+                    enum sherd_outcome *outcome)
 {
     size_t keys = cli_world_byte() % KEYS_MAX, at = 0;
 
-    SHERD_ASSERT(c != NULL && prefix.size <= SHERD_KEY_MAX && after.size <= SHERD_KEY_MAX);
+    SHERD_ASSERT(c != NULL && options->prefix.size <= SHERD_KEY_MAX &&
+                 options->after.size <= SHERD_KEY_MAX);
     *outcome = cli_world_outcome();
     for (size_t i = 0; i < keys && at < cli_world_file.size; i++) {
         size_t size = 1 + cli_world_byte();
         if (size > cli_world_file.size - at) size = cli_world_file.size - at;
         struct sherd_bytes key = {(const uint8_t *)cli_world_file.data + at, size};
         at += size;
-        if (!each(context, key, cli_world_byte())) return 0;
+        struct sherd_scanned found = {.key = key, .size = cli_world_byte()};
+        found.is_lost = found.size == UINT8_MAX;
+        if (!each(context, &found)) return 0;
     }
     return 0;
 }

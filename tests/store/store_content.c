@@ -103,7 +103,7 @@ static bool stats_equal(const struct sherd_store_stats *a, const struct sherd_st
 {
     return a->bytes == b->bytes && a->keys == b->keys && a->shards == b->shards &&
            a->shard_bytes == b->shard_bytes && a->undecided == b->undecided &&
-           a->tombstones == b->tombstones;
+           a->tombstones == b->tombstones && a->lost == b->lost;
 }
 
 static bool record_equals(const struct content_record *a, const struct content_record *b,

@@ -321,6 +321,7 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
             want.undecided += !e->committed;
             check_undecided(s, e, stats.undecided != 0);
             want.tombstones += e->committed && (e->meta.flags & SHERD_META_TOMBSTONE);
+            want.lost += e->committed && (e->meta.flags & SHERD_META_LOST);
         }
     }
     assert_int_equal(stats.keys, want.keys);
@@ -328,6 +329,7 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     assert_int_equal(stats.shard_bytes, want.shard_bytes);
     assert_int_equal(stats.undecided, want.undecided);
     assert_int_equal(stats.tombstones, want.tombstones);
+    assert_int_equal(stats.lost, want.lost);
     assert_int_equal(stats.bounds_keys, want.bounds_keys);
     assert_in_range(stats.bounds_bytes, want.bounds_bytes, 2 * want.bounds_bytes);
     assert_true(stats.bytes > stats.shard_bytes);

@@ -142,7 +142,7 @@ struct sherd_op {
     struct sherd_version expect;
     bool use_expect;
     bool ack_quorum;    /* answer at q ACKs instead of waiting for every reachable node */
-    bool tell_deletion; /* GET, LOOK: after NOT_FOUND, result.version is that of the deletion */
+    bool tell_deletion; /* GET, LOOK: after NOT_FOUND or LOST, result.version is that of the deletion, or of the marker of the loss */
     /* SET: of several such that wait for one key in this client, one behind the other, only the
      * last need be sent. The others end when and as it does, also by its deadline, but with no
      * version or shards: they were overwritten at once. Readers cannot tell; watchers are not told
@@ -369,12 +369,37 @@ SHERD_API int sherd_txn_resolve(struct sherd_client *c, struct sherd_version txn
  * the same: `after` is the last key of an earlier scan, for the next one to go on (empty: from the
  * beginning; what is no key: -EINVAL). Each is read linearizably, the whole is no snapshot; a key
  * that has a value all the time is there. `each` returns false to stop. Deadline: of each page.
- * LOST: those of the partitions that are lost are missing. NO_QUORUM: for twice that time too few
+ * LOST: keys whose values are lost were left out, or partitions are lost; all other keys were
+ * handed out, and sherd_scan_keys() names the former. NO_QUORUM: for twice that time too few
  * nodes answered to tell that no key is missing; the last key handed out is one to go on after. */
 SHERD_API int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix,
                          struct sherd_bytes after,
                          bool (*each)(void *context, struct sherd_bytes key, uint64_t size),
                          void *context, enum sherd_outcome *outcome);
+
+struct sherd_scan_options {
+    uint32_t ns;                      /* by sherd_ns_find(); 0: the client's namespace */
+    struct sherd_bytes prefix, after; /* as for sherd_scan() */
+};
+
+struct sherd_scanned {
+    struct sherd_bytes key; /* valid until `each` returns */
+    uint64_t size;          /* of the value; 0 if it is lost */
+    bool is_lost;           /* the value, or a chunk of it, is lost: reading it ends with LOST */
+};
+
+/* As sherd_scan(), but also hands out the keys whose values are lost. The outcome is LOST only if
+ * whole partitions are lost, because nobody knows their keys. */
+SHERD_API int sherd_scan_keys(struct sherd_client *c, const struct sherd_scan_options *options,
+                              bool (*each)(void *context, const struct sherd_scanned *key),
+                              void *context, enum sherd_outcome *outcome);
+
+/* Accepts the loss of single values: deletes each key of the namespace `ns` (0: the client's) whose
+ * value is lost. Each delete is conditional, so a value that is written meanwhile stays. *deleted
+ * counts the keys, whatever the outcome. Outcomes are those of sherd_scan_keys() and of a delete;
+ * after a failure it may be called again. 0, or a negative errno. */
+SHERD_API int sherd_delete_lost(struct sherd_client *c, uint32_t ns, uint64_t *deleted,
+                                enum sherd_outcome *outcome);
 
 /* ---- Changes, as they happen ----
  *
@@ -539,6 +564,18 @@ struct sherd_cluster_info {
 };
 SHERD_API int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
                                      struct sherd_cluster_info *out);
+
+/* How many partitions clients cannot use at present. Lost partitions are not counted. */
+struct sherd_outage {
+    uint16_t unwritable; /* too few of their voters serve for a new write */
+    uint16_t unreadable; /* of those: too few for a read as well */
+};
+
+/* For tools that have just asked the nodes 0 to `count` - 1 for their statistics: is_serving[node]
+ * says whether that node answered and serves its shards. Any further node counts if this client is
+ * connected to it. Goes by the newest map that the client has, and does not wait. */
+SHERD_API struct sherd_outage sherd_cluster_outage(const struct sherd_client *c,
+                                                   const bool *is_serving, size_t count);
 
 #ifdef __cplusplus
 }
