@@ -1,4 +1,6 @@
 /* nodes.c - questions to nodes, or to the keeper: what tools ask for. */
+#include "client/nodes.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -192,4 +194,20 @@ struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const boo
         if (serving < sherd_partition_quorum(p).r) outage.unreadable++;
     }
     return outage;
+}
+
+bool sherd_nodes_are_mostly_foreign(const struct sherd_client *c)
+{
+    const struct sherd_engine *e = c->engine;
+    unsigned own = 0, foreign = 0;
+
+    for (uint16_t node = 0; node < sherd_engine_map(e)->node_count; node++) {
+        const struct sherd_peer *peer = sherd_peers_of(&e->peers, node);
+
+        if (peer && sherd_engine_is_foreign(e, peer))
+            foreign++;
+        else
+            own += sherd_engine_is_reachable(e, node);
+    }
+    return foreign > own;
 }

@@ -5,6 +5,7 @@
 
 #include "client/clock.h"
 #include "client/compute.h"
+#include "client/nodes.h"
 #include "client/watch_parts.h"
 
 enum {
@@ -238,13 +239,26 @@ static bool is_among_expiries(const struct sherd_watch *w, int rc)
 
 /* ---- the map ---- */
 
+static void check_end(struct sherd_watch *w)
+{
+    if (w->is_over) return;
+    if (!sherd_watch_has_namespace(w))
+        w->cause = SHERD_WATCH_DROPPED;
+    else if (sherd_nodes_are_mostly_foreign(w->client) && !sherd_watch_hears(w))
+        w->cause = SHERD_WATCH_REPLACED;
+    else if (sherd_watch_is_rolled_back(w))
+        w->cause = SHERD_WATCH_ROLLED_BACK;
+    else
+        return;
+    w->is_over = true;
+}
+
 /* What a partition's nodes say holds for one epoch. */
 static void follow_map(struct sherd_watch *w)
 {
     const struct sherd_map *map = sherd_engine_map(w->client->engine);
 
-    w->is_over = w->is_over || !sherd_watch_has_namespace(w);
-    if (w->is_over || map->version == w->map_version) return;
+    if (map->version == w->map_version) return;
     w->map_version = map->version;
     for (uint16_t i = 0; i < w->part_count; i++) {
         const struct sherd_partition *p = sherd_watch_partition_of(w, i);
@@ -268,11 +282,12 @@ static int advance(struct sherd_watch *w)
 {
     int rc = 0;
 
-    follow_map(w);
+    check_end(w);
     if (w->is_over) {
-        *w->out = (struct sherd_watch_event){.kind = SHERD_WATCH_END};
+        *w->out = (struct sherd_watch_event){.kind = SHERD_WATCH_END, .cause = w->cause};
         return 1;
     }
+    follow_map(w);
     rc = judge_fresh(w);
     /* expire() comes last: it alone does not pause after a wait in vain. */
     if (rc == 0 && !w->has_waited) rc = sherd_watch_look_on(w);

@@ -13,6 +13,7 @@
 #include "client/client_parts.h"
 #include "client/listing.h"
 #include "client/watch_index.h"
+#include "client/watch_origin.h"
 
 /* What one node tells. */
 struct sherd_watch_stream {
@@ -20,9 +21,11 @@ struct sherd_watch_stream {
     uint64_t position; /* 0: it has not begun */
     uint64_t began;    /* when, by sherd_watch.moment */
     uint64_t next_us, heard_us;
-    uint64_t asked_us; /* when the request on its way left */
+    uint64_t asked_us;                /* when the request on its way left */
+    struct sherd_watch_origin origin; /* of its last page */
     uint16_t node;
     bool asked;
+    bool is_rolled_back; /* its server has started with an earlier copy of its store */
 };
 
 struct sherd_watch_partition {
@@ -56,7 +59,8 @@ struct sherd_watch {
     uint64_t moment; /* counts what begins */
     bool must_check; /* some partition may have to be looked through */
     bool is_ready;   /* all have been */
-    bool is_over;    /* the namespace is gone */
+    bool is_over;    /* nothing but END is told any more */
+    enum sherd_watch_cause cause;
     struct sherd_watch_partition *parts;
     struct sherd_watch_stream *streams[SHERD_NODES_MAX];
     struct sherd_watch_queue fresh, waiting; /* to be judged; judged, and not told yet */
@@ -102,6 +106,9 @@ void sherd_watch_freshen(struct sherd_watch *w, struct sherd_watched *k);
 
 /* watch_streams.c */
 void sherd_watch_ask(struct sherd_watch *w);
+
+/* Whether most nodes have gone back in time. A single node that has is refused and rebuilt. */
+bool sherd_watch_is_rolled_back(const struct sherd_watch *w);
 
 /* Whether all voters that can be reached have begun to tell; and those that have told everything
  * since a partition was looked through. */

@@ -15,7 +15,7 @@ enum {
     SILENT_US = 60 * 1000000, /* then what it says may be long known and forgotten here */
     FEEDS_MAX = 1 << 16,      /* keys with something not told yet; then no more are asked for */
     FEEDS_FEW = 1 << 10,      /* from here on, what a look will find anyway is not kept */
-    HEAD_BYTES = 16,
+    HEAD_BYTES = 16 + SHERD_WATCH_ORIGIN_BYTES,
 };
 
 /* Whether it is one that was asked for. */
@@ -66,18 +66,29 @@ static void add_item(struct sherd_watch *w, uint16_t node, struct sherd_bytes ke
     sherd_watch_freshen(w, k);
 }
 
+static void note_origin(struct sherd_watch_stream *s, const struct sherd_watch_origin *origin)
+{
+    const struct sherd_map *map = sherd_engine_map(s->watch->client->engine);
+
+    if (origin->process != s->origin.process && s->node < map->node_count)
+        s->is_rolled_back = sherd_watch_origin_is_rolled_back(&s->origin, origin, map, s->node);
+    s->origin = *origin;
+}
+
 /* False: it is no such page. */
 static bool take_page(struct sherd_watch_stream *s, struct sherd_bytes body)
 {
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
     struct sherd_bytes_reader in = sherd_bytes_read(body);
     uint64_t from = sherd_bytes_take_u64(&in), next = sherd_bytes_take_u64(&in);
+    const struct sherd_watch_origin origin = sherd_watch_origin_take(&in);
     struct sherd_bytes key;
     uint8_t count = 0;
     size_t at = HEAD_BYTES;
     int rc = 0;
 
     if (in.broken || next == 0 || body.size > HEAD_BYTES + PAGE_BYTES) return false;
+    note_origin(s, &origin);
     if (from != s->position || from == 0) {
         /* A first page brings no changes: it is asked for even when there is no room for any. */
         if (body.size > HEAD_BYTES) return false;
@@ -180,6 +191,16 @@ bool sherd_watch_hears(const struct sherd_watch *w)
         if (!p->lost && count < sherd_partition_quorum(p).r) return false;
     }
     return true;
+}
+
+bool sherd_watch_is_rolled_back(const struct sherd_watch *w)
+{
+    uint16_t node_count = sherd_engine_map(w->client->engine)->node_count;
+    unsigned count = 0;
+
+    for (uint16_t node = 0; node < node_count; node++)
+        count += w->streams[node] && w->streams[node]->is_rolled_back;
+    return 2 * count > node_count;
 }
 
 uint32_t sherd_watch_told_slots(const struct sherd_watch *w, const struct sherd_partition *p,

@@ -5,19 +5,23 @@
  * this is not where he was.
  *
  * The request's `since` is the position to go on from, 0: from now on; its body the prefix of keys.
- * The answer's body: from, next (`u64` each), and items as in other pages: a key, the entries that
- * were dropped undecided, and the one that stands (coord/feed.h). `from` is `since`, unless some
- * are missing. With END there is no more at present. */
+ * The answer's body: from, next (`u64` each), the origin (client/watch_origin.h), and items as in
+ * other pages: a key, the entries that were dropped undecided, and the one that stands
+ * (coord/feed.h). `from` is `since`, unless some are missing. With END there is no more at present.
+ */
 #ifndef SHERD_SERVER_CHANGES_H
 #define SHERD_SERVER_CHANGES_H
 
 #include <stdbool.h>
 
+#include "client/watch_origin.h"
 #include "coord/wire.h"
 
 enum {
     SHERD_CHANGES_BYTES = 8 << 20, /* in two halves: when one is full the older one goes */
-    SHERD_CHANGES_HEAD = 16,       /* of an answer's body */
+    SHERD_CHANGES_ORIGIN_AT = 16,  /* in an answer's body */
+    SHERD_CHANGES_HEAD =
+        SHERD_CHANGES_ORIGIN_AT + SHERD_WATCH_ORIGIN_BYTES, /* of an answer's body */
 };
 
 /* Zero it before first use. */
@@ -39,8 +43,8 @@ void sherd_changes_reset(struct sherd_changes *c);
 /* Forgets them when nobody has asked for a while. */
 void sherd_changes_tick(struct sherd_changes *c, uint64_t now_ms);
 
-/* Fills `page`, which has room for SHERD_CHANGES_HEAD and `limit` bytes. Returns whether that is
- * all there is at present. -ENOMEM: nothing can be kept. */
+/* Fills `page`, which has room for SHERD_CHANGES_HEAD and `limit` bytes, but leaves the origin to
+ * the caller. Returns whether that is all there is at present. -ENOMEM: nothing can be kept. */
 int sherd_changes_list(struct sherd_changes *c, uint64_t since, struct sherd_bytes prefix,
                        uint32_t limit, uint64_t now_ms, struct sherd_writer_buffer *page);
 

@@ -78,9 +78,10 @@ static bool fits_message(const struct sherd_writer_buffer *reply, struct sherd_b
 static bool show(struct sherd_service *s, const struct sherd_store_key *key,
                  struct sherd_record *record)
 {
+    struct sherd_store *store = sherd_service_store_of(s, key->partition);
     struct sherd_change change = {.shown = sherd_record_show(record)};
 
-    return !change.shown || s->store->ops->apply(s->store, key, record, &change, NULL) == 0;
+    return !change.shown || store->ops->apply(store, key, record, &change, NULL) == 0;
 }
 
 static uint32_t limit_of(const struct sherd_request *r)
@@ -112,7 +113,8 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
     struct sherd_store_key cursor = {r->partition, 0, r->key}, key;
     struct sherd_record record;
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
-    bool loads = with_shards && !s->store->ops->has_shards_at_hand; /* as for a READ */
+    const struct sherd_store *store = sherd_service_store_of(s, r->partition);
+    bool loads = with_shards && !store->ops->has_shards_at_hand; /* as for a READ */
     size_t end = out->size + limit_of(r);
     bool is_busy = s->now_ms < s->busy_until_ms;
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
@@ -196,7 +198,7 @@ static int put_keys_of(struct sherd_service *s, const struct sherd_queue_item *i
 static bool is_decided(const struct sherd_service *s, const struct sherd_queue_item *item)
 {
     return !sherd_ballot_is_zero(item->ballot) &&
-           !s->store->ops->has_undecided(s->store, item->ballot.clock);
+           !sherd_service_has_undecided(s, item->ballot.clock);
 }
 
 void sherd_service_drop_decided(struct sherd_service *s)
@@ -294,6 +296,19 @@ static void list_repair(struct sherd_service *s, uint64_t arrived, uint32_t limi
     a->body = (struct sherd_bytes){s->repair_page.data, s->repair_page.size};
 }
 
+static void put_origin(const struct sherd_service *s, uint8_t *at)
+{
+    const struct sherd_watch_origin origin = {
+        .incarnation = s->partitions.incarnation,
+        .process = s->started_ms,
+        .map_version = s->partitions.version,
+        .opened_generation = s->serial.opened,
+        .generation = atomic_load(&s->progress->serial),
+    };
+
+    sherd_watch_origin_put(at, &origin);
+}
+
 static void list_changes(struct sherd_service *s, const struct sherd_request *r, uint32_t limit,
                          struct sherd_answer *a)
 {
@@ -302,6 +317,7 @@ static void list_changes(struct sherd_service *s, const struct sherd_request *r,
                  : -ENOMEM;
 
     if (rc < 0) s->counters.no_memory++; /* an empty page, which is none of these */
+    if (rc >= 0) put_origin(s, s->page.data + SHERD_CHANGES_ORIGIN_AT);
     if (rc == 1) a->flags |= SHERD_ANSWER_END;
 }
 

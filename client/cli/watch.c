@@ -101,14 +101,25 @@ static int next(struct watch *w, struct sherd_watch *watch, struct sherd_watch_e
     return sherd_watch_next(watch, timeout_ms, e);
 }
 
+/* Returns the exit code. */
+static int report_end(const struct cli *cli, enum sherd_watch_cause cause)
+{
+    if (cause == SHERD_WATCH_DROPPED)
+        return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, SHERD_NO_NAMESPACE);
+    return cli_fail(cli, CLI_ENVIRONMENT,
+                    "%s: what was printed may no longer be true; start a new watch with --existing",
+                    cause == SHERD_WATCH_REPLACED
+                        ? "another cluster has replaced the one that was watched"
+                        : "the cluster went back in time, as when a backup is restored");
+}
+
 static int follow(struct watch *w, struct sherd_watch *watch)
 {
     struct sherd_watch_event e;
     int rc;
 
     while ((rc = next(w, watch, &e)) > 0) {
-        if (e.kind == SHERD_WATCH_END)
-            return cli_fail_outcome(w->cli, (struct sherd_bytes){"", 0}, SHERD_NO_NAMESPACE);
+        if (e.kind == SHERD_WATCH_END) return report_end(w->cli, e.cause);
         if (!take(w, &e)) break;
     }
     if (rc < 0) return cli_fail_errno(w->cli, rc);
@@ -155,7 +166,8 @@ const struct cli_command cli_watch = {
         "earlier ones of the key may be missing.\n"
         "Begins when it has looked through all keys, a part of them after the other: a million\n"
         "take some seconds. With --json a line \"change\":\"ready\" says so. With --timeout it\n"
-        "ends when nothing has changed for so long; with exit code 5 if too few servers answer.\n\n"
+        "ends when nothing has changed for so long; with exit code 5 if too few servers answer.\n"
+        "It ends with exit code 6 if the cluster is replaced, or restored from a backup.\n\n"
         "  sherd watch user/\n"
         "  sherd watch --existing --json | while read -r line; do ...\n",
     .options = CLI_TAKES(LIMIT) | CLI_TAKES(EXISTING),

@@ -15,7 +15,11 @@
 #include "coord/wire.h"
 #include "tests/support/client_fixture.h"
 
-enum { DEADLINE_US = 20 * 1000 * 1000, PAGE_ROOM = 300 << 10, HEAD_BYTES = 16 };
+enum {
+    DEADLINE_US = 20 * 1000 * 1000,
+    PAGE_ROOM = 300 << 10,
+    HEAD_BYTES = 16 + SHERD_WATCH_ORIGIN_BYTES
+};
 
 /* Its shards would be taken for those of the other code. */
 static void a_write_does_not_go_on_under_another_code(void **state)

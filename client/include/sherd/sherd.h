@@ -142,7 +142,8 @@ struct sherd_op {
     struct sherd_version expect;
     bool use_expect;
     bool ack_quorum;    /* answer at q ACKs instead of waiting for every reachable node */
-    bool tell_deletion; /* GET, LOOK: after NOT_FOUND or LOST, result.version is that of the deletion, or of the marker of the loss */
+    bool tell_deletion; /* GET, LOOK: after NOT_FOUND or LOST, result.version is that of the
+                           deletion, or of the marker of the loss */
     /* SET: of several such that wait for one key in this client, one behind the other, only the
      * last need be sent. The others end when and as it does, also by its deadline, but with no
      * version or shards: they were overwritten at once. Readers cannot tell; watchers are not told
@@ -423,7 +424,15 @@ enum sherd_watch_kind {
     SHERD_WATCH_EVICT,  /* a cache made room */
     SHERD_WATCH_LOSE,   /* with more nodes than the code can bear */
     SHERD_WATCH_READY,  /* all there was has been told; once, without a key */
-    SHERD_WATCH_END,    /* the namespace was dropped; nothing but this will come any more */
+    SHERD_WATCH_END,    /* nothing but this will come any more; `cause` says why */
+};
+
+/* After REPLACED and ROLLED_BACK, what the watch has told may no longer be true. Discard it, close
+ * the client, and open a new one. */
+enum sherd_watch_cause {
+    SHERD_WATCH_DROPPED,     /* the namespace was dropped */
+    SHERD_WATCH_REPLACED,    /* another cluster answers at the endpoints */
+    SHERD_WATCH_ROLLED_BACK, /* most nodes have gone back in time, as when a backup is restored */
 };
 
 struct sherd_watch_event {
@@ -433,6 +442,7 @@ struct sherd_watch_event {
     struct sherd_bytes key; /* until the next call */
     struct sherd_version version; /* EXPIRE: of what expired. Zero: of a deletion long past */
     uint64_t size, expires_ms;    /* of SET; expires_ms as in struct sherd_value */
+    enum sherd_watch_cause cause; /* of END */
 };
 
 /* *out is set, and the caller's, only if *outcome is SHERD_OK; to be ended before the client is
@@ -450,7 +460,7 @@ SHERD_API int sherd_watch_next(struct sherd_watch *w, int timeout_ms,
                                struct sherd_watch_event *out);
 
 /* Whether enough nodes answer for each partition that is not lost. If not, that no event has come
- * does not mean that nothing has changed. A cluster that was made anew is never heard. */
+ * does not mean that nothing has changed. */
 SHERD_API bool sherd_watch_hears(const struct sherd_watch *w);
 
 SHERD_API void sherd_watch_end(struct sherd_watch *w); /* NULL is allowed */
