@@ -310,6 +310,8 @@ static int flush_deletes(struct deletion *d)
         /* With CONFLICT and NOT_FOUND, somebody else has written or deleted the key meanwhile. */
         if (op->outcome == SHERD_OK)
             d->deleted += sherd_client_is_key(op->key);
+        else if (op->outcome == SHERD_LOST) /* again: the marker is not the one that was listed */
+            sherd_walk_end(&d->scan.walk, SHERD_CONFLICT);
         else if (op->outcome != SHERD_CONFLICT && op->outcome != SHERD_NOT_FOUND)
             sherd_walk_end(&d->scan.walk, op->outcome);
     }

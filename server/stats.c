@@ -83,15 +83,33 @@ static json_t *suspect_json(const struct sherd_suspicion *suspicion)
 
 enum { SMALL_KEY_BYTES = 16, SMALL_SHARD_BYTES = 1024 };
 
+static bool is_full(const struct sherd_store *store)
+{
+    return !store->ops->has_room(store, SMALL_KEY_BYTES, SMALL_SHARD_BYTES, false);
+}
+
+/* NULL unless the node keeps some namespaces in memory beside its disk. */
+static json_t *memory_tier_json(const struct sherd_service *s)
+{
+    const struct sherd_store *store = s->tiers.memory;
+    struct sherd_store_stats stats;
+
+    if (!s->tiers.is_used) return NULL;
+    store->ops->stats(store, &stats);
+    return json_pack("{s:o,s:o,s:o,s:b}", "bytes", number(stats.bytes), "bytes_max",
+                     number(stats.bytes_max), "keys", number(stats.keys), "full", is_full(store));
+}
+
 static json_t *store_json(const struct sherd_service *s)
 {
-    bool has_room = s->store->ops->has_room(s->store, SMALL_KEY_BYTES, SMALL_SHARD_BYTES, false);
     struct sherd_store_stats stats;
     int fault = sherd_service_refusal(s);
 
     s->store->ops->stats(s->store, &stats);
-    return json_pack("{s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "kind",
-                     s->conf->store, "deleted", s->store->is_deleted, "full", !has_room, "fault",
+    sherd_tiers_add_stats(&s->tiers, &stats);
+    return json_pack("{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "memory",
+                     memory_tier_json(s), "kind", s->conf->store, "deleted", s->store->is_deleted,
+                     "full", is_full(s->store), "fault",
                      fault ? json_string(strerror(-fault)) : json_null(), "damaged",
                      damaged_json(&s->damage), "suspect", suspect_json(&s->suspicion), "bytes",
                      number(stats.bytes), "bytes_max", number(stats.bytes_max), "keys",
@@ -200,6 +218,8 @@ char *sherd_service_stats(struct sherd_service *s)
     json_object_set_new(out, "cpu_us", number(cpu_us()));
     json_object_set_new(out, "partitions", partitions_json(s));
     json_object_set_new(out, "store", store_json(s));
+    json_object_set_new(out, "unconfirmed",
+                        json_boolean(s->serial.is_unconfirmed && s->partitions.version != 0));
     json_object_set_new(out, "undecided_queue", number(s->undecided.count));
     json_object_set_new(out, "undecided_overdue", json_boolean(sherd_service_has_overdue(s)));
     /* What is on its way to the background is still to be repaired. */

@@ -33,11 +33,23 @@ static void read_progress(struct cli_node *node)
     node->done = number(stats, "recovery", "partitions_done");
 }
 
+static void read_memory_tier(struct cli_node *node)
+{
+    const json_t *memory = json_object_get(json_object_get(node->stats, "store"), "memory");
+
+    node->memory.is_used = memory != NULL;
+    node->memory.is_full = json_is_true(json_object_get(memory, "full"));
+    node->memory.bytes = number(memory, NULL, "bytes");
+    node->memory.bytes_max = number(memory, NULL, "bytes_max");
+    node->memory.keys = number(memory, NULL, "keys");
+}
+
 static const char *state_of(const struct cli_node *node)
 {
     const char *task;
 
     if (node->stats == NULL) return "down";
+    if (node->is_unconfirmed) return "unconfirmed";
     if (node->live == 0) return "starting";
     task = json_string_value(json_object_get(json_object_get(node->stats, "recovery"), "task"));
     if (node->learning > 0) return task && !strcmp(task, "rebuild") ? "rebuilding" : "learning";
@@ -46,7 +58,7 @@ static const char *state_of(const struct cli_node *node)
     if (node->kept > 0) return "waiting"; /* for the loss to be accepted */
     if (node->unclean > 0) return "unclean";
     if (node->fault != NULL) return "read-only";
-    if (node->is_full) return "full";
+    if (node->is_full || node->memory.is_full) return "full";
     if (node->pending > 0) return "pending";
     return node->repairs + node->rescans > 0 ? "repairing" : "up";
 }
@@ -90,6 +102,8 @@ static void take_stats(uint16_t node, json_t *stats, struct cli_node *out)
     out->live = number(stats, NULL, "live");
     if (json_object_get(stats, "keeper_heard_ms_ago") != NULL)
         out->keeper_ms = (int64_t)number(stats, NULL, "keeper_heard_ms_ago");
+    out->is_unconfirmed = json_is_true(json_object_get(stats, "unconfirmed"));
+    read_memory_tier(out);
     read_progress(out);
     out->state = state_of(out);
 }
@@ -116,8 +130,9 @@ const char *cli_health_endpoint(const struct cli_health *h, const struct cli_ses
 
 bool cli_node_is_settled(const struct cli_node *node)
 {
-    return node->stats != NULL && node->live > 0 && node->learning == 0 && node->sealing == 0 &&
-           node->unclean <= node->kept && node->repairs == 0 && node->rescans == 0;
+    return node->stats != NULL && !node->is_unconfirmed && node->live > 0 && node->learning == 0 &&
+           node->sealing == 0 && node->unclean <= node->kept && node->repairs == 0 &&
+           node->rescans == 0;
 }
 
 bool cli_node_is_whole(const struct cli_node *node)
@@ -203,12 +218,35 @@ static void complain_of_silence(struct cli_health *h, const struct cli_session *
                  node, configured);
 }
 
+static void judge_store(struct cli_health *h, size_t i)
+{
+    const struct cli_node *node = &h->nodes[i];
+    char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
+
+    if (node->is_unconfirmed)
+        complain(h,
+                 "node %zu waits until the keeper or enough other nodes confirm that its store is "
+                 "not an old copy: start them, or as a last resort restart it with "
+                 "--accept-old-store",
+                 i);
+    if (node->fault != NULL)
+        complain(h, "node %zu refuses writes: its store says '%s'; reads go on", i, node->fault);
+    else if (node->is_full)
+        complain(h, "node %zu is full: %s of %s used; it refuses writes", i,
+                 cli_show_size(used, node->bytes), cli_show_size(limit, node->bytes_max));
+    if (node->memory.is_full)
+        complain(h,
+                 "the memory tier of node %zu is full: %s of %s used; it refuses writes to the "
+                 "namespaces in memory",
+                 i, cli_show_size(used, node->memory.bytes),
+                 cli_show_size(limit, node->memory.bytes_max));
+}
+
 static void judge_node(struct cli_health *h, const struct cli_session *s, size_t i)
 {
     const struct cli_node *node = &h->nodes[i];
     const char *refusal =
         json_string_value(json_object_get(cli_keeper_node(h->keeper, i), "refused"));
-    char used[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT];
 
     if (refusal != NULL) complain(h, "the keeper says: node %zu %s", i, refusal);
     if (refusal == NULL && node->stats != NULL && is_missed(h, i))
@@ -242,11 +280,7 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
         complain_count(h, i, node->unclean, "partition", "with a learner, or an older epoch open");
     complain_count(h, i, node->repairs, "repair", "to be done, of keys or whole partitions");
     complain_count(h, i, node->rescans, "partition", "to be looked through for repairs");
-    if (node->fault != NULL)
-        complain(h, "node %zu refuses writes: its store says '%s'; reads go on", i, node->fault);
-    else if (node->is_full)
-        complain(h, "node %zu is full: %s of %s used; it refuses writes", i,
-                 cli_show_size(used, node->bytes), cli_show_size(limit, node->bytes_max));
+    judge_store(h, i);
 }
 
 static void judge_degraded(struct cli_health *h)
@@ -269,7 +303,7 @@ static void judge_quorums(struct cli_health *h, const struct cli_session *s)
     bool is_serving[SHERD_NODES_MAX];
 
     for (size_t i = 0; i < h->count; i++)
-        is_serving[i] = h->nodes[i].stats != NULL;
+        is_serving[i] = h->nodes[i].stats != NULL && !h->nodes[i].is_unconfirmed;
     h->outage = sherd_cluster_outage(s->client, is_serving, h->count);
     if (h->outage.unwritable > 0)
         complain(h,
@@ -325,12 +359,13 @@ static void judge_losses(struct cli_health *h, const struct cli_session *s)
     size_t count = 0;
 
     if (h->info.lost == 0) return;
-    complain(h,
-             "%u of %u partitions lost: too few nodes kept their shards. First bring back every node "
-             "that is down or was marked out, with its store: a partition recovers by itself once "
-             "enough of them return. Only if their stores are gone, 'sherd recover --accept-loss' "
-             "gives up all keys in these partitions",
-             h->info.lost, h->info.partitions);
+    complain(
+        h,
+        "%u of %u partitions lost: too few nodes kept their shards. First bring back every node "
+        "that is down or was marked out, with its store: a partition recovers by itself once "
+        "enough of them return. Only if their stores are gone, 'sherd recover --accept-loss' "
+        "gives up all keys in these partitions",
+        h->info.lost, h->info.partitions);
     if (sherd_ns_list(s->client, all, &count, &outcome) != 0 || count < 2) return;
     for (const struct sherd_ns *ns = all; ns < all + count; ns++)
         if (ns->lost > 0)
@@ -529,7 +564,7 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
         return cli_fail_errno(cli, rc);
     }
     for (size_t i = 0; i < h.count; i++) {
-        h.bytes += h.nodes[i].bytes;
+        h.bytes += h.nodes[i].bytes + h.nodes[i].memory.bytes;
         h.damaged += h.nodes[i].damaged;
     }
     h.has_info = sherd_cluster_describe(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;

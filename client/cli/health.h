@@ -24,7 +24,12 @@ struct cli_node {
     uint64_t suspected;        /* how often a reader left out a wrong shard of it, likewise */
     uint64_t lost_markers;     /* of lost values and chunks, in its store */
     bool is_full;              /* it refuses even small values */
-    const char *fault;         /* why its store refuses changes, or NULL; a part of `stats` */
+    bool is_unconfirmed;       /* it serves nothing until its store's generation is confirmed */
+    struct {
+        uint64_t bytes, bytes_max, keys;
+        bool is_used, is_full;
+    } memory; /* the tier beside its disk; `bytes` and `is_full` above are the disk's then */
+    const char *fault; /* why its store refuses changes, or NULL; a part of `stats` */
     uint64_t live, recover_asked, recover_done;
     uint64_t done, total, done_bytes; /* of the recovery's task: keys, or partitions */
     int64_t keeper_ms;                /* since it last heard the keeper; -1: never */
@@ -38,11 +43,11 @@ struct cli_health {
     json_t *keeper;    /* NULL: it does not answer, or there is none */
     uint64_t degraded; /* partitions with a slot without a voter, or, at least so many, on a node
                           that does not answer */
-    bool is_degraded_known; /* not with nodes unasked; nor with silent ones and no keeper */
-    uint64_t silent;        /* nodes */
-    json_t *problems;       /* array of sentences; empty: healthy */
-    uint64_t bytes;         /* of all nodes that answer */
-    uint64_t damaged;       /* shards, likewise */
+    bool is_degraded_known;     /* not with nodes unasked; nor with silent ones and no keeper */
+    uint64_t silent;            /* nodes */
+    json_t *problems;           /* array of sentences; empty: healthy */
+    uint64_t bytes;             /* of all nodes that answer */
+    uint64_t damaged;           /* shards, likewise */
     struct sherd_outage outage; /* as this client sees it */
     struct cli_losses losses;
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */

@@ -16,13 +16,14 @@ struct cli_losses {
     size_t namespace_count;
 };
 
-/* `estimate` comes from the nodes' counts of markers. If it is 0, nothing is sent. Else a scan gives
- * the exact number, because markers also stand for values that have expired, and for chunks of
- * values that were replaced. If that scan fails, or takes more than a second, the estimate stays. */
+/* `estimate` comes from the nodes' counts of markers. If it is 0, nothing is sent. Else a scan
+ * gives the exact number, because markers also stand for values that have expired, and for chunks
+ * of values that were replaced. If that scan fails, or takes more than a second, the estimate
+ * stays. */
 void cli_losses_count(struct sherd_client *client, uint64_t estimate, struct cli_losses *out);
 
-/* As sherd_delete_lost(), for all namespaces. Lost partitions are passed over, and leave the outcome
- * OK. */
+/* As sherd_delete_lost(), for all namespaces. Lost partitions are passed over, and leave the
+ * outcome OK. */
 int cli_losses_delete(struct sherd_client *client, uint64_t *deleted, enum sherd_outcome *outcome);
 
 #endif

@@ -112,10 +112,12 @@ static int report_lost(const struct cli *cli, const struct watch *w)
 {
     char text[CLI_LINE_SIZE], lost[CLI_COUNT_TEXT];
 
-    snprintf(text, sizeof(text),
-             "node %u: %s lost, more nodes forgot their shards than the code can rebuild; bring back the nodes that are down or were marked out, with their stores. If those are gone, 'sherd "
-             "recover --accept-loss' lets the partitions begin anew, and costs all keys in them",
-             w->node, cli_show_count(lost, w->lost, "partition"));
+    snprintf(
+        text, sizeof(text),
+        "node %u: %s lost, more nodes forgot their shards than the code can rebuild; bring back "
+        "the nodes that are down or were marked out, with their stores. If those are gone, 'sherd "
+        "recover --accept-loss' lets the partitions begin anew, and costs all keys in them",
+        w->node, cli_show_count(lost, w->lost, "partition"));
     return cli_report(
         cli, SHERD_LOST,
         json_pack("{s:i, s:I}", "node", (int)w->node, "lost_partitions", (json_int_t)w->lost),
@@ -232,7 +234,8 @@ static void print_accepted(uint64_t lost, uint64_t held)
     if (held > 0)
         printf("the nodes that are out or cannot write lose their slots in %s, if enough others "
                "can go on within 30 s: values that needed their shards are LOST; 'sherd status' "
-               "says whether more wait. No LOST value was deleted: list them with 'sherd scan --lost', then run this again\n",
+               "says whether more wait. No LOST value was deleted: list them with 'sherd scan "
+               "--lost', then run this again\n",
                cli_show_count(text, held, "partition"));
     if (lost > 0)
         puts("lost partitions begin anew, empty, once enough servers are here: all keys in them "
@@ -340,7 +343,8 @@ static int run_recover(struct cli *cli)
     if (code == 0 && cli->count > 0)
         code = recover_node(cli, &session, node);
     else if (code == 0 && cli->options.json)
-        code = cli_print_json(json_pack("{s:s, s:I}", "outcome", "OK", "deleted_values", (json_int_t)deleted));
+        code = cli_print_json(
+            json_pack("{s:s, s:I}", "outcome", "OK", "deleted_values", (json_int_t)deleted));
     cli_session_close(&session);
     return code;
 }
@@ -356,11 +360,14 @@ const struct cli_command cli_recover = {
         "silent, the keeper refuses it, or no node has a map; 7: partitions are lost.\n"
         "--accept-loss: partitions that more nodes forgot than the code can rebuild begin anew,\n"
         "empty; all keys in them are gone for good, also if a node with their shards came back\n"
-        "later. So first bring back the nodes that are down or were marked out: they may have enough.\n"
+        "later. So first bring back the nodes that are down or were marked out: they may have "
+        "enough.\n"
         "Nodes that are out, or that run and cannot write, and kept slots because values\n"
         "need their shards, lose them if the others can go on within 30 s: those values are\n"
-        "LOST. Unless it has just done that, it deletes the keys that 'sherd scan --lost' lists, in\n"
-        "all namespaces; a value that is written meanwhile stays. Exit code 5 while the keeper takes\n"
+        "LOST. Unless it has just done that, it deletes the keys that 'sherd scan --lost' lists, "
+        "in\n"
+        "all namespaces; a value that is written meanwhile stays. Exit code 5 while the keeper "
+        "takes\n"
         "the map over from the nodes, or if too few nodes answer to find all LOST values.\n\n"
         "  sherd recover 3 --watch\n"
         "  sherd recover --accept-loss\n",

@@ -12,7 +12,7 @@ struct scan {
     struct cli_bar bar;
     uint64_t count, bytes;
     uint64_t left_out; /* keys whose values are lost */
-    bool is_terminal; /* stdout: keys are shown escaped, and need no bar */
+    bool is_terminal;  /* stdout: keys are shown escaped, and need no bar */
 };
 
 static void print_json(const struct scan *scan, struct sherd_bytes key, uint64_t size)
@@ -84,12 +84,16 @@ static int finish(const struct scan *scan, struct sherd_bytes prefix, enum sherd
 static int run_scan(struct cli *cli)
 {
     struct scan scan = {.cli = cli, .is_terminal = isatty(STDOUT_FILENO) == 1};
-    struct sherd_scan_options range = {.prefix = {"", 0}, .after = {"", 0}};
+    struct sherd_scan_options range = {
+        .prefix = {"", 0},
+          .after = {"", 0}
+    };
     enum sherd_outcome outcome = SHERD_OK;
     struct cli_session session;
     int code = 0, rc;
 
-    if (cli->count > 0 && cli->words[0][0] != '\0') code = cli_key(cli, cli->words[0], &range.prefix);
+    if (cli->count > 0 && cli->words[0][0] != '\0')
+        code = cli_key(cli, cli->words[0], &range.prefix);
     if (code == 0 && cli->options.after && cli->options.after[0] != '\0')
         code = cli_key(cli, cli->options.after, &range.after);
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);

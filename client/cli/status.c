@@ -56,13 +56,13 @@ static void print_json(const struct cli_health *h, const struct cli_session *s)
     bool is_good = cli_health_is_good(h);
     const char *error = is_good ? NULL : "the cluster is not healthy; 'problems' says why";
 
-    cli_print_json(json_pack("{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o}", "outcome",
-                             is_good ? "OK" : "UNHEALTHY", "exit_code",
-                             is_good ? CLI_OK : CLI_UNHEALTHY, "error", error, "healthy",
-                             (int)is_good, "problems", h->problems, "cluster", json_of_info(h, s),
-                             "bytes_held", (json_int_t)h->bytes, "lost_values_exact", (int)h->losses.is_exact, "lost_values",
-                             (json_int_t)h->losses.values, "damaged_shards", (json_int_t)h->damaged,
-                             "keeper", h->keeper, "nodes", json_of_nodes(h, s)));
+    cli_print_json(json_pack(
+        "{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o}", "outcome",
+        is_good ? "OK" : "UNHEALTHY", "exit_code", is_good ? CLI_OK : CLI_UNHEALTHY, "error", error,
+        "healthy", (int)is_good, "problems", h->problems, "cluster", json_of_info(h, s),
+        "bytes_held", (json_int_t)h->bytes, "lost_values_exact", (int)h->losses.is_exact,
+        "lost_values", (json_int_t)h->losses.values, "damaged_shards", (json_int_t)h->damaged,
+        "keeper", h->keeper, "nodes", json_of_nodes(h, s)));
 }
 
 static void print_node(const struct cli_node *node, size_t id, const char *endpoint)
@@ -76,11 +76,15 @@ static void print_node(const struct cli_node *node, size_t id, const char *endpo
     if (node->keeper_ms >= 0)
         snprintf(heard, sizeof(heard), "%.1f s", (double)node->keeper_ms / 1000);
     printf("%4zu  %-26s %-11s %9llu %9s of %-9s %4llu %10s", id, endpoint, node->state,
-           (unsigned long long)node->keys, cli_show_size(size, node->bytes),
+           (unsigned long long)(node->keys - node->memory.keys), cli_show_size(size, node->bytes),
            cli_show_size(limit, node->bytes_max), (unsigned long long)node->live, heard);
     if (strcmp(node->state, "up") != 0 && node->total > 0)
         printf("  %llu of %llu", (unsigned long long)node->done, (unsigned long long)node->total);
     putchar('\n');
+    if (node->memory.is_used)
+        printf("%4s  %-26s %-11s %9llu %9s of %s\n", "", "", "in memory",
+               (unsigned long long)node->memory.keys, cli_show_size(size, node->memory.bytes),
+               cli_show_size(limit, node->memory.bytes_max));
 }
 
 /* Ends the line with the keys that the node's store names under `field`. */
@@ -309,8 +313,10 @@ const struct cli_command cli_status = {
     .only_reads = true,
     .help =
         "Exit code 0: every node is in the file, answers and reports to the keeper, every slot\n"
-        "votes, nothing waits to be repaired, and no value is LOST; else 5. What cannot be counted\n"
-        "is ? (--json: null). LOST values (--json: .lost_values) are counted by a scan if the nodes\n"
+        "votes, nothing waits to be repaired, and no value is LOST; else 5. What cannot be "
+        "counted\n"
+        "is ? (--json: null). LOST values (--json: .lost_values) are counted by a scan if the "
+        "nodes\n"
         "report any. If that takes more than a second, the number is an estimate (\"about\";\n"
         ".lost_values_exact is false), which may include, for some minutes, values that have\n"
         "expired and large ones that were replaced.\n"
@@ -319,7 +325,9 @@ const struct cli_command cli_status = {
         "damaged and were refused (.nodes[].stats.counters.refused.damaged), and wrong ones that\n"
         "fit their CRC and that reads left out (.nodes[].stats.store.suspect).\n"
         "While there are writes under way it takes some seconds, to see whether one is stuck.\n"
-        "States: down; starting; pending (lacks shards, and its rebuild has not begun); learning,\n"
+        "A node that keeps namespaces in memory beside its disk has a second line for those.\n"
+        "States: down; starting; unconfirmed (serves nothing until others confirm that its store\n"
+        "is not an old copy); pending (lacks shards, and its rebuild has not begun); learning,\n"
         "rebuilding; sealing (waits for a new epoch); unclean (another node learns, or an\n"
         "older epoch is open); repairing; full (refuses even small values); read-only (its disk\n"
         "is full or fails); and of lost partitions: empty, lost (forgot all it had, or a part),\n"
