@@ -480,7 +480,6 @@ static void judge_clocks(struct cli_health *h)
 {
     uint64_t usual_ms = usual_wall_ms(h);
 
-    h->own_lead_s = lead_s(h->asked_wall_ms, usual_ms);
     for (size_t i = 0; i < h->count; i++) {
         uint64_t ms = wall_ms_of(&h->nodes[i]);
         int64_t lead = lead_s(ms, usual_ms);

@@ -52,7 +52,6 @@ struct cli_health {
     struct cli_losses losses;
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
     uint64_t asked_wall_ms; /* this machine's clock when the nodes were asked */
-    int64_t own_lead_s;     /* of that over theirs; negative: behind; 0: within a minute */
     bool is_otherwise_good; /* no problem, or only overdue writes */
 };
 

@@ -203,14 +203,6 @@ static void print_cuts(const struct cli_health *h)
     }
 }
 
-static void print_own_clock(const struct cli_health *h)
-{
-    if (h->own_lead_s == 0) return;
-    printf("warning: this machine's clock is %lld s %s that of the nodes that answer: its writes "
-           "may be refused\n",
-           llabs(h->own_lead_s), h->own_lead_s > 0 ? "ahead of" : "behind");
-}
-
 static void print_text(const struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
@@ -224,7 +216,6 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     print_mixed_stores(h);
     print_deleted_stores(h);
     print_cuts(h);
-    print_own_clock(h);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), info->k, info->m,
            s->conf.keeper[0] == '\0' ? "none" : (h->keeper != NULL ? "answers" : "does not answer"),
@@ -334,8 +325,7 @@ const struct cli_command cli_status = {
         "waiting (kept its shards, which alone are too few).\n"
         "Where there are several zones, it warns of one without which keys that have parity could\n"
         "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
-        "conf/sherd.conf says what to do. It also warns if this machine's clock is more than a\n"
-        "minute off (--json: compare .nodes[].stats.wall_ms), if some nodes have their store on\n"
+        "conf/sherd.conf says what to do. It also warns if some nodes have their store on\n"
         "disk and others in memory (.nodes[].stats.store.kind), if the file of an open store was\n"
         "deleted (.nodes[].stats.store.deleted), and if a node does not reach another that\n"
         "answers (.nodes[].stats.unreached).\n\n"
