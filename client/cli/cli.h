@@ -68,12 +68,13 @@ enum cli_option {
 
 struct cli_options {
     bool json, help, version, watch, accept_loss, purge, existing, lost;
+    unsigned questions;                 /* how often -h, --help or --version was given */
     uint64_t given;                     /* CLI_TAKES() of what the command line has */
     const char *dir, *conf, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
     const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
     uint64_t timeout_ms; /* 0: not given */
-    uint64_t ttl_s, limit, wait_s, default_ttl_s;
+    uint64_t ttl_ms, limit, wait_s, default_ttl_s;
     uint64_t nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
 };

@@ -25,10 +25,9 @@ extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;
 /* status.c, recover.c */
 extern const struct cli_command cli_status, cli_recover;
 
-/* Ends the transaction that this command line was to write to: else its commit would write a part
- * of what was meant. That is the first one that it names, anywhere after `txn` or before a verb:
- * it may have been refused at any word, and one that is ended needlessly has changed nothing. Not
- * after `txn TXN get KEY` or `txn TXN commit`, unless an option before these words was refused. */
-void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv);
+/* Ends any transaction that a failed command line names. The command may have been meant as a step,
+ * and a commit without it would write only a part. A transaction that is ended needlessly has
+ * changed nothing. */
+void cli_txn_end_after_failure(int argc, char **argv);
 
 #endif

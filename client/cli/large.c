@@ -81,7 +81,6 @@ static int begin_upload(const struct cli *cli, struct cli_session *s, struct she
     if (first == NULL) return -ENOMEM;
     size = read_part(st, first, size);
     st->begun_ms = cli_now_ms();
-    s->deadline_ms = st->begun_ms + s->timeout_ms;
     rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
                          &st->upload);
     if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
@@ -109,18 +108,10 @@ static int write_rest(const struct cli *cli, const char *path, struct storing *s
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 
-/* What may or may not have happened is done again while there is time: the same twice. */
-static int commit(const struct cli *cli, const struct cli_session *s, struct sherd_upload *upload,
-                  struct sherd_op *result)
+static int commit(const struct cli *cli, struct sherd_upload *upload, struct sherd_op *result)
 {
-    /* With --timeout, that is what the upload has, too. */
-    uint64_t until_ms = cli->options.timeout_ms ? s->deadline_ms : cli_now_ms() + s->timeout_ms;
-    int rc;
+    int rc = sherd_put_commit(upload, result);
 
-    do {
-        sherd_value_fini(&result->result);
-        rc = sherd_put_commit(upload, result);
-    } while (rc == 0 && result->outcome == SHERD_UNCERTAIN && cli_now_ms() < until_ms);
     return rc < 0 ? cli_fail_errno(cli, rc) : 0;
 }
 
@@ -153,7 +144,7 @@ int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_by
     if (st.outcome == SHERD_OK) rc = begin_upload(cli, s, key, &st);
     code = rc < 0 ? cli_fail_errno(cli, rc) : 0;
     if (code == 0 && st.outcome == SHERD_OK) code = write_rest(cli, path, &st);
-    if (code == 0 && st.outcome == SHERD_OK) code = commit(cli, s, st.upload, result);
+    if (code == 0 && st.outcome == SHERD_OK) code = commit(cli, st.upload, result);
     if (code == 0 && st.outcome == SHERD_TOO_BIG)
         code = cli_fail(
             cli, CLI_USAGE,

@@ -18,6 +18,7 @@ static const struct cli_command help_command = {
     .arguments = "[COMMAND]",
     .summary = "this list, or how a command is used",
     .help = "  sherd help set\n  sherd help cluster up\n",
+    .only_reads = true,
     .words_max = 2,
     .run = run_help,
 };
@@ -27,6 +28,7 @@ static const struct cli_command version_command = {
     .arguments = "",
     .summary = "the version of this program",
     .help = "  sherd version\n",
+    .only_reads = true,
     .run = run_version,
 };
 
@@ -170,9 +172,10 @@ static int no_command(struct cli *cli)
 {
     const struct group *group = group_of(cli->words, cli->count);
 
-    if (cli->options.version) return run_version(cli);
-    if (cli->options.help && (cli->count == 0 || is_group(cli->words, cli->count)))
-        return run_help(cli);
+    if (cli->count == 0 || is_group(cli->words, cli->count)) {
+        if (cli->options.version) return run_version(cli);
+        if (cli->options.help) return run_help(cli);
+    }
     if (cli->count == 0) return cli_fail(cli, CLI_USAGE, "no command; 'sherd help' lists them");
     if (is_group(cli->words, cli->count))
         return cli_fail(cli, CLI_USAGE, "%s 'sherd help %s' tells", group->question, group->name);
@@ -201,6 +204,16 @@ static int check_words(const struct cli *cli)
                     usage);
 }
 
+/* True if -h, --help or --version stands beside other operands of a command that writes. To answer
+ * it with exit code 0 would tell a script that its write had happened. */
+static bool may_be_operand(const struct cli *cli)
+{
+    const struct cli_options *o = &cli->options;
+
+    if (o->questions == 0 || cli->command->only_reads) return false;
+    return cli->count > 0 || o->questions > 1 || o->file != NULL || o->list != NULL;
+}
+
 static int run(struct cli *cli, int argc, char **argv)
 {
     int used = 0;
@@ -211,11 +224,11 @@ static int run(struct cli *cli, int argc, char **argv)
     if (cli->command == NULL) return no_command(cli);
     cli->words += used;
     cli->count -= used;
-    /* It may be a key or a value, and with exit code 0 the rest would be committed without it. */
-    if (cli->command == &cli_txn && cli->count > 1 && (cli->options.help || cli->options.version))
+    if (may_be_operand(cli))
         return cli_fail(cli, CLI_USAGE,
-                        "a step takes no --help or --version, and one that writes has now ended "
-                        "its transaction; '--' ends the options");
+                        "nothing was done, because -h, --help or --version may be meant as a key "
+                        "or a value here: put '--' before such operands, or see 'sherd help %s'",
+                        cli->command->name);
     if (cli->options.help && cli->command != &help_command) return show_help(cli, cli->command, "");
     if (cli->options.version) return run_version(cli);
     code = cli_options_check(cli);
@@ -243,7 +256,7 @@ int main(int argc, char **argv)
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
     setlocale(LC_CTYPE, "");  /* so that keys in other alphabets are shown as they are */
     code = run(&cli, argc, argv);
-    if (code != 0 && may_be_txn(&cli)) cli_txn_end_after_failure(&cli, argc, argv);
+    if (code != 0 && may_be_txn(&cli)) cli_txn_end_after_failure(argc, argv);
     free(cli.word_memory);
     if (!cli_flush(&cli) || output_error != 0) {
         bool has_changed = code == 0 && cli.command != NULL && !cli.command->only_reads;

@@ -1,13 +1,24 @@
 #include <bsd/stdlib.h>
 #include <errno.h>
 #include <getopt.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/cli.h"
 #include "client/conf.h"
 
-enum kind { FLAG, TEXT, NUMBER, SIZE };
+enum kind {
+    FLAG,
+    TEXT,
+    PATH, /* a text in which a leading '~' is the home folder */
+    NUMBER,
+    SIZE,
+    /* Durations, by the unit of a bare number and of the row's limits. */
+    MILLISECONDS,
+    SECONDS,       /* kept in milliseconds */
+    WHOLE_SECONDS, /* kept in seconds */
+};
 
 #define FIELD(name) offsetof(struct cli_options, name)
 
@@ -26,25 +37,25 @@ static const struct row {
     [CLI_JSON] = {"json", FLAG, FIELD(json), 0, 0, "", "one line of JSON instead of text"},
     [CLI_HELP] = {"help", FLAG, FIELD(help), 0, 0, "", "how the command is used, with examples"},
     [CLI_VERSION] = {"version", FLAG, FIELD(version), 0, 0, "", "the version of this program"},
-    [CLI_DIR] = {"dir", TEXT, FIELD(dir), 0, 0, "DIR", "the local cluster that lives in DIR"},
-    [CLI_CONF] = {"conf", TEXT, FIELD(conf), 0, 0, "FILE",
+    [CLI_DIR] = {"dir", PATH, FIELD(dir), 0, 0, "DIR", "the local cluster that lives in DIR"},
+    [CLI_CONF] = {"conf", PATH, FIELD(conf), 0, 0, "FILE",
                   "the cluster that FILE describes (default: $SHERD_CONF)"},
     [CLI_NAME] = {"name", TEXT, FIELD(name), 0, 0, "NAME",
                   "the local cluster NAME (default: \"default\")"},
     [CLI_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME",
                 "the keys' namespace; also -n (default: \"default\")"},
-    [CLI_TIMEOUT] = {"timeout", NUMBER, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "MS",
-                     "give up after so many ms (default: 5000; status 1000, recover 2000)"},
-    [CLI_FILE] = {"file", TEXT, FIELD(file), 0, 0, "FILE", "take the value from FILE; -: from stdin"},
-    [CLI_OUT] = {"out", TEXT, FIELD(out), 0, 0, "FILE", "write the value to FILE; -: standard output"},
+    [CLI_TIMEOUT] = {"timeout", MILLISECONDS, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "TIME",
+                     "give up after 30s, or so many ms (default: 5s; status 1s, recover 2s)"},
+    [CLI_FILE] = {"file", PATH, FIELD(file), 0, 0, "FILE", "take the value from FILE; -: from stdin"},
+    [CLI_OUT] = {"out", PATH, FIELD(out), 0, 0, "FILE", "write the value to FILE; -: standard output"},
     [CLI_RANGE] = {"range", TEXT, FIELD(range), 0, 0, "FIRST-LAST",
                    "only these bytes of the value, counted from 0; FIRST-: to its end"},
-    [CLI_TTL] = {"ttl", NUMBER, FIELD(ttl_s), 0, TTL_S_MAX, "SECONDS",
-                 "the value expires after so many seconds; 0: never"},
+    [CLI_TTL] = {"ttl", SECONDS, FIELD(ttl_ms), 0, TTL_S_MAX, "TIME",
+                 "the value expires after 1h, or so many seconds; 0: never"},
     [CLI_LIMIT] = {"limit", NUMBER, FIELD(limit), 1, INT64_MAX, "N", "stop after N keys, or changes"},
-    [CLI_LIST] = {"list", TEXT, FIELD(list), 0, 0, "FILE",
+    [CLI_LIST] = {"list", PATH, FIELD(list), 0, 0, "FILE",
                   "names of files, one a line, in FILE; -: from stdin"},
-    [CLI_SUMS] = {"sums", TEXT, FIELD(sums), 0, 0, "FILE",
+    [CLI_SUMS] = {"sums", PATH, FIELD(sums), 0, 0, "FILE",
                   "names and SHA-256 in FILE, as sha256sum prints them; -: from stdin"},
     [CLI_PREFIX] = {"prefix", TEXT, FIELD(prefix), 0, 0, "TEXT", "put TEXT before each name"},
     [CLI_NODES] = {"nodes", NUMBER, FIELD(nodes), 1, SHERD_NODES_MAX, "N",
@@ -69,12 +80,12 @@ static const struct row {
     [CLI_WATCH] = {"watch", FLAG, FIELD(watch), 0, 0, "", "show progress until it is done"},
     [CLI_ACCEPT_LOSS] = {"accept-loss", FLAG, FIELD(accept_loss), 0, 0, "",
                          "give up what the nodes that are left cannot rebuild"},
-    [CLI_WAIT] = {"wait", NUMBER, FIELD(wait_s), 1, WAIT_S_MAX, "SECONDS",
-                  "wait so long for the cluster to be healthy"},
+    [CLI_WAIT] = {"wait", WHOLE_SECONDS, FIELD(wait_s), 1, WAIT_S_MAX, "TIME",
+                  "wait 2min, or so many seconds, for the cluster to be healthy"},
     [CLI_MAX_VALUE] = {"max-value", SIZE, FIELD(max_value_bytes), 0, SHERD_LARGE_MAX, "SIZE",
                        "largest value; 0: 1GiB (default)"},
-    [CLI_DEFAULT_TTL] = {"default-ttl", NUMBER, FIELD(default_ttl_s), 0, TTL_S_MAX, "SECONDS",
-                         "values expire after so many seconds; 0: never (default)"},
+    [CLI_DEFAULT_TTL] = {"default-ttl", WHOLE_SECONDS, FIELD(default_ttl_s), 0, TTL_S_MAX, "TIME",
+                         "values expire after 1h, or so many seconds; 0: never (default)"},
     [CLI_COMPRESS] = {"compress", TEXT, FIELD(compress), 0, 0, "HOW",
                       "lz4: values that get smaller by an eighth or more; none (default)"},
     [CLI_KIND] = {"kind", TEXT, FIELD(kind), 0, 0, "KIND",
@@ -136,6 +147,42 @@ static int parse_size(const struct cli *cli, const struct row *row, const char *
     return 0;
 }
 
+static int parse_duration(const struct cli *cli, const struct row *row, const char *text,
+                          uint64_t *out)
+{
+    uint64_t bare_ms = row->kind == MILLISECONDS ? 1 : 1000, ms = 0;
+    uint64_t field_ms = row->kind == WHOLE_SECONDS ? 1000 : 1;
+
+    if (sherd_parse_duration(text, bare_ms, &ms) != 0 || ms < row->min * bare_ms ||
+        ms > row->max * bare_ms)
+        return cli_fail(cli, CLI_USAGE,
+                        "--%s must be a number from %llu to %llu (%s), or a duration such as 30s "
+                        "or 5min within that range, not '%.60s'",
+                        row->name, (unsigned long long)row->min, (unsigned long long)row->max,
+                        bare_ms == 1 ? "milliseconds" : "seconds", text);
+    if (ms % field_ms != 0)
+        return cli_fail(cli, CLI_USAGE, "--%s must be whole seconds, not '%.60s'", row->name, text);
+    *out = ms / field_ms;
+    return 0;
+}
+
+/* A shell does not expand the '~' of --dir=~/x or of "~/x". Like a shell, this leaves alone a name
+ * such as "~notes" that names no user. */
+static int parse_path(const struct cli *cli, const struct row *row, const char *text,
+                      const char **out)
+{
+    static char expanded[LEN(rows)][PATH_MAX];
+    char *path = expanded[row - rows];
+
+    *out = text;
+    if (text[0] != '~') return 0;
+    if (sherd_expand_home(text, path, PATH_MAX) == 0)
+        *out = path;
+    else if (text[1] == '/' || text[1] == '\0')
+        return cli_fail(cli, CLI_USAGE, "--%s: cannot expand '~'; give the full path", row->name);
+    return 0;
+}
+
 static int take(struct cli *cli, const struct row *row, const char *text)
 {
     void *field = (char *)&cli->options + row->field;
@@ -146,6 +193,10 @@ static int take(struct cli *cli, const struct row *row, const char *text)
     switch (row->kind) {
     case FLAG: *(bool *)field = true; break;
     case TEXT: *(const char **)field = text; break;
+    case PATH: return parse_path(cli, row, text, field);
+    case MILLISECONDS:
+    case SECONDS:
+    case WHOLE_SECONDS: return parse_duration(cli, row, text, field);
     case SIZE: return parse_size(cli, row, text, field);
     case NUMBER:
         snprintf(what, sizeof(what), "--%s", row->name);
@@ -191,6 +242,7 @@ static int take_next(struct cli *cli, int argc, char **argv, const struct option
     if (answer >= FIRST_LONG) {
         const struct row *row = &rows[answer - FIRST_LONG];
         cli->options.given |= UINT64_C(1) << (row - rows);
+        if (row == &rows[CLI_HELP] || row == &rows[CLI_VERSION]) cli->options.questions++;
         return take(cli, row, optarg);
     }
     if (answer != -1) return bad_option(cli, answer, argv[optind > before ? optind - 1 : before]);
@@ -269,5 +321,5 @@ void cli_options_print(FILE *out, uint64_t options)
 uint64_t cli_ttl_ms(const struct cli *cli)
 {
     if ((cli->options.given & CLI_TAKES(TTL)) == 0) return 0;
-    return cli->options.ttl_s ? cli->options.ttl_s * 1000 : UINT64_MAX;
+    return cli->options.ttl_ms ? cli->options.ttl_ms : UINT64_MAX;
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 static void note(struct cli_pump *pump, int code)
 {
@@ -31,43 +32,30 @@ static int with_file(int (*work)(struct cli_pump *pump, struct cli_pump_slot *sl
     return code;
 }
 
-/* It gets its whole time anew. */
-static void begin(struct cli_pump_slot *slot)
+static int submit(struct cli_pump_slot *slot)
 {
-    slot->began_ms = cli_now_ms();
     slot->files_before_ms = slot->pump->files_ms;
+    return sherd_submit(slot->pump->session.client, &slot->op);
 }
 
-/* Whether it ran out of time, of which other files have taken more than half. */
+/* True if the operation ran out of time without any effect, and other files took more than half of
+ * that time. An UNCERTAIN write may have had an effect, so it is never submitted again. */
 static bool was_held_up(const struct cli_pump_slot *slot)
 {
     enum sherd_outcome outcome = slot->op.outcome;
-    bool is_late = outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER ||
-                   outcome == SHERD_NO_QUORUM || outcome == SHERD_UNCERTAIN;
+    bool is_late =
+        outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER || outcome == SHERD_NO_QUORUM;
 
     return is_late &&
            slot->pump->files_ms - slot->files_before_ms > slot->pump->session.timeout_ms / 2;
-}
-
-/* A set that may or may not have happened is simply set again. */
-static bool may_set_again(const struct cli_pump_slot *slot)
-{
-    return slot->is_uncertain && slot->op.kind == SHERD_OP_SET &&
-           cli_now_ms() - slot->began_ms < slot->pump->session.timeout_ms;
 }
 
 /* Called from sherd_poll. */
 static void on_done(struct sherd_op *op)
 {
     struct cli_pump_slot *slot = op->context;
-    bool is_held_up = was_held_up(slot);
 
-    if (slot->is_uncertain && op->outcome != SHERD_OK) op->outcome = SHERD_UNCERTAIN;
-    slot->is_uncertain = op->outcome == SHERD_UNCERTAIN;
-    if (is_held_up) begin(slot);
-    if ((is_held_up || may_set_again(slot)) && sherd_submit(slot->pump->session.client, op) == 0)
-        return;
-    slot->is_done = true;
+    slot->is_done = !was_held_up(slot) || submit(slot) != 0;
 }
 
 static int make_key(const struct cli *cli, struct cli_pump_slot *slot)
@@ -91,12 +79,20 @@ static int start(struct cli_pump *pump, struct cli_pump_slot *slot)
     code = make_key(pump->cli, slot);
     if (code == 0 && pump->prepare != NULL) code = with_file(pump->prepare, slot);
     if (code != 0) return code;
-    begin(slot);
-    rc = sherd_submit(pump->session.client, &slot->op);
+    rc = submit(slot);
     if (rc != 0) return cli_fail_errno(pump->cli, rc);
     slot->is_busy = true;
     pump->busy++;
     return 0;
+}
+
+/* Reading a pipe can take any time, and a write in flight would become UNCERTAIN meanwhile. */
+static bool must_wait_for_writes(const struct cli_pump *pump, const struct cli_file *file)
+{
+    struct stat status;
+
+    return pump->prepare != NULL && pump->busy > 0 && stat(file->name, &status) == 0 &&
+           !S_ISREG(status.st_mode);
 }
 
 static void fill(struct cli_pump *pump)
@@ -104,6 +100,7 @@ static void fill(struct cli_pump *pump)
     for (size_t i = 0; i < LEN(pump->slots); i++) {
         struct cli_pump_slot *slot = &pump->slots[i];
         while (!slot->is_busy && pump->next < pump->files->count) {
+            if (must_wait_for_writes(pump, &pump->files->items[pump->next])) return;
             slot->pump = pump;
             slot->file = &pump->files->items[pump->next++];
             int code = start(pump, slot);

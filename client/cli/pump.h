@@ -14,12 +14,10 @@ struct cli_pump_slot {
     struct sherd_op op;
     struct cli_pump *pump;
     const struct cli_file *file;
-    char *key;    /* malloc'ed */
-    void *memory; /* malloc'ed value, or NULL */
-    uint64_t began_ms;
+    char *key;                /* malloc'ed */
+    void *memory;             /* malloc'ed value, or NULL */
     uint64_t files_before_ms; /* the pump's `files_ms` when it began */
     bool is_busy, is_done;
-    bool is_uncertain; /* some attempt of a set was */
 };
 
 struct cli_pump {

@@ -19,7 +19,7 @@ static int read_key(const struct cli *cli, enum sherd_op_kind kind, show_result 
 
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
-    code = cli_session_run(cli, &session, &op, false);
+    code = cli_session_run(cli, &session, &op);
     if (code == 0) {
         code = op.outcome == SHERD_OK ? show(cli, &op) : cli_session_fail(cli, &session, &op);
         sherd_value_fini(&op.result);
@@ -128,7 +128,7 @@ static int run_get(struct cli *cli)
     if (code == 0) code = cli_range(cli, &range);
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
-    code = cli_session_run(cli, &session, &op, false);
+    code = cli_session_run(cli, &session, &op);
     if (code == 0 && op.large != 0)
         code = get_large(cli, &session, &op, range);
     else if (code == 0)

@@ -56,23 +56,14 @@ void cli_session_close(struct cli_session *s)
     sherd_conf_fini(&s->conf);
 }
 
-int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_op *op, bool again)
+int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_op *op)
 {
-    bool is_uncertain = false; /* some attempt before: what came of later ones does not undo it */
+    uint64_t now_ms = cli_now_ms();
+    int rc;
 
-    for (;;) {
-        uint64_t now_ms = cli_now_ms();
-        uint64_t left_ms = s->deadline_ms > now_ms ? s->deadline_ms - now_ms : 1;
-        int rc;
-
-        op->timeout_ms = (uint32_t)left_ms;
-        rc = sherd_run(s->client, op);
-        if (rc != 0) return cli_fail_errno(cli, rc);
-        if (is_uncertain && op->outcome != SHERD_OK) op->outcome = SHERD_UNCERTAIN;
-        if (op->outcome != SHERD_UNCERTAIN || !again || cli_now_ms() >= s->deadline_ms) return 0;
-        is_uncertain = true;
-        sherd_value_fini(&op->result);
-    }
+    op->timeout_ms = s->deadline_ms > now_ms ? (uint32_t)(s->deadline_ms - now_ms) : 1;
+    rc = sherd_run(s->client, op);
+    return rc != 0 ? cli_fail_errno(cli, rc) : 0;
 }
 
 bool cli_session_has_map(struct cli_session *s)

@@ -23,10 +23,10 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
                         struct cli_session *out);
 void cli_session_close(struct cli_session *s);
 
-/* Runs one operation within the deadline. With `again`, an UNCERTAIN attempt is followed by a new
- * one while there is time: at least once instead of at most once. 0 with op->outcome set, or an
- * exit code. The caller frees op->result (sherd_value_fini). */
-int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_op *op, bool again);
+/* Runs one operation within the deadline. An UNCERTAIN write is never repeated, because the repeat
+ * could overwrite a later write of another client. 0 with op->outcome set, or an exit code. The
+ * caller frees op->result (sherd_value_fini). */
+int cli_session_run(const struct cli *cli, struct cli_session *s, struct sherd_op *op);
 
 /* Whether any node gives one in time. */
 bool cli_session_has_map(struct cli_session *s);

@@ -3,10 +3,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "client/cli/commands.h"
 #include "client/cli/session.h"
 #include "client/cli/txn_file.h"
+
+#define BLANKS " \t"
 
 enum { GO_ON = -1 }; /* else the exit code that it ends with */
 
@@ -15,7 +18,6 @@ struct script {
     struct sherd_client *client;
     struct sherd_txn *txn;
     FILE *file;    /* between commands; NULL: a script */
-    bool is_over;  /* its file goes */
     unsigned line; /* of the script */
     bool is_begun; /* something came since the last commit or rollback */
     uint32_t within_ms;
@@ -213,18 +215,18 @@ static const struct verb {
 static const struct verb *verb_named(const char *name)
 {
     for (size_t i = 0; i < LEN(verbs); i++)
-        if (strcmp(name, verbs[i].name) == 0) return &verbs[i];
+        if (strcasecmp(name, verbs[i].name) == 0) return &verbs[i];
     return NULL;
 }
 
-/* Takes the next word off the line, and the blank after it. */
+/* Takes the next word off the line, with the blanks before it and one blank after it. */
 static struct sherd_bytes next_word(char **line)
 {
-    size_t size = strcspn(*line, " ");
-    struct sherd_bytes word = {*line, size};
+    char *start = *line + strspn(*line, BLANKS);
+    struct sherd_bytes word = {start, strcspn(start, BLANKS)};
 
-    *line += size;
-    if (**line == ' ') *(*line)++ = '\0';
+    *line = start + word.size;
+    if (**line != '\0') *(*line)++ = '\0';
     return word;
 }
 
@@ -244,20 +246,28 @@ static int run_verb(struct script *s, const char *name, struct sherd_bytes key,
     return verb->run(s, key, rest);
 }
 
+/* The line has lost its LF or CRLF. A value is the rest of it as it stands, blanks and all. */
 static int run_line(struct script *s, char *line, size_t size)
 {
-    struct sherd_bytes name, key = {"", 0}, rest = {NULL, 0};
+    static const char byte_order_mark[] = "\xef\xbb\xbf";
+    struct sherd_bytes name, key, rest = {NULL, 0};
+    bool has_rest;
 
     if (strlen(line) != size)
         return cli_fail(s->cli, CLI_USAGE,
-                        "line %u has a zero byte, which no value of a script may have", s->line);
-    line += strspn(line, " \t");
+                        "line %u has a zero byte, which no script may have; is it UTF-16?",
+                        s->line);
+    if (strncmp(line, byte_order_mark, strlen(byte_order_mark)) == 0)
+        line += strlen(byte_order_mark);
     name = next_word(&line);
-    if (name.size == 0) return GO_ON;
+    if (name.size == 0 || *(const char *)name.data == '#') return GO_ON;
     s->is_begun = true;
-    if (*line != '\0') key = next_word(&line);
-    if (key.size > 0 && line > (const char *)key.data + key.size) /* an empty value is one, too */
-        rest = (struct sherd_bytes){line, strlen(line)};
+    key = next_word(&line);
+    if (strcasecmp(name.data, "set") == 0)
+        has_rest = line > (const char *)key.data + key.size; /* an empty value is one, too */
+    else
+        has_rest = line[strspn(line, BLANKS)] != '\0';
+    if (has_rest) rest = (struct sherd_bytes){line, strlen(line)};
     return run_verb(s, name.data, key, rest);
 }
 
@@ -286,6 +296,7 @@ static int run_script(struct script *s)
     while (code == GO_ON && (size = getline(&line, &capacity, stdin)) > 0) {
         s->line++;
         if (line[size - 1] == '\n') line[--size] = '\0';
+        if (size > 0 && line[size - 1] == '\r') line[--size] = '\0';
         code = run_line(s, line, (size_t)size);
         if (code != CLI_OK) continue;
         has_ended = true;
@@ -342,7 +353,6 @@ static int check_read(struct script *s, const struct cli_txn_step *step)
     if (rc < 0) return fail_key(s, step->key, rc);
     if (outcome != SHERD_OK && outcome != SHERD_NOT_FOUND)
         return cli_fail_outcome(s->cli, step->key, outcome);
-    s->is_over = !is_same;
     return is_same ? 0 : fail_conflict(s, step->key);
 }
 
@@ -366,7 +376,6 @@ static int run_step(struct script *s)
 
     if (cli->count > 2) key = (struct sherd_bytes){cli->words[2], strlen(cli->words[2])};
     if (cli->count > 3) value = (struct sherd_bytes){cli->words[3], strlen(cli->words[3])};
-    if (s->is_over) remove(cli->words[0]);
     if (code == 0) code = run_verb(s, cli->words[1], key, value);
     return code == GO_ON ? CLI_OK : code;
 }
@@ -386,24 +395,35 @@ static int begin(const struct cli *cli)
     return CLI_ENVIRONMENT;
 }
 
-/* An empty word after it is none. */
-static bool is_commit(const struct cli *cli)
+/* The file goes first, so that a commit that is interrupted cannot be given a second time. */
+static int end_steps(struct script *s, bool is_commit)
 {
-    return strcmp(cli->words[1], "commit") == 0 &&
-           (cli->count == 2 || (cli->count == 3 && cli->words[2][0] == '\0'));
+    const char *path = s->cli->words[0];
+
+    if (remove(path) != 0)
+        return cli_fail(s->cli, CLI_ENVIRONMENT, "cannot remove %.200s: %s", path, strerror(errno));
+    if (!is_commit) return end_well(s, false);
+    if (cli_txn_file_has_unfinished_step(s->file))
+        return cli_report(s->cli, SHERD_CONFLICT, NULL,
+                          "nothing changed: a step of this transaction was started and did not "
+                          "finish; begin again");
+    return with_txn(s, run_step);
+}
+
+static bool has_verb(const struct cli *cli, const char *name)
+{
+    return cli->count > 1 && strcasecmp(cli->words[1], name) == 0;
 }
 
 static int run_txn(struct cli *cli)
 {
     struct script s = {.cli = cli};
-    bool is_rollback = cli->count > 1 && strcmp(cli->words[1], "rollback") == 0;
     int code;
 
     if (cli->count == 0) return with_txn(&s, run_script);
-    if ((cli->options.given & CLI_TAKES(TTL)) != 0 &&
-        (cli->count < 2 || strcmp(cli->words[1], "set") != 0))
+    if ((cli->options.given & CLI_TAKES(TTL)) != 0 && !has_verb(cli, "set"))
         return cli_fail(cli, CLI_USAGE, "only 'set' takes --ttl");
-    if (strcmp(cli->words[0], "begin") == 0)
+    if (strcasecmp(cli->words[0], "begin") == 0)
         return cli->count == 1
                    ? begin(cli)
                    : cli_fail(cli, CLI_USAGE, "'%.60s' is one word too many", cli->words[1]);
@@ -411,41 +431,20 @@ static int run_txn(struct cli *cli)
         return cli_fail(cli, CLI_USAGE,
                         "get, set, del, use, commit or rollback is missing after '%.60s'",
                         cli->words[0]);
-    s.file = cli_txn_file_open(cli, cli->words[0]);
-    if (s.file == NULL) return CLI_USAGE;
-    /* Only once, whatever comes of it: who is interrupted does not know whether it was. */
-    if ((is_commit(cli) || is_rollback) && remove(cli->words[0]) != 0)
-        code = cli_fail(cli, CLI_ENVIRONMENT, "cannot remove %.200s: %s", cli->words[0],
-                        strerror(errno));
+    code = cli_txn_file_open(cli, cli->words[0], &s.file);
+    if (code != 0) return code;
+    if (has_verb(cli, "commit") || has_verb(cli, "rollback"))
+        code = end_steps(&s, has_verb(cli, "commit"));
     else
-        code = is_rollback ? end_well(&s, false) : with_txn(&s, run_step);
+        code = with_txn(&s, run_step);
     fclose(s.file);
     return code;
 }
 
-/* A commit that has begun ends it by itself; one that was refused may be given again. A get with a
- * value was meant for a set. */
-static bool adds_nothing(const struct cli *cli)
+void cli_txn_end_after_failure(int argc, char **argv)
 {
-    int at = cli->command == NULL ? 1 : 0; /* a command that was not looked up, or not found */
-    int count = cli->count - at;
-
-    if (count < 2 || !cli_txn_file_is_one(cli->words[at])) return false;
-    return strcmp(cli->words[at + 1], "commit") == 0 ||
-           (strcmp(cli->words[at + 1], "get") == 0 && count <= 3);
-}
-
-void cli_txn_end_after_failure(const struct cli *cli, int argc, char **argv)
-{
-    bool is_step = false;
-    int at;
-
-    for (at = 1; at < argc && !cli_txn_file_is_one(argv[at]); at++)
-        if (strcmp(argv[at], cli_txn.name) == 0) is_step = true;
-    if (at >= argc || adds_nothing(cli)) return;
-    for (int later = at + 1; later < argc; later++) /* options may stand before the verb */
-        if (verb_named(argv[later]) != NULL) is_step = true;
-    if (is_step) remove(argv[at]);
+    for (int i = 1; i < argc; i++)
+        if (cli_txn_file_is_one(argv[i])) remove(argv[i]);
 }
 
 const struct cli_command cli_txn = {
@@ -457,8 +456,8 @@ const struct cli_command cli_txn = {
         "changed\n"
         "(exit code 3). Up to 256 keys and 64 MiB. 'begin' prints what to call the transaction "
         "by;\n"
-        "it is over with a 'commit' that has begun, whatever comes of it; with a 'get' that has\n"
-        "exit code 3; and with any other command that fails, but not with one that is killed.\n"
+        "it is over with 'commit', whatever comes of it, and with any command of it that fails.\n"
+        "If a command of it was killed, or still runs, 'commit' changes nothing (exit code 3).\n"
         "Each command needs the -n of 'begin'.\n"
         "'use' names the namespace of the keys that follow.\n"
         "A script has 30 seconds, unless --timeout says otherwise; after 'begin' each command "
@@ -466,7 +465,8 @@ const struct cli_command cli_txn = {
         "A VALUE is taken as it is, also '-'; put '--' before what may look like an option.\n"
         "'get' prints the value and a newline; only the newline if there is none. Without words:\n"
         "one command a line on standard input; KEY has no blank, VALUE is the rest of the line,\n"
-        "with any quotes and options in it. After 'commit' another one may follow.\n\n"
+        "with any quotes and options in it. After 'commit' another one may follow.\n"
+        "Commands may be in any letter case, and a line that begins with '#' is a comment.\n\n"
         "  T=$(sherd txn begin)\n"
         "  n=$(sherd txn $T get stock) && sherd txn $T set stock $((n - 1)) && sherd txn $T "
         "commit\n"

@@ -2,6 +2,7 @@
 
 #include <bsd/string.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@ struct head {
     char magic[8];
     char ns[SHERD_NS_NAME_SIZE];
     char conf[CLI_PATH_SIZE];
+    int32_t unfinished; /* commands that have opened the file and not added their step */
 };
 
 /* What stands before the key and the value of a step. */
@@ -23,7 +25,7 @@ struct step_head {
     uint32_t verb, key_size, value_size;
 };
 
-static const char magic[8] = "sherdtx1";
+static const char magic[8] = "sherdtx2";
 
 /* Zeroed first, for memcmp. */
 static int fill_head(const struct cli *cli, struct head *head)
@@ -70,7 +72,7 @@ static bool is_ours(const struct cli *cli, FILE *file, const char *path)
     if (fill_head(cli, &ours) != 0) return false;
     if (!read_head(file, &head))
         cli_fail(cli, CLI_USAGE, "'%.200s' is no transaction: 'sherd txn begin' begins one", path);
-    else if (memcmp(&head, &ours, sizeof(head)) != 0)
+    else if (memcmp(&head, &ours, offsetof(struct head, unfinished)) != 0)
         cli_fail(cli, CLI_USAGE, "this transaction was begun in namespace '%.31s' of %.200s",
                  head.ns, head.conf);
     else
@@ -78,19 +80,62 @@ static bool is_ours(const struct cli *cli, FILE *file, const char *path)
     return false;
 }
 
-FILE *cli_txn_file_open(const struct cli *cli, const char *path)
+/* Adds `change` to the count of unfinished commands. Returns the new count, or -1 with errno set.
+ * The count has a short lock of its own, because a command may be killed while it waits for the
+ * lock of the whole file. */
+static int32_t count_unfinished(FILE *file, int32_t change)
+{
+    const off_t offset = offsetof(struct head, unfinished);
+    struct flock lock = {
+        .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = offset, .l_len = sizeof(int32_t)};
+    int fd = fileno(file);
+    int32_t count = 0;
+
+    if (fcntl(fd, F_OFD_SETLKW, &lock) != 0) return -1;
+    if (pread(fd, &count, sizeof(count), offset) != sizeof(count) ||
+        __builtin_add_overflow(count, change, &count) ||
+        pwrite(fd, &count, sizeof(count), offset) != sizeof(count))
+        count = -1;
+    lock.l_type = F_UNLCK;
+    fcntl(fd, F_OFD_SETLK, &lock);
+    return count;
+}
+
+static int fail_write(const struct cli *cli)
+{
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot write the transaction: %s", strerror(errno));
+}
+
+static int fail_over(const struct cli *cli, const char *path)
+{
+    return cli_fail(cli, CLI_USAGE,
+                    "no transaction '%.200s', or it is over: see 'sherd txn --help'", path);
+}
+
+static int enter(const struct cli *cli, FILE *file, const char *path)
+{
+    if (!is_ours(cli, file, path)) return CLI_USAGE;
+    if (count_unfinished(file, 1) < 0) return fail_write(cli);
+    /* Whoever had it locked may have ended it. */
+    if (flock(fileno(file), LOCK_EX) != 0 || access(path, F_OK) != 0) return fail_over(cli, path);
+    return fflush(file) == 0 ? 0 : fail_write(cli); /* drops what was read ahead without the lock */
+}
+
+int cli_txn_file_open(const struct cli *cli, const char *path, FILE **out)
 {
     FILE *file = fopen(path, "r+e");
+    int code;
 
-    /* Whoever had it locked may have ended it. */
-    if (file == NULL || flock(fileno(file), LOCK_EX) != 0 || access(path, F_OK) != 0)
-        cli_fail(cli, CLI_USAGE, "no transaction '%.200s', or it is over: see 'sherd txn --help'",
-                 path);
-    else if (is_ours(cli, file, path))
-        return file;
-    if (file != NULL) fclose(file);
-    return NULL;
+    if (file == NULL) return fail_over(cli, path);
+    code = enter(cli, file, path);
+    if (code == 0)
+        *out = file;
+    else
+        fclose(file);
+    return code;
 }
+
+bool cli_txn_file_has_unfinished_step(FILE *file) { return count_unfinished(file, 0) != 1; }
 
 bool cli_txn_file_is_one(const char *path)
 {
@@ -117,8 +162,8 @@ int cli_txn_file_add(const struct cli *cli, FILE *file, const struct cli_txn_ste
 
     if (is_written && step->value.size > 0)
         is_written = fwrite(step->value.data, 1, step->value.size, file) == step->value.size;
-    if (is_written && fflush(file) == 0) return 0;
-    return cli_fail(cli, CLI_ENVIRONMENT, "cannot write the transaction: %s", strerror(errno));
+    if (is_written && fflush(file) == 0 && count_unfinished(file, -1) >= 0) return 0;
+    return fail_write(cli);
 }
 
 /* 1: *step is the next one, its bytes in `room`; 0: the end; -1: the file is damaged. */

@@ -1,6 +1,8 @@
 /* txn_file.h - a transaction between two commands: what it has read and is to write, in a file of
  * its own. Nothing of it is in the cluster before its commit, so nobody waits for one that is left.
- */
+ *
+ * A command is counted in the file before it does anything that can block, and until its step has
+ * been added. So a commit can tell that a step was killed, or is still running. */
 #ifndef SHERD_CLI_TXN_FILE_H
 #define SHERD_CLI_TXN_FILE_H
 
@@ -19,9 +21,12 @@ struct cli_txn_step {
  * then on. 0, or an exit code. */
 int cli_txn_file_make(const struct cli *cli, char path[CLI_PATH_SIZE]);
 
-/* Opens one, and keeps other commands out until it is closed. NULL: reported; it is none, or of
- * another cluster or namespace. */
-FILE *cli_txn_file_open(const struct cli *cli, const char *path);
+/* Opens one, counts this command as unfinished, and keeps other commands out until it is
+ * closed. 0, or an exit code if it is none, or of another cluster or namespace. */
+int cli_txn_file_open(const struct cli *cli, const char *path, FILE **out);
+
+/* True unless this command is the only unfinished one. */
+bool cli_txn_file_has_unfinished_step(FILE *file);
 
 /* Of whatever cluster; reports nothing. */
 bool cli_txn_file_is_one(const char *path);
@@ -29,7 +34,7 @@ bool cli_txn_file_is_one(const char *path);
 /* Lets other commands in before it is closed. Nothing else is to be done with it then. */
 void cli_txn_file_unlock(FILE *file);
 
-/* Adds a step at the end. 0, or an exit code. */
+/* Adds this command's step at the end, and counts the command as finished. 0, or an exit code. */
 int cli_txn_file_add(const struct cli *cli, FILE *file, const struct cli_txn_step *step);
 
 /* Calls `each` for every step, until one does not return 0: that is returned. 0, or an exit code.

@@ -36,7 +36,7 @@ static int fail_cas(const struct cli *cli, struct cli_session *s, const struct s
 {
     struct sherd_op look = {.kind = SHERD_OP_LOOK, .key = op->key};
     char version[SHERD_VERSION_TEXT_SIZE], shown[CLI_SHOWN_SIZE], text[CLI_LINE_SIZE];
-    int code = cli_session_run(cli, s, &look, false);
+    int code = cli_session_run(cli, s, &look);
 
     if (code != 0) return code;
     if (look.outcome != SHERD_OK) return cli_session_fail(cli, s, op);
@@ -56,11 +56,10 @@ static int write_key(const struct cli *cli, struct sherd_op *op)
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
     op->ttl_ms = cli_ttl_ms(cli);
-    /* Only the plain set may be tried again: its effect is the same twice (PROTOCOL 3.4). */
-    code = cli_session_run(cli, &session, op, op->kind == SHERD_OP_SET);
+    code = cli_session_run(cli, &session, op);
     if (code == 0 && op->kind == SHERD_OP_REMOVE && op->outcome == SHERD_LOST) {
         *op = (struct sherd_op){.kind = SHERD_OP_DELETE, .key = op->key}; /* it does not look */
-        code = cli_session_run(cli, &session, op, false);
+        code = cli_session_run(cli, &session, op);
     }
     if (code == 0) {
         if (op->outcome == SHERD_OK)
@@ -114,26 +113,10 @@ static int run_set(struct cli *cli)
     return write_value(cli, &(struct sherd_op){.kind = SHERD_OP_SET}, 1);
 }
 
-static bool is_set_later(const struct sherd_op *op, const struct sherd_op *end)
+static int end_one(const struct cli *cli, struct sherd_op *op)
 {
-    for (const struct sherd_op *later = op + 1; later < end; later++)
-        if (later->key.size == op->key.size &&
-            memcmp(later->key.data, op->key.data, op->key.size) == 0)
-            return true;
-    return false;
-}
+    int code = op->outcome != SHERD_OK ? cli_fail_key(cli, op->key, op->outcome) : 0;
 
-/* One that may or may not have happened is tried again, as by a set; but not over a later one. */
-static int end_one(const struct cli *cli, struct cli_session *s, struct sherd_op *op,
-                   const struct sherd_op *end)
-{
-    bool again =
-        op->outcome == SHERD_UNCERTAIN && cli_now_ms() < s->deadline_ms && !is_set_later(op, end);
-    int code = again ? cli_session_run(cli, s, op, true) : 0;
-
-    if (again && op->outcome != SHERD_OK)
-        op->outcome = SHERD_UNCERTAIN; /* the first one still is */
-    if (code == 0 && op->outcome != SHERD_OK) code = cli_fail_key(cli, op->key, op->outcome);
     if (code == 0 && cli->options.json) code = print_written(cli, op);
     sherd_value_fini(&op->result);
     return code;
@@ -150,7 +133,7 @@ static int set_all(const struct cli *cli, struct cli_session *s, struct sherd_op
     rc = sherd_run_all(s->client, ops, (size_t)count);
     if (rc < 0) return cli_fail_errno(cli, rc);
     for (int i = 0; i < count; i++) {
-        int code = end_one(cli, s, &ops[i], ops + count);
+        int code = end_one(cli, &ops[i]);
         done += code == 0;
         if (first == 0) first = code;
     }
@@ -225,11 +208,10 @@ const struct cli_command cli_set = {
         "Keys have 1 to 1024 bytes, values up to 1 GiB (from the command line itself 4 MiB). The\n"
         "value is there as a whole or not at all; above 4 MiB it must be within 6 minutes, or a\n"
         "shorter --timeout, from when so much has been read. A write that may or may not have\n"
-        "happened is repeated within the deadline: it may land twice, before and after another's\n"
-        "('sherd cas' never does).\n"
+        "happened is never repeated: the exit code is 4, and reading the key shows which it was.\n"
         "Without --ttl it expires as its namespace says: never, unless --default-ttl was given.\n\n"
         "  sherd set greeting 'Good morning'\n"
-        "  sherd set photo --file photo.jpg --ttl 3600\n"
+        "  sherd set photo --file photo.jpg --ttl 1h\n"
         "  tar c src | sherd set src.tar -\n",
     .options = CLI_TAKES(FILE) | CLI_TAKES(TTL),
     .words_min = 1,

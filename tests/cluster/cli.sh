@@ -194,8 +194,8 @@ expect 6 unseen_json;                         expect 1 sherd get unseen
 t=$(sherd txn begin) || fail "txn begin"
 expect 2 sherd txn "$t" use nowhere;          says "no such namespace"
 expect 2 sherd txn "$t" set from 1;           says "no transaction"
-for refused in 'set to' 'set to 1 --ttl 1h' '--tll 5 set to 1' 'set to 1 --limit 1' 'del to -n other' \
-    'put get 1' 'get to 1' 'set to -h' 'set to --version'; do
+for refused in 'set to' 'set to 1 --ttl 1x' '--tll 5 set to 1' 'set to 1 --limit 1' 'del to -n other' \
+    'put get 1' 'get to 1' 'get from --bogus' 'set to -h' 'set to --version'; do
     t=$(sherd txn begin) || fail "txn begin"
     expect 0 sherd txn "$t" set from half
     # shellcheck disable=SC2086 # its words
@@ -203,13 +203,11 @@ for refused in 'set to' 'set to 1 --ttl 1h' '--tll 5 set to 1' 'set to 1 --limit
     expect 2 sherd txn "$t" commit;           says "no transaction"
 done
 t=$(sherd txn begin) || fail "txn begin"
-expect 2 sherd txn "$t" get from --bogus
-expect 2 sherd txn "$t" --timeout 900 get;    expect 0 sherd txn "$t" set from half
 expect 0 sherd txn "$t" set -- to -h;         expect 0 sherd txn "$t" get to; prints -h
 expect 2 sherd txn set "$t" commit 1
 expect 2 sherd txn "$t" commit;               says "no transaction"
 t=$(sherd txn begin) || fail "txn begin"
-for other in 'set txn' 'improt' '--bogus import'; do # these only mention it
+for other in 'set txn' 'import'; do # these only mention it
     # shellcheck disable=SC2086 # its words
     expect 2 sherd $other "$t" --ttl never
     expect 0 sherd txn "$t" set from half

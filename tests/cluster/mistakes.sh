@@ -57,6 +57,7 @@ is_whole() {
 cluster_up --nodes 3 --code 2+1 --store lmdb
 expect 0 sherd set fruit cherry
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
+mkdir "$cluster/node-0.other" "$cluster/node-1.other" "$cluster/node-2.other" # empty mount points
 
 echo '== the disks are not mounted; the file says memory'
 for change in 's/\.state"/.other"/' 's/^store.*/store = memory/; /^state_dir/d'; do
@@ -199,6 +200,7 @@ rm -r "$work/cluster"
 cluster_up --nodes 3 --code 1+2 --store lmdb
 expect 0 sherd set fruit cherry
 for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
+mkdir "$cluster/node-0.other" "$cluster/node-1.other"
 serve 2 ''
 serve 0 's/keeper"$/fifth"/; s/\.state"/.other"/' --keeper-lost --store-lost
 status_says 'it hears too few'

@@ -98,7 +98,7 @@ echo '== a transaction stays with its cluster, whatever the folder that it is us
 from() { (cd "$1" && shift && "$sherd" txn --conf cluster.conf "$@"); }
 t=$(from "$kept" begin) || fail "txn begin"
 expect 2 from "$work/production" "$t" commit;       says "was begun in"
-expect 0 sherd txn --dir "$kept" "$t" rollback
+expect 2 sherd txn --dir "$kept" "$t" commit;       says "it is over"
 
 echo '== the first one is as it was, by whatever path'
 ln -s "$kept" "$work/link"
