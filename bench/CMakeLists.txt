@@ -3,6 +3,7 @@ if(NOT TARGET sherd) # the library's folder has not been added
   return()
 endif()
 add_executable(sherd_bench
+  ../client/conf_values.c # sizes, durations and codes are spelt as everywhere else
   ceiling.c
   choose.c
   chores.c
@@ -17,6 +18,7 @@ add_executable(sherd_bench
   held.c
   histogram.c
   host.c
+  java_properties.c
   lab.c
   loopback.c
   main.c

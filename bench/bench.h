@@ -42,7 +42,7 @@ struct bench_options {
     const char *at[BENCH_FAULTS_MAX], *faults[BENCH_FAULTS_MAX];
     size_t fault_count;
     uint64_t value_size, key_size, records, operations, duration_ms, target;
-    uint64_t depth, clients, runs, warmup, seed, timeout_ms;
+    uint64_t depth, clients, threads, runs, warmup, seed, timeout_ms;
     uint64_t node, servers, batch, record, answer, rounds, cell_ms, goal;
     const char *folder; /* the word of a command that takes one */
 };
@@ -63,6 +63,7 @@ enum bench_option {
     BENCH_OPERATIONS,
     BENCH_DURATION,
     BENCH_CLIENTS,
+    BENCH_THREADS,
     BENCH_DEPTH,
     BENCH_TARGET,
     BENCH_RUNS,
@@ -124,9 +125,6 @@ void bench_options_print(uint64_t options);
 
 /* "250ms", "5s", "2m". False: it is none, or longer than a day. */
 bool bench_parse_ms(const char *text, uint64_t *ms);
-
-/* "4+2" -> 4, 2. False: not a code of at most 32 shards. */
-bool bench_parse_code(const char *text, unsigned *k, unsigned *m);
 
 /* "sherd-bench: ..." on stderr, one line. Returns `code`. */
 __attribute__((format(printf, 2, 3))) int bench_fail(int code, const char *format, ...);

@@ -8,23 +8,26 @@
 #include <unistd.h>
 
 #include "bench/program.h"
+#include "client/conf.h"
 
 int bench_cluster_conf(const struct bench_options *o, char out[BENCH_PATH_SIZE])
 {
     const char *conf = o->conf != NULL ? o->conf : getenv("SHERD_CONF");
+    char path[BENCH_PATH_SIZE];
     int size;
 
     if (o->dir != NULL && o->conf != NULL)
         return bench_fail(BENCH_USAGE, "--dir and --conf both name the cluster: give only one");
     if (o->dir != NULL)
-        size = snprintf(out, BENCH_PATH_SIZE, "%s/cluster.conf", o->dir);
+        size = snprintf(path, BENCH_PATH_SIZE, "%s/cluster.conf", o->dir);
     else if (conf != NULL && conf[0] != '\0')
-        size = snprintf(out, BENCH_PATH_SIZE, "%s", conf);
+        size = snprintf(path, BENCH_PATH_SIZE, "%s", conf);
     else
         return bench_fail(
             BENCH_USAGE,
             "which cluster? Give --dir DIR or --conf FILE; 'sherd cluster list' shows local ones");
     if (size >= BENCH_PATH_SIZE) return bench_fail(BENCH_USAGE, "the path is too long");
+    if (sherd_expand_home(path, out, BENCH_PATH_SIZE) != 0) memcpy(out, path, sizeof(path));
     if (access(out, R_OK) != 0)
         return bench_fail(BENCH_ENVIRONMENT, "no cluster: %s: %s", out, strerror(errno));
     return 0;

@@ -9,6 +9,7 @@
 
 #include "bench/bench.h"
 #include "bench/values.h"
+#include "client/conf.h"
 
 enum { MEMORY_BYTES = 256 << 20, TABLES_SIZE = 32 * SHERD_ECC_SLOTS_MAX * SHERD_ECC_SLOTS_MAX };
 
@@ -167,7 +168,7 @@ static int run_code(const struct bench_options *o, const char *text)
     unsigned k = 0, m = 0;
 
     if (o->value_size == 0) return bench_fail(BENCH_USAGE, "--value must be at least 1");
-    if (!bench_parse_code(text, &k, &m) || m == 0)
+    if (sherd_parse_code(text, &k, &m) != 0 || m == 0)
         return bench_fail(BENCH_USAGE,
                           "--code must be K+M with K and M of 1 or more, K + M at most 32, not "
                           "'%.60s'",

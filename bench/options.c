@@ -10,8 +10,10 @@
 
 #include "bench/bench.h"
 #include "bench/values.h"
+#include "client/conf.h"
 
-enum kind { FLAG, TEXT, NUMBER, SIZE, TIME, LIST, FAULT };
+/* A TIME needs a unit; a bare number is valid as MILLISECONDS. */
+enum kind { FLAG, TEXT, NUMBER, SIZE, TIME, MILLISECONDS, LIST, FAULT };
 
 enum {
     DEPTH_MAX = 65536,
@@ -60,17 +62,19 @@ static const struct row {
                         "of a run, such as 30s; ends earlier only with --operations"},
     [BENCH_CLIENTS] = {"clients", NUMBER, FIELD(clients), 1, BENCH_CLIENTS_MAX, "N",
                        "threads, each with a client of its own (default: 1)"},
+    [BENCH_THREADS] = {"threads", NUMBER, FIELD(threads), 1, BENCH_CLIENTS_MAX, "N",
+                       "-threads: as for YCSB, N clients with one operation in flight each"},
     [BENCH_DEPTH] = {"depth", NUMBER, FIELD(depth), 1, DEPTH_MAX, "N",
                      "operations in flight, of each client (default: 64)"},
-    [BENCH_TARGET] = {"target", NUMBER, FIELD(target), 1, BENCH_TARGET_MAX, "RATE",
-                      "operations a second that arrive, whether or not others have ended"},
+    [BENCH_TARGET] = {"target", NUMBER, FIELD(target), 0, BENCH_TARGET_MAX, "RATE",
+                      "-target: operations a second that arrive, ended or not; 0: no fixed rate"},
     [BENCH_RUNS] = {"runs", NUMBER, FIELD(runs), 1, BENCH_RUNS_MAX, "N",
                     "repeat, and report the median run (default: 5; run, load: 1)"},
     [BENCH_WARMUP] = {"warmup", NUMBER, FIELD(warmup), 0, BENCH_RECORDS_MAX, "N",
                       "operations before each run; only failures count (default: a tenth)"},
     [BENCH_SEED] = {"seed", NUMBER, FIELD(seed), 0, INT64_MAX, "N",
                     "the same choices again (default: others each time)"},
-    [BENCH_TIMEOUT] = {"timeout", NUMBER, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "MS",
+    [BENCH_TIMEOUT] = {"timeout", MILLISECONDS, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "MS",
                        "deadline of an operation (default: 5000)"},
     [BENCH_FILL] = {"fill", FLAG, FIELD(fill), 0, 0, "",
                     "what is not found is written, as with a cache; reports the hits"},
@@ -94,7 +98,7 @@ static const struct row {
     [BENCH_SHERD] = {"sherd", TEXT, FIELD(sherd), 0, 0, "FILE",
                      "the executable that kills and starts nodes (default: ours, else of $PATH)"},
     [BENCH_CODE] = {"code", TEXT, FIELD(code), 0, 0, "K+M", "only this code (default: several)"},
-    [BENCH_CELL] = {"cell", NUMBER, FIELD(cell_ms), 1, CELL_MS_MAX, "MS",
+    [BENCH_CELL] = {"cell", MILLISECONDS, FIELD(cell_ms), 1, CELL_MS_MAX, "MS",
                     "time spent on each figure (default: 200)"},
     [BENCH_SERVERS] = {"servers", NUMBER, FIELD(servers), 1, SERVERS_MAX, "N",
                        "echo servers (default: 6)"},
@@ -130,68 +134,17 @@ int bench_fail(int code, const char *format, ...)
     return code;
 }
 
-static bool parse_number(const char *text, size_t digits, uint64_t *out)
+static bool parse_number(const char *text, uint64_t *out)
 {
-    char copy[20];
     const char *error = NULL;
 
-    if (digits == 0 || digits >= sizeof(copy)) return false;
-    memcpy(copy, text, digits);
-    copy[digits] = '\0';
-    *out = (uint64_t)strtonum(copy, 0, INT64_MAX, &error);
+    *out = (uint64_t)strtonum(text, 0, INT64_MAX, &error);
     return error == NULL;
-}
-
-static bool parse_size(const char *text, uint64_t *out)
-{
-    static const char *const units[] = {"", "KiB", "MiB", "GiB"};
-    size_t digits = strspn(text, "0123456789");
-
-    if (!parse_number(text, digits, out)) return false;
-    for (unsigned i = 0; i < LEN(units); i++) {
-        if (strcmp(text + digits, units[i]) != 0) continue;
-        if (*out > (uint64_t)INT64_MAX >> (10 * i)) return false;
-        *out <<= 10 * i;
-        return true;
-    }
-    return false;
 }
 
 bool bench_parse_ms(const char *text, uint64_t *ms)
 {
-    static const struct {
-        const char *name;
-        uint64_t ms;
-    } units[] = {
-        {"ms", 1      },
-        {"s",  1000   },
-        {"m",  60000  },
-        {"h",  3600000}
-    };
-    size_t digits = strspn(text, "0123456789");
-
-    if (!parse_number(text, digits, ms) || *ms > DAY_MS) return false;
-    for (unsigned i = 0; i < LEN(units); i++) {
-        if (strcmp(text + digits, units[i].name) != 0) continue;
-        *ms *= units[i].ms;
-        return *ms <= DAY_MS;
-    }
-    return false;
-}
-
-bool bench_parse_code(const char *text, unsigned *k, unsigned *m)
-{
-    size_t left = strspn(text, "0123456789");
-    uint64_t data = 0, parity = 0;
-
-    if (!parse_number(text, left, &data) || text[left] != '+') return false;
-    text += left + 1;
-    if (!parse_number(text, strlen(text), &parity) || strspn(text, "0123456789") != strlen(text))
-        return false;
-    if (data < 1 || data > 32 || parity > 32 - data) return false;
-    *k = (unsigned)data;
-    *m = (unsigned)parity;
-    return true;
+    return sherd_parse_duration(text, 0, ms) == 0 && *ms <= DAY_MS;
 }
 
 static int take_at(const char *text, struct bench_options *out)
@@ -214,8 +167,9 @@ static int take_one_more(const struct row *row, const char *text, const char **l
 
 static int take(const struct row *row, const char *text, struct bench_options *out)
 {
-    static const char *const nouns[] = {
-        [NUMBER] = "number", [SIZE] = "size, in bytes, KiB or MiB,"};
+    static const char *const nouns[] = {[NUMBER] = "number",
+                                        [SIZE] = "size, in bytes, KiB or MiB,",
+                                        [MILLISECONDS] = "duration such as 5s, or milliseconds,"};
     void *field = (char *)out + row->field;
     uint64_t number = 0;
     bool good = true;
@@ -225,12 +179,10 @@ static int take(const struct row *row, const char *text, struct bench_options *o
     case TEXT: *(const char **)field = text; return 0;
     case LIST: return take_one_more(row, text, field);
     case FAULT: return take_at(text, out);
-    case SIZE: good = parse_size(text, &number); break;
+    case SIZE: good = sherd_parse_size(text, &number) == 0; break;
     case TIME: good = bench_parse_ms(text, &number); break;
-    case NUMBER:
-        good =
-            strspn(text, "0123456789") == strlen(text) && parse_number(text, strlen(text), &number);
-        break;
+    case MILLISECONDS: good = sherd_parse_duration(text, 1, &number) == 0; break;
+    case NUMBER: good = parse_number(text, &number); break;
     }
     if (row->kind == TIME && (!good || number == 0))
         return bench_fail(BENCH_USAGE, "--%s must be a time such as 500ms, 30s or 5m, not '%.60s'",
@@ -304,6 +256,16 @@ bool bench_is_given(const struct bench_options *o, enum bench_option option)
     return (o->given >> option & 1) != 0;
 }
 
+/* YCSB writes these two options with a single dash. */
+static void respell_ycsb_options(int argc, char **argv)
+{
+    static char names[][sizeof("--threads")] = {"--threads", "--target"};
+
+    for (int i = 1; i < argc; i++)
+        for (size_t j = 0; j < LEN(names); j++)
+            if (strcmp(argv[i], names[j] + 1) == 0) argv[i] = names[j];
+}
+
 int bench_options_parse(const struct bench_command *command, int argc, char **argv,
                         struct bench_options *out)
 {
@@ -329,6 +291,7 @@ int bench_options_parse(const struct bench_command *command, int argc, char **ar
                                   .rounds = 1,
                                   .cell_ms = 200};
     make_long_options(longs);
+    respell_ycsb_options(argc, argv);
     opterr = 0;
     while ((answer = getopt_long(argc, argv, ":hw:p:P:", longs, NULL)) != -1) {
         int row = row_of(answer), code;

@@ -30,10 +30,11 @@ static int choose_workload(const struct bench_options *o, struct bench_workload 
 static void set_pace(const struct bench_options *o, struct bench_work *work)
 {
     const struct bench_workload *load = work->workload;
-    bool has_threads = load->threads != 0; /* each of YCSB's waits for its one operation */
+    unsigned threads = bench_is_given(o, BENCH_THREADS) ? (unsigned)o->threads : load->threads;
+    bool has_threads = threads != 0; /* each of YCSB's waits for its one operation */
 
     work->clients =
-        has_threads && !bench_is_given(o, BENCH_CLIENTS) ? load->threads : (unsigned)o->clients;
+        has_threads && !bench_is_given(o, BENCH_CLIENTS) ? threads : (unsigned)o->clients;
     work->depth = has_threads && !bench_is_given(o, BENCH_DEPTH) ? 1 : (unsigned)o->depth;
     work->target = bench_is_given(o, BENCH_TARGET) ? o->target : load->target;
 }

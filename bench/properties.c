@@ -1,16 +1,16 @@
-/* properties.c - workloads as YCSB describes them: lines NAME=VALUE or NAME: VALUE, '#' begins a
- * comment. */
+/* properties.c - workloads as the properties of YCSB describe them. */
 #include <sherd/sherd.h>
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "bench/bench.h"
+#include "bench/java_properties.h"
 #include "bench/workload.h"
 
-enum { LINE_BYTES_MAX = 1024, WHERE_SIZE = 1100, SHOWN_SIZE = 61, SCAN_RECORDS_MAX = 1000 };
+enum { WHERE_SIZE = 1100, SHOWN_SIZE = 61, SCAN_RECORDS_MAX = 1000, WEIGHT_MAX = 1000000000 };
 
 /* Numbers by their place in the table, until all are known. */
 enum property {
@@ -22,7 +22,7 @@ enum property {
     THREADS,
     TARGET,
     SECONDS,
-    SHARES, /* of the kinds, in their order */
+    SHARES, /* the weights of the kinds, in their order */
     NUMBERS = SHARES + BENCH_KINDS,
 };
 
@@ -39,11 +39,11 @@ static const struct {
     [THREADS] = {"threadcount",               true,  1, BENCH_CLIENTS_MAX, 0   },
     [TARGET] = {"target",                    true,  0, BENCH_TARGET_MAX,  0   },
     [SECONDS] = {"maxexecutiontime",          true,  0, BENCH_DAY_S,       0   },
-    [SHARES + BENCH_READ] = {"readproportion",            false, 0, 1,                 0.95},
-    [SHARES + BENCH_UPDATE] = {"updateproportion",          false, 0, 1,                 0.05},
-    [SHARES + BENCH_INSERT] = {"insertproportion",          false, 0, 1,                 0   },
-    [SHARES + BENCH_SCAN] = {"scanproportion",            false, 0, 1,                 0   },
-    [SHARES + BENCH_CHANGE] = {"readmodifywriteproportion", false, 0, 1,                 0   },
+    [SHARES + BENCH_READ] = {"readproportion",            false, 0, WEIGHT_MAX,        0.95},
+    [SHARES + BENCH_UPDATE] = {"updateproportion",          false, 0, WEIGHT_MAX,        0.05},
+    [SHARES + BENCH_INSERT] = {"insertproportion",          false, 0, WEIGHT_MAX,        0   },
+    [SHARES + BENCH_SCAN] = {"scanproportion",            false, 0, WEIGHT_MAX,        0   },
+    [SHARES + BENCH_CHANGE] = {"readmodifywriteproportion", false, 0, WEIGHT_MAX,        0   },
 };
 
 /* What cannot be chosen here. */
@@ -65,6 +65,7 @@ static const struct {
 };
 
 struct file {
+    const char *path;
     char where[WHERE_SIZE]; /* what is being read, for reports */
     double values[NUMBERS];
     enum bench_wanted wanted;
@@ -80,11 +81,11 @@ static int refuse(const struct file *f, const char *what, const char *name)
 static int take_wanted(struct file *f, const char *value)
 {
     /* What YCSB calls so is scrambled. */
-    if (strcmp(value, "zipfian") == 0) {
+    if (strcasecmp(value, "zipfian") == 0) {
         f->wanted = BENCH_SCRAMBLED;
         return 0;
     }
-    if (strcmp(value, "sequential") == 0) {
+    if (strcasecmp(value, "sequential") == 0) {
         f->wanted = BENCH_ORDERED;
         return 0;
     }
@@ -93,8 +94,8 @@ static int take_wanted(struct file *f, const char *value)
 
 static int take_integrity(struct file *f, const char *value)
 {
-    f->verifies = strcmp(value, "true") == 0;
-    return f->verifies || strcmp(value, "false") == 0
+    f->verifies = strcasecmp(value, "true") == 0;
+    return f->verifies || strcasecmp(value, "false") == 0
                ? 0
                : refuse(f, "dataintegrity must be true or false, not", value);
 }
@@ -116,7 +117,7 @@ static int take_number(struct file *f, unsigned property, const char *value)
 
 static int take_fixed(struct file *f, size_t i, const char *value)
 {
-    bool is_same = fixed[i].value == NULL || strcmp(value, fixed[i].value) == 0;
+    bool is_same = fixed[i].value == NULL || strcasecmp(value, fixed[i].value) == 0;
 
     snprintf(f->others[i], SHOWN_SIZE, "%s", is_same ? "" : value);
     return 0;
@@ -136,14 +137,14 @@ static int check_fixed(const struct file *f)
 
 static int take_property(struct file *f, const char *name, const char *value)
 {
-    if (strcmp(name, "requestdistribution") == 0) return take_wanted(f, value);
-    if (strcmp(name, "dataintegrity") == 0) return take_integrity(f, value);
-    if (strcmp(name, "workload") == 0 && strrchr(value, '.'))
+    if (strcasecmp(name, "requestdistribution") == 0) return take_wanted(f, value);
+    if (strcasecmp(name, "dataintegrity") == 0) return take_integrity(f, value);
+    if (strcasecmp(name, "workload") == 0 && strrchr(value, '.'))
         value = strrchr(value, '.') + 1; /* the package of YCSB's classes has been renamed */
     for (unsigned i = 0; i < NUMBERS; i++)
-        if (strcmp(name, numbers[i].name) == 0) return take_number(f, i, value);
+        if (strcasecmp(name, numbers[i].name) == 0) return take_number(f, i, value);
     for (size_t i = 0; i < LEN(fixed); i++)
-        if (strcmp(name, fixed[i].name) == 0) return take_fixed(f, i, value);
+        if (strcasecmp(name, fixed[i].name) == 0) return take_fixed(f, i, value);
     fprintf(stderr, "sherd-bench: %s: '%.60s' has no effect here\n", f->where, name);
     return 0;
 }
@@ -160,16 +161,12 @@ static char *trim(char *text)
     return text;
 }
 
-static int take_line(struct file *f, char *line)
+static int take_from_file(void *context, unsigned line, char *name, char *value)
 {
-    bool is_whole = strchr(line, '\n') != NULL || strlen(line) < LINE_BYTES_MAX - 1;
-    char *name = trim(line), *value = strpbrk(name, "=:");
+    struct file *f = context;
 
-    if (!is_whole) return refuse(f, "too long is the line", name);
-    if (name[0] == '\0' || name[0] == '#' || name[0] == '!') return 0;
-    if (value == NULL) return refuse(f, "no NAME=VALUE is", name);
-    *value++ = '\0';
-    return take_property(f, trim(name), trim(value));
+    snprintf(f->where, sizeof(f->where), "%s:%u", f->path, line);
+    return take_property(f, name, trim(value));
 }
 
 static int take_all(const struct file *f, const char *path, struct bench_workload *out)
@@ -198,29 +195,19 @@ static int take_all(const struct file *f, const char *path, struct bench_workloa
     return 0;
 }
 
-static int read_file(struct file *f, const char *path)
-{
-    FILE *in = fopen(path, "re");
-    char line[LINE_BYTES_MAX];
-    int code = 0;
-
-    if (in == NULL) return bench_fail(BENCH_USAGE, "%s: %s", path, strerror(errno));
-    for (unsigned number = 1; code == 0 && fgets(line, sizeof(line), in) != NULL; number++) {
-        snprintf(f->where, sizeof(f->where), "%s:%u", path, number);
-        code = take_line(f, line);
-    }
-    if (code == 0 && ferror(in)) code = bench_fail(BENCH_USAGE, "%s: cannot be read", path);
-    fclose(in);
-    return code;
-}
-
 static int read_setting(struct file *f, const char *setting)
 {
-    char line[LINE_BYTES_MAX];
+    char *name = strdup(setting), *value;
+    int code;
 
+    if (name == NULL) return bench_fail(BENCH_ENVIRONMENT, "no memory");
     strcpy(f->where, "-p");
-    snprintf(line, sizeof(line), "%s", setting);
-    return take_line(f, line);
+    value = strpbrk(name, "=:");
+    if (value != NULL) *value++ = '\0';
+    code = value != NULL ? take_property(f, trim(name), trim(value))
+                         : refuse(f, "no NAME=VALUE is", name);
+    free(name);
+    return code;
 }
 
 int bench_workload_read(const char *const *paths, const char *const *settings,
@@ -231,8 +218,10 @@ int bench_workload_read(const char *const *paths, const char *const *settings,
 
     for (size_t i = 0; i < NUMBERS; i++)
         f.values[i] = numbers[i].otherwise;
-    for (size_t i = 0; paths[i] != NULL && code == 0; i++)
-        code = read_file(&f, paths[i]);
+    for (size_t i = 0; paths[i] != NULL && code == 0; i++) {
+        f.path = paths[i];
+        code = bench_java_properties_read(paths[i], take_from_file, &f);
+    }
     for (size_t i = 0; settings[i] != NULL && code == 0; i++)
         code = read_setting(&f, settings[i]);
     if (code == 0) code = check_fixed(&f);

@@ -58,7 +58,6 @@ static struct sums sum_up(const struct bench_series *s)
 static const char *const events[] = {
     [BENCH_HIT] = "reads found their value",
     [BENCH_MISS] = "reads found nothing, and wrote the value",
-    [BENCH_REISSUED] = "writes ended UNCERTAIN and were submitted anew",
     [BENCH_EXPOSED] = "writes ended without some server: it was out, late, or had a newer one",
     [BENCH_DEGRADED] = "reads were degraded: a server was out, late, or being rebuilt",
     [BENCH_NOT_BEGUN] = "operations could not begin before the end; the latencies have their wait",
@@ -232,14 +231,13 @@ void bench_report_json(const struct bench_series *s)
         json_array_append_new(rates, json_real(s->rates[i]));
     if (!name) name = json_string("?"); /* that of a file need not be UTF-8 */
     out = json_pack(
-        "{s:o,s:I,s:I,s:i,s:i,s:I,s:f,s:f,s:o,s:o,s:o,s:I,s:I,s:I,s:I,s:o}", "workload", name,
+        "{s:o,s:I,s:I,s:i,s:i,s:I,s:f,s:f,s:o,s:o,s:o,s:I,s:I,s:I,s:o}", "workload", name,
         "records", (json_int_t)load->records, "value", (json_int_t)load->value_size, "clients",
         (int)s->work.clients, "depth", (int)s->work.depth, "target", (json_int_t)s->work.target,
         "ops_s", s->rates[s->median], "mb_s", megabytes(s), "runs_ops_s", rates, "latency_us",
-        latency_json(&median_of(s)->seen[BENCH_ALL]), "kinds", kinds_json(median_of(s)), "reissued",
-        (json_int_t)sums.events[BENCH_REISSUED], "exposed", (json_int_t)sums.events[BENCH_EXPOSED],
-        "degraded", (json_int_t)sums.events[BENCH_DEGRADED], "not_begun",
-        (json_int_t)sums.events[BENCH_NOT_BEGUN], "failures", failures_json(&sums));
+        latency_json(&median_of(s)->seen[BENCH_ALL]), "kinds", kinds_json(median_of(s)), "exposed",
+        (json_int_t)sums.events[BENCH_EXPOSED], "degraded", (json_int_t)sums.events[BENCH_DEGRADED],
+        "not_begun", (json_int_t)sums.events[BENCH_NOT_BEGUN], "failures", failures_json(&sums));
     json_object_set_new(out, "mix", json_string(show_mix(mix, load)));
     json_object_set_new(out, "wanted", json_string(bench_wanted_names[load->wanted]));
     json_object_set_new(out, "quorum", json_boolean(s->work.ack_quorum));

@@ -145,10 +145,10 @@ const struct bench_command bench_load = {
     .help = "  sherd-bench load --dir /tmp/six --records 1000000 --value 1KiB\n"
             "  sherd-bench load --dir /tmp/six -P YCSB/workloads/workloada\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(NS) | BENCH_TAKES(WORKLOAD) |
-               BENCH_TAKES(PROPERTIES) | BENCH_TAKES(SETTING) | BENCH_TAKES(RECORDS) |
-               BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(CLIENTS) | BENCH_TAKES(DEPTH) |
-               BENCH_TAKES(TARGET) | BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) |
-               BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
+               BENCH_TAKES(PROPERTIES) | BENCH_TAKES(THREADS) | BENCH_TAKES(SETTING) |
+               BENCH_TAKES(RECORDS) | BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) | BENCH_TAKES(CLIENTS) |
+               BENCH_TAKES(DEPTH) | BENCH_TAKES(TARGET) | BENCH_TAKES(TIMEOUT) |
+               BENCH_TAKES(QUORUM) | BENCH_TAKES(FORMAT) | BENCH_TAKES(CSV),
     .runs = 1,
     .run = load,
 };
@@ -183,8 +183,8 @@ const struct bench_command bench_run = {
         "  sherd-bench run --dir /tmp/six -w a --at 33% kill:3 --at 66% start-empty:3\n"
         "  sherd-bench run --dir /tmp/six -P workloada -p threadcount=8 --format ycsb\n",
     .options = BENCH_TAKES(DIR) | BENCH_TAKES(CONF) | BENCH_TAKES(NS) | BENCH_TAKES(WORKLOAD) |
-               BENCH_TAKES(PROPERTIES) | BENCH_TAKES(SETTING) | BENCH_TAKES(WANTED) |
-               BENCH_TAKES(RECORDS) | BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) |
+               BENCH_TAKES(PROPERTIES) | BENCH_TAKES(THREADS) | BENCH_TAKES(SETTING) |
+               BENCH_TAKES(WANTED) | BENCH_TAKES(RECORDS) | BENCH_TAKES(VALUE) | BENCH_TAKES(KEY) |
                BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DURATION) | BENCH_TAKES(CLIENTS) |
                BENCH_TAKES(DEPTH) | BENCH_TAKES(TARGET) | BENCH_TAKES(RUNS) | BENCH_TAKES(WARMUP) |
                BENCH_TAKES(SEED) | BENCH_TAKES(TIMEOUT) | BENCH_TAKES(QUORUM) |

@@ -13,7 +13,6 @@ enum { BENCH_WRONG = SHERD_OUTCOME_COUNT, BENCH_RESULTS }; /* read, but other by
 enum bench_event {
     BENCH_HIT,       /* of a run that fills */
     BENCH_MISS,      /* filled: no failure */
-    BENCH_REISSUED,  /* a write ended UNCERTAIN and was submitted anew */
     BENCH_EXPOSED,   /* a write ended well with fewer shards than there should be */
     BENCH_DEGRADED,  /* a read ended well while a node of its key was out, late or learning */
     BENCH_NOT_BEGUN, /* it was due, but the time was over; not where the lag is 10 ms or less */

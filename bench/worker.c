@@ -10,7 +10,7 @@
 
 #include "bench/bench.h"
 
-enum { POLL_MS = 100, REISSUES_MAX = 8 /* of one set */ };
+enum { POLL_MS = 100 };
 
 struct bench_slot {
     struct sherd_op op;
@@ -19,7 +19,6 @@ struct bench_slot {
     uint64_t started_ns; /* or when it was due */
     uint64_t part_ns;    /* when what is in flight now began */
     uint64_t inserted;   /* BENCH_INSERT: which of this client's */
-    unsigned reissues;
     bool busy;
     struct bench_key key;
     unsigned char *value;
@@ -137,13 +136,6 @@ static void on_written(struct bench_slot *s, unsigned result)
 {
     struct bench_worker *w = s->worker;
 
-    if (result == SHERD_UNCERTAIN && s->reissues < REISSUES_MAX) {
-        s->reissues++;
-        count_event(w, BENCH_REISSUED, 1);
-        submit(s);
-        return;
-    }
-    if (result != SHERD_OK && s->reissues > 0) result = SHERD_UNCERTAIN; /* the first may stand */
     if (result == SHERD_OK && !s->op.ack_quorum && s->op.shards_held < s->op.shards_total)
         count_event(w, BENCH_EXPOSED, 1);
     if (s->kind == BENCH_CHANGE) count(w, BENCH_UPDATE, result, bench_now_ns() - s->part_ns);
@@ -256,7 +248,6 @@ static void begin(struct bench_worker *w, uint64_t started_ns)
                                      : bench_choose_record(&w->chooser, inserted_for_sure(w));
     s->key = bench_key_of(record, load->value_size, load->key_size);
     s->started_ns = started_ns;
-    s->reissues = 0;
     s->busy = true;
     w->left--;
     switch (s->kind) {

@@ -9,8 +9,7 @@
  * and latency counts from when an operation was due: nothing that users would have waited for is
  * left out (G. Tene's "coordinated omission").
  *
- * A set that ends UNCERTAIN is submitted anew, as PROTOCOL 3 leaves to callers who want it at least
- * once; its latency counts from the first time, and how often that happened is reported. */
+ * A set that ends UNCERTAIN counts as a failure, and is not repeated. */
 #ifndef SHERD_BENCH_WORKERS_H
 #define SHERD_BENCH_WORKERS_H
 

@@ -2,6 +2,7 @@
 #include "bench/workload.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "bench/bench.h"
 
@@ -44,7 +45,7 @@ bool bench_workload_find(const char *name, struct bench_workload *out)
 bool bench_wanted_find(const char *name, enum bench_wanted *out)
 {
     for (unsigned i = 0; i < BENCH_WANTED_COUNT; i++) {
-        if (strcmp(name, bench_wanted_names[i]) != 0) continue;
+        if (strcasecmp(name, bench_wanted_names[i]) != 0) continue;
         *out = (enum bench_wanted)i;
         return true;
     }

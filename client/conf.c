@@ -12,7 +12,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
-#include <pwd.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -202,36 +201,6 @@ static int check_whole(cfg_t *cfg)
 }
 
 /* ---- Files ---- */
-
-/* The home folder of `user`, or of this process if that is "". NULL if it is not known. */
-static const char *home_of(const char *user, char *buffer, size_t size)
-{
-    const char *home = getenv("HOME");
-    struct passwd entry, *found = NULL;
-
-    if (user[0] != '\0')
-        getpwnam_r(user, &entry, buffer, size, &found);
-    else if (home != NULL && home[0] == '/')
-        return home;
-    else
-        getpwuid_r(geteuid(), &entry, buffer, size, &found);
-    return found != NULL && found->pw_dir[0] == '/' ? found->pw_dir : NULL;
-}
-
-int sherd_expand_home(const char *path, char *out, size_t size)
-{
-    char user[LOGIN_NAME_MAX], buffer[PATH_BYTES_MAX];
-    const char *home = "";
-
-    if (path[0] == '~') {
-        size_t user_size = strcspn(++path, "/");
-        snprintf(user, sizeof(user), "%.*s", (int)user_size, path);
-        home = home_of(user, buffer, sizeof(buffer));
-        path += user_size;
-    }
-    if (home == NULL) return -ENOENT;
-    return (size_t)snprintf(out, size, "%s%s", home, path) < size ? 0 : -ENAMETOOLONG;
-}
 
 /* Keeps the first error, in one line without control characters. */
 __attribute__((format(printf, 1, 0))) static void keep_error(const char *format, va_list args)

@@ -2,9 +2,13 @@
 #include "client/conf_values.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #define LEN(array) (sizeof(array) / sizeof((array)[0]))
 
@@ -12,7 +16,7 @@
 #define DIGITS  "0123456789"
 #define BLANKS  " \t"
 
-enum { SYNC_MS_MAX = 60000 };
+enum { SYNC_MS_MAX = 60000, PASSWD_BYTES_MAX = 4096 };
 
 /* Decimal digits, at least one; *text moves behind them. */
 int sherd_conf_parse_digits(const char **text, uint64_t *out)
@@ -157,6 +161,38 @@ int sherd_parse_duration(const char *text, uint64_t bare_ms, uint64_t *ms)
     } while (*text != '\0');
     *ms = sum;
     return 0;
+}
+
+/* ---- Paths ---- */
+
+/* The home folder of `user`, or of this process if that is "". NULL if it is not known. */
+static const char *home_of(const char *user, char *buffer, size_t size)
+{
+    const char *home = getenv("HOME");
+    struct passwd entry, *found = NULL;
+
+    if (user[0] != '\0')
+        getpwnam_r(user, &entry, buffer, size, &found);
+    else if (home != NULL && home[0] == '/')
+        return home;
+    else
+        getpwuid_r(geteuid(), &entry, buffer, size, &found);
+    return found != NULL && found->pw_dir[0] == '/' ? found->pw_dir : NULL;
+}
+
+int sherd_expand_home(const char *path, char *out, size_t size)
+{
+    char user[LOGIN_NAME_MAX], buffer[PASSWD_BYTES_MAX];
+    const char *home = "";
+
+    if (path[0] == '~') {
+        size_t user_size = strcspn(++path, "/");
+        snprintf(user, sizeof(user), "%.*s", (int)user_size, path);
+        home = home_of(user, buffer, sizeof(buffer));
+        path += user_size;
+    }
+    if (home == NULL) return -ENOENT;
+    return (size_t)snprintf(out, size, "%s%s", home, path) < size ? 0 : -ENAMETOOLONG;
 }
 
 /* ---- The values of single options ---- */

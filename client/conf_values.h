@@ -1,4 +1,4 @@
-/* conf_values.h - what the values of a configuration may be. The inside of conf.c; pure. */
+/* conf_values.h - what the values of a configuration may be. The inside of conf.c. */
 #ifndef SHERD_CLIENT_CONF_VALUES_H
 #define SHERD_CLIENT_CONF_VALUES_H
 

@@ -45,6 +45,13 @@ int world_open(const char *path, int flags, ...)
     return -1;
 }
 
+char *world_getenv(const char *name)
+{
+    static char home[] = "/home/user";
+
+    return strcmp(name, "HOME") == 0 ? home : NULL;
+}
+
 static bool is_endpoint(const char *text)
 {
     return strnlen(text, SHERD_ENDPOINT_BYTES_MAX) < SHERD_ENDPOINT_BYTES_MAX &&
