@@ -261,7 +261,7 @@ int sherd_scan_keys(struct sherd_client *c, const struct sherd_scan_options *opt
     struct key_scan k = {.scan.take = hand_out, .each = each, .context = context};
     int rc = scan_namespace(&k.scan, c, options);
 
-    *outcome = k.scan.walk.outcome;
+    if (rc == 0) *outcome = k.scan.walk.outcome;
     return rc;
 }
 
@@ -288,7 +288,7 @@ int sherd_scan(struct sherd_client *c, struct sherd_bytes prefix, struct sherd_b
     struct value_scan v = {.each = each, .context = context};
     int rc = sherd_scan_keys(c, &options, hand_out_value, &v, outcome);
 
-    if (*outcome == SHERD_OK && v.has_left_out) *outcome = SHERD_LOST;
+    if (rc == 0 && *outcome == SHERD_OK && v.has_left_out) *outcome = SHERD_LOST;
     return rc;
 }
 

@@ -58,7 +58,9 @@ static void compute(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
 
-    if (op->exists && (op->found.flags & SHERD_META_LOST)) {
+    /* Only an update that names the marker's own version may replace it: that accepts the loss. */
+    if (op->exists && (op->found.flags & SHERD_META_LOST) &&
+        !sherd_ballot_equal(op->version, op->expected)) {
         sherd_op_finish(t, SHERD_LOST);
         return;
     }

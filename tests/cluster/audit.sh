@@ -15,6 +15,7 @@ leave_three_shards() { # KEY; its partition alone keeps the slots of nodes 4 and
 }
 
 cluster_up --nodes 6 --code 4+2 --store lmdb
+expect 0 sherd ns set default --min-shards 4 --timeout 30000 # it is written with four nodes
 keeper_waits 600000
 until_it_prints '6 of 6 shards held' sherd set whole held --timeout 30000
 

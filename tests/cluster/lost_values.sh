@@ -55,6 +55,9 @@ expect 0 sherd set large2 again --timeout 30000
 expect 0 sherd del lost80 --timeout 30000
 counts 81
 
+echo '== a conditional write that expects another version leaves the marker'
+expect 7 sherd cas lost79 1-1-1 v --timeout 30000
+
 echo '== accepting the loss spares what is written meanwhile'
 set_many lost again 40 >"$work/written" 2>&1 &
 writer=$!

@@ -50,7 +50,7 @@ set(cli ${PROJECT_SOURCE_DIR}/client/cli)
 set(cli_sources ${cli}/bar.c ${cli}/cluster.c ${cli}/cluster_list.c ${cli}/files.c ${cli}/health.c ${cli}/import.c
   ${cli}/json.c ${cli}/large.c ${cli}/layout.c ${cli}/local.c ${cli}/main.c ${cli}/ns.c ${cli}/options.c ${cli}/place.c ${cli}/spool.c
   ${cli}/pump.c ${cli}/reads.c ${cli}/recover.c ${cli}/registry.c ${cli}/report.c ${cli}/scan.c
-  ${cli}/session.c ${cli}/status.c ${cli}/txn.c ${cli}/txn_file.c ${cli}/undecided.c
+  ${cli}/losses.c ${cli}/session.c ${cli}/status.c ${cli}/txn.c ${cli}/txn_file.c ${cli}/undecided.c
   ${cli}/watch.c ${cli}/writes.c ${PROJECT_SOURCE_DIR}/client/conf.c
   ${PROJECT_SOURCE_DIR}/client/conf_values.c)
 set_source_files_properties(${cli_sources} PROPERTIES

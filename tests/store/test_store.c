@@ -12,6 +12,7 @@
 #include <cmocka.h>
 #include <sherd/ecc.h>
 
+#include "coord/decision.h"
 #include "server/store.h"
 #include "tests/store/store_model.h"
 
@@ -335,6 +336,30 @@ static void decided_is_told_from_undecided(void **state)
     s->ops->close(s);
 }
 
+/* No operator could bring the count back to zero, since that marker is never deleted. */
+static void a_lost_decision_is_no_lost_value(void **state)
+{
+    struct sherd_store *s = open_store(state, 1 << 20);
+    uint8_t bytes[SHERD_DECISION_KEY_BYTES];
+    struct sherd_store_key keys[] = {key_of(0, "value"), key_of(0, "decision")};
+    struct sherd_store_stats stats;
+
+    keys[1].key = sherd_decision_key((struct sherd_ballot){1, 2, 3}, bytes);
+    keys[1].hash = sherd_hash_key(0, bytes, sizeof(bytes));
+    for (unsigned i = 0; i < LEN(keys); i++) {
+        const struct sherd_change put = {.put = true};
+        struct sherd_record record = {.count = 1};
+
+        record.entries[0] = (struct sherd_entry){
+            .ballot.clock = 1, .meta.flags = SHERD_META_LOST, .committed = true};
+        assert_int_equal(s->ops->apply(s, &keys[i], &record, &put, NULL), 0);
+    }
+    s->ops->stats(s, &stats);
+    assert_int_equal(stats.keys, 2);
+    assert_int_equal(stats.lost, 1);
+    s->ops->close(s);
+}
+
 static const struct {
     const char *name;
     CMUnitTestFunction run;
@@ -347,6 +372,7 @@ static const struct {
     {"a walk begins at a hash",               walk_begins_at_a_hash,                false},
     {"a walk survives changes",               walk_survives_changes,                false},
     {"decided is told from undecided",        decided_is_told_from_undecided,       false},
+    {"a lost decision is no lost value",      a_lost_decision_is_no_lost_value,     false},
     {"a frame holds the shard",               frame_holds_the_shard,                false},
     {"a frame is shared and freed once",      frame_is_shared_and_freed_once,       true },
     {"memory is bounded",                     memory_is_bounded,                    true },

@@ -10,6 +10,7 @@
 
 #include "client/engine_parts.h"
 #include "client/listing.h"
+#include "client/watch_origin.h"
 #include "tests/support/client_fixture.h"
 
 static void write_keys(struct fixture *f, int count)
@@ -266,7 +267,7 @@ static void a_scan_asks_them_rather_than_look_keys_up(void **state)
 
 static void and_so_does_a_watch(void **state)
 {
-    static const uint8_t nothing[2][16] = {
+    static const uint8_t nothing[2][16 + SHERD_WATCH_ORIGIN_BYTES] = {
         {[8] = 1 },
         { 1, [8] = 1}
     }; /* from position 0 or 1 to 1 */
@@ -275,8 +276,8 @@ static void and_so_does_a_watch(void **state)
     struct sherd_watch *w = NULL;
     enum sherd_outcome outcome;
 
-    fake_cluster_set_changes(f->cluster, (struct sherd_bytes){nothing[0], 16},
-                             (struct sherd_bytes){nothing[1], 16});
+    fake_cluster_set_changes(f->cluster, (struct sherd_bytes){nothing[0], sizeof(nothing[0])},
+                             (struct sherd_bytes){nothing[1], sizeof(nothing[1])});
     write_what_needs_the_slow(f);
     assert_int_equal(sherd_watch_begin(f->client, TEXT(""), &w, &outcome), 0);
     for (int i = 0; i < 2000 && event.kind != SHERD_WATCH_READY; i++) {
