@@ -168,7 +168,8 @@ static void ask(struct stream *s, uint16_t records)
     const struct sherd_listing_options *o = &s->listing->options;
     struct sherd_request r = {
         .kind = SHERD_LIST,
-        .flags = gives_shards(s) ? SHERD_WITH_SHARD : 0,
+        .flags = (uint8_t)((gives_shards(s) ? SHERD_WITH_SHARD : 0) |
+                           (o->salvages ? SHERD_SALVAGING : 0)),
         .slot = s->slot,
         .what = o->what,
         .epoch = s->listing->epoch,
@@ -276,10 +277,11 @@ static bool is_stale(const struct sherd_listing *l)
 /* A key that nobody showed may exist nevertheless, if those who were not heard may hold it. */
 static bool is_whole_from(const struct sherd_listing *l, uint32_t heard)
 {
-    const struct sherd_map *map = sherd_engine_map(l->engine);
+    const struct sherd_partition *p =
+        sherd_map_partition(sherd_engine_map(l->engine), l->options.partition);
 
-    return sherd_choose_is_absent(sherd_map_partition(map, l->options.partition), heard,
-                                  l->engine->wall_ms);
+    if (l->options.salvages) return sherd_choose_meets_all_writes(p, heard);
+    return sherd_choose_is_absent(p, heard, l->engine->wall_ms);
 }
 
 bool sherd_listing_is_whole(const struct sherd_listing *l) { return is_whole_from(l, l->heard); }
@@ -329,6 +331,7 @@ static bool misses_the_slow(const struct sherd_listing *l, const struct sherd_li
 static bool hears_too_few(const struct sherd_listing *l)
 {
     if (l->options.slots != 0) return l->heard != l->options.slots;
+    if (l->options.salvages) return !sherd_listing_is_whole(l);
     return sherd_slots_count(l->heard & l->voters) < l->quorum.r;
 }
 

@@ -27,6 +27,7 @@ struct sherd_listing_options {
     bool passes_late;          /* gives up who turns late, if the others do, or the slow might */
     bool passes_slow;          /* ... and does without the slow. After FAILED, try without this */
     bool passes_behind;        /* who has not sealed the epoch counts as silent; else: STALE */
+    bool salvages;             /* of a partition with fewer than k voters left (coord/retained.h) */
     uint32_t timeout_ms;       /* of a page; a voter that misses it counts as silent from then on */
 };
 

@@ -31,6 +31,7 @@ add_library(sherd_coord OBJECT
   placement.c
   reader.c
   rebuild.c
+  retained.c
   seal.c
   succession.c
   takeover.c

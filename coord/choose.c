@@ -114,6 +114,8 @@ static enum standing standing_of(const struct sherd_partition *p, const struct s
     uint32_t heard;
     uint8_t need, count, unknown;
 
+    /* It may be one that a learner has retained (retained.h). */
+    if (seen->ballot.epoch < p->epoch && (seen->holds & p->voters) == 0) return SKIP;
     if (seen->committed != 0) return is_fresh(p, a, seen->ballot.epoch) ? COMPLETE : UNCLEAR;
     /* From before the last clean epoch: the scan left nothing possible behind. */
     if (!x) return seen->ballot.epoch > p->epoch ? UNCLEAR : SKIP;
@@ -194,4 +196,16 @@ bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uin
 
     sherd_choose(p, &nothing, wall_ms, &choice);
     return choice.verdict == SHERD_CHOICE_COMPLETE;
+}
+
+bool sherd_choose_meets_all_writes(const struct sherd_partition *p, uint32_t heard)
+{
+    const struct sherd_answers nothing = {.heard = heard};
+
+    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
+        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+
+        if (sherd_slots_count(heard_of(p, &nothing, x)) <= quorum.n - quorum.q) return false;
+    }
+    return true;
 }

@@ -87,6 +87,10 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
 /* Whether a key under which none of these slots holds anything has no value. */
 bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uint64_t wall_ms);
 
+/* Whether these slots include a member of every write quorum of every open epoch. They can then
+ * tell which versions may stand, even if they are too few to decode one. */
+bool sherd_choose_meets_all_writes(const struct sherd_partition *p, uint32_t heard);
+
 /* Of a `choice` that these answers gave: the expiry of what is LOST, if from then on they would
  * show no loss. Else 0: it never expires, or something newer may be what is lost (PROTOCOL 7.8). It
  * may be that of a write which is only possible: then that has taken effect. */

@@ -156,6 +156,7 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
     if (r->map_version < member->map_version) return false; /* overtaken on the way */
 
     member->heard_ms = now_ms != 0 ? now_ms : 1;
+    if (member->silent_ms >= m->config.vacate_after_ms) m->loss_ms = now_ms;
     member->silent_ms = 0;
     member->endpoint = r->endpoint;
     member->has_disk = r->serial != 0;

@@ -160,13 +160,14 @@ enum sherd_membership_effects {
 
 struct sherd_membership {
     struct sherd_membership_config config;
-    struct sherd_map *map;    /* current; version 0: none yet. Owner's memory; both have room for as
-                                 many partitions as may come */
-    struct sherd_map *next;   /* scratch for the map being made */
-    uint64_t now_ms, map_ms;  /* of the last call, of the last map */
-    uint64_t live_heard;      /* the newest version that a node knew to be live */
-    uint64_t began_ms;        /* of the first call */
-    uint64_t loss_ms;         /* when it last heard of a new life, or of something forgotten */
+    struct sherd_map *map;   /* current; version 0: none yet. Owner's memory; both have room for as
+                                many partitions as may come */
+    struct sherd_map *next;  /* scratch for the map being made */
+    uint64_t now_ms, map_ms; /* of the last call, of the last map */
+    uint64_t live_heard;     /* the newest version that a node knew to be live */
+    uint64_t began_ms;       /* of the first call */
+    uint64_t
+        loss_ms; /* when it last heard a new life, something forgotten, or a node that was out */
     uint64_t made_or_dropped; /* the last map that did so to a namespace, or may have */
     bool is_sealed;           /* by most nodes: who has not cannot */
     uint64_t due_ms;          /* since when the next one is due; 0: it is not */

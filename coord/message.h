@@ -14,9 +14,11 @@ enum sherd_message_kind {
     SHERD_READ = 3,
     SHERD_COMMIT = 4,
     SHERD_ABORT = 5,
-    SHERD_FORGET = 8, /* drop a tombstone that every voter holds (PROTOCOL 8) */
-    SHERD_INSERT = 9, /* put a rebuilt shard beneath whatever newer undecided writes are here */
-    SHERD_SHED = 11,  /* a parity shard of a cache may go, if there is little room (PROTOCOL 8) */
+    SHERD_FORGET = 8,   /* drop a tombstone that every voter holds (PROTOCOL 8) */
+    SHERD_INSERT = 9,   /* put a rebuilt shard beneath whatever newer undecided writes are here */
+    SHERD_SHED = 11,    /* a parity shard of a cache may go, if there is little room (PROTOCOL 8) */
+    SHERD_DISCARD = 12, /* a learner drops its entry `ballot` of an older epoch, or all such entries
+                           if that is zero (retained.h) */
     /* to one partition */
     SHERD_LIST = 10, /* a page of keys; answer SHERD_PAGE */
     /* to a node */
@@ -68,8 +70,11 @@ enum sherd_request_flags {
      * bit is an INSERT's. */
     SHERD_CHECK = SHERD_COMMITTED,
     /* READ: the sender got the value only without this node's shard, which fits its CRC. The node
-     * tells that in STATS, and keeps the shard: the fault may be the sender's. A PREPARE's bit. */
+     * keeps the shard until it has a verified one: the fault may be the sender's. A PREPARE's bit.
+     */
     SHERD_SUSPECT = SHERD_ONE_SHOT,
+    /* LIST, DISCARD: for a salvage, so it is served even if the partition is lost (retained.h). */
+    SHERD_SALVAGING = SHERD_UNREAD,
 };
 
 /* Why a NACK or a STALE. Append only. */

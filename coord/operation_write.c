@@ -95,6 +95,11 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_READING, 1);
         return;
     }
+    if (sherd_slots_count(op->partition->voters) < sherd_op_min_shards(op)) {
+        /* Nothing is sent, so no answer would tell of a newer map with more voters. */
+        sherd_op_refresh(t, SHERD_PHASE_WRITING, 0);
+        return;
+    }
     if (reachable < least_voters(op)) {
         /* Nothing is sent that could only become uncertain. */
         sherd_op_pause(t, SHERD_PHASE_WRITING);

@@ -517,7 +517,7 @@ static void on_insert(struct step *s)
         return;
     }
     s->answer->kind = SHERD_ACK;
-    if (e && (e->has_shard || !sherd_request_brings_shard(s->r))) {
+    if (e && ((e->has_shard && !s->env->is_suspect) || !sherd_request_brings_shard(s->r))) {
         if (committed && !e->committed) on_commit(s);
         return;
     }
@@ -548,6 +548,22 @@ static void on_shed(struct step *s)
     s->change->stripped = (uint16_t)(1u << (e - s->record->entries));
     e->has_shard = false;
     e->shard = (struct sherd_bytes){NULL, 0};
+}
+
+static bool is_discarded(const struct step *s, const struct sherd_entry *e)
+{
+    return e->ballot.epoch < s->r->epoch && (sherd_ballot_is_zero(s->r->ballot) || is_ballot(s, e));
+}
+
+static void on_discard(struct step *s)
+{
+    if (s->env->voter) {
+        nack(s, SHERD_REASON_BAD);
+        return;
+    }
+    s->answer->kind = SHERD_ACK;
+    drop_if(s, is_discarded);
+    tidy_bounds(s);
 }
 
 /* Ballots are made in the epoch they are sent in, and nobody knows one of an epoch to come: kept,
@@ -587,6 +603,7 @@ void sherd_participant_step(const struct sherd_participant_env *env, const struc
     case SHERD_ABORT: on_abort(&s); break;
     case SHERD_FORGET: on_forget(&s); break;
     case SHERD_INSERT: on_insert(&s); break;
+    case SHERD_DISCARD: on_discard(&s); break;
     case SHERD_SHED: on_shed(&s); break;
     default: nack(&s, SHERD_REASON_BAD); break;
     }

@@ -26,6 +26,7 @@ struct sherd_participant_env {
     bool room;        /* the store has room for this request's shard, or for the key's bounds */
     bool frees_room;  /* it needs none unless it is refused: a delete, or what may lead to one */
     bool damaged;     /* this request's shard does not fit its CRC */
+    bool is_suspect;  /* an INSERT replaces the shard that is held: a reader found it wrong */
     bool sheds;       /* little room: this node's parity of a cache may go (SHED) */
     uint32_t holders; /* slots of the partition that have a holder */
 };

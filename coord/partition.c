@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <string.h>
 
+#include "coord/retained.h"
+
 static int judge(const struct sherd_partitions *all, const struct sherd_map *map, uint64_t hash)
 {
     if (all->cluster != 0 && map->cluster != all->cluster) return -EPROTO;
@@ -39,12 +41,28 @@ static bool is_named(const struct sherd_partition *p, uint16_t node)
     return false;
 }
 
-/* Returns whether the data held so far must go: they belong to a memory that is not mine now. */
-static bool take_over(struct sherd_partition_state *mine, const struct sherd_partition *p, int slot)
+/* A cache retains nothing, and nothing is retained of a namespace that was dropped. */
+static bool may_retain(const struct sherd_partitions *all, const struct sherd_map *map,
+                       uint16_t index)
 {
+    const struct sherd_namespace *before = sherd_namespaces_of_partition(&all->namespaces, index);
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, index);
+
+    return ns && ns->kind == SHERD_STORE && (all->version == 0 || (before && before->id == ns->id));
+}
+
+/* Returns whether the data held so far must go. */
+static bool take_over(struct sherd_partitions *all, const struct sherd_map *map, uint16_t index)
+{
+    struct sherd_partition_state *mine = &all->states[index];
+    const struct sherd_partition *p = &map->partitions[index];
+    int slot = slot_of(all, map, p);
     bool holds = slot >= 0 && p->incarnation[slot] != mine->forgotten;
     uint32_t incarnation = holds ? p->incarnation[slot] : 0;
-    bool drop = incarnation != mine->incarnation;
+    bool keeps = (holds && incarnation == mine->incarnation) ||
+                 (may_retain(all, map, index) &&
+                  sherd_retained_is_kept(p, all->node, mine->retained, holds ? slot : -1));
+    bool drop = !keeps && (mine->retained != 0 || incarnation != mine->incarnation);
 
     if (p->epoch > mine->epoch) { /* PROTOCOL 7.3: one field, not n keys */
         mine->epoch = p->epoch;
@@ -53,6 +71,10 @@ static bool take_over(struct sherd_partition_state *mine, const struct sherd_par
     mine->incarnation = incarnation;
     mine->slot = holds ? (uint8_t)slot : 0;
     mine->voter = holds && sherd_slots_has(p->voters, (uint8_t)slot);
+    if (!keeps) mine->retained = 0;
+    if (holds) mine->retained |= sherd_retained_of(mine->slot, mine->voter);
+    mine->named = is_named(p, all->node);
+    mine->salvage = p->salvage;
     mine->clean = sherd_partition_is_clean(p);
     mine->lost = p->lost != 0;
     mine->holders = sherd_partition_holders(p);
@@ -67,14 +89,10 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
     memset(drop, 0, SHERD_PARTITIONS / 8);
     if (rc < 0) return rc;
     if (map->version > all->version) {
+        for (uint16_t i = 0; i < map->partition_count; i++)
+            if (take_over(all, map, i)) drop[i / 8] |= (uint8_t)(1u << i % 8);
         all->namespaces = map->namespaces;
         all->count = map->partition_count;
-        for (uint16_t i = 0; i < all->count; i++) {
-            const struct sherd_partition *p = &map->partitions[i];
-            if (take_over(&all->states[i], p, slot_of(all, map, p)))
-                drop[i / 8] |= (uint8_t)(1u << i % 8);
-            all->states[i].named = is_named(p, all->node);
-        }
         all->cluster = map->cluster;
         all->version = map->version;
         all->hash = hash;
@@ -88,6 +106,7 @@ void sherd_partitions_forget(struct sherd_partitions *all, uint16_t partition)
 {
     struct sherd_partition_state *mine = &all->states[partition];
 
+    mine->retained = 0;
     if (mine->incarnation == 0) return;
     mine->forgotten = mine->incarnation;
     mine->incarnation = 0;
@@ -113,15 +132,16 @@ void sherd_partitions_hear_live(struct sherd_partitions *all, uint64_t version)
     if (version >= all->term) sherd_partitions_live(all, version);
 }
 
-enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uint16_t partition,
-                                         uint32_t epoch, uint8_t slot)
+static enum sherd_reason check(const struct sherd_partitions *all, uint16_t partition,
+                               uint32_t epoch, uint8_t slot, bool salvages)
 {
     if (all->version == 0 || partition >= all->count) return SHERD_REASON_STRANGER;
     if (sherd_partitions_is_replaced(all)) return SHERD_REASON_STRANGER;
 
     const struct sherd_partition_state *mine = &all->states[partition];
 
-    if (mine->lost) return SHERD_REASON_LOST; /* true whoever holds it */
+    if (mine->lost && !(salvages && mine->salvage))
+        return SHERD_REASON_LOST; /* true whoever holds it */
     if (mine->incarnation == 0 || mine->slot != slot) return SHERD_REASON_STRANGER;
     if (mine->epoch != epoch) return SHERD_REASON_EPOCH;
     if (mine->epoch > all->live) return SHERD_REASON_SEALING;
@@ -131,7 +151,9 @@ enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uin
 enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *all,
                                                  const struct sherd_request *r)
 {
-    enum sherd_reason reason = sherd_partitions_check(all, r->partition, r->epoch, r->slot);
+    bool salvages =
+        (r->kind == SHERD_LIST || r->kind == SHERD_DISCARD) && (r->flags & SHERD_SALVAGING);
+    enum sherd_reason reason = check(all, r->partition, r->epoch, r->slot, salvages);
 
     if (reason != SHERD_REASON_NONE || !sherd_request_has_home(r)) return reason;
     if (r->home.partition >= all->count) return SHERD_REASON_STRANGER;

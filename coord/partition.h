@@ -15,10 +15,12 @@ struct sherd_partition_state {
     uint32_t incarnation;      /* of my memory of this partition; 0: I hold no slot of it */
     uint32_t forgotten;        /* incarnation of a memory that was damaged: it answers no more */
     uint8_t slot;              /* meaningful when incarnation is not 0 */
+    uint8_t retained;          /* whose shards the store has, with or without a slot (retained.h) */
     bool named; /* a slot is this node's, though maybe vacant, or of an earlier life */
     bool voter;
     bool clean;
     bool lost;
+    bool salvage;
     uint32_t holders;
 };
 
@@ -44,10 +46,10 @@ static inline bool sherd_partitions_is_replaced(const struct sherd_partitions *a
 }
 
 /* SEAL: takes over a newer map. Sets bit p of `drop` for every partition whose data must be dropped
- * first (I start as learner there, or hold no slot any more). Returns 0 (also for the map already
- * held), -ESTALE: older than mine, -EPROTO: another cluster, or another map of the same version,
- * or a successor that does not name mine as predecessor, or of a term that does not come from mine:
- * refused for good. */
+ * first (I no longer hold the slot that it belongs to, and need not retain it). Returns 0 (also for
+ * the map already held), -ESTALE: older than mine, -EPROTO: another cluster, or another map of the
+ * same version, or a successor that does not name mine as predecessor, or of a term that does not
+ * come from mine: refused for good. */
 int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *map, uint64_t hash,
                           uint8_t drop[SHERD_PARTITIONS / 8]);
 
@@ -68,12 +70,8 @@ void sherd_partitions_live(struct sherd_partitions *all, uint64_t version);
  * and may drop an epoch that nobody knew to be (PROTOCOL 7.12). */
 void sherd_partitions_hear_live(struct sherd_partitions *all, uint64_t version);
 
-/* Whether a request that names (partition, epoch) may be served: SHERD_REASON_NONE, or why STALE.
- */
-enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all, uint16_t partition,
-                                         uint32_t epoch, uint8_t slot);
-
-/* The same, of a request whose `partition` is set. The write of a transaction is also refused if
+/* Whether a request whose `partition` is set may be served: SHERD_REASON_NONE, or why it is STALE.
+ * The write of a transaction is also refused if
  * its home is lost, or may have been lost in a map that this node has yet to get: who believes in
  * that loss would mark the key as lost (PROTOCOL 6.1). */
 enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *all,

@@ -4,6 +4,7 @@
 
 #include "coord/assert.h"
 #include "coord/placement.h"
+#include "coord/retained.h"
 #include "coord/seal.h"
 
 static uint64_t since(uint64_t now_ms, uint64_t then_ms)
@@ -65,7 +66,7 @@ static bool awaits_sealers(const struct sherd_membership *m, uint16_t index,
 static struct sherd_succession as_is(const struct sherd_partition *p)
 {
     struct sherd_succession same = {
-        .voters = p->voters, .learners = p->learners, .lost = p->lost != 0};
+        .voters = p->voters, .learners = p->learners, .lost = p->lost != 0, .salvage = p->salvage};
 
     memcpy(same.node, p->node, sizeof(same.node));
     return same;
@@ -202,15 +203,12 @@ bool sherd_succession_suffices(const struct sherd_membership *m, const struct sh
     return sherd_slots_count(voters) >= p->k && is_traceable(m, p, voters);
 }
 
-/* Whether what is heard now suffices to make an epoch with these voters live. */
-static bool can_be_live(const struct sherd_succession_env *env, const struct sherd_partition *p,
-                        uint32_t voters)
+/* Whether what is heard now suffices to end all open epochs. */
+static bool can_be_retired(const struct sherd_succession_env *env, const struct sherd_partition *p)
 {
     uint16_t index = (uint16_t)(p - env->m->map->partitions);
-    struct sherd_quorum next = sherd_quorum_of(sherd_slots_count(voters), p->k);
     uint32_t count = live_epochs(p, env->m->map->live);
 
-    if (sherd_slots_count(slots_where(p, voters, env->alive)) < next.q) return false;
     for (uint32_t i = 0; i < count; i++) {
         const struct sherd_epoch *x = &p->open[i];
         struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
@@ -225,6 +223,16 @@ static bool can_be_live(const struct sherd_succession_env *env, const struct she
         if (silent >= quorum.q || silent >= quorum.r) return false;
     }
     return true;
+}
+
+/* Whether what is heard now suffices to make an epoch with these voters live. */
+static bool can_be_live(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                        uint32_t voters)
+{
+    struct sherd_quorum next = sherd_quorum_of(sherd_slots_count(voters), p->k);
+
+    return sherd_slots_count(slots_where(p, voters, env->alive)) >= next.q &&
+           can_be_retired(env, p);
 }
 
 static void look_at_partition(const struct sherd_membership *m, uint16_t index,
@@ -255,6 +263,9 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
                       m->members[i].behind_ms >= m->config.vacate_after_ms;
+        env->excused[i] = env->out[i] && m->map->nodes[i].has_disk &&
+                          m->members[i].silent_ms < m->config.move_after_ms &&
+                          m->members[i].behind_ms < m->config.move_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
         env->may_vacate |= env->out[i] || env->refuses[i];
         env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
@@ -319,6 +330,46 @@ static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
     return false;
 }
 
+/* Of these slots, those whose node is out, but may only be rebooting. */
+static uint32_t excused_slots(const struct sherd_succession_env *env, uint16_t index,
+                              uint32_t slots)
+{
+    if (namespace_of(env->m, index)->tier != SHERD_TIER_DISK) return 0;
+    return slots_where(&env->m->map->partitions[index], slots, env->excused);
+}
+
+static bool retains(const struct sherd_membership *m, uint16_t node, uint16_t index, uint8_t slot)
+{
+    return m->members[node].retained[index] == sherd_retained_of(slot, true);
+}
+
+/* Gives each of `slots` to a node that retains its shards, in the place of a learner that would
+ * have to rebuild them. */
+static void return_slots(const struct sherd_succession_env *env, uint16_t index, uint32_t slots,
+                         struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        bool has_learner = sherd_slots_has(out->learners, slot);
+        const bool *able = has_learner ? env->roomy : env->alive;
+
+        if (has_learner && (retains(m, out->node[slot], index, slot) || is_rebuilt(m, index, slot)))
+            continue;
+        for (uint16_t node = 0; node < m->map->node_count; node++) {
+            if (!able[node] || !retains(m, node, index, slot) ||
+                sherd_partition_slot_of(p, node) >= 0)
+                continue;
+            out->node[slot] = node;
+            out->learners |= sherd_slot(slot);
+            out->fresh |= sherd_slot(slot);
+            break;
+        }
+    }
+}
+
 /* A learner without room would never be done. It keeps its slot only while no spare has any. */
 static void replace_full(const struct sherd_succession_env *env, uint16_t index, uint16_t *taken,
                          struct sherd_succession *out)
@@ -343,9 +394,10 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
 {
     const struct sherd_map *map = env->m->map;
     uint8_t n = sherd_partition_slots(&map->partitions[index]);
-    uint32_t vacant = sherd_slots_below(n) & ~(out->voters | out->learners);
     uint16_t taken[SHERD_SLOTS_MAX];
 
+    return_slots(env, index, sherd_slots_below(n) & ~out->voters, out);
+    uint32_t vacant = sherd_slots_below(n) & ~(out->voters | out->learners);
     for (uint8_t slot = 0; slot < n; slot++)
         taken[slot] = sherd_slots_has(vacant, slot) ? SHERD_NO_NODE : out->node[slot];
     for (int spares = 0; spares <= 1; spares++) { /* first those who come back to their own slot */
@@ -353,6 +405,7 @@ static void fill(const struct sherd_succession_env *env, uint16_t index,
             uint8_t slot = sherd_slots_first(rest);
             uint16_t node = out->node[slot];
 
+            if (spares && excused_slots(env, index, sherd_slot(slot))) continue;
             if (spares)
                 node = sherd_placement_replace(map->nodes, map->node_count, env->alive, index, n,
                                                taken);
@@ -410,13 +463,37 @@ static bool would_fill(const struct sherd_succession_env *env, uint16_t index,
            has_room(map, &map->partitions[index], filled.voters, filled.learners);
 }
 
+/* The voters that are out and may leave. Those that are excused stay if the others can take writes
+ * with them, or could not take any without them either. */
+static uint32_t absent_voters(const struct sherd_succession_env *env, uint16_t index,
+                              const struct sherd_succession *plan)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t absent = slots_where(p, plan->voters, env->out);
+    uint32_t overdue = absent & ~excused_slots(env, index, absent);
+    uint32_t rest = plan->voters & ~overdue;
+    struct sherd_succession filled = *plan;
+    uint8_t at_hand = 0;
+
+    if (overdue == absent || sherd_slots_count(rest) < p->k) return overdue;
+    if (sherd_slots_count(slots_where(p, rest, env->alive)) >=
+        sherd_quorum_of_lock(sherd_quorum_of(sherd_slots_count(rest), p->k),
+                             sherd_slots_count(rest | plan->learners)))
+        return overdue;
+    filled.voters &= ~absent;
+    fill(env, index, &filled);
+    for (uint32_t held = filled.voters | filled.learners; held != 0; held &= held - 1)
+        at_hand = (uint8_t)(at_hand + env->alive[filled.node[sherd_slots_first(held)]]);
+    return at_hand >= sherd_namespace_min_shards(namespace_of(env->m, index)) ? absent : overdue;
+}
+
 /* A voter whose store takes no changes still answers reads: it leaves only when the voters change
  * anyway, or a learner is to begin, and the new epoch could not be live with it. */
 static uint32_t staying_voters(const struct sherd_succession_env *env, uint16_t index,
                                const struct sherd_succession *plan)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t kept = plan->voters & ~slots_where(p, plan->voters, env->out);
+    uint32_t kept = plan->voters & ~absent_voters(env, index, plan);
     uint32_t able = kept & ~slots_where(p, kept, env->refuses);
     bool is_in_the_way = able != kept && would_fill(env, index, plan);
 
@@ -431,7 +508,8 @@ static void vacate(const struct sherd_succession_env *env, uint16_t index,
     const struct sherd_partition *p = &env->m->map->partitions[index];
     uint32_t voters = 0;
 
-    out->learners &= ~slots_where(p, out->learners, env->out);
+    out->learners &=
+        ~slots_where(p, out->learners, env->out) | excused_slots(env, index, out->learners);
     out->learners &= ~slots_where(p, out->learners, env->refuses);
     voters = staying_voters(env, index, out);
     if (voters != out->voters && may_leave(env, index, voters, &out->audit)) out->voters = voters;
@@ -498,9 +576,106 @@ static bool begin_anew(const struct sherd_succession_env *env, uint16_t index,
     out->learners = 0;
     if (sherd_slots_count(out->voters) < p->k) return false;
     out->fresh = out->voters;
-    out->lost = false;
+    out->lost = out->salvage = false;
     out->epoch = out->reset = true;
     return true;
+}
+
+/* Whether a node that was marked out, and may retain shards, has yet to return. */
+static bool misses_a_node(const struct sherd_succession_env *env, const struct sherd_partition *p)
+{
+    uint32_t others = sherd_slots_below(sherd_partition_slots(p)) & ~p->voters;
+
+    return slots_where(p, others, env->alive) != others;
+}
+
+/* Learners that hold what the voters know of: by a rebuild, or by the comparison of a salvage. */
+static uint32_t ready_learners(const struct sherd_succession_env *env, uint16_t index)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t ready = 0;
+
+    for (uint32_t rest = slots_where(p, p->learners, env->alive); rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+
+        if (is_rebuilt(m, index, slot) ||
+            reports(m, index, slot, m->members[p->node[slot]].was_rebuilt))
+            ready |= sherd_slot(slot);
+    }
+    return ready;
+}
+
+/* Whether an epoch with these voters could follow, by what is known of their nodes in `plan`. */
+static bool could_follow(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                         const struct sherd_succession *plan, uint32_t voters)
+{
+    uint8_t alive = 0;
+
+    for (uint32_t rest = voters; rest != 0; rest &= rest - 1)
+        alive = (uint8_t)(alive + env->alive[plan->node[sherd_slots_first(rest)]]);
+    return alive >= p->k && is_traceable(env->m, p, voters) && can_be_retired(env, p) &&
+           live_epochs(p, env->m->map->live) < SHERD_OPEN_EPOCHS_MAX;
+}
+
+/* Ends a salvage: the learners that are ready become voters. The scan then marks as lost what has
+ * fewer than k shards, so nodes that return at about the same time are waited for. */
+static void end_salvage(const struct sherd_succession_env *env, uint16_t index, uint32_t voters,
+                        struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    if (env->is_stuck || !could_follow(env, p, out, voters) || !can_be_live(env, p, voters)) return;
+    if (misses_a_node(env, p) && since(m->now_ms, m->loss_ms) < m->config.vacate_after_ms) return;
+    out->voters = voters;
+    out->fresh = gone_slots(m, p, p->voters);
+    out->learners = (p->learners & ~voters) | out->fresh;
+    out->lost = out->salvage = false;
+    out->epoch = true;
+}
+
+/* Returns whether nodes at hand retain enough shards to save the partition (retained.h). They
+ * become learners without a new epoch, which could not be live; no write can complete meanwhile. */
+static bool salvage(const struct sherd_succession_env *env, uint16_t index, uint32_t intact,
+                    struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t present = intact & ~slots_where(p, intact, env->out), retaining = 0;
+    uint32_t ready = ready_learners(env, index);
+    struct sherd_succession plan = *out;
+
+    plan.fresh = gone_slots(m, p, p->learners);
+    return_slots(env, index, sherd_slots_below(sherd_partition_slots(p)) & ~p->voters, &plan);
+    for (uint32_t rest = plan.learners; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+
+        if (retains(m, plan.node[slot], index, slot)) retaining |= sherd_slot(slot);
+    }
+    if (!could_follow(env, p, &plan, present | retaining | ready)) return false;
+    *out = plan;
+    if (p->salvage && plan.fresh == 0) end_salvage(env, index, present | ready, out);
+    return true;
+}
+
+/* Too few voters have their state for the partition to go on as it is. `out` has the holders as
+ * they would be without those voters. */
+static bool plan_shortage(const struct sherd_succession_env *env, uint16_t index,
+                          struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t intact = p->voters & ~gone_slots(m, p, p->voters);
+    bool may_wait = may_be_saved(env, index, out);
+
+    *out = as_is(p);
+    out->salvage = !is_cache(m, index) && is_traceable(m, p, intact);
+    if (!(out->salvage && p->epoch <= m->map->live && salvage(env, index, intact, out)) &&
+        !may_wait)
+        out->lost = true;
+    return out->epoch || out->fresh != 0 || out->lost != (p->lost != 0) ||
+           out->salvage != p->salvage;
 }
 
 /* Whether the partition gets a new epoch for the same holders, because a voter holds a ballot from
@@ -528,17 +703,13 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
 
     *out = as_is(p);
     if (p->k == 0) return false; /* its namespace was dropped */
-    if (p->lost) return begin_anew(env, index, out);
+    if (p->lost && (is_accepted(m, index) || !p->salvage)) return begin_anew(env, index, out);
 
     lose(m, p, out);
+    if (p->salvage) return plan_shortage(env, index, out);
     admit(env, index, out);
-    if (sherd_slots_count(out->voters) < p->k || !is_traceable(m, p, ~out->fresh)) {
-        bool is_lost = !may_be_saved(env, index, out);
-
-        *out = as_is(p);
-        out->lost = is_lost;
-        return is_lost;
-    }
+    if (sherd_slots_count(out->voters) < p->k || !is_traceable(m, p, ~out->fresh))
+        return plan_shortage(env, index, out);
     vacate(env, index, out);
     struct sherd_succession filled = *out;
     fill(env, index, &filled);
@@ -575,6 +746,7 @@ void sherd_succession_apply(struct sherd_map *next, uint16_t index,
     p->voters = plan->voters;
     p->learners = plan->learners;
     p->lost = plan->lost;
+    p->salvage = plan->salvage;
     memcpy(p->node, plan->node, sizeof(p->node));
     for (size_t slot = 0; slot < SHERD_SLOTS_MAX; slot++) {
         if (sherd_slots_has(plan->fresh, (uint8_t)slot)) {

@@ -5,13 +5,17 @@
  * - lose: a voter whose memory is gone becomes learner; a learner whose memory is gone starts anew.
  * - admit: a learner that holds every shard becomes voter; one that did before it restarted, only
  *   if it takes that to have k.
+ * - salvage: fewer than k voters have their state, but they can tell what was written. Nodes that
+ *   retain shards of the other slots become learners and are admitted, even if it was marked lost.
  * - lost: fewer than k voters with their state, or too few of an open epoch for any answer to be
  *   fresh: nothing changes but the mark, until accept-loss. A store first waits for learners that
  *   are not heard, and would make up k voters.
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
  *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
- *   many leave that a value might go with them, only after an audit (audit.h).
- * - fill: a vacant slot goes back to its node, or to a spare one, as learner.
+ *   many leave that a value might go with them, only after an audit (audit.h). A node with a disk
+ *   is given move_after_ms, unless writes need its absence and are possible without it.
+ * - fill: a slot without a voter goes to a node that retains its shards, else back to its node, or
+ *   to a spare one, as learner.
  * - thaw: a partition that holds ballots from the future gets a new epoch.
  * - clean: a scanned partition forgets its older epochs, even if some slot still learns.
  *
@@ -32,6 +36,7 @@ struct sherd_succession_env {
     bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
     bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms */
+    bool excused[SHERD_NODES_MAX]; /* it has a disk, and is `out`, but not yet for move_after_ms */
     bool awaited[SHERD_NODES_MAX]; /* not `alive`, and not yet `out` or `refuses` */
     bool done[SHERD_NODES_MAX];    /* learner somewhere, and rebuilt everywhere */
     bool may_vacate;               /* some node is `out`, or `refuses` */
@@ -47,7 +52,7 @@ struct sherd_succession {
     uint32_t fresh; /* slots whose holder gets a new incarnation */
     uint32_t audit; /* slots that must pass an audit for the other voters to leave; 0: none */
     uint16_t node[SHERD_SLOTS_MAX];
-    bool lost;
+    bool lost, salvage;
     bool epoch; /* holders or voters change: a new epoch, to be sealed */
     bool reset; /* the older epochs are forgotten with all they held */
     bool clean; /* the older epochs are forgotten */

@@ -126,7 +126,10 @@ void sherd_takeover_conclude(const struct sherd_membership *m)
 
     find_sealers(m, sealers);
     m->next->live = known_live(m);
-    for (uint16_t i = 0; i < m->map->partition_count; i++)
+    for (uint16_t i = 0; i < m->map->partition_count; i++) {
+        /* A map that was missed may have begun a later epoch, which the survivors do not know. */
+        m->next->partitions[i].salvage = false;
         if (!m->map->partitions[i].lost && !sherd_takeover_is_vouched_for(m, i, sealers))
             m->next->partitions[i].lost = 1;
+    }
 }

@@ -27,6 +27,7 @@ static const uint16_t request_fields[] = {
     [SHERD_FORGET] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_INSERT] = KNOWN | EPOCH | BALLOT | VALUE | KEY,
     [SHERD_SHED] = KNOWN | EPOCH | BALLOT | KEY,
+    [SHERD_DISCARD] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_LIST] = KNOWN | EPOCH | LIST | SINCE | KEY | BODY,
     [SHERD_PING] = KNOWN,
     [SHERD_GET_MAP] = KNOWN,

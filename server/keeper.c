@@ -56,7 +56,7 @@ static const char *why_vacated(const struct sherd_membership *m, uint16_t node)
     return "the new epoch does without it";
 }
 
-/* Of what `next` takes from a node, which then erases its shards. */
+/* Of what `next` takes from a node. */
 static void log_vacated(const struct sherd_membership *m, uint16_t node)
 {
     unsigned slots = 0;
@@ -69,8 +69,7 @@ static void log_vacated(const struct sherd_membership *m, uint16_t node)
                  sherd_partition_slot_of(after, node) < 0;
     }
     if (slots > 0)
-        log_warn("keeper: node %u loses %u slots, and their shards: %s", node, slots,
-                 why_vacated(m, node));
+        log_warn("keeper: node %u loses %u slots: %s", node, slots, why_vacated(m, node));
 }
 
 /* 0, or negative errno; nothing more is written before hold_ms then. */

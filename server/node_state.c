@@ -8,7 +8,8 @@
 
 enum {
     STATE_MAGIC = 0x736e6873, /* "shns" */
-    STATE_FORMAT = 3,
+    STATE_FORMAT = 4,
+    FORMAT_WITHOUT_RETAINED = 3,
     FORMAT_WITHOUT_REBUILT = 2,
     FORMAT_WITHOUT_SERIALS = 1,
     HASH_BYTES = 8,
@@ -37,6 +38,7 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
     }
     for (uint16_t i = 0; i < state->count; i++)
         at = sherd_bytes_put_u8(at, state->rebuilt[i]);
+    at = sherd_bytes_put(at, (struct sherd_bytes){state->retained, state->count});
     at = sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){out, (size_t)(at - out)}));
     SHERD_ASSERT((size_t)(at - out) <= SHERD_NODE_STATE_BYTES_MAX);
     return (size_t)(at - out);
@@ -64,6 +66,8 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
     }
     for (uint16_t i = 0; format > FORMAT_WITHOUT_REBUILT && i < out->count && !in->broken; i++)
         out->rebuilt[i] = sherd_bytes_take_u8(in) != 0;
+    for (uint16_t i = 0; format > FORMAT_WITHOUT_RETAINED && i < out->count && !in->broken; i++)
+        out->retained[i] = sherd_bytes_take_u8(in);
     return in->broken || sherd_bytes_left(in) != HASH_BYTES ? -EBADMSG : 0;
 }
 

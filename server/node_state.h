@@ -19,14 +19,15 @@ struct sherd_node_state {
     uint64_t serial, serial_heard; /* serial.h */
     struct sherd_ballot floors[SHERD_PARTITIONS];
     uint32_t forgotten[SHERD_PARTITIONS]; /* as struct sherd_partition_state */
+    uint8_t retained[SHERD_PARTITIONS];   /* likewise */
     bool rebuilt[SHERD_PARTITIONS];       /* as the learner that the saved map makes of it */
 };
 
-enum { SHERD_NODE_STATE_BYTES_MAX = 64 + 25 * SHERD_PARTITIONS };
+enum { SHERD_NODE_STATE_BYTES_MAX = 64 + 26 * SHERD_PARTITIONS };
 
 /* Little-endian: magic and format `u32`, the fields in their order, as many floors as partitions
- * (clock, client `u64`, epoch, forgotten `u32`), as many `u8` for `rebuilt`, XXH3_64 of all before
- * it. Returns the size. */
+ * (clock, client `u64`, epoch, forgotten `u32`), as many `u8` for `rebuilt` and again for
+ * `retained`, XXH3_64 of all before it. Returns the size. */
 size_t sherd_node_state_encode(const struct sherd_node_state *state,
                                uint8_t out[SHERD_NODE_STATE_BYTES_MAX]);
 

@@ -60,6 +60,7 @@ static int restore(struct sherd_service *s, struct sherd_node_state *state)
     memset(s->states, 0, sizeof(s->states));
     for (uint16_t i = 0; i < state->count; i++) {
         s->states[i].forgotten = state->forgotten[i];
+        s->states[i].retained = state->retained[i];
     }
     s->partitions.incarnation = state->incarnation;
     s->partitions.cluster = s->partitions.version = s->partitions.hash = s->partitions.live = 0;
@@ -169,9 +170,11 @@ static void find_lost_shards(struct sherd_service *s, uint16_t partition)
 /* After a sync: what has been forgotten is so for good, and the background may say it. */
 static void tell_forgotten(struct sherd_service *s)
 {
-    for (uint16_t i = 0; i < s->partitions.count; i++)
+    for (uint16_t i = 0; i < s->partitions.count; i++) {
+        atomic_store(&s->progress->retained[i], s->states[i].retained);
         if (atomic_load(&s->progress->forgotten_slots[i]) != s->states[i].forgotten)
             atomic_store(&s->progress->forgotten_slots[i], s->states[i].forgotten);
+    }
 }
 
 /* From when on it has to catch up. A time that is yet to come was that of a wrong clock, and would
@@ -255,6 +258,7 @@ static int save_node(struct sherd_service *s)
         state.rebuilt[i] = sherd_progress_was_rebuilt(s->progress, i, s->states[i].epoch,
                                                       s->states[i].incarnation);
         state.floors[i] = s->states[i].floor;
+        state.retained[i] = s->states[i].retained;
         state.forgotten[i] = s->states[i].forgotten;
     }
     s->seen_ms = s->now_ms;

@@ -197,6 +197,7 @@ static int put_keys_of(struct sherd_service *s, const struct sherd_queue_item *i
 /* Nearly all that was noted two seconds ago has been decided: none of that is looked up. */
 static bool is_decided(const struct sherd_service *s, const struct sherd_queue_item *item)
 {
+    if (s->states[item->partition].incarnation == 0) return true; /* the holders see to it */
     return !sherd_ballot_is_zero(item->ballot) &&
            !sherd_service_has_undecided(s, item->ballot.clock);
 }

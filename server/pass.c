@@ -9,6 +9,7 @@
 #include "coord/assert.h"
 #include "coord/bytes.h"
 #include "coord/rebuild.h"
+#include "coord/retained.h"
 
 enum {
     KEYS_A_TURN = 512,
@@ -28,10 +29,14 @@ int sherd_pass_start(struct sherd_pass *pass, const struct sherd_pass_order *ord
 {
     enum sherd_pass_kind kind = order->kind;
     uint16_t partition = order->partition;
+    bool reuses = kind == SHERD_PASS_REBUILD && !order->takes_unverified &&
+                  (sealed->report.retained[partition] & SHERD_RETAINED_WHOLE) != 0;
+    bool salvages = sealed->map->partitions[partition].salvage;
     struct sherd_listing_options options = {.partition = partition,
                                             .after = order->after,
                                             .since = order->since,
-                                            .with_shards = kind == SHERD_PASS_REBUILD,
+                                            .with_shards = kind == SHERD_PASS_REBUILD && !reuses,
+                                            .salvages = salvages,
                                             .with_all_shards = order->takes_unverified,
                                             .with_passed = kind == SHERD_PASS_CATCH_UP,
                                             .paced = true,
@@ -44,6 +49,8 @@ int sherd_pass_start(struct sherd_pass *pass, const struct sherd_pass_order *ord
     memset(pass, 0, sizeof(*pass));
     pass->tools = tools;
     pass->takes_unverified = order->takes_unverified;
+    pass->reuses = reuses;
+    pass->salvages = salvages;
     pass->kind = kind;
     pass->partition = partition;
     pass->slot = (uint8_t)slot;
@@ -123,6 +130,43 @@ static void insert_own(struct sherd_pass *pass, const struct sherd_seen *seen,
     pass->inserting++;
     pass->insert_bytes += shard.size;
     sherd_rate_take(&pass->tools->throttle.rate, shard.size);
+}
+
+static void on_discarded(void *context, const struct sherd_answer *answer)
+{
+    struct sherd_pass *pass = context;
+
+    pass->discarding--;
+    if (!answer || answer->kind != SHERD_ACK) pass->unresolved++;
+}
+
+static void discard(struct sherd_pass *pass, struct sherd_ballot ballot)
+{
+    const struct sherd_turn *t = pass->turn;
+    struct sherd_request r = {.kind = SHERD_DISCARD,
+                              .flags = pass->salvages ? SHERD_SALVAGING : 0,
+                              .slot = pass->slot,
+                              .epoch = pass->epoch,
+                              .key = pass->listed.key,
+                              .ballot = ballot,
+                              .shard_frame = -1};
+
+    if (sherd_engine_call(t->engine, t->self, &r, INSERT_TIMEOUT_MS, on_discarded, pass) == 0)
+        pass->discarding++;
+    else
+        pass->unresolved++;
+}
+
+static void discard_stale(struct sherd_pass *pass, const struct sherd_partition *p)
+{
+    const struct sherd_answers *a = &pass->listed.answers;
+
+    if (a->overflow) { /* some entries are not in view */
+        discard(pass, SHERD_BALLOT_ZERO);
+        return;
+    }
+    for (const struct sherd_seen *seen = a->seen; seen < a->seen + a->count; seen++)
+        if (sherd_retained_is_stale(p, a, seen, pass->slot)) discard(pass, seen->ballot);
 }
 
 /* Picks k shards of others, of this version and of one *size. False: fewer are at hand. */
@@ -285,6 +329,9 @@ static void give_own(struct sherd_pass *pass, const struct sherd_seen *seen)
     if (!sherd_meta_is_bare(&seen->meta) && !is_shed(pass, seen)) {
         if (rebuild_own(pass, seen)) return;
         if (!sherd_meta_is_expired(&seen->meta, wall_ms)) {
+            if (pass->reuses)
+                sherd_rate_take(&pass->tools->throttle.rate,
+                                seen->meta.size / sherd_ecc_k(pass->ecc));
             repair(pass);
             return;
         }
@@ -356,7 +403,7 @@ static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
         sherd_rate_take(&pass->tools->throttle.rate,
                         (uint64_t)SCAN_ENTRY_BYTES * sherd_slots_count(p->voters));
     if (pass->kind == SHERD_PASS_REBUILD) {
-        rebuild_key(pass, p);
+        if (!pass->salvages) rebuild_key(pass, p);
     } else if (needs_repair(pass, p)) {
         bool may_stay = pass->kind == SHERD_PASS_SCAN && is_held_by_q(p, &pass->listed.answers);
 
@@ -368,7 +415,7 @@ static void take_key(struct sherd_pass *pass, const struct sherd_partition *p)
 static bool has_room(const struct sherd_pass *pass)
 {
     return pass->free_insert && pass->insert_bytes < INSERT_BYTES_MAX &&
-           pass->repairing < REPAIRING_MAX;
+           pass->repairing < REPAIRING_MAX && pass->discarding < SHERD_PASS_INSERTS_MAX;
 }
 
 static void end(struct sherd_pass *pass, bool failed)
@@ -428,6 +475,9 @@ static bool pull(struct sherd_pass *pass, const struct sherd_partition *p)
  * showed may exist nevertheless, unless the others make a fresh answer. */
 static bool is_whole(const struct sherd_pass *pass, const struct sherd_partition *p, uint32_t heard)
 {
+    /* A learner must have seen its own entries, too, to discard those that are stale. */
+    if (pass->kind == SHERD_PASS_REBUILD && !sherd_slots_has(heard, pass->slot)) return false;
+    if (pass->salvages) return sherd_choose_meets_all_writes(p, heard);
     if ((p->voters & ~heard) == 0) return true;
     return pass->kind == SHERD_PASS_REBUILD &&
            sherd_choose_is_absent(p, heard, pass->turn->wall_ms);
@@ -457,16 +507,23 @@ static bool is_end_of_page(const struct sherd_pass *pass)
 /* With too few voters to miss no key, only a rebuild is of use: it copies what is certain. */
 static void take_pulled(struct sherd_pass *pass, const struct sherd_partition *p)
 {
-    if (hears_enough(pass, p))
+    if (hears_enough(pass, p)) {
         keep_key(&pass->reached, pass->listed.key);
-    else if (pass->kind != SHERD_PASS_REBUILD)
+        if (pass->kind == SHERD_PASS_REBUILD) discard_stale(pass, p);
+    } else if (pass->kind != SHERD_PASS_REBUILD) {
         end(pass, true);
+    }
     if (!pass->ended && !is_end_of_page(pass)) take_key(pass, p);
+}
+
+static bool awaits_answers(const struct sherd_pass *pass)
+{
+    return pass->inserting != 0 || pass->repairing != 0 || pass->discarding != 0;
 }
 
 static void settle(struct sherd_pass *pass)
 {
-    if (pass->inserting == 0 && pass->repairing == 0 && pass->unresolved == 0)
+    if (!awaits_answers(pass) && pass->unresolved == 0)
         keep_key(&pass->settled, (struct sherd_bytes){pass->reached.bytes, pass->reached.size});
 }
 
@@ -476,6 +533,7 @@ static bool is_current(const struct sherd_pass *pass, const struct sherd_sealed 
     return pass->partition < sealed->map->partition_count &&
            sealed->map->partitions[pass->partition].epoch == pass->epoch &&
            sealed->map->partitions[pass->partition].incarnation[pass->slot] == pass->incarnation &&
+           sealed->map->partitions[pass->partition].salvage == pass->salvages &&
            sherd_sealed_own_slot(sealed, pass->partition) == pass->slot;
 }
 
@@ -509,7 +567,7 @@ bool sherd_pass_turn(struct sherd_pass *pass, const struct sherd_sealed *sealed,
     settle(pass);
     /* A rebuild in the new epoch may be waiting for this pass's place. */
     if (!is_current(pass, sealed)) pass->repairing -= sherd_jobs_cancel(t->jobs, pass);
-    if (pass->ended && pass->inserting == 0 && pass->repairing == 0) {
+    if (pass->ended && !awaits_answers(pass)) {
         bool done = !pass->failed && pass->unresolved == 0 && is_current(pass, sealed) &&
                     is_whole(pass, p, pass->heard);
         pass->state = done ? SHERD_PASS_DONE : SHERD_PASS_AGAIN;

@@ -3,7 +3,8 @@
  * REBUILD   this node is learner: for each key that certainly has a value, its own shard is made
  *           from k others that give its checksum, and inserted beneath whatever newer is undecided
  *           here; of parity that others have shed, and of what has expired and was freed, the entry
- *           alone
+ *           alone. Shards that it has retained are reused, and stale entries are discarded; in a
+ *           salvage that is all (coord/retained.h)
  * SCAN      closes older epochs: every key that is not held alike by all voters is repaired, as far
  *           as they have room
  * CATCH_UP  the same, for this node's sake: it was away, or was asked to look
@@ -66,7 +67,9 @@ struct sherd_pass {
     enum sherd_pass_kind kind;
     enum sherd_pass_state state;
     uint16_t partition;
-    uint8_t slot; /* own */
+    uint8_t slot;  /* own */
+    bool reuses;   /* the store has most shards already: pages are fetched without any */
+    bool salvages; /* it only discards */
     uint32_t epoch, incarnation;
     uint32_t heard; /* voters that answered every page; at the end */
 
@@ -87,7 +90,7 @@ struct sherd_pass {
     bool takes_unverified; /* as ordered */
     uint32_t unverifiable; /* of the unresolved: nor did those of all holders, in a repair */
     size_t verified_bytes; /* of values, in this turn */
-    unsigned inserting, repairing; /* in flight */
+    unsigned inserting, repairing, discarding; /* in flight */
     size_t insert_bytes;
     struct sherd_pass_insert inserts[SHERD_PASS_INSERTS_MAX];
     struct sherd_pass_insert *free_insert;

@@ -39,6 +39,7 @@ struct sherd_progress {
     _Atomic uint64_t recover_done;  /* ... and how many of those are done */
     _Atomic uint64_t compared, differed;                /* ranges of compare.h, since start */
     _Atomic uint32_t forgotten_slots[SHERD_PARTITIONS]; /* slot incarnations; set by the service */
+    _Atomic uint8_t retained[SHERD_PARTITIONS];         /* coord/retained.h; likewise */
     _Atomic uint64_t seen;           /* node_state.h; the service forgets it while it has repairs */
     _Atomic uint64_t ticks;          /* of the service, which counts them: it is not stuck */
     _Atomic uint64_t serial;         /* serial.h, as it is durable; set by the service */

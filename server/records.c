@@ -53,12 +53,19 @@ static bool note_unreadable(struct sherd_service *s, const struct sherd_store_ke
 }
 
 /* Logged once: each read of the value brings another report. */
-void sherd_service_note_suspect(struct sherd_service *s, struct sherd_bytes key)
+void sherd_service_note_suspect(struct sherd_service *s, const struct sherd_store_key *key)
 {
     if (s->suspicion.reports++ == 0)
         log_warn("a reader left out a shard of this node that fits its CRC but not its value; "
-                 "'sherd status' names such keys");
-    remember(&s->suspicion.keys, key);
+                 "such shards are replaced. Check this machine's memory");
+    remember(&s->suspicion.keys, key->key);
+    if (sherd_suspects_add(&s->suspicion.suspects, key->hash))
+        sherd_service_repair_later(s, key, s->now_ms);
+}
+
+void sherd_service_clear_suspect(struct sherd_service *s, const struct sherd_store_key *key)
+{
+    sherd_suspects_remove(&s->suspicion.suspects, key->hash);
 }
 
 void sherd_service_forget(struct sherd_service *s, uint16_t partition)

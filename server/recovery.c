@@ -7,6 +7,7 @@
 
 #include "client/log.h"
 #include "coord/bytes.h"
+#include "coord/retained.h"
 #include "server/pass.h"
 #include "server/precedence.h"
 
@@ -146,6 +147,19 @@ static bool wants_scan(const struct sherd_sealed *sealed, uint16_t index, int sl
            !sherd_bit(sealed->report.scanned, index);
 }
 
+/* Whether a pass of this node may run. In a salvage only those of the learners that retain shards
+ * do. */
+static bool is_workable(const struct sherd_sealed *sealed, uint16_t index)
+{
+    const struct sherd_partition *p = &sealed->map->partitions[index];
+    int slot = sherd_sealed_own_slot(sealed, index);
+
+    if (slot < 0) return false;
+    if (!p->salvage) return sherd_sealed_is_open(sealed, index);
+    return p->epoch <= sealed->report.live && sherd_slots_has(p->learners, (uint8_t)slot) &&
+           (sealed->report.retained[index] & SHERD_RETAINED_WHOLE) != 0;
+}
+
 /* Looks at the map: after it changed. What is new is due at once. */
 static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
 {
@@ -153,7 +167,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
     for (uint16_t i = 0; i < r->count; i++) {
         struct work *w = &r->work[i];
         int slot = sherd_sealed_own_slot(sealed, i);
-        bool open = slot >= 0 && sherd_sealed_is_open(sealed, i);
+        bool open = is_workable(sealed, i);
         bool votes = slot >= 0 && !sealed->map->partitions[i].lost &&
                      sherd_slots_has(sealed->map->partitions[i].voters, (uint8_t)slot);
         bool rebuild = open && !votes && !sherd_bit(sealed->report.rebuilt, i);
@@ -429,7 +443,8 @@ static bool is_worth_rebuilding(const struct work *w, const struct sherd_partiti
 {
     bool has_failed = w->again_ms != 0;
 
-    return !has_failed || sherd_turn_count_heard(t, p, p->voters) >= sherd_partition_quorum(p).r;
+    return !has_failed || p->salvage ||
+           sherd_turn_count_heard(t, p, p->voters) >= sherd_partition_quorum(p).r;
 }
 
 /* Scan and catch-up can only succeed when every voter answers: until then, nothing is tried. */
@@ -438,8 +453,7 @@ static bool may_start(struct work *w, enum sherd_pass_kind kind, uint16_t index,
 {
     const struct sherd_partition *p = &sealed->map->partitions[index];
 
-    if (!sherd_sealed_is_open(sealed, index) || sherd_sealed_own_slot(sealed, index) < 0)
-        return false;
+    if (!is_workable(sealed, index)) return false;
     if (kind == SHERD_PASS_REBUILD && is_worth_rebuilding(w, p, t)) return true;
     if (sherd_turn_hears(t, p, p->voters)) return true;
     w->due_ms = t->now_ms + GATE_MS;

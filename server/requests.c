@@ -228,8 +228,19 @@ static void tell_change(struct sherd_service *s, const struct sherd_store_key *k
     if (count > 0) sherd_changes_add(&s->changes, key->key, entries, count);
 }
 
-static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *frame,
-                   struct sherd_router_reply *reply)
+/* This node's own repair is told that a suspect shard is missing, so that it makes one from the
+ * others, verifies it, and inserts it. To everybody else the shard stays available. */
+static void hide_shards(struct sherd_answer *a)
+{
+    for (uint8_t i = 0; i < a->entry_count; i++) {
+        a->entries[i].has_shard = false;
+        a->entries[i].shard = (struct sherd_bytes){NULL, 0};
+    }
+    a->flags |= SHERD_ANSWER_DAMAGED; /* no value is declared lost for the lack of it */
+}
+
+static void on_key(struct sherd_service *s, struct sherd_request *r, bool is_local,
+                   zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     struct sherd_partition_state *state = &s->states[r->partition];
     struct sherd_store *store = sherd_service_store_of(s, r->partition);
@@ -241,6 +252,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
         .clean = state->clean,
         .holders = state->holders,
         .damaged = brings_damage(r),
+        .is_suspect = is_local && sherd_suspects_has(&s->suspicion.suspects, r->key_hash),
         .sheds = r->kind == SHERD_SHED && sherd_service_sheds(s, r->partition),
     };
     bool is_watched = sherd_changes_are_wanted(&s->changes) &&
@@ -256,7 +268,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
     if (must_load_shards(s, r))
         reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
-        sherd_service_note_suspect(s, r->key);
+        sherd_service_note_suspect(s, &key);
     if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_service_note_size(s, r);
     env.room = has_room(s, r, &record);
     env.frees_room = !env.room && frees_room(s, r, &record);
@@ -275,6 +287,8 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, zmq_msg_t *
             s->counters.store_fault++;
         return;
     }
+    if (env.is_suspect && r->kind == SHERD_READ) hide_shards(&answer);
+    if (env.is_suspect && change.put_committed) sherd_service_clear_suspect(s, &key);
     if (is_watched) tell_change(s, &key, &before, &record);
     sherd_service_warm(s, &key, &record, cached, r);
     note_follow_ups(s, r, &key, &change);
@@ -431,7 +445,7 @@ static void on_key_request(struct sherd_service *s, struct sherd_request *r, boo
         s->counters.clock++;
         answer_small(s, r, SHERD_NACK, SHERD_REASON_CLOCK, reply);
     } else if (fits_reply(s, r, reply)) {
-        on_key(s, r, frame, reply);
+        on_key(s, r, is_local, frame, reply);
     } else {
         s->counters.reply_full++;
         /* The NACK of an INSERT would mean that the store is full: its deadline decides. */
@@ -533,6 +547,7 @@ void sherd_service_request(struct sherd_service *s, struct sherd_request *r, boo
     case SHERD_FORGET:
     case SHERD_INSERT:
     case SHERD_SHED:
+    case SHERD_DISCARD:
         /* Again: a SEAL before it in the group may have brought other namespaces, or the seed. */
         if (r->key_hash == 0) r->key_hash = hash_of(s, r->key);
         r->partition =

@@ -166,6 +166,7 @@ static void renew_bits(struct sherd_sealed *s, const struct sherd_map *map,
         sherd_put_bit(s->report.was_rebuilt, i,
                       sherd_progress_was_rebuilt(progress, i, map->partitions[i].epoch,
                                                  own_incarnation(map, self, i)));
+        s->report.retained[i] = atomic_load(&progress->retained[i]);
         if (is_same_work(s->map, map, self, i)) continue;
         sherd_put_bit(s->report.rebuilt, i, false);
         sherd_put_bit(s->report.scanned, i, false);

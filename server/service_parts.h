@@ -30,6 +30,7 @@
 #include "server/sessions.h"
 #include "server/slice.h"
 #include "server/store.h"
+#include "server/suspects.h"
 #include "server/tiers.h"
 #include "server/turn_limit.h"
 #include "server/unreadable.h"
@@ -93,6 +94,7 @@ struct sherd_damage {
 /* READs that said SHERD_SUSPECT. */
 struct sherd_suspicion {
     uint64_t reports;
+    struct sherd_suspects suspects;
     struct sherd_last_keys keys;
 };
 
@@ -315,8 +317,9 @@ int sherd_service_load(struct sherd_service *s, const struct sherd_store_key *ke
 int sherd_service_next(struct sherd_service *s, const struct sherd_store_key *cursor,
                        bool with_shards, struct sherd_store_key *key, struct sherd_record *record);
 
-/* A reader had to leave out this node's shard of the key. */
-void sherd_service_note_suspect(struct sherd_service *s, struct sherd_bytes key);
+/* A reader had to leave out this node's shard of the key; later, that shard has been replaced. */
+void sherd_service_note_suspect(struct sherd_service *s, const struct sherd_store_key *key);
+void sherd_service_clear_suspect(struct sherd_service *s, const struct sherd_store_key *key);
 
 /* What this node remembers of a partition is damaged: it answers no more for it. */
 void sherd_service_forget(struct sherd_service *s, uint16_t partition);

@@ -107,6 +107,7 @@ static void visit(struct sherd_service *s, const struct sherd_walk *w, struct sh
     struct sherd_ballot bounds = sherd_ballot_max(record->promised, record->refused);
     struct sherd_change change = {0};
 
+    if (state->incarnation == 0) return; /* it is only retained (coord/retained.h) */
     if (sherd_record_has_bounds(record) &&
         sherd_record_tidy(record, sherd_service_raise_floor(s, key->partition, bounds))) {
         change.bounds = true;

@@ -1,5 +1,6 @@
 #!/bin/sh
-# wrong_shard.sh: a shard that is wrong and fits its CRC is read round, and no rebuild spreads it.
+# wrong_shard.sh: a shard that is wrong and fits its CRC is read round and replaced, and no rebuild
+# spreads it.
 # shellcheck disable=SC2154,SC2034 # work, cluster, out, left_out and spoils_shards are lib.sh's
 set -u
 # shellcheck source=tests/cluster/lib.sh
@@ -49,12 +50,19 @@ for compress in none lz4; do
     [ "$(grep -c 'wrong shard' "$out")" -eq 1 ] || fail "others are blamed, too: $(cat "$out")"
     file_says "$cluster/node-$spoiled_node.log" "$left_out"
 
-    for number in $parity_nodes; do
-        node wipe "$number"
-        node start "$number"
-        file_says "$cluster/node-$number.log" "but not the checksum: trying others"
-        expect 0 sherd status --wait 60
-    done
+    # The four data shards alone give the value, once the wrong one is replaced.
+    status_says '"repaired":[1-9]' --json
+    for number in $parity_nodes; do node kill "$number"; done
+    is_read
+    for number in $parity_nodes; do node start "$number"; done
+
+    # This time a rebuild is the first to meet it.
+    restart_spoiled
+    number=${parity_nodes%%[!0-9]*}
+    node wipe "$number"
+    node start "$number"
+    file_says "$cluster/node-$number.log" "but not the checksum: trying others"
+    expect 0 sherd status --wait 60
     is_read
     cluster_down
     rm -r "$work/cluster"

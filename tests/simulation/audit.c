@@ -2,7 +2,7 @@
 
 #include "tests/simulation/network.h"
 
-static void cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
+void sim_audit_cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us)
 {
     sim_trace(&c->world, "node %u is cut off for %u us", node, (unsigned)time_us);
     for (uint8_t other = 0; other < SIM_ADDRESSES; other++) {
@@ -30,7 +30,7 @@ static void cut_others(void *context, uint64_t first)
         if (i == 2 && sim_below(&c->world, 3) == 0) /* the first is always out */
             fail_disk(c, node, SIM_RACK_MS * SIM_MS);
         else
-            cut_off(c, node, SIM_RACK_MS * SIM_MS);
+            sim_audit_cut_off(c, node, SIM_RACK_MS * SIM_MS);
     }
 }
 
@@ -39,7 +39,7 @@ void sim_audit_cut_rack(struct sim_cluster *c)
     uint8_t first = (uint8_t)sim_below(&c->world, c->nodes);
     uint64_t time_us = sim_below(&c->world, 100 * SIM_MS);
 
-    cut_off(c, first, time_us);
+    sim_audit_cut_off(c, first, time_us);
     sim_after(&c->world, time_us, cut_others, c, first);
 }
 
@@ -53,7 +53,7 @@ uint8_t sim_audit_fail_in_turn(struct sim_cluster *c)
     uint8_t first = (uint8_t)sim_below(&c->world, c->nodes);
     uint8_t next = (uint8_t)((first + 1) % c->nodes);
 
-    cut_off(c, first, 2 * SIM_RACK_MS * SIM_MS);
+    sim_audit_cut_off(c, first, 2 * SIM_RACK_MS * SIM_MS);
     sim_after(&c->world, SIM_RACK_MS * SIM_MS, fail_for_good, c, next);
     return next;
 }

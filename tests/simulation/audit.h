@@ -21,4 +21,7 @@ void sim_audit_all(struct sim_keeper *k);
 /* Fails the schedule if k->next takes the k-th shard of a committed value away. */
 void sim_audit_judge_next(struct sim_keeper *k);
 
+/* No message reaches the node or leaves it for so long. */
+void sim_audit_cut_off(struct sim_cluster *c, uint8_t node, uint64_t time_us);
+
 #endif

@@ -140,6 +140,8 @@ static void draw_sizes(struct sim_cluster *c)
     c->plan.storm_ms = c->plan.storm_ms * 5 / 2;
 }
 
+static const uint64_t AWAY_US = 600 * (uint64_t)SIM_SECOND;
+
 static void init(struct sim_cluster *c)
 {
     draw_sizes(c);
@@ -308,7 +310,7 @@ static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint
  * the storm has left of it: at the latest when the others are vacated (PROTOCOL 9.3). */
 static void ask_few(struct sim_cluster *c)
 {
-    uint64_t until_us = c->world.now_us + c->vacate_ms * (uint64_t)SIM_MS + FEW_US;
+    uint64_t until_us = c->world.now_us + 2 * (uint64_t)c->vacate_ms * SIM_MS + FEW_US;
 
     for (uint8_t key = 0; key < c->keys && !c->world.failed; key++) {
         ask(c, HISTORY_GET, key, until_us);
@@ -441,6 +443,60 @@ static void stay_slow(struct sim_cluster *c)
     run_for(c, SLOW_US);
 }
 
+/* Cuts a node off until it is marked out of key 0's partition. False: the others cannot go on. */
+static bool mark_out(struct sim_cluster *c, uint8_t node)
+{
+    uint64_t until_us = c->world.now_us + 2 * (uint64_t)c->vacate_ms * SIM_MS + SCAN_US;
+    uint16_t index = sim_partition_of(c, 0);
+
+    sim_audit_cut_off(c, node, AWAY_US);
+    while (!c->world.failed && c->world.now_us < until_us) {
+        run_for(c, SIM_MS);
+        if (sherd_partition_slot_of(&c->keeper.file->map->partitions[index], node) < 0) return true;
+    }
+    return false;
+}
+
+/* Some nodes are marked out, and then others lose their state, until fewer than k voters are left.
+ * The first return with their stores. Key 0 has k shards then, and must be read; key 1 was deleted
+ * meanwhile, maybe long ago, and must not come back (coord/retained.h). */
+static void return_with_stores(struct sim_cluster *c)
+{
+    uint16_t index = sim_partition_of(c, 0);
+    const struct sherd_partition p = c->keeper.file->map->partitions[index];
+    uint8_t out = (uint8_t)(1 + sim_below(&c->world, p.m)), left = (uint8_t)(p.k + p.m - out);
+    struct sherd_quorum quorum = sherd_quorum_of(left, p.k);
+    uint8_t wiped = (uint8_t)(left - p.k + 1);
+
+    if (c->cache || c->partitions != c->default_partitions || c->nodes != p.k + p.m ||
+        wiped >= quorum.q || wiped > p.m || c->expiry || c->undone)
+        return;
+    ask(c, HISTORY_GET, 0, 0); /* brings the client the newest map */
+    ask(c, HISTORY_SET, 0, 0);
+    settle(c);
+    if (c->world.failed) return;
+    for (uint8_t slot = 0; slot < out; slot++)
+        if (!mark_out(c, (uint8_t)p.node[slot])) wiped = 0;
+    if (c->keys > 1) call_and_wait(c, HISTORY_REMOVE, 1);
+    c->idle = c->config.seed % 64 < 32 && !c->has_transactions; /* their judge needs tombstones */
+    run_for(c, c->idle ? 130 * (uint64_t)SIM_SECOND : SIM_SECOND); /* tombstones go */
+    c->idle = false;
+    run_for(c, SCAN_US);
+    if (c->keeper.file->map->partitions[index].open_count > 1) wiped = 0;
+    for (uint8_t slot = out; slot < out + wiped; slot++)
+        sim_faults_forget(c, (uint8_t)p.node[slot], index);
+    c->accepts_no_loss = true;
+    run_for(c, sim_below(&c->world, SIM_SECOND));
+    memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
+    settle(c);
+    c->accepts_no_loss = false;
+
+    const struct sim_op *o = c->world.failed ? NULL : call_and_wait(c, HISTORY_GET, 0);
+    if (o && o->op.outcome != SHERD_OK)
+        sim_fail(&c->world, "key 0 has k shards on returned nodes, and a get ends with %s",
+                 sherd_outcome_name(o->op.outcome));
+}
+
 static void pause(struct sim_cluster *c, uint64_t time_us)
 {
     for (int i = 0; i < 8; i++)
@@ -550,6 +606,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
     if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
     if (!c->world.failed && config->seed % 64 == 8) stay_slow(c);
+    if (!c->world.failed && config->seed % 16 < 6 && config->seed % 16 > 3) return_with_stores(c);
     if (!c->world.failed) last_look(c);
     counts->seconds += (c->world.now_us - began_us) / SIM_SECOND;
     if (c->world.failed && c->world.trace) print_records(c);

@@ -263,12 +263,13 @@ struct sim_forget {
 
 /* Rebuild or scan of one partition, by one daemon. */
 struct sim_job {
-    bool active, scan;
+    bool active, scan, salvage;
     uint32_t epoch, incarnation;
     uint64_t id, give_up_us;
     uint32_t asked, listed; /* slots */
     uint32_t shown, keys;   /* that some page had; still to do */
     uint32_t tries;         /* keys whose repair may fail */
+    uint32_t discarding;    /* requests that are not answered yet */
     bool running;           /* an operation is */
 };
 
@@ -377,6 +378,8 @@ struct sim_network {
     X(aborted, "... that came to nothing")                          \
     X(resolved, "... that others looked after")                     \
     X(sessions, "sessions refused")                                 \
+    X(discards, "retained entries discarded")                       \
+    X(salvages, "partitions salvaged")                              \
     X(audits, "audits")                                             \
     X(audits_failed, "... that failed")                             \
     X(lost_markers, "values lost beyond the code")                  \
@@ -431,6 +434,7 @@ struct sim_cluster {
     uint64_t calm_us;       /* ... since then */
     uint64_t held_until_us; /* but a scene has held messages up until then */
     bool idle;              /* and nothing happens for minutes */
+    bool accepts_no_loss;   /* the operator waits for nodes to return */
     bool is_staged;         /* a scene is played, which bad luck and other scenes would spoil */
     uint8_t wipes;
     uint32_t away;                             /* nodes that are not back yet, in the calm */
@@ -438,6 +442,7 @@ struct sim_cluster {
     uint64_t begun[SIM_SKIPS_MAX / 64];        /* calls that came to something */
     bool lost[SIM_PARTITIONS_MAX];             /* told so by the map */
     uint64_t lost_version[SIM_PARTITIONS_MAX]; /* the map that last began to tell so */
+    bool salvage[SIM_PARTITIONS_MAX];          /* likewise */
     bool lossy;                                /* state was lost beyond what can lose no value */
     bool shed;  /* parity has gone: any loss of state may lose a value */
     bool cache; /* what is lost is a miss */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/rebuild.h"
+#include "coord/retained.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/load.h"
@@ -70,6 +71,8 @@ static bool lists_suffice(const struct sim_node *n, uint16_t index)
     const struct sim_job *job = &n->jobs[index];
 
     if (job->scan && (p->voters & ~job->listed) != 0) return false;
+    if (!sherd_slots_has(job->listed, n->states[index].slot)) return false;
+    if (job->salvage) return sherd_choose_meets_all_writes(p, job->listed);
     return sherd_choose_is_absent(p, job->listed, 0);
 }
 
@@ -108,6 +111,7 @@ static void go_on(struct sim_node *n, uint16_t index)
 {
     struct sim_job *job = &n->jobs[index];
 
+    if (job->discarding != 0) return;
     if (job->keys == 0) {
         end_job(n, index, true);
         return;
@@ -129,15 +133,17 @@ static void start_job(struct sim_node *n, uint16_t index, bool scan)
 
     *job = (struct sim_job){.active = true,
                             .scan = scan,
+                            .salvage = p->salvage,
                             .epoch = p->epoch,
                             .incarnation = n->states[index].incarnation,
                             .id = ++cl->tag << 16,
-                            .asked = p->voters,
+                            .asked = p->voters | sherd_slot(n->states[index].slot),
                             .give_up_us = n->cluster->world.now_us + LIST_PATIENCE_US};
-    for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
+    for (uint32_t rest = job->asked; rest; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
         struct sherd_request r = {.id = job->id,
                                   .kind = SHERD_LIST,
+                                  .flags = job->salvage ? SHERD_SALVAGING : 0,
                                   .slot = slot,
                                   .epoch = p->epoch,
                                   .partition = index,
@@ -146,6 +152,44 @@ static void start_job(struct sim_node *n, uint16_t index, bool scan)
         struct sherd_envelope e = sim_client_envelope(cl, (uint8_t)p->node[slot]);
         sim_send_request(n->cluster, cl->address, (uint8_t)p->node[slot], &e, &r);
     }
+}
+
+/* The answers are told apart by the low bits of their ids, since the network may repeat them. */
+static void discard_stale(struct sim_node *n, uint16_t index, uint8_t key)
+{
+    struct sim_job *job = &n->jobs[index];
+    const struct sherd_answers *a = &n->cells[key].listed;
+    uint8_t slot = n->states[index].slot;
+
+    for (const struct sherd_seen *seen = a->seen; seen < a->seen + a->count; seen++) {
+        if (!sherd_retained_is_stale(partition_of(n, index), a, seen, slot)) continue;
+        if (job->discarding == UINT32_MAX) job->listed = 0; /* the next job does the rest */
+        if (job->discarding == UINT32_MAX) return;
+
+        unsigned number = sherd_slots_count(job->discarding);
+        struct sherd_request r = {.id = job->id | (number + 1),
+                                  .kind = SHERD_DISCARD,
+                                  .flags = job->salvage ? SHERD_SALVAGING : 0,
+                                  .slot = slot,
+                                  .epoch = job->epoch,
+                                  .ballot = seen->ballot,
+                                  .key = sim_key_bytes(n->cluster, key),
+                                  .shard_frame = -1};
+        struct sherd_envelope e = sim_client_envelope(&n->daemon, n->id);
+
+        job->discarding |= UINT32_C(1) << number;
+        sim_send_request(n->cluster, n->daemon.address, n->id, &e, &r);
+    }
+}
+
+static void on_discarded(struct sim_node *n, uint16_t index, const struct sherd_answer *a)
+{
+    struct sim_job *job = &n->jobs[index];
+    uint32_t bit = UINT32_C(1) << ((a->id & UINT16_MAX) - 1);
+
+    if (a->kind != SHERD_ACK || !(job->discarding & bit) || job->listed == 0) return;
+    job->discarding &= ~bit;
+    go_on(n, index);
 }
 
 /* As server/pass.c, but a learner gets its shard by a repair. */
@@ -161,6 +205,8 @@ static void choose_keys(struct sim_node *n, uint16_t index)
         enum sherd_rebuild_need need = SHERD_REBUILD_REPAIR;
 
         listed->heard = job->listed;
+        if (!job->scan) discard_stale(n, index, key);
+        if (job->salvage) continue;
         if (!job->scan)
             need = sherd_rebuild_need_of(partition_of(n, index), listed, wall_ms, &complete);
         if (need != SHERD_REBUILD_NOTHING) job->keys |= UINT32_C(1) << key;
@@ -189,7 +235,9 @@ static void on_page(struct sim_node *n, uint16_t index, const struct sherd_answe
     uint8_t count = 0;
     size_t at = 0;
 
-    if (a->kind != SHERD_PAGE || a->epoch != job->epoch || job->keys || job->running) return;
+    if (a->kind != SHERD_PAGE || a->epoch != job->epoch || job->keys || job->running ||
+        job->discarding)
+        return;
     if (sherd_slots_has(job->listed, a->slot)) return;
     job->listed |= sherd_slot(a->slot);
     while (sherd_wire_next_item(a->body, &at, &name, entries, &count) == 0) {
@@ -282,8 +330,13 @@ void sim_daemon_answer(struct sim_client *daemon, const struct sherd_answer *a)
     for (uint8_t key = 0; key < n->cluster->names; key++)
         if (n->forgets[key].active && n->forgets[key].id == a->id) on_tombstone(n, key, a);
 
-    for (uint16_t i = 0; i < n->cluster->partitions; i++)
-        if (n->jobs[i].active && n->jobs[i].id == a->id) on_page(n, i, a);
+    for (uint16_t i = 0; i < n->cluster->partitions; i++) {
+        if (!n->jobs[i].active || n->jobs[i].id >> 16 != a->id >> 16) continue;
+        if (n->jobs[i].id == a->id)
+            on_page(n, i, a);
+        else
+            on_discarded(n, i, a);
+    }
 }
 
 static void look_at_job(struct sim_node *n, uint16_t index)
@@ -295,7 +348,10 @@ static void look_at_job(struct sim_node *n, uint16_t index)
         return;
     }
     if (job->running || n->cluster->world.now_us < job->give_up_us) return;
-    begin_keys(n, index);
+    if (job->discarding != 0)
+        job->active = false;
+    else
+        begin_keys(n, index);
 }
 
 static void look_for_job(struct sim_node *n, uint16_t index)
@@ -306,7 +362,8 @@ static void look_for_job(struct sim_node *n, uint16_t index)
     bool scanner =
         mine->voter && sherd_partition_needs_scan(p) && sherd_slots_first(p->voters) == mine->slot;
 
-    if (mine->lost || mine->epoch > n->all.live) return;
+    if ((mine->lost && !mine->salvage) || mine->epoch > n->all.live) return;
+    if (mine->salvage && !(learner && (mine->retained & SHERD_RETAINED_WHOLE))) return;
     learner = learner && !bit_of(n->rebuilt, index);
     scanner = scanner && !bit_of(n->scanned, index);
     if (!learner && !scanner) return;

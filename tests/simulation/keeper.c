@@ -60,9 +60,9 @@ static bool write_file(struct sim_keeper *k)
         const struct sherd_partition *p = &map->map->partitions[i];
         sim_trace(&c->world,
                   "keeper: map %u live %u: partition %u epoch %u voters %x learners %x "
-                  "open %u lost %u",
+                  "open %u lost %u salvage %d",
                   (unsigned)map->map->version, (unsigned)map->map->live, i, p->epoch, p->voters,
-                  p->learners, p->open_count, p->lost);
+                  p->learners, p->open_count, p->lost, p->salvage);
     }
     sim_losses_judge_map(c, map->map);
     return true;
@@ -143,10 +143,12 @@ static void configure(struct sim_keeper *k)
 /* Begins anew with this map, or none. */
 static void take_up(struct sim_keeper *k, const struct sim_map *map)
 {
-    struct sherd_membership_config config = {.vacate_after_ms = k->cluster->vacate_ms,
-                                             .init = !k->file,
-                                             .provisional = k->is_file_lost,
-                                             .cluster = SIM_CLUSTER_ID};
+    struct sherd_membership_config config = {
+        .vacate_after_ms = k->cluster->vacate_ms,
+        .move_after_ms = k->cluster->vacate_ms * (k->cluster->config.seed % 3 == 0 ? 2 : 1),
+        .init = !k->file,
+        .provisional = k->is_file_lost,
+        .cluster = SIM_CLUSTER_ID};
 
     k->held = map;
     if (map)
@@ -204,7 +206,8 @@ static void think(struct sim_keeper *k)
     int effect = 0;
 
     if (k->slow_until_us > k->cluster->world.now_us) return;
-    if (k->cluster->calm) sherd_membership_accept_loss(&k->machine); /* an operator comes */
+    if (k->cluster->calm && !k->cluster->accepts_no_loss)
+        sherd_membership_accept_loss(&k->machine); /* an operator comes */
     do {
         sim_audit_all(k);
         effect = sherd_membership_step(&k->machine, now_ms(k));

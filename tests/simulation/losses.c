@@ -157,7 +157,9 @@ void sim_losses_judge_map(struct sim_cluster *c, const struct sherd_map *map)
         if (is_lost && !c->lost[i] && !may_be_given_up(c, map, i))
             sim_fail(&c->world, "partition %u is given up, and too little was lost for it", i);
         if (is_lost && !c->lost[i]) begin_anew(c, i, map->version);
+        c->counts->salvages += c->salvage[i] && !p->salvage && !is_lost && p->open_count > 1;
         c->lost[i] = is_lost;
+        c->salvage[i] = p->salvage;
     }
 }
 

@@ -271,6 +271,7 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     if (change.committed || change.put_committed) sim_markers_note_decided(c, &record, key);
     if (change.stripped) note_shed(c);
     c->counts->forgotten += change.forget;
+    c->counts->discards += r->kind == SHERD_DISCARD && change.dropped != 0;
     sherd_hlc_merge(&n->clock, r->ballot.clock, env.wall_ms);
     sim_trace(&c->world, "node %u: %s of key %d from %s, ballot %s: %s%s%s", n->id,
               sim_message_name(r->kind), key, sim_who(from).text, sim_ballot_name(r->ballot).text,
@@ -466,6 +467,7 @@ void sim_node_report(struct sim_node *n)
                                   .cluster = n->all.cluster,
                                   .map_version = n->all.version,
                                   .live = n->all.live,
+                                  .serial = n->cluster->config.seed % 5 != 0, /* it has a disk */
                                   .term = n->all.term,
                                   .partitions = n->cluster->partitions,
                                   .refuses = refuses_changes(n),
@@ -482,6 +484,8 @@ void sim_node_report(struct sim_node *n)
         if (sherd_partitions_is_forgotten(&n->map->map->partitions[i], n->id,
                                           n->states[i].forgotten))
             report.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
+    for (uint16_t i = 0; i < n->cluster->partitions; i++)
+        report.retained[i] = n->states[i].retained;
     r.body.size = sherd_report_encode(&report, room, sizeof(room));
     SHERD_ASSERT(r.body.size != 0);
     sim_send_request(n->cluster, n->id, SIM_KEEPER, &e, &r);

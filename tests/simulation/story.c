@@ -46,6 +46,7 @@ const char *sim_message_name(uint8_t kind)
         NAME(FORGET);
         NAME(INSERT);
         NAME(SHED);
+        NAME(DISCARD);
         NAME(LIST);
         NAME(PING);
         NAME(GET_MAP);
