@@ -274,6 +274,14 @@ static void join_unit(char *value)
     memset(gap + unit_size, ' ', gap_size);
 }
 
+/* True if what follows an '=' is the next option, which libconfuse would take for the value. */
+static bool lacks_value(const char *rest)
+{
+    rest += strspn(rest, " \t\r\n");
+    rest += strcspn(rest, " \t\r\n=\"'#");
+    return rest[strspn(rest, " \t")] == '=';
+}
+
 /* Names the first thing in `text` that would leave libconfuse's lexer in the middle of a token, and
  * blanks the comments: it counts their lines wrongly. A zero byte follows the text. */
 static int prepare_text(const char *path, char *text, size_t size)
@@ -283,6 +291,7 @@ static int prepare_text(const char *path, char *text, size_t size)
 
     normalize_lines(text, size);
     for (size_t i = 0; i < size; i++) {
+        if (!quote && strncmp(text + i, "\xc2\xa0", 2) == 0) memset(text + i, ' ', 2); /* NBSP */
         if (text[i] == '=' && !quote) join_unit(text + i + 1);
         if (text[i] == '#' && !quote && !is_within_word(text, i, size)) {
             const char *newline = memchr(text + i, '\n', size - i);
@@ -294,6 +303,8 @@ static int prepare_text(const char *path, char *text, size_t size)
         char next = '\0';
         if (i + 1 < size) next = text[i + 1];
         const char *fault = fault_of(text[i], next, quote);
+        if (text[i] == '=' && !quote && lacks_value(text + i + 1))
+            fault = "a value is missing after '='";
         if (fault != NULL) {
             fail("%s:%u: %s", path, line, fault);
             return -EINVAL;

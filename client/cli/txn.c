@@ -291,12 +291,14 @@ static int run_script(struct script *s)
     size_t capacity = 0;
     ssize_t size = 0;
     bool has_ended = false; /* one of them */
+    bool has_lone_cr = false;
     int code = GO_ON;
 
     while (code == GO_ON && (size = getline(&line, &capacity, stdin)) > 0) {
         s->line++;
         if (line[size - 1] == '\n') line[--size] = '\0';
         if (size > 0 && line[size - 1] == '\r') line[--size] = '\0';
+        has_lone_cr = strchr(line, '\r') != NULL;
         code = run_line(s, line, (size_t)size);
         if (code != CLI_OK) continue;
         has_ended = true;
@@ -308,8 +310,9 @@ static int run_script(struct script *s)
         return cli_fail(s->cli, CLI_ENVIRONMENT, "cannot read standard input after line %u: %s",
                         s->line, strerror(errno));
     if (has_ended && !s->is_begun) return CLI_OK;
-    return cli_fail(s->cli, CLI_USAGE, "nothing changed%s: the script ends without 'commit'",
-                    has_ended ? " since the last 'commit' or 'rollback'" : "");
+    return cli_fail(s->cli, CLI_USAGE, "nothing changed%s: the script ends without 'commit'%s",
+                    has_ended ? " since the last 'commit' or 'rollback'" : "",
+                    has_lone_cr ? "; lines must end in LF or CRLF, not in CR alone" : "");
 }
 
 /* Lets the client tell all nodes what became of it: see sherd_txn_end(). */

@@ -21,6 +21,7 @@ sets 90 '\tset \t k\t90\ndel\t\told\nuse default \ncommit\n'
 sets ' 9 # 0 ' 'set k  9 # 0 \r\ndel old\ncommit\n'
 sets '' 'set k \r\ndel old\ncommit\n'
 expect 2 run_script 'set k\r\ncommit\n';       says "line 1: usage: set KEY VALUE"
+expect 2 run_script 'set k 1\rcommit\r';       says "not in CR alone"
 expect 2 run_script 'del k # why\ncommit\n';   says "line 1: usage: del KEY"
 
 echo '== sizes, durations and paths'

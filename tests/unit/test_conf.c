@@ -86,6 +86,7 @@ static struct bad {
     {"a store that does not exist", "store = \"tape\"\n", "1: store = \"tape\": must be \"disk\""},
     {"a duration with an unknown unit", "vacate_after_ms = 3x\n", "1: vacate_after_ms = 3x: must be"},
     {"a duration that is too long", "straggler_ms = 2min\n", "1: straggler_ms = 120000: must be"},
+    {"an option without a value", "cluster =\ncode = \"1+1\"\n", "1: a value is missing"},
     {"a line after CRLF", "# a\r\n\r\ncolour = 1\r\n", "3: no such option 'colour'"},
     {"a sync without unit", "sync = \"100\"\n", "1: sync = \"100\": must be \"always\""},
     {"a sync of no time", "sync = \"0ms\"\n", "1: sync = \"0ms\": must be"},
@@ -218,7 +219,7 @@ static void reads_files_as_people_save_them(void **state)
         "vacate_after_ms = 90s\r\nlog_level = warn\r\n" THREE,
         "# old Mac\rmax_memory = 1536M\rsync = 1000ms\rstore = lmdb\rvacate_after_ms = 1m30s\r"
         "log_level = warn\r" THREE,
-        "\tMAX_MEMORY\t=\t1536 mib \nSync = \"1 S\" # often\nSTORE = DISK\n"
+        "\tMAX_MEMORY\t=\t1536 mib \nSync = \"1 S\" # often\nSTORE =\u00a0DISK\n"
         "Vacate_After_Ms = 1.5 min# long\nLOG_LEVEL = Warn\nCODE = \"2+1\"\n"
         "NODE 0 { ENDPOINT = \"tcp://a:1\" }\n" NODE(1, 2) NODE(2, 3),
     };
