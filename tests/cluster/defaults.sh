@@ -10,7 +10,7 @@ up() { expect 0 sherd cluster up --dir "$cluster" --base-port "$base_port" --nod
 echo '== a cluster in memory stays so when it is started again'
 for number in 0 1 2; do node kill $number; done
 up;                                      prints "data in memory only"
-stop_servers;                            prints "the data is gone"
+stop_servers --purge;                    prints "the data is gone"
 
 echo '== a new cluster is on disk'
 up;                                      prints "data on disk"
