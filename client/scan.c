@@ -2,7 +2,6 @@
  * can be read from those that are lost. Scans and the acceptance of lost values both build on that,
  * so they agree on what is lost. */
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "client/clock.h"
@@ -13,7 +12,7 @@
 
 enum {
     FIRST_RECORDS = 128, /* many callers stop after a few keys */
-    BATCH_OPS = 32,
+    BATCH_OPS = 16,      /* a batch is on the stack */
 };
 
 /* Operations that run together, each with a copy of its key. */
@@ -114,22 +113,21 @@ static int stat_chunks(struct scan *s, const struct found *f, enum sherd_outcome
     struct sherd_chunk chunk = {
         .stamp = f->stamp, .client = f->version.client, .owner = f->scanned.key};
     uint64_t count = (f->scanned.size + SHERD_VALUE_MAX - 1) / SHERD_VALUE_MAX;
-    struct batch *b = malloc(sizeof(*b));
+    struct batch b;
     uint8_t bytes[SHERD_KEY_BYTES_MAX];
-    int rc = b ? 0 : -ENOMEM;
+    int rc = 0;
 
     *outcome = SHERD_OK;
     while (rc == 0 && *outcome == SHERD_OK && chunk.index < count) {
-        for (b->count = 0; b->count < BATCH_OPS && chunk.index < count; chunk.index++) {
+        for (b.count = 0; b.count < BATCH_OPS && chunk.index < count; chunk.index++) {
             struct sherd_bytes key = {bytes, sherd_chunk_key(&chunk, bytes)};
 
-            add_op(b, (struct sherd_op){.kind = SHERD_OP_LOOK, .ns = s->ns, .key = key});
+            add_op(&b, (struct sherd_op){.kind = SHERD_OP_LOOK, .ns = s->ns, .key = key});
         }
-        rc = run_batch(s->walk.client, b);
-        for (size_t i = 0; i < b->count && *outcome == SHERD_OK; i++)
-            *outcome = b->ops[i].outcome;
+        rc = run_batch(s->walk.client, &b);
+        for (size_t i = 0; i < b.count && *outcome == SHERD_OK; i++)
+            *outcome = b.ops[i].outcome;
     }
-    free(b);
     return rc;
 }
 
@@ -338,17 +336,11 @@ int sherd_delete_lost(struct sherd_client *c, uint32_t ns, uint64_t *deleted,
                       enum sherd_outcome *outcome)
 {
     const struct sherd_scan_options options = {.ns = ns};
-    struct deletion *d = calloc(1, sizeof(*d));
-    int rc;
+    struct deletion d = {.scan.take = delete_if_lost, .scan.wants_chunks = true};
+    int rc = scan_namespace(&d.scan, c, &options);
 
-    *deleted = 0;
-    if (!d) return -ENOMEM;
-    d->scan.take = delete_if_lost;
-    d->scan.wants_chunks = true;
-    rc = scan_namespace(&d->scan, c, &options);
-    if (rc == 0) rc = flush_deletes(d);
-    *deleted = d->deleted;
-    *outcome = d->scan.walk.outcome;
-    free(d);
+    if (rc == 0) rc = flush_deletes(&d);
+    if (rc == 0) *outcome = d.scan.walk.outcome;
+    *deleted = d.deleted;
     return rc;
 }

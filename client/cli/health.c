@@ -308,7 +308,8 @@ static void judge_quorums(struct cli_health *h, const struct cli_session *s)
     if (h->outage.unwritable > 0)
         complain(h,
                  "%u of %u partitions cannot be written, %u of them not read either: too few of "
-                 "their nodes answer and have their shards",
+                 "their nodes answer and have their shards (a write needs the min-shards of its "
+                 "namespace: see 'sherd ns show')",
                  h->outage.unwritable, h->info.partitions, h->outage.unreadable);
 }
 

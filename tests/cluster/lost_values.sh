@@ -35,6 +35,7 @@ until_it_prints '"count":0,' sherd scan expiring --lost --json
 
 echo '== status counts them, also after a restart'
 counts 83
+# shellcheck disable=SC2119 # the stores stay
 stop_servers
 expect 0 sherd cluster up --dir "$cluster"
 counts 83
