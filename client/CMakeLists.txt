@@ -16,6 +16,7 @@ add_library(sherd_client_objects OBJECT
   engine_runs.c
   engine_step.c
   engine_strangers.c
+  engine_time.c
   frame.c
   host.c
   listing.c

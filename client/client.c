@@ -249,8 +249,12 @@ int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,
         rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
         if (rc < 0) return rc;
     }
-    return 0;
+    if (*out) rc = sherd_engine_await_time(c->engine, sherd_clock_ms_until(end_us));
+    *out = rc == 0 ? sherd_engine_map(c->engine) : NULL;
+    return rc;
 }
+
+uint64_t sherd_now_ms(const struct sherd_client *c) { return sherd_engine_time_ms(c->engine); }
 
 uint32_t sherd_client_namespace(const struct sherd_client *c)
 {

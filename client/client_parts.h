@@ -50,7 +50,8 @@ struct sherd_question {
 int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t count);
 
 /* *out is the newest map, or NULL: none came in time. It has the namespace, if there is one; after
- * a pause it is asked for (sherd_engine_catch_up). 0, or negative errno of poll. */
+ * a pause it is asked for (sherd_engine_catch_up). The cluster's time is waited for, too. 0, or
+ * negative errno of poll. */
 int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,
                               const struct sherd_map **out);
 

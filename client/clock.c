@@ -37,7 +37,7 @@ static uint64_t read_us(clockid_t clock)
     return (uint64_t)t.tv_sec * US_PER_S + (uint64_t)t.tv_nsec / NS_PER_US;
 }
 
-uint64_t sherd_clock_now_us(void) { return read_us(CLOCK_MONOTONIC) + 1; }
+uint64_t sherd_clock_now_us(void) { return read_us(CLOCK_BOOTTIME) + 1; }
 
 uint64_t sherd_clock_thread_us(void) { return read_us(CLOCK_THREAD_CPUTIME_ID); }
 

@@ -4,7 +4,8 @@
 
 #include <stdint.h>
 
-/* Microseconds, monotonic: deadlines, hedges, latencies. Never 0. */
+/* Microseconds, monotonic: deadlines, hedges, latencies. Never 0. It counts the time for which the
+ * machine was suspended, because the cluster's time is derived from it. */
 uint64_t sherd_clock_now_us(void);
 
 /* Microseconds that the calling thread has had a processor. A system call. */
@@ -19,9 +20,9 @@ static inline uint32_t sherd_clock_ms_until(uint64_t end_us)
     return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
-/* Milliseconds since 1970: ballots, expiry. In builds with SHERD_DEV (CMake: Debug) the environment
- * variable SHERD_CLOCK_OFFSET_MS is added, as it was at the first call: for tests of wrong clocks;
- * test_hooks.h has a clock that jumps. */
+/* Milliseconds since 1970, for servers only: clients use sherd_engine_time_ms(). In builds with
+ * SHERD_DEV (CMake: Debug) the environment variable SHERD_CLOCK_OFFSET_MS is added, as it was at
+ * the first call: for tests of wrong clocks; test_hooks.h has a clock that jumps. */
 uint64_t sherd_clock_wall_ms_now(void);
 
 #endif

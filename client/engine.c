@@ -70,7 +70,6 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     e->self_node = config->self_node;
     e->opener = getpid();
     e->now_us = sherd_clock_now_us();
-    e->wall_ms = sherd_clock_wall_ms_now();
     e->peers.handlers = &sherd_engine_handlers;
     e->peers.owner = e;
     e->peers.stats = &e->stats;
@@ -78,7 +77,6 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     e->peers.straggler_us = e->straggler_us;
     e->peers.window_bytes = config->window_bytes ? config->window_bytes : DEFAULT_WINDOW_BYTES;
     e->peers.now_us = e->now_us;
-    e->peers.wall_ms = e->wall_ms;
     rc = sherd_peers_init(&e->peers, config->zmq_context);
     if (rc == 0) rc = open_engine(e, config);
     if (rc < 0) {
@@ -89,18 +87,13 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     return 0;
 }
 
-static bool is_busy(const struct sherd_engine *e)
-{
-    return e->active_runs > 0 || e->active_calls > 0 || e->waiting_first;
-}
-
 /* A write that is done may have a shard left for a straggler: if that goes now, nobody has to
  * repair it. Only where a poll calls nobody back. */
 static void wait_for_credit(struct sherd_engine *e)
 {
     uint64_t end_us = sherd_clock_now_us() + LINGER_US;
 
-    if (is_busy(e) || e->push) return;
+    if (sherd_engine_is_busy(e) || e->push) return;
     while (sherd_engine_is_holding(e) && sherd_clock_now_us() < end_us)
         if (sherd_engine_poll(e, TICK_US / 1000) < 0) return;
 }
@@ -128,7 +121,7 @@ static void read_clock(struct sherd_engine *e)
     uint64_t now_us = sherd_clock_now_us(), passed_us = now_us - e->now_us;
 
     e->now_us = now_us;
-    e->wall_ms = sherd_clock_wall_ms_now();
+    e->wall_ms = sherd_cluster_time_ms(&e->time, now_us);
     e->peers.now_us = now_us;
     e->peers.wall_ms = e->wall_ms;
     e->peers.polled_us += passed_us;
@@ -164,19 +157,12 @@ static bool flush(struct sherd_engine *e)
     return until_us == 0;
 }
 
-static void renew_if_due(struct sherd_engine *e)
-{
-    if (!sherd_engine_must_renew(e) || e->active_runs > 0) return;
-    arc4random_buf(&e->client, sizeof(e->client));
-    e->clock = (struct sherd_hlc){0};
-}
-
 static void start_and_flush(struct sherd_engine *e)
 {
     int drains = 0;
     bool flushed;
 
-    renew_if_due(e);
+    sherd_engine_renew_if_due(e);
     sherd_runs_start_waiting(e);
     sherd_inbox_drain(e);
     do {
@@ -226,7 +212,8 @@ static void turn(struct sherd_engine *e, uint64_t away_us)
     if (e->peers.changed_us == e->now_us) e->greet_until_us = e->now_us + SHERD_GREET_US;
     run_timers(e);
     wake_up(e);
-    sherd_peers_tick(&e->peers, is_busy(e));
+    sherd_peers_tick(&e->peers, sherd_engine_is_busy(e));
+    if (e->peers.are_clocks_stale) sherd_engine_update_time(e);
     e->are_all_well = sherd_engine_are_all_well(e);
     if (e->waiting_first) sherd_runs_expire_waiting(e);
     if ((!e->map || sherd_engine_lacks_namespace(e)) &&
@@ -257,7 +244,8 @@ static uint64_t due_us(const struct sherd_engine *e)
     if (e->flush_us < next_us) next_us = e->flush_us;
     if (e->waiting_first && sherd_pace_is_full(&e->pace) && paced_us < next_us) next_us = paced_us;
     if (e->connect_us != 0 && e->connect_us < next_us) next_us = e->connect_us;
-    if ((is_busy(e) || !e->map || sherd_engine_is_holding(e)) && e->now_us + TICK_US < next_us)
+    if ((sherd_engine_is_busy(e) || !e->map || sherd_engine_is_holding(e)) &&
+        e->now_us + TICK_US < next_us)
         next_us = e->now_us + TICK_US;
     return next_us;
 }
@@ -276,7 +264,7 @@ static int poll_until(struct sherd_engine *e, int timeout_ms)
         uint64_t now_us = sherd_clock_now_us();
         next_us = due_us(e);
         if (end_us < next_us) next_us = end_us;
-        if (timeout_ms < 0 && !is_busy(e)) next_us = now_us; /* nothing to wait for */
+        if (timeout_ms < 0 && !sherd_engine_is_busy(e)) next_us = now_us; /* nothing to wait for */
         rc = sherd_peers_wait(&e->peers, next_us > now_us ? next_us - now_us : 0);
         read_clock(e);
         e->peers.is_back = away_us > AWAY_US && e->active_runs == 0;
@@ -284,7 +272,7 @@ static int poll_until(struct sherd_engine *e, int timeout_ms)
         away_us = 0;
         if (rc == -EINTR || e->finished > 0 || e->happened) break;
         if (rc < 0) return rc;
-        if (e->now_us >= end_us || (timeout_ms < 0 && !is_busy(e))) break;
+        if (e->now_us >= end_us || (timeout_ms < 0 && !sherd_engine_is_busy(e))) break;
     }
     return e->finished;
 }
@@ -304,7 +292,7 @@ int sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
     if (rc < 0) return rc;
     e->is_polling = true;
     rc = poll_until(e, timeout_ms);
-    if (rc > 0 && !is_busy(e)) sherd_peers_withdraw(&e->peers);
+    if (rc > 0 && !sherd_engine_is_busy(e)) sherd_peers_withdraw(&e->peers);
     e->is_polling = false;
     return rc;
 }
@@ -377,41 +365,7 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
     e->push_context = context;
 }
 
-bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
-{
-    return sherd_peers_clock_offset(&e->peers, out);
-}
-
 const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e)
 {
     return &e->stats;
-}
-
-uint64_t sherd_engine_client(const struct sherd_engine *e) { return e->client; }
-
-void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us)
-{
-    end_us = MIN(end_us, sherd_clock_now_us() + e->timeout_ms * UINT64_C(1000));
-    while (!e->is_polling && sherd_hlc_is_stranded(&e->clock, sherd_clock_wall_ms_now())) {
-        bool may_help = is_busy(e) || e->pins == 0;
-
-        if (!may_help || sherd_clock_now_us() >= end_us || sherd_engine_poll(e, 1) < 0) break;
-    }
-    e->pins++;
-}
-
-void sherd_engine_unpin(struct sherd_engine *e) { e->pins--; }
-
-struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e)
-{
-    uint64_t clock = sherd_hlc_next(&e->clock, sherd_clock_wall_ms_now());
-
-    return (struct sherd_ballot){.clock = clock, .client = e->client};
-}
-
-uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms)
-{
-    uint64_t wall_ms = sherd_clock_wall_ms_now(), last_ms = sherd_clock_wall_ms(e->clock.last);
-
-    return ((last_ms > wall_ms ? last_ms : wall_ms) + ms) << 16;
 }

@@ -99,10 +99,10 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
 uint64_t sherd_engine_client(const struct sherd_engine *e);
 uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms);
 
-/* Where the wall clock was set back by more than a minute, an engine takes another client, between
- * operations (coord/ballot.h). Who needs one client for several pins it first, and unpins it once.
- * If that change is due, this polls for it, until `end_us` or for the default timeout at most: else
- * one user after the other would keep it pinned. */
+/* If the cluster's time is set back by more than a minute, an engine takes a new client id between
+ * operations (coord/ballot.h). A caller that needs one id for several operations pins it first, and
+ * unpins it once. Pinning polls until the time is up to date and a change of id that is due has
+ * been made, until `end_us` or for the default timeout at most. */
 void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us);
 void sherd_engine_unpin(struct sherd_engine *e);
 
@@ -131,9 +131,16 @@ uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e);
 /* -ENOMEM or -EMFILE while some node of the map has no socket for lack of them; else 0. */
 int sherd_engine_connect_error(const struct sherd_engine *e);
 
-/* The time of the reachable nodes is the monotonic clock, in ms, plus *out: the median of what they
- * showed last, or the earlier of two. A step of our own wall clock does not change it. False: none
- * is reachable. */
+/* The cluster's time in milliseconds since 1970 (coord/cluster_time.h), or 0 before any node has
+ * told it. The engine never reads this machine's wall clock, and starts no operation without the
+ * time. While it is polled it asks each node for its clock once a second. */
+uint64_t sherd_engine_time_ms(const struct sherd_engine *e);
+
+/* Polls until the time is known, and for half of `timeout_ms` at most until it is beyond doubt. 0,
+ * or an error of sherd_engine_poll(). */
+int sherd_engine_await_time(struct sherd_engine *e, uint32_t timeout_ms);
+
+/* The cluster's time is the monotonic clock, in ms, plus *out. False: it is not known yet. */
 bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out);
 
 /* Whether the partition is not lost, and a write quorum of its voters is reachable. */

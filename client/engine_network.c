@@ -171,6 +171,7 @@ void sherd_engine_connect(struct sherd_engine *e)
 
     e->must_connect = false;
     e->connect_error = 0;
+    e->peers.are_clocks_stale = true; /* seeds become nodes */
     for (uint16_t i = 0; i < map->node_count; i++) {
         const char *endpoint = i == e->self_node ? e->self_endpoint : map->nodes[i].endpoint;
         int rc = sherd_peers_connect(&e->peers, endpoint, i);

@@ -2,6 +2,7 @@
  *   engine.c            open, close, the turn
  *   engine_runs.c       operations: the pool, waiting for a start, one writer per key
  *   engine_env.c        what a step is told: the time, which nodes can be reached
+ *   engine_time.c       the cluster's time, and the ballots that are drawn from it
  *   engine_step.c       one step of an operation: its effects, what follows
  *   engine_network.c    what the peers report; maps and calls
  *   engine_strangers.c  whether who answers is who was meant
@@ -128,7 +129,8 @@ struct sherd_engine {
     struct sherd_met met;
     uint64_t client, random_state;
     size_t pins; /* sherd_engine_pin() */
-    uint64_t now_us, wall_ms;
+    struct sherd_cluster_time time;
+    uint64_t now_us, wall_ms; /* of this turn: monotonic, and the cluster's */
 
     struct sherd_run *chunks[SHERD_RUNS_CHUNKS_MAX];
     uint32_t chunk_count;
@@ -199,6 +201,13 @@ bool sherd_engine_are_all_well(const struct sherd_engine *e);
 void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
                    const struct sherd_event *event, struct sherd_env *env);
 
+/* engine_time.c */
+/* Estimates the time anew from the clocks of the nodes that can be reached. */
+void sherd_engine_update_time(struct sherd_engine *e);
+/* True while it is worth waiting a moment for more nodes to tell their time. */
+bool sherd_engine_doubts_time(const struct sherd_engine *e);
+void sherd_engine_renew_if_due(struct sherd_engine *e);
+
 /* engine_step.c */
 void sherd_run_step(struct sherd_engine *e, struct sherd_run *run, const struct sherd_event *event);
 void sherd_run_timer(struct sherd_engine *e, struct sherd_run *run);
@@ -223,7 +232,13 @@ static inline bool sherd_engine_lacks_namespace(const struct sherd_engine *e)
     return e->ns_name[0] != '\0' && e->map && !e->ns;
 }
 
-/* Whether it is to take another client, as soon as no operation is under way (engine.h). */
+static inline bool sherd_engine_is_busy(const struct sherd_engine *e)
+{
+    return e->active_runs > 0 || e->active_calls > 0 || e->waiting_first;
+}
+
+/* True if the cluster's time stepped back so far that the engine needs a new client id. It switches
+ * once it is idle. */
 static inline bool sherd_engine_must_renew(const struct sherd_engine *e)
 {
     return sherd_hlc_is_stranded(&e->clock, e->wall_ms) && e->pins == 0;

@@ -504,14 +504,14 @@ static bool must_wait_for_greeting(const struct sherd_engine *e, const struct sh
 {
     bool greets = e->now_us < e->greet_until_us && sherd_peers_are_greeting(&e->peers);
 
-    return (greets || is_waking_up(e, op)) && has_half_left(e, op);
+    return (greets || is_waking_up(e, op) || sherd_engine_doubts_time(e)) && has_half_left(e, op);
 }
 
 bool sherd_runs_can_start(const struct sherd_engine *e)
 {
     const struct sherd_op *op = next_to_start(e);
 
-    if (!op || !e->map || e->must_connect) return false;
+    if (!op || !e->map || e->must_connect || !e->time.is_known) return false;
     if (is_write_too_many(e, op)) return true; /* to be passed, which takes nothing */
     if (!has_place(e, op) || sherd_engine_is_looking(e)) return false;
     if (e->lacks_run && !e->free_runs) return false;

@@ -239,6 +239,17 @@ void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p)
     sherd_dealer_give_up(&p->dealer);
 }
 
+/* If one clock has stepped, all may have: the other nodes are asked at once. */
+static void read_node_clock(struct sherd_peers *ps, struct sherd_peer *p, struct sherd_bytes body,
+                            uint64_t asked_us)
+{
+    ps->are_clocks_stale = true;
+    if (!sherd_node_clock_read(&p->clock, body, asked_us, ps->now_us)) return;
+    if (ps->stepped_us != 0 && ps->now_us - ps->stepped_us < SHERD_LATE_US) return;
+    ps->stepped_us = ps->now_us;
+    ps->tick_us = 0;
+}
+
 static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct sherd_answer *a)
 {
     for (unsigned i = 0; i < p->ping_count; i++) {
@@ -248,6 +259,7 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
         if (ping->now_us > ps->ponged_us) ps->ponged_us = ping->now_us;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
         sherd_peer_note_pong(ps, p, ping);
+        read_node_clock(ps, p, a->body, ping->now_us);
         p->ping_first = (p->ping_first + i + 1) % SHERD_PINGS_MAX;
         p->ping_count -= i + 1;
         break;
@@ -259,21 +271,29 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
     }
 }
 
+/* An idle node is asked too, for its clock. One that was late must answer to be trusted again. */
+static bool is_ping_due(const struct sherd_peers *ps, const struct sherd_peer *p, bool busy)
+{
+    bool is_greeting = p->state == SHERD_PEER_GREETING;
+    bool is_rare = p->late || is_greeting || (!busy && !p->straggling);
+
+    if (p->node == SHERD_NO_PEER_NODE && !is_greeting) return false;
+    if (p->pinged_us < ps->stepped_us && p->clock.read_us < ps->stepped_us) return true;
+    return ps->now_us - p->pinged_us >= (is_rare ? SHERD_LATE_US : PING_US);
+}
+
 void sherd_peers_tick(struct sherd_peers *ps, bool busy)
 {
     if (ps->now_us < ps->tick_us) return;
     ps->tick_us = ps->now_us + TICK_US;
     ps->round_trip_us = 0;
+    ps->are_clocks_stale = true; /* other nodes may be in reach now */
     sherd_peers_judge(ps);
     for (size_t i = 0; i < ps->count; i++) {
         struct sherd_peer *p = ps->list[i];
-        /* Who was late is asked again in any case: only an answer shows that it is not any more. */
-        bool wanted = ((busy || p->late || p->straggling) && p->node != SHERD_NO_PEER_NODE) ||
-                      p->state == SHERD_PEER_GREETING;
-        uint64_t interval_us = p->late || p->state == SHERD_PEER_GREETING ? SHERD_LATE_US : PING_US;
         if (!p->late && p->least_us > ps->round_trip_us) ps->round_trip_us = p->least_us;
         send_held(ps, p);
-        if (wanted && ps->now_us - p->pinged_us >= interval_us) sherd_peer_ping(ps, p);
+        if (is_ping_due(ps, p, busy)) sherd_peer_ping(ps, p);
     }
 }
 
@@ -337,7 +357,7 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
         return;
     }
     sherd_hlc_merge(ps->clock, e.clock, ps->wall_ms);
-    p->clock_offset_ms = (int64_t)sherd_clock_wall_ms(e.clock) - (int64_t)(ps->now_us / 1000);
+    p->last_clock = e.clock;
     if (e.type == SHERD_ANSWERS)
         on_answers(ps, p, &in, &e);
     else

@@ -22,6 +22,7 @@
 #include "client/outbox.h"
 #include "client/wave.h"
 #include "coord/ballot.h"
+#include "coord/cluster_time.h"
 
 enum {
     SHERD_PINGS_MAX = 16, /* on the way to one node */
@@ -60,9 +61,10 @@ struct sherd_peer {
     } pings[SHERD_PINGS_MAX]; /* on the way, a ring */
     unsigned ping_first, ping_count;
     uint64_t pinged_us, pinged_bytes;
-    uint64_t ponged_id;      /* of the last PING that was answered */
-    uint64_t heard_us;       /* when it answered anything last, in polled time */
-    int64_t clock_offset_ms; /* its clock in its last message, less our monotonic one */
+    uint64_t ponged_id;  /* of the last PING that was answered */
+    uint64_t heard_us;   /* when it answered anything last, in polled time */
+    uint64_t last_clock; /* the hybrid logical clock of its last message */
+    struct sherd_node_clock clock;
     uint64_t sent_bytes, answered_bytes;
     uint64_t cluster;      /* of the map that it showed last in this session; 0: none */
     uint64_t vote;         /* ... or before it, if that connection was given up and not lost */
@@ -115,7 +117,9 @@ struct sherd_peers {
     uint64_t ponged_us;  /* when the newest PING left that was answered */
     bool is_back;        /* this turn follows a pause, with nothing under way; the owner sets it */
     uint64_t changed_us; /* the last such turn that found a look-up or a connection changed */
-    uint64_t wave_us;    /* when the last wave left; 0: the next waits for nobody */
+    bool are_clocks_stale; /* the owner is to estimate the time anew, and clears this */
+    uint64_t stepped_us;   /* when a node's clock was last found to have stepped; 0: never */
+    uint64_t wave_us;      /* when the last wave left; 0: the next waits for nobody */
 };
 
 /* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: its
@@ -166,8 +170,8 @@ uint64_t sherd_peers_flush(struct sherd_peers *ps, bool all);
 /* Until when, at most, a flush had better wait for answers (wave.h). 0: it need not. */
 uint64_t sherd_peers_gather_until(const struct sherd_peers *ps);
 
-/* PINGs while `busy`, and judges who is late or slow; call it after receive. Cheap most of the
- * time. */
+/* PINGs, more often while `busy`, and judges who is late or slow; call it after receive. Cheap most
+ * of the time. */
 void sherd_peers_tick(struct sherd_peers *ps, bool busy);
 
 /* Whether some node that is waited for has its window full: start nothing new. */
@@ -176,9 +180,6 @@ bool sherd_peers_are_full(const struct sherd_peers *ps);
 /* Whether three of the nodes that can be reached, or all of them, have something left to answer. If
  * fewer have, it is they that keep operations waiting, and not the link. */
 bool sherd_peers_are_loaded(const struct sherd_peers *ps);
-
-/* sherd_engine_clock_offset(). */
-bool sherd_peers_clock_offset(const struct sherd_peers *ps, int64_t *out);
 
 /* The owner may not poll for long: a grant that it did not use would keep others waiting. */
 void sherd_peers_withdraw(struct sherd_peers *ps);

@@ -1,7 +1,5 @@
 /* peers_judge.c - who is late, and who is slow, by the round trips of PINGs; who is busy, or
- * waited for; what time they have. */
-#include <stdlib.h>
-
+ * waited for. */
 #include "client/peers.h"
 
 enum {
@@ -106,24 +104,4 @@ bool sherd_peers_are_loaded(const struct sherd_peers *ps)
         loaded += p->queued_count > 0 || p->wave.last_id != 0;
     }
     return loaded >= LOADED_NODES || (loaded > 0 && loaded == nodes);
-}
-
-static int compare_offsets(const void *a, const void *b)
-{
-    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-    return (x > y) - (x < y);
-}
-
-bool sherd_peers_clock_offset(const struct sherd_peers *ps, int64_t *out)
-{
-    int64_t offsets[SHERD_NODES_MAX];
-    size_t count = 0;
-
-    for (size_t i = 0; i < ps->count && count < SHERD_NODES_MAX; i++)
-        if (is_reachable_node(ps->list[i])) offsets[count++] = ps->list[i]->clock_offset_ms;
-    if (count == 0) return false;
-    qsort(offsets, count, sizeof(offsets[0]), compare_offsets);
-    *out = offsets[(count - 1) / 2];
-    return true;
 }

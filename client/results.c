@@ -152,7 +152,7 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
         if (ok) fill_found(run, op);
         if (op->kind == SHERD_OP_GET && (ok || outcome == SHERD_NOT_FOUND))
             note_read(e, op->result.size);
-        if (outcome == SHERD_NOT_FOUND && op->tell_deletion)
+        if ((outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST) && op->tell_deletion)
             op->result.version = sherd_version_of(run->op.version);
         break;
     case SHERD_GOAL_SET:

@@ -90,7 +90,7 @@ static int look(struct scan *s, struct found *f)
 static int choose(struct scan *s, const struct sherd_partition *p,
                   const struct sherd_listed *listed, struct found *f)
 {
-    uint64_t wall_ms = sherd_clock_wall_ms_now();
+    uint64_t wall_ms = sherd_now_ms(s->walk.client);
     const struct sherd_meta *meta;
     struct sherd_choice choice;
 

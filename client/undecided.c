@@ -30,7 +30,7 @@ static int take(struct sherd_walk *w, const struct sherd_partition *p,
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&map->namespaces, listed->key);
     struct search *s = (struct search *)w;
     struct sherd_txn_key key = {.key = sherd_key_within(listed->key)};
-    uint64_t wall_ms = sherd_clock_wall_ms_now();
+    uint64_t wall_ms = sherd_engine_time_ms(w->client->engine);
     int rc = 0;
 
     (void)p;

@@ -20,7 +20,8 @@ struct sending {
 
 struct sherd_upload {
     struct sherd_client *client;
-    uint64_t stamp, ttl_ms, size, end_us;
+    uint64_t stamp; /* 0 before the first chunk; from then on the engine is pinned */
+    uint64_t ttl_ms, size, end_us;
     bool is_closed;    /* a commit was tried: nothing is added any more */
     bool is_uncertain; /* a commit ended UNCERTAIN: the value may stand */
     bool is_committed;
@@ -47,9 +48,6 @@ int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl
     u->key = (struct sherd_bytes){u->key_bytes, key.size};
     u->ttl_ms = ttl_ms;
     u->end_us = sherd_clock_now_us() + within_ms * UINT64_C(1000);
-    sherd_engine_pin(c->engine, u->end_us); /* the chunks' keys and the version name one client */
-    /* Later than that by the nodes' clocks, too, which may be ahead of this one. */
-    u->stamp = sherd_engine_clock_in(c->engine, within_ms + SHERD_CLOCK_AHEAD_MAX_MS);
     *out = u;
     return 0;
 }
@@ -169,6 +167,19 @@ static int check_limits(struct sherd_upload *u)
     return rc;
 }
 
+/* Only a value with chunks needs the cluster's time, and a number: small ones would use all numbers
+ * up in seconds. */
+static void draw_stamp(struct sherd_upload *u)
+{
+    struct sherd_engine *e = u->client->engine;
+
+    sherd_engine_pin(e, u->end_us); /* the chunks' keys and the version name one client */
+    /* Later than its end by each node's clock, which may be ahead of the cluster's time. */
+    u->stamp = sherd_engine_clock_in(e, sherd_clock_ms_until(u->end_us) +
+                                            (uint64_t)SHERD_CLOCK_AHEAD_MAX_MS);
+    u->stamp |= u->client->uploads++;
+}
+
 /* Sends the current chunk, and makes room for the next one. */
 static int send_current(struct sherd_upload *u)
 {
@@ -177,8 +188,7 @@ static int send_current(struct sherd_upload *u)
 
     if (rc == 0 && u->outcome == SHERD_OK) rc = check_limits(u);
     if (rc < 0 || u->outcome != SHERD_OK) return rc;
-    /* It gets its number with its first chunk: small values would use all up in seconds. */
-    if (u->sent == 0) u->stamp = sherd_chunk_before(u->stamp) | u->client->uploads++;
+    if (u->stamp == 0) draw_stamp(u);
     s->op = (struct sherd_op){.kind = SHERD_OP_SET, .ns = u->ns};
     s->op.key = key_of(u, u->sent, s->key);
     s->op.value = (struct sherd_bytes){s->bytes, s->size};
@@ -350,6 +360,6 @@ void sherd_put_end(struct sherd_upload *u)
     if (u->outcome == SHERD_OK && sherd_engine_check_poll(u->client->engine) == 0) give_back(u);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         free(u->sending[i].bytes);
-    sherd_engine_unpin(u->client->engine);
+    if (u->stamp != 0) sherd_engine_unpin(u->client->engine);
     free(u);
 }

@@ -39,7 +39,7 @@ struct sherd_watched *sherd_watch_learn(struct sherd_watch *w, uint16_t part, ui
     if (!k) return NULL;
     k->part = part;
     w->keys++;
-    sherd_timers_set(&w->timers, &k->timer, (sherd_clock_wall_ms_now() + FORGET_MS) * 1000);
+    sherd_timers_set(&w->timers, &k->timer, (sherd_now_ms(w->client) + FORGET_MS) * 1000);
     return k;
 }
 
@@ -66,7 +66,7 @@ static int tell(struct sherd_watch *w, struct sherd_watched *k, enum sherd_watch
 
 static void set_timer(struct sherd_watch *w, struct sherd_watched *k, uint64_t expires_ms)
 {
-    uint64_t forget_ms = sherd_clock_wall_ms_now() + FORGET_MS;
+    uint64_t forget_ms = sherd_now_ms(w->client) + FORGET_MS;
 
     if (!k->exists)
         sherd_timers_set(&w->timers, &k->timer, forget_ms * 1000);
@@ -209,7 +209,7 @@ static int expire_one(struct sherd_watch *w, struct sherd_watched *k, uint64_t w
 
 static int expire(struct sherd_watch *w)
 {
-    uint64_t wall_ms = sherd_clock_wall_ms_now();
+    uint64_t wall_ms = sherd_now_ms(w->client);
     struct sherd_timer *timer = NULL;
     int rc = 0;
 
@@ -234,7 +234,7 @@ static int expire(struct sherd_watch *w)
 static bool is_among_expiries(const struct sherd_watch *w, int rc)
 {
     return rc == 1 && w->out->kind == SHERD_WATCH_EXPIRE &&
-           sherd_timers_next_us(&w->timers) / 1000 + EXPIRED_BEHIND_MS > sherd_clock_wall_ms_now();
+           sherd_timers_next_us(&w->timers) / 1000 + EXPIRED_BEHIND_MS > sherd_now_ms(w->client);
 }
 
 /* ---- the map ---- */

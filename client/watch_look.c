@@ -161,7 +161,7 @@ static int take_listed(struct sherd_watch *w, struct sherd_listed *listed)
     const struct sherd_partition *p = sherd_watch_partition_of(w, w->look.part);
     struct sherd_watched *k =
         sherd_watch_index_find(&w->parts[w->look.part].keys, listed->key_hash, listed->key);
-    uint64_t wall_ms = sherd_clock_wall_ms_now();
+    uint64_t wall_ms = sherd_now_ms(w->client);
     struct sherd_watch_state state = {.found = true};
     struct sherd_choice choice;
 

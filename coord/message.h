@@ -42,7 +42,7 @@ enum sherd_message_kind {
     SHERD_ABORTED = 36,
     SHERD_STALE = 37,
     SHERD_PAGE = 38,
-    SHERD_PONG = 39,
+    SHERD_PONG = 39, /* with the wall clock of a node (cluster_time.h) */
     SHERD_MAP = 40,
     SHERD_SEALED = 41,
     SHERD_STATS_ARE = 42,

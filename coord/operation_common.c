@@ -18,9 +18,18 @@ void sherd_op_bind(struct sherd_turn *t)
         op->partition = &sherd_partition_none;
 }
 
+bool sherd_op_is_frozen(const struct sherd_turn *t)
+{
+    const struct sherd_operation *op = t->op;
+
+    return op->partition && sherd_ballot_freezes(op->above, op->partition->epoch, t->env->wall_ms);
+}
+
 void sherd_op_answer(struct sherd_turn *t, enum sherd_outcome outcome)
 {
     if (t->op->answered) return;
+    if ((outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT) && sherd_op_is_frozen(t))
+        outcome = SHERD_CLOCK;
     t->op->answered = true;
     t->op->outcome = outcome;
     sherd_effects_add(t->out, (struct sherd_effect){.kind = SHERD_EFFECT_ANSWER});

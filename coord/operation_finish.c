@@ -1,4 +1,5 @@
 /* operation_finish.c - PROMISING and PROPOSING: an undecided write is decided. PROTOCOL 5. */
+#include "coord/decision.h"
 #include "coord/operation_parts.h"
 
 enum { RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2 }; /* shown by all: a node may be half full */
@@ -35,6 +36,21 @@ static void aim_above_shut(struct sherd_operation *op)
     op->above = sherd_ballot_max(op->above, shut);
 }
 
+static bool ends_future_transaction(const struct sherd_turn *t)
+{
+    return sherd_decision_is_shut_in_future(t->op->key, t->op->shut_clock, t->env->wall_ms);
+}
+
+static struct sherd_ballot draw_ballot(struct sherd_turn *t)
+{
+    const struct sherd_operation *op = t->op;
+
+    /* The handle's clock must not follow into the future, so a random client makes it unique. */
+    if (ends_future_transaction(t))
+        return (struct sherd_ballot){op->above.clock + 1, t->env->random, op->partition->epoch};
+    return op->promise_write ? sherd_op_own_ballot(t) : sherd_op_next_ballot(t);
+}
+
 void sherd_op_promise(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -47,11 +63,11 @@ void sherd_op_promise(struct sherd_turn *t)
     op->finisher.ask_all = sherd_op_wants_all_shards(op);
     op->finisher.is_only_try = is_only_try(op);
     if (op->shut_clock != 0) aim_above_shut(op);
-    if (!sherd_op_raise_above(t, op->above)) {
-        sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_CLOCK);
+    if (!sherd_op_raise_above(t, op->above) && !ends_future_transaction(t)) {
+        sherd_op_refresh(t, SHERD_PHASE_PROMISING, 0); /* frozen: the keeper begins a new epoch */
         return;
     }
-    op->finisher.ballot = op->promise_write ? sherd_op_own_ballot(t) : sherd_op_next_ballot(t);
+    op->finisher.ballot = draw_ballot(t);
     if (is_only_try(op)) op->attempt = op->finisher.ballot;
     sherd_finisher_start(&op->finisher, t->env, t->out);
     op->phase_due_us = op->finisher.due_us;
@@ -287,10 +303,7 @@ void sherd_op_on_promise(struct sherd_turn *t)
     case SHERD_FINISHER_PROPOSE: on_promised(t, false); break;
     case SHERD_FINISHER_LOST: lose(t); break;
     case SHERD_FINISHER_AGAIN:
-        if (!sherd_op_raise_above(t, op->finisher.max)) {
-            sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_CLOCK);
-            break;
-        }
+        (void)sherd_op_raise_above(t, op->finisher.max); /* the next PROMISE waits if it cannot */
         on_refused(t, op->finisher.max, 5 * MS);
         break;
     case SHERD_FINISHER_STALE: sherd_op_refresh(t, SHERD_PHASE_PROMISING, 0); break;

@@ -54,6 +54,8 @@ uint64_t sherd_op_backoff_max_us(const struct sherd_operation *op); /* of the ne
 void sherd_op_pause(struct sherd_turn *t, enum sherd_phase resume);
 void sherd_op_refresh(struct sherd_turn *t, enum sherd_phase resume, uint32_t who_knows);
 bool sherd_op_meets_loss(struct sherd_turn *t, enum sherd_phase resume);
+/* True if the operation still waits for an epoch in which it can pass a ballot of the future. */
+bool sherd_op_is_frozen(const struct sherd_turn *t);
 bool sherd_op_raise_above(struct sherd_turn *t, struct sherd_ballot max);
 struct sherd_ballot sherd_op_next_ballot(struct sherd_turn *t);
 void sherd_op_read(struct sherd_turn *t);

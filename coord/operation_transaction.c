@@ -15,6 +15,7 @@ static bool is_over(const struct sherd_turn *t)
         op->goal == SHERD_GOAL_FINISH ? SHERD_ABANDONED_AFTER_MS : SHERD_DECIDE_WITHIN_MS;
 
     if (sherd_clock_wall_ms(op->blocker.clock) + within_ms <= t->env->wall_ms) return true;
+    if (sherd_ballot_is_ahead(op->blocker, t->env->wall_ms)) return true; /* clocks were set back */
     if (sherd_goal_is_upkeep(op->goal)) return op->blocker.epoch < op->partition->epoch;
     return t->env->now_us - op->blocked_us >= within_ms * MS;
 }

@@ -83,6 +83,10 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_finish(t, SHERD_NO_QUORUM); /* every attempt so far is proved dead */
         return;
     }
+    if (sherd_op_is_frozen(t)) { /* an attempt that met the change of epoch could end UNCERTAIN */
+        sherd_op_refresh(t, SHERD_PHASE_WRITING, 0);
+        return;
+    }
     reachable = sherd_slots_count(op->partition->voters & t->env->reachable);
     quorum = sherd_partition_quorum(op->partition);
     if (op->unread && reachable < quorum.f) { /* a PROMISE comes first, and needs what was read */
@@ -175,8 +179,10 @@ static void on_write_dead(struct sherd_turn *t)
         sherd_op_finish(t, SHERD_DAMAGED);
     } else if (w->reason == SHERD_REASON_BAD || w->reason == SHERD_REASON_DIFFERENT) {
         sherd_op_finish(t, SHERD_BAD_ARGUMENT);
-    } else if (w->reason == SHERD_REASON_CLOCK || !sherd_op_raise_above(t, w->max)) {
+    } else if (w->reason == SHERD_REASON_CLOCK) {
         sherd_op_finish(t, op->before_clock != 0 ? SHERD_TIMEOUT : SHERD_CLOCK);
+    } else if (!sherd_op_raise_above(t, w->max)) { /* frozen: the keeper begins a new epoch */
+        sherd_op_refresh(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING, 0);
     } else if (w->reason == SHERD_REASON_LOCKED && op->own_clock != 0) {
         sherd_op_finish(t, SHERD_CONFLICT); /* two that wait for each other would wait for ever */
     } else if (w->reason == SHERD_REASON_UNDECIDED ||

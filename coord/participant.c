@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "coord/assert.h"
+#include "coord/decision.h"
 
 /* One step in progress: everything that the branches share. */
 struct step {
@@ -249,6 +250,13 @@ static bool is_locked(const struct step *s)
     return false;
 }
 
+/* A ballot of the future is refused, unless it ends a transaction of the future. */
+static bool is_ahead(const struct step *s)
+{
+    return sherd_ballot_is_ahead(s->r->ballot, s->env->wall_ms) &&
+           !sherd_decision_is_shut_in_future(s->r->key, s->r->ballot.clock, s->env->wall_ms);
+}
+
 /* A tombstone may be forgotten when it is SHERD_FLOOR_BEHIND_MS old. No write half as old is taken:
  * so each delete stands for a minute at least, and repairs that were on their way have come. */
 static bool is_long_past(const struct step *s)
@@ -267,7 +275,7 @@ static void on_prepare(struct step *s)
             nack(s, SHERD_REASON_DIFFERENT);
         return;
     }
-    if (sherd_ballot_is_ahead(s->r->ballot, s->env->wall_ms) || is_long_past(s)) {
+    if (is_ahead(s) || is_long_past(s)) {
         nack(s, SHERD_REASON_CLOCK); /* nothing stored, not even the refusal: nobody merges it */
         return;
     }
@@ -336,7 +344,7 @@ static bool has_room_for_promise(const struct step *s)
 
 static void on_promise(struct step *s)
 {
-    if (sherd_ballot_is_ahead(s->r->ballot, s->env->wall_ms)) {
+    if (is_ahead(s)) {
         nack(s, SHERD_REASON_CLOCK);
         return;
     }
@@ -439,7 +447,7 @@ static void on_abort(struct step *s)
     bool exposed = stays || may_have_been_read(s, e, b) ||
                    sherd_ballot_compare(sherd_record_promised(s->record, s->env->floor), b) > 0;
 
-    if (!e && sherd_ballot_is_ahead(b, s->env->wall_ms)) {
+    if (!e && is_ahead(s)) {
         nack(s, SHERD_REASON_CLOCK); /* kept, it would shut out every clock that is right */
         return;
     }
@@ -512,7 +520,7 @@ static void on_insert(struct step *s)
     bool committed = (s->r->flags & SHERD_COMMITTED) != 0;
 
     /* Nobody can have accepted it before; what stands was written when the clocks were ahead. */
-    if (!committed && sherd_ballot_is_ahead(s->r->ballot, s->env->wall_ms)) {
+    if (!committed && is_ahead(s)) {
         nack(s, SHERD_REASON_CLOCK);
         return;
     }

@@ -12,6 +12,7 @@ add_library(sherd_server_core STATIC
   evict.c
   expired.c
   forget.c
+  frozen.c
   grants.c
   heartbeat.c
   jobs.c

@@ -21,8 +21,7 @@ enum {
     TURN_MS_MAX = 50,
     AWAY_MS = 1000,      /* a turn this late, or nobody heard for this long: writes were missed */
     LOOKBACK_MS = 60000, /* PROTOCOL 7.6 */
-    CLOCKS_MS = 3000,
-    GREETING_MS = 1000, /* after the start: who runs has answered */
+    GREETING_MS = 1000,  /* after the start: who runs has answered */
 };
 
 struct sherd_background {
@@ -40,8 +39,7 @@ struct sherd_background {
     struct sherd_sweep *sweep;
     struct sherd_compare compare;
     uint64_t started_ms;
-    uint64_t clocks_ms;   /* when all nodes are asked for their time next */
-    uint64_t heard_ms;    /* when one did last */
+    uint64_t heard_ms;    /* when another node could be reached last */
     uint64_t heard_clock; /* ... as a clock of ballots, LOOKBACK_MS before */
 };
 
@@ -79,18 +77,6 @@ static void note_reached(struct sherd_background *b)
         if (!has_map || sherd_engine_is_reachable(b->turn.engine, node))
             atomic_store_explicit(&b->turn.progress->reached_ms[node], b->turn.now_ms,
                                   memory_order_relaxed);
-}
-
-/* Every answer tells it; but an idle node may hear none for minutes. */
-static void ask_for_clocks(struct sherd_background *b)
-{
-    const struct sherd_request ping = {.kind = SHERD_PING, .shard_frame = -1};
-
-    if (b->turn.now_ms < b->clocks_ms) return;
-    b->clocks_ms = b->turn.now_ms + CLOCKS_MS;
-    for (uint16_t node = 0; node < b->conf->node_count; node++)
-        if (sherd_engine_is_reachable(b->turn.engine, node))
-            sherd_engine_call(b->turn.engine, node, &ping, CLOCKS_MS, NULL, NULL);
 }
 
 static bool hears_everybody(const struct sherd_background *b)
@@ -144,10 +130,10 @@ static uint32_t run_turn(struct sherd_background *b)
 
     t->now_us = sherd_clock_now_us();
     t->now_ms = t->now_us / 1000;
-    t->wall_ms = sherd_clock_wall_ms_now();
+    t->wall_ms = sherd_engine_time_ms(t->engine);
+    if (t->wall_ms == 0) t->wall_ms = sherd_clock_wall_ms_now(); /* before the first answer */
     note_absence(b);
     note_reached(b);
-    ask_for_clocks(b);
     note_clocks(b);
     sherd_sightings_turn(&t->progress->sightings, b->conf, t->engine, b->sealed.report.incarnation);
     sherd_jobs_turn(&b->jobs, t->now_ms, t->progress);

@@ -16,6 +16,10 @@ enum {
     NOTED_MS = 7200000, /* by then its chunks have gone, if this node looked after them */
 };
 
+/* An upload whose stamp lies in the future is over when this has passed on the monotonic clock: its
+ * client gives up by its own, and nodes refuse what it sent before as ahead or as long past. */
+enum { FUTURE_GRACE_MS = SHERD_WITHIN_MS_MAX + SHERD_CLOCK_BEHIND_MAX_MS + GRACE_MS };
+
 /* LOOK -> SHUT -> LOOK_AGAIN -> DELETE, or to the end from any of them. One question about an
  * upload is enough: its other chunks WAIT for the answer. */
 enum step { IDLE, WAIT, LOOK, SHUT, LOOK_AGAIN, DELETE };
@@ -29,7 +33,7 @@ struct check {
     struct sherd_chunks *all;
     struct sherd_op op;
     enum step step;
-    uint64_t now_ms;
+    uint64_t now_ms, wall_ms;
     struct upload upload;
     size_t key_size, owner_size;
     uint8_t key[SHERD_KEY_BYTES_MAX], owner[SHERD_KEY_BYTES_MAX]; /* as nodes know them */
@@ -152,9 +156,11 @@ static bool is_replaced(const struct check *c)
     return c->op.outcome == SHERD_NOT_FOUND || (c->op.outcome == SHERD_OK && !is_value(c));
 }
 
-static bool is_grace_over(const struct replaced *r, uint64_t now_ms)
+static bool is_grace_over(const struct replaced *r, const struct check *c)
 {
-    return r && r->since_ms + GRACE_MS <= now_ms;
+    bool is_of_future = sherd_chunks_is_of_future(c->upload.stamp, c->wall_ms);
+
+    return r && r->since_ms + (is_of_future ? FUTURE_GRACE_MS : GRACE_MS) <= c->now_ms;
 }
 
 /* The note of it, which may be a new one; NULL: there is no place. */
@@ -193,10 +199,12 @@ static void on_shut(void *context, struct sherd_bytes key, enum sherd_outcome ou
 static bool begin_to_shut(struct check *c)
 {
     struct sherd_bytes owner = {c->owner, c->owner_size};
+    bool is_of_future = sherd_chunks_is_of_future(c->upload.stamp, c->wall_ms);
+    uint64_t stamp = is_of_future ? c->wall_ms << 16 : c->upload.stamp;
 
     c->step = SHUT;
-    return sherd_jobs_shut(c->all->jobs, owner, c->upload.stamp, sherd_jobs_size_found(&c->op),
-                           on_shut, c) == 0;
+    return sherd_jobs_shut(c->all->jobs, owner, stamp, sherd_jobs_size_found(&c->op), on_shut, c) ==
+           0;
 }
 
 static void on_done(struct sherd_op *op)
@@ -207,7 +215,7 @@ static void on_done(struct sherd_op *op)
     if (c->step == LOOK && is_replaced(c)) note = note_replaced(c);
     if (c->step == DELETE)
         end(c);
-    else if (!is_grace_over(note, c->now_ms) || !begin_to_shut(c))
+    else if (!is_grace_over(note, c) || !begin_to_shut(c))
         conclude_all(c);
 }
 
@@ -235,14 +243,15 @@ void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const st
     check->upload =
         (struct upload){chunk.stamp, chunk.client, sherd_checksum(check->owner, check->owner_size),
                         sherd_key_namespace(key)};
+    check->now_ms = t->now_ms;
+    check->wall_ms = t->wall_ms;
     known = find(c, &check->upload);
     is_being_asked = is_asked(c, &check->upload);
-    if (is_being_asked && !is_grace_over(known, t->now_ms)) return; /* it cannot go yet */
+    if (is_being_asked && !is_grace_over(known, check)) return; /* it cannot go yet */
     c->engine = t->engine;
     c->jobs = t->jobs;
     c->running++;
     check->all = c;
-    check->now_ms = t->now_ms;
     if (known && known->is_dead)
         conclude(check, true);
     else if (is_being_asked)

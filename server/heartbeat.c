@@ -173,6 +173,8 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
     if (h->sent_ms == 0) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);
     if (h->sealed->report.serial != atomic_load(&h->progress->serial)) h->sealed->urgent = true;
+    if (sherd_frozen_report(&h->progress->frozen, h->sealed->map, &h->sealed->report))
+        h->sealed->urgent = true;
     if (is_due(h, t, busy))
         report(h, t);
     else if (h->sealed->urgent)

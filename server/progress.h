@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "coord/limits.h"
+#include "server/frozen.h"
 #include "server/sightings.h"
 
 enum sherd_progress_task {
@@ -58,6 +59,7 @@ struct sherd_progress {
     _Atomic bool is_unwritable[SHERD_PARTITIONS];
     _Atomic uint64_t reached_ms[SHERD_NODES_MAX]; /* monotonic: when each was reachable last */
     struct sherd_sightings sightings;             /* for the keeper, if it runs here */
+    struct sherd_frozen frozen;                   /* set by the service */
 };
 
 static inline void sherd_progress_set_rebuilt(struct sherd_progress *p, uint16_t partition,

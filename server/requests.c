@@ -294,6 +294,7 @@ static void on_key(struct sherd_service *s, struct sherd_request *r, bool is_loc
     note_follow_ups(s, r, &key, &change);
     note_shards(s, r, &answer);
     if (answer.kind == SHERD_NACK) count_nack(s, answer.reason);
+    if (answer.kind == SHERD_NACK) sherd_service_note_ballot(s, r->partition, answer.max);
     if (answer.kind == SHERD_ACK && is_new_loss(s, r)) s->counters.lost_values++;
     answer.epoch = state->epoch;
     if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > s->budget.copied)
@@ -440,11 +441,7 @@ static void on_key_request(struct sherd_service *s, struct sherd_request *r, boo
                            zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     if (!is_current(s, r, reply)) return;
-    /* Only its own: when all clocks step at once, each node seems to be ahead for a moment. */
-    if (is_local && sherd_service_is_ahead_of_others(s, r)) {
-        s->counters.clock++;
-        answer_small(s, r, SHERD_NACK, SHERD_REASON_CLOCK, reply);
-    } else if (fits_reply(s, r, reply)) {
+    if (fits_reply(s, r, reply)) {
         on_key(s, r, is_local, frame, reply);
     } else {
         s->counters.reply_full++;

@@ -359,8 +359,8 @@ static void read_clocks(struct sherd_service *s)
     s->wall_ms = sherd_clock_wall_ms_now();
     sherd_service_compare_clocks(s);
     if (!sherd_hlc_is_stranded(&s->clock, s->wall_ms)) return;
-    log_warn("the clock went back, by up to %" PRIu64 " s; if most servers had the later time, "
-             "writes may end with CLOCK for about as long, or until a server was rebuilt",
+    log_warn("the clock went back, by up to %" PRIu64 " s; partitions that were written at the "
+             "later time get a new epoch",
              (sherd_clock_wall_ms(s->clock.last) - s->wall_ms) / 1000);
     s->clock = (struct sherd_hlc){0};
 }

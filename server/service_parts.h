@@ -290,8 +290,8 @@ void sherd_service_reserve(struct sherd_service *s, uint64_t id, uint64_t credit
 /* Sets s->skew, by the clocks of this turn. */
 void sherd_service_compare_clocks(struct sherd_service *s);
 
-/* Whether it would leave a ballot here that the others refuse as ahead of their clocks. */
-bool sherd_service_is_ahead_of_others(const struct sherd_service *s, const struct sherd_request *r);
+/* The partition holds this ballot. If it lies in the future, the keeper is told (frozen.h). */
+void sherd_service_note_ballot(struct sherd_service *s, uint16_t partition, struct sherd_ballot b);
 
 /* Tells those whose turn has come. */
 void sherd_service_grant(struct sherd_service *s);

@@ -1,6 +1,5 @@
 /* skew.c - whether this node's wall clock is far from the others'. If it is ahead, what has expired
- * by it, or is old enough to be forgotten, then need not be; and a ballot that was drawn by it
- * would be in the way long after it has been set right (PROTOCOL 8). */
+ * by it, or is old enough to be forgotten, then need not be (PROTOCOL 8). */
 #include <inttypes.h>
 
 #include "client/log.h"
@@ -35,12 +34,12 @@ void sherd_service_compare_clocks(struct sherd_service *s)
     report(&s->skew, s->now_ms);
 }
 
-bool sherd_service_is_ahead_of_others(const struct sherd_service *s, const struct sherd_request *r)
+void sherd_service_note_ballot(struct sherd_service *s, uint16_t partition, struct sherd_ballot b)
 {
-    bool leaves_ballot =
-        r->kind == SHERD_PREPARE || r->kind == SHERD_PROMISE || r->kind == SHERD_ABORT;
+    /* This node's clock must agree, because the cluster's time lags when all clocks step ahead. */
+    if (s->skew.is_unknown || !sherd_ballot_is_ahead(b, s->wall_ms)) return;
+    int64_t cluster_ms = (int64_t)s->now_ms + atomic_load(&s->progress->clock_offset_ms);
 
-    if (s->skew.lead_ms == 0 || !leaves_ballot) return false;
-    return sherd_clock_wall_ms(r->ballot.clock) + s->skew.lead_ms >
-           s->wall_ms + SHERD_CLOCK_AHEAD_MAX_MS;
+    if (sherd_ballot_freezes(b, s->states[partition].epoch, (uint64_t)cluster_ms))
+        sherd_frozen_note(&s->progress->frozen, partition, b.epoch);
 }

@@ -6,6 +6,7 @@
 
 #include "coord/chunk.h"
 #include "coord/decision.h"
+#include "server/chunks.h"
 #include "server/service_parts.h"
 #include "server/store_undecided.h"
 
@@ -74,6 +75,8 @@ static bool is_chunk_due(const struct sherd_service *s, const struct sherd_walk 
     if (record->count == 0 || !sherd_chunk_parse(sherd_key_within(key->key), &chunk)) return false;
     if (sherd_meta_is_absent(&record->entries[record->count - 1].meta, s->wall_ms)) return false;
 
+    if (sherd_chunks_is_of_future(chunk.stamp, s->wall_ms)) return w->all_chunks;
+
     /* By then no node accepts the entry any more, whose clock is within the bound. */
     uint64_t ended_ms = sherd_clock_wall_ms(chunk.stamp) + SHERD_CLOCK_AHEAD_MAX_MS;
     if (s->wall_ms < ended_ms) return false;
@@ -87,7 +90,8 @@ static bool is_decision_due(const struct sherd_service *s, const struct sherd_st
 
     return record->count != 0 && sherd_decision_parse(key->key, &id) &&
            !sherd_meta_is_bare(&record->entries[record->count - 1].meta) &&
-           sherd_clock_wall_ms(id.clock) + DECISION_MS <= s->wall_ms;
+           (sherd_clock_wall_ms(id.clock) + DECISION_MS <= s->wall_ms ||
+            sherd_ballot_is_ahead(id, s->wall_ms));
 }
 
 static void find_undecided(struct sherd_service *s, const struct sherd_store_key *key,
@@ -114,6 +118,9 @@ static void visit(struct sherd_service *s, const struct sherd_walk *w, struct sh
         store->ops->apply(store, key, record, &change, NULL);
     }
     if (s->find_undecided && w == &s->walk) find_undecided(s, key, record);
+    sherd_service_note_ballot(s, key->partition, sherd_ballot_max(bounds, state->floor));
+    if (record->count != 0)
+        sherd_service_note_ballot(s, key->partition, record->entries[record->count - 1].ballot);
     /* Of a cache that this node has come to decide about, or what could not be queued before. Also
      * what was chosen to go: its delete may have failed, so it counts as going no more. */
     struct sherd_cached cached = sherd_service_cached(s, key, record);

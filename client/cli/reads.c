@@ -9,7 +9,8 @@
 #include "coord/quorum.h"
 
 /* What each command does with a finished operation whose outcome is OK. */
-typedef int show_result(const struct cli *cli, const struct sherd_op *op);
+typedef int show_result(const struct cli *cli, const struct cli_session *s,
+                        const struct sherd_op *op);
 
 static int read_key(const struct cli *cli, enum sherd_op_kind kind, show_result *show)
 {
@@ -21,7 +22,8 @@ static int read_key(const struct cli *cli, enum sherd_op_kind kind, show_result 
     if (code != 0) return code;
     code = cli_session_run(cli, &session, &op);
     if (code == 0) {
-        code = op.outcome == SHERD_OK ? show(cli, &op) : cli_session_fail(cli, &session, &op);
+        code = op.outcome == SHERD_OK ? show(cli, &session, &op)
+                                      : cli_session_fail(cli, &session, &op);
         sherd_value_fini(&op.result);
     }
     cli_session_close(&session);
@@ -29,18 +31,18 @@ static int read_key(const struct cli *cli, enum sherd_op_kind kind, show_result 
 }
 
 /* Milliseconds until it expires; -1: never. */
-static int64_t left_ms_of(const struct sherd_op *op)
+static int64_t left_ms_of(const struct cli_session *s, const struct sherd_op *op)
 {
-    uint64_t now_ms = cli_wall_ms();
+    uint64_t now_ms = sherd_now_ms(s->client);
 
     if (op->result.expires_ms == 0) return -1;
     return op->result.expires_ms > now_ms ? (int64_t)(op->result.expires_ms - now_ms) : 0;
 }
 
-static json_t *json_of(const struct sherd_op *op, uint64_t size)
+static json_t *json_of(const struct cli_session *s, const struct sherd_op *op, uint64_t size)
 {
     char version[SHERD_VERSION_TEXT_SIZE];
-    int64_t left_ms = left_ms_of(op);
+    int64_t left_ms = left_ms_of(s, op);
     json_t *out;
 
     sherd_version_format(op->result.version, version);
@@ -77,7 +79,8 @@ static struct sherd_bytes part_of(const struct sherd_value *value, struct cli_ra
     return (struct sherd_bytes){(const char *)value->data + first, size};
 }
 
-static int show_get(const struct cli *cli, const struct sherd_op *op, struct cli_range range)
+static int show_get(const struct cli *cli, const struct cli_session *s, const struct sherd_op *op,
+                    struct cli_range range)
 {
     struct sherd_bytes value = part_of(&op->result, range);
 
@@ -86,7 +89,7 @@ static int show_get(const struct cli *cli, const struct sherd_op *op, struct cli
         if (code != 0) return code;
     }
     if (cli->options.json) {
-        json_t *out = json_of(op, op->result.size);
+        json_t *out = json_of(s, op, op->result.size);
         if (cli->options.out == NULL) cli_json_bytes(out, "value", value);
         return cli_print_json(out);
     }
@@ -114,7 +117,7 @@ static int get_large(const struct cli *cli, struct cli_session *s, struct sherd_
         return cli_report(cli, op->outcome, NULL,
                           "the value was replaced while it was read: again");
     if (op->outcome != SHERD_OK) return cli_session_fail(cli, s, op);
-    return cli->options.json ? cli_print_json(json_of(op, op->size)) : CLI_OK;
+    return cli->options.json ? cli_print_json(json_of(s, op, op->size)) : CLI_OK;
 }
 
 static int run_get(struct cli *cli)
@@ -132,7 +135,7 @@ static int run_get(struct cli *cli)
     if (code == 0 && op.large != 0)
         code = get_large(cli, &session, &op, range);
     else if (code == 0)
-        code = op.outcome == SHERD_OK ? show_get(cli, &op, range)
+        code = op.outcome == SHERD_OK ? show_get(cli, &session, &op, range)
                                       : cli_session_fail(cli, &session, &op);
     sherd_value_fini(&op.result);
     cli_session_close(&session);
@@ -144,13 +147,13 @@ static int run_get(struct cli *cli)
 enum { KEYS_AT_ONCE = 64 }; /* their values are in memory together */
 
 /* A line for each, and only its end where there is no value: so they stand as the keys do. */
-static int show_one(const struct cli *cli, const struct sherd_op *op)
+static int show_one(const struct cli *cli, const struct cli_session *s, const struct sherd_op *op)
 {
     int code = CLI_OK;
 
     if (op->outcome != SHERD_OK) code = cli_fail_key(cli, op->key, op->outcome);
     if (cli->options.json && op->outcome == SHERD_OK) {
-        json_t *out = json_of(op, op->result.size);
+        json_t *out = json_of(s, op, op->result.size);
         cli_json_bytes(out, "value", (struct sherd_bytes){op->result.data, op->result.size});
         return cli_print_json(out);
     }
@@ -178,7 +181,7 @@ static int get_some(const struct cli *cli, struct cli_session *s, char **words, 
         };
     rc = sherd_run_all(s->client, ops, (size_t)count);
     for (int i = 0; i < count; i++) {
-        int code = rc == 0 ? show_one(cli, &ops[i]) : CLI_OK;
+        int code = rc == 0 ? show_one(cli, s, &ops[i]) : CLI_OK;
         result = worse(result, code);
         sherd_value_fini(&ops[i].result);
     }
@@ -205,20 +208,21 @@ static int run_mget(struct cli *cli)
 
 /* ---- exists, ttl ---- */
 
-static int show_exists(const struct cli *cli, const struct sherd_op *op)
+static int show_exists(const struct cli *cli, const struct cli_session *s,
+                       const struct sherd_op *op)
 {
     char size[CLI_COUNT_TEXT];
 
-    if (cli->options.json) return cli_print_json(json_of(op, op->size));
+    if (cli->options.json) return cli_print_json(json_of(s, op, op->size));
     printf("yes, %s\n", cli_show_count(size, op->size, "byte"));
     return CLI_OK;
 }
 
-static int show_ttl(const struct cli *cli, const struct sherd_op *op)
+static int show_ttl(const struct cli *cli, const struct cli_session *s, const struct sherd_op *op)
 {
-    int64_t left_ms = left_ms_of(op);
+    int64_t left_ms = left_ms_of(s, op);
 
-    if (cli->options.json) return cli_print_json(json_of(op, op->size));
+    if (cli->options.json) return cli_print_json(json_of(s, op, op->size));
     if (left_ms < 0)
         puts("never");
     else
@@ -318,9 +322,9 @@ static void print_slots(const struct sherd_op *op)
     }
 }
 
-static json_t *json_of_explain(const struct sherd_op *op)
+static json_t *json_of_explain(const struct cli_session *s, const struct sherd_op *op)
 {
-    json_t *out = json_of(op, op->size);
+    json_t *out = json_of(s, op, op->size);
 
     json_object_set_new(out, "partition", json_integer(op->partition));
     json_object_set_new(out, "k", json_integer(op->k));
@@ -333,17 +337,19 @@ static json_t *json_of_explain(const struct sherd_op *op)
     return out;
 }
 
-static int show_explain(const struct cli *cli, const struct sherd_op *op)
+static int show_explain(const struct cli *cli, const struct cli_session *s,
+                        const struct sherd_op *op)
 {
     char version[SHERD_VERSION_TEXT_SIZE], key[CLI_SHOWN_SIZE], text[CLI_COUNT_TEXT];
 
-    if (cli->options.json) return cli_print_json(json_of_explain(op));
+    if (cli->options.json) return cli_print_json(json_of_explain(s, op));
     sherd_version_format(op->result.version, version);
     printf("key        %s\nversion    %s\nsize       %s\npartition  %u\n",
            cli_show(key, op->key, SHERD_KEY_MAX), version, cli_show_count(text, op->size, "byte"),
            op->partition);
     if (op->compressed) puts("compressed lz4");
-    if (left_ms_of(op) >= 0) printf("expires    in %lld s\n", (long long)left_ms_of(op) / 1000);
+    if (left_ms_of(s, op) >= 0)
+        printf("expires    in %lld s\n", (long long)left_ms_of(s, op) / 1000);
     print_slots(op);
     if (op->large)
         puts("that is said of the entry that names the value, not of its chunks, which lie "

@@ -31,8 +31,6 @@ for ahead in 1 2; do
 done
 ! grep -q 'node [0345]: its clock' "$out" || fail "the others are blamed: $(cat "$out")"
 
-! grep -q "this machine's clock" "$out" || fail "the client is blamed: $(cat "$out")"
-
 echo '== their shards are needed, and nobody could make them again'
 node kill 4
 node kill 5
@@ -47,5 +45,4 @@ start_with_clock 1
 status_says '"shard_bytes": *2,' --json # fruit has expired; this is its quarter of the almond
 set_clock "$work/clock" 86400000
 status_says '"shard_bytes": *0,' --json
-status_says "this machine's clock is 86[0-9]* s behind"
 echo ok

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include <sherd/ecc.h>
 #include <zmq.h>
@@ -86,6 +87,7 @@ static struct sherd_answer plausible_answer(struct false_server *s, const struct
     a.flags = SHERD_ANSWER_VOTE | (a.kind == SHERD_PAGE ? SHERD_ANSWER_END : 0);
     a.epoch = r->epoch;
     if (a.kind == SHERD_PONG || a.kind == SHERD_STALE) a.map_version = s->map->version;
+    if (a.kind == SHERD_PONG) a.body = sherd_pong_body((uint64_t)time(NULL) * 1000, s->pong);
     if (a.kind == SHERD_MAP) a.body = (struct sherd_bytes){s->encoded, s->encoded_size};
     if (a.kind == SHERD_STATS_ARE) a.body = (struct sherd_bytes){"{}", 2};
     if ((a.kind == SHERD_STATE || a.kind == SHERD_PROMISED) && r->key.data != NULL &&

@@ -7,10 +7,12 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "coord/cluster_time.h"
 #include "coord/map.h"
 #include "tests/cluster/cluster.h"
 
 struct false_server {
+    uint8_t pong[SHERD_PONG_BODY_BYTES];
     pthread_t thread;
     void *zmq_context, *socket; /* a ROUTER bound to every node's endpoint */
     struct sherd_map *map;      /* of a real cluster, with our endpoints; of false_server_start */

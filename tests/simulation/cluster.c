@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "tests/simulation/audit.h"
+#include "tests/simulation/clocks.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/faults.h"
@@ -607,6 +608,10 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
     if (!c->world.failed && config->seed % 64 == 8) stay_slow(c);
     if (!c->world.failed && config->seed % 16 < 6 && config->seed % 16 > 3) return_with_stores(c);
+    if (!c->world.failed && config->seed % 8 == 5) {
+        sim_clocks_go_ahead_and_back(c);
+        settle(c);
+    }
     if (!c->world.failed) last_look(c);
     counts->seconds += (c->world.now_us - began_us) / SIM_SECOND;
     if (c->world.failed && c->world.trace) print_records(c);

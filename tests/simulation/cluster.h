@@ -10,6 +10,7 @@
 
 #include <sherd/ecc.h>
 
+#include "coord/cluster_time.h"
 #include "coord/map_codec.h"
 #include "coord/membership.h"
 #include "coord/operation.h"
@@ -179,6 +180,14 @@ struct sim_feed;
 struct sim_expiry;
 struct sim_uploads;
 
+/* What a client knows of the cluster's time (clocks.h). */
+struct sim_time {
+    struct sherd_node_clock nodes[SIM_NODES_MAX];
+    struct sherd_cluster_time estimate;
+    uint64_t asked_us;
+    bool is_misled;
+};
+
 /* A client handle: of a caller, or of a node's daemon. */
 struct sim_client {
     struct sim_cluster *cluster;
@@ -188,7 +197,8 @@ struct sim_client {
     uint64_t client, tag;
     struct sherd_hlc clock;
     struct sherd_met met;
-    int64_t skew_ms;
+    struct sim_time time;
+    int64_t skew_ms; /* how far its time is off */
     uint64_t frozen_until_us;
     uint64_t no_map_until_us; /* answers that bring one are lost */
     const struct sim_map *map;
@@ -359,6 +369,7 @@ struct sim_network {
     X(rotten, "shards read with a flipped bit")                     \
     X(garbled, "shards that arrived with a flipped bit")            \
     X(corrupt, "values with a wrong checksum")                      \
+    X(set_back, "times that all clocks were set back by a day")     \
     X(keeper_stops, "keepers stopped")                              \
     X(keeper_died, "... between SEAL and LIVE")                     \
     X(keeper_lost, "... that lost their file")                      \

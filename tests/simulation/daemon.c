@@ -464,7 +464,8 @@ static bool is_due(const struct sim_node *n, uint8_t key)
     for (uint8_t i = 0; i < record->count; i++) {
         uint64_t age_ms = sherd_clock_wall_ms(record->entries[i].ballot.clock) +
                           SHERD_SWEEP_AFTER_MS + mine->slot * (uint64_t)SHERD_SWEEP_PER_SLOT_MS;
-        if (!record->entries[i].committed && age_ms < wall_ms) return true;
+        bool is_of_future = sherd_ballot_is_ahead(record->entries[i].ballot, wall_ms);
+        if (!record->entries[i].committed && (age_ms < wall_ms || is_of_future)) return true;
     }
     return false;
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "tests/simulation/clocks.h"
 #include "tests/simulation/daemon.h"
 #include "tests/simulation/losses.h"
 #include "tests/simulation/markers.h"
@@ -95,7 +96,7 @@ static void send(struct sim_client *cl, uint8_t node, const struct sherd_request
 /* A node that is late is asked from time to time whether it still is. */
 static void ping_late(struct sim_client *cl)
 {
-    struct sherd_request r = {.kind = SHERD_PING, .id = 1, .shard_frame = -1};
+    struct sherd_request r = sim_clocks_ping(cl);
     uint64_t now_us = cl->cluster->world.now_us;
 
     for (uint8_t i = 0; i < cl->cluster->nodes; i++) {
@@ -104,6 +105,15 @@ static void ping_late(struct sim_client *cl)
         cl->pinged_us[i] = now_us;
         send(cl, i, &r);
     }
+}
+
+void sim_client_ask_time(struct sim_client *cl)
+{
+    struct sherd_request r = sim_clocks_ping(cl);
+
+    cl->time.asked_us = cl->cluster->world.now_us;
+    for (uint8_t i = 0; cl->up && i < cl->cluster->nodes; i++)
+        if (cl->connected[i]) send(cl, i, &r);
 }
 
 /* ---- effects ---- */
@@ -419,6 +429,8 @@ static void renew(struct sim_client *cl)
 
 void sim_op_submit(struct sim_op *o)
 {
+    if (o->client->cluster->world.now_us >= o->client->time.asked_us + SIM_SECOND)
+        sim_client_ask_time(o->client);
     renew(o->client);
     o->next = o->client->ops;
     o->client->ops = o;
@@ -483,8 +495,12 @@ void sim_client_receive(struct sim_client *cl, uint8_t from, struct sherd_bytes 
     if (cl->incarnation[from] == 0) cl->incarnation[from] = e.incarnation;
     goes_on = cl->incarnation[from] == e.incarnation &&
               (a.kind != SHERD_STALE || a.reason != SHERD_REASON_SESSION);
-    if (a.kind == SHERD_PONG) cl->connected[from] = true;
-    take_answer(cl, &a);
+    if (a.kind == SHERD_PONG) {
+        cl->connected[from] = true;
+        sim_clocks_take_pong(cl, from, &a);
+    } else {
+        take_answer(cl, &a);
+    }
     if (!goes_on)
         greet(cl, from);
     else
@@ -538,8 +554,8 @@ static uint64_t greeting_of(const struct sim_client *cl, uint8_t node)
 /* A PING, again and again until the node has answered. */
 static void ping_new(void *context, uint64_t greeting)
 {
-    struct sherd_request r = {.kind = SHERD_PING, .id = 1, .shard_frame = -1};
     struct sim_client *cl = context;
+    struct sherd_request r = sim_clocks_ping(cl);
     uint8_t node = (uint8_t)greeting;
 
     if (!cl->up || cl->connected[node] || greeting_of(cl, node) != greeting) return;
@@ -572,6 +588,7 @@ void sim_client_start(struct sim_client *cl)
     cl->client = draw_client(w);
     cl->ops = NULL;
     cl->frozen_until_us = 0;
+    cl->time = (struct sim_time){.asked_us = w->now_us, .is_misled = cl->time.is_misled};
     memset(cl->known, 0, sizeof(cl->known));
     memset(cl->known_value, 0, sizeof(cl->known_value));
     memset(cl->connected, 0, sizeof(cl->connected));

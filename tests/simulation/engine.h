@@ -19,6 +19,7 @@ void sim_op_step(struct sim_op *o, struct sherd_event event);
 void sim_op_set_value(struct sim_op *o, int64_t value);
 
 void sim_client_receive(struct sim_client *cl, uint8_t from, struct sherd_bytes frame);
+void sim_client_ask_time(struct sim_client *cl); /* PINGs the nodes that it is connected to */
 void sim_client_take_map(struct sim_client *cl, const struct sim_map *map);
 void sim_client_connection(struct sim_client *cl, uint8_t node, bool up);
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "tests/simulation/clocks.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/keeper.h"
 #include "tests/simulation/losses.h"
@@ -269,11 +270,6 @@ static int64_t draw_skew(struct sim_cluster *c, uint64_t limit_ms)
     return skew_ms;
 }
 
-static void set_clock(struct sim_node *n, int64_t skew_ms)
-{
-    n->skew_ms = n->daemon.skew_ms = skew_ms;
-}
-
 /* It is an hour ahead for a moment, in which its owner draws a ballot that nobody takes. Not with
  * transactions or uploads: sherd_engine_pin() is not simulated. */
 static void leap(struct sim_client *cl)
@@ -295,18 +291,20 @@ static void jump(struct sim_cluster *c)
     sim_trace(&c->world, "the clock of %s %u jumps to %+d ms", i < c->clients ? "client" : "node",
               (unsigned)(i < c->clients ? SIM_CLIENT + i : i - c->clients), (int)skew_ms);
     if (i < c->clients)
-        c->client[i].skew_ms = skew_ms;
+        sim_clocks_mislead(&c->client[i], skew_ms);
     else
-        set_clock(&c->node[i - c->clients], skew_ms);
+        c->node[i - c->clients].skew_ms = skew_ms;
     leap(i < c->clients ? &c->client[i] : &c->node[i - c->clients].daemon);
 }
 
 void sim_faults_set_clocks(struct sim_cluster *c)
 {
     for (uint8_t i = 0; i < c->nodes; i++)
-        set_clock(&c->node[i], draw_skew(c, c->weather.skew_ms));
-    for (uint8_t i = 0; i < c->clients; i++)
-        c->client[i].skew_ms = draw_skew(c, c->weather.skew_ms);
+        c->node[i].skew_ms = draw_skew(c, c->weather.skew_ms);
+    for (uint8_t i = 0; i < c->clients; i++) {
+        sim_clocks_mislead(&c->client[i], draw_skew(c, c->weather.skew_ms));
+        c->client[i].time.is_misled = i % 2 != 0; /* the others are set right by the next PONG */
+    }
 }
 
 /* ---- clients and the keeper ---- */
@@ -534,6 +532,6 @@ void sim_faults_pause(struct sim_cluster *c, uint64_t time_us)
     if (c->clients < 2) return;
     sim_client_stop(late);
     late->clock.last = 0;
-    late->skew_ms = -(int64_t)sim_below(&c->world, 200 * 1000);
+    sim_clocks_mislead(late, -(int64_t)sim_below(&c->world, 200 * 1000));
     start_client(late, 0);
 }

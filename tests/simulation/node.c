@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/simulation/clocks.h"
 #include "tests/simulation/daemon.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/feed.h"
@@ -356,6 +357,7 @@ static void list(struct sim_node *n, uint8_t from, const struct sherd_envelope *
 static void serve_node(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
                        const struct sherd_request *r)
 {
+    uint8_t body[SHERD_PONG_BODY_BYTES];
     struct sherd_answer a = {.kind = SHERD_PONG};
 
     switch (r->kind) {
@@ -371,7 +373,7 @@ static void serve_node(struct sim_node *n, uint8_t from, const struct sherd_enve
         if (n->map) a.kind = SHERD_MAP;
         if (n->map) a.body = n->map->bytes;
         break;
-    default: break; /* PING */
+    default: a.body = sherd_pong_body(sim_wall_ms(n->cluster, n->skew_ms), body); /* PING */
     }
     answer(n, from, e, r, &a);
 }
@@ -486,6 +488,7 @@ void sim_node_report(struct sim_node *n)
             report.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
     for (uint16_t i = 0; i < n->cluster->partitions; i++)
         report.retained[i] = n->states[i].retained;
+    sim_clocks_report_frozen(n, report.frozen);
     r.body.size = sherd_report_encode(&report, room, sizeof(room));
     SHERD_ASSERT(r.body.size != 0);
     sim_send_request(n->cluster, n->id, SIM_KEEPER, &e, &r);

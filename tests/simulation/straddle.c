@@ -1,6 +1,7 @@
 #include "tests/simulation/straddle.h"
 
 #include "coord/decision.h"
+#include "tests/simulation/clocks.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/load.h"
 #include "tests/simulation/locks.h"
@@ -112,7 +113,8 @@ static void begin_and_meet(void *context, uint64_t argument)
     sim_client_take_map(owner, c->keeper.file);
     sim_transaction_set_all(owner, 0);
     pause_owner(c);
-    ender->skew_ms = owner->skew_ms + 2 * SHERD_DECIDE_WITHIN_MS; /* so it does not wait */
+    sim_clocks_mislead(ender,
+                       owner->skew_ms + 2 * SHERD_DECIDE_WITHIN_MS); /* so it does not wait */
     sim_after(&c->world, MEET_AFTER_US, meet, ender, sim_below(&c->world, c->keys));
 }
 

@@ -137,7 +137,9 @@ void sim_resolve_for(struct sim_op *o)
 static void note_read(struct sim_cluster *c, uint32_t call, uint8_t key,
                       struct sherd_ballot version)
 {
-    if (!sherd_ballot_is_zero(version) || !c->plan.pause)
+    bool have_minutes_passed = c->plan.pause || c->ahead_ms > SHERD_CLOCK_AHEAD_MAX_MS;
+
+    if (!sherd_ballot_is_zero(version) || !have_minutes_passed)
         order_touch(&c->order, call, key, false, version);
 }
 
@@ -555,7 +557,10 @@ void sim_record_sweep(struct sim_node *n, uint8_t record)
     struct sweeping *s = NULL;
 
     if (!e || mine->holders == 0 || sherd_slots_first(mine->holders) != mine->slot) return;
-    if (sherd_clock_wall_ms(e->ballot.clock) + SWEEP_MS > sim_wall_ms(c, n->skew_ms)) return;
+    uint64_t wall_ms = sim_wall_ms(c, n->skew_ms);
+    if (sherd_clock_wall_ms(e->ballot.clock) + SWEEP_MS > wall_ms &&
+        !sherd_ballot_is_ahead(e->ballot, wall_ms))
+        return;
     if (*again_us > c->world.now_us) return;
     *again_us = c->world.now_us + SWEEP_AGAIN_US;
     s = sim_alloc(&c->world, sizeof(*s));

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#include "coord/cluster_time.h"
 #include "coord/map_codec.h"
 #include "coord/participant.h"
 #include "coord/wire.h"
@@ -59,6 +60,11 @@ static uint64_t wall_ms(void)
 
     clock_gettime(CLOCK_REALTIME, &t);
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+static uint64_t clock_of(const struct fake_turn *t)
+{
+    return wall_ms() + (uint64_t)atomic_load(&t->c->ahead_ms[t->index]);
 }
 
 /* ---- memory ---- */
@@ -250,7 +256,7 @@ static void spoil(struct fake_turn *t, struct sherd_answer *a, uint8_t *spoiled)
 static void serve_key(struct fake_turn *t, struct sherd_request *r, struct sherd_answer *a)
 {
     struct sherd_participant_env env = {
-        .wall_ms = wall_ms(),
+        .wall_ms = clock_of(t),
         .voter = true,
         .clean = true,
         .holders = sherd_slots_below((uint8_t)t->c->n),
@@ -298,7 +304,10 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
     a.slot = r->slot;
     a.map_version = a.epoch = atomic_load(&t->c->version);
     switch (r->kind) {
-    case SHERD_PING: a.kind = SHERD_PONG; break;
+    case SHERD_PING:
+        a.kind = SHERD_PONG;
+        a.body = sherd_pong_body(clock_of(t), map);
+        break;
     case SHERD_GET_MAP:
         t->c->maps_shown++;
         a.kind = SHERD_MAP;
@@ -392,7 +401,7 @@ static void answer_message(struct fake_turn *t, const struct sherd_envelope *req
         .session = request->session,
         .incarnation = t->node->incarnation,
         .map_version = t->mode == FAKE_BOASTING ? UINT64_MAX : atomic_load(&t->c->version),
-        .clock = wall_ms() << 16,
+        .clock = clock_of(t) << 16,
     };
 
     if (t->answers == 0 || t->mode == FAKE_SILENT) return;

@@ -57,6 +57,7 @@ struct fake_cluster {
     atomic_uint version;                   /* of the map; a higher one moves every partition on */
     atomic_uint since[FAKE_NODES_MAX];     /* of the map's nodes; 2: this life holds nothing yet */
     atomic_uint replaced[FAKE_NODES_MAX];  /* so often, says the map; whoever answers */
+    _Atomic int64_t ahead_ms[FAKE_NODES_MAX]; /* of each node's clock; negative: behind */
     atomic_bool stop;
     pthread_t thread;
     struct fake_node *nodes[FAKE_NODES_MAX];

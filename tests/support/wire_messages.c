@@ -151,7 +151,8 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
         a.entry_count = (uint8_t)wire_below(SHERD_ENTRIES_MAX + 1);
     for (uint8_t i = 0; i < a.entry_count; i++)
         a.entries[i] = wire_random_entry(small);
-    if (kind == SHERD_PAGE || kind == SHERD_MAP || kind == SHERD_STATS_ARE || kind == SHERD_HEARD)
+    if (kind == SHERD_PAGE || kind == SHERD_MAP || kind == SHERD_STATS_ARE || kind == SHERD_HEARD ||
+        kind == SHERD_PONG)
         a.body = wire_random_bytes(wire_below(200));
     return a;
 }

@@ -201,7 +201,7 @@ static void test_expiry(void **state)
     sherd_value_fini(&get.result);
     op.ttl_ms = 1;
     run(f, &op);
-    while (sherd_clock_wall_ms_now() <= op.result.expires_ms)
+    while (sherd_now_ms(f->client) <= op.result.expires_ms)
         sherd_poll(f->client, 1);
     run(f, &get);
     assert_int_equal(get.outcome, SHERD_NOT_FOUND);

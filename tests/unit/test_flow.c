@@ -496,7 +496,7 @@ static void a_value_that_has_expired_is_evicted_by_its_version(void **state)
 
     run(f, &old);
     run(f, &put);
-    while (sherd_clock_wall_ms_now() <= put.result.expires_ms)
+    while (sherd_now_ms(f->client) <= put.result.expires_ms)
         sherd_poll(f->client, 1);
     assert_int_equal(remove_as(f, SHERD_OP_EVICT, old.result.version), SHERD_NOT_FOUND);
     assert_int_equal(remove_as(f, SHERD_OP_REMOVE, put.result.version), SHERD_NOT_FOUND);

@@ -42,25 +42,47 @@ static void what_has_expired_stays_until_the_others_agree(void **state)
     assert_false(keeps_shard_in_a_walk());
 }
 
-static bool leaves_its_ballot(enum sherd_message_kind kind, uint64_t age_ms, bool is_local)
+static uint32_t frozen_epoch(void)
 {
-    struct sherd_request r = request_of(kind, age_ms);
-    struct sherd_router_reply reply = {0};
-
-    sherd_service_locate(s, &r, 1, &reply);
-    sherd_service_request(s, &r, is_local, NULL, &reply);
-    sherd_router_reply_fini(&reply);
-    return sherd_ballot_equal(sherd_ballot_max(held().promised, held().refused), r.ballot);
+    return atomic_load(&s->progress->frozen.epochs[request_of(SHERD_READ, 0).partition]);
 }
 
-static void it_refuses_its_own_ballots_as_the_others_do(void **state)
+/* A promise is made now, and then this node's clock and the others' are set back. */
+static uint32_t promise_and_set_back(uint64_t by_ms)
 {
+    struct sherd_request r = request_of(SHERD_PROMISE, 0);
+
+    serve(r);
+    s->wall_ms -= by_ms;
+    hear_others(0);
+    return r.ballot.epoch;
+}
+
+static void a_refusal_finds_a_ballot_of_the_future(void **state)
+{
+    uint32_t epoch = promise_and_set_back(2 * LIMIT_MS);
+
     (void)state;
-    hear_others(LIMIT_MS + 1000);
-    assert_true(leaves_its_ballot(SHERD_PROMISE, 1000, true));
-    assert_false(leaves_its_ballot(SHERD_PROMISE, 999, true));
-    assert_false(leaves_its_ballot(SHERD_ABORT, 999, true));
-    assert_true(leaves_its_ballot(SHERD_ABORT, 999, false));
+    hear_others(-2 * LIMIT_MS); /* only this node's clock is wrong */
+    serve(request_of(SHERD_PREPARE, 2 * LIMIT_MS));
+    assert_int_equal(frozen_epoch(), 0);
+    hear_others(0);
+    serve(request_of(SHERD_PREPARE, 2 * LIMIT_MS));
+    assert_int_equal(frozen_epoch(), epoch);
+}
+
+static void the_background_scan_finds_it_too(void **state)
+{
+    uint32_t epoch = promise_and_set_back(LIMIT_MS);
+
+    (void)state;
+    sherd_service_walk(s);
+    assert_int_equal(frozen_epoch(), 0); /* writers can still pass it */
+    s->wall_ms--;
+    s->now_ms += MINUTE_MS;
+    hear_others(0);
+    sherd_service_walk(s);
+    assert_int_equal(frozen_epoch(), epoch);
 }
 
 static void mark_as_lost(uint64_t age_ms)
@@ -90,7 +112,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(what_has_expired_stays_until_the_others_agree),
-        TEST(it_refuses_its_own_ballots_as_the_others_do),
+        TEST(a_refusal_finds_a_ballot_of_the_future),
+        TEST(the_background_scan_finds_it_too),
         TEST(one_that_is_behind_counts_no_loss),
     };
 

@@ -18,8 +18,9 @@
  * Values:  up to SHERD_VALUE_MAX at once; up to SHERD_LARGE_MAX by sherd_put_* and sherd_get_*.
  * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline, but for
  *          the time to clean up, where its comment says so.
- *          If the wall clock is set back by more than a minute, operations wait for those under
- *          way; until uploads and commits are over, too, writes may end with CLOCK.
+ *          Expiry goes by the cluster's time (sherd_now_ms); this machine's wall clock is not used.
+ *          If the servers' clocks step by more than a minute, writes, uploads and commits that are
+ *          under way may end with CLOCK.
  * Errors:  functions return 0, or a negative errno when this process is at fault or lacks something
  *          (-EINVAL, -ENOMEM, ...). What became of an operation is an enum sherd_outcome.
  * Promise: per key linearizable. UNCERTAIN means that a write may still take effect, at most once;
@@ -130,7 +131,7 @@ struct sherd_value {
     void *data; /* malloc'ed; NULL when there are no bytes */
     size_t size;
     struct sherd_version version;
-    uint64_t expires_ms; /* wall clock; 0: never */
+    uint64_t expires_ms; /* by sherd_now_ms(); 0: never */
 };
 
 /* One operation. The caller owns it and keeps it (and key, value) unchanged until `done` is called
@@ -195,6 +196,11 @@ SHERD_API int sherd_poll(struct sherd_client *c, int timeout_ms);
 SHERD_API int sherd_fd(const struct sherd_client *c);
 SHERD_API int sherd_next_timeout_ms(const struct sherd_client *c);
 
+/* The cluster's time in milliseconds since 1970: the median of the servers' clocks, carried forward
+ * by this machine's monotonic clock. Compare `expires_ms` with this, not with the wall clock. It
+ * never waits, and is 0 until an operation has reached the cluster. */
+SHERD_API uint64_t sherd_now_ms(const struct sherd_client *c);
+
 /* Synchronous forms: submit and poll until done. Other operations of the client move on meanwhile.
  * Here `done` must neither free the operation nor submit it again. 0 with op->outcome set, or a
  * negative errno. */
@@ -226,8 +232,7 @@ enum { SHERD_WITHIN_MS_MAX = 6 * 60 * 1000 };
 
 /* Begins to write the value of `key`, which is copied. It must be committed within `within_ms` (0,
  * and at most: SHERD_WITHIN_MS_MAX); what is left of an upload that was not, the servers take away
- * some three minutes after that. It waits only where the wall clock was set back (above), for the
- * default timeout at most. 0, -EINVAL (as sherd_submit), -ENOMEM. */
+ * some three minutes after that. It never waits. 0, -EINVAL (as sherd_submit), -ENOMEM. */
 SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl_ms,
                               uint32_t within_ms, struct sherd_upload **out);
 
@@ -348,7 +353,7 @@ struct sherd_txn_key {
     struct sherd_version txn; /* names the transaction */
     char ns[SHERD_NS_NAME_SIZE];
     struct sherd_bytes key;
-    uint64_t age_ms; /* of the transaction, by its client's clock */
+    uint64_t age_ms; /* of the transaction, by the cluster's time */
 };
 
 /* All there are, in all namespaces, for tools: the servers look through all keys for it. `key`
@@ -420,7 +425,7 @@ struct sherd_watch;
 enum sherd_watch_kind {
     SHERD_WATCH_SET,
     SHERD_WATCH_DELETE,
-    SHERD_WATCH_EXPIRE, /* by this machine's clock */
+    SHERD_WATCH_EXPIRE, /* by the cluster's time */
     SHERD_WATCH_EVICT,  /* a cache made room */
     SHERD_WATCH_LOSE,   /* with more nodes than the code can bear */
     SHERD_WATCH_READY,  /* all there was has been told; once, without a key */
