@@ -77,4 +77,15 @@ void sherd_partitions_hear_live(struct sherd_partitions *all, uint64_t version);
 enum sherd_reason sherd_partitions_check_request(const struct sherd_partitions *all,
                                                  const struct sherd_request *r);
 
+/* The same, of a plain read. */
+static inline enum sherd_reason sherd_partitions_check(const struct sherd_partitions *all,
+                                                       uint16_t partition, uint32_t epoch,
+                                                       uint8_t slot)
+{
+    struct sherd_request r = {
+        .kind = SHERD_READ, .partition = partition, .epoch = epoch, .slot = slot};
+
+    return sherd_partitions_check_request(all, &r);
+}
+
 #endif

@@ -9,6 +9,8 @@
  *   K      the keeper is started anew from its file    !      the same as "PSL": publish and seal
  *   lP hP  audits of partition P fail, pass again      H      audits take for ever, or no more
  *   C      it is a cache                               F      a step publishes, which fails
+ *   D      nodes have disks, and retain shards         M      it is in the memory tier
+ *   zN     node N holds ballots from the future
  *   =...   what partition 0 looks like: one letter a node (V voter, L learner, . neither, ? what it
  *          held is gone), then how many epochs are open, then "lost"
  * Nodes that are not silent send heartbeats before each step. A script begins with a cluster that
@@ -66,6 +68,21 @@ static struct row {
      "w2 P s2 r2 - S L P =VVVVVV3"},
     {"rebuilt in another epoch does not count", 4, 2, 6, 1,
      "w2 ! r2 x2 +1100 w3 P s0s1s4s5 L - =VVLLVV3"},
+    {"a node with a disk keeps its slot for ten minutes", 4, 2, 6, 1,
+     "D P S x4 +599000 - =VVVVVV1 +1000 P =VVVV.V2"},
+    {"... but not in the memory tier", 4, 2, 6, 1, "D M P S x4 +30000 P =VVVV.V2"},
+    {"... also beside another, if no write would be allowed without them", 4, 2, 6, 1,
+     "D P S x4x5 +599000 - =VVVVVV1 +1000 P =VVVV..2"},
+    {"... but a cache goes on without them after 30 s", 4, 2, 6, 1,
+     "D C P S x4x5 +30000 P =VVVV..2"},
+    {"... and so does a store that keeps k + 1", 2, 3, 5, 1, "D P S x3x4 +30000 P =VVV..2"},
+    {"... or that gets them back by a rebuild", 4, 2, 6, 1,
+     "D P S x4 +2000 w5 P S +28000 P =VVVV.L2"},
+    {"returned shards save a partition", 4, 2, 6, 1,
+     "D P S x4x5 +600000 ! c0c1c2c3 P S w3 P =VVV?..1lost S b4b5 P =VVV?LL1lost S - r4r5 P =VVVLVV2"},
+    {"... after a while, if another node may yet return", 4, 2, 6, 1,
+     "D P S x4x5 +600000 ! c0c1c2c3 P S w3 P S b4 P S r4 - +30000 P =VVVLV.2"},
+    {"ballots from the future get a new epoch", 4, 2, 6, 1, "+500 z2 ! =VVVVVV2 +500 -"},
     {"29 s of silence are nothing", 4, 2, 6, 3, "x4 +29000 - =VVVVVV1"},
     {"30 s of silence vacate the slot", 4, 2, 6, 3,
      "x4 +30000 P =VVVV.V2 s0s1s2s3s5 L - +90000 -"},

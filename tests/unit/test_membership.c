@@ -11,6 +11,7 @@
 
 #include "coord/membership.h"
 #include "coord/newcomer.h"
+#include "coord/retained.h"
 #include "tests/unit/membership_rows.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -21,6 +22,7 @@ struct node {
     uint64_t incarnation, version;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8], forgotten[SHERD_PARTITIONS / 8];
+    uint8_t frozen[SHERD_PARTITIONS / 8], retained[SHERD_PARTITIONS];
     unsigned starts;
     bool silent, is_starting, refuses, is_full;
 };
@@ -33,7 +35,7 @@ struct world {
     struct node nodes[SHERD_NODES_MAX];
     uint64_t now_ms, lives;
     uint32_t lacking; /* partitions whose audits fail */
-    bool audits_hang;
+    bool audits_hang, has_disks;
 };
 
 static struct sherd_map *map_new(const struct row *row)
@@ -57,6 +59,7 @@ static void beat(struct world *w, uint16_t id)
     struct sherd_report r = {.node = id,
                              .incarnation = n->incarnation,
                              .map_version = n->version,
+                             .serial = w->has_disks,
                              .refuses = n->refuses,
                              .is_full = n->is_full};
 
@@ -69,6 +72,8 @@ static void beat(struct world *w, uint16_t id)
     memcpy(r.scanned, n->scanned, sizeof(r.scanned));
     memcpy(r.was_rebuilt, n->was_rebuilt, sizeof(r.was_rebuilt));
     memcpy(r.forgotten, n->forgotten, sizeof(r.forgotten));
+    memcpy(r.frozen, n->frozen, sizeof(r.frozen));
+    memcpy(r.retained, n->retained, sizeof(r.retained));
     assert_true(sherd_membership_hear(&w->m, &r, w->now_ms));
 }
 
@@ -161,10 +166,15 @@ static void seal(struct world *w, uint16_t id)
     n->version = w->map->version;
     for (uint16_t i = 0; i < w->row->partitions; i++) {
         bool same = same_life(w, i, id);
+        const struct sherd_partition *p = &w->map->partitions[i];
+        int slot = sherd_partition_slot_of(p, id);
+        if (w->has_disks && slot >= 0 && sherd_slots_has(p->voters, (uint8_t)slot))
+            n->retained[i] = sherd_retained_of((uint8_t)slot, true);
         if (!same) n->forgotten[i / 8] &= (uint8_t) ~(1u << i % 8);
         if (same && w->map->partitions[i].epoch == w->held->partitions[i].epoch) continue;
         n->rebuilt[i / 8] &= (uint8_t) ~(1u << i % 8);
         n->was_rebuilt[i / 8] &= (uint8_t) ~(1u << i % 8);
+        n->frozen[i / 8] &= (uint8_t) ~(1u << i % 8);
         n->scanned[i / 8] &= (uint8_t) ~(1u << i % 8);
     }
 }
@@ -251,7 +261,7 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbguosrecflh", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbguosrecflhz", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
@@ -275,6 +285,9 @@ static const char *run_verb(struct world *w, const char *at)
     case 'f': at = set_bits(n->forgotten, at); break;
     case 'l': w->lacking |= 1u << id; break;
     case 'h': w->lacking &= ~(1u << id); break;
+    case 'z': at = set_bits(n->frozen, at); break;
+    case 'D': w->has_disks = true; break;
+    case 'M': w->map->namespaces.list[0].tier = SHERD_TIER_MEMORY; break;
     case 'H': w->audits_hang = !w->audits_hang; break;
     case 'C': w->map->namespaces.list[0].kind = SHERD_CACHE; break;
     case 'A': sherd_membership_accept_loss(&w->m); break;
@@ -304,8 +317,10 @@ static const char *run_verb(struct world *w, const char *at)
 
 static void world_init(struct world *w, const struct row *row)
 {
-    struct sherd_membership_config config = {
-        .vacate_after_ms = VACATE_MS, .init = true, .cluster = CLUSTER};
+    struct sherd_membership_config config = {.vacate_after_ms = VACATE_MS,
+                                             .move_after_ms = 20 * VACATE_MS,
+                                             .init = true,
+                                             .cluster = CLUSTER};
 
     *w = (struct world){.row = row, .now_ms = 1000};
     w->map = map_new(row);

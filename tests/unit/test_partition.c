@@ -87,18 +87,9 @@ static struct sherd_partition *next_map(struct fixture *f)
     return p;
 }
 
-static enum sherd_reason check_slot(const struct sherd_partitions *all, uint16_t partition,
-                                    uint32_t epoch, uint8_t slot)
-{
-    struct sherd_request r = {
-        .kind = SHERD_READ, .partition = partition, .epoch = epoch, .slot = slot};
-
-    return sherd_partitions_check_request(all, &r);
-}
-
 static enum sherd_reason check(const struct fixture *f, uint32_t epoch, uint8_t slot)
 {
-    return check_slot(&f->all, 0, epoch, slot);
+    return sherd_partitions_check(&f->all, 0, epoch, slot);
 }
 
 static void test_first_map(void **state)
@@ -143,7 +134,7 @@ static void test_who_is_turned_away(void **state)
     assert_int_equal(check(f, 1, SLOT + 1), SHERD_REASON_STRANGER);
     assert_int_equal(check(f, 2, SLOT), SHERD_REASON_EPOCH);
     assert_int_equal(check(f, 0, SLOT), SHERD_REASON_EPOCH);
-    assert_int_equal(check_slot(&f->all, PARTITIONS, 1, SLOT), SHERD_REASON_STRANGER);
+    assert_int_equal(sherd_partitions_check(&f->all, PARTITIONS, 1, SLOT), SHERD_REASON_STRANGER);
 }
 
 static void test_who_was_replaced_serves_nothing_under_an_older_map(void **state)
@@ -175,7 +166,7 @@ static void test_a_seal_shuts_the_old_epoch(void **state)
     assert_int_equal(check(f, 2, SLOT), SHERD_REASON_SEALING);
     assert_true(sherd_ballot_equal(f->states[0].floor, (struct sherd_ballot){.epoch = 2}));
     assert_int_equal(f->states[1].floor.clock, 98); /* its epoch did not change: it goes on */
-    assert_int_equal(check_slot(&f->all, 1, 1, SLOT), SHERD_REASON_NONE);
+    assert_int_equal(sherd_partitions_check(&f->all, 1, 1, SLOT), SHERD_REASON_NONE);
     assert_false(f->states[0].clean);
     sherd_partitions_live(&f->all, 2);
     assert_int_equal(check(f, 2, SLOT), SHERD_REASON_NONE);
@@ -370,7 +361,7 @@ static void test_marks_follow_every_map(void **state)
     assert_true(f->states[0].clean);
     assert_true(f->states[1].lost && !f->states[1].clean);
     assert_int_equal(check(f, 2, SLOT), SHERD_REASON_NONE); /* live came with the map */
-    assert_int_equal(check_slot(&f->all, 1, 1, SLOT), SHERD_REASON_LOST);
+    assert_int_equal(sherd_partitions_check(&f->all, 1, 1, SLOT), SHERD_REASON_LOST);
 }
 
 static enum sherd_reason check_write(const struct fixture *f, uint8_t flags, uint16_t home,
@@ -421,7 +412,7 @@ static void test_what_is_forgotten_answers_no_more(void **state)
     sherd_partitions_live(&f->all, 1);
     sherd_partitions_forget(&f->all, 0);
     assert_int_equal(check(f, 1, SLOT), SHERD_REASON_STRANGER);
-    assert_int_equal(check_slot(&f->all, 1, 1, SLOT), SHERD_REASON_NONE);
+    assert_int_equal(sherd_partitions_check(&f->all, 1, 1, SLOT), SHERD_REASON_NONE);
     assert_true(sherd_partitions_is_forgotten(p, ME, f->states[0].forgotten));
     next_map(f);
     assert_int_equal(seal(f, 200), 0);
