@@ -121,6 +121,8 @@ static void check_map(const struct sherd_map *map, size_t encoded_size)
 
 static void check_again(const struct sherd_map *map, struct sherd_bytes encoded)
 {
+    if (((const uint8_t *)encoded.data)[4] == 2) return; /* format 2 is only read */
+
     uint8_t *again = malloc(encoded.size);
 
     SHERD_ASSERT(again != NULL && sherd_map_encoded_max(map) == encoded.size);

@@ -75,7 +75,7 @@ static struct row {
      "D P S x4x5 +599000 - =VVVVVV1 +1000 P =VVVV..2"},
     {"... but a cache goes on without them after 30 s", 4, 2, 6, 1,
      "D C P S x4x5 +30000 P =VVVV..2"},
-    {"... and so does a store that keeps k + 1", 2, 3, 5, 1, "D P S x3x4 +30000 P =VVV..2"},
+    {"... and so does a store that keeps k + 1", 4, 3, 7, 1, "D P S x5x6 +30000 P =VVVVV..2"},
     {"... or that gets them back by a rebuild", 4, 2, 6, 1,
      "D P S x4 +2000 w5 P S +28000 P =VVVV.L2"},
     {"returned shards save a partition", 4, 2, 6, 1,

@@ -78,5 +78,5 @@ void make_learner(struct world *w, uint16_t index)
     p->voters &= ~sherd_slot(slot);
     p->learners |= sherd_slot(slot);
     p->incarnation[slot] += 500;
-    w->engine->heard = p->voters;
+    w->engine->heard = sherd_partition_holders(p);
 }

@@ -276,6 +276,7 @@ static void begin(unsigned seed, uint8_t k, uint8_t m)
     w.random = w.seed = seed;
     w.map = (struct sherd_map *)(void *)memory;
     sherd_map_begin(w.map, k, m, 1);
+    w.map->namespaces.list[0].min_shards = k;
     w.partition = &w.map->partitions[0];
     open_epoch(sherd_slots_below((uint8_t)(k + m)));
     w.env = (struct sherd_env){.map = w.map,

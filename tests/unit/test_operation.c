@@ -263,7 +263,7 @@ static const struct row {
     {"txn: ... or too few answer",    SHERD_GOAL_UPDATE, "T7 ! R01=5c k M0=5c g12", "- r k m - !.", SHERD_NO_QUORUM, 3},
     {"txn: ... or one is full, one away", SHERD_GOAL_UPDATE, "T7 ! R01=5c k f0 u2", "- r k m - !.", SHERD_NO_QUORUM, 3},
     {"txn: ... or were overtaken",    SHERD_GOAL_UPDATE, "T7 ! R01=5c k M01=6c", "- r k m !.", SHERD_CONFLICT, 3},
-    {"a lock waits until learners are admitted", SHERD_GOAL_SET, "l T7 ! t m A012", "- - - - np !.", SHERD_OK, 7},
+    {"a lock waits until learners are admitted", SHERD_GOAL_SET, "l T7 ! t m A012", "- - f f np !.", SHERD_OK, 7},
     {"... a plain set in a cache does not", SHERD_GOAL_SET, "h l ! A012", "- - np c!.", SHERD_OK, 7},
     {"... a store with k voters is sent nothing", SHERD_GOAL_SET, "l ! t z", "- f f !.", SHERD_NO_QUORUM, 7},
     {"check: an older transaction is not awaited", SHERD_GOAL_LOOK, "T7 ! R01=5p R2=5p", "- r r !.",

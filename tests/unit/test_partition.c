@@ -287,12 +287,12 @@ static struct change_row {
     bool drop, holds, voter;
 } changes[] = {
     {"the same slot, voter",                    SAME,         false, true,  true },
-    {"learner under a new incarnation",         LEARNER,      true,  true,  false},
-    {"vacated",                                 VACANT,       true,  false, false},
-    {"another node has the slot",               MOVED,        true,  false, false},
+    {"learner under a new incarnation",         LEARNER,      false, true,  false},
+    {"vacated",                                 VACANT,       false, false, false},
+    {"another node has the slot",               MOVED,        false, false, false},
     {"another slot",                            OTHER_SLOT,   true,  true,  true },
-    {"the map speaks of another life",          OTHER_LIFE,   true,  false, false},
-    {"the incarnation is from an earlier life", EARLIER_LIFE, true,  false, false},
+    {"the map speaks of another life",          OTHER_LIFE,   false, false, false},
+    {"the incarnation is from an earlier life", EARLIER_LIFE, false, false, false},
 };
 
 static void apply(struct fixture *f, enum change change)
@@ -333,6 +333,7 @@ static void test_change(void **state)
     apply(f, row->change);
     assert_int_equal(seal(f, 200), 0);
     assert_int_equal(f->drop[0] & 1, row->drop);
+    assert_int_not_equal(f->states[0].retained, 0); /* the old shards, or those of the new slot */
     assert_int_equal(f->states[0].incarnation != 0, row->holds);
     assert_int_equal(f->states[0].voter, row->voter);
     assert_int_equal(f->states[0].epoch, 2); /* it has left the old epoch in any case */
@@ -340,6 +341,22 @@ static void test_change(void **state)
     assert_int_equal(check(f, 2, f->states[0].slot),
                      row->holds ? SHERD_REASON_NONE : SHERD_REASON_STRANGER);
     teardown(&made);
+}
+
+static void test_shards_are_retained_until_they_are_not_needed(void **state)
+{
+    struct fixture *f = *state;
+
+    assert_int_equal(seal(f, 100), 0);
+    apply(f, MOVED);
+    assert_int_equal(seal(f, 200), 0);
+    assert_int_equal(f->drop[0] & 1, 0);
+    f->map->predecessor = 200;
+    f->map->version++;
+    f->map->partitions[0].open_count = 1; /* the scan has given the new voter every value */
+    assert_int_equal(seal(f, 300), 0);
+    assert_int_equal(f->drop[0] & 1, 1);
+    assert_int_equal(f->states[0].retained, 0);
 }
 
 static void test_marks_follow_every_map(void **state)
@@ -397,7 +414,6 @@ static void test_a_map_without_this_node(void **state)
     next_map(f);
     f->map->node_count = ME;
     assert_int_equal(seal(f, 200), 0);
-    assert_int_equal(f->drop[0] & 1, 1);
     assert_int_equal(f->states[0].incarnation, 0);
     assert_false(f->states[0].voter);
 }
@@ -459,6 +475,7 @@ int main(void)
         WITH_FIXTURE(test_maps_of_peers),
         WITH_FIXTURE(test_new_term),
         WITH_FIXTURE(test_marks_follow_every_map),
+        WITH_FIXTURE(test_shards_are_retained_until_they_are_not_needed),
         WITH_FIXTURE(test_a_transaction_needs_its_home),
         WITH_FIXTURE(test_a_map_without_this_node),
         WITH_FIXTURE(test_what_is_forgotten_answers_no_more),

@@ -79,7 +79,7 @@ static struct world *open_world(bool learner)
     w->tools.scratch = w->scratch;
     w->pass.tools = &w->tools;
     w->engine->epoch = EPOCH;
-    w->engine->heard = w->sealed.map->partitions[0].voters;
+    w->engine->heard = sherd_partition_holders(&w->sealed.map->partitions[0]);
     return w;
 }
 
@@ -151,41 +151,42 @@ static struct row {
     const char *slots[SLOTS];
     const char *calls;
 } rows[] = {
-    {"rebuild what is complete",              SHERD_PASS_REBUILD,  {"", "c1", "c1"},       "I"},
-    {"... held already: nothing to do",       SHERD_PASS_REBUILD,  {"c1", "c1", "c1"},     "" },
-    {"... held, but broken",                  SHERD_PASS_REBUILD,  {"n1", "c1", "c1"},     "I"},
-    {"... held by all, committed nowhere",    SHERD_PASS_REBUILD,  {"", "p1", "p1"},       "R"},
-    {"... beneath one in flight",             SHERD_PASS_REBUILD,  {"", "c1 P2", "c1 P2"}, "I"},
-    {"in flight: its writer's affair",        SHERD_PASS_REBUILD,  {"", "P1", "P1"},       "" },
-    {"committed in this epoch",               SHERD_PASS_REBUILD,  {"", "C1", "C1"},       "I"},
-    {"... above an older one",                SHERD_PASS_REBUILD,  {"c1", "c2", "c2"},     "I"},
-    {"... beneath an undecided one",          SHERD_PASS_REBUILD,  {"", "c1 P2", "c1"},    "I"},
-    {"... beneath an old hopeless one",       SHERD_PASS_REBUILD,  {"", "c1", "p0"},       "R"},
-    {"a tombstone has no shard",              SHERD_PASS_REBUILD,  {"", "t1", "t1"},       "T"},
-    {"of an expired value only the entry",    SHERD_PASS_REBUILD,  {"", "e1", "e1"},       "T"},
-    {"fewer than k shards at hand",           SHERD_PASS_REBUILD,  {"", "c1", ""},         "R"},
-    {"a wrong shard does not spread",         SHERD_PASS_REBUILD,  {"", "c1", "w1"},       "R"},
-    {"own pieces do not count",               SHERD_PASS_REBUILD,  {"n1", "c1", "n1"},     "R"},
-    {"a shard of another version at hand",    SHERD_PASS_REBUILD,  {"", "c2 c1", "c2"},    "R"},
-    {"what never can be complete is nothing", SHERD_PASS_REBUILD,  {"", "p1", ""},         "" },
-    {"a silent voter leaves it in doubt",     SHERD_PASS_REBUILD,  {"", "c1", "-"},        "R"},
+    {"rebuild what is complete",              SHERD_PASS_REBUILD,  {"", "c1", "c1"},       "I" },
+    {"... held already: nothing to do",       SHERD_PASS_REBUILD,  {"c1", "c1", "c1"},     ""  },
+    {"retained, and deleted meanwhile",       SHERD_PASS_REBUILD,  {"c1", "", ""},         "D" },
+    {"... held, but broken",                  SHERD_PASS_REBUILD,  {"n1", "c1", "c1"},     "I" },
+    {"... held by all, committed nowhere",    SHERD_PASS_REBUILD,  {"", "p1", "p1"},       "R" },
+    {"... beneath one in flight",             SHERD_PASS_REBUILD,  {"", "c1 P2", "c1 P2"}, "I" },
+    {"in flight: its writer's affair",        SHERD_PASS_REBUILD,  {"", "P1", "P1"},       ""  },
+    {"committed in this epoch",               SHERD_PASS_REBUILD,  {"", "C1", "C1"},       "I" },
+    {"... above an older one",                SHERD_PASS_REBUILD,  {"c1", "c2", "c2"},     "ID"},
+    {"... beneath an undecided one",          SHERD_PASS_REBUILD,  {"", "c1 P2", "c1"},    "I" },
+    {"... beneath an old hopeless one",       SHERD_PASS_REBUILD,  {"", "c1", "p0"},       "R" },
+    {"a tombstone has no shard",              SHERD_PASS_REBUILD,  {"", "t1", "t1"},       "T" },
+    {"of an expired value only the entry",    SHERD_PASS_REBUILD,  {"", "e1", "e1"},       "T" },
+    {"fewer than k shards at hand",           SHERD_PASS_REBUILD,  {"", "c1", ""},         "R" },
+    {"a wrong shard does not spread",         SHERD_PASS_REBUILD,  {"", "c1", "w1"},       "R" },
+    {"own pieces do not count",               SHERD_PASS_REBUILD,  {"n1", "c1", "n1"},     "R" },
+    {"a shard of another version at hand",    SHERD_PASS_REBUILD,  {"", "c2 c1", "c2"},    "R" },
+    {"what never can be complete is nothing", SHERD_PASS_REBUILD,  {"", "p1", ""},         ""  },
+    {"a silent voter leaves it in doubt",     SHERD_PASS_REBUILD,  {"", "c1", "-"},        "R" },
 
-    {"scan: all alike",                       SHERD_PASS_SCAN,     {"c1", "c1", "c1"},     "" },
-    {"scan: tombstones alike",                SHERD_PASS_SCAN,     {"t1", "t1", "t1"},     "" },
-    {"scan: expired, shards gone in part",    SHERD_PASS_SCAN,     {"e1", "e1", "e1"},     "" },
-    {"scan: one lacks it",                    SHERD_PASS_SCAN,     {"c1", "", "c1"},       "R"},
-    {"scan: one shard is broken",             SHERD_PASS_SCAN,     {"c1", "c1", "n1"},     "R"},
-    {"scan: not committed everywhere",        SHERD_PASS_SCAN,     {"c1", "p1", "c1"},     "R"},
-    {"scan: an undecided one above",          SHERD_PASS_SCAN,     {"c1", "c1", "c1 p2"},  "R"},
-    {"scan: undecided alone",                 SHERD_PASS_SCAN,     {"p1", "", ""},         "R"},
-    {"scan: in flight above",                 SHERD_PASS_SCAN,     {"c1", "c1", "c1 P2"},  "" },
-    {"scan: in flight alone",                 SHERD_PASS_SCAN,     {"P1", "", "P1"},       "" },
-    {"scan: ... and one lacks the rest",      SHERD_PASS_SCAN,     {"c1", "", "c1 P2"},    "R"},
-    {"scan: COMMITs still under way",         SHERD_PASS_SCAN,     {"Y1", "c1", "c1"},     "" },
-    {"scan: ... for too long",                SHERD_PASS_SCAN,     {"C1", "c1", "c1"},     "R"},
-    {"catch-up: this node lacks it",          SHERD_PASS_CATCH_UP, {"", "c1", "c1"},       "R"},
-    {"catch-up: ... written just now",        SHERD_PASS_CATCH_UP, {"", "Y1", "Y1"},       "R"},
-    {"catch-up: all alike",                   SHERD_PASS_CATCH_UP, {"c1", "c1", "c1"},     "" },
+    {"scan: all alike",                       SHERD_PASS_SCAN,     {"c1", "c1", "c1"},     ""  },
+    {"scan: tombstones alike",                SHERD_PASS_SCAN,     {"t1", "t1", "t1"},     ""  },
+    {"scan: expired, shards gone in part",    SHERD_PASS_SCAN,     {"e1", "e1", "e1"},     ""  },
+    {"scan: one lacks it",                    SHERD_PASS_SCAN,     {"c1", "", "c1"},       "R" },
+    {"scan: one shard is broken",             SHERD_PASS_SCAN,     {"c1", "c1", "n1"},     "R" },
+    {"scan: not committed everywhere",        SHERD_PASS_SCAN,     {"c1", "p1", "c1"},     "R" },
+    {"scan: an undecided one above",          SHERD_PASS_SCAN,     {"c1", "c1", "c1 p2"},  "R" },
+    {"scan: undecided alone",                 SHERD_PASS_SCAN,     {"p1", "", ""},         "R" },
+    {"scan: in flight above",                 SHERD_PASS_SCAN,     {"c1", "c1", "c1 P2"},  ""  },
+    {"scan: in flight alone",                 SHERD_PASS_SCAN,     {"P1", "", "P1"},       ""  },
+    {"scan: ... and one lacks the rest",      SHERD_PASS_SCAN,     {"c1", "", "c1 P2"},    "R" },
+    {"scan: COMMITs still under way",         SHERD_PASS_SCAN,     {"Y1", "c1", "c1"},     ""  },
+    {"scan: ... for too long",                SHERD_PASS_SCAN,     {"C1", "c1", "c1"},     "R" },
+    {"catch-up: this node lacks it",          SHERD_PASS_CATCH_UP, {"", "c1", "c1"},       "R" },
+    {"catch-up: ... written just now",        SHERD_PASS_CATCH_UP, {"", "Y1", "Y1"},       "R" },
+    {"catch-up: all alike",                   SHERD_PASS_CATCH_UP, {"c1", "c1", "c1"},     ""  },
 };
 
 static void check_insert(struct world *w, bool with_shard)
@@ -227,6 +228,8 @@ static void run_row(void **state)
         fake_finish(w->engine, SHERD_OK);
     }
     assert_null(fake_call(w->engine, SHERD_INSERT));
+    if (strchr(row->calls, 'D')) fake_answer_kind(fake_call(w->engine, SHERD_DISCARD), SHERD_ACK);
+    assert_null(fake_call(w->engine, SHERD_DISCARD));
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(w->pass.state, SHERD_PASS_DONE);
     assert_int_equal(w->pass.keys, 1);
@@ -242,7 +245,7 @@ static struct world *open_world_learning(uint8_t slot)
     p->node[0] = slot;
     p->node[slot] = 0;
     p->learners = sherd_slot(slot);
-    p->voters = p->open[0].voters = p->open[1].voters = w->engine->heard = 7 & ~p->learners;
+    p->voters = p->open[0].voters = p->open[1].voters = 7 & ~p->learners;
     p->incarnation[0] = p->open[1].incarnation[0] = p->open[0].incarnation[0];
     return w;
 }
@@ -386,7 +389,7 @@ static void run_end(void **state)
     struct world *w = open_world(!row->scan);
 
     add_key(w, (const char *const[]){"", "c1", "c1"});
-    w->engine->heard = row->heard;
+    w->engine->heard = row->heard | !row->scan; /* a learner lists itself, too */
     w->engine->end = row->end;
     start(w, kind);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
@@ -421,7 +424,12 @@ static void a_silent_voter_is_no_obstacle_where_the_rest_is_fresh(void **state)
         p->open[i].incarnation[3] = 4;
         p->open[i].node[3] = 9;
     }
-    w->engine->heard = 6;
+    w->engine->heard = 6; /* without its own entries it would miss those that are stale */
+    start(w, SHERD_PASS_REBUILD);
+    sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
+    assert_int_equal(w->pass.state, SHERD_PASS_AGAIN);
+    sherd_pass_reset(&w->pass);
+    w->engine->heard = 7;
     start(w, SHERD_PASS_REBUILD);
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(w->pass.state, SHERD_PASS_DONE);
