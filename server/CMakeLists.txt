@@ -5,6 +5,7 @@ add_library(sherd_server_core STATIC
   budget.c
   changes.c
   compare.c
+  confirmation.c
   credit.c
   decisions.c
   directory.c
@@ -24,6 +25,7 @@ add_library(sherd_server_core STATIC
   keeper_serials.c
   keeper_serve.c
   keeper_stats.c
+  map_query.c
   node_state.c
   notes.c
   old_copy.c
@@ -44,6 +46,7 @@ add_library(sherd_server_core STATIC
   sightings.c
   skew.c
   starting.c
+  state_dir.c
   stats.c
   store_cell.c
   store_chain.c
@@ -67,7 +70,8 @@ add_library(sherd_server_core STATIC
   throttle.c
   tiers.c
   turn.c
-  walker.c)
+  walker.c
+  witness.c)
 target_include_directories(sherd_server_core PUBLIC ${PROJECT_SOURCE_DIR}) # "server/store.h"
 target_link_libraries(sherd_server_core
   PUBLIC sherd_client_core sherd_coord sherd_ecc PkgConfig::ZMQ PkgConfig::JANSSON Threads::Threads

@@ -11,6 +11,7 @@
 #include "client/log.h"
 #include "coord/newcomer.h"
 #include "server/compare.h"
+#include "server/confirmation.h"
 #include "server/heartbeat.h"
 #include "server/recovery.h"
 #include "server/sweep.h"
@@ -19,6 +20,7 @@ enum {
     WINDOW_BYTES_MAX = 64 << 20,
     OP_TIMEOUT_MS = 3000,
     TURN_MS_MAX = 50,
+    CONFIRM_MS = 10,     /* between turns, while the store is not confirmed */
     AWAY_MS = 1000,      /* a turn this late, or nobody heard for this long: writes were missed */
     LOOKBACK_MS = 60000, /* PROTOCOL 7.6 */
     GREETING_MS = 1000,  /* after the start: who runs has answered */
@@ -35,6 +37,8 @@ struct sherd_background {
     struct sherd_jobs jobs;
     struct sherd_sealed sealed;
     struct sherd_heartbeat heartbeat;
+    struct sherd_confirmation confirmation;
+    bool has_changed; /* the map or the own slots, since the last turn of `recovery` */
     struct sherd_recovery *recovery;
     struct sherd_sweep *sweep;
     struct sherd_compare compare;
@@ -125,7 +129,7 @@ static void note_backlog(struct sherd_background *b)
 static uint32_t run_turn(struct sherd_background *b)
 {
     struct sherd_turn *t = &b->turn;
-    uint32_t wait_ms, sweep_ms, news_ms;
+    uint32_t wait_ms = CONFIRM_MS, sweep_ms = UINT32_MAX, news_ms;
     bool changed;
 
     t->now_us = sherd_clock_now_us();
@@ -141,10 +145,14 @@ static uint32_t run_turn(struct sherd_background *b)
     if (changed)
         log_info("map %llu, live %llu", (unsigned long long)b->sealed.report.map_version,
                  (unsigned long long)b->sealed.report.live);
-    if (sherd_sealed_note_forgotten(&b->sealed, t->progress)) changed = true;
-    wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, changed, t);
-    sweep_ms = sherd_sweep_turn(b->sweep, &b->sealed, t);
-    sherd_compare_turn(&b->compare, &b->sealed, t);
+    if (sherd_sealed_note_forgotten(&b->sealed, t->progress) || changed) b->has_changed = true;
+    /* Until then the own service refuses their requests, and they would back off. */
+    if (sherd_confirmation_turn(&b->confirmation, &b->sealed, t)) {
+        wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, b->has_changed, t);
+        b->has_changed = false;
+        sweep_ms = sherd_sweep_turn(b->sweep, &b->sealed, t);
+        sherd_compare_turn(&b->compare, &b->sealed, t);
+    }
     news_ms = sherd_heartbeat_turn(&b->heartbeat, t, sherd_recovery_is_busy(b->recovery));
     note_backlog(b);
     note_seen(b);
@@ -230,6 +238,7 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
         b->turn.progress = progress;
         b->turn.self = (uint16_t)conf->self;
         sherd_heartbeat_init(&b->heartbeat, b->turn.engine, &b->sealed, progress);
+        sherd_confirmation_init(&b->confirmation, progress, life->kept, conf->accepts_old_store);
         if (life->kept) rc = take_up(b, life);
     }
     if (rc == 0) rc = -pthread_create(&b->thread, NULL, run, b);

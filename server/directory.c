@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PATH_BYTES_MAX = 1100, PRIVATE = 0700 };
+enum { PATH_BYTES_MAX = 1100, PRIVATE = 0700, PROBE_US = 20000 };
 
 /* Of a directory that was made just now, its name of `size` bytes: or it may be gone with the
  * power. */
@@ -43,6 +43,14 @@ int sherd_directory_make(const char *path)
     return 0;
 }
 
+/* A second try, because sherd_directory_is_locked() holds the lock for a moment. */
+static int take_lock(int lock)
+{
+    if (flock(lock, LOCK_EX | LOCK_NB) == 0) return 0;
+    usleep(PROBE_US);
+    return flock(lock, LOCK_EX | LOCK_NB);
+}
+
 int sherd_directory_lock(const char *path)
 {
     char name[PATH_BYTES_MAX];
@@ -51,13 +59,27 @@ int sherd_directory_lock(const char *path)
     if (snprintf(name, sizeof(name), "%s/lock", path) >= (int)sizeof(name)) return -ENAMETOOLONG;
     lock = open(name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (lock < 0) return -errno;
-    if (flock(lock, LOCK_EX | LOCK_NB) < 0)
+    if (take_lock(lock) < 0)
         rc = errno == EWOULDBLOCK ? -EBUSY : -errno;
     else /* who had it before may have ended between a rename and its sync */
         rc = sherd_directory_sync(path);
     if (rc == 0) return lock;
     close(lock);
     return rc;
+}
+
+bool sherd_directory_is_locked(const char *path)
+{
+    char name[PATH_BYTES_MAX];
+    bool is_locked;
+    int lock;
+
+    if (snprintf(name, sizeof(name), "%s/lock", path) >= (int)sizeof(name)) return false;
+    lock = open(name, O_RDONLY | O_CLOEXEC);
+    if (lock < 0) return false;
+    is_locked = flock(lock, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+    close(lock);
+    return is_locked;
 }
 
 int sherd_directory_sync(const char *path)

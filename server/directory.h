@@ -3,12 +3,17 @@
 #ifndef SHERD_SERVER_DIRECTORY_H
 #define SHERD_SERVER_DIRECTORY_H
 
+#include <stdbool.h>
+
 /* Makes the directory, and those above it, unless they are there. */
 int sherd_directory_make(const char *path);
 
 /* Takes the directory by the file `lock` in it, until the descriptor is closed, and syncs it.
  * -EBUSY: another process has it; -ENAMETOOLONG. */
 int sherd_directory_lock(const char *path);
+
+/* Whether some process has taken the directory. */
+bool sherd_directory_is_locked(const char *path);
 
 /* Makes durable which names there are in it. */
 int sherd_directory_sync(const char *path);

@@ -40,15 +40,27 @@ void sherd_heartbeat_init(struct sherd_heartbeat *h, struct sherd_engine *engine
                           struct sherd_sealed *sealed, struct sherd_progress *progress)
 {
     *h = (struct sherd_heartbeat){.engine = engine, .sealed = sealed, .progress = progress};
+    h->opened = atomic_load(&progress->serial);
     sherd_engine_on_push(engine, on_push, h);
 }
 
 static void note_serial(struct sherd_heartbeat *h, struct sherd_bytes body)
 {
     struct sherd_bytes_reader in = sherd_bytes_read(body);
+    uint64_t serial = sherd_bytes_take_u64(&in);
+    bool is_followed = sherd_bytes_take_u8(&in) != 0;
 
-    if (body.size == sizeof(uint64_t))
-        atomic_store(&h->progress->serial_heard, sherd_bytes_take_u64(&in));
+    if (in.broken || sherd_bytes_left(&in) != 0) return;
+    sherd_progress_hear_serial(h->progress, serial, h->is_heard ? UINT64_MAX : h->opened);
+    h->is_heard = true;
+    atomic_store(&h->progress->is_followed, is_followed);
+    atomic_store(&h->progress->is_serial_wanted, !is_followed);
+}
+
+/* Until the keeper has answered, that of the start (confirmation.h). */
+static uint64_t serial_to_tell(const struct sherd_heartbeat *h)
+{
+    return h->is_heard ? atomic_load(&h->progress->serial) : h->opened;
 }
 
 static void on_reported(void *context, const struct sherd_answer *answer)
@@ -63,6 +75,8 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);
     atomic_store(&h->progress->replaced_in, answer->epoch); /* a takeover takes it back */
     atomic_store(&h->progress->is_answered, true);          /* an old copy would have got no NACK */
+    if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_SESSION)
+        atomic_store(&h->progress->is_superseded, true);
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
     if (h->is_map_wanted) return;
     if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_SEALING) {
@@ -80,7 +94,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     struct sherd_request r = {.kind = SHERD_HEARTBEAT, .shard_frame = -1};
 
     h->sealed->report.is_sealing = h->sealed->next != NULL;
-    h->sealed->report.serial = atomic_load(&h->progress->serial);
+    h->sealed->report.serial = serial_to_tell(h);
     h->sealed->report.refuses = atomic_load(&h->progress->refuses);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->progress->full_until_ms);
     r.body.data = body;
@@ -172,7 +186,7 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
     if (is_stuck(h)) return wait_ms;
     if (h->sent_ms == 0) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);
-    if (h->sealed->report.serial != atomic_load(&h->progress->serial)) h->sealed->urgent = true;
+    if (h->sealed->report.serial != serial_to_tell(h)) h->sealed->urgent = true;
     if (sherd_frozen_report(&h->progress->frozen, h->sealed->map, &h->sealed->report))
         h->sealed->urgent = true;
     if (is_due(h, t, busy))

@@ -23,6 +23,8 @@ struct sherd_heartbeat {
     uint64_t needed_version; /* of the map to fetch from a peer; 0: none */
     uint64_t ticks;          /* of the service, when last looked at */
     uint64_t stuck_ms;       /* so long they have not changed */
+    uint64_t opened;         /* the serial of the store at the start */
+    bool is_heard;           /* the keeper has named a serial */
     bool reporting;          /* a report is not answered yet */
     bool is_refused;         /* the last one was */
     bool is_map_wanted;      /* by a keeper that has lost its file */

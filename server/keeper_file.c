@@ -103,11 +103,14 @@ int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, s
         sherd_bytes_read((struct sherd_bytes){data + whole - HASH_BYTES, HASH_BYTES});
     uint32_t magic = sherd_bytes_take_u32(&head), format = sherd_bytes_take_u32(&head);
 
-    if (magic != FILE_MAGIC || format != FILE_FORMAT ||
-        sherd_bytes_take_u64(&tail) !=
-            sherd_map_hash((struct sherd_bytes){data, whole - HASH_BYTES})) {
+    if (magic != FILE_MAGIC || sherd_bytes_take_u64(&tail) !=
+                                   sherd_map_hash((struct sherd_bytes){data, whole - HASH_BYTES}))
+        rc = -EBADMSG;
+    else if (format != FILE_FORMAT)
+        rc = -EPROTONOSUPPORT;
+    if (rc < 0) {
         free(data);
-        return -EBADMSG;
+        return rc;
     }
     *live = sherd_bytes_take_u64(&head);
     *size = whole - HEAD_BYTES - HASH_BYTES;

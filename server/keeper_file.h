@@ -22,7 +22,8 @@ int sherd_keeper_file_open(struct sherd_keeper_file *f, const char *directory, b
 void sherd_keeper_file_close(struct sherd_keeper_file *f);
 
 /* On success *bytes (of *size) is the caller's, for free(). -ENOENT: no map yet; -EBADMSG: the file
- * is damaged, or not a keeper's; other negative errno. Does not look into the map. */
+ * is damaged, or not a keeper's; -EPROTONOSUPPORT: it is of another format; other negative errno.
+ * Does not look into the map. */
 int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, size_t *size,
                            uint64_t *live);
 

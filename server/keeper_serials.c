@@ -30,7 +30,7 @@ static void read_entry(struct sherd_keeper_serials *s, uint16_t node)
 {
     uint8_t entry[ENTRY_BYTES];
     struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){entry, sizeof(entry)});
-    struct sherd_keeper_serial found;
+    struct sherd_keeper_serial found = {.is_from_file = true};
     ssize_t got = pread(s->fd, entry, sizeof(entry), (off_t)node * ENTRY_BYTES);
 
     if (got < 0) warn_once(s, errno);
@@ -78,9 +78,26 @@ uint64_t sherd_keeper_serials_heard(const struct sherd_keeper_serials *s,
     return s->of[r->node].incarnation == r->incarnation ? s->of[r->node].serial : 0;
 }
 
+bool sherd_keeper_serials_has_followed(const struct sherd_keeper_serials *s,
+                                       const struct sherd_report *r, bool is_own)
+{
+    const struct sherd_keeper_serial *known = &s->of[r->node];
+
+    return known->incarnation == r->incarnation &&
+           (known->has_grown || (is_own && known->is_from_file));
+}
+
 void sherd_keeper_serials_note(struct sherd_keeper_serials *s, const struct sherd_report *r)
 {
-    if (r->serial <= sherd_keeper_serials_heard(s, r)) return;
-    s->of[r->node] = (struct sherd_keeper_serial){r->incarnation, r->serial};
-    if (s->fd >= 0) write_entry(s, r->node);
+    struct sherd_keeper_serial *known = &s->of[r->node];
+
+    if (r->serial == 0) return;
+    if (known->incarnation != r->incarnation)
+        *known = (struct sherd_keeper_serial){.incarnation = r->incarnation};
+    if (r->serial > known->serial) {
+        known->serial = r->serial;
+        known->has_grown = known->is_reported;
+        if (s->fd >= 0) write_entry(s, r->node);
+    }
+    known->is_reported = true;
 }

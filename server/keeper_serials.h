@@ -13,6 +13,9 @@ struct sherd_keeper_serials {
     bool has_warned; /* that the file cannot be read or written */
     struct sherd_keeper_serial {
         uint64_t incarnation, serial;
+        bool is_from_file;
+        bool is_reported; /* to this process */
+        bool has_grown;   /* ... since then */
     } of[SHERD_NODES_MAX];
 };
 
@@ -23,6 +26,12 @@ void sherd_keeper_serials_close(struct sherd_keeper_serials *s);
 /* Of the store that the report speaks for; 0: none was heard. */
 uint64_t sherd_keeper_serials_heard(const struct sherd_keeper_serials *s,
                                     const struct sherd_report *r);
+
+/* Whether the store has not served behind this keeper's back, so that its serial here is the
+ * newest. That holds once the serial has grown between two reports, which only a confirmed store
+ * does. For the keeper's own node, `is_own`, the file is enough: the two run together. */
+bool sherd_keeper_serials_has_followed(const struct sherd_keeper_serials *s,
+                                       const struct sherd_report *r, bool is_own);
 
 /* Of a report that was taken up. */
 void sherd_keeper_serials_note(struct sherd_keeper_serials *s, const struct sherd_report *r);

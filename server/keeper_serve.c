@@ -193,9 +193,10 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
                  "values later: start it with that store; if that is gone for good, with "
                  "--store-lost");
     else if (r->incarnation != k->membership.members[r->node].incarnation)
-        snprintf(out, size,
-                 "speaks for a memory that it had before: late, or its store was put back; if this "
-                 "is said again, stop it and move its store away");
+        snprintf(
+            out, size,
+            "speaks for a memory that it had before: late, or its store was put back, and will "
+            "rejoin as a new one");
     else
         return false;
     return true;
@@ -247,14 +248,17 @@ static void note_serial(struct sherd_keeper *k, const struct sherd_report *r)
 static void answer_heard(struct sherd_keeper *k, const struct sherd_request *r,
                          const struct sherd_report *report)
 {
-    uint8_t body[sizeof(uint64_t)];
+    uint8_t body[sizeof(uint64_t) + 1];
+    bool has_followed =
+        sherd_keeper_serials_has_followed(&k->serials, report, report->node == k->conf->self);
     struct sherd_answer a = {
         .kind = SHERD_HEARD,
         .epoch = sherd_newcomer_replaced_in(&k->membership, report),
         .body = {body, sizeof(body)}
     };
 
-    sherd_bytes_put_u64(body, sherd_keeper_serials_heard(&k->serials, report));
+    sherd_bytes_put_u8(sherd_bytes_put_u64(body, sherd_keeper_serials_heard(&k->serials, report)),
+                       has_followed);
     send(k, r, &a);
 }
 
@@ -281,6 +285,19 @@ static bool may_mean_another(const struct sherd_keeper *k, const struct sherd_re
 
     return r->node >= map->node_count || is_from_elsewhere(verdict) ||
            (r->cluster != 0 && r->cluster != map->cluster);
+}
+
+/* SESSION tells a store that has been replaced to come back with a new incarnation. */
+static enum sherd_reason reason_to_refuse(const struct sherd_keeper *k,
+                                          const struct sherd_report *r, enum sherd_newcomer verdict)
+{
+    const struct sherd_membership *m = &k->membership;
+
+    if (may_mean_another(k, r, verdict)) return SHERD_REASON_STRANGER;
+    return sherd_membership_knows_map(m, r) &&
+                   sherd_member_had(&m->members[r->node], r->incarnation)
+               ? SHERD_REASON_SESSION
+               : SHERD_REASON_BAD;
 }
 
 static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
@@ -317,9 +334,7 @@ static void on_heartbeat(struct sherd_keeper *k, const struct sherd_request *r)
         !sherd_membership_hear(&k->membership, &report, k->now_ms)) {
         k->counters.reports_refused++;
         warn_of_report(k, &report, verdict);
-        refuse_report(k, r, &report,
-                      may_mean_another(k, &report, verdict) ? SHERD_REASON_STRANGER
-                                                            : SHERD_REASON_BAD);
+        refuse_report(k, r, &report, reason_to_refuse(k, &report, verdict));
         return;
     }
     remember_peer(k, &report);
@@ -337,6 +352,19 @@ static void on_seal(struct sherd_keeper *k, const struct sherd_request *r)
         refuse(k, r, rc == -ENOMEM ? SHERD_REASON_FULL : SHERD_REASON_BAD);
     else
         answer_plain(k, r, SHERD_SEALED);
+}
+
+/* SEALING says that the map is only what some node has shown during a takeover. */
+static void on_get_map(struct sherd_keeper *k, const struct sherd_request *r)
+{
+    struct sherd_answer a = {
+        .kind = SHERD_MAP,
+        .reason = k->membership.config.provisional ? SHERD_REASON_SEALING : SHERD_REASON_NONE,
+        .map_version = k->membership.map->version,
+        .body = {k->bytes, k->size}
+    };
+
+    send(k, r, &a);
 }
 
 static void on_stats(struct sherd_keeper *k, const struct sherd_request *r)
@@ -408,7 +436,7 @@ static void on_request(struct sherd_keeper *k, const struct sherd_request *r)
         if (!k->membership.config.provisional) break;
         on_seal(k, r);
         return;
-    case SHERD_GET_MAP: answer(k, r, SHERD_MAP, (struct sherd_bytes){k->bytes, k->size}); return;
+    case SHERD_GET_MAP: on_get_map(k, r); return;
     case SHERD_STATS: on_stats(k, r); return;
     case SHERD_PING: answer_plain(k, r, SHERD_PONG); return;
     case SHERD_ACCEPT_LOSS: on_accept_loss(k, r); return;

@@ -20,6 +20,7 @@
 #include "server/keeper.h"
 #include "server/service.h"
 #include "server/starting.h"
+#include "server/state_dir.h"
 
 enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6 };
 
@@ -55,11 +56,11 @@ static int usage(FILE *out, int code)
         "                    server/OPERATIONS.md). For one start: given always, a disk that is\n"
         "                    not mounted is lost\n"
         "  --accept-old-store\n"
-        "                    serve from an old copy of this node's store, instead of ending.\n"
-        "                    A last resort, for one start that the keeper hears: older and\n"
-        "                    deleted values may come back, and the newer store is refused from\n"
-        "                    then on. A copy of a store that an empty one has replaced erases\n"
-        "                    itself, with or without this: keep another\n"
+        "                    serve from this node's store without confirmation, and even if it\n"
+        "                    is an old copy. A last resort, for one start: older and deleted\n"
+        "                    values may come back, and the newer store is refused from then on.\n"
+        "                    A store that an empty one has replaced is rebuilt, with or without\n"
+        "                    this: keep another copy\n"
         "  -n                only check the configuration\n"
         "  --version         print the version\n"
         "\n"
@@ -138,9 +139,10 @@ static int open_service(const struct sherd_conf *conf, void *zmq_context,
 }
 
 /* Runs the node's threads until a signal; 0 or negative errno. */
-static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
+static int run_threads(const struct sherd_conf *conf, bool init, bool is_replaced,
+                       void *zmq_context)
 {
-    struct sherd_progress progress = {0};
+    struct sherd_progress progress = {.takes_new_incarnation = is_replaced};
     struct sherd_service_life life;
     struct sherd_service *service = NULL;
     struct sherd_background *background = NULL;
@@ -154,7 +156,6 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
         rc = sherd_background_start(conf, zmq_context, &life, &progress, &background);
         if (rc < 0) log_error("background: %s", zmq_strerror(-rc));
     }
-    if (rc == 0) rc = sherd_service_await_verdict(service);
     if (rc == 0) {
         log_info("node %d serves %s", conf->self, conf->nodes[conf->self].endpoint);
         rc = sherd_service_run(service, &stop);
@@ -162,6 +163,23 @@ static int run(const struct sherd_conf *conf, bool init, void *zmq_context)
     sherd_background_stop(background);
     sherd_keeper_stop(keeper);
     sherd_service_close(service);
+    return rc;
+}
+
+/* The context ends with the threads, so that the endpoints are free for another run. */
+static int run(const struct sherd_conf *conf, bool init, bool is_replaced)
+{
+    void *zmq_context;
+    int rc = sherd_host_new_context(&zmq_context);
+
+    if (rc < 0) {
+        log_error("%s",
+                  rc == -EAGAIN ? "too few threads can be started (ulimit -u, -v)" : strerror(-rc));
+        return rc;
+    }
+    zmq_ctx_set(zmq_context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);
+    rc = run_threads(conf, init, is_replaced, zmq_context);
+    zmq_ctx_term(zmq_context);
     return rc;
 }
 
@@ -202,7 +220,6 @@ int main(int argc, char **argv)
     struct arguments a = parse(argc, argv);
     struct sherd_conf conf;
     char error[512];
-    void *zmq_context;
     int rc;
 
     sherd_hold_standard();
@@ -233,15 +250,10 @@ int main(int argc, char **argv)
     log_init("sherd-server", (int)conf.log_level);
     catch_signals();
     sherd_accept_init(&conf);
-    rc = sherd_host_new_context(&zmq_context);
-    if (rc == 0) {
-        zmq_ctx_set(zmq_context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);
-        rc = run(&conf, a.init, zmq_context);
-        zmq_ctx_term(zmq_context);
-    } else {
-        log_error("%s",
-                  rc == -EAGAIN ? "too few threads can be started (ulimit -u, -v)" : strerror(-rc));
-    }
+    rc = strcmp(conf.store, "lmdb") == 0 ? sherd_state_dir_check(&conf, a.init) : 0;
+    if (rc == 0) rc = run(&conf, a.init, false);
+    while (rc == -EREMCHG)
+        rc = run(&conf, a.init, true);
     sherd_conf_fini(&conf);
     if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
     return rc < 0 ? EXIT_ENVIRONMENT : 0;

@@ -9,9 +9,7 @@
 enum {
     STATE_MAGIC = 0x736e6873, /* "shns" */
     STATE_FORMAT = 4,
-    FORMAT_WITHOUT_RETAINED = 3,
-    FORMAT_WITHOUT_REBUILT = 2,
-    FORMAT_WITHOUT_SERIALS = 1,
+    FORMAT_OLDEST = 3, /* it has neither `retained` nor `witnessed` */
     HASH_BYTES = 8,
 };
 
@@ -39,6 +37,9 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
     for (uint16_t i = 0; i < state->count; i++)
         at = sherd_bytes_put_u8(at, state->rebuilt[i]);
     at = sherd_bytes_put(at, (struct sherd_bytes){state->retained, state->count});
+    at = sherd_bytes_put_u16(at, state->node_count);
+    for (uint16_t i = 0; i < state->node_count; i++)
+        at = sherd_bytes_put_u64(at, state->witnessed[i]);
     at = sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){out, (size_t)(at - out)}));
     SHERD_ASSERT((size_t)(at - out) <= SHERD_NODE_STATE_BYTES_MAX);
     return (size_t)(at - out);
@@ -52,10 +53,8 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
     out->incarnation = sherd_bytes_take_u64(in);
     out->live = sherd_bytes_take_u64(in);
     out->seen = sherd_bytes_take_u64(in);
-    if (format > FORMAT_WITHOUT_SERIALS) {
-        out->serial = sherd_bytes_take_u64(in);
-        out->serial_heard = sherd_bytes_take_u64(in);
-    }
+    out->serial = sherd_bytes_take_u64(in);
+    out->serial_heard = sherd_bytes_take_u64(in);
     sherd_bytes_require(in, out->count >= 1 && out->count <= SHERD_PARTITIONS);
     sherd_bytes_require(in, out->incarnation != 0);
     for (uint16_t i = 0; i < out->count && !in->broken; i++) {
@@ -64,10 +63,14 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
         out->floors[i].epoch = sherd_bytes_take_u32(in);
         out->forgotten[i] = sherd_bytes_take_u32(in);
     }
-    for (uint16_t i = 0; format > FORMAT_WITHOUT_REBUILT && i < out->count && !in->broken; i++)
+    for (uint16_t i = 0; i < out->count && !in->broken; i++)
         out->rebuilt[i] = sherd_bytes_take_u8(in) != 0;
-    for (uint16_t i = 0; format > FORMAT_WITHOUT_RETAINED && i < out->count && !in->broken; i++)
+    for (uint16_t i = 0; format > FORMAT_OLDEST && i < out->count && !in->broken; i++)
         out->retained[i] = sherd_bytes_take_u8(in);
+    if (format > FORMAT_OLDEST) out->node_count = sherd_bytes_take_u16(in);
+    sherd_bytes_require(in, out->node_count <= SHERD_NODES_MAX);
+    for (uint16_t i = 0; i < out->node_count && !in->broken; i++)
+        out->witnessed[i] = sherd_bytes_take_u64(in);
     return in->broken || sherd_bytes_left(in) != HASH_BYTES ? -EBADMSG : 0;
 }
 
@@ -85,6 +88,6 @@ int sherd_node_state_decode(struct sherd_bytes in, struct sherd_node_state *out)
         sherd_bytes_take_u64(&tail) !=
             sherd_map_hash((struct sherd_bytes){in.data, in.size - HASH_BYTES}))
         return -EBADMSG;
-    if (format < FORMAT_WITHOUT_SERIALS || format > STATE_FORMAT) return -EPROTONOSUPPORT;
+    if (format < FORMAT_OLDEST || format > STATE_FORMAT) return -EPROTONOSUPPORT;
     return take_fields(&all, format, out);
 }

@@ -21,18 +21,20 @@ struct sherd_node_state {
     uint32_t forgotten[SHERD_PARTITIONS]; /* as struct sherd_partition_state */
     uint8_t retained[SHERD_PARTITIONS];   /* likewise */
     bool rebuilt[SHERD_PARTITIONS];       /* as the learner that the saved map makes of it */
+    uint16_t node_count;
+    uint64_t witnessed[SHERD_NODES_MAX]; /* witness.h: the serial of each node of the saved map */
 };
 
-enum { SHERD_NODE_STATE_BYTES_MAX = 64 + 26 * SHERD_PARTITIONS };
+enum { SHERD_NODE_STATE_BYTES_MAX = 66 + 26 * SHERD_PARTITIONS + 8 * SHERD_NODES_MAX };
 
 /* Little-endian: magic and format `u32`, the fields in their order, as many floors as partitions
  * (clock, client `u64`, epoch, forgotten `u32`), as many `u8` for `rebuilt` and again for
- * `retained`, XXH3_64 of all before it. Returns the size. */
+ * `retained`, `node_count` and as many `u64`, XXH3_64 of all before it. Returns the size. */
 size_t sherd_node_state_encode(const struct sherd_node_state *state,
                                uint8_t out[SHERD_NODE_STATE_BYTES_MAX]);
 
-/* 0, -EBADMSG: damaged, or not a node's state, -EPROTONOSUPPORT: of another format. Earlier
- * formats are read too; what they lack is 0: `rebuilt`, and in the first the serials. */
+/* 0, -EBADMSG: damaged, or not a node's state, -EPROTONOSUPPORT: of another format. Format 3 is
+ * read too; it has neither `retained` nor `witnessed`. */
 int sherd_node_state_decode(struct sherd_bytes in, struct sherd_node_state *out);
 
 #endif

@@ -8,29 +8,14 @@
 #include "client/clock.h"
 #include "client/log.h"
 #include "coord/map_codec.h"
-#include "server/directory.h"
 #include "server/node_state.h"
 #include "server/service_parts.h"
+#include "server/state_dir.h"
 
 enum {
-    SEEN_EVERY_MS = 10000, /* an idle node says so often that it has missed nothing */
-    PATH_BYTES_MAX = SHERD_CONF_PATH_BYTES_MAX + 32,
+    SEEN_EVERY_MS = 10000,  /* an idle node says so often that it has missed nothing */
+    WITNESS_EVERY_MS = 200, /* at most so often it is saved for the serials of other nodes */
 };
-
-/* Moves a damaged store out of the way; the one before it goes. */
-static int set_aside(const struct sherd_conf *conf, const char *directory)
-{
-    char aside[PATH_BYTES_MAX + 16];
-    int rc = 0;
-
-    snprintf(aside, sizeof(aside), "%s.damaged", directory);
-    rc = sherd_store_lmdb_remove(aside);
-    if (rc == 0 && rename(directory, aside) < 0) rc = -errno;
-    if (rc == 0) rc = sherd_directory_sync(conf->state_dir);
-    log_warn("%s is damaged: set aside as %s; this node begins empty and will be rebuilt: %s",
-             directory, aside, rc == 0 ? "done" : strerror(-rc));
-    return rc;
-}
 
 /* One that had a `sync` of now and then, and was not closed: what it lacks nobody knows, and nobody
  * needs it. */
@@ -54,7 +39,8 @@ static int restore(struct sherd_service *s, struct sherd_node_state *state)
     rc = sherd_node_state_decode(note, state);
     if (rc < 0) return rc;
     if (state->node != s->partitions.node) {
-        log_error("the store is that of node %u, not of node %u", state->node, s->partitions.node);
+        log_error("the store is that of node %u, not of node %u: is this the right disk?",
+                  state->node, s->partitions.node);
         return -EPROTO;
     }
     memset(s->states, 0, sizeof(s->states));
@@ -62,13 +48,14 @@ static int restore(struct sherd_service *s, struct sherd_node_state *state)
         s->states[i].forgotten = state->forgotten[i];
         s->states[i].retained = state->retained[i];
     }
-    s->partitions.incarnation = state->incarnation;
+    s->partitions.incarnation = s->map_incarnation = state->incarnation;
     s->partitions.cluster = s->partitions.version = s->partitions.hash = s->partitions.live = 0;
     s->partitions.count = state->count;
     s->unsaved = s->map_unsaved = false;
     s->undecided_lost = true; /* the walk finds what was to be swept */
     note = s->store->ops->fetch(s->store, SHERD_NOTE_MAP);
     if (note.size != 0) {
+        if (sherd_map_is_of_newer_format(note)) return -EPROTONOSUPPORT;
         rc = sherd_service_take_map(s, note, drop); /* it was sealed by this very memory */
         sherd_partitions_live(&s->partitions, state->live);
     } else {
@@ -80,6 +67,9 @@ static int restore(struct sherd_service *s, struct sherd_node_state *state)
     for (uint16_t i = 0; i < state->count; i++)
         s->states[i].floor = sherd_ballot_max(s->states[i].floor, state->floors[i]);
     sherd_tiers_reconcile(&s->tiers, &s->partitions);
+    if (s->new_incarnation != 0) s->partitions.incarnation = s->new_incarnation;
+    for (uint16_t i = 0; i < state->node_count; i++)
+        sherd_witness_raise(&s->witness, i, state->witnessed[i]);
     s->seen_saved = state->seen;
     s->live_saved = state->live;
     s->serial.own = state->serial;
@@ -117,6 +107,7 @@ static int open_and_restore(struct sherd_service *s, const char *directory)
 static void begin_anew(struct sherd_service *s, const struct sherd_partitions *fresh)
 {
     s->partitions = *fresh;
+    s->map_incarnation = fresh->incarnation;
     memset(s->states, 0, sizeof(s->states));
     s->seen_saved = 0;
     s->serial.own = s->serial.heard = 0;
@@ -126,20 +117,23 @@ static void begin_anew(struct sherd_service *s, const struct sherd_partitions *f
 static int open_lmdb(struct sherd_service *s)
 {
     const struct sherd_partitions fresh = s->partitions;
-    char directory[PATH_BYTES_MAX];
+    char directory[SHERD_STORE_PATH_BYTES_MAX];
     int rc;
 
-    snprintf(directory, sizeof(directory), "%s/store-%d", s->conf->state_dir, s->conf->self);
+    sherd_state_dir_store_path(s->conf, s->conf->self, directory);
     rc = open_and_restore(s, directory);
     if (rc == -EUCLEAN || rc == -EOWNERDEAD) {
         begin_anew(s, &fresh);
-        rc = rc == -EUCLEAN ? set_aside(s->conf, directory) : remove_unclean(directory);
+        rc = rc == -EUCLEAN ? sherd_state_dir_set_aside(s->conf) : remove_unclean(directory);
         if (rc == 0) rc = open_and_restore(s, directory);
     }
     if (rc == -EBUSY)
         log_error("%s: another process has it open", directory);
     else if (rc == -EPROTONOSUPPORT)
-        log_error("%s: written by another version of sherd-server", directory);
+        log_error(
+            "%s is left untouched: it has a file format that this version of sherd-server, or "
+            "its LMDB library, does not read. Start the version that wrote it",
+            directory);
     else if (rc == -EIDRM)
         log_error("%s: its file `identity` is missing, or cut short: put it back; or, only if the "
                   "other nodes have their stores, move the folder away to have this node rebuilt",
@@ -151,6 +145,8 @@ static int open_lmdb(struct sherd_service *s)
         log_error("%s: no memory left, or no addresses (`ulimit -v`): all of it is mapped, and 1 "
                   "GiB at least",
                   directory);
+    else if (rc == -EPROTO)
+        log_error("%s is left untouched", directory);
     else if (rc < 0)
         log_error("%s: %s", directory, strerror(-rc));
     return rc;
@@ -191,17 +187,18 @@ int sherd_service_open_store(struct sherd_service *s)
     int rc;
 
     sherd_service_set_budget(s, conf->max_memory_bytes);
-    if (in_memory) {
-        rc = sherd_store_memory_open(s->budget.bytes, &s->store);
-        if (rc < 0) log_error("store: %s", strerror(-rc));
-        return rc;
-    }
+    rc = sherd_store_memory_open(s->budget.bytes, in_memory ? &s->store : &s->tiers.memory);
+    if (rc < 0) log_error("store: %s", strerror(-rc));
+    if (rc < 0 || in_memory) return rc;
     s->budget.is_beside_disk = true;
     s->serial = (struct sherd_serial){.is_on_disk = true, .accepts_older = conf->accepts_old_store};
+    s->map_incarnation = s->partitions.incarnation;
+    if (s->progress->takes_new_incarnation) s->new_incarnation = s->partitions.incarnation;
     rc = open_lmdb(s);
     if (rc < 0) return rc;
+    if (s->map && sherd_state_dir_check_cluster(conf, s->partitions.cluster) < 0) return -EXDEV;
     if (sherd_service_heed_keeper(s) < 0) return -EPERM;
-    s->kept = rc == 0;
+    s->kept = s->serial.is_unconfirmed = rc == 0;
     s->serial.opened = s->serial.own;
     s->serial.has_changes = s->kept; /* and who copies a store mostly stops its server first */
     s->unsaved = rc == 1;            /* a memory that begins now */
@@ -246,7 +243,7 @@ static int save_node(struct sherd_service *s)
     uint8_t bytes[SHERD_NODE_STATE_BYTES_MAX];
     struct sherd_node_state state = {.node = s->partitions.node,
                                      .count = s->partitions.count,
-                                     .incarnation = s->partitions.incarnation,
+                                     .incarnation = s->map_incarnation,
                                      .live = s->partitions.live,
                                      .seen = seen_now(s),
                                      .serial = s->serial.own,
@@ -261,6 +258,10 @@ static int save_node(struct sherd_service *s)
         state.retained[i] = s->states[i].retained;
         state.forgotten[i] = s->states[i].forgotten;
     }
+    state.node_count = s->witness.node_count;
+    for (uint16_t i = 0; i < state.node_count; i++)
+        state.witnessed[i] = s->witness.of[i].serial;
+    s->witness.is_unsaved = false;
     s->seen_ms = s->now_ms;
     s->seen_saved = state.seen;
     s->live_saved = state.live;
@@ -277,15 +278,17 @@ static bool is_seen_too_much(const struct sherd_service *s)
 static int save_notes(struct sherd_service *s)
 {
     const struct sherd_store_ops *ops = s->store->ops;
+    bool is_serial_due = sherd_serial_is_due(&s->serial, s->now_ms);
     /* `live` is saved with the first write after it, at the latest (PROTOCOL 7.12). */
     bool is_wanted = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s) ||
                      s->partitions.live != s->live_saved ||
-                     atomic_load(&s->progress->has_unsaved_rebuild) ||
-                     sherd_serial_is_due(&s->serial, s->now_ms);
+                     atomic_load(&s->progress->has_unsaved_rebuild) || is_serial_due ||
+                     (s->witness.is_unsaved && s->now_ms - s->seen_ms >= WITNESS_EVERY_MS);
     int rc = 0;
 
     if (!s->unsaved && !s->map_unsaved && (!is_wanted || ops->fault(s->store) < 0)) return 0;
-    grow_serial(s);
+    /* Not with every save: the other nodes save each new serial, and would grow theirs in turn. */
+    if (s->unsaved || s->map_unsaved || is_serial_due) grow_serial(s);
     if (s->map_unsaved)
         rc = ops->save(s->store, SHERD_NOTE_MAP, (struct sherd_bytes){s->map, s->map_size});
     if (rc == 0) rc = save_node(s);
@@ -320,11 +323,14 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
     uint16_t count = sherd_map_peek_partitions(bytes);
     struct sherd_map *map = count ? malloc(sherd_map_size(count)) : NULL;
     uint8_t *copy = count ? malloc(bytes.size) : NULL;
+    uint64_t version_before = s->partitions.version;
     int rc = count == 0 ? -EBADMSG : map && copy ? 0 : -ENOMEM;
 
     if (rc == 0) rc = sherd_map_decode(bytes, map);
     if (rc == 0) rc = sherd_partitions_seal(&s->partitions, map, sherd_map_hash(bytes), drop);
     if (rc == 0) {
+        if (map->version != version_before) s->map_incarnation = s->partitions.incarnation;
+        sherd_witness_follow(&s->witness, map);
         s->store->hash_seed = s->partitions.cluster;
         sherd_tiers_assign(&s->tiers, &s->partitions);
         sherd_service_fit_caches(s);

@@ -2,13 +2,10 @@
  * or that another has replaced (PROTOCOL 7.11). */
 #include <errno.h>
 #include <inttypes.h>
-#include <unistd.h>
+#include <sys/param.h>
 
-#include "client/clock.h"
 #include "client/log.h"
 #include "server/service_parts.h"
-
-enum { VERDICT_WAIT_US = 1000000, VERDICT_LOOK_US = 1000 };
 
 static bool holds_a_slot(const struct sherd_service *s)
 {
@@ -17,17 +14,32 @@ static bool holds_a_slot(const struct sherd_service *s)
     return false;
 }
 
-/* A new life is told so too, until a map names it; it holds no slot, and gets no warning. */
-static void heed_replacement(struct sherd_service *s)
+/* A new incarnation is told so too, until a map names it. But it holds no slot. */
+static bool is_replaced(struct sherd_service *s)
 {
-    bool was_replaced = sherd_partitions_is_replaced(&s->partitions);
+    bool has_renewed = s->map_incarnation != s->partitions.incarnation;
 
     s->partitions.replaced_in = atomic_load(&s->progress->replaced_in);
-    if (!was_replaced && sherd_partitions_is_replaced(&s->partitions) && holds_a_slot(s))
-        log_warn("this store serves nothing: another has taken its place (it has map %" PRIu64
-                 ", the keeper %" PRIu32 "). Start with that one, or see \"Backups\" in "
-                 "server/OPERATIONS.md",
-                 s->partitions.version, s->partitions.replaced_in);
+    if (!s->serial.is_on_disk) return false;
+    return atomic_load(&s->progress->is_superseded) ||
+           (sherd_partitions_is_replaced(&s->partitions) && !has_renewed && holds_a_slot(s));
+}
+
+/* In this order: the answer that confirms the store may also be one that exposes it. */
+static void hear_serials(struct sherd_service *s)
+{
+    struct sherd_progress *p = s->progress;
+    struct sherd_serial *serial = &s->serial;
+
+    if (atomic_load(&p->is_confirmed)) serial->is_unconfirmed = false;
+    if (atomic_load(&p->serial_missed) != 0) {
+        uint64_t missed = atomic_exchange(&p->serial_missed, 0);
+
+        sherd_serial_hear(serial, MAX(missed, serial->own + 1));
+    }
+    sherd_serial_hear(serial, atomic_load(&p->serial_heard));
+    if (atomic_load(&p->is_serial_wanted) && atomic_exchange(&p->is_serial_wanted, false))
+        serial->has_changes = true;
 }
 
 int sherd_service_heed_keeper(struct sherd_service *s)
@@ -35,28 +47,22 @@ int sherd_service_heed_keeper(struct sherd_service *s)
     struct sherd_serial *serial = &s->serial;
     bool is_written_down = sherd_serial_is_behind(serial);
 
-    heed_replacement(s);
-    sherd_serial_hear(serial, atomic_load(&s->progress->serial_heard));
+    if (is_replaced(s)) {
+        log_warn("another store has taken the place of the one in %s: this store serves nothing "
+                 "until the keeper has admitted it as a new one, and it is rebuilt",
+                 s->conf->state_dir);
+        return -EREMCHG;
+    }
+    hear_serials(s);
     if (!sherd_serial_is_refused(serial)) return 0;
     if (!is_written_down) {
         s->unsaved = true;
-        sherd_service_sync(s); /* if that fails, the keeper has to say it again at the next start */
+        sherd_service_sync(s); /* if that fails, it has to be said again at the next start */
     }
-    log_error("the store in %s is an old copy, or a copy of it has run (serial %" PRIu64
-              ", the keeper has heard %" PRIu64
+    log_error("the store in %s is an old copy, or a copy of it has run (generation %" PRIu64
+              ", the cluster has seen %" PRIu64
               "): start with the right one; or, only if the other nodes have theirs, move it away "
               "to have this node rebuilt. Else see \"Backups\" in server/OPERATIONS.md",
               s->conf->state_dir, serial->own, serial->heard);
     return -EPERM;
-}
-
-/* The endpoint is bound already, though clients then wait too: a second server that is started by
- * mistake must fail before the keeper hears of it. */
-int sherd_service_await_verdict(struct sherd_service *s)
-{
-    uint64_t until_us = sherd_clock_now_us() + VERDICT_WAIT_US;
-
-    while (s->kept && !atomic_load(&s->progress->is_answered) && sherd_clock_now_us() < until_us)
-        usleep(VERDICT_LOOK_US);
-    return sherd_service_heed_keeper(s);
 }

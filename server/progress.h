@@ -44,7 +44,13 @@ struct sherd_progress {
     _Atomic uint64_t seen;           /* node_state.h; the service forgets it while it has repairs */
     _Atomic uint64_t ticks;          /* of the service, which counts them: it is not stuck */
     _Atomic uint64_t serial;         /* serial.h, as it is durable; set by the service */
-    _Atomic uint64_t serial_heard;   /* ... as the keeper named it last */
+    _Atomic uint64_t serial_heard;   /* ... the highest that the keeper or a node has named */
+    _Atomic uint64_t serial_missed;  /* ... one that proves an old copy; the service takes it */
+    _Atomic bool is_confirmed;       /* confirmation.h; set after the two above */
+    _Atomic bool is_followed;        /* the keeper knows the newest serial of this store */
+    _Atomic bool is_serial_wanted;   /* it does not, until that grows; cleared by the service */
+    _Atomic bool is_superseded;      /* the keeper will not listen to this incarnation again */
+    bool takes_new_incarnation;      /* the store was replaced; set before the service is opened */
     _Atomic uint32_t replaced_in;    /* coord/partition.h, as the keeper said last */
     _Atomic int64_t clock_offset_ms; /* sherd_engine_clock_offset() */
     _Atomic bool has_clock_offset;   /* set after it */
@@ -61,6 +67,15 @@ struct sherd_progress {
     struct sherd_sightings sightings;             /* for the keeper, if it runs here */
     struct sherd_frozen frozen;                   /* set by the service */
 };
+
+/* The keeper or a node has named a serial. If that is its first answer, `opened` is the serial that
+ * the store was opened with; else UINT64_MAX. */
+static inline void sherd_progress_hear_serial(struct sherd_progress *p, uint64_t serial,
+                                              uint64_t opened)
+{
+    if (serial > opened) atomic_store(&p->serial_missed, serial);
+    if (serial > atomic_load(&p->serial_heard)) atomic_store(&p->serial_heard, serial);
+}
 
 static inline void sherd_progress_set_rebuilt(struct sherd_progress *p, uint16_t partition,
                                               uint32_t epoch, uint32_t incarnation)

@@ -8,6 +8,7 @@
 #include <sherd/ecc.h>
 
 #include "client/log.h"
+#include "coord/bytes.h"
 #include "coord/cluster_time.h"
 #include "coord/feed.h"
 #include "coord/map_codec.h"
@@ -378,6 +379,24 @@ static void on_get_map(struct sherd_service *s, const struct sherd_request *r,
     sherd_service_answer(s, r, &a, NULL, reply);
 }
 
+/* Another node tells the generation of its store. */
+static void on_heartbeat(struct sherd_service *s, const struct sherd_request *r,
+                         const struct sherd_report *report, struct sherd_router_reply *reply)
+{
+    uint8_t body[sizeof(uint64_t)];
+    struct sherd_answer a = {
+        .kind = SHERD_HEARD, .body = {body, sizeof(body)}
+    };
+    uint64_t highest = 0;
+
+    if (!sherd_witness_hear(&s->witness, report, &highest)) {
+        answer_small(s, r, SHERD_NACK, SHERD_REASON_STRANGER, reply);
+        return;
+    }
+    sherd_bytes_put_u64(body, highest);
+    sherd_service_answer(s, r, &a, NULL, reply);
+}
+
 static void on_stats(struct sherd_service *s, const struct sherd_request *r,
                      struct sherd_router_reply *reply)
 {
@@ -418,7 +437,9 @@ static bool awaits_durable_seal(const struct sherd_service *s, uint16_t partitio
 static bool is_current(struct sherd_service *s, const struct sherd_request *r,
                        struct sherd_router_reply *reply)
 {
-    enum sherd_reason reason = sherd_partitions_check_request(&s->partitions, r);
+    enum sherd_reason reason = s->serial.is_unconfirmed
+                                   ? SHERD_REASON_STRANGER
+                                   : sherd_partitions_check_request(&s->partitions, r);
 
     if (reason == SHERD_REASON_NONE && awaits_durable_seal(s, r->partition))
         reason = SHERD_REASON_SEALING;
@@ -453,10 +474,16 @@ static void on_key_request(struct sherd_service *s, struct sherd_request *r, boo
 static void on_node_request(struct sherd_service *s, const struct sherd_request *r, bool is_local,
                             struct sherd_router_reply *reply)
 {
+    struct sherd_report report;
+
     switch (r->kind) {
     case SHERD_PING: on_ping(s, r, reply); return;
     case SHERD_GET_MAP: on_get_map(s, r, reply); return;
     case SHERD_STATS: on_stats(s, r, reply); return;
+    case SHERD_HEARTBEAT:
+        if (sherd_report_decode(r->body, &report) < 0) break;
+        on_heartbeat(s, r, &report, reply);
+        return;
     case SHERD_RECOVER:
         atomic_fetch_add(&s->progress->recover_asked, 1);
         answer_small(s, r, SHERD_ACK, SHERD_REASON_NONE, reply);

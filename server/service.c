@@ -421,7 +421,9 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
     int served = 0;
 
     for (;;) {
-        if (sherd_service_heed_keeper(s) < 0) return -EPERM;
+        int rc = sherd_service_heed_keeper(s);
+
+        if (rc < 0) return rc;
         served = turn(s);
         if (served < 0) break;
         if (*stop && drain_until_ms == 0) drain_until_ms = s->now_ms + DRAIN_MS;

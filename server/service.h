@@ -42,13 +42,11 @@ struct sherd_service_life {
 };
 void sherd_service_life(const struct sherd_service *s, struct sherd_service_life *out);
 
-/* Once the background runs, and before sherd_service_run: blocks until the keeper has said whether
- * a store from before this process is an old copy, at most 1 s. 0, or -EPERM, logged: it is. */
-int sherd_service_await_verdict(struct sherd_service *s);
-
 /* Serves until *stop is set (looked at every 100 ms at the latest), then drains: answers what has
  * arrived already, at most 1 s. 0, or a negative errno, logged: the socket or the store is broken;
- * -EPERM: the store is an old copy (serial.h). */
+ * -EPERM: the store is an old copy (serial.h); -EREMCHG: it was replaced, and needs a new
+ * incarnation
+ * (`takes_new_incarnation` in progress.h). */
 int sherd_service_run(struct sherd_service *s, const atomic_bool *stop);
 void sherd_service_close(struct sherd_service *s);
 

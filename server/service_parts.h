@@ -34,6 +34,7 @@
 #include "server/tiers.h"
 #include "server/turn_limit.h"
 #include "server/unreadable.h"
+#include "server/witness.h"
 
 enum {
     SHERD_TURN_MESSAGES = 128,     /* of a turn: bounds the latency of answers, shares one sync */
@@ -217,10 +218,13 @@ struct sherd_service {
     uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
     uint64_t live_saved;       /* ... and `live` */
     struct sherd_serial serial;
-    int broken;             /* negative errno: the store cannot be read any more */
-    int map_error;          /* negative errno: why the map that came last was not kept */
-    int refusal;            /* sherd_service_refusal(), as of the last turn */
-    bool has_told_deletion; /* of the store, in the log */
+    struct sherd_witness witness;
+    uint64_t new_incarnation; /* that a replaced store has taken; 0: it keeps its own */
+    uint64_t map_incarnation; /* under which the map was sealed: the one that is saved */
+    int broken;               /* negative errno: the store cannot be read any more */
+    int map_error;            /* negative errno: why the map that came last was not kept */
+    int refusal;              /* sherd_service_refusal(), as of the last turn */
+    bool has_told_deletion;   /* of the store, in the log */
     struct sherd_partitions partitions;
     struct sherd_partition_state states[SHERD_PARTITIONS];
     uint8_t *map; /* encoded, as sealed last; NULL: none */
@@ -421,8 +425,9 @@ int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
  * turn counts. */
 int sherd_service_sync(struct sherd_service *s);
 
-/* Between turns: takes in what the keeper has said of the store. 0, or -EPERM, logged: the store is
- * an old copy, which is written down in it, and the service must end. */
+/* Between turns: takes in what the keeper and the other nodes have said of the store. 0, or the
+ * service must end, which is logged. -EPERM: the store is an old copy, which is written down in it.
+ * -EREMCHG: it was replaced, and is to be opened again with a new incarnation. */
 int sherd_service_heed_keeper(struct sherd_service *s);
 
 /* 0, or the negative errno for which the keeper must not count on this node to seal the next map.

@@ -204,9 +204,9 @@ struct sherd_store_lmdb_config {
 
 /* On disk (store_lmdb_parts.h). Opening reads everything but the shards. 0, -EBUSY: another process
  * has it, -EUCLEAN: what is there is damaged, and nothing of it can be saved, -EOWNERDEAD: it was
- * open with a `sync_ms`, and not closed: what it lacks nobody knows, -EPROTONOSUPPORT: it is of
- * another format, -EIDRM: its file `identity` is missing or cut short, or negative errno of the
- * file system, which never says -EOWNERDEAD. */
+ * open with a `sync_ms`, and not closed: what it lacks nobody knows, -EPROTONOSUPPORT: it or the
+ * LMDB library is of another format, -EIDRM: its file `identity` is missing or cut short, or
+ * negative errno of the file system, which never says -EOWNERDEAD. */
 int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct sherd_store **out);
 
 /* Removes a store that is not open. 0, or negative errno. */

@@ -37,6 +37,7 @@ int sherd_lmdb_errno(int rc)
     switch (rc) {
     case MDB_MAP_FULL:
     case MDB_TXN_FULL: return -ENOSPC;
+    case MDB_VERSION_MISMATCH: return -EPROTONOSUPPORT;
     case MDB_NOTFOUND: /* what a record names */
     case MDB_KEYEXIST:
     case MDB_CORRUPTED:
@@ -44,7 +45,6 @@ int sherd_lmdb_errno(int rc)
     case MDB_PAGE_FULL:
     case MDB_CURSOR_FULL:
     case MDB_INVALID:
-    case MDB_VERSION_MISMATCH:
     case MDB_INCOMPATIBLE:
     case MDB_BAD_VALSIZE: return -EUCLEAN;
     default: return -EIO;
@@ -151,6 +151,9 @@ int sherd_lmdb_open_env(struct sherd_lmdb *m, const char *name, bool create)
     rc = mdb_env_set_mapsize(m->env, m->map_bytes);
     if (rc == 0) rc = mdb_env_set_maxdbs(m->env, DATABASES);
     if (rc == 0) rc = mdb_env_open(m->env, path, flags | (m->sync_ms ? MDB_NOSYNC : 0), 0600);
+    /* The file was just made or checked. If the library finds no sense in it, its format differs.
+     */
+    if (rc == MDB_INVALID && m->transaction == 0) rc = MDB_VERSION_MISMATCH;
     if (rc == 0) rc = open_databases(m, create);
     if (rc == 0) rc = mdb_env_info(m->env, &info);
     if (rc == 0 && info.me_mapsize > m->map_bytes) rc = round_map_up(m, info.me_mapsize);

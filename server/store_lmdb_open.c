@@ -294,8 +294,9 @@ static int open_store(struct sherd_lmdb *m)
     if (rc == 0) there = is_there(m->directory, SHERD_LMDB_DATA);
     if (there < 0) rc = there;
     if (rc == 0) rc = there ? read_identity(m) : make_new(m);
-    /* No damage, but a copy that lacks a file; unless it is of another format. */
-    if (rc == -EIDRM && check_data(m) == -EPROTONOSUPPORT) rc = -EPROTONOSUPPORT;
+    /* In another format a missing file, or the mark, may mean something else. */
+    if ((rc == -EIDRM || rc == -EOWNERDEAD) && check_data(m) == -EPROTONOSUPPORT)
+        rc = -EPROTONOSUPPORT;
     if (rc == 0) rc = check_or_mend(m);
     if (rc == 0) rc = sherd_lmdb_open_env(m, SHERD_LMDB_DATA, false);
     if (rc == 0) rc = sherd_lmdb_begin(m);

@@ -187,6 +187,26 @@ int sherd_lmdb_pages_begin(int fd)
     return (size_t)written == sizeof(pages) ? 0 : -ENOSPC;
 }
 
+/* The version that follows LMDB's magic number in the page at `at`; 0: there is none. The number is
+ * looked for, since another version may have another page header. */
+static uint32_t version_at(int fd, uint64_t at)
+{
+    uint32_t words[HEAD_BYTES];
+
+    if (read_at(fd, (uint8_t *)words, sizeof(words), at) < 0) return 0;
+    for (size_t i = 0; i + 1 < HEAD_BYTES; i++)
+        if (words[i] == META_MAGIC) return words[i + 1];
+    return 0;
+}
+
+/* If the second meta still has our version, the first is only damaged. */
+static bool is_of_other_version(int fd)
+{
+    uint32_t version = version_at(fd, 0);
+
+    return version != 0 && version != META_VERSION && version_at(fd, PAGE_SIZE_MIN) != META_VERSION;
+}
+
 int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd, enum sherd_lmdb_newest which)
 {
     struct sherd_lmdb_meta metas[2], *lower;
@@ -195,6 +215,7 @@ int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd, enum sherd_lmdb_ne
 
     *p = (struct sherd_lmdb_pages){.fd = fd};
     rc = read_meta(fd, 0, 0, &metas[0]);
+    if (rc == -EUCLEAN && is_of_other_version(fd)) return -EPROTONOSUPPORT;
     if (rc < 0) return rc;
     p->page_size = metas[0].page_size;
     if (p->page_size < PAGE_SIZE_MIN || p->page_size > PAGE_SIZE_MAX ||

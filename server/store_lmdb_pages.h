@@ -53,7 +53,8 @@ typedef int (*sherd_lmdb_visit_fn)(void *context, const struct sherd_lmdb_node *
  * lower, as if that were higher by two. */
 enum sherd_lmdb_newest { SHERD_LMDB_HIGHER, SHERD_LMDB_LOWER };
 
-/* Borrows the descriptor. -ENOMEM too. To be closed in either case. */
+/* Borrows the descriptor. -ENOMEM too, and -EPROTONOSUPPORT for another data version of LMDB. To be
+ * closed in either case. */
 int sherd_lmdb_pages_open(struct sherd_lmdb_pages *p, int fd, enum sherd_lmdb_newest which);
 void sherd_lmdb_pages_close(struct sherd_lmdb_pages *p);
 

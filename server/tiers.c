@@ -16,8 +16,11 @@ void sherd_tiers_assign(struct sherd_tiers *t, const struct sherd_partitions *al
 
 void sherd_tiers_adopt(struct sherd_tiers *t, const struct sherd_partitions *all)
 {
-    for (uint16_t p = 0; p < all->count; p++)
-        if (t->is_in_memory[p]) t->partitions[p].incarnation = all->states[p].incarnation;
+    for (uint16_t p = 0; p < all->count; p++) {
+        if (!t->is_in_memory[p]) continue;
+        t->partitions[p].incarnation = all->states[p].incarnation;
+        t->partitions[p].retained = all->states[p].retained;
+    }
 }
 
 void sherd_tiers_drop(struct sherd_tiers *t, uint16_t partition)
@@ -25,6 +28,7 @@ void sherd_tiers_drop(struct sherd_tiers *t, uint16_t partition)
     if (!t->memory) return;
     t->memory->ops->drop_partition(t->memory, partition);
     t->partitions[partition].incarnation = 0;
+    t->partitions[partition].retained = 0;
 }
 
 void sherd_tiers_reconcile(struct sherd_tiers *t, struct sherd_partitions *all)
@@ -32,10 +36,13 @@ void sherd_tiers_reconcile(struct sherd_tiers *t, struct sherd_partitions *all)
     for (uint16_t p = 0; p < all->count; p++) {
         struct sherd_partition_state *state = &all->states[p];
 
-        if (!t->is_in_memory[p] || state->incarnation == 0) continue;
+        if (!t->is_in_memory[p]) continue;
         state->floor = sherd_ballot_max(state->floor, t->partitions[p].floor);
-        if (state->incarnation == t->partitions[p].incarnation) continue;
+        if (state->incarnation == t->partitions[p].incarnation &&
+            (state->incarnation != 0 || state->retained == t->partitions[p].retained))
+            continue;
         sherd_partitions_forget(all, p);
+        state->retained = 0; /* also where it holds no slot */
         sherd_tiers_drop(t, p);
     }
 }

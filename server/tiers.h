@@ -19,6 +19,7 @@ struct sherd_tiers {
     bool is_in_memory[SHERD_PARTITIONS];
     struct sherd_tier_partition {
         uint32_t incarnation;      /* of the slot that its records belong to; 0: none */
+        uint8_t retained;          /* as struct sherd_partition_state */
         struct sherd_ballot floor; /* the highest that its records were collected under */
     } partitions[SHERD_PARTITIONS];
 };

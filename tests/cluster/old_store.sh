@@ -67,13 +67,9 @@ serial_passes "$copied"
 node kill 2
 cp -a "$state" "$work/right"
 
-echo '== the keeper runs: nothing is served, unless that takes a second to answer'
-for _ in 1 2 3 4 5; do
-    put_back old
-    is_refused
-    grep -q ' serves ' "$err" || break
-done
-! grep -q ' serves ' "$err" || fail "it serves before it has asked"
+echo '== the keeper runs'
+put_back old
+is_refused
 status_says 'node 2 last reported from what seems an old copy'
 
 echo '== the copy remembers it'
@@ -83,13 +79,19 @@ is_refused
 expect 6 sherd cluster start 2 --dir "$cluster"
 says 'is an old copy'
 
-echo '== the keeper comes later, and remembers it too'
+echo '== the keeper is down: the other node objects'
+put_back old
+is_refused
+
+echo '== nobody is there: the copy waits, until the keeper comes and objects'
+node kill 1
 put_back old
 serve "$conf"
-file_says "$log" ' serves '
+status_says '"unconfirmed":true' --json
 node start 0
 file_says "$log" 'is an old copy'
 ends_with 6
+node start 1
 
 echo '== the right store is still right'
 put_back right
@@ -136,14 +138,11 @@ mv "$state/store-2" "$work/away"
 node start 2
 is_whole
 
-echo '== a store that was replaced says that it erases itself'
+echo '== a store that was replaced rejoins as a new one'
 node kill 2
 put_back right
 node start 2
-file_says "$cluster/node-2.log" "erases 1 of this store's 1 keys"
-status_says 'node 2 speaks for a memory that it had before'
-node wipe 2
-node start 2
+file_says "$cluster/node-2.log" 'another store has taken the place'
 is_whole
 
 echo '== a backup of the whole cluster is no old copy'

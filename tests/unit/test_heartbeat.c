@@ -171,11 +171,15 @@ static void an_answer_shows_that_the_keeper_is_there(void **state)
 static void a_new_serial_is_reported_at_once(void **state)
 {
     struct world *w = *state;
+    const uint8_t heard[9] = {0};
+    const struct sherd_answer answer = {
+        .kind = SHERD_HEARD, .body = {heard, sizeof(heard)}
+    };
     struct sherd_report r;
 
     sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
     assert_false(w->progress.is_answered);
-    fake_answer_kind(fake_call(w->engine, SHERD_HEARTBEAT), SHERD_HEARD);
+    fake_answer(fake_call(w->engine, SHERD_HEARTBEAT), &answer);
     assert_true(w->progress.is_answered);
     w->progress.serial = 7;
     w->turn.now_ms += 10;
@@ -189,9 +193,9 @@ static void a_new_serial_is_reported_at_once(void **state)
 static void only_a_whole_serial_is_passed_on(void **state)
 {
     struct world *w = *state;
-    const uint8_t serial[9] = {7};
+    const uint8_t serial[10] = {7};
 
-    for (size_t size = 9; size >= 8; size--) {
+    for (size_t size = 10; size >= 9; size--) {
         assert_int_equal(w->progress.serial_heard, 0);
         w->turn.now_ms += 1000;
         sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);

@@ -17,13 +17,17 @@ static size_t size;
 
 static struct sherd_node_state some_state(uint16_t count)
 {
-    struct sherd_node_state s = {.node = 4,
-                                 .count = count,
-                                 .incarnation = UINT64_MAX,
-                                 .live = 7,
-                                 .seen = 1ull << 60,
-                                 .serial = 8,
-                                 .serial_heard = 9};
+    struct sherd_node_state s = {
+        .node = 4,
+        .count = count,
+        .incarnation = UINT64_MAX,
+        .live = 7,
+        .seen = 1ull << 60,
+        .serial = 8,
+        .serial_heard = 9,
+        .node_count = SHERD_NODES_MAX,
+        .witnessed = {0, 10}
+    };
 
     for (uint16_t i = 0; i < count; i++) {
         s.floors[i] = (struct sherd_ballot){.clock = 1000ull + i, .client = i, .epoch = 3u + i};
@@ -61,6 +65,7 @@ static void comes_back_as_it_was(void **state)
         assert_int_equal(out.live, in.live);
         assert_true(out.seen == in.seen);
         assert_true(out.serial == in.serial && out.serial_heard == in.serial_heard);
+        assert_memory_equal(out.witnessed, in.witnessed, sizeof(in.witnessed));
         for (uint16_t p = 0; p < counts[i]; p++)
             assert_true(sherd_ballot_equal(out.floors[p], in.floors[p]) &&
                         out.forgotten[p] == in.forgotten[p] && out.rebuilt[p] == in.rebuilt[p]);
@@ -116,30 +121,28 @@ static void another_format_is_not_damage(void **state)
 
     (void)state;
     size = sherd_node_state_encode(&in, bytes);
-    sherd_bytes_put_u32(bytes + 4, 4);
+    sherd_bytes_put_u32(bytes + 4, 5);
     sign();
     assert_int_equal(decode(&out), -EPROTONOSUPPORT);
 }
 
-static void earlier_formats_are_still_read(void **state)
+static void format_3_is_read_and_older_ones_are_not(void **state)
 {
-    enum { COUNT = 2, SERIALS_AT = 36, SERIALS_BYTES = 16 };
+    enum { COUNT = 2, NODE_COUNT_BYTES = 2 };
     struct sherd_node_state in = some_state(COUNT), out;
 
     (void)state;
-    size = sherd_node_state_encode(&in, bytes) - COUNT;
+    in.node_count = 0;
+    size = sherd_node_state_encode(&in, bytes) - COUNT - NODE_COUNT_BYTES;
+    sherd_bytes_put_u32(bytes + 4, 3);
+    sign();
+    assert_int_equal(decode(&out), 0);
+    assert_true(out.serial == in.serial && out.node_count == 0);
+    assert_true(sherd_ballot_equal(out.floors[1], in.floors[1]));
+
     sherd_bytes_put_u32(bytes + 4, 2);
     sign();
-    assert_int_equal(decode(&out), 0);
-    assert_true(out.serial == in.serial && !out.rebuilt[0]);
-
-    size -= SERIALS_BYTES;
-    memmove(bytes + SERIALS_AT, bytes + SERIALS_AT + SERIALS_BYTES, size - SERIALS_AT);
-    sherd_bytes_put_u32(bytes + 4, 1);
-    sign();
-    assert_int_equal(decode(&out), 0);
-    assert_true(out.serial == 0 && out.serial_heard == 0);
-    assert_true(sherd_ballot_equal(out.floors[1], in.floors[1]));
+    assert_int_equal(decode(&out), -EPROTONOSUPPORT);
 }
 
 int main(void)
@@ -150,7 +153,7 @@ int main(void)
         cmocka_unit_test(limits_hold_even_if_the_hash_is_right),
         cmocka_unit_test(no_partitions_are_damage),
         cmocka_unit_test(another_format_is_not_damage),
-        cmocka_unit_test(earlier_formats_are_still_read),
+        cmocka_unit_test(format_3_is_read_and_older_ones_are_not),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

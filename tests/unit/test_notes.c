@@ -15,6 +15,7 @@
 
 #include "client/clock.h"
 #include "coord/map_codec.h"
+#include "coord/newcomer.h"
 #include "server/service_parts.h"
 #include "server/store_lmdb_parts.h"
 #include "tests/support/fake_engine.h"
@@ -382,13 +383,17 @@ static void what_is_damaged_is_set_aside(void **state)
     char path[96];
 
     (void)state;
-    end();
     snprintf(path, sizeof(path), "%s/store-0/data", folder);
-    assert_int_equal(truncate(path, 5000), 0);
-    assert_int_equal(begin(LIFE + 1), 0);
-    assert_false(s->kept);
-    assert_int_equal(s->partitions.incarnation, LIFE + 1);
+    for (uint64_t life = LIFE + 1; life <= LIFE + 2; life++) {
+        end();
+        assert_int_equal(truncate(path, 5000), 0);
+        assert_int_equal(begin(life), 0);
+        assert_false(s->kept);
+        assert_int_equal(s->partitions.incarnation, life);
+    }
     snprintf(path, sizeof(path), "%s/store-0.damaged/data", folder);
+    assert_int_equal(access(path, F_OK), 0);
+    snprintf(path, sizeof(path), "%s/store-0.damaged.2/data", folder);
     assert_int_equal(access(path, F_OK), 0);
 }
 
@@ -453,6 +458,7 @@ static uint64_t serial_after(uint64_t ms, uint64_t heard)
 {
     s->now_ms += ms;
     progress.serial_heard = heard;
+    progress.is_confirmed = heard != 0;
     assert_int_equal(sherd_service_heed_keeper(s), 0);
     assert_int_equal(sherd_service_sync(s), 0);
     return progress.serial;
@@ -530,6 +536,95 @@ static void an_accepted_copy_passes_the_original(void **state)
     assert_int_equal(serial_after(0, 50), 52);
 }
 
+static void a_late_witness_exposes_a_copy_that_has_grown(void **state)
+{
+    (void)state;
+    again(LIFE + 1);
+    assert_int_equal(serial_after(0, 1), 2);
+    sherd_progress_hear_serial(&progress, 2, 1);
+    assert_int_equal(sherd_service_heed_keeper(s), -EPERM);
+}
+
+static void what_was_witnessed_is_saved_without_growing(void **state)
+{
+    struct sherd_report report = {.node = 1,
+                                  .cluster = map->cluster,
+                                  .incarnation = map->nodes[1].incarnation,
+                                  .endpoint = sherd_newcomer_hash(map->nodes[1].endpoint),
+                                  .serial = 9};
+    uint64_t highest = 0;
+
+    (void)state;
+    seal();
+    assert_int_equal(serial_after(0, 1), 2);
+    assert_true(sherd_witness_hear(&s->witness, &report, &highest));
+    assert_int_equal(serial_after(1000, 2), 2);
+    again(LIFE + 1);
+    report.serial = 3;
+    assert_true(sherd_witness_hear(&s->witness, &report, &highest));
+    assert_int_equal(highest, 9);
+    report.incarnation++;
+    assert_false(sherd_witness_hear(&s->witness, &report, &highest));
+}
+
+/* The memory tier */
+
+static void seal_memory_tier(void)
+{
+    map->namespaces.list[0].tier = SHERD_TIER_MEMORY;
+    seal();
+    assert_int_equal(sherd_service_sync(s), 0);
+}
+
+static void a_restart_forgets_the_memory_tier(void **state)
+{
+    (void)state;
+    seal_memory_tier();
+    assert_true(s->states[0].voter);
+    again(LIFE + 1);
+    assert_false(s->states[0].voter);
+    assert_int_equal(progress.forgotten_slots[0], map->partitions[0].incarnation[0]);
+}
+
+static void the_memory_tier_writes_nothing_to_the_disk(void **state)
+{
+    const struct sherd_lmdb *m = (struct sherd_lmdb *)s->store;
+    struct sherd_store_stats stats;
+    uint64_t transaction;
+
+    (void)state;
+    seal_memory_tier();
+    assert_int_equal(serial_after(0, 1), 1);
+    transaction = m->transaction;
+    change_a_record();
+    sherd_service_raise_floor(s, 1, (struct sherd_ballot){.clock = 1, .epoch = s->states[1].epoch});
+    assert_int_equal(serial_after(2000, 1), 1);
+    assert_int_equal(m->transaction, transaction);
+    s->tiers.memory->ops->stats(s->tiers.memory, &stats);
+    assert_int_equal(stats.keys, 1);
+}
+
+/* The undone seal has emptied partition 0. Partition 1 has lost nothing, and keeps its floor. */
+static void an_undone_turn_forgets_only_what_memory_has_lost(void **state)
+{
+    struct sherd_ballot floor = {.clock = 1, .epoch = map->partitions[1].epoch};
+    uint32_t incarnation = map->partitions[0].incarnation[0];
+
+    (void)state;
+    seal_memory_tier();
+    sherd_service_raise_floor(s, 1, floor);
+    map->partitions[0].incarnation[0] = map->partitions[0].open[0].incarnation[0] =
+        map->next_incarnation++;
+    seal_next_epoch(0);
+    assert_int_equal(s->partitions.version, map->version);
+    assert_int_equal(sherd_service_restore(s), 0);
+    assert_false(s->states[0].voter);
+    assert_int_equal(progress.forgotten_slots[0], incarnation);
+    assert_true(s->states[1].voter);
+    assert_true(sherd_ballot_equal(s->states[1].floor, floor));
+    assert_false(s->unsaved); /* a failing disk would undo every further turn */
+}
+
 /* It would encode a note for nobody. */
 static void a_store_in_memory_has_no_serial(void **state)
 {
@@ -569,6 +664,11 @@ int main(void)
         TEST(a_copy_does_not_catch_up_by_running),
         TEST(a_serial_that_is_not_durable_is_not_told),
         TEST(an_accepted_copy_passes_the_original),
+        TEST(a_late_witness_exposes_a_copy_that_has_grown),
+        TEST(what_was_witnessed_is_saved_without_growing),
+        TEST(a_restart_forgets_the_memory_tier),
+        TEST(the_memory_tier_writes_nothing_to_the_disk),
+        TEST(an_undone_turn_forgets_only_what_memory_has_lost),
         TEST(a_store_in_memory_has_no_serial),
     };
 #undef TEST
