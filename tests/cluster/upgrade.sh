@@ -1,0 +1,74 @@
+#!/bin/sh
+# upgrade.sh: a cluster that the last release wrote (tests/fixtures/make.sh) opens and reads back
+# whole, at other addresses, and again after it was written in the present formats.
+# shellcheck source=tests/cluster/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/fixtures/values.sh
+. "$(dirname "$0")/../fixtures/values.sh"
+
+pids=
+end() {
+    was=$?
+    for pid in $pids; do kill -9 "$pid"; done
+    (exit $was)
+    clean_up
+}
+trap end EXIT
+
+serve() { # NODE...
+    for number; do
+        if [ "$number" = 0 ]; then set -- --keeper-dir "$work/keeper"; else set --; fi
+        "$SHERD_SERVER" --config "$SHERD_CONF" --self "$number" "$@" 2>>"$work/log" &
+        pids="$pids $!"
+    done
+}
+
+stop_all() {
+    for pid in $pids; do kill "$pid"; done
+    for pid in $pids; do wait "$pid" || fail "a server did not end in order: $(tail "$work/log")"; done
+    pids=
+}
+
+has() { # NAMESPACE KEY VALUE
+    expect 0 sherd -n "$1" get "$2" --timeout 30000
+    [ "$(cat "$out")" = "$3" ] || fail "$2 is '$(cat "$out")' instead of '$3'"
+}
+
+has_file() { # NAMESPACE KEY
+    expect 0 sherd -n "$1" get "$2" --timeout 30000
+    cmp "$out" "$work/$2" || fail "$2 has changed"
+}
+
+reads_back_whole() {
+    has default small apple
+    has default empty ''
+    has default expiring later
+    has cache herb mint
+    has_file default medium
+    has_file default large
+    has_file packed compressed
+    expect 1 sherd get deleted
+    expect 0 sherd ttl expiring
+    ! grep -q never "$out" || fail "the expiry is lost"
+}
+
+tar -C "$work" --no-same-owner -xzf "$(dirname "$0")/../fixtures/store-4.tar.gz" || fail "no fixture"
+make_values "$work"
+export SHERD_CONF="$work/conf"
+configuration "$work" 127.0.95.2 "$(random_port)" >"$SHERD_CONF"
+
+serve 0 1 2
+expect 0 sherd status --wait 60
+reads_back_whole
+expect 1 sherd get expired
+expect 0 sherd ns show cache --json
+prints '"tier":"disk"'
+! grep 'rebuild: \|damaged\|erases' "$work/log" || fail "a store was not taken as it is"
+expect 0 sherd set new pear
+stop_all
+
+echo '== once more, without one node'
+serve 0 1
+reads_back_whole
+has default new pear
+stop_all
