@@ -35,7 +35,6 @@
 
 enum {
     SHERD_LMDB_FORMAT = 4,
-    SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS = 3, /* is read, too; a segment or a mend ends it */
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,

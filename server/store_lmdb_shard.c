@@ -101,7 +101,7 @@ static int append_at(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, siz
 
 static int put_segments(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, const uint8_t *data)
 {
-    int rc = sherd_lmdb_put_format(m); /* the store may be of the one before, which had none */
+    int rc = sherd_lmdb_begin(m);
 
     for (size_t at = 0; rc == 0 && at < s->size; at += SHERD_LMDB_SEGMENT_BYTES) {
         MDB_val value = sherd_lmdb_val(data + at, segment_size(s, at));

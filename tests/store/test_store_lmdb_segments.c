@@ -350,33 +350,6 @@ static void a_record_names_no_shard_larger_than_a_message(void **state)
     }
 }
 
-static uint8_t format_of(struct lmdb_fixture *f)
-{
-    MDB_val key = sherd_lmdb_val("f", 1), value;
-
-    assert_int_equal(mdb_get(lmdb_of(f)->txn, lmdb_of(f)->notes, &key, &value), 0);
-    return *(const uint8_t *)value.mv_data;
-}
-
-/* A server from before would take segments for damage, and delete them. */
-static void the_format_before_is_read_and_ends_with_a_segment(void **state)
-{
-    static const uint8_t format[4] = {SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS};
-    struct lmdb_fixture *f = *state;
-
-    open_with_holes(f);
-    put(f, 1, 0, LARGE);
-    assert_int_equal(sherd_lmdb_put_note(lmdb_of(f), (struct sherd_bytes){"f", 1},
-                                         (struct sherd_bytes){format, sizeof(format)}),
-                     0);
-    open_again(f);
-    assert_true(is_read(f, 1, 0, LARGE));
-    search_long(f);
-    assert_int_equal(format_of(f), SHERD_LMDB_FORMAT_WITHOUT_SEGMENTS);
-    put(f, 1, 1, LARGE);
-    assert_int_equal(format_of(f), SHERD_LMDB_FORMAT);
-}
-
 /* On disk: /dev/shm may be too small. */
 #define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup_on_disk, lmdb_teardown)
 
@@ -394,7 +367,6 @@ int main(void)
         TEST(a_segment_with_a_wrong_index_is_missed),
         TEST(a_missing_segment_is_found_and_the_others_go),
         cmocka_unit_test(a_record_names_no_shard_larger_than_a_message),
-        TEST(the_format_before_is_read_and_ends_with_a_segment),
     };
     uint64_t random = 1;
 
