@@ -44,6 +44,14 @@ prints "83 values LOST"
 prints "sherd scan --lost"
 prints "namespace 'other' has 1 LOST value"
 
+echo '== with too few nodes for a scan, their own counts stand in'
+for number in 3 4 5; do node kill $number; done
+status_says 'about [89][0-9] values LOST'
+expect 5 sherd recover --accept-loss --timeout 500
+says 'there may be more'
+expect 0 sherd cluster start --dir "$cluster"
+counts 83
+
 echo '== scan leaves them out and says so, or lists them'
 expect 7 sherd scan;               lines_are 11; says 'left out 82 LOST values'
 expect 7 sherd scan large --json;  prints '"count":0,"bytes":0,"left_out":2,"outcome":"LOST"'
