@@ -3,25 +3,8 @@
 # changes nothing. An empty folder replaces a disk, and the old disk can still come back.
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
-
-pids=
-stop_all() {
-    for pid in $pids; do kill "$pid"; done
-    for pid in $pids; do wait "$pid" || fail "a server did not end in order"; done
-    pids=
-}
-end() {
-    was=$?
-    for pid in $pids; do kill -9 "$pid"; done
-    (exit $was)
-    clean_up
-}
-trap end EXIT
-
-serve() { # FILE [OPTION...]: unlike `cluster start`, without --store-lost, and no folder is made
-    "$SHERD_SERVER" --config "$@" >>"$work/log" 2>&1 &
-    pids="$pids $!"
-}
+# shellcheck source=tests/cluster/by_hand.sh
+. "$(dirname "$0")/by_hand.sh"
 
 content() { find "$cluster" -path "$state*" \( -type f -exec cksum {} + -o -print \) | sort; }
 

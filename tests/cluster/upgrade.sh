@@ -5,29 +5,8 @@
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/fixtures/values.sh
 . "$(dirname "$0")/../fixtures/values.sh"
-
-pids=
-end() {
-    was=$?
-    for pid in $pids; do kill -9 "$pid"; done
-    (exit $was)
-    clean_up
-}
-trap end EXIT
-
-serve() { # NODE...
-    for number; do
-        if [ "$number" = 0 ]; then set -- --keeper-dir "$work/keeper"; else set --; fi
-        "$SHERD_SERVER" --config "$SHERD_CONF" --self "$number" "$@" 2>>"$work/log" &
-        pids="$pids $!"
-    done
-}
-
-stop_all() {
-    for pid in $pids; do kill "$pid"; done
-    for pid in $pids; do wait "$pid" || fail "a server did not end in order: $(tail "$work/log")"; done
-    pids=
-}
+# shellcheck source=tests/cluster/by_hand.sh
+. "$(dirname "$0")/by_hand.sh"
 
 has() { # NAMESPACE KEY VALUE
     expect 0 sherd -n "$1" get "$2" --timeout 30000
@@ -57,7 +36,9 @@ make_values "$work"
 export SHERD_CONF="$work/conf"
 configuration "$work" 127.0.95.2 "$(random_port)" >"$SHERD_CONF"
 
-serve 0 1 2
+serve "$SHERD_CONF" --self 0 --keeper-dir "$work/keeper"
+serve "$SHERD_CONF" --self 1
+serve "$SHERD_CONF" --self 2
 expect 0 sherd status --wait 60
 reads_back_whole
 expect 1 sherd get expired
@@ -68,7 +49,8 @@ expect 0 sherd set new pear
 stop_all
 
 echo '== once more, without one node'
-serve 0 1
+serve "$SHERD_CONF" --self 0 --keeper-dir "$work/keeper"
+serve "$SHERD_CONF" --self 1
 reads_back_whole
 has default new pear
 stop_all
