@@ -8,6 +8,7 @@
 
 enum {
     OBJECTION_MS = 1000, /* after the start: whoever runs has answered by then */
+    KEEPER_FIRST_MS = 500,
     WARNING_MS = 5000,
     ASK_AGAIN_MS = 100,
     ASK_TIMEOUT_MS = 3000,
@@ -107,6 +108,9 @@ bool sherd_confirmation_turn(struct sherd_confirmation *c, const struct sherd_se
 {
     if (c->began_ms == 0) c->began_ms = t->now_ms;
     if (!sealed->map || c->opened == 0) return c->is_confirmed;
+    /* An objection ends this server. The keeper is to hear of an old copy first, for `status`. */
+    if (!atomic_load(&c->progress->is_answered) && t->now_ms - c->began_ms < KEEPER_FIRST_MS)
+        return c->is_confirmed;
     for (uint16_t node = 0; node < sealed->map->node_count; node++)
         if (node != t->self) tell(c, sealed, t, node);
     if (c->is_confirmed) return true;
