@@ -78,8 +78,8 @@ set(CMAKE_INSTALL_RPATH "$ORIGIN/${bin_to_lib}")
 set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the static parts end up in libsherd.so
 
 # What help texts and messages refer to.
-install(FILES README.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(FILES server/OPERATIONS.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/server)
+install(FILES README.md CHANGELOG.md SECURITY.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES conf/sherd.conf conf/local-6.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/conf)
 
 set(parts ecc coord client server bench)

@@ -1,6 +1,6 @@
 #!/bin/sh
 # installed.sh: what `cmake --install` leaves is enough, also after it was moved: to run a cluster,
-# and to build the program of the README, shared and static, by pkg-config and by CMake.
+# and to build the first program of docs/library.md, shared and static, by pkg-config and CMake.
 # shellcheck source=tests/cluster/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -18,11 +18,11 @@ seed=tcp://127.0.0.1:$base_port
 
 # The files that the server's help names.
 expect 0 "$prefix/bin/sherd-server" --help
-for file in $(grep -o 'conf/[a-z0-9-]*\.conf' "$out") README.md server/OPERATIONS.md; do
+for file in $(grep -o 'conf/[a-z0-9-]*\.conf' "$out") README.md docs/operations.md; do
     [ -f "$prefix/share/doc/sherd/$file" ] || fail "$file is not installed"
 done
 
-sed -n '/^```c$/,/^```$/{/^```/!p}' README.md >"$work/prog.c"
+sed -n '/^```c$/,/^```$/{/^```$/q;/^```/!p}' docs/library.md >"$work/prog.c"
 runs() { # PROGRAM
     expect 0 "$1" "$seed"
     prints cherry
