@@ -60,7 +60,7 @@ static bool is_needed(const struct sherd_membership *m, uint16_t node, uint64_t 
 
         if (!is_store(m->map, i)) continue;
         if (slot < 0 || !sherd_slots_has(p->voters, (uint8_t)slot)) continue;
-        if (!sherd_succession_suffices(m, p, present_voters(m, i, others))) return true;
+        if (!sherd_succession_can_salvage(m, i, present_voters(m, i, others), others)) return true;
         if (sherd_takeover_is_under_way(m) && !sherd_takeover_is_vouched_for(m, i, others))
             return true;
     }

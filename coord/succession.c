@@ -197,8 +197,9 @@ static bool is_traceable(const struct sherd_membership *m, const struct sherd_pa
     return true;
 }
 
-bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
-                               uint32_t voters)
+/* Whether the partition is not lost as long as these of its voters keep their memory. */
+static bool suffices(const struct sherd_membership *m, const struct sherd_partition *p,
+                     uint32_t voters)
 {
     return sherd_slots_count(voters) >= p->k && is_traceable(m, p, voters);
 }
@@ -286,7 +287,7 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
 static bool can_go_on(const struct sherd_succession_env *env, const struct sherd_partition *p,
                       uint32_t voters)
 {
-    return sherd_succession_suffices(env->m, p, voters) && can_be_live(env, p, voters);
+    return suffices(env->m, p, voters) && can_be_live(env, p, voters);
 }
 
 static bool is_cache(const struct sherd_membership *m, uint16_t index)
@@ -341,6 +342,20 @@ static uint32_t excused_slots(const struct sherd_succession_env *env, uint16_t i
 static bool retains(const struct sherd_membership *m, uint16_t node, uint16_t index, uint8_t slot)
 {
     return m->members[node].retained[index] == sherd_retained_of(slot, true);
+}
+
+bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t index, uint32_t voters,
+                                  const bool *nodes)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t slots = voters;
+
+    for (uint32_t rest = sherd_slots_below(sherd_partition_slots(p)) & ~p->voters; rest != 0;
+         rest &= rest - 1)
+        for (uint16_t node = 0; node < m->map->node_count; node++)
+            if (nodes[node] && retains(m, node, index, sherd_slots_first(rest)))
+                slots |= sherd_slot(sherd_slots_first(rest));
+    return sherd_slots_count(slots) >= p->k && is_traceable(m, p, voters);
 }
 
 /* Gives each of `slots` to a node that retains its shards, in the place of a learner that would
@@ -554,7 +569,7 @@ static bool may_be_saved(const struct sherd_succession_env *env, uint16_t index,
 
     if (p->epoch > m->map->live || since(m->now_ms, m->loss_ms) >= m->config.vacate_after_ms)
         return false;
-    return !is_cache(m, index) && sherd_succession_suffices(m, p, plan->voters | awaited);
+    return !is_cache(m, index) && suffices(m, p, plan->voters | awaited);
 }
 
 /* Of a cache nobody is asked. */

@@ -109,11 +109,35 @@ int sherd_keeper_adopt(struct sherd_keeper *k, struct sherd_bytes encoded)
     return 0;
 }
 
+static void log_failure(const char *directory, int rc)
+{
+    if (rc == -EBUSY)
+        log_error("keeper: another process uses %s", directory);
+    else if (rc == -ENOENT)
+        log_error("keeper: no map in %s; for a new cluster start once with --init; one that exists "
+                  "needs the folder that it had, or if that is gone for good, --keeper-lost",
+                  directory);
+    else if (rc == -EPROTONOSUPPORT)
+        log_error("keeper: %s/map is left untouched: it has a format that this version does not "
+                  "read; start the version that wrote it",
+                  directory);
+    else if (rc == -EBADMSG)
+        log_error("keeper: %s/map is damaged, and nothing is made anew over it: move it away, and "
+                  "start once with --keeper-lost",
+                  directory);
+    else
+        log_error("keeper: %s/map: %s", directory, strerror(-rc));
+}
+
 /* With k->bytes, which were read from the file. */
 static int begin_with_file(struct sherd_keeper *k)
 {
     struct sherd_map *map = k->membership.next;
 
+    if (sherd_map_is_of_newer_format((struct sherd_bytes){k->bytes, k->size})) {
+        log_failure(k->file.directory, -EPROTONOSUPPORT);
+        return -EPROTONOSUPPORT;
+    }
     if (sherd_map_decode((struct sherd_bytes){k->bytes, k->size}, map) < 0 ||
         k->live > map->version) {
         log_error(
@@ -139,22 +163,6 @@ static void begin_without(struct sherd_keeper *k, bool init)
     sherd_map_begin(k->membership.next, (uint8_t)conf->k, (uint8_t)conf->m,
                     (uint16_t)conf->partitions);
     sherd_keeper_begin(k, (struct sherd_membership_config){.init = init, .provisional = !init});
-}
-
-static void log_failure(const char *directory, int rc)
-{
-    if (rc == -EBUSY)
-        log_error("keeper: another process uses %s", directory);
-    else if (rc == -ENOENT)
-        log_error("keeper: no map in %s; for a new cluster start once with --init; one that exists "
-                  "needs the folder that it had, or if that is gone for good, --keeper-lost",
-                  directory);
-    else if (rc == -EBADMSG)
-        log_error("keeper: %s/map is damaged, and nothing is made anew over it: move it away, and "
-                  "start once with --keeper-lost",
-                  directory);
-    else
-        log_error("keeper: %s/map: %s", directory, strerror(-rc));
 }
 
 int sherd_keeper_load(struct sherd_keeper *k, bool init)

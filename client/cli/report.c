@@ -136,8 +136,9 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
     case SHERD_TIMEOUT: return "; 'sherd status' says which nodes are missing";
     case SHERD_NO_CLUSTER: return ": is it running? 'sherd cluster list' shows local clusters";
     case SHERD_LOST:
-        return "; set or delete it anew, or if 'sherd status' shows lost partitions, give them up "
-               "with 'sherd recover --accept-loss'";
+        return "; set or delete it anew. If 'sherd status' shows lost partitions, bring their "
+               "nodes "
+               "back; only if their stores are gone, run 'sherd recover --accept-loss'";
     case SHERD_TOO_BIG:
         return " of 4 MiB (1 GiB with 'sherd set --file'), or than its namespace allows ('sherd ns "
                "list')";

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "coord/newcomer.h"
+#include "coord/retained.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -31,8 +32,8 @@ enum {
 };
 
 /* `lives`: what each node has reported lately: o its old life, f that it has forgotten a partition,
- * b its old life, but before the new one was seen, n a new life, - nothing. Then node 0 reports a
- * new life. */
+ * b its old life, but before the new one was seen, n a new life, r that it retains shards after it
+ * was marked out, - nothing. Then node 0 reports a new life. */
 static struct row {
     const char *name, *lives;
     uint8_t k;
@@ -42,6 +43,7 @@ static struct row {
     {"one that can be rebuilt",                   "-ooooo", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"... from just k others",                    "-oooo-", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"one too few are here",                      "-ooo--", 4, 0,                            SHERD_NEWCOMER_WAITS     },
+    {"... unless one is back with its shards",    "-ooor-", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"one may have ended with it",                "-ooob-", 4, 0,                            SHERD_NEWCOMER_EARLY     },
     {"... but is not needed",                     "-oooob", 4, 0,                            SHERD_NEWCOMER_WELCOME   },
     {"its own old life is none of them",          "oooo--", 4, 0,                            SHERD_NEWCOMER_WAITS     },
@@ -90,6 +92,17 @@ static uint64_t life_of(const struct row *row, uint16_t node, bool is_new)
     return sherd_newcomer_incarnation((is_new ? NEW : OLD) + 2u * node, !(row->flags & IN_MEMORY));
 }
 
+static void mark_out(struct sherd_map *map, struct sherd_report *r)
+{
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        struct sherd_partition *p = &map->partitions[i];
+        uint8_t slot = (uint8_t)sherd_partition_slot_of(p, r->node);
+
+        p->open[0].voters = p->voters &= ~sherd_slot(slot);
+        r->retained[i] = sherd_retained_of(slot, true);
+    }
+}
+
 static void hear_all(struct sherd_membership *m, const struct row *row, const char *lives,
                      uint64_t now_ms)
 {
@@ -100,6 +113,7 @@ static void hear_all(struct sherd_membership *m, const struct row *row, const ch
         r.map_version = m->map->version;
         r.endpoint = row->flags & MOVED ? 1 : sherd_newcomer_hash(m->map->nodes[i].endpoint);
         r.forgotten[0] = lives[i] == 'f';
+        if (lives[i] == 'r') mark_out(m->map, &r);
         if (lives[i] != '-')
             assert_true(sherd_membership_hear(m, &r, lives[i] == 'b' ? now_ms - 2 : now_ms));
     }
