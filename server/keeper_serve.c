@@ -166,7 +166,7 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
             out, size,
             "is claimed by a server whose file does not say %s: stop that, or spell it so; if "
             "the node has moved, restart the keeper's node with the new file (without lmdb that is "
-            "a second loss: see server/OPERATIONS.md first)",
+            "a second loss: see docs/operations.md first)",
             map->nodes[r->node].endpoint);
     else if (verdict == SHERD_NEWCOMER_UNSEEN)
         snprintf(out, size,
@@ -183,13 +183,13 @@ static bool explain(struct sherd_keeper *k, const struct sherd_report *r,
                  map->nodes[r->node].endpoint);
     else if (verdict == SHERD_NEWCOMER_WAITS)
         snprintf(out, size,
-                 "has not the store that it had, and too few others are here for a rebuild: start "
+                 "lacks the store that it had, and too few others are here for a rebuild: start "
                  "those, or it with the right store and state_dir (first stop all that lack "
-                 "theirs); if that is gone for good, with --store-lost (which erases an older one: "
-                 "see server/OPERATIONS.md)");
+                 "theirs); if that is gone for good, with --store-lost (see "
+                 "docs/operations.md)");
     else if (verdict == SHERD_NEWCOMER_MAY_RETURN)
         snprintf(out, size,
-                 "has not the store that it had, which with this code could answer with older "
+                 "lacks the store that it had, which with this code could answer with older "
                  "values later: start it with that store; if that is gone for good, with "
                  "--store-lost");
     else if (r->incarnation != k->membership.members[r->node].incarnation)

@@ -53,7 +53,7 @@ static int usage(FILE *out, int code)
         "  --store-lost      if this node had another store, that is gone for good. Without this\n"
         "                    the keeper waits for it while too few nodes are left for a rebuild,\n"
         "                    or where the old store could answer reads later (m >= k; see\n"
-        "                    server/OPERATIONS.md). For one start: given always, a disk that is\n"
+        "                    docs/operations.md). For one start: given always, a disk that is\n"
         "                    not mounted is lost\n"
         "  --accept-old-store\n"
         "                    serve from this node's store without confirmation, and even if it\n"

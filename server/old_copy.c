@@ -62,7 +62,7 @@ int sherd_service_heed_keeper(struct sherd_service *s)
     log_error("the store in %s is an old copy, or a copy of it has run (generation %" PRIu64
               ", the cluster has seen %" PRIu64
               "): start with the right one; or, only if the other nodes have theirs, move it away "
-              "to have this node rebuilt. Else see \"Backups\" in server/OPERATIONS.md",
+              "to have this node rebuilt. Else see \"Backups\" in docs/operations.md",
               s->conf->state_dir, serial->own, serial->heard);
     return -EPERM;
 }

@@ -213,7 +213,7 @@ static void complain_of_silence(struct cli_health *h, const struct cli_session *
     if (strcmp(mapped, configured) != 0)
         complain(h,
                  "this file has node %zu at %s: if it has moved there, restart the keeper's node "
-                 "with the new file (without lmdb that is a second loss: see server/OPERATIONS.md "
+                 "with the new file (without lmdb that is a second loss: see docs/operations.md "
                  "first)",
                  node, configured);
 }
@@ -253,12 +253,12 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
         complain(h,
                  "node %zu runs, but does not report to %s: was it started with another keeper, "
                  "is the way shut, or does its disk stall? After vacate_after_ms of that it may "
-                 "lose its shards",
+                 "be marked out",
                  i, s->conf.keeper);
     if (is_deaf(h, i))
         complain(h,
                  "node %zu reports, but gets neither map nor answers from the keeper: are large "
-                 "packets lost (MTU)? After vacate_after_ms of that it may lose its shards",
+                 "packets lost (MTU)? After vacate_after_ms of that it may be marked out",
                  i);
     if (node->is_another)
         complain(h, "%s says that it is not node %zu: are the nodes of this file in order?",

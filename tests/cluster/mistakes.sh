@@ -27,6 +27,7 @@ serve() { # NODE SED-SCRIPT [OPTION...]: with its own file, changed so
     node=$1 file=$(mktemp "$work/XXXXXX.conf")
     sed '/^include/d' "$SHERD_CONF" "$cluster/node-$node.conf" | sed "$2" >"$file"
     shift 2
+    sed -n 's/^state_dir = "\(.*\)"$/\1/p' "$file" | xargs -r mkdir -p
     log=$(mktemp "$cluster/XXXXXX.log")
     prlimit --nofile=100: "$SHERD_SERVER" --config "$file" "$@" >"$log" 2>&1 &
     pids="$pids $!"
@@ -62,18 +63,18 @@ mkdir "$cluster/node-0.other" "$cluster/node-1.other" "$cluster/node-2.other" # 
 echo '== the disks are not mounted; the file says memory'
 for change in 's/\.state"/.other"/' 's/^store.*/store = memory/; /^state_dir/d'; do
     serve_all "$change"
-    for node in 0 1 2; do status_says "node $node has not the store that it had"; done
+    for node in 0 1 2; do status_says "node $node lacks the store that it had"; done
     keeper_is_blamed
-    case $change in *other*) recover_is_refused 'has not the store' ;; esac # once: it takes seconds
+    case $change in *other*) recover_is_refused 'lacks the store' ;; esac # once: it takes seconds
     stop_all
 done
 
 echo '== two of them are not, for the second time'
 serve 0 ''
 for node in 1 2; do serve $node 's/\.state"/.other"/'; done
-for node in 1 2; do status_says "node $node has not the store that it had"; done
+for node in 1 2; do status_says "node $node lacks the store that it had"; done
 keeper_is_blamed
-recover_is_refused 'has not the store'
+recover_is_refused 'lacks the store'
 stop_all
 serve_all ''
 is_whole
@@ -205,7 +206,7 @@ serve 2 ''
 serve 0 's/keeper"$/fifth"/; s/\.state"/.other"/' --keeper-lost --store-lost
 status_says 'it hears too few'
 serve 1 's/\.state"/.other"/'
-status_says 'node 1 has not the store that it had'
+status_says 'node 1 lacks the store that it had'
 stop_last
 serve 1 ''
 is_whole

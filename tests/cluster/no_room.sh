@@ -57,6 +57,7 @@ prints precious
 
 echo '== who watches a rebuild is told that the disk is too small'
 keeper_waits 600000
+node wipe 4 # else it would reuse the shards that it retains
 give_disk 4 3m
 node start 4
 "$sherd" recover 4 --watch >"$work/watched" 2>&1 &

@@ -405,6 +405,12 @@ int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
     return change_ns(c, name, outcome);
 }
 
+uint64_t sherd_now_ms(const struct sherd_client *c)
+{
+    SHERD_ASSERT(c != NULL);
+    return cli_world_byte();
+}
+
 int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
                            struct sherd_cluster_info *out)
 {
