@@ -43,3 +43,14 @@ enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
     *complete = choice.seen;
     return choice.seen ? SHERD_REBUILD_SHARD : SHERD_REBUILD_NOTHING;
 }
+
+bool sherd_rebuild_is_stale(const struct sherd_partition *p, const struct sherd_answers *a,
+                            const struct sherd_seen *seen, uint8_t slot)
+{
+    if (!sherd_slots_has(seen->holds, slot) || seen->ballot.epoch >= p->epoch) return false;
+    for (const struct sherd_seen *other = a->seen; other < a->seen + a->count; other++)
+        if ((other->holds & p->voters) != 0 && sherd_ballot_equal(other->version, seen->version) &&
+            other->meta.checksum == seen->meta.checksum)
+            return false;
+    return true;
+}

@@ -16,4 +16,9 @@ enum sherd_rebuild_need sherd_rebuild_need_of(const struct sherd_partition *p,
                                               struct sherd_answers *a, uint64_t wall_ms,
                                               const struct sherd_seen **complete);
 
+/* Whether the learner in `slot` must discard its entry `seen`, which is one of `a`. See retained.h.
+ * Enough voters must have been heard to meet every complete write. */
+bool sherd_rebuild_is_stale(const struct sherd_partition *p, const struct sherd_answers *a,
+                            const struct sherd_seen *seen, uint8_t slot);
+
 #endif

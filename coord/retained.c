@@ -17,14 +17,3 @@ bool sherd_retained_is_kept(const struct sherd_partition *p, uint16_t node, uint
     return sherd_slots_has(p->learners, (uint8_t)slot) &&
            sherd_retained_is_of_slot(retained, (uint8_t)slot);
 }
-
-bool sherd_retained_is_stale(const struct sherd_partition *p, const struct sherd_answers *a,
-                             const struct sherd_seen *seen, uint8_t slot)
-{
-    if (!sherd_slots_has(seen->holds, slot) || seen->ballot.epoch >= p->epoch) return false;
-    for (const struct sherd_seen *other = a->seen; other < a->seen + a->count; other++)
-        if ((other->holds & p->voters) != 0 && sherd_ballot_equal(other->version, seen->version) &&
-            other->meta.checksum == seen->meta.checksum)
-            return false;
-    return true;
-}

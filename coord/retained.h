@@ -15,7 +15,7 @@
 #ifndef SHERD_COORD_RETAINED_H
 #define SHERD_COORD_RETAINED_H
 
-#include "coord/choose.h"
+#include "coord/map.h"
 
 /* One byte says what a store has of a partition: 0 for nothing, or else the slot plus one, with
  * SHERD_RETAINED_WHOLE if the node has been a voter in that slot. */
@@ -35,10 +35,5 @@ static inline bool sherd_retained_is_of_slot(uint8_t retained, uint8_t slot)
  * `slot` with a new incarnation, or no slot (-1). */
 bool sherd_retained_is_kept(const struct sherd_partition *p, uint16_t node, uint8_t retained,
                             int slot);
-
-/* Whether the learner in `slot` must discard its entry `seen`, which is one of `a`. Enough voters
- * must have been heard to meet every complete write. */
-bool sherd_retained_is_stale(const struct sherd_partition *p, const struct sherd_answers *a,
-                             const struct sherd_seen *seen, uint8_t slot);
 
 #endif

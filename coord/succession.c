@@ -197,9 +197,8 @@ static bool is_traceable(const struct sherd_membership *m, const struct sherd_pa
     return true;
 }
 
-/* Whether the partition is not lost as long as these of its voters keep their memory. */
-static bool suffices(const struct sherd_membership *m, const struct sherd_partition *p,
-                     uint32_t voters)
+bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
+                               uint32_t voters)
 {
     return sherd_slots_count(voters) >= p->k && is_traceable(m, p, voters);
 }
@@ -287,7 +286,7 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
 static bool can_go_on(const struct sherd_succession_env *env, const struct sherd_partition *p,
                       uint32_t voters)
 {
-    return suffices(env->m, p, voters) && can_be_live(env, p, voters);
+    return sherd_succession_suffices(env->m, p, voters) && can_be_live(env, p, voters);
 }
 
 static bool is_cache(const struct sherd_membership *m, uint16_t index)
@@ -569,7 +568,7 @@ static bool may_be_saved(const struct sherd_succession_env *env, uint16_t index,
 
     if (p->epoch > m->map->live || since(m->now_ms, m->loss_ms) >= m->config.vacate_after_ms)
         return false;
-    return !is_cache(m, index) && suffices(m, p, plan->voters | awaited);
+    return !is_cache(m, index) && sherd_succession_suffices(m, p, plan->voters | awaited);
 }
 
 /* Of a cache nobody is asked. */

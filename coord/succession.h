@@ -68,6 +68,10 @@ bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t inde
 uint32_t sherd_succession_leavers(const struct sherd_succession_env *env,
                                   const struct sherd_partition *p);
 
+/* Whether the partition is not lost as long as these of its voters keep their memory. */
+bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
+                               uint32_t voters);
+
 /* Whether the partition can go on with these of its voters, if need be by a salvage with the shards
  * that these `nodes` retain. */
 bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t index, uint32_t voters,

@@ -11,7 +11,7 @@
 
 #include "coord/message.h"
 
-enum { SHERD_WIRE_MAGIC = 0x6873 /* "sh" */, SHERD_WIRE_VERSION = 2 };
+enum { SHERD_WIRE_MAGIC = 0x6873 /* "sh" */, SHERD_WIRE_VERSION = 3 };
 
 enum sherd_envelope_type { SHERD_REQUESTS = 1, SHERD_ANSWERS = 2 };
 

@@ -166,7 +166,7 @@ static void discard_stale(struct sherd_pass *pass, const struct sherd_partition 
         return;
     }
     for (const struct sherd_seen *seen = a->seen; seen < a->seen + a->count; seen++)
-        if (sherd_retained_is_stale(p, a, seen, pass->slot)) discard(pass, seen->ballot);
+        if (sherd_rebuild_is_stale(p, a, seen, pass->slot)) discard(pass, seen->ballot);
 }
 
 /* Picks k shards of others, of this version and of one *size. False: fewer are at hand. */

@@ -75,7 +75,7 @@ static void look_into(struct sherd_bytes encoded)
     struct sherd_map *map = malloc(sherd_map_size(partitions));
     SHERD_ASSERT(map != NULL);
     int rc = sherd_map_decode(encoded, map);
-    SHERD_ASSERT(rc == 0 || rc == -EBADMSG);
+    SHERD_ASSERT(rc == 0 || rc == -EBADMSG || rc == -EPROTONOSUPPORT);
     free(map);
 }
 

@@ -162,7 +162,7 @@ static void discard_stale(struct sim_node *n, uint16_t index, uint8_t key)
     uint8_t slot = n->states[index].slot;
 
     for (const struct sherd_seen *seen = a->seen; seen < a->seen + a->count; seen++) {
-        if (!sherd_retained_is_stale(partition_of(n, index), a, seen, slot)) continue;
+        if (!sherd_rebuild_is_stale(partition_of(n, index), a, seen, slot)) continue;
         if (job->discarding == UINT32_MAX) job->listed = 0; /* the next job does the rest */
         if (job->discarding == UINT32_MAX) return;
 
