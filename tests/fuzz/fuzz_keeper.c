@@ -75,7 +75,7 @@ static void look_into(struct sherd_bytes encoded)
     struct sherd_map *map = malloc(sherd_map_size(partitions));
     SHERD_ASSERT(map != NULL);
     int rc = sherd_map_decode(encoded, map);
-    SHERD_ASSERT(rc == 0 || rc == -EBADMSG || rc == -EPROTONOSUPPORT);
+    SHERD_ASSERT(rc == 0 || rc == -EBADMSG);
     free(map);
 }
 
@@ -87,7 +87,7 @@ static void check_file(struct sherd_bytes file)
 
     put_file(file);
     int rc = sherd_keeper_file_read(&folder, &bytes, &size, &live);
-    SHERD_ASSERT(rc == 0 || rc == -EBADMSG);
+    SHERD_ASSERT(rc == 0 || rc == -EBADMSG || rc == -EPROTONOSUPPORT);
     if (rc != 0) {
         SHERD_ASSERT(bytes == NULL);
         return;
