@@ -10,6 +10,9 @@ enum {
     SECOND_US = 1000000,
     CLOCK_LIMIT_MS = 40000,
     CLOCK_WIDTH_MS = 50000, /* two clocks more than 60 s apart refuse each other */
+    DAY_MS = 86400000,
+    STEP_US = 20 * SECOND_US, /* after a leap, writes may end with CLOCK for so long */
+    FIRST_LOAD_US = 3 * SECOND_US,
     FRESH_US = 2 * SECOND_US,
     TROUBLE_US = 4 * SECOND_US, /* how long a rebuild is disturbed, before it is let finish */
     WIPE_WAIT_US = 20 * SECOND_US,
@@ -203,6 +206,94 @@ static bool begin_wipe(struct faults *f, struct fault *x, struct dice *d, uint32
     return true;
 }
 
+static void start_nodes(struct faults *f, uint32_t set)
+{
+    struct chaos *c = f->chaos;
+
+    for (unsigned i = 0; i < c->nodes; i++)
+        if ((set & bit(i)) && c->processes[i].pid == 0) chaos_start_node(c, i);
+    chaos_say(c, "node %s started", faults_show(set));
+}
+
+/* Enough nodes besides the keeper's are there to lose, and k voters acknowledge no write. */
+static bool can_return(const struct chaos *c) { return c->durable && c->m >= 2 && c->k >= c->m; }
+
+static void wait_checking(struct chaos *c, uint32_t ms)
+{
+    for (uint64_t until_us = test_now_us() + ms * 1000ULL; test_now_us() < until_us;) {
+        chaos_check(c);
+        test_pause_ms(5);
+    }
+}
+
+static bool is_marked_out(void *context)
+{
+    struct cluster *cluster = context;
+    struct cluster_node_stats stats;
+    struct sherd_cluster_info info;
+    enum sherd_outcome outcome = SHERD_NO_QUORUM;
+
+    /* The answer of a node brings the client the newest map. */
+    return cluster_node_stats(cluster, 0, &stats) &&
+           sherd_cluster_describe(cluster->client, &outcome, &info) == 0 && outcome == SHERD_OK &&
+           info.degraded == info.partitions && info.unclean == 0;
+}
+
+static void mark_out(struct chaos *c, uint32_t nodes)
+{
+    struct cluster cluster = chaos_cluster(c);
+
+    chaos_say(c, "kill nodes %s, until they are marked out", faults_show(nodes));
+    chaos_kill_set(c, nodes);
+    if (!test_wait(is_marked_out, &cluster, 4ULL * c->vacate_after_ms * test_patience()))
+        test_fail("nodes %s are not marked out", faults_show(nodes));
+    sherd_close(cluster.client);
+}
+
+static void pause_clients(struct chaos *c)
+{
+    c->control->pause = true;
+    while (!is_idle(c))
+        wait_checking(c, 5);
+}
+
+/* In the end fewer than k nodes that never left have their shards. Clients pause from the loss of
+ * the disk until all is rebuilt, because they would rightly be told LOST meanwhile. */
+static bool begin_return(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
+{
+    struct chaos *c = f->chaos;
+    uint32_t first = faults_pick_set(d, all_nodes(c) & ~bit(0), c->m - 1);
+    uint32_t last = faults_pick_set(d, all_nodes(c) & ~bit(0) & ~first, 1);
+    uint32_t wiped = faults_pick_set(d, all_nodes(c) & ~bit(0) & ~first & ~last, 1);
+    struct cluster cluster;
+
+    *ms = 1;
+    if (!can_return(c) || !wait_whole(c)) return false;
+    c->control->pause = false;
+    mark_out(c, first);
+    wait_checking(c, between(d, 500, 1500)); /* writes that they miss */
+    pause_clients(c);
+    chaos_say(c, "kill node %s: k are left, and no write may succeed", faults_show(last));
+    chaos_kill_set(c, last);
+    c->control->lacks_redundancy = true;
+    c->control->pause = false;
+    wait_checking(c, c->vacate_after_ms + 2 * NOTICE_MS);
+    pause_clients(c);
+    c->control->lacks_redundancy = false;
+    chaos_say(c, "node %s loses its disk, and then the others return", faults_show(wiped));
+    chaos_kill_set(c, wiped);
+    chaos_wipe(c, (unsigned)__builtin_ctz(wiped));
+    start_nodes(f, wiped);
+    wait_checking(c, roll(d, 2000));
+    start_nodes(f, first | last);
+    cluster = chaos_cluster(c);
+    cluster_wait_healthy(&cluster, CLUSTER_HEALTHY_MS);
+    sherd_close(cluster.client);
+    c->control->pause = false;
+    lose(f, x);
+    return true;
+}
+
 static bool begin_stop(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
@@ -253,11 +344,35 @@ static bool begin_client_step(struct faults *f, struct fault *x, struct dice *d,
     return true;
 }
 
+static int64_t draw_clock(const struct faults *f, struct dice *d, unsigned host)
+{
+    if (host < f->chaos->nodes) return f->clock_low_ms + roll(d, CLOCK_WIDTH_MS + 1);
+    return (int64_t)roll(d, 20 * DAY_MS) - 10 * (int64_t)DAY_MS;
+}
+
+static void leap(struct faults *f, int64_t by_ms)
+{
+    struct chaos *c = f->chaos;
+
+    chaos_say(c, "the clocks of all servers leap by %+lld ms", (long long)by_ms);
+    c->control->stepping_until_us = test_now_us() + STEP_US;
+    f->clock_low_ms += by_ms;
+    for (unsigned i = 0; i < c->nodes; i++)
+        *c->clocks[i] += by_ms;
+}
+
+static bool begin_leap(struct faults *f, struct dice *d, uint32_t *ms)
+{
+    *ms = between(d, 1000, 8000);
+    leap(f, DAY_MS);
+    return true;
+}
+
 static bool begin_clock(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
     unsigned host = roll(d, c->hosts);
-    int64_t offset_ms = f->clock_low_ms + roll(d, CLOCK_WIDTH_MS + 1);
+    int64_t offset_ms = draw_clock(f, d, host);
 
     (void)x;
     *ms = 1;
@@ -284,6 +399,8 @@ static bool begin(struct faults *f, struct fault *x, struct dice *d, uint32_t *m
     case FAULT_CLIENT_KILL: return begin_client_kill(f, x, d, ms);
     case FAULT_CLIENT_STEP: return begin_client_step(f, x, d, ms);
     case FAULT_CLOCK: return begin_clock(f, x, d, ms);
+    case FAULT_LEAP: return begin_leap(f, d, ms);
+    case FAULT_RETURN: return begin_return(f, x, d, ms);
     case FAULT_KILL_ALL: return begin_kill_all(f, x, d, ms);
     case FAULT_KINDS: break;
     }
@@ -291,15 +408,6 @@ static bool begin(struct faults *f, struct fault *x, struct dice *d, uint32_t *m
 }
 
 /* ---- Ending ---- */
-
-static void start_nodes(struct faults *f, uint32_t set)
-{
-    struct chaos *c = f->chaos;
-
-    for (unsigned i = 0; i < c->nodes; i++)
-        if ((set & bit(i)) && c->processes[i].pid == 0) chaos_start_node(c, i);
-    chaos_say(c, "node %s started", faults_show(set));
-}
 
 static void continue_nodes(struct chaos *c, uint32_t set)
 {
@@ -339,7 +447,9 @@ static void end(struct faults *f, struct fault *x)
     case FAULT_SLOW: links_end(f, x); break;
     case FAULT_CLIENT_KILL:
     case FAULT_CLIENT_STEP: end_client(c, x); break;
+    case FAULT_LEAP: leap(f, -DAY_MS); break;
     case FAULT_CLOCK:
+    case FAULT_RETURN:
     case FAULT_KINDS: break;
     }
     /* On a busy machine it ends late: the keeper may have given away slots by now. */
@@ -364,12 +474,13 @@ static bool is_over(const struct faults *f, const struct fault *x)
 /* How many of the kinds there are. */
 static unsigned kind_count(const struct faults *f)
 {
-    return f->chaos->durable ? FAULT_KINDS : FAULT_KILL_ALL;
+    if (can_return(f->chaos)) return FAULT_KINDS;
+    return f->chaos->durable ? FAULT_RETURN : FAULT_KILL_ALL;
 }
 
 static bool troubles_servers(enum fault_kind kind)
 {
-    return kind < FAULT_CLIENT_KILL || kind == FAULT_KILL_ALL;
+    return kind < FAULT_CLIENT_KILL || kind >= FAULT_KILL_ALL;
 }
 
 static bool is_missing(const struct faults *f, unsigned kind)
@@ -413,7 +524,7 @@ static bool is_spared(const struct faults *f, enum fault_kind kind)
     uint64_t now_us = test_now_us();
 
     if (!troubles_servers(kind)) return false;
-    return f->wipe_until_us > now_us ||
+    return f->awaited_until_us > now_us ||
            (f->losing && f->back_us != 0 && now_us > f->back_us + TROUBLE_US);
 }
 
@@ -424,17 +535,20 @@ static bool is_calm(const struct faults *f)
     return !f->losing && f->chaos->weak == 0;
 }
 
-/* A wipe that is due comes once it is calm. */
+/* The loss of m, and their return, come once it is calm. */
 static enum fault_kind choose_kind(struct faults *f, struct dice *d)
 {
     enum fault_kind kind = pick_kind(f, d);
 
-    if (f->wipe_until_us > test_now_us() && is_calm(f)) {
-        f->wipe_until_us = 0;
-        return FAULT_WIPE;
+    if (f->awaited_until_us > test_now_us() && is_calm(f)) {
+        f->awaited_until_us = 0;
+        return f->awaited;
     }
-    if (kind != FAULT_WIPE) return is_spared(f, kind) ? FAULT_KINDS : kind;
-    if (f->wipe_until_us < test_now_us()) f->wipe_until_us = test_now_us() + WIPE_WAIT_US;
+    if (kind != FAULT_WIPE && kind != FAULT_RETURN) return is_spared(f, kind) ? FAULT_KINDS : kind;
+    if (f->awaited_until_us < test_now_us()) {
+        f->awaited = kind;
+        f->awaited_until_us = test_now_us() + WIPE_WAIT_US;
+    }
     return FAULT_KINDS;
 }
 
@@ -473,7 +587,15 @@ void faults_init(struct faults *f, struct chaos *c)
     *f = (struct faults){.chaos = c};
     f->clock_low_ms = -CLOCK_LIMIT_MS + (int64_t)roll(&d, 2 * CLOCK_LIMIT_MS - CLOCK_WIDTH_MS + 1);
     for (unsigned i = 0; i < c->hosts; i++)
-        *c->clocks[i] = f->clock_low_ms + roll(&d, CLOCK_WIDTH_MS + 1);
+        *c->clocks[i] = draw_clock(f, &d, i);
+}
+
+void faults_begin(struct faults *f)
+{
+    if (!can_return(f->chaos)) return;
+    f->next_us = test_now_us() + FIRST_LOAD_US;
+    f->awaited = FAULT_RETURN;
+    f->awaited_until_us = f->next_us + WIPE_WAIT_US;
 }
 
 void faults_turn(struct faults *f)
@@ -491,7 +613,7 @@ void faults_heal(struct faults *f)
         if (f->list[i].active) end(f, &f->list[i]);
     net_mend_all(&f->chaos->net);
     /* All as the latest: what was written by it need not be waited for. */
-    for (unsigned i = 0; i < f->chaos->hosts; i++)
+    for (unsigned i = 0; i < f->chaos->nodes; i++)
         *f->chaos->clocks[i] = f->clock_low_ms + CLOCK_WIDTH_MS;
     chaos_check(f->chaos);
 }

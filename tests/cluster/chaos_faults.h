@@ -8,7 +8,11 @@
  * lost its state. Anything else (stops, cuts, delays, clocks, deaths of clients) may come at any
  * time, several at once. With a store on disk the state of two killed servers in three stays: they
  * were only silent; and all may be killed at once. The keeper's folder is lost with its node's
- * state only, and while the cluster is clean.
+ * state only, and while the cluster is clean. Once in each run on disk, and now and then again, m
+ * nodes stay away until they may be marked out, another loses its disk, and the m return.
+ *
+ * Servers' clocks differ by less than a minute, but all may leap a day ahead together, and back.
+ * Clients' clocks are off by days.
  *
  * Step i draws from (seed, i) alone, and every other one prefers a kind that has not come yet, so
  * that two minutes see all; a step that is not allowed at that moment is left out, so two
@@ -18,8 +22,8 @@
 
 #include "tests/cluster/chaos_cluster.h"
 
-/* From CLIENT_KILL to CLOCK: nothing that troubles servers. The last one needs a store on disk;
- * without, all is drawn as if it were not there. */
+/* From CLIENT_KILL to LEAP: nothing that troubles servers. The last two need a store on disk;
+ * without, all is drawn as if they were not there. */
 #define FAULTS_MAP(X)                                     \
     X(KILL, "a server killed", 24)                        \
     X(KILL_KEEPER, "the keeper's server killed", 4)       \
@@ -35,7 +39,9 @@
     X(CLIENT_KILL, "a client killed", 7)                  \
     X(CLIENT_STEP, "a client killed in mid-protocol", 14) \
     X(CLOCK, "a clock jumped", 8)                         \
-    X(KILL_ALL, "all servers killed at once", 8)
+    X(LEAP, "all servers' clocks a day ahead", 2)         \
+    X(KILL_ALL, "all servers killed at once", 8)          \
+    X(RETURN, "a disk lost while m were away", 1)
 
 enum fault_kind {
 #define X(name, text, weight) FAULT_##name,
@@ -61,12 +67,13 @@ struct faults {
     struct fault list[FAULTS_AT_ONCE];
     uint64_t next_us;
     uint32_t step;
-    int64_t clock_low_ms;   /* all offsets are in low .. low + CLOCK_WIDTH_MS */
-    bool losing;            /* state was lost, and is not all rebuilt */
-    uint64_t back_us;       /* when the last of those nodes was there again; 0: not yet */
-    uint64_t episode_us;    /* since when the keeper may not have heard some node; 0: it has */
-    uint64_t silent_us;     /* when the last fault of the episode ends, or ended */
-    uint64_t wipe_until_us; /* m servers are to be killed, as soon as it is calm */
+    int64_t clock_low_ms;      /* servers' offsets are in low .. low + CLOCK_WIDTH_MS */
+    bool losing;               /* state was lost, and is not all rebuilt */
+    uint64_t back_us;          /* when the last of those nodes was there again; 0: not yet */
+    uint64_t episode_us;       /* since when the keeper may not have heard some node; 0: it has */
+    uint64_t silent_us;        /* when the last fault of the episode ends, or ended */
+    enum fault_kind awaited;   /* WIPE or RETURN: it is to come as soon as it is calm ... */
+    uint64_t awaited_until_us; /* ... if that is before this */
     uint64_t counts[FAULT_KINDS];
     uint64_t kept; /* of the servers killed one at a time: they came back with their state */
     unsigned keeper_loss_chances;
@@ -75,6 +82,7 @@ struct faults {
 };
 
 void faults_init(struct faults *f, struct chaos *c);
+void faults_begin(struct faults *f); /* once the clients run */
 
 /* Ends what is due, begins what is next. Call it every few milliseconds. */
 void faults_turn(struct faults *f);

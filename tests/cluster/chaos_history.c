@@ -162,8 +162,8 @@ static void count_one(struct tallies *t, const char *function, const char *what)
 /* Outcomes that may come of what is done here; all others are findings. */
 static bool is_excused(const char *what)
 {
-    static const char *const excused[] = {"ok",        "info",    "conflict",  "not_found",
-                                          "no_quorum", "timeout", "no_cluster"};
+    static const char *const excused[] = {"ok",        "info",    "conflict",   "not_found",
+                                          "no_quorum", "timeout", "no_cluster", "clock_leapt"};
 
     for (size_t i = 0; i < LEN(excused); i++)
         if (strcmp(what, excused[i]) == 0) return true;

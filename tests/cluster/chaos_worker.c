@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "coord/limits.h"
+#include "tests/cluster/chaos_cache.h"
 #include "tests/cluster/chaos_events.h"
 #include "tests/cluster/report.h"
 #include "tests/cluster/teller.h"
@@ -189,6 +190,20 @@ static void say_ok(struct slot *s)
     if (is_text && op->kind != SHERD_OP_DELETE) remember(s, json);
 }
 
+/* A write that somebody else has finished may not know who holds it. */
+static void expect_redundancy(const struct slot *s)
+{
+    const struct worker_control *control = s->thread->worker->control;
+    const struct sherd_op *op = &s->op;
+
+    if (op->kind == SHERD_OP_GET || op->outcome != SHERD_OK) return;
+    if (!control->lacks_redundancy &&
+        (op->shards_held == 0 || op->shards_held >= control->min_shards))
+        return;
+    fprintf(stderr, "%s was acknowledged with %u shards\n", s->key, op->shards_held);
+    exit(1);
+}
+
 static void on_done(struct sherd_op *op)
 {
     struct slot *s = op->context;
@@ -196,8 +211,11 @@ static void on_done(struct sherd_op *op)
     enum event_type type = events_type_of(op);
     char error[32];
 
+    expect_redundancy(s);
     if (type == EVENT_OK)
         say_ok(s);
+    else if (op->outcome == SHERD_CLOCK && test_now_us() < t->worker->control->stepping_until_us)
+        say(s, type, s->value, "clock_leapt");
     else
         say(s, type, s->value, type == EVENT_FAIL ? error_of(op, error) : NULL);
     if (type == EVENT_INFO) s->process = t->next_process++;
@@ -335,6 +353,8 @@ int worker_main(int argc, char **argv)
         start_thread(&threads[i], &w, i);
     for (unsigned i = 0; i < w.control->tellers; i++)
         tellers[i] = start_teller(&w, i);
+    if (w.control->has_cache)
+        cache_work(&(struct cache_user){w.seeds, w.control, w.host, w.first_process, &stop});
     for (unsigned i = 0; i < THREADS; i++)
         pthread_join(threads[i].id, NULL);
     for (unsigned i = 0; i < w.control->tellers; i++)

@@ -25,6 +25,11 @@ struct worker_control {
     _Atomic uint64_t began_us;       /* names of keys count from here */
     _Atomic uint32_t think_us;       /* longest pause between operations */
     _Atomic uint32_t tellers;        /* threads of each that work in transactions (teller.h) */
+    _Atomic uint32_t min_shards;     /* no write may be acknowledged with fewer */
+    atomic_bool has_cache;           /* each has a thread that uses it (chaos_cache.h) */
+    _Atomic uint64_t cache_hits;
+    atomic_bool lacks_redundancy;       /* fewer nodes than that are up */
+    _Atomic uint64_t stepping_until_us; /* the servers' clocks leapt, so CLOCK is excused */
 };
 
 struct worker_control *worker_control_map(const char *path, bool create);

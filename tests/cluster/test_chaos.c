@@ -17,6 +17,7 @@
 
 #include "coord/map.h"
 #include "tests/cluster/bank.h"
+#include "tests/cluster/chaos_cache.h"
 #include "tests/cluster/chaos_events.h"
 #include "tests/cluster/chaos_faults.h"
 #include "tests/cluster/chaos_history.h"
@@ -143,6 +144,7 @@ static void make_namespace(void)
 {
     struct sherd_ns ns = {
         .name = EVENTS_NAMESPACE, .k = (uint8_t)chaos.k, .m = (uint8_t)chaos.m, .compress = true};
+    struct sherd_ns cache = {.name = CACHE_NAMESPACE, .k = ns.k, .m = ns.m, .kind = SHERD_NS_CACHE};
     char path[PROCESS_ROOT_SIZE + 32], error[256] = "";
     struct sherd_options options = {.conf = path, .timeout_ms = START_MS};
     enum sherd_outcome outcome = SHERD_OK;
@@ -153,9 +155,12 @@ static void make_namespace(void)
     if (sherd_open(&options, &client, error, sizeof(error)) < 0) test_fail("%s", error);
     if (sherd_ns_create(client, &ns, &outcome) < 0 || outcome != SHERD_OK)
         test_fail("no second namespace: %s", sherd_outcome_name(outcome));
+    chaos.control->has_cache = chaos.durable; /* by default it is in the memory tier */
+    if (chaos.durable && (sherd_ns_create(client, &cache, &outcome) < 0 || outcome != SHERD_OK))
+        test_fail("no cache: %s", sherd_outcome_name(outcome));
     if (sherd_cluster_describe(client, &outcome, &info) < 0 || outcome != SHERD_OK)
         test_fail("no map: %s", sherd_outcome_name(outcome));
-    chaos.partitions = info.partitions; /* of both */
+    chaos.partitions = info.partitions; /* of all */
     sherd_close(client);
 }
 
@@ -184,6 +189,7 @@ static void start_all(void)
     chaos_say(&chaos, "%u nodes, code %u+%u, %u partitions, vacated after %u ms; healthy in %.1f s",
               chaos.nodes, chaos.k, chaos.m, chaos.partitions, chaos.vacate_after_ms,
               (double)ms / 1000);
+    chaos.control->min_shards = chaos.k + (chaos.m >= 2);
     chaos.control->began_us = test_now_us();
     chaos.control->think_us = minutes > LONG_MINUTES ? 120000 : 30000;
     for (unsigned i = 0; i < CHAOS_WORKERS; i++)
@@ -193,6 +199,7 @@ static void start_all(void)
 
 static void run_faults(uint64_t until_us)
 {
+    faults_begin(&faults);
     while (test_now_us() < until_us) {
         faults_turn(&faults);
         test_pause_ms(TURN_MS);
@@ -283,6 +290,7 @@ static void end_all(void)
 
     chaos_say(&chaos, "healthy %.1f s after the last fault", (double)ms / 1000);
     read_all(&cluster);
+    if (chaos.durable && chaos.control->cache_hits == 0) test_fail("the cache never had a hit");
     if (tellers > 0) judge_bank(&cluster);
     judge_watcher(&cluster);
     cluster_expect_quiet_in(&cluster, RECORDS_MS);
