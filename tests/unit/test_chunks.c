@@ -125,6 +125,28 @@ static void others_go_a_minute_after_it_was_seen(void **state)
     expect_nothing();
 }
 
+/* Its client may be at work for minutes, and a Finish at its stamp would freeze the key. */
+static void those_of_the_future_wait_longer_and_are_shut_now(void **state)
+{
+    const uint64_t stamp = (uint64_t)(24 * 60 * MINUTE_MS) << 16;
+
+    (void)state;
+    now.wall_ms = MINUTE_MS;
+    for (unsigned minutes = 0; minutes < 8; minutes++) {
+        start_of("film", stamp, 0);
+        find_value(0);
+        expect_nothing();
+        now.now_ms += MINUTE_MS;
+    }
+    start_of("film", stamp, 0);
+    find_value(0);
+    assert_int_equal(asked(SHERD_OP_SHUT)->large, now.wall_ms << 16);
+    fake_finish(engine, SHERD_OK);
+    find_value(0);
+    asked(SHERD_OP_DELETE);
+    fake_finish(engine, SHERD_OK);
+}
+
 static void begin_to_shut_out(void)
 {
     start(0);
@@ -280,6 +302,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ALONE(those_of_a_value_stay),
         ALONE(others_go_a_minute_after_it_was_seen),
+        ALONE(those_of_the_future_wait_longer_and_are_shut_now),
         ALONE(nothing_goes_that_may_come_to_be),
         ALONE(it_may_come_to_be_while_it_is_shut_out),
         ALONE(another_key_has_another_upload),
