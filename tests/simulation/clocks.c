@@ -117,15 +117,24 @@ static void expect_time(struct sim_cluster *c, int64_t skew_ms)
                      (long long)(c->client[i].skew_ms - skew_ms));
 }
 
-static void call(struct sim_cluster *c, enum history_kind kind, uint8_t key)
+static enum sherd_outcome call_once(struct sim_cluster *c, enum history_kind kind, uint8_t key)
 {
     const struct sim_op *o = sim_load_ask(&c->client[0], kind, key, CALL_US);
 
     while (o && !o->over && !c->world.failed)
         run_for(c, SIM_MS);
-    if (!o || o->op.outcome == SHERD_OK || o->op.outcome == SHERD_NOT_FOUND) return;
+    return o ? o->op.outcome : SHERD_OK;
+}
+
+static void call(struct sim_cluster *c, enum history_kind kind, uint8_t key)
+{
+    enum sherd_outcome outcome = call_once(c, kind, key);
+
+    /* On links without order, the answer to an ABORT can overtake the NACK that proves it dead. */
+    if (outcome == SHERD_UNCERTAIN && !c->weather.sessions) outcome = call_once(c, kind, key);
+    if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND) return;
     sim_fail(&c->world, "after the clocks were set, key %u: call %d ends with %s", key, kind,
-             sherd_outcome_name(o->op.outcome));
+             sherd_outcome_name(outcome));
 }
 
 static void leave_undecided(struct sim_cluster *c)
