@@ -118,7 +118,7 @@ bool sherd_op_meets_loss(struct sherd_turn *t, enum sherd_phase resume)
     struct sherd_operation *op = t->op;
 
     if (!op->partition->lost) return false;
-    if (op->asked_map) {
+    if (op->asked_map && !sherd_op_is_cached(op)) { /* a cache begins anew by itself */
         sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_LOST);
     } else {
         sherd_op_refresh(t, resume, 0);
