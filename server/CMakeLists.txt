@@ -25,6 +25,7 @@ add_library(sherd_server_core STATIC
   keeper_serials.c
   keeper_serve.c
   keeper_stats.c
+  map_new.c
   map_query.c
   node_state.c
   notes.c

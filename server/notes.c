@@ -8,6 +8,7 @@
 #include "client/clock.h"
 #include "client/log.h"
 #include "coord/map_codec.h"
+#include "server/map_new.h"
 #include "server/node_state.h"
 #include "server/service_parts.h"
 #include "server/state_dir.h"

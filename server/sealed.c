@@ -7,6 +7,7 @@
 #include "client/maps.h"
 #include "coord/map_codec.h"
 #include "coord/partition.h"
+#include "server/map_new.h"
 
 enum { OWN_TIMEOUT_MS = 2000, DOUBLINGS_MAX = 3, RETRY_MS = 20, FULL_RETRY_MS = 200 };
 
@@ -51,16 +52,13 @@ bool sherd_sealed_needs(const struct sherd_sealed *s, const struct sherd_map *ma
 
 int sherd_sealed_offer(struct sherd_sealed *s, struct sherd_bytes encoded)
 {
-    uint16_t partitions = encoded.size ? sherd_map_peek_partitions(encoded) : 0;
     struct sherd_map *map = NULL;
     uint8_t *bytes = NULL;
-    int rc = 0;
+    int rc = sherd_map_new(encoded, &map);
 
-    if (partitions == 0) return -EBADMSG;
-    map = malloc(sherd_map_size(partitions));
+    if (rc < 0) return rc;
     bytes = malloc(encoded.size);
-    if (!map || !bytes) rc = -ENOMEM;
-    if (rc == 0) rc = sherd_map_decode(encoded, map);
+    if (!bytes) rc = -ENOMEM;
     if (rc == 0 && s->report.cluster != 0 && map->cluster != s->report.cluster) rc = -EPROTO;
     /* The service may have sealed `next` already: then that is what must be reported. */
     if (rc == 0 && s->next && s->seals_in_doubt > 0 && map->version > s->next->version &&

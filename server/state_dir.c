@@ -13,6 +13,7 @@
 #include "coord/map_codec.h"
 #include "coord/newcomer.h"
 #include "server/directory.h"
+#include "server/map_new.h"
 #include "server/map_query.h"
 
 enum {
@@ -55,9 +56,8 @@ struct past {
 static bool judge_past(void *context, bool is_of_keeper, struct sherd_bytes bytes)
 {
     struct past *past = context;
-    uint16_t partitions = bytes.size != 0 ? sherd_map_peek_partitions(bytes) : 0;
-    struct sherd_map *map = partitions != 0 ? malloc(sherd_map_size(partitions)) : NULL;
-    bool is_read = map && sherd_map_decode(bytes, map) == 0;
+    struct sherd_map *map = NULL;
+    bool is_read = sherd_map_new(bytes, &map) == 0;
     uint64_t incarnation =
         is_read && past->node < map->node_count ? map->nodes[past->node].incarnation : 0;
 
