@@ -321,13 +321,12 @@ int sherd_service_refusal(const struct sherd_service *s)
 int sherd_service_take_map(struct sherd_service *s, struct sherd_bytes bytes,
                            uint8_t drop[SHERD_PARTITIONS / 8])
 {
-    uint16_t count = sherd_map_peek_partitions(bytes);
-    struct sherd_map *map = count ? malloc(sherd_map_size(count)) : NULL;
-    uint8_t *copy = count ? malloc(bytes.size) : NULL;
+    struct sherd_map *map = NULL;
     uint64_t version_before = s->partitions.version;
-    int rc = count == 0 ? -EBADMSG : map && copy ? 0 : -ENOMEM;
+    int rc = sherd_map_new(bytes, &map);
+    uint8_t *copy = rc == 0 ? malloc(bytes.size) : NULL;
 
-    if (rc == 0) rc = sherd_map_decode(bytes, map);
+    if (rc == 0 && !copy) rc = -ENOMEM;
     if (rc == 0) rc = sherd_partitions_seal(&s->partitions, map, sherd_map_hash(bytes), drop);
     if (rc == 0) {
         if (map->version != version_before) s->map_incarnation = s->partitions.incarnation;
