@@ -15,7 +15,7 @@ endif()
 set(SHERD_SANITIZE "" CACHE STRING "for -fsanitize=, such as address,undefined or thread")
 option(SHERD_DEBUGGER "with a sanitizer, describe variables as well as lines" OFF)
 option(SHERD_WERROR "warnings are errors" ${PROJECT_IS_TOP_LEVEL})
-option(SHERD_TEST_HOOKS "let tests end clients and shift clocks (client/test_hooks.h)" OFF)
+option(SHERD_TEST_HOOKS "let tests end clients and shift clocks (client/base/test_hooks.h)" OFF)
 option(SHERD_LTO "with gcc, optimize a release's server and shared library at link time" ON)
 if(NOT CMAKE_C_COMPILER_ID STREQUAL GNU OR NOT CMAKE_BUILD_TYPE MATCHES "^Rel" OR SHERD_SANITIZE)
   set(SHERD_LTO OFF)
@@ -61,7 +61,7 @@ if(SHERD_SANITIZE MATCHES thread) # it does not see a memcpy or memset that gcc 
   target_compile_options(sherd_flags INTERFACE -fno-builtin)
 endif()
 
-# A request passes many small functions and copies many small structs (bench/NOTES.md). Targets with
+# A request passes many small functions and copies many small structs (docs/performance.md). Targets with
 # the property SHERD_HOT are optimized as a whole; all others link the same objects one by one, which
 # is quick, and lets tests wrap functions. The other options hold for all.
 if(SHERD_LTO)
@@ -81,6 +81,13 @@ set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the static parts end up in libsherd.so
 install(FILES README.md CHANGELOG.md SECURITY.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES conf/sherd.conf conf/local-6.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/conf)
+
+# sherd_sources(VARIABLE FOLDER...): the C files in these folders, relative to the current one.
+function(sherd_sources variable)
+  list(TRANSFORM ARGN APPEND /*.c OUTPUT_VARIABLE patterns)
+  file(GLOB sources CONFIGURE_DEPENDS ${patterns})
+  set(${variable} ${sources} PARENT_SCOPE)
+endfunction()
 
 set(parts ecc coord client server bench)
 if(BUILD_TESTING)

@@ -8,7 +8,7 @@
 #include <time.h>
 
 #include "bench/bench.h"
-#include "client/standard.h"
+#include "client/base/standard.h"
 
 static const struct bench_command *const commands[] = {
     &bench_load, &bench_run,   &bench_compare, &bench_update, &bench_rebuild,

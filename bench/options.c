@@ -10,7 +10,7 @@
 
 #include "bench/bench.h"
 #include "bench/values.h"
-#include "client/conf.h"
+#include "client/base/conf.h"
 
 /* A TIME needs a unit; a bare number is valid as MILLISECONDS. */
 enum kind { FLAG, TEXT, NUMBER, SIZE, TIME, MILLISECONDS, LIST, FAULT };

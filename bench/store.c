@@ -15,8 +15,8 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "client/clock.h"
-#include "server/store.h"
+#include "client/base/clock.h"
+#include "server/store/store.h"
 
 enum { SIZE_MAX_BYTES = 1 << 20, RUNS_MAX = 99, MEMORY_FILE_SYSTEM = 0x01021994 };
 

@@ -1,52 +1,11 @@
 include(CMakePackageConfigHelpers)
 
 # Everything of the client but its logs, compiled once.
-add_library(sherd_client_objects OBJECT
-  client.c
-  clock.c
-  codes.c
-  compute.c
-  conf.c
-  conf_values.c
-  dealer.c
-  download.c
-  engine.c
-  engine_env.c
-  engine_network.c
-  engine_runs.c
-  engine_step.c
-  engine_strangers.c
-  engine_time.c
-  frame.c
-  host.c
-  listing.c
-  lookup.c
-  maps.c
-  namespaces.c
-  nodes.c
-  outbox.c
-  packed.c
-  peers.c
-  peers_judge.c
-  pieces.c
-  resolve.c
-  results.c
-  scan.c
-  timers.c
-  transaction.c
-  transaction_commit.c
-  transaction_precheck.c
-  transport.c
-  undecided.c
-  upload.c
-  version.c
-  walk.c
-  watch.c
-  watch_index.c
-  watch_look.c
-  watch_streams.c)
+sherd_sources(sources base net value engine api)
+list(FILTER sources EXCLUDE REGEX "/base/(log|test_hooks)\\.c$")
+add_library(sherd_client_objects OBJECT ${sources})
 target_include_directories(sherd_client_objects PUBLIC
-  ${PROJECT_SOURCE_DIR} # "client/engine.h"
+  ${PROJECT_SOURCE_DIR} # "client/engine/engine.h"
   ${CMAKE_CURRENT_SOURCE_DIR}/include
   ${PROJECT_SOURCE_DIR}/coord/include
   ${PROJECT_SOURCE_DIR}/ecc/include)
@@ -54,14 +13,14 @@ target_include_directories(sherd_client_objects PUBLIC
 target_compile_definitions(sherd_client_objects PRIVATE $<$<CONFIG:Debug>:SHERD_DEV>)
 # Ways for tests to end a client in the middle of a write, and to make its clock jump.
 if(SHERD_TEST_HOOKS)
-  target_sources(sherd_client_objects PRIVATE test_hooks.c)
+  target_sources(sherd_client_objects PRIVATE base/test_hooks.c)
   target_compile_definitions(sherd_client_objects PRIVATE SHERD_TEST_HOOKS)
 endif()
 target_link_libraries(sherd_client_objects PRIVATE
   sherd_flags PkgConfig::ZMQ PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::LZ4 Threads::Threads)
 
 # For the server and for tests, which look inside.
-add_library(sherd_client_core STATIC log.c $<TARGET_OBJECTS:sherd_client_objects>)
+add_library(sherd_client_core STATIC base/log.c $<TARGET_OBJECTS:sherd_client_objects>)
 target_include_directories(sherd_client_core PUBLIC
   ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/include)
 target_link_libraries(sherd_client_core

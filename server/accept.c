@@ -10,8 +10,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "client/clock.h"
-#include "client/log.h"
+#include "client/base/clock.h"
+#include "client/base/log.h"
 
 enum {
     RESERVED = 32,       /* descriptors for files, and for tools that ask the keeper */

@@ -12,7 +12,7 @@
 #ifndef SHERD_SERVER_ACCEPT_H
 #define SHERD_SERVER_ACCEPT_H
 
-#include "client/conf.h"
+#include "client/base/conf.h"
 
 /* Before the first socket. Also raises RLIMIT_NOFILE as far as is allowed. */
 void sherd_accept_init(const struct sherd_conf *conf);

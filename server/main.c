@@ -10,17 +10,17 @@
 #include <string.h>
 #include <zmq.h>
 
-#include "client/conf.h"
-#include "client/host.h"
-#include "client/log.h"
-#include "client/standard.h"
-#include "coord/newcomer.h"
+#include "client/base/conf.h"
+#include "client/base/host.h"
+#include "client/base/log.h"
+#include "client/base/standard.h"
+#include "coord/membership/newcomer.h"
 #include "server/accept.h"
-#include "server/background.h"
-#include "server/keeper.h"
-#include "server/service.h"
+#include "server/keeper/keeper.h"
+#include "server/node/state_dir.h"
+#include "server/recovery/background.h"
+#include "server/service/service.h"
 #include "server/starting.h"
-#include "server/state_dir.h"
 
 enum { EXIT_USAGE = 2, EXIT_ENVIRONMENT = 6 };
 

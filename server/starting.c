@@ -8,11 +8,11 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#include "client/log.h"
-#include "client/tcp.h"
-#include "coord/membership.h"
-#include "coord/newcomer.h"
-#include "coord/wire.h"
+#include "client/base/log.h"
+#include "client/net/tcp.h"
+#include "coord/membership/membership.h"
+#include "coord/membership/newcomer.h"
+#include "coord/wire/wire.h"
 
 enum {
     QUIET_MS = 1000, /* most are done by then */

@@ -9,7 +9,7 @@
 #include <pthread.h>
 #include <time.h>
 
-#include "client/conf.h"
+#include "client/base/conf.h"
 
 struct sherd_starting {
     const struct sherd_conf *conf;

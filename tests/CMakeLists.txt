@@ -1,4 +1,4 @@
-# sherd_add_test(unit writer LINKS sherd_coord): unit/test_writer.c becomes the test unit.writer
+# sherd_add_test(unit writer LINKS sherd_coord): unit/coord/operation/test_writer.c becomes the test unit.writer
 #   SOURCES  more files, from this folder or absolute    LINKS   targets
 #   ARGS     of the executable                           LABELS  besides the first, such as tsan
 #   TIMEOUT  seconds, 180 unless said                    LONG    only `run.sh --long` runs it
@@ -28,12 +28,13 @@ function(sherd_add_test label name)
     list(APPEND arg_LABELS release)
   endif()
   set(target test_${label}_${name})
-  add_executable(${target} ${label}/test_${name}.c ${arg_SOURCES})
+  file(GLOB_RECURSE source ${CMAKE_CURRENT_SOURCE_DIR}/${label}/test_${name}.c)
+  add_executable(${target} ${source} ${arg_SOURCES})
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${target} PRIVATE sherd_flags ${arg_LINKS} PkgConfig::CMOCKA)
-  if(SHERD_SANITIZE AND label MATCHES "unit|cluster" AND NOT arg_HEAVY)
+  if(SHERD_SANITIZE AND label MATCHES "unit|cluster" AND NOT arg_HEAVY AND NOT source MATCHES "/server/store/")
     # Its own lines run for a moment; optimized they take twice as long to compile.
-    set_property(SOURCE ${label}/test_${name}.c APPEND PROPERTY COMPILE_OPTIONS -O0)
+    set_property(SOURCE ${source} APPEND PROPERTY COMPILE_OPTIONS -O0)
   endif()
   if(tsan IN_LIST arg_LABELS)
     add_dependencies(tsan_tests ${target})
@@ -107,140 +108,28 @@ sherd_add_support(sherd_fake_cluster support/fake_cluster.c support/client_fixtu
   LINKS sherd_client_core PkgConfig::CMOCKA)
 # For the background thread's parts: an engine without a network.
 sherd_add_support(sherd_fake_engine support/fake_engine.c
-  ${PROJECT_SOURCE_DIR}/client/clock.c ${PROJECT_SOURCE_DIR}/client/log.c
+  ${PROJECT_SOURCE_DIR}/client/base/clock.c ${PROJECT_SOURCE_DIR}/client/base/log.c
   LINKS sherd_server_core PkgConfig::CMOCKA)
-sherd_add_support(sherd_store_model store/store_model.c LINKS sherd_server_core PkgConfig::CMOCKA)
-sherd_add_support(sherd_lmdb_fixture store/lmdb_fixture.c store/store_content.c
+sherd_add_support(sherd_store_model unit/server/store/store_model.c LINKS sherd_server_core PkgConfig::CMOCKA)
+sherd_add_support(sherd_lmdb_fixture unit/server/store/lmdb/lmdb_fixture.c unit/server/store/store_content.c
   LINKS sherd_server_core PkgConfig::LMDB PkgConfig::CMOCKA)
 
 # Style and layers, as tests.
-sherd_add_script(tidy layers)
-sherd_add_script(tidy words)
-sherd_add_script(tidy promises)
-add_test(NAME tidy.pure
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/pure.sh $<TARGET_OBJECTS:sherd_coord>
+sherd_add_script(lint layers)
+sherd_add_script(lint layers_refuse)
+sherd_add_script(lint words)
+sherd_add_script(lint promises)
+add_test(NAME lint.pure
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/pure.sh $<TARGET_OBJECTS:sherd_coord>
   COMMAND_EXPAND_LISTS)
-set_tests_properties(tidy.pure PROPERTIES LABELS tidy)
+set_tests_properties(lint.pure PROPERTIES LABELS lint)
 
-# One line a test; a module's author adds it at the end of its group.
-# unit
-sherd_add_test(unit conf
-  SOURCES ${PROJECT_SOURCE_DIR}/client/conf.c ${PROJECT_SOURCE_DIR}/client/conf_values.c
-  LINKS PkgConfig::CONFUSE Threads::Threads -Wl,--wrap=fdopen)
-sherd_add_test(unit ecc SOURCES support/gf_reference.c LINKS sherd_ecc)
-sherd_add_test(unit histogram SOURCES ${PROJECT_SOURCE_DIR}/bench/histogram.c)
-sherd_add_test(unit workload
-  SOURCES ${PROJECT_SOURCE_DIR}/bench/choose.c ${PROJECT_SOURCE_DIR}/bench/values.c
-    ${PROJECT_SOURCE_DIR}/bench/workload.c ${PROJECT_SOURCE_DIR}/bench/zipf.c
-  LINKS sherd_ecc m)
-sherd_add_test(unit loopback SOURCES ${PROJECT_SOURCE_DIR}/bench/loopback.c)
-sherd_add_test(unit assert LINKS sherd_coord)
-sherd_add_test(unit outcome LINKS sherd_coord)
-sherd_add_test(unit ballot LINKS sherd_coord)
-sherd_add_test(unit prefetch LINKS sherd_coord)
-if(SHERD_SANITIZE MATCHES "address,undefined|thread")
-  sherd_add_test(unit sanitizers LINKS sherd_coord sherd_ecc Threads::Threads LABELS tsan)
-  set_property(SOURCE unit/test_sanitizers.c PROPERTY COMPILE_OPTIONS "") # gcc is to inline
-endif()
-sherd_add_test(unit choose LINKS sherd_coord)
-sherd_add_test(unit chunk LINKS sherd_coord)
-sherd_add_test(unit decision LINKS sherd_coord)
-sherd_add_test(unit feed LINKS sherd_coord)
-sherd_add_test(unit finisher LINKS sherd_coord)
-sherd_add_test(unit operation SOURCES unit/operation_script.c LINKS sherd_coord)
-sherd_add_test(unit blocked SOURCES unit/operation_script.c LINKS sherd_coord)
-sherd_add_test(unit crowding HEAVY LONG_ARGS 1 20000 LINKS sherd_coord)
-sherd_add_test(unit waits LINKS sherd_coord)
-sherd_add_test(unit reader LINKS sherd_coord)
-sherd_add_test(unit transaction LINKS sherd_coord)
-sherd_add_test(unit writer LINKS sherd_coord)
-sherd_add_test(unit participant LINKS sherd_coord)
-sherd_add_test(unit wire SOURCES fuzz/fuzz_wire.c fuzz/records.c support/wire_messages.c
-  LINKS sherd_coord)
-sherd_add_test(unit wire_limits SOURCES support/wire_messages.c LINKS sherd_coord)
-sherd_add_test(unit map_codec SOURCES support/random_map.c LINKS sherd_coord)
-sherd_add_test(unit placement LINKS sherd_coord)
-sherd_add_test(unit partition LINKS sherd_coord)
-sherd_add_test(unit membership LINKS sherd_coord)
-sherd_add_test(unit namespaces LINKS sherd_coord)
-sherd_add_test(unit newcomer LINKS sherd_coord)
-sherd_add_test(unit takeover LINKS sherd_coord)
-sherd_add_test(unit epochs HEAVY LONG_ARGS 1000 6000 LINKS sherd_coord)
-foreach(name IN ITEMS client engine flow hedge hostile judge listing peers resolve strangers waiting)
-  sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
+# Unit tests are registered beside their files. Paths there are relative to this folder.
+file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS unit/tests.cmake)
+foreach(file IN LISTS unit_tests)
+  include(${file})
 endforeach()
-sherd_add_test(unit large LINKS sherd_fake_cluster -Wl,--wrap=sherd_client_wait LABELS tsan)
-sherd_add_test(unit dealer LABELS tsan
-  LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect,--wrap=zmq_close)
-sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)
-sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS tsan)
-sherd_add_test(unit txn_deadline
-  LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run
-        -Wl,--wrap=sherd_engine_submit)
-sherd_add_test(unit txn_limits LINKS sherd_fake_cluster)
-sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
-sherd_add_test(unit append LINKS sherd_fake_cluster -Wl,--wrap=sherd_compute,--wrap=free)
-sherd_add_test(unit no_memory
-  LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
-sherd_add_test(unit log LINKS sherd_client_core)
-sherd_add_test(unit pieces LINKS sherd_client_core)
-sherd_add_test(unit timers LINKS sherd_client_core)
-sherd_add_test(unit transport LINKS sherd_client_core)
-sherd_add_test(unit store_memory LABELS release
-  LINKS sherd_server_core -Wl,--wrap=malloc,--wrap=calloc)
-sherd_add_test(unit store_table LINKS sherd_server_core -Wl,--wrap=sherd_hash_key)
-sherd_add_test(unit store_slabs LINKS sherd_server_core)
-sherd_add_test(unit tcp LINKS sherd_server_core sherd_client_core)
-sherd_add_test(unit credit LINKS sherd_server_core)
-sherd_add_test(unit sessions LINKS sherd_server_core)
-sherd_add_test(unit node_state LINKS sherd_server_core)
-sherd_add_test(unit keeper
-  SOURCES unit/keeper_world.c ${PROJECT_SOURCE_DIR}/client/clock.c ${PROJECT_SOURCE_DIR}/client/log.c
-  LINKS sherd_server_core LABELS tsan)
-sherd_add_test(unit keeper_file LINKS sherd_server_core -Wl,--wrap=fsync,--wrap=rename)
-sherd_add_test(unit service LINKS sherd_server_core sherd_client_core LABELS tsan)
-foreach(name IN ITEMS upkeep pressure pages unread expired busy reserve expect skew)
-  sherd_add_test(unit ${name} SOURCES unit/upkeep.c LINKS sherd_server_core sherd_client_core)
-endforeach()
-sherd_add_test(unit scrub SOURCES unit/upkeep.c
-  LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_clock_now_us)
-sherd_add_test(unit crc SOURCES unit/upkeep.c LINKS sherd_server_core sherd_client_core)
-sherd_add_test(unit unreadable SOURCES unit/upkeep.c LINKS sherd_server_core sherd_client_core
-  -Wl,--wrap=sherd_lmdb_try_copy,--wrap=sherd_router_add_answer)
-sherd_add_test(unit prefault LINKS sherd_server_core)
-sherd_add_test(unit throttle LINKS sherd_server_core)
-sherd_add_test(unit evict LINKS sherd_server_core)
-sherd_add_test(unit changes LINKS sherd_server_core)
-sherd_add_test(unit keeper_inbox LINKS sherd_server_core -Wl,--wrap=sherd_keeper_serve)
-sherd_add_test(unit keeper_serials LINKS sherd_server_core)
-sherd_add_test(unit group_commit LINKS sherd_server_core -Wl,--wrap=sherd_clock_now_us)
-sherd_add_test(unit keeper_load LINKS sherd_fake_engine)
-sherd_add_test(unit notes LINKS sherd_fake_engine PkgConfig::LMDB)
-foreach(name chunks compare heartbeat keeper_audit pass sealed sightings)
-  sherd_add_test(unit ${name} LINKS sherd_fake_engine)
-endforeach()
-sherd_add_test(unit sweep SOURCES unit/sweep_world.c LINKS sherd_fake_engine)
-sherd_add_test(unit victims SOURCES unit/sweep_world.c LINKS sherd_fake_engine)
-foreach(name decisions precedence recovery recovery_again)
-  sherd_add_test(unit ${name} SOURCES unit/recovery_world.c LINKS sherd_fake_engine)
-endforeach()
-sherd_add_test(store store TIMEOUT 300 LINKS sherd_store_model -Wl,--wrap=sherd_hash_key)
-sherd_add_test(store store_lmdb TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_prefetch TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model
-  -Wl,--wrap=madvise,--wrap=posix_fadvise,--wrap=getrusage,--wrap=sherd_clock_now_us)
-sherd_add_test(store store_lmdb_segments TIMEOUT 300 LINKS sherd_lmdb_fixture sherd_store_model
-  -Wl,--wrap=sherd_clock_thread_us)
-sherd_add_test(store store_lmdb_addresses LINKS sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_folder LINKS sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_free_list LINKS sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_page_size LINKS sherd_lmdb_fixture sherd_store_model)
-sherd_add_support(sherd_lmdb_damage store/lmdb_damage.c
-  LINKS sherd_lmdb_fixture sherd_store_model -Wl,--wrap=pread)
-set(lmdb_damage sherd_lmdb_damage sherd_lmdb_fixture sherd_store_model)
-sherd_add_test(store store_lmdb_damage HEAVY TIMEOUT 300 LINKS ${lmdb_damage})
-sherd_add_test(store store_lmdb_structure LONG_ARGS 1000 LINKS ${lmdb_damage})
-sherd_add_test(store store_lmdb_faults TIMEOUT 300 SOURCES support/io_fault.c
-  LINKS sherd_lmdb_fixture sherd_store_model ${CMAKE_DL_LIBS} -Wl,--wrap=sherd_clock_now_us)
+
 # The same disk that fails, for other processes: LD_PRELOAD, so without a sanitizer of its own.
 add_library(io_fault MODULE support/io_fault.c)
 target_compile_definitions(io_fault PRIVATE _GNU_SOURCE)
@@ -273,9 +162,9 @@ add_executable(test_simulation
   simulation/network.c simulation/node.c simulation/pieces.c simulation/settled.c simulation/shrink.c simulation/story.c
   simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
   simulation/uploads.c simulation/weather.c simulation/world.c
-  ${PROJECT_SOURCE_DIR}/client/compute.c ${PROJECT_SOURCE_DIR}/client/log.c
-  ${PROJECT_SOURCE_DIR}/server/chunks.c ${PROJECT_SOURCE_DIR}/server/jobs.c
-  ${PROJECT_SOURCE_DIR}/server/sessions.c)
+  ${PROJECT_SOURCE_DIR}/client/value/compute.c ${PROJECT_SOURCE_DIR}/client/base/log.c
+  ${PROJECT_SOURCE_DIR}/server/recovery/chunks.c ${PROJECT_SOURCE_DIR}/server/recovery/jobs.c
+  ${PROJECT_SOURCE_DIR}/server/service/sessions.c)
 target_include_directories(test_simulation PRIVATE
   ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/client/include)
 target_link_libraries(test_simulation PRIVATE
@@ -391,14 +280,14 @@ target_compile_definitions(test_cluster_chaos PRIVATE
 add_dependencies(test_cluster_chaos check_history)
 sherd_add_script(cluster chaos_end SERIAL TIMEOUT 180)
 # run.sh runs the tidy tests of the release build too: it must have no hooks.
-add_test(NAME tidy.hooks
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/hooks.sh $<TARGET_FILE:sherd>
+add_test(NAME lint.hooks
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/hooks.sh $<TARGET_FILE:sherd>
     $<IF:$<BOOL:${SHERD_TEST_HOOKS}>,YES,NO>)
-set_tests_properties(tidy.hooks PROPERTIES LABELS tidy)
+set_tests_properties(lint.hooks PROPERTIES LABELS lint)
 # Hidden, or optimized away, server/getpid.c would only be missed in a benchmark.
-add_test(NAME tidy.getpid COMMAND sherd_server --version)
-set_tests_properties(tidy.getpid PROPERTIES
-  LABELS tidy ENVIRONMENT "LD_BIND_NOW=1;LD_DEBUG=bindings"
+add_test(NAME lint.getpid COMMAND sherd_server --version)
+set_tests_properties(lint.getpid PROPERTIES
+  LABELS lint ENVIRONMENT "LD_BIND_NOW=1;LD_DEBUG=bindings"
   PASS_REGULAR_EXPRESSION "libzmq[^\n]* to [^\n]*sherd-server[^\n]*`getpid'")
 add_test(NAME cluster.chaos.lmdb COMMAND test_cluster_chaos --minutes 1 --seed 1 --store lmdb)
 set_tests_properties(cluster.chaos.lmdb PROPERTIES
@@ -416,7 +305,7 @@ endif()
 
 # fuzz: the parsers, and what stands behind them.
 add_subdirectory(fuzz)
-# allocations: every allocation of sherd's own code fails once. tidy.wrapped shows that none is missed.
+# allocations: every allocation of sherd's own code fails once. lint.wrapped shows that none is missed.
 file(STRINGS allocations/wrapped.txt wrapped)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS allocations/wrapped.txt)
 list(TRANSFORM wrapped PREPEND -Wl,--wrap= OUTPUT_VARIABLE wrap_options)
@@ -433,12 +322,12 @@ add_test(NAME cluster.allocations.full CONFIGURATIONS long COMMAND test_allocati
 set_tests_properties(cluster.allocations PROPERTIES LABELS cluster TIMEOUT 600)
 sherd_waits(cluster.allocations cluster)
 set_tests_properties(cluster.allocations.full PROPERTIES LABELS cluster TIMEOUT 3600 RUN_SERIAL ON)
-add_test(NAME tidy.wrapped
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tidy/wrapped.sh ${CMAKE_CURRENT_SOURCE_DIR}/allocations/wrapped.txt
+add_test(NAME lint.wrapped
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint/wrapped.sh ${CMAKE_CURRENT_SOURCE_DIR}/allocations/wrapped.txt
     $<TARGET_OBJECTS:sherd_ecc> $<TARGET_OBJECTS:sherd_coord> $<TARGET_OBJECTS:sherd_client_objects>
     $<TARGET_FILE:sherd_server_core>
   COMMAND_EXPAND_LISTS)
-set_tests_properties(tidy.wrapped PROPERTIES LABELS tidy)
+set_tests_properties(lint.wrapped PROPERTIES LABELS lint)
 # ... and those of the command line, which says so and ends with 6.
 list(APPEND wrap_options -Wl,--wrap=asprintf,--wrap=getline,--wrap=open_memstream)
 add_executable(test_cli_memory

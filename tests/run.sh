@@ -303,7 +303,7 @@ if build dev; then
     dev=built
     tests dev -E "$chaos"
 fi
-[ -z "$release" ] || tests release -L '^(tidy|release)$'
+[ -z "$release" ] || tests release -L '^(lint|release)$'
 fuzz=
 if build fuzz; then fuzz=built; fi
 [ -z "$dev" ] || begin_chaos # it and fuzz last as long as they are told to: they share that time

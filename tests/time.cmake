@@ -1,4 +1,3 @@
 # The cluster's time, and clocks that are wrong.
 target_sources(test_simulation PRIVATE simulation/clocks.c)
-sherd_add_test(unit cluster_time LINKS sherd_coord)
 target_sources(test_cluster_chaos PRIVATE cluster/chaos_cache.c)

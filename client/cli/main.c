@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/base/standard.h"
 #include "client/cli/commands.h"
-#include "client/standard.h"
 
 enum { USAGE_SIZE = 160 };
 

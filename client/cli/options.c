@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/base/conf.h"
 #include "client/cli/cli.h"
-#include "client/conf.h"
 
 enum kind {
     FLAG,

@@ -6,8 +6,8 @@
 #ifndef SHERD_CLI_PLACE_H
 #define SHERD_CLI_PLACE_H
 
+#include "client/base/conf.h"
 #include "client/cli/cli.h"
-#include "client/conf.h"
 
 enum { CLI_PATH_SIZE = SHERD_CONF_PATH_BYTES_MAX };
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/layout.h"
+#include "client/cli/local/layout.h"
 
 enum { PATIENCE_MS = 500 }; /* for each node, when the deadline may have been too short */
 

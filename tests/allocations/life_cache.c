@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/client_parts.h"
-#include "server/evict.h"
+#include "client/api/client_parts.h"
+#include "server/cache/evict.h"
 #include "tests/allocations/life.h"
 
 enum { KEYS = 1000, SIZE = 20000, TIMEOUT_MS = 1500 };

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/clock.h"
+#include "client/base/clock.h"
 #include "tests/allocations/life.h"
 
 enum { VALUE_MAX = 256 << 10, STRICT_MS = 20000, POLL_MS = 20, BATCH_MAX = 24 };

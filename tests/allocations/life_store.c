@@ -10,7 +10,7 @@
 
 #include <sherd/ecc.h>
 
-#include "server/store.h"
+#include "server/store/store.h"
 #include "tests/allocations/life.h"
 
 enum { STORE_KEYS = 40, SHARD_MAX = 20000 };

@@ -3,9 +3,9 @@
 #include <errno.h>
 #include <string.h>
 
-#include "client/client_parts.h"
-#include "coord/decision.h"
-#include "coord/transaction.h"
+#include "client/api/client_parts.h"
+#include "coord/map/decision.h"
+#include "coord/operation/transaction.h"
 #include "tests/allocations/life.h"
 
 enum { WITHIN_MS = 8000 };

@@ -25,7 +25,7 @@ static FILE *ask(const char *format, unsigned long at)
     return popen(command, "r"); // NOLINT(cert-env33-c): the command is ours
 }
 
-/* The last two parts of a path are enough: "server/keeper.c:56". */
+/* The last two parts of a path are enough: "server/keeper/keeper.c:56". */
 static const char *short_path(const char *path)
 {
     const char *at = path + strlen(path);

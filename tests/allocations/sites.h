@@ -11,7 +11,7 @@ enum { SITE_NAME_SIZE = 200 };
 /* The return addresses of all calls from the product's own sources; at most `max`. */
 size_t sites_list(uintptr_t *out, size_t max);
 
-/* "client/maps.c:21 sherd_map_ref_decode" */
+/* "client/engine/maps.c:21 sherd_map_ref_decode" */
 void sites_name(uintptr_t at, char out[SITE_NAME_SIZE]);
 
 #endif

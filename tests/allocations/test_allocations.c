@@ -27,7 +27,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/log.h"
+#include "client/base/log.h"
 #include "tests/allocations/life.h"
 #include "tests/allocations/sites.h"
 #include "tests/support/alloc_fault.h"

@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "coord/limits.h"
+#include "coord/base/limits.h"
 #include "tests/cluster/chaos_cache.h"
 #include "tests/cluster/chaos_events.h"
 #include "tests/cluster/report.h"

@@ -9,7 +9,7 @@
 #include <sherd/ecc.h>
 #include <zmq.h>
 
-#include "coord/map_codec.h"
+#include "coord/membership/map_codec.h"
 #include "tests/cluster/frames.h"
 #include "tests/support/wire_messages.h"
 

@@ -7,8 +7,8 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "coord/cluster_time.h"
-#include "coord/map.h"
+#include "coord/base/cluster_time.h"
+#include "coord/map/map.h"
 #include "tests/cluster/cluster.h"
 
 struct false_server {

@@ -7,7 +7,7 @@
 #include <sherd/ecc.h>
 #include <zmq.h>
 
-#include "client/maps.h"
+#include "client/engine/maps.h"
 #include "tests/support/wire_messages.h"
 
 enum { BURN_MAX = 1000003, MUTATIONS_MAX = 4, CLOCK_SPREAD_MS = 50000, SHARD_BYTES = 1000 };

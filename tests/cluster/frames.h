@@ -4,8 +4,8 @@
 #ifndef SHERD_TESTS_CLUSTER_FRAMES_H
 #define SHERD_TESTS_CLUSTER_FRAMES_H
 
-#include "coord/map.h"
-#include "coord/wire.h"
+#include "coord/map/map.h"
+#include "coord/wire/wire.h"
 
 enum { FRAMES_MAX = 8, FRAME_BYTES_MAX = 64 << 10 };
 

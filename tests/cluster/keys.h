@@ -8,7 +8,7 @@
 
 #include <sherd/sherd.h>
 
-#include "coord/limits.h"
+#include "coord/base/limits.h"
 #include "tests/cluster/report.h"
 
 /* Values whose shards at 4+2 are kept in frames, and travel in them. */

@@ -19,7 +19,7 @@
 #   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
 #   faulty PROGRAM           prints the path of one whose disk does as $work/fault says (io_fault.h)
 #   fill_cache NS FOLDER     imports more than fits; once more if a write found no room in time
-#   needs_hooks              skips the test in a build without them (client/test_hooks.h)
+#   needs_hooks              skips the test in a build without them (client/base/test_hooks.h)
 #   dies_at STEP COMMAND...  fails unless its client dies at this step
 #   fail TEXT                ends the test
 #

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "coord/map.h"
+#include "coord/map/map.h"
 #include "tests/cluster/bank.h"
 #include "tests/cluster/chaos_cache.h"
 #include "tests/cluster/chaos_events.h"

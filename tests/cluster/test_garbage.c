@@ -11,7 +11,7 @@
 
 #include <zmq.h>
 
-#include "coord/map_codec.h"
+#include "coord/membership/map_codec.h"
 #include "tests/cluster/cluster.h"
 #include "tests/cluster/false_server.h"
 #include "tests/cluster/frames.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "coord/limits.h"
+#include "coord/base/limits.h"
 #include "tests/cluster/cluster.h"
 
 enum { CLIENT_MS = 5000, KEYS = 2500, RARE_KEYS = 3, NAME_BYTES = 24, PORTION = 300 };

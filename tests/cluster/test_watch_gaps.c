@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "coord/feed.h"
-#include "coord/limits.h"
-#include "server/changes.h"
+#include "coord/base/limits.h"
+#include "coord/operation/feed.h"
+#include "server/service/changes.h"
 #include "tests/cluster/cluster.h"
 
 enum { CLIENT_MS = 20000, NAME_SIZE = 16, BATCH = 1000, TURN_MS = 10 };

@@ -29,34 +29,26 @@ sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord)
 sherd_add_fuzz(map LINKS sherd_coord)
 sherd_add_fuzz(report LINKS sherd_coord)
 sherd_add_fuzz(keeper LINKS sherd_coord
-  SOURCES ${PROJECT_SOURCE_DIR}/server/directory.c ${PROJECT_SOURCE_DIR}/server/keeper_file.c)
+  SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/keeper/file.c)
 set(server ${PROJECT_SOURCE_DIR}/server)
+sherd_sources(lmdb_sources ${server}/store/lmdb)
 sherd_add_fuzz(store RUNS 1000
-  SOURCES ${server}/directory.c ${server}/store_lmdb.c ${server}/store_lmdb_check.c
-    ${server}/store_lmdb_clean.c ${server}/store_lmdb_env.c ${server}/store_lmdb_fault.c
-    ${server}/store_lmdb_index.c
-    ${server}/store_lmdb_journal.c
-    ${server}/store_lmdb_mend.c ${server}/store_lmdb_open.c ${server}/store_lmdb_pages.c
-    ${server}/store_lmdb_prefetch.c ${server}/store_lmdb_record.c ${server}/store_lmdb_shard.c
-    ${PROJECT_SOURCE_DIR}/client/clock.c
+  SOURCES ${lmdb_sources} ${server}/common/directory.c ${PROJECT_SOURCE_DIR}/client/base/clock.c
   LINKS sherd_coord sherd_ecc PkgConfig::LMDB PkgConfig::ZMQ)
-sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/conf.c ${PROJECT_SOURCE_DIR}/client/conf_values.c
+sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
   LINKS sherd_coord PkgConfig::CONFUSE Threads::Threads
   CORPUS conf/sherd.conf conf/local-6.conf)
 
 # The command line and the configuration as they ship, but for the world around them: calls of the
 # system that world_names.h names end in cli_world.c, or in fuzz_conf.c; the library is cli_cluster.c.
 set(cli ${PROJECT_SOURCE_DIR}/client/cli)
-set(cli_sources ${cli}/bar.c ${cli}/cluster.c ${cli}/cluster_list.c ${cli}/files.c ${cli}/health.c ${cli}/import.c
-  ${cli}/json.c ${cli}/large.c ${cli}/layout.c ${cli}/local.c ${cli}/main.c ${cli}/ns.c ${cli}/options.c ${cli}/place.c ${cli}/spool.c
-  ${cli}/pump.c ${cli}/reads.c ${cli}/recover.c ${cli}/registry.c ${cli}/report.c ${cli}/scan.c
-  ${cli}/losses.c ${cli}/session.c ${cli}/status.c ${cli}/txn.c ${cli}/txn_file.c ${cli}/undecided.c
-  ${cli}/watch.c ${cli}/writes.c ${PROJECT_SOURCE_DIR}/client/conf.c
-  ${PROJECT_SOURCE_DIR}/client/conf_values.c)
+sherd_sources(cli_sources ${cli} ${cli}/data ${cli}/admin ${cli}/local)
+list(APPEND cli_sources
+  ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c)
 set_source_files_properties(${cli_sources} PROPERTIES
   COMPILE_OPTIONS "-include;${CMAKE_CURRENT_SOURCE_DIR}/world_names.h")
 sherd_add_fuzz(cli RUNS 1000
-  SOURCES cli_cluster.c cli_world.c ${cli_sources} ${PROJECT_SOURCE_DIR}/client/version.c
+  SOURCES cli_cluster.c cli_world.c ${cli_sources} ${PROJECT_SOURCE_DIR}/client/api/version.c
   LINKS sherd_coord PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::JANSSON PkgConfig::MD
     Threads::Threads)
 target_include_directories(fuzz_cli PRIVATE ${PROJECT_SOURCE_DIR}/client/include)
@@ -68,6 +60,6 @@ sherd_add_fuzz(history LINKS sherd_coord sherd_history_tests)
 
 # Writes the corpora: `fuzz_corpus tests/fuzz/corpus`, when a format has changed.
 add_executable(fuzz_corpus corpus.c corpus_store.c corpus_texts.c ../support/wire_messages.c
-  ${server}/store_lmdb_record.c)
+  ${server}/store/lmdb/record.c)
 target_include_directories(fuzz_corpus PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(fuzz_corpus PRIVATE sherd_flags sherd_coord sherd_ecc PkgConfig::CMOCKA)

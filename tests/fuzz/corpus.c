@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "coord/bytes.h"
-#include "coord/map_codec.h"
-#include "coord/membership.h"
+#include "coord/base/bytes.h"
+#include "coord/membership/map_codec.h"
+#include "coord/membership/membership.h"
 #include "tests/support/wire_messages.h"
 
 enum { FILE_BYTES_MAX = 4096, PATH_SIZE = 4096 };

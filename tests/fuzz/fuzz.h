@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-#include "coord/assert.h"
-#include "coord/bytes.h"
+#include "coord/base/assert.h"
+#include "coord/base/bytes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "client/conf.h"
+#include "client/base/conf.h"
 #include "tests/fuzz/fuzz.h"
 #define WORLD_PROTOTYPES_ONLY
 #include "tests/fuzz/world_names.h"

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "coord/map_codec.h"
-#include "server/keeper_file.h"
+#include "coord/membership/map_codec.h"
+#include "server/keeper/file.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/folder.h"
 

@@ -5,9 +5,9 @@
  * as it came it must be refused, unless it was right. */
 #include <errno.h>
 
-#include "coord/map_codec.h"
-#include "coord/membership.h"
-#include "coord/takeover.h"
+#include "coord/membership/map_codec.h"
+#include "coord/membership/membership.h"
+#include "coord/membership/takeover.h"
 #include "tests/fuzz/fuzz.h"
 
 enum {

@@ -2,8 +2,8 @@
  * again; and the keeper takes any report that decodes, under a map that the input does not know. */
 #include <errno.h>
 
-#include "coord/map_codec.h"
-#include "coord/membership.h"
+#include "coord/membership/map_codec.h"
+#include "coord/membership/membership.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { NODES = 6, PARTITIONS = 16, NOW_MS = 1000 };

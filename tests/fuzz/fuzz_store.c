@@ -14,8 +14,8 @@
 
 #include <sherd/ecc.h>
 
-#include "server/store.h"
-#include "server/store_lmdb_record.h"
+#include "server/store/lmdb/record.h"
+#include "server/store/store.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { PAGE = 4096, KEYS = 24, PARTITION = 3, EDIT_BYTES = 5 };

@@ -10,7 +10,7 @@
  *   a record    the fields of a request or an answer, to be encoded */
 #include <errno.h>
 
-#include "coord/wire.h"
+#include "coord/wire/wire.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/records.h"
 

@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "coord/wire.h"
+#include "coord/wire/wire.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { SHARDS_MAX = SHERD_ENTRIES_MAX, FRAME_BYTES_MAX = 1 << 20 };

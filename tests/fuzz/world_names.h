@@ -1,6 +1,6 @@
 /* world_names.h - calls of the system that end in the target instead. It is included before every
- * file of client/cli, and client/conf.c, when they are built for fuzzing (CMakeLists.txt). Not by
- * the linker (--wrap): libFuzzer and the sanitizers make the same calls, and need the real ones.
+ * file of client/cli, and client/base/conf.c, when they are built for fuzzing (CMakeLists.txt). Not
+ * by the linker (--wrap): libFuzzer and the sanitizers make the same calls, and need the real ones.
  * cli_world.c has them all, fuzz_conf.c the one that it needs. */
 #ifndef SHERD_TESTS_FUZZ_WORLD_NAMES_H
 #define SHERD_TESTS_FUZZ_WORLD_NAMES_H

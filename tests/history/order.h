@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "coord/ballot.h"
+#include "coord/base/ballot.h"
 
 #define ORDER_NONE UINT32_MAX
 

@@ -371,7 +371,7 @@ static void choose(struct op *o)
 
 #include "client.h"
 
-/* --- partition.c, seal.c, succession.c, server/pass.c */
+/* --- partition.c, seal.c, succession.c, server/recovery/pass.c */
 #ifdef WIPE
 static void lose(void)
 {

@@ -1,4 +1,4 @@
-/* key.pml - one key on NODES nodes: the commit protocol (coord/PROTOCOL.md), for exhaustive search.
+/* key.pml - one key on NODES nodes: the commit protocol (docs/protocol.md), for exhaustive search.
  *
  * Processes and choices are Promela; what a step computes is C (key.h), which has a counterpart in
  * coord/ for every function. Macros choose the configuration; run.sh names them:
@@ -127,7 +127,7 @@ proctype client(byte me)
         fi
     };
 
-reading: /* reader.c, operation_read.c */
+reading: /* reader.c, coord/operation/read.c */
     do
     EACH(READ_FROM)
     :: atomic { ME.vd == COMPLETE && ME.kind == GET -> DO(return_value(Pclient->me)); goto over }
@@ -140,7 +140,7 @@ reading: /* reader.c, operation_read.c */
     :: atomic { c_expr { IS_STUCK } -> goto over }
     od;
 
-writing: /* operation_write.c */
+writing: /* coord/operation/write.c */
     atomic {
         renew();
         if
@@ -174,7 +174,7 @@ again:
         fi
     };
 
-promising: /* finisher.c, operation_finish.c */
+promising: /* finisher.c, coord/operation/finish.c */
     atomic {
         renew();
         c_code { prepare_promise(Pclient->me); };
@@ -261,7 +261,7 @@ end:
 }
 
 #ifdef WIPE
-/* partition.c, seal.c, succession.c, server/pass.c. The keeper knows what is so, at once: a late
+/* partition.c, seal.c, succession.c, server/recovery/pass.c. The keeper knows what is so, at once: a late
  * keeper is one that takes its step later. */
 #define SEAL(i) :: d_step { nep[i] < mep -> c_code { seal(i); } }
 #define LIST(i) :: d_step { c_expr { CAN_LIST_##i } -> c_code { list_of(i); } }

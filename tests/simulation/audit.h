@@ -14,7 +14,7 @@ void sim_audit_cut_rack(struct sim_cluster *c);
  * until the caller mends it. Returns that one. */
 uint8_t sim_audit_fail_in_turn(struct sim_cluster *c);
 
-/* Stands in for server/keeper_audit.c: looks into the nodes, without messages, and anew before each
+/* Stands in for server/keeper/audit.c: looks into the nodes, without messages, and anew before each
  * step of the machine. So what is written between a real audit and its map is not simulated. */
 void sim_audit_all(struct sim_keeper *k);
 

@@ -460,7 +460,7 @@ static bool mark_out(struct sim_cluster *c, uint8_t node)
 
 /* Some nodes are marked out, and then others lose their state, until fewer than k voters are left.
  * The first return with their stores. Key 0 has k shards then, and must be read; key 1 was deleted
- * meanwhile, maybe long ago, and must not come back (coord/retained.h). */
+ * meanwhile, maybe long ago, and must not come back (coord/map/retained.h). */
 static void return_with_stores(struct sim_cluster *c)
 {
     uint16_t index = sim_partition_of(c, 0);

@@ -10,14 +10,14 @@
 
 #include <sherd/ecc.h>
 
-#include "coord/cluster_time.h"
-#include "coord/map_codec.h"
-#include "coord/membership.h"
-#include "coord/operation.h"
-#include "coord/participant.h"
-#include "coord/partition.h"
-#include "coord/wire.h"
-#include "server/sessions.h"
+#include "coord/base/cluster_time.h"
+#include "coord/membership/map_codec.h"
+#include "coord/membership/membership.h"
+#include "coord/operation/operation.h"
+#include "coord/replica/participant.h"
+#include "coord/replica/partition.h"
+#include "coord/wire/wire.h"
+#include "server/service/sessions.h"
 #include "tests/history/check.h"
 #include "tests/history/order.h"
 #include "tests/simulation/world.h"

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "coord/rebuild.h"
-#include "coord/retained.h"
+#include "coord/map/retained.h"
+#include "coord/operation/rebuild.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/load.h"
@@ -58,7 +58,8 @@ static void end_job(struct sim_node *n, uint16_t index, bool good)
     sim_trace(&n->cluster->world, "node %u: %s of partition %u, epoch %u: %s", n->id,
               job->scan ? "scan" : "rebuild", index, job->epoch, good ? "done" : "failed");
     job->active = false;
-    if (!good || !is_current(n, index)) return; /* as server/sealed.c: a SEAL may have come */
+    if (!good || !is_current(n, index))
+        return; /* as server/recovery/sealed.c: a SEAL may have come */
     set_bit(job->scan ? n->scanned : n->rebuilt, index);
     if (!job->scan) set_bit(n->was_rebuilt, index);
     sim_node_report(n);
@@ -192,7 +193,7 @@ static void on_discarded(struct sim_node *n, uint16_t index, const struct sherd_
     go_on(n, index);
 }
 
-/* As server/pass.c, but a learner gets its shard by a repair. */
+/* As server/recovery/pass.c, but a learner gets its shard by a repair. */
 static void choose_keys(struct sim_node *n, uint16_t index)
 {
     struct sim_job *job = &n->jobs[index];
@@ -427,8 +428,8 @@ static bool try_shed(struct sim_node *n, uint8_t key)
     return true;
 }
 
-/* As server/pressure.c, but any holder may: the newest committed value that it has a shard of, also
- * one that has expired. Whether it began to. */
+/* As server/cache/pressure.c, but any holder may: the newest committed value that it has a shard
+ * of, also one that has expired. Whether it began to. */
 static bool try_evict(struct sim_node *n, uint8_t key)
 {
     struct sim_cluster *c = n->cluster;
@@ -470,7 +471,7 @@ static bool is_due(const struct sim_node *n, uint8_t key)
     return false;
 }
 
-/* As server/heartbeat.c. */
+/* As server/recovery/heartbeat.c. */
 static void look_at_peer(struct sim_node *n)
 {
     struct sim_cluster *c = n->cluster;

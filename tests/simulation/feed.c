@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "coord/feed.h"
+#include "coord/operation/feed.h"
 #include "tests/simulation/namespaces.h"
 #include "tests/simulation/story.h"
 

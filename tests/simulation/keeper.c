@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "coord/takeover.h"
+#include "coord/membership/takeover.h"
 #include "tests/simulation/audit.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/faults.h"

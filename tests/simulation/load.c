@@ -1,6 +1,6 @@
 #include "tests/simulation/load.h"
 
-#include "client/compute.h"
+#include "client/value/compute.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/feed.h"

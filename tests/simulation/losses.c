@@ -2,7 +2,7 @@
 
 #include <sys/param.h>
 
-#include "coord/decision.h"
+#include "coord/map/decision.h"
 
 bool sim_losses_is_intact(const struct sim_cluster *c, uint16_t partition,
                           const struct sherd_partition *p, const struct sherd_epoch *x,

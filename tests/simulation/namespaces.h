@@ -39,7 +39,7 @@ static inline bool sim_client_knows_key(const struct sim_client *cl, uint8_t key
            NULL;
 }
 
-/* As server/sealed.h. */
+/* As server/recovery/sealed.h. */
 static inline bool sim_node_knows_dropped(const struct sim_node *n, uint8_t key)
 {
     return sherd_map_is_dropped_for_good(n->map->map, n->all.live, sim_key_bytes(n->cluster, key));

@@ -1,9 +1,9 @@
 /* network.h - carries encoded messages, and loses, repeats, delays and reorders them.
  *
  * A PREPARE reaches a node at most once (PROTOCOL 2). In one half of the schedules that is what the
- * nodes' sessions do (server/sessions.c), over links that repeat anything but keep the order; in
- * the other half, links know no order and do not repeat a PREPARE. A daemon shares its node's
- * links; to its own node nothing is lost. */
+ * nodes' sessions do (server/service/sessions.c), over links that repeat anything but keep the
+ * order; in the other half, links know no order and do not repeat a PREPARE. A daemon shares its
+ * node's links; to its own node nothing is lost. */
 #ifndef SHERD_TESTS_SIMULATION_NETWORK_H
 #define SHERD_TESTS_SIMULATION_NETWORK_H
 

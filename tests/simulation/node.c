@@ -378,7 +378,7 @@ static void serve_node(struct sim_node *n, uint8_t from, const struct sherd_enve
     answer(n, from, e, r, &a);
 }
 
-/* As server/requests.c, where a reply is full of the shards that others asked for. */
+/* As server/service/requests.c, where a reply is full of the shards that others asked for. */
 static bool has_no_room_in_reply(struct sim_cluster *c, const struct sherd_request *r)
 {
     return (r->flags & SHERD_WITH_SHARD) && sim_bad_luck(c, c->weather.crowded);
@@ -425,7 +425,7 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         serve_key(n, from, e, r, key);
 }
 
-/* As server/service.c: another life of this node, and sessions of clients and daemons. */
+/* As server/service/service.c: another life of this node, and sessions of clients and daemons. */
 static enum sherd_session_verdict verdict_of(struct sim_node *n, uint8_t from,
                                              const struct sherd_envelope *e)
 {

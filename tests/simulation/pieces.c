@@ -18,7 +18,7 @@ static struct sim_piece *piece_of(struct sim_op *o, uint8_t slot, struct sherd_b
     return o->pieces = p;
 }
 
-/* As the client does (client/pieces.h): a shard of another size or CRC is none. */
+/* As the client does (client/value/pieces.h): a shard of another size or CRC is none. */
 static bool is_intact(const struct sim_op *o, struct sherd_entry *e)
 {
     if (e->shard.size == sherd_ecc_shard_size(sim_op_code(o)->k, e->meta.size) &&

@@ -1,4 +1,4 @@
-/* pieces.h - the shards that an operation has been sent, as client/pieces.h. */
+/* pieces.h - the shards that an operation has been sent, as client/value/pieces.h. */
 #ifndef SHERD_TESTS_SIMULATION_PIECES_H
 #define SHERD_TESTS_SIMULATION_PIECES_H
 

@@ -2,7 +2,7 @@
 #ifndef SHERD_TESTS_SIMULATION_STORY_H
 #define SHERD_TESTS_SIMULATION_STORY_H
 
-#include "coord/message.h"
+#include "coord/wire/message.h"
 #include "tests/simulation/world.h"
 
 struct sim_name {

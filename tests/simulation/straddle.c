@@ -1,6 +1,6 @@
 #include "tests/simulation/straddle.h"
 
-#include "coord/decision.h"
+#include "coord/map/decision.h"
 #include "tests/simulation/clocks.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/load.h"

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "coord/decision.h"
-#include "coord/transaction.h"
+#include "coord/map/decision.h"
+#include "coord/operation/transaction.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/expiry.h"
 #include "tests/simulation/feed.h"
@@ -56,7 +56,7 @@ struct resolving {
     void *context;
 };
 
-/* As client/resolve.c, but each asks for itself. */
+/* As client/engine/resolve.c, but each asks for itself. */
 static void on_looked(struct sim_op *o)
 {
     const struct resolving *r = o->context;
@@ -492,7 +492,7 @@ void sim_transaction_set_all(struct sim_client *cl, uint64_t late_us)
     sim_transaction_start(x);
 }
 
-/* ---- records that stay (server/decisions.c) ---- */
+/* ---- records that stay (server/recovery/decisions.c) ---- */
 
 static const struct sherd_entry *record_at(const struct sim_node *n, uint8_t record)
 {

@@ -2,9 +2,9 @@
 
 #include <sys/param.h>
 
-#include "client/compute.h"
-#include "coord/chunk.h"
-#include "server/chunks.h"
+#include "client/value/compute.h"
+#include "coord/operation/chunk.h"
+#include "server/recovery/chunks.h"
 #include "tests/simulation/engine.h"
 #include "tests/simulation/namespaces.h"
 #include "tests/simulation/network.h"
@@ -25,7 +25,7 @@ struct upload {
     uint64_t gone_order;      /* world.order when the first went; 0: none has */
 };
 
-/* What server/chunks.c takes for the engine of a node. */
+/* What server/recovery/chunks.c takes for the engine of a node. */
 struct sherd_engine {
     struct sim_client *daemon;
     uint64_t life; /* of the daemon, for which `chunks` was made */
@@ -65,7 +65,7 @@ static struct upload *upload_of(const struct sim_cluster *c, uint64_t stamp)
 
 /* ---- callers ---- */
 
-/* As client/upload.c; NULL: there are too many. */
+/* As client/api/upload.c; NULL: there are too many. */
 static struct upload *begin(const struct sim_op *o)
 {
     struct sim_client *cl = o->client;
@@ -104,7 +104,7 @@ void sim_uploads_give(struct sim_op *o)
     if (sim_below(&c->world, 3) == 0) u = last_of(o);
     if (!u) u = begin(o);
     if (!u) return;
-    /* As client/engine_runs.c. Its size says which value it is. */
+    /* As client/engine/runs.c. Its size says which value it is. */
     o->op.meta = (struct sherd_meta){
         .checksum = u->stamp, .size = (uint32_t)o->value, .flags = SHERD_META_LARGE};
     o->op.before_clock = sherd_chunk_before(u->stamp);
@@ -145,9 +145,9 @@ void sim_uploads_look(struct sim_op *o)
                  o->key, (long long)o->current);
 }
 
-/* ---- the engine of server/chunks.c ---- */
+/* ---- the engine of server/recovery/chunks.c ---- */
 
-/* As client/results.c. */
+/* As client/engine/results.c. */
 static void on_done(struct sim_op *o)
 {
     struct sherd_op *op = o->context;

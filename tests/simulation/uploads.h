@@ -1,9 +1,9 @@
 /* uploads.h - large values and what collects their chunks (PROTOCOL 8), in schedules with
  * --uploads.
  *
- * The entry of a large value is written and read as any other, and server/chunks.c itself decides
- * about its chunks. Those are not stored, as they are plain values under keys that nobody else
- * writes: an upload only knows which nodes look after one. Judged is that no read which begins
+ * The entry of a large value is written and read as any other, and server/recovery/chunks.c itself
+ * decides about its chunks. Those are not stored, as they are plain values under keys that nobody
+ * else writes: an upload only knows which nodes look after one. Judged is that no read which begins
  * after a chunk has gone finds the value, and that in the calm no other chunks stay.
  *
  * Minutes are made short: clocks differ by less, and the grace for readers takes 60 ms. */
@@ -30,7 +30,7 @@ void sim_uploads_hold_up(const struct sim_op *o);
 /* Of an operation that is over: if it has found a large value, sets `current` and judges that. */
 void sim_uploads_look(struct sim_op *o);
 
-/* As server/walker.c: lists the node's chunks whose upload must have ended. */
+/* As server/service/walker.c: lists the node's chunks whose upload must have ended. */
 void sim_uploads_collect(struct sim_node *n);
 
 /* In a settled cluster: whether there are chunks of what is not a value. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "coord/assert.h"
+#include "coord/base/assert.h"
 
 enum { CHUNK_BYTES = 256 << 10 };
 

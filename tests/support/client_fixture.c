@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine_parts.h"
+#include "client/engine/engine_parts.h"
 #include "tests/support/client_fixture.h"
 
 static struct sherd_client *open_client(const struct fake_cluster *c, uint32_t timeout_ms)

@@ -3,8 +3,8 @@
 #ifndef SHERD_TESTS_CLIENT_FIXTURE_H
 #define SHERD_TESTS_CLIENT_FIXTURE_H
 
-#include "client/client_parts.h"
-#include "client/clock.h"
+#include "client/api/client_parts.h"
+#include "client/base/clock.h"
 #include "tests/support/fake_cluster.h"
 
 #define LEN(a)  (sizeof(a) / sizeof((a)[0]))

@@ -8,10 +8,10 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#include "coord/cluster_time.h"
-#include "coord/map_codec.h"
-#include "coord/participant.h"
-#include "coord/wire.h"
+#include "coord/base/cluster_time.h"
+#include "coord/membership/map_codec.h"
+#include "coord/replica/participant.h"
+#include "coord/wire/wire.h"
 
 enum {
     KEYS_MAX = 32768,

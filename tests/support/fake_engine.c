@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "coord/assert.h"
-#include "coord/map_codec.h"
+#include "coord/base/assert.h"
+#include "coord/membership/map_codec.h"
 
 struct sherd_engine *fake_engine_new(void)
 {

@@ -3,8 +3,8 @@
 #ifndef SHERD_TESTS_FAKE_ENGINE_H
 #define SHERD_TESTS_FAKE_ENGINE_H
 
-#include "client/engine.h"
-#include "client/listing.h"
+#include "client/engine/engine.h"
+#include "client/engine/listing.h"
 
 enum { FAKE_ENGINE_CLUSTER = 99 };
 

@@ -9,7 +9,7 @@
 #include <bsd/stdlib.h>
 #include <zmq.h>
 
-#include "coord/newcomer.h"
+#include "coord/membership/newcomer.h"
 
 enum { TCP_PORT = 9499 }; /* below those that other tests draw */
 

@@ -8,10 +8,10 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "client/conf.h"
-#include "server/background.h"
-#include "server/keeper.h"
-#include "server/service.h"
+#include "client/base/conf.h"
+#include "server/keeper/keeper.h"
+#include "server/recovery/background.h"
+#include "server/service/service.h"
 
 enum { NODES = 3, NODES_PARTITIONS = 4, NODES_PATH_SIZE = 64 };
 

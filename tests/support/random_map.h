@@ -2,7 +2,7 @@
 #ifndef SHERD_TESTS_RANDOM_MAP_H
 #define SHERD_TESTS_RANDOM_MAP_H
 
-#include "coord/map.h"
+#include "coord/map/map.h"
 
 /* `map` has room for SHERD_PARTITIONS. */
 void random_map(struct sherd_map *map, uint16_t partition_count, uint64_t *seed);

@@ -5,7 +5,7 @@
 #ifndef SHERD_TESTS_WIRE_MESSAGES_H
 #define SHERD_TESTS_WIRE_MESSAGES_H
 
-#include "coord/wire.h"
+#include "coord/wire/wire.h"
 
 enum {
     WIRE_REQUEST_KINDS = 21,

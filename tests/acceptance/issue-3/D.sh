@@ -7,7 +7,7 @@ build=${SHERD_BUILD:?names the build folder}
 work=$(mktemp -d) || exit 2
 trap 'rm -rf "$work"' EXIT
 
-tests/tidy/promises.sh
+tests/lint/promises.sh
 for again in one two; do
     "$build/tests/test_simulation" --code 2+2 --seed 532 --runs 1 --trace |
         grep -v 'processor time$' >"$work/$again" # which is the machine's, not the schedule's

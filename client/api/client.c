@@ -1,0 +1,295 @@
+#include <bsd/string.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/api/client_parts.h"
+#include "client/base/clock.h"
+#include "client/base/conf.h"
+#include "client/base/conf_values.h"
+#include "client/base/host.h"
+
+enum { SEEDS_MAX = SHERD_NODES_MAX };
+
+/* ---- opening ---- */
+
+static int fail(char *error, size_t error_size, int rc, const char *what)
+{
+    const char *why = rc == -EAGAIN ? "no thread can be started for its client" : strerror(-rc);
+
+    if (error && error_size > 0) snprintf(error, error_size, "%s: %s", what, why);
+    return rc;
+}
+
+static int open_engine(const struct sherd_options *options, const char *const *seeds,
+                       size_t seed_count, const struct sherd_conf *conf, struct sherd_engine **out)
+{
+    const struct sherd_engine_config config = {
+        .seeds = seeds,
+        .seed_count = seed_count,
+        .keeper = conf && conf->keeper[0] ? conf->keeper : NULL,
+        .ns = options->ns ? options->ns : "default",
+        .self_node = -1,
+        .timeout_ms = options->timeout_ms,
+        .straggler_ms = options->straggler_ms || !conf ? options->straggler_ms : conf->straggler_ms,
+    };
+
+    return sherd_engine_open(&config, out);
+}
+
+/* The configured nodes are the seeds. */
+static int open_conf(const struct sherd_options *options, struct sherd_engine **out, char *error,
+                     size_t error_size)
+{
+    const char *seeds[SEEDS_MAX];
+    char text[512] = "";
+    struct sherd_conf conf;
+    int rc = sherd_conf_load(options->conf, &conf, text, sizeof(text));
+
+    if (rc < 0) {
+        if (error && error_size > 0) strlcpy(error, text, error_size);
+        return rc;
+    }
+    for (size_t i = 0; i < conf.node_count; i++)
+        seeds[i] = conf.nodes[i].endpoint;
+    rc = open_engine(options, seeds, conf.node_count, &conf, out);
+    if (rc < 0) fail(error, error_size, rc, options->conf);
+    sherd_conf_fini(&conf);
+    return rc;
+}
+
+static int open_seeds(const struct sherd_options *options, struct sherd_engine **out, char *error,
+                      size_t error_size)
+{
+    const char *seeds[SEEDS_MAX];
+    char *text = strdup(options->seeds), *rest = text, *seed;
+    const char *odd = NULL; /* only blamed, not refused: ZeroMQ's ipc:// does for tests */
+    size_t count = 0;
+    int rc = 0;
+
+    if (!text) return fail(error, error_size, -ENOMEM, "seeds");
+    while (rc == 0 && (seed = strsep(&rest, ",")) != NULL) {
+        if (!odd && !sherd_conf_is_endpoint(seed)) odd = seed;
+        if (seed[0] == '\0' || count == SEEDS_MAX || strlen(seed) >= SHERD_ENDPOINT_BYTES_MAX)
+            rc = -EINVAL;
+        else
+            seeds[count++] = seed;
+    }
+    if (rc == 0) rc = open_engine(options, seeds, count, NULL, out);
+    if (rc == -EINVAL && odd && error)
+        snprintf(error, error_size, "the seed '%s' is not tcp://HOST:PORT", odd);
+    else if (rc < 0)
+        fail(error, error_size, rc, options->seeds);
+    free(text);
+    return rc;
+}
+
+int sherd_open(const struct sherd_options *options, struct sherd_client **out, char *error,
+               size_t error_size)
+{
+    struct sherd_client *c = calloc(1, sizeof(*c));
+    int rc;
+
+    *out = NULL;
+    if (!c) return fail(error, error_size, -ENOMEM, "sherd_open");
+    c->timeout_ms = options->timeout_ms ? options->timeout_ms : SHERD_DEFAULT_TIMEOUT_MS;
+    sherd_host_lock();
+    if (options->ns && !sherd_namespace_is_name(options->ns))
+        rc = fail(error, error_size, -EINVAL, "ns is not the name of a namespace");
+    else if (options->conf)
+        rc = open_conf(options, &c->engine, error, error_size);
+    else if (options->seeds)
+        rc = open_seeds(options, &c->engine, error, error_size);
+    else
+        rc = fail(error, error_size, -EINVAL, "neither conf nor seeds");
+    sherd_host_unlock();
+    if (rc < 0) {
+        free(c);
+        return rc;
+    }
+    sherd_host_teach_allocator();
+    *out = c;
+    return 0;
+}
+
+void sherd_close(struct sherd_client *c)
+{
+    if (!c || sherd_engine_is_inherited(c->engine)) return;
+    sherd_engine_close(c->engine);
+    sherd_txns_fini(c);
+    free(c);
+}
+
+/* ---- operations ---- */
+
+bool sherd_client_is_key(struct sherd_bytes key)
+{
+    return key.size > 0 && key.size <= SHERD_KEY_MAX && *(const uint8_t *)key.data != 0;
+}
+
+int sherd_submit(struct sherd_client *c, struct sherd_op *op)
+{
+    bool is_internal = op->kind >= SHERD_OP_JOIN;
+
+    return is_internal || !sherd_client_is_key(op->key) ? -EINVAL
+                                                        : sherd_engine_submit(c->engine, op);
+}
+
+int sherd_poll(struct sherd_client *c, int timeout_ms)
+{
+    return sherd_engine_poll(c->engine, timeout_ms);
+}
+
+int sherd_fd(const struct sherd_client *c) { return sherd_engine_fd(c->engine); }
+
+int sherd_next_timeout_ms(const struct sherd_client *c)
+{
+    int ms = sherd_engine_next_timeout_ms(c->engine);
+
+    /* Nodes tell of changes only when they are asked. */
+    return c->watches > 0 && (ms < 0 || ms > SHERD_POLL_MS) ? SHERD_POLL_MS : ms;
+}
+
+int sherd_client_wait(struct sherd_client *c, struct sherd_op *op)
+{
+    int rc = 0;
+
+    while (rc >= 0 && op->internal)
+        rc = sherd_engine_poll(c->engine, -1);
+    if (rc < 0 && op->internal) {
+        sherd_engine_forget(c->engine, op);
+        sherd_op_clear_results(op);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+int sherd_run(struct sherd_client *c, struct sherd_op *op)
+{
+    int rc = sherd_submit(c, op);
+
+    return rc < 0 ? rc : sherd_client_wait(c, op);
+}
+
+static enum sherd_outcome outcome_of(int rc)
+{
+    if (rc == -EMSGSIZE) return SHERD_TOO_BIG;
+    return rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT;
+}
+
+int sherd_run_all(struct sherd_client *c, struct sherd_op *ops, size_t count)
+{
+    int first = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        int rc = sherd_submit(c, &ops[i]);
+        if (rc == 0) continue;
+        sherd_op_clear_results(&ops[i]);
+        ops[i].outcome = outcome_of(rc);
+    }
+    for (size_t i = 0; i < count; i++) {
+        int rc = sherd_client_wait(c, &ops[i]);
+        if (rc < 0) ops[i].outcome = SHERD_UNCERTAIN;
+        if (first == 0) first = rc;
+    }
+    return first;
+}
+
+int sherd_set(struct sherd_client *c, struct sherd_bytes key, struct sherd_bytes value,
+              enum sherd_outcome *outcome)
+{
+    struct sherd_op op = {.kind = SHERD_OP_SET, .key = key, .value = value};
+    int rc = sherd_run(c, &op);
+
+    if (rc == 0) *outcome = op.outcome;
+    return rc;
+}
+
+int sherd_get(struct sherd_client *c, struct sherd_bytes key, enum sherd_outcome *outcome,
+              struct sherd_value *value)
+{
+    struct sherd_op op = {.kind = SHERD_OP_GET, .key = key};
+    int rc = sherd_run(c, &op);
+
+    if (rc < 0) return rc;
+    *outcome = op.outcome;
+    if (op.outcome == SHERD_OK) *value = op.result;
+    return 0;
+}
+
+int sherd_delete(struct sherd_client *c, struct sherd_bytes key, enum sherd_outcome *outcome)
+{
+    struct sherd_op op = {.kind = SHERD_OP_DELETE, .key = key};
+    int rc = sherd_run(c, &op);
+
+    if (rc == 0) *outcome = op.outcome;
+    return rc;
+}
+
+void sherd_value_fini(struct sherd_value *v)
+{
+    if (!v) return;
+    free(v->data);
+    *v = (struct sherd_value){0};
+}
+
+/* ---- the cluster ---- */
+
+int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,
+                              const struct sherd_map **out)
+{
+    uint64_t end_us = sherd_clock_now_us() + timeout_ms * UINT64_C(1000);
+    int rc = sherd_engine_check_poll(c->engine);
+
+    *out = NULL;
+    if (rc == 0) rc = sherd_engine_catch_up(c->engine, timeout_ms);
+    if (rc < 0) return rc;
+    while (((*out = sherd_engine_map(c->engine)) == NULL || sherd_engine_is_looking(c->engine)) &&
+           sherd_clock_now_us() < end_us) {
+        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
+        if (rc < 0) return rc;
+    }
+    if (*out) rc = sherd_engine_await_time(c->engine, sherd_clock_ms_until(end_us));
+    *out = rc == 0 ? sherd_engine_map(c->engine) : NULL;
+    return rc;
+}
+
+uint64_t sherd_now_ms(const struct sherd_client *c) { return sherd_engine_time_ms(c->engine); }
+
+uint32_t sherd_client_namespace(const struct sherd_client *c)
+{
+    const struct sherd_namespace *own = sherd_engine_namespace(c->engine);
+
+    return own ? own->id + 1U : 0;
+}
+
+static void count_partition(const struct sherd_partition *p, struct sherd_cluster_info *out)
+{
+    if (p->k == 0) return; /* its namespace was dropped */
+    out->partitions++;
+    if (sherd_slots_count(p->voters) < sherd_partition_slots(p)) out->degraded++;
+    if (p->learners != 0) out->learning++;
+    if (p->lost) out->lost++;
+    if (p->open_count > 1) out->unclean++;
+}
+
+int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
+                           struct sherd_cluster_info *out)
+{
+    const struct sherd_map *map;
+    int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+
+    if (rc < 0) return rc;
+    *outcome = map ? SHERD_OK : SHERD_NO_CLUSTER;
+    if (!map) return 0;
+    *out = (struct sherd_cluster_info){
+        .cluster = map->cluster,
+        .map_version = map->version,
+        .k = map->namespaces.list[0].k,
+        .m = map->namespaces.list[0].m,
+        .node_count = map->node_count,
+    };
+    for (uint16_t i = 0; i < map->partition_count; i++)
+        count_partition(&map->partitions[i], out);
+    return 0;
+}

@@ -1,0 +1,228 @@
+/* namespaces.c - what namespaces there are, and changes of them: the keeper makes these. */
+#include <bsd/string.h>
+#include <errno.h>
+
+#include "client/api/client_parts.h"
+#include "client/base/clock.h"
+#include "coord/membership/map_codec.h"
+
+_Static_assert((int)SHERD_NS_MAX == (int)SHERD_NAMESPACES_MAX, "as many as a map has");
+_Static_assert((int)SHERD_NS_CACHE == (int)SHERD_CACHE, "kinds have the same numbers");
+_Static_assert((int)SHERD_NS_LRU == (int)SHERD_EVICT_LRU &&
+                   (int)SHERD_NS_SIEVE == (int)SHERD_EVICT_SIEVE,
+               "policies have the same numbers");
+_Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
+                   (int)SHERD_NS_SHED_PARITY == (int)SHERD_RULE_SHED_PARITY &&
+                   (int)SHERD_NS_VALUE_MAX == (int)SHERD_RULE_VALUE_MAX &&
+                   (int)SHERD_NS_TTL == (int)SHERD_RULE_TTL &&
+                   (int)SHERD_NS_MIN_SHARDS == (int)SHERD_RULE_MIN_SHARDS,
+               "rules have the same bits");
+_Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
+
+static bool have_disks(const struct sherd_map *map)
+{
+    for (uint16_t i = 0; i < map->node_count; i++)
+        if (!map->nodes[i].has_disk) return false;
+    return true;
+}
+
+int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], size_t *count,
+                  enum sherd_outcome *outcome)
+{
+    const struct sherd_map *map;
+    int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+
+    *count = 0;
+    if (rc < 0) return rc;
+    *outcome = map ? SHERD_OK : SHERD_NO_CLUSTER;
+    for (uint16_t i = 0; map && i < map->namespaces.count; i++) {
+        const struct sherd_namespace *ns = &map->namespaces.list[i];
+        struct sherd_ns *to = &out[*count];
+
+        if (ns->name[0] == '\0') continue;
+        *to = (struct sherd_ns){.k = ns->k,
+                                .m = ns->m,
+                                .kind = (enum sherd_ns_kind)ns->kind,
+                                .evict = (enum sherd_ns_evict)ns->evict,
+                                .compress = ns->compress != 0,
+                                .shed_parity = ns->shed_parity != 0,
+                                .value_max = ns->value_bytes_max,
+                                .ttl_ms = ns->ttl_ms,
+                                .partitions = ns->partitions,
+                                .tier = ns->tier == SHERD_TIER_DISK && have_disks(map)
+                                            ? SHERD_NS_DISK
+                                            : SHERD_NS_MEMORY,
+                                .min_shards = ns->min_shards,
+                                .shards_needed = sherd_namespace_min_shards(ns)};
+        for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
+            if (map->partitions[p].lost) to->lost++;
+        memcpy(to->name, ns->name, sizeof(to->name));
+        (*count)++;
+    }
+    return 0;
+}
+
+int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
+                  enum sherd_outcome *outcome)
+{
+    uint64_t end_us = sherd_clock_now_us() + SHERD_NAMESPACE_US;
+    char padded[SHERD_NAMESPACE_BYTES_MAX] = "";
+    const struct sherd_namespace *found = NULL;
+    const struct sherd_map *map = NULL;
+    int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+
+    *ns = 0;
+    *outcome = map ? SHERD_NO_NAMESPACE : SHERD_NO_CLUSTER;
+    if (!map || !sherd_namespace_is_name(name)) return rc;
+    strlcpy(padded, name, sizeof(padded));
+    while (rc >= 0 && !(found = sherd_namespaces_named(&map->namespaces, padded)) &&
+           sherd_clock_now_us() < end_us) { /* it may have been made a moment ago */
+        sherd_engine_refresh(c->engine);
+        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
+        map = sherd_engine_map(c->engine);
+    }
+    if (found) *ns = found->id + 1U;
+    if (found) *outcome = SHERD_OK;
+    return rc < 0 ? rc : 0;
+}
+
+static bool is_in(const struct sherd_map *map, const struct sherd_namespace_change *change)
+{
+    const struct sherd_namespace *want = &change->ns;
+    const struct sherd_namespace *ns = sherd_namespaces_named(&map->namespaces, want->name);
+    struct sherd_namespace copy;
+
+    if (change->action == SHERD_NAMESPACE_DROP) return !ns;
+    if (!ns) return false;
+    copy = *ns;
+    return !sherd_namespace_take_rules(&copy, want, change->rules);
+}
+
+/* A keeper that restarts forgets what it had taken up, and may give the name to somebody else. */
+static bool is_taken(const struct sherd_map *map, const struct sherd_namespace_change *change)
+{
+    const struct sherd_namespace *want = &change->ns;
+    const struct sherd_namespace *ns = sherd_namespaces_named(&map->namespaces, want->name);
+
+    return change->action == SHERD_NAMESPACE_CREATE && ns &&
+           (ns->k != want->k || ns->m != want->m || ns->kind != want->kind ||
+            ns->evict != want->evict || ns->tier != want->tier);
+}
+
+static enum sherd_outcome outcome_of(uint8_t reason)
+{
+    switch (reason) {
+    case SHERD_REASON_EXISTS: return SHERD_CONFLICT;
+    case SHERD_REASON_MISSING: return SHERD_NO_NAMESPACE;
+    case SHERD_REASON_STRANGER:
+    case SHERD_REASON_NODES: return SHERD_NO_QUORUM;
+    case SHERD_REASON_FULL: return SHERD_FULL;
+    case SHERD_REASON_SEALING: return SHERD_TIMEOUT; /* it is still busy with another change */
+    default: return SHERD_BAD_ARGUMENT;
+    }
+}
+
+/* Until the keeper takes it up: it may be busy with another one. *before: the version of the
+ * last map without the change. */
+static int ask(struct sherd_client *c, const struct sherd_namespace_change *change, uint64_t end_us,
+               uint64_t *before, enum sherd_outcome *outcome)
+{
+    uint8_t body[SHERD_NAMESPACE_CHANGE_BYTES_MAX];
+    struct sherd_question q;
+    int rc = 0;
+
+    do {
+        q = (struct sherd_question){
+            .node = SHERD_KEEPER, .kind = SHERD_NAMESPACE, .want = SHERD_SEALED};
+        q.body = (struct sherd_bytes){body, sherd_namespace_change_encode(change, body)};
+        rc = sherd_client_ask(c, &q, 1);
+        if (rc == 0 && q.reason == SHERD_REASON_SEALING)
+            rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
+    } while (rc >= 0 && q.reason == SHERD_REASON_SEALING && sherd_clock_now_us() < end_us);
+    *before = q.map_version;
+    *outcome = q.outcome == SHERD_DENIED ? outcome_of(q.reason) : q.outcome;
+    return rc < 0 ? rc : 0;
+}
+
+static int change(struct sherd_client *c, const struct sherd_namespace_change *wanted,
+                  enum sherd_outcome *outcome)
+{
+    uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
+    uint64_t before = 0;
+    int rc = ask(c, wanted, end_us, &before, outcome);
+
+    while (rc >= 0 && *outcome == SHERD_OK) {
+        const struct sherd_map *map = sherd_engine_map(c->engine);
+
+        if (map && map->version > before) {
+            if (is_taken(map, wanted)) *outcome = SHERD_CONFLICT;
+            if (*outcome != SHERD_OK || is_in(map, wanted)) break;
+        }
+        if (sherd_clock_now_us() >= end_us) *outcome = SHERD_UNCERTAIN;
+        sherd_engine_refresh(c->engine);
+        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
+    }
+    return rc < 0 ? rc : 0;
+}
+
+static uint8_t tier_of(const struct sherd_ns *ns)
+{
+    if (ns->tier == SHERD_NS_DEFAULT_TIER)
+        return ns->kind == SHERD_NS_CACHE ? SHERD_TIER_MEMORY : SHERD_TIER_DISK;
+    return ns->tier == SHERD_NS_MEMORY ? SHERD_TIER_MEMORY : SHERD_TIER_DISK;
+}
+
+/* -EINVAL: the name is too long to be one. */
+static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
+                    struct sherd_namespace_change *out)
+{
+    *out = (struct sherd_namespace_change){
+        .action = action,
+        .rules = rules,
+        .ns = {.k = ns->k,
+               .m = ns->m,
+               .kind = (uint8_t)ns->kind,
+               .evict = (uint8_t)ns->evict,
+               .compress = ns->compress,
+               .shed_parity = ns->shed_parity,
+               .tier = tier_of(ns),
+               .min_shards = ns->min_shards,
+               .value_bytes_max = ns->value_max,
+               .ttl_ms = ns->ttl_ms}
+    };
+    return strlcpy(out->ns.name, ns->name, sizeof(out->ns.name)) < sizeof(out->ns.name) ? 0
+                                                                                        : -EINVAL;
+}
+
+int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sherd_outcome *outcome)
+{
+    struct sherd_namespace_change wanted;
+    const struct sherd_map *map = NULL;
+    int rc = describe(ns, SHERD_NAMESPACE_CREATE, SHERD_RULES_ALL, &wanted);
+
+    if (rc == 0 && ns->tier == SHERD_NS_DISK) {
+        rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+        *outcome = map ? SHERD_BAD_ARGUMENT : SHERD_NO_CLUSTER;
+        if (!map || !have_disks(map)) return rc;
+    }
+    return rc < 0 ? rc : change(c, &wanted, outcome);
+}
+
+int sherd_ns_set(struct sherd_client *c, const struct sherd_ns *ns, unsigned rules,
+                 enum sherd_outcome *outcome)
+{
+    struct sherd_namespace_change wanted;
+    int rc = describe(ns, SHERD_NAMESPACE_SET, (uint8_t)rules, &wanted);
+
+    if (rules == 0 || rules > SHERD_RULES_ALL) return -EINVAL;
+    return rc < 0 ? rc : change(c, &wanted, outcome);
+}
+
+int sherd_ns_drop(struct sherd_client *c, const char *name, enum sherd_outcome *outcome)
+{
+    struct sherd_namespace_change wanted = {.action = SHERD_NAMESPACE_DROP};
+
+    if (strlcpy(wanted.ns.name, name, sizeof(wanted.ns.name)) >= sizeof(wanted.ns.name))
+        return -EINVAL;
+    return change(c, &wanted, outcome);
+}

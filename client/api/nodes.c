@@ -1,0 +1,213 @@
+/* nodes.c - questions to nodes, or to the keeper: what tools ask for. */
+#include "client/api/nodes.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/api/client_parts.h"
+#include "client/base/clock.h"
+#include "client/engine/engine_parts.h"
+
+static bool is_change(const struct sherd_question *q)
+{
+    return q->kind == SHERD_NAMESPACE || q->kind == SHERD_ACCEPT_LOSS;
+}
+
+static void on_call_done(void *context, const struct sherd_answer *a)
+{
+    struct sherd_question *q = context;
+
+    /* The node had forgotten this client, which was idle, and did nothing: it is asked again. */
+    if (a && a->kind == SHERD_STALE && a->reason == SHERD_REASON_SESSION) {
+        q->is_sent = false;
+        return;
+    }
+    /* The keeper has a map that this client does not know yet: it is asked again, for that one. */
+    if (a && a->kind == SHERD_STALE && a->reason == SHERD_REASON_EPOCH && is_change(q)) {
+        q->for_map = a->map_version;
+        q->is_sent = false;
+        return;
+    }
+    q->done = true;
+    if (!a && is_change(q)) q->outcome = SHERD_UNCERTAIN;
+    if (!a) return;
+    q->outcome = a->kind == q->want ? SHERD_OK : SHERD_DENIED;
+    q->reason = a->reason;
+    q->map_version = a->map_version;
+    if (q->outcome != SHERD_OK || q->want != SHERD_STATS_ARE) return;
+    q->text = malloc(a->body.size + 1);
+    if (!q->text) {
+        q->outcome = SHERD_NO_MEMORY;
+        return;
+    }
+    if (a->body.size != 0) memcpy(q->text, a->body.data, a->body.size);
+    q->text[a->body.size] = '\0';
+}
+
+/* A change names its cluster and map, so it waits for a map. */
+static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t end_us)
+{
+    const struct sherd_map *map = sherd_engine_map(c->engine);
+    struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
+
+    if (is_change(q)) {
+        if (!map) return -ENOTCONN;
+        r.since = map->cluster;
+        r.epoch = (uint32_t)(q->for_map != 0 ? q->for_map : map->version);
+    }
+    return sherd_engine_call(c->engine, q->node, &r, sherd_clock_ms_until(end_us), on_call_done, q);
+}
+
+/* Sends those whose node is connected by now; each has what is left of the time for its answer.
+ * Returns how many are left, or negative errno. */
+static int send_unsent(struct sherd_client *c, struct sherd_question *list, size_t count,
+                       uint64_t end_us)
+{
+    int left = 0;
+
+    if (sherd_clock_now_us() >= end_us) return 0;
+    for (struct sherd_question *q = list; q < list + count; q++) {
+        int rc;
+
+        if (q->is_sent) continue;
+        rc = send_one(c, q, end_us);
+        if (rc < 0 && rc != -ENOTCONN) return rc;
+        q->is_sent = rc == 0;
+        left += !q->is_sent;
+    }
+    return left;
+}
+
+static bool is_any_under_way(const struct sherd_question *list, size_t count)
+{
+    for (const struct sherd_question *q = list; q < list + count; q++)
+        if (q->is_sent && !q->done) return true;
+    return false;
+}
+
+int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
+{
+    uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
+    int rc = sherd_engine_check_poll(c->engine);
+
+    if (rc == 0) rc = sherd_engine_poll(c->engine, 0); /* connections may have ended in a pause */
+    if (rc < 0) return rc;
+    for (size_t i = 0; i < count; i++)
+        list[i].outcome = SHERD_NO_QUORUM;
+    while (rc >= 0) {
+        rc = send_unsent(c, list, count, end_us);
+        if (rc == 0 && !is_any_under_way(list, count)) return 0;
+        if (rc >= 0) rc = sherd_engine_poll(c->engine, rc > 0 ? SHERD_POLL_MS : -1);
+    }
+    for (size_t i = 0; i < count; i++)
+        sherd_engine_cancel(c->engine, &list[i]);
+    return rc;
+}
+
+static struct sherd_question stats_of(uint16_t node)
+{
+    return (struct sherd_question){.node = node, .kind = SHERD_STATS, .want = SHERD_STATS_ARE};
+}
+
+int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome,
+                     char **json)
+{
+    struct sherd_question w = stats_of(node);
+    int rc = sherd_client_ask(c, &w, 1);
+
+    *json = w.text;
+    *outcome = w.outcome;
+    return rc;
+}
+
+int sherd_node_stats_all(struct sherd_client *c, struct sherd_node_report *reports, size_t count)
+{
+    struct sherd_question *list = calloc(count + 1, sizeof(*list)); /* never 0 bytes */
+    int rc;
+
+    if (!list) return -ENOMEM;
+    for (size_t i = 0; i < count; i++)
+        list[i] = stats_of(reports[i].node);
+    rc = sherd_client_ask(c, list, count);
+    for (size_t i = 0; i < count; i++) {
+        if (rc < 0) {
+            free(list[i].text);
+            continue;
+        }
+        reports[i].outcome = list[i].outcome;
+        reports[i].json = list[i].text;
+    }
+    free(list);
+    return rc;
+}
+
+int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome)
+{
+    struct sherd_question w = {.node = node, .kind = SHERD_RECOVER, .want = SHERD_ACK};
+    int rc = sherd_client_ask(c, &w, 1);
+
+    *outcome = w.outcome;
+    return rc;
+}
+
+int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
+{
+    struct sherd_question w = {.node = SHERD_KEEPER, .kind = SHERD_ACCEPT_LOSS, .want = SHERD_ACK};
+    int rc = sherd_client_ask(c, &w, 1);
+
+    *outcome = w.reason == SHERD_REASON_STRANGER ? SHERD_NO_QUORUM : w.outcome;
+    return rc;
+}
+
+/* A node that came back empty answers, but the map may still name its earlier incarnation. */
+static bool has_its_shards(const struct sherd_engine *e, const struct sherd_partition *p,
+                           uint8_t slot)
+{
+    const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
+
+    return peer && sherd_map_is_same_life(sherd_engine_map(e), p->node[slot], p->incarnation[slot],
+                                          peer->incarnation);
+}
+
+struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const bool *is_serving,
+                                         size_t count)
+{
+    const struct sherd_map *map = sherd_engine_map(c->engine);
+    struct sherd_outage outage = {0};
+
+    for (uint16_t i = 0; map && i < map->partition_count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, i);
+        uint8_t serving = 0;
+
+        if (!ns || p->lost) continue;
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+            uint8_t slot = sherd_slots_first(rest);
+            uint16_t node = p->node[slot];
+
+            if (node < count ? is_serving[node] : sherd_engine_is_reachable(c->engine, node))
+                serving += has_its_shards(c->engine, p, slot);
+        }
+        if (serving < sherd_partition_quorum(p).q || serving < sherd_namespace_min_shards(ns))
+            outage.unwritable++;
+        if (serving < sherd_partition_quorum(p).r) outage.unreadable++;
+    }
+    return outage;
+}
+
+bool sherd_nodes_are_mostly_foreign(const struct sherd_client *c)
+{
+    const struct sherd_engine *e = c->engine;
+    unsigned own = 0, foreign = 0;
+
+    for (uint16_t node = 0; node < sherd_engine_map(e)->node_count; node++) {
+        const struct sherd_peer *peer = sherd_peers_of(&e->peers, node);
+
+        if (peer && sherd_engine_is_foreign(e, peer))
+            foreign++;
+        else
+            own += sherd_engine_is_reachable(e, node);
+    }
+    return foreign > own;
+}

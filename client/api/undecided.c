@@ -1,0 +1,167 @@
+/* undecided.c - transactions that others began: which keys wait for them, and their end. */
+#include <string.h>
+
+#include "client/api/walk.h"
+#include "client/base/clock.h"
+#include "client/value/compute.h"
+#include "coord/map/decision.h"
+
+struct search {
+    struct sherd_walk walk; /* first */
+    /* Called for each key and each transaction that it waits for. 0, or negative errno. */
+    int (*found)(struct search *s, const struct sherd_txn_key *key);
+    void (*each)(void *context, const struct sherd_txn_key *key); /* of a list */
+    void *context;
+    struct sherd_version txn; /* to be ended */
+    unsigned keys;            /* ... that waited for it */
+    bool took_effect;         /* some of them show it */
+};
+
+/* A transaction is known by the clock and the client of its ballots; epochs are the keys'. */
+static struct sherd_version name_of(const struct sherd_seen *seen)
+{
+    return (struct sherd_version){seen->version.clock, seen->version.client, 0};
+}
+
+static int take(struct sherd_walk *w, const struct sherd_partition *p,
+                const struct sherd_listed *listed)
+{
+    const struct sherd_map *map = sherd_engine_map(w->client->engine);
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(&map->namespaces, listed->key);
+    struct search *s = (struct search *)w;
+    struct sherd_txn_key key = {.key = sherd_key_within(listed->key)};
+    uint64_t wall_ms = sherd_engine_time_ms(w->client->engine);
+    int rc = 0;
+
+    (void)p;
+    if (!ns) return 0;
+    memcpy(key.ns, ns->name, sizeof(key.ns));
+    for (uint16_t i = 0; i < listed->answers.count && rc == 0; i++) {
+        const struct sherd_seen *seen = &listed->answers.seen[i];
+        uint64_t began_ms = sherd_clock_wall_ms(seen->version.clock);
+        if (!sherd_seen_is_provisional(seen)) continue;
+        key.txn = name_of(seen);
+        key.age_ms = wall_ms > began_ms ? wall_ms - began_ms : 0;
+        rc = s->found(s, &key);
+    }
+    return rc;
+}
+
+/* All partitions of all namespaces; one that is dropped meanwhile has nothing any more. */
+static int search(struct search *s)
+{
+    struct sherd_client *c = s->walk.client;
+    const struct sherd_map *map;
+    int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+
+    if (rc == 0 && !map) sherd_walk_end(&s->walk, SHERD_NO_CLUSTER);
+    for (uint16_t i = 0; rc == 0 && !s->walk.is_over; i++) {
+        enum sherd_outcome before = s->walk.outcome;
+        if (i >= sherd_engine_map(c->engine)->partition_count) break;
+        rc = sherd_walk_partition(&s->walk, i);
+        if (s->walk.is_over && s->walk.outcome == SHERD_NO_NAMESPACE) {
+            s->walk.is_over = false;
+            s->walk.outcome = before;
+        }
+    }
+    return rc;
+}
+
+static int hand_out(struct search *s, const struct sherd_txn_key *key)
+{
+    s->each(s->context, key);
+    return 0;
+}
+
+int sherd_txn_list(struct sherd_client *c,
+                   void (*each)(void *context, const struct sherd_txn_key *key), void *context,
+                   enum sherd_outcome *outcome)
+{
+    struct search s = {
+        .walk = {.client = c, .what = SHERD_LIST_LOCKED, .take = take},
+        .found = hand_out,
+        .each = each,
+        .context = context,
+    };
+    int rc = search(&s);
+
+    *outcome = s.walk.outcome;
+    return rc;
+}
+
+/* ---- the end of one ---- */
+
+static bool is_of(struct sherd_version v, struct sherd_version txn)
+{
+    return v.clock == txn.clock && v.client == txn.client;
+}
+
+/* Now that it is decided, this tells the key's nodes. */
+static int finish(struct search *s, const struct sherd_txn_key *key)
+{
+    struct sherd_op op = {.kind = SHERD_OP_FINISH, .key = key->key, .tell_deletion = true};
+    enum sherd_outcome outcome = SHERD_OK;
+    int rc = 0;
+
+    if (!is_of(key->txn, s->txn)) return 0;
+    rc = sherd_ns_find(s->walk.client, key->ns, &op.ns, &outcome);
+    if (rc < 0 || outcome != SHERD_OK) return rc;
+    rc = sherd_run(s->walk.client, &op);
+    if (rc == 0 && op.outcome != SHERD_OK && op.outcome != SHERD_NOT_FOUND)
+        sherd_walk_end(&s->walk, op.outcome);
+    s->keys++;
+    if (rc < 0 || s->walk.is_over) return rc;
+    /* One PREPARE may have come after all else was over, and the record gone. */
+    op.kind = SHERD_OP_LOOK;
+    rc = sherd_run(s->walk.client, &op);
+    s->took_effect = s->took_effect || is_of(op.result.version, s->txn);
+    return rc;
+}
+
+static int run(struct sherd_client *c, struct sherd_op *op)
+{
+    int rc = sherd_engine_submit(c->engine, op);
+
+    return rc < 0 ? rc : sherd_client_wait(c, op);
+}
+
+/* As resolve.c. OK: it took effect; NOT_FOUND: it did not, or all its keys know;
+ * others: it is not known. */
+static int decide(struct sherd_client *c, struct sherd_version txn, enum sherd_outcome *outcome)
+{
+    struct sherd_ballot id = sherd_ballot_of(txn);
+    uint8_t key[SHERD_DECISION_KEY_BYTES];
+    struct sherd_op op = {.kind = SHERD_OP_SHUT,
+                          .key = sherd_decision_key(id, key),
+                          .large = sherd_decision_shut_clock(id),
+                          .tell_deletion = true};
+    int rc = run(c, &op);
+
+    if (rc == 0 && (op.outcome == SHERD_OK || op.outcome == SHERD_LOST)) {
+        op.kind = SHERD_OP_LOOK;
+        rc = run(c, &op);
+    }
+    *outcome = sherd_decision_seen(op.outcome, sherd_ballot_of(op.result.version));
+    return rc;
+}
+
+int sherd_txn_resolve(struct sherd_client *c, struct sherd_version txn, bool *committed,
+                      unsigned *keys, enum sherd_outcome *outcome)
+{
+    struct search s = {
+        .walk = {.client = c, .what = SHERD_LIST_LOCKED, .take = take},
+        .found = finish,
+        .txn = txn,
+    };
+    int rc = decide(c, txn, outcome);
+
+    *keys = 0;
+    *committed = *outcome == SHERD_OK;
+    if (rc < 0 || (*outcome != SHERD_OK && *outcome != SHERD_NOT_FOUND)) return rc;
+    rc = search(&s);
+    *keys = s.keys;
+    *committed = *committed || s.took_effect;
+    /* Who still waited for a transaction without a decision record will never have heard of one. */
+    if (s.walk.outcome != SHERD_OK || *committed || s.keys > 0) *outcome = s.walk.outcome;
+    return rc;
+}

@@ -1,0 +1,96 @@
+/* conf.h - the configuration file: one file for servers, tools and clients of a cluster.
+ *
+ * conf/sherd.conf shows every option. What a loaded configuration promises: every field is within
+ * the limits below, nodes[i].id == i, endpoints are distinct, and there are nodes for every slot of
+ * the code. Any thread may load; loads wait for each other. */
+#ifndef SHERD_CLIENT_BASE_CONF_H
+#define SHERD_CLIENT_BASE_CONF_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "coord/base/limits.h"
+
+enum {
+    SHERD_CONF_CLUSTER_BYTES_MAX = 64, /* with the closing zero */
+    SHERD_CONF_PATH_BYTES_MAX = 1024,  /* with the closing zero */
+    SHERD_CONF_WEIGHT_MAX = 1000,
+    SHERD_CONF_NO_SELF = -1,
+};
+
+enum sherd_conf_log { SHERD_CONF_ERROR, SHERD_CONF_WARN, SHERD_CONF_INFO, SHERD_CONF_DEBUG };
+
+struct sherd_conf_node {
+    uint16_t id;
+    uint16_t weight;                         /* 1..1000, share of the data relative to the others */
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX]; /* tcp://host:port */
+    char zone[SHERD_ZONE_BYTES_MAX];         /* "": none */
+};
+
+struct sherd_conf {
+    char cluster[SHERD_CONF_CLUSTER_BYTES_MAX];
+    unsigned k, m;                         /* 1 <= k, k + m <= SHERD_SLOTS_MAX */
+    char keeper[SHERD_ENDPOINT_BYTES_MAX]; /* "": none is asked; servers need one */
+    struct sherd_conf_node *nodes;         /* in order of id, without gaps */
+    size_t node_count;                     /* k + m .. SHERD_NODES_MAX */
+    uint32_t partitions;                   /* of `default`: 1..SHERD_DEFAULT_PARTITIONS */
+    uint32_t straggler_ms;
+
+    /* Only servers read the rest. */
+    int self;                                   /* id of this node, or SHERD_CONF_NO_SELF */
+    char keeper_dir[SHERD_CONF_PATH_BYTES_MAX]; /* "": this node does not carry the keeper */
+    char state_dir[SHERD_CONF_PATH_BYTES_MAX];
+    char store[16];               /* "memory" or "lmdb", however the file spells it */
+    bool is_store_unchosen;       /* the file sets neither `store` nor `state_dir` */
+    bool is_store_lost;           /* not in the file: --store-lost of sherd-server */
+    bool is_keeper_lost;          /* likewise --keeper-lost */
+    bool accepts_old_store;       /* ... and --accept-old-store */
+    uint32_t sync_ms;             /* lmdb: between two syncs; 0: one before each answer */
+    uint64_t max_memory_bytes;    /* 0: the server's default */
+    uint64_t recovery_rate_bytes; /* a second; 0: unlimited */
+    uint64_t scrub_rate_bytes;    /* a second; 0: no scrub */
+    uint32_t vacate_after_ms;
+    /* How long a node is unreachable before its data on disk moves to a spare. This is no option
+     * of its own: it equals vacate_after_ms if the file sets that, and 10 minutes otherwise. */
+    uint32_t move_after_ms;
+    enum sherd_conf_log log_level;
+};
+
+/* Reads the file at `path` and what it includes. On success *out is the caller's, for
+ * sherd_conf_fini; on failure *out is not touched and `error` holds one line for humans, with file
+ * and line where a line is to blame; a fault of the whole is reported at the last line.
+ * -ENOENT: cannot be opened; -EINVAL: anything wrong in it; -ENOMEM, -EMFILE. Blocks on the disk.
+ */
+int sherd_conf_load(const char *path, struct sherd_conf *out, char *error, size_t error_size);
+
+/* Does what only a server needs, once its command line has been applied to `conf`: refuses a
+ * configuration that chooses no store, and expands a leading '~' in state_dir and keeper_dir.
+ * Returns 0, or -EINVAL with one line in `error`. */
+int sherd_conf_prepare_server(struct sherd_conf *conf, char *error, size_t error_size);
+
+/* NULL and a zeroed one are allowed. */
+void sherd_conf_fini(struct sherd_conf *conf);
+
+/* "4+2" -> 4, 2. Plain decimals, 1 <= k, k + m <= SHERD_SLOTS_MAX; -EINVAL. */
+int sherd_parse_code(const char *text, unsigned *k, unsigned *m);
+
+/* The store that `text` names: "lmdb" (also for "disk") or "memory". NULL if it names none. */
+const char *sherd_conf_store_of(const char *text);
+
+/* Whether the option `sync` may be that. */
+bool sherd_conf_is_sync(const char *text);
+
+/* Parses "4096", "1G", "64MB", "1.5GiB" or "64 mib" into bytes. Every unit is a power of 1024, and
+ * a fraction is rounded up. -EINVAL: anything else; -ERANGE: above 2^64 - 1. */
+int sherd_parse_size(const char *text, uint64_t *bytes);
+
+/* Parses "500ms", "30s", "1.5 h" or "1h30m" into milliseconds. A number without a unit counts in
+ * units of `bare_ms`, and is refused if that is 0. Errors are those of sherd_parse_size. */
+int sherd_parse_duration(const char *text, uint64_t bare_ms, uint64_t *ms);
+
+/* Copies `path` to `out`, with a leading "~" or "~user" replaced by the home folder as a shell
+ * does it. -ENOENT: that home folder is not known; -ENAMETOOLONG: the result does not fit. */
+int sherd_expand_home(const char *path, char *out, size_t size);
+
+#endif

@@ -1,0 +1,24 @@
+/* host.h - the process in which the library is a guest: its descriptors, threads and heap. */
+#ifndef SHERD_CLIENT_BASE_HOST_H
+#define SHERD_CLIENT_BASE_HOST_H
+
+#include <pthread.h>
+
+/* One thread at a time opens a client: what it has found to be free must still be when ZeroMQ takes
+ * it. Cancellation is put off until the unlock. No pthread_atfork(): its handlers would deadlock
+ * with those of a program that opens clients in them, or under a lock that they take. */
+void sherd_host_lock(void);
+void sherd_host_unlock(void);
+
+/* A thread in which no signal handler of the caller's runs. 0, or -EAGAIN. */
+int sherd_host_start_thread(pthread_t *out, void *(*run)(void *), void *argument);
+
+/* A ZeroMQ context; under the lock, if there are other threads. 0, -ENOMEM; -EMFILE, -EAGAIN: too
+ * few descriptors, or threads, are to be had, over which libzmq would abort the process (and still
+ * does, if others take them just now). */
+int sherd_host_new_context(void **out);
+
+/* Makes glibc keep freed memory for the next value. Thresholds that the process has set stay. */
+void sherd_host_teach_allocator(void);
+
+#endif

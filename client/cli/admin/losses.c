@@ -1,0 +1,91 @@
+#include "client/cli/admin/losses.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "client/cli/cli.h"
+
+enum { COUNT_WITHIN_MS = 1000 };
+
+/* Sets *outcome, and returns 0 or a negative errno. */
+typedef int store_visitor(struct sherd_client *client, const char *name, uint32_t ns, void *context,
+                          enum sherd_outcome *outcome);
+
+/* Stops at the first failure. Caches are left out, because what they lose is only a miss. */
+static int visit_stores(struct sherd_client *client, store_visitor *visit, void *context,
+                        enum sherd_outcome *outcome)
+{
+    struct sherd_ns all[SHERD_NS_MAX];
+    size_t count = 0;
+    int rc = sherd_ns_list(client, all, &count, outcome);
+
+    for (size_t i = 0; i < count && rc == 0 && *outcome == SHERD_OK; i++) {
+        uint32_t ns = 0;
+
+        if (all[i].kind == SHERD_NS_CACHE) continue;
+        rc = sherd_ns_find(client, all[i].name, &ns, outcome);
+        if (rc == 0 && *outcome == SHERD_OK) rc = visit(client, all[i].name, ns, context, outcome);
+        /* Lost partitions are the keeper's matter, and a dropped namespace has no values. */
+        if (*outcome == SHERD_LOST || *outcome == SHERD_NO_NAMESPACE) *outcome = SHERD_OK;
+    }
+    return rc;
+}
+
+struct count {
+    struct cli_losses *losses;
+    uint64_t until_ms;
+    bool is_late;
+};
+
+static bool count_key(void *context, const struct sherd_scanned *key)
+{
+    struct count *c = context;
+
+    c->losses->values += key->is_lost;
+    c->is_late = cli_now_ms() > c->until_ms;
+    return !c->is_late;
+}
+
+static int count_in(struct sherd_client *client, const char *name, uint32_t ns, void *context,
+                    enum sherd_outcome *outcome)
+{
+    const struct sherd_scan_options options = {.ns = ns};
+    struct count *c = context;
+    struct cli_losses *losses = c->losses;
+    uint64_t before = losses->values;
+    int rc = sherd_scan_keys(client, &options, count_key, c, outcome);
+
+    if (c->is_late) *outcome = SHERD_TIMEOUT;
+    if (losses->values == before) return rc;
+    memcpy(losses->namespaces[losses->namespace_count].name, name, SHERD_NS_NAME_SIZE);
+    losses->namespaces[losses->namespace_count++].values = losses->values - before;
+    return rc;
+}
+
+void cli_losses_count(struct sherd_client *client, uint64_t estimate, struct cli_losses *out)
+{
+    struct count c = {.losses = out, .until_ms = cli_now_ms() + COUNT_WITHIN_MS};
+    enum sherd_outcome outcome = SHERD_OK;
+
+    *out = (struct cli_losses){.is_exact = true};
+    if (estimate == 0) return;
+    if (visit_stores(client, count_in, &c, &outcome) != 0 || outcome != SHERD_OK)
+        *out = (struct cli_losses){.values = MAX(out->values, estimate)};
+}
+
+static int delete_in(struct sherd_client *client, const char *name, uint32_t ns, void *context,
+                     enum sherd_outcome *outcome)
+{
+    uint64_t *total = context, deleted = 0;
+    int rc = sherd_delete_lost(client, ns, &deleted, outcome);
+
+    (void)name;
+    *total += deleted;
+    return rc;
+}
+
+int cli_losses_delete(struct sherd_client *client, uint64_t *deleted, enum sherd_outcome *outcome)
+{
+    *deleted = 0;
+    return visit_stores(client, delete_in, deleted, outcome);
+}

@@ -1,0 +1,220 @@
+#include "client/cli/data/large.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/cli/bar.h"
+#include "client/cli/data/spool.h"
+
+enum { PART_BYTES = 256 << 10, MIB_SHIFT = 20 };
+
+int cli_range(const struct cli *cli, struct cli_range *out)
+{
+    const char *text = cli->options.range;
+    unsigned long long first = 0, last = UINT64_MAX;
+    int end = 0, ends = 0;
+
+    *out = (struct cli_range){0, UINT64_MAX};
+    if (text == NULL) return 0;
+    if (text[strspn(text, "0123456789")] == '-' && text[strspn(text, "0123456789-")] == '\0' &&
+        text[0] != '-' && strstr(text, "--") == NULL)
+        if (sscanf(text, "%19llu-%n%19llu%n", &first, &end, &last, &ends) == 2) end = ends;
+    if (end == 0 || text[end] != '\0' || last < first)
+        return cli_fail(cli, CLI_USAGE,
+                        "--range must be FIRST-LAST, the bytes from 0 on, or FIRST-, not '%.60s'",
+                        text);
+    *out = (struct cli_range){first, last == UINT64_MAX ? last : last - first + 1};
+    return 0;
+}
+
+static void show(struct cli_bar *bar, uint64_t done, uint64_t total)
+{
+    cli_bar_set(bar, done >> MIB_SHIFT, total >> MIB_SHIFT, done);
+}
+
+static int fail_file(const struct cli *cli, const char *what, const char *path)
+{
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot %s %s: %s", what, path, strerror(errno));
+}
+
+/* ---- to the cluster ---- */
+
+/* A file on its way. */
+struct storing {
+    FILE *file;
+    struct sherd_upload *upload; /* NULL: not begun */
+    enum sherd_outcome outcome;
+    uint64_t begun_ms;
+    uint64_t done; /* bytes */
+    int error;     /* errno of reading; 0: none */
+};
+
+static size_t read_part(struct storing *st, void *out, size_t size)
+{
+    size = fread(out, 1, size, st->file);
+    if (ferror(st->file)) st->error = errno;
+    st->done += size;
+    return size;
+}
+
+static uint64_t size_of(FILE *file)
+{
+    struct stat status;
+
+    return fstat(fileno(file), &status) == 0 && S_ISREG(status.st_mode) ? (uint64_t)status.st_size
+                                                                        : 0;
+}
+
+/* The time begins when the value is known to have several chunks, or is all there: a small one may
+ * be what a long job prints at its end. 0 or negative errno. */
+static int begin_upload(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
+                        struct storing *st)
+{
+    size_t size = SHERD_VALUE_MAX + 1;
+    void *first = malloc(size);
+    int rc;
+
+    if (first == NULL) return -ENOMEM;
+    size = read_part(st, first, size);
+    st->begun_ms = cli_now_ms();
+    rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
+                         &st->upload);
+    if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
+    free(first);
+    return rc;
+}
+
+static int write_rest(const struct cli *cli, const char *path, struct storing *st)
+{
+    static char part[PART_BYTES];
+    uint64_t total = size_of(st->file);
+    struct cli_bar bar;
+    int rc = 0;
+
+    cli_bar_init(&bar, cli, "storing, MiB", 0);
+    while (rc == 0 && st->outcome == SHERD_OK && !feof(st->file) && st->error == 0) {
+        size_t size = read_part(st, part, sizeof(part));
+
+        rc = sherd_put_write(st->upload, (struct sherd_bytes){part, size}, &st->outcome);
+        show(&bar, st->done, total);
+    }
+    cli_bar_clear(&bar);
+    errno = st->error;
+    if (errno != 0) return fail_file(cli, "read", path);
+    return rc < 0 ? cli_fail_errno(cli, rc) : 0;
+}
+
+static int commit(const struct cli *cli, struct sherd_upload *upload, struct sherd_op *result)
+{
+    int rc = sherd_put_commit(upload, result);
+
+    return rc < 0 ? cli_fail_errno(cli, rc) : 0;
+}
+
+/* Where the usual advice would be wrong for a value in chunks. 0, or an exit code. */
+static int explain_failure(const struct cli *cli, const struct storing *st,
+                           enum sherd_outcome outcome)
+{
+    if (st->done <= SHERD_VALUE_MAX) return 0;
+    if (outcome == SHERD_TIMEOUT && cli_now_ms() - st->begun_ms >= SHERD_WITHIN_MS_MAX)
+        return cli_report(cli, outcome, NULL,
+                          "nothing changed: a large value must be written within 6 minutes; if it "
+                          "comes slowly, put it into a file first");
+    if (outcome == SHERD_LOST)
+        return cli_report(cli, outcome, NULL,
+                          "nothing changed: a part of the new value was lost, or belongs to a lost "
+                          "partition; try again when 'sherd status' shows none");
+    return 0;
+}
+
+int cli_store_file(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
+                   const char *path, struct sherd_op *result)
+{
+    bool is_stdin = strcmp(path, "-") == 0;
+    struct storing st = {.file = is_stdin ? stdin : fopen(path, "re"), .outcome = SHERD_OK};
+    int code, rc = 0;
+
+    *result = (struct sherd_op){.kind = SHERD_OP_SET, .key = key};
+    if (st.file == NULL) return fail_file(cli, "read", path);
+    if (size_of(st.file) > SHERD_LARGE_MAX) st.outcome = SHERD_TOO_BIG; /* before it is read */
+    if (st.outcome == SHERD_OK) rc = begin_upload(cli, s, key, &st);
+    code = rc < 0 ? cli_fail_errno(cli, rc) : 0;
+    if (code == 0 && st.outcome == SHERD_OK) code = write_rest(cli, path, &st);
+    if (code == 0 && st.outcome == SHERD_OK) code = commit(cli, st.upload, result);
+    if (code == 0 && st.outcome == SHERD_TOO_BIG)
+        code = cli_fail(
+            cli, CLI_USAGE,
+            "%s is larger than the limit of 1 GiB, or than its namespace allows; nothing changed",
+            is_stdin ? "standard input" : path);
+    if (st.outcome != SHERD_OK) result->outcome = st.outcome;
+    if (code == 0) code = explain_failure(cli, &st, result->outcome);
+    result->key = key; /* the upload's own goes with it */
+    sherd_put_end(st.upload);
+    if (!is_stdin) fclose(st.file);
+    return code;
+}
+
+/* ---- from the cluster ---- */
+
+static int read_parts(const struct cli *cli, struct sherd_download *download,
+                      struct cli_range range, const char *path, int fd, enum sherd_outcome *outcome)
+{
+    struct cli_spool *spool = NULL;
+    struct cli_bar bar;
+    uint64_t done = 0;
+    int rc = cli_spool_open(fd, &spool);
+
+    if (rc < 0) return cli_fail_errno(cli, rc);
+    cli_bar_init(&bar, cli, "fetching, MiB", 0);
+    while (done < range.size) {
+        struct sherd_value part;
+
+        rc = sherd_get_take(download, &part, outcome);
+        if (part.size == 0) break;
+        if (part.size > range.size - done) part.size = (size_t)(range.size - done);
+        show(&bar, done += part.size, range.size);
+        if (!cli_spool_put(spool, part)) break;
+    }
+    cli_bar_clear(&bar);
+    errno = -cli_spool_close(spool);
+    if (errno != 0) return fail_file(cli, "write", path);
+    return rc < 0 ? cli_fail_errno(cli, rc) : 0;
+}
+
+static int read_into(const struct cli *cli, struct sherd_download *download, struct cli_range range,
+                     const char *path, enum sherd_outcome *outcome)
+{
+    int code, fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, DEFFILEMODE);
+
+    if (fd < 0) return fail_file(cli, "write", path);
+    code = read_parts(cli, download, range, path, fd, outcome);
+    if (close(fd) != 0 && code == 0) code = fail_file(cli, "write", path);
+    return code;
+}
+
+int cli_fetch_file(const struct cli *cli, struct cli_session *s, struct cli_range range,
+                   const char *path, struct sherd_op *look)
+{
+    struct sherd_download *download = NULL;
+    struct sherd_bytes key = look->key;
+    int rc = sherd_get_begin(s->client, key, look, &download);
+    int code;
+
+    if (rc < 0) return cli_fail_errno(cli, rc);
+    if (look->outcome != SHERD_OK) return 0;
+    if (range.first >= look->size)
+        range.size = 0;
+    else if (range.size > look->size - range.first)
+        range.size = look->size - range.first;
+    sherd_get_seek(download, range.first);
+    if (path != NULL)
+        code = read_into(cli, download, range, path, &look->outcome);
+    else
+        code = read_parts(cli, download, range, "standard output", STDOUT_FILENO, &look->outcome);
+    sherd_get_end(download);
+    return code;
+}

@@ -1,0 +1,597 @@
+/* cluster.c - local clusters: up, down, kill, start, wipe. */
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cli/admin/health.h"
+#include "client/cli/bar.h"
+#include "client/cli/commands.h"
+#include "client/cli/local/layout.h"
+#include "client/cli/local/local.h"
+
+enum {
+    START_MS_MAX = 30000,
+    ASK_MS = 500,
+    PAUSE_MS = 20,
+    DRAIN_MS = 5000,
+    WRITE_MS = 120000, /* to write everything to the disk */
+    KILL_MS = 5000,
+};
+
+/* A local cluster that is there. */
+struct local {
+    struct cli_place place;
+    struct sherd_conf conf;
+};
+
+static int load_local(const struct cli *cli, struct local *local)
+{
+    int code = cli_place_load(cli, &local->place, &local->conf);
+
+    if (code != 0) return code;
+    code = cli_layout_check_origin(cli, &local->place);
+    if (code != 0) sherd_conf_fini(&local->conf);
+    return code;
+}
+
+static int open_local(const struct cli *cli, struct local *out)
+{
+    int code = cli_place_find_local(cli, &out->place);
+    return code != 0 ? code : load_local(cli, out);
+}
+
+static int check_folder(const struct cli *cli, const struct local *local, unsigned node)
+{
+    if (!cli_layout_is_elsewhere(&local->place, node)) return 0;
+    return cli_fail(cli, CLI_ENVIRONMENT,
+                    "node %u keeps its state in another folder, and a local cluster must have all "
+                    "in %s, without links: if it was copied or moved, correct state_dir and "
+                    "keeper_dir in each node-N.conf",
+                    node, local->place.dir);
+}
+
+/* Whether a node that is stopped would be this cluster's: what it keeps, and who answers for it. */
+static int check_start(const struct cli *cli, const struct local *local, unsigned node)
+{
+    int code;
+
+    if (cli_local_pid(local->place.dir, node) != 0) return 0;
+    code = check_folder(cli, local, node);
+    return code != 0 ? code : cli_layout_check_port_of(cli, &local->conf, node);
+}
+
+static int check_start_all(const struct cli *cli, const struct local *local)
+{
+    int code = 0;
+
+    for (unsigned i = 0; i < local->conf.node_count && code == 0; i++)
+        code = check_start(cli, local, i);
+    return code;
+}
+
+static int spawn_node(const struct cli *cli, const struct cli_place *place, unsigned node,
+                      bool init)
+{
+    int code = cli_layout_make_state(cli, place, node);
+
+    return code != 0 ? code : cli_local_spawn(cli, place->dir, node, init);
+}
+
+/* Ends all servers; if `may_kill`, by force in the end. False: some have not ended. */
+static bool end_all(const char *dir, unsigned count, bool may_kill)
+{
+    for (unsigned i = 0; i < count; i++)
+        cli_local_signal(dir, i, SIGTERM);
+    for (unsigned i = 0; i < count; i++)
+        cli_local_signal(dir, i, SIGCONT); /* one that is stopped could not hear it */
+    if (cli_local_wait_gone(dir, count, may_kill ? DRAIN_MS : WRITE_MS)) return true;
+    for (unsigned i = 0; i < count && may_kill; i++)
+        cli_local_signal(dir, i, SIGKILL);
+    return may_kill && cli_local_wait_gone(dir, count, KILL_MS);
+}
+
+/* ---- Waiting for servers ---- */
+
+/* A signal that would end this program while servers start: they have to be looked after first. */
+static volatile sig_atomic_t is_interrupted;
+
+static void interrupt(int number)
+{
+    (void)number;
+    is_interrupted = 1;
+}
+
+static void catch_interrupts(void)
+{
+    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP};
+
+    for (size_t i = 0; i < LEN(numbers); i++)
+        if (signal(numbers[i], SIG_IGN) != SIG_IGN) signal(numbers[i], interrupt);
+}
+
+static int died(const struct cli *cli, const char *dir, unsigned node)
+{
+    char line[CLI_LOG_LINE_SIZE];
+
+    cli_local_last_log(dir, node, line);
+    return cli_fail(cli, CLI_ENVIRONMENT, "node %u ended at once: %s (%s/node-%u.log)", node,
+                    line[0] != '\0' ? line : "it said nothing", dir, node);
+}
+
+/* A keeper without a map waits for that of the nodes, also if there never was one. */
+static int not_ready(const struct cli *cli, const struct cli_place *place, unsigned node,
+                     uint64_t ms)
+{
+    static const char no_map[] =
+        ". The keeper has no map. If its folder was lost, try again with a longer --timeout; "
+        "only a cluster that never got through its first start holds nothing, and must be "
+        "purged";
+
+    return cli_fail(cli, CLI_ENVIRONMENT, "node %u is not ready after %.1f s; see %s/node-%u.log%s",
+                    node, (double)ms / 1000, place->dir, node,
+                    cli_layout_has_map(place) ? "" : no_map);
+}
+
+/* The first of the nodes that ended, or `last` + 1. While one is missing the others wait, too. */
+static unsigned find_dead(const char *dir, unsigned first, unsigned last)
+{
+    while (first <= last && cli_local_pid(dir, first) != 0)
+        first++;
+    return first;
+}
+
+/* Until nodes first..last answer; with `live`, under a live map. 0, or an exit code. */
+static int wait_for(const struct cli *cli, struct cli_session *s, unsigned first, unsigned last,
+                    bool live)
+{
+    uint64_t limit_ms = cli->options.timeout_ms > 0 ? cli->options.timeout_ms : START_MS_MAX;
+    uint64_t began_ms = cli_now_ms();
+    struct cli_bar bar;
+    unsigned node = first;
+    int code = 0;
+
+    cli_bar_init(&bar, cli, "starting", 0);
+    while (node <= last && code == 0 && !is_interrupted) {
+        struct cli_node stats;
+        cli_node_read(s, (uint16_t)node, &stats);
+        bool is_ready = stats.stats != NULL && (!live || stats.live > 0);
+        cli_node_fini(&stats);
+        cli_bar_set(&bar, node - first, last - first + 1, 0);
+        if (is_ready) {
+            node++;
+            continue;
+        }
+        unsigned dead = find_dead(s->place.dir, node, last);
+        if (dead <= last)
+            code = died(cli, s->place.dir, dead);
+        else if (cli_now_ms() - began_ms > limit_ms)
+            code = not_ready(cli, &s->place, node, limit_ms);
+        else
+            cli_sleep_ms(PAUSE_MS);
+    }
+    cli_bar_clear(&bar);
+    return code == 0 && is_interrupted ? cli_fail(cli, CLI_ENVIRONMENT, "interrupted") : code;
+}
+
+static int wait_ready(struct cli *cli, const struct cli_place *place, unsigned first, unsigned last,
+                      bool live)
+{
+    uint64_t given_ms = cli->options.timeout_ms;
+    struct cli_session session;
+    int code;
+
+    cli->options.timeout_ms = 0; /* --timeout is for the whole start, not for each question */
+    code = cli_session_open_at(cli, place, ASK_MS, &session);
+    cli->options.timeout_ms = given_ms;
+    if (code != 0) return code;
+    code = wait_for(cli, &session, first, last, live);
+    cli_session_close(&session);
+    return code;
+}
+
+/* ---- up ---- */
+
+/* Options of `up` that say what a new cluster is to be like. */
+#define SHAPE                                                                                      \
+    (CLI_TAKES(NODES) | CLI_TAKES(CODE) | CLI_TAKES(BASE_PORT) | CLI_TAKES(ZONES) |                \
+     CLI_TAKES(MAX_MEMORY) | CLI_TAKES(RECOVERY_RATE) | CLI_TAKES(SCRUB_RATE) | CLI_TAKES(STORE) | \
+     CLI_TAKES(SYNC))
+
+/* Whether there is anything on disk of nodes 0..count-1, whatever the configuration says now. */
+static bool is_kept(const struct cli_place *place, unsigned count)
+{
+    char path[CLI_PATH_SIZE];
+
+    for (unsigned i = 0; i < count; i++) {
+        cli_place_file(place->dir, i, "state", path);
+        if (access(path, F_OK) == 0) return true;
+    }
+    return false;
+}
+
+static bool has_stores_elsewhere(const struct local *local)
+{
+    for (unsigned i = 0; i < local->conf.node_count && strcmp(local->conf.store, "lmdb") == 0; i++)
+        if (cli_layout_is_elsewhere(&local->place, i)) return true;
+    return false;
+}
+
+static bool may_be_kept(const struct local *local)
+{
+    return is_kept(&local->place, (unsigned)local->conf.node_count) || has_stores_elsewhere(local);
+}
+
+/* Whether servers that are killed lose what they keep on disk: what they write only now and then.
+ */
+static bool would_lose(const struct cli *cli, const struct cli_place *place, unsigned count)
+{
+    struct sherd_conf conf;
+    bool lose;
+
+    if (!is_kept(place, count) || cli_place_load(cli, place, &conf) != 0) return false;
+    lose = conf.sync_ms != 0;
+    sherd_conf_fini(&conf);
+    return lose;
+}
+
+/* Looks at the cluster that was in the folder before. What it kept in memory only is gone with its
+ * servers: room is made. What it has on disk is taken up again, as it is: *nodes is set.
+ * Either way it keeps its kind of store, unless the options choose one. */
+static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned *nodes)
+{
+    char again[CLI_AGAIN_SIZE];
+    struct local old = {.place = *place};
+    unsigned running;
+    int code;
+
+    *nodes = 0;
+    cli_place_again(cli, again);
+    if (access(place->conf, F_OK) != 0) {
+        if (!is_kept(place, (unsigned)cli->options.nodes)) return 0;
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "%s has what nodes of an earlier cluster kept (node-N.state), and no "
+                        "cluster.conf: choose another --dir, or remove it",
+                        place->dir);
+    }
+    code = load_local(cli, &old);
+    if (code != 0) return code;
+    if ((cli->options.given & (CLI_TAKES(STORE) | CLI_TAKES(SYNC))) == 0)
+        cli->options.store = sherd_conf_store_of(old.conf.store);
+    running = cli_local_count_running(place->dir, (unsigned)old.conf.node_count);
+    if (running > 0)
+        code = cli_fail(
+            cli, CLI_ENVIRONMENT,
+            "the cluster in %s is running already (%u of %zu nodes): 'sherd cluster start%s' "
+            "starts the others, 'sherd cluster down%s' stops it; or choose another --dir or "
+            "--name",
+            place->dir, running, old.conf.node_count, again, again);
+    else if (!may_be_kept(&old))
+        cli_layout_remove(place, (unsigned)old.conf.node_count);
+    else if ((cli->options.given & SHAPE) != 0 && !cli_layout_is_written(cli, place))
+        code =
+            cli_fail(cli, CLI_USAGE,
+                     "%s holds a stopped cluster with other options: 'sherd cluster up%s' without "
+                     "any starts it again as it was, 'sherd cluster down%s --purge' removes it",
+                     place->dir, again, again);
+    else
+        *nodes = (unsigned)old.conf.node_count;
+    if (*nodes > 0) code = check_start_all(cli, &old);
+    sherd_conf_fini(&old.conf);
+    return code;
+}
+
+/* `init`: there is no cluster yet, and the keeper is to make the first map. */
+static int start_all(struct cli *cli, const struct cli_place *place, unsigned count, bool init)
+{
+    int code = 0;
+
+    for (unsigned i = 0; i < count && code == 0; i++)
+        code = spawn_node(cli, place, i, init && i == 0);
+    if (code == 0) code = wait_ready(cli, place, 0, count - 1, true);
+    if (code != 0) end_all(place->dir, count, init || !would_lose(cli, place, count));
+    return code;
+}
+
+static int print_again(const struct cli *cli, const struct cli_place *place, unsigned count)
+{
+    char nodes[CLI_COUNT_TEXT];
+
+    if (cli->options.json)
+        return cli_print_json(json_pack("{s:s, s:o, s:o, s:i}", "outcome", "OK", "dir",
+                                        cli_json_text(place->dir), "conf",
+                                        cli_json_text(place->conf), "nodes", (int)count));
+    printf("%s started again, with what they had%s; files and logs in %s\n",
+           cli_show_count(nodes, count, "node"),
+           would_lose(cli, place, count) ? ", unless they were killed (--sync)" : "", place->dir);
+    return CLI_OK;
+}
+
+static int print_up(const struct cli *cli, const struct cli_place *place)
+{
+    const struct cli_options *o = &cli->options;
+    unsigned long long first = o->base_port, last = o->base_port + o->nodes - 1;
+    char nodes[CLI_COUNT_TEXT];
+
+    if (cli->options.json)
+        return cli_print_json(json_pack("{s:s, s:o, s:o, s:i, s:s, s:i, s:i, s:i}", "outcome", "OK",
+                                        "dir", cli_json_text(place->dir), "conf",
+                                        cli_json_text(place->conf), "nodes", (int)o->nodes, "code",
+                                        o->code, "base_port", (int)first, "keeper_node", 0,
+                                        "keeper_port", (int)last + 1));
+    printf("%s at %s on ports %llu to %llu; node 0 carries the keeper, on port %llu\n"
+           "%s; files and logs in %s\n",
+           cli_show_count(nodes, o->nodes, "node"), o->code, first, last, last + 1,
+           cli_layout_is_on_disk(cli) ? "data on disk" : "data in memory only", place->dir);
+    return CLI_OK;
+}
+
+static int bring_up(struct cli *cli, const struct cli_place *place)
+{
+    unsigned count = (unsigned)cli->options.nodes, kept = 0;
+    int code = look_at_old(cli, place, &kept);
+
+    if (code == 0 && kept > 0) {
+        code = start_all(cli, place, kept, false);
+        return code != 0 ? code : print_again(cli, place, kept);
+    }
+    if (code == 0) code = cli_layout_check_ports(cli);
+    if (code == 0) code = cli_layout_write(cli, place);
+    if (code != 0) return code;
+    code = start_all(cli, place, count, true);
+    if (code == 0) return print_up(cli, place);
+    cli_layout_remove(place, count);
+    return code;
+}
+
+/* One at a time: who fails ends all servers of the folder, and removes their files. */
+static int run_up(struct cli *cli)
+{
+    struct cli_place place;
+    int code = cli_layout_check(cli), lock;
+    bool is_new;
+
+    catch_interrupts();
+    if (code == 0) code = cli_place_find_local(cli, &place);
+    if (code != 0) return code;
+    is_new = access(place.dir, F_OK) != 0;
+    lock = cli_local_lock_folder(place.dir);
+    if (lock == -EWOULDBLOCK)
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "the cluster in %s is being started by another command", place.dir);
+    code = bring_up(cli, &place);              /* it reports a folder that cannot be made */
+    if (code != 0 && is_new) rmdir(place.dir); /* unless it has logs */
+    if (lock >= 0) close(lock);
+    return code;
+}
+
+/* ---- down ---- */
+
+static int run_down(struct cli *cli)
+{
+    char again[CLI_AGAIN_SIZE];
+    struct local local;
+    int code = open_local(cli, &local);
+    char nodes[CLI_COUNT_TEXT];
+    unsigned count, running;
+    bool kept, may_kill, is_spread;
+
+    if (code != 0) return code;
+    count = (unsigned)local.conf.node_count;
+    running = cli_local_count_running(local.place.dir, count);
+    is_spread = has_stores_elsewhere(&local);
+    kept = may_be_kept(&local) && !cli->options.purge;
+    may_kill = !kept || !would_lose(cli, &local.place, count);
+    sherd_conf_fini(&local.conf);
+    if (!end_all(local.place.dir, count, may_kill))
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "some servers have not ended: 'sherd cluster list' shows which, 'sherd "
+                        "cluster kill N' ends one%s",
+                        may_kill ? "" : ", which then has lost what it kept");
+    if (!kept) cli_layout_remove(&local.place, count);
+    if (!kept && is_kept(&local.place, count))
+        return cli_fail(cli, CLI_ENVIRONMENT, "what nodes kept in %s cannot be removed",
+                        local.place.dir);
+    if (cli->options.json)
+        return cli_print_json(json_pack("{s:s, s:o, s:i, s:b}", "outcome", "OK", "dir",
+                                        cli_json_text(local.place.dir), "stopped", (int)running,
+                                        "kept", kept));
+    cli_show_count(nodes, running, "node");
+    cli_place_again(cli, again);
+    if (kept)
+        printf(
+            "%s stopped; the data stays in %s: 'sherd cluster up%s' starts again, 'sherd cluster "
+            "down%s --purge' removes it\n",
+            nodes, local.place.dir, again, again);
+    else
+        printf("%s stopped; %s, the logs stay in %s\n", nodes,
+               is_spread ? "data in other folders stays, the rest is gone" : "the data is gone",
+               local.place.dir);
+    return CLI_OK;
+}
+
+/* ---- kill, start, wipe ---- */
+
+static int open_node(const struct cli *cli, struct local *local, uint16_t *node)
+{
+    int code = open_local(cli, local);
+
+    if (code == 0)
+        code = cli_place_node(cli, &local->conf, cli->words[0], node);
+    else
+        return code;
+    if (code != 0) sherd_conf_fini(&local->conf);
+    return code;
+}
+
+static int print_node(const struct cli *cli, uint16_t node, pid_t pid, const char *what)
+{
+    if (cli->options.json)
+        return cli_print_json(json_pack("{s:s, s:i, s:i, s:s}", "outcome", "OK", "node", (int)node,
+                                        "pid", (int)pid, "state", what));
+    printf("node %u %s\n", node, what);
+    return CLI_OK;
+}
+
+static int kill_node(const struct cli *cli, const struct local *local, uint16_t node)
+{
+    cli_local_signal(local->place.dir, node, SIGKILL);
+    if (cli_local_wait_one_gone(local->place.dir, node, KILL_MS)) return 0;
+    return cli_fail(cli, CLI_ENVIRONMENT, "node %u does not end", node);
+}
+
+static int run_kill(struct cli *cli)
+{
+    struct local local;
+    uint16_t node = 0;
+    int code = open_node(cli, &local, &node);
+    pid_t pid;
+
+    if (code != 0) return code;
+    pid = cli_local_pid(local.place.dir, node);
+    if (pid == 0)
+        code = cli_fail(cli, CLI_ENVIRONMENT,
+                        "node %u is not running: 'sherd cluster start %u' starts it", node, node);
+    else
+        code = kill_node(cli, &local, node);
+    sherd_conf_fini(&local.conf);
+    return code != 0 ? code : print_node(cli, node, pid, "killed");
+}
+
+/* All that are not running. */
+static int start_stopped(struct cli *cli)
+{
+    struct local local;
+    int code = open_local(cli, &local);
+    char nodes[CLI_COUNT_TEXT];
+    unsigned started = 0;
+
+    if (code != 0) return code;
+    code = check_start_all(cli, &local);
+    for (unsigned i = 0; i < local.conf.node_count && code == 0; i++) {
+        if (cli_local_pid(local.place.dir, i) != 0) continue;
+        code = spawn_node(cli, &local.place, i, false);
+        started++;
+    }
+    if (code == 0)
+        code = wait_ready(cli, &local.place, 0, (unsigned)local.conf.node_count - 1, false);
+    sherd_conf_fini(&local.conf);
+    if (code != 0) return code;
+    if (cli->options.json)
+        return cli_print_json(json_pack("{s:s, s:i}", "outcome", "OK", "started", (int)started));
+    printf("%s started\n", cli_show_count(nodes, started, "node"));
+    return CLI_OK;
+}
+
+static int run_start(struct cli *cli)
+{
+    struct local local;
+    uint16_t node = 0;
+    int code = cli->count == 0 ? start_stopped(cli) : open_node(cli, &local, &node);
+
+    if (code != 0 || cli->count == 0) return code;
+    code = check_start(cli, &local, node);
+    if (code == 0) code = spawn_node(cli, &local.place, node, false);
+    if (code == 0) {
+        code = wait_ready(cli, &local.place, node, node, false);
+        if (code != 0 && !would_lose(cli, &local.place, (unsigned)local.conf.node_count))
+            kill_node(cli, &local, node);
+    }
+    sherd_conf_fini(&local.conf);
+    return code != 0 ? code
+                     : print_node(cli, node, cli_local_pid(local.place.dir, node), "started");
+}
+
+static int run_wipe(struct cli *cli)
+{
+    char path[CLI_PATH_SIZE];
+    struct local local;
+    uint16_t node = 0;
+    int code = open_node(cli, &local, &node);
+
+    if (code != 0) return code;
+    code = check_folder(cli, &local, node);
+    if (code == 0) code = kill_node(cli, &local, node);
+    if (code == 0) {
+        cli_place_file(local.place.dir, node, "state", path);
+        cli_local_remove(path);
+        if (access(path, F_OK) == 0)
+            code = cli_fail(cli, CLI_ENVIRONMENT, "%s cannot be removed", path);
+        else
+            code = cli_layout_make_state(cli, &local.place, node);
+    }
+    sherd_conf_fini(&local.conf);
+    return code != 0 ? code : print_node(cli, node, 0, "stopped, its state removed");
+}
+
+const struct cli_command cli_cluster_up = {
+    .name = "cluster up",
+    .arguments = "",
+    .summary = "starts a local cluster in the background",
+    .help =
+        "Returns when every server answers; on failure nothing stays running. The servers keep\n"
+        "their data on disk: 'sherd cluster down' stops them, and 'up', alone or with the same\n"
+        "options, starts them again with all they had. With --store memory, 'down' loses it all.\n"
+        "--sync 100ms is faster, and what is not stopped in order counts as lost. Files and logs\n"
+        "are in $XDG_STATE_HOME/sherd/NAME (without it: ~/.local/state/sherd/NAME), or --dir.\n"
+        "Node 0 carries the keeper, on the port after the last node's; when node 0 is killed,\n"
+        "epochs do not move until it is back.\n\n"
+        "  sherd cluster up\n"
+        "  sherd cluster up --store memory\n"
+        "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",
+    .options = SHAPE,
+    .takes_no_ns = true,
+    .run = run_up,
+};
+
+const struct cli_command cli_cluster_down = {
+    .name = "cluster down",
+    .arguments = "",
+    .summary = "stops a local cluster; what it had in memory is gone",
+    .help = "What a cluster has on disk stays there, unless --purge removes it. A cluster with\n"
+            "--sync 100ms has two minutes to write it.\n\n"
+            "  sherd cluster down\n"
+            "  sherd cluster down --purge\n"
+            "  sherd cluster down --dir /tmp/eleven\n",
+    .options = CLI_TAKES(PURGE),
+    .takes_no_ns = true,
+    .run = run_down,
+};
+
+const struct cli_command cli_cluster_kill = {
+    .name = "cluster kill",
+    .arguments = "NODE",
+    .summary = "kills a server (SIGKILL), to see what happens",
+    .help = "What it had on disk stays there.\n\n"
+            "  sherd cluster kill 2\n",
+    .words_min = 1,
+    .words_max = 1,
+    .takes_no_ns = true,
+    .run = run_kill,
+};
+
+const struct cli_command cli_cluster_start = {
+    .name = "cluster start",
+    .arguments = "[NODE]",
+    .summary = "starts a server again, or all that are stopped",
+    .help =
+        "It goes on with what it had on disk and catches up; what it had only in memory\n"
+        "is rebuilt. Returns when it answers; 'sherd recover NODE --watch' when it is whole.\n\n"
+        "  sherd cluster start 2\n"
+        "  sherd cluster start\n",
+    .words_max = 1,
+    .takes_no_ns = true,
+    .run = run_start,
+};
+
+const struct cli_command cli_cluster_wipe = {
+    .name = "cluster wipe",
+    .arguments = "NODE",
+    .summary = "kills a server if it runs, and removes what it kept",
+    .help = "  sherd cluster wipe 2 && sherd cluster start 2\n",
+    .words_min = 1,
+    .words_max = 1,
+    .takes_no_ns = true,
+    .run = run_wipe,
+};

@@ -1,0 +1,398 @@
+#include "client/cli/local/layout.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/cli/local/local.h"
+#include "client/cli/local/registry.h"
+
+enum { CONNECT_MS = 100 };
+
+static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
+
+bool cli_layout_is_on_disk(const struct cli *cli)
+{
+    return strcmp(sherd_conf_store_of(cli->options.store), "lmdb") == 0;
+}
+
+int cli_layout_check(const struct cli *cli)
+{
+    const struct cli_options *o = &cli->options;
+    unsigned long long first = o->base_port, last = o->base_port + o->nodes; /* the keeper's */
+    unsigned k = 0, m = 0;
+
+    if (sherd_parse_code(o->code, &k, &m) != 0)
+        return cli_fail(cli, CLI_USAGE,
+                        "--code must be K+M with K at least 1 and K+M at most %d, such as 4+2, not "
+                        "'%.60s'",
+                        SHERD_SLOTS_MAX, o->code);
+    if (o->nodes < k + m)
+        return cli_fail(cli, CLI_USAGE,
+                        "code %u+%u needs at least %u nodes, not %llu: use --nodes %u or a smaller "
+                        "code",
+                        k, m, k + m, (unsigned long long)o->nodes, k + m);
+    if (sherd_conf_store_of(o->store) == NULL)
+        return cli_fail(cli, CLI_USAGE, "--store must be disk or memory, not '%.60s'", o->store);
+    if (!sherd_conf_is_sync(o->sync))
+        return cli_fail(cli, CLI_USAGE,
+                        "--sync must be always, or a duration such as 100ms, not '%.60s'", o->sync);
+    if ((o->given & CLI_TAKES(SYNC)) != 0 && !cli_layout_is_on_disk(cli))
+        return cli_fail(cli, CLI_USAGE, "--sync is for --store disk: memory is never on the disk");
+    if (last > UINT16_MAX)
+        return cli_fail(cli, CLI_USAGE,
+                        "ports %llu to %llu end beyond 65535: use a lower --base-port", first,
+                        last);
+    if (o->zones > o->nodes)
+        return cli_fail(cli, CLI_USAGE, "%llu zones need at least as many nodes",
+                        (unsigned long long)o->zones);
+    return 0;
+}
+
+static struct sockaddr_in loopback(unsigned port)
+{
+    return (struct sockaddr_in){.sin_family = AF_INET,
+                                .sin_port = htons((uint16_t)port),
+                                .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+}
+
+static int try_port(unsigned port)
+{
+    struct sockaddr_in address = loopback(port);
+    int on = 1, rc = 0;
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) return -errno;
+    /* As the servers bind: what lingers from closed connections is no obstacle. */
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+    if (bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 || listen(fd, 1) != 0)
+        rc = -errno;
+    close(fd);
+    return rc;
+}
+
+static int check_port(const struct cli *cli, unsigned port, const char *advice)
+{
+    int rc = try_port(port);
+
+    if (rc == -EADDRINUSE)
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "port %u is in use, by a local cluster ('sherd cluster list' shows "
+                        "yours) or another program: %s",
+                        port, advice);
+    return rc == 0 ? 0
+                   : cli_fail(cli, CLI_ENVIRONMENT, "port %u: %s; %s", port, strerror(-rc), advice);
+}
+
+int cli_layout_check_ports(const struct cli *cli)
+{
+    unsigned first = (unsigned)cli->options.base_port, last = first + (unsigned)cli->options.nodes;
+    int code = 0;
+
+    for (unsigned port = first; port <= last && code == 0; port++) /* the last is the keeper's */
+        code = check_port(cli, port, "choose others with --base-port");
+    return code;
+}
+
+int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *conf, unsigned node)
+{
+    return check_port(cli, cli_layout_port(conf->nodes[node].endpoint), "stop that first");
+}
+
+/* Not by try_port(), which could keep a server from starting just then. */
+static bool is_listened_to(unsigned port)
+{
+    struct sockaddr_in address = loopback(port);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    struct pollfd ready = {.fd = fd, .events = POLLOUT};
+    bool is_refused;
+
+    if (fd < 0) return false;
+    is_refused = (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 &&
+                  errno != EINPROGRESS) ||
+                 (poll(&ready, 1, CONNECT_MS) == 1 && (ready.revents & POLLERR));
+    close(fd);
+    return !is_refused;
+}
+
+bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf)
+{
+    unsigned count = (unsigned)conf->node_count;
+    bool is_taken = false;
+
+    if (cli_local_count_running(dir, count) != 0) return false;
+    for (unsigned i = 0; i < count && !is_taken; i++)
+        is_taken = is_listened_to(cli_layout_port(conf->nodes[i].endpoint));
+    /* It may have been started meanwhile. */
+    return is_taken && cli_local_count_running(dir, count) == 0;
+}
+
+/* ---- the files: cluster.conf is file 0, node-N.conf file N + 1 ---- */
+
+/* The cluster is called as its folder is, as far as names may. */
+static void name_of(const char *dir, char out[SHERD_CONF_CLUSTER_BYTES_MAX])
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    const char *slash = strrchr(dir, '/');
+
+    snprintf(out, SHERD_CONF_CLUSTER_BYTES_MAX, "%.63s", slash != NULL ? slash + 1 : dir);
+    for (char *c = out; *c != '\0'; c++)
+        if (strchr(allowed, *c) == NULL) *c = '-';
+    if (out[0] == '\0') snprintf(out, SHERD_CONF_CLUSTER_BYTES_MAX, "local");
+}
+
+static void print_cluster(FILE *file, const struct cli_options *o, const struct cli_place *place)
+{
+    unsigned long long port = o->base_port;
+    char name[SHERD_CONF_CLUSTER_BYTES_MAX];
+
+    name_of(place->dir, name);
+    fprintf(file, "%scluster = \"%s\"\n", first_line, name);
+    fprintf(file, "code = \"%s\"\nstore = \"%s\"\nsync = \"%s\"\n", o->code,
+            sherd_conf_store_of(o->store), o->sync);
+    fprintf(file, "keeper = \"tcp://127.0.0.1:%llu\"\n", port + o->nodes);
+    for (uint64_t i = 0; i < o->nodes; i++) {
+        fprintf(file, "node %llu { endpoint = \"tcp://127.0.0.1:%llu\"", (unsigned long long)i,
+                port + i);
+        if (o->zones > 0)
+            fprintf(file, " zone = \"zone-%llu\"", (unsigned long long)(i % o->zones));
+        fprintf(file, " }\n");
+    }
+}
+
+static void print_node(FILE *file, const struct cli_options *o, const char *dir, unsigned node)
+{
+    fprintf(file, "include(\"cluster.conf\")\nself = %u\n", node);
+    fprintf(file, "state_dir = \"%s/node-%u.state\"\n", dir, node);
+    if (node == 0) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
+    fprintf(file, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
+    fprintf(file, "recovery_rate = \"%llu\"\n", (unsigned long long)o->recovery_rate_bytes);
+    fprintf(file, "scrub_rate = \"%llu\"\n", (unsigned long long)o->scrub_rate_bytes);
+}
+
+static void print_file(FILE *file, const struct cli_options *o, const struct cli_place *place,
+                       unsigned index)
+{
+    if (index == 0)
+        print_cluster(file, o, place);
+    else
+        print_node(file, o, place->dir, index - 1);
+}
+
+static void path_of(const struct cli_place *place, unsigned index, char out[CLI_PATH_SIZE])
+{
+    if (index == 0)
+        snprintf(out, CLI_PATH_SIZE, "%s", place->conf);
+    else
+        cli_place_file(place->dir, index - 1, "conf", out);
+}
+
+static void keeper_of(const struct cli_place *place, char out[CLI_PATH_SIZE])
+{
+    snprintf(out, CLI_PATH_SIZE, "%.1000s/keeper", place->dir);
+}
+
+bool cli_layout_has_map(const struct cli_place *place)
+{
+    char path[CLI_PATH_SIZE];
+
+    snprintf(path, sizeof(path), "%.1000s/keeper/map", place->dir);
+    return access(path, F_OK) == 0;
+}
+
+/* Synced, or a store might outlast it; servers sync the folder. 0 or negative errno. */
+static int write_file(const struct cli_options *o, const struct cli_place *place, unsigned index)
+{
+    char path[CLI_PATH_SIZE];
+    FILE *file;
+    int failed;
+
+    path_of(place, index, path);
+    file = fopen(path, "we");
+    if (file == NULL) return -errno;
+    print_file(file, o, place, index);
+    failed = ferror(file) ? EIO : 0;
+    if (fflush(file) != 0 || fsync(fileno(file)) < 0) failed = errno;
+    return fclose(file) != 0 ? -errno : -failed;
+}
+
+/* What is in the way would go with the cluster. */
+static bool find_in_the_way(const struct cli_place *place, unsigned count, char out[CLI_PATH_SIZE])
+{
+    keeper_of(place, out);
+    for (unsigned i = 0; i < count && access(out, F_OK) != 0; i++) {
+        cli_place_file(place->dir, i, "conf", out);
+        if (access(out, F_OK) != 0) cli_place_file(place->dir, i, "pid", out);
+    }
+    return access(out, F_OK) == 0;
+}
+
+int cli_layout_write(const struct cli *cli, const struct cli_place *place)
+{
+    char path[CLI_PATH_SIZE];
+    int rc;
+
+    if (find_in_the_way(place, (unsigned)cli->options.nodes, path))
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "%s is there already: choose another --dir, or remove it", path);
+    if (strpbrk(place->dir, "\"\\$\n\r") != NULL)
+        return cli_fail(cli, CLI_USAGE,
+                        "the folder's name has a quote, a backslash or a '$', which configuration "
+                        "files cannot hold: choose another --dir");
+    rc = cli_local_make_folder(place->dir);
+    for (unsigned i = 0; i <= cli->options.nodes && rc == 0; i++)
+        rc = write_file(&cli->options, place, i);
+    if (rc == 0) {
+        cli_registry_add(place->dir);
+        return 0;
+    }
+    /* What was written would be in the way of everything. */
+    for (unsigned i = 0; i <= cli->options.nodes; i++) {
+        path_of(place, i, path);
+        unlink(path);
+    }
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot write in %s: %s; choose another --dir",
+                    place->dir, strerror(-rc));
+}
+
+static bool has_text(const char *path, const char *text, size_t size)
+{
+    FILE *file = fopen(path, "re");
+    bool same = file != NULL;
+
+    for (size_t i = 0; i < size && same; i++)
+        same = getc(file) == (unsigned char)text[i];
+    same = same && getc(file) == EOF;
+    if (file != NULL) fclose(file);
+    return same;
+}
+
+bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place)
+{
+    bool same = true;
+
+    for (unsigned i = 0; i <= cli->options.nodes && same; i++) {
+        char path[CLI_PATH_SIZE], *text = NULL;
+        size_t size = 0;
+        FILE *file = open_memstream(&text, &size);
+        if (file == NULL) return false;
+        print_file(file, &cli->options, place, i);
+        path_of(place, i, path);
+        same = fclose(file) == 0 && has_text(path, text, size);
+        free(text);
+    }
+    return same;
+}
+
+int cli_layout_check_origin(const struct cli *cli, const struct cli_place *place)
+{
+    char line[sizeof(first_line)];
+    FILE *file = fopen(place->conf, "re");
+    bool is_ours = file != NULL && fgets(line, sizeof(line), file) && strcmp(line, first_line) == 0;
+
+    if (file != NULL) fclose(file);
+    if (is_ours) return 0;
+    return cli_fail(cli, CLI_ENVIRONMENT,
+                    "%s was not written by 'sherd cluster up': it is left alone", place->conf);
+}
+
+/* By whatever path they are named. */
+static bool lies_in(char *path, const char *dir)
+{
+    struct stat a, b;
+
+    return stat(dirname(path), &a) == 0 && stat(dir, &b) == 0 && a.st_dev == b.st_dev &&
+           a.st_ino == b.st_ino;
+}
+
+static bool is_link(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) == 0 && S_ISLNK(status.st_mode);
+}
+
+/* False if the node's server would refuse the file. The server then says why. */
+static bool load_node(const struct cli_place *place, unsigned node, struct sherd_conf *out)
+{
+    char path[CLI_PATH_SIZE], error[1];
+
+    cli_place_file(place->dir, node, "conf", path);
+    if (sherd_conf_load(path, out, error, sizeof(error)) != 0) return false;
+    if (sherd_conf_prepare_server(out, error, sizeof(error)) == 0) return true;
+    sherd_conf_fini(out);
+    return false;
+}
+
+/* The parent is synced, or a power failure could take the folder away with the store in it. 0 or
+ * negative errno. */
+static int make_durable_folder(const char *path, const char *parent)
+{
+    int fd, rc;
+
+    if (mkdir(path, 0700) != 0) return errno == EEXIST ? 0 : -errno;
+    fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return -errno;
+    rc = fsync(fd) == 0 ? 0 : -errno;
+    close(fd);
+    return rc;
+}
+
+int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, unsigned node)
+{
+    struct sherd_conf conf;
+    int rc = 0, code = 0;
+
+    if (!load_node(place, node, &conf)) return 0;
+    if (strcmp(conf.store, "lmdb") == 0) rc = make_durable_folder(conf.state_dir, place->dir);
+    if (rc != 0)
+        code = cli_fail(cli, CLI_ENVIRONMENT, "cannot make %s: %s", conf.state_dir, strerror(-rc));
+    sherd_conf_fini(&conf);
+    return code;
+}
+
+bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node)
+{
+    char path[CLI_PATH_SIZE];
+    struct sherd_conf conf;
+    bool is_here;
+
+    cli_place_file(place->dir, node, "state", path);
+    if (is_link(path)) return true;
+    keeper_of(place, path);
+    if (node == 0 && is_link(path)) return true;
+    if (!load_node(place, node, &conf)) return false;
+    is_here = lies_in(conf.state_dir, place->dir) &&
+              (conf.keeper_dir[0] == '\0' || lies_in(conf.keeper_dir, place->dir));
+    sherd_conf_fini(&conf);
+    return !is_here;
+}
+
+void cli_layout_remove(const struct cli_place *place, unsigned node_count)
+{
+    static const char *const suffixes[] = {"conf", "pid", "state"};
+    char path[CLI_PATH_SIZE];
+
+    for (unsigned i = 0; i < node_count; i++)
+        for (size_t j = 0; j < LEN(suffixes); j++) {
+            cli_place_file(place->dir, i, suffixes[j], path);
+            cli_local_remove(path);
+        }
+    keeper_of(place, path);
+    cli_local_remove(path);
+    cli_local_remove(place->conf);
+}
+
+unsigned cli_layout_port(const char *endpoint)
+{
+    const char *colon = strrchr(endpoint, ':');
+    return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
+}

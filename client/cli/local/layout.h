@@ -1,0 +1,48 @@
+/* layout.h - the files of a local cluster, and whether its ports are free. */
+#ifndef SHERD_CLIENT_CLI_LOCAL_LAYOUT_H
+#define SHERD_CLIENT_CLI_LOCAL_LAYOUT_H
+
+#include "client/cli/place.h"
+
+/* Checks the options of `cluster up`: code, number of nodes, ports, zones. 0, or an exit code. */
+int cli_layout_check(const struct cli *cli);
+
+/* True if those options, once checked, ask for a cluster on disk. */
+bool cli_layout_is_on_disk(const struct cli *cli);
+
+/* Whether all ports of the nodes and the keeper can be bound now. 0, or an exit code. */
+int cli_layout_check_ports(const struct cli *cli);
+
+/* The same for one node of a cluster that is there. */
+int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *conf, unsigned node);
+
+/* Whether none of its servers runs, and others would answer on their ports. */
+bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf);
+
+/* Makes the folder and writes cluster.conf and node-N.conf. 0, or an exit code. */
+int cli_layout_write(const struct cli *cli, const struct cli_place *place);
+
+/* Makes the state_dir of a node that keeps its data on disk, unless it exists. A server refuses to
+ * start without it. 0, or an exit code. */
+int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, unsigned node);
+
+/* Whether those files are there, as it would write them for these options. */
+bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place);
+
+/* Whether `cluster up` wrote its cluster.conf, edited since or not. 0, or an exit code. */
+int cli_layout_check_origin(const struct cli *cli, const struct cli_place *place);
+
+/* Whether the node keeps something in another folder: by its node-N.conf, as that of a copy does,
+ * or behind a link. */
+bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node);
+
+/* Removes what cli_layout_write and servers made, but the logs. */
+void cli_layout_remove(const struct cli_place *place, unsigned node_count);
+
+/* The part of an endpoint after the last colon. */
+unsigned cli_layout_port(const char *endpoint);
+
+/* Whether the keeper's folder has one. */
+bool cli_layout_has_map(const struct cli_place *place);
+
+#endif

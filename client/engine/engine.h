@@ -1,0 +1,168 @@
+/* engine.h - owner of one client's sockets, deadlines and running operations.
+ *
+ * Everything that talks to nodes goes through here: the public API (client.c), and in a server the
+ * background thread (sweep, rebuild, catch-up, scan), which is a client of its peers. Belongs to
+ * one thread. One DEALER per node; what is queued for one node in one turn, or one wave (wave.h),
+ * leaves as one message.
+ *
+ * A turn (sherd_engine_poll): flush what callers queued; take what has arrived, in bounded batches;
+ * step the operations concerned, carry out their effects; run due timers; flush; if nothing
+ * happened, wait on epoll over the edge-triggered ZMQ_FDs, at most until the next timer. */
+#ifndef SHERD_CLIENT_ENGINE_ENGINE_H
+#define SHERD_CLIENT_ENGINE_ENGINE_H
+
+#include <sherd/sherd.h>
+
+#include "coord/map/map.h"
+#include "coord/wire/message.h"
+
+struct sherd_engine;
+
+struct sherd_engine_config {
+    void *zmq_context;        /* NULL: the engine makes its own, with one IO thread */
+    const char *const *seeds; /* endpoints to ask for the first map; may be empty in a server */
+    size_t seed_count;
+    const char *keeper; /* endpoint; NULL: not known */
+    const char *ns;     /* keys are those of this namespace, and its rules hold; NULL: keys are
+                           as nodes know them (coord/map/namespace.h) */
+    int self_node;      /* -1; in a server: this node is reached at self_endpoint instead */
+    const char *self_endpoint; /* "inproc://service" */
+    uint32_t timeout_ms, straggler_ms;
+    uint64_t window_bytes; /* in flight per node; 0: 64 MiB. More waits in the engine */
+};
+
+int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_engine **out);
+void sherd_engine_close(struct sherd_engine *e);
+
+/* See sherd_submit, sherd_poll, sherd_fd, sherd_next_timeout_ms. */
+int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
+/* Lets go of an operation under way; `done` is not called, and its value is not looked at again.
+ * What it may do to the key, it may still do. */
+void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op);
+int sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
+int sherd_engine_fd(const struct sherd_engine *e);
+int sherd_engine_next_timeout_ms(const struct sherd_engine *e);
+
+/* The callers' namespace, or NULL: no map yet, or none of the maps so far has it. Valid as a map.
+ */
+const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *e);
+
+enum { SHERD_NAMESPACE_US = 500000 }; /* so long one that no map has is looked for */
+
+/* Whether it is not in the map, but may have been made a moment ago: a newer one is on its way. */
+bool sherd_engine_is_looking(const struct sherd_engine *e);
+
+/* A keeper that is doubted, as it may be another cluster's, is connected to anew within a second.
+ */
+void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts);
+
+/* The life that answers at an endpoint, or 0. If that is not the one `sought`, a lost connection
+ * is tried again without the pause; and within a second one is made anew that is late, or leads to
+ * a life that the map does not have there. */
+uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought);
+
+/* For who goes by the map without an operation: after a pause, polls until a node has said whether
+ * there is a newer one, and that has come. For 0.4 s, and half of `timeout_ms`, at most. 0, or an
+ * error of sherd_engine_poll(). */
+int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms);
+
+/* Asks some node for a newer map. */
+void sherd_engine_refresh(struct sherd_engine *e);
+
+/* The newest map, or NULL: none yet. Valid until the next poll or take_map. */
+const struct sherd_map *sherd_engine_map(const struct sherd_engine *e);
+
+/* A map came another way (a server got it from the keeper): taken over if it is newer.
+ * 0, or -EBADMSG, -ENOMEM. */
+int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded);
+
+/* One request to one node outside any operation: LIST, INSERT, FORGET, STATS, MAP, ... `node` may
+ * be SHERD_KEEPER. The request's bytes are copied; id is overwritten. `done` is called from poll,
+ * exactly once (not after close): `answer` is NULL when none came within timeout_ms, or the
+ * connection was lost; its views live until `done` returns. Nothing is ever sent twice.
+ * 0, -ENOMEM, -ENOTCONN (unknown node, not connected now, or for keys and not known to be of this
+ * cluster): then `done` is not called. The first call to the keeper from a client begins to connect
+ * to it, and is -ENOTCONN. In a client without a map, `node` is the seed at that place, once that
+ * has said that it has none either. */
+typedef void sherd_call_done(void *context, const struct sherd_answer *answer);
+int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
+                      uint32_t timeout_ms, sherd_call_done *done, void *context);
+
+/* Forgets the calls made with this context: their `done` will not be called. */
+void sherd_engine_cancel(struct sherd_engine *e, const void *context);
+
+/* Messages that a node or the keeper sends unasked (the keeper's SEAL and LIVE pushes). */
+typedef void sherd_push_handler(void *context, uint16_t from, const struct sherd_request *request);
+void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, void *context);
+
+/* The client of this engine's ballots, and the clock of one that it would make in so many ms. */
+uint64_t sherd_engine_client(const struct sherd_engine *e);
+uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms);
+
+/* If the cluster's time is set back by more than a minute, an engine takes a new client id between
+ * operations (coord/base/ballot.h). A caller that needs one id for several operations pins it
+ * first, and unpins it once. Pinning polls until the time is up to date and a change of id that is
+ * due has been made, until `end_us` or for the default timeout at most. */
+void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us);
+void sherd_engine_unpin(struct sherd_engine *e);
+
+/* The name of a new transaction (coord/operation/transaction.h). */
+struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e);
+
+/* Whether this is a child of the process that opened it. Its epoll is still the parent's. */
+bool sherd_engine_is_inherited(const struct sherd_engine *e);
+
+/* Whether a poll may be begun: 0; -EDEADLK: this is called from one; -EPERM: it is inherited. */
+int sherd_engine_check_poll(const struct sherd_engine *e);
+
+/* Whether a message waits for a node's credit: it leaves only in a poll, which returns when none
+ * waits any more. */
+bool sherd_engine_is_holding(const struct sherd_engine *e);
+
+/* Whether some operation was submitted, and has not been started yet. */
+bool sherd_engine_has_waiting(const struct sherd_engine *e);
+
+/* Whether a node is connected, was not late lately, and is known to be of this cluster. */
+bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
+
+/* To the farthest node that is not late, without any queue. */
+uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e);
+
+/* -ENOMEM or -EMFILE while some node of the map has no socket for lack of them; else 0. */
+int sherd_engine_connect_error(const struct sherd_engine *e);
+
+/* The cluster's time in milliseconds since 1970 (coord/base/cluster_time.h), or 0 before any node
+ * has told it. The engine never reads this machine's wall clock, and starts no operation without
+ * the time. While it is polled it asks each node for its clock once a second. */
+uint64_t sherd_engine_time_ms(const struct sherd_engine *e);
+
+/* Polls until the time is known, and for half of `timeout_ms` at most until it is beyond doubt. 0,
+ * or an error of sherd_engine_poll(). */
+int sherd_engine_await_time(struct sherd_engine *e, uint32_t timeout_ms);
+
+/* The cluster's time is the monotonic clock, in ms, plus *out. False: it is not known yet. */
+bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out);
+
+/* Whether the partition is not lost, and a write quorum of its voters is reachable. */
+static inline bool sherd_engine_can_write(const struct sherd_engine *e,
+                                          const struct sherd_partition *p)
+{
+    uint8_t reachable = 0;
+
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+        reachable += sherd_engine_is_reachable(e, p->node[sherd_slots_first(rest)]);
+    return !p->lost && reachable != 0 && reachable >= sherd_partition_quorum(p).q;
+}
+
+struct sherd_engine_stats {
+    uint64_t messages_in, messages_out, records_in, records_out, bytes_in, bytes_out;
+    uint64_t bad_messages; /* refused: not ours, beyond a limit, unknown ids are not counted */
+    uint64_t late_answers; /* to operations that had ended */
+    uint64_t reconnects, corrupt_shards, hedges;
+};
+const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e);
+
+/* Zeroes what an operation gives back, but its outcome; frees nothing. */
+void sherd_op_clear_results(struct sherd_op *op);
+
+#endif

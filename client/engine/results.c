@@ -1,0 +1,179 @@
+/* results.c - an operation's outcome, in the caller's terms. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/engine/engine_parts.h"
+#include "coord/operation/transaction.h"
+
+void sherd_op_clear_results(struct sherd_op *op)
+{
+    op->result = (struct sherd_value){0};
+    op->size = op->large = 0;
+    op->number = 0;
+    op->shards_held = op->shards_total = op->k = op->slot_count = 0;
+    op->partition = 0;
+    op->degraded = op->compressed = false;
+}
+
+/* `done` may submit the operation again, or free it: nothing touches it after this. */
+static void tell(struct sherd_engine *e, struct sherd_op *op, enum sherd_outcome outcome)
+{
+    op->outcome = outcome;
+    op->internal = NULL;
+    e->finished++;
+    if (op->done) op->done(op);
+}
+
+void sherd_op_end(struct sherd_engine *e, struct sherd_op *op, enum sherd_outcome outcome)
+{
+    sherd_op_clear_results(op);
+    tell(e, op, outcome);
+}
+
+static void fill_found(struct sherd_run *run, struct sherd_op *op)
+{
+    const struct sherd_partition *p = run->op.partition;
+
+    op->degraded = (p->voters & run->reachable) != sherd_slots_below(sherd_partition_slots(p));
+    op->result.version = sherd_version_of(run->op.version);
+    op->result.expires_ms = run->op.found.expires_ms;
+    op->size = run->op.found.size;
+    if (run->op.found.flags & SHERD_META_LARGE) op->large = run->op.found.checksum;
+    if (op->kind != SHERD_OP_GET || op->large != 0) return;
+    op->result.size = run->op.found.size;
+    if (op->result.size == 0) return;
+    op->result.data = run->decoded.value;
+    run->decoded.value = NULL;
+}
+
+static char *copy_text(struct sherd_bytes text)
+{
+    char *copy = malloc(text.size + 1);
+
+    if (!copy) return NULL;
+    memcpy(copy, text.data, text.size);
+    copy[text.size] = '\0';
+    return copy;
+}
+
+static void fill_written(struct sherd_run *run, struct sherd_op *op)
+{
+    op->result.version = sherd_version_of(run->op.version);
+    op->result.expires_ms = run->op.meta.expires_ms;
+    op->size = run->op.meta.size;
+    op->shards_held = sherd_slots_count(run->op.held);
+    op->shards_total = sherd_partition_slots(run->op.partition);
+    if (op->kind != SHERD_OP_INCREMENT) return;
+    op->number = run->number;
+    op->result.data = copy_text(run->value);
+    if (op->result.data) op->result.size = run->value.size;
+}
+
+/* What one slot says of the version, from all answers that show it. */
+static enum sherd_slot_state state_of(const struct sherd_operation *op, uint8_t slot)
+{
+    const struct sherd_answers *a = &op->reader.answers;
+    bool has_bytes = !sherd_meta_is_bare(&op->found);
+    enum sherd_slot_state state = SHERD_SLOT_MISSING;
+
+    if (!sherd_slots_has(sherd_partition_holders(op->partition), slot)) return SHERD_SLOT_VACANT;
+    if (!sherd_slots_has(a->heard, slot)) return SHERD_SLOT_SILENT;
+    for (uint16_t i = 0; i < a->count; i++) {
+        const struct sherd_seen *seen = &a->seen[i];
+        if (!sherd_ballot_equal(seen->version, op->version) || !sherd_slots_has(seen->holds, slot))
+            continue;
+        if (has_bytes && !sherd_slots_has(seen->shards, slot)) {
+            if (state == SHERD_SLOT_MISSING)
+                state = sherd_slots_has(seen->shed, slot) ? SHERD_SLOT_SHED : SHERD_SLOT_BROKEN;
+        } else if (sherd_slots_has(seen->committed, slot)) {
+            state = SHERD_SLOT_HELD;
+        } else if (state != SHERD_SLOT_HELD) {
+            state = SHERD_SLOT_PREPARED;
+        }
+    }
+    return state;
+}
+
+static void fill_slots(const struct sherd_run *run, struct sherd_op *op)
+{
+    const struct sherd_partition *p = run->op.partition;
+
+    op->compressed = (run->op.found.flags & SHERD_META_PACKED) != 0;
+    op->k = run->op.partition->k;
+    op->slot_count = sherd_partition_slots(run->op.partition);
+    op->partition = sherd_map_partition_of(run->op.map, run->op.key, run->op.key_hash);
+    op->shards_total = op->slot_count;
+    for (uint8_t i = 0; i < op->slot_count; i++) {
+        enum sherd_slot_state state = state_of(&run->op, i);
+        op->slots[i] = (struct sherd_slot_info){
+            .node = p->node[i],
+            .slot = i,
+            .state = (uint8_t)state,
+            .learner = sherd_slots_has(p->learners, i),
+        };
+        if (state == SHERD_SLOT_HELD || state == SHERD_SLOT_PREPARED) op->shards_held++;
+    }
+}
+
+/* A transaction must know of attempts that failed, too. */
+static void fill_task(const struct sherd_operation *op, struct sherd_transaction_task *task)
+{
+    task->ballot = op->goal == SHERD_GOAL_LOOK ? op->version : op->attempt;
+    task->held = op->held;
+}
+
+/* All were under way when the leader's write took effect, if it did: theirs came just before. */
+static void answer_overtaken(struct sherd_engine *e, struct sherd_run *leader,
+                             enum sherd_outcome outcome)
+{
+    while (leader->first_follower && leader->first_follower->is_overtaken)
+        sherd_op_end(e, sherd_run_drop_follower(e, leader->first_follower), outcome);
+}
+
+/* Only of reads that have an answer: those that fail may well be the large ones. */
+static void note_read(struct sherd_engine *e, size_t size)
+{
+    e->read_bytes = (7 * e->read_bytes + size) / 8;
+    e->feared_bytes /= 2;
+}
+
+void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
+{
+    struct sherd_op *op = run->user;
+    enum sherd_outcome outcome = run->op.outcome;
+    bool ok = outcome == SHERD_OK;
+
+    if (!op) return;
+    run->user = NULL;
+    sherd_op_clear_results(op);
+    switch (run->op.goal) {
+    case SHERD_GOAL_GET:
+    case SHERD_GOAL_LOOK:
+        if (ok) fill_found(run, op);
+        if (op->kind == SHERD_OP_GET && (ok || outcome == SHERD_NOT_FOUND))
+            note_read(e, op->result.size);
+        if ((outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST) && op->tell_deletion)
+            op->result.version = sherd_version_of(run->op.version);
+        break;
+    case SHERD_GOAL_SET:
+    case SHERD_GOAL_UPDATE:
+        if (ok) fill_written(run, op);
+        break;
+    case SHERD_GOAL_REPAIR:
+        op->shards_held = sherd_slots_count(run->op.held);
+        if (run->op.map) op->shards_total = sherd_partition_slots(run->op.partition);
+        break;
+    default: break;
+    }
+    if (sherd_plan_of(op->kind).is_task) fill_task(&run->op, op->context);
+    if (op->kind == SHERD_OP_EXPLAIN && run->op.map) fill_slots(run, op);
+    if (op->kind == SHERD_OP_GET && op->large != 0) outcome = SHERD_TOO_BIG;
+    if (outcome == SHERD_LOST && run->op.partition->k == 0) outcome = SHERD_NO_NAMESPACE;
+    /* Its time was over when its turn on the key came: no node was asked. */
+    if (outcome == SHERD_NO_QUORUM && !run->op.map) outcome = SHERD_TIMEOUT;
+    /* It was tried again as if the nodes were away, but it is not they that need looking after. */
+    if (run->lacked_memory && (outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT))
+        outcome = SHERD_NO_MEMORY;
+    answer_overtaken(e, run, outcome);
+    tell(e, op, outcome);
+}

@@ -1,0 +1,99 @@
+#include "client/net/lookup.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "client/base/conf_values.h"
+#include "client/base/host.h"
+#include "client/net/tcp.h"
+
+static const char scheme[] = "tcp://";
+
+static void copy_host(const char *endpoint, char out[SHERD_ENDPOINT_BYTES_MAX])
+{
+    const char *host = endpoint + strlen(scheme);
+
+    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%.*s", (int)strcspn(host, ":"), host);
+}
+
+bool sherd_lookup_is_name(const char *endpoint)
+{
+    char host[SHERD_ENDPOINT_BYTES_MAX];
+    struct in_addr address;
+
+    if (!sherd_conf_is_endpoint(endpoint) || sherd_tcp_is_ipv6(endpoint)) return false;
+    copy_host(endpoint, host);
+    return inet_pton(AF_INET, host, &address) != 1;
+}
+
+int sherd_lookup_now(const char *endpoint, struct addrinfo **out)
+{
+    const struct addrinfo wanted = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    char host[SHERD_ENDPOINT_BYTES_MAX];
+    int rc;
+
+    copy_host(endpoint, host);
+    rc = getaddrinfo(host, NULL, &wanted, out);
+    if (rc == EAI_MEMORY) return -ENOMEM;
+    return rc == 0 ? 0 : -ENXIO;
+}
+
+void sherd_lookup_spell(const char *endpoint, const struct addrinfo *address,
+                        char out[SHERD_ENDPOINT_BYTES_MAX])
+{
+    const struct sockaddr_in *in = (const void *)address->ai_addr;
+    char host[INET_ADDRSTRLEN];
+
+    inet_ntop(AF_INET, &in->sin_addr, host, sizeof(host));
+    snprintf(out, SHERD_ENDPOINT_BYTES_MAX, "%s%s%s", scheme, host, strrchr(endpoint, ':'));
+}
+
+/* Question and answer go through a pair of sockets: the thread shares no memory with its caller,
+ * who may be gone. "None" is said too, as a forked child may keep this end open. */
+static void *answer(void *descriptor)
+{
+    int end = (int)(intptr_t)descriptor;
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX] = "", found[SHERD_ENDPOINT_BYTES_MAX] = "";
+    struct addrinfo *list = NULL;
+
+    if (recv(end, endpoint, sizeof(endpoint) - 1, 0) > 0 &&
+        sherd_lookup_now(endpoint, &list) == 0) {
+        sherd_lookup_spell(endpoint, list, found);
+        freeaddrinfo(list);
+    }
+    send(end, found, sizeof(found), MSG_NOSIGNAL);
+    close(end);
+    return NULL;
+}
+
+int sherd_lookup_begin(const char *endpoint)
+{
+    pthread_t thread;
+    int ends[2], rc;
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) < 0)
+        return -errno;
+    rc = send(ends[0], endpoint, strlen(endpoint), MSG_NOSIGNAL) < 0 ? -errno : 0;
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): it is never followed */
+    if (rc == 0) rc = sherd_host_start_thread(&thread, answer, (void *)(intptr_t)ends[1]);
+    if (rc < 0) {
+        close(ends[0]);
+        close(ends[1]);
+        return rc;
+    }
+    pthread_detach(thread);
+    return ends[0];
+}
+
+int sherd_lookup_take(int lookup, char out[SHERD_ENDPOINT_BYTES_MAX])
+{
+    ssize_t size = recv(lookup, out, SHERD_ENDPOINT_BYTES_MAX, 0);
+
+    if (size < 0 && errno == EAGAIN) return -EAGAIN;
+    return size > 0 && out[0] != '\0' ? 0 : -ENXIO;
+}

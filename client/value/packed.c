@@ -1,0 +1,46 @@
+#include "client/value/packed.h"
+
+#include <errno.h>
+#include <lz4.h>
+#include <sherd/ecc.h>
+#include <stdlib.h>
+
+#include "coord/base/bytes.h"
+
+enum {
+    HEAD_BYTES = 4,
+    VALUE_BYTES_MIN = 64, /* below, an eighth is next to nothing */
+};
+
+int sherd_pack(struct sherd_bytes value, uint8_t **out, size_t *size)
+{
+    size_t room = value.size - value.size / 8;
+    uint8_t *packed = value.size >= VALUE_BYTES_MIN ? malloc(room) : NULL;
+    int block = 0;
+
+    if (!packed) return 0;
+    /* 0 when it does not fit. */
+    block = LZ4_compress_default(value.data, (char *)packed + HEAD_BYTES, (int)value.size,
+                                 (int)(room - HEAD_BYTES));
+    if (block <= 0) {
+        free(packed);
+        return 0;
+    }
+    sherd_bytes_put_u32(packed, (uint32_t)block);
+    *size = HEAD_BYTES + (size_t)block;
+    void *shrunk = realloc(packed, *size); /* it is kept as long as the write takes */
+    *out = shrunk ? shrunk : packed;
+    return 1;
+}
+
+int sherd_unpack(struct sherd_bytes packed, const struct sherd_meta *meta, void *value)
+{
+    struct sherd_bytes_reader in = sherd_bytes_read(packed);
+    uint32_t size = sherd_bytes_take_u32(&in);
+    struct sherd_bytes block = sherd_bytes_take(&in, size);
+
+    if (in.broken || size == 0 ||
+        LZ4_decompress_safe(block.data, value, (int)size, (int)meta->size) != (int)meta->size)
+        return -EBADMSG;
+    return sherd_checksum(value, meta->size) == meta->checksum ? 0 : -EBADMSG;
+}

@@ -1,0 +1,152 @@
+/* record.h - what one node keeps of one key (PROTOCOL 2). Plain values; views borrow. */
+#ifndef SHERD_COORD_BASE_RECORD_H
+#define SHERD_COORD_BASE_RECORD_H
+
+#include <sherd/base.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "coord/base/ballot.h"
+#include "coord/base/limits.h"
+
+enum sherd_meta_flags {
+    SHERD_META_TOMBSTONE = 1,   /* the key has no value: no shards, one copy is enough */
+    SHERD_META_CONDITIONAL = 2, /* PREPAREd with `expect`: counts against f, not q */
+    SHERD_META_LOST = 4, /* a value stood here and cannot be rebuilt: no shards, as a tombstone */
+    SHERD_META_RUN = 8,  /* stands for others of its version below it, which the node may have held:
+                            see  choose.h */
+    SHERD_META_PACKED =
+        32, /* its shards are of a smaller form of the value: client/value/packed.h */
+    SHERD_META_LARGE = 16, /* the value is in chunks, which have keys of their own: no shards here.
+                              `checksum` says which, `size` is of the whole (PROTOCOL 8) */
+    SHERD_META_PROVISIONAL = 64, /* written by a transaction: before its COMMIT it counts for
+                                    nothing but that transaction's decision (PROTOCOL 6) */
+    SHERD_META_EVICTED = 128,    /* of a tombstone: a cache made room; for who watches */
+};
+
+/* What is known of a value beside its bytes; the same on every holder. */
+struct sherd_meta {
+    uint64_t checksum;   /* XXH3_64 of the whole value */
+    uint64_t expires_ms; /* wall clock; 0: never */
+    uint32_t size;       /* bytes of the whole value */
+    uint8_t flags;       /* enum sherd_meta_flags */
+};
+
+/* One version that a node accepted. */
+struct sherd_entry {
+    struct sherd_ballot ballot;  /* of the attempt that put it here */
+    struct sherd_ballot version; /* ballot under which the value was first proposed */
+    struct sherd_meta meta;
+    bool committed;
+    bool shown;               /* undecided, and a reader was told of it: see participant.h */
+    bool has_shard;           /* the node holds this entry's shard, and found no damage in it */
+    bool shed;                /* ... or had no room for it, and lacks it on purpose (PROTOCOL 8) */
+    uint32_t crc;             /* CRC32C of the shard */
+    struct sherd_bytes shard; /* data is NULL where the bytes are not at hand (metadata only) */
+    void *handle;             /* the store's own name for it; NULL elsewhere */
+};
+
+/* All that a node holds under one key. Entries ascend by ballot. A key without a record is all
+ * zero; its bounds are the floor of the partition. */
+struct sherd_record {
+    struct sherd_ballot promised; /* highest ballot promised */
+    struct sherd_ballot refused;  /* highest ballot aborted, or refused for good */
+    uint8_t count;
+    struct sherd_entry entries[SHERD_ENTRIES_MAX];
+};
+
+static inline bool sherd_record_has_bounds(const struct sherd_record *r)
+{
+    return !sherd_ballot_is_zero(r->promised) || !sherd_ballot_is_zero(r->refused);
+}
+
+/* The committed entry with the highest ballot; NULL if there is none. */
+static inline const struct sherd_entry *sherd_record_newest_committed(const struct sherd_record *r)
+{
+    for (uint8_t i = r->count; i-- > 0;)
+        if (r->entries[i].committed) return &r->entries[i];
+    return NULL;
+}
+
+/* The next ballot above all that it tells of: where it is forgotten, the floor must be so high. An
+ * ABORT that comes for one of them is told then that it may have taken effect. */
+static inline struct sherd_ballot sherd_record_above(const struct sherd_record *r)
+{
+    struct sherd_ballot above = sherd_ballot_max(r->promised, r->refused);
+
+    if (r->count > 0) above = sherd_ballot_max(above, r->entries[r->count - 1].ballot);
+    above.clock++;
+    above.client = 0;
+    return above;
+}
+
+/* Whether a higher RUN of that version stands for this ballot (choose.h). Not for the first, which
+ * may be conditional; nor for one of another epoch, whose quorums are not the same. */
+static inline bool sherd_may_be_within_run(struct sherd_ballot ballot, struct sherd_ballot version,
+                                           uint32_t epoch_of_run)
+{
+    return ballot.epoch == epoch_of_run && !sherd_ballot_equal(ballot, version);
+}
+
+/* Whether it never has shards: then a single copy says all there is to know. */
+static inline bool sherd_meta_is_bare(const struct sherd_meta *m)
+{
+    return (m->flags & (SHERD_META_TOMBSTONE | SHERD_META_LOST | SHERD_META_LARGE)) != 0;
+}
+
+/* Whether it waits for the decision of the transaction that wrote it. */
+static inline bool sherd_entry_is_provisional(const struct sherd_entry *e)
+{
+    return !e->committed && (e->meta.flags & SHERD_META_PROVISIONAL) != 0;
+}
+
+static inline bool sherd_meta_is_expired(const struct sherd_meta *m, uint64_t wall_ms)
+{
+    return m->expires_ms != 0 && m->expires_ms <= wall_ms;
+}
+
+/* Whether no shard of this is needed: bare, or expired at `wall_ms` (an expired entry is a
+ * tombstone of the same ballot and version: PROTOCOL 8). */
+static inline bool sherd_meta_is_empty(const struct sherd_meta *m, uint64_t wall_ms)
+{
+    return sherd_meta_is_bare(m) || sherd_meta_is_expired(m, wall_ms);
+}
+
+/* Marks what a node lacks on purpose: committed values without their shard. For one that sheds. */
+static inline void sherd_record_mark_shed(struct sherd_record *r)
+{
+    for (struct sherd_entry *e = r->entries; e < r->entries + r->count; e++)
+        e->shed = e->committed && !e->has_shard && !sherd_meta_is_bare(&e->meta);
+}
+
+/* Whether `expect` zero matches this: a tombstone or what has expired, but not a lost value. */
+static inline bool sherd_meta_is_absent(const struct sherd_meta *m, uint64_t wall_ms)
+{
+    return (m->flags & (SHERD_META_TOMBSTONE | SHERD_META_LOST)) == SHERD_META_TOMBSTONE ||
+           sherd_meta_is_expired(m, wall_ms);
+}
+
+/* Whether it was deleted, or expired so long ago that nobody needs its shard, or its version. */
+static inline bool sherd_entry_is_gone(const struct sherd_entry *e, uint64_t wall_ms)
+{
+    return e->committed && wall_ms >= SHERD_EXPIRED_GRACE_MS &&
+           sherd_meta_is_absent(&e->meta, wall_ms - SHERD_EXPIRED_GRACE_MS);
+}
+
+/* Whether it expired so long ago that a cache without room frees its shard. Its version stays. */
+static inline bool sherd_entry_is_gone_from_cache(const struct sherd_entry *e, uint64_t wall_ms)
+{
+    return e->committed && wall_ms >= SHERD_EXPIRED_CACHE_GRACE_MS &&
+           sherd_meta_is_expired(&e->meta, wall_ms - SHERD_EXPIRED_CACHE_GRACE_MS);
+}
+
+static inline size_t sherd_entries_shard_bytes(const struct sherd_entry *entries, uint8_t count)
+{
+    size_t bytes = 0;
+
+    for (uint8_t i = 0; i < count; i++)
+        bytes += entries[i].shard.size;
+    return bytes;
+}
+
+#endif

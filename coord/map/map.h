@@ -1,0 +1,191 @@
+/* map.h - the cluster map: nodes, and for each partition who holds which slot in which epoch.
+ *
+ * Maps are made by the keeper alone (membership.h), carry a version that only grows, and never
+ * change once published. The epoch of a partition is the version of the map in which its holders
+ * or voters last changed (a learner that lost its state again gets a new incarnation in the same
+ * epoch); a partition is live in a node's eyes once its epoch is at most the live version.
+ * Encoded form, limits and checks: map_codec.h. PROTOCOL 7. */
+#ifndef SHERD_COORD_MAP_MAP_H
+#define SHERD_COORD_MAP_MAP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "coord/base/quorum.h"
+#include "coord/map/namespace.h"
+
+enum {
+    SHERD_NO_NODE = UINT16_MAX,
+    SHERD_TERM_GAP = 1000000, /* versions that a new term leaves to maps which it never saw */
+    SHERD_NAMESPACE_GAP = 64, /* ... and numbers of namespaces: clients may know them */
+};
+
+struct sherd_node {
+    uint16_t id; /* index in sherd_map.nodes, and the number users see */
+    uint16_t weight;
+    uint64_t incarnation; /* of the node's memory as a whole; 0: never heard of */
+    uint32_t since;       /* slot incarnations below this were given to earlier lives of the node:
+                             what they name is gone */
+    bool has_disk;        /* its store outlives the process */
+    char endpoint[SHERD_ENDPOINT_BYTES_MAX];
+    char zone[SHERD_ZONE_BYTES_MAX];
+};
+
+/* Who voted in one epoch. An incarnation is a number that the keeper gives to one node's memory of
+ * one partition, never twice: equal incarnations mean that nothing was forgotten in between. */
+struct sherd_epoch {
+    uint32_t epoch;
+    uint32_t voters;                       /* slot set */
+    uint32_t incarnation[SHERD_SLOTS_MAX]; /* of voters; 0 elsewhere */
+    uint16_t node[SHERD_SLOTS_MAX];        /* who held the slot then: it may have moved since, and
+                                              its former holder can still answer in this epoch
+                                              until it has sealed. SHERD_NO_NODE where no voter */
+};
+
+struct sherd_partition {
+    uint8_t k, m;    /* code of its namespace; 0: that was dropped, and nobody holds a slot */
+    uint32_t epoch;  /* == open[open_count - 1].epoch */
+    uint32_t voters; /* slot sets, disjoint; a slot in neither is vacant */
+    uint32_t learners;
+    uint32_t lost; /* 1: too few kept their state, k or those an open epoch needs; waits for
+                      accept-loss. Also 1 when the namespace was dropped */
+    bool salvage;  /* fewer than k voters have their state, but nodes that were marked out may make
+                      up the rest with the shards that they retained (retained.h) */
+    uint16_t node[SHERD_SLOTS_MAX];        /* holder of each slot; of a vacant one the last holder,
+                                              to whom it goes back; SHERD_NO_NODE from n on */
+    uint32_t incarnation[SHERD_SLOTS_MAX]; /* of the holder, voter or learner; 0: vacant */
+    uint32_t open_count;                   /* 1 or more; 1: no older epoch is open */
+    struct sherd_epoch open[SHERD_OPEN_EPOCHS_MAX]; /* since the last clean one, ascending */
+};
+
+struct sherd_map {
+    uint64_t cluster;     /* random id; nodes refuse another */
+    uint64_t version;     /* 0: no map */
+    uint64_t live;        /* newest version known to be live when this was encoded */
+    uint64_t predecessor; /* XXH3_64 of the encoded map before it */
+    uint32_t term;        /* version of the map with which it began: 1, or a fence (takeover.h) */
+    uint32_t term_before; /* 0: there was none */
+    uint32_t next_incarnation;
+    uint16_t node_count;
+    uint16_t partition_count; /* of all namespaces */
+    struct sherd_namespaces namespaces;
+    struct sherd_node nodes[SHERD_NODES_MAX];
+    struct sherd_partition partitions[]; /* partition_count of them */
+};
+
+static inline size_t sherd_map_size(uint16_t partition_count)
+{
+    return sizeof(struct sherd_map) + partition_count * sizeof(struct sherd_partition);
+}
+
+/* Copies the nodes that there are, not the room for more. `to` has room for the partitions. */
+static inline void sherd_map_copy(struct sherd_map *to, const struct sherd_map *from)
+{
+    memcpy(to, from, offsetof(struct sherd_map, nodes) + from->node_count * sizeof(from->nodes[0]));
+    memcpy(to->partitions, from->partitions, from->partition_count * sizeof(from->partitions[0]));
+}
+
+/* Whether it is the first map of a keeper that had lost its file (takeover.h). */
+static inline bool sherd_map_is_fence(const struct sherd_map *map)
+{
+    return map->term_before != 0 && map->version == map->term;
+}
+
+/* Whether `map` is known to come from the older map of this term and version (0: none). In the
+ * first term it is: the maps of all others are newer. */
+static inline bool sherd_map_descends(const struct sherd_map *map, uint32_t term, uint64_t version)
+{
+    if (version == 0 || map->term_before == 0 || term == map->term) return true;
+    return term == map->term_before && version + SHERD_TERM_GAP <= map->term;
+}
+
+/* Whether a node that holds the map of this term and version (0: none) takes `map` from a peer: if
+ * it lacks a term, or an epoch that is live. Any other could be one that a takeover has missed,
+ * and would cost it a witness (PROTOCOL 7.12). */
+bool sherd_map_is_needed(const struct sherd_map *map, uint32_t term, uint64_t version);
+
+/* Whether the key's namespace is gone, and no takeover can bring it back without finding a
+ * partition of `default` lost (PROTOCOL 7.12); not if it is so new that the map does not have it
+ * yet. `live`: the version that is known to be. */
+bool sherd_map_is_dropped_for_good(const struct sherd_map *map, uint64_t live,
+                                   struct sherd_bytes key);
+
+static inline uint32_t sherd_partition_holders(const struct sherd_partition *p)
+{
+    return p->voters | p->learners;
+}
+
+static inline struct sherd_quorum sherd_partition_quorum(const struct sherd_partition *p)
+{
+    return sherd_quorum_of(sherd_slots_count(p->voters), p->k);
+}
+
+/* Slots that the partition has, held or vacant. */
+static inline uint8_t sherd_partition_slots(const struct sherd_partition *p)
+{
+    return (uint8_t)(p->k + p->m);
+}
+
+/* The index of a key's partition. SHERD_NO_PARTITION: this map does not have its namespace. */
+static inline uint16_t sherd_map_partition_of(const struct sherd_map *map, struct sherd_bytes key,
+                                              uint64_t key_hash)
+{
+    return sherd_namespaces_partition_of(&map->namespaces, key, key_hash);
+}
+
+/* A partition that nobody holds, and that is lost: that of a key whose namespace there is not. */
+extern const struct sherd_partition sherd_partition_none;
+
+/* Makes it one of a namespace that there is not. */
+void sherd_partition_clear(struct sherd_partition *p);
+
+/* Gives a map that has none the namespace `default`; its partitions are all there are, and nobody
+ * holds them yet. */
+void sherd_map_begin(struct sherd_map *map, uint8_t k, uint8_t m, uint16_t partitions);
+
+/* An index from an earlier map may be out of range after a takeover. */
+static inline const struct sherd_partition *sherd_map_partition(const struct sherd_map *map,
+                                                                uint32_t index)
+{
+    return index < map->partition_count ? &map->partitions[index] : &sherd_partition_none;
+}
+
+static inline const struct sherd_partition *
+sherd_map_find(const struct sherd_map *map, struct sherd_bytes key, uint64_t key_hash)
+{
+    uint16_t index = sherd_map_partition_of(map, key, key_hash);
+
+    return index == SHERD_NO_PARTITION ? &sherd_partition_none : &map->partitions[index];
+}
+
+/* The slot of `node` in `p`, or -1. */
+static inline int sherd_partition_slot_of(const struct sherd_partition *p, uint16_t node)
+{
+    for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        if (p->node[slot] == node) return slot;
+    }
+    return -1;
+}
+
+/* Whether the memory `incarnation` of a node is the one that was given a slot's incarnation. If
+ * not, what the slot promised is gone, even where the map has not begun a new epoch yet. */
+static inline bool sherd_map_is_same_life(const struct sherd_map *map, uint16_t node,
+                                          uint32_t slot_incarnation, uint64_t incarnation)
+{
+    return map->nodes[node].incarnation == incarnation &&
+           slot_incarnation >= map->nodes[node].since;
+}
+
+/* Whether older epochs are open, and it is time for the scan that closes them (PROTOCOL 7.6). */
+bool sherd_partition_needs_scan(const struct sherd_partition *p);
+
+/* Clean: no older epoch is open and no slot is learning (PROTOCOL 7.4, 7.6). */
+static inline bool sherd_partition_is_clean(const struct sherd_partition *p)
+{
+    return p->open_count == 1 && p->learners == 0 && !p->lost;
+}
+
+#endif

@@ -1,0 +1,561 @@
+#include "coord/membership/map_codec.h"
+
+#include <errno.h>
+
+#define XXH_INLINE_ALL /* only the header: coord links nothing */
+#include <xxhash.h>
+
+#include "coord/base/assert.h"
+#include "coord/base/bytes.h"
+
+/* The layout: docs/formats.md, "Map" and "Report". */
+enum {
+    MAP_MAGIC = 0x70616d73, /* "smap" */
+    MAP_FORMAT = 3,
+    MAP_FORMAT_OLDEST = 2, /* lacks tier, min_shards, has_disk and salvage */
+    HEAD_BYTES = 58,
+    CLUSTER_OFFSET = 8,
+    VERSION_OFFSET = 16,
+    PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
+    NAMESPACE_FIXED_BYTES = 25,
+    NODE_FIXED_BYTES = 19,
+    PARTITION_FIXED_BYTES = 10,
+    SLOT_BYTES = 2,   /* who holds it, or held it last */
+    HOLDER_BYTES = 4, /* of a slot that is held: the incarnation */
+    EPOCH_FIXED_BYTES = 8,
+    VOTER_BYTES = 6,
+    CHECKSUM_BYTES = 8,
+    REPORT_FIXED_BYTES = 2 + 6 * 8 + 4 + 2 + 1,
+    REPORT_SETS = 5,
+    PARTITION_LOST = 1,
+    PARTITION_SALVAGE = 2,
+};
+
+/* A map has room for a successor: an epoch is a version in 32 bits, and every slot may be given a
+ * new incarnation at once. */
+static const uint64_t version_max = UINT32_MAX - 1;
+static const uint32_t next_incarnation_max = UINT32_MAX - SHERD_PARTITIONS * SHERD_SLOTS_MAX;
+
+_Static_assert(REPORT_FIXED_BYTES + REPORT_SETS * SHERD_PARTITIONS / 8 + SHERD_PARTITIONS <=
+                   (int)SHERD_REPORT_BYTES_MAX,
+               "the limit in the header holds");
+
+uint64_t sherd_map_hash(struct sherd_bytes encoded)
+{
+    return XXH3_64bits(encoded.data, encoded.size);
+}
+
+/* Encoding */
+
+/* The bytes before the zero that must be within `size_max` bytes. */
+static struct sherd_bytes text_of(const char *text, size_t size_max)
+{
+    size_t size = 0;
+
+    while (size < size_max && text[size] != '\0')
+        size++;
+    SHERD_ASSERT(size < size_max);
+    return (struct sherd_bytes){text, size};
+}
+
+/* Of a namespace that was dropped nothing is said. */
+static size_t partition_bytes(const struct sherd_partition *p)
+{
+    uint8_t n = sherd_partition_slots(p);
+    size_t size = PARTITION_FIXED_BYTES + (size_t)n * SLOT_BYTES;
+
+    if (p->k == 0) return 0;
+    SHERD_ASSERT(n <= SHERD_SLOTS_MAX);
+    SHERD_ASSERT((sherd_partition_holders(p) & ~sherd_slots_below(n)) == 0);
+    SHERD_ASSERT(p->open_count >= 1 && p->open_count <= SHERD_OPEN_EPOCHS_MAX);
+    size += (size_t)sherd_slots_count(sherd_partition_holders(p)) * HOLDER_BYTES;
+    for (uint32_t i = 0; i < p->open_count; i++)
+        size += EPOCH_FIXED_BYTES + (size_t)sherd_slots_count(p->open[i].voters) * VOTER_BYTES;
+    return size;
+}
+
+size_t sherd_map_encoded_max(const struct sherd_map *map)
+{
+    size_t size = HEAD_BYTES + CHECKSUM_BYTES;
+
+    SHERD_ASSERT(map->node_count <= SHERD_NODES_MAX && map->partition_count <= SHERD_PARTITIONS);
+    SHERD_ASSERT(map->namespaces.count >= 1 && map->namespaces.count <= SHERD_NAMESPACES_MAX);
+    for (uint16_t i = 0; i < map->namespaces.count; i++)
+        size += NAMESPACE_FIXED_BYTES +
+                text_of(map->namespaces.list[i].name, SHERD_NAMESPACE_BYTES_MAX).size;
+    for (uint16_t i = 0; i < map->node_count; i++)
+        size += NODE_FIXED_BYTES + text_of(map->nodes[i].endpoint, SHERD_ENDPOINT_BYTES_MAX).size +
+                text_of(map->nodes[i].zone, SHERD_ZONE_BYTES_MAX).size;
+    for (uint16_t i = 0; i < map->partition_count; i++)
+        size += partition_bytes(&map->partitions[i]);
+    return size;
+}
+
+static uint8_t *put_head(uint8_t *at, const struct sherd_map *map)
+{
+    at = sherd_bytes_put_u32(at, MAP_MAGIC);
+    at = sherd_bytes_put_u16(at, MAP_FORMAT);
+    at = sherd_bytes_put_u16(at, map->namespaces.count);
+    at = sherd_bytes_put_u64(at, map->cluster);
+    at = sherd_bytes_put_u64(at, map->version);
+    at = sherd_bytes_put_u64(at, map->live);
+    at = sherd_bytes_put_u64(at, map->predecessor);
+    at = sherd_bytes_put_u32(at, map->term);
+    at = sherd_bytes_put_u32(at, map->term_before);
+    at = sherd_bytes_put_u32(at, map->next_incarnation);
+    at = sherd_bytes_put_u16(at, map->namespaces.next_id);
+    at = sherd_bytes_put_u16(at, map->node_count);
+    return sherd_bytes_put_u16(at, map->partition_count);
+}
+
+static uint8_t *put_text(uint8_t *at, struct sherd_bytes text)
+{
+    at = sherd_bytes_put_u8(at, (uint8_t)text.size);
+    return sherd_bytes_put(at, text);
+}
+
+static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
+{
+    at = sherd_bytes_put_u16(at, ns->id);
+    at = sherd_bytes_put_u16(at, ns->partitions);
+    at = sherd_bytes_put_u8(at, ns->k);
+    at = sherd_bytes_put_u8(at, ns->m);
+    at = sherd_bytes_put_u8(at, ns->kind);
+    at = sherd_bytes_put_u8(at, ns->evict);
+    at = sherd_bytes_put_u8(at, ns->compress);
+    at = sherd_bytes_put_u8(at, ns->shed_parity);
+    at = sherd_bytes_put_u8(at, ns->tier);
+    at = sherd_bytes_put_u8(at, ns->min_shards);
+    at = sherd_bytes_put_u32(at, ns->value_bytes_max);
+    at = sherd_bytes_put_u64(at, ns->ttl_ms);
+    return put_text(at, text_of(ns->name, SHERD_NAMESPACE_BYTES_MAX));
+}
+
+static uint8_t *put_node(uint8_t *at, const struct sherd_node *n)
+{
+    at = sherd_bytes_put_u16(at, n->id);
+    at = sherd_bytes_put_u16(at, n->weight);
+    at = sherd_bytes_put_u64(at, n->incarnation);
+    at = sherd_bytes_put_u32(at, n->since);
+    at = sherd_bytes_put_u8(at, n->has_disk);
+    at = put_text(at, text_of(n->endpoint, SHERD_ENDPOINT_BYTES_MAX));
+    return put_text(at, text_of(n->zone, SHERD_ZONE_BYTES_MAX));
+}
+
+static uint8_t *put_epoch(uint8_t *at, const struct sherd_epoch *e)
+{
+    at = sherd_bytes_put_u32(at, e->epoch);
+    at = sherd_bytes_put_u32(at, e->voters);
+    for (uint32_t rest = e->voters; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        at = sherd_bytes_put_u16(at, e->node[slot]);
+        at = sherd_bytes_put_u32(at, e->incarnation[slot]);
+    }
+    return at;
+}
+
+static uint8_t *put_partition(uint8_t *at, const struct sherd_partition *p)
+{
+    if (p->k == 0) return at;
+    at = sherd_bytes_put_u32(at, p->voters);
+    at = sherd_bytes_put_u32(at, p->learners);
+    at = sherd_bytes_put_u8(
+        at, (uint8_t)((p->lost ? PARTITION_LOST : 0) | (p->salvage ? PARTITION_SALVAGE : 0)));
+    at = sherd_bytes_put_u8(at, (uint8_t)p->open_count);
+    for (uint8_t slot = 0; slot < sherd_partition_slots(p); slot++) {
+        at = sherd_bytes_put_u16(at, p->node[slot]);
+        if (sherd_slots_has(sherd_partition_holders(p), slot))
+            at = sherd_bytes_put_u32(at, p->incarnation[slot]);
+    }
+    for (uint32_t i = 0; i < p->open_count; i++)
+        at = put_epoch(at, &p->open[i]);
+    return at;
+}
+
+size_t sherd_map_encode(const struct sherd_map *map, uint8_t *out, size_t capacity)
+{
+    size_t size = sherd_map_encoded_max(map);
+
+    if (capacity < size) return 0;
+
+    uint8_t *at = put_head(out, map);
+    for (uint16_t i = 0; i < map->namespaces.count; i++)
+        at = put_namespace(at, &map->namespaces.list[i]);
+    for (uint16_t i = 0; i < map->node_count; i++)
+        at = put_node(at, &map->nodes[i]);
+    for (uint16_t i = 0; i < map->partition_count; i++)
+        at = put_partition(at, &map->partitions[i]);
+    at = sherd_bytes_put_u64(at, XXH3_64bits(out, (size_t)(at - out)));
+    SHERD_ASSERT(at == out + size);
+    return size;
+}
+
+/* Decoding */
+
+static bool is_count(uint16_t count, uint16_t max) { return count >= 1 && count <= max; }
+
+/* 0: not a map. */
+static uint16_t format_of(struct sherd_bytes in)
+{
+    if (in.size < HEAD_BYTES + CHECKSUM_BYTES) return 0;
+
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+    return sherd_bytes_take_u32(&b) == MAP_MAGIC ? sherd_bytes_take_u16(&b) : 0;
+}
+
+bool sherd_map_is_of_newer_format(struct sherd_bytes in) { return format_of(in) > MAP_FORMAT; }
+
+uint16_t sherd_map_peek_partitions(struct sherd_bytes in)
+{
+    if (format_of(in) < MAP_FORMAT_OLDEST || format_of(in) > MAP_FORMAT) return 0;
+
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+    b.at = (const uint8_t *)in.data + PEEK_OFFSET;
+    uint16_t count = sherd_bytes_take_u16(&b);
+    return is_count(count, SHERD_PARTITIONS) ? count : 0;
+}
+
+static uint64_t peek_u64(struct sherd_bytes in, size_t offset)
+{
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+
+    if (sherd_map_peek_partitions(in) == 0) return 0;
+    sherd_bytes_take(&b, offset);
+    return sherd_bytes_take_u64(&b);
+}
+
+uint64_t sherd_map_peek_version(struct sherd_bytes in) { return peek_u64(in, VERSION_OFFSET); }
+
+/* Whether the checksum at the end is that of all before it. */
+static bool is_intact(struct sherd_bytes in)
+{
+    size_t size = in.size - CHECKSUM_BYTES;
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+
+    b.at += size;
+    return sherd_bytes_take_u64(&b) == XXH3_64bits(in.data, size);
+}
+
+uint64_t sherd_map_peek_cluster(struct sherd_bytes in)
+{
+    uint64_t cluster = peek_u64(in, CLUSTER_OFFSET);
+
+    return cluster != 0 && is_intact(in) ? cluster : 0;
+}
+
+static void take_head(struct sherd_bytes_reader *b, struct sherd_map *map)
+{
+    sherd_bytes_take(b, sizeof(uint32_t) + sizeof(uint16_t)); /* magic and format: peek did */
+    map->namespaces.count = sherd_bytes_take_u16(b);
+    map->cluster = sherd_bytes_take_u64(b);
+    map->version = sherd_bytes_take_u64(b);
+    map->live = sherd_bytes_take_u64(b);
+    map->predecessor = sherd_bytes_take_u64(b);
+    map->term = sherd_bytes_take_u32(b);
+    map->term_before = sherd_bytes_take_u32(b);
+    map->next_incarnation = sherd_bytes_take_u32(b);
+    map->namespaces.next_id = sherd_bytes_take_u16(b);
+    map->node_count = sherd_bytes_take_u16(b);
+    map->partition_count = sherd_bytes_take_u16(b);
+    sherd_bytes_require(b, map->version != 0 && map->version <= version_max &&
+                               map->live <= map->version &&
+                               map->next_incarnation <= next_incarnation_max &&
+                               is_count(map->namespaces.count, SHERD_NAMESPACES_MAX) &&
+                               is_count(map->node_count, SHERD_NODES_MAX));
+}
+
+/* `out` is zero, and stays zero-terminated. */
+static void take_text(struct sherd_bytes_reader *b, char *out, size_t size_max)
+{
+    uint8_t size = sherd_bytes_take_u8(b);
+    sherd_bytes_require(b, size < size_max);
+    struct sherd_bytes text = sherd_bytes_take(b, size);
+    const uint8_t *bytes = text.data;
+
+    for (size_t i = 0; i < text.size; i++)
+        sherd_bytes_require(b, bytes[i] >= ' ' && bytes[i] != 0x7f);
+    if (text.size != 0) memcpy(out, bytes, text.size);
+}
+
+/* One that was dropped keeps its partitions, and nothing else. */
+static bool is_namespace(const struct sherd_map *map, const struct sherd_namespace *ns)
+{
+    if (ns->name[0] == '\0')
+        return ns->id != 0 && ns->k == 0 && ns->m == 0 && ns->kind == 0 && ns->evict == 0 &&
+               ns->compress == 0 && ns->shed_parity == 0 && ns->value_bytes_max == 0 &&
+               ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0;
+    return sherd_namespace_is_name(ns->name) && ns->k >= 1 && ns->k + ns->m <= SHERD_SLOTS_MAX &&
+           ns->compress <= 1 && ns->kind <= SHERD_CACHE && ns->evict <= SHERD_EVICT_SIEVE &&
+           ns->shed_parity <= (ns->kind == SHERD_CACHE) && ns->id < map->namespaces.next_id &&
+           ns->tier <= SHERD_TIER_MEMORY && sherd_namespace_allows_min_shards(ns, ns->min_shards);
+}
+
+static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
+                           struct sherd_namespace *out)
+{
+    *out = (struct sherd_namespace){.id = sherd_bytes_take_u16(b)};
+    out->partitions = sherd_bytes_take_u16(b);
+    out->k = sherd_bytes_take_u8(b);
+    out->m = sherd_bytes_take_u8(b);
+    out->kind = sherd_bytes_take_u8(b);
+    out->evict = sherd_bytes_take_u8(b);
+    out->compress = sherd_bytes_take_u8(b);
+    out->shed_parity = sherd_bytes_take_u8(b);
+    if (format > MAP_FORMAT_OLDEST) {
+        out->tier = sherd_bytes_take_u8(b);
+        out->min_shards = sherd_bytes_take_u8(b);
+    }
+    out->value_bytes_max = sherd_bytes_take_u32(b);
+    out->ttl_ms = sherd_bytes_take_u64(b);
+    take_text(b, out->name, SHERD_NAMESPACE_BYTES_MAX);
+}
+
+/* `default` is the first, and the only one with the number 0. */
+static void take_place(struct sherd_bytes_reader *b, uint16_t format, const struct sherd_map *map,
+                       uint16_t index, struct sherd_namespace *out)
+{
+    take_namespace(b, format, out);
+    out->first = index == 0 ? 0 : (uint16_t)(out[-1].first + out[-1].partitions);
+    sherd_bytes_require(b, is_count(out->partitions, SHERD_PARTITIONS) &&
+                               out->first + out->partitions <= map->partition_count &&
+                               (out->id == 0) == (index == 0) && is_namespace(map, out));
+    for (const struct sherd_namespace *o = map->namespaces.list; o < out; o++)
+        sherd_bytes_require(
+            b, o->name[0] == '\0' ||
+                   (o->id != out->id && memcmp(o->name, out->name, sizeof(o->name)) != 0));
+}
+
+static void take_namespaces(struct sherd_bytes_reader *b, uint16_t format, struct sherd_map *map)
+{
+    const struct sherd_namespace *last = &map->namespaces.list[map->namespaces.count - 1];
+
+    for (uint16_t i = 0; i < map->namespaces.count && !b->broken; i++)
+        take_place(b, format, map, i, &map->namespaces.list[i]);
+    sherd_bytes_require(b, last->first + last->partitions == map->partition_count);
+}
+
+static void take_node(struct sherd_bytes_reader *b, uint16_t format, uint16_t index,
+                      struct sherd_node *out)
+{
+    *out = (struct sherd_node){0};
+    out->id = sherd_bytes_take_u16(b);
+    out->weight = sherd_bytes_take_u16(b);
+    out->incarnation = sherd_bytes_take_u64(b);
+    out->since = sherd_bytes_take_u32(b);
+    /* An old map does not say. The keeper corrects this when the node reports. */
+    uint8_t has_disk = format > MAP_FORMAT_OLDEST ? sherd_bytes_take_u8(b) : 1;
+    out->has_disk = has_disk != 0;
+    take_text(b, out->endpoint, SHERD_ENDPOINT_BYTES_MAX);
+    take_text(b, out->zone, SHERD_ZONE_BYTES_MAX);
+    sherd_bytes_require(b, out->id == index && has_disk <= 1);
+}
+
+static uint16_t take_node_id(struct sherd_bytes_reader *b, const struct sherd_map *map)
+{
+    uint16_t node = sherd_bytes_take_u16(b);
+
+    sherd_bytes_require(b, node < map->node_count);
+    return b->broken ? 0 : node; /* safe as an index in any case */
+}
+
+/* Who holds the slots, no node two of them; of a vacant one the last holder, if there was one. */
+static void take_slots(struct sherd_bytes_reader *b, const struct sherd_map *map,
+                       struct sherd_partition *out)
+{
+    bool taken[SHERD_NODES_MAX] = {false};
+
+    for (uint8_t slot = 0; slot < sherd_partition_slots(out) && !b->broken; slot++) {
+        uint16_t *node = &out->node[slot];
+
+        if (sherd_slots_has(sherd_partition_holders(out), slot)) {
+            *node = take_node_id(b, map);
+            out->incarnation[slot] = sherd_bytes_take_u32(b);
+            sherd_bytes_require(b, !taken[*node]);
+            taken[*node] = true;
+        } else {
+            *node = sherd_bytes_take_u16(b);
+            sherd_bytes_require(b, *node < map->node_count || *node == SHERD_NO_NODE);
+        }
+    }
+}
+
+static void no_nodes(uint16_t node[SHERD_SLOTS_MAX])
+{
+    for (size_t slot = 0; slot < SHERD_SLOTS_MAX; slot++)
+        node[slot] = SHERD_NO_NODE;
+}
+
+/* Fewer than k voters are not an epoch: the arithmetic of quorums counts on it. */
+static void take_epoch(struct sherd_bytes_reader *b, const struct sherd_map *map,
+                       const struct sherd_partition *p, struct sherd_epoch *out)
+{
+    *out = (struct sherd_epoch){0};
+    no_nodes(out->node);
+    out->epoch = sherd_bytes_take_u32(b);
+    out->voters = sherd_bytes_take_u32(b);
+    sherd_bytes_require(b, (out->voters & ~sherd_slots_below(sherd_partition_slots(p))) == 0 &&
+                               sherd_slots_count(out->voters) >= p->k);
+    for (uint32_t rest = out->voters; rest != 0 && !b->broken; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        out->node[slot] = take_node_id(b, map);
+        out->incarnation[slot] = sherd_bytes_take_u32(b);
+    }
+}
+
+static void take_epochs(struct sherd_bytes_reader *b, const struct sherd_map *map,
+                        struct sherd_partition *out)
+{
+    uint32_t voters = 0;
+
+    for (uint32_t i = 0; i < out->open_count && !b->broken; i++) {
+        take_epoch(b, map, out, &out->open[i]);
+        sherd_bytes_require(b, i == 0 || out->open[i - 1].epoch < out->open[i].epoch);
+        out->epoch = out->open[i].epoch;
+        voters = out->open[i].voters;
+    }
+    sherd_bytes_require(b, out->epoch <= map->version && out->voters == voters);
+}
+
+static void take_partition(struct sherd_bytes_reader *b, const struct sherd_map *map,
+                           const struct sherd_namespace *ns, struct sherd_partition *out)
+{
+    uint32_t slots = sherd_slots_below((uint8_t)(ns->k + ns->m));
+
+    sherd_partition_clear(out);
+    if (ns->k == 0) return;
+    out->k = ns->k;
+    out->m = ns->m;
+    out->voters = sherd_bytes_take_u32(b);
+    out->learners = sherd_bytes_take_u32(b);
+    uint8_t flags = sherd_bytes_take_u8(b);
+    out->lost = (flags & PARTITION_LOST) != 0;
+    out->salvage = (flags & PARTITION_SALVAGE) != 0;
+    out->open_count = sherd_bytes_take_u8(b);
+    sherd_bytes_require(b, (out->voters & out->learners) == 0 &&
+                               (sherd_partition_holders(out) & ~slots) == 0 &&
+                               flags <= (PARTITION_LOST | PARTITION_SALVAGE) &&
+                               is_count((uint16_t)out->open_count, SHERD_OPEN_EPOCHS_MAX));
+    if (b->broken) return;
+    take_slots(b, map, out);
+    take_epochs(b, map, out);
+}
+
+int sherd_map_decode(struct sherd_bytes in, struct sherd_map *out)
+{
+    uint16_t partitions = sherd_map_peek_partitions(in), format = format_of(in);
+
+    if (partitions == 0 || !is_intact(in)) return -EBADMSG;
+
+    in.size -= CHECKSUM_BYTES;
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+    memset(out, 0, offsetof(struct sherd_map, nodes)); /* nodes there are not stay as they were */
+    take_head(&b, out);
+    if (!b.broken) take_namespaces(&b, format, out);
+    for (uint16_t i = 0; i < out->node_count && !b.broken; i++)
+        take_node(&b, format, i, &out->nodes[i]);
+    for (const struct sherd_namespace *ns = out->namespaces.list; !b.broken; ns++) {
+        for (uint16_t i = 0; i < ns->partitions && !b.broken; i++)
+            take_partition(&b, out, ns, &out->partitions[ns->first + i]);
+        if (ns->first + ns->partitions == partitions) break;
+    }
+    return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
+}
+
+/* Changes of namespaces */
+
+size_t sherd_namespace_change_encode(const struct sherd_namespace_change *c,
+                                     uint8_t out[SHERD_NAMESPACE_CHANGE_BYTES_MAX])
+{
+    uint8_t *at = put_namespace(sherd_bytes_put_u8(out, c->action), &c->ns);
+
+    return (size_t)(sherd_bytes_put_u8(at, c->rules) - out);
+}
+
+int sherd_namespace_change_decode(struct sherd_bytes in, struct sherd_namespace_change *out)
+{
+    if (in.size == 0) return -EBADMSG;
+
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+    out->action = sherd_bytes_take_u8(&b);
+    take_namespace(&b, MAP_FORMAT, &out->ns);
+    out->rules = sherd_bytes_take_u8(&b);
+    return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
+}
+
+/* Reports */
+
+static uint8_t *put_bits(uint8_t *at, const uint8_t *bits, uint16_t partitions)
+{
+    return sherd_bytes_put(at, (struct sherd_bytes){bits, (partitions + 7u) / 8});
+}
+
+enum { REPORT_REFUSES = 1, REPORT_FULL = 2, REPORT_STORE_LOST = 4, REPORT_SEALING = 8 };
+
+size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t capacity)
+{
+    size_t size = REPORT_FIXED_BYTES + REPORT_SETS * ((r->partitions + 7u) / 8) + r->partitions;
+
+    SHERD_ASSERT(r->partitions <= SHERD_PARTITIONS);
+    if (capacity < size) return 0;
+
+    uint8_t *at = sherd_bytes_put_u16(out, r->node);
+    at = sherd_bytes_put_u64(at, r->incarnation);
+    at = sherd_bytes_put_u64(at, r->cluster);
+    at = sherd_bytes_put_u64(at, r->map_version);
+    at = sherd_bytes_put_u64(at, r->live);
+    at = sherd_bytes_put_u64(at, r->endpoint);
+    at = sherd_bytes_put_u64(at, r->serial);
+    at = sherd_bytes_put_u32(at, r->term);
+    at = sherd_bytes_put_u16(at, r->partitions);
+    *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
+                      (r->is_store_lost ? REPORT_STORE_LOST : 0) |
+                      (r->is_sealing ? REPORT_SEALING : 0));
+    at = put_bits(at, r->rebuilt, r->partitions);
+    at = put_bits(at, r->scanned, r->partitions);
+    at = put_bits(at, r->was_rebuilt, r->partitions);
+    at = put_bits(at, r->forgotten, r->partitions);
+    at = put_bits(at, r->frozen, r->partitions);
+    sherd_bytes_put(at, (struct sherd_bytes){r->retained, r->partitions});
+    return size;
+}
+
+static void take_bits(struct sherd_bytes_reader *b, uint8_t bits[SHERD_PARTITIONS / 8],
+                      uint16_t partitions)
+{
+    struct sherd_bytes view = sherd_bytes_take(b, (partitions + 7u) / 8);
+
+    if (view.size != 0) memcpy(bits, view.data, view.size);
+}
+
+int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
+{
+    if (in.size < REPORT_FIXED_BYTES) return -EBADMSG;
+
+    struct sherd_bytes_reader b = sherd_bytes_read(in);
+    *out = (struct sherd_report){.node = sherd_bytes_take_u16(&b)};
+    out->incarnation = sherd_bytes_take_u64(&b);
+    out->cluster = sherd_bytes_take_u64(&b);
+    out->map_version = sherd_bytes_take_u64(&b);
+    out->live = sherd_bytes_take_u64(&b);
+    out->endpoint = sherd_bytes_take_u64(&b);
+    out->serial = sherd_bytes_take_u64(&b);
+    out->term = sherd_bytes_take_u32(&b);
+    out->partitions = sherd_bytes_take_u16(&b);
+    uint8_t flags = sherd_bytes_take_u8(&b);
+    out->refuses = (flags & REPORT_REFUSES) != 0;
+    out->is_full = (flags & REPORT_FULL) != 0;
+    out->is_store_lost = (flags & REPORT_STORE_LOST) != 0;
+    out->is_sealing = (flags & REPORT_SEALING) != 0;
+    sherd_bytes_require(
+        &b, flags <= (REPORT_REFUSES | REPORT_FULL | REPORT_STORE_LOST | REPORT_SEALING));
+    sherd_bytes_require(&b, out->node < SHERD_NODES_MAX && out->partitions <= SHERD_PARTITIONS);
+    if (b.broken) return -EBADMSG;
+    take_bits(&b, out->rebuilt, out->partitions);
+    take_bits(&b, out->scanned, out->partitions);
+    take_bits(&b, out->was_rebuilt, out->partitions);
+    take_bits(&b, out->forgotten, out->partitions);
+    take_bits(&b, out->frozen, out->partitions);
+    struct sherd_bytes retained = sherd_bytes_take(&b, out->partitions);
+    if (retained.size != 0) memcpy(out->retained, retained.data, retained.size);
+    return b.broken || sherd_bytes_left(&b) != 0 ? -EBADMSG : 0;
+}

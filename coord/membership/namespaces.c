@@ -1,0 +1,223 @@
+#include "coord/membership/namespaces.h"
+
+#include <string.h>
+
+#include "coord/base/assert.h"
+#include "coord/map/placement.h"
+#include "coord/membership/succession.h"
+#include "coord/membership/takeover.h"
+
+/* ---- holders ---- */
+
+/* Weighs each node by the slots that it is still owed: hashing by the plain weight leaves one node
+ * in thirty with a third too much, and the beginning is the one chance to do better without moving
+ * anything. Zones still come first. */
+static void weigh(const struct sherd_map *map, const struct sherd_namespace *ns,
+                  const uint32_t *load, struct sherd_node *nodes)
+{
+    uint64_t slots = (uint64_t)ns->partitions * (uint64_t)(ns->k + ns->m);
+    uint64_t weights = 0;
+
+    for (uint16_t i = 0; i < map->node_count; i++)
+        weights += map->nodes[i].weight;
+    for (uint16_t i = 0; i < map->node_count; i++) {
+        if (map->nodes[i].weight == 0) continue;
+        uint64_t share = 4 * slots * map->nodes[i].weight / weights; /* in quarters */
+        uint64_t had = 4 * (uint64_t)load[i];
+        nodes[i].weight = share > had ? (uint16_t)(share - had) : 1;
+    }
+}
+
+static bool place(struct sherd_membership *m, const struct sherd_namespace *ns, uint16_t partition,
+                  const bool *usable, uint32_t *load, struct sherd_succession *out)
+{
+    uint8_t n = (uint8_t)(ns->k + ns->m);
+
+    weigh(m->map, ns, load, m->next->nodes);
+    if (sherd_placement_choose(m->next->nodes, m->map->node_count, usable, partition, n,
+                               out->node) < n)
+        return false;
+    for (uint8_t slot = 0; slot < n; slot++)
+        load[out->node[slot]]++;
+    out->voters = out->fresh = sherd_slots_below(n);
+    return true;
+}
+
+bool sherd_namespaces_begin(struct sherd_membership *m, const struct sherd_namespace *ns,
+                            const bool *usable)
+{
+    uint32_t load[SHERD_NODES_MAX] = {0};
+    bool enough = true;
+
+    for (uint16_t i = ns->first; enough && i < ns->first + ns->partitions; i++) {
+        struct sherd_succession all = {.epoch = true, .reset = true};
+
+        enough = place(m, ns, i, usable, load, &all);
+        if (enough) sherd_succession_apply(m->next, i, &all);
+    }
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        m->next->nodes[i].weight = m->map->nodes[i].weight;
+    return enough;
+}
+
+/* ---- changes ---- */
+
+/* The place of one that was dropped, or a new one. NULL: there are as many as there can be. */
+static struct sherd_namespace *find_place(struct sherd_map *map)
+{
+    struct sherd_namespace *end = &map->namespaces.list[map->namespaces.count];
+
+    if (map->namespaces.next_id == UINT16_MAX) return NULL; /* no number is given twice */
+    for (struct sherd_namespace *ns = map->namespaces.list; ns < end; ns++)
+        if (ns->name[0] == '\0') return ns;
+    if (map->namespaces.count == SHERD_NAMESPACES_MAX ||
+        map->partition_count + SHERD_NAMESPACE_PARTITIONS > SHERD_PARTITIONS)
+        return NULL;
+    return end;
+}
+
+static bool are_enough(const struct sherd_map *map, const struct sherd_namespace *ns,
+                       const bool *alive)
+{
+    unsigned count = 0;
+
+    for (uint16_t i = 0; i < map->node_count; i++)
+        count += alive[i] && map->nodes[i].weight != 0;
+    return count >= (unsigned)ns->k + ns->m;
+}
+
+bool sherd_namespaces_can_be_anchored(const struct sherd_map *map, const bool *alive)
+{
+    for (uint16_t i = 0; i < map->namespaces.list[0].partitions; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        uint8_t silent = 0;
+
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+            if (!alive[p->node[sherd_slots_first(rest)]]) silent++;
+        if (silent < sherd_partition_quorum(p).r) return true;
+    }
+    return false;
+}
+
+static bool have_nodes(const struct sherd_map *map, const struct sherd_namespace_change *change,
+                       const bool *alive)
+{
+    if (change->action == SHERD_NAMESPACE_DROP) return sherd_namespaces_can_be_anchored(map, alive);
+    return change->action != SHERD_NAMESPACE_CREATE ||
+           (sherd_namespaces_can_be_anchored(map, alive) && are_enough(map, &change->ns, alive));
+}
+
+bool sherd_namespaces_can_change(const struct sherd_membership *m, const bool *alive)
+{
+    return have_nodes(m->map, &m->change, alive);
+}
+
+static enum sherd_reason refuse_new(struct sherd_membership *m, const struct sherd_namespace *ns)
+{
+    if (ns->k < 1 || ns->k + ns->m > SHERD_SLOTS_MAX || ns->shed_parity > (ns->kind == SHERD_CACHE))
+        return SHERD_REASON_BAD;
+    if (ns->tier > SHERD_TIER_MEMORY || !sherd_namespace_allows_min_shards(ns, ns->min_shards))
+        return SHERD_REASON_BAD;
+    return find_place(m->map) ? SHERD_REASON_NONE : SHERD_REASON_FULL;
+}
+
+static enum sherd_reason refuse(struct sherd_membership *m,
+                                const struct sherd_namespace_change *change)
+{
+    const struct sherd_namespace *ns = &change->ns, *old = NULL;
+
+    if (change->action < SHERD_NAMESPACE_CREATE || change->action > SHERD_NAMESPACE_DROP ||
+        !sherd_namespace_is_name(ns->name) || ns->value_bytes_max > SHERD_LARGE_BYTES_MAX ||
+        ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_SIEVE ||
+        ns->shed_parity > 1 || (change->rules & ~SHERD_RULES_ALL) != 0)
+        return SHERD_REASON_BAD;
+    if (m->map->version == 0 || m->change.action != 0 || sherd_takeover_is_under_way(m))
+        return SHERD_REASON_SEALING;
+    old = sherd_namespaces_named(&m->map->namespaces, ns->name);
+    if (change->action == SHERD_NAMESPACE_CREATE)
+        return old ? SHERD_REASON_EXISTS : refuse_new(m, ns);
+    if (!old) return SHERD_REASON_MISSING;
+    if (ns->shed_parity > (old->kind == SHERD_CACHE)) return SHERD_REASON_BAD;
+    if ((change->rules & SHERD_RULE_MIN_SHARDS) &&
+        !sherd_namespace_allows_min_shards(old, ns->min_shards))
+        return SHERD_REASON_BAD;
+    return change->action == SHERD_NAMESPACE_DROP && old->id == 0 ? SHERD_REASON_BAD
+                                                                  : SHERD_REASON_NONE;
+}
+
+/* Whether the keeper has only just started, and not heard all nodes yet. */
+static bool may_yet_report(const struct sherd_membership *m, uint64_t now_ms)
+{
+    if (m->began_ms != 0 && now_ms > m->began_ms + 2 * SHERD_ALIVE_MS) return false;
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        if (m->members[i].heard_ms == 0) return true;
+    return false;
+}
+
+enum sherd_reason sherd_membership_change(struct sherd_membership *m,
+                                          const struct sherd_namespace_change *change,
+                                          uint64_t now_ms)
+{
+    enum sherd_reason reason = refuse(m, change);
+    bool alive[SHERD_NODES_MAX] = {false};
+
+    if (reason != SHERD_REASON_NONE) return reason;
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        alive[i] = sherd_member_can_seal(&m->members[i], now_ms);
+    if (!have_nodes(m->map, change, alive))
+        return may_yet_report(m, now_ms) ? SHERD_REASON_SEALING : SHERD_REASON_NODES;
+    m->change = *change;
+    return SHERD_REASON_NONE;
+}
+
+static void create(struct sherd_membership *m, const bool *alive)
+{
+    struct sherd_map *next = m->next;
+    struct sherd_namespace *ns = find_place(next);
+    uint16_t first, partitions = SHERD_NAMESPACE_PARTITIONS;
+    bool begun;
+
+    SHERD_ASSERT(ns != NULL); /* there was a place when it was taken up */
+    if (ns == &next->namespaces.list[next->namespaces.count]) {
+        first = next->partition_count;
+        next->namespaces.count++;
+        next->partition_count = (uint16_t)(first + partitions);
+    } else {
+        first = ns->first;
+        partitions = ns->partitions;
+    }
+    *ns = m->change.ns;
+    ns->id = next->namespaces.next_id++;
+    ns->first = first;
+    ns->partitions = partitions;
+    for (uint16_t i = first; i < first + partitions; i++) {
+        sherd_partition_clear(&next->partitions[i]);
+        next->partitions[i].k = ns->k;
+        next->partitions[i].m = ns->m;
+    }
+    begun = sherd_namespaces_begin(m, ns, alive);
+    SHERD_ASSERT(begun); /* sherd_namespaces_can_change() said so */
+}
+
+/* Whoever sees the next map has no slot of it any more, and drops what it held. */
+static void drop(struct sherd_map *next, struct sherd_namespace *ns)
+{
+    *ns = (struct sherd_namespace){.id = ns->id, .first = ns->first, .partitions = ns->partitions};
+    for (uint16_t i = ns->first; i < ns->first + ns->partitions; i++)
+        sherd_partition_clear(&next->partitions[i]);
+}
+
+void sherd_namespaces_change(struct sherd_membership *m, const bool *alive)
+{
+    const struct sherd_namespace *wanted = &m->change.ns;
+    const struct sherd_namespace *old = sherd_namespaces_named(&m->next->namespaces, wanted->name);
+    struct sherd_namespace *ns =
+        old ? &m->next->namespaces.list[old - m->next->namespaces.list] : NULL;
+
+    switch (m->change.action) {
+    case SHERD_NAMESPACE_CREATE: create(m, alive); break;
+    case SHERD_NAMESPACE_DROP: drop(m->next, ns); break;
+    case SHERD_NAMESPACE_SET: sherd_namespace_take_rules(ns, wanted, m->change.rules); break;
+    default: break;
+    }
+}

@@ -1,0 +1,778 @@
+#include "coord/membership/succession.h"
+
+#include <string.h>
+
+#include "coord/base/assert.h"
+#include "coord/map/placement.h"
+#include "coord/map/retained.h"
+#include "coord/membership/seal.h"
+
+static uint64_t since(uint64_t now_ms, uint64_t then_ms)
+{
+    return now_ms > then_ms ? now_ms - then_ms : 0;
+}
+
+static bool bit_of(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 8 & 1; }
+
+/* Whether the holder of `slot` says, of the epoch that the partition is in and live in, what its
+ * bit says. */
+static bool reports(const struct sherd_membership *m, uint16_t index, uint8_t slot,
+                    const uint8_t *bits)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    return p->epoch <= m->map->live && bit_of(bits, index) &&
+           sherd_seal_has_sealed(m, index, p->node[slot], p->incarnation[slot], p->epoch);
+}
+
+static bool is_rebuilt(const struct sherd_membership *m, uint16_t index, uint8_t slot)
+{
+    uint16_t node = m->map->partitions[index].node[slot];
+
+    return reports(m, index, slot, m->members[node].rebuilt);
+}
+
+static bool awaits_scan(const struct sherd_map *map, const struct sherd_partition *p)
+{
+    return sherd_partition_needs_scan(p) && !p->lost && p->epoch <= map->live;
+}
+
+/* The scanner is the holder of the lowest voter slot. */
+static bool is_scanned(const struct sherd_membership *m, uint16_t index)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint8_t slot = sherd_slots_first(p->voters);
+
+    return reports(m, index, slot, m->members[p->node[slot]].scanned);
+}
+
+/* Whether an epoch that is live for reads alone will soon be writable: enough voters can still seal
+ * it. A new epoch now would make them begin again. */
+static bool awaits_sealers(const struct sherd_membership *m, uint16_t index,
+                           const struct sherd_succession_env *env)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint8_t need = sherd_partition_quorum(p).q, sealed = 0, able = 0;
+
+    if (p->open_count == 1 || p->lost || p->epoch > m->map->live) return false;
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        able += env->alive[p->node[slot]];
+        sealed += sherd_seal_has_sealed(m, index, p->node[slot], p->incarnation[slot], p->epoch);
+    }
+    return sealed < need && able >= need;
+}
+
+static struct sherd_succession as_is(const struct sherd_partition *p)
+{
+    struct sherd_succession same = {
+        .voters = p->voters, .learners = p->learners, .lost = p->lost != 0, .salvage = p->salvage};
+
+    memcpy(same.node, p->node, sizeof(same.node));
+    return same;
+}
+
+/* How many open epochs became live: all but the last, at least. */
+static uint32_t live_epochs(const struct sherd_partition *p, uint64_t live)
+{
+    uint32_t count = 0;
+
+    while (count < p->open_count && p->open[count].epoch <= live)
+        count++;
+    return count;
+}
+
+static uint32_t gone_slots(const struct sherd_membership *m, const struct sherd_partition *p,
+                           uint32_t slots)
+{
+    uint16_t index = (uint16_t)(p - m->map->partitions);
+    uint32_t gone = 0;
+
+    for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        if (sherd_seal_is_gone(m, index, p->node[slot], p->incarnation[slot]))
+            gone |= sherd_slot(slot);
+    }
+    return gone;
+}
+
+static uint32_t slots_where(const struct sherd_partition *p, uint32_t slots, const bool *nodes)
+{
+    uint32_t where = 0;
+
+    for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        uint16_t node = p->node[slot];
+        if (node != SHERD_NO_NODE && nodes[node]) where |= sherd_slot(slot);
+    }
+    return where;
+}
+
+uint32_t sherd_succession_leavers(const struct sherd_succession_env *env,
+                                  const struct sherd_partition *p)
+{
+    return slots_where(p, p->voters, env->out) | slots_where(p, p->voters, env->refuses);
+}
+
+static void lose(const struct sherd_membership *m, const struct sherd_partition *p,
+                 struct sherd_succession *out)
+{
+    uint32_t gone = gone_slots(m, p, p->voters);
+
+    out->voters &= ~gone;
+    out->learners |= gone;
+    out->fresh = gone | gone_slots(m, p, p->learners);
+}
+
+static const struct sherd_namespace *namespace_of(const struct sherd_membership *m, uint16_t index)
+{
+    return sherd_namespaces_of_partition(&m->map->namespaces, index);
+}
+
+static bool is_writable(const struct sherd_succession_env *env, uint16_t index)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint8_t alive = sherd_slots_count(slots_where(p, p->voters, env->alive));
+
+    return alive >= sherd_partition_quorum(p).q &&
+           alive >= sherd_namespace_min_shards(namespace_of(env->m, index));
+}
+
+/* Admits all learners of the partition together, since each new epoch makes the others begin again;
+ * a node that is done everywhere waits for no other learner. Unless they are needed to have k, or
+ * nobody can write anyway, they wait until the last map is live: a new epoch would stop the writes
+ * that go on now, and some absent node may put that off for long. */
+static void admit(const struct sherd_succession_env *env, uint16_t index,
+                  struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t present = out->voters & ~slots_where(p, out->voters, env->out);
+    uint32_t ready = 0, were_ready = 0;
+
+    for (uint32_t rest = p->learners & ~out->fresh; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        if (is_rebuilt(env->m, index, slot)) ready |= sherd_slot(slot);
+        if (reports(env->m, index, slot, env->m->members[p->node[slot]].was_rebuilt))
+            were_ready |= sherd_slot(slot);
+    }
+    ready = slots_where(p, ready, env->alive);
+    were_ready = slots_where(p, were_ready, env->alive) & ~ready;
+    if (were_ready != 0 && sherd_slots_count(present | ready) < p->k) {
+        ready |= were_ready; /* they cannot be rebuilt again, and lack only what they missed */
+    } else if (sherd_slots_count(out->voters) >= p->k) {
+        bool writable = is_writable(env, index), paced = writable ? env->paced : env->paced_urgent;
+        if (env->sealing && writable) return;
+        if (ready != out->learners || !paced) ready = slots_where(p, ready, env->done);
+    }
+    out->voters |= ready;
+    out->learners &= ~ready;
+}
+
+/* Voters of `x` that still have the memory they voted with, among these slots of `p`. */
+static uint8_t survivors(const struct sherd_partition *p, const struct sherd_epoch *x,
+                         uint32_t slots)
+{
+    uint8_t count = 0;
+
+    for (uint32_t rest = x->voters & slots; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        if (x->incarnation[slot] == p->incarnation[slot]) count++;
+    }
+    return count;
+}
+
+/* Whether enough of every open epoch is left for an answer to be fresh (PROTOCOL 7.4). Without, it
+ * cannot even be said which keys had a value: after a scan of what is left, they would have none.
+ */
+static bool is_traceable(const struct sherd_membership *m, const struct sherd_partition *p,
+                         uint32_t slots)
+{
+    uint32_t count = live_epochs(p, m->map->live);
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sherd_epoch *x = &p->open[i];
+        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        if (survivors(p, x, slots) < quorum.n - quorum.q + 1) return false;
+    }
+    return true;
+}
+
+bool sherd_succession_suffices(const struct sherd_membership *m, const struct sherd_partition *p,
+                               uint32_t voters)
+{
+    return sherd_slots_count(voters) >= p->k && is_traceable(m, p, voters);
+}
+
+/* Whether what is heard now suffices to end all open epochs. */
+static bool can_be_retired(const struct sherd_succession_env *env, const struct sherd_partition *p)
+{
+    uint16_t index = (uint16_t)(p - env->m->map->partitions);
+    uint32_t count = live_epochs(p, env->m->map->live);
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sherd_epoch *x = &p->open[i];
+        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+        uint64_t after = i + 1 < count ? x[1].epoch : UINT64_MAX;
+        uint8_t silent = 0;
+
+        for (uint32_t rest = x->voters; rest != 0; rest &= rest - 1) {
+            uint8_t slot = sherd_slots_first(rest);
+            if (env->alive[x->node[slot]]) continue;
+            if (sherd_seal_can_answer(env->m, index, x, slot, after)) silent++;
+        }
+        if (silent >= quorum.q || silent >= quorum.r) return false;
+    }
+    return true;
+}
+
+/* Whether what is heard now suffices to make an epoch with these voters live. */
+static bool can_be_live(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                        uint32_t voters)
+{
+    struct sherd_quorum next = sherd_quorum_of(sherd_slots_count(voters), p->k);
+
+    return sherd_slots_count(slots_where(p, voters, env->alive)) >= next.q &&
+           can_be_retired(env, p);
+}
+
+static void look_at_partition(const struct sherd_membership *m, uint16_t index,
+                              struct sherd_succession_env *env, bool *undone)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    if (awaits_scan(m->map, p) && !is_scanned(m, index)) env->scanned = false;
+    if (awaits_sealers(m, index, env)) env->sealing = true;
+    if (!p->lost && p->epoch > m->map->live && !can_be_live(env, p, p->voters))
+        env->is_stuck = true;
+    for (uint32_t rest = p->learners; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        env->done[p->node[slot]] = true;
+        if (!is_rebuilt(m, index, slot)) undone[p->node[slot]] = true;
+    }
+}
+
+void sherd_succession_look(const struct sherd_membership *m, struct sherd_succession_env *env)
+{
+    bool undone[SHERD_NODES_MAX] = {0};
+
+    *env = (struct sherd_succession_env){.m = m, .scanned = true};
+    env->sealing = sherd_membership_is_sealing(m);
+    env->paced_urgent =
+        since(m->now_ms, m->map_ms) >= (uint64_t)(env->sealing ? SHERD_SEAL_MS : SHERD_URGENT_MS);
+    env->paced = env->paced_urgent && since(m->now_ms, m->batch_ms) >= SHERD_BATCH_MS;
+    for (uint16_t i = 0; i < m->map->node_count; i++) {
+        env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
+                      m->members[i].behind_ms >= m->config.vacate_after_ms;
+        env->excused[i] = env->out[i] && m->map->nodes[i].has_disk &&
+                          m->members[i].silent_ms < m->config.move_after_ms &&
+                          m->members[i].behind_ms < m->config.move_after_ms;
+        env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
+        env->may_vacate |= env->out[i] || env->refuses[i];
+        env->alive[i] = !env->out[i] && sherd_member_can_seal(&m->members[i], m->now_ms);
+        env->awaited[i] = !env->alive[i] && !env->out[i] && !env->refuses[i];
+        env->full[i] = m->members[i].is_full && m->members[i].full_ms >= m->config.vacate_after_ms;
+        env->roomy[i] =
+            env->alive[i] && !m->members[i].is_full && m->now_ms >= m->members[i].shunned_until_ms;
+    }
+    for (uint16_t i = 0; i < m->map->partition_count; i++)
+        look_at_partition(m, i, env, undone);
+    for (uint16_t i = 0; i < m->map->node_count; i++)
+        env->done[i] = env->done[i] && !undone[i];
+}
+
+/* Whether the partition can do without all but these voters. Who is vacated forgets what it holds:
+ * k must stay, and so must enough of every open epoch for an answer to be fresh (PROTOCOL 7.4), or
+ * the absence of a few nodes would become the loss of their data. */
+static bool can_go_on(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                      uint32_t voters)
+{
+    return sherd_succession_suffices(env->m, p, voters) && can_be_live(env, p, voters);
+}
+
+static bool is_cache(const struct sherd_membership *m, uint16_t index)
+{
+    const struct sherd_namespace *ns = namespace_of(m, index);
+
+    return ns && ns->kind == SHERD_CACHE;
+}
+
+/* Whether the quorums alone say that every value can be read from these slots. */
+static bool holds_all_values(const struct sherd_partition *p, uint32_t slots)
+{
+    for (const struct sherd_epoch *x = p->open; x < p->open + p->open_count; x++) {
+        struct sherd_quorum quorum = sherd_quorum_of(sherd_slots_count(x->voters), p->k);
+
+        if (quorum.n - survivors(p, x, slots) > sherd_quorum_losses(quorum)) return false;
+    }
+    return true;
+}
+
+/* Whether all voters but `stay` may go now. *audit: the slots that must pass one for that. */
+static bool may_leave(const struct sherd_succession_env *env, uint16_t index, uint32_t stay,
+                      uint32_t *audit)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    const struct sherd_audit *a = &env->m->audits[index];
+    uint8_t alive = sherd_slots_count(slots_where(p, p->voters, env->alive));
+
+    if (is_cache(env->m, index) || holds_all_values(p, stay)) return true;
+    /* No key can be listed before the epoch is live; if it cannot be, no later map is either. */
+    if (p->epoch > env->m->map->live) return !sherd_seal_are_enough(p, alive, true);
+    *audit = stay;
+    if (a->state != SHERD_AUDIT_PASSED || a->slots != stay || a->epoch != p->epoch) return false;
+    return env->paced_urgent; /* audits end one after the other, and share maps */
+}
+
+static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
+{
+    for (uint8_t i = 0; i < n; i++)
+        if (taken[i] == node) return true;
+    return false;
+}
+
+/* Of these slots, those whose node is out, but may only be rebooting. */
+static uint32_t excused_slots(const struct sherd_succession_env *env, uint16_t index,
+                              uint32_t slots)
+{
+    if (namespace_of(env->m, index)->tier != SHERD_TIER_DISK) return 0;
+    return slots_where(&env->m->map->partitions[index], slots, env->excused);
+}
+
+static bool retains(const struct sherd_membership *m, uint16_t node, uint16_t index, uint8_t slot)
+{
+    return m->members[node].retained[index] == sherd_retained_of(slot, true);
+}
+
+bool sherd_succession_can_salvage(const struct sherd_membership *m, uint16_t index, uint32_t voters,
+                                  const bool *nodes)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t slots = voters;
+
+    for (uint32_t rest = sherd_slots_below(sherd_partition_slots(p)) & ~p->voters; rest != 0;
+         rest &= rest - 1)
+        for (uint16_t node = 0; node < m->map->node_count; node++)
+            if (nodes[node] && retains(m, node, index, sherd_slots_first(rest)))
+                slots |= sherd_slot(sherd_slots_first(rest));
+    return sherd_slots_count(slots) >= p->k && is_traceable(m, p, voters);
+}
+
+/* Gives each of `slots` to a node that retains its shards, in the place of a learner that would
+ * have to rebuild them. */
+static void return_slots(const struct sherd_succession_env *env, uint16_t index, uint32_t slots,
+                         struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        bool has_learner = sherd_slots_has(out->learners, slot);
+        const bool *able = has_learner ? env->roomy : env->alive;
+
+        if (has_learner && (retains(m, out->node[slot], index, slot) || is_rebuilt(m, index, slot)))
+            continue;
+        for (uint16_t node = 0; node < m->map->node_count; node++) {
+            if (!able[node] || !retains(m, node, index, slot) ||
+                sherd_partition_slot_of(p, node) >= 0)
+                continue;
+            out->node[slot] = node;
+            out->learners |= sherd_slot(slot);
+            out->fresh |= sherd_slot(slot);
+            break;
+        }
+    }
+}
+
+/* A learner without room would never be done. It keeps its slot only while no spare has any. */
+static void replace_full(const struct sherd_succession_env *env, uint16_t index, uint16_t *taken,
+                         struct sherd_succession *out)
+{
+    const struct sherd_map *map = env->m->map;
+    const struct sherd_partition *p = &map->partitions[index];
+    uint32_t full = slots_where(p, p->learners & out->learners & ~out->fresh, env->full);
+
+    for (uint32_t rest = full; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        uint16_t node = sherd_placement_replace(map->nodes, map->node_count, env->roomy, index,
+                                                sherd_partition_slots(p), taken);
+
+        if (node == SHERD_NO_NODE || is_rebuilt(env->m, index, slot)) continue;
+        taken[slot] = out->node[slot] = node;
+        out->fresh |= sherd_slot(slot);
+    }
+}
+
+static void fill(const struct sherd_succession_env *env, uint16_t index,
+                 struct sherd_succession *out)
+{
+    const struct sherd_map *map = env->m->map;
+    uint8_t n = sherd_partition_slots(&map->partitions[index]);
+    uint16_t taken[SHERD_SLOTS_MAX];
+
+    return_slots(env, index, sherd_slots_below(n) & ~out->voters, out);
+    uint32_t vacant = sherd_slots_below(n) & ~(out->voters | out->learners);
+    for (uint8_t slot = 0; slot < n; slot++)
+        taken[slot] = sherd_slots_has(vacant, slot) ? SHERD_NO_NODE : out->node[slot];
+    for (int spares = 0; spares <= 1; spares++) { /* first those who come back to their own slot */
+        for (uint32_t rest = vacant; rest != 0; rest &= rest - 1) {
+            uint8_t slot = sherd_slots_first(rest);
+            uint16_t node = out->node[slot];
+
+            if (spares && excused_slots(env, index, sherd_slot(slot))) continue;
+            if (spares)
+                node = sherd_placement_replace(map->nodes, map->node_count, env->alive, index, n,
+                                               taken);
+            if (node == SHERD_NO_NODE || !env->alive[node] || is_taken(taken, n, node)) continue;
+            taken[slot] = out->node[slot] = node;
+            out->learners |= sherd_slot(slot);
+            out->fresh |= sherd_slot(slot);
+            vacant &= ~sherd_slot(slot);
+        }
+    }
+    replace_full(env, index, taken, out);
+}
+
+static bool has_new_holders(const struct sherd_partition *p, const struct sherd_succession *s)
+{
+    return s->voters != p->voters || s->learners != p->learners ||
+           memcmp(s->node, p->node, sizeof(s->node)) != 0;
+}
+
+/* The same holders; only learners whose memory is gone start anew, which needs no new epoch. */
+static void stay(const struct sherd_membership *m, const struct sherd_partition *p,
+                 struct sherd_succession *out)
+{
+    uint32_t audit = out->audit;
+
+    *out = as_is(p);
+    out->audit = audit;
+    out->fresh = gone_slots(m, p, p->learners);
+}
+
+/* Whether `open` has room for an epoch with these voters and learners, and for what may have to
+ * follow. Only a clean epoch gives room back, and only a partition whose voters all answer, without
+ * learners, becomes clean. So room is kept for the learners' admission, and for the loss of every
+ * voter beyond k, one by one: after that the partition is lost, and needs none. */
+static bool has_room(const struct sherd_map *map, const struct sherd_partition *p, uint32_t voters,
+                     uint32_t learners)
+{
+    uint32_t room = SHERD_OPEN_EPOCHS_MAX - live_epochs(p, map->live);
+    uint32_t losses = sherd_slots_count(voters | learners) - p->k;
+    uint32_t now = learners != 0 ? 2 : 1;
+
+    if (losses > SHERD_OPEN_EPOCHS_MAX / 2) losses = SHERD_OPEN_EPOCHS_MAX / 2;
+    return room >= now + losses;
+}
+
+/* Whether a learner would begin: in a vacant slot, or in that of one without room. */
+static bool would_fill(const struct sherd_succession_env *env, uint16_t index,
+                       const struct sherd_succession *plan)
+{
+    const struct sherd_map *map = env->m->map;
+    struct sherd_succession filled = *plan;
+
+    fill(env, index, &filled);
+    return (filled.learners != plan->learners || filled.fresh != plan->fresh) &&
+           has_room(map, &map->partitions[index], filled.voters, filled.learners);
+}
+
+/* The voters that are out and may leave. Those that are excused stay if the others can take writes
+ * with them, or could not take any without them either. */
+static uint32_t absent_voters(const struct sherd_succession_env *env, uint16_t index,
+                              const struct sherd_succession *plan)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t absent = slots_where(p, plan->voters, env->out);
+    uint32_t overdue = absent & ~excused_slots(env, index, absent);
+    uint32_t rest = plan->voters & ~overdue;
+    struct sherd_succession filled = *plan;
+    uint8_t at_hand = 0;
+
+    if (overdue == absent || sherd_slots_count(rest) < p->k) return overdue;
+    if (sherd_slots_count(slots_where(p, rest, env->alive)) >=
+        sherd_quorum_of_lock(sherd_quorum_of(sherd_slots_count(rest), p->k),
+                             sherd_slots_count(rest | plan->learners)))
+        return overdue;
+    filled.voters &= ~absent;
+    fill(env, index, &filled);
+    for (uint32_t held = filled.voters | filled.learners; held != 0; held &= held - 1)
+        at_hand = (uint8_t)(at_hand + env->alive[filled.node[sherd_slots_first(held)]]);
+    return at_hand >= sherd_namespace_min_shards(namespace_of(env->m, index)) ? absent : overdue;
+}
+
+/* A voter whose store takes no changes still answers reads: it leaves only when the voters change
+ * anyway, or a learner is to begin, and the new epoch could not be live with it. */
+static uint32_t staying_voters(const struct sherd_succession_env *env, uint16_t index,
+                               const struct sherd_succession *plan)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t kept = plan->voters & ~absent_voters(env, index, plan);
+    uint32_t able = kept & ~slots_where(p, kept, env->refuses);
+    bool is_in_the_way = able != kept && would_fill(env, index, plan);
+
+    if (kept == p->voters && !is_in_the_way) return plan->voters;
+    if (can_go_on(env, p, kept)) return kept;
+    return can_go_on(env, p, able) ? able : plan->voters;
+}
+
+static void vacate(const struct sherd_succession_env *env, uint16_t index,
+                   struct sherd_succession *out)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t voters = 0;
+
+    out->learners &=
+        ~slots_where(p, out->learners, env->out) | excused_slots(env, index, out->learners);
+    out->learners &= ~slots_where(p, out->learners, env->refuses);
+    voters = staying_voters(env, index, out);
+    if (voters != out->voters && may_leave(env, index, voters, &out->audit)) out->voters = voters;
+    out->fresh &= out->voters | out->learners;
+}
+
+/* Behind a map that cannot be live it would serve no more. But without k voters it does not anyway,
+ * and would be lost by the silence of a learner that it has not admitted. */
+static bool is_held(const struct sherd_succession_env *env, const struct sherd_partition *p)
+{
+    return env->is_stuck &&
+           sherd_slots_count(p->voters & ~gone_slots(env->m, p, p->voters)) >= p->k;
+}
+
+/* Keeps to the room in `open`: without it nobody begins to learn, and the learners leave their
+ * slots, so that the partition can be scanned; the slots are filled again afterwards. For who is
+ * admitted, room was kept. */
+static void fit(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                struct sherd_succession *out)
+{
+    const struct sherd_map *map = env->m->map;
+
+    if (!has_room(map, p, out->voters, out->learners)) {
+        out->learners = 0;
+        out->fresh = 0;
+        memcpy(out->node, p->node, sizeof(out->node));
+    }
+    if (live_epochs(p, map->live) == SHERD_OPEN_EPOCHS_MAX ||
+        (p->epoch <= map->live && (is_held(env, p) || !can_be_live(env, p, out->voters))))
+        stay(env->m, p, out);
+}
+
+/* Whether learners that are not heard now would make up k voters, if they are rebuilt: a keeper
+ * that has just started knows of none that is. A loss is for good, so a store waits for them. None
+ * is rebuilt in an epoch that is not live; and where the keeper hears few, none is ever out. */
+static bool may_be_saved(const struct sherd_succession_env *env, uint16_t index,
+                         const struct sherd_succession *plan)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t awaited = slots_where(p, plan->learners & ~plan->fresh, env->awaited);
+
+    if (p->epoch > m->map->live || since(m->now_ms, m->loss_ms) >= m->config.vacate_after_ms)
+        return false;
+    return !is_cache(m, index) && sherd_succession_suffices(m, p, plan->voters | awaited);
+}
+
+/* Of a cache nobody is asked. */
+static bool is_accepted(const struct sherd_membership *m, uint16_t index)
+{
+    return bit_of(m->accepted, index) || is_cache(m, index);
+}
+
+/* The operator accepted the loss: those who are here begin anew with nothing (PROTOCOL 7.8). */
+static bool begin_anew(const struct sherd_succession_env *env, uint16_t index,
+                       struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    /* An epoch in which somebody could still answer would be forgotten unsealed. */
+    if (!is_accepted(m, index) || !sherd_seal_is_shut(m, p)) return false;
+    out->voters = slots_where(p, sherd_partition_holders(p), env->alive);
+    out->learners = 0;
+    if (sherd_slots_count(out->voters) < p->k) return false;
+    out->fresh = out->voters;
+    out->lost = out->salvage = false;
+    out->epoch = out->reset = true;
+    return true;
+}
+
+/* Whether a node that was marked out, and may retain shards, has yet to return. */
+static bool misses_a_node(const struct sherd_succession_env *env, const struct sherd_partition *p)
+{
+    uint32_t others = sherd_slots_below(sherd_partition_slots(p)) & ~p->voters;
+
+    return slots_where(p, others, env->alive) != others;
+}
+
+/* Learners that hold what the voters know of: by a rebuild, or by the comparison of a salvage. */
+static uint32_t ready_learners(const struct sherd_succession_env *env, uint16_t index)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t ready = 0;
+
+    for (uint32_t rest = slots_where(p, p->learners, env->alive); rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+
+        if (is_rebuilt(m, index, slot) ||
+            reports(m, index, slot, m->members[p->node[slot]].was_rebuilt))
+            ready |= sherd_slot(slot);
+    }
+    return ready;
+}
+
+/* Whether an epoch with these voters could follow, by what is known of their nodes in `plan`. */
+static bool could_follow(const struct sherd_succession_env *env, const struct sherd_partition *p,
+                         const struct sherd_succession *plan, uint32_t voters)
+{
+    uint8_t alive = 0;
+
+    for (uint32_t rest = voters; rest != 0; rest &= rest - 1)
+        alive = (uint8_t)(alive + env->alive[plan->node[sherd_slots_first(rest)]]);
+    return alive >= p->k && is_traceable(env->m, p, voters) && can_be_retired(env, p) &&
+           live_epochs(p, env->m->map->live) < SHERD_OPEN_EPOCHS_MAX;
+}
+
+/* Ends a salvage: the learners that are ready become voters. The scan then marks as lost what has
+ * fewer than k shards, so nodes that return at about the same time are waited for. */
+static void end_salvage(const struct sherd_succession_env *env, uint16_t index, uint32_t voters,
+                        struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    if (env->is_stuck || !could_follow(env, p, out, voters) || !can_be_live(env, p, voters)) return;
+    if (misses_a_node(env, p) && since(m->now_ms, m->loss_ms) < m->config.vacate_after_ms) return;
+    out->voters = voters;
+    out->fresh = gone_slots(m, p, p->voters);
+    out->learners = (p->learners & ~voters) | out->fresh;
+    out->lost = out->salvage = false;
+    out->epoch = true;
+}
+
+/* Returns whether nodes at hand retain enough shards to save the partition (retained.h). They
+ * become learners without a new epoch, which could not be live; no write can complete meanwhile. */
+static bool salvage(const struct sherd_succession_env *env, uint16_t index, uint32_t intact,
+                    struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t present = intact & ~slots_where(p, intact, env->out), retaining = 0;
+    uint32_t ready = ready_learners(env, index);
+    struct sherd_succession plan = *out;
+
+    plan.fresh = gone_slots(m, p, p->learners);
+    return_slots(env, index, sherd_slots_below(sherd_partition_slots(p)) & ~p->voters, &plan);
+    for (uint32_t rest = plan.learners; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+
+        if (retains(m, plan.node[slot], index, slot)) retaining |= sherd_slot(slot);
+    }
+    if (!could_follow(env, p, &plan, present | retaining | ready)) return false;
+    *out = plan;
+    if (p->salvage && plan.fresh == 0) end_salvage(env, index, present | ready, out);
+    return true;
+}
+
+/* Too few voters have their state for the partition to go on as it is. `out` has the holders as
+ * they would be without those voters. */
+static bool plan_shortage(const struct sherd_succession_env *env, uint16_t index,
+                          struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+    uint32_t intact = p->voters & ~gone_slots(m, p, p->voters);
+    bool may_wait = may_be_saved(env, index, out);
+
+    *out = as_is(p);
+    out->salvage = !is_cache(m, index) && is_traceable(m, p, intact);
+    if (!(out->salvage && p->epoch <= m->map->live && salvage(env, index, intact, out)) &&
+        !may_wait)
+        out->lost = true;
+    return out->epoch || out->fresh != 0 || out->lost != (p->lost != 0) ||
+           out->salvage != p->salvage;
+}
+
+/* Whether the partition gets a new epoch for the same holders, because a voter holds a ballot from
+ * a time when the clocks were ahead. Every ballot of the new epoch is higher. */
+static bool must_thaw(const struct sherd_succession_env *env, uint16_t index)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+
+        if (reports(m, index, slot, m->members[p->node[slot]].frozen))
+            return env->paced_urgent && !env->is_stuck && gone_slots(m, p, p->voters) == 0 &&
+                   has_room(m->map, p, p->voters, p->learners) && can_be_live(env, p, p->voters);
+    }
+    return false;
+}
+
+bool sherd_succession_plan(const struct sherd_succession_env *env, uint16_t index,
+                           struct sherd_succession *out)
+{
+    const struct sherd_membership *m = env->m;
+    const struct sherd_partition *p = &m->map->partitions[index];
+
+    *out = as_is(p);
+    if (p->k == 0) return false; /* its namespace was dropped */
+    if (p->lost && (is_accepted(m, index) || !p->salvage)) return begin_anew(env, index, out);
+
+    lose(m, p, out);
+    if (p->salvage) return plan_shortage(env, index, out);
+    admit(env, index, out);
+    if (sherd_slots_count(out->voters) < p->k || !is_traceable(m, p, ~out->fresh))
+        return plan_shortage(env, index, out);
+    vacate(env, index, out);
+    struct sherd_succession filled = *out;
+    fill(env, index, &filled);
+    if (has_room(m->map, p, filled.voters, filled.learners)) *out = filled;
+    if (has_new_holders(p, out)) fit(env, p, out);
+    out->epoch = has_new_holders(p, out) || must_thaw(env, index);
+    out->clean = !out->epoch && out->fresh == 0 && awaits_scan(m->map, p) &&
+                 (env->paced || (env->scanned && !env->sealing)) && is_scanned(m, index);
+    return out->epoch || out->clean || out->fresh != 0;
+}
+
+static void open_epoch(const struct sherd_map *next, struct sherd_partition *p, bool reset)
+{
+    /* Nothing was ever stored in an epoch that did not become live: it need not stay open. */
+    uint32_t at = reset ? 0 : live_epochs(p, next->live);
+    struct sherd_epoch *x = &p->open[at];
+
+    SHERD_ASSERT(at < SHERD_OPEN_EPOCHS_MAX && next->version <= UINT32_MAX);
+    p->epoch = (uint32_t)next->version;
+    p->open_count = at + 1;
+    *x = (struct sherd_epoch){.epoch = p->epoch, .voters = p->voters};
+    for (size_t slot = 0; slot < SHERD_SLOTS_MAX; slot++) {
+        bool votes = sherd_slots_has(p->voters, (uint8_t)slot);
+        x->node[slot] = votes ? p->node[slot] : (uint16_t)SHERD_NO_NODE;
+        x->incarnation[slot] = votes ? p->incarnation[slot] : 0;
+    }
+}
+
+void sherd_succession_apply(struct sherd_map *next, uint16_t index,
+                            const struct sherd_succession *plan)
+{
+    struct sherd_partition *p = &next->partitions[index];
+
+    p->voters = plan->voters;
+    p->learners = plan->learners;
+    p->lost = plan->lost;
+    p->salvage = plan->salvage;
+    memcpy(p->node, plan->node, sizeof(p->node));
+    for (size_t slot = 0; slot < SHERD_SLOTS_MAX; slot++) {
+        if (sherd_slots_has(plan->fresh, (uint8_t)slot)) {
+            SHERD_ASSERT(next->next_incarnation != UINT32_MAX);
+            p->incarnation[slot] = next->next_incarnation++;
+        } else if (!sherd_slots_has(plan->voters | plan->learners, (uint8_t)slot)) {
+            p->incarnation[slot] = 0;
+        }
+    }
+    if (plan->epoch) open_epoch(next, p, plan->reset);
+    if (plan->clean) {
+        p->open[0] = p->open[p->open_count - 1];
+        p->open_count = 1;
+    }
+}

@@ -1,0 +1,100 @@
+/* choose.h - what a set of answers says about one key (PROTOCOL 4, 7.4). Pure arithmetic.
+ *
+ * Answers of nodes in the partition's current epoch are folded into the ballots that they show;
+ * choose() then looks from the highest ballot down. It never needs to be told who votes: only a
+ * slot whose incarnation is the one listed for an epoch counts toward that epoch's quorums, and a
+ * learner's incarnation is listed for none.
+ *
+ * Runs: where many attempts to finish one version failed, a node has no room for all the ballots at
+ * which it accepted it. A proposal marked SHERD_META_RUN then takes the place of the earlier
+ * proposals of that version in its epoch; for each of them such a node counts as if it had not been
+ * heard: never toward "complete", always toward "possible". If one was complete and is held nowhere
+ * any more, the lowest of the RUNs that replaced it is possible by that count. */
+#ifndef SHERD_COORD_OPERATION_CHOOSE_H
+#define SHERD_COORD_OPERATION_CHOOSE_H
+
+#include "coord/base/record.h"
+#include "coord/map/map.h"
+
+/* One ballot that somebody showed. Slot sets. */
+struct sherd_seen {
+    struct sherd_ballot ballot, version;
+    struct sherd_meta meta;
+    uint32_t holds;     /* show this ballot */
+    uint32_t committed; /* ... as committed */
+    uint32_t shards;    /* ... with an intact shard */
+    uint32_t pieces;    /* ... whose bytes came with the answer */
+    uint32_t shed;      /* ... without their shard, on purpose */
+};
+
+struct sherd_answers {
+    uint32_t heard; /* slots that answered in the current epoch */
+    uint16_t count, capacity;
+    bool overflow;           /* more distinct ballots than fit: the lowest were forgotten */
+    struct sherd_seen *seen; /* descending by ballot; borrowed */
+};
+
+/* None yet, with room for `capacity` ballots, which need not be initialized. */
+static inline struct sherd_answers sherd_answers_in(struct sherd_seen *room, uint16_t capacity)
+{
+    return (struct sherd_answers){.seen = room, .capacity = capacity};
+}
+
+/* Whether it waits for the decision of a transaction: then it is POSSIBLE as long as it may have
+ * its quorum, and never COMPLETE before its COMMIT (PROTOCOL 6). */
+static inline bool sherd_seen_is_provisional(const struct sherd_seen *s)
+{
+    return s->committed == 0 && (s->meta.flags & SHERD_META_PROVISIONAL) != 0;
+}
+
+/* Folds one node's answer in. A second answer of the same slot is added to the first: what a node
+ * has shown once counts, since the node then calls it exposed (participant.h). */
+void sherd_answers_add(struct sherd_answers *a, uint8_t slot, const struct sherd_entry *entries,
+                       uint8_t count);
+
+/* Slots with an intact shard of a version, whatever ballot carried it there. */
+static inline uint32_t sherd_answers_shards(const struct sherd_answers *a,
+                                            struct sherd_ballot version)
+{
+    uint32_t slots = 0;
+
+    for (uint16_t i = 0; i < a->count; i++)
+        if (sherd_ballot_equal(a->seen[i].version, version)) slots |= a->seen[i].shards;
+    return slots;
+}
+
+enum sherd_verdict {
+    SHERD_CHOICE_WAIT,     /* more answers are needed */
+    SHERD_CHOICE_COMPLETE, /* `seen` is the newest complete value, or NULL: the key has none */
+    SHERD_CHOICE_POSSIBLE, /* `seen` may be complete: finish it before anything else is said. Of a
+                              transaction's and what stands above it: the transaction's */
+    SHERD_CHOICE_LOST, /* every voter answered, and it still cannot be told, or not be rebuilt */
+};
+
+struct sherd_choice {
+    enum sherd_verdict verdict;
+    const struct sherd_seen *seen;    /* of COMPLETE and POSSIBLE; points into the answers */
+    const struct sherd_seen *settled; /* of both: the newest that is complete, or NULL */
+    uint32_t shards;                  /* slots with an intact shard of its version */
+    uint32_t pieces;                  /* ... whose bytes came with an answer */
+    uint16_t passed_over;             /* so many ballots stand above it, and are not complete */
+};
+
+/* `wall_ms` decides what is expired. */
+void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a, uint64_t wall_ms,
+                  struct sherd_choice *out);
+
+/* Whether a key under which none of these slots holds anything has no value. */
+bool sherd_choose_is_absent(const struct sherd_partition *p, uint32_t heard, uint64_t wall_ms);
+
+/* Whether these slots include a member of every write quorum of every open epoch. They can then
+ * tell which versions may stand, even if they are too few to decode one. */
+bool sherd_choose_meets_all_writes(const struct sherd_partition *p, uint32_t heard);
+
+/* Of a `choice` that these answers gave: the expiry of what is LOST, if from then on they would
+ * show no loss. Else 0: it never expires, or something newer may be what is lost (PROTOCOL 7.8). It
+ * may be that of a write which is only possible: then that has taken effect. */
+uint64_t sherd_choose_lost_until_ms(const struct sherd_partition *p, const struct sherd_answers *a,
+                                    const struct sherd_choice *choice);
+
+#endif

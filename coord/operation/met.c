@@ -1,0 +1,50 @@
+#include "coord/operation/met.h"
+
+#include <stddef.h>
+
+enum { AWAY_FIRST_MS = 1000, AWAY_GROWTH = 4, AWAY_MAX_MS = 16000 };
+
+static struct sherd_meeting *find(struct sherd_met *met, struct sherd_ballot id)
+{
+    for (size_t i = 0; met && i < SHERD_MET_MAX; i++)
+        if (met->list[i].clock == id.clock && met->list[i].client == id.client)
+            return &met->list[i];
+    return NULL;
+}
+
+static struct sherd_meeting *find_or_add(struct sherd_met *met, struct sherd_ballot id,
+                                         uint64_t now_us)
+{
+    struct sherd_meeting *m = find(met, id);
+
+    if (m || !met) return m;
+    m = &met->list[met->next];
+    *m = (struct sherd_meeting){.clock = id.clock, .client = id.client, .since_us = now_us};
+    met->next = (uint8_t)((met->next + 1U) % SHERD_MET_MAX);
+    return m;
+}
+
+uint64_t sherd_met_since(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us)
+{
+    const struct sherd_meeting *m = find_or_add(met, id, now_us);
+
+    return m ? m->since_us : now_us;
+}
+
+void sherd_met_stay_away(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us,
+                         uint64_t random)
+{
+    struct sherd_meeting *m = find_or_add(met, id, now_us);
+
+    if (!m || now_us < m->away_until_us) return;
+    if (m->away_ms < AWAY_MAX_MS)
+        m->away_ms = m->away_ms ? m->away_ms * AWAY_GROWTH : AWAY_FIRST_MS;
+    m->away_until_us = now_us + random % (m->away_ms * UINT64_C(1000));
+}
+
+bool sherd_met_is_away(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us)
+{
+    const struct sherd_meeting *m = find(met, id);
+
+    return m && now_us < m->away_until_us;
+}

@@ -1,0 +1,36 @@
+/* met.h - what a client remembers of the undecided transactions that it has met (PROTOCOL 6).
+ *
+ * It outlasts operations: one with little time goes on where the one before it gave up. A
+ * transaction is known by the clock and the client of its ballots. Times are monotonic. */
+#ifndef SHERD_COORD_OPERATION_MET_H
+#define SHERD_COORD_OPERATION_MET_H
+
+#include <stdbool.h>
+
+#include "coord/base/ballot.h"
+
+enum { SHERD_MET_MAX = 16 };
+
+/* Zero it before first use. Where a function is given NULL, nothing is remembered. */
+struct sherd_met {
+    struct sherd_meeting {
+        uint64_t clock, client, since_us;
+        uint64_t away_until_us;
+        uint32_t away_ms;  /* the limit that the last time away was drawn from; 0: there was none */
+    } list[SHERD_MET_MAX]; /* the oldest makes room */
+    uint8_t next;
+};
+
+/* When the client first met it; now, if it does not remember. */
+uint64_t sherd_met_since(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us);
+
+/* The client was outbid in ending it, and leaves that to others for a while.
+ *
+ * All who wait for a transaction try to end it, and each PROMISE undoes the attempts of the others:
+ * one gets through only while the rest keep still. Nobody knows how many they are, so the while is
+ * longer each time (exponential backoff: Metcalfe and Boggs 1976). */
+void sherd_met_stay_away(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us,
+                         uint64_t random);
+bool sherd_met_is_away(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us);
+
+#endif

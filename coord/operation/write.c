@@ -1,0 +1,241 @@
+/* write.c - WRITING: own attempts, and what becomes of them. PROTOCOL 3. */
+#include "coord/base/assert.h"
+#include "coord/operation/operation_parts.h"
+
+enum {
+    ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */
+    ROOM_BYTES = 1 << 20,  /* ... and as long again for so much of the value, which is sent anew */
+    LOCKED_WRITES_MAX = 3, /* a transaction is mostly gone before as many attempts */
+    DAMAGED_ATTEMPTS_MAX = 8, /* so many are no chance */
+    QUICK_RETRIES_MAX = 6,
+    QUICK_BYTES_MAX = 64 << 10, /* more is too much to be sent so often without a pause */
+};
+
+void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,
+                           struct sherd_ballot version, const struct sherd_meta *meta)
+{
+    struct sherd_operation *op = t->op;
+    struct sherd_writer *w = &op->writer;
+
+    w->ballot = ballot;
+    w->version = version;
+    w->meta = *meta;
+    w->expect = w->finishes ? sherd_finisher_kept(&op->finisher) : op->expect;
+    w->is_provisional = op->is_provisional && !w->finishes;
+    w->min_shards = w->finishes ? 0 : sherd_op_min_shards(op);
+    w->quorum = sherd_partition_quorum(op->partition);
+    w->voters = op->partition->voters;
+    w->holders = sherd_partition_holders(op->partition);
+    /* What finishes others can be repeated, and goes on when no own attempt would begin any more.
+     */
+    w->abort_at_us = w->finishes ? t->env->now_us + SHERD_FINISH_PATIENCE_US : op->abort_at_us;
+    op->prepare_round = ++op->round;
+    sherd_writer_start(w, t->env, t->out);
+    op->phase_due_us = w->due_us;
+}
+
+/* An own attempt at `ballot`, which a quorum promised before if `promised`. */
+void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool promised)
+{
+    struct sherd_operation *op = t->op;
+    struct sherd_meta meta = op->meta;
+
+    SHERD_ASSERT(!op->promise_write); /* else a Finish without room would call this attempt dead */
+    op->phase = SHERD_PHASE_WRITING;
+    op->writer.conditional = op->goal == SHERD_GOAL_UPDATE && !promised;
+    op->writer.finishes = false;
+    op->writer.from_reserve = (meta.flags & SHERD_META_TOMBSTONE) != 0;
+    if (op->writer.conditional) meta.flags |= SHERD_META_CONDITIONAL;
+    if (op->is_provisional) meta.flags |= SHERD_META_PROVISIONAL;
+    op->attempt = ballot;
+    op->alive = !op->is_provisional;
+    op->shards_are_old = false;
+    if (!op->encoded && !sherd_meta_is_bare(&meta))
+        sherd_effects_add(t->out, (struct sherd_effect){.kind = SHERD_EFFECT_ENCODE_NEW});
+    op->encoded = true;
+    sherd_op_begin_writer(t, ballot, ballot, &meta);
+}
+
+/* The fewest voters that an attempt needs, promised or not. */
+static uint8_t least_voters(const struct sherd_operation *op)
+{
+    struct sherd_quorum quorum = sherd_partition_quorum(op->partition);
+    uint8_t holders = sherd_slots_count(sherd_partition_holders(op->partition));
+    uint8_t least = op->is_provisional ? sherd_quorum_of_lock(quorum, holders) : quorum.q;
+    uint8_t min_shards = sherd_op_min_shards(op);
+
+    return least > min_shards ? least : min_shards;
+}
+
+void sherd_op_write(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+    struct sherd_quorum quorum;
+    uint8_t reachable;
+
+    sherd_op_bind(t);
+    if (sherd_op_meets_loss(t, SHERD_PHASE_WRITING)) return;
+    if (op->own_epoch != 0 && op->partition->epoch != op->own_epoch) {
+        sherd_op_finish(t, SHERD_CONFLICT); /* there, others may have decided without it */
+        return;
+    }
+    if (t->env->now_us >= op->abort_at_us) {
+        sherd_op_finish(t, SHERD_NO_QUORUM); /* every attempt so far is proved dead */
+        return;
+    }
+    if (sherd_op_is_frozen(t)) { /* an attempt that met the change of epoch could end UNCERTAIN */
+        sherd_op_refresh(t, SHERD_PHASE_WRITING, 0);
+        return;
+    }
+    reachable = sherd_slots_count(op->partition->voters & t->env->reachable);
+    quorum = sherd_partition_quorum(op->partition);
+    if (op->unread && reachable < quorum.f) { /* a PROMISE comes first, and needs what was read */
+        sherd_op_wait(t, SHERD_PHASE_READING, 1);
+        return;
+    }
+    if (op->goal == SHERD_GOAL_UPDATE && op->partition->epoch != op->expect_epoch) {
+        /* What was read may be gone by decree (an accepted loss), and nodes that hold nothing meet
+         * every `expect`: only what was read in this epoch may be built upon. */
+        sherd_op_wait(t, SHERD_PHASE_READING, 1);
+        return;
+    }
+    if (sherd_slots_count(op->partition->voters) < sherd_op_min_shards(op)) {
+        /* Nothing is sent, so no answer would tell of a newer map with more voters. */
+        sherd_op_refresh(t, SHERD_PHASE_WRITING, 0);
+        return;
+    }
+    if (reachable < least_voters(op)) {
+        /* Nothing is sent that could only become uncertain. */
+        sherd_op_pause(t, SHERD_PHASE_WRITING);
+        return;
+    }
+    /* One bad link may do; or a voter that has missed the value, and cannot tell that from a
+     * tombstone that it forgot (meets_expect). */
+    uint32_t willing = op->partition->voters & t->env->reachable & ~op->blank;
+    bool may_miss_f = sherd_slots_count(willing) < quorum.f || op->damaged_attempts > 0;
+    if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && may_miss_f)) {
+        op->promise_write = true;
+        sherd_op_promise(t);
+        return;
+    }
+    struct sherd_ballot ballot = sherd_op_own_ballot(t);
+    if (op->before_clock != 0 && ballot.clock >= op->before_clock)
+        sherd_op_finish(t, SHERD_TIMEOUT); /* what it names may be swept already */
+    else
+        sherd_op_write_at(t, ballot, false);
+}
+
+static uint64_t room_backoffs(const struct sherd_operation *op)
+{
+    return sherd_meta_is_bare(&op->meta) ? 1 : 1 + op->meta.size / ROOM_BYTES;
+}
+
+/* Not until the time is up: the caller is to hear FULL, not that nodes are missing. A transaction's
+ * write has one attempt, and the transaction waits instead. */
+static bool may_wait_for_room(const struct sherd_turn *t)
+{
+    const struct sherd_operation *op = t->op;
+
+    return sherd_op_is_cached(op) && op->own_clock == 0 && op->attempts < ROOM_ATTEMPTS &&
+           t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
+}
+
+void sherd_op_on_promise_full(struct sherd_turn *t)
+{
+    t->op->promise_write = false;
+    if (may_wait_for_room(t))
+        sherd_op_wait(t, SHERD_PHASE_READING, sherd_op_backoff_us(t) * room_backoffs(t->op));
+    else
+        sherd_op_finish(t, SHERD_FULL);
+}
+
+/* A transaction's write has one attempt, and the transaction tries again instead. */
+static bool may_send_again(const struct sherd_operation *op)
+{
+    return op->own_clock == 0 && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX;
+}
+
+/* Of sets that meet, the highest so far is refused by no other: to back off would mostly hold up
+ * the owner's later sets of the key. Conditional writes that meet may all fail. */
+static bool may_retry_quickly(const struct sherd_operation *op)
+{
+    return op->goal == SHERD_GOAL_SET && op->writer.reason == SHERD_REASON_BALLOT &&
+           op->meta.size <= QUICK_BYTES_MAX && op->quick_retries < QUICK_RETRIES_MAX;
+}
+
+static void on_write_dead(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+    const struct sherd_writer *w = &op->writer;
+    bool update = op->goal == SHERD_GOAL_UPDATE;
+
+    op->alive = false;
+    op->bury = SHERD_BALLOT_ZERO;
+    if ((w->damaged & w->voters) && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX)
+        op->damaged_attempts++;
+    if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
+        sherd_op_finish(t, SHERD_FULL);
+    } else if (w->reason == SHERD_REASON_DAMAGED && !may_send_again(op)) {
+        sherd_op_finish(t, SHERD_DAMAGED);
+    } else if (w->reason == SHERD_REASON_BAD || w->reason == SHERD_REASON_DIFFERENT) {
+        sherd_op_finish(t, SHERD_BAD_ARGUMENT);
+    } else if (w->reason == SHERD_REASON_CLOCK) {
+        sherd_op_finish(t, op->before_clock != 0 ? SHERD_TIMEOUT : SHERD_CLOCK);
+    } else if (!sherd_op_raise_above(t, w->max)) { /* frozen: the keeper begins a new epoch */
+        sherd_op_refresh(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING, 0);
+    } else if (w->reason == SHERD_REASON_LOCKED && op->own_clock != 0) {
+        sherd_op_finish(t, SHERD_CONFLICT); /* two that wait for each other would wait for ever */
+    } else if (w->reason == SHERD_REASON_UNDECIDED ||
+               (w->reason == SHERD_REASON_LOCKED && op->attempts >= LOCKED_WRITES_MAX)) {
+        /* Others left too much undecided, or a transaction: finish that first. */
+        sherd_op_wait(t, SHERD_PHASE_PROMISING, sherd_op_backoff_us(t));
+    } else if (w->stale) {
+        sherd_op_refresh(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING, w->stale);
+    } else if (may_retry_quickly(op)) {
+        /* 0, not 1: it is to leave with what its owner sends next. Yet in a step of its own, as an
+         * ABORT among the effects of this one is still to be made from the writer. */
+        op->quick_retries++;
+        sherd_op_wait(t, SHERD_PHASE_WRITING, 0);
+    } else {
+        if (w->reason == SHERD_REASON_VERSION) op->must_finish = true;
+        sherd_op_wait(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING,
+                      sherd_op_backoff_us(t) *
+                          (w->reason == SHERD_REASON_FULL ? room_backoffs(op) : 1));
+    }
+}
+
+void sherd_op_part_rounds(struct sherd_operation *op)
+{
+    bool parted =
+        op->writer.state == SHERD_WRITER_ABORTING || op->writer.state == SHERD_WRITER_COMMITTING;
+
+    if (parted && op->round == op->prepare_round) op->round++;
+}
+
+void sherd_op_on_write(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+    const struct sherd_writer *w = &op->writer;
+
+    sherd_op_part_rounds(op);
+    op->phase_due_us = w->due_us;
+    if (sherd_writer_is_complete(w)) {
+        op->commit_ballot = w->ballot;
+        op->commit_mask = w->acked;
+        op->held = w->acked;
+        op->version = w->version;
+        if (op->ack_quorum) sherd_op_answer(t, SHERD_OK);
+    }
+    switch (w->verdict) {
+    case SHERD_WRITER_RUNNING: break;
+    case SHERD_WRITER_COMPLETE: sherd_op_finish(t, SHERD_OK); break;
+    case SHERD_WRITER_DEAD: on_write_dead(t); break;
+    case SHERD_WRITER_EXPOSED:
+        op->bury = op->attempt;
+        op->above = sherd_ballot_max(op->above, w->max);
+        sherd_op_wait(t, SHERD_PHASE_PROMISING, 1);
+        if (w->stale | w->abort_stale)
+            sherd_op_refresh(t, SHERD_PHASE_PROMISING, w->stale | w->abort_stale);
+        break;
+    }
+}

@@ -1,0 +1,215 @@
+/* stats.c - what the keeper knows, as JSON. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <jansson.h>
+
+#include "coord/map/placement.h"
+#include "coord/membership/seal.h"
+#include "coord/membership/succession.h"
+#include "coord/membership/takeover.h"
+#include "server/keeper/keeper_parts.h"
+
+static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
+
+static json_t *hex(uint64_t n)
+{
+    char text[20];
+
+    snprintf(text, sizeof(text), "%016" PRIx64, n);
+    return json_string(text);
+}
+
+static const char *state_of(const struct sherd_keeper *k, const struct sherd_member *member)
+{
+    if (sherd_member_is_alive(member, k->now_ms)) return "up";
+    if (sherd_member_is_starting(member, k->now_ms)) return "starting";
+    if (member->heard_ms == 0) return "unheard";
+    return member->silent_ms < k->membership.config.vacate_after_ms ? "silent" : "out";
+}
+
+/* Why somebody who speaks as this node is refused at present; NULL: nobody is. */
+static const char *refusal_of(const struct sherd_keeper *k, uint16_t id)
+{
+    const struct sherd_keeper_peer *peer = &k->peers[id];
+
+    if (peer->refused_ms != 0 && k->now_ms - peer->refused_ms <= SHERD_ALIVE_MS)
+        return peer->refusal;
+    /* Such a server ends, and reports no more. */
+    if (peer->has_old_store && !sherd_member_is_alive(&k->membership.members[id], k->now_ms))
+        return "last reported from what seems an old copy of its store: see its log";
+    return NULL;
+}
+
+static json_t *node_json(const struct sherd_keeper *k, uint16_t id)
+{
+    const struct sherd_map *map = k->membership.map;
+    const struct sherd_node *node = &map->nodes[id];
+    const struct sherd_member *member = &k->membership.members[id];
+    uint64_t silent_ms = k->now_ms > member->heard_ms ? k->now_ms - member->heard_ms : 0;
+    unsigned votes = 0, learns = 0;
+
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        int slot = sherd_partition_slot_of(&map->partitions[i], id);
+        if (slot < 0) continue;
+        if (sherd_slots_has(map->partitions[i].voters, (uint8_t)slot))
+            votes++;
+        else
+            learns++;
+    }
+    return json_pack("{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i,s:o,s:s*}", "id", id, "endpoint",
+                     node->endpoint, "zone", node->zone, "weight", node->weight, "incarnation",
+                     hex(node->incarnation), "state", state_of(k, member), "heard_ms_ago",
+                     member->heard_ms ? number(silent_ms) : json_null(), "map_version",
+                     number(member->map_version), "voter_of", votes, "learner_of", learns, "serial",
+                     number(k->serials.of[id].serial), "refused", refusal_of(k, id));
+}
+
+static json_t *nodes_json(const struct sherd_keeper *k)
+{
+    json_t *out = json_array();
+
+    for (uint16_t i = 0; i < k->membership.map->node_count; i++)
+        json_array_append_new(out, node_json(k, i));
+    return out;
+}
+
+static json_t *partitions_json(const struct sherd_map *map)
+{
+    unsigned total = 0, clean = 0, sealing = 0, learning = 0, vacant = 0, lost = 0, open = 0;
+
+    for (uint16_t i = 0; i < map->partition_count && map->version != 0; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+        if (p->k == 0) continue; /* its namespace was dropped */
+        total++;
+        if (sherd_partition_is_clean(p)) clean++;
+        if (p->lost) lost++;
+        if (!p->lost && p->epoch > map->live) sealing++;
+        if (p->learners != 0) learning++;
+        if (sherd_partition_holders(p) != sherd_slots_below(sherd_partition_slots(p))) vacant++;
+        if (p->open_count > open) open = p->open_count;
+    }
+    return json_pack("{s:i,s:i,s:i,s:i,s:i,s:i,s:i}", "total", total, "clean", clean, "sealing",
+                     sealing, "learning", learning, "vacant", vacant, "lost", lost,
+                     "open_epochs_max", open);
+}
+
+/* Partitions of which the keeper hears too few voters that still have their memory. */
+static json_t *without_quorum_json(const struct sherd_keeper *k)
+{
+    const struct sherd_membership *m = &k->membership;
+    unsigned to_write = 0, to_read = 0;
+
+    for (uint16_t i = 0; i < m->map->partition_count && m->map->version != 0; i++) {
+        const struct sherd_partition *p = &m->map->partitions[i];
+        unsigned heard = 0;
+
+        if (p->k == 0 || p->lost) continue;
+        for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+            uint8_t slot = sherd_slots_first(rest);
+
+            heard += sherd_member_is_alive(&m->members[p->node[slot]], k->now_ms) &&
+                     !sherd_seal_is_gone(m, i, p->node[slot], p->incarnation[slot]);
+        }
+        to_write += heard < sherd_partition_quorum(p).q;
+        to_read += heard < sherd_partition_quorum(p).r;
+    }
+    return json_pack("{s:i,s:i}", "to_write", to_write, "to_read", to_read);
+}
+
+/* Whether a partition of a store, after what it has lost already, has a voter that it cannot spare.
+ */
+static bool is_worn(const struct sherd_membership *m, uint16_t index)
+{
+    const struct sherd_partition *p = &m->map->partitions[index];
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&m->map->namespaces, index);
+
+    if (p->k == 0 || p->lost || !ns || ns->kind == SHERD_CACHE) return false;
+    if (p->open_count < 2 && p->voters == sherd_slots_below(sherd_partition_slots(p))) return false;
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
+        if (!sherd_succession_suffices(m, p, p->voters & ~sherd_slot(sherd_slots_first(rest))))
+            return true;
+    return false;
+}
+
+static unsigned count_worn(const struct sherd_membership *m)
+{
+    unsigned count = 0;
+
+    for (uint16_t i = 0; i < m->map->partition_count && m->map->version != 0; i++)
+        count += is_worn(m, i);
+    return count;
+}
+
+static json_t *audits_json(const struct sherd_membership *m)
+{
+    return json_pack("{s:i,s:i}", "wanted", sherd_membership_count_audits(m, SHERD_AUDIT_WANTED),
+                     "failed", sherd_membership_count_audits(m, SHERD_AUDIT_FAILED));
+}
+
+static bool has_zones(const struct sherd_map *map)
+{
+    for (uint16_t i = 1; i < map->node_count; i++)
+        if (strcmp(map->nodes[i].zone, map->nodes[0].zone) != 0) return true;
+    return false;
+}
+
+/* By name of the zone: how many partitions could not be read without it. */
+static json_t *crowded_zones_json(const struct sherd_map *map)
+{
+    json_t *out = json_object();
+
+    if (!has_zones(map)) return out;
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        const struct sherd_partition *p = &map->partitions[i];
+
+        for (uint32_t rest = sherd_placement_crowded(map->nodes, p); rest != 0; rest &= rest - 1) {
+            const char *zone = map->nodes[p->node[sherd_slots_first(rest)]].zone;
+            json_int_t before = json_integer_value(json_object_get(out, zone));
+
+            json_object_set_new(out, zone, json_integer(before + 1));
+        }
+    }
+    return out;
+}
+
+static json_t *counters_json(const struct sherd_keeper *k)
+{
+    json_t *out = json_object();
+
+#define X(name) json_object_set_new(out, #name, number(k->counters.name));
+    SHERD_KEEPER_COUNTER_MAP(X)
+#undef X
+    return out;
+}
+
+char *sherd_keeper_stats(const struct sherd_keeper *k)
+{
+    const struct sherd_map *map = k->membership.map;
+    json_t *out = json_object();
+    char *text;
+
+    json_object_set_new(out, "cluster", hex(map->cluster));
+    json_object_set_new(out, "k", number(map->namespaces.list[0].k));
+    json_object_set_new(out, "m", number(map->namespaces.list[0].m));
+    json_object_set_new(out, "version", number(map->version));
+    json_object_set_new(out, "live", number(k->live));
+    json_object_set_new(out, "sealing", json_boolean(sherd_membership_is_sealing(&k->membership)));
+    if (sherd_takeover_is_under_way(&k->membership))
+        json_object_set_new(out, "takeover_awaits", number(sherd_takeover_awaited(&k->membership)));
+    if (k->write_error < 0 && k->now_ms < k->hold_ms + SHERD_KEEPER_RETRY_MS) /* it still tries */
+        json_object_set_new(out, "fault", json_string(strerror(-k->write_error)));
+    json_object_set_new(out, "uptime_ms", number(k->membership.now_ms - k->membership.began_ms));
+    json_object_set_new(out, "audits", audits_json(&k->membership));
+    json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
+    json_object_set_new(out, "partitions", partitions_json(map));
+    json_object_set_new(out, "without_quorum", without_quorum_json(k));
+    json_object_set_new(out, "one_loss_from_lost", number(count_worn(&k->membership)));
+    json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
+    json_object_set_new(out, "nodes", nodes_json(k));
+    json_object_set_new(out, "counters", counters_json(k));
+    text = json_dumps(out, JSON_COMPACT);
+    json_decref(out);
+    return text;
+}

@@ -1,0 +1,180 @@
+#include "server/node/state_dir.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/base/clock.h"
+#include "client/base/log.h"
+#include "coord/membership/map_codec.h"
+#include "coord/membership/newcomer.h"
+#include "server/common/directory.h"
+#include "server/common/map_new.h"
+#include "server/common/map_query.h"
+
+enum {
+    QUERY_MS = 1000,
+    WAIT_US = 5000000,
+    PAUSE_US = 50000,
+    PATH_BYTES_MAX = SHERD_STORE_PATH_BYTES_MAX + 32,
+};
+
+void sherd_state_dir_store_path(const struct sherd_conf *conf, int node,
+                                char out[SHERD_STORE_PATH_BYTES_MAX])
+{
+    snprintf(out, SHERD_STORE_PATH_BYTES_MAX, "%s/store-%d", conf->state_dir, node);
+}
+
+static bool is_missing(const char *path)
+{
+    struct stat status;
+
+    return lstat(path, &status) < 0 && errno == ENOENT;
+}
+
+static bool lacks_file(const char *directory, const char *name)
+{
+    char path[PATH_BYTES_MAX];
+
+    snprintf(path, sizeof(path), "%s/%s", directory, name);
+    return is_missing(path);
+}
+
+/* Whether this node had a store */
+
+struct past {
+    int node;
+    enum { PAST_UNKNOWN, PAST_NO_STORE, PAST_STORE } verdict;
+};
+
+/* Any map can prove that the node had a store. Only the keeper's, the newest, proves the opposite.
+ */
+static bool judge_past(void *context, bool is_of_keeper, struct sherd_bytes bytes)
+{
+    struct past *past = context;
+    struct sherd_map *map = NULL;
+    bool is_read = sherd_map_new(bytes, &map) == 0;
+    uint64_t incarnation =
+        is_read && past->node < map->node_count ? map->nodes[past->node].incarnation : 0;
+
+    free(map);
+    if (sherd_newcomer_incarnation(incarnation, true) == incarnation)
+        past->verdict = PAST_STORE;
+    else if (is_of_keeper && (is_read || bytes.size == 0))
+        past->verdict = PAST_NO_STORE;
+    return past->verdict != PAST_UNKNOWN;
+}
+
+/* Returns another node whose store is in state_dir, or -1. It is -1 as well if a running server
+ * holds such a store, because the nodes then share the folder. */
+static int find_foreign_store(const struct sherd_conf *conf)
+{
+    char path[SHERD_STORE_PATH_BYTES_MAX];
+    int found = -1;
+
+    for (int node = SHERD_NODES_MAX - 1; node >= 0; node--) {
+        sherd_state_dir_store_path(conf, node, path);
+        if (lacks_file(path, "data")) continue;
+        if (sherd_directory_is_locked(path)) return -1;
+        found = node;
+    }
+    return found;
+}
+
+static int refuse(const struct sherd_conf *conf, int foreign, const struct past *past)
+{
+    const char *reason = past->verdict == PAST_STORE
+                             ? "had a store"
+                             : "may have had a store (no keeper has said otherwise)";
+
+    if (foreign < 0) {
+        log_error("state_dir %s does not exist, and node %d %s: is its disk mounted? For a new or "
+                  "replaced disk, make the empty folder and start again",
+                  conf->state_dir, conf->self, reason);
+        return -ENOENT;
+    }
+    log_error("state_dir %s holds the store of node %d, but none of node %d, which %s: is this the "
+              "right disk? If the nodes share the folder and this one is to be rebuilt, make the "
+              "empty folder store-%d in it and start again",
+              conf->state_dir, foreign, conf->self, reason, conf->self);
+    return -EPROTO;
+}
+
+int sherd_state_dir_check(const struct sherd_conf *conf, bool init)
+{
+    uint64_t end_us = sherd_clock_now_us() + WAIT_US;
+    struct past past = {.node = conf->self};
+    char own[SHERD_STORE_PATH_BYTES_MAX];
+
+    sherd_state_dir_store_path(conf, conf->self, own);
+    if (!is_missing(own)) return 0;
+    if (init && conf->keeper_dir[0] && lacks_file(conf->keeper_dir, "map")) return 0;
+    for (;;) {
+        bool is_there = access(conf->state_dir, F_OK) == 0;
+        int foreign = is_there ? find_foreign_store(conf) : -1;
+
+        if (past.verdict == PAST_NO_STORE || (is_there && foreign < 0)) return 0;
+        if ((!is_there && past.verdict == PAST_STORE) || sherd_clock_now_us() >= end_us)
+            return refuse(conf, foreign, &past);
+        if (past.verdict == PAST_UNKNOWN) sherd_map_query(conf, QUERY_MS, judge_past, &past);
+        usleep(PAUSE_US);
+    }
+}
+
+/* Whether the store is of this cluster */
+
+struct census {
+    uint64_t own, other; /* cluster ids */
+    size_t nodes_of_other;
+    bool is_own_found, is_keeper_of_other;
+};
+
+static bool count_cluster(void *context, bool is_of_keeper, struct sherd_bytes map)
+{
+    struct census *c = context;
+    uint64_t cluster = map.size != 0 ? sherd_map_peek_cluster(map) : 0;
+
+    if (cluster == c->own) {
+        c->is_own_found = true;
+    } else if (cluster != 0) {
+        c->other = cluster;
+        if (is_of_keeper)
+            c->is_keeper_of_other = true;
+        else
+            c->nodes_of_other++;
+    }
+    return c->is_own_found;
+}
+
+int sherd_state_dir_check_cluster(const struct sherd_conf *conf, uint64_t cluster)
+{
+    struct census c = {.own = cluster};
+
+    sherd_map_query(conf, QUERY_MS, count_cluster, &c);
+    if (c.is_own_found || (!c.is_keeper_of_other && 2 * c.nodes_of_other <= conf->node_count))
+        return 0;
+    log_error("state_dir %s holds a store of another cluster, %016" PRIx64 ", while %s of cluster "
+              "%016" PRIx64 ": is this the right disk, and the right configuration?",
+              conf->state_dir, cluster, c.is_keeper_of_other ? "the keeper is" : "most nodes are",
+              c.other);
+    return -EXDEV;
+}
+
+int sherd_state_dir_set_aside(const struct sherd_conf *conf)
+{
+    char own[SHERD_STORE_PATH_BYTES_MAX], aside[PATH_BYTES_MAX];
+    int rc;
+
+    sherd_state_dir_store_path(conf, conf->self, own);
+    snprintf(aside, sizeof(aside), "%s.damaged", own);
+    for (unsigned number = 2; access(aside, F_OK) == 0; number++)
+        snprintf(aside, sizeof(aside), "%s.damaged.%u", own, number);
+    rc = rename(own, aside) < 0 ? -errno : sherd_directory_sync(conf->state_dir);
+    log_warn("%s is damaged: set aside as %s; this node begins empty and will be rebuilt: %s", own,
+             aside, rc == 0 ? "done" : strerror(-rc));
+    return rc;
+}

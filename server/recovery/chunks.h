@@ -1,0 +1,28 @@
+/* chunks.h - takes away the chunks of large values that are no more (PROTOCOL 8).
+ *
+ * The service lists chunks whose upload must have ended. One whose value is not the one under the
+ * owner's key now may only go when it can never become that: so what may still be under way is shut
+ * out first. Part of the sweep, on the background thread. */
+#ifndef SHERD_SERVER_RECOVERY_CHUNKS_H
+#define SHERD_SERVER_RECOVERY_CHUNKS_H
+
+#include "server/recovery/turn.h"
+
+struct sherd_chunks;
+
+int sherd_chunks_new(struct sherd_chunks **out); /* 0 or -ENOMEM */
+void sherd_chunks_free(struct sherd_chunks *c);  /* after the engine was closed; NULL is allowed */
+
+bool sherd_chunks_have_room(const struct sherd_chunks *c);
+
+/* Begins to look after a chunk; when there is no room, or it is none, nothing happens, and it is
+ * listed again. */
+void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const struct sherd_turn *t);
+
+/* True if no upload that began by now can have this stamp: the clocks were set back since. */
+static inline bool sherd_chunks_is_of_future(uint64_t stamp, uint64_t wall_ms)
+{
+    return sherd_clock_is_ahead(stamp, wall_ms + SHERD_WITHIN_MS_MAX + SHERD_CLOCK_AHEAD_MAX_MS);
+}
+
+#endif

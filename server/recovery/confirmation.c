@@ -1,0 +1,127 @@
+#include "server/recovery/confirmation.h"
+
+#include <sys/param.h>
+
+#include "client/base/log.h"
+#include "coord/base/bytes.h"
+#include "coord/membership/map_codec.h"
+
+enum {
+    OBJECTION_MS = 1000, /* after the start: whoever runs has answered by then */
+    KEEPER_FIRST_MS = 500,
+    WARNING_MS = 5000,
+    ASK_AGAIN_MS = 100,
+    ASK_TIMEOUT_MS = 3000,
+};
+
+void sherd_confirmation_init(struct sherd_confirmation *c, struct sherd_progress *progress,
+                             bool is_kept, bool accepts_older)
+{
+    *c = (struct sherd_confirmation){.progress = progress,
+                                     .opened = atomic_load(&progress->serial),
+                                     .accepts_older = accepts_older,
+                                     .is_confirmed = !is_kept};
+    for (size_t i = 0; i < SHERD_NODES_MAX; i++)
+        c->peers[i].owner = c;
+}
+
+static void on_answer(void *context, const struct sherd_answer *answer)
+{
+    struct sherd_confirmation_peer *peer = context;
+    struct sherd_bytes_reader in;
+
+    peer->is_asking = false;
+    if (!answer || answer->kind != SHERD_HEARD || answer->body.size != sizeof(uint64_t)) return;
+    in = sherd_bytes_read(answer->body);
+    sherd_progress_hear_serial(peer->owner->progress, sherd_bytes_take_u64(&in),
+                               peer->told == 0 ? peer->sent : UINT64_MAX);
+    peer->told = peer->sent;
+}
+
+static void tell(struct sherd_confirmation *c, const struct sherd_sealed *sealed,
+                 const struct sherd_turn *t, uint16_t node)
+{
+    struct sherd_confirmation_peer *peer = &c->peers[node];
+    uint64_t serial = peer->told == 0 ? c->opened : atomic_load(&c->progress->serial);
+    uint8_t body[SHERD_REPORT_BYTES_MAX];
+    struct sherd_request r = {.kind = SHERD_HEARTBEAT, .shard_frame = -1};
+    struct sherd_report report;
+
+    if (peer->is_asking || peer->told == serial || t->now_ms < peer->again_ms) return;
+    report = sealed->report;
+    report.serial = serial;
+    r.body = (struct sherd_bytes){body, sherd_report_encode(&report, body, sizeof(body))};
+    if (sherd_engine_call(t->engine, node, &r, ASK_TIMEOUT_MS, on_answer, peer) < 0) return;
+    peer->sent = serial;
+    peer->is_asking = true;
+    peer->again_ms = t->now_ms + ASK_AGAIN_MS;
+}
+
+/* n - q + 1 other voters meet every write quorum. Where a read needs more, as at 4+2, that many are
+ * asked for: it costs no availability, and allows for a witness that has lost its own record. */
+static bool has_witnesses(const struct sherd_confirmation *c, const struct sherd_partition *p,
+                          uint16_t self)
+{
+    struct sherd_quorum quorum = sherd_partition_quorum(p);
+    int others = 0, answered = 0, needed = MAX(quorum.n - quorum.q + 1, quorum.r - 1);
+
+    for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
+        uint16_t node = p->node[sherd_slots_first(rest)];
+
+        if (node == self) continue;
+        others++;
+        if (c->peers[node].told != 0) answered++;
+    }
+    return answered >= MIN(needed, others);
+}
+
+/* A store without slots may have got some in a later map, so it needs witnesses too. */
+static bool is_witnessed(const struct sherd_confirmation *c, const struct sherd_sealed *sealed,
+                         uint16_t self)
+{
+    const struct sherd_map *map = sealed->map;
+    bool holds_any = false;
+
+    for (uint16_t i = 0; i < map->partition_count; i++) {
+        if (map->partitions[i].lost || sherd_sealed_own_slot(sealed, i) < 0) continue;
+        if (!has_witnesses(c, &map->partitions[i], self)) return false;
+        holds_any = true;
+    }
+    return holds_any || map->partitions[0].lost || has_witnesses(c, &map->partitions[0], self);
+}
+
+static bool may_serve(const struct sherd_confirmation *c, const struct sherd_sealed *sealed,
+                      const struct sherd_turn *t)
+{
+    const struct sherd_map *map = sealed->map;
+    bool has_waited = t->now_ms - c->began_ms >= OBJECTION_MS;
+
+    if (t->self >= map->node_count || map->nodes[t->self].incarnation != sealed->report.incarnation)
+        return false;
+    if (!has_waited && !atomic_load(&c->progress->is_answered)) return false;
+    if (c->accepts_older || is_witnessed(c, sealed, t->self)) return true;
+    return has_waited && atomic_load(&c->progress->is_followed);
+}
+
+bool sherd_confirmation_turn(struct sherd_confirmation *c, const struct sherd_sealed *sealed,
+                             const struct sherd_turn *t)
+{
+    if (c->began_ms == 0) c->began_ms = t->now_ms;
+    if (!sealed->map || c->opened == 0) return c->is_confirmed;
+    /* An objection ends this server. The keeper is to hear of an old copy first, for `status`. */
+    if (!atomic_load(&c->progress->is_answered) && t->now_ms - c->began_ms < KEEPER_FIRST_MS)
+        return c->is_confirmed;
+    for (uint16_t node = 0; node < sealed->map->node_count; node++)
+        if (node != t->self) tell(c, sealed, t, node);
+    if (c->is_confirmed) return true;
+    c->is_confirmed = may_serve(c, sealed, t);
+    if (c->is_confirmed) {
+        atomic_store(&c->progress->is_confirmed, true);
+    } else if (!c->has_warned && t->now_ms - c->began_ms >= WARNING_MS) {
+        c->has_warned = true;
+        log_warn(
+            "this node serves nothing until the keeper or enough other nodes confirm that its "
+            "store is not an old copy: start them, or as a last resort use --accept-old-store");
+    }
+    return c->is_confirmed;
+}

@@ -1,0 +1,217 @@
+/* budget.c - how much memory the process has, and how much of it is for records and queues. */
+#include <malloc.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "server/service/service_parts.h"
+
+enum {
+    OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
+    OTHER_SHARDS = 8,           /* ... and so many large ones, on their way in or being repaired */
+    SHARDS_SHARE = 4,           /* of the room for records, at most, for those */
+    DEFAULT_SHARE = 4,          /* three quarters of what there is */
+    STACKS_AND_CODE_BYTES = 64 << 20,        /* addresses that these take, and hardly use */
+    TIGHT_BYTES = 4 * SHERD_VALUE_BYTES_MAX, /* what one more repair may take */
+    /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. A sweep may have
+     * longer, but not one that is known to lack nodes. */
+    STUCK_BYTES = 48 << 20,
+    TRIM_SHARE = 64, /* of the budget: the process grows by so much before it is trimmed again */
+    UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */
+    QUEUE_SHARE = 128,          /* ... and for each of the others */
+    SPARE_SHARE = 32,           /* of the budget: a third of what it may be passed by */
+    BYTES_A_MESSAGE = 64 << 20, /* of the budget, for each that may wait on a connection */
+    WINDOW_SHARE = 1024,        /* of the budget: what one session sends without asking */
+    PERIOD_MS = 5000,           /* a large value is remembered for one or two */
+    KEPT_SHARE = 32,            /* of the budget: free at the end of a heap, and not given back */
+    KEPT_BYTES_MAX = 64 << 20,
+    AHEAD_SHARE = 256, /* of the budget: prefaulted; well below what makes it trim again */
+    AHEAD_BYTES_MAX = 1 << 20,
+    COPIED_BYTES_MAX = 1 << 20, /* far below SHERD_ANSWERS_BYTES_MAX */
+    QUEUE_ITEMS_MIN = 1024,
+    PATH_BYTES_MAX = 4096,
+};
+
+/* The limit of one control group, in whose folder `path` is; none: UINT64_MAX. */
+static uint64_t group_limit(const char *path)
+{
+    char file[PATH_BYTES_MAX + 48], text[24] = "";
+    FILE *in = NULL;
+
+    snprintf(file, sizeof(file), "/sys/fs/cgroup%s/memory.max", path);
+    in = fopen(file, "re");
+    if (!in) return UINT64_MAX;
+    if (!fgets(text, sizeof(text), in)) text[0] = '\0';
+    fclose(in);
+    return text[0] >= '0' && text[0] <= '9' ? strtoull(text, NULL, 10) : UINT64_MAX;
+}
+
+/* The least of our control group and those above it (cgroups(7), version 2). */
+static uint64_t limit_of_groups(void)
+{
+    uint64_t least = UINT64_MAX, limit;
+    char line[PATH_BYTES_MAX] = "", *path = line + 3;
+    FILE *in = fopen("/proc/self/cgroup", "re");
+
+    if (!in) return least;
+    while (fgets(line, sizeof(line), in) && strncmp(line, "0::", 3) != 0)
+        line[0] = '\0';
+    fclose(in);
+    if (line[0] == '\0') return least;
+    path[strcspn(path, "\n")] = '\0';
+    for (char *end = path + strlen(path); end; end = strrchr(path, '/')) {
+        *end = '\0';
+        limit = group_limit(path);
+        if (limit < least) least = limit;
+    }
+    return least;
+}
+
+/* What `ulimit -v` leaves for the heap, and for the map of a store on disk. Beyond it libzmq
+ * aborts. */
+static uint64_t limit_of_addresses(void)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_AS, &limit) < 0) return UINT64_MAX;
+    return limit.rlim_cur - MIN(limit.rlim_cur / 2, STACKS_AND_CODE_BYTES);
+}
+
+static uint64_t default_memory(void)
+{
+    uint64_t pages = (uint64_t)sysconf(_SC_PHYS_PAGES), size = (uint64_t)sysconf(_SC_PAGESIZE);
+    uint64_t of_groups = limit_of_groups(), of_addresses = limit_of_addresses();
+
+    return MIN(MIN(of_groups, of_addresses), pages * size) / DEFAULT_SHARE * (DEFAULT_SHARE - 1);
+}
+
+/* `most`, a power of two as the capacities of a queue are, or a smaller one that fits. */
+static size_t items_within(uint64_t bytes, size_t most)
+{
+    while (most > QUEUE_ITEMS_MIN && most * sizeof(struct sherd_queue_item) > bytes)
+        most /= 2;
+    return most;
+}
+
+/* Shards come and go in all sizes: keep freed memory instead of giving every large block back to
+ * the kernel and faulting it in again. */
+static void tune_allocator(uint64_t budget)
+{
+    mallopt(M_MMAP_THRESHOLD, SHERD_MESSAGE_BYTES_MAX);
+    mallopt(M_TRIM_THRESHOLD, (int)MIN(budget / KEPT_SHARE, KEPT_BYTES_MAX));
+    mallopt(M_ARENA_MAX, 1); /* else what slabs leave is of no use for frames, nor trimmed */
+    /* Debian gives huge pages unasked, and to make one the kernel fills in what was trimmed. */
+    prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
+}
+
+/* Queues grow just when memory is short. What does not fit in one is found again, more slowly. */
+void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
+{
+    if (bytes == 0) bytes = default_memory();
+    s->budget.bytes = bytes;
+    s->budget.spare = bytes / SPARE_SHARE;
+    s->budget.messages_max = (int)MIN(bytes / BYTES_A_MESSAGE + 1, SHERD_TURN_MESSAGES);
+    s->budget.window = bytes / WINDOW_SHARE;
+    s->budget.copied =
+        MIN(s->budget.window, COPIED_BYTES_MAX); /* each session has its own replies */
+    s->grants.bytes_max = s->budget.spare;
+    tune_allocator(bytes);
+    sherd_prefault_init(&s->budget.prefault, MIN(bytes / AHEAD_SHARE, AHEAD_BYTES_MAX));
+    s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);
+    s->repair.count_max = items_within(bytes / QUEUE_SHARE, SHERD_REPAIR_QUEUE_MAX);
+    s->dead.count_max = s->chunks.count_max = s->victims.count_max = s->sheds.count_max =
+        items_within(bytes / QUEUE_SHARE, SHERD_DEAD_QUEUE_MAX);
+}
+
+/* Beside a store on disk, pages of files are left out: the kernel takes those back when it must. */
+static uint64_t resident_bytes(const struct sherd_budget *b)
+{
+    unsigned long long all = 0, resident = 0, of_files = 0;
+    FILE *file = fopen("/proc/self/statm", "re");
+    int fields = file ? fscanf(file, "%llu %llu %llu", &all, &resident, &of_files) : 0;
+
+    if (file) fclose(file);
+    if (b->is_beside_disk) resident -= MIN(of_files, resident);
+    return fields == 3 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+}
+
+static bool is_tight(const struct sherd_budget *b, uint64_t resident)
+{
+    return resident + TIGHT_BYTES >= b->bytes;
+}
+
+/* What small values have left is of no use for larger ones, which take new memory: near the budget,
+ * free pages go back to the kernel. That looks at every free piece, so it is rare. Returns what is
+ * resident then. */
+static uint64_t trim(struct sherd_budget *b, uint64_t resident)
+{
+    b->trimmed = MIN(b->trimmed, resident);
+    if (!is_tight(b, resident) || resident < b->trimmed + b->bytes / TRIM_SHARE) return resident;
+    malloc_trim(0);
+    b->peak = 0;
+    b->trimmed = resident_bytes(b);
+    return b->trimmed;
+}
+
+/* Returns what the process takes beside records, where that matters. What records once had stays
+ * with it, for others that come. */
+static uint64_t trim_and_measure(struct sherd_service *s, const struct sherd_store *memory)
+{
+    struct sherd_budget *b = &s->budget;
+    uint64_t resident = trim(b, resident_bytes(b));
+    struct sherd_store_stats stats;
+
+    memory->ops->stats(memory, &stats);
+    b->peak = MAX(b->peak, stats.bytes);
+    atomic_store(&s->progress->is_tight, is_tight(b, resident + STUCK_BYTES));
+    return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
+}
+
+/* `max_memory` is for the whole process, of which records have half at least. The rest is kept free
+ * in advance: when it is needed, records cannot go fast enough. What it takes beyond that is
+ * withheld from new values alone, as what a node once had must always fit again. */
+static void limit_store(struct sherd_service *s, struct sherd_store *memory)
+{
+    const struct sherd_budget *b = &s->budget;
+    uint64_t other = trim_and_measure(s, memory), half = b->bytes / 2;
+    uint64_t most = b->bytes - MIN(OTHER_BYTES_MIN, half);
+    uint64_t left = MIN(b->bytes - MIN(other, half), most);
+
+    left -= MIN((uint64_t)OTHER_SHARDS * b->lately.shard, left / SHARDS_SHARE);
+    memory->ops->limit(memory, most, most - left);
+}
+
+void sherd_service_fit_budget(struct sherd_service *s)
+{
+    struct sherd_budget *b = &s->budget;
+    struct sherd_store *memory = sherd_service_memory(s);
+    uint64_t traffic = s->bytes_in + s->bytes_out;
+
+    if (s->now_ms < b->due_ms && traffic < b->due_traffic) return;
+    b->due_ms = s->now_ms + SHERD_TICK_MS;
+    b->due_traffic = traffic + b->bytes / TRIM_SHARE;
+    if (s->now_ms >= b->period_end_ms) {
+        b->period_end_ms = s->now_ms + PERIOD_MS;
+        if (b->trimmed > b->bytes) b->trimmed = 0; /* what was in use then may be free now */
+        b->lately = b->in_period;
+        b->in_period = (struct sherd_largest){0, 0};
+    }
+    atomic_store(&s->progress->lately_size, b->lately.value);
+    if (memory) limit_store(s, memory);
+}
+
+static void raise_to(struct sherd_largest *l, const struct sherd_request *r)
+{
+    l->value = MAX(l->value, MIN(r->meta.size, SHERD_VALUE_BYTES_MAX));
+    l->shard = MAX(l->shard, (uint32_t)MIN(r->shard.size, SHERD_VALUE_BYTES_MAX));
+}
+
+void sherd_service_note_size(struct sherd_service *s, const struct sherd_request *r)
+{
+    raise_to(&s->budget.lately, r);
+    raise_to(&s->budget.in_period, r);
+}

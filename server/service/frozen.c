@@ -1,0 +1,30 @@
+#include "server/service/frozen.h"
+
+#include "client/base/log.h"
+#include "server/recovery/sealed.h"
+
+void sherd_frozen_note(struct sherd_frozen *f, uint16_t partition, uint32_t epoch)
+{
+    atomic_store(&f->epochs[partition], epoch);
+}
+
+bool sherd_frozen_report(const struct sherd_frozen *f, const struct sherd_map *sealed,
+                         struct sherd_report *report)
+{
+    unsigned count = 0;
+    bool has_news = false;
+
+    for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
+        uint32_t epoch = atomic_load(&f->epochs[i]);
+        bool is_frozen = epoch != 0 && sealed && i < sealed->partition_count &&
+                         sealed->partitions[i].epoch == epoch;
+
+        has_news = has_news || (is_frozen && !sherd_bit(report->frozen, (uint16_t)i));
+        count += is_frozen;
+        sherd_put_bit(report->frozen, (uint16_t)i, is_frozen);
+    }
+    if (has_news)
+        log_info("%u partitions were written while the clocks were ahead, and need a new epoch",
+                 count);
+    return has_news;
+}

@@ -1,0 +1,527 @@
+/* lmdb.c - the store that keeps everything on disk: records and notes, as store.h wants them.
+ */
+#include <errno.h>
+#include <sherd/ecc.h>
+#include <stdlib.h>
+
+#include "coord/base/assert.h"
+#include "coord/wire/wire.h"
+#include "server/store/lmdb/lmdb_parts.h"
+
+#define RESERVE_BYTES_MIN                                                  \
+    (UINT64_C(16) << 20) /* some turns of deletes, each with its own pages \
+                          */
+#define RESERVE_BYTES_MAX (UINT64_C(64) << 20)
+
+enum {
+    RESERVE_PART = 8,
+    KEPT_PART = 4, /* of the reserve, that no shard may take: for deletes, and others' files */
+    PAGE_BYTES = 4096,
+    PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
+};
+
+/* Where a key's record is among those with its hash. */
+struct place {
+    struct sherd_stored_name name;
+    struct sherd_bytes bytes;          /* the value without its CRC; size 0: there is none */
+    size_t begin, end;                 /* of the record; equal: it would be there */
+    struct sherd_stored_record stored; /* all zero: there is none */
+};
+
+static struct sherd_lmdb *lmdb_of(struct sherd_store *s) { return (struct sherd_lmdb *)s; }
+
+static struct sherd_lmdb_part *part_of(struct sherd_lmdb *m, uint16_t partition)
+{
+    SHERD_ASSERT(partition < SHERD_PARTITIONS);
+    return &m->now.parts[partition];
+}
+
+/* Reading */
+
+/* Of a result of the journal: a damaged record costs its partition, and no more. */
+static int read_error(struct sherd_lmdb *m, int rc)
+{
+    return rc == -EUCLEAN ? rc : sherd_lmdb_read_error(m, rc);
+}
+
+static int find_key(struct place *p, struct sherd_bytes key)
+{
+    struct sherd_bytes_reader in = sherd_bytes_read(p->bytes);
+    int rc = 0, order = -1;
+
+    while (order < 0 && (rc = sherd_stored_next(&in, &p->stored)) == 1) {
+        p->begin = p->end;
+        p->end = p->bytes.size - sherd_bytes_left(&in);
+        order = sherd_store_compare_keys(p->stored.key, key);
+    }
+    if (rc < 0) return rc;
+    if (order == 0) return 0;
+    p->stored = (struct sherd_stored_record){0};
+    if (order > 0)
+        p->end = p->begin;
+    else
+        p->begin = p->end;
+    return 0;
+}
+
+/* Finds a key's record; views into the database, until it changes. */
+static int locate(struct sherd_lmdb *m, const struct sherd_store_key *key, struct place *out)
+{
+    int rc = sherd_lmdb_begin(m);
+
+    memset(out, 0, sizeof(*out));
+    if (rc < 0) return rc;
+    if (part_of(m, key->partition)->damaged) return -EUCLEAN;
+    out->name = sherd_lmdb_name(m, key->partition, key->hash);
+    rc = sherd_lmdb_journal_get(m, key->partition, key->hash, &out->bytes);
+    if (rc != 0) return read_error(m, rc);
+    return find_key(out, key->key) < 0 ? -EUCLEAN : 0;
+}
+
+static void drop_frames(struct sherd_lmdb *m)
+{
+    for (unsigned i = 0; i < SHERD_ENTRIES_MAX; i++)
+        if (m->framed >> i & 1) zmq_msg_close(&m->frames[i]);
+    m->framed = 0;
+}
+
+/* Copies a shard to where its view may stay. One that is missing, or that the disk does not give,
+ * stays without: as one that does not fit its CRC. */
+static int load_shard(struct sherd_lmdb *m, struct sherd_stored_name name,
+                      struct sherd_stored_record *stored, uint8_t i)
+{
+    struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(name, stored, i);
+    void *to = m->shard_bytes[i];
+    int rc;
+
+    if (shard.size > SHERD_SHARD_SMALL_MAX) {
+        if (zmq_msg_init_size(&m->frames[i], shard.size) < 0) return -ENOMEM;
+        m->framed |= (uint16_t)(1u << i);
+        to = zmq_msg_data(&m->frames[i]);
+    }
+    rc = sherd_lmdb_shard_copy(m, &shard, to);
+    if (rc == 0) stored->record.entries[i].shard.data = to;
+    if (rc == -EIO) m->store.unreadable |= (uint16_t)(1u << i);
+    return rc == 0 || rc == MDB_NOTFOUND || rc == -EIO ? 0 : sherd_lmdb_read_error(m, rc);
+}
+
+static int load_shards(struct sherd_lmdb *m, struct sherd_stored_name name,
+                       struct sherd_stored_record *stored)
+{
+    for (uint8_t i = 0; i < stored->record.count; i++) {
+        if (!stored->record.entries[i].has_shard || stored->shard_ids[i] == 0) continue;
+        int rc = load_shard(m, name, stored, i);
+        if (rc < 0) return rc;
+    }
+    sherd_store_check_shards(&m->store, &stored->record);
+    return 0;
+}
+
+/* Shows a record: copied, so that the views stay when the database changes. `key` may be NULL. */
+static int show(struct sherd_lmdb *m, struct sherd_stored_name name, struct sherd_bytes bytes,
+                bool with_shards, struct sherd_bytes *key, struct sherd_record *out)
+{
+    struct sherd_stored_record stored;
+    struct sherd_bytes_reader in;
+    int rc = 0;
+
+    drop_frames(m);
+    m->store.damaged = m->store.unreadable = 0;
+    SHERD_ASSERT(bytes.size <= sizeof(m->record_bytes));
+    sherd_bytes_put(m->record_bytes, bytes);
+    in = sherd_bytes_read((struct sherd_bytes){m->record_bytes, bytes.size});
+    stored.record.count = 0;
+    stored.record.promised = stored.record.refused = SHERD_BALLOT_ZERO;
+    if (sherd_stored_next(&in, &stored) < 0) return -EUCLEAN;
+    if (with_shards) rc = load_shards(m, name, &stored);
+    if (rc < 0) return rc;
+    out->promised = stored.record.promised;
+    out->refused = stored.record.refused;
+    out->count = stored.record.count;
+    for (uint8_t i = 0; i < out->count; i++) {
+        out->entries[i] = stored.record.entries[i];
+        out->entries[i].handle = &m->handles[i];
+    }
+    if (key) *key = stored.key;
+    return 0;
+}
+
+static int lmdb_load(struct sherd_store *s, const struct sherd_store_key *key, bool with_shards,
+                     struct sherd_record *out)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    struct place place;
+    int rc = locate(m, key, &place);
+
+    if (rc < 0) return rc;
+    return show(m, place.name,
+                (struct sherd_bytes){(const uint8_t *)place.bytes.data + place.begin,
+                                     place.end - place.begin},
+                with_shards, NULL, out);
+}
+
+static void lmdb_expect(struct sherd_store *s, const struct sherd_store_key *keys,
+                        const bool *with_shards, size_t count)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+
+    if (count == 0 || sherd_lmdb_begin(m) < 0) return; /* load() will say why */
+    int rc = sherd_lmdb_prefetch_keys(m, keys, with_shards, count);
+    if (rc != 0) sherd_lmdb_read_error(m, rc);
+}
+
+static zmq_msg_t *lmdb_frame(struct sherd_store *s, void *handle)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    ptrdiff_t i = (uint8_t *)handle - m->handles;
+
+    SHERD_ASSERT(i >= 0 && i < SHERD_ENTRIES_MAX);
+    return m->framed >> i & 1 ? &m->frames[i] : NULL;
+}
+
+/* The first record of a value that is above the cursor: its bytes; size 0: there is none. */
+static int first_above(struct sherd_bytes bytes, const struct sherd_bytes *above,
+                       struct sherd_bytes *out)
+{
+    struct sherd_bytes_reader in = sherd_bytes_read(bytes);
+    struct sherd_stored_record stored;
+    const uint8_t *begin = in.at;
+    int rc = 0;
+
+    *out = (struct sherd_bytes){NULL, 0};
+    for (; (rc = sherd_stored_next(&in, &stored)) == 1; begin = in.at) {
+        if (above && sherd_store_compare_keys(stored.key, *above) <= 0) continue;
+        *out = (struct sherd_bytes){begin, (size_t)(in.at - begin)};
+        return 0;
+    }
+    return rc;
+}
+
+/* The next record after the cursor, and its hash. MDB_NOTFOUND: there is none. */
+static int seek(struct sherd_lmdb *m, uint16_t partition, const struct sherd_store_key *cursor,
+                uint64_t *hash, struct sherd_bytes *out)
+{
+    for (*hash = cursor->hash;; ++*hash) {
+        struct sherd_bytes bytes;
+        int rc = sherd_lmdb_journal_seek(m, partition, hash, &bytes);
+        if (rc != 0) return rc;
+        if (first_above(bytes, *hash == cursor->hash ? &cursor->key : NULL, out) < 0)
+            return -EUCLEAN;
+        if (out->size != 0) return 0;
+        if (*hash == UINT64_MAX) return MDB_NOTFOUND;
+    }
+}
+
+static int lmdb_next(struct sherd_store *s, uint16_t partition,
+                     const struct sherd_store_key *cursor, bool with_shards,
+                     struct sherd_store_key *key, struct sherd_record *out)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    struct sherd_store_key found = {.partition = partition};
+    struct sherd_bytes bytes = {NULL, 0};
+    int rc = sherd_lmdb_begin(m);
+
+    if (rc < 0) return rc;
+    if (part_of(m, partition)->damaged) return -EUCLEAN;
+    if (with_shards) rc = sherd_lmdb_prefetch_after(m, partition, cursor);
+    if (rc == 0) rc = seek(m, partition, cursor, &found.hash, &bytes);
+    if (rc != 0) return rc == MDB_NOTFOUND ? 0 : read_error(m, rc);
+    rc = show(m, sherd_lmdb_name(m, partition, found.hash), bytes, with_shards, &found.key, out);
+    if (rc < 0) return rc;
+    *key = found;
+    return 1;
+}
+
+/* Changing */
+
+/* The value with another record, or none, in that place. -ENOMEM: nothing changed. */
+static int make_value(struct sherd_lmdb *m, const struct place *p,
+                      const struct sherd_stored_record *after, struct sherd_bytes *out)
+{
+    const uint8_t *before = p->bytes.data;
+    bool is_any = sherd_stored_is_any(&after->record);
+    size_t rest = p->bytes.size - p->end;
+    size_t size = p->begin + (is_any ? sherd_stored_bytes(after) : 0) + rest;
+    uint8_t *at = NULL;
+    int rc = sherd_lmdb_reserve(m, size + SHERD_STORED_CRC_BYTES);
+
+    if (rc < 0) return rc;
+    at = sherd_bytes_put(m->value, (struct sherd_bytes){before, p->begin});
+    if (is_any) at = sherd_stored_put(at, after);
+    at = sherd_bytes_put(at, (struct sherd_bytes){before + p->end, rest});
+    SHERD_ASSERT(at == m->value + size);
+    *out = (struct sherd_bytes){m->value, size};
+    return 0;
+}
+
+static bool names_shard(const struct sherd_stored_record *r, uint64_t id)
+{
+    for (uint8_t i = 0; i < r->record.count; i++)
+        if (r->shard_ids[i] == id) return true;
+    return false;
+}
+
+/* Puts the large shards that only `after` names, deletes those that only the record before did. */
+static int change_shards(struct sherd_lmdb *m, const struct place *p,
+                         const struct sherd_stored_record *after)
+{
+    int rc = 0;
+
+    for (uint8_t i = 0; rc == 0 && i < p->stored.record.count; i++) {
+        struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, &p->stored, i);
+        if (shard.id != 0 && !names_shard(after, shard.id)) rc = sherd_lmdb_shard_delete(m, &shard);
+    }
+    for (uint8_t i = 0; rc == 0 && i < after->record.count; i++) {
+        struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, after, i);
+        if (shard.id == 0 || names_shard(&p->stored, shard.id)) continue;
+        rc = sherd_lmdb_shard_put(m, &shard, after->record.entries[i].shard.data);
+        m->now.next_id = shard.id + 1;
+        m->room.put_bytes += shard.size;
+        m->unflushed_bytes += shard.size;
+    }
+    return rc;
+}
+
+/* The value that make_value() made takes the place of the one before. */
+static int change_record(struct sherd_lmdb *m, const struct place *p, struct sherd_lmdb_part *part,
+                         struct sherd_bytes bytes)
+{
+    uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
+
+    sherd_stored_db_key(p->name, db_key);
+    sherd_lmdb_digest(part, p->name, p->bytes);
+    sherd_lmdb_digest(part, p->name, bytes);
+    sherd_bytes_put_u32(m->value + bytes.size,
+                        sherd_stored_crc((struct sherd_bytes){db_key, sizeof(db_key)}, bytes));
+    bytes.size += SHERD_STORED_CRC_BYTES;
+    m->room.put_bytes += (uint64_t)PUT_PAGES * PAGE_BYTES;
+    return sherd_lmdb_journal_append(m, p->name.partition, p->name.hash, bytes);
+}
+
+/* Puts `after` in the place of a record. What only `after` borrows must not be in the database. */
+static int replace(struct sherd_lmdb *m, uint16_t partition, const struct place *p,
+                   const struct sherd_stored_record *after)
+{
+    struct sherd_lmdb_part *part = part_of(m, partition);
+    struct sherd_bytes bytes;
+    int rc = make_value(m, p, after, &bytes);
+
+    if (rc == 0) rc = sherd_lmdb_index_reserve(&m->pending.index[partition]);
+    if (rc < 0) return rc;
+    if (p->begin != p->end) sherd_lmdb_count(&m->now, partition, &p->stored, -1);
+    if (sherd_stored_is_any(&after->record)) sherd_lmdb_count(&m->now, partition, after, 1);
+    m->changed = true;
+    m->touched[partition] = true;
+    /* The record's bytes of before are not needed any more when the database changes. */
+    rc = change_record(m, p, part, bytes);
+    if (rc == 0) rc = change_shards(m, p, after);
+    return rc == 0 ? 0 : sherd_lmdb_fail(m, rc);
+}
+
+/* A new entry. A large shard gets the next id. */
+static void add_entry(const struct sherd_lmdb *m, const struct sherd_entry *e, uint8_t i,
+                      struct sherd_stored_record *after)
+{
+    struct sherd_entry *to = &after->record.entries[i];
+
+    *to = *e;
+    if (!e->has_shard) to->shard = (struct sherd_bytes){NULL, 0};
+    if (e->has_shard && e->shard.size > SHERD_STORED_INLINE_MAX)
+        after->shard_ids[i] = m->now.next_id;
+}
+
+/* The record that `record` and `change` describe, of the entries that are there. */
+static void make_record(struct sherd_lmdb *m, const struct place *p,
+                        const struct sherd_record *record, const struct sherd_change *change,
+                        struct sherd_stored_record *after)
+{
+    after->record.count = 0;
+    after->record.promised = after->record.refused = SHERD_BALLOT_ZERO;
+    memset(after->shard_ids, 0, sizeof(after->shard_ids));
+    if (change->forget) return;
+    after->record.count = record->count;
+    after->record.promised = record->promised;
+    after->record.refused = record->refused;
+    for (uint8_t i = 0; i < record->count; i++) {
+        struct sherd_entry *to = &after->record.entries[i];
+        ptrdiff_t at = (uint8_t *)record->entries[i].handle - m->handles;
+        if (!record->entries[i].handle) {
+            SHERD_ASSERT(change->put);
+            add_entry(m, &record->entries[i], i, after);
+            continue;
+        }
+        SHERD_ASSERT(at >= 0 && at < p->stored.record.count);
+        *to = p->stored.record.entries[at];
+        after->shard_ids[i] = p->stored.shard_ids[at];
+        if (change->committed >> at & 1) to->committed = true;
+        if (change->shown >> at & 1) to->shown = true;
+    }
+}
+
+static int lmdb_apply(struct sherd_store *s, const struct sherd_store_key *key,
+                      const struct sherd_record *record, const struct sherd_change *change,
+                      zmq_msg_t *frame)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    struct sherd_stored_record after;
+    struct place place;
+    int rc = m->fault;
+
+    if (rc == 0) rc = locate(m, key, &place);
+    if (rc != 0) return rc;
+    after.key = key->key;
+    make_record(m, &place, record, change, &after);
+    if (place.begin == place.end && !sherd_stored_is_any(&after.record)) return 0;
+    rc = replace(m, key->partition, &place, &after);
+    if (rc < 0 || !frame) return rc;
+    zmq_msg_close(frame); /* its bytes are in the database */
+    zmq_msg_init(frame);
+    return 0;
+}
+
+static int lmdb_strip(struct sherd_store *s, const struct sherd_store_key *key, void *handle)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    ptrdiff_t at = (uint8_t *)handle - m->handles;
+    struct sherd_stored_record after;
+    struct place place;
+    int rc = m->fault;
+
+    if (rc == 0) rc = locate(m, key, &place);
+    if (rc != 0) return rc;
+    SHERD_ASSERT(at >= 0 && at < place.stored.record.count);
+    after = place.stored;
+    after.record.entries[at].has_shard = false;
+    after.record.entries[at].shard = (struct sherd_bytes){NULL, 0};
+    after.shard_ids[at] = 0;
+    return replace(m, key->partition, &place, &after);
+}
+
+static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    struct sherd_lmdb_part *part = part_of(m, partition);
+    int rc = m->fault;
+
+    if (rc < 0) {
+        if (part->stats.keys != 0 || part->damaged) m->undone = rc;
+        return;
+    }
+    rc = sherd_lmdb_begin(m);
+    if (rc < 0) {
+        sherd_lmdb_fail(m, rc);
+        return;
+    }
+    if (part->stats.shards != 0) sherd_lmdb_want_cleaning(m);
+    sherd_store_undecided_drop(&m->now.undecided, part->stats.undecided);
+    *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
+    m->changed = m->touched[partition] = m->dirt[partition] = true;
+    sherd_lmdb_index_fini(&m->pending.index[partition]);
+}
+
+/* Notes */
+
+static int lmdb_save(struct sherd_store *s, enum sherd_store_note note, struct sherd_bytes bytes)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    struct sherd_lmdb_note *now = &m->note_now[note];
+    uint8_t *copy = NULL;
+    int rc = m->fault;
+
+    if (rc < 0) return rc;
+    if (bytes.size > (size_t)SHERD_LMDB_PIECES_MAX * SHERD_LMDB_PIECE_BYTES) rc = -E2BIG;
+    if (rc == 0) copy = malloc(bytes.size + 1);
+    if (rc == 0 && !copy) rc = -ENOMEM;
+    if (rc == 0) rc = sherd_lmdb_begin(m);
+    if (rc == 0) {
+        sherd_bytes_put(copy, bytes);
+        m->changed = true;
+        rc = sherd_lmdb_put_saved(m, (uint8_t)note, bytes);
+    }
+    if (rc != 0) {
+        free(copy);
+        return sherd_lmdb_fail(m, rc);
+    }
+    if (now->data != m->note_synced[note].data) free(now->data);
+    *now = (struct sherd_lmdb_note){copy, bytes.size};
+    m->now.note_crcs[note] = sherd_crc32c(copy, bytes.size);
+    return 0;
+}
+
+static struct sherd_bytes lmdb_fetch(struct sherd_store *s, enum sherd_store_note note)
+{
+    const struct sherd_lmdb_note *now = &lmdb_of(s)->note_now[note];
+
+    return (struct sherd_bytes){now->data, now->size};
+}
+
+/* The rest */
+
+static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t shard_size,
+                          bool use_reserve)
+{
+    const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
+    uint64_t reserve = m->room.system_bytes / RESERVE_PART;
+    uint64_t need = key_size + shard_size + (uint64_t)PUT_PAGES * PAGE_BYTES;
+    bool single = shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX || sherd_lmdb_shard_may_be_split(m);
+
+    if (m->fault) return false;
+    if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
+    if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
+    if (use_reserve)
+        reserve = shard_size == 0 ? 0 : reserve / KEPT_PART + SHERD_LMDB_HEADROOM_BYTES;
+    reserve += sherd_lmdb_room_for_map(m);
+    return need + reserve <= sherd_lmdb_room(m, single);
+}
+
+static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_sync(lmdb_of(s)); }
+
+static int lmdb_fault(const struct sherd_store *s) { return ((const struct sherd_lmdb *)s)->fault; }
+
+static bool lmdb_has_undecided(const struct sherd_store *s, uint64_t clock)
+{
+    return sherd_store_undecided_has(&((const struct sherd_lmdb *)s)->now.undecided, clock);
+}
+
+static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *out)
+{
+    const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
+
+    *out = (struct sherd_store_stats){.bytes = UINT64_C(2) * PAGE_BYTES};
+    for (unsigned p = 0; p < SHERD_PARTITIONS; p++) {
+        const struct sherd_store_stats *part = &m->now.parts[p].stats;
+        out->bytes += part->bytes;
+        out->keys += part->keys;
+        out->shards += part->shards;
+        out->shard_bytes += part->shard_bytes;
+        out->undecided += part->undecided;
+        out->tombstones += part->tombstones;
+        out->lost += part->lost;
+    }
+    out->bytes_max = out->bytes + sherd_lmdb_room(m, true);
+}
+
+static void lmdb_close(struct sherd_store *s)
+{
+    if (!s) return;
+    drop_frames(lmdb_of(s));
+    sherd_lmdb_close(lmdb_of(s));
+}
+
+const struct sherd_store_ops sherd_lmdb_ops = {
+    .load = lmdb_load,
+    .expect = lmdb_expect,
+    .apply = lmdb_apply,
+    .frame = lmdb_frame,
+    .has_room = lmdb_has_room,
+    .next = lmdb_next,
+    .strip = lmdb_strip,
+    .drop_partition = lmdb_drop_partition,
+    .save = lmdb_save,
+    .fetch = lmdb_fetch,
+    .sync = lmdb_sync,
+    .fault = lmdb_fault,
+    .has_undecided = lmdb_has_undecided,
+    .stats = lmdb_stats,
+    .close = lmdb_close,
+};

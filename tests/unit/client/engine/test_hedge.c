@@ -1,0 +1,201 @@
+/* When a read asks one more node (hedge.h). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/engine/engine_parts.h"
+#include "tests/support/client_fixture.h"
+
+/* Waves of 256 answers, of which every other takes a little longer. */
+static void waves_that_differ_as_usual_are_not_hedged(void **state)
+{
+    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_FIRST_US};
+    uint64_t now_us = 0;
+
+    (void)state;
+    for (unsigned wave = 0; wave < 200; wave++) {
+        uint64_t took_us = wave % 2 ? 3000 : 2000;
+
+        assert_true(took_us <= h.delay_us);
+        now_us += took_us;
+        for (unsigned i = 0; i < 256; i++)
+            sherd_hedge_note(&h, took_us, now_us);
+    }
+    assert_int_equal(h.delay_us, 3000);
+    for (unsigned i = 0; i < 3000; i++)
+        sherd_hedge_note(&h, 100, now_us += 100);
+    assert_int_equal(h.delay_us, SHERD_HEDGE_US_MIN);
+}
+
+/* Nodes look at their messages every 100 ms. */
+static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    set_modes(f, FAKE_SLOW);
+    for (int i = 0; i < 4; i++)
+        check_value(f, "k", TEXT("v"));
+    assert_true(e->hedge.delay_us > 4 * SHERD_HEDGE_FIRST_US);
+}
+
+static void a_node_is_waited_for_only_while_it_may_be_answering(void **state)
+{
+    struct sherd_hedge h = {.delay_us = SHERD_HEDGE_US_MAX - 1};
+
+    (void)state;
+    assert_false(sherd_hedge_is_in_vain(&h, 0, 5000000));
+    sherd_hedge_raise(&h, 400000);
+    assert_true(sherd_hedge_is_in_vain(&h, 900000, 5000000));
+    assert_false(sherd_hedge_is_in_vain(&h, 900000, 3000000));
+    assert_false(sherd_hedge_is_in_vain(&h, SHERD_HEDGE_QUIET_US_MAX, 60000000));
+}
+
+/* Begins a read of nodes that say nothing now, but look as if they were behind a full link. */
+static struct sherd_run *read_behind_queues(struct fixture *f, struct sherd_op *op)
+{
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_run *run;
+
+    greet_all(f);
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    set_modes(f, FAKE_SILENT);
+    run = e->free_runs;
+    *op = (struct sherd_op){.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 60000};
+    assert_int_equal(sherd_submit(f->client, op), 0);
+    assert_int_equal(sherd_poll(f->client, 0), 0);
+    e->hedge.delay_us = SHERD_HEDGE_US_MAX;
+    e->are_all_well = false;
+    for (uint16_t node = 0; node < f->cluster->n; node++) {
+        struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+        p->slow = p->late = p->straggling = p->overdue = false;
+        p->heard_us = e->peers.polled_us;
+        p->ponged_id = run->ping_before;
+        p->wave.last_id = 1;
+    }
+    return run;
+}
+
+/* Those that the read is told to wait for, a bit for each node. */
+static uint32_t queued_nodes(struct sherd_engine *e, const struct sherd_run *run)
+{
+    struct sherd_env env;
+    uint32_t nodes = 0;
+
+    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
+    for (uint32_t rest = env.queued; rest != 0; rest &= rest - 1)
+        nodes |= 1U << run->op.partition->node[sherd_slots_first(rest)];
+    return nodes;
+}
+
+static void a_read_is_told_whose_answers_are_coming(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op;
+    struct sherd_run *run = read_behind_queues(f, &op);
+
+    sherd_peers_of(&e->peers, 0)->slow = true;
+    sherd_peers_of(&e->peers, 1)->heard_us -= SHERD_HEDGE_QUIET_US_MAX;
+    sherd_peers_of(&e->peers, 2)->ponged_id++;
+    sherd_peers_of(&e->peers, 3)->late = true;
+    assert_int_equal(queued_nodes(e, run), 1 << 4 | 1 << 5);
+    run->op.deadline_us = e->now_us;
+    assert_int_equal(queued_nodes(e, run), 0);
+    sherd_engine_forget(e, &op);
+}
+
+/* The delay is the longest after any pause, too. */
+static void on_an_idle_link_no_hedge_is_put_off(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op;
+    struct sherd_run *run = read_behind_queues(f, &op);
+
+    assert_int_not_equal(queued_nodes(e, run), 0);
+    for (uint16_t node = 2; node < f->cluster->n; node++) {
+        sherd_peers_of(&e->peers, node)->wave.last_id = 0;
+        sherd_peers_of(&e->peers, node)->queued_count = 0;
+    }
+    assert_int_equal(queued_nodes(e, run), 0);
+    sherd_engine_forget(e, &op);
+}
+
+/* Else those who wait for the link are given up, though they will not ask that node. */
+static void a_silent_node_does_not_make_reads_look_long(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    const struct sherd_run *last;
+
+    greet_all(f);
+    e->peers.tick_us = UINT64_MAX; /* nobody is judged: the first slot is asked first */
+    e->straggler_us = SHERD_LATE_US;
+    assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
+    last = e->free_runs;
+    e->hedge.delay_us = SHERD_HEDGE_US_MAX;
+    e->congestion.flight_us = 0;
+    atomic_store(&f->cluster->modes[last->op.partition->node[0]], FAKE_SILENT);
+    check_value(f, "k", TEXT("v"));
+    assert_int_not_equal(stats_of(f)->hedges, 0);
+    assert_int_equal(e->congestion.flight_us, 0);
+}
+
+/* The slots that a read would ask first, were it to begin now. */
+static uint32_t favoured_now(struct sherd_engine *e, const struct sherd_run *run)
+{
+    struct sherd_env env;
+
+    e->are_all_well = sherd_engine_are_all_well(e);
+    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_START}, &env);
+    return env.favoured;
+}
+
+/* The read's hedge is due, while it has not heard `silent`. */
+static void hedge_now(struct sherd_engine *e, struct sherd_run *run, uint32_t silent)
+{
+    e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
+    run->first_silent = silent;
+    run->op.due_us = run->op.phase_due_us = run->op.reader.due_us = e->now_us;
+    sherd_run_timer(e, run);
+}
+
+static void who_made_a_read_hedge_is_passed_by_until_it_answers(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_engine *e = f->client->engine;
+    struct sherd_op op;
+    struct sherd_run *run = read_behind_queues(f, &op);
+    struct sherd_peer *first = sherd_peers_of(&e->peers, run->op.partition->node[0]);
+
+    hedge_now(e, run, 0x07); /* the others would be too few */
+    assert_int_equal(favoured_now(e, run), 0);
+    hedge_now(e, run, 0x01);
+    assert_int_equal(favoured_now(e, run), 0x3e);
+    sherd_peer_note_pong(&e->peers, first, &first->pings[first->ping_first]);
+    assert_int_equal(favoured_now(e, run), 0);
+    assert_true(e->are_all_well);
+    first->slow = true;
+    assert_false(sherd_engine_are_all_well(e));
+    sherd_engine_forget(e, &op);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(waves_that_differ_as_usual_are_not_hedged),
+        ON_CLUSTER(a_few_slow_reads_are_enough_to_hedge_later),
+        cmocka_unit_test(a_node_is_waited_for_only_while_it_may_be_answering),
+        ON_CLUSTER(a_read_is_told_whose_answers_are_coming),
+        ON_CLUSTER(on_an_idle_link_no_hedge_is_put_off),
+        ON_CLUSTER(a_silent_node_does_not_make_reads_look_long),
+        ON_CLUSTER(who_made_a_read_hedge_is_passed_by_until_it_answers),
+    };
+
+    return cmocka_run_group_tests_name("hedge", tests, NULL, NULL);
+}

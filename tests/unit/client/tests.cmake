@@ -1,0 +1,24 @@
+sherd_add_test(unit conf
+  SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c
+  LINKS PkgConfig::CONFUSE Threads::Threads -Wl,--wrap=fdopen)
+foreach(name IN ITEMS client engine flow hedge hostile judge listing peers resolve strangers waiting)
+  sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
+endforeach()
+sherd_add_test(unit large LINKS sherd_fake_cluster -Wl,--wrap=sherd_client_wait LABELS tsan)
+sherd_add_test(unit dealer LABELS tsan
+  LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect,--wrap=zmq_close)
+sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)
+sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS tsan)
+sherd_add_test(unit txn_deadline
+  LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run
+        -Wl,--wrap=sherd_engine_submit)
+sherd_add_test(unit txn_limits LINKS sherd_fake_cluster)
+sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
+sherd_add_test(unit append LINKS sherd_fake_cluster -Wl,--wrap=sherd_compute,--wrap=free)
+sherd_add_test(unit no_memory
+  LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
+sherd_add_test(unit log LINKS sherd_client_core)
+sherd_add_test(unit pieces LINKS sherd_client_core)
+sherd_add_test(unit timers LINKS sherd_client_core)
+sherd_add_test(unit transport LINKS sherd_client_core)
+sherd_add_test(unit tcp LINKS sherd_server_core sherd_client_core)
