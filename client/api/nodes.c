@@ -7,7 +7,7 @@
 
 #include "client/api/client_parts.h"
 #include "client/base/clock.h"
-#include "client/engine/engine_parts.h"
+#include "client/engine/engine.h"
 
 static bool is_change(const struct sherd_question *q)
 {
@@ -164,10 +164,11 @@ int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
 static bool has_its_shards(const struct sherd_engine *e, const struct sherd_partition *p,
                            uint8_t slot)
 {
-    const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
+    uint64_t incarnation;
 
-    return peer && sherd_map_is_same_life(sherd_engine_map(e), p->node[slot], p->incarnation[slot],
-                                          peer->incarnation);
+    return sherd_engine_incarnation_of(e, p->node[slot], &incarnation) &&
+           sherd_map_is_same_life(sherd_engine_map(e), p->node[slot], p->incarnation[slot],
+                                  incarnation);
 }
 
 struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const bool *is_serving,
@@ -202,9 +203,7 @@ bool sherd_nodes_are_mostly_foreign(const struct sherd_client *c)
     unsigned own = 0, foreign = 0;
 
     for (uint16_t node = 0; node < sherd_engine_map(e)->node_count; node++) {
-        const struct sherd_peer *peer = sherd_peers_of(&e->peers, node);
-
-        if (peer && sherd_engine_is_foreign(e, peer))
+        if (sherd_engine_is_of_other_cluster(e, node))
             foreign++;
         else
             own += sherd_engine_is_reachable(e, node);

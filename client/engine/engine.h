@@ -13,6 +13,7 @@
 
 #include <sherd/sherd.h>
 
+#include "client/net/stats.h"
 #include "coord/map/map.h"
 #include "coord/wire/message.h"
 
@@ -125,6 +126,13 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
+/* Whether the server at a node's endpoint has shown the map of another cluster. */
+bool sherd_engine_is_of_other_cluster(const struct sherd_engine *e, uint16_t node);
+
+/* Sets *out to the incarnation that the connection to a node knows, which is 0 before the node has
+ * answered. Returns false if the engine has no socket for the node. */
+bool sherd_engine_incarnation_of(const struct sherd_engine *e, uint16_t node, uint64_t *out);
+
 /* To the farthest node that is not late, without any queue. */
 uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e);
 
@@ -154,12 +162,6 @@ static inline bool sherd_engine_can_write(const struct sherd_engine *e,
     return !p->lost && reachable != 0 && reachable >= sherd_partition_quorum(p).q;
 }
 
-struct sherd_engine_stats {
-    uint64_t messages_in, messages_out, records_in, records_out, bytes_in, bytes_out;
-    uint64_t bad_messages; /* refused: not ours, beyond a limit, unknown ids are not counted */
-    uint64_t late_answers; /* to operations that had ended */
-    uint64_t reconnects, corrupt_shards, hedges;
-};
 const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e);
 
 /* Zeroes what an operation gives back, but its outcome; frees nothing. */

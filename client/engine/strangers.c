@@ -57,6 +57,21 @@ bool sherd_engine_is_foreign(const struct sherd_engine *e, const struct sherd_pe
     return e->map && p->cluster != 0 && p->cluster != e->map->map->cluster;
 }
 
+bool sherd_engine_is_of_other_cluster(const struct sherd_engine *e, uint16_t node)
+{
+    const struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+    return p && sherd_engine_is_foreign(e, p);
+}
+
+bool sherd_engine_incarnation_of(const struct sherd_engine *e, uint16_t node, uint64_t *out)
+{
+    const struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+    if (p) *out = p->incarnation;
+    return p != NULL;
+}
+
 static bool leads_to_replaced(const struct sherd_peer *p)
 {
     return p->replaced != 0 && p->incarnation == p->replaced;

@@ -17,12 +17,16 @@
 #ifndef SHERD_CLIENT_NET_PEERS_H
 #define SHERD_CLIENT_NET_PEERS_H
 
-#include "client/engine/engine.h"
+#include <sherd/sherd.h>
+
 #include "client/net/dealer.h"
 #include "client/net/outbox.h"
+#include "client/net/stats.h"
 #include "client/net/wave.h"
 #include "coord/base/ballot.h"
 #include "coord/base/cluster_time.h"
+#include "coord/map/map.h"
+#include "coord/wire/message.h"
 
 enum {
     SHERD_PINGS_MAX = 16, /* on the way to one node */
