@@ -286,6 +286,17 @@ static bool lacks_min_shards(const struct sim_op *o)
     return ns && sherd_namespace_min_shards(ns) > p->k && able < sherd_namespace_min_shards(ns);
 }
 
+/* Whether a learner was admitted just as it went away. Its epoch waits for it (PROTOCOL 10). */
+static bool awaits_admitted(const struct sim_cluster *c, uint8_t key)
+{
+    const struct sherd_partition *p = &c->keeper.map->partitions[sim_partition_of(c, key)];
+
+    if (p->open_count < 2 || p->epoch <= c->keeper.map->live) return false;
+    for (uint32_t rest = p->voters & ~p->open[p->open_count - 2].voters; rest; rest &= rest - 1)
+        if (c->away >> p->node[sherd_slots_first(rest)] & 1) return true;
+    return false;
+}
+
 /* `until_us`: it may be asked again so long. */
 static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint64_t until_us)
 {
@@ -303,6 +314,7 @@ static void ask(struct sim_cluster *c, enum history_kind kind, uint8_t key, uint
             (c->lossy || sim_expiry_is_due(c, &o->op.found)))
             return;
     } while (!c->world.failed && c->world.now_us < until_us);
+    if (awaits_admitted(c, key)) return;
     sim_fail(&c->world, "after the calm, key %u: call %d ends with %s", key, kind,
              sherd_outcome_name(outcome));
 }
@@ -472,14 +484,15 @@ static void return_with_stores(struct sim_cluster *c)
     if (c->cache || c->partitions != c->default_partitions || c->nodes != p.k + p.m ||
         wiped >= quorum.q || wiped > p.m || c->expiry || c->undone)
         return;
-    ask(c, HISTORY_GET, 0, 0); /* brings the client the newest map */
+    if (c->has_transactions && c->vacate_ms > 10000) return; /* their judge needs tombstones */
+    ask(c, HISTORY_GET, 0, 0);                               /* brings the client the newest map */
     ask(c, HISTORY_SET, 0, 0);
     settle(c);
     if (c->world.failed) return;
     for (uint8_t slot = 0; slot < out; slot++)
         if (!mark_out(c, (uint8_t)p.node[slot])) wiped = 0;
     if (c->keys > 1) call_and_wait(c, HISTORY_REMOVE, 1);
-    c->idle = c->config.seed % 64 < 32 && !c->has_transactions; /* their judge needs tombstones */
+    c->idle = c->config.seed % 64 < 32 && !c->has_transactions;
     run_for(c, c->idle ? 130 * (uint64_t)SIM_SECOND : SIM_SECOND); /* tombstones go */
     c->idle = false;
     run_for(c, SCAN_US);
@@ -607,7 +620,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
     if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
     if (!c->world.failed && config->seed % 64 == 8) stay_slow(c);
-    if (!c->world.failed && config->seed % 16 < 6 && config->seed % 16 > 3) return_with_stores(c);
+    if (!c->world.failed && config->seed % 16 / 2 == 2) return_with_stores(c);
     if (!c->world.failed && config->seed % 8 == 5) {
         sim_clocks_go_ahead_and_back(c);
         settle(c);

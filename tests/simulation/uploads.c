@@ -257,7 +257,10 @@ static void list_chunk(struct sim_node *n, const struct upload *u, uint32_t inde
     const struct sherd_chunk chunk = {u->stamp, u->client, index, sherd_key_within(owner)};
     struct sherd_engine *e = engine_of(n);
     /* A thousand times as fast: the minute of grace takes 60 ms. */
-    const struct sherd_turn turn = {.engine = e, .jobs = &e->jobs, .now_ms = c->world.now_us};
+    const struct sherd_turn turn = {.engine = e,
+                                    .jobs = &e->jobs,
+                                    .now_ms = c->world.now_us,
+                                    .wall_ms = sim_wall_ms(c, n->skew_ms)};
     uint8_t within[SHERD_KEY_BYTES_MAX], key[SHERD_KEY_BYTES_MAX];
     size_t size = sherd_chunk_key(&chunk, within);
 
