@@ -1,6 +1,6 @@
 /* common.c - what the phases of an operation share: waiting, ballots, the end. */
 #include "coord/map/decision.h"
-#include "coord/operation/operation_parts.h"
+#include "coord/operation/phases.h"
 
 void sherd_op_bind(struct sherd_turn *t)
 {

@@ -1,6 +1,6 @@
 /* finish.c - PROMISING and PROPOSING: an undecided write is decided. PROTOCOL 5. */
 #include "coord/map/decision.h"
-#include "coord/operation/operation_parts.h"
+#include "coord/operation/phases.h"
 
 enum { RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2 }; /* shown by all: a node may be half full */
 

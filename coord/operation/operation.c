@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "coord/operation/operation_parts.h"
+#include "coord/operation/phases.h"
 
 /* There was to be one attempt, and it is proved dead. */
 static bool has_failed(const struct sherd_operation *op)

@@ -1,5 +1,5 @@
 /* read.c - READING, and what follows a complete read. PROTOCOL 4. */
-#include "coord/operation/operation_parts.h"
+#include "coord/operation/phases.h"
 
 /* What stands in the way of a decision, or of a conditional write that was refused again, may be
  * held by a single node that a read quorum passes by. */

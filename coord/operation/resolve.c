@@ -1,6 +1,6 @@
 /* resolve.c - RESOLVING, for whoever meets a transaction, and APPLY. PROTOCOL 6. */
 #include "coord/map/decision.h"
-#include "coord/operation/operation_parts.h"
+#include "coord/operation/phases.h"
 
 enum { LOOK_SHARE = 8, LOOK_PAUSE_MAX_US = 500 * MS };
 

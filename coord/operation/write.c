@@ -1,6 +1,6 @@
 /* write.c - WRITING: own attempts, and what becomes of them. PROTOCOL 3. */
 #include "coord/base/assert.h"
-#include "coord/operation/operation_parts.h"
+#include "coord/operation/phases.h"
 
 enum {
     ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */

@@ -1,6 +1,6 @@
 #include <errno.h>
 
-#include "coord/wire/wire_parts.h"
+#include "coord/wire/fields.h"
 
 size_t sherd_wire_item_bytes(struct sherd_bytes key, const struct sherd_entry *entries,
                              uint8_t count)

@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "coord/wire/wire_parts.h"
+#include "coord/wire/fields.h"
 
 /* What the kinds carry after their head; on the wire in this order. KNOWN marks a kind that exists.
  * The three functions for requests (bytes, put, next) and those for answers walk the same list. */

@@ -1,8 +1,8 @@
-/* wire_parts.h - what records of several kinds have in common, for wire.c and page.c alone:
+/* fields.h - what records of several kinds have in common, for wire.c and page.c alone:
  * ballots, metadata, keys, bodies, shards, entries. put_* writes unchecked, take_* reads checked,
  * as in bytes.h; *_bytes is the exact size of what put_* writes. */
-#ifndef SHERD_COORD_WIRE_WIRE_PARTS_H
-#define SHERD_COORD_WIRE_WIRE_PARTS_H
+#ifndef SHERD_COORD_WIRE_FIELDS_H
+#define SHERD_COORD_WIRE_FIELDS_H
 
 #include "coord/base/assert.h"
 #include "coord/base/bytes.h"

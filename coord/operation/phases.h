@@ -1,4 +1,4 @@
-/* operation_parts.h - the inside of operation.h, shared by the files that make it up:
+/* phases.h - the inside of operation.h, shared by the files that make it up:
  *   operation.c         events to phases
  *   read.c    READING, and giving a value to those that lack it
  *   write.c   WRITING
@@ -6,8 +6,8 @@
  *   resolve.c  RESOLVING, and APPLY
  *   common.c  waiting, ballots, the end
  *   request.c the requests of a SEND effect */
-#ifndef SHERD_COORD_OPERATION_OPERATION_PARTS_H
-#define SHERD_COORD_OPERATION_OPERATION_PARTS_H
+#ifndef SHERD_COORD_OPERATION_PHASES_H
+#define SHERD_COORD_OPERATION_PHASES_H
 
 #include "coord/operation/operation.h"
 
