@@ -11,6 +11,13 @@
 add_custom_target(tsan_tests) # those with the label `tsan`, which the preset of that name builds
 # What run.sh needs of the release build: what ships, and what is tested there.
 add_custom_target(release_tests)
+function(sherd_find_test result label file)
+  file(GLOB_RECURSE found ${label}/${file})
+  if(NOT found)
+    set(found ${CMAKE_CURRENT_SOURCE_DIR}/chaos/${file})
+  endif()
+  set(${result} ${found} PARENT_SCOPE)
+endfunction()
 function(sherd_add_test label name)
   cmake_parse_arguments(PARSE_ARGV 2 arg "LONG;SERIAL;WAITS;CALM;HEAVY" "TIMEOUT"
     "SOURCES;LINKS;ARGS;LONG_ARGS;LABELS")
@@ -28,7 +35,7 @@ function(sherd_add_test label name)
     list(APPEND arg_LABELS release)
   endif()
   set(target test_${label}_${name})
-  file(GLOB_RECURSE source ${CMAKE_CURRENT_SOURCE_DIR}/${label}/test_${name}.c)
+  sherd_find_test(source ${label} test_${name}.c)
   add_executable(${target} ${source} ${arg_SOURCES})
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(${target} PRIVATE sherd_flags ${arg_LINKS} PkgConfig::CMOCKA)
@@ -81,8 +88,9 @@ function(sherd_add_script label name)
   if(arg_LONG)
     set(configurations CONFIGURATIONS long)
   endif()
+  sherd_find_test(script ${label} ${name}.sh)
   add_test(NAME ${label}.${name} ${configurations}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${label}/${name}.sh ${arg_ARGS}
+    COMMAND ${script} ${arg_ARGS}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${label}.${name} PROPERTIES
     LABELS "${label};${arg_LABELS}" TIMEOUT ${arg_TIMEOUT} SKIP_RETURN_CODE 77
@@ -156,12 +164,12 @@ sherd_add_test(history random TIMEOUT 300 SOURCES history/brute.c history/genera
 # sim: whole clusters on virtual time. simulation/run.sh runs 200 000 schedules of the release build,
 # these are a few for each build; one with sanitizers takes a part of them.
 add_executable(test_simulation
-  simulation/audit.c simulation/cluster.c simulation/daemon.c simulation/engine.c
-  simulation/expiry.c simulation/faults.c simulation/feed.c simulation/keeper.c simulation/load.c
-  simulation/locks.c simulation/losses.c simulation/markers.c simulation/namespaces.c
-  simulation/network.c simulation/node.c simulation/pieces.c simulation/settled.c simulation/shrink.c simulation/story.c
-  simulation/straddle.c simulation/test_simulation.c simulation/transactions.c simulation/value.c
-  simulation/uploads.c simulation/weather.c simulation/world.c
+  simulation/scenarios/audit.c simulation/cluster.c simulation/actors/daemon.c simulation/actors/engine.c
+  simulation/scenarios/expiry.c simulation/faults/faults.c simulation/scenarios/feed.c simulation/actors/keeper.c simulation/actors/load.c
+  simulation/scenarios/locks.c simulation/faults/losses.c simulation/scenarios/markers.c simulation/scenarios/namespaces.c
+  simulation/network.c simulation/actors/node.c simulation/actors/pieces.c simulation/scenarios/settled.c simulation/shrink.c simulation/story.c
+  simulation/scenarios/straddle.c simulation/test_simulation.c simulation/scenarios/transactions.c simulation/actors/value.c
+  simulation/scenarios/uploads.c simulation/faults/weather.c simulation/world.c
   ${PROJECT_SOURCE_DIR}/client/value/compute.c ${PROJECT_SOURCE_DIR}/client/base/log.c
   ${PROJECT_SOURCE_DIR}/server/recovery/chunks.c ${PROJECT_SOURCE_DIR}/server/recovery/jobs.c
   ${PROJECT_SOURCE_DIR}/server/service/sessions.c)
@@ -191,8 +199,8 @@ sherd_add_simulation(uploads --code 2+1 --uploads --runs 300)
 # cluster: real servers, real faults; the same programs in full size are the acceptance of their
 # issue (acceptance/). They find the executable as SHERD_CLI, and clean up after themselves.
 add_library(sherd_cluster_tests STATIC
-  cluster/bank.c cluster/cluster.c cluster/keys.c cluster/process.c cluster/report.c
-  cluster/teller.c cluster/watcher.c)
+  cluster/harness/bank.c cluster/harness/cluster.c cluster/harness/keys.c cluster/harness/process.c cluster/harness/report.c
+  cluster/harness/teller.c cluster/harness/watcher.c)
 target_include_directories(sherd_cluster_tests PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sherd_cluster_tests PUBLIC
   SHERD_CLI="$<TARGET_FILE:sherd_cli>")
@@ -218,7 +226,7 @@ sherd_add_test(cluster watch_gaps WAITS TIMEOUT 400 LONG_ARGS --full
 sherd_add_test(cluster rebuild SERIAL TIMEOUT 180 ARGS --small
   LINKS sherd_cluster_tests LABELS tsan) # all threads of servers and clients
 sherd_add_test(cluster garbage SERIAL TIMEOUT 180 ARGS --small
-  SOURCES cluster/false_server.c cluster/frames.c support/wire_messages.c
+  SOURCES cluster/network/false_server.c cluster/network/frames.c support/wire_messages.c
   LINKS sherd_cluster_tests sherd_coord sherd_ecc PkgConfig::ZMQ)
 sherd_add_test(cluster restart SERIAL TIMEOUT 180 ARGS --small
   LINKS sherd_cluster_tests)
@@ -262,7 +270,7 @@ sherd_add_script(cluster wide CALM TIMEOUT 300)
 sherd_add_script(cluster zones WAITS)
 sherd_add_script(cluster places WAITS)
 if(SHERD_SANITIZE MATCHES "address,undefined")
-  add_executable(culprit cluster/culprit.c)
+  add_executable(culprit cluster/harness/culprit.c)
   target_link_libraries(culprit PRIVATE sherd_flags sherd_cluster_tests)
   sherd_add_script(cluster harness)
 endif()
@@ -270,9 +278,9 @@ endif()
 # chaos: servers and clients in network namespaces, for two minutes, and for one with their state on
 # disk; chaos_long.sh has an hour.
 sherd_add_test(cluster chaos WAITS TIMEOUT 900 ARGS --minutes 2 --seed 1
-  SOURCES cluster/chaos_cluster.c cluster/chaos_events.c cluster/chaos_faults.c
-    cluster/chaos_history.c cluster/chaos_links.c cluster/chaos_net.c cluster/chaos_proxy.c
-    cluster/chaos_worker.c
+  SOURCES chaos/cluster.c chaos/events.c chaos/faults.c
+    chaos/history.c chaos/links.c chaos/net.c chaos/proxy.c
+    chaos/worker.c
   LINKS sherd_cluster_tests)
 target_compile_definitions(test_cluster_chaos PRIVATE
   SHERD_SERVER="$<TARGET_FILE:sherd_server>" CHECK_HISTORY="$<TARGET_FILE:check_history>"

@@ -14,7 +14,7 @@
 #   fuzz        libFuzzer, 20 s a target, in which it shares the processors with chaos
 #   tsan        thread sanitizer; tests labelled tsan: the library and the server
 #   chaos       two minutes of real faults, and one with the servers' state on disk, in the dev
-#               build, beside fuzz and what is built; with --long an hour after it (cluster/chaos_long.sh)
+#               build, beside fuzz and what is built; with --long an hour after it (chaos/long.sh)
 # What only computes runs beside all of them, in the time that they leave over:
 #   simulation  200 000 schedules of the release build, with their figures
 #   clang       what ships is compiled; with --long the tests too
@@ -314,7 +314,7 @@ if build tsan; then tsan=built; fi
 [ -z "$tsan" ] || tests tsan
 if [ -n "$long" ]; then
     begin_mutants_and_coverage
-    step "an hour of chaos" tests/cluster/chaos_long.sh
+    step "an hour of chaos" tests/chaos/long.sh
 fi
 end_logged
 finish

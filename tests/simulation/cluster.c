@@ -4,23 +4,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/simulation/audit.h"
-#include "tests/simulation/clocks.h"
-#include "tests/simulation/engine.h"
-#include "tests/simulation/expiry.h"
-#include "tests/simulation/faults.h"
-#include "tests/simulation/feed.h"
-#include "tests/simulation/keeper.h"
-#include "tests/simulation/load.h"
-#include "tests/simulation/namespaces.h"
+#include "tests/simulation/actors/engine.h"
+#include "tests/simulation/actors/keeper.h"
+#include "tests/simulation/actors/load.h"
+#include "tests/simulation/actors/node.h"
+#include "tests/simulation/faults/clocks.h"
+#include "tests/simulation/faults/faults.h"
+#include "tests/simulation/faults/weather.h"
 #include "tests/simulation/network.h"
-#include "tests/simulation/node.h"
-#include "tests/simulation/settled.h"
+#include "tests/simulation/scenarios/audit.h"
+#include "tests/simulation/scenarios/expiry.h"
+#include "tests/simulation/scenarios/feed.h"
+#include "tests/simulation/scenarios/namespaces.h"
+#include "tests/simulation/scenarios/settled.h"
+#include "tests/simulation/scenarios/straddle.h"
+#include "tests/simulation/scenarios/transactions.h"
+#include "tests/simulation/scenarios/uploads.h"
 #include "tests/simulation/story.h"
-#include "tests/simulation/straddle.h"
-#include "tests/simulation/transactions.h"
-#include "tests/simulation/uploads.h"
-#include "tests/simulation/weather.h"
 
 enum {
     BOOT_US = 5 * SIM_SECOND,

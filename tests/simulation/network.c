@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "tests/simulation/engine.h"
-#include "tests/simulation/keeper.h"
-#include "tests/simulation/node.h"
+#include "tests/simulation/actors/engine.h"
+#include "tests/simulation/actors/keeper.h"
+#include "tests/simulation/actors/node.h"
 #include "tests/simulation/story.h"
 
 enum { SMALL_BYTES = 512 };

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "tests/simulation/namespaces.h"
+#include "tests/simulation/scenarios/namespaces.h"
 #include "tests/simulation/shrink.h"
 
 enum { RUNS_MAX = 1 << 30 };

@@ -16,8 +16,8 @@ failed=0
     done
     exit $code
 ) >"$logs/computed" 2>&1 &
-echo "== tests/cluster/chaos_long.sh"
-tests/cluster/chaos_long.sh || failed=1
+echo "== tests/chaos/long.sh"
+tests/chaos/long.sh || failed=1
 wait $! || failed=1
 cat "$logs/computed"
 exit $failed

@@ -6,4 +6,4 @@ set -e
 for code in 1+2 2+1 2+2 3+2 4+2 3+4 8+3; do
     "${SHERD_BUILD:?names the build folder}/tests/test_simulation" --code "$code" --seed 4000001 --runs 2000
 done
-exec tests/chaos --minutes 5 --seed 4 --store lmdb
+exec tests/chaos/run.sh --minutes 5 --seed 4 --store lmdb

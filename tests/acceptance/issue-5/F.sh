@@ -4,4 +4,4 @@
 # preset: dev
 set -e
 "${SHERD_BUILD:?names the build folder}/tests/test_cluster_watch" --full
-exec tests/chaos --minutes 2 --seed 55
+exec tests/chaos/run.sh --minutes 2 --seed 55

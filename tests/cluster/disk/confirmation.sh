@@ -1,0 +1,72 @@
+#!/bin/sh
+# confirmation.sh: a restarted store serves only after the keeper or enough other nodes have
+# confirmed its generation, also when the keeper is down or has missed some (PROTOCOL 7.13).
+# shellcheck source=tests/cluster/harness/lib.sh
+. "$(dirname "$0")/../harness/lib.sh"
+
+generation_of() { # NODE, as the keeper has heard it
+    sherd status --json | grep -o '"serial":[0-9]*' | sed -n "$(($1 + 1))s/.*://p"
+}
+
+reads() { # VALUE
+    expect 0 sherd get fruit --timeout 30000
+    prints "$1"
+}
+
+does_not_answer() {
+    status_says 'node 1 waits until'
+    expect 5 sherd get fruit --timeout 1500
+}
+
+echo "== 4+2: a node restarts while the keeper's node is down"
+cluster_up --nodes 6 --code 4+2 --store lmdb
+expect 0 sherd set fruit apple
+node kill 0
+node kill 3
+node start 3
+expect 0 sherd set fruit cherry --timeout 30000
+
+echo '== ... and so do all of them'
+for number in 1 2 3 4 5; do node kill $number; done
+for number in 1 2 3 4 5; do node start $number; done
+reads cherry
+
+echo "== ... and the keeper's folder is lost"
+rm -r "$cluster/keeper"
+node start 0
+expect 0 sherd status --wait 60
+reads cherry
+cluster_down
+rm -r "$work/cluster"
+
+echo '== 1+2: the keeper confirms a store that it has followed'
+cluster_up --nodes 3 --code 1+2 --store lmdb
+expect 0 sherd set fruit apple
+until [ "$(generation_of 1)" -gt 1 ]; do sleep 0.1; done
+node kill 2
+node kill 1
+node start 1
+reads apple
+node start 2
+expect 0 sherd status --wait 60
+
+echo '== only nodes 1 and 2 see a write; then node 1 is put back to the time before it'
+node kill 0
+sleep 1.5 # a copy that lacks only the last second is not noticed
+cp -a "$cluster/node-1.state" "$work/old"
+expect 0 sherd set fruit cherry
+sleep 1.5
+node kill 1
+node kill 2
+rm -r "$cluster/node-1.state"
+mv "$work/old" "$cluster/node-1.state"
+
+echo '== the keeper was down meanwhile, and its word is not enough'
+node start 0
+node start 1
+does_not_answer
+
+echo '== node 2 has kept the newer generation on its disk'
+node start 2
+file_says "$cluster/node-1.log" 'is an old copy'
+reads cherry

@@ -1,0 +1,45 @@
+#!/bin/sh
+# audit.sh: two of six are away for too long, with shards of a value that a third has missed.
+# shellcheck source=tests/cluster/harness/lib.sh
+. "$(dirname "$0")/../harness/lib.sh"
+
+leave_three_shards() { # KEY; its partition alone keeps the slots of nodes 4 and 5
+    node kill 3
+    expect 0 sherd set "$1" precious --timeout 30000
+    prints '5 of 6 shards held'
+    node kill 4
+    node kill 5
+    node start 3
+    keeper_waits 1000
+    status_says '"audits":{"wanted":0,"failed":1},.*"vacant":255,' --json
+}
+
+cluster_up --nodes 6 --code 4+2 --store lmdb
+expect 0 sherd ns set default --min-shards 4 --timeout 30000 # it is written with four nodes
+keeper_waits 600000
+until_it_prints '6 of 6 shards held' sherd set whole held --timeout 30000
+
+echo '== the others go on without them, and nothing is lost when they are back'
+leave_three_shards first
+status_says '1 partition may hold values that would be lost without the nodes that are out'
+# One key in 256 is in that partition.
+sherd set whole again --timeout 30000 >"$out" || expect 0 sherd set other again --timeout 30000
+keeper_waits 600000
+node start 4
+node start 5
+expect 0 sherd status --wait 60
+expect 0 sherd get first
+prints precious
+
+echo '== an operator does without them: that value is LOST, and no other'
+leave_three_shards second
+accept_loss_until '"audits":{"wanted":0,"failed":0}'
+status_says '"vacant":256,' --json
+grep -q 'lose their slots in 1 partition' "$work/accepted" || fail "it says: $(cat "$work/accepted")"
+expect 7 sherd get second --timeout 30000
+status_says '1 value LOST'
+status_says '"lost_values":[1-9][0-9]*,"damaged_shards":0,' --json
+expect 0 sherd del second --timeout 30000
+expect 1 sherd get second --timeout 30000
+expect 0 sherd get first --timeout 30000
+prints precious

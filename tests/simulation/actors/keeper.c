@@ -1,0 +1,323 @@
+#include "tests/simulation/actors/keeper.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "coord/membership/takeover.h"
+#include "tests/simulation/actors/engine.h"
+#include "tests/simulation/faults/faults.h"
+#include "tests/simulation/faults/losses.h"
+#include "tests/simulation/network.h"
+#include "tests/simulation/scenarios/audit.h"
+#include "tests/simulation/scenarios/namespaces.h"
+#include "tests/simulation/scenarios/straddle.h"
+#include "tests/simulation/scenarios/transactions.h"
+
+enum { TICK_US = 40 * SIM_MS, IDLE_TICK_US = 1000 * SIM_MS, HIDDEN_US = 2000 * SIM_MS };
+
+static uint64_t now_ms(const struct sim_keeper *k) { return k->cluster->world.now_us / 1000; }
+
+static struct sherd_envelope envelope(const struct sim_keeper *k)
+{
+    return (struct sherd_envelope){
+        .type = SHERD_REQUESTS, .count = 1, .map_version = k->map->version};
+}
+
+static void send_map(struct sim_keeper *k, uint8_t node)
+{
+    struct sherd_envelope e = envelope(k);
+    struct sherd_request r = {.kind = SHERD_SEAL, .shard_frame = -1, .body = k->held->bytes};
+
+    sim_send_request(k->cluster, SIM_KEEPER, node, &e, &r);
+}
+
+static void send_live(struct sim_keeper *k, uint8_t node)
+{
+    struct sherd_envelope e = envelope(k);
+    struct sherd_request r = {.kind = SHERD_LIVE, .shard_frame = -1, .since = k->map->live};
+
+    sim_send_request(k->cluster, SIM_KEEPER, node, &e, &r);
+}
+
+/* Makes `next` durable. The file keeps the bytes as published: their hash is what the successor
+ * names. */
+static bool write_file(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+    uint8_t room[SIM_MESSAGE_BYTES_MAX];
+    struct sherd_bytes bytes = {room, 0};
+
+    SHERD_ASSERT(sherd_map_encoded_max(k->next) <= sizeof(room) - 256);
+    bytes.size = sherd_map_encode(k->next, room, sizeof(room));
+    SHERD_ASSERT(bytes.size != 0);
+    const struct sim_map *map = sim_map_of(c, bytes);
+    if (!map) return false;
+    k->file = k->held = map;
+    k->file_live = k->next->live;
+    k->is_file_lost = false;
+    c->counts->epochs++;
+    for (uint16_t i = 0; i < map->map->partition_count; i++) {
+        const struct sherd_partition *p = &map->map->partitions[i];
+        sim_trace(&c->world,
+                  "keeper: map %u live %u: partition %u epoch %u voters %x learners %x "
+                  "open %u lost %u salvage %d",
+                  (unsigned)map->map->version, (unsigned)map->map->live, i, p->epoch, p->voters,
+                  p->learners, p->open_count, p->lost, p->salvage);
+    }
+    sim_losses_judge_map(c, map->map);
+    return true;
+}
+
+/* Where keepers lose their file, often to a few only: the others get it when they report. */
+static void send_maps(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+    bool to_few = c->weather.keeper_lost && sim_bad_luck(c, 500000);
+
+    for (uint8_t i = 0; i < c->nodes; i++)
+        if (!to_few || sim_below(&c->world, c->nodes) == 0) send_map(k, i);
+    if (c->config.straddle) sim_straddle_published(c);
+    sim_faults_published(c);
+}
+
+static void tell_client(void *context, uint64_t map)
+{
+    struct sim_cluster *c = context;
+
+    if (sim_client_is_running(&c->client[0])) sim_client_take_map(&c->client[0], &c->maps[map]);
+}
+
+/* The worst for a drop: one node gets the map, and shows it to others for longer than the record of
+ * a transaction stays, but not to the takeover. A client learns of it in the middle of one. */
+static void hide_drop(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+    uint8_t first = (uint8_t)sim_below(&c->world, c->nodes);
+
+    send_map(k, first);
+    for (uint8_t node = 0; node < c->nodes; node++)
+        sim_network_cut(c, node, SIM_KEEPER,
+                        HIDDEN_US + (node == first ? HIDDEN_US : HIDDEN_US / 4));
+    sim_faults_stop_keeper(c);
+    sim_keeper_lose_file(k);
+    if (!c->has_transactions) return;
+    sim_transaction_set_all(&c->client[0], 0);
+    sim_after(&c->world, sim_below(&c->world, 8 * c->weather.delay_us), tell_client, c,
+              c->map_count - 1);
+}
+
+static void publish(struct sim_keeper *k)
+{
+    bool drops = k->machine.change.action == SHERD_NAMESPACE_DROP;
+
+    k->next->predecessor = k->held ? k->held->hash : 0;
+    sim_audit_judge_next(k);
+    if (!write_file(k)) return;
+    sim_namespaces_note_map(k->cluster, k->next);
+    sherd_membership_commit(&k->machine);
+    if (drops && k->cluster->weather.keeper_lost && sim_bad_luck(k->cluster, 500000))
+        hide_drop(k);
+    else
+        send_maps(k);
+}
+
+/* What the keeper's configuration says, before there is a map. */
+static void configure(struct sim_keeper *k)
+{
+    const struct sim_cluster *c = k->cluster;
+
+    memset(k->map, 0, sherd_map_size(c->partitions));
+    sherd_map_begin(k->map, c->config.code.k, c->config.code.m, c->default_partitions);
+    if (c->config.namespaces) sim_namespaces_make_place(c, k->map);
+    if (c->cache) k->map->namespaces.list[0].kind = SHERD_CACHE;
+    k->map->namespaces.list[0].min_shards = sim_min_shards(c);
+    k->map->node_count = c->nodes;
+    for (uint8_t i = 0; i < c->nodes; i++) {
+        struct sherd_node *n = &k->map->nodes[i];
+        n->id = i;
+        n->weight = 1;
+        snprintf(n->endpoint, sizeof(n->endpoint), "sim:%u", i);
+    }
+}
+
+/* Begins anew with this map, or none. */
+static void take_up(struct sim_keeper *k, const struct sim_map *map)
+{
+    struct sherd_membership_config config = {
+        .vacate_after_ms = k->cluster->vacate_ms,
+        .move_after_ms = k->cluster->vacate_ms * (k->cluster->config.seed % 3 == 0 ? 2 : 1),
+        .init = !k->file,
+        .provisional = k->is_file_lost,
+        .cluster = SIM_CLUSTER_ID};
+
+    k->held = map;
+    if (map)
+        sherd_map_copy(k->map, map->map);
+    else
+        configure(k);
+    if (map && !k->is_file_lost) k->map->live = k->file_live;
+    sherd_membership_init(&k->machine, &config, k->map, k->next);
+}
+
+/* The worst for a takeover: who has the newest map is not heard for a while. */
+static void hide_newest(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+
+    for (uint8_t from = 0; from < c->nodes; from++) {
+        if (c->node[from].map != k->file) continue;
+        for (uint8_t to = 0; to <= SIM_KEEPER; to++)
+            sim_network_cut(c, from, to, HIDDEN_US);
+    }
+}
+
+/* All cuts end, but the keeper's: the nodes meet the missed map before the fence. */
+static void hide_fence(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+
+    memset(c->network.cut_until_us, 0, sizeof(c->network.cut_until_us));
+    for (uint8_t to = 0; to < c->nodes; to++)
+        sim_network_cut(c, SIM_KEEPER, to, sim_below(&c->world, HIDDEN_US));
+}
+
+static void fence(struct sim_keeper *k)
+{
+    if (k->held != k->file && sim_bad_luck(k->cluster, 500000)) hide_fence(k);
+    k->cluster->counts->takeovers++;
+    k->cluster->counts->takeovers_behind += k->held != k->file;
+    sherd_map_copy(k->next, k->held->map);
+    sherd_takeover_fence(k->next, k->held->hash);
+    if (!write_file(k)) return;
+    take_up(k, k->file);
+    send_maps(k);
+}
+
+static void announce(struct sim_keeper *k)
+{
+    sim_trace(&k->cluster->world, "keeper: live %u", (unsigned)k->map->live);
+    k->file_live = k->map->live;
+    for (uint8_t i = 0; i < k->cluster->nodes; i++)
+        send_live(k, i);
+}
+
+static void think(struct sim_keeper *k)
+{
+    int effect = 0;
+
+    if (k->slow_until_us > k->cluster->world.now_us) return;
+    if (k->cluster->calm && !k->cluster->accepts_no_loss)
+        sherd_membership_accept_loss(&k->machine); /* an operator comes */
+    do {
+        sim_audit_all(k);
+        effect = sherd_membership_step(&k->machine, now_ms(k));
+        if (effect == SHERD_MEMBERSHIP_PUBLISH) publish(k);
+        if (effect == SHERD_MEMBERSHIP_LIVE) announce(k);
+        if (effect == SHERD_MEMBERSHIP_FENCE) fence(k);
+    } while (effect != 0 && k->up && k->slow_until_us <= k->cluster->world.now_us &&
+             !k->cluster->world.failed);
+}
+
+static void tick(void *context, uint64_t started)
+{
+    struct sim_keeper *k = context;
+
+    if (!k->up || k->started != started) return;
+    think(k);
+    sim_after(&k->cluster->world, k->cluster->idle ? IDLE_TICK_US : TICK_US, tick, k, started);
+}
+
+void sim_keeper_start(struct sim_keeper *k)
+{
+    struct sim_cluster *c = k->cluster;
+    size_t size = sherd_map_size(c->partitions);
+
+    if (!k->map) {
+        k->map = sim_alloc(&c->world, size);
+        k->next = sim_alloc(&c->world, size);
+    }
+    take_up(k, k->is_file_lost ? NULL : k->file);
+    k->up = true;
+    k->slow_until_us = 0;
+    tick(k, ++k->started);
+}
+
+void sim_keeper_stop(struct sim_keeper *k) { k->up = false; }
+
+static bool is_any_orphan(const struct sim_keeper *k)
+{
+    for (const struct sim_node *n = k->cluster->node; n < k->cluster->node + k->cluster->nodes; n++)
+        if (!sherd_map_descends(k->file->map, n->all.term, n->all.version)) return true;
+    return false;
+}
+
+void sim_keeper_lose_file(struct sim_keeper *k)
+{
+    k->cluster->counts->keeper_lost++;
+    sim_trace(&k->cluster->world, "keeper: loses its file");
+    k->lost_start = k->started;
+    k->may_hang = k->is_file_lost || sherd_map_is_fence(k->file->map) || is_any_orphan(k);
+    k->is_file_lost = true;
+    if (sim_chance(&k->cluster->world, 300000)) hide_newest(k);
+}
+
+/* An operator removes a store when `status` tells him to; to end a takeover he must not have to. */
+static bool may_wipe_orphan(const struct sim_keeper *k)
+{
+    if (!k->cluster->calm) return false;
+    return !sherd_takeover_is_under_way(&k->machine) || k->may_hang || k->cluster->lossy;
+}
+
+/* Of a node that was not heard: the keeper takes its map, or an operator sees to it. */
+static void look_at_map(struct sim_keeper *k, const struct sim_node *n)
+{
+    if (k->is_file_lost && n->all.version > k->map->version) {
+        sim_trace(&k->cluster->world, "keeper: takes map %u", (unsigned)n->all.version);
+        SHERD_ASSERT(sherd_takeover_is_sound(n->map->map));
+        take_up(k, n->map);
+    } else if (may_wipe_orphan(k) && !sherd_map_descends(k->map, n->all.term, n->all.version)) {
+        sim_faults_wipe_orphan(k->cluster, n->id);
+    }
+}
+
+static bool is_news(struct sim_keeper *k, const struct sherd_report *report)
+{
+    struct sherd_report *last = &k->last[report->node];
+    bool is_same = last->incarnation == report->incarnation &&
+                   last->map_version == report->map_version && last->live == report->live &&
+                   memcmp(last->rebuilt, report->rebuilt, sizeof(last->rebuilt)) == 0 &&
+                   memcmp(last->scanned, report->scanned, sizeof(last->scanned)) == 0 &&
+                   memcmp(last->was_rebuilt, report->was_rebuilt, sizeof(last->was_rebuilt)) == 0 &&
+                   memcmp(last->forgotten, report->forgotten, sizeof(last->forgotten)) == 0 &&
+                   memcmp(last->frozen, report->frozen, sizeof(last->frozen)) == 0;
+
+    *last = *report;
+    return !is_same;
+}
+
+void sim_keeper_receive(struct sim_keeper *k, uint8_t from, struct sherd_bytes frame)
+{
+    struct sherd_wire_reader in;
+    struct sherd_envelope e;
+    struct sherd_request r;
+    struct sherd_report report;
+
+    if (!k->up || k->slow_until_us > k->cluster->world.now_us) return;
+    if (sherd_wire_open(&in, &frame, 1, &e) < 0 || e.type != SHERD_REQUESTS) return;
+    if (sherd_wire_next_request(&in, &r) < 0 || r.kind != SHERD_HEARTBEAT ||
+        sherd_report_decode(r.body, &report) < 0) {
+        sim_fail(&k->cluster->world, "the keeper cannot read a heartbeat");
+        return;
+    }
+    if (!sherd_membership_hear(&k->machine, &report, now_ms(k))) {
+        sim_trace(&k->cluster->world, "keeper: does not hear node %u", from);
+        look_at_map(k, &k->cluster->node[from]);
+        return;
+    }
+    if (is_news(k, &report)) think(k); /* else the next tick will do */
+    if (k->map->version == 0) return;
+    if (report.map_version < k->map->version)
+        send_map(k, from);
+    else if (report.live < k->map->live)
+        send_live(k, from);
+}

@@ -1,0 +1,37 @@
+/* faults.h - what goes wrong in one schedule: drawn from its seed, like everything else. */
+#ifndef SHERD_TESTS_SIMULATION_FAULTS_FAULTS_H
+#define SHERD_TESTS_SIMULATION_FAULTS_FAULTS_H
+
+#include "tests/simulation/cluster.h"
+
+/* From now on something goes wrong every now and then. */
+void sim_faults_start(struct sim_cluster *c);
+/* Everything is mended: links, nodes, keeper, clients. Some nodes may stay away, if the plan says
+ * so (c->away): a write quorum is there without them. */
+void sim_faults_end(struct sim_cluster *c);
+void sim_faults_return(struct sim_cluster *c);
+
+/* min(m, q - 1) of the nodes lose their state at once, but none where fewer than k voters would
+ * keep theirs: false. */
+bool sim_faults_lose_many(struct sim_cluster *c);
+/* A node forgets a partition, whatever the weather allows. */
+void sim_faults_forget(struct sim_cluster *c, uint8_t node, uint16_t partition);
+/* It dies, and another takes its place at once. */
+void sim_faults_restart_client(struct sim_client *cl);
+/* Until its `full_until_us` is set to 0. */
+void sim_faults_fill_for_good(struct sim_cluster *c, uint8_t node);
+/* The operator removes the store of a node whose map the keeper's does not come from. */
+void sim_faults_wipe_orphan(struct sim_cluster *c, uint8_t node);
+/* A map was just published: the keeper may die or be slow before its LIVE. */
+void sim_faults_published(struct sim_cluster *c);
+/* Clocks as they differ in good weather. */
+void sim_faults_set_clocks(struct sim_cluster *c);
+
+/* Minutes in which nothing happens, with one client stopped in the midst of what it does, and
+ * another that starts anew with a clock that is behind. */
+void sim_faults_pause(struct sim_cluster *c, uint64_t time_us);
+
+/* The keeper, which runs, for a while. */
+void sim_faults_stop_keeper(struct sim_cluster *c);
+
+#endif
