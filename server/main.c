@@ -124,7 +124,8 @@ static void catch_signals(void)
 }
 
 static int open_service(const struct sherd_conf *conf, void *zmq_context,
-                        struct sherd_progress *progress, struct sherd_service **out)
+                        struct sherd_progress *progress, struct sherd_signals *signals,
+                        struct sherd_service **out)
 {
     struct sherd_starting starting;
     uint64_t incarnation;
@@ -133,7 +134,7 @@ static int open_service(const struct sherd_conf *conf, void *zmq_context,
     if (rc < 0) return rc;
     arc4random_buf(&incarnation, sizeof(incarnation));
     incarnation = sherd_newcomer_incarnation(incarnation, strcmp(conf->store, "lmdb") == 0);
-    rc = sherd_service_open(conf, zmq_context, incarnation, progress, out);
+    rc = sherd_service_open(conf, zmq_context, incarnation, progress, signals, out);
     sherd_starting_end(&starting);
     return rc;
 }
@@ -142,18 +143,19 @@ static int open_service(const struct sherd_conf *conf, void *zmq_context,
 static int run_threads(const struct sherd_conf *conf, bool init, bool is_replaced,
                        void *zmq_context)
 {
-    struct sherd_progress progress = {.takes_new_incarnation = is_replaced};
+    struct sherd_progress progress = {0};
+    struct sherd_signals signals = {.takes_new_incarnation = is_replaced};
     struct sherd_service_life life;
     struct sherd_service *service = NULL;
     struct sherd_background *background = NULL;
     struct sherd_keeper *keeper = NULL;
-    int rc = open_service(conf, zmq_context, &progress, &service);
+    int rc = open_service(conf, zmq_context, &progress, &signals, &service);
 
     if (rc == 0 && conf->keeper_dir[0])
-        rc = sherd_keeper_start(conf, init, zmq_context, &progress.sightings, &keeper);
+        rc = sherd_keeper_start(conf, init, zmq_context, &signals.sightings, &keeper);
     if (rc == 0) {
         sherd_service_life(service, &life);
-        rc = sherd_background_start(conf, zmq_context, &life, &progress, &background);
+        rc = sherd_background_start(conf, zmq_context, &life, &progress, &signals, &background);
         if (rc < 0) log_error("background: %s", zmq_strerror(-rc));
     }
     if (rc == 0) {

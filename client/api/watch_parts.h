@@ -12,7 +12,7 @@
 
 #include "client/api/client_parts.h"
 #include "client/api/watch_index.h"
-#include "client/api/watch_origin.h"
+#include "coord/operation/watch_origin.h"
 #include "client/engine/listing.h"
 
 /* What one node tells. */

@@ -20,14 +20,7 @@
 #include <stdint.h>
 
 #include "coord/map/namespace.h"
-
-/* Two bits. */
-enum sherd_heat {
-    SHERD_HEAT_NONE, /* the key is in no queue */
-    SHERD_HEAT_COLD,
-    SHERD_HEAT_WARM, /* read once */
-    SHERD_HEAT_HOT,  /* read twice or more */
-};
+#include "server/store/heat.h"
 
 struct sherd_evict_queue {
     uint64_t *items; /* a ring; 0: a place that is free, or was freed by the hand */

@@ -237,7 +237,7 @@ static void weigh(struct sherd_service *s, struct sherd_cache *cache,
     uint64_t writable = 0, bytes = 0;
 
     for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
-        if (atomic_load(&s->progress->is_unwritable[p])) continue;
+        if (atomic_load(&s->signals->is_unwritable[p])) continue;
         writable++;
         const struct sherd_evict *queue = queue_of(s, p);
         if (!queue) continue;
@@ -319,7 +319,7 @@ static void turn_shedding(struct sherd_service *s, struct sherd_cache *cache, bo
     cache->looks = 0;
     cache->sheds = sheds;
     cache->whole_ms = s->now_ms;
-    cache->unshed = atomic_load(&s->progress->unshed);
+    cache->unshed = atomic_load(&s->signals->unshed);
     if (sheds) sherd_evict_copy(&cache->whole, &cache->led); /* without memory: some of them */
 }
 
@@ -331,7 +331,7 @@ static bool is_worn(const struct sherd_service *s, const struct sherd_cache *cac
 
     if (whole > 2 * led + LOOKS_MAX) return true;
     return whole <= led / WHOLE_SHARE && s->now_ms - cache->whole_ms >= WHOLE_AGAIN_MS &&
-           atomic_load(&s->progress->unshed) != cache->unshed;
+           atomic_load(&s->signals->unshed) != cache->unshed;
 }
 
 /* In the first round through `whole` the parity of cold values goes, in the next that of those that
@@ -472,7 +472,7 @@ static void give_up_on_victims(struct sherd_service *s)
 {
     struct sherd_pressure *p = &s->pressure;
 
-    if (atomic_load(&s->progress->is_evicting)) p->went_ms = s->now_ms;
+    if (atomic_load(&s->signals->is_evicting)) p->went_ms = s->now_ms;
     if (s->now_ms - p->went_ms > STAYS_MS) p->going = p->going_bytes = 0;
 }
 
@@ -500,7 +500,7 @@ static uint64_t excess(struct sherd_service *s, const struct sherd_store_stats *
 /* Whether a rebuild or repair has lacked room lately, while some marks wait for a clean epoch. */
 static bool may_be_stuck(const struct sherd_service *s)
 {
-    if (s->now_ms >= atomic_load(&s->progress->full_until_ms)) return false;
+    if (s->now_ms >= atomic_load(&s->signals->full_until_ms)) return false;
     for (uint16_t p = 0; p < s->partitions.count; p++)
         if (s->states[p].incarnation != 0 && !s->states[p].lost && !s->states[p].clean &&
             is_in_memory(s, p))

@@ -9,7 +9,7 @@
 #include "client/base/host.h"
 #include "client/net/tcp.h"
 #include "coord/wire/wire.h"
-#include "server/keeper/file.h"
+#include "server/common/keeper_file.h"
 
 enum { RECONNECT_MS = 20 };
 

@@ -7,8 +7,6 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-#include "client/base/conf.h"
-#include "client/engine/engine.h"
 #include "coord/base/limits.h"
 
 /* Incarnations, by node; 0: none. */
@@ -16,9 +14,5 @@ struct sherd_sightings {
     _Atomic uint64_t sought[SHERD_NODES_MAX]; /* set by the keeper, for one look */
     _Atomic uint64_t seen[SHERD_NODES_MAX];   /* who answered there at the last one */
 };
-
-/* In each turn of the background. `own`: the incarnation of its node. */
-void sherd_sightings_turn(struct sherd_sightings *s, const struct sherd_conf *conf,
-                          struct sherd_engine *engine, uint64_t own);
 
 #endif

@@ -13,9 +13,9 @@
 #include "coord/base/limits.h"
 #include "coord/membership/membership.h"
 #include "coord/membership/newcomer.h"
+#include "server/common/keeper_file.h"
 #include "server/common/router.h"
 #include "server/keeper/audit.h"
-#include "server/keeper/file.h"
 #include "server/keeper/keeper.h"
 #include "server/keeper/serials.h"
 

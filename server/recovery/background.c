@@ -13,6 +13,7 @@
 #include "server/recovery/compare.h"
 #include "server/recovery/confirmation.h"
 #include "server/recovery/heartbeat.h"
+#include "server/recovery/lookout.h"
 #include "server/recovery/recovery.h"
 #include "server/recovery/sweep.h"
 
@@ -97,20 +98,20 @@ static void note_clocks(struct sherd_background *b)
     const struct sherd_turn *t = &b->turn;
     int64_t offset_ms = 0;
 
-    if (atomic_load(&t->progress->has_clock_offset)) {
+    if (atomic_load(&t->signals->has_clock_offset)) {
         if (b->heard_ms != 0 && !hears_anybody(b)) return;
     } else if (t->now_ms - b->started_ms < GREETING_MS && !hears_everybody(b)) {
         return;
     }
     if (!sherd_engine_clock_offset(t->engine, &offset_ms)) return;
-    atomic_store(&t->progress->clock_offset_ms, offset_ms);
-    atomic_store(&t->progress->has_clock_offset, true);
+    atomic_store(&t->signals->clock_offset_ms, offset_ms);
+    atomic_store(&t->signals->has_clock_offset, true);
 }
 
 /* How far back this node must look if it ends now, for its store to remember. */
 static void note_seen(struct sherd_background *b)
 {
-    _Atomic uint64_t *seen = &b->turn.progress->seen;
+    _Atomic uint64_t *seen = &b->turn.signals->seen;
     uint64_t missed = sherd_recovery_missed_since(b->recovery);
 
     if (!b->sealed.map) return;
@@ -122,7 +123,7 @@ static void note_seen(struct sherd_background *b)
 
 static void note_backlog(struct sherd_background *b)
 {
-    atomic_store(&b->turn.progress->backlog,
+    atomic_store(&b->turn.signals->backlog,
                  sherd_sweep_backlog(b->sweep) + sherd_recovery_backlog(b->recovery));
 }
 
@@ -139,13 +140,13 @@ static uint32_t run_turn(struct sherd_background *b)
     note_absence(b);
     note_reached(b);
     note_clocks(b);
-    sherd_sightings_turn(&t->progress->sightings, b->conf, t->engine, b->sealed.report.incarnation);
-    sherd_jobs_turn(&b->jobs, t->now_ms, t->progress);
+    sherd_lookout_turn(&t->signals->sightings, b->conf, t->engine, b->sealed.report.incarnation);
+    sherd_jobs_turn(&b->jobs, t->now_ms, t->signals);
     changed = sherd_sealed_turn(&b->sealed, t);
     if (changed)
         log_info("map %llu, live %llu", (unsigned long long)b->sealed.report.map_version,
                  (unsigned long long)b->sealed.report.live);
-    if (sherd_sealed_note_forgotten(&b->sealed, t->progress) || changed) b->has_changed = true;
+    if (sherd_sealed_note_forgotten(&b->sealed, t->signals) || changed) b->has_changed = true;
     /* Until then the own service refuses their requests, and they would back off. */
     if (sherd_confirmation_turn(&b->confirmation, &b->sealed, t)) {
         wait_ms = sherd_recovery_turn(b->recovery, &b->sealed, b->has_changed, t);
@@ -208,14 +209,14 @@ static int take_up(struct sherd_background *b, const struct sherd_service_life *
     int rc = sherd_sealed_resume(&b->sealed, life->map, life->live);
 
     if (rc < 0) return rc;
-    sherd_recovery_catch_up(b->recovery, atomic_load(&b->turn.progress->seen));
+    sherd_recovery_catch_up(b->recovery, atomic_load(&b->turn.signals->seen));
     note_backlog(b); /* nobody is told in the meantime that nothing is missing */
     return 0;
 }
 
 int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
                            const struct sherd_service_life *life, struct sherd_progress *progress,
-                           struct sherd_background **out)
+                           struct sherd_signals *signals, struct sherd_background **out)
 {
     struct sherd_background *b = calloc(1, sizeof(*b));
     int rc;
@@ -236,9 +237,10 @@ int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
         b->jobs.spare_bytes = life->spare_bytes;
         b->turn.jobs = &b->jobs;
         b->turn.progress = progress;
+        b->turn.signals = signals;
         b->turn.self = (uint16_t)conf->self;
-        sherd_heartbeat_init(&b->heartbeat, b->turn.engine, &b->sealed, progress);
-        sherd_confirmation_init(&b->confirmation, progress, life->kept, conf->accepts_old_store);
+        sherd_heartbeat_init(&b->heartbeat, b->turn.engine, &b->sealed, progress, signals);
+        sherd_confirmation_init(&b->confirmation, signals, life->kept, conf->accepts_old_store);
         if (life->kept) rc = take_up(b, life);
     }
     if (rc == 0) rc = -pthread_create(&b->thread, NULL, run, b);

@@ -1,11 +1,13 @@
 /* background.h - the thread that does everything a server does as a client of others: heartbeats
  * and map exchange with the keeper, sweep, rebuild, catch-up, scan, tombstone rounds. One engine
- * (client/engine/engine.h), one thread, no state shared with the service but `progress`. */
+ * (client/engine/engine.h), one thread, no state shared with the service but `progress` and
+ * `signals`. */
 #ifndef SHERD_SERVER_RECOVERY_BACKGROUND_H
 #define SHERD_SERVER_RECOVERY_BACKGROUND_H
 
 #include "client/base/conf.h"
 #include "server/common/progress.h"
+#include "server/common/signals.h"
 #include "server/service/service.h"
 
 struct sherd_background;
@@ -14,7 +16,7 @@ struct sherd_background;
  * `life` is what it said of itself. */
 int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
                            const struct sherd_service_life *life, struct sherd_progress *progress,
-                           struct sherd_background **out);
+                           struct sherd_signals *signals, struct sherd_background **out);
 /* Stops within 1 s and joins. NULL is allowed. */
 void sherd_background_stop(struct sherd_background *b);
 

@@ -7,6 +7,7 @@
 
 #include "coord/map/namespace.h"
 #include "coord/operation/chunk.h"
+#include "server/common/upload_stamp.h"
 
 enum {
     CHECKS_MAX = 32,
@@ -158,7 +159,7 @@ static bool is_replaced(const struct check *c)
 
 static bool is_grace_over(const struct replaced *r, const struct check *c)
 {
-    bool is_of_future = sherd_chunks_is_of_future(c->upload.stamp, c->wall_ms);
+    bool is_of_future = sherd_upload_stamp_is_of_future(c->upload.stamp, c->wall_ms);
 
     return r && r->since_ms + (is_of_future ? FUTURE_GRACE_MS : GRACE_MS) <= c->now_ms;
 }
@@ -199,7 +200,7 @@ static void on_shut(void *context, struct sherd_bytes key, enum sherd_outcome ou
 static bool begin_to_shut(struct check *c)
 {
     struct sherd_bytes owner = {c->owner, c->owner_size};
-    bool is_of_future = sherd_chunks_is_of_future(c->upload.stamp, c->wall_ms);
+    bool is_of_future = sherd_upload_stamp_is_of_future(c->upload.stamp, c->wall_ms);
     uint64_t stamp = is_of_future ? c->wall_ms << 16 : c->upload.stamp;
 
     c->step = SHUT;

@@ -19,10 +19,4 @@ bool sherd_chunks_have_room(const struct sherd_chunks *c);
  * listed again. */
 void sherd_chunks_start(struct sherd_chunks *c, struct sherd_bytes key, const struct sherd_turn *t);
 
-/* True if no upload that began by now can have this stamp: the clocks were set back since. */
-static inline bool sherd_chunks_is_of_future(uint64_t stamp, uint64_t wall_ms)
-{
-    return sherd_clock_is_ahead(stamp, wall_ms + SHERD_WITHIN_MS_MAX + SHERD_CLOCK_AHEAD_MAX_MS);
-}
-
 #endif

@@ -105,8 +105,8 @@ static void try_again(struct sherd_compare *c, const struct sherd_sealed *sealed
     if (++c->tries < TRIES) return;
     if (differs) {
         atomic_fetch_add(&t->progress->differed, 1);
-        atomic_fetch_or(&t->progress->rescan_asked[c->partition / 64], UINT64_C(1)
-                                                                           << (c->partition % 64));
+        atomic_fetch_or(&t->signals->rescan_asked[c->partition / 64], UINT64_C(1)
+                                                                          << (c->partition % 64));
     }
     next_partition(c, sealed, t);
 }

@@ -14,11 +14,11 @@ enum {
     ASK_TIMEOUT_MS = 3000,
 };
 
-void sherd_confirmation_init(struct sherd_confirmation *c, struct sherd_progress *progress,
+void sherd_confirmation_init(struct sherd_confirmation *c, struct sherd_signals *signals,
                              bool is_kept, bool accepts_older)
 {
-    *c = (struct sherd_confirmation){.progress = progress,
-                                     .opened = atomic_load(&progress->serial),
+    *c = (struct sherd_confirmation){.signals = signals,
+                                     .opened = atomic_load(&signals->serial),
                                      .accepts_older = accepts_older,
                                      .is_confirmed = !is_kept};
     for (size_t i = 0; i < SHERD_NODES_MAX; i++)
@@ -33,8 +33,8 @@ static void on_answer(void *context, const struct sherd_answer *answer)
     peer->is_asking = false;
     if (!answer || answer->kind != SHERD_HEARD || answer->body.size != sizeof(uint64_t)) return;
     in = sherd_bytes_read(answer->body);
-    sherd_progress_hear_serial(peer->owner->progress, sherd_bytes_take_u64(&in),
-                               peer->told == 0 ? peer->sent : UINT64_MAX);
+    sherd_signals_hear_serial(peer->owner->signals, sherd_bytes_take_u64(&in),
+                              peer->told == 0 ? peer->sent : UINT64_MAX);
     peer->told = peer->sent;
 }
 
@@ -42,7 +42,7 @@ static void tell(struct sherd_confirmation *c, const struct sherd_sealed *sealed
                  const struct sherd_turn *t, uint16_t node)
 {
     struct sherd_confirmation_peer *peer = &c->peers[node];
-    uint64_t serial = peer->told == 0 ? c->opened : atomic_load(&c->progress->serial);
+    uint64_t serial = peer->told == 0 ? c->opened : atomic_load(&c->signals->serial);
     uint8_t body[SHERD_REPORT_BYTES_MAX];
     struct sherd_request r = {.kind = SHERD_HEARTBEAT, .shard_frame = -1};
     struct sherd_report report;
@@ -98,9 +98,9 @@ static bool may_serve(const struct sherd_confirmation *c, const struct sherd_sea
 
     if (t->self >= map->node_count || map->nodes[t->self].incarnation != sealed->report.incarnation)
         return false;
-    if (!has_waited && !atomic_load(&c->progress->is_answered)) return false;
+    if (!has_waited && !atomic_load(&c->signals->is_answered)) return false;
     if (c->accepts_older || is_witnessed(c, sealed, t->self)) return true;
-    return has_waited && atomic_load(&c->progress->is_followed);
+    return has_waited && atomic_load(&c->signals->is_followed);
 }
 
 bool sherd_confirmation_turn(struct sherd_confirmation *c, const struct sherd_sealed *sealed,
@@ -109,14 +109,14 @@ bool sherd_confirmation_turn(struct sherd_confirmation *c, const struct sherd_se
     if (c->began_ms == 0) c->began_ms = t->now_ms;
     if (!sealed->map || c->opened == 0) return c->is_confirmed;
     /* An objection ends this server. The keeper is to hear of an old copy first, for `status`. */
-    if (!atomic_load(&c->progress->is_answered) && t->now_ms - c->began_ms < KEEPER_FIRST_MS)
+    if (!atomic_load(&c->signals->is_answered) && t->now_ms - c->began_ms < KEEPER_FIRST_MS)
         return c->is_confirmed;
     for (uint16_t node = 0; node < sealed->map->node_count; node++)
         if (node != t->self) tell(c, sealed, t, node);
     if (c->is_confirmed) return true;
     c->is_confirmed = may_serve(c, sealed, t);
     if (c->is_confirmed) {
-        atomic_store(&c->progress->is_confirmed, true);
+        atomic_store(&c->signals->is_confirmed, true);
     } else if (!c->has_warned && t->now_ms - c->began_ms >= WARNING_MS) {
         c->has_warned = true;
         log_warn(

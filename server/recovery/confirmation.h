@@ -16,7 +16,7 @@
 #include "server/recovery/sealed.h"
 
 struct sherd_confirmation {
-    struct sherd_progress *progress;
+    struct sherd_signals *signals;
     uint64_t opened; /* the generation at the start; 0: the store is in memory */
     uint64_t began_ms;
     bool accepts_older;
@@ -30,10 +30,10 @@ struct sherd_confirmation {
 };
 
 /* `is_kept`: the store is from before this process. `accepts_older`: --accept-old-store. */
-void sherd_confirmation_init(struct sherd_confirmation *c, struct sherd_progress *progress,
+void sherd_confirmation_init(struct sherd_confirmation *c, struct sherd_signals *signals,
                              bool is_kept, bool accepts_older);
 
-/* Returns whether the store is confirmed. The service learns it through progress.h. */
+/* Returns whether the store is confirmed. The service learns it through signals.h. */
 bool sherd_confirmation_turn(struct sherd_confirmation *c, const struct sherd_sealed *sealed,
                              const struct sherd_turn *t);
 

@@ -37,10 +37,12 @@ static void on_push(void *context, uint16_t from, const struct sherd_request *re
 }
 
 void sherd_heartbeat_init(struct sherd_heartbeat *h, struct sherd_engine *engine,
-                          struct sherd_sealed *sealed, struct sherd_progress *progress)
+                          struct sherd_sealed *sealed, struct sherd_progress *progress,
+                          struct sherd_signals *signals)
 {
-    *h = (struct sherd_heartbeat){.engine = engine, .sealed = sealed, .progress = progress};
-    h->opened = atomic_load(&progress->serial);
+    *h = (struct sherd_heartbeat){
+        .engine = engine, .sealed = sealed, .progress = progress, .signals = signals};
+    h->opened = atomic_load(&signals->serial);
     sherd_engine_on_push(engine, on_push, h);
 }
 
@@ -51,16 +53,16 @@ static void note_serial(struct sherd_heartbeat *h, struct sherd_bytes body)
     bool is_followed = sherd_bytes_take_u8(&in) != 0;
 
     if (in.broken || sherd_bytes_left(&in) != 0) return;
-    sherd_progress_hear_serial(h->progress, serial, h->is_heard ? UINT64_MAX : h->opened);
+    sherd_signals_hear_serial(h->signals, serial, h->is_heard ? UINT64_MAX : h->opened);
     h->is_heard = true;
-    atomic_store(&h->progress->is_followed, is_followed);
-    atomic_store(&h->progress->is_serial_wanted, !is_followed);
+    atomic_store(&h->signals->is_followed, is_followed);
+    atomic_store(&h->signals->is_serial_wanted, !is_followed);
 }
 
 /* Until the keeper has answered, that of the start (confirmation.h). */
 static uint64_t serial_to_tell(const struct sherd_heartbeat *h)
 {
-    return h->is_heard ? atomic_load(&h->progress->serial) : h->opened;
+    return h->is_heard ? atomic_load(&h->signals->serial) : h->opened;
 }
 
 static void on_reported(void *context, const struct sherd_answer *answer)
@@ -73,10 +75,10 @@ static void on_reported(void *context, const struct sherd_answer *answer)
     sherd_engine_doubt_keeper(h->engine, answer->kind == SHERD_NACK &&
                                              answer->reason == SHERD_REASON_STRANGER);
     if (answer->kind == SHERD_HEARD) note_serial(h, answer->body);
-    atomic_store(&h->progress->replaced_in, answer->epoch); /* a takeover takes it back */
-    atomic_store(&h->progress->is_answered, true);          /* an old copy would have got no NACK */
+    atomic_store(&h->signals->replaced_in, answer->epoch); /* a takeover takes it back */
+    atomic_store(&h->signals->is_answered, true);          /* an old copy would have got no NACK */
     if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_SESSION)
-        atomic_store(&h->progress->is_superseded, true);
+        atomic_store(&h->signals->is_superseded, true);
     h->is_map_wanted = answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_EPOCH;
     if (h->is_map_wanted) return;
     if (answer->kind == SHERD_NACK && answer->reason == SHERD_REASON_SEALING) {
@@ -95,8 +97,8 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
 
     h->sealed->report.is_sealing = h->sealed->next != NULL;
     h->sealed->report.serial = serial_to_tell(h);
-    h->sealed->report.refuses = atomic_load(&h->progress->refuses);
-    h->sealed->report.is_full = t->now_ms < atomic_load(&h->progress->full_until_ms);
+    h->sealed->report.refuses = atomic_load(&h->signals->refuses);
+    h->sealed->report.is_full = t->now_ms < atomic_load(&h->signals->full_until_ms);
     r.body.data = body;
     r.body.size = sherd_report_encode(&h->sealed->report, body, sizeof(body));
     h->sent_ms = t->now_ms;
@@ -121,7 +123,7 @@ static bool is_stuck(const struct sherd_heartbeat *h) { return h->stuck_ms >= ST
 
 static void watch_service(struct sherd_heartbeat *h, uint64_t passed_ms)
 {
-    uint64_t ticks = atomic_load(&h->progress->ticks);
+    uint64_t ticks = atomic_load(&h->signals->ticks);
     bool was_stuck = is_stuck(h);
 
     if (ticks != h->ticks)
@@ -187,7 +189,7 @@ uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn
     if (h->sent_ms == 0) h->ask_ms = t->now_ms + ASK_FIRST_MS;
     if (h->is_map_wanted) show_map(h, t);
     if (h->sealed->report.serial != serial_to_tell(h)) h->sealed->urgent = true;
-    if (sherd_frozen_report(&h->progress->frozen, h->sealed->map, &h->sealed->report))
+    if (sherd_frozen_report(&h->signals->frozen, h->sealed->map, &h->sealed->report))
         h->sealed->urgent = true;
     if (is_due(h, t, busy))
         report(h, t);

@@ -15,6 +15,7 @@ struct sherd_heartbeat {
     struct sherd_engine *engine;
     struct sherd_sealed *sealed;
     struct sherd_progress *progress;
+    struct sherd_signals *signals;
     uint64_t now_ms;         /* of the turn */
     uint64_t sent_ms;        /* last report */
     uint64_t sent_version;   /* ... of the map that it told of */
@@ -33,7 +34,8 @@ struct sherd_heartbeat {
 
 /* Takes over the engine's pushes. */
 void sherd_heartbeat_init(struct sherd_heartbeat *h, struct sherd_engine *engine,
-                          struct sherd_sealed *sealed, struct sherd_progress *progress);
+                          struct sherd_sealed *sealed, struct sherd_progress *progress,
+                          struct sherd_signals *signals);
 
 /* Returns in how many ms at the latest the next turn should be, for news that must wait. */
 uint32_t sherd_heartbeat_turn(struct sherd_heartbeat *h, const struct sherd_turn *t, bool busy);

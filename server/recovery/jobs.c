@@ -132,12 +132,11 @@ static void start_waiting(struct sherd_jobs *jobs)
     }
 }
 
-void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms,
-                     const struct sherd_progress *progress)
+void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms, const struct sherd_signals *signals)
 {
     jobs->now_ms = now_ms;
-    jobs->lately_size = atomic_load(&progress->lately_size);
-    if (!atomic_load(&progress->is_tight)) sherd_pace_advance(&jobs->pace, now_ms / PACE_MS);
+    jobs->lately_size = atomic_load(&signals->lately_size);
+    if (!atomic_load(&signals->is_tight)) sherd_pace_advance(&jobs->pace, now_ms / PACE_MS);
     start_waiting(jobs);
 }
 

@@ -8,7 +8,7 @@
 
 #include "client/engine/engine.h"
 #include "client/engine/pace.h"
-#include "server/common/progress.h"
+#include "server/common/signals.h"
 
 enum { SHERD_JOB_TIMEOUT_MS = 3000 };
 
@@ -21,7 +21,7 @@ struct sherd_jobs {
     struct sherd_job *first; /* of all */
     struct sherd_job *first_waiting, *last_waiting;
     struct sherd_pace pace;
-    uint32_t lately_size; /* progress.h; any key may have such a value by now */
+    uint32_t lately_size; /* signals.h; any key may have such a value by now */
     uint64_t now_ms, log_due_ms;
 };
 
@@ -29,8 +29,7 @@ struct sherd_jobs {
 typedef void sherd_job_done(void *context, struct sherd_bytes key, enum sherd_outcome outcome);
 
 /* Starts what has waited, if there is room now. */
-void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms,
-                     const struct sherd_progress *progress);
+void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms, const struct sherd_signals *signals);
 
 /* The larger of `size` and what a job would read of this value. */
 static inline uint32_t sherd_jobs_larger(uint32_t size, const struct sherd_meta *meta)

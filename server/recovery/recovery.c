@@ -19,7 +19,7 @@ enum {
     AGAIN_MS_MAX = 2000,
     /* Of a scan or catch-up whose repairs fail: each try may read all values. */
     IN_VAIN_AGAIN_MS_MAX = 30000,
-    ROOM_AGAIN_MS_MAX = 5000, /* between tries for room: less than progress.h remembers one */
+    ROOM_AGAIN_MS_MAX = 5000, /* between tries for room: less than signals.h remembers one */
     GATE_MS = 100,            /* between two looks whether enough voters answer */
     RESCAN_AFTER_MS = 1000,   /* whoever was away may do it itself */
     BUSY_MS = 5,
@@ -189,7 +189,7 @@ static void survey(struct sherd_recovery *r, const struct sherd_sealed *sealed)
 
 static void take_recover(struct sherd_recovery *r, const struct sherd_turn *t)
 {
-    uint64_t asked = atomic_load(&t->progress->recover_asked);
+    uint64_t asked = atomic_load(&t->signals->recover_asked);
 
     if (asked == r->recover_seen || !r->surveyed) return;
     r->recover_seen = asked;
@@ -207,23 +207,23 @@ static void take_recover(struct sherd_recovery *r, const struct sherd_turn *t)
 static void take_rescans(struct sherd_recovery *r, const struct sherd_turn *t)
 {
     for (unsigned i = 0; i < r->count; i++) {
-        _Atomic uint64_t *word = &t->progress->rescan_asked[i / 64];
+        _Atomic uint64_t *word = &t->signals->rescan_asked[i / 64];
         uint64_t bit = UINT64_C(1) << (i % 64);
 
         if ((atomic_load(word) & bit) == 0 || r->work[i].running) continue;
         want_catch_up(&r->work[i], 0, t->now_ms + RESCAN_AFTER_MS);
         /* There is no moment in which nothing says that something is missing. */
-        if (r->work[i].catch_up) atomic_store(&t->progress->seen, 0);
+        if (r->work[i].catch_up) atomic_store(&t->signals->seen, 0);
         atomic_fetch_and(word, ~bit);
     }
 }
 
 static void answer_recover(struct sherd_recovery *r, const struct sherd_turn *t)
 {
-    if (atomic_load(&t->progress->recover_done) == r->recover_seen) return;
+    if (atomic_load(&t->signals->recover_done) == r->recover_seen) return;
     for (unsigned i = 0; i < r->count; i++)
         if (r->work[i].recover || r->work[i].rebuild) return;
-    atomic_store(&t->progress->recover_done, r->recover_seen);
+    atomic_store(&t->signals->recover_done, r->recover_seen);
 }
 
 /* Which pass a partition needs first. */
@@ -344,7 +344,7 @@ static void on_done(struct sherd_recovery *r, const struct sherd_pass *pass,
     switch (pass->kind) {
     case SHERD_PASS_REBUILD:
         w->rebuild = false;
-        sherd_sealed_set_rebuilt(sealed, pass->partition, pass->epoch, t->progress);
+        sherd_sealed_set_rebuilt(sealed, pass->partition, pass->epoch, t->signals);
         break;
     case SHERD_PASS_SCAN:
         w->scan = false;
@@ -545,7 +545,7 @@ static bool turn_passes(struct sherd_recovery *r, enum sherd_pass_kind kind,
         if (pass->state == SHERD_PASS_IDLE || pass->kind != kind) continue;
         /* It may take long to get to what did not fit. */
         if (r->work[pass->partition].lacked_room && pass->bytes == 0)
-            sherd_progress_note_full(t->progress, t->now_ms);
+            sherd_signals_note_full(t->signals, t->now_ms);
         if (sherd_pass_turn(pass, sealed, t)) at_hand = true;
         if (pass->state != SHERD_PASS_RUNNING) {
             end_pass(r, pass, sealed, t);

@@ -79,7 +79,7 @@ static void mark_partition(const struct sherd_turn *t, struct sherd_bytes key)
     uint16_t index = sherd_maps_partition_of(sherd_engine_map(t->engine), key);
 
     if (index == SHERD_NO_PARTITION) return;
-    atomic_fetch_or(&t->progress->rescan_asked[index / 64], UINT64_C(1) << (index % 64));
+    atomic_fetch_or(&t->signals->rescan_asked[index / 64], UINT64_C(1) << (index % 64));
 }
 
 void sherd_repairs_add(struct sherd_repairs *q, struct sherd_bytes key, uint32_t value_size,

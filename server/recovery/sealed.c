@@ -156,15 +156,15 @@ static bool is_same_work(const struct sherd_map *old, const struct sherd_map *ma
 
 /* Partitions never get fewer. */
 static void renew_bits(struct sherd_sealed *s, const struct sherd_map *map,
-                       const struct sherd_progress *progress)
+                       const struct sherd_signals *signals)
 {
     uint16_t self = s->report.node;
 
     for (uint16_t i = 0; i < map->partition_count; i++) {
         sherd_put_bit(s->report.was_rebuilt, i,
-                      sherd_progress_was_rebuilt(progress, i, map->partitions[i].epoch,
-                                                 own_incarnation(map, self, i)));
-        s->report.retained[i] = atomic_load(&progress->retained[i]);
+                      sherd_signals_was_rebuilt(signals, i, map->partitions[i].epoch,
+                                                own_incarnation(map, self, i)));
+        s->report.retained[i] = atomic_load(&signals->retained[i]);
         if (is_same_work(s->map, map, self, i)) continue;
         sherd_put_bit(s->report.rebuilt, i, false);
         sherd_put_bit(s->report.scanned, i, false);
@@ -175,7 +175,7 @@ static void renew_bits(struct sherd_sealed *s, const struct sherd_map *map,
 static void take_next(struct sherd_sealed *s, const struct sherd_turn *t)
 {
     sherd_engine_take_map(t->engine, (struct sherd_bytes){s->next_bytes, s->next_size});
-    renew_bits(s, s->next, t->progress);
+    renew_bits(s, s->next, t->signals);
     free(s->map);
     free(s->bytes);
     s->map = s->next;
@@ -230,7 +230,7 @@ bool sherd_sealed_turn(struct sherd_sealed *s, const struct sherd_turn *t)
     bool changed = false;
 
     s->now_ms = t->now_ms;
-    if (atomic_load(&t->progress->refuses)) s->doublings = 0; /* it was not slow, it failed */
+    if (atomic_load(&t->signals->refuses)) s->doublings = 0; /* it was not slow, it failed */
     if (s->next && s->told_version >= s->next->version) {
         take_next(s, t);
         changed = true;
@@ -245,13 +245,13 @@ bool sherd_sealed_turn(struct sherd_sealed *s, const struct sherd_turn *t)
     return changed;
 }
 
-bool sherd_sealed_note_forgotten(struct sherd_sealed *s, const struct sherd_progress *progress)
+bool sherd_sealed_note_forgotten(struct sherd_sealed *s, const struct sherd_signals *signals)
 {
     uint8_t forgotten[SHERD_PARTITIONS / 8] = {0};
 
     for (uint16_t i = 0; s->map && i < s->map->partition_count; i++)
         if (sherd_partitions_is_forgotten(&s->map->partitions[i], s->report.node,
-                                          atomic_load(&progress->forgotten_slots[i])))
+                                          atomic_load(&signals->forgotten_slots[i])))
             sherd_put_bit(forgotten, i, true);
     if (memcmp(forgotten, s->report.forgotten, sizeof(forgotten)) == 0) return false;
     memcpy(s->report.forgotten, forgotten, sizeof(forgotten));
@@ -289,12 +289,12 @@ static bool is_in_epoch(const struct sherd_sealed *s, uint16_t index, uint32_t e
 }
 
 void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch,
-                              struct sherd_progress *progress)
+                              struct sherd_signals *signals)
 {
     if (!is_in_epoch(s, index, epoch)) return;
     sherd_put_bit(s->report.rebuilt, index, true);
-    sherd_progress_set_rebuilt(progress, index, epoch,
-                               own_incarnation(s->map, s->report.node, index));
+    sherd_signals_set_rebuilt(signals, index, epoch,
+                              own_incarnation(s->map, s->report.node, index));
 }
 
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch)

@@ -8,6 +8,7 @@
 #define SHERD_SERVER_RECOVERY_SEALED_H
 
 #include "coord/membership/membership.h"
+#include "server/common/bits.h"
 #include "server/recovery/turn.h"
 
 struct sherd_sealed {
@@ -46,9 +47,9 @@ void sherd_sealed_offer_live(struct sherd_sealed *s, uint64_t version);
 /* Moves on. Returns whether the map, or what is live of it, changed. */
 bool sherd_sealed_turn(struct sherd_sealed *s, const struct sherd_turn *t);
 
-/* What the service has forgotten (progress.h), as far as the sealed map speaks of it. Returns
+/* What the service has forgotten (signals.h), as far as the sealed map speaks of it. Returns
  * whether that is news: then own slots have changed. */
-bool sherd_sealed_note_forgotten(struct sherd_sealed *s, const struct sherd_progress *progress);
+bool sherd_sealed_note_forgotten(struct sherd_sealed *s, const struct sherd_signals *signals);
 
 /* The newest version known here, sealed or about to be. 0: none. */
 uint64_t sherd_sealed_newest(const struct sherd_sealed *s);
@@ -73,14 +74,7 @@ static inline bool sherd_sealed_is_dropped(const struct sherd_sealed *s, struct 
 /* Work that was finished in `epoch` of a partition; ignored when that is not its epoch now. A
  * rebuild is also told to the service, which saves it: after a restart it is `was_rebuilt`. */
 void sherd_sealed_set_rebuilt(struct sherd_sealed *s, uint16_t index, uint32_t epoch,
-                              struct sherd_progress *progress);
+                              struct sherd_signals *signals);
 void sherd_sealed_set_scanned(struct sherd_sealed *s, uint16_t index, uint32_t epoch);
-
-static inline bool sherd_bit(const uint8_t *bits, uint16_t i) { return bits[i / 8] >> i % 8 & 1; }
-
-static inline void sherd_put_bit(uint8_t *bits, uint16_t i, bool value)
-{
-    bits[i / 8] = (uint8_t)((bits[i / 8] & ~(1u << i % 8)) | (unsigned)value << i % 8);
-}
 
 #endif

@@ -53,6 +53,7 @@ struct sherd_sweep {
     uint8_t unwritable[SHERD_PARTITIONS]; /* times in a row that each had no write quorum */
     uint64_t count_due_ms;                /* when that is looked at next */
     struct sherd_progress *progress;
+    struct sherd_signals *signals;
     struct sherd_jobs *jobs;
     struct sherd_repairs *repairs;
     struct sherd_forget *forget;
@@ -246,7 +247,7 @@ static void on_gone(void *context, struct sherd_bytes key, enum sherd_outcome ou
     if (l->kind == SHERD_OP_EVICT)
         atomic_fetch_add(&progress->evicted, outcome == SHERD_OK);
     else
-        atomic_fetch_add(outcome == SHERD_OK ? &progress->shed : &progress->unshed, 1);
+        atomic_fetch_add(outcome == SHERD_OK ? &progress->shed : &l->sweep->signals->unshed, 1);
     remove_some(l);
 }
 
@@ -293,7 +294,7 @@ static void tell_unwritable(struct sherd_sweep *s, const struct sherd_turn *t)
             s->unwritable[i] = 0;
         else if (s->unwritable[i] < OUTAGE_MS / SWEEP_MS)
             s->unwritable[i]++;
-        atomic_store(&t->progress->is_unwritable[i], s->unwritable[i] == OUTAGE_MS / SWEEP_MS);
+        atomic_store(&t->signals->is_unwritable[i], s->unwritable[i] == OUTAGE_MS / SWEEP_MS);
     }
 }
 
@@ -323,6 +324,7 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
     struct listed next;
 
     s->progress = t->progress;
+    s->signals = t->signals;
     s->jobs = t->jobs;
     fill(&s->undecided, t);
     fill(&s->repair, t);
@@ -335,7 +337,7 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
     }
     finish_some(s);
     remove_some(&s->evict);
-    atomic_store(&t->progress->is_evicting, s->evict.running > 0);
+    atomic_store(&t->signals->is_evicting, s->evict.running > 0);
     remove_some(&s->shed);
     for (int i = 0; i < KEYS_A_TURN && sherd_repairs_has_room(s->repairs); i++) {
         if (!next_key(&s->repair, &next)) break;

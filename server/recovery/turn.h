@@ -4,12 +4,14 @@
 
 #include "client/engine/engine.h"
 #include "server/common/progress.h"
+#include "server/common/signals.h"
 #include "server/recovery/jobs.h"
 
 struct sherd_turn {
     struct sherd_engine *engine;
     struct sherd_jobs *jobs;
     struct sherd_progress *progress;
+    struct sherd_signals *signals;
     uint16_t self;   /* this node's id */
     uint64_t now_ms; /* monotonic */
     uint64_t now_us; /* the same, finer */

@@ -167,7 +167,7 @@ static uint64_t trim_and_measure(struct sherd_service *s, const struct sherd_sto
 
     memory->ops->stats(memory, &stats);
     b->peak = MAX(b->peak, stats.bytes);
-    atomic_store(&s->progress->is_tight, is_tight(b, resident + STUCK_BYTES));
+    atomic_store(&s->signals->is_tight, is_tight(b, resident + STUCK_BYTES));
     return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
 }
 
@@ -200,7 +200,7 @@ void sherd_service_fit_budget(struct sherd_service *s)
         b->lately = b->in_period;
         b->in_period = (struct sherd_largest){0, 0};
     }
-    atomic_store(&s->progress->lately_size, b->lately.value);
+    atomic_store(&s->signals->lately_size, b->lately.value);
     if (memory) limit_store(s, memory);
 }
 

@@ -5,8 +5,8 @@
  * this is not where he was.
  *
  * The request's `since` is the position to go on from, 0: from now on; its body the prefix of keys.
- * The answer's body: from, next (`u64` each), the origin (client/api/watch_origin.h), and items as
- * in other pages: a key, the entries that were dropped undecided, and the one that stands
+ * The answer's body: from, next (`u64` each), the origin (coord/operation/watch_origin.h), and
+ * items as in other pages: a key, the entries that were dropped undecided, and the one that stands
  * (coord/operation/feed.h). `from` is `since`, unless some are missing. With END there is no more
  * at present.
  */
@@ -15,7 +15,7 @@
 
 #include <stdbool.h>
 
-#include "client/api/watch_origin.h"
+#include "coord/operation/watch_origin.h"
 #include "coord/wire/wire.h"
 
 enum {

@@ -82,8 +82,7 @@ static void tell_rebuilt(struct sherd_service *s, const struct sherd_node_state 
 {
     for (uint16_t i = 0; i < state->count; i++)
         if (state->rebuilt[i])
-            sherd_progress_set_rebuilt(s->progress, i, s->states[i].epoch,
-                                       s->states[i].incarnation);
+            sherd_signals_set_rebuilt(s->signals, i, s->states[i].epoch, s->states[i].incarnation);
 }
 
 /* Opens the store on disk and takes back what it knows. -EUCLEAN: that is damaged. */
@@ -168,9 +167,9 @@ static void find_lost_shards(struct sherd_service *s, uint16_t partition)
 static void tell_forgotten(struct sherd_service *s)
 {
     for (uint16_t i = 0; i < s->partitions.count; i++) {
-        atomic_store(&s->progress->retained[i], s->states[i].retained);
-        if (atomic_load(&s->progress->forgotten_slots[i]) != s->states[i].forgotten)
-            atomic_store(&s->progress->forgotten_slots[i], s->states[i].forgotten);
+        atomic_store(&s->signals->retained[i], s->states[i].retained);
+        if (atomic_load(&s->signals->forgotten_slots[i]) != s->states[i].forgotten)
+            atomic_store(&s->signals->forgotten_slots[i], s->states[i].forgotten);
     }
 }
 
@@ -194,7 +193,7 @@ int sherd_service_open_store(struct sherd_service *s)
     s->budget.is_beside_disk = true;
     s->serial = (struct sherd_serial){.is_on_disk = true, .accepts_older = conf->accepts_old_store};
     s->map_incarnation = s->partitions.incarnation;
-    if (s->progress->takes_new_incarnation) s->new_incarnation = s->partitions.incarnation;
+    if (s->signals->takes_new_incarnation) s->new_incarnation = s->partitions.incarnation;
     rc = open_lmdb(s);
     if (rc < 0) return rc;
     if (s->map && sherd_state_dir_check_cluster(conf, s->partitions.cluster) < 0) return -EXDEV;
@@ -203,7 +202,7 @@ int sherd_service_open_store(struct sherd_service *s)
     s->serial.opened = s->serial.own;
     s->serial.has_changes = s->kept; /* and who copies a store mostly stops its server first */
     s->unsaved = rc == 1;            /* a memory that begins now */
-    atomic_store(&s->progress->seen, seen_before(s));
+    atomic_store(&s->signals->seen, seen_before(s));
     for (uint16_t i = 0; i < s->partitions.count; i++) {
         if (s->store->forgotten[i / 8] >> i % 8 & 1) sherd_service_forget(s, i);
         if (s->store->lacking[i / 8] >> i % 8 & 1) find_lost_shards(s, i);
@@ -221,14 +220,14 @@ static bool has_repairs(const struct sherd_service *s)
     uint64_t rescans = 0;
 
     for (unsigned i = 0; i < SHERD_PARTITIONS / 64; i++)
-        rescans |= atomic_load(&s->progress->rescan_asked[i]);
+        rescans |= atomic_load(&s->signals->rescan_asked[i]);
     return rescans != 0 || s->repair.count != 0 || s->repair_page.size != 0 ||
-           atomic_load(&s->progress->backlog) != 0;
+           atomic_load(&s->signals->backlog) != 0;
 }
 
 static uint64_t seen_now(const struct sherd_service *s)
 {
-    return has_repairs(s) ? 0 : atomic_load(&s->progress->seen);
+    return has_repairs(s) ? 0 : atomic_load(&s->signals->seen);
 }
 
 static void grow_serial(struct sherd_service *s)
@@ -251,10 +250,10 @@ static int save_node(struct sherd_service *s)
                                      .serial_heard = s->serial.heard};
 
     /* Before they are read, lest one that ends meanwhile be missed. */
-    atomic_store(&s->progress->has_unsaved_rebuild, false);
+    atomic_store(&s->signals->has_unsaved_rebuild, false);
     for (uint16_t i = 0; i < state.count; i++) {
-        state.rebuilt[i] = sherd_progress_was_rebuilt(s->progress, i, s->states[i].epoch,
-                                                      s->states[i].incarnation);
+        state.rebuilt[i] =
+            sherd_signals_was_rebuilt(s->signals, i, s->states[i].epoch, s->states[i].incarnation);
         state.floors[i] = s->states[i].floor;
         state.retained[i] = s->states[i].retained;
         state.forgotten[i] = s->states[i].forgotten;
@@ -283,7 +282,7 @@ static int save_notes(struct sherd_service *s)
     /* `live` is saved with the first write after it, at the latest (PROTOCOL 7.12). */
     bool is_wanted = s->now_ms - s->seen_ms >= SEEN_EVERY_MS || is_seen_too_much(s) ||
                      s->partitions.live != s->live_saved ||
-                     atomic_load(&s->progress->has_unsaved_rebuild) || is_serial_due ||
+                     atomic_load(&s->signals->has_unsaved_rebuild) || is_serial_due ||
                      (s->witness.is_unsaved && s->now_ms - s->seen_ms >= WITNESS_EVERY_MS);
     int rc = 0;
 
@@ -306,8 +305,8 @@ int sherd_service_sync(struct sherd_service *s)
     if (rc == 0) rc = saved;
     if (has_new_map) s->map_error = rc;
     if (rc == 0 && may_have_forgotten) tell_forgotten(s);
-    if (rc == 0 && atomic_load(&s->progress->serial) != s->serial.own)
-        atomic_store(&s->progress->serial, s->serial.own);
+    if (rc == 0 && atomic_load(&s->signals->serial) != s->serial.own)
+        atomic_store(&s->signals->serial, s->serial.own);
     return rc;
 }
 

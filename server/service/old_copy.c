@@ -19,16 +19,16 @@ static bool is_replaced(struct sherd_service *s)
 {
     bool has_renewed = s->map_incarnation != s->partitions.incarnation;
 
-    s->partitions.replaced_in = atomic_load(&s->progress->replaced_in);
+    s->partitions.replaced_in = atomic_load(&s->signals->replaced_in);
     if (!s->serial.is_on_disk) return false;
-    return atomic_load(&s->progress->is_superseded) ||
+    return atomic_load(&s->signals->is_superseded) ||
            (sherd_partitions_is_replaced(&s->partitions) && !has_renewed && holds_a_slot(s));
 }
 
 /* In this order: the answer that confirms the store may also be one that exposes it. */
 static void hear_serials(struct sherd_service *s)
 {
-    struct sherd_progress *p = s->progress;
+    struct sherd_signals *p = s->signals;
     struct sherd_serial *serial = &s->serial;
 
     if (atomic_load(&p->is_confirmed)) serial->is_unconfirmed = false;

@@ -304,7 +304,7 @@ static void put_origin(const struct sherd_service *s, uint8_t *at)
         .process = s->started_ms,
         .map_version = s->partitions.version,
         .opened_generation = s->serial.opened,
-        .generation = atomic_load(&s->progress->serial),
+        .generation = atomic_load(&s->signals->serial),
     };
 
     sherd_watch_origin_put(at, &origin);

@@ -99,7 +99,7 @@ void sherd_service_repair_later(struct sherd_service *s, const struct sherd_stor
 
     /* What does not fit is found by a pass over the whole partition. */
     if (!sherd_queue_push(&s->repair, item))
-        atomic_fetch_or(&s->progress->rescan_asked[key->partition / 64],
+        atomic_fetch_or(&s->signals->rescan_asked[key->partition / 64],
                         UINT64_C(1) << (key->partition % 64));
 }
 
@@ -147,7 +147,7 @@ static void note_no_room(struct sherd_service *s, const struct sherd_request *r)
     bool is_in_memory = sherd_service_store_of(s, r->partition)->ops->limit != NULL;
 
     if (is_in_memory && r->shard.size > s->pressure.refused) s->pressure.refused = r->shard.size;
-    if (r->kind == SHERD_INSERT) sherd_progress_note_full(s->progress, s->now_ms);
+    if (r->kind == SHERD_INSERT) sherd_signals_note_full(s->signals, s->now_ms);
 }
 
 /* Not a marker that is proposed again, or handed on. Nor on a node whose clock is behind: it
@@ -485,7 +485,7 @@ static void on_node_request(struct sherd_service *s, const struct sherd_request 
         on_heartbeat(s, r, &report, reply);
         return;
     case SHERD_RECOVER:
-        atomic_fetch_add(&s->progress->recover_asked, 1);
+        atomic_fetch_add(&s->signals->recover_asked, 1);
         answer_small(s, r, SHERD_ACK, SHERD_REASON_NONE, reply);
         return;
     case SHERD_SEAL:

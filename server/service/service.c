@@ -52,7 +52,8 @@ static int open_sockets(struct sherd_service *s, void *zmq_context)
 }
 
 int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
-                       struct sherd_progress *progress, struct sherd_service **out)
+                       struct sherd_progress *progress, struct sherd_signals *signals,
+                       struct sherd_service **out)
 {
     struct sherd_service *s = calloc(1, sizeof(*s));
     int rc;
@@ -64,6 +65,7 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
     }
     s->conf = conf;
     s->progress = progress;
+    s->signals = signals;
     s->epoll = -1;
     s->now_ms = sherd_clock_now_us() / 1000;
     s->partitions.node = (uint16_t)conf->self;
@@ -298,7 +300,7 @@ static void tick(struct sherd_service *s)
 {
     if (s->now_ms < s->tick_ms) return;
     s->tick_ms = s->now_ms + SHERD_TICK_MS;
-    atomic_fetch_add(&s->progress->ticks, 1);
+    atomic_fetch_add(&s->signals->ticks, 1);
     sherd_service_drop_decided(s);
     sherd_changes_tick(&s->changes, s->now_ms);
     sherd_service_walk(s);
@@ -312,7 +314,7 @@ static void report_refusal(struct sherd_service *s)
 
     if (refusal == s->refusal) return;
     s->refusal = refusal;
-    atomic_store(&s->progress->refuses, refusal < 0);
+    atomic_store(&s->signals->refuses, refusal < 0);
     if (refusal < 0)
         log_warn("the store refuses changes: %s; reads go on", strerror(-refusal));
     else

@@ -21,6 +21,7 @@
 
 #include "client/base/conf.h"
 #include "server/common/progress.h"
+#include "server/common/signals.h"
 
 #define SHERD_SERVICE_ENDPOINT "inproc://service"
 
@@ -28,9 +29,10 @@ struct sherd_service;
 
 /* Opens the store, binds the node's endpoint and SHERD_SERVICE_ENDPOINT. 0, or negative errno,
  * logged. `incarnation`: random, of a memory that begins now; a store that remembers an earlier one
- * goes on with that. `progress` outlives the service. */
+ * goes on with that. `progress` and `signals` outlive the service. */
 int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
-                       struct sherd_progress *progress, struct sherd_service **out);
+                       struct sherd_progress *progress, struct sherd_signals *signals,
+                       struct sherd_service **out);
 
 /* Of the memory that the service has. Before sherd_service_run; the map is a view. */
 struct sherd_service_life {
@@ -46,7 +48,7 @@ void sherd_service_life(const struct sherd_service *s, struct sherd_service_life
  * arrived already, at most 1 s. 0, or a negative errno, logged: the socket or the store is broken;
  * -EPERM: the store is an old copy (serial.h); -EREMCHG: it was replaced, and needs a new
  * incarnation
- * (`takes_new_incarnation` in progress.h). */
+ * (`takes_new_incarnation` in signals.h). */
 int sherd_service_run(struct sherd_service *s, const atomic_bool *stop);
 void sherd_service_close(struct sherd_service *s);
 

@@ -138,7 +138,7 @@ struct sherd_cache {
     struct sherd_evict whole;  /* those of `led` that have their parity */
     enum sherd_heat goes;      /* what is this warm, or colder, goes now */
     size_t looks;              /* left of this round through `whole` */
-    uint64_t whole_ms, unshed; /* when `whole` was made, and progress->unshed then */
+    uint64_t whole_ms, unshed; /* when `whole` was made, and signals->unshed then */
     struct sherd_expired_search expired;
 };
 
@@ -203,6 +203,7 @@ struct sherd_skew {
 struct sherd_service {
     const struct sherd_conf *conf;
     struct sherd_progress *progress;
+    struct sherd_signals *signals;
     struct sherd_service_socket tcp, inproc;
     int epoll;
     uint64_t now_ms, wall_ms, started_ms, tick_ms;

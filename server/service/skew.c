@@ -25,10 +25,10 @@ void sherd_service_compare_clocks(struct sherd_service *s)
 {
     int64_t lead_ms = 0;
 
-    s->skew.is_unknown = !atomic_load(&s->progress->has_clock_offset);
+    s->skew.is_unknown = !atomic_load(&s->signals->has_clock_offset);
     if (!s->skew.is_unknown)
         lead_ms =
-            (int64_t)s->wall_ms - (int64_t)s->now_ms - atomic_load(&s->progress->clock_offset_ms);
+            (int64_t)s->wall_ms - (int64_t)s->now_ms - atomic_load(&s->signals->clock_offset_ms);
     s->skew.is_behind = lead_ms < -SHERD_CLOCK_AHEAD_MAX_MS;
     s->skew.lead_ms = lead_ms > SHERD_CLOCK_AHEAD_MAX_MS ? (uint64_t)lead_ms : 0;
     report(&s->skew, s->now_ms);
@@ -38,8 +38,8 @@ void sherd_service_note_ballot(struct sherd_service *s, uint16_t partition, stru
 {
     /* This node's clock must agree, because the cluster's time lags when all clocks step ahead. */
     if (s->skew.is_unknown || !sherd_ballot_is_ahead(b, s->wall_ms)) return;
-    int64_t cluster_ms = (int64_t)s->now_ms + atomic_load(&s->progress->clock_offset_ms);
+    int64_t cluster_ms = (int64_t)s->now_ms + atomic_load(&s->signals->clock_offset_ms);
 
     if (sherd_ballot_freezes(b, s->states[partition].epoch, (uint64_t)cluster_ms))
-        sherd_frozen_note(&s->progress->frozen, partition, b.epoch);
+        sherd_frozen_note(&s->signals->frozen, partition, b.epoch);
 }

@@ -159,9 +159,9 @@ static json_t *recovery_json(const struct sherd_service *s)
     FIELD(forgotten);
     FIELD(evicted);
     FIELD(shed);
-    FIELD(backlog);
-    FIELD(recover_asked);
-    FIELD(recover_done);
+    json_object_set_new(out, "backlog", number(atomic_load(&s->signals->backlog)));
+    json_object_set_new(out, "recover_asked", number(atomic_load(&s->signals->recover_asked)));
+    json_object_set_new(out, "recover_done", number(atomic_load(&s->signals->recover_done)));
     FIELD(started_ms);
     FIELD(ended_ms);
 #undef FIELD
@@ -183,7 +183,7 @@ static uint64_t rescans(const struct sherd_service *s)
     uint64_t count = 0;
 
     for (unsigned i = 0; i < SHERD_PARTITIONS / 64; i++)
-        count += (uint64_t)__builtin_popcountll(atomic_load(&s->progress->rescan_asked[i]));
+        count += (uint64_t)__builtin_popcountll(atomic_load(&s->signals->rescan_asked[i]));
     return count;
 }
 

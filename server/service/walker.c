@@ -6,7 +6,7 @@
 
 #include "coord/map/decision.h"
 #include "coord/operation/chunk.h"
-#include "server/recovery/chunks.h"
+#include "server/common/upload_stamp.h"
 #include "server/service/service_parts.h"
 #include "server/store/undecided.h"
 
@@ -75,7 +75,7 @@ static bool is_chunk_due(const struct sherd_service *s, const struct sherd_walk 
     if (record->count == 0 || !sherd_chunk_parse(sherd_key_within(key->key), &chunk)) return false;
     if (sherd_meta_is_absent(&record->entries[record->count - 1].meta, s->wall_ms)) return false;
 
-    if (sherd_chunks_is_of_future(chunk.stamp, s->wall_ms)) return w->all_chunks;
+    if (sherd_upload_stamp_is_of_future(chunk.stamp, s->wall_ms)) return w->all_chunks;
 
     /* By then no node accepts the entry any more, whose clock is within the bound. */
     uint64_t ended_ms = sherd_clock_wall_ms(chunk.stamp) + SHERD_CLOCK_AHEAD_MAX_MS;

@@ -23,7 +23,7 @@
 #include "coord/base/limits.h"
 #include "coord/base/record.h"
 #include "coord/replica/participant.h"
-#include "server/cache/evict.h"
+#include "server/store/heat.h"
 
 /* What a node remembers beside its records, each note one piece of bytes (node_state.h). */
 enum sherd_store_note { SHERD_NOTE_NODE, SHERD_NOTE_MAP, SHERD_NOTES };

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "coord/membership/map_codec.h"
-#include "server/keeper/file.h"
+#include "server/common/keeper_file.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/folder.h"
 

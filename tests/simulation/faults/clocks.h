@@ -14,7 +14,7 @@ void sim_clocks_take_pong(struct sim_client *cl, uint8_t node, const struct sher
 /* From now on the client's time is off by `skew_ms`, whatever the nodes say. */
 void sim_clocks_mislead(struct sim_client *cl, int64_t skew_ms);
 
-/* As server/service/frozen.c: sets the bits of the partitions that hold a ballot of the future. */
+/* As server/common/frozen.c: sets the bits of the partitions that hold a ballot of the future. */
 void sim_clocks_report_frozen(const struct sim_node *n, uint8_t *bits);
 
 /* A scene in the calm. One node's clock is a day off, which moves no client. Then all clocks are a

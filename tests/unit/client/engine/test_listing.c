@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "client/api/watch_origin.h"
+#include "coord/operation/watch_origin.h"
 #include "client/engine/engine_parts.h"
 #include "client/engine/listing.h"
 #include "tests/support/client_fixture.h"

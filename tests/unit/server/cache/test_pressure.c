@@ -170,11 +170,11 @@ static void unless_it_cannot_be_written_to(void **state)
     (void)state;
     fill_two_caches();
     for (unsigned i = 0; i < all[1].first + all[1].partitions; i++)
-        s->progress->is_unwritable[i] = true;
+        s->signals->is_unwritable[i] = true;
     sherd_service_relieve(s);
     assert_int_equal(s->victims.count, 0); /* they would only lose their heat */
     for (unsigned i = 0; i < all[1].first; i++)
-        s->progress->is_unwritable[i] = false;
+        s->signals->is_unwritable[i] = false;
     sherd_service_relieve(s);
     assert_victims_are_of(&all[0]);
 }
@@ -244,10 +244,10 @@ static void victims_are_waited_for_as_long_as_they_are_being_evicted(void **stat
     (void)state;
     choose_victims(0);
     chosen = s->victims.count;
-    s->progress->is_evicting = true;
+    s->signals->is_evicting = true;
     s->now_ms += HANG_MS;
     sherd_service_relieve(s);
-    s->progress->is_evicting = false;
+    s->signals->is_evicting = false;
     s->now_ms += STAYS_MS;
     sherd_service_relieve(s);
     assert_int_equal(s->victims.count, chosen);
@@ -363,7 +363,7 @@ static void some_small_values_go_for_the_repairs_that_marks_wait_for(void **stat
     s->states[s->partitions.count - 1].clean = false;
     sherd_service_relieve(s);
     assert_int_equal(s->victims.count, 0); /* no repair has lacked room */
-    sherd_progress_note_full(s->progress, s->now_ms);
+    sherd_signals_note_full(s->signals, s->now_ms);
     for (unsigned turn = 0; turn < 100; turn++)
         sherd_service_relieve(s);
     assert_in_range(s->victims.count, 1, stats.shards / 4);
@@ -373,7 +373,7 @@ static void but_none_where_marks_wait_only_for_their_time(void **state)
 {
     (void)state;
     fill_with_marks_and_small_values();
-    sherd_progress_note_full(s->progress, s->now_ms);
+    sherd_signals_note_full(s->signals, s->now_ms);
     sherd_service_relieve(s);
     assert_int_equal(s->victims.count, 0);
 }

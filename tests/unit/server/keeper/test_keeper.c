@@ -18,7 +18,7 @@
 #include "client/base/clock.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
-#include "server/keeper/file.h"
+#include "server/common/keeper_file.h"
 #include "tests/unit/server/keeper/keeper_world.h"
 
 static void test_no_map_and_not_told_to_make_one(void **state)

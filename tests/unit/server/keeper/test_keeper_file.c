@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "server/keeper/file.h"
+#include "server/common/keeper_file.h"
 #include "tests/support/folder.h"
 
 static const char content[] = "whatever bytes a map has";

@@ -19,7 +19,7 @@ int set_up(void **state)
     w->jobs.engine = w->engine;
     w->turn = (struct sherd_turn){.engine = w->engine,
                                   .jobs = &w->jobs,
-                                  .progress = &w->progress,
+                                  .progress = &w->progress, .signals = &w->signals,
                                   .now_ms = 1000,
                                   .wall_ms = WALL_MS};
     sherd_sealed_init(&w->sealed, 0, 1);
@@ -45,7 +45,7 @@ int tear_down(void **state)
 
 uint32_t turn(struct world *w)
 {
-    sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->progress);
+    sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->signals);
     return sherd_sweep_turn(w->sweep, &w->sealed, &w->turn);
 }
 

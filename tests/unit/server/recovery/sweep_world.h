@@ -11,6 +11,7 @@ enum { SLOTS = 3, WALL_MS = 1000000 };
 struct world {
     struct sherd_engine *engine;
     struct sherd_progress progress;
+    struct sherd_signals signals;
     struct sherd_sealed sealed;
     struct sherd_jobs jobs;
     struct sherd_turn turn;

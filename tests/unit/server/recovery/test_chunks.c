@@ -291,7 +291,7 @@ static void megabytes_are_shut_one_after_the_other(void **state)
     assert_int_equal(fake_op_count(engine), 1);
     asked(SHERD_OP_SHUT);
     fake_finish(engine, SHERD_NO_QUORUM);
-    sherd_jobs_turn(&jobs, now.now_ms, &(struct sherd_progress){0});
+    sherd_jobs_turn(&jobs, now.now_ms, &(struct sherd_signals){0});
     assert_memory_equal(asked(SHERD_OP_SHUT)->key.data, "song", 4);
 }
 

@@ -23,6 +23,7 @@ enum {
 struct world {
     struct sherd_engine *engine;
     struct sherd_progress progress;
+    struct sherd_signals signals;
     struct sherd_sealed sealed;
     struct sherd_turn turn;
     struct sherd_compare compare;
@@ -34,7 +35,7 @@ static int set_up(void **state)
 
     w->engine = fake_engine_new();
     w->turn = (struct sherd_turn){
-        .engine = w->engine, .progress = &w->progress, .now_ms = 1000, .wall_ms = 1000000};
+        .engine = w->engine, .progress = &w->progress, .signals = &w->signals, .now_ms = 1000, .wall_ms = 1000000};
     sherd_sealed_init(&w->sealed, 0, 1);
     w->sealed.map = fake_map(2, SLOTS);
     w->sealed.report.live = 1;
@@ -107,7 +108,7 @@ static unsigned play_range(struct world *w, uint64_t from, uint64_t last, uint16
     return asked;
 }
 
-static bool is_rescan_asked(struct world *w) { return w->progress.rescan_asked[0] & 1; }
+static bool is_rescan_asked(struct world *w) { return w->signals.rescan_asked[0] & 1; }
 
 static void all_voters_are_asked_range_by_range(void **state)
 {

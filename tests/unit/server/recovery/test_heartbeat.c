@@ -13,6 +13,7 @@
 struct world {
     struct sherd_engine *engine;
     struct sherd_progress progress;
+    struct sherd_signals signals;
     struct sherd_sealed sealed;
     struct sherd_heartbeat heartbeat;
     struct sherd_turn turn;
@@ -26,11 +27,11 @@ static int set_up(void **state)
     struct world *w = calloc(1, sizeof(*w));
 
     w->engine = fake_engine_new();
-    w->turn = (struct sherd_turn){.engine = w->engine, .progress = &w->progress, .now_ms = 1000};
+    w->turn = (struct sherd_turn){.engine = w->engine, .progress = &w->progress, .signals = &w->signals, .now_ms = 1000};
     w->map = fake_map(4, 3);
     w->encoded = fake_encode(w->map, &w->bytes);
     sherd_sealed_init(&w->sealed, 0, 1);
-    sherd_heartbeat_init(&w->heartbeat, w->engine, &w->sealed, &w->progress);
+    sherd_heartbeat_init(&w->heartbeat, w->engine, &w->sealed, &w->progress, &w->signals);
     *state = w;
     return 0;
 }
@@ -178,10 +179,10 @@ static void a_new_serial_is_reported_at_once(void **state)
     struct sherd_report r;
 
     sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
-    assert_false(w->progress.is_answered);
+    assert_false(w->signals.is_answered);
     fake_answer(fake_call(w->engine, SHERD_HEARTBEAT), &answer);
-    assert_true(w->progress.is_answered);
-    w->progress.serial = 7;
+    assert_true(w->signals.is_answered);
+    w->signals.serial = 7;
     w->turn.now_ms += 10;
     sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
     assert_int_equal(fake_call_count(w->engine, SHERD_HEARTBEAT), 1);
@@ -196,7 +197,7 @@ static void only_a_whole_serial_is_passed_on(void **state)
     const uint8_t serial[10] = {7};
 
     for (size_t size = 10; size >= 9; size--) {
-        assert_int_equal(w->progress.serial_heard, 0);
+        assert_int_equal(w->signals.serial_heard, 0);
         w->turn.now_ms += 1000;
         sherd_heartbeat_turn(&w->heartbeat, &w->turn, false);
         fake_answer(fake_call(w->engine, SHERD_HEARTBEAT),
@@ -204,7 +205,7 @@ static void only_a_whole_serial_is_passed_on(void **state)
                         .kind = SHERD_HEARD, .body = {serial, size}
         });
     }
-    assert_int_equal(w->progress.serial_heard, 7);
+    assert_int_equal(w->signals.serial_heard, 7);
 }
 
 static void a_map_that_waits_is_told_of(void **state)
@@ -383,10 +384,10 @@ static void a_node_whose_service_is_stuck_falls_silent(void **state)
 {
     struct world *w = *state;
 
-    w->progress.ticks = 1;
+    w->signals.ticks = 1;
     assert_int_equal(reports_in(w, 10, 200), 10);
     assert_int_equal(reports_in(w, 10, 200), 0);
-    w->progress.ticks++;
+    w->signals.ticks++;
     assert_int_equal(reports_in(w, 1, 200), 1);
     assert_int_equal(reports_in(w, 1, 60000), 1); /* both threads were stopped */
 }

@@ -23,6 +23,7 @@ static uint8_t shards[SLOTS][2];
 struct world {
     struct sherd_engine *engine;
     struct sherd_progress progress;
+    struct sherd_signals signals;
     struct sherd_sealed sealed;
     struct sherd_jobs jobs;
     struct sherd_turn turn;
@@ -68,7 +69,7 @@ static struct world *open_world(bool learner)
     w->jobs.engine = w->engine;
     w->turn = (struct sherd_turn){.engine = w->engine,
                                   .jobs = &w->jobs,
-                                  .progress = &w->progress,
+                                  .progress = &w->progress, .signals = &w->signals,
                                   .now_ms = NOW_MS,
                                   .wall_ms = WALL_MS};
     sherd_sealed_init(&w->sealed, 0, 1);
@@ -561,7 +562,7 @@ static void large_values_are_repaired_one_at_a_time(void **state)
     sherd_pass_turn(&w->pass, &w->sealed, &w->turn);
     assert_int_equal(fake_op_count(w->engine), 1);
     fake_finish(w->engine, SHERD_OK);
-    sherd_jobs_turn(&w->jobs, w->turn.now_ms, w->turn.progress);
+    sherd_jobs_turn(&w->jobs, w->turn.now_ms, w->turn.signals);
     assert_int_equal(fake_op_count(w->engine), 1);
     fake_finish(w->engine, SHERD_OK);
     w->sealed.map->partitions[0].epoch = EPOCH + 1; /* the other two are not waited for */

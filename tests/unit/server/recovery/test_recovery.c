@@ -178,16 +178,16 @@ static void recover_looks_at_everything(void **state)
     struct world *w = *state;
 
     turn(w, true);
-    w->progress.recover_asked = 2;
+    w->signals.recover_asked = 2;
     turn(w, false);
     assert_int_equal(w->engine->listings_open, 2);
     assert_int_equal(w->engine->options.since, 0);
     assert_int_equal(w->progress.task, SHERD_TASK_CATCH_UP);
-    assert_int_equal(w->progress.recover_done, 0);
+    assert_int_equal(w->signals.recover_done, 0);
     assert_int_equal(sherd_recovery_backlog(w->recovery), 2);
     w->engine->end = SHERD_LISTING_END;
     turn(w, false);
-    assert_int_equal(w->progress.recover_done, 2);
+    assert_int_equal(w->signals.recover_done, 2);
     assert_int_equal(sherd_recovery_backlog(w->recovery), 0);
 }
 
@@ -198,13 +198,13 @@ static void recover_waits_for_a_rebuild(void **state)
     make_learner(w, 0);
     make_learner(w, 1);
     turn(w, true);
-    w->progress.recover_asked = 1;
+    w->signals.recover_asked = 1;
     pass_time(w, 100);
-    assert_int_equal(w->progress.recover_done, 0);
+    assert_int_equal(w->signals.recover_done, 0);
     w->engine->heard = 7;
     w->engine->end = SHERD_LISTING_END;
     pass_time(w, 100);
-    assert_int_equal(w->progress.recover_done, 1);
+    assert_int_equal(w->signals.recover_done, 1);
 }
 
 static void a_rescan_waits_a_little_and_looks_at_entries_of_any_age(void **state)
@@ -212,9 +212,9 @@ static void a_rescan_waits_a_little_and_looks_at_entries_of_any_age(void **state
     struct world *w = *state;
 
     turn(w, true);
-    w->progress.rescan_asked[0] = 2;
+    w->signals.rescan_asked[0] = 2;
     turn(w, false);
-    assert_int_equal(w->progress.rescan_asked[0], 0);
+    assert_int_equal(w->signals.rescan_asked[0], 0);
     pass_time(w, 950);
     assert_int_equal(w->engine->listings_opened, 0);
     pass_time(w, 50);
@@ -228,15 +228,15 @@ static void a_rescan_asked_for_during_a_pass_follows_it(void **state)
     struct world *w = *state;
 
     turn(w, true);
-    w->progress.rescan_asked[0] = 2;
+    w->signals.rescan_asked[0] = 2;
     pass_time(w, 1050);
     assert_int_equal(w->engine->listings_open, 1);
-    w->progress.rescan_asked[0] = 2;
+    w->signals.rescan_asked[0] = 2;
     turn(w, false);
     w->engine->end = SHERD_LISTING_END;
     pass_time(w, 1200);
     assert_int_equal(w->engine->listings_opened, 2);
-    assert_int_equal(w->progress.rescan_asked[0], 0);
+    assert_int_equal(w->signals.rescan_asked[0], 0);
     assert_false(sherd_recovery_is_busy(w->recovery));
 }
 
@@ -249,16 +249,16 @@ static void a_recover_during_a_catch_up_follows_it(void **state)
     sherd_recovery_catch_up(w->recovery, 500);
     turn(w, false);
     assert_int_equal(w->engine->listings_open, 2);
-    w->progress.recover_asked = 1;
+    w->signals.recover_asked = 1;
     turn(w, false);
     w->engine->end = SHERD_LISTING_END;
     turn(w, false);
-    assert_int_equal(w->progress.recover_done, 0);
+    assert_int_equal(w->signals.recover_done, 0);
     turn(w, false);
     assert_int_equal(w->engine->listings_opened, 4);
     assert_int_equal(w->engine->options.since, 0);
     pass_time(w, 100);
-    assert_int_equal(w->progress.recover_done, 1);
+    assert_int_equal(w->signals.recover_done, 1);
     assert_int_equal(w->engine->listings_opened, 4);
 }
 
@@ -269,7 +269,7 @@ static void what_was_forgotten_is_looked_through_no_more(void **state)
 
     turn(w, true);
     w->sealed.report.forgotten[0] = 1;
-    w->progress.recover_asked = 1;
+    w->signals.recover_asked = 1;
     turn(w, false);
     assert_int_equal(w->engine->listings_opened, 1); /* the other one */
     assert_int_equal(sherd_recovery_backlog(w->recovery), 2);
@@ -300,10 +300,10 @@ static void who_holds_nothing_has_nothing_to_catch_up(void **state)
     w->sealed.map->nodes[0].incarnation = 77;
     turn(w, true);
     sherd_recovery_catch_up(w->recovery, 0);
-    w->progress.recover_asked = 1;
+    w->signals.recover_asked = 1;
     turn(w, false);
     assert_false(sherd_recovery_is_busy(w->recovery));
-    assert_int_equal(w->progress.recover_done, 1);
+    assert_int_equal(w->signals.recover_done, 1);
 }
 
 static void progress_tells_what_is_done_and_left(void **state)

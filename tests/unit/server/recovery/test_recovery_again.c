@@ -113,7 +113,7 @@ static void rebuilds_without_room_take_turns(void **state)
     turn(w, true); /* the listings never end by themselves */
     passes_within(w, 20000, &full);
     assert_int_equal(passes_within(w, 20000, &full), 4);
-    assert_true(w->progress.full_until_ms > w->turn.now_ms);
+    assert_true(w->signals.full_until_ms > w->turn.now_ms);
     w->engine->end = SHERD_LISTING_END;
     for (unsigned ms = 0; ms < 5500; ms += 50) {
         unsigned begun = passes_within(w, 50, &ack);
@@ -142,7 +142,7 @@ static void fail_repairs(struct world *w)
 {
     list_a_value(w);
     turn(w, true);
-    w->progress.rescan_asked[0] = 1;
+    w->signals.rescan_asked[0] = 1;
     turn(w, false);
     expect_a_pass_after(w, 1000);
     fail_repairs_often(w);
@@ -174,10 +174,10 @@ static void the_operator_can_end_that_rest(void **state)
     struct world *w = *state;
 
     fail_repairs(w);
-    w->progress.recover_asked++;
+    w->signals.recover_asked++;
     w->engine->listed_count = 0; /* passes end at once */
     pass_time(w, 1000);
-    assert_int_equal(w->progress.recover_done, 1);
+    assert_int_equal(w->signals.recover_done, 1);
 }
 
 /* Two values that do not give their checksum, whose repairs end so; then the next pass begins. */
@@ -395,11 +395,11 @@ static void nor_a_catch_up_that_was_asked_for_anew(void **state)
     struct world *w = *state;
 
     turn(w, true);
-    w->progress.rescan_asked[0] = 1;
+    w->signals.rescan_asked[0] = 1;
     turn(w, false);
     expect_a_pass_after(w, 1000);
     cut_short(w);
-    w->progress.rescan_asked[0] = 1;
+    w->signals.rescan_asked[0] = 1;
     expect_a_pass_behind(w, "");
 }
 

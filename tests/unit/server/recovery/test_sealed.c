@@ -12,7 +12,7 @@
 
 struct world {
     struct sherd_engine *engine;
-    struct sherd_progress progress;
+    struct sherd_signals signals;
     struct sherd_sealed sealed;
     struct sherd_turn turn;
     struct sherd_map *map; /* the next one to offer */
@@ -23,7 +23,7 @@ static int set_up(void **state)
     struct world *w = calloc(1, sizeof(*w));
 
     w->engine = fake_engine_new();
-    w->turn = (struct sherd_turn){.engine = w->engine, .progress = &w->progress, .now_ms = 1000};
+    w->turn = (struct sherd_turn){.engine = w->engine, .signals = &w->signals, .now_ms = 1000};
     w->map = fake_map(4, 3);
     sherd_sealed_init(&w->sealed, 0, 1);
     *state = w;
@@ -157,7 +157,7 @@ static void waits_longer_each_time_until_an_answer_comes(void **state)
     sherd_sealed_offer_live(&w->sealed, 1);
     assert_int_equal(time_out(w, SHERD_LIVE), times_ms[0]);
     assert_int_equal(time_out(w, SHERD_LIVE), times_ms[1]);
-    w->progress.refuses = true;
+    w->signals.refuses = true;
     assert_int_equal(time_out(w, SHERD_LIVE), times_ms[0]);
 }
 
@@ -290,7 +290,7 @@ static void run_bits(void **state)
     set_up(&inner);
     w = inner;
     seal(w);
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->progress);
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->signals);
     sherd_sealed_set_scanned(&w->sealed, 1, 1);
     w->map->version = 2;
     if (row->epoch) w->map->partitions[1].epoch = w->map->partitions[1].open[0].epoch = 2;
@@ -305,14 +305,14 @@ static void bits_of_another_epoch_are_not_set(void **state)
 {
     struct world *w = *state;
 
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->progress); /* no map */
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->signals); /* no map */
     seal(w);
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 2, &w->progress);
-    sherd_sealed_set_rebuilt(&w->sealed, 200, 1, &w->progress);
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 2, &w->signals);
+    sherd_sealed_set_rebuilt(&w->sealed, 200, 1, &w->signals);
     sherd_sealed_set_scanned(&w->sealed, 1, 2);
     assert_false(sherd_bit(w->sealed.report.scanned, 1));
     assert_false(sherd_bit(w->sealed.report.rebuilt, 1));
-    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->progress);
+    sherd_sealed_set_rebuilt(&w->sealed, 1, 1, &w->signals);
     assert_true(sherd_bit(w->sealed.report.rebuilt, 1));
 }
 
@@ -322,9 +322,9 @@ static void a_rebuild_from_before_the_process_is_in_the_first_report(void **stat
     const struct sherd_partition *p = w->map->partitions;
     uint8_t *bytes;
 
-    sherd_progress_set_rebuilt(&w->progress, 0, p[0].epoch, p[0].incarnation[0]);
-    sherd_progress_set_rebuilt(&w->progress, 1, p[1].epoch + 1, p[1].incarnation[2]);
-    sherd_progress_set_rebuilt(&w->progress, 2, p[2].epoch, p[2].incarnation[1] + 1);
+    sherd_signals_set_rebuilt(&w->signals, 0, p[0].epoch, p[0].incarnation[0]);
+    sherd_signals_set_rebuilt(&w->signals, 1, p[1].epoch + 1, p[1].incarnation[2]);
+    sherd_signals_set_rebuilt(&w->signals, 2, p[2].epoch, p[2].incarnation[1] + 1);
     assert_int_equal(sherd_sealed_resume(&w->sealed, fake_encode(w->map, &bytes), 1), 0);
     free(bytes);
     assert_true(sherd_sealed_turn(&w->sealed, &w->turn));
@@ -350,14 +350,14 @@ static void a_slot_of_an_earlier_life_is_not_ours(void **state)
 static void what_is_forgotten_is_news_once(void **state)
 {
     struct world *w = *state;
-    struct sherd_progress progress = {0};
+    struct sherd_signals signals = {0};
 
     seal(w);
-    assert_false(sherd_sealed_note_forgotten(&w->sealed, &progress));
-    progress.forgotten_slots[1] = w->sealed.map->partitions[1].incarnation[2];
-    assert_true(sherd_sealed_note_forgotten(&w->sealed, &progress));
+    assert_false(sherd_sealed_note_forgotten(&w->sealed, &signals));
+    signals.forgotten_slots[1] = w->sealed.map->partitions[1].incarnation[2];
+    assert_true(sherd_sealed_note_forgotten(&w->sealed, &signals));
     assert_int_equal(sherd_sealed_own_slot(&w->sealed, 1), -1);
-    assert_false(sherd_sealed_note_forgotten(&w->sealed, &progress));
+    assert_false(sherd_sealed_note_forgotten(&w->sealed, &signals));
 }
 
 int main(void)

@@ -55,7 +55,7 @@ static void large_values_wait_for_others_unless_those_are_stuck(void **state)
     assert_int_equal(fake_op_count(w->engine), 1);
     pass_time(w, 500);
     assert_int_equal(fake_op_count(w->engine), 2);
-    w->progress.is_tight = true;
+    w->signals.is_tight = true;
     pass_time(w, 1000);
     assert_int_equal(fake_op_count(w->engine), 2);
 }
@@ -65,7 +65,7 @@ static void any_key_may_be_as_large_as_what_came_lately(void **state)
 {
     struct world *w = *state;
 
-    w->progress.lately_size = 4 << 20;
+    w->signals.lately_size = 4 << 20;
     for (unsigned i = 0; i < 3; i++)
         add_to_page(w, 0, i);
     answer_lists(w, SHERD_LIST_REPAIR);
@@ -209,7 +209,7 @@ static void a_lost_page_is_asked_for_again(void **state)
     fake_answer(call, &page);
     pass_time(w, 500);
     assert_int_equal(list_call(w, SHERD_LIST_REPAIR)->request.since, 1);
-    assert_int_equal(w->progress.rescan_asked[0], 0);
+    assert_int_equal(w->signals.rescan_asked[0], 0);
 }
 
 /* As many as there is room for, which wait for a silent node. */
@@ -224,7 +224,7 @@ static struct sherd_repairs *waiting_repairs(struct world *w)
         int size = snprintf(text, sizeof(text), "%u", sherd_repairs_count(q));
         sherd_repairs_add(q, (struct sherd_bytes){text, (size_t)size}, 0, &w->turn);
     }
-    assert_int_equal(w->progress.rescan_asked[0], 0);
+    assert_int_equal(w->signals.rescan_asked[0], 0);
     return q;
 }
 
@@ -249,7 +249,7 @@ static void repairs_that_wait_too_long_make_room_for_others(void **state)
     w->turn.now_ms += 10000;
     sherd_repairs_turn(q, &w->sealed, &w->turn);
     assert_int_equal(sherd_repairs_count(q), 0);
-    assert_int_not_equal(w->progress.rescan_asked[0], 0);
+    assert_int_not_equal(w->signals.rescan_asked[0], 0);
     for (unsigned i = 0; i < 5; i++) /* those that were queued behind do not wait as long again */
         assert_int_equal(count_with_one_more(w, q, 1000), 0);
     assert_int_equal(count_with_one_more(w, q, 10000), 1); /* that of another outage does */
@@ -271,7 +271,7 @@ static void repairs_that_go_on_failing_make_room_for_others(void **state)
         w->engine->op_count = 0; /* it has room for fewer than these */
     }
     assert_int_equal(sherd_repairs_count(q), 256);        /* of 4096 */
-    assert_int_equal(w->progress.rescan_asked[0], 1 | 2); /* both partitions */
+    assert_int_equal(w->signals.rescan_asked[0], 1 | 2); /* both partitions */
     sherd_repairs_free(q);
 }
 
@@ -309,7 +309,7 @@ static void more_repairs_than_fit_become_a_rescan(void **state)
     char text[16];
 
     sherd_repairs_add(q, key_of(1, 0, text), 0, &w->turn);
-    assert_int_equal(w->progress.rescan_asked[0], 2);
+    assert_int_equal(w->signals.rescan_asked[0], 2);
     sherd_repairs_free(q);
 }
 
@@ -440,8 +440,8 @@ static void where_others_would_wait_each_is_tried_briefly_in_turn(void **state)
     char text[16];
 
     begin_outage(w);
-    w->progress.lately_size = 4 << 20;
-    w->progress.is_tight = true;
+    w->signals.lately_size = 4 << 20;
+    w->signals.is_tight = true;
     for (unsigned i = 0; i < 10; i++)
         add_to_page(w, 1, i);
     answer_lists(w, SHERD_LIST_UNDECIDED);
@@ -460,7 +460,7 @@ static void small_ones_hold_nobody_up_and_need_no_turns(void **state)
     struct world *w = *state;
 
     begin_outage(w);
-    w->progress.is_tight = true;
+    w->signals.is_tight = true;
     w->entry.meta.size = 4 << 20;
     add_to_page(w, 0, 0);
     w->entry.meta.size = 1000;
@@ -468,7 +468,7 @@ static void small_ones_hold_nobody_up_and_need_no_turns(void **state)
         add_to_page(w, 1, i);
     answer_lists(w, SHERD_LIST_UNDECIDED);
     fake_finish(w->engine, SHERD_OK); /* they have waited for it */
-    sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->progress);
+    sherd_jobs_turn(&w->jobs, w->turn.now_ms, &w->signals);
     assert_int_equal(fake_op_count(w->engine), 10);
 }
 

@@ -30,11 +30,11 @@ static void the_service_is_told_while_something_is_being_evicted(void **state)
     add_to_page(w, 0, 1);
     answer_lists(w, SHERD_LIST_EVICT);
     for (unsigned i = 0; i < 2; i++) {
-        assert_true(w->progress.is_evicting);
+        assert_true(w->signals.is_evicting);
         fake_finish(w->engine, i == 0 ? SHERD_OK : SHERD_NO_QUORUM);
         turn(w);
     }
-    assert_false(w->progress.is_evicting);
+    assert_false(w->signals.is_evicting);
 }
 
 static void the_service_is_told_of_an_outage_that_lasts(void **state)
@@ -45,13 +45,13 @@ static void the_service_is_told_of_an_outage_that_lasts(void **state)
     for (unsigned i = 0; i < 2; i++) {
         begin_outage(w);
         pass_time(w, 9000);
-        assert_false(w->progress.is_unwritable[1]);
+        assert_false(w->signals.is_unwritable[1]);
         pass_time(w, 1500);
-        assert_true(w->progress.is_unwritable[1]);
-        assert_false(w->progress.is_unwritable[0]);
+        assert_true(w->signals.is_unwritable[1]);
+        assert_false(w->signals.is_unwritable[0]);
         w->engine->silent[1] = false;
         pass_time(w, 500);
-        assert_false(w->progress.is_unwritable[1]);
+        assert_false(w->signals.is_unwritable[1]);
     }
 }
 

@@ -77,13 +77,14 @@ static void share_syncs(void **state)
     const struct sherd_conf conf = {
         .k = 1, .node_count = 1, .nodes = &node, .partitions = 1, .max_memory_bytes = 1 << 30};
     struct sherd_progress progress = {0};
+    struct sherd_signals signals = {0};
     struct sherd_store_ops ops;
     void *context = zmq_ctx_new(), *dealer = zmq_socket(context, ZMQ_DEALER);
 
     row = *state;
     syncing_us = synced = largest = 0;
     stop = false;
-    assert_int_equal(sherd_service_open(&conf, context, 1, &progress, &service), 0);
+    assert_int_equal(sherd_service_open(&conf, context, 1, &progress, &signals, &service), 0);
     ops = *service->store->ops;
     ops.sync = count_sync;
     service->store->ops = &ops;

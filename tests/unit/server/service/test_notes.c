@@ -25,7 +25,7 @@ enum { PARTITIONS = 2, NODES = 3, LIFE = 77 };
 
 static struct sherd_service *s;
 static struct sherd_conf conf;
-static struct sherd_progress progress;
+static struct sherd_signals signals;
 static char folder[64];
 static struct sherd_map *map; /* partition i's slot n is held by node (i + n) % 3; this is node 0 */
 
@@ -34,9 +34,9 @@ static int begin(uint64_t incarnation)
 {
     s = calloc(1, sizeof(*s));
     assert_non_null(s);
-    memset(&progress, 0, sizeof(progress));
+    memset(&signals, 0, sizeof(signals));
     s->conf = &conf;
-    s->progress = &progress;
+    s->signals = &signals;
     s->now_ms = 100000;
     s->wall_ms = UINT64_C(1700000000000);
     s->partitions = (struct sherd_partitions){.node = (uint16_t)conf.self,
@@ -182,12 +182,12 @@ static void what_was_forgotten_stays_forgotten(void **state)
     seal();
     incarnation = s->states[0].incarnation;
     sherd_service_forget(s, 0);
-    assert_int_equal(progress.forgotten_slots[0], 0); /* the keeper may not hear of it yet */
+    assert_int_equal(signals.forgotten_slots[0], 0); /* the keeper may not hear of it yet */
     assert_int_equal(sherd_service_sync(s), 0);
-    assert_int_equal(progress.forgotten_slots[0], incarnation);
+    assert_int_equal(signals.forgotten_slots[0], incarnation);
     again(LIFE + 1);
     assert_int_equal(s->states[0].incarnation, 0);
-    assert_int_equal(progress.forgotten_slots[0], incarnation);
+    assert_int_equal(signals.forgotten_slots[0], incarnation);
     assert_int_equal(sherd_partitions_check(&s->partitions, 0, map->partitions[0].epoch, 0),
                      SHERD_REASON_STRANGER);
     assert_true(s->states[1].incarnation != 0);
@@ -195,12 +195,12 @@ static void what_was_forgotten_stays_forgotten(void **state)
 
 static void end_rebuild(uint16_t i)
 {
-    sherd_progress_set_rebuilt(&progress, i, s->states[i].epoch, s->states[i].incarnation);
+    sherd_signals_set_rebuilt(&signals, i, s->states[i].epoch, s->states[i].incarnation);
 }
 
 static bool was_rebuilt(uint16_t i)
 {
-    return sherd_progress_was_rebuilt(&progress, i, s->states[i].epoch, s->states[i].incarnation);
+    return sherd_signals_was_rebuilt(&signals, i, s->states[i].epoch, s->states[i].incarnation);
 }
 
 static void a_rebuild_is_saved_in_the_next_turn(void **state)
@@ -244,7 +244,7 @@ static void a_rebuild_that_was_forgotten_is_none(void **state)
     sherd_service_forget(s, 0);
     assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
-    assert_false(sherd_progress_was_rebuilt(&progress, 0, s->states[0].epoch, incarnation));
+    assert_false(sherd_signals_was_rebuilt(&signals, 0, s->states[0].epoch, incarnation));
     assert_false(was_rebuilt(0));
 }
 
@@ -316,7 +316,7 @@ static uint64_t seen_after_restart(void)
     s->unsaved = true;
     assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
-    return progress.seen;
+    return signals.seen;
 }
 
 static void who_had_repairs_to_do_looks_at_everything(void **state)
@@ -326,42 +326,42 @@ static void who_had_repairs_to_do_looks_at_everything(void **state)
     };
 
     (void)state;
-    progress.seen = 1234;
+    signals.seen = 1234;
     assert_int_equal(seen_after_restart(), 1234);
-    progress.seen = 2345;
+    signals.seen = 2345;
     sherd_service_repair_later(s, &key, 0);
     assert_int_equal(seen_after_restart(), 0);
-    progress.seen = 3456;
-    progress.backlog = 1;
+    signals.seen = 3456;
+    signals.backlog = 1;
     assert_int_equal(seen_after_restart(), 0);
-    progress.seen = 4567;
-    progress.rescan_asked[3] = 1;
+    signals.seen = 4567;
+    signals.rescan_asked[3] = 1;
     assert_int_equal(seen_after_restart(), 0);
-    progress.seen = 5678;
+    signals.seen = 5678;
     assert_int_equal(seen_after_restart(), 5678);
 }
 
 static void whose_clock_was_ahead_looks_at_everything(void **state)
 {
     (void)state;
-    progress.seen = (sherd_clock_wall_ms_now() + 3600000) << 16;
+    signals.seen = (sherd_clock_wall_ms_now() + 3600000) << 16;
     assert_int_equal(seen_after_restart(), 0);
 }
 
 static void an_idle_node_says_now_and_then_that_it_missed_nothing(void **state)
 {
     (void)state;
-    progress.seen = 1;
+    signals.seen = 1;
     assert_int_equal(sherd_service_sync(s), 0);
-    progress.seen = 2;
+    signals.seen = 2;
     assert_int_equal(sherd_service_sync(s), 0); /* too early for that alone */
     s->now_ms += 10000;
-    progress.seen = 3;
+    signals.seen = 3;
     assert_int_equal(sherd_service_sync(s), 0);
-    progress.seen = 4;
+    signals.seen = 4;
     assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
-    assert_int_equal(progress.seen, 3);
+    assert_int_equal(signals.seen, 3);
 }
 
 static void another_nodes_store_is_refused(void **state)
@@ -457,11 +457,11 @@ static void change_a_record(void)
 static uint64_t serial_after(uint64_t ms, uint64_t heard)
 {
     s->now_ms += ms;
-    progress.serial_heard = heard;
-    progress.is_confirmed = heard != 0;
+    signals.serial_heard = heard;
+    signals.is_confirmed = heard != 0;
     assert_int_equal(sherd_service_heed_keeper(s), 0);
     assert_int_equal(sherd_service_sync(s), 0);
-    return progress.serial;
+    return signals.serial;
 }
 
 static void the_serial_follows_changes_once_a_second(void **state)
@@ -491,7 +491,7 @@ static void a_copy_does_not_catch_up_by_running(void **state)
     assert_int_equal(serial_after(10000, 0), 1);
     again(LIFE + 1);
     assert_int_equal(serial_after(10000, 0), 1);
-    progress.serial_heard = 2;
+    signals.serial_heard = 2;
     assert_int_equal(sherd_service_heed_keeper(s), -EPERM);
     end();
     assert_int_equal(begin(LIFE + 1), -EPERM);
@@ -516,10 +516,10 @@ static void a_serial_that_is_not_durable_is_not_told(void **state)
     ops.save = save_nothing;
     s->store->ops = &ops;
     s->unsaved = true;
-    progress.serial_heard = 1;
+    signals.serial_heard = 1;
     assert_int_equal(sherd_service_heed_keeper(s), 0);
     assert_int_equal(sherd_service_sync(s), -EDQUOT);
-    assert_int_equal(progress.serial, 1);
+    assert_int_equal(signals.serial, 1);
     assert_int_equal(sherd_service_restore(s), 0);
     assert_int_equal(serial_after(0, 1), 1);
 }
@@ -541,7 +541,7 @@ static void a_late_witness_exposes_a_copy_that_has_grown(void **state)
     (void)state;
     again(LIFE + 1);
     assert_int_equal(serial_after(0, 1), 2);
-    sherd_progress_hear_serial(&progress, 2, 1);
+    sherd_signals_hear_serial(&signals, 2, 1);
     assert_int_equal(sherd_service_heed_keeper(s), -EPERM);
 }
 
@@ -583,7 +583,7 @@ static void a_restart_forgets_the_memory_tier(void **state)
     assert_true(s->states[0].voter);
     again(LIFE + 1);
     assert_false(s->states[0].voter);
-    assert_int_equal(progress.forgotten_slots[0], map->partitions[0].incarnation[0]);
+    assert_int_equal(signals.forgotten_slots[0], map->partitions[0].incarnation[0]);
 }
 
 static void the_memory_tier_writes_nothing_to_the_disk(void **state)
@@ -619,7 +619,7 @@ static void an_undone_turn_forgets_only_what_memory_has_lost(void **state)
     assert_int_equal(s->partitions.version, map->version);
     assert_int_equal(sherd_service_restore(s), 0);
     assert_false(s->states[0].voter);
-    assert_int_equal(progress.forgotten_slots[0], incarnation);
+    assert_int_equal(signals.forgotten_slots[0], incarnation);
     assert_true(s->states[1].voter);
     assert_true(sherd_ballot_equal(s->states[1].floor, floor));
     assert_false(s->unsaved); /* a failing disk would undo every further turn */

@@ -28,6 +28,7 @@ static struct sherd_conf_node node = {.endpoint = "inproc://tcp-stand-in", .weig
 static struct sherd_conf conf = {
     .k = 1, .node_count = 1, .nodes = &node, .partitions = PARTITIONS, .max_memory_bytes = MEMORY};
 static struct sherd_progress progress;
+static struct sherd_signals signals;
 static void *context, *local, *remote; /* DEALERs */
 static struct sherd_service *service;
 static pthread_t thread;
@@ -194,7 +195,7 @@ static int start(void **state)
     stop = false;
     numbers[0] = numbers[1] = 0;
     context = zmq_ctx_new();
-    if (sherd_service_open(&conf, context, INCARNATION, &progress, &service) < 0) return -1;
+    if (sherd_service_open(&conf, context, INCARNATION, &progress, &signals, &service) < 0) return -1;
     watch_store();
     if (pthread_create(&thread, NULL, serve, NULL) != 0) return -1;
     local = dealer(SHERD_SERVICE_ENDPOINT);

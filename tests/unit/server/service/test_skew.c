@@ -12,8 +12,8 @@ enum { LIMIT_MS = SHERD_CLOCK_AHEAD_MAX_MS };
 
 static void hear_others(int64_t behind_ms)
 {
-    atomic_store(&s->progress->clock_offset_ms, (int64_t)(s->wall_ms - s->now_ms) - behind_ms);
-    atomic_store(&s->progress->has_clock_offset, true);
+    atomic_store(&s->signals->clock_offset_ms, (int64_t)(s->wall_ms - s->now_ms) - behind_ms);
+    atomic_store(&s->signals->has_clock_offset, true);
     sherd_service_compare_clocks(s);
 }
 
@@ -33,7 +33,7 @@ static void what_has_expired_stays_until_the_others_agree(void **state)
     serve_then(r);
     r.kind = SHERD_COMMIT;
     serve_then(r);
-    atomic_store(&s->progress->has_clock_offset, false);
+    atomic_store(&s->signals->has_clock_offset, false);
     sherd_service_compare_clocks(s);
     assert_true(keeps_shard_in_a_walk());
     hear_others(LIMIT_MS + 1);
@@ -44,7 +44,7 @@ static void what_has_expired_stays_until_the_others_agree(void **state)
 
 static uint32_t frozen_epoch(void)
 {
-    return atomic_load(&s->progress->frozen.epochs[request_of(SHERD_READ, 0).partition]);
+    return atomic_load(&s->signals->frozen.epochs[request_of(SHERD_READ, 0).partition]);
 }
 
 /* A promise is made now, and then this node's clock and the others' are set back. */

@@ -7,6 +7,7 @@
 struct sherd_service *s;
 static struct sherd_conf conf;
 static struct sherd_progress progress;
+static struct sherd_signals signals;
 
 int set_up(void **state)
 {
@@ -19,6 +20,8 @@ int set_up(void **state)
     s->conf = &conf;
     progress = (struct sherd_progress){0};
     s->progress = &progress;
+signals = (struct sherd_signals){0};
+s->signals = &signals;
     s->now_ms = 10 * MINUTE_MS;
     s->wall_ms = WALL_MS;
     s->partitions = (struct sherd_partitions){

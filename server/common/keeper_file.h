@@ -1,12 +1,12 @@
-/* file.h - what the keeper must not forget: the map as it was published, and how far it is
+/* keeper_file.h - what the keeper must not forget: the map as it was published, and how far it is
  * live.
  *
  * The map stays as published, byte for byte, since its successor names the hash of these bytes; so
  * `live`, which moves afterwards, stands before it. DIR/map: magic `u32`, format `u32`, live `u64`,
  * the encoded map, and XXH3_64 (`u64`) of all before it; little-endian. It is replaced at once or
  * not at all. One process at a time holds the directory. Blocks on the disk. */
-#ifndef SHERD_SERVER_KEEPER_FILE_H
-#define SHERD_SERVER_KEEPER_FILE_H
+#ifndef SHERD_SERVER_COMMON_KEEPER_FILE_H
+#define SHERD_SERVER_COMMON_KEEPER_FILE_H
 
 #include <sherd/base.h>
 #include <stdbool.h>

@@ -7,8 +7,8 @@
  *
  * The service notes partitions, when it refuses a request and in its background scan. The
  * background thread reports them. A note holds for one epoch. */
-#ifndef SHERD_SERVER_SERVICE_FROZEN_H
-#define SHERD_SERVER_SERVICE_FROZEN_H
+#ifndef SHERD_SERVER_COMMON_FROZEN_H
+#define SHERD_SERVER_COMMON_FROZEN_H
 
 #include <stdatomic.h>
 

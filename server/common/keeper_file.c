@@ -1,4 +1,4 @@
-#include "server/keeper/file.h"
+#include "server/common/keeper_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

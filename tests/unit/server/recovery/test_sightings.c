@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "server/common/sightings.h"
+#include "server/recovery/lookout.h"
 #include "tests/support/fake_engine.h"
 
 enum { OWN = 1, THERE = 2, CLAIMED = 3 };
@@ -21,18 +21,18 @@ static void who_answers_is_seen_not_who_is_sought(void **state)
 
     (void)state;
     e->life = THERE;
-    sherd_sightings_turn(&s, &conf, e, OWN);
+    sherd_lookout_turn(&s, &conf, e, OWN);
     assert_int_equal(e->sought, CLAIMED);
     assert_int_equal(s.seen[0], OWN);
     assert_int_equal(s.seen[1], THERE);
 
     e->sought = 0;
-    sherd_sightings_turn(&s, &conf, e, OWN);
+    sherd_lookout_turn(&s, &conf, e, OWN);
     assert_int_equal(e->sought, 0); /* one look for each report */
 
     s.sought[1] = THERE;
     e->life = 0;
-    sherd_sightings_turn(&s, &conf, e, OWN);
+    sherd_lookout_turn(&s, &conf, e, OWN);
     assert_int_equal(s.seen[1], 0); /* it is gone */
     fake_engine_free(e);
 }

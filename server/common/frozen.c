@@ -1,7 +1,7 @@
-#include "server/service/frozen.h"
+#include "server/common/frozen.h"
 
 #include "client/base/log.h"
-#include "server/recovery/sealed.h"
+#include "server/common/bits.h"
 
 void sherd_frozen_note(struct sherd_frozen *f, uint16_t partition, uint32_t epoch)
 {

@@ -1,7 +1,7 @@
-#include "server/common/sightings.h"
+#include "server/recovery/lookout.h"
 
-void sherd_sightings_turn(struct sherd_sightings *s, const struct sherd_conf *conf,
-                          struct sherd_engine *engine, uint64_t own)
+void sherd_lookout_turn(struct sherd_sightings *s, const struct sherd_conf *conf,
+                        struct sherd_engine *engine, uint64_t own)
 {
     for (int node = 0; node < (int)conf->node_count; node++) {
         const char *endpoint = conf->nodes[node].endpoint;

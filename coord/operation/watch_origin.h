@@ -5,8 +5,8 @@
  * (server/node/serial.h). A server that restarts therefore opens its store at no lower a generation
  * than the server before it had made durable, unless the store was restored from an earlier copy.
  */
-#ifndef SHERD_CLIENT_API_WATCH_ORIGIN_H
-#define SHERD_CLIENT_API_WATCH_ORIGIN_H
+#ifndef SHERD_COORD_OPERATION_WATCH_ORIGIN_H
+#define SHERD_COORD_OPERATION_WATCH_ORIGIN_H
 
 #include "coord/base/bytes.h"
 #include "coord/map/map.h"
