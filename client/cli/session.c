@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/local/layout.h"
+#include "client/cli/probe.h"
 
 enum { PATIENCE_MS = 500 }; /* for each node, when the deadline may have been too short */
 
@@ -20,7 +20,7 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
     options.timeout_ms = s.timeout_ms;
     code = cli_place_load(cli, &s.place, &s.conf);
     if (code != 0) return code;
-    if (place->dir[0] != '\0' && cli_layout_is_displaced(place->dir, &s.conf)) {
+    if (place->dir[0] != '\0' && cli_probe_is_displaced(place->dir, &s.conf)) {
         sherd_conf_fini(&s.conf);
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "the cluster in %s is stopped, and others have its ports; --conf names "

@@ -57,7 +57,7 @@ static int check_start(const struct cli *cli, const struct local *local, unsigne
 {
     int code;
 
-    if (cli_local_pid(local->place.dir, node) != 0) return 0;
+    if (cli_probe_pid(local->place.dir, node) != 0) return 0;
     code = check_folder(cli, local, node);
     return code != 0 ? code : cli_layout_check_port_of(cli, &local->conf, node);
 }
@@ -137,7 +137,7 @@ static int not_ready(const struct cli *cli, const struct cli_place *place, unsig
 /* The first of the nodes that ended, or `last` + 1. While one is missing the others wait, too. */
 static unsigned find_dead(const char *dir, unsigned first, unsigned last)
 {
-    while (first <= last && cli_local_pid(dir, first) != 0)
+    while (first <= last && cli_probe_pid(dir, first) != 0)
         first++;
     return first;
 }
@@ -259,7 +259,7 @@ static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned 
     if (code != 0) return code;
     if ((cli->options.given & (CLI_TAKES(STORE) | CLI_TAKES(SYNC))) == 0)
         cli->options.store = sherd_conf_store_of(old.conf.store);
-    running = cli_local_count_running(place->dir, (unsigned)old.conf.node_count);
+    running = cli_probe_count_running(place->dir, (unsigned)old.conf.node_count);
     if (running > 0)
         code = cli_fail(
             cli, CLI_ENVIRONMENT,
@@ -379,7 +379,7 @@ static int run_down(struct cli *cli)
 
     if (code != 0) return code;
     count = (unsigned)local.conf.node_count;
-    running = cli_local_count_running(local.place.dir, count);
+    running = cli_probe_count_running(local.place.dir, count);
     is_spread = has_stores_elsewhere(&local);
     kept = may_be_kept(&local) && !cli->options.purge;
     may_kill = !kept || !would_lose(cli, &local.place, count);
@@ -449,7 +449,7 @@ static int run_kill(struct cli *cli)
     pid_t pid;
 
     if (code != 0) return code;
-    pid = cli_local_pid(local.place.dir, node);
+    pid = cli_probe_pid(local.place.dir, node);
     if (pid == 0)
         code = cli_fail(cli, CLI_ENVIRONMENT,
                         "node %u is not running: 'sherd cluster start %u' starts it", node, node);
@@ -470,7 +470,7 @@ static int start_stopped(struct cli *cli)
     if (code != 0) return code;
     code = check_start_all(cli, &local);
     for (unsigned i = 0; i < local.conf.node_count && code == 0; i++) {
-        if (cli_local_pid(local.place.dir, i) != 0) continue;
+        if (cli_probe_pid(local.place.dir, i) != 0) continue;
         code = spawn_node(cli, &local.place, i, false);
         started++;
     }
@@ -500,7 +500,7 @@ static int run_start(struct cli *cli)
     }
     sherd_conf_fini(&local.conf);
     return code != 0 ? code
-                     : print_node(cli, node, cli_local_pid(local.place.dir, node), "started");
+                     : print_node(cli, node, cli_probe_pid(local.place.dir, node), "started");
 }
 
 static int run_wipe(struct cli *cli)

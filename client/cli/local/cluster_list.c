@@ -9,13 +9,13 @@
 
 static json_t *json_of_node(const char *dir, const struct sherd_conf *conf, unsigned node)
 {
-    pid_t pid = cli_local_pid(dir, node);
+    pid_t pid = cli_probe_pid(dir, node);
     const char *state =
         pid == 0 ? "stopped" : (cli_local_is_suspended(pid) ? "suspended" : "running");
 
     return json_pack("{s:i, s:o, s:i, s:s}", "id", (int)node, "pid",
                      pid == 0 ? json_null() : json_integer(pid), "port",
-                     (int)cli_layout_port(conf->nodes[node].endpoint), "state", state);
+                     (int)cli_probe_port(conf->nodes[node].endpoint), "state", state);
 }
 
 static json_t *json_of_local(const char *dir, const struct sherd_conf *conf)

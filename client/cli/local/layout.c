@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -13,8 +12,6 @@
 
 #include "client/cli/local/local.h"
 #include "client/cli/local/registry.h"
-
-enum { CONNECT_MS = 100 };
 
 static const char first_line[] = "# Written by 'sherd cluster up'; for servers and clients.\n";
 
@@ -56,16 +53,9 @@ int cli_layout_check(const struct cli *cli)
     return 0;
 }
 
-static struct sockaddr_in loopback(unsigned port)
-{
-    return (struct sockaddr_in){.sin_family = AF_INET,
-                                .sin_port = htons((uint16_t)port),
-                                .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-}
-
 static int try_port(unsigned port)
 {
-    struct sockaddr_in address = loopback(port);
+    struct sockaddr_in address = cli_probe_address(port);
     int on = 1, rc = 0;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
@@ -103,35 +93,7 @@ int cli_layout_check_ports(const struct cli *cli)
 
 int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *conf, unsigned node)
 {
-    return check_port(cli, cli_layout_port(conf->nodes[node].endpoint), "stop that first");
-}
-
-/* Not by try_port(), which could keep a server from starting just then. */
-static bool is_listened_to(unsigned port)
-{
-    struct sockaddr_in address = loopback(port);
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    struct pollfd ready = {.fd = fd, .events = POLLOUT};
-    bool is_refused;
-
-    if (fd < 0) return false;
-    is_refused = (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 &&
-                  errno != EINPROGRESS) ||
-                 (poll(&ready, 1, CONNECT_MS) == 1 && (ready.revents & POLLERR));
-    close(fd);
-    return !is_refused;
-}
-
-bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf)
-{
-    unsigned count = (unsigned)conf->node_count;
-    bool is_taken = false;
-
-    if (cli_local_count_running(dir, count) != 0) return false;
-    for (unsigned i = 0; i < count && !is_taken; i++)
-        is_taken = is_listened_to(cli_layout_port(conf->nodes[i].endpoint));
-    /* It may have been started meanwhile. */
-    return is_taken && cli_local_count_running(dir, count) == 0;
+    return check_port(cli, cli_probe_port(conf->nodes[node].endpoint), "stop that first");
 }
 
 /* ---- the files: cluster.conf is file 0, node-N.conf file N + 1 ---- */
@@ -389,10 +351,4 @@ void cli_layout_remove(const struct cli_place *place, unsigned node_count)
     keeper_of(place, path);
     cli_local_remove(path);
     cli_local_remove(place->conf);
-}
-
-unsigned cli_layout_port(const char *endpoint)
-{
-    const char *colon = strrchr(endpoint, ':');
-    return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
 }

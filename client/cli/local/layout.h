@@ -16,9 +16,6 @@ int cli_layout_check_ports(const struct cli *cli);
 /* The same for one node of a cluster that is there. */
 int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *conf, unsigned node);
 
-/* Whether none of its servers runs, and others would answer on their ports. */
-bool cli_layout_is_displaced(const char *dir, const struct sherd_conf *conf);
-
 /* Makes the folder and writes cluster.conf and node-N.conf. 0, or an exit code. */
 int cli_layout_write(const struct cli *cli, const struct cli_place *place);
 
@@ -38,9 +35,6 @@ bool cli_layout_is_elsewhere(const struct cli_place *place, unsigned node);
 
 /* Removes what cli_layout_write and servers made, but the logs. */
 void cli_layout_remove(const struct cli_place *place, unsigned node_count);
-
-/* The part of an endpoint after the last colon. */
-unsigned cli_layout_port(const char *endpoint);
 
 /* Whether the keeper's folder has one. */
 bool cli_layout_has_map(const struct cli_place *place);

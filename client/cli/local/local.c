@@ -17,47 +17,6 @@ extern char **environ;
 
 enum { LOCK_FD = 3, POLL_MS = 10, SERVER_PLACES = 3 };
 
-static struct flock whole_file(void)
-{
-    return (struct flock){.l_type = F_WRLCK, .l_whence = SEEK_SET}; /* l_pid 0: OFD locks ask so */
-}
-
-/* The process that holds the lock of an open pid file, or 0. */
-static pid_t holder_of(int fd)
-{
-    struct flock lock = whole_file();
-    char text[16] = "";
-    long pid;
-
-    if (fcntl(fd, F_OFD_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) return 0;
-    if (pread(fd, text, sizeof(text) - 1, 0) <= 0) return 0; /* locked, not started yet */
-    pid = strtol(text, NULL, 10);
-    return pid > 1 && pid <= INT32_MAX ? (pid_t)pid : 0;
-}
-
-pid_t cli_local_pid(const char *dir, unsigned node)
-{
-    char path[CLI_PATH_SIZE];
-    pid_t pid;
-    int fd;
-
-    cli_place_file(dir, node, "pid", path);
-    fd = open(path, O_RDONLY | O_CLOEXEC); /* also of another user */
-    if (fd < 0) return 0;
-    pid = holder_of(fd);
-    close(fd);
-    return pid;
-}
-
-unsigned cli_local_count_running(const char *dir, unsigned count)
-{
-    unsigned running = 0;
-
-    for (unsigned i = 0; i < count; i++)
-        running += cli_local_pid(dir, i) != 0;
-    return running;
-}
-
 bool cli_local_is_suspended(pid_t pid)
 {
     char path[64], text[256] = "";
@@ -99,7 +58,7 @@ static const char *find_server(char out[CLI_PATH_SIZE])
 /* Opens and locks the pid file. A descriptor, or a negative errno (-EBUSY: the node is running). */
 static int lock_pid_file(const char *dir, unsigned node)
 {
-    struct flock lock = whole_file();
+    struct flock lock = cli_probe_pid_lock();
     char path[CLI_PATH_SIZE];
     int fd;
 
@@ -198,12 +157,12 @@ static bool has_pid_file_open(pid_t pid, const char *dir, unsigned node)
 
 void cli_local_signal(const char *dir, unsigned node, int number)
 {
-    pid_t pid = cli_local_pid(dir, node);
+    pid_t pid = cli_probe_pid(dir, node);
     int process = pid > 0 ? pidfd_open(pid, 0) : -1;
 
     if (process < 0) return;
     /* Asked again: now the number cannot pass to another process any more. */
-    if (cli_local_pid(dir, node) == pid && has_pid_file_open(pid, dir, node))
+    if (cli_probe_pid(dir, node) == pid && has_pid_file_open(pid, dir, node))
         pidfd_send_signal(process, number, NULL, 0);
     close(process);
 }
@@ -212,7 +171,7 @@ bool cli_local_wait_one_gone(const char *dir, unsigned node, unsigned timeout_ms
 {
     uint64_t deadline_ms = cli_now_ms() + timeout_ms;
 
-    while (cli_local_pid(dir, node) != 0) {
+    while (cli_probe_pid(dir, node) != 0) {
         if (cli_now_ms() >= deadline_ms) return false;
         cli_sleep_ms(POLL_MS);
     }

@@ -9,12 +9,7 @@
 #include <sys/types.h>
 
 #include "client/cli/place.h"
-
-/* The process of a node, or 0: it is not running. */
-pid_t cli_local_pid(const char *dir, unsigned node);
-
-/* How many of nodes 0..count-1 run. */
-unsigned cli_local_count_running(const char *dir, unsigned count);
+#include "client/cli/probe.h"
 
 /* Whether a running process is stopped (SIGSTOP). */
 bool cli_local_is_suspended(pid_t pid);
