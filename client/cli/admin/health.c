@@ -278,7 +278,9 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
     complain_count(h, i, node->sealing, "partition", "to get a new epoch");
     if (node->learning == 0 && node->kept == 0)
         complain_count(h, i, node->unclean, "partition", "with a learner, or an older epoch open");
-    complain_count(h, i, node->repairs, "repair", "to be done, of keys or whole partitions");
+    /* A node that does not serve yet always counts one repair: the catch-up after its start. */
+    if (node->live > 0 && !node->is_unconfirmed)
+        complain_count(h, i, node->repairs, "repair", "to be done, of keys or whole partitions");
     complain_count(h, i, node->rescans, "partition", "to be looked through for repairs");
     judge_store(h, i);
 }
@@ -352,6 +354,14 @@ static void judge_audits(struct cli_health *h)
                  cli_show_count(text, held, "partition"));
 }
 
+/* True if some node is down or marked out, or is not in this file and was not asked. */
+static bool may_lack_a_node(const struct cli_health *h)
+{
+    for (size_t i = 0; i < h->count; i++)
+        if (cli_keeper_node_is(cli_keeper_node(h->keeper, i), "out")) return true;
+    return h->silent > 0 || h->info.node_count > h->count;
+}
+
 /* Who accepts a loss should know of what. */
 static void judge_losses(struct cli_health *h, const struct cli_session *s)
 {
@@ -360,13 +370,14 @@ static void judge_losses(struct cli_health *h, const struct cli_session *s)
     size_t count = 0;
 
     if (h->info.lost == 0) return;
-    complain(
-        h,
-        "%u of %u partitions lost: too few nodes kept their shards. First bring back every node "
-        "that is down or was marked out, with its store: a partition recovers by itself once "
-        "enough of them return. Only if their stores are gone, 'sherd recover --accept-loss' "
-        "gives up all keys in these partitions",
-        h->info.lost, h->info.partitions);
+    complain(h,
+             "%u of %u partitions lost: too few nodes kept their shards. %s: a partition recovers "
+             "by itself once enough of them return. Only if their stores are gone, 'sherd recover "
+             "--accept-loss' gives up all keys in these partitions",
+             h->info.lost, h->info.partitions,
+             may_lack_a_node(h)
+                 ? "First bring back every node that is down or was marked out, with its store"
+                 : "No node is down, so restart those that came back empty with their old stores");
     if (sherd_ns_list(s->client, all, &count, &outcome) != 0 || count < 2) return;
     for (const struct sherd_ns *ns = all; ns < all + count; ns++)
         if (ns->lost > 0)

@@ -133,6 +133,15 @@ static const char *why_it_waits(const struct cli_node *node)
     return node->is_full ? "it has no room for its shards" : "'sherd status' says why";
 }
 
+/* What a node that has no task needs next. */
+static const char *what_it_awaits(const struct cli_node *node)
+{
+    if (node->is_unconfirmed) return "its store to be confirmed";
+    if (node->live == 0) return "a cluster map";
+    if (node->pending + node->learning > 0) return "its rebuild";
+    return node->sealing > 0 ? "a new epoch" : "its partitions to become clean";
+}
+
 /* A task has its own count of what there is to do. */
 static void show(struct watch *w, const struct cli_node *node)
 {
@@ -149,6 +158,8 @@ static void show(struct watch *w, const struct cli_node *node)
     w->done = node->done;
     if (is_stalled(w))
         snprintf(w->label, sizeof(w->label), "node %u waits; %s", w->node, why_it_waits(node));
+    else if (is_idle)
+        snprintf(w->label, sizeof(w->label), "node %u waits for %s", w->node, what_it_awaits(node));
     else
         snprintf(w->label, sizeof(w->label), "node %u %-8s", w->node, w->task);
     if (is_idle)

@@ -245,6 +245,12 @@ static void show_progress(struct cli_bar *bar, const struct cli_health *h)
         total += h->nodes[i].total;
         bytes += h->nodes[i].done_bytes;
     }
+    if (total > 0)
+        bar->label = "recovering";
+    else if (h->is_otherwise_good)
+        bar->label = "waiting for the writes that are under way to be decided";
+    else
+        bar->label = "waiting for the cluster to become healthy";
     cli_bar_set(bar, done, total, bytes);
 }
 
@@ -260,7 +266,7 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
     struct cli_bar bar;
     int code;
 
-    cli_bar_init(&bar, cli, "waiting", wait_ms > 0 ? LINE_EVERY_MS : 0);
+    cli_bar_init(&bar, cli, "", wait_ms > 0 ? LINE_EVERY_MS : 0);
     for (;;) {
         uint64_t passed_ms = cli_now_ms() - began_ms;
         code = cli_health_read(cli, s, h);
@@ -325,7 +331,7 @@ const struct cli_command cli_status = {
         "waiting (kept its shards, which alone are too few).\n"
         "Where there are several zones, it warns of one without which keys that have parity could\n"
         "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
-        "conf/sherd.conf says what to do. It also warns if some nodes have their store on\n"
+        "docs/operations.md says what to do. It also warns if some nodes have their store on\n"
         "disk and others in memory (.nodes[].stats.store.kind), if the file of an open store was\n"
         "deleted (.nodes[].stats.store.deleted), and if a node does not reach another that\n"
         "answers (.nodes[].stats.unreached).\n\n"

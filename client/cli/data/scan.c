@@ -49,6 +49,9 @@ static const char *explain(const struct scan *scan, struct sherd_bytes prefix,
 {
     char count[CLI_COUNT_TEXT];
 
+    if (scan->left_out == 0 && outcome == SHERD_LOST)
+        return "the keys of some partitions cannot be listed, because more shards are lost than "
+               "the code can rebuild; 'sherd status' says what to do";
     if (scan->left_out == 0 || (outcome != SHERD_OK && outcome != SHERD_LOST))
         return cli_outcome_text(scan->cli, prefix, outcome, text);
     snprintf(text, CLI_LINE_SIZE,
