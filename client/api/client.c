@@ -121,6 +121,15 @@ void sherd_close(struct sherd_client *c)
     free(c);
 }
 
+struct sherd_engine *sherd_client_engine(const struct sherd_client *c) { return c->engine; }
+
+uint32_t sherd_client_timeout_ms(const struct sherd_client *c) { return c->timeout_ms; }
+
+void sherd_client_set_timeout_ms(struct sherd_client *c, uint32_t timeout_ms)
+{
+    c->timeout_ms = timeout_ms;
+}
+
 /* ---- operations ---- */
 
 bool sherd_client_is_key(struct sherd_bytes key)

@@ -18,6 +18,10 @@ struct sherd_client {
     struct sherd_txn *txns; /* that have something under way, or were not ended */
 };
 
+struct sherd_engine *sherd_client_engine(const struct sherd_client *c);
+uint32_t sherd_client_timeout_ms(const struct sherd_client *c);
+void sherd_client_set_timeout_ms(struct sherd_client *c, uint32_t timeout_ms);
+
 /* Frees the transactions that were not ended. After sherd_engine_close(). */
 void sherd_txns_fini(struct sherd_client *c);
 
