@@ -34,7 +34,7 @@ struct bench_options {
     int argc; /* the command line, from the command's name on */
     char **argv;
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, work, rebuild, echo;
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo;
     const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
     const char *workload, *wanted, *format, *csv, *with;
     const char *properties[BENCH_PROPERTIES_MAX + 1]; /* files, up to the first NULL */
@@ -90,8 +90,6 @@ enum bench_option {
     BENCH_RECORD,
     BENCH_ANSWER,
     BENCH_ROUNDS,
-    BENCH_WORK,
-    BENCH_REBUILD,
     BENCH_ECHO,
     BENCH_GOAL,
 };

@@ -20,8 +20,8 @@ static void find_processor(char name[NAME_SIZE])
     if (in) fclose(in);
 }
 
-/* Ratios beside Redis depend on it (NOTES.md). A connection is asked, as a route may name
- * another one than the system's. */
+/* Ratios beside Redis depend on it (docs/performance.md). A connection is asked, as a route may
+ * name another one than the system's. */
 static void find_congestion_control(char name[NAME_SIZE])
 {
     struct sockaddr_in at = {0};

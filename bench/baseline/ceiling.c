@@ -2,8 +2,7 @@
  *
  * Echo servers (echo.h), and one client with a DEALER for each. An operation is one record to every
  * server and one from it (a set's COMMIT rides with the next PREPARE); records go in batches, one
- * message each. No erasure code, no store, no checks: what is left to us to lose. With --work there
- * is the least of these (chores.h). */
+ * message each. No erasure code, no store, no checks: what is left to us to lose. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -15,7 +14,6 @@
 #include <unistd.h>
 #include <zmq.h>
 
-#include "bench/baseline/chores.h"
 #include "bench/baseline/echo.h"
 #include "bench/bench.h"
 #include "bench/loopback.h"
@@ -45,7 +43,6 @@ struct rig {
     int epoll;
     uint32_t to_read;     /* sockets that were signalled, or sent on: that may swallow the signal */
     unsigned char *bytes; /* what is sent */
-    struct bench_chores *chores; /* NULL without --work */
     struct {
         unsigned round, missing;
         uint32_t turn;
@@ -84,7 +81,6 @@ static void take_down(struct rig *r)
     }
     if (r->context != NULL) zmq_ctx_term(r->context);
     if (r->epoll >= 0) close(r->epoll);
-    bench_chores_free(r->chores);
     free(r->bytes);
     free(r->batches);
     free(r->latencies);
@@ -98,15 +94,12 @@ static int send_round(struct rig *r, const struct pattern *p, uint32_t batch)
                                    (uint32_t)bench_echo_size(r->options, p->answer[round])};
     unsigned first = (unsigned)(bench_now_ns() / FAVOUR_NS % r->servers);
     size_t size = bench_echo_size(r->options, p->ask[round]);
-    bool encodes = bench_echo_needs_work(r->options, size);
-    unsigned char *encoded[BENCH_CHORES_SERVERS];
 
     if (round == 0) r->batches[batch].began_ns = bench_now_ns();
-    if (encodes) bench_chores_encode(r->chores, encoded);
     r->batches[batch].missing = p->needed;
     for (unsigned i = 0; i < p->asked; i++) {
         unsigned server = (first + i) % r->servers;
-        int rc = bench_echo_send(r->sockets[server], &head, encodes ? encoded[i] : r->bytes, size);
+        int rc = bench_echo_send(r->sockets[server], &head, r->bytes, size);
         if (rc < 0) return rc;
         r->to_read |= UINT32_C(1) << server;
     }
@@ -137,8 +130,6 @@ static int receive_answer(struct rig *r, unsigned server, struct bench_echo_head
 
     zmq_msg_init(&frame);
     rc = bench_echo_receive(r->sockets[server], head, &frame, ZMQ_DONTWAIT);
-    if (rc == 0 && bench_echo_needs_work(r->options, zmq_msg_size(&frame)))
-        bench_chores_check(r->chores, zmq_msg_data(&frame));
     zmq_msg_close(&frame);
     return rc;
 }
@@ -213,19 +204,18 @@ static void print_result(const struct rig *r, const struct pattern *p, const dou
                          size_t median, double cpu_us_op)
 {
     const struct bench_options *o = r->options;
-    const char *work = o->rebuild ? " for a rebuild" : o->work ? " with work" : "";
     double p50_us = (double)bench_histogram_quantile(&r->latencies[median], 0.5) / 1e3;
     double mb_s = rates[median] * (double)(o->record * 4) / 1e6;
 
     if (o->json) {
-        printf("{\"workload\":\"ceiling %s%s\",\"record\":%llu,\"batch\":%llu,\"depth\":%llu,"
+        printf("{\"workload\":\"ceiling %s\",\"record\":%llu,\"batch\":%llu,\"depth\":%llu,"
                "\"rounds\":%u,\"ops_s\":%.0f,\"mb_s\":%.1f,\"cpu_us_op\":%.2f,"
                "\"latency_us\":{\"p50\":%.1f}}\n",
-               p->name, work, (unsigned long long)o->record, (unsigned long long)o->batch,
+               p->name, (unsigned long long)o->record, (unsigned long long)o->batch,
                (unsigned long long)o->depth, p->rounds, rates[median], mb_s, cpu_us_op, p50_us);
     } else {
-        printf("ceiling %s%s: %.0f ops/s  %.1f MB/s at k = 4, a batch in %.0f us  (runs:", p->name,
-               work, rates[median], mb_s, p50_us);
+        printf("ceiling %s: %.0f ops/s  %.1f MB/s at k = 4, a batch in %.0f us  (runs:", p->name,
+               rates[median], mb_s, p50_us);
         for (size_t i = 0; i < o->runs; i++)
             printf(" %.0f", rates[i]);
         puts(")");
@@ -239,9 +229,7 @@ static int measure(struct rig *r, const struct pattern *p)
     uint64_t batches = (o->operations + o->batch - 1) / o->batch;
     uint32_t in_flight = (uint32_t)((o->depth + o->batch - 1) / o->batch);
     double *rates = calloc(o->runs, sizeof(*rates));
-    /* With work, until servers have all their memory. */
-    uint64_t warmup = (o->work && !o->rebuild ? o->records / o->batch : 0) +
-                      (batches - 1) / BENCH_WARMUP_PART + 1;
+    uint64_t warmup = (batches - 1) / BENCH_WARMUP_PART + 1;
     double cpu_us;
     int rc = rates == NULL ? -ENOMEM : 0;
 
@@ -256,62 +244,24 @@ static int measure(struct rig *r, const struct pattern *p)
     }
     cpu_us = (processor_us(r) - cpu_us) / (double)(o->runs * batches * o->batch);
     if (rc == 0) rc = check_servers(r); /* a quorum goes on without one */
-    if (rc == 0 && o->rebuild && bench_chores_made(r->chores) < o->runs * o->operations)
-        rc = -ENODATA;
     if (rc == 0) print_result(r, p, rates, bench_median(rates, o->runs), cpu_us);
     free(rates);
     return rc;
 }
 
-/* No fewer than all runs and the warm-up make. */
-static uint64_t rebuilt_shards(const struct bench_options *o)
-{
-    return (o->runs + 1) * (o->operations + o->batch);
-}
-
 static int set_up(struct rig *r)
 {
     const struct bench_options *o = r->options;
-    int rc = 0;
 
     r->bytes = bench_echo_new_bytes(o);
     r->batches = calloc(IN_FLIGHT_MAX, sizeof(*r->batches));
     r->latencies = calloc(o->runs, sizeof(*r->latencies));
     if (r->bytes == NULL || r->batches == NULL || r->latencies == NULL) return -ENOMEM;
     for (; r->servers < o->servers; r->servers++) {
-        rc = bench_echo_start(o, &r->pids[r->servers], r->endpoints[r->servers]);
+        int rc = bench_echo_start(o, &r->pids[r->servers], r->endpoints[r->servers]);
         if (rc < 0) return rc;
     }
-    if (o->work) r->chores = bench_chores_new(o, BENCH_CHORES_K * o->depth);
-    if (o->work && !r->chores) return -ENOMEM;
-    if (o->rebuild) rc = bench_chores_rebuild(r->chores, rebuilt_shards(o));
-    return rc < 0 ? rc : connect_all(r);
-}
-
-/* 0, or an exit code. */
-static int check_work(const struct bench_options *o)
-{
-    uint64_t memory = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-
-    if (!o->work && (bench_is_given(o, BENCH_VALUE) || bench_is_given(o, BENCH_RECORDS)))
-        return bench_fail(BENCH_USAGE, "--value and --records go with --work");
-    if (o->rebuild && (!o->work || !o->get || o->set))
-        return bench_fail(BENCH_USAGE, "--rebuild goes with --work --get");
-    if (o->rebuild && rebuilt_shards(o) > memory / 2 / o->record)
-        return bench_fail(
-            BENCH_USAGE,
-            "--rebuild keeps a --record for each operation: give fewer --operations or --runs");
-    if (!o->work) return 0;
-    if (o->servers != BENCH_CHORES_SERVERS)
-        return bench_fail(BENCH_USAGE, "--work is for six servers");
-    if (o->value_size > BENCH_CHORES_K * o->record || o->record <= o->answer)
-        return bench_fail(
-            BENCH_USAGE,
-            "--work: a --record must hold a quarter of --value, and be larger than an --answer");
-    if (2 * o->servers * (o->records + o->depth + BENCH_CHORES_K * o->batch) * o->record > memory)
-        return bench_fail(BENCH_USAGE,
-                          "--work: --records, --depth and --batch need too much memory");
-    return 0;
+    return connect_all(r);
 }
 
 static int run(const struct bench_options *o)
@@ -324,9 +274,8 @@ static int run(const struct bench_options *o)
         {"get", 1,                   {o->answer, 0},         {o->record, 0},         k, k   },
     };
     bool both = o->set == o->get;
-    int rc = check_work(o);
+    int rc;
 
-    if (rc != 0) return rc;
     if (o->record * o->batch > UINT32_MAX || o->answer * o->batch > UINT32_MAX)
         return bench_fail(BENCH_USAGE, "--record times --batch must be less than 4 GiB");
     if (o->echo) return bench_echo_serve(o);
@@ -335,7 +284,6 @@ static int run(const struct bench_options *o)
     if (rc == 0 && (both || o->get)) rc = measure(&r, &patterns[1]);
     take_down(&r);
     if (rc == -ECHILD) return bench_fail(BENCH_ENVIRONMENT, "an echo server has ended");
-    if (rc == -ENODATA) return bench_fail(BENCH_ENVIRONMENT, "fewer shards were made than read");
     if (rc != 0) return bench_fail(BENCH_ENVIRONMENT, "%s", strerror(-rc));
     return both ? bench_machine_print(o) : 0;
 }
@@ -343,20 +291,15 @@ static int run(const struct bench_options *o)
 const struct bench_command bench_ceiling = {
     .name = "ceiling",
     .summary = "what there is to reach: ZeroMQ alone with our messages, memcpy, CRC, ISA-L",
-    .help =
-        "A set is one round to all of the echo servers, a get one to two thirds (k of 4+2).\n"
-        "With --quorum a set ends with five answers of six.\n"
-        "MB/s counts four records an operation: a value's data shards. A whole batch is in\n"
-        "flight at least, whatever --depth says.\n\n"
-        "  sherd-bench ceiling\n"
-        "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n"
-        "  sherd-bench ceiling --work --value 4KiB --record 1100 --records 40000\n"
-        "  sherd-bench ceiling --work --get --rebuild --value 1MiB --record 256KiB --batch 2 \\\n"
-        "      --records 1000 --operations 1000 --runs 1\n",
+    .help = "A set is one round to all of the echo servers, a get one to two thirds (k of 4+2).\n"
+            "With --quorum a set ends with five answers of six.\n"
+            "MB/s counts four records an operation: a value's data shards. A whole batch is in\n"
+            "flight at least, whatever --depth says.\n\n"
+            "  sherd-bench ceiling\n"
+            "  sherd-bench ceiling --record 256KiB --batch 1 --depth 16 --operations 2000\n",
     .options = BENCH_TAKES(SERVERS) | BENCH_TAKES(BATCH) | BENCH_TAKES(RECORD) |
                BENCH_TAKES(ANSWER) | BENCH_TAKES(OPERATIONS) | BENCH_TAKES(DEPTH) |
                BENCH_TAKES(RUNS) | BENCH_TAKES(ROUNDS) | BENCH_TAKES(SET) | BENCH_TAKES(GET) |
-               BENCH_TAKES(CELL) | BENCH_TAKES(WORK) | BENCH_TAKES(REBUILD) | BENCH_TAKES(VALUE) |
-               BENCH_TAKES(RECORDS) | BENCH_TAKES(QUORUM) | BENCH_TAKES(ECHO),
+               BENCH_TAKES(CELL) | BENCH_TAKES(QUORUM) | BENCH_TAKES(ECHO),
     .run = run,
 };

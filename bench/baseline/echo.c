@@ -12,7 +12,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "bench/baseline/chores.h"
 #include "bench/loopback.h"
 #include "bench/program.h"
 
@@ -29,11 +28,6 @@ size_t bench_echo_size(const struct bench_options *o, size_t record)
 static size_t largest_size(const struct bench_options *o)
 {
     return bench_echo_size(o, MAX(o->record, o->answer));
-}
-
-bool bench_echo_needs_work(const struct bench_options *o, size_t size)
-{
-    return o->work && size == o->record * o->batch;
 }
 
 /* Written to: pages that never were are all the same one, which is always in the cache. */
@@ -98,8 +92,7 @@ __attribute__((visibility("default"))) pid_t getpid(void)
 struct server {
     const struct bench_options *options;
     void *context, *socket;
-    void *bytes;                 /* what is sent */
-    struct bench_chores *chores; /* NULL without --work */
+    void *bytes; /* what is sent */
 };
 
 static int open_server(struct server *s)
@@ -109,8 +102,7 @@ static int open_server(struct server *s)
     size_t size = sizeof(endpoint);
 
     s->bytes = bench_echo_new_bytes(o);
-    s->chores = o->work ? bench_chores_new(o, o->records) : NULL;
-    if (s->bytes == NULL || (o->work && s->chores == NULL)) return -ENOMEM;
+    if (s->bytes == NULL) return -ENOMEM;
     s->context = zmq_ctx_new();
     s->socket = zmq_socket(s->context, ZMQ_ROUTER);
     if (s->socket == NULL) return -errno;
@@ -128,8 +120,6 @@ static int take_request(struct server *s, struct bench_echo_head *head)
 
     zmq_msg_init(&frame);
     rc = bench_echo_receive(s->socket, head, &frame, 0);
-    if (rc == 0 && bench_echo_needs_work(s->options, zmq_msg_size(&frame)))
-        bench_chores_keep(s->chores, &frame);
     zmq_msg_close(&frame);
     return rc;
 }
@@ -138,14 +128,12 @@ static int answer(struct server *s, zmq_msg_t *identity)
 {
     const struct bench_options *o = s->options;
     struct bench_echo_head head = {0};
-    void *bytes = s->bytes;
     int rc = zmq_msg_recv(identity, s->socket, 0) < 0 ? -errno : take_request(s, &head);
 
     if (rc < 0) return rc;
     if (head.answer_size < sizeof(head) || head.answer_size > largest_size(o)) return -EBADMSG;
-    if (bench_echo_needs_work(o, head.answer_size)) bytes = bench_chores_fetch(s->chores);
     if (zmq_msg_send(identity, s->socket, ZMQ_SNDMORE) < 0) return -errno;
-    return bench_echo_send(s->socket, &head, bytes, head.answer_size);
+    return bench_echo_send(s->socket, &head, s->bytes, head.answer_size);
 }
 
 int bench_echo_serve(const struct bench_options *o)
@@ -166,7 +154,6 @@ int bench_echo_serve(const struct bench_options *o)
     }
     if (s.socket != NULL) zmq_close(s.socket);
     if (s.context != NULL) zmq_ctx_term(s.context);
-    bench_chores_free(s.chores);
     free(s.bytes);
     return bench_fail(BENCH_ENVIRONMENT, "echo server: %s", zmq_strerror(-rc));
 }

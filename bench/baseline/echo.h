@@ -2,7 +2,7 @@
  *
  * Each is a process with a ROUTER and a loop that only answers. It is this program started anew, as
  * real servers are. Mere forks would have libzmq at the same addresses as each other, and on
- * shared processors that makes them faster than servers that were started apart (NOTES.md). */
+ * shared processors that makes them faster than servers that were started apart. */
 #ifndef SHERD_BENCH_BASELINE_ECHO_H
 #define SHERD_BENCH_BASELINE_ECHO_H
 
@@ -30,9 +30,6 @@ int bench_echo_serve(const struct bench_options *o);
 
 /* The bytes of a message: a batch of records that have so many each. */
 size_t bench_echo_size(const struct bench_options *o, size_t record);
-
-/* Whether there is work to be done with a message of this size: it has shards. */
-bool bench_echo_needs_work(const struct bench_options *o, size_t size);
 
 /* Enough to send the largest message from; the caller frees them. NULL: no memory. */
 void *bench_echo_new_bytes(const struct bench_options *o);

@@ -18,9 +18,6 @@
 #define CEILING_1M  "--runs 1 --record 262218 --operations 500"
 #define CEILING_ONE "--runs 1 --record 330 --batch 1 --depth 1 --operations 5000"
 
-/* The same with the least work of a store (chores.h). */
-#define WORK "ceiling --work "
-
 /* What is judged of a `compare`, and by what. */
 #define SETS_BESIDE "sherd_write_ops_s", "write_ops_s"
 #define GETS_BESIDE "sherd_read_ops_s", "read_ops_s"
@@ -37,19 +34,12 @@
 /* clang-format off */
 #define AT_LEAST(number) .sense = BENCH_AT_LEAST, .limit = number
 #define AT_MOST(number) .sense = BENCH_AT_MOST, .limit = number
-#define CONTROL .sense = BENCH_CONTROL
 
 #define CODEC(code, size)                                                                          \
     {1, "encode " code ", " size ", beside ISA-L", "encode_gb_s", "isal_encode_gb_s",              \
      .ours = {BENCH_ALONE, "codec --cell 50 --code " code " --value " size, ""}, AT_LEAST(0.9)},   \
     {1, "decode " code ", " size ", beside ISA-L", "decode_gb_s", "isal_decode_gb_s",              \
      .ours = {BENCH_ALONE, "codec --cell 50 --code " code " --value " size, ""}, AT_LEAST(0.9)}
-
-/* What clients and servers give up for a higher clock: see sherd_ecc_spare_clock(). */
-#define SPARING(kind, size)                                                                        \
-    {1, kind " 4+2, " size ", sparing the clock, beside ISA-L", kind "_sparing_gb_s",              \
-     "isal_" kind "_gb_s", .ours = {BENCH_ALONE, "codec --cell 50 --code 4+2 --value " size, ""},  \
-     CONTROL}
 
 /* `sets`, `gets`: so many to a message as the client has, by the counters of the nodes. */
 #define CEILING(size, records, limits, sets, gets)                                                 \
@@ -62,14 +52,7 @@
      AT_LEAST(0.75)},                                                                              \
     {2, "get " size ", beside ZeroMQ", "ops_s",                                                    \
      .ours = {BENCH_SIX, "run -w read", records},                                                  \
-     .beside = {BENCH_ALONE, "ceiling --get --batch " #gets " " limits, ""}, AT_LEAST(0.75)},      \
-    LEAST_WORK("set", size, records, #sets " " limits),                                            \
-    LEAST_WORK("get", size, records, #gets " " limits)
-
-#define LEAST_WORK(kind, size, records, batch)                                                     \
-    {2, "the least work of a store: " kind " " size ", beside ZeroMQ", "ops_s",                    \
-     .ours = {BENCH_ALONE, WORK "--" kind " --batch " batch, records},                             \
-     .beside = {BENCH_ALONE, "ceiling --" kind " --batch " batch, ""}, CONTROL}
+     .beside = {BENCH_ALONE, "ceiling --get --batch " #gets " " limits, ""}, AT_LEAST(0.75)}
 
 #define REDIS_WAIT(size, records, number)                                                          \
     {3, "set " size ", beside redis-wait; all nodes", SETS_BESIDE,                                 \
@@ -81,41 +64,24 @@
     {4, "get " size ", beside one Redis", GETS_BESIDE,                                             \
      .ours = {BENCH_SIX, "compare --runs 1 --with redis", records}, AT_LEAST(number)}
 
-#define LEAST_SET(size, records, batch)                                                            \
-    {3, "the least work of a store: set " size ", beside redis-wait", "ops_s", "write_ops_s",      \
-     .ours = {BENCH_ALONE, WORK "--set --batch " batch, records},                                  \
-     .beside = {BENCH_SIX, "compare --runs 1 --with redis-wait", records}, CONTROL}
-
 #define HELD(size, records)                                                                        \
     {5, "memory of values of " size ", beside redis-wait", "bytes_byte",                           \
      .ours = {BENCH_SIX, "held --key 24", records},                                                \
      .beside = {BENCH_ALONE, "held --key 24 --with redis-wait", records}, AT_MOST(0.45),           \
      .once = true}
 
-/* The rebuild is to outlast a second of warm-up and the run; one of ten seconds has two of the maps
- * that admit what is done so far. To kill and start a process takes these processors a tenth of a
- * second: `when` says whether that counts. */
-#define REBUILD(what, field, load, seconds, when, place, records, sense)                           \
-    {10, what " beside none", "kinds." field,                                                      \
-     .ours = {place, load " --duration " #seconds "s --at " when " start-empty:3", records},       \
-     .beside = {place, load " --duration " #seconds "s", records}, sense,                          \
-     .rebuilds_s = 1 + (seconds)}
+/* The rebuild must outlast a second of warm-up and the run, whose ten seconds include two of the
+ * maps that admit rebuilt partitions. The node is killed and started during the warm-up, because
+ * that alone takes two processors a tenth of a second. */
+#define REBUILD(what, field, load, place, records)                                                 \
+    {10, what " during a rebuild: p99 beside none", "kinds." field ".us.p99",                      \
+     .ours = {place, load " --duration 10s --at warmup start-empty:3", records},                   \
+     .beside = {place, load " --duration 10s", records}, AT_MOST(1.5), .rebuilds_s = 11}
 
 #define REBUILDS(size, place, records)                                                             \
-    REBUILD("get " size " during a rebuild: p99", "read.us.p99", SOME_LOAD, 10, "warmup", place,   \
-            records, AT_MOST(1.5)),                                                                \
-    REBUILD("set " size " during a rebuild: p99", "update.us.p99", SOME_LOAD, 10, "warmup", place, \
-            records, AT_MOST(1.5)),                                                                \
-    REBUILD("set " size " during a rebuild: median", "update.us.p50", SOME_LOAD, 10, "warmup",     \
-            place, records, CONTROL),                                                              \
-    REBUILD("set " size " with a quorum during a rebuild: p99", "update.us.p99",                   \
-            SOME_LOAD " --quorum", 10, "warmup", place, records, AT_MOST(1.5))
-
-#define REBUILD_CONTROLS(what, load, seconds, when)                                                \
-    REBUILD("get 64 KiB " what ": p99", "read.us.p99", load, seconds, when, BENCH_SIX, FEW_KEYS,   \
-            CONTROL),                                                                              \
-    REBUILD("set 64 KiB " what ": p99", "update.us.p99", load, seconds, when, BENCH_SIX, FEW_KEYS, \
-            CONTROL)
+    REBUILD("get " size, "read", SOME_LOAD, place, records),                                       \
+    REBUILD("set " size, "update", SOME_LOAD, place, records),                                     \
+    REBUILD("set " size " with a quorum", "update", SOME_LOAD " --quorum", place, records)
 
 #define SCALE(what, load)                                                                          \
     {11, "processor time of " what ": 8 clients beside 1", "cpu_us_op",                            \
@@ -124,12 +90,6 @@
     {11, "processor time of " what ": 12 nodes beside 6", "cpu_us_op",                             \
      .ours = {BENCH_TWELVE, "run -w " load, KIB_1},                                                \
      .beside = {BENCH_SIX, "run -w " load, KIB_1}, AT_MOST(1.2)}
-
-/* Twelve nodes are sent 12 messages for 64 sets instead of 6, and 10 for gets instead of 4. */
-#define SPREAD(kind, batch)                                                                        \
-    {11, "the least work of a store: a " kind " in the messages of 12 nodes beside 6", "cpu_us_op",\
-     .ours = {BENCH_ALONE, WORK "--" kind " --batch " #batch " " CEILING_1K, KIB_1},               \
-     .beside = {BENCH_ALONE, WORK "--" kind " --batch 64 " CEILING_1K, KIB_1}, CONTROL}
 
 #define GROWN(what, options)                                                                       \
     {11, "processor time an operation: 10^7 keys beside 10^4" what, "cpu_us_op",                   \
@@ -146,21 +106,14 @@ const struct bench_goal bench_goals[] = {
     CODEC("4+2", "4KiB"), CODEC("4+2", "64KiB"), CODEC("4+2", "1MiB"),
     CODEC("8+3", "4KiB"), CODEC("8+3", "64KiB"), CODEC("8+3", "1MiB"),
     CODEC("10+4", "4KiB"), CODEC("10+4", "64KiB"), CODEC("10+4", "1MiB"),
-    SPARING("encode", "4KiB"), SPARING("decode", "4KiB"),
-    SPARING("encode", "1MiB"), SPARING("decode", "1MiB"),
 
     CEILING("1 KiB", KIB_1, CEILING_1K, 64, 64), CEILING("4 KiB", KIB_4, CEILING_4K, 64, 64),
     CEILING("64 KiB", KIB_64, CEILING_64K, 16, 32), CEILING("1 MiB", MIB_1, CEILING_1M, 4, 2),
 
     REDIS_WAIT("1 KiB", KIB_1, 0.8), REDIS_WAIT("4 KiB", KIB_4, 1.0),
     REDIS_WAIT("64 KiB", KIB_64, 1.5), REDIS_WAIT("1 MiB", MIB_1, 2.0),
-    LEAST_SET("1 KiB", KIB_1, "64 " CEILING_1K), LEAST_SET("4 KiB", KIB_4, "64 " CEILING_4K),
-    LEAST_SET("64 KiB", KIB_64, "16 " CEILING_64K), LEAST_SET("1 MiB", MIB_1, "4 " CEILING_1M),
 
     REDIS("1 KiB", KIB_1, 0.25), REDIS("64 KiB", KIB_64, 0.8), REDIS("1 MiB", MIB_1, 0.6),
-    {4, "the least work of a store: get 64 KiB, beside one Redis", "ops_s", "read_ops_s",
-     .ours = {BENCH_ALONE, WORK "--get --batch 32 " CEILING_64K, KIB_64},
-     .beside = {BENCH_SIX, "compare --runs 1 --with redis", KIB_64}, CONTROL},
 
     HELD("4 KiB", "--value 4KiB --records 20000"), HELD("16 KiB", "--value 16KiB --records 10000"),
     HELD("64 KiB", KIB_64), HELD("1 MiB", MIB_1),
@@ -176,12 +129,6 @@ const struct bench_goal bench_goals[] = {
     {6, "put 1 KiB, beside three etcd; a quorum", SETS_BESIDE,
      .ours = {BENCH_SIX, "compare --runs 1 --quorum --with etcd", "--value 1KiB --records 20000"},
      AT_LEAST(10)},
-    {6, "the least work of a store: put 1 KiB, beside three etcd", "ops_s", "write_ops_s",
-     .ours = {BENCH_ALONE, WORK "--set " CEILING_1K, KIB_1},
-     .beside = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"}, CONTROL},
-    {6, "the least work of a store: get 1 KiB, beside three etcd", "ops_s", "read_ops_s",
-     .ours = {BENCH_ALONE, WORK "--get " CEILING_1K, KIB_1},
-     .beside = {BENCH_SIX, "compare --runs 1 --with etcd", "--value 1KiB --records 20000"}, CONTROL},
 
     {7, "set, one at a time: p50 beside one round of ZeroMQ", "latency_us.p50",
      .ours = {BENCH_SIX, "run -w write --depth 1", "--value 1KiB --records 5000"},
@@ -210,34 +157,16 @@ const struct bench_goal bench_goals[] = {
     {9, "rebuild of 1 MiB values, MB/s", "mb_s",
      .ours = {BENCH_UNLIMITED, "rebuild --runs 1 --depth 16", "--value 1MiB --records 1000"},
      AT_LEAST(200)},
-    {9, "the least work of a store: 1 MiB values rebuilt, beside read (0.8 meets it)", "ops_s",
-     .ours = {BENCH_ALONE, WORK "--get --rebuild --batch 2 --depth 16 --runs 1 --record 262218",
-              "--value 1MiB --records 1000 --operations 1000"},
-     .beside = {BENCH_UNLIMITED, "run -w read", "--value 1MiB --records 1000"}, CONTROL},
     {9, "rebuild of 1 KiB values, keys/s", "keys_s",
      .ours = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"},
      AT_LEAST(50000)},
-    {9, "rebuild of 1 KiB values, keys/s: a million beside 200 000", "keys_s",
-     .ours = {BENCH_UNLIMITED, "rebuild --runs 1", "--value 1KiB --records 1000000"},
-     .beside = {BENCH_UNLIMITED_MORE, "rebuild --runs 1", "--value 1KiB --records 200000"},
-     CONTROL},
 
     REBUILDS("64 KiB", BENCH_SIX, FEW_KEYS),
-    /* So little load may not slow it down: at its cap it takes six seconds. */
-    REBUILD_CONTROLS("at 400 a second during a rebuild", "run -w a --target 400", 5, "warmup"),
-    REBUILD_CONTROLS("while a node is killed, started and rebuilt", SOME_LOAD, 10, "0%"),
     REBUILDS("1 KiB", BENCH_SIX_MORE, MANY_KEYS),
 
     SCALE("a set", "write"), SCALE("a set with a quorum", "write --quorum"),
     SCALE("a get", "read"), SCALE("an operation of YCSB A", "a"),
     SCALE("YCSB A with keys twice as hot", "a --wanted zipfian"),
-    SPREAD("set", 32), SPREAD("get", 26),
-    {11, "processor time of a set: 12 nodes with 128 in flight beside 6 with 64", "cpu_us_op",
-     .ours = {BENCH_TWELVE, "run -w write --depth 128", KIB_1},
-     .beside = {BENCH_SIX, "run -w write", KIB_1}, CONTROL},
-    {11, "processor time of YCSB A without hot keys: 8 clients beside 1", "cpu_us_op",
-     .ours = {BENCH_SIX, "run -w a --wanted uniform --clients 8", KIB_1},
-     .beside = {BENCH_SIX, "run -w a --wanted uniform", KIB_1}, CONTROL},
     GROWN("", ""), GROWN("; a quorum", " --quorum"),
     GROWN("; no hot keys", " --wanted uniform"),
 

@@ -31,12 +31,12 @@ struct bench_side {
 /* What is judged is `field` of the output of ours ("latency_us.p50"), divided by the same of what
  * it is put beside, or by the field `by` of that, or else of its own output. Without either, the
  * field itself. The ratio of the medians is judged; with BENCH_IN_NO_RUN, which is for failures,
- * the worst run. A BENCH_CONTROL is not judged: it shows what a goal's distance is made of. */
+ * the worst run. */
 struct bench_goal {
     unsigned number; /* 1 to BENCH_GOAL_MAX; several may have one */
     const char *what, *field, *by;
     struct bench_side ours, beside;
-    enum { BENCH_AT_LEAST, BENCH_AT_MOST, BENCH_IN_NO_RUN, BENCH_CONTROL } sense;
+    enum { BENCH_AT_LEAST, BENCH_AT_MOST, BENCH_IN_NO_RUN } sense;
     double limit;
     bool once; /* a second time would find it done */
     /* A run of ours that is protected again sooner after its fault has measured something else. */

@@ -372,7 +372,6 @@ static void write_goals(FILE *page, json_t *all)
         if (!begun)
             fputs("The median is the ratio of both sides' medians; from and to are ratios within a "
                   "run.\n"
-                  "A control is no goal: it shows what the distance to one is made of.\n"
                   "Stolen is the processors' time that a hypervisor gave to others meanwhile.\n\n"
                   "| # | what | median | from | to | stolen | wanted | |\n"
                   "| -: | ---- | -----: | ---: | -: | -----: | ------ | - |\n",

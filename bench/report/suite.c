@@ -195,7 +195,6 @@ static struct spread spread_of(const struct suite *s, const struct bench_goal *g
 static const char *verdict_of(const struct bench_goal *g, struct spread spread)
 {
     if (!spread.valid) return "failed";
-    if (g->sense == BENCH_CONTROL) return "control";
     if (g->sense == BENCH_IN_NO_RUN) return spread.most == 0 ? "met" : "missed";
     if (g->sense == BENCH_AT_LEAST) return spread.median >= g->limit ? "met" : "missed";
     return spread.median <= g->limit ? "met" : "missed";
@@ -205,11 +204,10 @@ static void judge(struct suite *s, const struct bench_goal *g)
 {
     struct spread spread = spread_of(s, g);
     const char *verdict = verdict_of(g, spread);
-    char wanted[32] = "";
+    char wanted[32];
 
-    if (g->sense != BENCH_CONTROL)
-        snprintf(wanted, sizeof(wanted), "at %s %g", g->sense == BENCH_AT_LEAST ? "least" : "most",
-                 g->limit);
+    snprintf(wanted, sizeof(wanted), "at %s %g", g->sense == BENCH_AT_LEAST ? "least" : "most",
+             g->limit);
     s->missed |= !spread.valid || strcmp(verdict, "missed") == 0;
     printf("%2u  %-72s %9.4g  (%.4g to %.4g)  %.0f %% stolen  %s  %s\n", g->number, g->what,
            spread.median, spread.least, spread.most, 100 * s->stolen, wanted, verdict);
@@ -372,7 +370,7 @@ const struct bench_command bench_suite = {
     .name = "suite",
     .summary = "all goals, in clusters of its own: a table, and a report with pictures",
     .help =
-        "Takes about an hour, in which nothing else should run. DIR gets goals.json, with all\n"
+        "Takes up to an hour, in which nothing else should run. DIR gets goals.json, with all\n"
         "that was measured, runs.json for the pictures, and what 'sherd-bench report' makes of\n"
         "them. With --goal there is no DIR: its lines of the table are only printed.\n"
         "'stolen' is the share of the processors' time that a hypervisor gave to others.\n"
