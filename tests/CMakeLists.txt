@@ -279,7 +279,7 @@ endif()
 # disk; chaos_long.sh has an hour.
 sherd_add_test(cluster chaos WAITS TIMEOUT 900 ARGS --minutes 2 --seed 1
   SOURCES chaos/cluster.c chaos/events.c chaos/faults.c
-    chaos/history.c chaos/links.c chaos/net.c chaos/proxy.c
+    chaos/history.c chaos/links.c chaos/dice.c chaos/allowance.c chaos/net.c chaos/proxy.c
     chaos/worker.c
   LINKS sherd_cluster_tests)
 target_compile_definitions(test_cluster_chaos PRIVATE

@@ -1,4 +1,4 @@
-/* chaos_cache.h - the user of a cache in the memory tier, beside the namespaces on disk.
+/* cache.h - the user of a cache in the memory tier, beside the namespaces on disk.
  *
  * Each restart of a server loses its part of that cache, so a value may be missing at any time and
  * no history is kept. The user is the only writer of its keys, and writes rising numbers. A read

@@ -1,4 +1,4 @@
-/* chaos_cluster.h - the processes of a chaos test: servers and clients, each in a namespace of its
+/* cluster.h - the processes of a chaos test: servers and clients, each in a namespace of its
  * own, started by us from one file; and one that watches whether the cluster is whole.
  *
  * Main thread, but for what is said to be atomic. Whoever ends without having been told to fails

@@ -1,4 +1,4 @@
-/* chaos_events.h - what a client asked for and was told, line by line in a file, so that the client
+/* events.h - what a client asked for and was told, line by line in a file, so that the client
  * may be killed at any moment: a line is with the kernel before a request is with anybody.
  *
  * One object a line, as tests/history reads them: {"process":3,"type":"invoke","f":"set","key":"k",

@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/chaos/fault_parts.h"
+#include "tests/chaos/dice.h"
+#include "tests/chaos/links.h"
 
 enum {
     SECOND_US = 1000000,
@@ -13,10 +14,8 @@ enum {
     DAY_MS = 86400000,
     STEP_US = 20 * SECOND_US, /* after a leap, writes may end with CLOCK for so long */
     FIRST_LOAD_US = 3 * SECOND_US,
-    FRESH_US = 2 * SECOND_US,
     TROUBLE_US = 4 * SECOND_US, /* how long a rebuild is disturbed, before it is let finish */
     WIPE_WAIT_US = 20 * SECOND_US,
-    SILENCE_MIN_MS = 50,
     PAUSE_MAX_US = 15 * SECOND_US,
     NOTICE_MS = 1000, /* a write that does not know of a loss yet is under way (PROTOCOL 9.2) */
 };
@@ -36,83 +35,12 @@ static const bool has_hooks = true;
 static const bool has_hooks = false;
 #endif
 
-uint32_t faults_pick_set(struct dice *d, uint32_t among, unsigned count)
-{
-    uint32_t set = 0;
-
-    while (count > 0 && among != 0) {
-        unsigned skip = roll(d, (uint32_t)__builtin_popcount(among));
-        uint32_t rest = among, one;
-        for (; skip > 0; skip--)
-            rest &= rest - 1;
-        one = rest & -rest;
-        set |= one;
-        among &= ~one;
-        count--;
-    }
-    return set;
-}
-
-const char *faults_show(uint32_t set)
-{
-    static char rooms[4][3 * CLUSTER_NODES_MAX + 1];
-    static unsigned next;
-
-    return cluster_set_text(set, rooms[next++ % LEN(rooms)]);
-}
-
-/* ---- What is allowed ---- */
-
-/* How many nodes may lose their state at once, when every value is on all (PROTOCOL 9.2). */
-static unsigned losses_max(const struct chaos *c)
-{
-    unsigned q = (c->nodes + c->k + 1) / 2;
-
-    return c->m < q - 1 ? c->m : q - 1;
-}
-
-/* The cluster can lose one node's state now: nothing lost is still missing, and only so many nodes
- * are not full voters that, were they lost too, it would not be too much. */
-static bool may_lose_one(const struct faults *f)
-{
-    const struct chaos *c = f->chaos;
-
-    return !f->losing && c->looked_us + FRESH_US > test_now_us() &&
-           c->weak < (losses_max(c) > 1 ? 2 : 1);
-}
-
-static void lose(struct faults *f, struct fault *x)
-{
-    x->loses = true;
-    f->losing = true;
-    f->back_us = 0;
-}
-
-bool faults_allow_silence(struct faults *f, struct fault *x, uint32_t nodes, uint32_t *ms)
-{
-    uint64_t now_us = test_now_us(), limit_us = (uint64_t)f->chaos->vacate_after_ms * 500, end_us;
-    bool one = (nodes & 1) == 0 && (nodes & (nodes - 1)) == 0;
-
-    if (f->chaos->heard_us > f->silent_us && now_us > f->silent_us) f->episode_us = 0;
-    if (*ms * 1000ull > limit_us && one && f->episode_us == 0 && may_lose_one(f))
-        lose(f, x);
-    else if (f->episode_us != 0)
-        limit_us = f->episode_us + limit_us > now_us ? f->episode_us + limit_us - now_us : 0;
-    if (!x->loses && *ms * 1000ull > limit_us) *ms = (uint32_t)(limit_us / 1000);
-    if (*ms < SILENCE_MIN_MS) return false;
-    x->silences = true;
-    end_us = now_us + *ms * 1000ull;
-    if (f->episode_us == 0) f->episode_us = now_us;
-    if (f->silent_us < end_us) f->silent_us = end_us;
-    return true;
-}
-
 /* ---- Beginning ---- */
 
 /* Only while no new map is on its way: a node that alone had it would need an operator. */
 static bool may_lose_keeper(const struct faults *f)
 {
-    return !f->losing && f->chaos->clean_us + FRESH_US > test_now_us();
+    return !f->allowance.losing && f->chaos->clean_us + ALLOWANCE_FRESH_US > test_now_us();
 }
 
 /* Who is dead by now comes back with nothing; every other time, the keeper too. */
@@ -124,7 +52,7 @@ static void lose_nodes(struct faults *f, struct fault *x)
         chaos_say(c, "the keeper's folder is lost");
         chaos_wipe_keeper(c);
     }
-    lose(f, x);
+    allowance_lose(&f->allowance, x);
     for (unsigned i = 0; i < c->nodes; i++)
         if (c->durable && (x->a & bit(i))) chaos_wipe(c, i);
 }
@@ -138,7 +66,9 @@ static bool begin_kill(struct faults *f, struct fault *x, struct dice *d, uint32
     *ms = roll(d, 8) == 0 ? c->vacate_after_ms + roll(d, 3000) : between(d, 1, 3000);
     keeps = c->durable && roll(d, 3) > 0;
     if (c->processes[node].pid == 0) return false;
-    if (keeps ? !faults_allow_silence(f, x, bit(node), ms) : !may_lose_one(f)) return false;
+    if (keeps ? !allowance_silence(&f->allowance, x, bit(node), ms)
+              : !allowance_may_lose_one(&f->allowance))
+        return false;
     x->a = bit(node);
     chaos_say(c, "kill node %u, to be started again, %s, after %u ms", node,
               keeps ? "with its state" : "empty", *ms);
@@ -156,7 +86,7 @@ static bool begin_kill_all(struct faults *f, struct fault *x, struct dice *d, ui
     *ms = between(d, 1, 2000);
     for (unsigned i = 0; i < c->nodes; i++)
         if (!chaos_is_up(c, i)) return false;
-    if (!faults_allow_silence(f, x, all_nodes(c), ms)) return false;
+    if (!allowance_silence(&f->allowance, x, all_nodes(c), ms)) return false;
     x->a = all_nodes(c);
     chaos_say(c, "kill all nodes at once, to be started again, with their state, after %u ms", *ms);
     chaos_kill_set(c, x->a);
@@ -189,7 +119,7 @@ static bool wait_whole(struct chaos *c)
 static bool begin_wipe(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
-    uint32_t set = faults_pick_set(d, all_nodes(c), losses_max(c));
+    uint32_t set = pick_hosts(d, all_nodes(c), allowance_losses_max(c));
 
     *ms = between(d, 1, 4000);
     chaos_say(c, "clients pause, to lose m nodes at once");
@@ -198,7 +128,7 @@ static bool begin_wipe(struct faults *f, struct fault *x, struct dice *d, uint32
         return false;
     }
     x->a = set;
-    chaos_say(c, "kill nodes %s, to be started again, empty, after %u ms", faults_show(set), *ms);
+    chaos_say(c, "kill nodes %s, to be started again, empty, after %u ms", show_hosts(set), *ms);
     chaos_kill_set(c, set);
     lose_nodes(f, x);
     test_pause_ms(NOTICE_MS);
@@ -212,7 +142,7 @@ static void start_nodes(struct faults *f, uint32_t set)
 
     for (unsigned i = 0; i < c->nodes; i++)
         if ((set & bit(i)) && c->processes[i].pid == 0) chaos_start_node(c, i);
-    chaos_say(c, "node %s started", faults_show(set));
+    chaos_say(c, "node %s started", show_hosts(set));
 }
 
 /* Enough nodes besides the keeper's are there to lose, and k voters acknowledge no write. */
@@ -243,10 +173,10 @@ static void mark_out(struct chaos *c, uint32_t nodes)
 {
     struct cluster cluster = chaos_cluster(c);
 
-    chaos_say(c, "kill nodes %s, until they are marked out", faults_show(nodes));
+    chaos_say(c, "kill nodes %s, until they are marked out", show_hosts(nodes));
     chaos_kill_set(c, nodes);
     if (!test_wait(is_marked_out, &cluster, 4ULL * c->vacate_after_ms * test_patience()))
-        test_fail("nodes %s are not marked out", faults_show(nodes));
+        test_fail("nodes %s are not marked out", show_hosts(nodes));
     sherd_close(cluster.client);
 }
 
@@ -262,9 +192,9 @@ static void pause_clients(struct chaos *c)
 static bool begin_return(struct faults *f, struct fault *x, struct dice *d, uint32_t *ms)
 {
     struct chaos *c = f->chaos;
-    uint32_t first = faults_pick_set(d, all_nodes(c) & ~bit(0), c->m - 1);
-    uint32_t last = faults_pick_set(d, all_nodes(c) & ~bit(0) & ~first, 1);
-    uint32_t wiped = faults_pick_set(d, all_nodes(c) & ~bit(0) & ~first & ~last, 1);
+    uint32_t first = pick_hosts(d, all_nodes(c) & ~bit(0), c->m - 1);
+    uint32_t last = pick_hosts(d, all_nodes(c) & ~bit(0) & ~first, 1);
+    uint32_t wiped = pick_hosts(d, all_nodes(c) & ~bit(0) & ~first & ~last, 1);
     struct cluster cluster;
 
     *ms = 1;
@@ -273,14 +203,14 @@ static bool begin_return(struct faults *f, struct fault *x, struct dice *d, uint
     mark_out(c, first);
     wait_checking(c, between(d, 500, 1500)); /* writes that they miss */
     pause_clients(c);
-    chaos_say(c, "kill node %s: k are left, and no write may succeed", faults_show(last));
+    chaos_say(c, "kill node %s: k are left, and no write may succeed", show_hosts(last));
     chaos_kill_set(c, last);
     c->control->lacks_redundancy = true;
     c->control->pause = false;
     wait_checking(c, c->vacate_after_ms + 2 * NOTICE_MS);
     pause_clients(c);
     c->control->lacks_redundancy = false;
-    chaos_say(c, "node %s loses its disk, and then the others return", faults_show(wiped));
+    chaos_say(c, "node %s loses its disk, and then the others return", show_hosts(wiped));
     chaos_kill_set(c, wiped);
     chaos_wipe(c, (unsigned)__builtin_ctz(wiped));
     start_nodes(f, wiped);
@@ -290,7 +220,7 @@ static bool begin_return(struct faults *f, struct fault *x, struct dice *d, uint
     cluster_wait_healthy(&cluster, CLUSTER_HEALTHY_MS);
     sherd_close(cluster.client);
     c->control->pause = false;
-    lose(f, x);
+    allowance_lose(&f->allowance, x);
     return true;
 }
 
@@ -298,14 +228,14 @@ static bool begin_stop(struct faults *f, struct fault *x, struct dice *d, uint32
 {
     struct chaos *c = f->chaos;
     unsigned count = x->kind == FAULT_STOP ? 1 : between(d, 2, 3);
-    uint32_t set = faults_pick_set(d, all_nodes(c), count);
+    uint32_t set = pick_hosts(d, all_nodes(c), count);
 
     *ms = roll(d, 5) == 0 ? between(d, 2000, 10000) : between(d, 50, 2500);
     for (unsigned i = 0; i < c->nodes; i++)
         if ((set & bit(i)) && !chaos_is_up(c, i)) return false;
-    if (!faults_allow_silence(f, x, set, ms)) return false;
+    if (!allowance_silence(&f->allowance, x, set, ms)) return false;
     x->a = set;
-    chaos_say(c, "stop node %s for %u ms", faults_show(set), *ms);
+    chaos_say(c, "stop node %s for %u ms", show_hosts(set), *ms);
     for (unsigned i = 0; i < c->nodes; i++)
         if (set & bit(i)) chaos_signal(c, i, SIGSTOP);
     return true;
@@ -395,7 +325,7 @@ static bool begin(struct faults *f, struct fault *x, struct dice *d, uint32_t *m
     case FAULT_LINK:
     case FAULT_ISOLATE:
     case FAULT_CLIENT_CUT:
-    case FAULT_SLOW: return links_begin(f, x, d, ms);
+    case FAULT_SLOW: return links_begin(&f->allowance, x, d, ms);
     case FAULT_CLIENT_KILL: return begin_client_kill(f, x, d, ms);
     case FAULT_CLIENT_STEP: return begin_client_step(f, x, d, ms);
     case FAULT_CLOCK: return begin_clock(f, x, d, ms);
@@ -413,7 +343,7 @@ static void continue_nodes(struct chaos *c, uint32_t set)
 {
     for (unsigned i = 0; i < c->nodes; i++)
         if ((set & bit(i)) && c->processes[i].stopped) chaos_signal(c, i, SIGCONT);
-    chaos_say(c, "node %s goes on", faults_show(set));
+    chaos_say(c, "node %s goes on", show_hosts(set));
 }
 
 static void end_client(struct chaos *c, struct fault *x)
@@ -444,7 +374,7 @@ static void end(struct faults *f, struct fault *x)
     case FAULT_LINK:
     case FAULT_ISOLATE:
     case FAULT_CLIENT_CUT:
-    case FAULT_SLOW: links_end(f, x); break;
+    case FAULT_SLOW: links_end(c, x); break;
     case FAULT_CLIENT_KILL:
     case FAULT_CLIENT_STEP: end_client(c, x); break;
     case FAULT_LEAP: leap(f, -DAY_MS); break;
@@ -452,14 +382,7 @@ static void end(struct faults *f, struct fault *x)
     case FAULT_RETURN:
     case FAULT_KINDS: break;
     }
-    /* On a busy machine it ends late: the keeper may have given away slots by now. */
-    if (x->silences && !x->loses && f->episode_us != 0 &&
-        f->episode_us + c->vacate_after_ms * 750ull < test_now_us()) {
-        chaos_say(c, "this took too long: the keeper may have given away slots");
-        lose(f, x);
-    }
-    if (x->silences && f->silent_us < test_now_us()) f->silent_us = test_now_us();
-    if (x->loses) f->back_us = test_now_us();
+    allowance_end_fault(&f->allowance, x);
 }
 
 /* A client that has come to its step is replaced soon, and not only at the end of the fault. */
@@ -524,15 +447,15 @@ static bool is_spared(const struct faults *f, enum fault_kind kind)
     uint64_t now_us = test_now_us();
 
     if (!troubles_servers(kind)) return false;
-    return f->awaited_until_us > now_us ||
-           (f->losing && f->back_us != 0 && now_us > f->back_us + TROUBLE_US);
+    return f->awaited_until_us > now_us || (f->allowance.losing && f->allowance.back_us != 0 &&
+                                            now_us > f->allowance.back_us + TROUBLE_US);
 }
 
 static bool is_calm(const struct faults *f)
 {
     for (unsigned i = 0; i < FAULTS_AT_ONCE; i++)
         if (f->list[i].active && troubles_servers(f->list[i].kind)) return false;
-    return !f->losing && f->chaos->weak == 0;
+    return !f->allowance.losing && f->chaos->weak == 0;
 }
 
 /* The loss of m, and their return, come once it is calm. */
@@ -573,9 +496,10 @@ static void note_recovery(struct faults *f)
     uint64_t clean_us = f->chaos->clean_us;
     uint32_t ms;
 
-    if (!f->losing || f->back_us == 0 || clean_us <= f->back_us) return;
-    f->losing = false;
-    ms = (uint32_t)((clean_us - f->back_us) / 1000);
+    if (!f->allowance.losing || f->allowance.back_us == 0 || clean_us <= f->allowance.back_us)
+        return;
+    f->allowance.losing = false;
+    ms = (uint32_t)((clean_us - f->allowance.back_us) / 1000);
     chaos_say(f->chaos, "all rebuilt, %u ms later", ms);
     if (f->recovery_count < FAULT_RECOVERIES_MAX) f->recoveries_ms[f->recovery_count++] = ms;
 }
@@ -584,7 +508,7 @@ void faults_init(struct faults *f, struct chaos *c)
 {
     struct dice d = {c->seed ^ 0xc10c};
 
-    *f = (struct faults){.chaos = c};
+    *f = (struct faults){.chaos = c, .allowance = {.chaos = c}};
     f->clock_low_ms = -CLOCK_LIMIT_MS + (int64_t)roll(&d, 2 * CLOCK_LIMIT_MS - CLOCK_WIDTH_MS + 1);
     for (unsigned i = 0; i < c->hosts; i++)
         *c->clocks[i] = draw_clock(f, &d, i);

@@ -1,7 +1,7 @@
-/* chaos_faults.h - the nemesis: what happens to servers, clients and links, all drawn from the
+/* faults.h - the nemesis: what happens to servers, clients and links, all drawn from the
  * seed.
  *
- * It stays within what is promised to survive (tests/README.md): state is lost by one node while at
+ * It stays within what is promised to survive (docs/testing.md): state is lost by one node while at
  * most one other is weak (none if m is 1), or by m at once when every value is on all nodes
  * (clients are made to pause until it is so), and never again before all that was lost is rebuilt.
  * (m: or q - 1.) A node that is out for so long that its slots may go to others counts as one that
@@ -20,58 +20,19 @@
 #ifndef SHERD_TESTS_CHAOS_FAULTS_H
 #define SHERD_TESTS_CHAOS_FAULTS_H
 
+#include "tests/chaos/allowance.h"
 #include "tests/chaos/cluster.h"
-
-/* From CLIENT_KILL to LEAP: nothing that troubles servers. The last two need a store on disk;
- * without, all is drawn as if they were not there. */
-#define FAULTS_MAP(X)                                     \
-    X(KILL, "a server killed", 24)                        \
-    X(KILL_KEEPER, "the keeper's server killed", 4)       \
-    X(WIPE, "m servers killed at once", 6)                \
-    X(STOP, "a server stopped", 14)                       \
-    X(STOP_SOME, "several servers stopped", 5)            \
-    X(HALVES, "the network in two halves", 7)             \
-    X(ONE_WAY, "a one-way cut", 8)                        \
-    X(LINK, "a single link cut", 8)                       \
-    X(ISOLATE, "a server isolated", 7)                    \
-    X(CLIENT_CUT, "a client cut from some servers", 8)    \
-    X(SLOW, "slow links", 9)                              \
-    X(CLIENT_KILL, "a client killed", 7)                  \
-    X(CLIENT_STEP, "a client killed in mid-protocol", 14) \
-    X(CLOCK, "a clock jumped", 8)                         \
-    X(LEAP, "all servers' clocks a day ahead", 2)         \
-    X(KILL_ALL, "all servers killed at once", 8)          \
-    X(RETURN, "a disk lost while m were away", 1)
-
-enum fault_kind {
-#define X(name, text, weight) FAULT_##name,
-    FAULTS_MAP(X)
-#undef X
-        FAULT_KINDS
-};
+#include "tests/chaos/fault.h"
 
 enum { FAULTS_AT_ONCE = 4, FAULT_RECOVERIES_MAX = 4096 };
 
-struct fault {
-    enum fault_kind kind;
-    bool active;
-    uint64_t end_us;
-    uint32_t a, b; /* sets of hosts */
-    bool both_ways;
-    bool loses;    /* the state of a node */
-    bool silences; /* the keeper may not hear some node meanwhile */
-};
-
 struct faults {
     struct chaos *chaos;
+    struct allowance allowance;
     struct fault list[FAULTS_AT_ONCE];
     uint64_t next_us;
     uint32_t step;
     int64_t clock_low_ms;      /* servers' offsets are in low .. low + CLOCK_WIDTH_MS */
-    bool losing;               /* state was lost, and is not all rebuilt */
-    uint64_t back_us;          /* when the last of those nodes was there again; 0: not yet */
-    uint64_t episode_us;       /* since when the keeper may not have heard some node; 0: it has */
-    uint64_t silent_us;        /* when the last fault of the episode ends, or ended */
     enum fault_kind awaited;   /* WIPE or RETURN: it is to come as soon as it is calm ... */
     uint64_t awaited_until_us; /* ... if that is before this */
     uint64_t counts[FAULT_KINDS];

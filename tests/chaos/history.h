@@ -1,4 +1,4 @@
-/* chaos_history.h - the clients' files of events, made into one history and judged. */
+/* history.h - the clients' files of events, made into one history and judged. */
 #ifndef SHERD_TESTS_CHAOS_HISTORY_H
 #define SHERD_TESTS_CHAOS_HISTORY_H
 

@@ -1,4 +1,4 @@
-/* chaos_net.h - a network of its own for every process of a chaos test, and how to break it.
+/* net.h - a network of its own for every process of a chaos test, and how to break it.
  *
  * One namespace with a bridge, the operator's, which the calling thread enters for good; behind it
  * a namespace per host, each with one address. No namespace has a name: they are held by
@@ -6,7 +6,7 @@
  *
  * Host h < nodes is server h; the rest are clients. A host drops what comes from the hosts that it
  * is told to (nftables), so a cut can be one-way. Connections to the ports of a server go through
- * the proxy (chaos_proxy.h) of its host. Main thread only. */
+ * the proxy (proxy.h) of its host. Main thread only. */
 #ifndef SHERD_TESTS_CHAOS_NET_H
 #define SHERD_TESTS_CHAOS_NET_H
 

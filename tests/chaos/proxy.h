@@ -1,4 +1,4 @@
-/* chaos_proxy.h - slow links: one thread that stands between every server and whoever connects to
+/* proxy.h - slow links: one thread that stands between every server and whoever connects to
  * it, and holds back what it carries for as long as it is told to.
  *
  * In order, nothing lost: as a long cable, not a bad one. A server that has gone closes its

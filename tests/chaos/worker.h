@@ -1,4 +1,4 @@
-/* chaos_worker.h - a client of a chaos test: a process of its own, to be killed.
+/* worker.h - a client of a chaos test: a process of its own, to be killed.
  *
  * Threads with a handle each, several operations at once in each, on few keys: hot ones, with new
  * names every few seconds so that the search for an order stays short, counters, cold ones, and
@@ -26,7 +26,7 @@ struct worker_control {
     _Atomic uint32_t think_us;       /* longest pause between operations */
     _Atomic uint32_t tellers;        /* threads of each that work in transactions (teller.h) */
     _Atomic uint32_t min_shards;     /* no write may be acknowledged with fewer */
-    atomic_bool has_cache;           /* each has a thread that uses it (chaos_cache.h) */
+    atomic_bool has_cache;           /* each has a thread that uses it (cache.h) */
     _Atomic uint64_t cache_hits;
     atomic_bool lacks_redundancy;       /* fewer nodes than that are up */
     _Atomic uint64_t stepping_until_us; /* the servers' clocks leapt, so CLOCK is excused */

@@ -1,0 +1,12 @@
+/* links.h - faults of the network: cuts in one direction or both, and delays. */
+#ifndef SHERD_TESTS_CHAOS_LINKS_H
+#define SHERD_TESTS_CHAOS_LINKS_H
+
+#include "tests/chaos/allowance.h"
+#include "tests/chaos/dice.h"
+
+/* Begins the fault and sets `ms` to its duration. Returns false if it is not allowed now. */
+bool links_begin(struct allowance *allowance, struct fault *x, struct dice *d, uint32_t *ms);
+void links_end(struct chaos *c, const struct fault *x);
+
+#endif
