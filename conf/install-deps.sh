@@ -11,10 +11,9 @@ set -eu
 
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev"
-tests="libcmocka-dev clang libclang-rt-14-dev spin gcovr git patch e2fsprogs
-    iproute2 nftables" # network namespaces: tests/chaos/run.sh
-compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox
-    linux-perf" # bench, by hand; the one test that needs them skips without
+tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
+    e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
+compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 

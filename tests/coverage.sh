@@ -4,7 +4,7 @@
 #   tests/coverage.sh [--runs N] [--missing]
 #   tests/coverage.sh --help
 #
-# Builds the preset `coverage` (gcc, nothing optimized away), runs the tests labelled unit and store,
+# Builds the preset `coverage` (gcc, nothing optimized away), runs the tests labelled unit,
 # and N schedules (2000) of the simulator for each code; then gcovr counts. The other tests are left out:
 # those of histories run nothing of coord/ or ecc/, and a process that is killed counts nothing.
 #
@@ -157,7 +157,7 @@ build || {
     finish
 }
 find "$build" -name '*.gcda' -exec rm -f {} + # counts of earlier runs
-run tests ctest --preset coverage -L '^(unit|store)$' -j "$jobs" --no-tests=error
+run tests ctest --preset coverage -L '^unit$' -j "$jobs" --no-tests=error
 run schedules simulate
 asserts='^\s*SHERD_ASSERT\(.*\);\s*$'
 count csv "$work/all.csv" &&

@@ -1,5 +1,5 @@
 #!/bin/bash
-# chaos_long.sh - an hour of chaos: clusters of six seeds, other ones each time, two at a time, and what
+# long.sh - an hour of chaos: clusters of six seeds, other ones each time, two at a time, and what
 # they went through.
 #
 #   tests/chaos/long.sh             10 minutes each

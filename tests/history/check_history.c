@@ -1,4 +1,4 @@
-/* check_history.c - judges recorded histories (tests/README.md, "Histories").
+/* check_history.c - judges recorded histories (docs/testing.md, "Histories").
  *
  * Exit code: 0 all linearizable, 1 one is not, 2 bad input or usage, 3 too hard to judge. */
 #include <errno.h>

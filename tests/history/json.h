@@ -1,5 +1,5 @@
 /* json.h - histories as JSON lines: one event a line, in the order in which they happened. The
- * format is in tests/README.md, "Histories". */
+ * format is in docs/testing.md, "Histories". */
 #ifndef SHERD_TESTS_HISTORY_JSON_H
 #define SHERD_TESTS_HISTORY_JSON_H
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # run.sh - searches the model of one key exhaustively, and shows that it finds planted mistakes.
 #
-#   tests/model/run.sh --small    seconds; for every change (default)
+#   tests/model/run.sh --small    seconds (default)
 #   tests/model/run.sh --long     minutes
 #
 # Needs spin and cc. A configuration passes when spin finds no error AND has seen every state; a

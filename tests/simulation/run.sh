@@ -1,8 +1,8 @@
 #!/bin/sh
 # run.sh - whole clusters on virtual time, many schedules of every code, and what they went through.
 #
-#   tests/simulation/run.sh               200 000 schedules, one in eight of them a large one: what
-#                                         every change must pass
+#   tests/simulation/run.sh               200 000 schedules, one in eight of them a large one, always
+#                                         with the same seeds
 #   tests/simulation/run.sh --long        a million, other ones each time: it prints the first seed
 #   tests/simulation/run.sh --seed N      from this seed on
 #   tests/simulation/run.sh --percent N   N % of them, at the same seeds
@@ -11,7 +11,7 @@
 # at a time as JOBS says. Each seed is a schedule: a failure is printed with its seed, shrunk, as a
 # story. Then the sums of all runs; the last line is `N passed, N failed`, of pieces of the
 # schedules. A piece that has not said how many schedules it ran has failed; and so have all, if fewer
-# than half of the schedules were judged in all respects.
+# than half of the schedules were judged in all respects, or with transactions.
 set -u
 
 cd "$(dirname "$0")/../.." || exit 2
@@ -180,8 +180,9 @@ cat "$logs"/*+*-* 2>/dev/null | awk '
         for (code in codes) if (pieces[code]) printf " %s: %d;", code, rates[code] / pieces[code]
         print ""
         if (2 * sum["judged in all respects"] < sum["schedules"]) exit 1
+        if (2 * sum["judged with transactions"] < sum["schedules"]) exit 1
     }' || { # else the rest proves little
-    echo "too few schedules were judged in all respects"
+    echo "too few schedules were judged in all respects, or with transactions"
     passed=0
 }
 echo "$passed passed, $((asked - passed)) failed"

@@ -1,4 +1,4 @@
-/* test_usage.c - acceptance H: wrong input at the command line is answered in one line that names
+/* test_usage.c - wrong input at the command line is answered in one line that names
  * the mistake and the remedy, with exit code 2 (usage) or 6 (environment). */
 #include <fcntl.h>
 #include <stdio.h>

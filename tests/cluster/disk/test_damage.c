@@ -1,4 +1,4 @@
-/* test_damage.c - acceptance A of issue 4, its second half: files of stopped servers are flipped,
+/* test_damage.c - files of stopped servers are flipped,
  * cut and torn. No wrong byte is ever read; what is within m losses is repaired, and the rest is
  * called lost.
  *

@@ -1,4 +1,4 @@
-/* test_disk.c - acceptance B of issue 4: disks that fail, and disks that are full. Writes are
+/* test_disk.c - disks that fail, and disks that are full. Writes are
  * refused by name, reads go on, status says so, and when the disk is well again so is everything.
  *
  *   failing   every write and sync of every server gives EIO, or ENOSPC (support/io_fault.h)

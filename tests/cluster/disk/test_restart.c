@@ -1,4 +1,4 @@
-/* test_restart.c - acceptance A of issue 4: all servers at once are killed with SIGKILL at random
+/* test_restart.c - all servers at once are killed with SIGKILL at random
  * moments of a write load, and go on with what is on their disks: what was acknowledged is there,
  * and every answer of the whole run fits into one order.
  *

@@ -16,6 +16,7 @@ enum {
     ASK_MS = 2000,
     START_MS = 60000,
     DOWN_MS = 15000, /* 5 s are promised to SIGTERM; `sherd cluster down` does them in turn */
+    PORT_BLOCK = 120,
     PORT_FIRST = 15000,
     PORT_LAST = 32000, /* below what the kernel gives to whoever connects */
 };
@@ -61,12 +62,17 @@ static bool port_is_free(unsigned port)
     return is_free;
 }
 
+/* Under ctest the ports come from the test's own block (tests/functions.cmake), so that no other
+ * test takes the port of a server while it is down. */
 unsigned cluster_find_ports(unsigned count)
 {
+    const char *block = getenv("SHERD_TEST_PORTS");
+    unsigned lowest = block != NULL ? (unsigned)strtoul(block, NULL, 10) : PORT_FIRST;
+    unsigned width = block != NULL ? PORT_BLOCK : PORT_LAST - PORT_FIRST;
     uint64_t random = test_now_us() ^ (uint64_t)getpid() << 40;
 
     for (unsigned attempt = 0; attempt < 1000; attempt++) {
-        unsigned first = PORT_FIRST + test_below(&random, PORT_LAST - PORT_FIRST - count);
+        unsigned first = lowest + test_below(&random, width - count);
         unsigned n = 0;
         while (n < count && port_is_free(first + n))
             n++;

@@ -91,7 +91,7 @@ uint64_t cluster_number(struct cluster *c, unsigned node, const char *path);
  * rebuilt or repaired. Returns how long it took, in ms. */
 uint64_t cluster_wait_healthy(struct cluster *c, uint64_t timeout_ms);
 
-/* Acceptance L: the cluster is healthy, and after 10 s without writes at the latest no node has an
+/* The cluster is healthy, and after 10 s without writes at the latest no node has an
  * undecided entry, and each holds one shard of each readable value and no other. Prints figures. */
 void cluster_expect_quiet(struct cluster *c);
 /* ... after this long, where something else may stay for a while. */

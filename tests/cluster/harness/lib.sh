@@ -110,7 +110,16 @@ fail() {
     exit 1
 }
 
-random_port() { echo $((10000 + $(od -An -N2 -tu2 /dev/urandom) % 20000)); }
+# Prints the first of 20 ports. Under ctest they come in turn from the test's own block of 120
+# (tests/functions.cmake), so that no other test takes the port of a server while it is down.
+random_port() {
+    if [ -z "${SHERD_TEST_PORTS-}" ]; then
+        echo $((10000 + $(od -An -N2 -tu2 /dev/urandom) % 20000))
+        return
+    fi
+    echo >>"$work/ports-drawn"
+    echo $((SHERD_TEST_PORTS + $(wc -l <"$work/ports-drawn") % 6 * 20))
+}
 
 cluster_up() {
     cluster_down

@@ -4,7 +4,7 @@
  * figures as plain lines, and ends in the line `passed` with exit code 0. Whatever is wrong ends it
  * at once, through test_fail(); process.h sees to it that no server outlives it. Options:
  *   --small    the size for every change (default)
- *   --full     the size that the acceptance asks for
+ *   --full     the size for `tests/run.sh --long`
  *   --seed N   what is random; printed by every run
  * With SHERD_KEEP=1 in the environment the clusters' folders stay, for a look at the logs. */
 #ifndef SHERD_TESTS_CLUSTER_HARNESS_REPORT_H

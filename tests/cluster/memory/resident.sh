@@ -1,6 +1,6 @@
 #!/bin/sh
 # resident.sh: large values use the memory that small ones have left, though some of those
-# stay. Many more such mixes: acceptance/issue-4/mixes.sh.
+# stay. Many more such mixes: mixes.sh.
 # shellcheck disable=SC2154 # sherd, bench and scratch are local.sh's
 set -u
 build=${SHERD_BUILD:?names the build folder}

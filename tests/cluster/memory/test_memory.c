@@ -1,4 +1,4 @@
-/* test_memory.c - acceptance I: how much memory the servers need for what they hold.
+/* test_memory.c - how much memory the servers need for what they hold.
  *
  * Measured where it counts: resident memory of all servers together, less 16 MiB each, 10 s after
  * the last write, over the bytes of the values. Means nothing under a sanitizer: skipped there. */

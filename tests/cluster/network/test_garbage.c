@@ -1,4 +1,4 @@
-/* test_garbage.c - acceptance G: random and mutated frames, thrown at running servers and at a
+/* test_garbage.c - random and mutated frames, thrown at running servers and at a
  * client: nothing crashes, nothing leaks (the dev build sees that), the cluster still serves, and
  * STATS count what was refused by kind. */
 #include <arpa/inet.h>

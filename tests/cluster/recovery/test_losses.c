@@ -1,4 +1,4 @@
-/* test_losses.c - acceptance B: every value is readable while any n - r servers are silent, and
+/* test_losses.c - every value is readable while any n - r servers are silent, and
  * after n - r were killed.
  *
  * For each code: every set of up to n - r servers is stopped with SIGSTOP, everything is read, the

@@ -1,4 +1,4 @@
-/* test_majority.c - acceptance E: with three servers of six stopped, reads and writes answer
+/* test_majority.c - with three servers of six stopped, reads and writes answer
  * NO_QUORUM in time and nothing is deleted; with the keeper's server stopped they go on. */
 #include "tests/cluster/harness/cluster.h"
 #include "tests/cluster/harness/keys.h"

@@ -1,4 +1,4 @@
-/* test_rebuild.c - acceptance F: reads and writes go on while a server is killed, starts with
+/* test_rebuild.c - reads and writes go on while a server is killed, starts with
  * nothing and is rebuilt; afterwards every key survives the loss of m others.
  *
  * Four threads, each with a client and keys of its own, so that each knows what it must read. */

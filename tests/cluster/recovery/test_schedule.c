@@ -1,4 +1,4 @@
-/* test_schedule.c - acceptance C: a server is killed after a third of the operations and starts
+/* test_schedule.c - a server is killed after a third of the operations and starts
  * with nothing after two thirds; no operation may fail.
  *
  * 10 000 operations, half of them reads, over 10 000 keys, by one client, one at a time; once with

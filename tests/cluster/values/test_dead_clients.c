@@ -1,4 +1,4 @@
-/* test_dead_clients.c - acceptance D: clients die at random moments of a write, again and again,
+/* test_dead_clients.c - clients die at random moments of a write, again and again,
  * while others read.
  *
  * A writer is this program again (--writer), so that it is a process of its own; it notes in a

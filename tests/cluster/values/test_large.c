@@ -1,4 +1,4 @@
-/* test_large.c - acceptance E of issue 4: a value of up to 1 GiB goes into a cluster and comes out
+/* test_large.c - a value of up to 1 GiB goes into a cluster and comes out
  * of it in bounded memory; a writer that dies halfway changes nothing, and what it left behind
  * goes, as do the chunks of a value that was deleted. */
 #include <fcntl.h>

@@ -2,7 +2,6 @@
 # mixes.sh [CODE MIB]: no server takes more than max_memory + 10 %, whatever sizes follow each other
 # or come together, in a cache and in a store, also while a node pauses or is rebuilt. More is
 # written than fits, so some of it is refused, but never all.
-# preset: release
 # shellcheck disable=SC2154 # sherd, bench and scratch are local.sh's
 set -u
 build=${SHERD_BUILD:?names the build folder}
@@ -14,7 +13,7 @@ failed=0
 begin() { # KIND
     cluster_down
     dir=$(mktemp -d "$scratch/XXXXXX")
-    cluster_up --nodes 6 --code "$code" --max-memory "${mib}MiB" --base-port 17600
+    free_cluster_up --nodes 6 --code "$code" --max-memory "${mib}MiB"
     "$sherd" --dir "$dir" ns create mixed --kind "$1" >/dev/null || exit 6
     echo "a $1, $code, $mib MiB a server"
 }

@@ -1,18 +1,15 @@
 #!/bin/sh
-# E.sh: 1 GiB goes in and out in bounded memory; a writer that is killed changes nothing, and its room
-# comes back. Then, as a new value and in memory that is new to the servers both times, it is stored
-# and fetched at 0.6 of the rate of 1 024 values of 1 MiB or more: medians of five. Needs a quiet
-# machine, 2 GiB in /dev/shm and 2 GiB in the temporary folder.
+# large_speed.sh: a value of 1 GiB is stored and fetched at no less than 0.6 of the rate of 1 024
+# values of 1 MiB, by the medians of five rounds on fresh servers. It needs a quiet machine, 2 GiB in
+# /dev/shm and 2 GiB in the temporary folder.
 #
 # A virtual machine may give free pages back to its host within seconds; to get 1 GiB of them again
 # takes longer than the whole fetch, and reads of 1 MiB need none. So the fetch that is judged goes
 # to a new file in the temporary folder just after a larger one was removed there. The fetch into
 # /dev/shm without that is printed beside it.
-# preset: release
 # shellcheck disable=SC2154 # sherd, bench and scratch are local.sh's
 set -u
 build=${SHERD_BUILD:?names the build folder}
-"$build/tests/test_cluster_large" --full || exit 1
 
 # shellcheck source=bench/local.sh
 . bench/local.sh
@@ -37,7 +34,7 @@ fetch() { # FILE
 }
 
 for round in 0 1 2 3 4 5; do
-    cluster_up --nodes 6 --code 4+2 --base-port 17400
+    free_cluster_up --nodes 6 --code 4+2
     set=$(rate "$sherd" set film --file "$film/in" --dir "$dir") || exit 1
     cold=$(fetch "$film/out") || exit 1
     dd if=/dev/zero of="$scratch/pages" bs=4M count=384 status=none && rm "$scratch/pages" || exit 6

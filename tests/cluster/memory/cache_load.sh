@@ -1,10 +1,9 @@
 #!/bin/sh
-# D.sh [SECONDS]: caches under a Zipf load (0.99) of 130 % of their memory, 64 MiB a server, ten
+# cache_load.sh [SECONDS]: caches under a Zipf load (0.99) of 130 % of their memory, 64 MiB a server, ten
 # minutes unless told, side by side: no server takes more than max_memory + 10 %; s3fifo has at
 # least the hits of lru, and shedding parity more than both; in the end each shard that is held
 # belongs to a value that can be read. Then a flood of new, small values, more than a cache can
 # evict: the same bound holds, values stay, and writes are taken again when it is over.
-# preset: release
 set -u
 build=${SHERD_BUILD:?names the build folder}
 # shellcheck source=bench/local.sh
@@ -57,18 +56,18 @@ count_shards() {
 # Whether each value has its three shards; of one that was shed at least the two of its data.
 are_whole() {
     count_shards
-    if [ $policy = shed ]; then
+    if [ "$policy" = shed ]; then
         [ "$held" -ge $((2 * keys)) ] && [ "$held" -lt $((3 * keys)) ]
     else
         [ "$held" -eq $((3 * keys)) ]
     fi
 }
 
-measure() { # POLICY PORT
+measure() { # POLICY
     policy=$1 dir=$scratch/$1
-    cluster_up --base-port "$2" --nodes 3 --code 2+1 --max-memory 64MiB
+    free_cluster_up --nodes 3 --code 2+1 --max-memory 64MiB
     kind="--evict $policy"
-    [ $policy != shed ] || kind="--shed-parity on"
+    [ "$policy" != shed ] || kind="--shed-parity on"
     # shellcheck disable=SC2086 # an option and its word
     "$sherd" --dir "$dir" ns create cache --kind cache $kind >/dev/null || exit 6
     load &
@@ -86,10 +85,9 @@ measure() { # POLICY PORT
     return $failed
 }
 
-port=17500 pids=
+pids=
 for policy in s3fifo lru shed; do
-    port=$((port + 10))
-    measure $policy $port &
+    measure $policy &
     pids="$pids $!"
 done
 for pid in $pids; do wait "$pid" || failed=1; done
@@ -103,7 +101,7 @@ takes_writes() {
 }
 
 dir=$scratch/flooded
-cluster_up --nodes 6 --code 4+2 --max-memory 64MiB
+free_cluster_up --nodes 6 --code 4+2 --max-memory 64MiB
 "$sherd" --dir "$dir" ns create cache --kind cache >/dev/null || exit 6
 "$bench" run --dir "$dir" --ns cache -w write --value 100 --records 100000000 --warmup 0 \
     --duration 100s >/dev/null 2>&1 &
@@ -122,7 +120,7 @@ check "a store that refuses: $((most / 1024)) MiB a server, at most 70.4" [ "$mo
 cluster_down
 
 dir=$scratch/mixed
-cluster_up --nodes 6 --code 4+2 --max-memory 64MiB
+free_cluster_up --nodes 6 --code 4+2 --max-memory 64MiB
 "$sherd" --dir "$dir" ns create cache --kind cache >/dev/null || exit 6
 fill() { "$bench" run --dir "$dir" --ns cache -w write --warmup 0 --depth 4 "$@" >/dev/null; }
 (fill --value 64KiB --records 3000 && fill --value 4MiB --records 100 --target 20) &

@@ -1,5 +1,5 @@
 #!/bin/sh
-# chaos_end.sh - a chaos test that is interrupted leaves nothing: no process, namespace or file.
+# interrupted.sh - a chaos test that is interrupted leaves nothing: no process, namespace or file.
 set -u
 work=$(mktemp -d) || exit 2
 pid=

@@ -1,8 +1,8 @@
 #!/bin/sh
-# D.sh: a transaction that sets two keys, with nobody in its way, takes at most 3.5 times as long as
+# contention.sh: a transaction that sets two keys, with nobody in its way, takes at most 3.5 times as long as
 # one set (p50, one thing at a time, the median of five runs side by side); 16 clients on counters
 # that are wanted unequally (Zipf, 0.99): rates, tries, and that no client waits for ten seconds.
-# preset: release
+# `sherd-bench update` itself fails unless the counters hold every acknowledged update once.
 set -u
 build=${SHERD_BUILD:?names the build folder}
 # shellcheck source=bench/local.sh
@@ -15,7 +15,7 @@ update() { "$bench" update --dir "$dir" --runs 5 --json "$@" >"$scratch/figures"
 
 way() { grep -F "\"way\":\"$1\"" "$scratch/figures" | value_of "$2"; }
 
-cluster_up --nodes 6 --code 4+2
+free_cluster_up --nodes 6 --code 4+2
 update --clients 1 --cell 2000
 cat "$scratch/figures"
 times=$(way 'txn: set two' p50_of_a_set)

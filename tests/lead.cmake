@@ -1,1 +1,0 @@
-sherd_add_script(cluster returning WAITS TIMEOUT 300)

@@ -1,0 +1,15 @@
+# Style and structure, checked as tests.
+foreach(name IN ITEMS folders layers layers_refuse promises words)
+  sherd_add_script(lint ${name})
+endforeach()
+sherd_add_script(lint format WAITS SECONDS 20)
+if(NOT SHERD_LTO) # clang-tidy does not know the options that gcc gets for it.
+  sherd_add_script(lint tidy BUSY SECONDS 100 TIMEOUT 1200)
+endif()
+sherd_add_script(lint pure ARGS $<TARGET_OBJECTS:sherd_coord>)
+sherd_add_script(lint hooks ARGS $<TARGET_FILE:sherd> $<IF:$<BOOL:${SHERD_TEST_HOOKS}>,YES,NO>)
+
+# If server/getpid.c were hidden or optimized away, only a benchmark would notice.
+sherd_add_command(lint.getpid COMMAND sherd_server --version)
+set_tests_properties(lint.getpid PROPERTIES ENVIRONMENT "LD_BIND_NOW=1;LD_DEBUG=bindings"
+  PASS_REGULAR_EXPRESSION "libzmq[^\n]* to [^\n]*sherd-server[^\n]*`getpid'")

@@ -1,0 +1,31 @@
+# Whole clusters on virtual time. These tests run a few schedules of each kind in every build;
+# simulation/run.sh runs many more.
+sherd_sources(simulation_sources simulation simulation/actors simulation/faults simulation/scenarios)
+add_executable(test_simulation ${simulation_sources}
+  ${PROJECT_SOURCE_DIR}/client/value/compute.c ${PROJECT_SOURCE_DIR}/client/base/log.c
+  ${PROJECT_SOURCE_DIR}/server/recovery/chunks.c ${PROJECT_SOURCE_DIR}/server/recovery/jobs.c
+  ${PROJECT_SOURCE_DIR}/server/service/sessions.c)
+target_include_directories(test_simulation PRIVATE
+  ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/client/include)
+target_link_libraries(test_simulation PRIVATE
+  sherd_flags sherd_coord sherd_ecc sherd_history_tests PkgConfig::BSD)
+add_dependencies(release_tests test_simulation sherd_cli sherd_server sherd_bench)
+
+function(sherd_add_simulation name)
+  sherd_add_command(sim.${name} BUSY TIMEOUT 400 COMMAND test_simulation ${ARGN})
+  if(SHERD_SANITIZE)
+    set_property(TEST sim.${name} APPEND PROPERTY ENVIRONMENT SHERD_SIMULATION_PERCENT=10)
+    sherd_add_command(sim.${name}.full LONG BUSY TIMEOUT 1200 COMMAND test_simulation ${ARGN})
+  endif()
+endfunction()
+foreach(code IN ITEMS 1+2 1+3 2+1 2+2 3+2 4+2 3+4 8+3)
+  sherd_add_simulation(${code} --code ${code} --runs 2000)
+endforeach()
+sherd_add_simulation(takeover --code 1+2 --takeover --runs 1000)
+sherd_add_simulation(rack --code 4+2 --rack --runs 500)
+sherd_add_simulation(straddle --code 1+2 --straddle --runs 1000)
+sherd_add_simulation(expiry --code 2+1 --expiry --runs 500)
+sherd_add_simulation(cache --code 2+1 --cache --runs 500)
+sherd_add_simulation(namespaces --code 2+1 --namespaces --runs 300)
+sherd_add_simulation(uploads --code 2+1 --uploads --runs 300)
+sherd_add_command(sim.repeatable COMMAND tests/simulation/repeatable.sh)
