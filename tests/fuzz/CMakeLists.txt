@@ -31,7 +31,7 @@ sherd_add_fuzz(report LINKS sherd_coord)
 sherd_add_fuzz(keeper LINKS sherd_coord
   SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/common/keeper_file.c)
 set(server ${PROJECT_SOURCE_DIR}/server)
-sherd_sources(lmdb_sources ${server}/store/lmdb)
+sherd_sources(lmdb_sources ${server}/store/lmdb ${server}/store/lmdb/format)
 sherd_add_fuzz(store RUNS 1000
   SOURCES ${lmdb_sources} ${server}/common/directory.c ${PROJECT_SOURCE_DIR}/client/base/clock.c
   LINKS sherd_coord sherd_ecc PkgConfig::LMDB PkgConfig::ZMQ)
@@ -60,6 +60,6 @@ sherd_add_fuzz(history LINKS sherd_coord sherd_history_tests)
 
 # Writes the corpora: `fuzz_corpus tests/fuzz/corpus`, when a format has changed.
 add_executable(fuzz_corpus corpus.c corpus_store.c corpus_texts.c ../support/wire_messages.c
-  ${server}/store/lmdb/record.c)
+  ${server}/store/lmdb/format/record.c)
 target_include_directories(fuzz_corpus PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(fuzz_corpus PRIVATE sherd_flags sherd_coord sherd_ecc PkgConfig::CMOCKA)

@@ -1,5 +1,5 @@
 /* corpus_store.c - values of a durable store's database, and edits of its file: fuzz_store.c. */
-#include "server/store/lmdb/record.h"
+#include "server/store/lmdb/format/record.h"
 #include "tests/fuzz/corpus.h"
 
 enum { WHAT = 1, EDITS = 2, BYTES_MAX = 4096 };

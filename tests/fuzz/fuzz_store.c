@@ -14,7 +14,7 @@
 
 #include <sherd/ecc.h>
 
-#include "server/store/lmdb/record.h"
+#include "server/store/lmdb/format/record.h"
 #include "server/store/store.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -17,14 +17,18 @@
 
 #include <lmdb.h>
 
-#include "server/store/lmdb/index.h"
-#include "server/store/lmdb/record.h"
+#include "server/store/lmdb/env.h"
+#include "server/store/lmdb/format/index.h"
+#include "server/store/lmdb/shift.h"
+#include "server/store/lmdb/space.h"
 
 enum { SHERD_LMDB_JOURNAL_BYTES = 16 << 20 };
 
-struct sherd_lmdb;
-
 struct sherd_lmdb_journal {
+    struct sherd_lmdb_env *env;
+    const struct sherd_lmdb_totals *totals; /* for the generation of each partition */
+    const struct sherd_lmdb_space *space;
+
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
     bool is_indexed;       /* else it and the numbers are to be made anew */
     uint64_t oldest, next; /* its entries have the numbers from the one to before the other */
@@ -32,31 +36,37 @@ struct sherd_lmdb_journal {
     uint64_t appended;     /* entries that no merging has made up for yet */
     MDB_cursor *cursor;    /* of seeking, or NULL: the next key is mostly in the same leaf */
     uint16_t cursor_partition;
+    struct sherd_lmdb_shift merging;
 };
 
+void sherd_lmdb_journal_init(struct sherd_lmdb_journal *j, struct sherd_lmdb_env *env,
+                             const struct sherd_lmdb_totals *totals,
+                             const struct sherd_lmdb_space *space);
+
 /* Makes the index of what the journal has. */
-int sherd_lmdb_journal_index(struct sherd_lmdb *m);
+int sherd_lmdb_journal_index(struct sherd_lmdb_journal *j);
 
 /* Frees the index. */
 void sherd_lmdb_journal_fini(struct sherd_lmdb_journal *j);
 
 /* The records with this hash, checked and without their CRC; size 0: there are none. */
-int sherd_lmdb_journal_get(struct sherd_lmdb *m, uint16_t partition, uint64_t hash,
+int sherd_lmdb_journal_get(struct sherd_lmdb_journal *j, uint16_t partition, uint64_t hash,
                            struct sherd_bytes *out);
 
 /* The same for the lowest hash from *hash on of which anything is kept; if it is only that they are
  * gone, the size is 0. MDB_NOTFOUND: the partition ends before. */
-int sherd_lmdb_journal_seek(struct sherd_lmdb *m, uint16_t partition, uint64_t *hash,
+int sherd_lmdb_journal_seek(struct sherd_lmdb_journal *j, uint16_t partition, uint64_t *hash,
                             struct sherd_bytes *out);
 
 /* Before the transaction ends, and before seeking goes back. */
 void sherd_lmdb_journal_end_seeking(struct sherd_lmdb_journal *j);
 
 /* Appends a value, with its CRC. The partition's index must have room. */
-int sherd_lmdb_journal_append(struct sherd_lmdb *m, uint16_t partition, uint64_t hash,
+int sherd_lmdb_journal_append(struct sherd_lmdb_journal *j, uint16_t partition, uint64_t hash,
                               struct sherd_bytes value);
 
-/* Merges as much as is due, at the end of a turn. */
-int sherd_lmdb_journal_merge(struct sherd_lmdb *m);
+/* Merges as much as is due, at the end of a turn. `committed_us` is when a sync last had
+ * something to commit. */
+int sherd_lmdb_journal_merge(struct sherd_lmdb_journal *j, uint64_t committed_us);
 
 #endif

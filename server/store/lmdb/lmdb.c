@@ -1,12 +1,14 @@
-/* lmdb.c - the store that keeps everything on disk: records and notes, as store.h wants them.
- */
+#include "server/store/lmdb/lmdb.h"
+
 #include <errno.h>
 #include <sherd/ecc.h>
 #include <stdlib.h>
 
 #include "coord/base/assert.h"
 #include "coord/wire/wire.h"
-#include "server/store/lmdb/lmdb_parts.h"
+#include "server/store/lmdb/fault.h"
+#include "server/store/lmdb/open.h"
+#include "server/store/lmdb/prefetch.h"
 
 #define RESERVE_BYTES_MIN                                                  \
     (UINT64_C(16) << 20) /* some turns of deletes, each with its own pages \
@@ -20,6 +22,26 @@ enum {
     PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
 };
 
+struct sherd_lmdb {
+    struct sherd_store store; /* first: struct sherd_store * points here */
+    struct sherd_lmdb_folder folder;
+    struct sherd_lmdb_env env;
+    struct sherd_lmdb_metadata metadata;
+    struct sherd_lmdb_space space;
+    struct sherd_lmdb_journal journal;
+    struct sherd_lmdb_shards shards;
+    struct sherd_lmdb_cleaner cleaner;
+    struct sherd_lmdb_prefetch prefetch;
+    struct sherd_lmdb_turn turn;
+
+    /* What views point to. A handle is the address of a byte of `handles`. */
+    uint8_t handles[SHERD_ENTRIES_MAX];
+    zmq_msg_t frames[SHERD_ENTRIES_MAX]; /* of those that `framed` has a bit for */
+    uint16_t framed;
+    uint8_t record_bytes[SHERD_STORED_RECORD_BYTES_MAX];
+    uint8_t shard_bytes[SHERD_ENTRIES_MAX][SHERD_SHARD_SMALL_MAX];
+};
+
 /* Where a key's record is among those with its hash. */
 struct place {
     struct sherd_stored_name name;
@@ -30,10 +52,17 @@ struct place {
 
 static struct sherd_lmdb *lmdb_of(struct sherd_store *s) { return (struct sherd_lmdb *)s; }
 
+struct sherd_lmdb_turn *sherd_lmdb_turn_of(struct sherd_store *s) { return &lmdb_of(s)->turn; }
+
+struct sherd_lmdb_shards *sherd_lmdb_shards_of(struct sherd_store *s)
+{
+    return &lmdb_of(s)->shards;
+}
+
 static struct sherd_lmdb_part *part_of(struct sherd_lmdb *m, uint16_t partition)
 {
     SHERD_ASSERT(partition < SHERD_PARTITIONS);
-    return &m->now.parts[partition];
+    return &m->metadata.now.parts[partition];
 }
 
 /* Reading */
@@ -41,7 +70,7 @@ static struct sherd_lmdb_part *part_of(struct sherd_lmdb *m, uint16_t partition)
 /* Of a result of the journal: a damaged record costs its partition, and no more. */
 static int read_error(struct sherd_lmdb *m, int rc)
 {
-    return rc == -EUCLEAN ? rc : sherd_lmdb_read_error(m, rc);
+    return rc == -EUCLEAN ? rc : sherd_lmdb_turn_read_error(&m->turn, rc);
 }
 
 static int find_key(struct place *p, struct sherd_bytes key)
@@ -67,13 +96,13 @@ static int find_key(struct place *p, struct sherd_bytes key)
 /* Finds a key's record; views into the database, until it changes. */
 static int locate(struct sherd_lmdb *m, const struct sherd_store_key *key, struct place *out)
 {
-    int rc = sherd_lmdb_begin(m);
+    int rc = sherd_lmdb_turn_begin(&m->turn);
 
     memset(out, 0, sizeof(*out));
     if (rc < 0) return rc;
     if (part_of(m, key->partition)->damaged) return -EUCLEAN;
-    out->name = sherd_lmdb_name(m, key->partition, key->hash);
-    rc = sherd_lmdb_journal_get(m, key->partition, key->hash, &out->bytes);
+    out->name = sherd_lmdb_name(&m->metadata.now, key->partition, key->hash);
+    rc = sherd_lmdb_journal_get(&m->journal, key->partition, key->hash, &out->bytes);
     if (rc != 0) return read_error(m, rc);
     return find_key(out, key->key) < 0 ? -EUCLEAN : 0;
 }
@@ -99,10 +128,11 @@ static int load_shard(struct sherd_lmdb *m, struct sherd_stored_name name,
         m->framed |= (uint16_t)(1u << i);
         to = zmq_msg_data(&m->frames[i]);
     }
-    rc = sherd_lmdb_shard_copy(m, &shard, to);
+    rc = sherd_lmdb_shard_copy(&m->shards, &shard, to);
     if (rc == 0) stored->record.entries[i].shard.data = to;
     if (rc == -EIO) m->store.unreadable |= (uint16_t)(1u << i);
-    return rc == 0 || rc == MDB_NOTFOUND || rc == -EIO ? 0 : sherd_lmdb_read_error(m, rc);
+    return rc == 0 || rc == MDB_NOTFOUND || rc == -EIO ? 0
+                                                       : sherd_lmdb_turn_read_error(&m->turn, rc);
 }
 
 static int load_shards(struct sherd_lmdb *m, struct sherd_stored_name name,
@@ -165,9 +195,9 @@ static void lmdb_expect(struct sherd_store *s, const struct sherd_store_key *key
 {
     struct sherd_lmdb *m = lmdb_of(s);
 
-    if (count == 0 || sherd_lmdb_begin(m) < 0) return; /* load() will say why */
-    int rc = sherd_lmdb_prefetch_keys(m, keys, with_shards, count);
-    if (rc != 0) sherd_lmdb_read_error(m, rc);
+    if (count == 0 || sherd_lmdb_turn_begin(&m->turn) < 0) return; /* load() will say why */
+    int rc = sherd_lmdb_prefetch_keys(&m->prefetch, keys, with_shards, count);
+    if (rc != 0) sherd_lmdb_turn_read_error(&m->turn, rc);
 }
 
 static zmq_msg_t *lmdb_frame(struct sherd_store *s, void *handle)
@@ -203,7 +233,7 @@ static int seek(struct sherd_lmdb *m, uint16_t partition, const struct sherd_sto
 {
     for (*hash = cursor->hash;; ++*hash) {
         struct sherd_bytes bytes;
-        int rc = sherd_lmdb_journal_seek(m, partition, hash, &bytes);
+        int rc = sherd_lmdb_journal_seek(&m->journal, partition, hash, &bytes);
         if (rc != 0) return rc;
         if (first_above(bytes, *hash == cursor->hash ? &cursor->key : NULL, out) < 0)
             return -EUCLEAN;
@@ -219,14 +249,15 @@ static int lmdb_next(struct sherd_store *s, uint16_t partition,
     struct sherd_lmdb *m = lmdb_of(s);
     struct sherd_store_key found = {.partition = partition};
     struct sherd_bytes bytes = {NULL, 0};
-    int rc = sherd_lmdb_begin(m);
+    int rc = sherd_lmdb_turn_begin(&m->turn);
 
     if (rc < 0) return rc;
     if (part_of(m, partition)->damaged) return -EUCLEAN;
-    if (with_shards) rc = sherd_lmdb_prefetch_after(m, partition, cursor);
+    if (with_shards) rc = sherd_lmdb_prefetch_after(&m->prefetch, partition, cursor);
     if (rc == 0) rc = seek(m, partition, cursor, &found.hash, &bytes);
     if (rc != 0) return rc == MDB_NOTFOUND ? 0 : read_error(m, rc);
-    rc = show(m, sherd_lmdb_name(m, partition, found.hash), bytes, with_shards, &found.key, out);
+    rc = show(m, sherd_lmdb_name(&m->metadata.now, partition, found.hash), bytes, with_shards,
+              &found.key, out);
     if (rc < 0) return rc;
     *key = found;
     return 1;
@@ -243,14 +274,14 @@ static int make_value(struct sherd_lmdb *m, const struct place *p,
     size_t rest = p->bytes.size - p->end;
     size_t size = p->begin + (is_any ? sherd_stored_bytes(after) : 0) + rest;
     uint8_t *at = NULL;
-    int rc = sherd_lmdb_reserve(m, size + SHERD_STORED_CRC_BYTES);
+    int rc = sherd_lmdb_env_reserve(&m->env, size + SHERD_STORED_CRC_BYTES);
 
     if (rc < 0) return rc;
-    at = sherd_bytes_put(m->value, (struct sherd_bytes){before, p->begin});
+    at = sherd_bytes_put(m->env.value, (struct sherd_bytes){before, p->begin});
     if (is_any) at = sherd_stored_put(at, after);
     at = sherd_bytes_put(at, (struct sherd_bytes){before + p->end, rest});
-    SHERD_ASSERT(at == m->value + size);
-    *out = (struct sherd_bytes){m->value, size};
+    SHERD_ASSERT(at == m->env.value + size);
+    *out = (struct sherd_bytes){m->env.value, size};
     return 0;
 }
 
@@ -269,15 +300,16 @@ static int change_shards(struct sherd_lmdb *m, const struct place *p,
 
     for (uint8_t i = 0; rc == 0 && i < p->stored.record.count; i++) {
         struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, &p->stored, i);
-        if (shard.id != 0 && !names_shard(after, shard.id)) rc = sherd_lmdb_shard_delete(m, &shard);
+        if (shard.id != 0 && !names_shard(after, shard.id))
+            rc = sherd_lmdb_shard_delete(&m->shards, &shard);
     }
     for (uint8_t i = 0; rc == 0 && i < after->record.count; i++) {
         struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, after, i);
         if (shard.id == 0 || names_shard(&p->stored, shard.id)) continue;
-        rc = sherd_lmdb_shard_put(m, &shard, after->record.entries[i].shard.data);
-        m->now.next_id = shard.id + 1;
-        m->room.put_bytes += shard.size;
-        m->unflushed_bytes += shard.size;
+        rc = sherd_lmdb_shard_put(&m->shards, &shard, after->record.entries[i].shard.data);
+        m->metadata.now.next_id = shard.id + 1;
+        m->space.put_bytes += shard.size;
+        m->env.unflushed_bytes += shard.size;
     }
     return rc;
 }
@@ -291,11 +323,11 @@ static int change_record(struct sherd_lmdb *m, const struct place *p, struct she
     sherd_stored_db_key(p->name, db_key);
     sherd_lmdb_digest(part, p->name, p->bytes);
     sherd_lmdb_digest(part, p->name, bytes);
-    sherd_bytes_put_u32(m->value + bytes.size,
+    sherd_bytes_put_u32(m->env.value + bytes.size,
                         sherd_stored_crc((struct sherd_bytes){db_key, sizeof(db_key)}, bytes));
     bytes.size += SHERD_STORED_CRC_BYTES;
-    m->room.put_bytes += (uint64_t)PUT_PAGES * PAGE_BYTES;
-    return sherd_lmdb_journal_append(m, p->name.partition, p->name.hash, bytes);
+    m->space.put_bytes += (uint64_t)PUT_PAGES * PAGE_BYTES;
+    return sherd_lmdb_journal_append(&m->journal, p->name.partition, p->name.hash, bytes);
 }
 
 /* Puts `after` in the place of a record. What only `after` borrows must not be in the database. */
@@ -306,16 +338,17 @@ static int replace(struct sherd_lmdb *m, uint16_t partition, const struct place 
     struct sherd_bytes bytes;
     int rc = make_value(m, p, after, &bytes);
 
-    if (rc == 0) rc = sherd_lmdb_index_reserve(&m->pending.index[partition]);
+    if (rc == 0) rc = sherd_lmdb_index_reserve(&m->journal.index[partition]);
     if (rc < 0) return rc;
-    if (p->begin != p->end) sherd_lmdb_count(&m->now, partition, &p->stored, -1);
-    if (sherd_stored_is_any(&after->record)) sherd_lmdb_count(&m->now, partition, after, 1);
-    m->changed = true;
-    m->touched[partition] = true;
+    if (p->begin != p->end) sherd_lmdb_count(&m->metadata.now, partition, &p->stored, -1);
+    if (sherd_stored_is_any(&after->record))
+        sherd_lmdb_count(&m->metadata.now, partition, after, 1);
+    m->env.changed = true;
+    m->metadata.touched[partition] = true;
     /* The record's bytes of before are not needed any more when the database changes. */
     rc = change_record(m, p, part, bytes);
     if (rc == 0) rc = change_shards(m, p, after);
-    return rc == 0 ? 0 : sherd_lmdb_fail(m, rc);
+    return rc == 0 ? 0 : sherd_lmdb_turn_fail(&m->turn, rc);
 }
 
 /* A new entry. A large shard gets the next id. */
@@ -327,7 +360,7 @@ static void add_entry(const struct sherd_lmdb *m, const struct sherd_entry *e, u
     *to = *e;
     if (!e->has_shard) to->shard = (struct sherd_bytes){NULL, 0};
     if (e->has_shard && e->shard.size > SHERD_STORED_INLINE_MAX)
-        after->shard_ids[i] = m->now.next_id;
+        after->shard_ids[i] = m->metadata.now.next_id;
 }
 
 /* The record that `record` and `change` describe, of the entries that are there. */
@@ -365,7 +398,7 @@ static int lmdb_apply(struct sherd_store *s, const struct sherd_store_key *key,
     struct sherd_lmdb *m = lmdb_of(s);
     struct sherd_stored_record after;
     struct place place;
-    int rc = m->fault;
+    int rc = m->env.fault;
 
     if (rc == 0) rc = locate(m, key, &place);
     if (rc != 0) return rc;
@@ -385,7 +418,7 @@ static int lmdb_strip(struct sherd_store *s, const struct sherd_store_key *key, 
     ptrdiff_t at = (uint8_t *)handle - m->handles;
     struct sherd_stored_record after;
     struct place place;
-    int rc = m->fault;
+    int rc = m->env.fault;
 
     if (rc == 0) rc = locate(m, key, &place);
     if (rc != 0) return rc;
@@ -401,56 +434,52 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
 {
     struct sherd_lmdb *m = lmdb_of(s);
     struct sherd_lmdb_part *part = part_of(m, partition);
-    int rc = m->fault;
+    int rc = m->env.fault;
 
     if (rc < 0) {
-        if (part->stats.keys != 0 || part->damaged) m->undone = rc;
+        if (part->stats.keys != 0 || part->damaged) m->turn.undone = rc;
         return;
     }
-    rc = sherd_lmdb_begin(m);
+    rc = sherd_lmdb_turn_begin(&m->turn);
     if (rc < 0) {
-        sherd_lmdb_fail(m, rc);
+        sherd_lmdb_turn_fail(&m->turn, rc);
         return;
     }
-    if (part->stats.shards != 0) sherd_lmdb_want_cleaning(m);
-    sherd_store_undecided_drop(&m->now.undecided, part->stats.undecided);
+    sherd_lmdb_cleaner_add(&m->cleaner, partition, part->stats.shards != 0);
+    sherd_store_undecided_drop(&m->metadata.now.undecided, part->stats.undecided);
     *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
-    m->changed = m->touched[partition] = m->dirt[partition] = true;
-    sherd_lmdb_index_fini(&m->pending.index[partition]);
+    m->env.changed = m->metadata.touched[partition] = true;
+    sherd_lmdb_index_fini(&m->journal.index[partition]);
 }
 
-/* Notes */
+/* Node metadata */
 
 static int lmdb_save(struct sherd_store *s, enum sherd_store_note note, struct sherd_bytes bytes)
 {
     struct sherd_lmdb *m = lmdb_of(s);
-    struct sherd_lmdb_note *now = &m->note_now[note];
     uint8_t *copy = NULL;
-    int rc = m->fault;
+    int rc = m->env.fault;
 
     if (rc < 0) return rc;
     if (bytes.size > (size_t)SHERD_LMDB_PIECES_MAX * SHERD_LMDB_PIECE_BYTES) rc = -E2BIG;
     if (rc == 0) copy = malloc(bytes.size + 1);
     if (rc == 0 && !copy) rc = -ENOMEM;
-    if (rc == 0) rc = sherd_lmdb_begin(m);
+    if (rc == 0) rc = sherd_lmdb_turn_begin(&m->turn);
     if (rc == 0) {
         sherd_bytes_put(copy, bytes);
-        m->changed = true;
-        rc = sherd_lmdb_put_saved(m, (uint8_t)note, bytes);
+        rc = sherd_lmdb_metadata_save(&m->metadata, note,
+                                      (struct sherd_lmdb_note){copy, bytes.size});
     }
     if (rc != 0) {
         free(copy);
-        return sherd_lmdb_fail(m, rc);
+        return sherd_lmdb_turn_fail(&m->turn, rc);
     }
-    if (now->data != m->note_synced[note].data) free(now->data);
-    *now = (struct sherd_lmdb_note){copy, bytes.size};
-    m->now.note_crcs[note] = sherd_crc32c(copy, bytes.size);
     return 0;
 }
 
 static struct sherd_bytes lmdb_fetch(struct sherd_store *s, enum sherd_store_note note)
 {
-    const struct sherd_lmdb_note *now = &lmdb_of(s)->note_now[note];
+    const struct sherd_lmdb_note *now = &lmdb_of(s)->metadata.note_now[note];
 
     return (struct sherd_bytes){now->data, now->size};
 }
@@ -461,26 +490,31 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
                           bool use_reserve)
 {
     const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
-    uint64_t reserve = m->room.system_bytes / RESERVE_PART;
+    uint64_t reserve = m->space.system_bytes / RESERVE_PART;
     uint64_t need = key_size + shard_size + (uint64_t)PUT_PAGES * PAGE_BYTES;
-    bool single = shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX || sherd_lmdb_shard_may_be_split(m);
+    bool single =
+        shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX || sherd_lmdb_shard_may_be_split(&m->shards);
 
-    if (m->fault) return false;
+    if (m->env.fault) return false;
     if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
     if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
     if (use_reserve)
         reserve = shard_size == 0 ? 0 : reserve / KEPT_PART + SHERD_LMDB_HEADROOM_BYTES;
-    reserve += sherd_lmdb_room_for_map(m);
-    return need + reserve <= sherd_lmdb_room(m, single);
+    reserve += sherd_lmdb_space_for_map(&m->space);
+    return need + reserve <= sherd_lmdb_space_left(&m->space, single);
 }
 
-static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_sync(lmdb_of(s)); }
+static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_turn_sync(&lmdb_of(s)->turn); }
 
-static int lmdb_fault(const struct sherd_store *s) { return ((const struct sherd_lmdb *)s)->fault; }
+static int lmdb_fault(const struct sherd_store *s)
+{
+    return ((const struct sherd_lmdb *)s)->env.fault;
+}
 
 static bool lmdb_has_undecided(const struct sherd_store *s, uint64_t clock)
 {
-    return sherd_store_undecided_has(&((const struct sherd_lmdb *)s)->now.undecided, clock);
+    return sherd_store_undecided_has(&((const struct sherd_lmdb *)s)->metadata.now.undecided,
+                                     clock);
 }
 
 static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *out)
@@ -489,7 +523,7 @@ static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *ou
 
     *out = (struct sherd_store_stats){.bytes = UINT64_C(2) * PAGE_BYTES};
     for (unsigned p = 0; p < SHERD_PARTITIONS; p++) {
-        const struct sherd_store_stats *part = &m->now.parts[p].stats;
+        const struct sherd_store_stats *part = &m->metadata.now.parts[p].stats;
         out->bytes += part->bytes;
         out->keys += part->keys;
         out->shards += part->shards;
@@ -498,14 +532,29 @@ static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *ou
         out->tombstones += part->tombstones;
         out->lost += part->lost;
     }
-    out->bytes_max = out->bytes + sherd_lmdb_room(m, true);
+    out->bytes_max = out->bytes + sherd_lmdb_space_left(&m->space, true);
+}
+
+/* Opening and closing */
+
+static void free_store(struct sherd_lmdb *m)
+{
+    sherd_lmdb_env_fini(&m->env);
+    sherd_lmdb_metadata_fini(&m->metadata);
+    sherd_lmdb_folder_close(&m->folder);
+    sherd_lmdb_journal_fini(&m->journal);
+    free(m);
 }
 
 static void lmdb_close(struct sherd_store *s)
 {
-    if (!s) return;
-    drop_frames(lmdb_of(s));
-    sherd_lmdb_close(lmdb_of(s));
+    struct sherd_lmdb *m = lmdb_of(s);
+
+    if (!m) return;
+    drop_frames(m);
+    sherd_lmdb_turn_end(&m->turn);
+    sherd_lmdb_env_mark_clean(&m->env);
+    free_store(m);
 }
 
 const struct sherd_store_ops sherd_lmdb_ops = {
@@ -525,3 +574,51 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .stats = lmdb_stats,
     .close = lmdb_close,
 };
+
+static void init_modules(struct sherd_lmdb *m, uint32_t sync_ms)
+{
+    sherd_lmdb_env_init(&m->env, &m->folder, sync_ms);
+    sherd_lmdb_metadata_init(&m->metadata, &m->env);
+    sherd_lmdb_space_init(&m->space, &m->env, &m->metadata.note_now[SHERD_NOTE_MAP],
+                          &m->store.is_deleted);
+    sherd_lmdb_journal_init(&m->journal, &m->env, &m->metadata.now, &m->space);
+    m->shards = (struct sherd_lmdb_shards){.env = &m->env, .space = &m->space};
+    m->cleaner = (struct sherd_lmdb_cleaner){.env = &m->env, .totals = &m->metadata.now};
+    m->prefetch =
+        (struct sherd_lmdb_prefetch){.env = &m->env, .journal = &m->journal, .shards = &m->shards};
+    m->turn = (struct sherd_lmdb_turn){.env = &m->env,
+                                       .metadata = &m->metadata,
+                                       .space = &m->space,
+                                       .journal = &m->journal,
+                                       .cleaner = &m->cleaner};
+}
+
+/* Tells the owner which partitions could not be saved, or not with all their shards. */
+static void list_damaged(struct sherd_lmdb *m)
+{
+    for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
+        if (m->metadata.now.parts[i].damaged) m->store.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
+        if (m->metadata.now.parts[i].lacks_shards)
+            m->store.lacking[i / 8] |= (uint8_t)(1u << i % 8);
+    }
+}
+
+int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct sherd_store **out)
+{
+    struct sherd_lmdb *m = calloc(1, sizeof(*m));
+    int rc;
+
+    if (!m) return -ENOMEM;
+    sherd_lmdb_catch_faults();
+    m->store.ops = &sherd_lmdb_ops;
+    init_modules(m, config->sync_ms);
+    rc = sherd_lmdb_folder_open(&m->folder, config->directory);
+    if (rc == 0) rc = sherd_lmdb_open(&m->folder, &m->turn, &m->store.was_mended);
+    if (rc < 0) {
+        free_store(m);
+        return rc;
+    }
+    list_damaged(m);
+    *out = &m->store;
+    return 0;
+}

@@ -3,16 +3,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/param.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
-#include "server/store/lmdb/lmdb_parts.h"
-#include "server/store/lmdb/pages.h"
+#include "server/store/lmdb/format/pages.h"
+#include "server/store/lmdb/shift.h"
 
 enum {
-    STEP_BYTES = 128 << 10,    /* of one advice: Linux may ignore what is beyond */
     SAMPLE_KEYS = 64,          /* between two looks at how much the disk has read */
     BATCH_SHARDS_MAX = 32,     /* that are asked for together */
     BATCH_BYTES_MAX = 1 << 20, /* no shard is added beyond this */
@@ -24,24 +19,6 @@ struct shards {
     struct sherd_lmdb_shard list[BATCH_SHARDS_MAX];
     size_t count, bytes;
 };
-
-void sherd_lmdb_prefetch_value(MDB_val value)
-{
-    size_t before = (uintptr_t)value.mv_data % (size_t)sysconf(_SC_PAGESIZE);
-    size_t size = before + value.mv_size;
-    uint8_t *first = (uint8_t *)value.mv_data - before;
-
-    for (size_t at = 0; at < size; at += STEP_BYTES)
-        madvise(first + at, MIN(size - at, STEP_BYTES), MADV_WILLNEED);
-}
-
-uint64_t sherd_lmdb_blocks_read(void)
-{
-    struct rusage usage = {0};
-
-    getrusage(RUSAGE_THREAD, &usage);
-    return (uint64_t)usage.ru_inblock;
-}
 
 /* Of keys that are about to be read. Cold is at least a block of 512 bytes from the disk for each:
  * a page for one key in eight. */
@@ -62,16 +39,17 @@ static int unless_harmless(int rc) { return rc == MDB_NOTFOUND || rc == -EUCLEAN
 
 /* LMDB cannot name a leaf without waiting for it, so the branches are read from the file. Those are
  * of the last commit, as is the tree that LMDB's main database describes. */
-static int prefetch_leaf(struct sherd_lmdb *m, const char *database, struct sherd_bytes key)
+static int prefetch_leaf(struct sherd_lmdb_prefetch *p, const char *database,
+                         struct sherd_bytes key)
 {
     MDB_val name = sherd_lmdb_val(database, strlen(database)), value;
     struct sherd_lmdb_tree tree;
     MDB_stat stat;
     uint64_t leaf = 0;
-    int fd = -1, rc = mdb_env_get_fd(m->env, &fd);
+    int fd = -1, rc = mdb_env_get_fd(p->env->mdb, &fd);
 
-    if (rc == 0) rc = mdb_env_stat(m->env, &stat);
-    if (rc == 0) rc = mdb_get(m->txn, m->main, &name, &value);
+    if (rc == 0) rc = mdb_env_stat(p->env->mdb, &stat);
+    if (rc == 0) rc = mdb_get(p->env->txn, p->env->main, &name, &value);
     if (rc == 0 && sherd_lmdb_pages_tree(sherd_lmdb_bytes(value), &tree) == 0 &&
         sherd_lmdb_pages_find_leaf(fd, stat.ms_psize, &tree, key, &leaf) == 0)
         posix_fadvise(fd, (off_t)(leaf * stat.ms_psize), stat.ms_psize, POSIX_FADV_WILLNEED);
@@ -79,13 +57,13 @@ static int prefetch_leaf(struct sherd_lmdb *m, const char *database, struct sher
 }
 
 /* What is in the journal was written a moment ago. */
-static int prefetch_record(struct sherd_lmdb *m, const struct sherd_store_key *key)
+static int prefetch_record(struct sherd_lmdb_prefetch *p, const struct sherd_store_key *key)
 {
     uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
 
-    if (sherd_lmdb_index_find(&m->pending.index[key->partition], key->hash) != 0) return 0;
-    sherd_stored_db_key(sherd_lmdb_name(m, key->partition, key->hash), db_key);
-    return prefetch_leaf(m, SHERD_LMDB_DB_RECORDS, (struct sherd_bytes){db_key, sizeof(db_key)});
+    if (sherd_lmdb_index_find(&p->journal->index[key->partition], key->hash) != 0) return 0;
+    sherd_stored_db_key(sherd_lmdb_name(p->journal->totals, key->partition, key->hash), db_key);
+    return prefetch_leaf(p, SHERD_LMDB_DB_RECORDS, (struct sherd_bytes){db_key, sizeof(db_key)});
 }
 
 static bool is_full(const struct shards *shards)
@@ -112,7 +90,7 @@ static void add_shards(struct shards *shards, struct sherd_stored_name name,
 
 /* A small shard is in its leaf; of a large one the leaf says where it is, or where its segments
  * begin. */
-static int prefetch_shards(struct sherd_lmdb *m, const struct shards *shards)
+static int prefetch_shards(struct sherd_lmdb_prefetch *p, const struct shards *shards)
 {
     const struct sherd_lmdb_shard *end = shards->list + shards->count;
     uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
@@ -120,53 +98,54 @@ static int prefetch_shards(struct sherd_lmdb *m, const struct shards *shards)
 
     for (const struct sherd_lmdb_shard *s = shards->list; rc == 0 && s < end; s++) {
         sherd_stored_numbered_key(s->id, s->name, key);
-        rc = prefetch_leaf(m, SHERD_LMDB_DB_SHARDS, (struct sherd_bytes){key, sizeof(key)});
+        rc = prefetch_leaf(p, SHERD_LMDB_DB_SHARDS, (struct sherd_bytes){key, sizeof(key)});
     }
     for (const struct sherd_lmdb_shard *s = shards->list; rc == 0 && s < end; s++)
         if (s->size > SHERD_LMDB_LEAF_SHARD_BYTES_MAX)
-            rc = unless_harmless(sherd_lmdb_shard_prefetch(m, s));
+            rc = unless_harmless(sherd_lmdb_shard_prefetch(p->shards, s));
     return rc;
 }
 
-int sherd_lmdb_prefetch_keys(struct sherd_lmdb *m, const struct sherd_store_key *keys,
+int sherd_lmdb_prefetch_keys(struct sherd_lmdb_prefetch *p, const struct sherd_store_key *keys,
                              const bool *with_shards, size_t count)
 {
     struct shards shards = {0};
     int rc = 0;
 
-    count_keys(&m->prefetch, count);
+    count_keys(p, count);
     /* One key is waited for no less if it is asked for in advance. */
-    if (!m->prefetch.is_cold || count < 2) return 0;
+    if (!p->is_cold || count < 2) return 0;
     for (size_t i = 0; rc == 0 && i < count; i++)
-        rc = prefetch_record(m, &keys[i]);
+        rc = prefetch_record(p, &keys[i]);
     for (size_t i = 0; rc == 0 && i < count && !is_full(&shards); i++) {
-        struct sherd_stored_name name = sherd_lmdb_name(m, keys[i].partition, keys[i].hash);
+        struct sherd_stored_name name =
+            sherd_lmdb_name(p->journal->totals, keys[i].partition, keys[i].hash);
         struct sherd_bytes records;
         if (!with_shards[i]) continue;
-        rc = sherd_lmdb_journal_get(m, name.partition, name.hash, &records);
+        rc = sherd_lmdb_journal_get(p->journal, name.partition, name.hash, &records);
         if (rc == 0) add_shards(&shards, name, records);
         rc = unless_harmless(rc);
     }
-    return rc == 0 ? prefetch_shards(m, &shards) : rc;
+    return rc == 0 ? prefetch_shards(p, &shards) : rc;
 }
 
 /* The shards of the first records from *hash on; then it is the last hash that was looked at. */
-static int find_ahead(struct sherd_lmdb *m, uint16_t partition, uint64_t *hash, struct shards *out)
+static int find_ahead(struct sherd_lmdb_prefetch *p, uint16_t partition, uint64_t *hash,
+                      struct shards *out)
 {
     for (unsigned count = 1;; count++, ++*hash) {
         struct sherd_bytes records;
-        int rc = sherd_lmdb_journal_seek(m, partition, hash, &records);
+        int rc = sherd_lmdb_journal_seek(p->journal, partition, hash, &records);
         if (rc == MDB_NOTFOUND) *hash = UINT64_MAX;
         if (rc != 0) return unless_harmless(rc);
-        add_shards(out, sherd_lmdb_name(m, partition, *hash), records);
+        add_shards(out, sherd_lmdb_name(p->journal->totals, partition, *hash), records);
         if (count == AHEAD_HASHES_MAX || is_full(out) || *hash == UINT64_MAX) return 0;
     }
 }
 
-int sherd_lmdb_prefetch_after(struct sherd_lmdb *m, uint16_t partition,
+int sherd_lmdb_prefetch_after(struct sherd_lmdb_prefetch *p, uint16_t partition,
                               const struct sherd_store_key *cursor)
 {
-    struct sherd_lmdb_prefetch *p = &m->prefetch;
     uint64_t hash = cursor->hash + (cursor->key.size != 0); /* its own record was read already */
     struct shards shards = {0};
     int rc = 0;
@@ -175,8 +154,8 @@ int sherd_lmdb_prefetch_after(struct sherd_lmdb *m, uint16_t partition,
     if (!p->is_cold || (partition == p->partition && p->first <= hash && hash <= p->last)) return 0;
     p->partition = partition;
     p->first = p->last = hash;
-    rc = find_ahead(m, partition, &p->last, &shards);
+    rc = find_ahead(p, partition, &p->last, &shards);
     /* The walk goes on behind LMDB's cursor, which would trust the keys of the leaf where it is. */
-    sherd_lmdb_journal_end_seeking(&m->pending);
-    return rc == 0 ? prefetch_shards(m, &shards) : rc;
+    sherd_lmdb_journal_end_seeking(p->journal);
+    return rc == 0 ? prefetch_shards(p, &shards) : rc;
 }

@@ -8,11 +8,16 @@
 
 #include <lmdb.h>
 
+#include "server/store/lmdb/journal.h"
+#include "server/store/lmdb/shard.h"
 #include "server/store/store.h"
 
-struct sherd_lmdb;
-
+/* Ready for use once the three pointers are set and the rest is zero. */
 struct sherd_lmdb_prefetch {
+    const struct sherd_lmdb_env *env;
+    struct sherd_lmdb_journal *journal;
+    struct sherd_lmdb_shards *shards;
+
     bool is_cold;    /* the keys of the last sample needed the disk */
     size_t keys;     /* of this sample, so far */
     uint64_t blocks; /* that this thread had read when this sample began */
@@ -22,22 +27,16 @@ struct sherd_lmdb_prefetch {
     uint64_t first, last;
 };
 
-/* From any disk, by this thread so far; of 512 bytes. */
-uint64_t sherd_lmdb_blocks_read(void);
-
-/* A value that LMDB gave, as a whole. */
-void sherd_lmdb_prefetch_value(MDB_val value);
-
 /* The next two need a transaction, and may wait for the disk. They do nothing while the store is
  * not cold, as they look each key up a second time. The result is LMDB's: where it has met a
  * damaged page its transaction is of no more use. */
 
 /* As expect() of store.h. */
-int sherd_lmdb_prefetch_keys(struct sherd_lmdb *m, const struct sherd_store_key *keys,
+int sherd_lmdb_prefetch_keys(struct sherd_lmdb_prefetch *p, const struct sherd_store_key *keys,
                              const bool *with_shards, size_t count);
 
 /* The shards of some records after the cursor, unless that was done just now. */
-int sherd_lmdb_prefetch_after(struct sherd_lmdb *m, uint16_t partition,
+int sherd_lmdb_prefetch_after(struct sherd_lmdb_prefetch *p, uint16_t partition,
                               const struct sherd_store_key *cursor);
 
 #endif

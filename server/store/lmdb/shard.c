@@ -1,13 +1,16 @@
 #include "server/store/lmdb/shard.h"
 
 #include <errno.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "client/base/clock.h"
 #include "server/store/lmdb/fault.h"
-#include "server/store/lmdb/lmdb_parts.h"
 
 enum {
+    STEP_BYTES = 128 << 10,    /* of one advice: Linux may ignore what is beyond */
     PREFETCH_BYTES_MIN = 4096, /* of a shard: a smaller one mostly lies in one page */
     FEW_FREE_BYTES = 32 << 20, /* so many free pages are soon looked through, or used up */
     /* Processor time that a search may take: more than a fast disk needs for pages that lie apart.
@@ -43,44 +46,56 @@ static size_t segment_size(const struct sherd_lmdb_shard *s, size_t at)
 /* Reading */
 
 /* The whole shard, or the segment at this offset. One of another size is MDB_NOTFOUND. */
-static int get_at(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, size_t at, MDB_val *out)
+static int get_at(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s, size_t at,
+                  MDB_val *out)
 {
     uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
     MDB_val key = key_at(s, at, bytes);
-    int rc = mdb_get(m->txn, m->shards, &key, out);
+    int rc = mdb_get(db->env->txn, db->env->shards, &key, out);
 
     if (rc != 0 || (at == 0 && out->mv_size == s->size)) return rc;
     return out->mv_size == segment_size(s, at) ? 0 : MDB_NOTFOUND;
 }
 
+static void prefetch_value(MDB_val value)
+{
+    size_t before = (uintptr_t)value.mv_data % (size_t)sysconf(_SC_PAGESIZE);
+    size_t size = before + value.mv_size;
+    uint8_t *first = (uint8_t *)value.mv_data - before;
+
+    for (size_t at = 0; at < size; at += STEP_BYTES)
+        madvise(first + at, MIN(size - at, STEP_BYTES), MADV_WILLNEED);
+}
+
 /* `value`: the first one of the shard. */
-static int prefetch_all(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, MDB_val value)
+static int prefetch_all(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s,
+                        MDB_val value)
 {
     int rc = 0;
 
     for (size_t end = value.mv_size; rc == 0; end += value.mv_size) {
-        sherd_lmdb_prefetch_value(value);
+        prefetch_value(value);
         if (end == s->size) break;
-        rc = get_at(m, s, end, &value);
+        rc = get_at(db, s, end, &value);
     }
     return rc;
 }
 
-int sherd_lmdb_shard_prefetch(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s)
+int sherd_lmdb_shard_prefetch(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s)
 {
     MDB_val first = {0};
-    int rc = get_at(m, s, 0, &first);
+    int rc = get_at(db, s, 0, &first);
 
-    return rc == 0 ? prefetch_all(m, s, first) : rc;
+    return rc == 0 ? prefetch_all(db, s, first) : rc;
 }
 
-int sherd_lmdb_shard_copy(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, void *out)
+int sherd_lmdb_shard_copy(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s, void *out)
 {
     MDB_val value = {0};
-    int rc = get_at(m, s, 0, &value);
+    int rc = get_at(db, s, 0, &value);
 
-    if (rc == 0 && s->size >= PREFETCH_BYTES_MIN) rc = prefetch_all(m, s, value);
-    for (size_t at = 0; rc == 0; rc = get_at(m, s, at, &value)) {
+    if (rc == 0 && s->size >= PREFETCH_BYTES_MIN) rc = prefetch_all(db, s, value);
+    for (size_t at = 0; rc == 0; rc = get_at(db, s, at, &value)) {
         if (!sherd_lmdb_try_copy((uint8_t *)out + at, value.mv_data, value.mv_size)) return -EIO;
         at += value.mv_size;
         if (at == s->size) break;
@@ -90,24 +105,25 @@ int sherd_lmdb_shard_copy(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s
 
 /* Changing */
 
-static int append_at(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, size_t at,
+static int append_at(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s, size_t at,
                      MDB_val *value, unsigned flags)
 {
     uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
     MDB_val key = key_at(s, at, bytes);
 
-    return mdb_put(m->txn, m->shards, &key, value, MDB_APPEND | flags);
+    return mdb_put(db->env->txn, db->env->shards, &key, value, MDB_APPEND | flags);
 }
 
-static int put_segments(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, const uint8_t *data)
+static int put_segments(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s,
+                        const uint8_t *data)
 {
-    int rc = sherd_lmdb_begin(m);
+    int rc = 0;
 
     for (size_t at = 0; rc == 0 && at < s->size; at += SHERD_LMDB_SEGMENT_BYTES) {
         MDB_val value = sherd_lmdb_val(data + at, segment_size(s, at));
-        rc = append_at(m, s, at, &value, 0);
+        rc = append_at(db, s, at, &value, 0);
     }
-    m->search.segments_due -= MIN(m->search.segments_due, pages_of(s));
+    db->search.segments_due -= MIN(db->search.segments_due, pages_of(s));
     return rc;
 }
 
@@ -122,68 +138,69 @@ static void count_search(struct sherd_lmdb_search *search, uint64_t us, uint64_t
 }
 
 /* LMDB tells neither how its free pages lie nor how many it has looked at: so its time is taken. */
-static int put_whole_and_time(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s,
+static int put_whole_and_time(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s,
                               const void *data)
 {
     MDB_val value = {s->size, NULL};
     uint64_t began_us = sherd_clock_thread_us();
-    int rc = append_at(m, s, 0, &value, MDB_RESERVE); /* the copy is not to count */
+    int rc = append_at(db, s, 0, &value, MDB_RESERVE); /* the copy is not to count */
 
-    count_search(&m->search, sherd_clock_thread_us() - began_us, pages_of(s));
+    count_search(&db->search, sherd_clock_thread_us() - began_us, pages_of(s));
     if (rc == 0) memcpy(value.mv_data, data, s->size);
     return rc;
 }
 
 /* A search has ended in ENOSPC, for all of its turn, and the next one would too. */
-static bool lacks_rows(const struct sherd_lmdb_room *r)
+static bool lacks_rows(const struct sherd_lmdb_space *space)
 {
-    return r->useless_bytes > 0 && r->system_free_bytes < r->put_bytes + FEW_FREE_BYTES;
+    return space->useless_bytes > 0 && space->system_free_bytes < space->put_bytes + FEW_FREE_BYTES;
 }
 
-bool sherd_lmdb_shard_may_be_split(const struct sherd_lmdb *m)
+bool sherd_lmdb_shard_may_be_split(const struct sherd_lmdb_shards *db)
 {
-    return m->room.freed_bytes > FEW_FREE_BYTES;
+    return db->space->freed_bytes > FEW_FREE_BYTES;
 }
 
-int sherd_lmdb_shard_put(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, const void *data)
+int sherd_lmdb_shard_put(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s,
+                         const void *data)
 {
     MDB_val value = sherd_lmdb_val(data, s->size);
 
-    if (!sherd_lmdb_shard_may_be_split(m)) {
-        m->search = (struct sherd_lmdb_search){0}; /* it was about other pages */
+    if (!sherd_lmdb_shard_may_be_split(db)) {
+        db->search = (struct sherd_lmdb_search){0}; /* it was about other pages */
     } else if (pages_of(s) > 1) {
-        bool as_segments = m->search.segments_due > 0 || lacks_rows(&m->room);
-        return as_segments ? put_segments(m, s, data) : put_whole_and_time(m, s, data);
+        bool as_segments = db->search.segments_due > 0 || lacks_rows(db->space);
+        return as_segments ? put_segments(db, s, data) : put_whole_and_time(db, s, data);
     }
-    return append_at(m, s, 0, &value, 0);
+    return append_at(db, s, 0, &value, 0);
 }
 
-static int delete_at(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s, size_t at)
+static int delete_at(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s, size_t at)
 {
     uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
     MDB_val key = key_at(s, at, bytes);
-    int rc = mdb_del(m->txn, m->shards, &key, NULL);
+    int rc = mdb_del(db->env->txn, db->env->shards, &key, NULL);
 
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-static int delete_segments(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s)
+static int delete_segments(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s)
 {
-    int rc = sherd_lmdb_shard_prefetch(m, s); /* LMDB reads the head of each */
+    int rc = sherd_lmdb_shard_prefetch(db, s); /* LMDB reads the head of each */
 
     if (rc == MDB_NOTFOUND) rc = 0;
     for (size_t at = 0; rc == 0 && at < s->size; at += SHERD_LMDB_SEGMENT_BYTES)
-        rc = delete_at(m, s, at);
+        rc = delete_at(db, s, at);
     return rc;
 }
 
-int sherd_lmdb_shard_delete(struct sherd_lmdb *m, const struct sherd_lmdb_shard *s)
+int sherd_lmdb_shard_delete(struct sherd_lmdb_shards *db, const struct sherd_lmdb_shard *s)
 {
     MDB_val first = {0};
     int rc;
 
-    if (pages_of(s) == 1) return delete_at(m, s, 0);
-    rc = get_at(m, s, 0, &first);
-    if (rc == 0 && first.mv_size == s->size) return delete_at(m, s, 0);
-    return rc == 0 || rc == MDB_NOTFOUND ? delete_segments(m, s) : rc;
+    if (pages_of(s) == 1) return delete_at(db, s, 0);
+    rc = get_at(db, s, 0, &first);
+    if (rc == 0 && first.mv_size == s->size) return delete_at(db, s, 0);
+    return rc == 0 || rc == MDB_NOTFOUND ? delete_segments(db, s) : rc;
 }

@@ -3,7 +3,8 @@
 #ifndef SHERD_SERVER_STORE_LMDB_SHIFT_H
 #define SHERD_SERVER_STORE_LMDB_SHIFT_H
 
-#include "server/store/lmdb/prefetch.h"
+#include <sys/resource.h>
+
 #include "server/store/slice.h"
 
 enum { SHERD_LMDB_REST_US = 4 * SHERD_SLICE_US };
@@ -13,6 +14,15 @@ struct sherd_lmdb_shift {
     uint64_t blocks; /* that this thread had read by then */
     uint64_t rested_us;
 };
+
+/* Returns how many blocks of 512 bytes this thread has read from any disk. */
+static inline uint64_t sherd_lmdb_blocks_read(void)
+{
+    struct rusage usage = {0};
+
+    getrusage(RUSAGE_THREAD, &usage);
+    return (uint64_t)usage.ru_inblock;
+}
 
 /* In each sync. Most have no chores, and read no clock for that. */
 static inline void sherd_lmdb_shift_begin(struct sherd_lmdb_shift *shift) { shift->end_us = 0; }

@@ -17,7 +17,7 @@
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
 #include "server/service/service_parts.h"
-#include "server/store/lmdb/lmdb_parts.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/support/fake_engine.h"
 #include "tests/support/folder.h"
 
@@ -418,7 +418,7 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
     const struct sherd_store_key key = {
         .partition = 1, .hash = 5, .key = {"k", 1}
     };
-    struct sherd_lmdb *m = (struct sherd_lmdb *)s->store;
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->store);
     struct sherd_record record = {.count = 1};
 
     (void)state;
@@ -429,7 +429,7 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
     assert_int_equal(
         s->store->ops->apply(s->store, &key, &record, &(struct sherd_change){.put = true}, NULL),
         0);
-    assert_int_equal(mdb_drop(m->txn, m->shards, 0), 0);
+    assert_int_equal(mdb_drop(m->env->txn, m->env->shards, 0), 0);
     assert_int_equal(sherd_service_sync(s), 0);
     again(LIFE + 1);
     assert_int_equal(s->damage.partitions, 0);
@@ -588,18 +588,18 @@ static void a_restart_forgets_the_memory_tier(void **state)
 
 static void the_memory_tier_writes_nothing_to_the_disk(void **state)
 {
-    const struct sherd_lmdb *m = (struct sherd_lmdb *)s->store;
+    const struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->store);
     struct sherd_store_stats stats;
     uint64_t transaction;
 
     (void)state;
     seal_memory_tier();
     assert_int_equal(serial_after(0, 1), 1);
-    transaction = m->transaction;
+    transaction = m->env->transaction;
     change_a_record();
     sherd_service_raise_floor(s, 1, (struct sherd_ballot){.clock = 1, .epoch = s->states[1].epoch});
     assert_int_equal(serial_after(2000, 1), 1);
-    assert_int_equal(m->transaction, transaction);
+    assert_int_equal(m->env->transaction, transaction);
     s->tiers.memory->ops->stats(s->tiers.memory, &stats);
     assert_int_equal(stats.keys, 1);
 }

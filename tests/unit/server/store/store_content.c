@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "coord/base/assert.h"
-#include "server/store/lmdb/lmdb_parts.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/support/random.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -162,12 +162,12 @@ static struct sherd_bytes some_bytes(uint64_t *random, size_t size)
 
 void split_next_shard(struct sherd_store *s)
 {
-    struct sherd_lmdb *m = (struct sherd_lmdb *)s;
-    int rc = sherd_lmdb_begin(m); /* first: a new transaction measures the room anew */
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s);
+    int rc = sherd_lmdb_turn_begin(m); /* first: a new transaction measures the room anew */
 
     SHERD_ASSERT(rc == 0);
-    m->room.freed_bytes = UINT32_MAX;
-    m->search.segments_due = 1;
+    m->space->freed_bytes = UINT32_MAX;
+    sherd_lmdb_shards_of(s)->search.segments_due = 1;
 }
 
 /* Puts an entry above all others; they may go. */

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 #include <sherd/ecc.h>
 
-#include "server/store/lmdb/lmdb_parts.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/unit/server/store/store_content.h"
 
 enum { JOURNAL_BYTES = 16 << 10 }; /* so that a test has records that are merged, and others */
@@ -59,7 +59,7 @@ int lmdb_try_open(struct lmdb_fixture *f, uint32_t sync_ms)
 
     assert_null(f->store);
     rc = sherd_store_lmdb_open(&config, &f->store);
-    if (rc == 0) ((struct sherd_lmdb *)f->store)->pending.bytes_max = JOURNAL_BYTES;
+    if (rc == 0) sherd_lmdb_turn_of(f->store)->journal->bytes_max = JOURNAL_BYTES;
     return rc;
 }
 
@@ -102,31 +102,31 @@ void lmdb_put(struct sherd_store *s, const struct sherd_store_key *key, const ui
 
 void lmdb_sync_after_pause(struct lmdb_fixture *f)
 {
-    ((struct sherd_lmdb *)f->store)->committed_us = 0;
+    sherd_lmdb_turn_of(f->store)->committed_us = 0;
     assert_int_equal(f->store->ops->sync(f->store), 0);
 }
 
-static uint64_t entries_of(struct sherd_lmdb *m, const MDB_dbi *database)
+static uint64_t entries_of(struct sherd_lmdb_turn *m, const MDB_dbi *database)
 {
     MDB_stat stat;
 
-    assert_int_equal(sherd_lmdb_begin(m), 0); /* may open the databases anew */
-    assert_int_equal(mdb_stat(m->txn, *database, &stat), 0);
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0); /* may open the databases anew */
+    assert_int_equal(mdb_stat(m->env->txn, *database, &stat), 0);
     return stat.ms_entries;
 }
 
 uint64_t lmdb_journal_entries(struct lmdb_fixture *f)
 {
-    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
 
-    return entries_of(m, &m->journal);
+    return entries_of(m, &m->env->journal);
 }
 
 uint64_t lmdb_shard_values(struct lmdb_fixture *f)
 {
-    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
 
-    return entries_of(m, &m->shards);
+    return entries_of(m, &m->env->shards);
 }
 
 void lmdb_merge_all(struct lmdb_fixture *f)

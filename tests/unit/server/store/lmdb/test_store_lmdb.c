@@ -16,8 +16,8 @@
 
 #include <cmocka.h>
 
-#include "server/store/lmdb/lmdb_parts.h"
-#include "server/store/lmdb/pages.h"
+#include "server/store/lmdb/format/pages.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/support/random.h"
 #include "tests/unit/server/store/lmdb/lmdb_fixture.h"
 #include "tests/unit/server/store/store_content.h"
@@ -324,7 +324,7 @@ static void merging_changes_nothing(void **state)
 
     lmdb_open(f, 0);
     for (unsigned round = 0; round < 4; round++) {
-        ((struct sherd_lmdb *)f->store)->pending.bytes_max = SHERD_LMDB_JOURNAL_BYTES;
+        sherd_lmdb_turn_of(f->store)->journal->bytes_max = SHERD_LMDB_JOURNAL_BYTES;
         lmdb_change(f, 1500, 10);
         read_again(f, &synced);
         for (uint64_t left = lmdb_journal_entries(f); left > 0; left = lmdb_journal_entries(f)) {
@@ -436,20 +436,20 @@ static void directories_are_made(void **state)
 static void map_grows_with_the_file(void **state)
 {
     struct lmdb_fixture *f = *state;
-    struct sherd_lmdb *m = NULL;
+    struct sherd_lmdb_turn *m = NULL;
     const uint64_t small = 2 << 20;
     struct content synced = {0};
 
     lmdb_open(f, 0);
-    m = (struct sherd_lmdb *)f->store;
-    assert_true(m->map_bytes >= UINT64_C(1) << 30);
-    sherd_lmdb_close_env(m);
-    m->map_bytes = small;
+    m = sherd_lmdb_turn_of(f->store);
+    assert_true(m->env->map_bytes >= UINT64_C(1) << 30);
+    sherd_lmdb_env_close(m->env);
+    m->env->map_bytes = small;
     for (unsigned i = 0; i < 3000; i++) {
         put_numbered(f->store, 3, i);
         if (i % 10 == 9) assert_int_equal(f->store->ops->sync(f->store), 0);
     }
-    assert_true(m->map_bytes >= 4 * small);
+    assert_true(m->env->map_bytes >= 4 * small);
     read_again(f, &synced);
     lmdb_close(f);
     lmdb_open(f, 0);
@@ -497,34 +497,34 @@ static void a_file_may_be_far_shorter_than_its_pages(void **state)
 static void other_format_is_refused(void **state)
 {
     struct lmdb_fixture *f = *state;
-    struct sherd_lmdb *m = NULL;
+    struct sherd_lmdb_turn *m = NULL;
     uint8_t format[4];
 
     lmdb_open(f, 0);
-    m = (struct sherd_lmdb *)f->store;
+    m = sherd_lmdb_turn_of(f->store);
     sherd_bytes_put_u32(format, SHERD_LMDB_FORMAT + 1);
-    assert_int_equal(sherd_lmdb_begin(m), 0);
-    assert_int_equal(sherd_lmdb_put_note(m, (struct sherd_bytes){"f", 1},
-                                         (struct sherd_bytes){format, sizeof(format)}),
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
+    assert_int_equal(sherd_lmdb_metadata_put(m->metadata, (struct sherd_bytes){"f", 1},
+                                             (struct sherd_bytes){format, sizeof(format)}),
                      0);
-    assert_int_equal(mdb_drop(m->txn, m->journal, 1), 0);
-    assert_int_equal(sherd_lmdb_commit(m), 0);
+    assert_int_equal(mdb_drop(m->env->txn, m->env->journal, 1), 0);
+    assert_int_equal(sherd_lmdb_turn_commit(m), 0);
     lmdb_close(f);
     assert_int_equal(lmdb_try_open(f, 0), -EPROTONOSUPPORT);
 }
 
 /* As a disk could under an open store: the key of a record in the file names another partition. */
-static void rename_partition(struct sherd_lmdb *m, uint16_t from, uint64_t hash, uint16_t to)
+static void rename_partition(struct sherd_lmdb_turn *m, uint16_t from, uint64_t hash, uint16_t to)
 {
     uint8_t bytes[SHERD_STORED_DB_KEY_BYTES];
     MDB_val key = {sizeof(bytes), bytes}, value;
     MDB_cursor *cursor = NULL;
     size_t before = 0;
 
-    assert_int_equal(sherd_lmdb_begin(m), 0);
-    assert_int_equal(mdb_cursor_open(m->txn, m->records, &cursor), 0);
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
+    assert_int_equal(mdb_cursor_open(m->env->txn, m->env->records, &cursor), 0);
     assert_int_equal(mdb_cursor_get(cursor, &key, &value, MDB_FIRST), 0);
-    sherd_stored_db_key(sherd_lmdb_name(m, from, hash), bytes);
+    sherd_stored_db_key(sherd_lmdb_name(&m->metadata->now, from, hash), bytes);
     while (memcmp(key.mv_data, bytes, sizeof(bytes)) != 0)
         assert_int_equal(mdb_cursor_get(cursor, &key, &value, MDB_NEXT), 0);
     mdb_cursor_close(cursor);
@@ -532,7 +532,7 @@ static void rename_partition(struct sherd_lmdb *m, uint16_t from, uint64_t hash,
     assert_int_equal(
         mprotect((uint8_t *)key.mv_data - before, before + sizeof(bytes), PROT_READ | PROT_WRITE),
         0);
-    sherd_stored_db_key(sherd_lmdb_name(m, to, hash), key.mv_data);
+    sherd_stored_db_key(sherd_lmdb_name(&m->metadata->now, to, hash), key.mv_data);
 }
 
 static int next_from(struct sherd_store *s, uint16_t partition, uint64_t hash)
@@ -558,9 +558,9 @@ static void a_damaged_key_hides_no_partition_in_other_leaves(void **state)
     lmdb_merge_all(f);
     for (uint64_t hash = 1; hash < keys; hash++) { /* some of them end a leaf */
         assert_int_equal(next_from(f->store, 3, hash - 1), 1);
-        rename_partition((struct sherd_lmdb *)f->store, 3, hash, 6);
+        rename_partition(sherd_lmdb_turn_of(f->store), 3, hash, 6);
         assert_int_equal(next_from(f->store, 5, 0), 1);
-        rename_partition((struct sherd_lmdb *)f->store, 6, hash, 3);
+        rename_partition(sherd_lmdb_turn_of(f->store), 6, hash, 3);
     }
 }
 

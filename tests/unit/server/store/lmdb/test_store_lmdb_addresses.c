@@ -10,10 +10,13 @@
 
 #include <cmocka.h>
 
-#include "server/store/lmdb/lmdb_parts.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/unit/server/store/lmdb/lmdb_fixture.h"
 
-static struct sherd_lmdb *lmdb_of(struct lmdb_fixture *f) { return (struct sherd_lmdb *)f->store; }
+static struct sherd_lmdb_turn *turn_of(struct lmdb_fixture *f)
+{
+    return sherd_lmdb_turn_of(f->store);
+}
 
 /* Beside those that it has now, which with a sanitizer are terabytes. */
 static void leave_addresses(uint64_t bytes)
@@ -42,7 +45,7 @@ static int teardown(void **state)
 
 static bool has_room_for_a_value(struct lmdb_fixture *f)
 {
-    lmdb_of(f)->room.asked_us = 0;
+    turn_of(f)->space->asked_us = 0;
     assert_int_equal(f->store->ops->sync(f->store), 0);
     return f->store->ops->has_room(f->store, 1, 1, false);
 }
@@ -58,8 +61,8 @@ static void the_reserve_is_kept_of_a_map_that_cannot_grow(void **state)
     struct lmdb_fixture *f = *state;
 
     lmdb_open(f, 0);
-    sherd_lmdb_close_env(lmdb_of(f));
-    lmdb_of(f)->map_bytes = small;
+    sherd_lmdb_env_close(turn_of(f)->env);
+    turn_of(f)->env->map_bytes = small;
     assert_true(has_room_for_a_value(f));
     leave_addresses(small);
     assert_false(has_room_for_a_value(f));
@@ -71,8 +74,8 @@ static void a_file_above_its_map_gets_pages_to_spare(void **state)
     struct lmdb_fixture *f = *state;
 
     lmdb_open(f, 0);
-    sherd_lmdb_close_env(lmdb_of(f));
-    lmdb_of(f)->map_bytes = 4096;
+    sherd_lmdb_env_close(turn_of(f)->env);
+    turn_of(f)->env->map_bytes = 4096;
     lmdb_change(f, 50, 50);
 }
 
@@ -83,12 +86,12 @@ static void a_map_that_had_grown_is_as_large_again(void **state)
 
     leave_addresses(UINT64_C(4) << 30);
     lmdb_open(f, 0);
-    first = lmdb_of(f)->map_bytes;
+    first = turn_of(f)->env->map_bytes;
     lmdb_close(f);
     assert_int_equal(truncate(f->data, (off_t)first), 0);
     leave_addresses(3 * first + first / 8);
     lmdb_open(f, 0);
-    assert_int_equal(lmdb_of(f)->map_bytes, 2 * first);
+    assert_int_equal(turn_of(f)->env->map_bytes, 2 * first);
 }
 
 int main(void)

@@ -15,8 +15,8 @@
 #include <cmocka.h>
 #include <sherd/ecc.h>
 
-#include "server/store/lmdb/lmdb_parts.h"
-#include "server/store/lmdb/pages.h"
+#include "server/store/lmdb/format/pages.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/support/random.h"
 #include "tests/unit/server/store/lmdb/lmdb_damage.h"
 #include "tests/unit/server/store/store_model.h"
@@ -231,25 +231,25 @@ static const struct sherd_stored_name some_name = {3, 0, 33};
 enum meddling { LOSE_RECORD, LOSE_ENTRY, LOSE_SHARD, CUT_SHARD, ADD_SHARD, LATER_SHARD };
 
 /* Changes the database without counting, as if by itself. */
-static void meddle(struct sherd_lmdb *m, enum meddling how)
+static void meddle(struct sherd_lmdb_turn *m, enum meddling how)
 {
     uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
     MDB_val key = {sizeof(bytes), bytes}, value = sherd_lmdb_val("short", 5);
     struct sherd_stored_name name = some_name;
 
-    assert_int_equal(sherd_lmdb_begin(m), 0);
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
     name.generation += how == LATER_SHARD;
-    sherd_stored_numbered_key(m->now.next_id - (how != ADD_SHARD), name, bytes);
+    sherd_stored_numbered_key(m->metadata->now.next_id - (how != ADD_SHARD), name, bytes);
     if (how == LOSE_RECORD) {
-        assert_int_equal(mdb_drop(m->txn, m->records, 0), 0);
+        assert_int_equal(mdb_drop(m->env->txn, m->env->records, 0), 0);
     } else if (how == LOSE_ENTRY) { /* of what comes back all is right, but that it is old */
-        assert_int_equal(mdb_drop(m->txn, m->journal, 0), 0);
+        assert_int_equal(mdb_drop(m->env->txn, m->env->journal, 0), 0);
     } else if (how == LOSE_SHARD) {
-        assert_int_equal(mdb_del(m->txn, m->shards, &key, NULL), 0);
+        assert_int_equal(mdb_del(m->env->txn, m->env->shards, &key, NULL), 0);
     } else {
-        assert_int_equal(mdb_put(m->txn, m->shards, &key, &value, 0), 0);
+        assert_int_equal(mdb_put(m->env->txn, m->env->shards, &key, &value, 0), 0);
     }
-    assert_int_equal(sherd_lmdb_commit(m), 0);
+    assert_int_equal(sherd_lmdb_turn_commit(m), 0);
 }
 
 static void what_does_not_add_up_is_noticed(void **state)
@@ -274,7 +274,7 @@ static void what_does_not_add_up_is_noticed(void **state)
         lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
         lmdb_merge_all(f);
         if (rows[i].how != LOSE_RECORD) lmdb_put(f->store, &some_key, shard, sizeof(shard), 2);
-        meddle((struct sherd_lmdb *)f->store, rows[i].how);
+        meddle(sherd_lmdb_turn_of(f->store), rows[i].how);
         lmdb_close(f);
         lmdb_open(f, 0);
         assert_int_equal(f->store->ops->load(f->store, &some_key, false, &record),
@@ -402,7 +402,7 @@ static void entry_with_a_damaged_key_is_not_thrown_away(void **state)
     lmdb_put(f->store, &some_key, shard, sizeof(shard), 2);
     sherd_stored_numbered_key(2, some_name, key);
     flip_in_file(f, key + 9, sizeof(key) - 9); /* now it is of another partition */
-    ((struct sherd_lmdb *)f->store)->committed_us = 0;
+    sherd_lmdb_turn_of(f->store)->committed_us = 0;
     assert_int_equal(f->store->ops->sync(f->store), -EIO);
     lmdb_close(f);
     lmdb_open(f, 0);
@@ -441,9 +441,10 @@ static void unreadable_shard_is_not_shown(void **state)
 
     lmdb_open(f, 0);
     lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
-    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
-    sherd_stored_numbered_key(m->now.next_id - 1, some_name, bytes);
-    assert_true(sherd_lmdb_begin(m) == 0 && mdb_get(m->txn, m->shards, &key, &value) == 0);
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
+    sherd_stored_numbered_key(m->metadata->now.next_id - 1, some_name, bytes);
+    assert_true(sherd_lmdb_turn_begin(m) == 0 &&
+                mdb_get(m->env->txn, m->env->shards, &key, &value) == 0);
     spoil_next_page(value.mv_data);
     for (int i = 0; i < 2; i++) {
         assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), 0);

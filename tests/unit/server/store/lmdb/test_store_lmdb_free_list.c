@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "server/store/lmdb/pages.h"
+#include "server/store/lmdb/format/pages.h"
 #include "tests/unit/server/store/lmdb/lmdb_fixture.h"
 #include "tests/unit/server/store/store_content.h"
 

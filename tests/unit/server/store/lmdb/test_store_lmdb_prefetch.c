@@ -15,8 +15,8 @@
 
 #include <cmocka.h>
 
-#include "server/store/lmdb/lmdb_parts.h"
-#include "server/store/lmdb/pages.h"
+#include "server/store/lmdb/format/pages.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/support/random.h"
 #include "tests/unit/server/store/lmdb/lmdb_fixture.h"
 #include "tests/unit/server/store/store_content.h"
@@ -331,12 +331,12 @@ static void a_cold_store_gives_the_same_results(void **state)
 /* Opens the file beside the store. The root of that database is a branch. */
 static int open_at_root(struct lmdb_fixture *f, const char *database, struct sherd_lmdb_tree *tree)
 {
-    struct sherd_lmdb *m = (struct sherd_lmdb *)f->store;
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
     MDB_val name = sherd_lmdb_val(database, strlen(database)), value;
     int fd = open(f->data, O_RDWR | O_CLOEXEC);
 
     assert_true(fd >= 0);
-    assert_int_equal(mdb_get(m->txn, m->main, &name, &value), 0);
+    assert_int_equal(mdb_get(m->env->txn, m->env->main, &name, &value), 0);
     assert_int_equal(sherd_lmdb_pages_tree(sherd_lmdb_bytes(value), tree), 0);
     assert_true(tree->depth > 1);
     return fd;
@@ -448,11 +448,11 @@ static void a_real_disk_is_asked_before_the_keys_are_loaded(void **state)
 /* How many shards of a dropped partition a sync looks at. */
 static uint64_t cleaned_in_a_sync(struct lmdb_fixture *f)
 {
-    const struct sherd_lmdb *m = (const struct sherd_lmdb *)f->store;
-    uint64_t before = m->now.dirt_id;
+    const struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
+    uint64_t before = m->metadata->now.dirt_id;
 
     assert_int_equal(f->store->ops->sync(f->store), 0);
-    return m->now.dirt_id - before;
+    return m->metadata->now.dirt_id - before;
 }
 
 static void cleaning_waits_for_the_disk_only_briefly(void **state)
@@ -480,7 +480,7 @@ static void so_does_a_merge_in_a_pause(void **state)
     char text[KEY_BYTES];
 
     lmdb_open(f, 0);
-    index = &((const struct sherd_lmdb *)f->store)->pending.index[PARTITION];
+    index = &sherd_lmdb_turn_of(f->store)->journal->index[PARTITION];
     for (unsigned i = 0; i < KEYS; i++) {
         struct sherd_store_key key = key_of(i, text);
         assert_int_equal(put_new(f->store, &key, shard_of(&rows[IN_RECORD], i), NULL), 0);

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "server/store/lmdb/lmdb_parts.h"
+#include "server/store/lmdb/lmdb.h"
 #include "tests/support/random.h"
 #include "tests/unit/server/store/lmdb/lmdb_fixture.h"
 #include "tests/unit/server/store/store_content.h"
@@ -38,11 +38,14 @@ uint64_t __wrap_sherd_clock_thread_us(void)
     return now_us += search_us;
 }
 
-static struct sherd_lmdb *lmdb_of(struct lmdb_fixture *f) { return (struct sherd_lmdb *)f->store; }
+static struct sherd_lmdb_turn *turn_of(struct lmdb_fixture *f)
+{
+    return sherd_lmdb_turn_of(f->store);
+}
 
 static void sync_store(struct lmdb_fixture *f)
 {
-    lmdb_of(f)->room.asked_us = 0; /* as if some time had passed */
+    turn_of(f)->space->asked_us = 0; /* as if some time had passed */
     assert_int_equal(f->store->ops->sync(f->store), 0);
 }
 
@@ -160,11 +163,11 @@ static void the_largest_shards_may_not_search_in_proportion(void **state)
 static void after_enospc_a_file_that_cannot_grow_gets_segments(void **state)
 {
     struct lmdb_fixture *f = *state;
-    struct sherd_lmdb_room *room = NULL;
+    struct sherd_lmdb_space *room = NULL;
 
     open_with_holes(f);
     put(f, 1, 0, 1); /* the room is not asked for again before the next sync */
-    room = &lmdb_of(f)->room;
+    room = turn_of(f)->space;
     room->system_free_bytes = 0;
     room->system_bytes = 1; /* the least reserve */
     assert_true(is_put_whole(f, 0));
@@ -183,7 +186,8 @@ static void a_dropped_shard_is_one_chore(void **state)
     search_long(f);
     put(f, 1, 0, HUGE_BYTES);
     f->store->ops->drop_partition(f->store, 1);
-    lmdb_of(f)->now.dirt_id = lmdb_of(f)->now.next_id - 1; /* as if the cleaning had come so far */
+    turn_of(f)->metadata->now.dirt_id =
+        turn_of(f)->metadata->now.next_id - 1; /* as if the cleaning had come so far */
     sync_store(f);
     assert_int_equal(lmdb_shard_values(f), HOLES);
 }
@@ -230,7 +234,7 @@ static void segments_are_read_kept_and_deleted(void **state)
     open_again(f);
     assert_int_equal(f->store->lacking[0], 0);
     f->store->ops->drop_partition(f->store, 2);
-    for (unsigned i = 0; i < 1000 && lmdb_of(f)->now.dirt_id != 0; i++)
+    for (unsigned i = 0; i < 1000 && turn_of(f)->metadata->now.dirt_id != 0; i++)
         sync_store(f);
     for (size_t i = 0; i < count; i++) {
         assert_true(is_read(f, 1, i, rows[i].size));
@@ -243,11 +247,11 @@ static void segments_are_read_kept_and_deleted(void **state)
 static MDB_val put_split(struct lmdb_fixture *f, uint16_t partition, uint16_t segment,
                          uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES])
 {
-    struct sherd_lmdb *m = lmdb_of(f);
+    struct sherd_lmdb_turn *m = turn_of(f);
     MDB_val key = {0, bytes};
 
-    key.mv_size =
-        sherd_stored_segment_key(m->now.next_id, sherd_lmdb_name(m, partition, 0), segment, bytes);
+    key.mv_size = sherd_stored_segment_key(
+        m->metadata->now.next_id, sherd_lmdb_name(&m->metadata->now, partition, 0), segment, bytes);
     split_next_shard(f->store);
     assert_int_equal(put(f, partition, 0, LARGE), LARGE / SEGMENT);
     return key;
@@ -259,7 +263,7 @@ static void put_without(struct lmdb_fixture *f, uint16_t partition, uint16_t seg
     uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
     MDB_val key = put_split(f, partition, segment, bytes);
 
-    assert_int_equal(mdb_del(lmdb_of(f)->txn, lmdb_of(f)->shards, &key, NULL), 0);
+    assert_int_equal(mdb_del(turn_of(f)->env->txn, turn_of(f)->env->shards, &key, NULL), 0);
 }
 
 static void a_flipped_bit_in_any_segment_is_noticed(void **state)
@@ -290,7 +294,7 @@ static void a_read_survives_an_unreadable_segment(void **state)
     key = put_split(f, 1, 50, bytes);
     sync_store(f);
     assert_true(is_read(f, 1, 0, LARGE));
-    assert_int_equal(mdb_get(lmdb_of(f)->txn, lmdb_of(f)->shards, &key, &value), 0);
+    assert_int_equal(mdb_get(turn_of(f)->env->txn, turn_of(f)->env->shards, &key, &value), 0);
     spoil_next_page((uint8_t *)value.mv_data -
                     SEGMENT); /* its own, or with large pages a later one */
     assert_false(is_read(f, 1, 0, LARGE));
@@ -299,15 +303,16 @@ static void a_read_survives_an_unreadable_segment(void **state)
 static void a_segment_with_a_wrong_index_is_missed(void **state)
 {
     struct lmdb_fixture *f = *state;
-    struct sherd_lmdb *m = NULL;
+    struct sherd_lmdb_turn *m = NULL;
     uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
     MDB_val key = {sizeof(bytes), bytes}, value = {SEGMENT, noise};
 
     lmdb_open(f, 0);
-    m = lmdb_of(f);
-    sherd_stored_segment_key(m->now.next_id, sherd_lmdb_name(m, 1, 0), 100, bytes);
+    m = turn_of(f);
+    sherd_stored_segment_key(m->metadata->now.next_id, sherd_lmdb_name(&m->metadata->now, 1, 0),
+                             100, bytes);
     put_without(f, 1, 99);
-    assert_int_equal(mdb_put(m->txn, m->shards, &key, &value, 0), 0);
+    assert_int_equal(mdb_put(m->env->txn, m->env->shards, &key, &value, 0), 0);
     open_again(f);
     assert_int_equal(f->store->lacking[0], 1 << 1);
 }

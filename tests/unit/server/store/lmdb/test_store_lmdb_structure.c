@@ -21,13 +21,13 @@
 #include <cmocka.h>
 
 #include "coord/base/bytes.h"
-#include "server/store/lmdb/check.h"
+#include "server/store/lmdb/format/check.h"
 #include "tests/support/random.h"
 #include "tests/unit/server/store/lmdb/lmdb_damage.h"
 
 enum { EDITS = 100, CHANGES_MAX = 400, LATER_CHANGES_MAX = 60 };
 
-/* The format, as in server/store/lmdb/pages.c. */
+/* The format, as in server/store/lmdb/format/pages.c. */
 enum {
     PAGE = 4096,
     METAS = 2,

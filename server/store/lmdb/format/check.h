@@ -20,10 +20,10 @@
  * the CRC at the end of its value (journal.h says which that is): a key that was lost or
  * is of another time changes it. A shard that is missing is met like one that
  * does not fit its CRC. */
-#ifndef SHERD_SERVER_STORE_LMDB_CHECK_H
-#define SHERD_SERVER_STORE_LMDB_CHECK_H
+#ifndef SHERD_SERVER_STORE_LMDB_FORMAT_CHECK_H
+#define SHERD_SERVER_STORE_LMDB_FORMAT_CHECK_H
 
-#include "server/store/lmdb/record.h"
+#include "server/store/lmdb/format/record.h"
 #include "server/store/store.h"
 #include "server/store/undecided.h"
 

@@ -1,4 +1,4 @@
-#include "server/store/lmdb/index.h"
+#include "server/store/lmdb/format/index.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* index.h - which keys of one partition have their newest value in the journal, and
  * where: an array in memory, ascending by hash. It is made of the journal, and never written. */
-#ifndef SHERD_SERVER_STORE_LMDB_INDEX_H
-#define SHERD_SERVER_STORE_LMDB_INDEX_H
+#ifndef SHERD_SERVER_STORE_LMDB_FORMAT_INDEX_H
+#define SHERD_SERVER_STORE_LMDB_FORMAT_INDEX_H
 
 #include <stdint.h>
 

@@ -9,8 +9,8 @@
  *
  * All functions return 0, -EUCLEAN: the file is damaged, or negative errno of reading, or what the
  * visitor returned. */
-#ifndef SHERD_SERVER_STORE_LMDB_PAGES_H
-#define SHERD_SERVER_STORE_LMDB_PAGES_H
+#ifndef SHERD_SERVER_STORE_LMDB_FORMAT_PAGES_H
+#define SHERD_SERVER_STORE_LMDB_FORMAT_PAGES_H
 
 #include <sherd/base.h>
 #include <stdbool.h>

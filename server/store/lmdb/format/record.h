@@ -18,8 +18,8 @@
  * of the entry, and a value as above, which may have no record; in `shards` the id of the shard,
  * which is all of its value, or its first segment (shard.h). The keys of further
  * segments have their index behind that, a big-endian `u16` above 0. */
-#ifndef SHERD_SERVER_STORE_LMDB_RECORD_H
-#define SHERD_SERVER_STORE_LMDB_RECORD_H
+#ifndef SHERD_SERVER_STORE_LMDB_FORMAT_RECORD_H
+#define SHERD_SERVER_STORE_LMDB_FORMAT_RECORD_H
 
 #include "coord/base/bytes.h"
 #include "coord/base/record.h"
@@ -38,6 +38,8 @@ enum {
     SHERD_STORED_RECORD_BYTES_MAX = 2 + SHERD_KEY_BYTES_MAX + 2 + 2 * SHERD_STORED_BALLOT_BYTES +
                                     SHERD_ENTRIES_MAX * SHERD_STORED_ENTRY_BYTES_MAX,
 };
+
+enum { SHERD_LMDB_SEGMENT_BYTES = 4080 }; /* a page, less its head; the last one has the rest */
 
 struct sherd_stored_record {
     struct sherd_bytes key;

@@ -1,4 +1,4 @@
-#include "server/store/lmdb/pages.h"
+#include "server/store/lmdb/format/pages.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,12 +1,11 @@
-#include "server/store/lmdb/check.h"
+#include "server/store/lmdb/format/check.h"
 
 #include <errno.h>
 #include <sherd/ecc.h>
 #include <stdlib.h>
 
-#include "server/store/lmdb/index.h"
-#include "server/store/lmdb/pages.h"
-#include "server/store/lmdb/shard.h"
+#include "server/store/lmdb/format/index.h"
+#include "server/store/lmdb/format/pages.h"
 #include "server/store/lost.h"
 #include "server/store/store.h"
 

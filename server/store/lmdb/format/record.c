@@ -1,4 +1,4 @@
-#include "server/store/lmdb/record.h"
+#include "server/store/lmdb/format/record.h"
 
 #include <errno.h>
 #include <sherd/ecc.h>
