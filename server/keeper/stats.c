@@ -1,4 +1,5 @@
-/* stats.c - what the keeper knows, as JSON. */
+#include "server/keeper/stats.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +10,6 @@
 #include "coord/membership/seal.h"
 #include "coord/membership/succession.h"
 #include "coord/membership/takeover.h"
-#include "server/keeper/keeper_parts.h"
 
 static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
 
@@ -21,33 +21,23 @@ static json_t *hex(uint64_t n)
     return json_string(text);
 }
 
-static const char *state_of(const struct sherd_keeper *k, const struct sherd_member *member)
+static const char *state_of(const struct sherd_keeper_authority *a,
+                            const struct sherd_member *member)
 {
-    if (sherd_member_is_alive(member, k->now_ms)) return "up";
-    if (sherd_member_is_starting(member, k->now_ms)) return "starting";
+    if (sherd_member_is_alive(member, a->now_ms)) return "up";
+    if (sherd_member_is_starting(member, a->now_ms)) return "starting";
     if (member->heard_ms == 0) return "unheard";
-    return member->silent_ms < k->membership.config.vacate_after_ms ? "silent" : "out";
+    return member->silent_ms < a->membership.config.vacate_after_ms ? "silent" : "out";
 }
 
-/* Why somebody who speaks as this node is refused at present; NULL: nobody is. */
-static const char *refusal_of(const struct sherd_keeper *k, uint16_t id)
+static json_t *node_json(const struct sherd_keeper_authority *a,
+                         const struct sherd_keeper_refusals *refusals,
+                         const struct sherd_keeper_serials *serials, uint16_t id)
 {
-    const struct sherd_keeper_peer *peer = &k->peers[id];
-
-    if (peer->refused_ms != 0 && k->now_ms - peer->refused_ms <= SHERD_ALIVE_MS)
-        return peer->refusal;
-    /* Such a server ends, and reports no more. */
-    if (peer->has_old_store && !sherd_member_is_alive(&k->membership.members[id], k->now_ms))
-        return "last reported from what seems an old copy of its store: see its log";
-    return NULL;
-}
-
-static json_t *node_json(const struct sherd_keeper *k, uint16_t id)
-{
-    const struct sherd_map *map = k->membership.map;
+    const struct sherd_map *map = a->membership.map;
     const struct sherd_node *node = &map->nodes[id];
-    const struct sherd_member *member = &k->membership.members[id];
-    uint64_t silent_ms = k->now_ms > member->heard_ms ? k->now_ms - member->heard_ms : 0;
+    const struct sherd_member *member = &a->membership.members[id];
+    uint64_t silent_ms = a->now_ms > member->heard_ms ? a->now_ms - member->heard_ms : 0;
     unsigned votes = 0, learns = 0;
 
     for (uint16_t i = 0; i < map->partition_count; i++) {
@@ -60,18 +50,21 @@ static json_t *node_json(const struct sherd_keeper *k, uint16_t id)
     }
     return json_pack("{s:i,s:s,s:s,s:i,s:o,s:s,s:o,s:o,s:i,s:i,s:o,s:s*}", "id", id, "endpoint",
                      node->endpoint, "zone", node->zone, "weight", node->weight, "incarnation",
-                     hex(node->incarnation), "state", state_of(k, member), "heard_ms_ago",
+                     hex(node->incarnation), "state", state_of(a, member), "heard_ms_ago",
                      member->heard_ms ? number(silent_ms) : json_null(), "map_version",
                      number(member->map_version), "voter_of", votes, "learner_of", learns, "serial",
-                     number(k->serials.of[id].serial), "refused", refusal_of(k, id));
+                     number(serials->of[id].serial), "refused",
+                     sherd_keeper_refusals_reason(refusals, id));
 }
 
-static json_t *nodes_json(const struct sherd_keeper *k)
+static json_t *nodes_json(const struct sherd_keeper_authority *a,
+                          const struct sherd_keeper_refusals *refusals,
+                          const struct sherd_keeper_serials *serials)
 {
     json_t *out = json_array();
 
-    for (uint16_t i = 0; i < k->membership.map->node_count; i++)
-        json_array_append_new(out, node_json(k, i));
+    for (uint16_t i = 0; i < a->membership.map->node_count; i++)
+        json_array_append_new(out, node_json(a, refusals, serials, i));
     return out;
 }
 
@@ -96,9 +89,9 @@ static json_t *partitions_json(const struct sherd_map *map)
 }
 
 /* Partitions of which the keeper hears too few voters that still have their memory. */
-static json_t *without_quorum_json(const struct sherd_keeper *k)
+static json_t *without_quorum_json(const struct sherd_keeper_authority *a)
 {
-    const struct sherd_membership *m = &k->membership;
+    const struct sherd_membership *m = &a->membership;
     unsigned to_write = 0, to_read = 0;
 
     for (uint16_t i = 0; i < m->map->partition_count && m->map->version != 0; i++) {
@@ -109,7 +102,7 @@ static json_t *without_quorum_json(const struct sherd_keeper *k)
         for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
             uint8_t slot = sherd_slots_first(rest);
 
-            heard += sherd_member_is_alive(&m->members[p->node[slot]], k->now_ms) &&
+            heard += sherd_member_is_alive(&m->members[p->node[slot]], a->now_ms) &&
                      !sherd_seal_is_gone(m, i, p->node[slot], p->incarnation[slot]);
         }
         to_write += heard < sherd_partition_quorum(p).q;
@@ -174,19 +167,22 @@ static json_t *crowded_zones_json(const struct sherd_map *map)
     return out;
 }
 
-static json_t *counters_json(const struct sherd_keeper *k)
+static json_t *counters_json(const struct sherd_keeper_counters *counters)
 {
     json_t *out = json_object();
 
-#define X(name) json_object_set_new(out, #name, number(k->counters.name));
+#define X(name) json_object_set_new(out, #name, number(counters->name));
     SHERD_KEEPER_COUNTER_MAP(X)
 #undef X
     return out;
 }
 
-char *sherd_keeper_stats(const struct sherd_keeper *k)
+char *sherd_keeper_stats(const struct sherd_keeper_authority *a,
+                         const struct sherd_keeper_refusals *refusals,
+                         const struct sherd_keeper_serials *serials,
+                         const struct sherd_keeper_counters *counters)
 {
-    const struct sherd_map *map = k->membership.map;
+    const struct sherd_map *map = a->membership.map;
     json_t *out = json_object();
     char *text;
 
@@ -194,21 +190,21 @@ char *sherd_keeper_stats(const struct sherd_keeper *k)
     json_object_set_new(out, "k", number(map->namespaces.list[0].k));
     json_object_set_new(out, "m", number(map->namespaces.list[0].m));
     json_object_set_new(out, "version", number(map->version));
-    json_object_set_new(out, "live", number(k->live));
-    json_object_set_new(out, "sealing", json_boolean(sherd_membership_is_sealing(&k->membership)));
-    if (sherd_takeover_is_under_way(&k->membership))
-        json_object_set_new(out, "takeover_awaits", number(sherd_takeover_awaited(&k->membership)));
-    if (k->write_error < 0 && k->now_ms < k->hold_ms + SHERD_KEEPER_RETRY_MS) /* it still tries */
-        json_object_set_new(out, "fault", json_string(strerror(-k->write_error)));
-    json_object_set_new(out, "uptime_ms", number(k->membership.now_ms - k->membership.began_ms));
-    json_object_set_new(out, "audits", audits_json(&k->membership));
-    json_object_set_new(out, "vacate_after_ms", number(k->membership.config.vacate_after_ms));
+    json_object_set_new(out, "live", number(a->live));
+    json_object_set_new(out, "sealing", json_boolean(sherd_membership_is_sealing(&a->membership)));
+    if (sherd_takeover_is_under_way(&a->membership))
+        json_object_set_new(out, "takeover_awaits", number(sherd_takeover_awaited(&a->membership)));
+    if (a->write_error < 0 && a->now_ms < a->hold_ms + SHERD_KEEPER_RETRY_MS) /* it still tries */
+        json_object_set_new(out, "fault", json_string(strerror(-a->write_error)));
+    json_object_set_new(out, "uptime_ms", number(a->membership.now_ms - a->membership.began_ms));
+    json_object_set_new(out, "audits", audits_json(&a->membership));
+    json_object_set_new(out, "vacate_after_ms", number(a->membership.config.vacate_after_ms));
     json_object_set_new(out, "partitions", partitions_json(map));
-    json_object_set_new(out, "without_quorum", without_quorum_json(k));
-    json_object_set_new(out, "one_loss_from_lost", number(count_worn(&k->membership)));
+    json_object_set_new(out, "without_quorum", without_quorum_json(a));
+    json_object_set_new(out, "one_loss_from_lost", number(count_worn(&a->membership)));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
-    json_object_set_new(out, "nodes", nodes_json(k));
-    json_object_set_new(out, "counters", counters_json(k));
+    json_object_set_new(out, "nodes", nodes_json(a, refusals, serials));
+    json_object_set_new(out, "counters", counters_json(counters));
     text = json_dumps(out, JSON_COMPACT);
     json_decref(out);
     return text;

@@ -13,20 +13,21 @@
 #include <zmq.h>
 
 #include "client/base/clock.h"
-#include "server/keeper/keeper_parts.h"
+#include "server/keeper/keeper.h"
+#include "server/keeper/serve.h"
 #include "tests/support/folder.h"
 
 enum { MESSAGES = 1000, PATIENCE_US = 10000000 };
 
 static atomic_int stuck_max_ms = -1; /* of the socket, which only the keeper's thread may ask */
 
-int __wrap_sherd_keeper_serve(struct sherd_keeper *k);
+int __wrap_sherd_keeper_serve(struct sherd_keeper_server *s);
 
-int __wrap_sherd_keeper_serve(struct sherd_keeper *k)
+int __wrap_sherd_keeper_serve(struct sherd_keeper_server *s)
 {
     int value = 0;
 
-    zmq_getsockopt(k->socket, ZMQ_TCP_MAXRT, &value, &(size_t){sizeof(value)});
+    zmq_getsockopt(s->socket, ZMQ_TCP_MAXRT, &value, &(size_t){sizeof(value)});
     stuck_max_ms = value;
     return 0;
 }

@@ -8,12 +8,12 @@
 
 #include <cmocka.h>
 
-#include "server/keeper/keeper_parts.h"
+#include "server/keeper/authority.h"
 #include "tests/support/fake_engine.h"
 
 enum { NODES = 3, PARTITIONS = 4 };
 
-static int show(struct sherd_keeper *k, uint16_t nodes, uint64_t version)
+static int show(struct sherd_keeper_authority *k, uint16_t nodes, uint64_t version)
 {
     struct sherd_map *map = fake_map(PARTITIONS, nodes);
     uint8_t *bytes = NULL;
@@ -21,7 +21,7 @@ static int show(struct sherd_keeper *k, uint16_t nodes, uint64_t version)
 
     map->version = version;
     map->term = 1;
-    rc = sherd_keeper_adopt(k, fake_encode(map, &bytes));
+    rc = sherd_keeper_authority_adopt(k, fake_encode(map, &bytes));
     free(bytes);
     free(map);
     return rc;
@@ -33,7 +33,7 @@ static void it_waits_until_a_newer_map_can_be_shown_again(void **state)
     struct sherd_conf_node nodes[NODES] = {0};
     const struct sherd_conf conf = {
         .k = 2, .m = 1, .partitions = PARTITIONS, .node_count = NODES, .nodes = nodes};
-    struct sherd_keeper *k = calloc(1, sizeof(*k));
+    struct sherd_keeper_authority *k = calloc(1, sizeof(*k));
 
     (void)state;
     k->conf = &conf;
@@ -44,9 +44,9 @@ static void it_waits_until_a_newer_map_can_be_shown_again(void **state)
     assert_int_equal(show(k, NODES + 1, 6), -EINVAL);
     assert_true(k->hold_ms > k->now_ms);
     k->now_ms = k->hold_ms - 1;
-    assert_true(sherd_keeper_wants(k, k->membership.map->cluster, 6));
+    assert_true(sherd_keeper_authority_wants(k, k->membership.map->cluster, 6));
     k->now_ms = 1;
-    assert_false(sherd_keeper_wants(k, k->membership.map->cluster, 6));
+    assert_false(sherd_keeper_authority_wants(k, k->membership.map->cluster, 6));
     free(k->membership.map);
     free(k->membership.next);
     free(k->bytes);
