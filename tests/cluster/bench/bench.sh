@@ -116,8 +116,8 @@ expect 2 bench run --dir "$cluster" --ns nope --at warmup kill:3; says "there is
 expect 0 sherd status --wait 30 # what is refused kills nobody
 expect 6 bench held --records 1000 --value 1000; says "the keys are there already"
 
-expect 0 bench ceiling --work --records 1000 --operations 1000 --runs 1 --cell 1
-prints "ceiling get with work:"
+expect 0 bench ceiling --operations 1000 --runs 1 --cell 1
+prints "ceiling set:"; prints "ceiling get:"
 
 # A quorum does without one of six. The first has said where it listens when the last is there.
 ceiling_with() { # SIGNAL: for the first echo server
@@ -142,11 +142,6 @@ expect 6 ceiling_with KILL; says "an echo server has ended"
 # Each client's last operation ends after its millisecond: rates by that would be whole thousands.
 expect 0 bench update --clients 4 --cell 1 --runs 1 --timeout 60000 --json
 grep -qv '"ops_s":[0-9]*000\.0,' "$out" || fail "rates by the time that was planned: $(cat "$out")"
-
-expect 2 bench ceiling --work --value 4KiB; says "a --record must hold a quarter of --value"
-expect 0 bench ceiling --work --get --rebuild --records 1000 --operations 1000 --runs 2
-prints "ceiling get for a rebuild:"
-expect 2 bench ceiling --work --rebuild; says "goes with --work --get"
 
 # Operations have more than the usual 5 s from here on: a virtual machine may stand still for as long,
 # and then nobody answers.
