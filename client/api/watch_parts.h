@@ -12,8 +12,8 @@
 
 #include "client/api/client_parts.h"
 #include "client/api/watch_index.h"
-#include "coord/operation/watch_origin.h"
 #include "client/engine/listing.h"
+#include "coord/operation/watch_origin.h"
 
 /* What one node tells. */
 struct sherd_watch_stream {

@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "coord/operation/watch_origin.h"
 #include "client/engine/engine_parts.h"
 #include "client/engine/listing.h"
+#include "coord/operation/watch_origin.h"
 #include "tests/support/client_fixture.h"
 
 static void write_keys(struct fixture *f, int count)

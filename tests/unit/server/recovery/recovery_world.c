@@ -18,7 +18,8 @@ struct world *open_world(uint16_t partitions)
     w->jobs.engine = w->engine;
     w->turn = (struct sherd_turn){.engine = w->engine,
                                   .jobs = &w->jobs,
-                                  .progress = &w->progress, .signals = &w->signals,
+                                  .progress = &w->progress,
+                                  .signals = &w->signals,
                                   .now_ms = 10000,
                                   .now_us = 10000000,
                                   .wall_ms = WALL_MS};

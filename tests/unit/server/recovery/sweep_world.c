@@ -19,7 +19,8 @@ int set_up(void **state)
     w->jobs.engine = w->engine;
     w->turn = (struct sherd_turn){.engine = w->engine,
                                   .jobs = &w->jobs,
-                                  .progress = &w->progress, .signals = &w->signals,
+                                  .progress = &w->progress,
+                                  .signals = &w->signals,
                                   .now_ms = 1000,
                                   .wall_ms = WALL_MS};
     sherd_sealed_init(&w->sealed, 0, 1);

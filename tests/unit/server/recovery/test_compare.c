@@ -34,8 +34,11 @@ static int set_up(void **state)
     struct world *w = calloc(1, sizeof(*w));
 
     w->engine = fake_engine_new();
-    w->turn = (struct sherd_turn){
-        .engine = w->engine, .progress = &w->progress, .signals = &w->signals, .now_ms = 1000, .wall_ms = 1000000};
+    w->turn = (struct sherd_turn){.engine = w->engine,
+                                  .progress = &w->progress,
+                                  .signals = &w->signals,
+                                  .now_ms = 1000,
+                                  .wall_ms = 1000000};
     sherd_sealed_init(&w->sealed, 0, 1);
     w->sealed.map = fake_map(2, SLOTS);
     w->sealed.report.live = 1;

@@ -27,7 +27,8 @@ static int set_up(void **state)
     struct world *w = calloc(1, sizeof(*w));
 
     w->engine = fake_engine_new();
-    w->turn = (struct sherd_turn){.engine = w->engine, .progress = &w->progress, .signals = &w->signals, .now_ms = 1000};
+    w->turn = (struct sherd_turn){
+        .engine = w->engine, .progress = &w->progress, .signals = &w->signals, .now_ms = 1000};
     w->map = fake_map(4, 3);
     w->encoded = fake_encode(w->map, &w->bytes);
     sherd_sealed_init(&w->sealed, 0, 1);

@@ -69,7 +69,8 @@ static struct world *open_world(bool learner)
     w->jobs.engine = w->engine;
     w->turn = (struct sherd_turn){.engine = w->engine,
                                   .jobs = &w->jobs,
-                                  .progress = &w->progress, .signals = &w->signals,
+                                  .progress = &w->progress,
+                                  .signals = &w->signals,
                                   .now_ms = NOW_MS,
                                   .wall_ms = WALL_MS};
     sherd_sealed_init(&w->sealed, 0, 1);

@@ -270,7 +270,7 @@ static void repairs_that_go_on_failing_make_room_for_others(void **state)
             fake_finish(w->engine, SHERD_NO_QUORUM);
         w->engine->op_count = 0; /* it has room for fewer than these */
     }
-    assert_int_equal(sherd_repairs_count(q), 256);        /* of 4096 */
+    assert_int_equal(sherd_repairs_count(q), 256);       /* of 4096 */
     assert_int_equal(w->signals.rescan_asked[0], 1 | 2); /* both partitions */
     sherd_repairs_free(q);
 }

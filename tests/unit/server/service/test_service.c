@@ -195,7 +195,8 @@ static int start(void **state)
     stop = false;
     numbers[0] = numbers[1] = 0;
     context = zmq_ctx_new();
-    if (sherd_service_open(&conf, context, INCARNATION, &progress, &signals, &service) < 0) return -1;
+    if (sherd_service_open(&conf, context, INCARNATION, &progress, &signals, &service) < 0)
+        return -1;
     watch_store();
     if (pthread_create(&thread, NULL, serve, NULL) != 0) return -1;
     local = dealer(SHERD_SERVICE_ENDPOINT);

@@ -20,8 +20,8 @@ int set_up(void **state)
     s->conf = &conf;
     progress = (struct sherd_progress){0};
     s->progress = &progress;
-signals = (struct sherd_signals){0};
-s->signals = &signals;
+    signals = (struct sherd_signals){0};
+    s->signals = &signals;
     s->now_ms = 10 * MINUTE_MS;
     s->wall_ms = WALL_MS;
     s->partitions = (struct sherd_partitions){
