@@ -1,42 +1,43 @@
-/* credit.c - how much each session may send (docs/formats.md, "Credit"). */
+#include "server/service/credit.h"
+
 #include <string.h>
 
-#include "server/service/service_parts.h"
-
-uint64_t sherd_service_take_credit(struct sherd_service *s, uint64_t id)
+uint64_t sherd_credit_take(struct sherd_credit *c, uint64_t id,
+                           const struct sherd_router_message *in)
 {
-    struct sherd_session *session = sherd_sessions_find(&s->sessions, id);
-    size_t used = sherd_wire_credit_of(sherd_router_message_bytes(&s->in));
+    struct sherd_session *session = sherd_sessions_find(c->sessions, id);
+    size_t used = sherd_wire_credit_of(sherd_router_message_bytes(in));
 
-    if (used > 0) sherd_grants_end(&s->grants, id);
+    if (used > 0) sherd_grants_end(&c->grants, id);
     if (used > 0 && session->granted_ms != 0) {
-        session->is_tardy = s->now_ms - session->granted_ms > SHERD_GRANT_TARDY_MS;
+        session->is_tardy = c->clock->now_ms - session->granted_ms > SHERD_GRANT_TARDY_MS;
         session->granted_ms = 0;
     }
     session->credit_used += used;
-    return session->credit_used + s->budget.window;
+    return session->credit_used + c->window;
 }
 
-void sherd_service_reserve(struct sherd_service *s, uint64_t id, uint64_t credit)
+void sherd_credit_reserve(struct sherd_credit *c, uint64_t id, uint64_t credit,
+                          struct sherd_router_message *in)
 {
-    uint64_t used = sherd_sessions_find(&s->sessions, id)->credit_used;
+    uint64_t used = sherd_sessions_find(c->sessions, id)->credit_used;
     struct sherd_grant wanted = {.session = id, .credit = credit, .bytes = credit - used};
-    size_t size = zmq_msg_size(&s->in.identity);
+    size_t size = zmq_msg_size(&in->identity);
 
     if (credit == 0) {
-        sherd_grants_end(&s->grants, id);
+        sherd_grants_end(&c->grants, id);
         return;
     }
     if (credit <= used || size > sizeof(wanted.identity)) {
-        s->counters.bad_request++;
+        c->counters->bad_request++;
         return;
     }
-    memcpy(wanted.identity, zmq_msg_data(&s->in.identity), size);
+    memcpy(wanted.identity, zmq_msg_data(&in->identity), size);
     wanted.identity_size = (uint8_t)size;
-    sherd_grants_ask(&s->grants, &wanted);
+    sherd_grants_ask(&c->grants, &wanted);
 }
 
-static bool send_grant(struct sherd_service *s, const struct sherd_grant *grant)
+static bool send_grant(struct sherd_credit *c, void *router, const struct sherd_grant *grant)
 {
     struct sherd_router_reply reply = {0};
     zmq_msg_t identity;
@@ -44,23 +45,27 @@ static bool send_grant(struct sherd_service *s, const struct sherd_grant *grant)
 
     if (zmq_msg_init_size(&identity, grant->identity_size) < 0) return false;
     memcpy(zmq_msg_data(&identity), grant->identity, grant->identity_size);
-    sent = sherd_service_begin_reply(s, &reply, grant->session, grant->credit) &&
-           sherd_router_send(s->tcp.router, &identity, &reply) == 0;
-    s->tcp.may_have_messages = true; /* sending may have swallowed the news */
+    sent = sherd_replies_begin(c->replies, &reply, grant->session, grant->credit) &&
+           sherd_router_send(router, &identity, &reply) == 0;
     zmq_msg_close(&identity);
     sherd_router_reply_fini(&reply);
     return sent;
 }
 
-void sherd_service_grant(struct sherd_service *s)
+bool sherd_credit_grant(struct sherd_credit *c, void *router)
 {
     const struct sherd_grant *grant;
+    bool has_sent = false;
 
-    while ((grant = sherd_grants_next(&s->grants, s->now_ms)) != NULL) {
-        struct sherd_session *session = sherd_sessions_find(&s->sessions, grant->session);
+    while ((grant = sherd_grants_next(&c->grants, c->clock->now_ms)) != NULL) {
+        struct sherd_session *session = sherd_sessions_find(c->sessions, grant->session);
 
-        if (session) session->granted_ms = s->now_ms;
-        if (!session || !send_grant(s, grant) || session->is_tardy)
-            sherd_grants_end(&s->grants, grant->session);
+        if (session) {
+            session->granted_ms = c->clock->now_ms;
+            has_sent = true;
+        }
+        if (!session || !send_grant(c, router, grant) || session->is_tardy)
+            sherd_grants_end(&c->grants, grant->session);
     }
+    return has_sent;
 }

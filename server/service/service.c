@@ -1,7 +1,6 @@
 #include "server/service/service.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -10,9 +9,16 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
-#include "server/service/service_parts.h"
+#include "server/node/local_node.h"
+#include "server/node/rollback.h"
+#include "server/service/credit.h"
+#include "server/service/requests.h"
+#include "server/service/turn_limit.h"
+#include "server/upkeep/scan.h"
 
 enum {
+    TURN_MESSAGES = 128,           /* of a turn: bounds the latency of answers, shares one sync */
+    TURN_MESSAGES_MAX = 384,       /* ... where a sync takes longer than they do */
     PREFAULT_BYTES_MIN = 64 << 10, /* in a turn, while the heap grows */
     DRAIN_MS = 1000,
     /* Larger buffers are given back after use. Only the first few of a turn are used often; each of
@@ -23,7 +29,56 @@ enum {
     LONG_TURN_BYTES_MAX = 2 << 20, /* more would make its sync longer, too */
 };
 
-_Static_assert(SHERD_TURN_MESSAGES_MAX <= SHERD_ROUTER_SEND_HWM / 2, "all may answer one client");
+_Static_assert(TURN_MESSAGES_MAX <= SHERD_ROUTER_SEND_HWM / 2, "all may answer one client");
+
+struct sherd_pending_reply {
+    void *socket;
+    zmq_msg_t identity;
+    struct sherd_router_reply reply;
+};
+
+/* A ROUTER. To look into one takes two system calls, so it is done only where there is a reason. */
+struct sherd_service_socket {
+    void *router;
+    bool may_have_messages;
+};
+
+struct sherd_service {
+    const struct sherd_conf *conf;
+    struct sherd_signals *signals;
+
+    /* The modules. Each calls only those before it. */
+    struct sherd_local_node node;
+    struct sherd_budget budget;
+    struct sherd_caches caches;
+    struct sherd_eviction eviction;
+    struct sherd_load load;
+    struct sherd_scan scan;
+    struct sherd_scrub scrub;
+    struct sherd_changes changes;
+    struct sherd_replies replies;
+    struct sherd_listing listing;
+    struct sherd_node_stats stats;
+    struct sherd_key_requests keys;
+    struct sherd_requests requests;
+    struct sherd_sessions sessions;
+    struct sherd_credit credit;
+
+    struct sherd_service_socket tcp, inproc;
+    int epoll;
+    uint64_t tick_ms;       /* when the next tick is due */
+    int refusal;            /* sherd_metadata_refusal(), as of the last turn */
+    bool has_told_deletion; /* of the store, in the log */
+
+    /* The turn. */
+    struct sherd_router_message in;
+    struct sherd_pending_reply pending[TURN_MESSAGES_MAX];
+    size_t reply_count;
+    size_t reply_bytes;     /* of those that go through TCP */
+    uint64_t turn_bytes_in; /* the counter `bytes_in` when this turn began */
+    uint64_t sync_us;       /* what the last one's sync took */
+    struct sherd_turn_limit turn_limit;
+};
 
 static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
 {
@@ -39,7 +94,7 @@ static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
 static int open_sockets(struct sherd_service *s, void *zmq_context)
 {
     int rc = sherd_router_bind(zmq_context, s->conf->nodes[s->conf->self].endpoint,
-                               s->budget.messages_max, 0, &s->tcp.router);
+                               (int)MIN(s->budget.messages_max, TURN_MESSAGES), 0, &s->tcp.router);
 
     if (rc == 0)
         rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, 0, 0, &s->inproc.router);
@@ -49,6 +104,128 @@ static int open_sockets(struct sherd_service *s, void *zmq_context)
     if (rc == 0) rc = watch(s, &s->inproc);
     if (rc < 0) log_error("epoll: %s", strerror(-rc));
     return rc;
+}
+
+static void init_upkeep(struct sherd_service *s, struct sherd_signals *signals)
+{
+    s->budget = (struct sherd_budget){
+        .clock = &s->node.clock,
+        .stores = &s->node.stores,
+        .counters = &s->node.counters,
+        .signals = signals,
+    };
+    s->caches = (struct sherd_caches){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .parity = &s->node.parity,
+        .records = &s->node.records,
+    };
+    sherd_eviction_init(&s->eviction, &s->caches, &s->node.parity, &s->node.queues, signals);
+    s->scan = (struct sherd_scan){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .metadata = &s->node.metadata,
+        .records = &s->node.records,
+        .queues = &s->node.queues,
+        .parity = &s->node.parity,
+        .caches = &s->caches,
+    };
+    s->scrub = (struct sherd_scrub){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .load = &s->load,
+        .records = &s->node.records,
+    };
+}
+
+static void init_requests(struct sherd_service *s, const struct sherd_conf *conf,
+                          const struct sherd_progress *progress, struct sherd_signals *signals)
+{
+    s->replies = (struct sherd_replies){
+        .partitions = &s->node.partitions,
+        .clock = &s->node.clock,
+        .counters = &s->node.counters,
+    };
+    s->listing = (struct sherd_listing){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .metadata = &s->node.metadata,
+        .signals = signals,
+        .load = &s->load,
+        .eviction = &s->eviction,
+        .records = &s->node.records,
+        .queues = &s->node.queues,
+        .changes = &s->changes,
+        .counters = &s->node.counters,
+    };
+    s->stats = (struct sherd_node_stats){
+        .conf = conf,
+        .progress = progress,
+        .signals = signals,
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .metadata = &s->node.metadata,
+        .records = &s->node.records,
+        .queues = &s->node.queues,
+        .scrub = &s->scrub,
+        .counters = &s->node.counters,
+    };
+    s->keys = (struct sherd_key_requests){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .parity = &s->node.parity,
+        .metadata = &s->node.metadata,
+        .records = &s->node.records,
+        .queues = &s->node.queues,
+        .caches = &s->caches,
+        .eviction = &s->eviction,
+        .budget = &s->budget,
+        .load = &s->load,
+        .changes = &s->changes,
+        .replies = &s->replies,
+        .counters = &s->node.counters,
+        .signals = signals,
+    };
+    s->requests = (struct sherd_requests){
+        .clock = &s->node.clock,
+        .stats = &s->stats,
+        .partitions = &s->node.partitions,
+        .metadata = &s->node.metadata,
+        .caches = &s->caches,
+        .keys = &s->keys,
+        .listing = &s->listing,
+        .load = &s->load,
+        .replies = &s->replies,
+        .counters = &s->node.counters,
+        .signals = signals,
+    };
+    s->credit = (struct sherd_credit){
+        .clock = &s->node.clock,
+        .sessions = &s->sessions,
+        .replies = &s->replies,
+        .counters = &s->node.counters,
+    };
+}
+
+/* Opens the stores, and sets what depends on the budget or on what they hold. */
+static int open_node(struct sherd_service *s)
+{
+    int rc;
+
+    s->node.clock.now_ms = sherd_clock_now_us() / 1000;
+    sherd_budget_set(&s->budget, s->conf->max_memory_bytes);
+    s->credit.window = s->budget.window;
+    s->credit.grants.bytes_max = s->budget.spare;
+    rc = sherd_local_node_open(&s->node, s->conf, s->budget.bytes);
+    if (rc < 0) return rc;
+    sherd_caches_fit(&s->caches);
+    sherd_scrub_begin(&s->scrub, s->conf->scrub_rate_bytes);
+    return 0;
 }
 
 int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
@@ -64,22 +241,19 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
         return -ENOMEM;
     }
     s->conf = conf;
-    s->progress = progress;
     s->signals = signals;
     s->epoll = -1;
-    s->now_ms = sherd_clock_now_us() / 1000;
-    s->partitions.node = (uint16_t)conf->self;
-    s->partitions.incarnation = incarnation;
-    s->partitions.states = s->states;
-    s->partitions.count = (uint16_t)conf->partitions;
-    rc = sherd_service_open_store(s);
-    if (rc == 0) sherd_service_begin_scrub(s);
+    sherd_local_node_init(&s->node, conf, incarnation, signals);
+    init_upkeep(s, signals);
+    init_requests(s, conf, progress, signals);
+    rc = open_node(s);
     if (rc == 0) rc = open_sockets(s, zmq_context);
     if (rc < 0) {
         sherd_service_close(s);
         return rc;
     }
-    s->now_ms = s->started_ms = sherd_clock_now_us() / 1000; /* the store may have taken long */
+    s->node.clock.now_ms = s->node.clock.started_ms =
+        sherd_clock_now_us() / 1000; /* the store may have taken long */
     *out = s;
     return 0;
 }
@@ -87,10 +261,10 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
 void sherd_service_life(const struct sherd_service *s, struct sherd_service_life *out)
 {
     *out = (struct sherd_service_life){
-        .incarnation = s->partitions.incarnation,
-        .kept = s->kept,
-        .live = s->partitions.live,
-        .map = {s->map, s->map_size},
+        .incarnation = s->node.partitions.incarnation,
+        .kept = s->node.metadata.kept,
+        .live = s->node.partitions.live,
+        .map = {s->node.metadata.map, s->node.metadata.map_size},
         .spare_bytes = s->budget.spare,
     };
 }
@@ -101,23 +275,13 @@ void sherd_service_close(struct sherd_service *s)
     if (s->tcp.router) zmq_close(s->tcp.router);
     if (s->inproc.router) zmq_close(s->inproc.router);
     if (s->epoll >= 0) close(s->epoll);
-    for (size_t i = 0; i < SHERD_TURN_MESSAGES_MAX; i++)
-        sherd_router_reply_fini(&s->replies[i].reply);
+    for (size_t i = 0; i < TURN_MESSAGES_MAX; i++)
+        sherd_router_reply_fini(&s->pending[i].reply);
     sherd_router_message_fini(&s->in);
-    sherd_queue_fini(&s->undecided);
-    sherd_queue_fini(&s->repair);
-    sherd_queue_fini(&s->dead);
-    sherd_queue_fini(&s->chunks);
-    sherd_queue_fini(&s->victims);
-    sherd_queue_fini(&s->sheds);
-    for (size_t i = 0; i < SHERD_NAMESPACES_MAX; i++)
-        sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
-    if (s->store) s->store->ops->close(s->store);
-    if (s->tiers.memory) s->tiers.memory->ops->close(s->tiers.memory);
+    sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
-    free(s->page.data);
-    free(s->repair_page.data);
-    free(s->map);
+    sherd_caches_fini(&s->caches);
+    sherd_local_node_fini(&s->node);
     free(s);
 }
 
@@ -135,7 +299,7 @@ static void refuse_session(struct sherd_service *s, struct sherd_wire_reader *in
 {
     struct sherd_request r;
 
-    s->counters.unknown_session++;
+    s->node.counters.unknown_session++;
     while (sherd_wire_next_request(in, &r) == 0) {
         struct sherd_answer a;
         memset(&a, 0, offsetof(struct sherd_answer, entries));
@@ -143,13 +307,13 @@ static void refuse_session(struct sherd_service *s, struct sherd_wire_reader *in
         a.kind = SHERD_STALE;
         a.reason = SHERD_REASON_SESSION;
         a.max = SHERD_BALLOT_ZERO;
-        sherd_service_answer(s, &r, &a, NULL, reply);
+        sherd_replies_add(&s->replies, &r, &a, NULL, reply);
     }
 }
 
 static bool is_for_another_life(const struct sherd_service *s, const struct sherd_envelope *e)
 {
-    return e->incarnation != 0 && e->incarnation != s->partitions.incarnation;
+    return e->incarnation != 0 && e->incarnation != s->node.partitions.incarnation;
 }
 
 /* A sender that has not learnt this node's incarnation must not store anything in it. */
@@ -163,11 +327,11 @@ static void serve_record(struct sherd_service *s, struct sherd_request *r,
                          struct sherd_router_reply *reply)
 {
     if (e->incarnation == 0 && needs_incarnation(r))
-        s->counters.bad_request++;
+        s->node.counters.bad_request++;
     else if (r->kind == SHERD_RESERVE && !is_local)
-        sherd_service_reserve(s, e->session, r->since);
+        sherd_credit_reserve(&s->credit, e->session, r->since, &s->in);
     else
-        sherd_service_request(s, r, is_local, frame_of(s, r), reply);
+        sherd_requests_serve(&s->requests, r, is_local, frame_of(s, r), reply);
 }
 
 static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
@@ -182,53 +346,36 @@ static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
         while (count < SHERD_SERVICE_GROUP &&
                (rc = sherd_wire_next_request(in, &group[count])) == 0)
             count++;
-        sherd_service_locate(s, group, count, reply);
+        sherd_key_requests_locate(&s->keys, group, count, reply);
         for (size_t i = 0; i < count; i++)
             serve_record(s, &group[i], e, is_local, reply);
     }
-    if (rc == -EBADMSG) s->counters.bad_message++;
+    if (rc == -EBADMSG) s->node.counters.bad_message++;
 }
 
-bool sherd_service_begin_reply(struct sherd_service *s, struct sherd_router_reply *reply,
-                               uint64_t session, uint64_t credit)
-{
-    const struct sherd_envelope e = {
-        .type = SHERD_ANSWERS,
-        .session = session,
-        .number = credit,
-        .incarnation = s->partitions.incarnation,
-        .map_version = s->partitions.version,
-        .clock = sherd_hlc_next(&s->clock, s->wall_ms),
-    };
-
-    if (sherd_router_begin(reply, &e) == 0) return true;
-    s->counters.no_memory++;
-    return false;
-}
-
-/* Serves the message in s->in; its answers wait in s->replies until the store is synced. */
+/* Serves the message in s->in; its answers wait in s->pending until the store is synced. */
 static void serve_message(struct sherd_service *s, void *socket)
 {
-    struct sherd_pending_reply *pending = &s->replies[s->reply_count];
+    struct sherd_pending_reply *pending = &s->pending[s->reply_count];
     struct sherd_wire_reader in;
     struct sherd_envelope e;
     enum sherd_session_verdict verdict = SHERD_SESSION_UNKNOWN;
     bool is_local = socket == s->inproc.router;
     uint64_t credit = 0;
 
-    s->messages++;
+    s->node.counters.messages++;
     if (sherd_wire_open(&in, s->in.views, s->in.frame_count, &e) < 0 || e.type != SHERD_REQUESTS) {
-        s->counters.bad_message++;
+        s->node.counters.bad_message++;
         return;
     }
-    sherd_hlc_merge(&s->clock, e.clock, s->wall_ms);
+    sherd_hlc_merge(&s->node.clock.hlc, e.clock, s->node.clock.wall_ms);
     if (!is_for_another_life(s, &e))
         verdict = sherd_sessions_check(&s->sessions, e.session, e.number);
     if (verdict == SHERD_SESSION_TAKE && !is_local)
-        credit = sherd_service_take_credit(s, e.session);
-    if (!sherd_service_begin_reply(s, &pending->reply, e.session, credit)) return;
+        credit = sherd_credit_take(&s->credit, e.session, &s->in);
+    if (!sherd_replies_begin(&s->replies, &pending->reply, e.session, credit)) return;
     switch (verdict) {
-    case SHERD_SESSION_REPEAT: s->counters.repeated++; break;
+    case SHERD_SESSION_REPEAT: s->node.counters.repeated++; break;
     case SHERD_SESSION_UNKNOWN: refuse_session(s, &in, &pending->reply); break;
     case SHERD_SESSION_TAKE: serve_records(s, &in, &e, is_local, &pending->reply); break;
     }
@@ -240,7 +387,10 @@ static void serve_message(struct sherd_service *s, void *socket)
     if (!is_local) s->reply_bytes += sherd_router_reply_bytes(&pending->reply);
 }
 
-static uint64_t turn_bytes(const struct sherd_service *s) { return s->bytes_in - s->turn_bytes_in; }
+static uint64_t turn_bytes(const struct sherd_service *s)
+{
+    return s->node.counters.bytes_in - s->turn_bytes_in;
+}
 
 /* With a slow disk, so many messages a sync would be all that a node can do for clients which send
  * few writes in each. So a turn may go on for as long as the last sync took. */
@@ -248,9 +398,10 @@ static bool has_room_in_turn(const struct sherd_service *s, size_t messages)
 {
     if (s->reply_bytes > s->budget.spare) return false;
     if (turn_bytes(s) >= sherd_turn_limit_bytes(&s->turn_limit)) return false;
-    if (messages < SHERD_TURN_MESSAGES) return true;
-    return messages < SHERD_TURN_MESSAGES_MAX && s->sync_us < SHERD_TURN_SYNC_US_MAX &&
-           turn_bytes(s) < LONG_TURN_BYTES_MAX && sherd_clock_now_us() - s->turn_us < s->sync_us;
+    if (messages < TURN_MESSAGES) return true;
+    return messages < TURN_MESSAGES_MAX && s->sync_us < SHERD_TURN_SYNC_US_MAX &&
+           turn_bytes(s) < LONG_TURN_BYTES_MAX &&
+           sherd_clock_now_us() - s->node.clock.now_us < s->sync_us;
 }
 
 /* Takes what has arrived on one socket, up to the turn's bound. >= 0: how many; negative errno: the
@@ -266,11 +417,12 @@ static int take_messages(struct sherd_service *s, const struct sherd_service_soc
         if (rc == -EAGAIN) break;
         taken++;
         if (rc == -EBADMSG || rc == -ENOMEM) {
-            s->counters.bad_message++;
+            s->node.counters.bad_message++;
             continue;
         }
         if (rc < 0) return rc;
-        if (socket == s->tcp.router) s->bytes_in += sherd_router_message_bytes(&s->in);
+        if (socket == s->tcp.router)
+            s->node.counters.bytes_in += sherd_router_message_bytes(&s->in);
         serve_message(s, socket);
     }
     return taken;
@@ -280,17 +432,17 @@ static int take_messages(struct sherd_service *s, const struct sherd_service_soc
 static void end_replies(struct sherd_service *s, bool sure)
 {
     for (size_t i = 0; i < s->reply_count; i++) {
-        struct sherd_pending_reply *p = &s->replies[i];
+        struct sherd_pending_reply *p = &s->pending[i];
         size_t bytes = p->socket == s->tcp.router ? sherd_router_reply_bytes(&p->reply) : 0;
         size_t kept = i < REPLIES_KEPT ? REPLY_BYTES_KEPT : RARE_REPLY_BYTES_KEPT;
         bool sent = sure && sherd_router_send(p->socket, &p->identity, &p->reply) == 0;
         if (sent)
-            s->bytes_out += bytes;
+            s->node.counters.bytes_out += bytes;
         else
-            s->counters.answers_dropped++;
+            s->node.counters.answers_dropped++;
         zmq_msg_close(&p->identity);
         /* One that was not sent still has its shards. */
-        if (!sent || p->reply.buffer.capacity > kept || i >= SHERD_TURN_MESSAGES)
+        if (!sent || p->reply.buffer.capacity > kept || i >= TURN_MESSAGES)
             sherd_router_reply_fini(&p->reply);
     }
     s->reply_count = s->reply_bytes = 0;
@@ -298,19 +450,19 @@ static void end_replies(struct sherd_service *s, bool sure)
 
 static void tick(struct sherd_service *s)
 {
-    if (s->now_ms < s->tick_ms) return;
-    s->tick_ms = s->now_ms + SHERD_TICK_MS;
+    if (s->node.clock.now_ms < s->tick_ms) return;
+    s->tick_ms = s->node.clock.now_ms + SHERD_TICK_MS;
     atomic_fetch_add(&s->signals->ticks, 1);
-    sherd_service_drop_decided(s);
-    sherd_changes_tick(&s->changes, s->now_ms);
-    sherd_service_walk(s);
-    sherd_service_scrub(s);
+    sherd_work_queues_drop_decided(&s->node.queues);
+    sherd_changes_tick(&s->changes, s->node.clock.now_ms);
+    sherd_scan_step(&s->scan);
+    sherd_scrub_step(&s->scrub);
 }
 
 /* Said when it begins and when it is over, not each turn. */
 static void report_refusal(struct sherd_service *s)
 {
-    int refusal = sherd_service_refusal(s);
+    int refusal = sherd_metadata_refusal(&s->node.metadata);
 
     if (refusal == s->refusal) return;
     s->refusal = refusal;
@@ -323,18 +475,18 @@ static void report_refusal(struct sherd_service *s)
 
 static void report_deletion(struct sherd_service *s)
 {
-    if (s->store->is_deleted && !s->has_told_deletion)
+    if (s->node.stores.main->is_deleted && !s->has_told_deletion)
         log_warn("the store in %s was deleted: what it holds ends with this process, or with its "
                  "next fault",
                  s->conf->state_dir);
-    s->has_told_deletion = s->store->is_deleted;
+    s->has_told_deletion = s->node.stores.main->is_deleted;
 }
 
 /* Everything of this turn, or nothing of it, becomes durable; only then may anyone hear of it. */
 static int sync_turn(struct sherd_service *s)
 {
     uint64_t began_us = sherd_clock_now_us();
-    int rc = sherd_service_sync(s);
+    int rc = sherd_metadata_sync(&s->node.metadata);
 
     s->sync_us = sherd_clock_now_us() - began_us;
     end_replies(s, rc == 0);
@@ -347,24 +499,11 @@ static int sync_turn(struct sherd_service *s)
     report_refusal(s);
     report_deletion(s);
     if (rc == 0) return 0;
-    s->counters.store_fault++;
+    s->node.counters.store_fault++;
     sherd_changes_reset(&s->changes);
-    rc = sherd_service_restore(s);
+    rc = sherd_metadata_restore(&s->node.metadata);
+    sherd_caches_fit(&s->caches);
     return rc < 0 ? rc : 0;
-}
-
-/* This turn's time, for everyone. */
-static void read_clocks(struct sherd_service *s)
-{
-    s->turn_us = sherd_clock_now_us();
-    s->now_ms = s->turn_us / 1000;
-    s->wall_ms = sherd_clock_wall_ms_now();
-    sherd_service_compare_clocks(s);
-    if (!sherd_hlc_is_stranded(&s->clock, s->wall_ms)) return;
-    log_warn("the clock went back, by up to %" PRIu64 " s; partitions that were written at the "
-             "later time get a new epoch",
-             (sherd_clock_wall_ms(s->clock.last) - s->wall_ms) / 1000);
-    s->clock = (struct sherd_hlc){0};
 }
 
 /* One turn. >= 0: how many messages it served; negative errno: socket or store are broken. */
@@ -372,18 +511,19 @@ static int turn(struct sherd_service *s)
 {
     int tcp, local, rc;
 
-    read_clocks(s);
-    s->slices_end_us = 0;
-    s->turn_bytes_in = s->bytes_in;
+    sherd_local_clock_read(&s->node.clock);
+    sherd_listing_begin_turn(&s->listing);
+    s->turn_bytes_in = s->node.counters.bytes_in;
     local = take_messages(s, &s->inproc);
     tcp = local < 0 ? local : take_messages(s, &s->tcp);
     if (tcp < 0) return tcp;
-    sherd_service_fit_budget(s);
-    sherd_service_relieve(s);
+    sherd_budget_fit(&s->budget);
+    sherd_eviction_relieve(&s->eviction);
     tick(s); /* what it changes shares the sync */
-    rc = s->broken < 0 ? s->broken : sync_turn(s);
+    rc = s->node.records.broken < 0 ? s->node.records.broken : sync_turn(s);
     if (rc < 0) return rc;
-    sherd_service_grant(s);
+    /* Sending may swallow the news of a message. */
+    if (sherd_credit_grant(&s->credit, s->tcp.router)) s->tcp.may_have_messages = true;
     /* After the answers, and faster than values come. */
     sherd_prefault_step(&s->budget.prefault, PREFAULT_BYTES_MIN + 2 * turn_bytes(s));
     return tcp + local;
@@ -423,13 +563,13 @@ int sherd_service_run(struct sherd_service *s, const atomic_bool *stop)
     int served = 0;
 
     for (;;) {
-        int rc = sherd_service_heed_keeper(s);
+        int rc = sherd_rollback_check(&s->node.metadata, s->conf->state_dir);
 
         if (rc < 0) return rc;
         served = turn(s);
         if (served < 0) break;
-        if (*stop && drain_until_ms == 0) drain_until_ms = s->now_ms + DRAIN_MS;
-        if (*stop && (served == 0 || s->now_ms >= drain_until_ms)) return 0;
+        if (*stop && drain_until_ms == 0) drain_until_ms = s->node.clock.now_ms + DRAIN_MS;
+        if (*stop && (served == 0 || s->node.clock.now_ms >= drain_until_ms)) return 0;
         await_messages(s, *stop ? 0 : SHERD_TICK_MS);
     }
     log_error("the service stops: %s", strerror(-served));

@@ -1,4 +1,5 @@
-/* stats.c - what a node says of itself, as JSON. */
+#include "server/service/stats.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,8 +7,6 @@
 #include <sys/resource.h>
 
 #include <jansson.h>
-
-#include "server/service/service_parts.h"
 
 static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
 
@@ -19,13 +18,13 @@ static json_t *hex(uint64_t n)
     return json_string(text);
 }
 
-static json_t *partitions_json(const struct sherd_service *s)
+static json_t *partitions_json(const struct sherd_node_stats *s)
 {
     unsigned voting = 0, learning = 0, sealing = 0, unclean = 0, lost = 0, pending = 0,
              forgotten = 0;
 
-    for (uint16_t p = 0; p < s->partitions.count; p++) {
-        const struct sherd_partition_state *state = &s->states[p];
+    for (uint16_t p = 0; p < s->partitions->count; p++) {
+        const struct sherd_partition_state *state = &s->partitions->states[p];
         if (state->incarnation == 0) {
             if (state->named && state->lost) forgotten++;
             if (state->named && !state->lost) pending++; /* it is not a learner yet */
@@ -33,7 +32,7 @@ static json_t *partitions_json(const struct sherd_service *s)
         }
         if (state->lost)
             lost++;
-        else if (state->epoch > s->partitions.live)
+        else if (state->epoch > s->partitions->live)
             sealing++;
         else if (state->voter)
             voting++;
@@ -89,59 +88,59 @@ static bool is_full(const struct sherd_store *store)
 }
 
 /* NULL unless the node keeps some namespaces in memory beside its disk. */
-static json_t *memory_tier_json(const struct sherd_service *s)
+static json_t *memory_tier_json(const struct sherd_node_stats *s)
 {
-    const struct sherd_store *store = s->tiers.memory;
+    const struct sherd_store *store = s->stores->tiers.memory;
     struct sherd_store_stats stats;
 
-    if (!s->tiers.is_used) return NULL;
+    if (!s->stores->tiers.is_used) return NULL;
     store->ops->stats(store, &stats);
     return json_pack("{s:o,s:o,s:o,s:b}", "bytes", number(stats.bytes), "bytes_max",
                      number(stats.bytes_max), "keys", number(stats.keys), "full", is_full(store));
 }
 
-static json_t *store_json(const struct sherd_service *s)
+static json_t *store_json(const struct sherd_node_stats *s)
 {
     struct sherd_store_stats stats;
-    int fault = sherd_service_refusal(s);
+    int fault = sherd_metadata_refusal(s->metadata);
 
-    s->store->ops->stats(s->store, &stats);
-    sherd_tiers_add_stats(&s->tiers, &stats);
-    return json_pack("{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "memory",
-                     memory_tier_json(s), "kind", s->conf->store, "deleted", s->store->is_deleted,
-                     "full", is_full(s->store), "fault",
-                     fault ? json_string(strerror(-fault)) : json_null(), "damaged",
-                     damaged_json(&s->damage), "suspect", suspect_json(&s->suspicion), "bytes",
-                     number(stats.bytes), "bytes_max", number(stats.bytes_max), "keys",
-                     number(stats.keys), "shards", number(stats.shards), "shard_bytes",
-                     number(stats.shard_bytes), "undecided", number(stats.undecided), "tombstones",
-                     number(stats.tombstones), "lost", number(stats.lost));
+    s->stores->main->ops->stats(s->stores->main, &stats);
+    sherd_tiers_add_stats(&s->stores->tiers, &stats);
+    return json_pack(
+        "{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "memory",
+        memory_tier_json(s), "kind", s->conf->store, "deleted", s->stores->main->is_deleted, "full",
+        is_full(s->stores->main), "fault", fault ? json_string(strerror(-fault)) : json_null(),
+        "damaged", damaged_json(&s->records->damage), "suspect",
+        suspect_json(&s->records->suspicion), "bytes", number(stats.bytes), "bytes_max",
+        number(stats.bytes_max), "keys", number(stats.keys), "shards", number(stats.shards),
+        "shard_bytes", number(stats.shard_bytes), "undecided", number(stats.undecided),
+        "tombstones", number(stats.tombstones), "lost", number(stats.lost));
 }
 
-static json_t *counters_json(const struct sherd_service *s)
+static json_t *counters_json(const struct sherd_node_stats *s)
 {
     json_t *refused = json_object();
 
-#define X(name) json_object_set_new(refused, #name, number(s->counters.name));
+#define X(name) json_object_set_new(refused, #name, number(s->counters->name));
     SHERD_COUNTER_MAP(X)
 #undef X
-    return json_pack("{s:o,s:o,s:o,s:o,s:o}", "requests", number(s->requests), "messages",
-                     number(s->messages), "bytes_in", number(s->bytes_in), "bytes_out",
-                     number(s->bytes_out), "refused", refused);
+    return json_pack("{s:o,s:o,s:o,s:o,s:o}", "requests", number(s->counters->requests), "messages",
+                     number(s->counters->messages), "bytes_in", number(s->counters->bytes_in),
+                     "bytes_out", number(s->counters->bytes_out), "refused", refused);
 }
 
-static json_t *scrub_json(const struct sherd_service *s)
+static json_t *scrub_json(const struct sherd_node_stats *s)
 {
-    return json_pack("{s:o,s:o,s:o,s:o}", "rounds", number(s->scrub.rounds), "bytes",
-                     number(s->scrub.bytes), "compared",
+    return json_pack("{s:o,s:o,s:o,s:o}", "rounds", number(s->scrub->rounds), "bytes",
+                     number(s->scrub->bytes), "compared",
                      number(atomic_load(&s->progress->compared)), "differed",
                      number(atomic_load(&s->progress->differed)));
 }
 
-static json_t *recovery_json(const struct sherd_service *s)
+static json_t *recovery_json(const struct sherd_node_stats *s)
 {
     static const char *const tasks[] = {"idle", "rebuild", "scan", "catch-up"};
-    struct sherd_progress *p = s->progress;
+    const struct sherd_progress *p = s->progress;
     uint32_t task = atomic_load(&p->task);
     json_t *out = json_object();
 
@@ -178,7 +177,7 @@ static uint64_t cpu_us(void)
            (uint64_t)(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
 }
 
-static uint64_t rescans(const struct sherd_service *s)
+static uint64_t rescans(const struct sherd_node_stats *s)
 {
     uint64_t count = 0;
 
@@ -188,7 +187,7 @@ static uint64_t rescans(const struct sherd_service *s)
 }
 
 /* The other nodes that the background has not reached for some seconds. */
-static json_t *unreached_json(const struct sherd_service *s)
+static json_t *unreached_json(const struct sherd_node_stats *s)
 {
     enum { UNREACHED_MS = 3000 };
     json_t *nodes = json_array();
@@ -196,41 +195,45 @@ static json_t *unreached_json(const struct sherd_service *s)
     for (size_t i = 0; i < s->conf->node_count; i++) {
         uint64_t reached_ms = atomic_load(&s->progress->reached_ms[i]);
 
-        if (i != s->partitions.node && s->now_ms > MAX(reached_ms, s->started_ms) + UNREACHED_MS)
+        if (i != s->partitions->node &&
+            s->clock->now_ms > MAX(reached_ms, s->clock->started_ms) + UNREACHED_MS)
             json_array_append_new(nodes, number(i));
     }
     return nodes;
 }
 
-char *sherd_service_stats(struct sherd_service *s)
+char *sherd_node_stats_json(const struct sherd_node_stats *s)
 {
     uint64_t keeper_ms = atomic_load(&s->progress->keeper_heard_ms);
     json_t *out = json_object();
     char *text;
 
-    json_object_set_new(out, "node", number(s->partitions.node));
-    json_object_set_new(out, "incarnation", hex(s->partitions.incarnation));
-    json_object_set_new(out, "cluster", hex(s->partitions.cluster));
-    json_object_set_new(out, "map_version", number(s->partitions.version));
-    json_object_set_new(out, "live", number(s->partitions.live));
-    json_object_set_new(out, "uptime_ms", number(s->now_ms - s->started_ms));
-    json_object_set_new(out, "wall_ms", number(s->wall_ms));
+    json_object_set_new(out, "node", number(s->partitions->node));
+    json_object_set_new(out, "incarnation", hex(s->partitions->incarnation));
+    json_object_set_new(out, "cluster", hex(s->partitions->cluster));
+    json_object_set_new(out, "map_version", number(s->partitions->version));
+    json_object_set_new(out, "live", number(s->partitions->live));
+    json_object_set_new(out, "uptime_ms", number(s->clock->now_ms - s->clock->started_ms));
+    json_object_set_new(out, "wall_ms", number(s->clock->wall_ms));
     json_object_set_new(out, "cpu_us", number(cpu_us()));
     json_object_set_new(out, "partitions", partitions_json(s));
     json_object_set_new(out, "store", store_json(s));
-    json_object_set_new(out, "unconfirmed",
-                        json_boolean(s->serial.is_unconfirmed && s->partitions.version != 0));
-    json_object_set_new(out, "undecided_queue", number(s->undecided.count));
-    json_object_set_new(out, "undecided_overdue", json_boolean(sherd_service_has_overdue(s)));
+    json_object_set_new(
+        out, "unconfirmed",
+        json_boolean(s->metadata->serial.is_unconfirmed && s->partitions->version != 0));
+    json_object_set_new(out, "undecided_queue", number(s->queues->undecided.count));
+    json_object_set_new(out, "undecided_overdue",
+                        json_boolean(sherd_work_queues_has_overdue(s->queues)));
     /* What is on its way to the background is still to be repaired. */
     json_object_set_new(out, "repair_list",
-                        number(s->repair.count + (s->repair_page.size != 0 ? 1 : 0)));
+                        number(s->queues->repair.count + (s->queues->has_repair_page ? 1 : 0)));
     json_object_set_new(out, "rescan_partitions", number(rescans(s)));
     json_object_set_new(out, "counters", counters_json(s));
     json_object_set_new(out, "recovery", recovery_json(s));
     json_object_set_new(out, "scrub", scrub_json(s));
     json_object_set_new(out, "unreached", unreached_json(s));
-    if (keeper_ms) json_object_set_new(out, "keeper_heard_ms_ago", number(s->now_ms - keeper_ms));
+    if (keeper_ms)
+        json_object_set_new(out, "keeper_heard_ms_ago", number(s->clock->now_ms - keeper_ms));
     text = json_dumps(out, JSON_COMPACT);
     json_decref(out);
     return text;

@@ -1,21 +1,24 @@
+set(upkeep unit/server/service/upkeep.c unit/server/service/rig.c)
 sherd_add_test(unit credit LINKS sherd_server_core)
 sherd_add_test(unit sessions LINKS sherd_server_core)
 sherd_add_test(unit node_state LINKS sherd_server_core)
-sherd_add_test(unit service LINKS sherd_server_core sherd_client_core LABELS tsan)
+sherd_add_test(unit service SOURCES unit/server/service/last_store.c
+  LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_store_memory_open LABELS tsan)
 foreach(name IN ITEMS upkeep pressure pages unread expired busy reserve expect skew)
-  sherd_add_test(unit ${name} SOURCES unit/server/service/upkeep.c LINKS sherd_server_core sherd_client_core)
+  sherd_add_test(unit ${name} SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core)
 endforeach()
-sherd_add_test(unit scrub SOURCES unit/server/service/upkeep.c
+sherd_add_test(unit scrub SOURCES ${upkeep}
   LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_clock_now_us)
-sherd_add_test(unit crc SOURCES unit/server/service/upkeep.c LINKS sherd_server_core sherd_client_core)
-sherd_add_test(unit unreadable SOURCES unit/server/service/upkeep.c LINKS sherd_server_core sherd_client_core
+sherd_add_test(unit crc SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core)
+sherd_add_test(unit unreadable SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core
   -Wl,--wrap=sherd_lmdb_try_copy,--wrap=sherd_router_add_answer)
 sherd_add_test(unit prefault LINKS sherd_server_core)
 sherd_add_test(unit throttle LINKS sherd_server_core)
 sherd_add_test(unit evict LINKS sherd_server_core)
 sherd_add_test(unit changes LINKS sherd_server_core)
-sherd_add_test(unit group_commit LINKS sherd_server_core -Wl,--wrap=sherd_clock_now_us)
-sherd_add_test(unit notes LINKS sherd_fake_engine PkgConfig::LMDB)
+sherd_add_test(unit group_commit SOURCES unit/server/service/last_store.c LINKS sherd_server_core
+  -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_router_receive,--wrap=sherd_store_memory_open)
+sherd_add_test(unit notes SOURCES unit/server/service/rig.c LINKS sherd_fake_engine PkgConfig::LMDB)
 foreach(name chunks compare heartbeat keeper_audit pass sealed sightings)
   sherd_add_test(unit ${name} LINKS sherd_fake_engine)
 endforeach()

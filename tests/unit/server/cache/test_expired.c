@@ -19,7 +19,7 @@ static struct sherd_store_stats fill_half_expired(uint64_t percent)
     lead_a_cache();
     for (unsigned i = 0; used_percent() < percent; i++)
         change_until(0, i, 1000, 1000, i % 2 ? WALL_MS : 0);
-    s->store->ops->stats(s->store, &stats);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     return stats;
 }
 
@@ -28,10 +28,10 @@ static struct sherd_store_stats relieved_after(uint64_t ms)
 {
     struct sherd_store_stats stats;
 
-    s->wall_ms = WALL_MS + ms;
-    s->now_ms += SHERD_TICK_MS;
-    sherd_service_relieve(s);
-    s->store->ops->stats(s->store, &stats);
+    s->node.clock.wall_ms = WALL_MS + ms;
+    s->node.clock.now_ms += SHERD_TICK_MS;
+    sherd_eviction_relieve(&s->eviction);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     return stats;
 }
 
@@ -40,7 +40,7 @@ static void what_has_expired_goes_before_anything_is_chosen(void **state)
     struct sherd_store_stats before = fill_half_expired(97), after = relieved_after(GRACE_MS);
 
     (void)state;
-    assert_int_equal(s->victims.count, 0);
+    assert_int_equal(s->node.queues.victims.count, 0);
     assert_int_equal(after.keys, before.keys);
     assert_int_equal(after.tombstones, before.keys / 2);
     assert_int_equal(after.shards, before.keys - before.keys / 2);
@@ -52,14 +52,14 @@ static void it_stays_for_a_second_in_a_store_and_where_there_is_room(void **stat
 
     (void)state;
     assert_int_equal(relieved_after(GRACE_MS).shards, before.shards);
-    s->store->ops->limit(s->store, before.bytes * 3 / 2, 0);
+    s->node.stores.main->ops->limit(s->node.stores.main, before.bytes * 3 / 2, 0);
     assert_int_equal(relieved_after(GRACE_MS - 1).shards, before.shards);
-    s->partitions.namespaces.list[0].kind = SHERD_STORE;
+    s->node.partitions.namespaces.list[0].kind = SHERD_STORE;
     assert_int_equal(relieved_after(GRACE_MS).shards, before.shards);
-    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
-    s->skew.lead_ms = 2 * MINUTE_MS; /* nor does it go by a clock that is ahead */
+    s->node.partitions.namespaces.list[0].kind = SHERD_CACHE;
+    s->node.clock.skew.lead_ms = 2 * MINUTE_MS; /* nor does it go by a clock that is ahead */
     assert_int_equal(relieved_after(GRACE_MS).shards, before.shards);
-    s->skew.lead_ms = 0;
+    s->node.clock.skew.lead_ms = 0;
     assert_true(relieved_after(GRACE_MS).shards < before.shards);
 }
 
@@ -69,7 +69,7 @@ static void a_search_that_found_nothing_waits_for_a_tick(void **state)
     (void)state;
     fill_half_expired(80);
     assert_int_equal(relieved_after(0).tombstones, 0);
-    s->now_ms--; /* the next turn comes just before the tick is over */
+    s->node.clock.now_ms--; /* the next turn comes just before the tick is over */
     assert_int_equal(relieved_after(GRACE_MS).tombstones, 0);
     assert_true(relieved_after(GRACE_MS).tombstones > 0);
 }
@@ -80,14 +80,14 @@ static void an_expired_victim_is_left_to_its_eviction(void **state)
 
     (void)state;
     relieved_after(0);
-    size_t expired_victims = s->victims.count / 2; /* the oldest */
+    size_t expired_victims = s->node.queues.victims.count / 2; /* the oldest */
     assert_true(expired_victims > 0);
     assert_int_equal(relieved_after(GRACE_MS).tombstones, before.keys / 2 - expired_victims);
 }
 
 static void a_key_that_is_written_after_it_has_expired_is_queued_once(void **state)
 {
-    const struct sherd_evict *queue = &s->pressure.caches[0].led;
+    const struct sherd_evict *queue = &s->caches.list[0].led;
     uint64_t keys = fill_half_expired(80).keys;
 
     (void)state;
@@ -105,12 +105,12 @@ static void a_freed_key_is_queued_once_though_parity_was_shed(void **state)
     relieved_after(GRACE_MS);
     while (used_percent() < 80)
         change_small((unsigned)keys++, 1000);
-    s->partitions.namespaces.list[0].shed_parity = 1;
-    s->sheds.count_max = 1 << 16;
+    s->node.partitions.namespaces.list[0].shed_parity = 1;
+    s->node.queues.sheds.count_max = 1 << 16;
     relieved_after(GRACE_MS);
-    assert_true(s->sheds.count > 1);
+    assert_true(s->node.queues.sheds.count > 1);
     change_aged(0, 1, 1000, 0);
-    assert_int_equal(sherd_evict_count(&s->pressure.caches[0].led), keys);
+    assert_int_equal(sherd_evict_count(&s->caches.list[0].led), keys);
 }
 
 static void what_was_freed_is_not_evicted(void **state)
@@ -122,7 +122,8 @@ static void what_was_freed_is_not_evicted(void **state)
     while (used_percent() < 97)
         change_small((unsigned)keys++, 1000);
     relieved_after(GRACE_MS);
-    assert_int_equal(sherd_queue_at(&s->victims, 1)->hash, sherd_hash_key(CLUSTER, "000002", 6));
+    assert_int_equal(sherd_queue_at(&s->node.queues.victims, 1)->hash,
+                     sherd_hash_key(CLUSTER, "000002", 6));
 }
 
 static void an_expired_value_whose_parity_was_shed_counts_as_a_tombstone(void **state)
@@ -133,9 +134,9 @@ static void an_expired_value_whose_parity_was_shed_counts_as_a_tombstone(void **
     r.flags = SHERD_COMMITTED;
     r.meta.expires_ms = WALL_MS;
     r.shard = (struct sherd_bytes){NULL, 0};
-    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
+    s->node.partitions.namespaces.list[0].kind = SHERD_CACHE;
     serve(r);
-    s->store->ops->limit(s->store, 1, 0);
+    s->node.stores.main->ops->limit(s->node.stores.main, 1, 0);
     assert_int_equal(relieved_after(0).tombstones, 0);
     assert_int_equal(relieved_after(GRACE_MS).tombstones, 1);
     assert_int_equal(relieved_after(2 * GRACE_MS).tombstones, 1);

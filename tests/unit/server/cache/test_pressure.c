@@ -17,10 +17,10 @@ static bool keeps_shard(uint8_t slot, bool pressed)
 {
     struct sherd_request r = request_of(SHERD_SHED, 0);
 
-    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
-    s->partitions.namespaces.list[0].shed_parity = 1;
-    s->states[0].slot = slot;
-    s->pressure.pressed = pressed;
+    s->node.partitions.namespaces.list[0].kind = SHERD_CACHE;
+    s->node.partitions.namespaces.list[0].shed_parity = 1;
+    s->node.states[0].slot = slot;
+    s->node.parity.is_pressed = pressed;
     for (unsigned kind = SHERD_PREPARE; kind <= SHERD_COMMIT;
          kind += SHERD_COMMIT - SHERD_PREPARE) {
         struct sherd_request first = request_of((enum sherd_message_kind)kind, 0);
@@ -53,18 +53,18 @@ static void parity_is_missed_with_room_again(void **state)
 
     (void)state;
     assert_false(keeps_shard(2, true));
-    assert_int_equal(sherd_service_load(s, &key, false, &record), 0);
+    assert_int_equal(sherd_records_load(&s->node.records, &key, false, &record), 0);
     assert_true(record.entries[0].shed);
-    sherd_service_walk(s);
-    assert_int_equal(s->repair.count, 0);
-    s->pressure.pressed = false;
+    sherd_scan_step(&s->scan);
+    assert_int_equal(s->node.queues.repair.count, 0);
+    s->node.parity.is_pressed = false;
     for (size_t votes = 0; votes < 2; votes++) { /* a learner's room is for what is yet to come */
-        s->states[0].voter = votes;
-        s->now_ms += MINUTE_MS;
-        sherd_service_walk(s);
-        assert_int_equal(s->repair.count, votes);
+        s->node.states[0].voter = votes;
+        s->node.clock.now_ms += MINUTE_MS;
+        sherd_scan_step(&s->scan);
+        assert_int_equal(s->node.queues.repair.count, votes);
     }
-    assert_int_equal(sherd_service_load(s, &key, false, &record), 0);
+    assert_int_equal(sherd_records_load(&s->node.records, &key, false, &record), 0);
     assert_false(record.entries[0].shed);
 }
 
@@ -75,7 +75,7 @@ static unsigned delete_oldest(unsigned *next)
     struct sherd_queue_item item;
     unsigned count = 0;
 
-    while (sherd_queue_pop_due(&s->victims, UINT64_MAX, &item)) {
+    while (sherd_queue_pop_due(&s->node.queues.victims, UINT64_MAX, &item)) {
         change_small((*next)++, 0);
         count++;
     }
@@ -89,17 +89,17 @@ static void room_is_made_for_more_than_is_kept_free(void **state)
 
     (void)state;
     lead_a_cache();
-    s->store->ops->limit(s->store, 4 * sizeof(shard), 0);
+    s->node.stores.main->ops->limit(s->node.stores.main, 4 * sizeof(shard), 0);
     for (unsigned i = 0; used_percent() < 80; i++)
         change_small(i, 1000);
-    sherd_service_relieve(s);
-    assert_int_equal(s->victims.count, 0);
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0);
     r.slot = 0;
     r.shard = (struct sherd_bytes){shard, sizeof(shard)};
     serve(r);
-    assert_int_equal(s->counters.full, 1);
-    sherd_service_relieve(s);
-    assert_true(s->victims.count > 100);
+    assert_int_equal(s->node.counters.full, 1);
+    sherd_eviction_relieve(&s->eviction);
+    assert_true(s->node.queues.victims.count > 100);
 }
 
 static void the_entry_of_a_large_value_goes_like_a_value(void **state)
@@ -116,16 +116,17 @@ static void the_entry_of_a_large_value_goes_like_a_value(void **state)
     serve(r);
     for (unsigned i = 0; used_percent() < 95; i++)
         change_small(i, 10000);
-    sherd_service_relieve(s);
-    assert_true(s->victims.count > 0);
-    assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key(CLUSTER, "k", 1));
+    sherd_eviction_relieve(&s->eviction);
+    assert_true(s->node.queues.victims.count > 0);
+    assert_int_equal(sherd_queue_at(&s->node.queues.victims, 0)->hash,
+                     sherd_hash_key(CLUSTER, "k", 1));
 }
 
 /* Many small values in one cache, and fewer large ones, which take more room, in another.
  * Returns how many of those. */
 static unsigned fill_two_caches(void)
 {
-    struct sherd_namespaces *all = &s->partitions.namespaces;
+    struct sherd_namespaces *all = &s->node.partitions.namespaces;
     unsigned large = 0;
 
     lead_a_cache();
@@ -145,8 +146,8 @@ static void assert_victims_are_of(const struct sherd_namespace *ns)
 {
     struct sherd_queue_item item;
 
-    assert_true(s->victims.count > 0);
-    while (sherd_queue_pop_due(&s->victims, UINT64_MAX, &item))
+    assert_true(s->node.queues.victims.count > 0);
+    while (sherd_queue_pop_due(&s->node.queues.victims, UINT64_MAX, &item))
         assert_in_range(item.partition, ns->first, ns->first + ns->partitions - 1U);
 }
 
@@ -158,24 +159,24 @@ static void the_cache_with_most_bytes_makes_room_and_no_more(void **state)
     for (unsigned i = 0; i < 1000; i++) /* what is written most is not what takes the room */
         change_aged(1, large, 1, 0);
     for (unsigned turn = 0; turn < 20; turn++) /* before any of them has gone */
-        sherd_service_relieve(s);
-    assert_in_range(s->victims.count, large / 20, large / 3);
-    assert_victims_are_of(&s->partitions.namespaces.list[1]);
+        sherd_eviction_relieve(&s->eviction);
+    assert_in_range(s->node.queues.victims.count, large / 20, large / 3);
+    assert_victims_are_of(&s->node.partitions.namespaces.list[1]);
 }
 
 static void unless_it_cannot_be_written_to(void **state)
 {
-    const struct sherd_namespace *all = s->partitions.namespaces.list;
+    const struct sherd_namespace *all = s->node.partitions.namespaces.list;
 
     (void)state;
     fill_two_caches();
     for (unsigned i = 0; i < all[1].first + all[1].partitions; i++)
-        s->signals->is_unwritable[i] = true;
-    sherd_service_relieve(s);
-    assert_int_equal(s->victims.count, 0); /* they would only lose their heat */
+        signals.is_unwritable[i] = true;
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0); /* they would only lose their heat */
     for (unsigned i = 0; i < all[1].first; i++)
-        s->signals->is_unwritable[i] = false;
-    sherd_service_relieve(s);
+        signals.is_unwritable[i] = false;
+    sherd_eviction_relieve(&s->eviction);
     assert_victims_are_of(&all[0]);
 }
 
@@ -189,20 +190,20 @@ static unsigned choose_victims(unsigned small)
         change_small(keys++, 1);
     while (used_percent() < 95)
         change_small(keys++, 10000);
-    sherd_service_relieve(s);
-    assert_true(s->victims.count > small);
+    sherd_eviction_relieve(&s->eviction);
+    assert_true(s->node.queues.victims.count > small);
     return keys;
 }
 
 /* Fills the room that there is again; returns how many more values are chosen then. */
 static size_t chosen_after_refill(unsigned key)
 {
-    size_t before = s->victims.count;
+    size_t before = s->node.queues.victims.count;
 
     while (used_percent() < 95)
         change_small(key++, 10000);
-    sherd_service_relieve(s);
-    return s->victims.count - before;
+    sherd_eviction_relieve(&s->eviction);
+    return s->node.queues.victims.count - before;
 }
 
 static void victims_are_still_going_when_other_values_have_gone(void **state)
@@ -210,7 +211,7 @@ static void victims_are_still_going_when_other_values_have_gone(void **state)
     unsigned keys = choose_victims(0);
 
     (void)state;
-    for (unsigned i = 1; i <= s->victims.count; i++) /* as another node has chosen */
+    for (unsigned i = 1; i <= s->node.queues.victims.count; i++) /* as another node has chosen */
         change_small(keys - i, 0);
     assert_int_equal(chosen_after_refill(keys), 0);
 }
@@ -231,7 +232,7 @@ static void victims_that_are_written_again_are_going_no_more(void **state)
     unsigned keys = choose_victims(0);
 
     (void)state;
-    for (unsigned i = 0; i < s->victims.count; i++)
+    for (unsigned i = 0; i < s->node.queues.victims.count; i++)
         change_aged(0, i, 10000, 0);
     assert_true(chosen_after_refill(keys) > 0);
 }
@@ -243,52 +244,53 @@ static void victims_are_waited_for_as_long_as_they_are_being_evicted(void **stat
 
     (void)state;
     choose_victims(0);
-    chosen = s->victims.count;
-    s->signals->is_evicting = true;
-    s->now_ms += HANG_MS;
-    sherd_service_relieve(s);
-    s->signals->is_evicting = false;
-    s->now_ms += STAYS_MS;
-    sherd_service_relieve(s);
-    assert_int_equal(s->victims.count, chosen);
-    s->now_ms++;
-    sherd_service_relieve(s);
-    assert_true(s->victims.count > chosen);
+    chosen = s->node.queues.victims.count;
+    signals.is_evicting = true;
+    s->node.clock.now_ms += HANG_MS;
+    sherd_eviction_relieve(&s->eviction);
+    signals.is_evicting = false;
+    s->node.clock.now_ms += STAYS_MS;
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, chosen);
+    s->node.clock.now_ms++;
+    sherd_eviction_relieve(&s->eviction);
+    assert_true(s->node.queues.victims.count > chosen);
 }
 
 static void a_holder_chooses_only_its_share(void **state)
 {
     enum { SHARD = 1000, PARTS = 16 };
-    const struct sherd_namespace *ns = s->partitions.namespaces.list;
+    const struct sherd_namespace *ns = s->node.partitions.namespaces.list;
     struct sherd_store_stats stats;
     uint64_t share;
 
     (void)state;
     lead_a_cache();
-    for (unsigned i = 0; s->victims.count == 0 && used_percent() < 99; i++) {
+    for (unsigned i = 0; s->node.queues.victims.count == 0 && used_percent() < 99; i++) {
         change_small(i, SHARD);
-        sherd_service_relieve(s);
+        sherd_eviction_relieve(&s->eviction);
     }
-    s->store->ops->stats(s->store, &stats);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     share = stats.bytes_soft_max / PARTS / ((uint64_t)ns->k + ns->m);
     /* Less, as keys count too; more, by what was lacking and by rounding up. */
-    assert_in_range(s->victims.count * SHARD, share * 3 / 4, share + 2 * SHARD);
+    assert_in_range(s->node.queues.victims.count * SHARD, share * 3 / 4, share + 2 * SHARD);
 }
 
 static void a_value_that_is_written_again_is_not_the_first_to_go(void **state)
 {
-    struct sherd_cache *cache = &s->pressure.caches[0];
+    struct sherd_cache *cache = &s->caches.list[0];
     unsigned keys = 0;
 
     (void)state;
     lead_a_cache();
-    sherd_service_clear_cache(cache, 0, SHERD_EVICT_LRU);
+    sherd_cache_clear(cache, 0, SHERD_EVICT_LRU);
     while (used_percent() < 95)
         change_small(keys++, 10000);
     change_aged(0, 0, 10000, 0);
     change_small(1, 10000); /* the same version once more is no use of it */
-    sherd_service_relieve(s);
-    assert_int_equal(sherd_queue_at(&s->victims, 0)->hash, sherd_hash_key(CLUSTER, "000001", 6));
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(sherd_queue_at(&s->node.queues.victims, 0)->hash,
+                     sherd_hash_key(CLUSTER, "000001", 6));
 }
 
 /* The tombstones of small values take as much room as the values did. */
@@ -301,7 +303,7 @@ static void small_values_do_not_all_go_at_once(void **state)
     while (used_percent() < 95)
         change_small(keys++, 1);
     for (unsigned turn = 0; turn < 100; turn++) {
-        sherd_service_relieve(s);
+        sherd_eviction_relieve(&s->eviction);
         gone += delete_oldest(&next);
     }
     assert_true(gone > keys / 50 && gone < keys / 4);
@@ -332,14 +334,15 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
     do {
         while (used_percent() < 97)
             change_small(keys++, 500);
-        sherd_service_relieve(s);
+        sherd_eviction_relieve(&s->eviction);
     } while (delete_oldest(&next) > 0);
-    s->store->ops->stats(s->store, &stats);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     assert_true(stats.tombstones > stats.shards);
     assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
-    s->store->ops->limit(s->store, stats.bytes, 0); /* as if repairs had used up the reserve */
-    sherd_service_relieve(s);
-    assert_true(s->victims.count > 0);
+    s->node.stores.main->ops->limit(s->node.stores.main, stats.bytes,
+                                    0); /* as if repairs had used up the reserve */
+    sherd_eviction_relieve(&s->eviction);
+    assert_true(s->node.queues.victims.count > 0);
 }
 
 /* Repairs have used up the reserve; half of the keys are marks, which count as free. */
@@ -350,8 +353,8 @@ static struct sherd_store_stats fill_with_marks_and_small_values(void)
     lead_a_cache();
     for (unsigned i = 0; used_percent() < 95; i++)
         change_small(i, i % 2 ? 40 : 0);
-    s->store->ops->stats(s->store, &stats);
-    s->store->ops->limit(s->store, stats.bytes, 0);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
+    s->node.stores.main->ops->limit(s->node.stores.main, stats.bytes, 0);
     return stats;
 }
 
@@ -360,22 +363,22 @@ static void some_small_values_go_for_the_repairs_that_marks_wait_for(void **stat
     struct sherd_store_stats stats = fill_with_marks_and_small_values();
 
     (void)state;
-    s->states[s->partitions.count - 1].clean = false;
-    sherd_service_relieve(s);
-    assert_int_equal(s->victims.count, 0); /* no repair has lacked room */
-    sherd_signals_note_full(s->signals, s->now_ms);
+    s->node.states[s->node.partitions.count - 1].clean = false;
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0); /* no repair has lacked room */
+    sherd_signals_note_full(&signals, s->node.clock.now_ms);
     for (unsigned turn = 0; turn < 100; turn++)
-        sherd_service_relieve(s);
-    assert_in_range(s->victims.count, 1, stats.shards / 4);
+        sherd_eviction_relieve(&s->eviction);
+    assert_in_range(s->node.queues.victims.count, 1, stats.shards / 4);
 }
 
 static void but_none_where_marks_wait_only_for_their_time(void **state)
 {
     (void)state;
     fill_with_marks_and_small_values();
-    sherd_signals_note_full(s->signals, s->now_ms);
-    sherd_service_relieve(s);
-    assert_int_equal(s->victims.count, 0);
+    sherd_signals_note_full(&signals, s->node.clock.now_ms);
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0);
 }
 
 /* The bounds of a new key are all that stays. */
@@ -401,9 +404,9 @@ static void failed_writes_do_not_take_the_place_of_all_values(void **state)
     do {
         while (used_percent() < 97)
             abort_write(failed++, 6);
-        sherd_service_relieve(s);
+        sherd_eviction_relieve(&s->eviction);
     } while (delete_oldest(&next) > 0);
-    s->store->ops->stats(s->store, &stats);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
 }
 
@@ -414,10 +417,10 @@ static void check_marks_beside_failed_writes(int key_size)
     unsigned keys, next = 0;
 
     lead_a_cache();
-    s->store->ops->stats(s->store, &empty);
+    s->node.stores.main->ops->stats(s->node.stores.main, &empty);
     while (used_percent() < 16)
         abort_write(next++, key_size);
-    s->store->ops->stats(s->store, &stats);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     assert_in_range(stats.bytes - empty.bytes - stats.bounds_bytes, 0, stats.bounds_bytes / 32);
     while (used_percent() < 22)
         change_small(next++, 0);
@@ -445,14 +448,14 @@ static void only_what_is_undecided_waits_for_the_sweep(void **state)
     serve(request_of(SHERD_PREPARE, 1000));
     serve(request_of(SHERD_COMMIT, 1000));
     serve(request_of(SHERD_PREPARE, 0));
-    assert_int_equal(s->undecided.count, 2);
-    sherd_service_drop_decided(s);
-    assert_int_equal(s->undecided.count, 1);
-    s->states[0].slot = 0;
+    assert_int_equal(s->node.queues.undecided.count, 2);
+    sherd_work_queues_drop_decided(&s->node.queues);
+    assert_int_equal(s->node.queues.undecided.count, 1);
+    s->node.states[0].slot = 0;
     for (unsigned i = 0; i < 5; i++) /* behind the one that stays */
         change_small(i, 1);
-    sherd_service_drop_decided(s);
-    assert_int_equal(s->undecided.count, 1);
+    sherd_work_queues_drop_decided(&s->node.queues);
+    assert_int_equal(s->node.queues.undecided.count, 1);
 }
 
 int main(void)

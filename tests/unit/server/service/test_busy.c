@@ -13,12 +13,12 @@ static void a_page_has_the_records_asked_for_and_tells_of_clients(void **state)
     unsigned keys;
 
     (void)state;
-    s->states[0].slot = 0;
+    s->node.states[0].slot = 0;
     for (unsigned i = 0; i < 5; i++)
         change_small(i, 500);
     assert_int_equal(list(3, &keys).flags, SHERD_ANSWER_BUSY);
     assert_int_equal(keys, 3);
-    s->now_ms += 1000;
+    s->node.clock.now_ms += 1000;
     assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
     assert_int_equal(keys, 5);
 }
@@ -28,14 +28,14 @@ static void a_page_is_short_among_clients_unless_more_is_asked_for(void **state)
     unsigned keys;
 
     (void)state;
-    s->states[0].slot = 0;
+    s->node.states[0].slot = 0;
     for (unsigned i = 0; i < 1500; i++)
         change_small(i, 1);
     assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_BUSY);
     assert_int_equal(keys, 1000);
     assert_int_equal(list(SHERD_LIST_RECORDS_MOST, &keys).flags,
                      SHERD_ANSWER_BUSY | SHERD_ANSWER_END);
-    s->now_ms += 1000;
+    s->node.clock.now_ms += 1000;
     assert_int_equal(list(0, &keys).flags, SHERD_ANSWER_END);
 }
 
@@ -47,7 +47,7 @@ static unsigned busy_ms_after(unsigned count, struct sherd_request r)
     r.slot = 0;
     while (count-- > 0)
         serve(r);
-    for (; list(1, &keys).flags & SHERD_ANSWER_BUSY; s->now_ms++)
+    for (; list(1, &keys).flags & SHERD_ANSWER_BUSY; s->node.clock.now_ms++)
         ms++;
     return ms;
 }
@@ -57,9 +57,9 @@ static void a_few_reads_make_a_node_busy_for_a_moment(void **state)
     struct sherd_request read = request_of(SHERD_READ, 0);
 
     (void)state;
-    s->states[0].slot = 0;
+    s->node.states[0].slot = 0;
     assert_int_equal(busy_ms_after(1, read), 10);
-    s->now_ms += 5000;
+    s->node.clock.now_ms += 5000;
     assert_int_equal(busy_ms_after(30, read), 300);
     assert_int_equal(busy_ms_after(500, read), 1000);
 }
@@ -70,7 +70,7 @@ static void large_shards_make_it_busy_for_longer(void **state)
     struct sherd_request write = request_of(SHERD_PREPARE, 0), read = request_of(SHERD_READ, 0);
 
     (void)state;
-    s->states[0].slot = 0;
+    s->node.states[0].slot = 0;
     write.shard = (struct sherd_bytes){shard, sizeof(shard)};
     assert_int_equal(busy_ms_after(1, write), 13);
     assert_int_equal(busy_ms_after(1, read), 10);

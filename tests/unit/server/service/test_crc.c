@@ -28,7 +28,7 @@ static void a_damaged_prepare_is_refused_for_good(void **state)
 {
     (void)state;
     serve_damaged(request_of(SHERD_PREPARE, 0));
-    assert_int_equal(s->counters.damaged, 1);
+    assert_int_equal(s->node.counters.damaged, 1);
     serve(request_of(SHERD_PREPARE, 0));
     assert_int_equal(held().count, 0);
 }
@@ -49,7 +49,7 @@ static void a_damaged_insert_replaces_nothing(void **state)
     (void)state;
     serve(request_of(SHERD_PREPARE, 1));
     serve_damaged(insert());
-    assert_int_equal(s->counters.damaged, 1);
+    assert_int_equal(s->node.counters.damaged, 1);
     assert_int_equal(held().count, 1);
     assert_false(held().entries[0].committed);
 }
@@ -63,7 +63,7 @@ static void a_damaged_proposal_drops_nothing(void **state)
     serve(request_of(SHERD_PREPARE, 1));
     proposal.flags = SHERD_ONE_SHOT | SHERD_WITH_EXPECT;
     serve_damaged(proposal);
-    assert_int_equal(s->counters.damaged, 1);
+    assert_int_equal(s->node.counters.damaged, 1);
     assert_int_equal(held().count, 1);
 }
 
@@ -82,8 +82,8 @@ static void is_found_by(enum sherd_message_kind kind, uint8_t flags)
     r.flags = flags;
     r.ballot.clock++;
     serve(r);
-    assert_int_equal(s->damage.shards, 1);
-    assert_int_equal(s->repair.count, 1);
+    assert_int_equal(s->node.records.damage.shards, 1);
+    assert_int_equal(s->node.queues.repair.count, 1);
     serve(insert());
     assert_memory_equal(held().entries[0].shard.data, "x", 1);
 }
@@ -109,7 +109,7 @@ static void a_read_from_memory_checks_nothing(void **state)
     hold_what_has_rotted();
     r.flags = SHERD_WITH_SHARD;
     serve(r);
-    assert_int_equal(s->damage.shards, 0);
+    assert_int_equal(s->node.records.damage.shards, 0);
 }
 
 static void a_disk_is_not_read_for_a_repairs_check(void **state)
@@ -118,16 +118,16 @@ static void a_disk_is_not_read_for_a_repairs_check(void **state)
     struct sherd_request r = request_of(SHERD_READ, 0);
 
     (void)state;
-    as_a_disk = *s->store->ops;
+    as_a_disk = *s->node.stores.main->ops;
     as_a_disk.has_shards_at_hand = false;
-    s->store->ops = &as_a_disk;
+    s->node.stores.main->ops = &as_a_disk;
     hold_what_has_rotted();
     r.flags = SHERD_CHECK | SHERD_UNNOTICED;
     serve(r);
-    assert_int_equal(s->damage.shards, 0);
+    assert_int_equal(s->node.records.damage.shards, 0);
     r.flags = SHERD_CHECK;
     serve(r);
-    assert_int_equal(s->damage.shards, 1);
+    assert_int_equal(s->node.records.damage.shards, 1);
 }
 
 static void one_message_has_only_so_much_checked(void **state)
@@ -142,10 +142,10 @@ static void one_message_has_only_so_much_checked(void **state)
     serve(r);
     r = request_of(SHERD_READ, 0);
     r.flags = SHERD_CHECK;
-    sherd_service_locate(s, &r, 1, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
     for (unsigned i = 0; i < CHECKED + REFUSED; i++)
-        sherd_service_request(s, &r, false, NULL, &reply);
-    assert_int_equal(s->counters.reply_full, REFUSED);
+        sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
+    assert_int_equal(s->node.counters.reply_full, REFUSED);
     sherd_router_reply_fini(&reply);
 }
 

@@ -25,15 +25,15 @@ static void note_expect(struct sherd_store *store, const struct sherd_store_key 
 /* Of a store that must load its shards, and has loaded so many bytes for the reply. */
 static const char *told_of(struct sherd_request *group, size_t count, size_t reply_bytes)
 {
-    const struct sherd_store_ops *ops = s->store->ops;
+    const struct sherd_store_ops *ops = s->node.stores.main->ops;
     struct sherd_store_ops noting = *ops;
     const struct sherd_router_reply reply = {.checked_bytes = reply_bytes};
 
     noting.expect = note_expect;
     noting.has_shards_at_hand = false;
-    s->store->ops = &noting;
-    sherd_service_locate(s, group, count, &reply);
-    s->store->ops = ops;
+    s->node.stores.main->ops = &noting;
+    sherd_key_requests_locate(&s->keys, group, count, &reply);
+    s->node.stores.main->ops = ops;
     return told;
 }
 
@@ -60,10 +60,10 @@ static void the_first_map_may_come_in_the_same_message(void **state)
 
     (void)state;
     r.crc = sherd_crc32c(r.shard.data, r.shard.size);
-    s->partitions.cluster = 0;
-    sherd_service_locate(s, &r, 1, &reply);
-    s->partitions.cluster = CLUSTER;
-    sherd_service_request(s, &r, false, NULL, &reply);
+    s->node.partitions.cluster = 0;
+    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    s->node.partitions.cluster = CLUSTER;
+    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
     sherd_router_reply_fini(&reply);
     assert_int_equal(held().count, 1);
 }

@@ -5,9 +5,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <sys/param.h>
+
 #include <cmocka.h>
 
-#include "server/service/service_parts.h"
+#include "server/common/router.h"
+#include "server/service/service.h"
+#include "server/service/turn_limit.h"
+#include "tests/unit/server/service/last_store.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -32,26 +37,33 @@ static struct row {
 
 static const struct row *row;
 static struct sherd_service *service;
-static uint64_t syncing_us, synced, largest;
+static uint64_t syncing_us, received, synced, largest;
 static atomic_bool stop;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
 uint64_t __wrap_sherd_clock_now_us(void);
+int __real_sherd_router_receive(void *socket, struct sherd_router_message *m);
+int __wrap_sherd_router_receive(void *socket, struct sherd_router_message *m);
 
-uint64_t __wrap_sherd_clock_now_us(void)
+uint64_t __wrap_sherd_clock_now_us(void) { return 1 + syncing_us + received * MESSAGE_US; }
+
+int __wrap_sherd_router_receive(void *socket, struct sherd_router_message *m)
 {
-    return 1 + syncing_us + (service ? service->messages * MESSAGE_US : 0);
+    int rc = __real_sherd_router_receive(socket, m);
+
+    received += rc == 0;
+    return rc;
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 static int count_sync(struct sherd_store *store)
 {
-    uint64_t messages = service->messages - synced;
+    uint64_t messages = received - synced;
 
     (void)store;
     if (synced >= MESSAGES / 2) largest = MAX(largest, messages);
     syncing_us += row->sync_us + (synced >= MESSAGES / 4 ? messages * row->write_us : 0);
-    synced = service->messages;
+    synced = received;
     stop = synced >= MESSAGES || messages == 0; /* all were there from the start */
     return 0;
 }
@@ -82,12 +94,12 @@ static void share_syncs(void **state)
     void *context = zmq_ctx_new(), *dealer = zmq_socket(context, ZMQ_DEALER);
 
     row = *state;
-    syncing_us = synced = largest = 0;
+    syncing_us = received = synced = largest = 0;
     stop = false;
     assert_int_equal(sherd_service_open(&conf, context, 1, &progress, &signals, &service), 0);
-    ops = *service->store->ops;
+    ops = *last_store->ops;
     ops.sync = count_sync;
-    service->store->ops = &ops;
+    last_store->ops = &ops;
     zmq_setsockopt(dealer, ZMQ_SNDHWM, &(int){0}, sizeof(int));
     zmq_setsockopt(dealer, ZMQ_LINGER, &(int){0}, sizeof(int));
     assert_int_equal(zmq_connect(dealer, node.endpoint), 0);

@@ -16,14 +16,15 @@
 #include "client/base/clock.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
-#include "server/service/service_parts.h"
+#include "server/node/rollback.h"
 #include "server/store/lmdb/lmdb.h"
 #include "tests/support/fake_engine.h"
 #include "tests/support/folder.h"
+#include "tests/unit/server/service/rig.h"
 
 enum { PARTITIONS = 2, NODES = 3, LIFE = 77 };
 
-static struct sherd_service *s;
+static struct rig *s;
 static struct sherd_conf conf;
 static struct sherd_signals signals;
 static char folder[64];
@@ -32,30 +33,16 @@ static struct sherd_map *map; /* partition i's slot n is held by node (i + n) % 
 /* The process begins: nothing is known but what the store has. */
 static int begin(uint64_t incarnation)
 {
-    s = calloc(1, sizeof(*s));
-    assert_non_null(s);
     memset(&signals, 0, sizeof(signals));
-    s->conf = &conf;
-    s->signals = &signals;
-    s->now_ms = 100000;
-    s->wall_ms = UINT64_C(1700000000000);
-    s->partitions = (struct sherd_partitions){.node = (uint16_t)conf.self,
-                                              .incarnation = incarnation,
-                                              .count = PARTITIONS,
-                                              .states = s->states};
-    return sherd_service_open_store(s);
+    s = rig_new(&conf, incarnation, &signals);
+    assert_non_null(s);
+    s->node.clock.now_ms = 100000;
+    s->node.clock.wall_ms = UINT64_C(1700000000000);
+    sherd_budget_set(&s->budget, conf.max_memory_bytes);
+    return sherd_local_node_open(&s->node, &conf, s->budget.bytes);
 }
 
-static void end(void)
-{
-    sherd_queue_fini(&s->undecided);
-    sherd_queue_fini(&s->repair);
-    sherd_queue_fini(&s->dead);
-    if (s->store) s->store->ops->close(s->store);
-    if (s->tiers.memory) s->tiers.memory->ops->close(s->tiers.memory);
-    free(s->map);
-    free(s);
-}
+static void end(void) { rig_free(s); }
 
 static void again(uint64_t incarnation)
 {
@@ -89,8 +76,8 @@ static void serve(struct sherd_request r, bool is_local)
     struct sherd_router_reply reply = {0};
 
     r.shard_frame = -1;
-    sherd_service_locate(s, &r, 1, &reply);
-    sherd_service_request(s, &r, is_local, NULL, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_requests_serve(&s->requests, &r, is_local, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }
 
@@ -108,19 +95,19 @@ static void seal_next_epoch(uint16_t partition)
     map->version++;
     map->partitions[partition].epoch++;
     map->partitions[partition].open[0].epoch++;
-    map->predecessor = s->partitions.hash;
+    map->predecessor = s->node.partitions.hash;
     seal();
 }
 
 static void a_memory_keeps_its_name(void **state)
 {
     (void)state;
-    assert_false(s->kept);
-    assert_int_equal(s->partitions.incarnation, LIFE);
+    assert_false(s->node.metadata.kept);
+    assert_int_equal(s->node.partitions.incarnation, LIFE);
     again(LIFE + 1);
-    assert_true(s->kept);
-    assert_int_equal(s->partitions.incarnation, LIFE);
-    assert_true(s->undecided_lost); /* what was to be swept is looked for */
+    assert_true(s->node.metadata.kept);
+    assert_int_equal(s->node.partitions.incarnation, LIFE);
+    assert_true(s->node.queues.undecided_lost); /* what was to be swept is looked for */
 }
 
 static void the_map_that_was_sealed_is_there_again(void **state)
@@ -129,16 +116,16 @@ static void the_map_that_was_sealed_is_there_again(void **state)
 
     (void)state;
     seal();
-    size = s->map_size;
+    size = s->node.metadata.map_size;
     assert_true(size > 0);
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
-    assert_int_equal(s->map_size, size);
-    assert_int_equal(s->partitions.version, map->version);
-    assert_int_equal(s->partitions.live, map->live);
-    assert_int_equal(s->states[0].incarnation, map->partitions[0].incarnation[0]);
-    assert_true(s->states[0].voter);
-    assert_int_equal(sherd_partitions_check(&s->partitions, 0, map->partitions[0].epoch, 0),
+    assert_int_equal(s->node.metadata.map_size, size);
+    assert_int_equal(s->node.partitions.version, map->version);
+    assert_int_equal(s->node.partitions.live, map->live);
+    assert_int_equal(s->node.states[0].incarnation, map->partitions[0].incarnation[0]);
+    assert_true(s->node.states[0].voter);
+    assert_int_equal(sherd_partitions_check(&s->node.partitions, 0, map->partitions[0].epoch, 0),
                      SHERD_REASON_NONE);
 }
 
@@ -146,9 +133,9 @@ static void a_map_is_written_once(void **state)
 {
     (void)state;
     seal();
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     seal();
-    assert_false(s->map_unsaved);
+    assert_false(s->node.metadata.map_unsaved);
 }
 
 static void a_seal_that_was_not_synced_is_none(void **state)
@@ -156,8 +143,8 @@ static void a_seal_that_was_not_synced_is_none(void **state)
     (void)state;
     seal();
     again(LIFE + 1);
-    assert_int_equal(s->partitions.version, 0);
-    assert_int_equal(s->map_size, 0);
+    assert_int_equal(s->node.partitions.version, 0);
+    assert_int_equal(s->node.metadata.map_size, 0);
 }
 
 static void a_floor_never_sinks(void **state)
@@ -166,12 +153,12 @@ static void a_floor_never_sinks(void **state)
 
     (void)state;
     seal();
-    floor.epoch = s->states[1].epoch;
-    assert_true(sherd_ballot_equal(sherd_service_raise_floor(s, 1, floor), floor));
-    assert_int_equal(sherd_service_sync(s), 0);
+    floor.epoch = s->node.states[1].epoch;
+    assert_true(sherd_ballot_equal(sherd_metadata_raise_floor(&s->node.metadata, 1, floor), floor));
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
-    assert_true(sherd_ballot_equal(s->states[1].floor, floor));
-    assert_int_equal(s->states[0].floor.clock, 0);
+    assert_true(sherd_ballot_equal(s->node.states[1].floor, floor));
+    assert_int_equal(s->node.states[0].floor.clock, 0);
 }
 
 static void what_was_forgotten_stays_forgotten(void **state)
@@ -180,27 +167,28 @@ static void what_was_forgotten_stays_forgotten(void **state)
 
     (void)state;
     seal();
-    incarnation = s->states[0].incarnation;
-    sherd_service_forget(s, 0);
+    incarnation = s->node.states[0].incarnation;
+    sherd_records_forget(&s->node.records, 0);
     assert_int_equal(signals.forgotten_slots[0], 0); /* the keeper may not hear of it yet */
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     assert_int_equal(signals.forgotten_slots[0], incarnation);
     again(LIFE + 1);
-    assert_int_equal(s->states[0].incarnation, 0);
+    assert_int_equal(s->node.states[0].incarnation, 0);
     assert_int_equal(signals.forgotten_slots[0], incarnation);
-    assert_int_equal(sherd_partitions_check(&s->partitions, 0, map->partitions[0].epoch, 0),
+    assert_int_equal(sherd_partitions_check(&s->node.partitions, 0, map->partitions[0].epoch, 0),
                      SHERD_REASON_STRANGER);
-    assert_true(s->states[1].incarnation != 0);
+    assert_true(s->node.states[1].incarnation != 0);
 }
 
 static void end_rebuild(uint16_t i)
 {
-    sherd_signals_set_rebuilt(&signals, i, s->states[i].epoch, s->states[i].incarnation);
+    sherd_signals_set_rebuilt(&signals, i, s->node.states[i].epoch, s->node.states[i].incarnation);
 }
 
 static bool was_rebuilt(uint16_t i)
 {
-    return sherd_signals_was_rebuilt(&signals, i, s->states[i].epoch, s->states[i].incarnation);
+    return sherd_signals_was_rebuilt(&signals, i, s->node.states[i].epoch,
+                                     s->node.states[i].incarnation);
 }
 
 static void a_rebuild_is_saved_in_the_next_turn(void **state)
@@ -208,9 +196,9 @@ static void a_rebuild_is_saved_in_the_next_turn(void **state)
     (void)state;
     assert_false(was_rebuilt(0)); /* no slot yet */
     seal();
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     end_rebuild(1);
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     for (int starts = 0; starts < 2; starts++) {
         again(LIFE + 1);
         assert_false(was_rebuilt(0));
@@ -225,9 +213,9 @@ static void a_rebuild_is_not_saved_for_the_next_epoch(void **state)
     seal();
     end_rebuild(0);
     end_rebuild(1);
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     seal_next_epoch(0);
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
     assert_false(was_rebuilt(0));
     assert_true(was_rebuilt(1));
@@ -240,11 +228,11 @@ static void a_rebuild_that_was_forgotten_is_none(void **state)
     (void)state;
     seal();
     end_rebuild(0);
-    incarnation = s->states[0].incarnation;
-    sherd_service_forget(s, 0);
-    assert_int_equal(sherd_service_sync(s), 0);
+    incarnation = s->node.states[0].incarnation;
+    sherd_records_forget(&s->node.records, 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
-    assert_false(sherd_signals_was_rebuilt(&signals, 0, s->states[0].epoch, incarnation));
+    assert_false(sherd_signals_was_rebuilt(&signals, 0, s->node.states[0].epoch, incarnation));
     assert_false(was_rebuilt(0));
 }
 
@@ -255,16 +243,17 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
 
     (void)state;
     seal();
-    assert_int_equal(sherd_service_sync(s), 0);
-    version = s->partitions.version;
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
+    version = s->node.partitions.version;
     seal_next_epoch(0);
-    sherd_service_raise_floor(s, 1, (struct sherd_ballot){.clock = 1, .epoch = s->states[1].epoch});
-    assert_int_equal(s->partitions.version, version + 1);
-    assert_int_equal(sherd_service_restore(s), 0);
-    assert_int_equal(s->partitions.version, version);
-    assert_int_equal(s->states[0].epoch, version);
-    assert_int_equal(s->states[1].floor.clock, 0);
-    assert_false(s->unsaved || s->map_unsaved);
+    sherd_metadata_raise_floor(&s->node.metadata, 1,
+                               (struct sherd_ballot){.clock = 1, .epoch = s->node.states[1].epoch});
+    assert_int_equal(s->node.partitions.version, version + 1);
+    assert_int_equal(sherd_metadata_restore(&s->node.metadata), 0);
+    assert_int_equal(s->node.partitions.version, version);
+    assert_int_equal(s->node.states[0].epoch, version);
+    assert_int_equal(s->node.states[1].floor.clock, 0);
+    assert_false(s->node.metadata.unsaved || s->node.metadata.map_unsaved);
 }
 
 /* A disk on which a small write succeeds, so that the store has no fault. */
@@ -281,18 +270,18 @@ static void who_could_not_keep_a_map_says_so_until_it_keeps_one(void **state)
     (void)state;
     ops = sherd_lmdb_ops;
     ops.save = save_no_map;
-    s->store->ops = &ops;
-    assert_int_equal(sherd_service_refusal(s), 0);
+    s->node.stores.main->ops = &ops;
+    assert_int_equal(sherd_metadata_refusal(&s->node.metadata), 0);
     seal();
-    assert_int_equal(sherd_service_sync(s), -EDQUOT);
-    assert_int_equal(sherd_service_restore(s), 0);
-    assert_int_equal(sherd_service_sync(s), 0);
-    assert_int_equal(sherd_service_refusal(s), -EDQUOT);
-    s->store->ops = &sherd_lmdb_ops;
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), -EDQUOT);
+    assert_int_equal(sherd_metadata_restore(&s->node.metadata), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
+    assert_int_equal(sherd_metadata_refusal(&s->node.metadata), -EDQUOT);
+    s->node.stores.main->ops = &sherd_lmdb_ops;
     seal();
-    assert_int_equal(sherd_service_sync(s), 0);
-    assert_int_equal(s->partitions.version, map->version);
-    assert_int_equal(sherd_service_refusal(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
+    assert_int_equal(s->node.partitions.version, map->version);
+    assert_int_equal(sherd_metadata_refusal(&s->node.metadata), 0);
 }
 
 static void what_is_live_stays_live(void **state)
@@ -300,21 +289,22 @@ static void what_is_live_stays_live(void **state)
     (void)state;
     map->live = 0;
     seal();
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     serve((struct sherd_request){.kind = SHERD_LIVE, .since = map->version}, true);
-    assert_int_equal(s->partitions.live, map->version);
-    assert_int_equal(sherd_service_restore(s), 0); /* as after a sync that failed */
-    assert_int_equal(s->partitions.live, map->version);
+    assert_int_equal(s->node.partitions.live, map->version);
+    assert_int_equal(sherd_metadata_restore(&s->node.metadata),
+                     0); /* as after a sync that failed */
+    assert_int_equal(s->node.partitions.live, map->version);
     /* The next turn, which may store a write of that epoch. */
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
-    assert_int_equal(s->partitions.live, map->version);
+    assert_int_equal(s->node.partitions.live, map->version);
 }
 
 static uint64_t seen_after_restart(void)
 {
-    s->unsaved = true;
-    assert_int_equal(sherd_service_sync(s), 0);
+    s->node.metadata.unsaved = true;
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
     return signals.seen;
 }
@@ -329,7 +319,7 @@ static void who_had_repairs_to_do_looks_at_everything(void **state)
     signals.seen = 1234;
     assert_int_equal(seen_after_restart(), 1234);
     signals.seen = 2345;
-    sherd_service_repair_later(s, &key, 0);
+    sherd_work_queues_repair_later(&s->node.queues, &key, 0);
     assert_int_equal(seen_after_restart(), 0);
     signals.seen = 3456;
     signals.backlog = 1;
@@ -352,14 +342,14 @@ static void an_idle_node_says_now_and_then_that_it_missed_nothing(void **state)
 {
     (void)state;
     signals.seen = 1;
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     signals.seen = 2;
-    assert_int_equal(sherd_service_sync(s), 0); /* too early for that alone */
-    s->now_ms += 10000;
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0); /* too early for that alone */
+    s->node.clock.now_ms += 10000;
     signals.seen = 3;
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     signals.seen = 4;
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
     assert_int_equal(signals.seen, 3);
 }
@@ -388,8 +378,8 @@ static void what_is_damaged_is_set_aside(void **state)
         end();
         assert_int_equal(truncate(path, 5000), 0);
         assert_int_equal(begin(life), 0);
-        assert_false(s->kept);
-        assert_int_equal(s->partitions.incarnation, life);
+        assert_false(s->node.metadata.kept);
+        assert_int_equal(s->node.partitions.incarnation, life);
     }
     snprintf(path, sizeof(path), "%s/store-0.damaged/data", folder);
     assert_int_equal(access(path, F_OK), 0);
@@ -402,14 +392,15 @@ static void a_memory_without_its_map_is_another_one(void **state)
 {
     (void)state;
     seal();
-    assert_int_equal(sherd_service_sync(s), 0);
-    assert_int_equal(
-        s->store->ops->save(s->store, SHERD_NOTE_MAP, (struct sherd_bytes){"no map", 6}), 0);
-    assert_int_equal(s->store->ops->sync(s->store), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
+    assert_int_equal(s->node.stores.main->ops->save(s->node.stores.main, SHERD_NOTE_MAP,
+                                                    (struct sherd_bytes){"no map", 6}),
+                     0);
+    assert_int_equal(s->node.stores.main->ops->sync(s->node.stores.main), 0);
     again(LIFE + 1);
-    assert_false(s->kept);
-    assert_int_equal(s->partitions.incarnation, LIFE + 1);
-    assert_int_equal(s->partitions.version, 0);
+    assert_false(s->node.metadata.kept);
+    assert_int_equal(s->node.partitions.incarnation, LIFE + 1);
+    assert_int_equal(s->node.partitions.version, 0);
 }
 
 static void shards_that_are_gone_are_missed_at_the_start(void **state)
@@ -418,7 +409,7 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
     const struct sherd_store_key key = {
         .partition = 1, .hash = 5, .key = {"k", 1}
     };
-    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->store);
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->node.stores.main);
     struct sherd_record record = {.count = 1};
 
     (void)state;
@@ -426,15 +417,15 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
     record.entries[0].ballot.clock = record.entries[0].version.clock = 1;
     record.entries[0].has_shard = true;
     record.entries[0].shard = (struct sherd_bytes){shard, sizeof(shard)};
-    assert_int_equal(
-        s->store->ops->apply(s->store, &key, &record, &(struct sherd_change){.put = true}, NULL),
-        0);
+    assert_int_equal(s->node.stores.main->ops->apply(s->node.stores.main, &key, &record,
+                                                     &(struct sherd_change){.put = true}, NULL),
+                     0);
     assert_int_equal(mdb_drop(m->env->txn, m->env->shards, 0), 0);
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
-    assert_int_equal(s->damage.partitions, 0);
-    assert_int_equal(s->repair.count, 1);
-    assert_int_equal(sherd_service_load(s, &key, false, &record), 0);
+    assert_int_equal(s->node.records.damage.partitions, 0);
+    assert_int_equal(s->node.queues.repair.count, 1);
+    assert_int_equal(sherd_records_load(&s->node.records, &key, false, &record), 0);
     assert_false(record.entries[0].has_shard);
 }
 
@@ -444,11 +435,13 @@ static void change_a_record(void)
 {
     struct sherd_request r = {
         .kind = SHERD_PROMISE, .key = {"k", 1},
-             .epoch = s->states[0].epoch
+             .epoch = s->node.states[0].epoch
     };
 
-    r.ballot = (struct sherd_ballot){
-        .clock = sherd_hlc_next(&s->clock, s->wall_ms), .client = 1, .epoch = r.epoch};
+    r.ballot =
+        (struct sherd_ballot){.clock = sherd_hlc_next(&s->node.clock.hlc, s->node.clock.wall_ms),
+                              .client = 1,
+                              .epoch = r.epoch};
     for (r.slot = 0; r.slot < NODES; r.slot++) /* one is right */
         serve(r, true);
 }
@@ -456,11 +449,11 @@ static void change_a_record(void)
 /* A turn, so much later, after the keeper has named `heard`. Returns what the node reports. */
 static uint64_t serial_after(uint64_t ms, uint64_t heard)
 {
-    s->now_ms += ms;
+    s->node.clock.now_ms += ms;
     signals.serial_heard = heard;
     signals.is_confirmed = heard != 0;
-    assert_int_equal(sherd_service_heed_keeper(s), 0);
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_rollback_check(&s->node.metadata, conf.state_dir), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     return signals.serial;
 }
 
@@ -492,7 +485,7 @@ static void a_copy_does_not_catch_up_by_running(void **state)
     again(LIFE + 1);
     assert_int_equal(serial_after(10000, 0), 1);
     signals.serial_heard = 2;
-    assert_int_equal(sherd_service_heed_keeper(s), -EPERM);
+    assert_int_equal(sherd_rollback_check(&s->node.metadata, conf.state_dir), -EPERM);
     end();
     assert_int_equal(begin(LIFE + 1), -EPERM);
 }
@@ -514,13 +507,13 @@ static void a_serial_that_is_not_durable_is_not_told(void **state)
     (void)state;
     ops = sherd_lmdb_ops;
     ops.save = save_nothing;
-    s->store->ops = &ops;
-    s->unsaved = true;
+    s->node.stores.main->ops = &ops;
+    s->node.metadata.unsaved = true;
     signals.serial_heard = 1;
-    assert_int_equal(sherd_service_heed_keeper(s), 0);
-    assert_int_equal(sherd_service_sync(s), -EDQUOT);
+    assert_int_equal(sherd_rollback_check(&s->node.metadata, conf.state_dir), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), -EDQUOT);
     assert_int_equal(signals.serial, 1);
-    assert_int_equal(sherd_service_restore(s), 0);
+    assert_int_equal(sherd_metadata_restore(&s->node.metadata), 0);
     assert_int_equal(serial_after(0, 1), 1);
 }
 
@@ -542,7 +535,7 @@ static void a_late_witness_exposes_a_copy_that_has_grown(void **state)
     again(LIFE + 1);
     assert_int_equal(serial_after(0, 1), 2);
     sherd_signals_hear_serial(&signals, 2, 1);
-    assert_int_equal(sherd_service_heed_keeper(s), -EPERM);
+    assert_int_equal(sherd_rollback_check(&s->node.metadata, conf.state_dir), -EPERM);
 }
 
 static void what_was_witnessed_is_saved_without_growing(void **state)
@@ -557,14 +550,14 @@ static void what_was_witnessed_is_saved_without_growing(void **state)
     (void)state;
     seal();
     assert_int_equal(serial_after(0, 1), 2);
-    assert_true(sherd_witness_hear(&s->witness, &report, &highest));
+    assert_true(sherd_witness_hear(&s->node.metadata.witness, &report, &highest));
     assert_int_equal(serial_after(1000, 2), 2);
     again(LIFE + 1);
     report.serial = 3;
-    assert_true(sherd_witness_hear(&s->witness, &report, &highest));
+    assert_true(sherd_witness_hear(&s->node.metadata.witness, &report, &highest));
     assert_int_equal(highest, 9);
     report.incarnation++;
-    assert_false(sherd_witness_hear(&s->witness, &report, &highest));
+    assert_false(sherd_witness_hear(&s->node.metadata.witness, &report, &highest));
 }
 
 /* The memory tier */
@@ -573,22 +566,22 @@ static void seal_memory_tier(void)
 {
     map->namespaces.list[0].tier = SHERD_TIER_MEMORY;
     seal();
-    assert_int_equal(sherd_service_sync(s), 0);
+    assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
 }
 
 static void a_restart_forgets_the_memory_tier(void **state)
 {
     (void)state;
     seal_memory_tier();
-    assert_true(s->states[0].voter);
+    assert_true(s->node.states[0].voter);
     again(LIFE + 1);
-    assert_false(s->states[0].voter);
+    assert_false(s->node.states[0].voter);
     assert_int_equal(signals.forgotten_slots[0], map->partitions[0].incarnation[0]);
 }
 
 static void the_memory_tier_writes_nothing_to_the_disk(void **state)
 {
-    const struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->store);
+    const struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s->node.stores.main);
     struct sherd_store_stats stats;
     uint64_t transaction;
 
@@ -597,10 +590,11 @@ static void the_memory_tier_writes_nothing_to_the_disk(void **state)
     assert_int_equal(serial_after(0, 1), 1);
     transaction = m->env->transaction;
     change_a_record();
-    sherd_service_raise_floor(s, 1, (struct sherd_ballot){.clock = 1, .epoch = s->states[1].epoch});
+    sherd_metadata_raise_floor(&s->node.metadata, 1,
+                               (struct sherd_ballot){.clock = 1, .epoch = s->node.states[1].epoch});
     assert_int_equal(serial_after(2000, 1), 1);
     assert_int_equal(m->env->transaction, transaction);
-    s->tiers.memory->ops->stats(s->tiers.memory, &stats);
+    s->node.stores.tiers.memory->ops->stats(s->node.stores.tiers.memory, &stats);
     assert_int_equal(stats.keys, 1);
 }
 
@@ -612,17 +606,17 @@ static void an_undone_turn_forgets_only_what_memory_has_lost(void **state)
 
     (void)state;
     seal_memory_tier();
-    sherd_service_raise_floor(s, 1, floor);
+    sherd_metadata_raise_floor(&s->node.metadata, 1, floor);
     map->partitions[0].incarnation[0] = map->partitions[0].open[0].incarnation[0] =
         map->next_incarnation++;
     seal_next_epoch(0);
-    assert_int_equal(s->partitions.version, map->version);
-    assert_int_equal(sherd_service_restore(s), 0);
-    assert_false(s->states[0].voter);
+    assert_int_equal(s->node.partitions.version, map->version);
+    assert_int_equal(sherd_metadata_restore(&s->node.metadata), 0);
+    assert_false(s->node.states[0].voter);
     assert_int_equal(signals.forgotten_slots[0], incarnation);
-    assert_true(s->states[1].voter);
-    assert_true(sherd_ballot_equal(s->states[1].floor, floor));
-    assert_false(s->unsaved); /* a failing disk would undo every further turn */
+    assert_true(s->node.states[1].voter);
+    assert_true(sherd_ballot_equal(s->node.states[1].floor, floor));
+    assert_false(s->node.metadata.unsaved); /* a failing disk would undo every further turn */
 }
 
 /* It would encode a note for nobody. */

@@ -28,13 +28,13 @@ static void shards_that_fit_no_message_are_left_out(void **state)
     struct sherd_request r = with_shards;
 
     (void)state;
-    s->store->ops->close(s->store);
-    assert_int_equal(sherd_store_memory_open(4 * SHERD_MESSAGE_BYTES_MAX, &s->store), 0);
-    s->store->hash_seed = CLUSTER;
+    s->node.stores.main->ops->close(s->node.stores.main);
+    assert_int_equal(sherd_store_memory_open(4 * SHERD_MESSAGE_BYTES_MAX, &s->node.stores.main), 0);
+    s->node.stores.main->hash_seed = CLUSTER;
     for (unsigned i = 0; i < SHERD_ENTRIES_MAX; i++)
         prepare_largest(1000 - i);
     assert_int_equal(held().count, SHERD_ENTRIES_MAX);
-    sherd_service_request(s, &r, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
     assert_int_equal(reply.count, 1);
     assert_in_range(reply.buffer.size, SHERD_ENTRIES_MAX * sizeof(struct sherd_ballot), 4096);
     sherd_router_reply_fini(&reply);
@@ -49,10 +49,10 @@ static void a_page_that_nobody_gets_is_not_made(void **state)
     (void)state;
     unanswered.id = 0;
     serve(request_of(SHERD_PREPARE, 0));
-    sherd_service_request(s, &unanswered, false, NULL, &reply);
-    sherd_service_request(s, &r, false, NULL, &full);
+    sherd_requests_serve(&s->requests, &unanswered, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, false, NULL, &full);
     assert_false(held().entries[0].shown);
-    sherd_service_request(s, &r, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
     assert_true(held().entries[0].shown);
     sherd_router_reply_fini(&reply);
     sherd_router_reply_fini(&full);

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "server/service/prefault.h"
+#include "server/upkeep/prefault.h"
 
 enum { PAGES = 16, AHEAD_PAGES = 8 };
 

@@ -13,8 +13,8 @@ static void fill(void)
 {
     struct sherd_store_stats stats;
 
-    s->store->ops->stats(s->store, &stats);
-    s->store->ops->limit(s->store, stats.bytes_max, stats.bytes_max);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
+    s->node.stores.main->ops->limit(s->node.stores.main, stats.bytes_max, stats.bytes_max);
 }
 
 static struct sherd_request deletion(uint8_t flags)
@@ -45,7 +45,7 @@ static void overfill_with_a_shard_of(size_t bytes)
     r.shard = (struct sherd_bytes){shard, bytes};
     serve(r);
     serve(request_of(SHERD_COMMIT, 1000));
-    s->store->ops->limit(s->store, 1, 0);
+    s->node.stores.main->ops->limit(s->node.stores.main, 1, 0);
 }
 
 static void a_value_can_be_deleted_however_full_the_store_is(void **state)
@@ -58,7 +58,7 @@ static void a_value_can_be_deleted_however_full_the_store_is(void **state)
     assert_int_equal(held().count, 2);
     r.key = (struct sherd_bytes){"none", 4};
     serve(r);
-    assert_int_equal(s->counters.full, 1);
+    assert_int_equal(s->node.counters.full, 1);
 }
 
 static void a_delete_that_is_refused_gets_no_room_for_that(void **state)
@@ -69,7 +69,7 @@ static void a_delete_that_is_refused_gets_no_room_for_that(void **state)
     overfill_with_a_shard_of(1);
     r.expect = request_of(SHERD_PREPARE, 2000).version;
     serve(r);
-    assert_int_equal(s->counters.nack_version, 1);
+    assert_int_equal(s->node.counters.nack_version, 1);
     assert_true(sherd_ballot_is_zero(held().refused));
 }
 
@@ -103,8 +103,8 @@ static void a_delete_of_an_unknown_key_leaves_nothing_behind(void **state)
     serve(deletion(SHERD_WITH_EXPECT | SHERD_UNREAD));
     aborts.flags = SHERD_FROM_RESERVE;
     serve(aborts);
-    assert_int_equal(s->counters.full, 3);
-    s->store->ops->stats(s->store, &stats);
+    assert_int_equal(s->node.counters.full, 3);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     assert_int_equal(stats.keys, 0);
 }
 
@@ -116,8 +116,8 @@ static void nor_does_a_promise_for_that_or_for_a_value(void **state)
     fill();
     serve(promise(0));
     serve(promise(SHERD_FROM_RESERVE | SHERD_READ_ABSENT));
-    assert_int_equal(s->counters.full, 2);
-    s->store->ops->stats(s->store, &stats);
+    assert_int_equal(s->node.counters.full, 2);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     assert_int_equal(stats.keys, 0);
 }
 

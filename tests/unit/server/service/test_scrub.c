@@ -10,6 +10,10 @@
 #include "tests/unit/server/service/upkeep.h"
 
 /* A committed value "k", whose shard fits its CRC or not. */
+static void scrub_once(struct rig *rig) { sherd_scrub_step(&rig->scrub); }
+
+static void scan_once(struct rig *rig) { sherd_scan_step(&rig->scan); }
+
 static void hold(bool rotten)
 {
     struct sherd_request r = request_of(SHERD_PREPARE, 0);
@@ -25,14 +29,15 @@ static void scrub_finds_what_has_rotted(void **state)
     (void)state;
     s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
     hold(true);
-    sherd_service_scrub(s);
-    assert_int_equal(s->damage.shards, 1);
-    assert_memory_equal(s->damage.keys.key[0], "k", s->damage.keys.size[0]);
-    assert_int_equal(s->repair.count, 1);
+    sherd_scrub_step(&s->scrub);
+    assert_int_equal(s->node.records.damage.shards, 1);
+    assert_memory_equal(s->node.records.damage.keys.key[0], "k",
+                        s->node.records.damage.keys.size[0]);
+    assert_int_equal(s->node.queues.repair.count, 1);
     assert_false(held().entries[0].has_shard); /* so that a good one is taken in its place */
     s->scrub.again_ms = 0;
-    sherd_service_scrub(s);
-    assert_int_equal(s->damage.shards, 1);
+    sherd_scrub_step(&s->scrub);
+    assert_int_equal(s->node.records.damage.shards, 1);
 }
 
 static void scrub_leaves_what_is_whole(void **state)
@@ -40,10 +45,10 @@ static void scrub_leaves_what_is_whole(void **state)
     (void)state;
     s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
     hold(false);
-    sherd_service_scrub(s);
+    sherd_scrub_step(&s->scrub);
     assert_int_equal(s->scrub.rounds, 1);
-    assert_int_equal(s->damage.shards, 0);
-    assert_int_equal(s->repair.count, 0);
+    assert_int_equal(s->node.records.damage.shards, 0);
+    assert_int_equal(s->node.queues.repair.count, 0);
     assert_true(held().entries[0].has_shard);
 }
 
@@ -62,8 +67,8 @@ static void scrub_keeps_to_its_rate(void **state)
     }
     for (unsigned second = 1; second <= 5; second++) {
         for (unsigned i = 0; i < 10; i++) {
-            sherd_service_scrub(s);
-            s->now_ms += 100;
+            sherd_scrub_step(&s->scrub);
+            s->node.clock.now_ms += 100;
         }
         assert_in_range(s->scrub.bytes / sizeof(shard), second - 1, second + 1);
     }
@@ -89,26 +94,23 @@ static int slow_next(struct sherd_store *store, uint16_t partition,
     return rc;
 }
 
-static uint64_t read_by(void (*work)(struct sherd_service *s), uint64_t each_us)
+static uint64_t read_by(void (*work)(struct rig *s), uint64_t each_us)
 {
-    struct sherd_store_ops slow_ops = *s->store->ops;
+    struct sherd_store_ops slow_ops = *s->node.stores.main->ops;
     uint64_t before = records_read;
 
-    quick_ops = s->store->ops;
+    quick_ops = s->node.stores.main->ops;
     slow_ops.next = slow_next;
     slow_ops.has_shards_at_hand = false;
     disk_us = each_us;
-    s->store->ops = &slow_ops;
+    s->node.stores.main->ops = &slow_ops;
     work(s);
-    s->store->ops = quick_ops;
-    s->now_ms += SHERD_TICK_MS;
+    s->node.stores.main->ops = quick_ops;
+    s->node.clock.now_ms += SHERD_TICK_MS;
     return records_read - before;
 }
 
-static uint64_t scrubbed_in_a_tick(uint64_t each_us)
-{
-    return read_by(sherd_service_scrub, each_us);
-}
+static uint64_t scrubbed_in_a_tick(uint64_t each_us) { return read_by(scrub_once, each_us); }
 
 enum { KEYS = 50 };
 
@@ -128,7 +130,7 @@ static void scrub_holds_requests_up_only_briefly(void **state)
     s->scrub.rate = (struct sherd_rate){.bytes_per_second = 1 << 20, .burst_ms = 100};
     hold_many();
     assert_int_equal(scrubbed_in_a_tick(1000), 5); /* a client has just written */
-    s->now_ms += MINUTE_MS;
+    s->node.clock.now_ms += MINUTE_MS;
     assert_int_equal(scrubbed_in_a_tick(1000), 20);
     assert_int_equal(scrubbed_in_a_tick(50000), 1); /* it goes on, however slow the disk */
     assert_int_equal(scrubbed_in_a_tick(0), KEYS - 5 - 20 - 1);
@@ -139,12 +141,12 @@ static void so_does_the_walk(void **state)
 {
     (void)state;
     hold_many();
-    assert_int_equal(read_by(sherd_service_walk, 1000), 20);
-    assert_int_equal(read_by(sherd_service_walk, 50000), 1);
-    assert_int_equal(read_by(sherd_service_walk, 0), KEYS - 20 - 1);
+    assert_int_equal(read_by(scan_once, 1000), 20);
+    assert_int_equal(read_by(scan_once, 50000), 1);
+    assert_int_equal(read_by(scan_once, 0), KEYS - 20 - 1);
 }
 
-static void list_a_page(struct sherd_service *service)
+static void list_a_page(struct rig *service)
 {
     unsigned keys = 0;
 
@@ -161,12 +163,12 @@ static void so_do_all_pages_of_a_turn(void **state)
     assert_int_equal(read_by(list_a_page, 1000), 1);
 }
 
-static void list_undecided(struct sherd_service *service)
+static void list_undecided(struct rig *service)
 {
     const struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_UNDECIDED};
     struct sherd_answer a = {.kind = SHERD_PAGE};
 
-    sherd_service_list(service, &r, &(struct sherd_writer_buffer){0}, &a);
+    sherd_listing_answer(&service->listing, &r, &(struct sherd_writer_buffer){0}, &a);
     assert_false(a.flags & SHERD_ANSWER_END);
 }
 
@@ -174,17 +176,17 @@ static void so_does_a_page_for_the_sweep(void **state)
 {
     (void)state;
     hold_many();
-    s->now_ms += MINUTE_MS;
+    s->node.clock.now_ms += MINUTE_MS;
     assert_in_range(read_by(list_undecided, 10000), 1, 3);
 }
 
-static void digest_a_part(struct sherd_service *service)
+static void digest_a_part(struct rig *service)
 {
     const struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_DIGEST, .epoch = EPOCH};
     struct sherd_answer a = {.kind = SHERD_PAGE};
     struct sherd_digest digest = {0};
 
-    sherd_service_list(service, &r, &(struct sherd_writer_buffer){0}, &a);
+    sherd_listing_answer(&service->listing, &r, &(struct sherd_writer_buffer){0}, &a);
     assert_true(sherd_digest_decode(a.body, &digest));
     assert_true(digest.records > 0 && digest.last != UINT64_MAX);
 }
@@ -200,17 +202,16 @@ static void so_does_a_digest(void **state)
 static void scrubs_begin_anywhere_and_see_everything(void **state)
 {
     enum { PARTITIONS = 4 };
-    static const struct sherd_conf conf = {.scrub_rate_bytes = 1 << 20};
+    const struct sherd_scrub fresh = s->scrub;
     unsigned begun = 0;
 
     (void)state;
     hold(false);
-    s->conf = &conf;
-    s->partitions.count = PARTITIONS;
+    s->node.partitions.count = PARTITIONS;
     for (unsigned start = 0; start < PARTITIONS; start++) {
-        s->scrub = (struct sherd_scrub){0};
-        s->now_ms++;
-        sherd_service_begin_scrub(s);
+        s->scrub = fresh;
+        s->node.clock.now_ms++;
+        sherd_scrub_begin(&s->scrub, 1 << 20);
         begun |= 1u << s->scrub.at.partition;
         assert_int_equal(scrubbed_in_a_tick(0), 1);
         assert_int_equal(s->scrub.rounds, 1);

@@ -19,8 +19,10 @@
 #include "client/net/frame.h"
 #include "coord/membership/map_codec.h"
 #include "coord/wire/wire.h"
+#include "server/common/router.h"
+#include "server/service/grants.h"
 #include "server/service/service.h"
-#include "server/service/service_parts.h"
+#include "tests/unit/server/service/last_store.h"
 
 enum { PARTITIONS = 4, INCARNATION = 4711, ANSWER_MS = 5000, MEMORY = 4 << 20 };
 
@@ -182,11 +184,11 @@ static int failing_sync(struct sherd_store *s)
 
 static void watch_store(void)
 {
-    ops_now = ops_before = *service->store->ops;
+    ops_now = ops_before = *last_store->ops;
     ops_now.apply = failing_apply;
     ops_now.sync = failing_sync;
     apply_fails = sync_fails = dirty = false;
-    service->store->ops = &ops_now;
+    last_store->ops = &ops_now;
 }
 
 static int start(void **state)

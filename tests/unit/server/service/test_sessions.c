@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "server/service/queue.h"
+#include "server/node/queue.h"
 #include "server/service/sessions.h"
 
 /* One table: (session, number) in order, and what each must give: t take, r repeat, u unknown. */

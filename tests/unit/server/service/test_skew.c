@@ -12,15 +12,16 @@ enum { LIMIT_MS = SHERD_CLOCK_AHEAD_MAX_MS };
 
 static void hear_others(int64_t behind_ms)
 {
-    atomic_store(&s->signals->clock_offset_ms, (int64_t)(s->wall_ms - s->now_ms) - behind_ms);
-    atomic_store(&s->signals->has_clock_offset, true);
-    sherd_service_compare_clocks(s);
+    atomic_store(&signals.clock_offset_ms,
+                 (int64_t)(s->node.clock.wall_ms - s->node.clock.now_ms) - behind_ms);
+    atomic_store(&signals.has_clock_offset, true);
+    sherd_local_clock_compare(&s->node.clock);
 }
 
 static bool keeps_shard_in_a_walk(void)
 {
-    s->now_ms += MINUTE_MS;
-    sherd_service_walk(s);
+    s->node.clock.now_ms += MINUTE_MS;
+    sherd_scan_step(&s->scan);
     return held().entries[0].has_shard;
 }
 
@@ -33,8 +34,8 @@ static void what_has_expired_stays_until_the_others_agree(void **state)
     serve_then(r);
     r.kind = SHERD_COMMIT;
     serve_then(r);
-    atomic_store(&s->signals->has_clock_offset, false);
-    sherd_service_compare_clocks(s);
+    atomic_store(&signals.has_clock_offset, false);
+    sherd_local_clock_compare(&s->node.clock);
     assert_true(keeps_shard_in_a_walk());
     hear_others(LIMIT_MS + 1);
     assert_true(keeps_shard_in_a_walk());
@@ -44,7 +45,7 @@ static void what_has_expired_stays_until_the_others_agree(void **state)
 
 static uint32_t frozen_epoch(void)
 {
-    return atomic_load(&s->signals->frozen.epochs[request_of(SHERD_READ, 0).partition]);
+    return atomic_load(&signals.frozen.epochs[request_of(SHERD_READ, 0).partition]);
 }
 
 /* A promise is made now, and then this node's clock and the others' are set back. */
@@ -53,7 +54,7 @@ static uint32_t promise_and_set_back(uint64_t by_ms)
     struct sherd_request r = request_of(SHERD_PROMISE, 0);
 
     serve(r);
-    s->wall_ms -= by_ms;
+    s->node.clock.wall_ms -= by_ms;
     hear_others(0);
     return r.ballot.epoch;
 }
@@ -76,12 +77,12 @@ static void the_background_scan_finds_it_too(void **state)
     uint32_t epoch = promise_and_set_back(LIMIT_MS);
 
     (void)state;
-    sherd_service_walk(s);
+    sherd_scan_step(&s->scan);
     assert_int_equal(frozen_epoch(), 0); /* writers can still pass it */
-    s->wall_ms--;
-    s->now_ms += MINUTE_MS;
+    s->node.clock.wall_ms--;
+    s->node.clock.now_ms += MINUTE_MS;
     hear_others(0);
-    sherd_service_walk(s);
+    sherd_scan_step(&s->scan);
     assert_int_equal(frozen_epoch(), epoch);
 }
 
@@ -99,11 +100,11 @@ static void one_that_is_behind_counts_no_loss(void **state)
     (void)state;
     hear_others(-LIMIT_MS);
     mark_as_lost(2);
-    assert_int_equal(s->counters.lost_values, 1);
+    assert_int_equal(s->node.counters.lost_values, 1);
     hear_others(-LIMIT_MS - 1);
     mark_as_lost(1);
     assert_int_equal(held().count, 2);
-    assert_int_equal(s->counters.lost_values, 1);
+    assert_int_equal(s->node.counters.lost_values, 1);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -14,8 +14,8 @@ enum { PARITY_SLOT = 2, LARGE = 10000 };
 static void hold_some_parity(void)
 {
     lead_a_cache();
-    for (uint16_t i = 0; i < s->partitions.count; i += 4)
-        s->states[i].slot = PARITY_SLOT;
+    for (uint16_t i = 0; i < s->node.partitions.count; i += 4)
+        s->node.states[i].slot = PARITY_SLOT;
 }
 
 /* Of the values that it leads, this node has only so many in four left. */
@@ -28,9 +28,10 @@ static void fill_beside_parity(unsigned led_of_four)
 
 static void assert_first_victim_is_of(uint8_t slot)
 {
-    sherd_service_relieve(s);
-    assert_true(s->victims.count > 0);
-    assert_int_equal(s->states[sherd_queue_at(&s->victims, 0)->partition].slot, slot);
+    sherd_eviction_relieve(&s->eviction);
+    assert_true(s->node.queues.victims.count > 0);
+    assert_int_equal(s->node.states[sherd_queue_at(&s->node.queues.victims, 0)->partition].slot,
+                     slot);
 }
 
 static void values_whose_reads_are_not_seen_go_only_when_they_abound(void **state)
@@ -56,7 +57,7 @@ static void when_all_of_those_are_chosen_others_go(void **state)
 {
     (void)state;
     fill_beside_parity(1);
-    sherd_evict_fini(&s->pressure.caches[0].unread);
+    sherd_evict_fini(&s->caches.list[0].unread);
     assert_first_victim_is_of(0);
 }
 
@@ -64,8 +65,8 @@ static void a_node_that_holds_only_parity_makes_room(void **state)
 {
     (void)state;
     lead_a_cache();
-    for (uint16_t i = 0; i < s->partitions.count; i++)
-        s->states[i].slot = PARITY_SLOT;
+    for (uint16_t i = 0; i < s->node.partitions.count; i++)
+        s->node.states[i].slot = PARITY_SLOT;
     for (unsigned i = 0; used_percent() < 95; i++)
         change_small(i, 1000);
     assert_first_victim_is_of(PARITY_SLOT);
@@ -79,7 +80,7 @@ static void fill_beside_a_little_parity(size_t size)
     unsigned i = 0;
 
     lead_a_cache();
-    s->states[0].slot = PARITY_SLOT;
+    s->node.states[0].slot = PARITY_SLOT;
     for (unsigned written = 0; written < FEW; i++) {
         if (slot_of(0, i) != PARITY_SLOT) continue;
         change_small(i, LARGE);
@@ -107,7 +108,7 @@ static void unless_nothing_else_can_go(void **state)
 {
     (void)state;
     fill_beside_a_little_parity(LARGE);
-    sherd_evict_fini(&s->pressure.caches[0].led);
+    sherd_evict_fini(&s->caches.list[0].led);
     assert_first_victim_is_of(PARITY_SLOT);
 }
 
@@ -115,10 +116,10 @@ static void the_last_value_that_another_node_leads_goes_too(void **state)
 {
     (void)state;
     fill_beside_a_little_parity(LARGE);
-    sherd_evict_fini(&s->pressure.caches[0].led);
-    assert_true(sherd_evict_add(&s->pressure.caches[0].others, 1));
-    sherd_service_relieve(s);
-    assert_int_equal(sherd_evict_count(&s->pressure.caches[0].others), 0);
+    sherd_evict_fini(&s->caches.list[0].led);
+    assert_true(sherd_evict_add(&s->caches.list[0].others, 1));
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(sherd_evict_count(&s->caches.list[0].others), 0);
 }
 
 /* Else they would keep the room for ever, and each other value would go as soon as it has come. */
@@ -138,7 +139,7 @@ static void a_few_go_that_are_nearly_all_there_are(void **state)
 static void keys_that_come_back_do_not_fill_the_queue(void **state)
 {
     enum { KEYS = 100, ROUNDS = 50 };
-    struct sherd_cache *cache = &s->pressure.caches[0];
+    struct sherd_cache *cache = &s->caches.list[0];
 
     (void)state;
     hold_some_parity();
@@ -147,7 +148,7 @@ static void keys_that_come_back_do_not_fill_the_queue(void **state)
             change_aged(0, i, 0, 2 * (ROUNDS - round));
             change_aged(0, i, 1, 2 * (ROUNDS - round) - 1);
         }
-        sherd_service_relieve(s);
+        sherd_eviction_relieve(&s->eviction);
     }
     assert_in_range(sherd_evict_count(&cache->led), KEYS, ROUNDS * KEYS / 4);
     assert_in_range(sherd_evict_count(&cache->unread), 1, ROUNDS * KEYS / 6);

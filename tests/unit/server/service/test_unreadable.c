@@ -58,10 +58,11 @@ static int set_up_on_failing_disk(void **state)
 {
     strcpy(folder, "/tmp/sherd-unreadable-XXXXXX");
     if (set_up(state) < 0 || !mkdtemp(folder)) return -1;
-    s->store->ops->close(s->store);
-    if (sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){folder, 0}, &s->store) < 0)
+    s->node.stores.main->ops->close(s->node.stores.main);
+    if (sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){folder, 0}, &s->node.stores.main) <
+        0)
         return -1;
-    s->store->hash_seed = CLUSTER;
+    s->node.stores.main->hash_seed = CLUSTER;
     disk_fails = false;
     ask(SHERD_INSERT, SHERD_COMMITTED);
     disk_fails = true;
@@ -77,7 +78,7 @@ static void it_is_there_again_when_the_fault_has_passed(void **state)
     assert_shown(false, true);
     ask(SHERD_PROMISE, SHERD_WITH_SHARD); /* without the flag the value could be marked LOST */
     assert_shown(false, true);
-    assert_int_equal(s->damage.shards, 1);
+    assert_int_equal(s->node.records.damage.shards, 1);
     disk_fails = false;
     ask(SHERD_READ, SHERD_WITH_SHARD);
     assert_shown(true, false);
@@ -87,13 +88,13 @@ static void a_repair_misses_and_replaces_it(void **state)
 {
     (void)state;
     ask(SHERD_READ, SHERD_WITH_SHARD);
-    assert_int_equal(s->repair.count, 1);
+    assert_int_equal(s->node.queues.repair.count, 1);
     ask(SHERD_READ, SHERD_CHECK | SHERD_UNNOTICED);
     assert_shown(false, true);
-    s->serial.has_changes = false;
+    s->node.metadata.serial.has_changes = false;
     ask(SHERD_INSERT, SHERD_COMMITTED);
-    assert_true(answered.kind == SHERD_ACK && s->serial.has_changes);
-    assert_int_equal(s->repair.count, 1); /* it asks for no further one */
+    assert_true(answered.kind == SHERD_ACK && s->node.metadata.serial.has_changes);
+    assert_int_equal(s->node.queues.repair.count, 1); /* it asks for no further one */
 }
 
 static void repairs_of_one_message_have_only_so_much_loaded(void **state)
@@ -105,16 +106,16 @@ static void repairs_of_one_message_have_only_so_much_loaded(void **state)
     ask(SHERD_READ, SHERD_WITH_SHARD);
     answered = (struct sherd_answer){0};
     r.id = 1;
-    sherd_service_locate(s, &r, 1, &reply);
-    sherd_service_request(s, &r, false, NULL, &reply);
-    assert_int_equal(s->counters.reply_full, 1);
+    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
+    assert_int_equal(s->node.counters.reply_full, 1);
     assert_int_equal(answered.kind, 0); /* a NACK would be taken for a full store */
 }
 
 static void it_is_given_up_when_the_fault_lasts(void **state)
 {
     (void)state;
-    for (unsigned minute = 0; minute <= 10; minute++, s->now_ms += MINUTE_MS) {
+    for (unsigned minute = 0; minute <= 10; minute++, s->node.clock.now_ms += MINUTE_MS) {
         ask(SHERD_READ, SHERD_WITH_SHARD);
         assert_shown(false, true);
     }
@@ -127,7 +128,7 @@ static void a_later_fault_is_waited_for_anew(void **state)
 {
     (void)state;
     ask(SHERD_READ, SHERD_WITH_SHARD);
-    s->now_ms += 11 * MINUTE_MS;
+    s->node.clock.now_ms += 11 * MINUTE_MS;
     ask(SHERD_READ, SHERD_WITH_SHARD);
     assert_true(held().entries[0].has_shard);
 }
@@ -135,7 +136,7 @@ static void a_later_fault_is_waited_for_anew(void **state)
 static void short_faults_do_not_add_up(void **state)
 {
     (void)state;
-    for (unsigned i = 0; i < 60; i++, s->now_ms += MINUTE_MS / 4) {
+    for (unsigned i = 0; i < 60; i++, s->node.clock.now_ms += MINUTE_MS / 4) {
         disk_fails = i % 2 == 0;
         ask(SHERD_READ, SHERD_WITH_SHARD);
         assert_shown(!disk_fails, disk_fails);
@@ -145,14 +146,14 @@ static void short_faults_do_not_add_up(void **state)
 static void a_cache_has_a_miss_at_once(void **state)
 {
     (void)state;
-    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
+    s->node.partitions.namespaces.list[0].kind = SHERD_CACHE;
     ask(SHERD_READ, SHERD_WITH_SHARD);
     assert_shown(false, false);
 }
 
 static void a_key_keeps_its_place_while_it_fails(void **state)
 {
-    struct sherd_unreadable *u = &s->damage.unreadable;
+    struct sherd_unreadable *u = &s->node.records.damage.unreadable;
 
     (void)state;
     for (uint64_t hash = 1; hash <= SHERD_UNREADABLE_WAYS; hash++)

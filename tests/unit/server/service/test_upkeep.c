@@ -22,14 +22,14 @@ enum { GRACE_MS = 70000 };
 static void an_undecided_entry_is_swept_by_the_slots_in_turn(void **state)
 {
     struct sherd_queue_item item;
-    uint64_t due_ms = s->now_ms + SHERD_SWEEP_AFTER_MS + SLOT * SHERD_SWEEP_PER_SLOT_MS;
+    uint64_t due_ms = s->node.clock.now_ms + SHERD_SWEEP_AFTER_MS + SLOT * SHERD_SWEEP_PER_SLOT_MS;
 
     (void)state;
     serve(request_of(SHERD_PREPARE, 0));
-    assert_int_equal(s->undecided.count, 1);
-    assert_false(sherd_queue_pop_due(&s->undecided, due_ms - 1, &item));
-    assert_true(sherd_queue_pop_due(&s->undecided, due_ms, &item));
-    assert_int_equal(s->repair.count, 0);
+    assert_int_equal(s->node.queues.undecided.count, 1);
+    assert_false(sherd_queue_pop_due(&s->node.queues.undecided, due_ms - 1, &item));
+    assert_true(sherd_queue_pop_due(&s->node.queues.undecided, due_ms, &item));
+    assert_int_equal(s->node.queues.repair.count, 0);
 }
 
 /* The undecided entries that are queued, taken off when they are due. Returns how many. */
@@ -38,7 +38,7 @@ static size_t take_undecided(uint64_t *hash)
     struct sherd_queue_item item;
     size_t count = 0;
 
-    while (sherd_queue_pop_due(&s->undecided, UINT64_MAX, &item)) {
+    while (sherd_queue_pop_due(&s->node.queues.undecided, UINT64_MAX, &item)) {
         *hash = item.hash;
         count++;
     }
@@ -59,14 +59,14 @@ static void what_the_queue_of_the_sweep_lost_is_found_at_once(void **state)
     uint64_t hash = 0;
 
     (void)state;
-    sherd_service_walk(s); /* over nothing: the next one is due only after a pause */
+    sherd_scan_step(&s->scan); /* over nothing: the next one is due only after a pause */
     for (size_t i = 0; i < LEN(names); i++)
         serve_key(SHERD_PREPARE, names[i]);
     serve_key(SHERD_PREPARE, "lost");
-    assert_int_equal(s->undecided.count, LEN(names));
+    assert_int_equal(s->node.queues.undecided.count, LEN(names));
     for (size_t i = 0; i < LEN(names); i++)
         serve_key(SHERD_COMMIT, names[i]);
-    sherd_service_walk(s);
+    sherd_scan_step(&s->scan);
     assert_int_equal(take_undecided(&hash), 1);
     assert_true(hash == sherd_hash_key(CLUSTER, "lost", 4));
 }
@@ -78,11 +78,11 @@ static void what_is_queued_is_not_queued_twice(void **state)
     (void)state;
     serve_key(SHERD_PREPARE, "a");
     for (unsigned i = 0; i < 3; i++) {
-        s->undecided_lost = true;
-        s->now_ms += MINUTE_MS;
-        sherd_service_walk(s);
-        s->now_ms += MINUTE_MS;
-        sherd_service_walk(s);
+        s->node.queues.undecided_lost = true;
+        s->node.clock.now_ms += MINUTE_MS;
+        sherd_scan_step(&s->scan);
+        s->node.clock.now_ms += MINUTE_MS;
+        sherd_scan_step(&s->scan);
     }
     assert_int_equal(take_undecided(&hash), 1);
 }
@@ -93,13 +93,14 @@ static void what_was_found_is_listed_before_it_is_looked_for_again(void **state)
     struct sherd_queue_item item;
 
     (void)state;
-    s->undecided.count_max = 1;
+    s->node.queues.undecided.count_max = 1;
     serve_key(SHERD_PREPARE, "a");
     serve_key(SHERD_PREPARE, "b");
-    s->states[0].slot = SHERD_SLOTS_MAX - 1; /* the last in turn to finish what is found */
-    for (unsigned waited_ms = 0; !sherd_queue_pop_due(&s->undecided, s->now_ms, &item);) {
-        sherd_service_walk(s);
-        s->now_ms += SHERD_TICK_MS;
+    s->node.states[0].slot = SHERD_SLOTS_MAX - 1; /* the last in turn to finish what is found */
+    for (unsigned waited_ms = 0;
+         !sherd_queue_pop_due(&s->node.queues.undecided, s->node.clock.now_ms, &item);) {
+        sherd_scan_step(&s->scan);
+        s->node.clock.now_ms += SHERD_TICK_MS;
         waited_ms += SHERD_TICK_MS;
         assert_true(waited_ms < MINUTE_MS);
     }
@@ -109,7 +110,7 @@ static void a_commit_of_what_is_not_here_is_repaired(void **state)
 {
     (void)state;
     serve(request_of(SHERD_COMMIT, 0));
-    assert_int_equal(s->repair.count, 1);
+    assert_int_equal(s->node.queues.repair.count, 1);
 }
 
 static void commit_with_mask(uint32_t acked)
@@ -127,7 +128,7 @@ static size_t list_repair(uint64_t arrived)
     struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_REPAIR, .since = arrived};
     struct sherd_answer a = {0};
 
-    sherd_service_list(s, &r, NULL, &a);
+    sherd_listing_answer(&s->listing, &r, NULL, &a);
     return a.body.size;
 }
 
@@ -136,8 +137,8 @@ static void sweep_after(uint64_t ms)
     struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_UNDECIDED};
     struct sherd_answer a = {0};
 
-    s->now_ms += ms;
-    sherd_service_list(s, &r, NULL, &a);
+    s->node.clock.now_ms += ms;
+    sherd_listing_answer(&s->listing, &r, NULL, &a);
 }
 
 static void an_entry_is_overdue_from_its_sweep_until_it_is_decided(void **state)
@@ -145,17 +146,17 @@ static void an_entry_is_overdue_from_its_sweep_until_it_is_decided(void **state)
     (void)state;
     serve_key(SHERD_PREPARE, "left");
     sweep_after(SHERD_SWEEP_AFTER_MS / 2);
-    assert_false(sherd_service_has_overdue(s));
+    assert_false(sherd_work_queues_has_overdue(&s->node.queues));
     for (int i = 0; i < 10; i++) {
         sweep_after(i == 0 ? SHERD_SWEEP_AFTER_MS : 1000);
-        assert_true(sherd_service_has_overdue(s));
+        assert_true(sherd_work_queues_has_overdue(&s->node.queues));
     }
     serve_key(SHERD_COMMIT, "left");
     sweep_after(MINUTE_MS);
     serve_key(SHERD_PREPARE, "new");
-    assert_false(sherd_service_has_overdue(s));
-    s->now_ms += MINUTE_MS; /* and nobody sweeps */
-    assert_true(sherd_service_has_overdue(s));
+    assert_false(sherd_work_queues_has_overdue(&s->node.queues));
+    s->node.clock.now_ms += MINUTE_MS; /* and nobody sweeps */
+    assert_true(sherd_work_queues_has_overdue(&s->node.queues));
 }
 
 /* As after a restart, with more keys than two turns of the walk look at. */
@@ -171,23 +172,23 @@ static void what_the_queue_lost_is_overdue_only_until_it_is_decided(void **state
         serve_key(SHERD_COMMIT, key);
     }
     serve(old);
-    s->undecided_lost = true;
-    sherd_service_walk(s);
-    assert_true(sherd_service_has_overdue(s));
+    s->node.queues.undecided_lost = true;
+    sherd_scan_step(&s->scan);
+    assert_true(sherd_work_queues_has_overdue(&s->node.queues));
     serve_key(SHERD_PREPARE, "new");
     serve(request_of(SHERD_COMMIT, 5000));
-    sherd_service_walk(s);
-    assert_false(sherd_service_has_overdue(s));
+    sherd_scan_step(&s->scan);
+    assert_false(sherd_work_queues_has_overdue(&s->node.queues));
 }
 
 static void a_page_of_repairs_is_sent_until_it_has_arrived(void **state)
 {
     (void)state;
     commit_with_mask(6);
-    assert_int_equal(s->repair.count, 1);
-    s->now_ms += MINUTE_MS;
+    assert_int_equal(s->node.queues.repair.count, 1);
+    s->node.clock.now_ms += MINUTE_MS;
     assert_true(list_repair(0) > 0);
-    assert_int_equal(s->repair.count, 0);
+    assert_int_equal(s->node.queues.repair.count, 0);
     assert_true(list_repair(0) > 0);
     assert_int_equal(list_repair(1), 0);
 }
@@ -196,14 +197,14 @@ static void the_lowest_holder_repairs_who_is_not_in_the_mask(void **state)
 {
     (void)state;
     commit_with_mask(6); /* slots 1 and 2 */
-    assert_int_equal(s->repair.count, 1);
+    assert_int_equal(s->node.queues.repair.count, 1);
 }
 
 static void the_others_leave_it_to_it(void **state)
 {
     (void)state;
     commit_with_mask(3); /* slots 0 and 1 */
-    assert_int_equal(s->repair.count, 0);
+    assert_int_equal(s->node.queues.repair.count, 0);
 }
 
 /* The walk, over one entry. */
@@ -268,13 +269,13 @@ static void run_row(void **state)
 
     assert_int_equal(set_up(NULL), 0);
     put(row);
-    s->states[0].clean = !(row->flags & UNCLEAN);
-    s->states[0].holders = row->flags & FOLLOWS ? 7 : 6;
-    sherd_service_walk(s);
+    s->node.states[0].clean = !(row->flags & UNCLEAN);
+    s->node.states[0].holders = row->flags & FOLLOWS ? 7 : 6;
+    sherd_scan_step(&s->scan);
     record = held();
     assert_int_equal(record.count, 1); /* the walk alone lets nothing go */
     if (record.entries[0].has_shard) strcat(then, "s");
-    if (s->dead.count != 0) strcat(then, "f");
+    if (s->node.queues.dead.count != 0) strcat(then, "f");
     assert_string_equal(then, row->then);
     tear_down(NULL);
 }
@@ -289,7 +290,7 @@ static bool has_no_room(const struct sherd_store *store, size_t key_size, size_t
 /* A turn that does not fit is undone, and would be tried again for ever. */
 static void a_full_disk_frees_one_expired_shard_a_turn(void **state)
 {
-    const struct sherd_store_ops *memory = s->store->ops;
+    const struct sherd_store_ops *memory = s->node.stores.main->ops;
     struct sherd_store_ops full_disk = *memory;
     struct sherd_store_stats stats;
 
@@ -305,10 +306,10 @@ static void a_full_disk_frees_one_expired_shard_a_turn(void **state)
     full_disk.has_room = has_no_room;
     full_disk.limit = NULL;
     for (unsigned left = 3; left-- > 0;) {
-        s->store->ops = &full_disk;
-        sherd_service_walk(s);
-        s->store->ops = memory;
-        memory->stats(s->store, &stats);
+        s->node.stores.main->ops = &full_disk;
+        sherd_scan_step(&s->scan);
+        s->node.stores.main->ops = memory;
+        memory->stats(s->node.stores.main, &stats);
         assert_int_equal(stats.shards, left);
     }
 }
@@ -319,8 +320,8 @@ static void many_tombstones_are_found_fast(void **state)
     char name[16];
 
     (void)state;
-    s->dead.count_max = MANY;
-    s->states[0].holders = 6;
+    s->node.queues.dead.count_max = MANY;
+    s->node.states[0].holders = 6;
     for (unsigned i = 0; i < MANY; i++) {
         struct sherd_request r = request_of(SHERD_PREPARE, 3 * MINUTE_MS);
         r.key = (struct sherd_bytes){name, (size_t)snprintf(name, sizeof(name), "%u", i)};
@@ -331,8 +332,8 @@ static void many_tombstones_are_found_fast(void **state)
         serve_then(r);
     }
     for (int i = 0; i < 2; i++) /* the first one sees how many there are */
-        sherd_service_walk(s);
-    assert_int_equal(s->dead.count, MANY);
+        sherd_scan_step(&s->scan);
+    assert_int_equal(s->node.queues.dead.count, MANY);
 }
 
 /* How many chunks the next walk lists, when the upload of the one there is could last until
@@ -352,11 +353,11 @@ static size_t chunks_due(int64_t ended_ms, bool all, uint32_t holders)
     serve(r);
     r.kind = SHERD_COMMIT;
     serve(r);
-    s->walk.all_chunks = all;
-    s->walk.walked_ms = WALL_MS - 1000;
-    s->states[0].holders = holders;
-    sherd_service_walk(s);
-    count = s->chunks.count;
+    s->scan.main.all_chunks = all;
+    s->scan.main.previous_ms = WALL_MS - 1000;
+    s->node.states[0].holders = holders;
+    sherd_scan_step(&s->scan);
+    count = s->node.queues.chunks.count;
     tear_down(NULL);
     return count;
 }
@@ -376,12 +377,13 @@ static void the_floor_stays_behind_the_clock(void **state)
     struct sherd_ballot low = request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS + 1).ballot;
 
     (void)state;
-    sherd_service_raise_floor(s, 0, request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS - 1).ballot);
-    assert_true(sherd_ballot_is_zero(s->states[0].floor));
-    assert_true(sherd_ballot_equal(sherd_service_raise_floor(s, 0, low), low));
-    s->wall_ms -= MINUTE_MS; /* a clock that was set back lowers nothing */
-    sherd_service_raise_floor(s, 0, SHERD_BALLOT_ZERO);
-    assert_true(sherd_ballot_equal(s->states[0].floor, low));
+    sherd_metadata_raise_floor(&s->node.metadata, 0,
+                               request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS - 1).ballot);
+    assert_true(sherd_ballot_is_zero(s->node.states[0].floor));
+    assert_true(sherd_ballot_equal(sherd_metadata_raise_floor(&s->node.metadata, 0, low), low));
+    s->node.clock.wall_ms -= MINUTE_MS; /* a clock that was set back lowers nothing */
+    sherd_metadata_raise_floor(&s->node.metadata, 0, SHERD_BALLOT_ZERO);
+    assert_true(sherd_ballot_equal(s->node.states[0].floor, low));
 }
 
 /* Its clock is an hour ahead when it forgets a tombstone, and is then set right. */
@@ -395,13 +397,13 @@ static void a_clock_that_was_ahead_refuses_no_writes(void **state)
     serve(r);
     r.kind = SHERD_COMMIT;
     serve(r);
-    s->wall_ms += 60 * MINUTE_MS;
+    s->node.clock.wall_ms += 60 * MINUTE_MS;
     r.kind = SHERD_FORGET;
     serve(r);
     assert_int_equal(held().count, 0);
     /* Above it, not at it: an ABORT that comes late must not hear that nothing has happened. */
-    assert_true(sherd_ballot_compare(s->states[0].floor, r.ballot) > 0);
-    s->wall_ms = WALL_MS;
+    assert_true(sherd_ballot_compare(s->node.states[0].floor, r.ballot) > 0);
+    s->node.clock.wall_ms = WALL_MS;
     serve(request_of(SHERD_PREPARE, 0));
     assert_int_equal(held().count, 1);
 }
@@ -409,7 +411,8 @@ static void a_clock_that_was_ahead_refuses_no_writes(void **state)
 static void a_ballot_below_the_floor_comes_too_late(void **state)
 {
     (void)state;
-    sherd_service_raise_floor(s, 0, request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS + 1).ballot);
+    sherd_metadata_raise_floor(&s->node.metadata, 0,
+                               request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS + 1).ballot);
     serve_then(request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS + 2));
     assert_int_equal(held().count, 0);
     serve_then(request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS - 1));
@@ -425,7 +428,7 @@ static struct sherd_digest digest_in(uint64_t first, const struct sherd_digest_r
     uint8_t body[SHERD_DIGEST_RANGE_BYTES];
 
     if (range) r.body = (struct sherd_bytes){body, sherd_digest_range_encode(range, body)};
-    sherd_service_list(s, &r, NULL, &a);
+    sherd_listing_answer(&s->listing, &r, NULL, &a);
     assert_true(sherd_digest_decode(a.body, &out));
     return out;
 }
@@ -457,7 +460,7 @@ static void a_digest_tells_versions_and_shards(void **state)
     struct sherd_store_key key = {
         0, hash, {"k", 1}
     };
-    s->store->ops->strip(s->store, &key, record.entries[0].handle);
+    s->node.stores.main->ops->strip(s->node.stores.main, &key, record.entries[0].handle);
     assert_true(digest_of(0, NULL).sum != digest.sum);
 }
 
@@ -519,9 +522,9 @@ static void stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal(void **stat
     char *text = NULL;
 
     (void)state;
-    memcpy(s->damage.keys.key[0], "a\0b", 3);
-    s->damage.keys.size[0] = 3;
-    text = sherd_service_stats(s);
+    memcpy(s->node.records.damage.keys.key[0], "a\0b", 3);
+    s->node.records.damage.keys.size[0] = 3;
+    text = sherd_node_stats_json(&s->stats);
     assert_non_null(strstr(text, "\"0x610062\""));
     free(text);
 }
@@ -541,7 +544,7 @@ static void a_suspected_shard_is_named_and_kept(void **state)
     serve(r);
     r.key = (struct sherd_bytes){"none", 4};
     serve(r);
-    text = sherd_service_stats(s);
+    text = sherd_node_stats_json(&s->stats);
     assert_non_null(strstr(text, "\"suspect\":{\"reports\":2,\"keys\":[\"k\"]}"));
     free(text);
     assert_true(held().entries[0].has_shard);

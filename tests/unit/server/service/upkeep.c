@@ -4,36 +4,32 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct sherd_service *s;
+struct rig *s;
 static struct sherd_conf conf;
-static struct sherd_progress progress;
-static struct sherd_signals signals;
+struct sherd_signals signals;
 
 int set_up(void **state)
 {
     struct sherd_partition_state *p;
 
     (void)state;
-    s = calloc(1, sizeof(*s));
-    if (!s || sherd_store_memory_open(1 << 20, &s->store) < 0) return -1;
-    s->store->hash_seed = CLUSTER;
-    s->conf = &conf;
-    progress = (struct sherd_progress){0};
-    s->progress = &progress;
     signals = (struct sherd_signals){0};
-    s->signals = &signals;
-    s->now_ms = 10 * MINUTE_MS;
-    s->wall_ms = WALL_MS;
-    s->partitions = (struct sherd_partitions){
+    s = rig_new(&conf, 0, &signals);
+    if (!s || sherd_store_memory_open(1 << 20, &s->node.stores.main) < 0) return -1;
+    s->node.stores.main->hash_seed = CLUSTER;
+    s->node.clock.now_ms = 10 * MINUTE_MS;
+    s->node.clock.wall_ms = WALL_MS;
+    s->node.partitions = (struct sherd_partitions){
         .cluster = CLUSTER,
         .version = EPOCH,
         .live = EPOCH,
         .count = 1,
-        .states = s->states,
+        .states = s->node.states,
         .namespaces = {.count = 1, .list = {{.name = "default", .partitions = 1, .k = 2, .m = 1}}}
     };
-    s->undecided.count_max = s->repair.count_max = s->dead.count_max = s->chunks.count_max = 8;
-    p = &s->states[0];
+    s->node.queues.undecided.count_max = s->node.queues.repair.count_max =
+        s->node.queues.dead.count_max = s->node.queues.chunks.count_max = 8;
+    p = &s->node.states[0];
     p->epoch = EPOCH;
     p->incarnation = 9;
     p->slot = SLOT;
@@ -45,18 +41,7 @@ int set_up(void **state)
 int tear_down(void **state)
 {
     (void)state;
-    sherd_queue_fini(&s->undecided);
-    sherd_queue_fini(&s->repair);
-    sherd_queue_fini(&s->dead);
-    sherd_queue_fini(&s->chunks);
-    sherd_queue_fini(&s->victims);
-    sherd_queue_fini(&s->sheds);
-    for (unsigned i = 0; i < SHERD_NAMESPACES_MAX; i++)
-        sherd_service_clear_cache(&s->pressure.caches[i], 0, SHERD_EVICT_S3FIFO);
-    free(s->page.data);
-    free(s->repair_page.data);
-    s->store->ops->close(s->store);
-    free(s);
+    rig_free(s);
     return 0;
 }
 
@@ -81,8 +66,8 @@ void serve_as_it_is(struct sherd_request r)
 {
     struct sherd_router_reply reply = {0};
 
-    sherd_service_locate(s, &r, 1, &reply);
-    sherd_service_request(s, &r, false, NULL, &reply);
+    sherd_key_requests_locate(&s->keys, &r, 1, &reply);
+    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }
 
@@ -94,9 +79,9 @@ void serve(struct sherd_request r)
 
 void serve_then(struct sherd_request r)
 {
-    s->wall_ms = sherd_clock_wall_ms(r.ballot.clock);
+    s->node.clock.wall_ms = sherd_clock_wall_ms(r.ballot.clock);
     serve(r);
-    s->wall_ms = WALL_MS;
+    s->node.clock.wall_ms = WALL_MS;
 }
 
 struct sherd_record held(void)
@@ -106,7 +91,8 @@ struct sherd_record held(void)
     };
     struct sherd_record record;
 
-    s->store->ops->load(s->store, &key, false, &record); /* unchecked: rot stays visible */
+    s->node.stores.main->ops->load(s->node.stores.main, &key, false,
+                                   &record); /* unchecked: rot stays visible */
     return record;
 }
 
@@ -120,7 +106,7 @@ struct sherd_answer list(uint16_t records, unsigned *keys)
     struct sherd_bytes key;
     size_t at = 0;
 
-    sherd_service_list(s, &r, &reply, &a);
+    sherd_listing_answer(&s->listing, &r, &reply, &a);
     *keys = 0;
     while (sherd_wire_next_item(a.body, &at, &key, a.entries, &a.entry_count) == 0)
         ++*keys;
@@ -143,7 +129,8 @@ uint8_t slot_of(uint16_t ns, unsigned i)
     struct sherd_bytes key = numbered_key(ns, i, room);
     uint64_t hash = sherd_hash_key(CLUSTER, key.data, key.size);
 
-    return s->states[sherd_namespace_partition(&s->partitions.namespaces.list[ns], hash)].slot;
+    return s->node.states[sherd_namespace_partition(&s->node.partitions.namespaces.list[ns], hash)]
+        .slot;
 }
 
 void change_until(uint16_t ns, unsigned i, size_t size, uint64_t age_ms, uint64_t expires_ms)
@@ -177,7 +164,7 @@ uint64_t used_percent(void)
 {
     struct sherd_store_stats stats;
 
-    s->store->ops->stats(s->store, &stats);
+    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
     return stats.bytes * 100 / stats.bytes_soft_max;
 }
 
@@ -185,13 +172,13 @@ void lead_a_cache(void)
 {
     enum { PARTITIONS = 16 };
 
-    s->states[0].slot = 0;
+    s->node.states[0].slot = 0;
     for (uint16_t i = 1; i < PARTITIONS;
          i++) /* many small tables: a single one would fill the store when it doubles */
-        s->states[i] = s->states[0];
-    s->partitions.count = PARTITIONS;
-    s->partitions.namespaces.list[0].partitions = PARTITIONS;
-    s->partitions.namespaces.list[0].kind = SHERD_CACHE;
-    s->victims.count_max = 1 << 16;
-    s->undecided.count_max = 1 << 16;
+        s->node.states[i] = s->node.states[0];
+    s->node.partitions.count = PARTITIONS;
+    s->node.partitions.namespaces.list[0].partitions = PARTITIONS;
+    s->node.partitions.namespaces.list[0].kind = SHERD_CACHE;
+    s->node.queues.victims.count_max = 1 << 16;
+    s->node.queues.undecided.count_max = 1 << 16;
 }

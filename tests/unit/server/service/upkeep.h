@@ -3,12 +3,13 @@
 #ifndef SHERD_TESTS_UNIT_SERVER_SERVICE_UPKEEP_H
 #define SHERD_TESTS_UNIT_SERVER_SERVICE_UPKEEP_H
 
-#include "server/service/service_parts.h"
+#include "tests/unit/server/service/rig.h"
 
 enum { CLUSTER = 5, SLOT = 1, EPOCH = 3, MINUTE_MS = 60000 };
 #define WALL_MS UINT64_C(1700000000000)
 
-extern struct sherd_service *s;
+extern struct rig *s;
+extern struct sherd_signals signals;
 
 /* For cmocka. */
 int set_up(void **state);

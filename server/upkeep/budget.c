@@ -1,4 +1,5 @@
-/* budget.c - how much memory the process has, and how much of it is for records and queues. */
+#include "server/upkeep/budget.h"
+
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,8 +8,6 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
-
-#include "server/service/service_parts.h"
 
 enum {
     OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
@@ -20,10 +19,8 @@ enum {
     /* Six times SHERD_PACE_BYTES: a stuck job counts for a sixth of its 3 s. A sweep may have
      * longer, but not one that is known to lack nodes. */
     STUCK_BYTES = 48 << 20,
-    TRIM_SHARE = 64, /* of the budget: the process grows by so much before it is trimmed again */
-    UNDECIDED_SHARE = 32,       /* of the budget, at most, for that queue */
-    QUEUE_SHARE = 128,          /* ... and for each of the others */
-    SPARE_SHARE = 32,           /* of the budget: a third of what it may be passed by */
+    TRIM_SHARE = 64,  /* of the budget: the process grows by so much before it is trimmed again */
+    SPARE_SHARE = 32, /* of the budget: a third of what it may be passed by */
     BYTES_A_MESSAGE = 64 << 20, /* of the budget, for each that may wait on a connection */
     WINDOW_SHARE = 1024,        /* of the budget: what one session sends without asking */
     PERIOD_MS = 5000,           /* a large value is remembered for one or two */
@@ -32,7 +29,6 @@ enum {
     AHEAD_SHARE = 256, /* of the budget: prefaulted; well below what makes it trim again */
     AHEAD_BYTES_MAX = 1 << 20,
     COPIED_BYTES_MAX = 1 << 20, /* far below SHERD_ANSWERS_BYTES_MAX */
-    QUEUE_ITEMS_MIN = 1024,
     PATH_BYTES_MAX = 4096,
 };
 
@@ -89,14 +85,6 @@ static uint64_t default_memory(void)
     return MIN(MIN(of_groups, of_addresses), pages * size) / DEFAULT_SHARE * (DEFAULT_SHARE - 1);
 }
 
-/* `most`, a power of two as the capacities of a queue are, or a smaller one that fits. */
-static size_t items_within(uint64_t bytes, size_t most)
-{
-    while (most > QUEUE_ITEMS_MIN && most * sizeof(struct sherd_queue_item) > bytes)
-        most /= 2;
-    return most;
-}
-
 /* Shards come and go in all sizes: keep freed memory instead of giving every large block back to
  * the kernel and faulting it in again. */
 static void tune_allocator(uint64_t budget)
@@ -108,23 +96,16 @@ static void tune_allocator(uint64_t budget)
     prctl(PR_SET_THP_DISABLE, 1UL, 0UL, 0UL, 0UL);
 }
 
-/* Queues grow just when memory is short. What does not fit in one is found again, more slowly. */
-void sherd_service_set_budget(struct sherd_service *s, uint64_t bytes)
+void sherd_budget_set(struct sherd_budget *b, uint64_t bytes)
 {
     if (bytes == 0) bytes = default_memory();
-    s->budget.bytes = bytes;
-    s->budget.spare = bytes / SPARE_SHARE;
-    s->budget.messages_max = (int)MIN(bytes / BYTES_A_MESSAGE + 1, SHERD_TURN_MESSAGES);
-    s->budget.window = bytes / WINDOW_SHARE;
-    s->budget.copied =
-        MIN(s->budget.window, COPIED_BYTES_MAX); /* each session has its own replies */
-    s->grants.bytes_max = s->budget.spare;
+    b->bytes = bytes;
+    b->spare = bytes / SPARE_SHARE;
+    b->messages_max = bytes / BYTES_A_MESSAGE + 1;
+    b->window = bytes / WINDOW_SHARE;
+    b->copied = MIN(b->window, COPIED_BYTES_MAX); /* each session has its own replies */
     tune_allocator(bytes);
-    sherd_prefault_init(&s->budget.prefault, MIN(bytes / AHEAD_SHARE, AHEAD_BYTES_MAX));
-    s->undecided.count_max = items_within(bytes / UNDECIDED_SHARE, SHERD_UNDECIDED_QUEUE_MAX);
-    s->repair.count_max = items_within(bytes / QUEUE_SHARE, SHERD_REPAIR_QUEUE_MAX);
-    s->dead.count_max = s->chunks.count_max = s->victims.count_max = s->sheds.count_max =
-        items_within(bytes / QUEUE_SHARE, SHERD_DEAD_QUEUE_MAX);
+    sherd_prefault_init(&b->prefault, MIN(bytes / AHEAD_SHARE, AHEAD_BYTES_MAX));
 }
 
 /* Beside a store on disk, pages of files are left out: the kernel takes those back when it must. */
@@ -135,7 +116,7 @@ static uint64_t resident_bytes(const struct sherd_budget *b)
     int fields = file ? fscanf(file, "%llu %llu %llu", &all, &resident, &of_files) : 0;
 
     if (file) fclose(file);
-    if (b->is_beside_disk) resident -= MIN(of_files, resident);
+    if (b->stores->tiers.memory) resident -= MIN(of_files, resident);
     return fields == 3 ? resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
 }
 
@@ -159,25 +140,23 @@ static uint64_t trim(struct sherd_budget *b, uint64_t resident)
 
 /* Returns what the process takes beside records, where that matters. What records once had stays
  * with it, for others that come. */
-static uint64_t trim_and_measure(struct sherd_service *s, const struct sherd_store *memory)
+static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_store *memory)
 {
-    struct sherd_budget *b = &s->budget;
     uint64_t resident = trim(b, resident_bytes(b));
     struct sherd_store_stats stats;
 
     memory->ops->stats(memory, &stats);
     b->peak = MAX(b->peak, stats.bytes);
-    atomic_store(&s->signals->is_tight, is_tight(b, resident + STUCK_BYTES));
+    atomic_store(&b->signals->is_tight, is_tight(b, resident + STUCK_BYTES));
     return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
 }
 
 /* `max_memory` is for the whole process, of which records have half at least. The rest is kept free
  * in advance: when it is needed, records cannot go fast enough. What it takes beyond that is
  * withheld from new values alone, as what a node once had must always fit again. */
-static void limit_store(struct sherd_service *s, struct sherd_store *memory)
+static void limit_store(struct sherd_budget *b, struct sherd_store *memory)
 {
-    const struct sherd_budget *b = &s->budget;
-    uint64_t other = trim_and_measure(s, memory), half = b->bytes / 2;
+    uint64_t other = trim_and_measure(b, memory), half = b->bytes / 2;
     uint64_t most = b->bytes - MIN(OTHER_BYTES_MIN, half);
     uint64_t left = MIN(b->bytes - MIN(other, half), most);
 
@@ -185,23 +164,22 @@ static void limit_store(struct sherd_service *s, struct sherd_store *memory)
     memory->ops->limit(memory, most, most - left);
 }
 
-void sherd_service_fit_budget(struct sherd_service *s)
+void sherd_budget_fit(struct sherd_budget *b)
 {
-    struct sherd_budget *b = &s->budget;
-    struct sherd_store *memory = sherd_service_memory(s);
-    uint64_t traffic = s->bytes_in + s->bytes_out;
+    struct sherd_store *memory = sherd_stores_memory(b->stores);
+    uint64_t traffic = b->counters->bytes_in + b->counters->bytes_out;
 
-    if (s->now_ms < b->due_ms && traffic < b->due_traffic) return;
-    b->due_ms = s->now_ms + SHERD_TICK_MS;
+    if (b->clock->now_ms < b->due_ms && traffic < b->due_traffic) return;
+    b->due_ms = b->clock->now_ms + SHERD_TICK_MS;
     b->due_traffic = traffic + b->bytes / TRIM_SHARE;
-    if (s->now_ms >= b->period_end_ms) {
-        b->period_end_ms = s->now_ms + PERIOD_MS;
+    if (b->clock->now_ms >= b->period_end_ms) {
+        b->period_end_ms = b->clock->now_ms + PERIOD_MS;
         if (b->trimmed > b->bytes) b->trimmed = 0; /* what was in use then may be free now */
         b->lately = b->in_period;
         b->in_period = (struct sherd_largest){0, 0};
     }
-    atomic_store(&s->signals->lately_size, b->lately.value);
-    if (memory) limit_store(s, memory);
+    atomic_store(&b->signals->lately_size, b->lately.value);
+    if (memory) limit_store(b, memory);
 }
 
 static void raise_to(struct sherd_largest *l, const struct sherd_request *r)
@@ -210,8 +188,8 @@ static void raise_to(struct sherd_largest *l, const struct sherd_request *r)
     l->shard = MAX(l->shard, (uint32_t)MIN(r->shard.size, SHERD_VALUE_BYTES_MAX));
 }
 
-void sherd_service_note_size(struct sherd_service *s, const struct sherd_request *r)
+void sherd_budget_note_size(struct sherd_budget *b, const struct sherd_request *r)
 {
-    raise_to(&s->budget.lately, r);
-    raise_to(&s->budget.in_period, r);
+    raise_to(&b->lately, r);
+    raise_to(&b->in_period, r);
 }

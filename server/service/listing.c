@@ -1,13 +1,14 @@
-/* pages.c - LIST: a page of a partition's keys, or of the keys that the background must look at. */
+#include "server/service/listing.h"
+
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include <sherd/ecc.h>
 
 #include "coord/base/bytes.h"
-#include "server/service/service_parts.h"
+#include "server/service/range_digest.h"
+#include "server/store/slice.h"
 
 enum {
     PAGE_BYTES_MAX = 4 << 20,
@@ -17,8 +18,13 @@ enum {
     SLICES_A_TURN = 5,
     QUEUE_VISITS_MAX = 8192,
     UNDECIDED_AGAIN_MS = 2000,
-    SWEEP_LATE_MS = 2000, /* so long after an item is due the sweep has asked for it */
 };
+
+void sherd_listing_fini(struct sherd_listing *l)
+{
+    free(l->page.data);
+    free(l->repair_page.data);
+}
 
 static bool reserve(struct sherd_writer_buffer *page, size_t more)
 {
@@ -75,10 +81,10 @@ static bool fits_message(const struct sherd_writer_buffer *reply, struct sherd_b
 
 /* Whoever reads a list may choose by it: what it shows is shown (participant.h). False: that cannot
  * be kept now, so it must not be shown. */
-static bool show(struct sherd_service *s, const struct sherd_store_key *key,
+static bool show(struct sherd_listing *l, const struct sherd_store_key *key,
                  struct sherd_record *record)
 {
-    struct sherd_store *store = sherd_service_store_of(s, key->partition);
+    struct sherd_store *store = sherd_stores_of(l->stores, key->partition);
     struct sherd_change change = {.shown = sherd_record_show(record)};
 
     return !change.shown || store->ops->apply(store, key, record, &change, NULL) == 0;
@@ -96,40 +102,40 @@ static unsigned visits_max_of(const struct sherd_request *r, bool is_busy)
 }
 
 /* Many LISTs may meet in one turn: the last get one record each. */
-static struct sherd_slice take_slice(struct sherd_service *s)
+static struct sherd_slice take_slice(struct sherd_listing *l)
 {
-    struct sherd_slice slice = sherd_slice_of(s->store, SHERD_SLICE_US);
+    struct sherd_slice slice = sherd_slice_of(l->stores->main, SHERD_SLICE_US);
 
-    if (s->slices_end_us == 0)
-        s->slices_end_us = sherd_slice_of(s->store, SLICES_A_TURN * SHERD_SLICE_US).end_us;
-    slice.end_us = MIN(slice.end_us, s->slices_end_us);
+    if (l->slices_end_us == 0)
+        l->slices_end_us = sherd_slice_of(l->stores->main, SLICES_A_TURN * SHERD_SLICE_US).end_us;
+    slice.end_us = MIN(slice.end_us, l->slices_end_us);
     return slice;
 }
 
 /* Appends to what *out has. */
-static void list_keys(struct sherd_service *s, const struct sherd_request *r,
+static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
                       struct sherd_writer_buffer *out, struct sherd_answer *a)
 {
     struct sherd_store_key cursor = {r->partition, 0, r->key}, key;
     struct sherd_record record;
     bool with_shards = (r->flags & SHERD_WITH_SHARD) != 0;
-    const struct sherd_store *store = sherd_service_store_of(s, r->partition);
+    const struct sherd_store *store = sherd_stores_of(l->stores, r->partition);
     bool loads = with_shards && !store->ops->has_shards_at_hand; /* as for a READ */
     size_t end = out->size + limit_of(r);
-    bool is_busy = s->now_ms < s->busy_until_ms;
+    bool is_busy = sherd_load_is_busy(l->load, l->clock->now_ms);
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
-    struct sherd_slice slice = take_slice(s);
+    struct sherd_slice slice = take_slice(l);
     int rc;
 
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
-    if (sherd_service_must_forget_soon(s)) a->flags |= SHERD_ANSWER_HURRY;
+    if (sherd_eviction_must_collect_soon(l->eviction)) a->flags |= SHERD_ANSWER_HURRY;
     if (r->key.size != 0)
-        cursor.hash = sherd_hash_key(s->partitions.cluster, r->key.data, r->key.size);
-    while ((rc = sherd_service_next(s, &cursor, loads, &key, &record)) == 1) {
+        cursor.hash = sherd_hash_key(l->partitions->cluster, r->key.data, r->key.size);
+    while ((rc = sherd_records_next(l->records, &cursor, loads, &key, &record)) == 1) {
         bool wanted = is_wanted(r, &key, &record);
         cursor = key;
         if (wanted) {
-            if (!show(s, &key, &record)) return;
+            if (!show(l, &key, &record)) return;
             trim_shards(&record, with_shards);
             /* Many large undecided shards fit no message; the reader then repairs the key. */
             if (with_shards && !fits_message(out, key.key, &record)) trim_shards(&record, false);
@@ -146,18 +152,18 @@ static void list_keys(struct sherd_service *s, const struct sherd_request *r,
 
 /* Shards are not copied twice: their page is written just where it will be in the reply, once the
  * answer is added to that. */
-static void list_keys_in_place(struct sherd_service *s, const struct sherd_request *r,
+static void list_keys_in_place(struct sherd_listing *l, const struct sherd_request *r,
                                struct sherd_writer_buffer *reply, struct sherd_answer *a)
 {
     size_t size = reply->size, head = sherd_wire_answer_bytes(a);
     size_t likely = (r->flags & SHERD_WITH_SHARD) ? limit_of(r) : 0; /* to grow is to copy */
 
     if (!reserve(reply, head + likely) && !reserve(reply, head)) {
-        s->counters.no_memory++;
+        l->counters->no_memory++;
         return;
     }
     reply->size += head;
-    list_keys(s, r, reply, a);
+    list_keys(l, r, reply, a);
     a->body = (struct sherd_bytes){reply->data + size + head, reply->size - size - head};
     reply->size = size;
 }
@@ -175,14 +181,14 @@ static bool is_meant(const struct sherd_record *record, struct sherd_ballot ball
 
 /* Puts the keys with this hash that are meant on the page. Returns how many; negative: it could not
  * be done now. */
-static int put_keys_of(struct sherd_service *s, const struct sherd_queue_item *item,
+static int put_keys_of(struct sherd_listing *l, const struct sherd_queue_item *item,
                        struct sherd_writer_buffer *page)
 {
     struct sherd_store_key cursor = {.partition = item->partition, .hash = item->hash}, key;
     struct sherd_record record;
     int found = 0, rc;
 
-    while ((rc = sherd_service_next(s, &cursor, false, &key, &record)) == 1 &&
+    while ((rc = sherd_records_next(l->records, &cursor, false, &key, &record)) == 1 &&
            key.hash <= item->hash) {
         if (key.hash == item->hash && is_meant(&record, item->ballot)) {
             trim_shards(&record, false);
@@ -194,58 +200,24 @@ static int put_keys_of(struct sherd_service *s, const struct sherd_queue_item *i
     return rc < 0 ? rc : found;
 }
 
-/* Nearly all that was noted two seconds ago has been decided: none of that is looked up. */
-static bool is_decided(const struct sherd_service *s, const struct sherd_queue_item *item)
-{
-    if (s->states[item->partition].incarnation == 0) return true; /* the holders see to it */
-    return !sherd_ballot_is_zero(item->ballot) &&
-           !sherd_service_has_undecided(s, item->ballot.clock);
-}
-
-void sherd_service_drop_decided(struct sherd_service *s)
-{
-    struct sherd_queue *q = &s->undecided;
-    struct sherd_queue_item item;
-
-    while (q->count > 0 && is_decided(s, sherd_queue_at(q, 0)))
-        sherd_queue_pop_due(q, UINT64_MAX, &item);
-    /* One that is undecided keeps all behind it there. When they are many, it goes round once. */
-    if (q->count < q->count_max / 2) return;
-    for (size_t left = q->count; left > 0 && sherd_queue_pop_due(q, UINT64_MAX, &item); left--)
-        if (!is_decided(s, &item)) sherd_queue_push(q, item);
-}
-
-bool sherd_service_has_overdue(const struct sherd_service *s)
-{
-    const struct sherd_queue *q = &s->undecided;
-
-    for (size_t i = 0; i < q->count; i++) {
-        const struct sherd_queue_item *item = sherd_queue_at(q, i);
-        bool is_old = item->is_again || item->due_ms + SWEEP_LATE_MS < s->now_ms;
-        if (is_old && !is_decided(s, item)) return true;
-    }
-    /* Of these the queue knows nothing. */
-    return s->undecided_lost || (s->find_undecided && s->lost_spans != 0);
-}
-
-static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,
+static void list_queue(struct sherd_listing *l, struct sherd_queue *q, uint32_t limit,
                        struct sherd_writer_buffer *page, struct sherd_answer *a)
 {
-    struct sherd_slice slice = take_slice(s);
+    struct sherd_slice slice = take_slice(l);
     struct sherd_queue_item item;
 
     for (unsigned i = 0; i < QUEUE_VISITS_MAX && page->size < limit; i++) {
         if (i > 0 && sherd_slice_is_over(slice)) return;
-        if (!sherd_queue_pop_due(q, s->now_ms, &item)) {
+        if (!sherd_queue_pop_due(q, l->clock->now_ms, &item)) {
             a->flags |= SHERD_ANSWER_END;
             return;
         }
-        if (is_decided(s, &item)) continue;
-        int found = put_keys_of(s, &item, page);
+        if (sherd_work_queues_is_decided(l->queues, &item)) continue;
+        int found = put_keys_of(l, &item, page);
         if (found < 0 || (found > 0 && !sherd_ballot_is_zero(item.ballot))) {
             item.is_again = true;
-            item.due_ms = s->now_ms + UNDECIDED_AGAIN_MS; /* until it is decided */
-            sherd_queue_push(q, item);                    /* into the place that it had */
+            item.due_ms = l->clock->now_ms + UNDECIDED_AGAIN_MS; /* until it is decided */
+            sherd_queue_push(q, item);                           /* into the place that it had */
         }
         if (found < 0) return;
     }
@@ -253,94 +225,105 @@ static void list_queue(struct sherd_service *s, struct sherd_queue *q, uint32_t 
 
 /* Whether the value that was chosen still stands; then it is the last of what is put on the page.
  */
-static bool put_chosen(struct sherd_service *s, const struct sherd_queue_item *item)
+static bool put_chosen(struct sherd_listing *l, const struct sherd_queue_item *item)
 {
     struct sherd_store_key cursor = {.partition = item->partition, .hash = item->hash}, key;
     struct sherd_record record;
 
-    if (sherd_service_next(s, &cursor, false, &key, &record) != 1 || key.hash != item->hash)
+    if (sherd_records_next(l->records, &cursor, false, &key, &record) != 1 ||
+        key.hash != item->hash)
         return true;
     for (uint8_t i = 0; i < record.count; i++) {
         struct sherd_entry *e = &record.entries[i];
         if (!e->committed || !sherd_ballot_equal(e->version, item->ballot)) continue;
         e->shard = (struct sherd_bytes){NULL, 0};
-        return put_item(&s->page, key.key, e, 1);
+        return put_item(&l->page, key.key, e, 1);
     }
     return true;
 }
 
-/* An evicted value that does not get to whoever asked is found again by the walk. */
-static void list_chosen(struct sherd_service *s, struct sherd_queue *q, uint32_t limit,
+/* An evicted value that does not get to whoever asked is found again by the background scan. */
+static void list_chosen(struct sherd_listing *l, struct sherd_queue *q, uint32_t limit,
                         struct sherd_answer *a)
 {
     struct sherd_queue_item item;
 
-    while (s->page.size < limit) {
-        if (!sherd_queue_pop_due(q, s->now_ms, &item)) {
+    while (l->page.size < limit) {
+        if (!sherd_queue_pop_due(q, l->clock->now_ms, &item)) {
             a->flags |= SHERD_ANSWER_END;
             return;
         }
-        if (!put_chosen(s, &item)) return;
+        if (!put_chosen(l, &item)) return;
     }
 }
 
 /* Nothing puts back on the list what is taken off it for a page: a page that did not arrive is sent
  * again. */
-static void list_repair(struct sherd_service *s, uint64_t arrived, uint32_t limit,
+static void list_repair(struct sherd_listing *l, uint64_t arrived, uint32_t limit,
                         struct sherd_answer *a)
 {
-    if (arrived == s->repair_pages) {
-        s->repair_pages++;
-        s->repair_page.size = 0;
-        list_queue(s, &s->repair, limit, &s->repair_page, a);
+    if (arrived == l->repair_pages) {
+        l->repair_pages++;
+        l->repair_page.size = 0;
+        list_queue(l, &l->queues->repair, limit, &l->repair_page, a);
+        l->queues->has_repair_page = l->repair_page.size != 0;
     }
-    a->body = (struct sherd_bytes){s->repair_page.data, s->repair_page.size};
+    a->body = (struct sherd_bytes){l->repair_page.data, l->repair_page.size};
 }
 
-static void put_origin(const struct sherd_service *s, uint8_t *at)
+static void put_origin(const struct sherd_listing *l, uint8_t *at)
 {
     const struct sherd_watch_origin origin = {
-        .incarnation = s->partitions.incarnation,
-        .process = s->started_ms,
-        .map_version = s->partitions.version,
-        .opened_generation = s->serial.opened,
-        .generation = atomic_load(&s->signals->serial),
+        .incarnation = l->partitions->incarnation,
+        .process = l->clock->started_ms,
+        .map_version = l->partitions->version,
+        .opened_generation = l->metadata->serial.opened,
+        .generation = atomic_load(&l->signals->serial),
     };
 
     sherd_watch_origin_put(at, &origin);
 }
 
-static void list_changes(struct sherd_service *s, const struct sherd_request *r, uint32_t limit,
+static void list_changes(struct sherd_listing *l, const struct sherd_request *r, uint32_t limit,
                          struct sherd_answer *a)
 {
-    int rc = reserve(&s->page, SHERD_CHANGES_HEAD + (size_t)limit)
-                 ? sherd_changes_list(&s->changes, r->since, r->body, limit, s->now_ms, &s->page)
-                 : -ENOMEM;
+    int rc =
+        reserve(&l->page, SHERD_CHANGES_HEAD + (size_t)limit)
+            ? sherd_changes_list(l->changes, r->since, r->body, limit, l->clock->now_ms, &l->page)
+            : -ENOMEM;
 
-    if (rc < 0) s->counters.no_memory++; /* an empty page, which is none of these */
-    if (rc >= 0) put_origin(s, s->page.data + SHERD_CHANGES_ORIGIN_AT);
+    if (rc < 0) l->counters->no_memory++; /* an empty page, which is none of these */
+    if (rc >= 0) put_origin(l, l->page.data + SHERD_CHANGES_ORIGIN_AT);
     if (rc == 1) a->flags |= SHERD_ANSWER_END;
 }
 
-void sherd_service_list(struct sherd_service *s, const struct sherd_request *r,
-                        struct sherd_writer_buffer *reply, struct sherd_answer *a)
+static void list_digest(struct sherd_listing *l, const struct sherd_request *r,
+                        struct sherd_answer *a)
+{
+    size_t size = sherd_range_digest(l->records, r, l->clock->wall_ms, take_slice(l), l->digest);
+
+    if (size != 0) a->body = (struct sherd_bytes){l->digest, size};
+}
+
+void sherd_listing_answer(struct sherd_listing *l, const struct sherd_request *r,
+                          struct sherd_writer_buffer *reply, struct sherd_answer *a)
 {
     uint32_t limit = limit_of(r);
 
     a->body = (struct sherd_bytes){NULL, 0};
-    s->page.size = 0;
-    a->epoch = r->partition < s->partitions.count ? s->states[r->partition].epoch : 0;
+    l->page.size = 0;
+    a->epoch = r->partition < l->partitions->count ? l->partitions->states[r->partition].epoch : 0;
     switch (r->what) {
     case SHERD_LIST_KEYS:
-    case SHERD_LIST_LOCKED: list_keys_in_place(s, r, reply, a); return;
-    case SHERD_LIST_UNDECIDED: list_queue(s, &s->undecided, limit, &s->page, a); break;
-    case SHERD_LIST_REPAIR: list_repair(s, r->since, limit, a); return;
-    case SHERD_LIST_DIGEST: sherd_service_digest(s, r, take_slice(s), a); return;
-    case SHERD_LIST_EVICT: list_chosen(s, &s->victims, limit, a); break;
-    case SHERD_LIST_SHED: list_chosen(s, &s->sheds, limit, a); break;
-    case SHERD_LIST_CHANGES: list_changes(s, r, limit, a); break;
-    case SHERD_LIST_LEFTOVERS: list_queue(s, &s->chunks, limit, &s->page, a); break;
-    default: list_queue(s, &s->dead, limit, &s->page, a); break;
+    case SHERD_LIST_LOCKED: list_keys_in_place(l, r, reply, a); return;
+    case SHERD_LIST_UNDECIDED: list_queue(l, &l->queues->undecided, limit, &l->page, a); break;
+    case SHERD_LIST_REPAIR: list_repair(l, r->since, limit, a); return;
+    case SHERD_LIST_DIGEST: list_digest(l, r, a); return;
+    case SHERD_LIST_EVICT: list_chosen(l, &l->queues->victims, limit, a); break;
+    case SHERD_LIST_SHED: list_chosen(l, &l->queues->sheds, limit, a); break;
+    case SHERD_LIST_CHANGES: list_changes(l, r, limit, a); break;
+    case SHERD_LIST_LEFTOVERS: list_queue(l, &l->queues->chunks, limit, &l->page, a); break;
+    default: list_queue(l, &l->queues->dead, limit, &l->page, a); break;
     }
-    a->body = (struct sherd_bytes){s->page.data, s->page.size};
+    a->body = (struct sherd_bytes){l->page.data, l->page.size};
 }

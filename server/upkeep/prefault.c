@@ -1,4 +1,4 @@
-#include "server/service/prefault.h"
+#include "server/upkeep/prefault.h"
 
 #include <malloc.h>
 #include <sys/mman.h>

@@ -2,8 +2,8 @@
  *
  * The set has a fixed size, and a key may push another one out. That key is added again by the next
  * read that meets its shard. */
-#ifndef SHERD_SERVER_SERVICE_SUSPECTS_H
-#define SHERD_SERVER_SERVICE_SUSPECTS_H
+#ifndef SHERD_SERVER_NODE_SUSPECTS_H
+#define SHERD_SERVER_NODE_SUSPECTS_H
 
 #include <stdbool.h>
 #include <stdint.h>

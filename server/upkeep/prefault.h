@@ -5,8 +5,8 @@
  * mallopt(3)), and that is populated (MADV_POPULATE_WRITE, madvise(2)). Before Linux 5.14, or with
  * an allocator that does not move the program break, nothing is populated. All calls belong to one
  * thread. */
-#ifndef SHERD_SERVER_SERVICE_PREFAULT_H
-#define SHERD_SERVER_SERVICE_PREFAULT_H
+#ifndef SHERD_SERVER_UPKEEP_PREFAULT_H
+#define SHERD_SERVER_UPKEEP_PREFAULT_H
 
 #include <stddef.h>
 #include <stdint.h>

@@ -2,8 +2,8 @@
  * ballot).
  *
  * Keys themselves are not copied: two keys with one hash are both looked at, which does no harm. */
-#ifndef SHERD_SERVER_SERVICE_QUEUE_H
-#define SHERD_SERVER_SERVICE_QUEUE_H
+#ifndef SHERD_SERVER_NODE_QUEUE_H
+#define SHERD_SERVER_NODE_QUEUE_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -2,8 +2,8 @@
  *
  * Each key is timed by itself: short faults of a disk must not add up to a long one. Beyond some
  * thousand keys at a time there may be no place; until there is, each refusal asks for a repair. */
-#ifndef SHERD_SERVER_SERVICE_UNREADABLE_H
-#define SHERD_SERVER_SERVICE_UNREADABLE_H
+#ifndef SHERD_SERVER_NODE_UNREADABLE_H
+#define SHERD_SERVER_NODE_UNREADABLE_H
 
 #include <stdbool.h>
 #include <stdint.h>

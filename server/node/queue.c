@@ -1,4 +1,4 @@
-#include "server/service/queue.h"
+#include "server/node/queue.h"
 
 #include <stdlib.h>
 

@@ -1,0 +1,46 @@
+/* local_clock.h - the time as the service knows it. The clocks are read once in each turn, and all
+ * modules take the time from here.
+ *
+ * It also tells whether this node's wall clock is far from the others'. If it is ahead, then what
+ * has expired by it, or seems old enough to be collected, must still be kept (PROTOCOL 8). */
+#ifndef SHERD_SERVER_NODE_LOCAL_CLOCK_H
+#define SHERD_SERVER_NODE_LOCAL_CLOCK_H
+
+#include "coord/base/ballot.h"
+#include "coord/replica/partition.h"
+#include "server/common/signals.h"
+
+enum { SHERD_TICK_MS = 100 }; /* the period of the service's periodic work */
+
+/* This node's wall clock beside the others', as of this turn. */
+struct sherd_skew {
+    bool is_unknown;    /* they have not told theirs yet */
+    bool is_behind;     /* by more than SHERD_CLOCK_AHEAD_MAX_MS */
+    uint64_t lead_ms;   /* 0 if within that, or behind */
+    uint64_t agreed_ms; /* monotonic: when that was 0 last */
+    bool is_reported;   /* in the log, since then */
+};
+
+/* Set the pointer, and zero the rest. */
+struct sherd_local_clock {
+    struct sherd_signals *signals;
+
+    uint64_t now_us, now_ms; /* monotonic, when this turn began */
+    uint64_t started_ms;     /* monotonic, when the service was opened */
+    uint64_t wall_ms;
+    struct sherd_hlc hlc;
+    struct sherd_skew skew;
+};
+
+/* Reads the clocks for a new turn, and compares them. */
+void sherd_local_clock_read(struct sherd_local_clock *clock);
+
+/* Sets `skew` from the times that were read last. */
+void sherd_local_clock_compare(struct sherd_local_clock *clock);
+
+/* The partition holds this ballot. If it lies in the future, the keeper is told (frozen.h). */
+void sherd_local_clock_note_ballot(const struct sherd_local_clock *clock,
+                                   const struct sherd_partitions *partitions, uint16_t partition,
+                                   struct sherd_ballot b);
+
+#endif

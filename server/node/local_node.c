@@ -1,0 +1,159 @@
+#include "server/node/local_node.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "client/base/log.h"
+#include "server/node/rollback.h"
+#include "server/node/state_dir.h"
+
+void sherd_local_node_init(struct sherd_local_node *node, const struct sherd_conf *conf,
+                           uint64_t incarnation, struct sherd_signals *signals)
+{
+    node->clock.signals = signals;
+    node->partitions = (struct sherd_partitions){.node = (uint16_t)conf->self,
+                                                 .incarnation = incarnation,
+                                                 .count = (uint16_t)conf->partitions,
+                                                 .states = node->states};
+    node->queues = (struct sherd_work_queues){
+        .clock = &node->clock,
+        .partitions = &node->partitions,
+        .stores = &node->stores,
+        .signals = signals,
+    };
+    node->metadata = (struct sherd_metadata){
+        .clock = &node->clock,
+        .partitions = &node->partitions,
+        .stores = &node->stores,
+        .queues = &node->queues,
+        .signals = signals,
+    };
+    node->parity = (struct sherd_parity){
+        .clock = &node->clock,
+        .partitions = &node->partitions,
+        .stores = &node->stores,
+        .queues = &node->queues,
+    };
+    node->records = (struct sherd_records){
+        .clock = &node->clock,
+        .partitions = &node->partitions,
+        .stores = &node->stores,
+        .parity = &node->parity,
+        .metadata = &node->metadata,
+        .queues = &node->queues,
+        .counters = &node->counters,
+    };
+}
+
+void sherd_local_node_fini(struct sherd_local_node *node)
+{
+    sherd_work_queues_fini(&node->queues);
+    sherd_stores_close(&node->stores);
+    sherd_metadata_fini(&node->metadata);
+}
+
+/* One that had a `sync` of now and then, and was not closed: what it lacks nobody knows, and nobody
+ * needs it. */
+static int remove_unclean(const char *directory)
+{
+    log_warn("%s was not closed in order, and not all of it was sure to be on the disk: this node "
+             "begins empty and will be rebuilt",
+             directory);
+    return sherd_store_lmdb_remove(directory);
+}
+
+/* Opens the store on disk and takes back what it knows. -EUCLEAN: that is damaged. */
+static int open_and_restore(struct sherd_local_node *node, const struct sherd_conf *conf,
+                            const char *directory)
+{
+    struct sherd_store_lmdb_config config = {.directory = directory, .sync_ms = conf->sync_ms};
+    int rc = sherd_store_lmdb_open(&config, &node->stores.main);
+
+    if (rc == 0 && node->stores.main->was_mended)
+        log_warn("%s was damaged, and is made anew of what was whole: look at the disk", directory);
+    if (rc == 0) rc = sherd_metadata_load(&node->metadata);
+    if (rc != -EBADMSG || !node->stores.main) return rc;
+    node->stores.main->ops->close(node->stores.main);
+    node->stores.main = NULL;
+    return -EUCLEAN;
+}
+
+/* 0; 1: the store is a new one; or negative errno, logged. */
+static int open_lmdb(struct sherd_local_node *node, const struct sherd_conf *conf)
+{
+    const struct sherd_partitions fresh = node->partitions;
+    char directory[SHERD_STORE_PATH_BYTES_MAX];
+    int rc;
+
+    sherd_state_dir_store_path(conf, conf->self, directory);
+    rc = open_and_restore(node, conf, directory);
+    if (rc == -EUCLEAN || rc == -EOWNERDEAD) {
+        sherd_metadata_discard(&node->metadata, &fresh);
+        rc = rc == -EUCLEAN ? sherd_state_dir_set_aside(conf) : remove_unclean(directory);
+        if (rc == 0) rc = open_and_restore(node, conf, directory);
+    }
+    if (rc == -EBUSY)
+        log_error("%s: another process has it open", directory);
+    else if (rc == -EPROTONOSUPPORT)
+        log_error(
+            "%s is left untouched: it has a file format that this version of sherd-server, or "
+            "its LMDB library, does not read. Start the version that wrote it",
+            directory);
+    else if (rc == -EIDRM)
+        log_error("%s: its file `identity` is missing, or cut short: put it back; or, only if the "
+                  "other nodes have their stores, move the folder away to have this node rebuilt",
+                  directory);
+    else if (rc == -ENOSPC)
+        log_error("%s: no space left; to mend a damaged store takes as much room again as it has",
+                  directory);
+    else if (rc == -ENOMEM)
+        log_error("%s: no memory left, or no addresses (`ulimit -v`): all of it is mapped, and 1 "
+                  "GiB at least",
+                  directory);
+    else if (rc == -EPROTO)
+        log_error("%s is left untouched", directory);
+    else if (rc < 0)
+        log_error("%s: %s", directory, strerror(-rc));
+    return rc;
+}
+
+/* To read them has the shards that are gone named and repaired: until then this node would say that
+ * it has them, and the scrub may be far away, or off. */
+static void find_lost_shards(struct sherd_local_node *node, uint16_t partition)
+{
+    struct sherd_store_key cursor = {.partition = partition}, key;
+    struct sherd_record record;
+
+    while (sherd_records_next(&node->records, &cursor, true, &key, &record) == 1)
+        cursor = key;
+}
+
+int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
+                          uint64_t budget_bytes)
+{
+    bool in_memory = strcmp(conf->store, "lmdb") != 0;
+    int rc;
+
+    sherd_work_queues_bound(&node->queues, budget_bytes);
+    rc = sherd_store_memory_open(budget_bytes,
+                                 in_memory ? &node->stores.main : &node->stores.tiers.memory);
+    if (rc < 0) log_error("store: %s", strerror(-rc));
+    if (rc < 0 || in_memory) return rc;
+    sherd_metadata_expect_disk(&node->metadata, conf->accepts_old_store);
+    rc = open_lmdb(node, conf);
+    if (rc < 0) return rc;
+    if (node->metadata.map && sherd_state_dir_check_cluster(conf, node->partitions.cluster) < 0)
+        return -EXDEV;
+    if (sherd_rollback_check(&node->metadata, conf->state_dir) < 0) return -EPERM;
+    sherd_metadata_begin(&node->metadata, rc == 0);
+    for (uint16_t i = 0; i < node->partitions.count; i++) {
+        if (node->stores.main->forgotten[i / 8] >> i % 8 & 1)
+            sherd_records_forget(&node->records, i);
+        if (node->stores.main->lacking[i / 8] >> i % 8 & 1) find_lost_shards(node, i);
+    }
+    /* Nobody may hear of it before it is sure to be remembered. */
+    rc = sherd_metadata_sync(&node->metadata);
+    if (rc == 0) sherd_metadata_publish(&node->metadata); /* also what was so before this process */
+    if (rc < 0) log_error("%s: cannot write: %s", conf->state_dir, strerror(-rc));
+    return rc;
+}

@@ -1,0 +1,93 @@
+/* metadata.h - the node metadata: what a server keeps beside its records. That is its incarnation,
+ * the map that it has sealed, its floors, and the store generations of itself and the other nodes.
+ *
+ * The metadata is saved in the turn that changes it, in the same transaction as the records. It is
+ * read back when the server starts, and when a sync has failed. The background thread hears of a
+ * change only once that is durable. */
+#ifndef SHERD_SERVER_NODE_METADATA_H
+#define SHERD_SERVER_NODE_METADATA_H
+
+#include "coord/replica/partition.h"
+#include "server/common/signals.h"
+#include "server/node/local_clock.h"
+#include "server/node/serial.h"
+#include "server/node/stores.h"
+#include "server/node/witness.h"
+#include "server/node/work_queues.h"
+
+/* Set the pointers, and zero the rest. */
+struct sherd_metadata {
+    const struct sherd_local_clock *clock;
+    struct sherd_partitions *partitions;
+    struct sherd_stores *stores;
+    struct sherd_work_queues *queues;
+    struct sherd_signals *signals;
+
+    uint8_t *map; /* encoded, as sealed last; NULL: none */
+    size_t map_size;
+    int map_error;            /* negative errno: why the map that came last was not kept */
+    uint64_t map_incarnation; /* under which the map was sealed: the one that is saved */
+    uint64_t new_incarnation; /* that a replaced store has taken; 0: it keeps its own */
+    struct sherd_serial serial;
+    struct sherd_witness witness;
+    bool kept;                 /* the store remembers this node from before this process */
+    bool unsaved, map_unsaved; /* changed since the last save */
+    uint64_t seen_ms;          /* when it was saved last ... */
+    uint64_t seen_saved;       /* ... with this `seen` (node_state.h) */
+    uint64_t live_saved;       /* ... and `live` */
+};
+
+void sherd_metadata_fini(struct sherd_metadata *m);
+
+/* Before a store on disk is opened. `accepts_older`: even if it was rolled back. */
+void sherd_metadata_expect_disk(struct sherd_metadata *m, bool accepts_older);
+
+/* Reads the metadata from a store that was just opened. 0; 1: the store knows nothing of this node;
+ * -EPROTO: it is another node's; -EBADMSG: the metadata is damaged; other negative errno. */
+int sherd_metadata_load(struct sherd_metadata *m);
+
+/* Discards what was loaded from a store that turned out to be damaged. `fresh` is the state of the
+ * partitions before that: the node goes on empty, as another incarnation. */
+void sherd_metadata_discard(struct sherd_metadata *m, const struct sherd_partitions *fresh);
+
+/* The store was accepted. `is_kept`: it had metadata of this node. */
+void sherd_metadata_begin(struct sherd_metadata *m, bool is_kept);
+
+/* Tells the background thread which slots are forgotten or retained. That must be durable. */
+void sherd_metadata_publish(struct sherd_metadata *m);
+
+/* Seals a map, keeps its bytes, and drops the partitions whose data must go. 0, or the negative
+ * errno of sherd_map_decode() or sherd_partitions_seal(), -ENOMEM, -ENOSPC: nothing has changed. */
+int sherd_metadata_seal(struct sherd_metadata *m, struct sherd_bytes map);
+
+/* True if the partition must not be served before the sync of this turn. If that fails, the seal is
+ * undone, but not what the memory tier has stored. */
+bool sherd_metadata_awaits_durable_seal(const struct sherd_metadata *m, uint16_t partition);
+
+/* Drops a partition whose records are damaged. The node holds no slot of it from then on. */
+void sherd_metadata_forget(struct sherd_metadata *m, uint16_t partition);
+
+/* Raises the floor of a partition to a ballot that is at least 120 s behind this node's clock
+ * (PROTOCOL 8), and returns the floor. Ask for no more than is needed: a floor never sinks, so one
+ * set by a clock that is briefly ahead would refuse the writes of others. */
+struct sherd_ballot sherd_metadata_raise_floor(struct sherd_metadata *m, uint16_t partition,
+                                               struct sherd_ballot to);
+
+/* Records may have changed in the main store, so its generation is to grow. */
+static inline void sherd_metadata_note_write(struct sherd_metadata *m)
+{
+    m->serial.has_changes = true;
+}
+
+/* Saves what has changed, and syncs the stores. 0, or negative errno: nothing of this turn counts.
+ */
+int sherd_metadata_sync(struct sherd_metadata *m);
+
+/* Returns to the partitions and the map of the last sync. Results as for sherd_metadata_load(). */
+int sherd_metadata_restore(struct sherd_metadata *m);
+
+/* 0, or the negative errno for which the keeper must not count on this node to seal the next map.
+ * The store's fault alone will not do: it ends with a small write, which fits even a full disk. */
+int sherd_metadata_refusal(const struct sherd_metadata *m);
+
+#endif

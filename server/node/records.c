@@ -1,0 +1,141 @@
+#include "server/node/records.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "client/base/log.h"
+
+enum { UNREADABLE_REPAIR_MS = 1000 }; /* the fault may have passed by then */
+
+static void remember(struct sherd_last_keys *last, struct sherd_bytes key)
+{
+    for (unsigned i = 0; i < SHERD_LAST_KEYS; i++)
+        if (last->size[i] == key.size && memcmp(last->key[i], key.data, key.size) == 0) return;
+    memcpy(last->key[last->next], key.data, key.size);
+    last->size[last->next] = (uint16_t)key.size;
+    last->next = (last->next + 1) % SHERD_LAST_KEYS;
+}
+
+/* A shard of this key did not fit its CRC: counted, named, and to be repaired. */
+static void note_damage(struct sherd_records *records, const struct sherd_store_key *key)
+{
+    records->damage.shards++;
+    sherd_work_queues_repair_later(records->queues, key, records->clock->now_ms);
+    remember(&records->damage.keys, key->key);
+}
+
+/* The disk did not give a shard of this key. Returns whether that is kept: a cache has a miss
+ * instead of a wait. */
+static bool note_unreadable(struct sherd_records *records, const struct sherd_store_key *key)
+{
+    const struct sherd_namespace *ns =
+        sherd_namespaces_of_partition(&records->partitions->namespaces, key->partition);
+    enum sherd_unreadable_age age;
+
+    if (ns && ns->kind == SHERD_CACHE) return false;
+    if (!records->damage.unreadable.is_any)
+        log_warn("the disk does not give a shard: look at the disk; 'sherd status' names the keys");
+    age = sherd_unreadable_note(&records->damage.unreadable, key->hash, records->clock->now_ms);
+    if (age == SHERD_UNREADABLE_NEW) {
+        records->damage.shards++;
+        remember(&records->damage.keys, key->key);
+    }
+    /* Not when it is known: its repair reads it too, and would ask for the next one. */
+    if (age == SHERD_UNREADABLE_NEW || age == SHERD_UNREADABLE_UNTIMED)
+        sherd_work_queues_repair_later(records->queues, key,
+                                       records->clock->now_ms + UNREADABLE_REPAIR_MS);
+    return age != SHERD_UNREADABLE_LASTING;
+}
+
+/* Logged once: each read of the value brings another report. */
+void sherd_records_note_suspect(struct sherd_records *records, const struct sherd_store_key *key)
+{
+    if (records->suspicion.reports++ == 0)
+        log_warn("a reader left out a shard of this node that fits its CRC but not its value; "
+                 "such shards are replaced. Check this machine's memory");
+    remember(&records->suspicion.keys, key->key);
+    if (sherd_suspects_add(&records->suspicion.suspects, key->hash))
+        sherd_work_queues_repair_later(records->queues, key, records->clock->now_ms);
+}
+
+void sherd_records_clear_suspect(struct sherd_records *records, const struct sherd_store_key *key)
+{
+    sherd_suspects_remove(&records->suspicion.suspects, key->hash);
+}
+
+void sherd_records_forget(struct sherd_records *records, uint16_t partition)
+{
+    log_warn("what is kept of partition %u is damaged: it is forgotten, and will be rebuilt",
+             partition);
+    records->damage.partitions++;
+    sherd_metadata_forget(records->metadata, partition);
+}
+
+/* While the store takes no changes, nothing can be forgotten for good: what is damaged is not
+ * answered, and found again. */
+static int fail(struct sherd_records *records, uint16_t partition, int rc)
+{
+    if (rc == -ENOMEM)
+        records->counters->no_memory++;
+    else if (rc != -EUCLEAN)
+        records->broken = rc;
+    else if (records->stores->main->ops->fault(records->stores->main) == 0)
+        sherd_records_forget(records, partition);
+    return rc;
+}
+
+/* Takes the shards away that do not fit their CRC, so that this node says that it lacks them also
+ * when it is not asked for them; the record is loaded again. While the store takes no changes they
+ * are absent in this record alone. */
+static int strip_damaged(struct sherd_records *records, const struct sherd_store_key *key,
+                         struct sherd_record *record)
+{
+    struct sherd_store *store = sherd_stores_of(records->stores, key->partition);
+    const struct sherd_store_ops *ops = store->ops;
+    bool keeps_unreadable = true;
+    int rc = 0;
+
+    if (store->unreadable != 0) keeps_unreadable = note_unreadable(records, key);
+    while (rc == 0) {
+        unsigned bad = store->damaged;
+
+        if (keeps_unreadable) bad &= ~(unsigned)store->unreadable;
+        if (bad == 0) break;
+        unsigned at = (unsigned)__builtin_ctz(bad);
+        if (ops->strip(store, key, record->entries[at].handle) < 0) return 0;
+        note_damage(records, key);
+        rc = ops->load(store, key, true, record);
+    }
+    return rc;
+}
+
+int sherd_records_load(struct sherd_records *records, const struct sherd_store_key *key,
+                       bool with_shards, struct sherd_record *record)
+{
+    struct sherd_store *store = sherd_stores_of(records->stores, key->partition);
+    int rc = store->ops->load(store, key, with_shards, record);
+
+    if (rc == 0 && with_shards && store->unreadable == 0)
+        sherd_unreadable_forget(&records->damage.unreadable, key->hash);
+    if (rc == 0 && with_shards) rc = strip_damaged(records, key, record);
+    if (rc < 0) return fail(records, key->partition, rc);
+    sherd_parity_mark_shed(records->parity, key->partition, record);
+    return 0;
+}
+
+int sherd_records_next(struct sherd_records *records, const struct sherd_store_key *cursor,
+                       bool with_shards, struct sherd_store_key *key, struct sherd_record *record)
+{
+    struct sherd_store *store = sherd_stores_of(records->stores, cursor->partition);
+    int rc = store->ops->next(store, cursor->partition, cursor, with_shards, key, record);
+
+    if (rc == 1 && with_shards && store->damaged) {
+        memcpy(records->damage.key_now, key->key.data, key->key.size); /* the view will be gone */
+        key->key.data = records->damage.key_now;
+        rc = strip_damaged(records, key, record);
+        if (rc == 0) rc = 1;
+    }
+    if (rc < 0) return fail(records, cursor->partition, rc);
+    if (rc == 1) sherd_parity_mark_shed(records->parity, cursor->partition, record);
+    return rc;
+}

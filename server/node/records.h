@@ -1,0 +1,74 @@
+/* records.h - reads records from the stores, and deals with the damage that it meets.
+ *
+ * A shard that does not fit its CRC is absent, and repaired from others. One that the disk does not
+ * give is repaired too, but kept until then: the fault may pass, and the others may share it. A
+ * record that is damaged, or may be missing, is worse: this node no longer knows what it promised.
+ * It forgets the whole partition then, answers no more for it, and is rebuilt there like a node
+ * that came back empty. */
+#ifndef SHERD_SERVER_NODE_RECORDS_H
+#define SHERD_SERVER_NODE_RECORDS_H
+
+#include "coord/replica/partition.h"
+#include "server/node/counters.h"
+#include "server/node/local_clock.h"
+#include "server/node/metadata.h"
+#include "server/node/parity.h"
+#include "server/node/stores.h"
+#include "server/node/suspects.h"
+#include "server/node/unreadable.h"
+#include "server/node/work_queues.h"
+
+enum { SHERD_LAST_KEYS = 16 }; /* named in STATS */
+
+/* The last keys that something happened to, each once. */
+struct sherd_last_keys {
+    unsigned next;                  /* place of the next one */
+    uint16_t size[SHERD_LAST_KEYS]; /* 0: the place is free */
+    uint8_t key[SHERD_LAST_KEYS][SHERD_KEY_BYTES_MAX];
+};
+
+/* Shards that did not fit their CRC when they were read, and partitions that were forgotten. */
+struct sherd_damage {
+    uint64_t shards, partitions;
+    struct sherd_last_keys keys;
+    uint8_t key_now[SHERD_KEY_BYTES_MAX]; /* being looked at */
+    struct sherd_unreadable unreadable;
+};
+
+/* READs that said SHERD_SUSPECT. */
+struct sherd_suspicion {
+    uint64_t reports;
+    struct sherd_suspects suspects;
+    struct sherd_last_keys keys;
+};
+
+/* Set the pointers, and zero the rest. */
+struct sherd_records {
+    const struct sherd_local_clock *clock;
+    const struct sherd_partitions *partitions;
+    const struct sherd_stores *stores;
+    const struct sherd_parity *parity;
+    struct sherd_metadata *metadata;
+    struct sherd_work_queues *queues;
+    struct sherd_counters *counters;
+
+    int broken; /* negative errno: the store cannot be read any more */
+    struct sherd_damage damage;
+    struct sherd_suspicion suspicion;
+};
+
+/* As load() and next() of store.h, the latter in the cursor's partition. Negative errno: nothing
+ * was read, and nothing is to be answered. */
+int sherd_records_load(struct sherd_records *records, const struct sherd_store_key *key,
+                       bool with_shards, struct sherd_record *record);
+int sherd_records_next(struct sherd_records *records, const struct sherd_store_key *cursor,
+                       bool with_shards, struct sherd_store_key *key, struct sherd_record *record);
+
+/* A reader had to leave out this node's shard of the key; later, that shard has been replaced. */
+void sherd_records_note_suspect(struct sherd_records *records, const struct sherd_store_key *key);
+void sherd_records_clear_suspect(struct sherd_records *records, const struct sherd_store_key *key);
+
+/* Gives up a partition whose records are damaged, and logs and counts that. */
+void sherd_records_forget(struct sherd_records *records, uint16_t partition);
+
+#endif

@@ -1,0 +1,133 @@
+#include "server/node/work_queues.h"
+
+#include "server/store/undecided.h"
+
+enum {
+    UNDECIDED_SHARE = 32, /* of the budget, at most, for that queue */
+    QUEUE_SHARE = 128,    /* ... and for each of the others */
+    UNDECIDED_ITEMS_MAX = 1 << 20,
+    QUEUE_ITEMS_MAX = 1 << 16,
+    QUEUE_ITEMS_MIN = 1024,
+    SWEEP_LATE_MS = 2000, /* so long after an item is due the resolver has asked for it */
+};
+
+/* `most`, a power of two as the capacities of a queue are, or a smaller one that fits. */
+static size_t items_within(uint64_t bytes, size_t most)
+{
+    while (most > QUEUE_ITEMS_MIN && most * sizeof(struct sherd_queue_item) > bytes)
+        most /= 2;
+    return most;
+}
+
+/* Queues grow just when memory is short. */
+void sherd_work_queues_bound(struct sherd_work_queues *queues, uint64_t budget_bytes)
+{
+    queues->undecided.count_max = items_within(budget_bytes / UNDECIDED_SHARE, UNDECIDED_ITEMS_MAX);
+    queues->repair.count_max = queues->dead.count_max = queues->chunks.count_max =
+        queues->victims.count_max = queues->sheds.count_max =
+            items_within(budget_bytes / QUEUE_SHARE, QUEUE_ITEMS_MAX);
+}
+
+void sherd_work_queues_fini(struct sherd_work_queues *queues)
+{
+    sherd_queue_fini(&queues->undecided);
+    sherd_queue_fini(&queues->repair);
+    sherd_queue_fini(&queues->dead);
+    sherd_queue_fini(&queues->chunks);
+    sherd_queue_fini(&queues->victims);
+    sherd_queue_fini(&queues->sheds);
+}
+
+void sherd_work_queues_repair_later(struct sherd_work_queues *queues,
+                                    const struct sherd_store_key *key, uint64_t due_ms)
+{
+    struct sherd_queue_item item = {
+        .due_ms = due_ms, .hash = key->hash, .partition = key->partition};
+
+    /* What does not fit is found by a pass over the whole partition. */
+    if (!sherd_queue_push(&queues->repair, item))
+        atomic_fetch_or(&queues->signals->rescan_asked[key->partition / 64],
+                        UINT64_C(1) << (key->partition % 64));
+}
+
+bool sherd_work_queues_has_repairs(const struct sherd_work_queues *queues)
+{
+    uint64_t rescans = 0;
+
+    for (unsigned i = 0; i < SHERD_PARTITIONS / 64; i++)
+        rescans |= atomic_load(&queues->signals->rescan_asked[i]);
+    return rescans != 0 || queues->repair.count != 0 || queues->has_repair_page ||
+           atomic_load(&queues->signals->backlog) != 0;
+}
+
+void sherd_work_queues_resolve_later(struct sherd_work_queues *queues,
+                                     const struct sherd_store_key *key, struct sherd_ballot ballot)
+{
+    unsigned slot = queues->partitions->states[key->partition].slot;
+    struct sherd_queue_item item = {.due_ms = queues->clock->now_ms + SHERD_SWEEP_AFTER_MS +
+                                              slot * SHERD_SWEEP_PER_SLOT_MS,
+                                    .hash = key->hash,
+                                    .ballot = ballot,
+                                    .partition = key->partition};
+
+    if (!sherd_queue_push(&queues->undecided, item)) queues->undecided_lost = true;
+}
+
+/* Nearly all that was noted two seconds ago has been decided: none of that is looked up. */
+bool sherd_work_queues_is_decided(const struct sherd_work_queues *queues,
+                                  const struct sherd_queue_item *item)
+{
+    if (queues->partitions->states[item->partition].incarnation == 0)
+        return true; /* the holders see to it */
+    return !sherd_ballot_is_zero(item->ballot) &&
+           !sherd_stores_has_undecided(queues->stores, item->ballot.clock);
+}
+
+void sherd_work_queues_drop_decided(struct sherd_work_queues *queues)
+{
+    struct sherd_queue *q = &queues->undecided;
+    struct sherd_queue_item item;
+
+    while (q->count > 0 && sherd_work_queues_is_decided(queues, sherd_queue_at(q, 0)))
+        sherd_queue_pop_due(q, UINT64_MAX, &item);
+    /* One that is undecided keeps all behind it there. When they are many, it goes round once. */
+    if (q->count < q->count_max / 2) return;
+    for (size_t left = q->count; left > 0 && sherd_queue_pop_due(q, UINT64_MAX, &item); left--)
+        if (!sherd_work_queues_is_decided(queues, &item)) sherd_queue_push(q, item);
+}
+
+bool sherd_work_queues_has_overdue(const struct sherd_work_queues *queues)
+{
+    const struct sherd_queue *q = &queues->undecided;
+
+    for (size_t i = 0; i < q->count; i++) {
+        const struct sherd_queue_item *item = sherd_queue_at(q, i);
+        bool is_old = item->is_again || item->due_ms + SWEEP_LATE_MS < queues->clock->now_ms;
+        if (is_old && !sherd_work_queues_is_decided(queues, item)) return true;
+    }
+    /* Of these the queue knows nothing. */
+    return queues->undecided_lost || (queues->is_searching && queues->lost_spans != 0);
+}
+
+void sherd_work_queues_begin_search(struct sherd_work_queues *queues)
+{
+    queues->is_searching = true;
+    queues->undecided_lost = false;
+    queues->lost_spans = UINT64_MAX;
+    queues->undecided.count = 0; /* what is queued would be queued twice */
+}
+
+/* A search may take half an hour, and mostly others have decided what it looks for long before. */
+void sherd_work_queues_continue_search(struct sherd_work_queues *queues)
+{
+    _Static_assert(SHERD_UNDECIDED_SPANS == 64, "a bit for each");
+
+    for (unsigned span = 0; span < SHERD_UNDECIDED_SPANS; span++)
+        if (!sherd_stores_has_undecided(queues->stores, sherd_store_undecided_clock(span)))
+            queues->lost_spans &= ~(UINT64_C(1) << span);
+}
+
+void sherd_work_queues_end_search(struct sherd_work_queues *queues)
+{
+    queues->is_searching = false;
+}

@@ -1,0 +1,302 @@
+#include "server/service/key_requests.h"
+
+#include <errno.h>
+
+#include <sherd/ecc.h>
+
+#include "coord/operation/feed.h"
+
+enum {
+    REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
+    REPAIR_OTHERS_AFTER_MS = 1000, /* ... or the slow node's ACK */
+    PROMISE_BYTES = 128,           /* in memory, beside its key, about */
+};
+
+static void count_nack(struct sherd_key_requests *k, uint8_t reason)
+{
+    switch (reason) {
+    case SHERD_REASON_BALLOT: k->counters->nack_ballot++; break;
+    case SHERD_REASON_VERSION: k->counters->nack_version++; break;
+    case SHERD_REASON_FULL:
+    case SHERD_REASON_STORE_FULL: k->counters->full++; break;
+    case SHERD_REASON_CLOCK: k->counters->clock++; break;
+    case SHERD_REASON_UNDECIDED: k->counters->undecided_limit++; break;
+    case SHERD_REASON_DIFFERENT: k->counters->different_value++; break;
+    case SHERD_REASON_DAMAGED: k->counters->damaged++; break;
+    case SHERD_REASON_NONE: break;
+    default: k->counters->bad_request++; break;
+    }
+}
+
+/* Remembers what must be looked at later because of this step. */
+static void note_follow_ups(struct sherd_key_requests *k, const struct sherd_request *r,
+                            const struct sherd_store_key *key, const struct sherd_change *change)
+{
+    const struct sherd_partition_state *state = &k->partitions->states[key->partition];
+
+    if (change->put && !change->put_committed)
+        sherd_work_queues_resolve_later(k->queues, key, r->ballot);
+    if (change->repair_me)
+        sherd_work_queues_repair_later(k->queues, key, k->clock->now_ms + REPAIR_ME_AFTER_MS);
+    /* One holder is enough: the lowest that is known to have it. */
+    if (change->repair_others && sherd_slots_first(r->acked) == state->slot)
+        sherd_work_queues_repair_later(k->queues, key, k->clock->now_ms + REPAIR_OTHERS_AFTER_MS);
+}
+
+static bool has_room(struct sherd_key_requests *k, const struct sherd_request *r,
+                     const struct sherd_record *record)
+{
+    const struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
+    bool may_add = r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT || r->kind == SHERD_ABORT ||
+                   r->kind == SHERD_PROMISE;
+
+    return !may_add || store->ops->has_room(store, r->key.size, r->shard.size,
+                                            sherd_request_may_use_reserve(r, record));
+}
+
+/* In memory a delete of a value gives back more than it takes, whatever has used up the reserve.
+ * But a promise before it stays for minutes, with a copy of the key. */
+static bool frees_room(const struct sherd_key_requests *k, const struct sherd_request *r,
+                       const struct sherd_record *record)
+{
+    const struct sherd_entry *oldest = &record->entries[0];
+    bool is_in_memory = sherd_stores_of(k->stores, r->partition)->ops->limit != NULL;
+
+    if (!is_in_memory || record->count == 0 || !oldest->has_shard) return false;
+    if (r->kind == SHERD_PROMISE)
+        return (r->flags & SHERD_FROM_RESERVE) && oldest->shard.size >= r->key.size + PROMISE_BYTES;
+    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_TOMBSTONE);
+}
+
+/* For a cache to make some, and for the keeper to find another node. */
+static void note_no_room(struct sherd_key_requests *k, const struct sherd_request *r)
+{
+    bool is_in_memory = sherd_stores_of(k->stores, r->partition)->ops->limit != NULL;
+
+    if (is_in_memory) sherd_eviction_note_refused(k->eviction, r->shard.size);
+    if (r->kind == SHERD_INSERT) sherd_signals_note_full(k->signals, k->clock->now_ms);
+}
+
+/* Not a marker that is proposed again, or handed on. Nor on a node whose clock is behind: it
+ * takes values for lost that the others have freed as expired. */
+static bool is_new_loss(const struct sherd_key_requests *k, const struct sherd_request *r)
+{
+    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_LOST) &&
+           sherd_ballot_equal(r->ballot, r->version) && !k->clock->skew.is_behind;
+}
+
+/* A few large values a second are a load, too. */
+static void note_shards(struct sherd_key_requests *k, const struct sherd_request *r,
+                        const struct sherd_answer *a)
+{
+    size_t bytes = r->shard.size + sherd_entries_shard_bytes(a->entries, a->entry_count);
+
+    if (sherd_load_counts(r))
+        sherd_load_add(k->load, k->clock->now_ms, bytes / SHERD_LOAD_BYTES_A_MS);
+}
+
+/* Whether the store is to load the shards, and so check them. A PROMISE vouches for its shards,
+ * or a Finish could not tell a link's damage from a loss. A reader checks for itself, and asks for
+ * a CHECK if it finds fault. A disk checks all that it sends; to read the rest for each repair
+ * would slow a catch-up down, so there only a user's CHECK counts. But a shard that the disk did
+ * not give is kept (records.c): its repair must see that it is missing, and replace it. */
+static bool must_load_shards(const struct sherd_key_requests *k, const struct sherd_request *r)
+{
+    bool sends = (r->flags & SHERD_WITH_SHARD) != 0;
+    bool may_be_unreadable = k->records->damage.unreadable.is_any;
+
+    if (r->kind == SHERD_INSERT && may_be_unreadable) return true;
+    if (r->kind != SHERD_READ) return sends;
+    if (sherd_stores_of(k->stores, r->partition)->ops->has_shards_at_hand)
+        return (r->flags & SHERD_CHECK) != 0;
+    if (may_be_unreadable && (r->flags & SHERD_CHECK)) return true;
+    return sends || (r->flags & (SHERD_CHECK | SHERD_UNNOTICED)) == SHERD_CHECK;
+}
+
+/* Also an empty shard: what is taken here must pass every later check. */
+static bool brings_damage(const struct sherd_request *r)
+{
+    return (r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT) && sherd_request_brings_shard(r) &&
+           sherd_crc32c(r->shard.data, r->shard.size) != r->crc;
+}
+
+static int keep_change(struct sherd_key_requests *k, const struct sherd_store_key *key,
+                       const struct sherd_record *record, const struct sherd_change *change,
+                       zmq_msg_t *frame)
+{
+    struct sherd_store *store = sherd_stores_of(k->stores, key->partition);
+    unsigned at;
+
+    if (store == k->stores->main) sherd_metadata_note_write(k->metadata);
+    if (change->stripped == 0) return store->ops->apply(store, key, record, change, frame);
+    at = (unsigned)__builtin_ctz(change->stripped);
+    return store->ops->strip(store, key, record->entries[at].handle);
+}
+
+/* For who watches: a step may have made something visible. */
+static void tell_change(struct sherd_key_requests *k, const struct sherd_store_key *key,
+                        const struct sherd_record *before, const struct sherd_record *after)
+{
+    struct sherd_entry entries[SHERD_ENTRIES_MAX];
+    uint8_t count = sherd_feed_describe(before, after, entries);
+
+    for (uint8_t i = 0; i < count; i++)
+        entries[i].shard = (struct sherd_bytes){NULL, 0};
+    if (count > 0) sherd_changes_add(k->changes, key->key, entries, count);
+}
+
+/* This node's own repair is told that a suspect shard is missing, so that it makes one from the
+ * others, verifies it, and inserts it. To everybody else the shard stays available. */
+static void hide_shards(struct sherd_answer *a)
+{
+    for (uint8_t i = 0; i < a->entry_count; i++) {
+        a->entries[i].has_shard = false;
+        a->entries[i].shard = (struct sherd_bytes){NULL, 0};
+    }
+    a->flags |= SHERD_ANSWER_DAMAGED; /* no value is declared lost for the lack of it */
+}
+
+static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
+                   zmq_msg_t *frame, struct sherd_router_reply *reply)
+{
+    const struct sherd_partition_state *state = &k->partitions->states[r->partition];
+    struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
+    struct sherd_store_key key = {r->partition, r->key_hash, r->key};
+    struct sherd_participant_env env = {
+        .wall_ms = k->clock->wall_ms,
+        .floor = state->floor,
+        .voter = state->voter,
+        .clean = state->clean,
+        .holders = state->holders,
+        .damaged = brings_damage(r),
+        .is_suspect = is_local && sherd_suspects_has(&k->records->suspicion.suspects, r->key_hash),
+        .sheds = r->kind == SHERD_SHED && sherd_parity_is_shed(k->parity, r->partition),
+    };
+    bool is_watched = sherd_changes_are_wanted(k->changes) &&
+                      (r->kind == SHERD_COMMIT || r->kind == SHERD_INSERT);
+    struct sherd_record record, before;
+    struct sherd_change change;
+    struct sherd_answer answer;
+    zmq_msg_t *framed[SHERD_ENTRIES_MAX];
+    struct sherd_cached cached;
+    int rc;
+
+    if (sherd_records_load(k->records, &key, must_load_shards(k, r), &record) < 0) return;
+    if (must_load_shards(k, r))
+        reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
+    if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
+        sherd_records_note_suspect(k->records, &key);
+    if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_budget_note_size(k->budget, r);
+    env.room = has_room(k, r, &record);
+    env.frees_room = !env.room && frees_room(k, r, &record);
+    if (!env.room && !env.frees_room) note_no_room(k, r);
+    if (r->kind == SHERD_FORGET)
+        env.floor =
+            sherd_metadata_raise_floor(k->metadata, r->partition, sherd_record_above(&record));
+    cached = sherd_caches_find(k->caches, &key, &record);
+    if (is_watched) before = record;
+    sherd_participant_step(&env, r, &record, &change, &answer);
+    if (answer.entry_count > 0 && store->unreadable != 0) answer.flags |= SHERD_ANSWER_DAMAGED;
+    if (sherd_change_is_any(&change) && (rc = keep_change(k, &key, &record, &change, frame)) < 0) {
+        /* not stored, so not answered: the sender's deadline decides */
+        if (rc == -ENOMEM)
+            k->counters->no_memory++;
+        else
+            k->counters->store_fault++;
+        return;
+    }
+    if (env.is_suspect && r->kind == SHERD_READ) hide_shards(&answer);
+    if (env.is_suspect && change.put_committed) sherd_records_clear_suspect(k->records, &key);
+    if (is_watched) tell_change(k, &key, &before, &record);
+    sherd_caches_warm(k->caches, &key, &record, cached, r);
+    note_follow_ups(k, r, &key, &change);
+    note_shards(k, r, &answer);
+    if (answer.kind == SHERD_NACK) count_nack(k, answer.reason);
+    if (answer.kind == SHERD_NACK)
+        sherd_local_clock_note_ballot(k->clock, k->partitions, r->partition, answer.max);
+    if (answer.kind == SHERD_ACK && is_new_loss(k, r)) k->counters->lost_values++;
+    answer.epoch = state->epoch;
+    if (answer.entry_count > 0 && reply->buffer.size + SHERD_SHARD_INLINE_MAX > k->budget->copied)
+        answer.flags |= SHERD_ANSWER_FRAMED;
+    for (uint8_t i = 0; i < answer.entry_count; i++)
+        framed[i] = answer.entries[i].shard.data && answer.entries[i].handle
+                        ? store->ops->frame(store, answer.entries[i].handle)
+                        : NULL;
+    sherd_replies_add(k->replies, r, &answer, framed, reply);
+}
+
+/* A few bytes of requests may ask for gigabytes to be loaded, or copied. */
+static bool fits_reply(const struct sherd_key_requests *k, const struct sherd_request *r,
+                       const struct sherd_router_reply *reply)
+{
+    if (reply->checked_bytes > SHERD_REPLY_FULL_BYTES && must_load_shards(k, r)) return false;
+    if (r->kind == SHERD_INSERT) return true; /* its answer has no shard, whatever its flags */
+    return !(r->flags & SHERD_WITH_SHARD) || reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
+}
+
+void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
+                              zmq_msg_t *frame, struct sherd_router_reply *reply)
+{
+    if (fits_reply(k, r, reply)) {
+        on_key(k, r, is_local, frame, reply);
+    } else {
+        k->counters->reply_full++;
+        /* The NACK of an INSERT would mean that the store is full: its deadline decides. */
+        if (r->kind != SHERD_INSERT)
+            sherd_replies_add_small(k->replies, r, SHERD_NACK, SHERD_REASON_FULL, reply);
+    }
+}
+
+/* For a request that will be refused the disk is not to read megabytes. */
+static bool will_load_shards(const struct sherd_key_requests *k, const struct sherd_request *r,
+                             const struct sherd_router_reply *reply)
+{
+    return must_load_shards(k, r) && fits_reply(k, r, reply) &&
+           sherd_partitions_check_request(k->partitions, r) == SHERD_REASON_NONE;
+}
+
+/* 0: there is no map yet, which has the seed. */
+static uint64_t hash_of(const struct sherd_key_requests *k, struct sherd_bytes key)
+{
+    uint64_t cluster = k->partitions->cluster;
+
+    return cluster != 0 ? sherd_hash_key(cluster, key.data, key.size) : 0;
+}
+
+void sherd_key_requests_locate(const struct sherd_key_requests *k, struct sherd_request *group,
+                               size_t count, const struct sherd_router_reply *reply)
+{
+    const struct sherd_request *requests[SHERD_SERVICE_GROUP];
+    struct sherd_store_key keys[SHERD_SERVICE_GROUP], memory_keys[SHERD_SERVICE_GROUP];
+    static const bool unchecked[SHERD_SERVICE_GROUP];
+    bool with_shards[SHERD_SERVICE_GROUP];
+    size_t found = 0, in_memory = 0;
+
+    for (struct sherd_request *r = group; r < group + count; r++) {
+        if (r->key.size == 0 || r->kind == SHERD_LIST) continue;
+        r->key_hash = hash_of(k, r->key);
+        r->partition =
+            sherd_namespaces_partition_of(&k->partitions->namespaces, r->key, r->key_hash);
+        if (r->partition >= k->partitions->count) continue;
+        __builtin_prefetch(&k->partitions->states[r->partition].floor);
+        __builtin_prefetch(&k->partitions->states[r->partition].holders);
+        if (k->stores->tiers.is_in_memory[r->partition]) {
+            memory_keys[in_memory++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
+            continue;
+        }
+        requests[found] = r;
+        keys[found++] = (struct sherd_store_key){r->partition, r->key_hash, r->key};
+    }
+    for (size_t i = 0; i < found; i++) /* only now: the states are on their way */
+        with_shards[i] = will_load_shards(k, requests[i], reply);
+    if (found > 0) k->stores->main->ops->expect(k->stores->main, keys, with_shards, found);
+    if (in_memory > 0)
+        k->stores->tiers.memory->ops->expect(k->stores->tiers.memory, memory_keys, unchecked,
+                                             in_memory);
+}
+
+void sherd_key_requests_place(const struct sherd_key_requests *k, struct sherd_request *r)
+{
+    if (r->key_hash == 0) r->key_hash = hash_of(k, r->key);
+    r->partition = sherd_namespaces_partition_of(&k->partitions->namespaces, r->key, r->key_hash);
+}

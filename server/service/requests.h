@@ -1,0 +1,41 @@
+/* requests.h - checks whether a request may be served, and hands it to the module that serves it.
+ *
+ * A request that names a partition is served only in a live epoch that both sides know. SEAL, LIVE
+ * and the work queues are only for this node's own background thread. The small requests to the
+ * node as a whole are answered here. */
+#ifndef SHERD_SERVER_SERVICE_REQUESTS_H
+#define SHERD_SERVER_SERVICE_REQUESTS_H
+
+#include "coord/replica/partition.h"
+#include "server/cache/caches.h"
+#include "server/common/signals.h"
+#include "server/node/counters.h"
+#include "server/node/local_clock.h"
+#include "server/node/metadata.h"
+#include "server/service/key_requests.h"
+#include "server/service/listing.h"
+#include "server/service/replies.h"
+#include "server/service/stats.h"
+#include "server/upkeep/load.h"
+
+struct sherd_requests {
+    const struct sherd_local_clock *clock;
+    const struct sherd_node_stats *stats;
+    struct sherd_partitions *partitions;
+    struct sherd_metadata *metadata;
+    struct sherd_caches *caches;
+    struct sherd_key_requests *keys;
+    struct sherd_listing *listing;
+    struct sherd_load *load;
+    struct sherd_replies *replies;
+    struct sherd_counters *counters;
+    struct sherd_signals *signals;
+};
+
+/* Serves one request that went through sherd_key_requests_locate(). `is_local`: it came from this
+ * node's background thread. `frame` is the frame of its shard, or NULL; it is moved from if kept.
+ */
+void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r, bool is_local,
+                          zmq_msg_t *frame, struct sherd_router_reply *reply);
+
+#endif

@@ -1,0 +1,35 @@
+/* stats.h - what a node says of itself in answer to STATS. It reads the other modules and changes
+ * none. */
+#ifndef SHERD_SERVER_SERVICE_STATS_H
+#define SHERD_SERVER_SERVICE_STATS_H
+
+#include "client/base/conf.h"
+#include "coord/replica/partition.h"
+#include "server/common/progress.h"
+#include "server/common/signals.h"
+#include "server/node/counters.h"
+#include "server/node/local_clock.h"
+#include "server/node/metadata.h"
+#include "server/node/records.h"
+#include "server/node/stores.h"
+#include "server/node/work_queues.h"
+#include "server/upkeep/scrub.h"
+
+struct sherd_node_stats {
+    const struct sherd_conf *conf;
+    const struct sherd_progress *progress;
+    const struct sherd_signals *signals;
+    const struct sherd_local_clock *clock;
+    const struct sherd_partitions *partitions;
+    const struct sherd_stores *stores;
+    const struct sherd_metadata *metadata;
+    const struct sherd_records *records;
+    const struct sherd_work_queues *queues;
+    const struct sherd_scrub *scrub;
+    const struct sherd_counters *counters;
+};
+
+/* JSON text, for free(); NULL: no memory. */
+char *sherd_node_stats_json(const struct sherd_node_stats *s);
+
+#endif

@@ -1,0 +1,47 @@
+/* budget.h - the memory budget: how much the process may use, and how much of that is for records.
+ *
+ * `max_memory` bounds the whole process. This module measures what is resident, returns free pages
+ * to the kernel near the limit, and sets the limit of the memory store accordingly. */
+#ifndef SHERD_SERVER_UPKEEP_BUDGET_H
+#define SHERD_SERVER_UPKEEP_BUDGET_H
+
+#include "server/common/signals.h"
+#include "server/node/counters.h"
+#include "server/node/local_clock.h"
+#include "server/node/stores.h"
+#include "server/upkeep/prefault.h"
+
+/* Set the pointers, and zero the rest. */
+struct sherd_budget {
+    const struct sherd_local_clock *clock;
+    const struct sherd_stores *stores;
+    const struct sherd_counters *counters;
+    struct sherd_signals *signals;
+
+    uint64_t bytes;        /* of the process */
+    uint64_t spare;        /* for messages in transit, and for repairs */
+    uint64_t messages_max; /* that may wait, of one connection */
+    uint64_t window;       /* credit that each session has without asking */
+    uint64_t copied;       /* of a reply: shards beyond are shared, but for small ones */
+    uint64_t peak;         /* most bytes that the store had since free pages were given back */
+    uint64_t trimmed;      /* fewest bytes that were resident since then */
+    uint64_t due_ms;       /* it is looked at again then ... */
+    uint64_t due_traffic;  /* ... or at so many bytes in and out */
+    struct sherd_largest {
+        uint32_t value, shard; /* bytes */
+    } lately, in_period;       /* lately: also in the period before */
+    uint64_t period_end_ms;
+    struct sherd_prefault prefault;
+};
+
+/* Sets the budget, its shares, and the options of malloc. 0 stands for three quarters of what the
+ * machine, the control groups and the limit on addresses allow. */
+void sherd_budget_set(struct sherd_budget *b, uint64_t bytes);
+
+/* Keeps the process within the budget; cheap in most turns. */
+void sherd_budget_fit(struct sherd_budget *b);
+
+/* Somebody writes this value, whether or not it is taken. */
+void sherd_budget_note_size(struct sherd_budget *b, const struct sherd_request *r);
+
+#endif

@@ -1,0 +1,217 @@
+#include "server/upkeep/scan.h"
+
+#include <string.h>
+
+#include "coord/map/decision.h"
+#include "coord/operation/chunk.h"
+#include "server/common/upload_stamp.h"
+#include "server/store/slice.h"
+
+enum {
+    SCAN_RECORDS = 500,    /* each tick: 5 000 a second */
+    SCAN_MORE = 3500,      /* up to so many more, as large a part as was gone of the last ones */
+    SCAN_PAUSE_MS = 5000,  /* after each round: what it found is being worked on */
+    FIND_PAUSE_MS = 10000, /* what was found is listed before it is found again */
+    DECISION_MS =
+        SHERD_DECIDE_WITHIN_MS + 1000, /* mostly, clients remove decision records before */
+    CHUNKS_ALL_MS = 300000,            /* so often all chunks are looked after ... */
+    CHUNKS_NEW_MS = 120000, /* ... and in each round those whose upload must have ended lately */
+};
+
+/* Whether there was a shard to free: then the record's views are gone. */
+static bool strip_expired(struct sherd_scan *scan, const struct sherd_store_key *key,
+                          const struct sherd_record *record)
+{
+    struct sherd_store *store = sherd_stores_of(scan->stores, key->partition);
+    bool stripped = false;
+
+    for (uint8_t i = 0; i < record->count; i++) {
+        const struct sherd_entry *e = &record->entries[i];
+        if (e->has_shard && sherd_entry_is_gone(e, scan->clock->wall_ms)) {
+            store->ops->strip(store, key, e->handle);
+            stripped = true;
+        }
+    }
+    return stripped;
+}
+
+/* A lone committed tombstone, or expired value without its shard, from before the floor's reach. */
+static bool is_forgettable(const struct sherd_scan *scan, const struct sherd_record *record)
+{
+    const struct sherd_entry *e = &record->entries[0];
+
+    return record->count == 1 && !e->has_shard && sherd_entry_is_gone(e, scan->clock->wall_ms) &&
+           sherd_clock_wall_ms(e->ballot.clock) + SHERD_FLOOR_BEHIND_MS < scan->clock->wall_ms;
+}
+
+/* Most of the uploads that came to nothing are found soon after they could have ended. */
+static bool is_chunk_due(const struct sherd_scan *scan, const struct sherd_scan_cursor *cursor,
+                         const struct sherd_store_key *key, const struct sherd_record *record)
+{
+    struct sherd_chunk chunk;
+
+    if (record->count == 0 || !sherd_chunk_parse(sherd_key_within(key->key), &chunk)) return false;
+    if (sherd_meta_is_absent(&record->entries[record->count - 1].meta, scan->clock->wall_ms))
+        return false;
+
+    if (sherd_upload_stamp_is_of_future(chunk.stamp, scan->clock->wall_ms))
+        return cursor->all_chunks;
+
+    /* By then no node accepts the entry any more, whose clock is within the bound. */
+    uint64_t ended_ms = sherd_clock_wall_ms(chunk.stamp) + SHERD_CLOCK_AHEAD_MAX_MS;
+    if (scan->clock->wall_ms < ended_ms) return false;
+    return cursor->all_chunks || scan->clock->wall_ms - ended_ms < CHUNKS_NEW_MS ||
+           ended_ms >= cursor->previous_ms;
+}
+
+static bool is_decision_due(const struct sherd_scan *scan, const struct sherd_store_key *key,
+                            const struct sherd_record *record)
+{
+    struct sherd_ballot id;
+
+    return record->count != 0 && sherd_decision_parse(key->key, &id) &&
+           !sherd_meta_is_bare(&record->entries[record->count - 1].meta) &&
+           (sherd_clock_wall_ms(id.clock) + DECISION_MS <= scan->clock->wall_ms ||
+            sherd_ballot_is_ahead(id, scan->clock->wall_ms));
+}
+
+static void find_undecided(struct sherd_scan *scan, const struct sherd_store_key *key,
+                           const struct sherd_record *record)
+{
+    for (uint8_t i = 0; i < record->count; i++)
+        if (!record->entries[i].committed)
+            sherd_work_queues_resolve_later(scan->queues, key, record->entries[i].ballot);
+}
+
+static void visit(struct sherd_scan *scan, const struct sherd_scan_cursor *cursor,
+                  struct sherd_record *record)
+{
+    const struct sherd_store_key *key = &cursor->at;
+    struct sherd_store *store = sherd_stores_of(scan->stores, key->partition);
+    const struct sherd_partition_state *state = &scan->partitions->states[key->partition];
+    static const struct sherd_request found = {.kind = SHERD_INSERT}; /* as if it came now */
+    struct sherd_ballot bounds = sherd_ballot_max(record->promised, record->refused);
+    struct sherd_change change = {0};
+
+    if (state->incarnation == 0) return; /* it is only retained (coord/map/retained.h) */
+    if (sherd_record_has_bounds(record) &&
+        sherd_record_tidy(record,
+                          sherd_metadata_raise_floor(scan->metadata, key->partition, bounds))) {
+        change.bounds = true;
+        store->ops->apply(store, key, record, &change, NULL);
+    }
+    if (scan->queues->is_searching && cursor == &scan->main) find_undecided(scan, key, record);
+    sherd_local_clock_note_ballot(scan->clock, scan->partitions, key->partition,
+                                  sherd_ballot_max(bounds, state->floor));
+    if (record->count != 0)
+        sherd_local_clock_note_ballot(scan->clock, scan->partitions, key->partition,
+                                      record->entries[record->count - 1].ballot);
+    /* Of a cache that this node has come to decide about, or what could not be queued before. Also
+     * what was chosen to go: its delete may have failed, so it counts as going no more. */
+    struct sherd_cached cached = sherd_caches_find(scan->caches, key, record);
+    if (cached.heat == SHERD_HEAT_NONE)
+        sherd_caches_warm(scan->caches, key, record, cached, &found);
+    sherd_parity_regain(scan->parity, key, record);
+    /* One holder leads the round: the lowest slot (the background checks that it votes). */
+    if (state->holders == 0 || sherd_slots_first(state->holders) != state->slot) return;
+
+    struct sherd_queue_item item = {
+        .due_ms = scan->clock->now_ms, .hash = key->hash, .partition = key->partition};
+    if (state->clean && is_forgettable(scan, record)) sherd_queue_push(&scan->queues->dead, item);
+    if (is_chunk_due(scan, cursor, key, record) || is_decision_due(scan, key, record))
+        sherd_queue_push(&scan->queues->chunks, item);
+}
+
+/* Begins a round that finds all undecided entries. */
+static void begin_search(struct sherd_scan *scan)
+{
+    sherd_work_queues_begin_search(scan->queues);
+    scan->main.at = (struct sherd_store_key){0};
+    scan->main.again_ms = 0;
+}
+
+static void end_round(struct sherd_scan *scan, struct sherd_scan_cursor *cursor)
+{
+    cursor->again_ms = scan->clock->now_ms + SCAN_PAUSE_MS;
+    if (scan->queues->is_searching && cursor == &scan->main) {
+        scan->search_again_ms = scan->clock->now_ms + FIND_PAUSE_MS;
+        sherd_work_queues_end_search(scan->queues);
+    }
+    cursor->previous_ms = cursor->began_ms;
+    cursor->began_ms = scan->clock->wall_ms;
+    cursor->all_chunks = scan->clock->now_ms >= cursor->all_chunks_ms;
+    if (cursor->all_chunks) cursor->all_chunks_ms = scan->clock->now_ms + CHUNKS_ALL_MS;
+}
+
+/* What was deleted or has expired takes room until it is found: the more there is, the faster the
+ * scan. */
+static unsigned records_a_tick(const struct sherd_scan_cursor *cursor)
+{
+    return SCAN_RECORDS + (cursor->visited > 0 ? SCAN_MORE * cursor->gone / cursor->visited : 0);
+}
+
+/* On a disk a change takes room before it frees any, and a turn that does not fit is undone. */
+static bool has_room_to_change(const struct sherd_store *store)
+{
+    bool is_in_memory = store->ops->limit != NULL;
+
+    return is_in_memory || store->ops->has_room(store, 0, 0, true);
+}
+
+/* The main cursor enters the memory tier only while it looks for undecided entries. */
+static bool covers(const struct sherd_scan *scan, const struct sherd_scan_cursor *cursor,
+                   uint16_t partition)
+{
+    if (cursor == &scan->memory) return scan->stores->tiers.is_in_memory[partition];
+    return !scan->stores->tiers.is_in_memory[partition] || scan->queues->is_searching;
+}
+
+static void advance(struct sherd_scan *scan, struct sherd_scan_cursor *cursor,
+                    const struct sherd_store *store)
+{
+    struct sherd_store_key key;
+    struct sherd_record record;
+    struct sherd_slice slice = sherd_slice_of(store, SHERD_SLICE_US);
+    unsigned left;
+
+    if (scan->clock->now_ms < cursor->again_ms) return;
+    left = records_a_tick(cursor);
+    cursor->visited = cursor->gone = 0;
+    while (left > 0 && scan->records->broken == 0) {
+        int rc = covers(scan, cursor, cursor->at.partition)
+                     ? sherd_records_next(scan->records, &cursor->at, false, &key, &record)
+                     : 0;
+        if (rc < 0) return; /* here again, in the next tick */
+        if (rc == 0) {
+            cursor->at.partition = (uint16_t)((cursor->at.partition + 1) % scan->partitions->count);
+            cursor->at.key.size = 0;
+            cursor->at.hash = 0;
+            if (cursor->at.partition != 0) continue;
+            end_round(scan, cursor);
+            return;
+        }
+        memcpy(cursor->key, key.key.data, key.key.size);
+        cursor->at.hash = key.hash;
+        cursor->at.key = (struct sherd_bytes){cursor->key, key.key.size};
+        cursor->visited++;
+        cursor->gone +=
+            record.count == 1 && sherd_entry_is_gone(&record.entries[0], scan->clock->wall_ms);
+        bool stripped = strip_expired(scan, &cursor->at, &record);
+        if (!stripped || sherd_records_load(scan->records, &cursor->at, false, &record) == 0)
+            visit(scan, cursor, &record);
+        if ((stripped && !has_room_to_change(store)) || sherd_slice_is_over(slice)) return;
+        left--;
+    }
+}
+
+void sherd_scan_step(struct sherd_scan *scan)
+{
+    if (scan->clock->skew.is_unknown || scan->clock->skew.lead_ms != 0) return;
+    if (scan->stores->tiers.is_used) advance(scan, &scan->memory, scan->stores->tiers.memory);
+    if (scan->stores->main->ops->fault(scan->stores->main) < 0) return;
+    if (scan->queues->undecided_lost && !scan->queues->is_searching &&
+        scan->clock->now_ms >= scan->search_again_ms)
+        begin_search(scan);
+    if (scan->queues->is_searching) sherd_work_queues_continue_search(scan->queues);
+    advance(scan, &scan->main, scan->stores->main);
+}
