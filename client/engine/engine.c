@@ -9,47 +9,195 @@
 
 #include "client/base/clock.h"
 #include "client/base/test_hooks.h"
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
+#include "client/engine/resolve.h"
+#include "client/engine/routing.h"
 
 enum {
     DEFAULT_TIMEOUT_MS = 5000,
     DEFAULT_STRAGGLER_MS = 20,
     DEFAULT_WINDOW_BYTES = 64 << 20,
-    AWAY_US = 20000, /* longer between two polls, nobody polled */
-    MAP_MISSING_US = 100000,
-    TICK_US = 50000, /* as the peers'; ours only while anything is under way */
-    PACE_US = 10000,
+    AWAY_US = 20000,    /* longer between two polls, nobody polled */
+    TICK_US = 50000,    /* as the peers'; ours only while anything is under way */
     LINGER_US = 150000, /* and at most a tick more */
     DRAINS_MAX = 3,
-    FEARED_BYTES = SHERD_CONGESTION_BASE_BYTES / 8, /* a client begins with eight reads */
 };
 
-static int connect_first(struct sherd_engine *e, const struct sherd_engine_config *config)
-{
-    int rc = 0;
+_Static_assert((int)SHERD_TIMER_RUN != (int)SHERD_TIMER_CALL, "runs and calls share the timers");
 
-    if (config->self_node >= 0)
-        rc = sherd_peers_connect(&e->peers, e->self_endpoint, config->self_node);
-    for (size_t i = 0; rc == 0 && i < config->seed_count; i++)
-        rc = sherd_peers_connect(&e->peers, config->seeds[i], SHERD_NO_PEER_NODE);
-    /* A server's keeper wants to hear of it; a client rarely has anything to say to one. */
-    if (rc == 0 && config->self_node >= 0 && e->keeper[0])
-        rc = sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER);
-    return rc;
+/* A module calls only those that are listed before it. The one way back is through the handlers of
+ * the peers, which lead to `routing`. */
+struct sherd_engine {
+    struct sherd_engine_stats stats;
+    struct sherd_timers timers;
+    struct sherd_peers peers; /* also holds the time of this turn */
+
+    struct sherd_current_map current;
+    struct sherd_connector connector;
+    struct sherd_freshness freshness;
+    struct sherd_identity identity;
+    struct sherd_seeds seeds;
+    struct sherd_timekeeper timekeeper;
+
+    struct sherd_waiting waiting;
+    struct sherd_inbox inbox;
+    struct sherd_flow flow;
+    struct sherd_hedge hedge;
+    struct sherd_pool pool;
+    struct sherd_env_builder builder;
+    struct sherd_results results;
+    struct sherd_resolvers resolvers;
+    struct sherd_stepper stepper;
+    struct sherd_admission admission;
+
+    struct sherd_calls calls;
+    struct sherd_routing routing;
+
+    pid_t opener;
+    bool is_polling;
+    uint64_t flush_us; /* when something queued must leave */
+};
+
+/* ---- opening and closing ---- */
+
+static void init_cluster(struct sherd_engine *e, const struct sherd_engine_config *config)
+{
+    e->current = (struct sherd_current_map){.peers = &e->peers};
+    e->connector = (struct sherd_connector){
+        .peers = &e->peers,
+        .current = &e->current,
+        .self_node = config->self_node,
+    };
+    e->freshness = (struct sherd_freshness){.peers = &e->peers, .current = &e->current};
+    e->identity = (struct sherd_identity){
+        .peers = &e->peers,
+        .current = &e->current,
+        .self_node = config->self_node,
+    };
+    e->seeds = (struct sherd_seeds){
+        .peers = &e->peers,
+        .current = &e->current,
+        .is_server = config->self_node >= 0,
+    };
+    e->timekeeper = (struct sherd_timekeeper){
+        .peers = &e->peers,
+        .current = &e->current,
+        .identity = &e->identity,
+        .connector = &e->connector,
+    };
+    sherd_timekeeper_renew(&e->timekeeper);
+}
+
+static void init_operations(struct sherd_engine *e, const struct sherd_engine_config *config)
+{
+    uint32_t straggler_ms = config->straggler_ms ? config->straggler_ms : DEFAULT_STRAGGLER_MS;
+    bool has_namespace = config->ns && config->ns[0] != '\0';
+
+    e->waiting = (struct sherd_waiting){
+        .timeout_ms = config->timeout_ms ? config->timeout_ms : DEFAULT_TIMEOUT_MS,
+        .key_bytes_max = SHERD_KEY_BYTES_MAX - (has_namespace ? SHERD_KEY_PREFIX_BYTES : 0),
+    };
+    sherd_flow_init(&e->flow, &e->peers, MIN(straggler_ms, UINT32_MAX / 1000) * 1000);
+    e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
+    e->pool = (struct sherd_pool){
+        .timers = &e->timers,
+        .flow = &e->flow,
+        .inbox = &e->inbox,
+        .other_timers = SHERD_CALLS_MAX,
+    };
+    e->builder = (struct sherd_env_builder){
+        .peers = &e->peers,
+        .current = &e->current,
+        .timekeeper = &e->timekeeper,
+        .pool = &e->pool,
+        .flow = &e->flow,
+        .hedge = &e->hedge,
+    };
+    arc4random_buf(&e->builder.random_state, sizeof(e->builder.random_state));
+    e->results = (struct sherd_results){.pool = &e->pool, .flow = &e->flow};
+    e->resolvers = (struct sherd_resolvers){.waiting = &e->waiting, .builder = &e->builder};
+    e->stepper = (struct sherd_stepper){
+        .peers = &e->peers,
+        .timers = &e->timers,
+        .current = &e->current,
+        .identity = &e->identity,
+        .inbox = &e->inbox,
+        .pool = &e->pool,
+        .flow = &e->flow,
+        .hedge = &e->hedge,
+        .builder = &e->builder,
+        .resolvers = &e->resolvers,
+        .results = &e->results,
+    };
+    e->admission = (struct sherd_admission){
+        .peers = &e->peers,
+        .current = &e->current,
+        .connector = &e->connector,
+        .timekeeper = &e->timekeeper,
+        .freshness = &e->freshness,
+        .waiting = &e->waiting,
+        .pool = &e->pool,
+        .flow = &e->flow,
+        .stepper = &e->stepper,
+        .results = &e->results,
+        .is_server = config->self_node >= 0,
+    };
+}
+
+static void init_routing(struct sherd_engine *e)
+{
+    e->calls = (struct sherd_calls){
+        .peers = &e->peers,
+        .timers = &e->timers,
+        .current = &e->current,
+        .connector = &e->connector,
+        .identity = &e->identity,
+    };
+    e->routing = (struct sherd_routing){
+        .peers = &e->peers,
+        .current = &e->current,
+        .connector = &e->connector,
+        .freshness = &e->freshness,
+        .identity = &e->identity,
+        .seeds = &e->seeds,
+        .waiting = &e->waiting,
+        .inbox = &e->inbox,
+        .pool = &e->pool,
+        .builder = &e->builder,
+        .stepper = &e->stepper,
+        .calls = &e->calls,
+    };
+}
+
+static int init_peers(struct sherd_engine *e, const struct sherd_engine_config *config)
+{
+    e->peers.handlers = &sherd_routing_handlers;
+    e->peers.owner = &e->routing;
+    e->peers.stats = &e->stats;
+    e->peers.clock = &e->timekeeper.clock;
+    e->peers.straggler_us = e->flow.straggler_us;
+    e->peers.window_bytes = config->window_bytes ? config->window_bytes : DEFAULT_WINDOW_BYTES;
+    e->peers.now_us = sherd_clock_now_us();
+    return sherd_peers_init(&e->peers, config->zmq_context);
+}
+
+/* Returns false if the name, which may be NULL, does not fit. */
+static bool copy_name(char *to, const char *name, size_t size)
+{
+    return !name || strlcpy(to, name, size) < size;
 }
 
 static int open_engine(struct sherd_engine *e, const struct sherd_engine_config *config)
 {
+    struct sherd_connector *c = &e->connector;
     int rc;
 
-    if ((config->ns && strlcpy(e->ns_name, config->ns, sizeof(e->ns_name)) >= sizeof(e->ns_name)) ||
-        (config->keeper &&
-         strlcpy(e->keeper, config->keeper, sizeof(e->keeper)) >= sizeof(e->keeper)) ||
-        (config->self_endpoint && strlcpy(e->self_endpoint, config->self_endpoint,
-                                          sizeof(e->self_endpoint)) >= sizeof(e->self_endpoint)))
+    if (!copy_name(e->current.ns_name, config->ns, sizeof(e->current.ns_name)) ||
+        !copy_name(c->keeper, config->keeper, sizeof(c->keeper)) ||
+        !copy_name(c->self_endpoint, config->self_endpoint, sizeof(c->self_endpoint)))
         return -EINVAL;
     rc = sherd_timers_reserve(&e->timers, SHERD_CALLS_MAX);
-    return rc < 0 ? rc : connect_first(e, config);
+    return rc < 0 ? rc : sherd_connector_start(c, config->seeds, config->seed_count);
 }
 
 int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_engine **out)
@@ -59,25 +207,11 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
 
     *out = NULL;
     if (!e) return -ENOMEM;
-    arc4random_buf(&e->client, sizeof(e->client));
-    arc4random_buf(&e->random_state, sizeof(e->random_state));
-    e->timeout_ms = config->timeout_ms ? config->timeout_ms : DEFAULT_TIMEOUT_MS;
-    e->straggler_us =
-        MIN(config->straggler_ms ? config->straggler_ms : DEFAULT_STRAGGLER_MS, UINT32_MAX / 1000) *
-        1000;
-    e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
-    e->feared_bytes = FEARED_BYTES;
-    e->self_node = config->self_node;
     e->opener = getpid();
-    e->now_us = sherd_clock_now_us();
-    e->peers.handlers = &sherd_engine_handlers;
-    e->peers.owner = e;
-    e->peers.stats = &e->stats;
-    e->peers.clock = &e->clock;
-    e->peers.straggler_us = e->straggler_us;
-    e->peers.window_bytes = config->window_bytes ? config->window_bytes : DEFAULT_WINDOW_BYTES;
-    e->peers.now_us = e->now_us;
-    rc = sherd_peers_init(&e->peers, config->zmq_context);
+    init_cluster(e, config);
+    init_operations(e, config);
+    init_routing(e);
+    rc = init_peers(e, config);
     if (rc == 0) rc = open_engine(e, config);
     if (rc < 0) {
         sherd_engine_close(e);
@@ -87,13 +221,18 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     return 0;
 }
 
+static bool is_busy(const struct sherd_engine *e)
+{
+    return e->pool.active_runs > 0 || e->calls.active > 0 || e->waiting.first;
+}
+
 /* A write that is done may have a shard left for a straggler: if that goes now, nobody has to
  * repair it. Only where a poll calls nobody back. */
 static void wait_for_credit(struct sherd_engine *e)
 {
     uint64_t end_us = sherd_clock_now_us() + LINGER_US;
 
-    if (sherd_engine_is_busy(e) || e->push) return;
+    if (is_busy(e) || e->routing.push) return;
     while (sherd_engine_is_holding(e) && sherd_clock_now_us() < end_us)
         if (sherd_engine_poll(e, TICK_US / 1000) < 0) return;
 }
@@ -101,15 +240,14 @@ static void wait_for_credit(struct sherd_engine *e)
 void sherd_engine_close(struct sherd_engine *e)
 {
     if (!e) return;
-    sherd_runs_end_answered(e);
+    sherd_stepper_end_answered(&e->stepper);
     wait_for_credit(e);
     sherd_peers_fini(&e->peers);
-    sherd_runs_fini(e);
-    sherd_calls_fini(e);
+    sherd_pool_fini(&e->pool);
+    sherd_calls_fini(&e->calls);
     sherd_resolvers_fini(&e->resolvers);
     sherd_timers_fini(&e->timers);
-    sherd_map_ref_release(e->map);
-    sherd_codes_fini(&e->codes);
+    sherd_current_map_fini(&e->current);
     free(e);
 }
 
@@ -118,42 +256,36 @@ void sherd_engine_close(struct sherd_engine *e)
 /* The time of this turn, for everyone. */
 static void read_clock(struct sherd_engine *e)
 {
-    uint64_t now_us = sherd_clock_now_us(), passed_us = now_us - e->now_us;
+    uint64_t now_us = sherd_clock_now_us(), passed_us = now_us - e->peers.now_us;
 
-    e->now_us = now_us;
-    e->wall_ms = sherd_cluster_time_ms(&e->time, now_us);
     e->peers.now_us = now_us;
-    e->peers.wall_ms = e->wall_ms;
+    e->peers.wall_ms = sherd_cluster_time_ms(&e->timekeeper.time, now_us);
     e->peers.polled_us += passed_us;
-    sherd_pace_advance(&e->pace, now_us / PACE_US);
-    sherd_congestion_advance(&e->congestion, e->peers.polled_us, e->peers.round_trip_us);
-    /* Connections that share a full link differ by as much as they take. */
-    e->peers.straggler_us = MAX(e->straggler_us, MIN(e->congestion.flight_us, SHERD_LATE_US));
+    sherd_flow_advance(&e->flow);
 }
 
 static void run_timers(struct sherd_engine *e)
 {
     struct sherd_timer *timer;
 
-    while ((timer = sherd_timers_pop(&e->timers, e->now_us)) != NULL) {
+    while ((timer = sherd_timers_pop(&e->timers, e->peers.now_us)) != NULL) {
         char *at = (char *)timer;
         if (timer->kind == SHERD_TIMER_RUN)
-            sherd_run_timer(e,
-                            (struct sherd_run *)(void *)(at - offsetof(struct sherd_run, timer)));
+            sherd_stepper_timer(
+                &e->stepper, (struct sherd_run *)(void *)(at - offsetof(struct sherd_run, timer)));
         else
-            sherd_call_timer(
-                e, (struct sherd_call *)(void *)(at - offsetof(struct sherd_call, timer)));
+            sherd_calls_timer(&e->calls, timer);
     }
 }
 
 /* False: what is queued waits for the next wave. */
 static bool flush(struct sherd_engine *e)
 {
-    bool gathers =
-        e->active_runs >= SHERD_WAVE_RUNS_MIN && sherd_pace_bytes(&e->pace) <= SHERD_WAVE_BYTES_MAX;
+    bool gathers = e->pool.active_runs >= SHERD_WAVE_RUNS_MIN &&
+                   sherd_pace_bytes(&e->flow.in_flight) <= SHERD_WAVE_BYTES_MAX;
     uint64_t until_us = gathers ? sherd_peers_gather_until(&e->peers) : 0;
 
-    e->flush_us = until_us != 0 ? until_us : sherd_peers_flush(&e->peers, e->active_runs == 0);
+    e->flush_us = until_us != 0 ? until_us : sherd_peers_flush(&e->peers, e->pool.active_runs == 0);
     return until_us == 0;
 }
 
@@ -162,119 +294,104 @@ static void start_and_flush(struct sherd_engine *e)
     int drains = 0;
     bool flushed;
 
-    sherd_engine_renew_if_due(e);
-    sherd_runs_start_waiting(e);
-    sherd_inbox_drain(e);
+    if (sherd_timekeeper_must_renew(&e->timekeeper) && e->pool.active_runs == 0)
+        sherd_timekeeper_renew(&e->timekeeper);
+    sherd_admission_start(&e->admission);
+    sherd_stepper_drain(&e->stepper);
     do {
         flushed = flush(e);
-    } while (sherd_inbox_drain(e) && ++drains < DRAINS_MAX);
-    if (flushed) sherd_hook_flushed(e->now_us);
-    sherd_calls_fail(e);
+    } while (sherd_stepper_drain(&e->stepper) && ++drains < DRAINS_MAX);
+    if (flushed) sherd_hook_flushed(e->peers.now_us);
+    sherd_calls_end_failed(&e->calls);
 }
 
-/* Its PONG came, but not the map. */
-static bool has_failed_to_catch_up(const struct sherd_engine *e)
+static void check_servers(struct sherd_engine *e)
 {
-    return e->now_us < e->caught_up_us + SHERD_IDLE_US && sherd_engine_is_behind(e);
-}
-
-/* No node refuses what is written by a namespace's old rules. So the first operation after a pause
- * waits for a PONG, which tells of a newer map. Servers write by no rules. */
-static void wake_up(struct sherd_engine *e)
-{
-    if (!e->waiting_first || e->active_runs > 0 || e->self_node >= 0) return;
-    /* PINGs leave with this one: ticks may all fall between the operations of a light load. */
-    if (e->now_us > e->peers.ponged_us + SHERD_IDLE_US / 2) e->peers.tick_us = 0;
-    if (e->has_woken) return;
-    /* Not for each operation, where nobody answers. */
-    if (e->now_us < e->wake_until_us + SHERD_IDLE_US) return;
-    if (sherd_engine_was_idle(e))
-        e->version_told = 0;
-    else if (!has_failed_to_catch_up(e))
-        return;
-    e->wake_until_us = e->now_us + SHERD_GREET_US;
-    e->has_woken = true;
+    if (!e->current.map)
+        sherd_seeds_recount(&e->seeds, sherd_waiting_can_wait(&e->waiting, e->peers.now_us));
+    if (sherd_identity_check(&e->identity) && !e->current.map) sherd_seeds_break_tie(&e->seeds);
 }
 
 /* `away_us`: what passed since the last turn while nobody polled. It is not held against nodes:
- * only a part of it counts, and nothing for what they have sent meanwhile. */
-static void turn(struct sherd_engine *e, uint64_t away_us)
+ * only a part of it counts, and nothing for what they have sent meanwhile. Returns true if
+ * something has happened that the poll should return for. */
+static bool turn(struct sherd_engine *e, uint64_t away_us)
 {
     bool was_holding = sherd_engine_is_holding(e);
 
     sherd_peers_receive(&e->peers);
     e->peers.polled_us += away_us < AWAY_US ? away_us : AWAY_US;
-    sherd_engine_check_peers(e);
-    if (e->must_connect || (e->connect_us != 0 && e->connect_us <= e->now_us))
-        sherd_engine_connect(e);
-    sherd_inbox_drain(e);
+    check_servers(e);
+    sherd_connector_connect_if_due(&e->connector);
+    sherd_stepper_drain(&e->stepper);
     /* A connection changed in the pause. Polled, this would have greeted that node by now. */
-    if (e->peers.changed_us == e->now_us) e->greet_until_us = e->now_us + SHERD_GREET_US;
+    if (e->peers.changed_us == e->peers.now_us) sherd_connector_await_greetings(&e->connector);
     run_timers(e);
-    wake_up(e);
-    sherd_peers_tick(&e->peers, sherd_engine_is_busy(e));
-    if (e->peers.are_clocks_stale) sherd_engine_update_time(e);
-    e->are_all_well = sherd_engine_are_all_well(e);
-    if (e->waiting_first) sherd_runs_expire_waiting(e);
-    if ((!e->map || sherd_engine_lacks_namespace(e)) &&
-        e->now_us - e->map_asked_us >= MAP_MISSING_US)
-        sherd_engine_ask_map(e, NULL, 0);
+    /* Servers write by no rules, so an old map does them no harm. */
+    if (e->waiting.first && e->pool.active_runs == 0 && e->connector.self_node < 0)
+        sherd_freshness_wake_up(&e->freshness);
+    sherd_peers_tick(&e->peers, is_busy(e));
+    if (e->peers.are_clocks_stale) sherd_timekeeper_update(&e->timekeeper);
+    sherd_env_builder_survey(&e->builder);
+    if (e->waiting.first) sherd_admission_expire(&e->admission);
+    sherd_current_map_ask_if_missing(&e->current);
     start_and_flush(e);
-    if (was_holding && !sherd_engine_is_holding(e)) e->happened = true;
+    return (was_holding && !sherd_engine_is_holding(e)) || e->results.finished > 0 ||
+           e->calls.has_ended || e->routing.has_news;
 }
 
 static bool has_work(const struct sherd_engine *e)
 {
-    return e->must_connect || e->inbox_first || e->failed_calls ||
-           sherd_peers_must_check(&e->peers) || sherd_runs_can_start(e);
+    return e->connector.has_new_map || !sherd_inbox_is_empty(&e->inbox) || e->calls.first_failed ||
+           sherd_peers_must_check(&e->peers) || sherd_admission_can_start(&e->admission);
 }
 
 /* When the next turn is due, if nothing arrives before. */
 static uint64_t due_us(const struct sherd_engine *e)
 {
     uint64_t next_us = sherd_timers_next_us(&e->timers);
-    uint64_t paced_us = (e->pace.period + 1) * PACE_US;
+    uint64_t paced_us = sherd_flow_due_us(&e->flow);
     uint64_t look_us = sherd_peers_look_us(&e->peers);
 
-    if (has_work(e)) return e->now_us;
+    if (has_work(e)) return e->peers.now_us;
     if (look_us < next_us) next_us = look_us;
     /* Often, as in a caller's loop long sleeps hardly count as polled time. */
-    if (!e->map && e->peers.polled_us < e->seeds_until_us)
-        next_us = MIN(next_us, e->now_us + SHERD_MAP_AGAIN_US);
+    if (sherd_seeds_are_voting(&e->seeds))
+        next_us = MIN(next_us, e->peers.now_us + SHERD_MAP_AGAIN_US);
     if (e->flush_us < next_us) next_us = e->flush_us;
-    if (e->waiting_first && sherd_pace_is_full(&e->pace) && paced_us < next_us) next_us = paced_us;
-    if (e->connect_us != 0 && e->connect_us < next_us) next_us = e->connect_us;
-    if ((sherd_engine_is_busy(e) || !e->map || sherd_engine_is_holding(e)) &&
-        e->now_us + TICK_US < next_us)
-        next_us = e->now_us + TICK_US;
+    if (e->waiting.first && paced_us < next_us) next_us = paced_us;
+    if (e->connector.retry_us != 0 && e->connector.retry_us < next_us)
+        next_us = e->connector.retry_us;
+    if ((is_busy(e) || !e->current.map || sherd_engine_is_holding(e)) &&
+        e->peers.now_us + TICK_US < next_us)
+        next_us = e->peers.now_us + TICK_US;
     return next_us;
 }
 
 static int poll_until(struct sherd_engine *e, int timeout_ms)
 {
-    uint64_t begun_us = sherd_clock_now_us(), away_us = begun_us - e->now_us;
+    uint64_t begun_us = sherd_clock_now_us(), away_us = begun_us - e->peers.now_us;
     uint64_t end_us = UINT64_MAX, next_us;
     int rc;
 
-    e->finished = 0;
-    e->happened = false;
-    e->now_us = begun_us;
+    e->results.finished = 0;
+    e->calls.has_ended = e->routing.has_news = false;
+    e->peers.now_us = begun_us;
     if (timeout_ms >= 0) end_us = begun_us + (uint64_t)timeout_ms * 1000;
     for (;;) {
         uint64_t now_us = sherd_clock_now_us();
         next_us = due_us(e);
         if (end_us < next_us) next_us = end_us;
-        if (timeout_ms < 0 && !sherd_engine_is_busy(e)) next_us = now_us; /* nothing to wait for */
+        if (timeout_ms < 0 && !is_busy(e)) next_us = now_us; /* nothing to wait for */
         rc = sherd_peers_wait(&e->peers, next_us > now_us ? next_us - now_us : 0);
         read_clock(e);
-        e->peers.is_back = away_us > AWAY_US && e->active_runs == 0;
-        turn(e, away_us);
+        e->peers.is_back = away_us > AWAY_US && e->pool.active_runs == 0;
+        if (turn(e, away_us) || rc == -EINTR) break;
         away_us = 0;
-        if (rc == -EINTR || e->finished > 0 || e->happened) break;
         if (rc < 0) return rc;
-        if (e->now_us >= end_us || (timeout_ms < 0 && !sherd_engine_is_busy(e))) break;
+        if (e->peers.now_us >= end_us || (timeout_ms < 0 && !is_busy(e))) break;
     }
-    return e->finished;
+    return e->results.finished;
 }
 
 bool sherd_engine_is_inherited(const struct sherd_engine *e) { return e->opener != getpid(); }
@@ -292,7 +409,7 @@ int sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
     if (rc < 0) return rc;
     e->is_polling = true;
     rc = poll_until(e, timeout_ms);
-    if (rc > 0 && !sherd_engine_is_busy(e)) sherd_peers_withdraw(&e->peers);
+    if (rc > 0 && !is_busy(e)) sherd_peers_withdraw(&e->peers);
     e->is_polling = false;
     return rc;
 }
@@ -302,7 +419,7 @@ bool sherd_engine_is_holding(const struct sherd_engine *e)
     return sherd_peers_are_holding(&e->peers);
 }
 
-bool sherd_engine_has_waiting(const struct sherd_engine *e) { return e->waiting_first != NULL; }
+bool sherd_engine_has_waiting(const struct sherd_engine *e) { return e->waiting.first != NULL; }
 
 uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e) { return e->peers.round_trip_us; }
 
@@ -318,25 +435,73 @@ int sherd_engine_next_timeout_ms(const struct sherd_engine *e)
     return next_us > INT32_MAX ? INT32_MAX : (int)next_us;
 }
 
-/* ---- what is known ---- */
+/* ---- operations and calls ---- */
 
-const struct sherd_map *sherd_engine_map(const struct sherd_engine *e)
+int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
 {
-    return e->map ? e->map->map : NULL;
+    return sherd_waiting_add(&e->waiting, op);
 }
 
-const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *e) { return e->ns; }
+void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)
+{
+    sherd_admission_forget(&e->admission, op);
+}
+
+int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_asking how,
+                  sherd_resolve_handler *told, void *context, uint64_t tag)
+{
+    return sherd_resolvers_ask(&e->resolvers, id, how, told, context, tag);
+}
+
+int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
+                      uint32_t timeout_ms, sherd_call_done *done, void *context)
+{
+    int rc = sherd_calls_make(&e->calls, node, request, timeout_ms, done, context);
+
+    if (rc == 0) e->flush_us = 0; /* the next poll sends it before it waits */
+    return rc;
+}
+
+void sherd_engine_cancel(struct sherd_engine *e, const void *context)
+{
+    sherd_calls_cancel(&e->calls, context);
+}
+
+bool sherd_engine_take_frame(struct sherd_engine *e, struct sherd_bytes body, struct zmq_msg_t *out)
+{
+    return sherd_incoming_take(&e->peers.incoming, body, out);
+}
+
+void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, void *context)
+{
+    e->routing.push = handler;
+    e->routing.push_context = context;
+}
+
+const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e)
+{
+    return &e->stats;
+}
+
+/* ---- the map ---- */
+
+const struct sherd_map *sherd_engine_map(const struct sherd_engine *e) { return e->current.map; }
+
+const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *e)
+{
+    return e->current.ns;
+}
+
+void sherd_engine_refresh(struct sherd_engine *e) { sherd_current_map_ask(&e->current, NULL, 0); }
 
 bool sherd_engine_is_looking(const struct sherd_engine *e)
 {
-    return sherd_engine_lacks_namespace(e) && e->now_us - e->ns_missing_us < SHERD_NAMESPACE_US;
+    return sherd_current_map_is_looking(&e->current);
 }
 
-/* The map that a PONG tells of has as long again as the PONG had. */
-static bool is_catching_up(const struct sherd_engine *e, uint64_t begun_us)
+int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded)
 {
-    if (sherd_engine_is_behind(e)) return e->now_us < begun_us + SHERD_GREET_US + SHERD_GREET_US;
-    return sherd_engine_was_idle(e) && e->now_us < begun_us + SHERD_GREET_US;
+    return sherd_routing_take_map(&e->routing, encoded);
 }
 
 int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms)
@@ -344,28 +509,137 @@ int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms)
     uint64_t begun_us = sherd_clock_now_us(), most_us = timeout_ms * UINT64_C(1000) / 2;
     int rc;
 
-    /* Not for each call, where nobody answers. */
-    if (!e->map || begun_us <= MAX(e->peers.ponged_us, e->caught_up_us) + SHERD_IDLE_US) return 0;
-    e->version_told = 0;
+    if (!sherd_freshness_begin_catch_up(&e->freshness, begun_us)) return 0;
     rc = sherd_engine_poll(e, 0); /* connections may have ended meanwhile */
     for (size_t i = 0; i < e->peers.count; i++)
         sherd_peer_ping(&e->peers, e->peers.list[i]);
     e->flush_us = 0;
-    while (rc >= 0 && is_catching_up(e, begun_us) && e->now_us - begun_us < most_us)
+    while (rc >= 0 && sherd_freshness_is_catching_up(&e->freshness, begun_us) &&
+           e->peers.now_us - begun_us < most_us)
         rc = sherd_engine_poll(e, 1);
-    e->caught_up_us = e->now_us;
+    sherd_freshness_end_catch_up(&e->freshness);
     return MIN(rc, 0);
 }
 
-void sherd_engine_refresh(struct sherd_engine *e) { sherd_engine_ask_map(e, NULL, 0); }
+/* ---- the nodes ---- */
 
-void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, void *context)
+int sherd_engine_self_node(const struct sherd_engine *e) { return e->connector.self_node; }
+
+bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 {
-    e->push = handler;
-    e->push_context = context;
+    return sherd_identity_is_reachable(&e->identity, node);
 }
 
-const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e)
+bool sherd_engine_is_slow(const struct sherd_engine *e, uint16_t node)
 {
-    return &e->stats;
+    const struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+    return p && p->slow;
 }
+
+bool sherd_engine_is_of_other_cluster(const struct sherd_engine *e, uint16_t node)
+{
+    const struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+    return p && sherd_identity_is_foreign(&e->identity, p);
+}
+
+bool sherd_engine_incarnation_of(const struct sherd_engine *e, uint16_t node, uint64_t *out)
+{
+    const struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+
+    if (p) *out = p->incarnation;
+    return p != NULL;
+}
+
+uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought)
+{
+    struct sherd_peer *p;
+
+    /* It may be a seed that was left when a map moved its node. */
+    if (sherd_peers_connect(&e->peers, endpoint, SHERD_NO_PEER_NODE) < 0) return 0;
+    p = sherd_peers_at(&e->peers, endpoint);
+    if (sherd_identity_seek(&e->identity, p, sought)) e->flush_us = 0;
+    return p->state == SHERD_PEER_READY ? p->incarnation : 0;
+}
+
+void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts)
+{
+    sherd_identity_doubt_keeper(&e->identity, doubts);
+}
+
+int sherd_engine_connect_error(const struct sherd_engine *e) { return e->connector.error; }
+
+/* ---- time and ballots ---- */
+
+uint64_t sherd_engine_time_ms(const struct sherd_engine *e)
+{
+    return sherd_timekeeper_now_ms(&e->timekeeper);
+}
+
+uint64_t sherd_engine_turn_time_ms(const struct sherd_engine *e) { return e->peers.wall_ms; }
+
+bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
+{
+    *out = e->timekeeper.time.offset_us / 1000;
+    return e->timekeeper.time.is_known;
+}
+
+int sherd_engine_await_time(struct sherd_engine *e, uint32_t timeout_ms)
+{
+    uint64_t begun_us = sherd_clock_now_us(), timeout_us = timeout_ms * UINT64_C(1000);
+    int rc = 0;
+
+    while (rc >= 0 &&
+           (!e->timekeeper.time.is_known || sherd_timekeeper_has_doubts(&e->timekeeper)) &&
+           sherd_clock_now_us() - begun_us <
+               (e->timekeeper.time.is_known ? timeout_us / 2 : timeout_us))
+        rc = sherd_engine_poll(e, 1);
+    return MIN(rc, 0);
+}
+
+uint64_t sherd_engine_client(const struct sherd_engine *e) { return e->timekeeper.client; }
+
+void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us)
+{
+    end_us = MIN(end_us, sherd_clock_now_us() + e->waiting.timeout_ms * UINT64_C(1000));
+    /* An error of polling comes up again in the caller's first operation. */
+    if (!e->is_polling && sherd_engine_catch_up(e, sherd_clock_ms_until(end_us)) == 0)
+        (void)sherd_engine_await_time(e, sherd_clock_ms_until(end_us));
+    while (!e->is_polling &&
+           sherd_hlc_is_stranded(&e->timekeeper.clock, sherd_timekeeper_now_ms(&e->timekeeper))) {
+        bool may_help = is_busy(e) || e->timekeeper.pins == 0;
+
+        if (!may_help || sherd_clock_now_us() >= end_us || sherd_engine_poll(e, 1) < 0) break;
+    }
+    e->timekeeper.pins++;
+}
+
+void sherd_engine_unpin(struct sherd_engine *e) { e->timekeeper.pins--; }
+
+struct sherd_ballot sherd_engine_new_transaction_id(struct sherd_engine *e)
+{
+    return sherd_timekeeper_new_ballot(&e->timekeeper);
+}
+
+uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms)
+{
+    return sherd_timekeeper_clock_in(&e->timekeeper, ms);
+}
+
+/* ---- inspect.h ---- */
+
+struct sherd_peers *sherd_engine_peers(struct sherd_engine *e) { return &e->peers; }
+struct sherd_current_map *sherd_engine_current_map(struct sherd_engine *e) { return &e->current; }
+struct sherd_connector *sherd_engine_connector(struct sherd_engine *e) { return &e->connector; }
+struct sherd_freshness *sherd_engine_freshness(struct sherd_engine *e) { return &e->freshness; }
+struct sherd_identity *sherd_engine_identity(struct sherd_engine *e) { return &e->identity; }
+struct sherd_seeds *sherd_engine_seeds(struct sherd_engine *e) { return &e->seeds; }
+struct sherd_timekeeper *sherd_engine_timekeeper(struct sherd_engine *e) { return &e->timekeeper; }
+struct sherd_waiting *sherd_engine_waiting(struct sherd_engine *e) { return &e->waiting; }
+struct sherd_flow *sherd_engine_flow(struct sherd_engine *e) { return &e->flow; }
+struct sherd_hedge *sherd_engine_hedge(struct sherd_engine *e) { return &e->hedge; }
+struct sherd_pool *sherd_engine_pool(struct sherd_engine *e) { return &e->pool; }
+struct sherd_env_builder *sherd_engine_env_builder(struct sherd_engine *e) { return &e->builder; }
+struct sherd_stepper *sherd_engine_stepper(struct sherd_engine *e) { return &e->stepper; }
+struct sherd_admission *sherd_engine_admission(struct sherd_engine *e) { return &e->admission; }

@@ -7,17 +7,22 @@
  *
  * A turn (sherd_engine_poll): flush what callers queued; take what has arrived, in bounded batches;
  * step the operations concerned, carry out their effects; run due timers; flush; if nothing
- * happened, wait on epoll over the edge-triggered ZMQ_FDs, at most until the next timer. */
+ * happened, wait on epoll over the edge-triggered ZMQ_FDs, at most until the next timer.
+ *
+ * engine.c owns the modules and runs the turn. cluster/ holds what is known of the cluster, and
+ * operations/ takes an operation from its submission to its result. routing.h hands out answers. */
 #ifndef SHERD_CLIENT_ENGINE_ENGINE_H
 #define SHERD_CLIENT_ENGINE_ENGINE_H
 
 #include <sherd/sherd.h>
 
+#include "client/engine/caller.h"
 #include "client/net/stats.h"
 #include "coord/map/map.h"
 #include "coord/wire/message.h"
 
 struct sherd_engine;
+struct zmq_msg_t;
 
 struct sherd_engine_config {
     void *zmq_context;        /* NULL: the engine makes its own, with one IO thread */
@@ -47,8 +52,6 @@ int sherd_engine_next_timeout_ms(const struct sherd_engine *e);
 /* The callers' namespace, or NULL: no map yet, or none of the maps so far has it. Valid as a map.
  */
 const struct sherd_namespace *sherd_engine_namespace(const struct sherd_engine *e);
-
-enum { SHERD_NAMESPACE_US = 500000 }; /* so long one that no map has is looked for */
 
 /* Whether it is not in the map, but may have been made a moment ago: a newer one is on its way. */
 bool sherd_engine_is_looking(const struct sherd_engine *e);
@@ -85,15 +88,18 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded);
  * cluster): then `done` is not called. The first call to the keeper from a client begins to connect
  * to it, and is -ENOTCONN. In a client without a map, `node` is the seed at that place, once that
  * has said that it has none either. */
-typedef void sherd_call_done(void *context, const struct sherd_answer *answer);
 int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_request *request,
                       uint32_t timeout_ms, sherd_call_done *done, void *context);
+
+/* Within a call's `done`: keeps the answer's body where it is, for as long as the ZeroMQ message
+ * *out lives, which the caller closes. Returns false if the body has to be copied instead. */
+bool sherd_engine_take_frame(struct sherd_engine *e, struct sherd_bytes body,
+                             struct zmq_msg_t *out);
 
 /* Forgets the calls made with this context: their `done` will not be called. */
 void sherd_engine_cancel(struct sherd_engine *e, const void *context);
 
 /* Messages that a node or the keeper sends unasked (the keeper's SEAL and LIVE pushes). */
-typedef void sherd_push_handler(void *context, uint16_t from, const struct sherd_request *request);
 void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, void *context);
 
 /* The client of this engine's ballots, and the clock of one that it would make in so many ms. */
@@ -126,6 +132,12 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 /* Whether a node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
 
+/* Whether a node takes much longer to answer than most. */
+bool sherd_engine_is_slow(const struct sherd_engine *e, uint16_t node);
+
+/* The node of the server that this engine runs in, or -1 in a client. */
+int sherd_engine_self_node(const struct sherd_engine *e);
+
 /* Whether the server at a node's endpoint has shown the map of another cluster. */
 bool sherd_engine_is_of_other_cluster(const struct sherd_engine *e, uint16_t node);
 
@@ -143,6 +155,9 @@ int sherd_engine_connect_error(const struct sherd_engine *e);
  * has told it. The engine never reads this machine's wall clock, and starts no operation without
  * the time. While it is polled it asks each node for its clock once a second. */
 uint64_t sherd_engine_time_ms(const struct sherd_engine *e);
+
+/* The cluster's time as of the last turn, which reads no clock. */
+uint64_t sherd_engine_turn_time_ms(const struct sherd_engine *e);
 
 /* Polls until the time is known, and for half of `timeout_ms` at most until it is beyond doubt. 0,
  * or an error of sherd_engine_poll(). */
@@ -163,8 +178,5 @@ static inline bool sherd_engine_can_write(const struct sherd_engine *e,
 }
 
 const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e);
-
-/* Zeroes what an operation gives back, but its outcome; frees nothing. */
-void sherd_op_clear_results(struct sherd_op *op);
 
 #endif

@@ -3,9 +3,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <zmq.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/maps.h"
+#include "client/value/pieces.h"
 #include "coord/base/bytes.h"
+#include "coord/wire/wire.h"
 
 enum { DEFAULT_PAGE_BYTES = 1 << 20, DEFAULT_TIMEOUT_MS = 2000 };
 
@@ -94,7 +97,7 @@ static void take_item(struct stream *s)
         s->state = s->flags & SHERD_ANSWER_END ? STREAM_END : STREAM_EMPTY;
         return;
     }
-    s->hash = rc < 0 ? 0 : sherd_maps_hash_key(s->listing->engine->map->map, s->key);
+    s->hash = rc < 0 ? 0 : sherd_maps_hash_key(sherd_engine_map(s->listing->engine), s->key);
     if (rc < 0 || !was_asked_for(s) ||
         (cursor.size != 0 && sherd_listing_compare(s->hash, s->key, s->cursor_hash, cursor) <= 0)) {
         silence(s);
@@ -119,7 +122,7 @@ static bool keep_page(struct stream *s, struct sherd_bytes body)
     s->size = body.size;
     s->at = 0;
     s->page = body.data;
-    s->has_frame = sherd_incoming_take(&s->listing->engine->peers.incoming, body, &s->frame);
+    s->has_frame = sherd_engine_take_frame(s->listing->engine, body, &s->frame);
     if (s->has_frame) return true;
     if (body.size > s->capacity) {
         uint8_t *copy = realloc(s->copy, body.size);
@@ -281,7 +284,7 @@ static bool is_whole_from(const struct sherd_listing *l, uint32_t heard)
         sherd_map_partition(sherd_engine_map(l->engine), l->options.partition);
 
     if (l->options.salvages) return sherd_choose_meets_all_writes(p, heard);
-    return sherd_choose_is_absent(p, heard, l->engine->wall_ms);
+    return sherd_choose_is_absent(p, heard, sherd_engine_turn_time_ms(l->engine));
 }
 
 bool sherd_listing_is_whole(const struct sherd_listing *l) { return is_whole_from(l, l->heard); }
@@ -306,7 +309,7 @@ static void pass_by_laggards(struct sherd_listing *l)
         if (s->state != STREAM_WAITING && s->state != STREAM_EMPTY) continue;
         if (!sherd_engine_is_reachable(l->engine, s->node))
             late |= sherd_slot(s->slot);
-        else if (l->options.passes_slow && sherd_peers_of(&l->engine->peers, s->node)->slow)
+        else if (l->options.passes_slow && sherd_engine_is_slow(l->engine, s->node))
             slow |= sherd_slot(s->slot);
     }
     if (slow != 0 && is_whole_from(l, l->heard & ~(late | slow))) {
@@ -324,7 +327,7 @@ static bool misses_the_slow(const struct sherd_listing *l, const struct sherd_li
 
     if (!l->has_passed_slow) return false;
     sherd_choose(sherd_map_partition(sherd_engine_map(l->engine), l->options.partition),
-                 &key->answers, l->engine->wall_ms, &choice);
+                 &key->answers, sherd_engine_turn_time_ms(l->engine), &choice);
     return choice.verdict == SHERD_CHOICE_WAIT;
 }
 
@@ -370,7 +373,7 @@ static int add_stream(struct sherd_listing *l, const struct sherd_partition *p, 
     s->slot = slot;
     s->node = p->node[slot];
     s->is_voter = sherd_slots_has(p->voters, slot);
-    s->cursor_hash = sherd_maps_hash_key(l->engine->map->map, after);
+    s->cursor_hash = sherd_maps_hash_key(sherd_engine_map(l->engine), after);
     s->cursor_size = after.size;
     if (after.size != 0) memcpy(s->cursor, after.data, after.size);
     l->streams[l->stream_count++] = s;
@@ -382,7 +385,7 @@ static int add_stream(struct sherd_listing *l, const struct sherd_partition *p, 
 static bool is_asked(const struct sherd_listing *l, const struct sherd_partition *p, uint8_t slot)
 {
     if (l->options.slots != 0) return sherd_slots_has(l->options.slots, slot);
-    return sherd_slots_has(p->voters, slot) || p->node[slot] == l->engine->self_node;
+    return sherd_slots_has(p->voters, slot) || p->node[slot] == sherd_engine_self_node(l->engine);
 }
 
 static int add_streams(struct sherd_listing *l, const struct sherd_partition *p)

@@ -1,24 +1,14 @@
 /* resolve.h - asks what became of a transaction: looks at its decision record
- * (coord/map/decision.h).
- */
+ * (coord/map/decision.h). */
 #ifndef SHERD_CLIENT_ENGINE_RESOLVE_H
 #define SHERD_CLIENT_ENGINE_RESOLVE_H
 
 #include "client/engine/engine.h"
 #include "coord/map/decision.h"
 
-struct sherd_resolver;
-
-/* OK: COMMITTED; NOT_FOUND: ABORTED, or all that it wrote is known to be committed; LOST: nobody
- * will ever know; others: not decided, or nobody could be asked. `tag` is what was given. */
-typedef void sherd_resolve_handler(void *context, uint64_t tag, enum sherd_outcome outcome);
-
 /* `told` is called from a later poll, exactly once, unless the engine is closed before. 0, -ENOMEM:
  * it is not called. */
 int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_asking how,
                   sherd_resolve_handler *told, void *context, uint64_t tag);
-
-/* What was under way when the engine ended. */
-void sherd_resolvers_fini(struct sherd_resolver **first);
 
 #endif

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
 
 static struct sherd_client *open_client(const struct fake_cluster *c, uint32_t timeout_ms)
@@ -62,9 +62,10 @@ void greet_all(struct fixture *f)
 {
     uint64_t end_us = sherd_clock_now_us() + 20000000;
 
-    while (!f->client->engine->are_all_well && sherd_clock_now_us() < end_us)
+    while (!sherd_engine_env_builder(f->client->engine)->are_all_well &&
+           sherd_clock_now_us() < end_us)
         assert_true(sherd_poll(f->client, 10) >= 0);
-    assert_true(f->client->engine->are_all_well);
+    assert_true(sherd_engine_env_builder(f->client->engine)->are_all_well);
 }
 
 enum sherd_outcome set(struct fixture *f, const char *key, struct sherd_bytes value)

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "client/base/clock.h"
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "coord/operation/chunk.h"
 #include "tests/support/client_fixture.h"
 
@@ -177,7 +177,7 @@ static void stall_writes(struct fixture *f)
         assert_true(sherd_poll(f->client, 10) >= 0);
         assert_true(sherd_clock_now_us() < end_us);
     }
-    e->timeout_ms = STALL_MS;
+    sherd_engine_waiting(e)->timeout_ms = STALL_MS;
 }
 
 /* What waits for a quorum would look at its bytes when there is one again. */
@@ -189,9 +189,9 @@ static void who_gives_up_leaves_nothing_under_way(void **state)
 
     stall_writes(f);
     add(u, bytes, SIZE);
-    assert_int_equal(f->client->engine->active_runs, 2);
+    assert_int_equal(sherd_engine_pool(f->client->engine)->active_runs, 2);
     sherd_put_end(u);
-    assert_int_equal(f->client->engine->active_runs, 0);
+    assert_int_equal(sherd_engine_pool(f->client->engine)->active_runs, 0);
     free(bytes);
 }
 
@@ -205,9 +205,9 @@ static void a_chunk_that_starts_late_is_waited_for_only_until_then(void **state)
     stall_writes(f);
     add(u, bytes, SHERD_VALUE_MAX);
     assert_true(sherd_poll(f->client, 0) >= 0); /* the pace's period is the present one */
-    sherd_pace_take(&e->pace, SHERD_PACE_BYTES);
+    sherd_pace_take(&sherd_engine_flow(e)->in_flight, SHERD_PACE_BYTES);
     add(u, bytes, 1); /* only now is it a chunk */
-    assert_int_equal(e->active_runs, 1);
+    assert_int_equal(sherd_engine_pool(e)->active_runs, 1);
     sherd_put_end(u);
     free(bytes);
 }
@@ -215,7 +215,7 @@ static void a_chunk_that_starts_late_is_waited_for_only_until_then(void **state)
 /* Somebody else has the thread, for longer than an operation may take. */
 static void be_away(const struct fixture *f)
 {
-    uint64_t ms = f->client->engine->timeout_ms * UINT64_C(6) / 5;
+    uint64_t ms = sherd_engine_waiting(f->client->engine)->timeout_ms * UINT64_C(6) / 5;
 
     nanosleep(&(struct timespec){(time_t)(ms / 1000), (long)(ms % 1000) * 1000000}, NULL);
 }
@@ -229,7 +229,7 @@ static void the_caller_may_be_slow(void **state)
     struct sherd_op op;
     size_t got = 0;
 
-    f->client->engine->timeout_ms = 1500;
+    sherd_engine_waiting(f->client->engine)->timeout_ms = 1500;
     add(u, bytes, SHERD_VALUE_MAX + 1);
     be_away(f);
     add(u, bytes + SHERD_VALUE_MAX + 1, SIZE - SHERD_VALUE_MAX - 1);
@@ -319,7 +319,7 @@ static void in_a_cache_it_replaces_the_value_all_the_same(void **state)
     struct fixture *f = *state;
 
     assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
-    f->client->engine->map->map->namespaces.list[0].kind = SHERD_CACHE;
+    sherd_engine_current_map(f->client->engine)->ref->map->namespaces.list[0].kind = SHERD_CACHE;
     assert_int_equal(put_and_lose_a_chunk(f), SHERD_OK);
 }
 
@@ -360,7 +360,7 @@ static void a_value_that_leaves_a_cache_while_it_is_read_is_a_miss(void **state)
     struct sherd_download *d = open_value(f, "key", SIZE);
     assert_int_equal(sherd_delete(f->client, TEXT("key"), &outcome), 0);
     assert_int_equal(read_a_byte(d), SHERD_CONFLICT);
-    f->client->engine->map->map->namespaces.list[0].kind = SHERD_CACHE;
+    sherd_engine_current_map(f->client->engine)->ref->map->namespaces.list[0].kind = SHERD_CACHE;
     assert_int_equal(read_a_byte(d), SHERD_NOT_FOUND);
     sherd_get_end(d);
     free(bytes);
@@ -407,9 +407,9 @@ static void a_look_of_a_server_keeps_nothing_in_a_cache(void **state)
     struct sherd_op look = {.kind = SHERD_OP_LOOK, .key = TEXT("key")};
 
     greet_all(f);
-    f->client->engine->self_node = 0;
+    sherd_engine_admission(f->client->engine)->is_server = true;
     run(f, &look);
-    f->client->engine->self_node = -1;
+    sherd_engine_admission(f->client->engine)->is_server = false;
     assert_int_equal(look.outcome, SHERD_NOT_FOUND);
     assert_int_equal(f->cluster->noticed_reads, 0);
     run(f, &look);
@@ -461,7 +461,8 @@ static void no_more_is_sent_than_the_namespace_allows(void **state)
     enum sherd_outcome outcome = SHERD_OK;
 
     add(u, bytes, SIZE);
-    f->client->engine->map->map->namespaces.list[0].value_bytes_max = SIZE;
+    sherd_engine_current_map(f->client->engine)->ref->map->namespaces.list[0].value_bytes_max =
+        SIZE;
     assert_int_equal(sherd_put_write(u, (struct sherd_bytes){bytes, SIZE}, &outcome), 0);
     assert_int_equal(outcome, SHERD_TOO_BIG);
     assert_true(f->cluster->deletes > f->cluster->n); /* of more than one chunk */

@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
 
 static void test_one_node_down(void **state)
@@ -142,12 +142,12 @@ static void test_silent_node(void **state)
     const struct sherd_peer *silent;
 
     greet_all(f);
-    silent = sherd_peers_of(&e->peers, 5);
+    silent = sherd_peers_of(sherd_engine_peers(e), 5);
     atomic_store(&f->cluster->modes[5], FAKE_SILENT);
     assert_int_equal(set(f, "k", TEXT("v1")), SHERD_OK);
     assert_true(silent->straggling);
     /* A write that still waited for it would now last until it is late. */
-    e->straggler_us = 2 * SHERD_LATE_US;
+    sherd_engine_flow(e)->straggler_us = 2 * SHERD_LATE_US;
     assert_int_equal(set(f, "k", TEXT("v2")), SHERD_OK);
     assert_false(silent->late);
     check_value(f, "k", TEXT("v2"));
@@ -187,7 +187,7 @@ static void test_who_polls_seldom_forgives(void **state)
     struct sherd_peer *peer;
 
     assert_int_equal(set(f, "k", TEXT("value")), SHERD_OK);
-    peer = sherd_peers_of(&f->client->engine->peers, 0);
+    peer = sherd_peers_of(sherd_engine_peers(f->client->engine), 0);
     peer->straggling = true;
     while (peer->straggling && sherd_clock_now_us() < end_us) {
         struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("other")};
@@ -205,7 +205,7 @@ static void test_a_lost_ping_is_not_the_last(void **state)
 {
     enum { LIMIT_US = 5000000 };
     struct fixture *f = *state;
-    const struct sherd_peers *peers = &f->client->engine->peers;
+    const struct sherd_peers *peers = sherd_engine_peers(f->client->engine);
     uint64_t end_us = sherd_clock_now_us() + LIMIT_US;
     struct sherd_peer *peer;
 
@@ -272,9 +272,9 @@ static void test_endpoint_that_is_none(void **state)
     struct sherd_engine *e = f->client->engine;
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK); /* so there is a map */
-    strcpy(e->map->map->nodes[5].endpoint, "tcp://nowhere");
-    sherd_engine_connect(e);
-    assert_int_equal(e->connect_us, 0);
+    strcpy(sherd_engine_current_map(e)->ref->map->nodes[5].endpoint, "tcp://nowhere");
+    sherd_connector_connect(sherd_engine_connector(e));
+    assert_int_equal(sherd_engine_connector(e)->retry_us, 0);
 }
 
 /* What was on its way when a connection broke may have arrived: it proves nothing. */
@@ -416,7 +416,7 @@ static void test_no_votes_of_other_lives(void **state)
 static void test_no_votes_of_who_is_just_late(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
     int before = stop_two_after_a_set(f, FAKE_PAUSED);
 
     for (uint16_t node = 1; node < 3; node++) {

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "coord/map/decision.h"
 #include "tests/support/client_fixture.h"
 
@@ -79,7 +79,7 @@ static void the_window_grows_also_where_nodes_are_far(void **state)
 static void fall_silent(struct fixture *f)
 {
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    f->client->engine->congestion.arrived = (struct sherd_pace){0};
+    sherd_engine_flow(f->client->engine)->congestion.arrived = (struct sherd_pace){0};
     set_modes(f, FAKE_SILENT);
 }
 
@@ -106,18 +106,19 @@ static void forget_many(struct sherd_engine *e)
 {
     for (size_t i = 0; i < LEN(many.ops); i++)
         sherd_engine_forget(e, &many.ops[i]);
-    assert_int_equal(sherd_pace_bytes(&e->pace), 0);
-    assert_int_equal(sherd_pace_bytes(&e->congestion.flying), 0);
+    assert_int_equal(sherd_pace_bytes(&sherd_engine_flow(e)->in_flight), 0);
+    assert_int_equal(sherd_pace_bytes(&sherd_engine_flow(e)->congestion.flying), 0);
 }
 
 /* Polls until the pace has forgotten what began before, and gives how many are under way. */
 static size_t started_after_a_while(struct fixture *f)
 {
-    uint64_t period = f->client->engine->pace.period;
+    uint64_t period = sherd_engine_flow(f->client->engine)->in_flight.period;
 
-    for (int polls = 0; polls < 3 || f->client->engine->pace.period < period + 4; polls++)
+    for (int polls = 0;
+         polls < 3 || sherd_engine_flow(f->client->engine)->in_flight.period < period + 4; polls++)
         assert_int_equal(sherd_poll(f->client, 10), 0);
-    return f->client->engine->active_runs;
+    return sherd_engine_pool(f->client->engine)->active_runs;
 }
 
 /* Nobody answers, so none of them ends. But much has arrived just before: all start. */
@@ -129,14 +130,14 @@ static void large_writes_start_a_few_at_a_time(void **state)
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     set_modes(f, FAKE_SILENT);
     submit_many(f, SHERD_OP_SET);
-    sherd_pace_take(&e->congestion.arrived, 1 << 30);
+    sherd_pace_take(&sherd_engine_flow(e)->congestion.arrived, 1 << 30);
     assert_int_equal(sherd_poll(f->client, 0), 0);
-    assert_int_equal(e->active_runs, 4);
-    while (e->active_runs < LEN(many.ops)) {
-        sherd_pace_take(&e->congestion.arrived, 1 << 30);
+    assert_int_equal(sherd_engine_pool(e)->active_runs, 4);
+    while (sherd_engine_pool(e)->active_runs < LEN(many.ops)) {
+        sherd_pace_take(&sherd_engine_flow(e)->congestion.arrived, 1 << 30);
         assert_in_range(sherd_next_timeout_ms(f->client), 0, 10);
         assert_int_equal(sherd_poll(f->client, 1), 0);
-        assert_true(sherd_pace_bytes(&e->pace) <= SHERD_PACE_BYTES);
+        assert_true(sherd_pace_bytes(&sherd_engine_flow(e)->in_flight) <= SHERD_PACE_BYTES);
     }
     forget_many(e);
 }
@@ -149,7 +150,8 @@ static void while_nothing_arrives_no_more_than_the_base_is_sent(void **state)
     submit_many(f, SHERD_OP_SET);
     assert_int_equal(started_after_a_while(f), SHERD_CONGESTION_BASE_BYTES >> 20);
     forget_many(f->client->engine);
-    assert_int_equal(sherd_pace_bytes(&f->client->engine->congestion.arrived), 0);
+    assert_int_equal(sherd_pace_bytes(&sherd_engine_flow(f->client->engine)->congestion.arrived),
+                     0);
 }
 
 /* Whether a set of this size starts while the window is full, and these nodes owe an answer. */
@@ -161,11 +163,11 @@ static bool may_start(struct fixture *f, size_t size, uint32_t nodes)
     bool may;
 
     op.value = (struct sherd_bytes){value, size};
-    sherd_congestion_begin(&e->congestion, 2 * SHERD_CONGESTION_BASE_BYTES);
+    sherd_congestion_begin(&sherd_engine_flow(e)->congestion, 2 * SHERD_CONGESTION_BASE_BYTES);
     for (uint16_t node = 0; node < f->cluster->n; node++)
-        sherd_peers_of(&e->peers, node)->wave.last_id = nodes >> node & 1;
+        sherd_peers_of(sherd_engine_peers(e), node)->wave.last_id = nodes >> node & 1;
     assert_int_equal(sherd_submit(f->client, &op), 0);
-    may = sherd_runs_can_start(e);
+    may = sherd_admission_can_start(sherd_engine_admission(e));
     sherd_engine_forget(e, &op);
     return may;
 }
@@ -193,13 +195,14 @@ static void who_waits_for_a_quorum_leaves_the_window(void **state)
             sherd_poll(f->client, 10);
         assert_false(sherd_engine_is_reachable(e, node));
     }
-    e->congestion.arrived = (struct sherd_pace){0};
-    e->greet_until_us = 0; /* a busy machine may have made a pause, after which it would wait */
+    sherd_engine_flow(e)->congestion.arrived = (struct sherd_pace){0};
+    sherd_engine_connector(e)->greet_until_us =
+        0; /* a busy machine may have made a pause, after which it would wait */
     submit_many(f, SHERD_OP_SET);
     assert_int_equal(sherd_poll(f->client, 0), 0);
-    assert_true(e->active_runs > 0);
-    assert_int_equal(sherd_pace_bytes(&e->congestion.flying), 0);
-    assert_int_equal(sherd_pace_bytes(&e->congestion.arrived), 0);
+    assert_true(sherd_engine_pool(e)->active_runs > 0);
+    assert_int_equal(sherd_pace_bytes(&sherd_engine_flow(e)->congestion.flying), 0);
+    assert_int_equal(sherd_pace_bytes(&sherd_engine_flow(e)->congestion.arrived), 0);
     forget_many(e);
 }
 
@@ -233,8 +236,8 @@ static void check_decision_passes(struct fixture *f)
                           .key = sherd_decision_key(sherd_engine_new_transaction_id(e), key)};
 
     assert_int_equal(sherd_engine_submit(e, &op), 0);
-    sherd_runs_start_waiting(e);
-    assert_int_equal(e->active_writes, SHERD_WRITES_MAX + 1);
+    sherd_admission_start(sherd_engine_admission(e));
+    assert_int_equal(sherd_engine_pool(e)->active_writes, SHERD_WRITES_MAX + 1);
     sherd_engine_forget(e, &op);
 }
 
@@ -255,7 +258,8 @@ static void reads_pass_writes_that_wait_for_a_quorum(void **state)
     check_value(f, "k", TEXT("v"));
     sherd_engine_forget(e, &crowd[last]); /* the last that was passed */
     check_value(f, "k", TEXT("v"));
-    assert_false(sherd_runs_can_start(e)); /* else it would never sleep */
+    assert_false(
+        sherd_admission_can_start(sherd_engine_admission(e))); /* else it would never sleep */
     check_decision_passes(f);
 
     set_modes(f, FAKE_GOOD);
@@ -281,7 +285,7 @@ static void reads_start_slowly_until_some_were_small(void **state)
     set_modes(f, FAKE_SILENT);
     submit_many(f, SHERD_OP_GET);
     assert_int_equal(sherd_poll(f->client, 0), 0);
-    assert_int_equal(f->client->engine->active_runs, LEN(many.ops));
+    assert_int_equal(sherd_engine_pool(f->client->engine)->active_runs, LEN(many.ops));
     forget_many(f->client->engine);
 }
 
@@ -292,7 +296,7 @@ static enum sherd_outcome set_after(struct fixture *f, uint64_t waited_s)
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .timeout_ms = 60000};
 
     op.value = (struct sherd_bytes){value, sizeof(value)};
-    f->client->engine->congestion.flight_us = 40000000;
+    sherd_engine_flow(f->client->engine)->congestion.flight_us = 40000000;
     assert_int_equal(sherd_submit(f->client, &op), 0);
     op.size -= waited_s * 1000000; /* its deadline is there while it waits */
     assert_int_equal(sherd_client_wait(f->client, &op), 0);
@@ -304,9 +308,9 @@ static void what_has_waited_too_long_is_not_begun(void **state)
     struct fixture *f = *state;
 
     /* One set may count for nothing: it had to wait, or was answered between two polls. */
-    for (int i = 0; i < 100 && f->client->engine->congestion.flight_us == 0; i++)
+    for (int i = 0; i < 100 && sherd_engine_flow(f->client->engine)->congestion.flight_us == 0; i++)
         assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
-    assert_true(f->client->engine->congestion.flight_us > 0);
+    assert_true(sherd_engine_flow(f->client->engine)->congestion.flight_us > 0);
     assert_int_equal(set_after(f, 31), SHERD_TIMEOUT);
     check_value(f, "k", TEXT("old"));
     assert_int_equal(set_after(f, 10), SHERD_OK);
@@ -320,10 +324,10 @@ static void where_all_takes_long_the_last_node_has_as_long(void **state)
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v")};
 
     greet_all(f);
-    e->straggler_us = 1000;
+    sherd_engine_flow(e)->straggler_us = 1000;
     atomic_store(&f->cluster->modes[5], FAKE_SLOW);
     for (int i = 0; i < 4; i++) {
-        e->congestion.flight_us = SHERD_LATE_US;
+        sherd_engine_flow(e)->congestion.flight_us = SHERD_LATE_US;
         run(f, &op);
         assert_int_equal(op.shards_held, 6);
     }
@@ -351,11 +355,11 @@ static void a_silent_node_does_not_make_writes_look_long(void **state)
     struct sherd_engine *e = f->client->engine;
 
     greet_all(f);
-    e->straggler_us = STRAGGLER_US;
-    e->congestion.flight_us = 0;
+    sherd_engine_flow(e)->straggler_us = STRAGGLER_US;
+    sherd_engine_flow(e)->congestion.flight_us = 0;
     atomic_store(&f->cluster->modes[5], FAKE_SILENT);
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    assert_in_range(e->congestion.flight_us, 1, STRAGGLER_US / 8 - 1);
+    assert_in_range(sherd_engine_flow(e)->congestion.flight_us, 1, STRAGGLER_US / 8 - 1);
 }
 
 /* Else the window would grow by twice what the link has carried. */
@@ -364,7 +368,7 @@ static void a_value_of_a_transaction_arrives_once(void **state)
     static uint8_t value[1 << 20];
     struct fixture *f = *state;
     struct sherd_engine *e = f->client->engine;
-    struct sherd_congestion *c = &e->congestion;
+    struct sherd_congestion *c = &sherd_engine_flow(e)->congestion;
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_txn *t = NULL;
 
@@ -376,7 +380,7 @@ static void a_value_of_a_transaction_arrives_once(void **state)
     assert_int_equal(sherd_txn_commit(t, &outcome, NULL), 0);
     assert_int_equal(outcome, SHERD_OK);
     sherd_txn_end(t);
-    while (e->active_runs > 0 || sherd_engine_has_waiting(e)) /* the COMMITs */
+    while (sherd_engine_pool(e)->active_runs > 0 || sherd_engine_has_waiting(e)) /* the COMMITs */
         sherd_poll(f->client, 10);
     assert_in_range(sherd_pace_bytes(&c->arrived), sizeof(value), 2 * sizeof(value) - 1);
 }
@@ -397,7 +401,7 @@ static void a_chunk_has_begun_when_its_write_returns(void **state)
         assert_int_equal(sherd_put_write(u, (struct sherd_bytes){chunk, sizeof(chunk)}, &outcome),
                          0);
         sherd_poll(f->client, 0);
-        sherd_pace_take(&e->pace, SHERD_PACE_BYTES);
+        sherd_pace_take(&sherd_engine_flow(e)->in_flight, SHERD_PACE_BYTES);
         assert_int_equal(sherd_put_write(u, TEXT("one more"), &outcome), 0);
         assert_int_equal(outcome, SHERD_OK);
         assert_false(sherd_engine_has_waiting(e));
@@ -410,10 +414,10 @@ static void answers_are_heard_and_timed(void **state)
     struct fixture *f = *state;
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    assert_true(sherd_peers_of(&f->client->engine->peers, 0)->heard_us > 0);
-    f->client->engine->peers.tick_us = 0;
+    assert_true(sherd_peers_of(sherd_engine_peers(f->client->engine), 0)->heard_us > 0);
+    sherd_engine_peers(f->client->engine)->tick_us = 0;
     sherd_poll(f->client, 0);
-    assert_true(f->client->engine->peers.round_trip_us > 0);
+    assert_true(sherd_engine_peers(f->client->engine)->round_trip_us > 0);
 }
 
 static void not_all_are_well_once_a_session_ends(void **state)
@@ -421,18 +425,18 @@ static void not_all_are_well_once_a_session_ends(void **state)
     struct sherd_engine *e = ((struct fixture *)*state)->client->engine;
 
     greet_all(*state);
-    sherd_peers_disconnect(&e->peers, sherd_peers_of(&e->peers, 1));
-    assert_false(e->are_all_well);
+    sherd_peers_disconnect(sherd_engine_peers(e), sherd_peers_of(sherd_engine_peers(e), 1));
+    assert_false(sherd_engine_env_builder(e)->are_all_well);
 }
 
 static void misses_do_not_count_as_large_reads(void **state)
 {
     struct fixture *f = *state;
 
-    f->client->engine->read_bytes = 1 << 20;
+    sherd_engine_flow(f->client->engine)->read_bytes = 1 << 20;
     for (int i = 0; i < 32; i++)
         run(f, &(struct sherd_op){.kind = SHERD_OP_GET, .key = TEXT("none")});
-    assert_true(f->client->engine->read_bytes < 32 << 10);
+    assert_true(sherd_engine_flow(f->client->engine)->read_bytes < 32 << 10);
 }
 
 static void reads_that_fail_do_not_count_as_small(void **state)
@@ -441,11 +445,11 @@ static void reads_that_fail_do_not_count_as_small(void **state)
     struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 50};
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    f->client->engine->read_bytes = 1 << 20;
+    sherd_engine_flow(f->client->engine)->read_bytes = 1 << 20;
     set_modes(f, FAKE_SILENT);
     run(f, &op);
     assert_int_not_equal(op.outcome, SHERD_OK);
-    assert_int_equal(f->client->engine->read_bytes, 1 << 20);
+    assert_int_equal(sherd_engine_flow(f->client->engine)->read_bytes, 1 << 20);
 }
 
 /* Four nodes hold a write that nobody decides. */
@@ -469,14 +473,14 @@ static void an_eviction_that_reads_waits_for_others_that_do(void **state)
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     leave_undecided(f, "k");
-    e->evicting_bytes = e->peers.window_bytes;
+    sherd_engine_flow(e)->evicting_bytes = sherd_engine_peers(e)->window_bytes;
     assert_int_equal(sherd_engine_submit(e, &op), 0);
     for (int i = 0; i < 30; i++)
         assert_int_equal(sherd_engine_poll(e, 10), 0);
-    e->evicting_bytes = 0;
+    sherd_engine_flow(e)->evicting_bytes = 0;
     assert_int_equal(sherd_client_wait(f->client, &op), 0);
     assert_int_equal(op.outcome, SHERD_OK);
-    assert_int_equal(e->evicting_bytes, 0);
+    assert_int_equal(sherd_engine_flow(e)->evicting_bytes, 0);
 }
 
 static enum sherd_outcome remove_as(struct fixture *f, enum sherd_op_kind kind,
@@ -548,7 +552,7 @@ static void a_commit_leaves_when_the_client_is_closed(void **state)
     uint64_t end_us = sherd_clock_now_us() + 5000000;
 
     greet_all(f);
-    f->client->engine->straggler_us = 5000000;
+    sherd_engine_flow(f->client->engine)->straggler_us = 5000000;
     atomic_store(&f->cluster->modes[1], FAKE_SILENT);
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_OK);

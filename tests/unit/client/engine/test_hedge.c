@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
 
 /* Waves of 256 answers, of which every other takes a little longer. */
@@ -40,7 +40,7 @@ static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
     set_modes(f, FAKE_SLOW);
     for (int i = 0; i < 4; i++)
         check_value(f, "k", TEXT("v"));
-    assert_true(e->hedge.delay_us > 4 * SHERD_HEDGE_FIRST_US);
+    assert_true(sherd_engine_hedge(e)->delay_us > 4 * SHERD_HEDGE_FIRST_US);
 }
 
 static void a_node_is_waited_for_only_while_it_may_be_answering(void **state)
@@ -64,16 +64,16 @@ static struct sherd_run *read_behind_queues(struct fixture *f, struct sherd_op *
     greet_all(f);
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     set_modes(f, FAKE_SILENT);
-    run = e->free_runs;
+    run = sherd_engine_pool(e)->free_runs;
     *op = (struct sherd_op){.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 60000};
     assert_int_equal(sherd_submit(f->client, op), 0);
     assert_int_equal(sherd_poll(f->client, 0), 0);
-    e->hedge.delay_us = SHERD_HEDGE_US_MAX;
-    e->are_all_well = false;
+    sherd_engine_hedge(e)->delay_us = SHERD_HEDGE_US_MAX;
+    sherd_engine_env_builder(e)->are_all_well = false;
     for (uint16_t node = 0; node < f->cluster->n; node++) {
-        struct sherd_peer *p = sherd_peers_of(&e->peers, node);
+        struct sherd_peer *p = sherd_peers_of(sherd_engine_peers(e), node);
         p->slow = p->late = p->straggling = p->overdue = false;
-        p->heard_us = e->peers.polled_us;
+        p->heard_us = sherd_engine_peers(e)->polled_us;
         p->ponged_id = run->ping_before;
         p->wave.last_id = 1;
     }
@@ -86,7 +86,8 @@ static uint32_t queued_nodes(struct sherd_engine *e, const struct sherd_run *run
     struct sherd_env env;
     uint32_t nodes = 0;
 
-    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
+    sherd_env_builder_build(sherd_engine_env_builder(e), run,
+                            &(struct sherd_event){.kind = SHERD_EVENT_TIMER}, &env);
     for (uint32_t rest = env.queued; rest != 0; rest &= rest - 1)
         nodes |= 1U << run->op.partition->node[sherd_slots_first(rest)];
     return nodes;
@@ -99,12 +100,12 @@ static void a_read_is_told_whose_answers_are_coming(void **state)
     struct sherd_op op;
     struct sherd_run *run = read_behind_queues(f, &op);
 
-    sherd_peers_of(&e->peers, 0)->slow = true;
-    sherd_peers_of(&e->peers, 1)->heard_us -= SHERD_HEDGE_QUIET_US_MAX;
-    sherd_peers_of(&e->peers, 2)->ponged_id++;
-    sherd_peers_of(&e->peers, 3)->late = true;
+    sherd_peers_of(sherd_engine_peers(e), 0)->slow = true;
+    sherd_peers_of(sherd_engine_peers(e), 1)->heard_us -= SHERD_HEDGE_QUIET_US_MAX;
+    sherd_peers_of(sherd_engine_peers(e), 2)->ponged_id++;
+    sherd_peers_of(sherd_engine_peers(e), 3)->late = true;
     assert_int_equal(queued_nodes(e, run), 1 << 4 | 1 << 5);
-    run->op.deadline_us = e->now_us;
+    run->op.deadline_us = sherd_engine_peers(e)->now_us;
     assert_int_equal(queued_nodes(e, run), 0);
     sherd_engine_forget(e, &op);
 }
@@ -119,8 +120,8 @@ static void on_an_idle_link_no_hedge_is_put_off(void **state)
 
     assert_int_not_equal(queued_nodes(e, run), 0);
     for (uint16_t node = 2; node < f->cluster->n; node++) {
-        sherd_peers_of(&e->peers, node)->wave.last_id = 0;
-        sherd_peers_of(&e->peers, node)->queued_count = 0;
+        sherd_peers_of(sherd_engine_peers(e), node)->wave.last_id = 0;
+        sherd_peers_of(sherd_engine_peers(e), node)->queued_count = 0;
     }
     assert_int_equal(queued_nodes(e, run), 0);
     sherd_engine_forget(e, &op);
@@ -134,16 +135,17 @@ static void a_silent_node_does_not_make_reads_look_long(void **state)
     const struct sherd_run *last;
 
     greet_all(f);
-    e->peers.tick_us = UINT64_MAX; /* nobody is judged: the first slot is asked first */
-    e->straggler_us = SHERD_LATE_US;
+    sherd_engine_peers(e)->tick_us =
+        UINT64_MAX; /* nobody is judged: the first slot is asked first */
+    sherd_engine_flow(e)->straggler_us = SHERD_LATE_US;
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    last = e->free_runs;
-    e->hedge.delay_us = SHERD_HEDGE_US_MAX;
-    e->congestion.flight_us = 0;
+    last = sherd_engine_pool(e)->free_runs;
+    sherd_engine_hedge(e)->delay_us = SHERD_HEDGE_US_MAX;
+    sherd_engine_flow(e)->congestion.flight_us = 0;
     atomic_store(&f->cluster->modes[last->op.partition->node[0]], FAKE_SILENT);
     check_value(f, "k", TEXT("v"));
     assert_int_not_equal(stats_of(f)->hedges, 0);
-    assert_int_equal(e->congestion.flight_us, 0);
+    assert_int_equal(sherd_engine_flow(e)->congestion.flight_us, 0);
 }
 
 /* The slots that a read would ask first, were it to begin now. */
@@ -151,18 +153,19 @@ static uint32_t favoured_now(struct sherd_engine *e, const struct sherd_run *run
 {
     struct sherd_env env;
 
-    e->are_all_well = sherd_engine_are_all_well(e);
-    sherd_run_env(e, run, &(struct sherd_event){.kind = SHERD_EVENT_START}, &env);
+    sherd_env_builder_survey(sherd_engine_env_builder(e));
+    sherd_env_builder_build(sherd_engine_env_builder(e), run,
+                            &(struct sherd_event){.kind = SHERD_EVENT_START}, &env);
     return env.favoured;
 }
 
 /* The read's hedge is due, while it has not heard `silent`. */
 static void hedge_now(struct sherd_engine *e, struct sherd_run *run, uint32_t silent)
 {
-    e->hedge.delay_us = SHERD_HEDGE_FIRST_US;
+    sherd_engine_hedge(e)->delay_us = SHERD_HEDGE_FIRST_US;
     run->first_silent = silent;
-    run->op.due_us = run->op.phase_due_us = run->op.reader.due_us = e->now_us;
-    sherd_run_timer(e, run);
+    run->op.due_us = run->op.phase_due_us = run->op.reader.due_us = sherd_engine_peers(e)->now_us;
+    sherd_stepper_timer(sherd_engine_stepper(e), run);
 }
 
 static void who_made_a_read_hedge_is_passed_by_until_it_answers(void **state)
@@ -171,17 +174,18 @@ static void who_made_a_read_hedge_is_passed_by_until_it_answers(void **state)
     struct sherd_engine *e = f->client->engine;
     struct sherd_op op;
     struct sherd_run *run = read_behind_queues(f, &op);
-    struct sherd_peer *first = sherd_peers_of(&e->peers, run->op.partition->node[0]);
+    struct sherd_peer *first = sherd_peers_of(sherd_engine_peers(e), run->op.partition->node[0]);
 
     hedge_now(e, run, 0x07); /* the others would be too few */
     assert_int_equal(favoured_now(e, run), 0);
     hedge_now(e, run, 0x01);
     assert_int_equal(favoured_now(e, run), 0x3e);
-    sherd_peer_note_pong(&e->peers, first, &first->pings[first->ping_first]);
+    sherd_peer_note_pong(sherd_engine_peers(e), first, &first->pings[first->ping_first]);
     assert_int_equal(favoured_now(e, run), 0);
-    assert_true(e->are_all_well);
+    assert_true(sherd_engine_env_builder(e)->are_all_well);
     first->slow = true;
-    assert_false(sherd_engine_are_all_well(e));
+    sherd_env_builder_survey(sherd_engine_env_builder(e));
+    assert_false(sherd_engine_env_builder(e)->are_all_well);
     sherd_engine_forget(e, &op);
 }
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "client/engine/listing.h"
 #include "coord/operation/watch_origin.h"
 #include "tests/support/client_fixture.h"
@@ -161,7 +161,7 @@ static void a_node_that_is_behind_is_done_without(void **state)
 /* The first `count` nodes are slow, for some seconds. */
 static void make_slow(struct fixture *f, uint16_t count)
 {
-    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
 
     for (uint16_t node = 0; node < f->cluster->n; node++) {
         sherd_peers_of(ps, node)->slow = node < count;
@@ -176,7 +176,7 @@ static enum sherd_listing_state list_beside(struct fixture *f, uint16_t slow, ui
 {
     const struct sherd_listing_options options = {
         .passes_late = true, .passes_slow = true, .timeout_ms = 60000};
-    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
     struct sherd_listing *l = NULL;
     struct sherd_listed listed;
     enum sherd_listing_state state;

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "coord/map/decision.h"
 #include "tests/support/client_fixture.h"
 
@@ -69,13 +69,13 @@ static void an_operation_without_a_run_waits_for_the_next_turn(void **state)
         ops[i] = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("k")};
         assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
         cannot_grow = i == SHERD_RUNS_CHUNK;
-        sherd_runs_start_waiting(e);
+        sherd_admission_start(sherd_engine_admission(e));
     }
     cannot_grow = false;
-    assert_int_equal(e->waiting_count, 1);
-    assert_false(sherd_runs_can_start(e));
-    sherd_runs_start_waiting(e); /* memory is back */
-    assert_int_equal(e->waiting_count, 0);
+    assert_int_equal(sherd_engine_waiting(e)->count, 1);
+    assert_false(sherd_admission_can_start(sherd_engine_admission(e)));
+    sherd_admission_start(sherd_engine_admission(e)); /* memory is back */
+    assert_int_equal(sherd_engine_waiting(e)->count, 0);
     assert_int_equal(sherd_client_wait(f->client, &ops[SHERD_RUNS_CHUNK]), 0);
     assert_int_equal(ops[SHERD_RUNS_CHUNK].outcome, SHERD_OK);
 }

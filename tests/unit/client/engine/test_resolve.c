@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "client/engine/resolve.h"
 #include "coord/operation/transaction.h"
 #include "tests/support/client_fixture.h"
@@ -126,12 +126,12 @@ static void test_who_is_outbid_stays_away_but_not_its_own_client(void **state)
     for (unsigned round = 0; round < 10; round++) {
         struct sherd_ballot id = new_id(f);
         struct answers a = {0};
-        uint64_t began_us = e->now_us;
+        uint64_t began_us = sherd_engine_peers(e)->now_us;
         for (unsigned i = round; i < round + 2; i++)
             ask(f, id, hows[i % 2], &a, i % 2);
         await(f, &a, 2);
         assert_int_equal(a.of[0], SHERD_NOT_FOUND);
-        was_away = was_away || sherd_met_is_away(&e->met, id, began_us);
+        was_away = was_away || sherd_met_is_away(&sherd_engine_env_builder(e)->met, id, began_us);
     }
     assert_true(was_away);
 }

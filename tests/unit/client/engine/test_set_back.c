@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "client/base/clock.h"
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
 
 enum { HOUR_MS = 3600000, LARGE_SIZE = SHERD_VALUE_MAX + 1 };
@@ -42,7 +42,8 @@ static bool is_ahead_by(const struct fixture *f, int64_t ahead_ms)
 /* As if the client had drawn a ballot while the nodes' clocks were an hour ahead for a moment. */
 static void leap(struct fixture *f)
 {
-    sherd_hlc_next(&f->client->engine->clock, sherd_now_ms(f->client) + HOUR_MS);
+    sherd_hlc_next(&sherd_engine_timekeeper(f->client->engine)->clock,
+                   sherd_now_ms(f->client) + HOUR_MS);
 }
 
 static void test_expiry_goes_by_the_nodes(void **state)
@@ -130,7 +131,7 @@ static void test_what_is_under_way_ends_first(void **state)
     greet_all(f);
     set_modes(f, FAKE_SILENT);
     assert_int_equal(sherd_submit(f->client, &first), 0);
-    while (f->client->engine->active_runs == 0 && first.internal)
+    while (sherd_engine_pool(f->client->engine)->active_runs == 0 && first.internal)
         assert_true(sherd_poll(f->client, 1) >= 0);
     leap(f);
     assert_int_equal(sherd_submit(f->client, &second), 0);

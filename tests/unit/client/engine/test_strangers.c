@@ -8,21 +8,22 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
 
 enum { PATIENCE_US = 20000000, STRANGER = 3, CLAIMED = 77 };
 
 static struct sherd_peer *peer_of(const struct fixture *f, uint16_t node)
 {
-    return sherd_peers_of(&f->client->engine->peers, node);
+    return sherd_peers_of(sherd_engine_peers(f->client->engine), node);
 }
 
 /* It comes back as a life that the map does not know. */
 static void restart_as(struct fixture *f, enum fake_mode mode)
 {
     greet_all(f);
-    f->client->engine->check_peers_us = UINT64_MAX; /* it looks when a test says so */
+    sherd_engine_identity(f->client->engine)->check_us =
+        UINT64_MAX; /* it looks when a test says so */
     f->cluster->modes[STRANGER] = FAKE_DOWN;
     POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_DOWN);
     f->cluster->modes[STRANGER] = (int)mode;
@@ -67,7 +68,7 @@ static void a_stranger_that_had_no_map_is_asked_again(void **state)
     restart_as(f, FAKE_GOOD);
     POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(e, STRANGER));
     peer_of(f, STRANGER)->cluster = 0;
-    e->check_peers_us = 0;
+    sherd_engine_identity(e)->check_us = 0;
     POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(e, STRANGER));
 }
 
@@ -77,7 +78,7 @@ static bool is_left(struct fixture *f)
     struct sherd_engine *e = f->client->engine;
     uint64_t session = peer_of(f, STRANGER)->session;
 
-    e->check_peers_us = 0;
+    sherd_engine_identity(e)->check_us = 0;
     assert_true(sherd_poll(f->client, 0) >= 0);
     POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
     return peer_of(f, STRANGER)->session != session;
@@ -99,7 +100,8 @@ static void a_new_life_is_left_only_if_it_is_another_nodes(void **state)
     restart_as(f, FAKE_GOOD);
     POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->cluster != 0);
     assert_false(is_left(f));
-    f->client->engine->map->map->nodes[0].incarnation = peer_of(f, STRANGER)->incarnation;
+    sherd_engine_current_map(f->client->engine)->ref->map->nodes[0].incarnation =
+        peer_of(f, STRANGER)->incarnation;
     assert_true(is_left(f));
 }
 
@@ -136,7 +138,7 @@ static void a_life_that_was_replaced_is_left(void **state)
     struct sherd_engine *e = f->client->engine;
 
     greet_all(f);
-    e->check_peers_us = UINT64_MAX;
+    sherd_engine_identity(e)->check_us = UINT64_MAX;
     for (unsigned version = 2; version <= 3; version++) {
         for (unsigned i = 0; i < f->cluster->n; i++) /* else it would be known as another node */
             f->cluster->replaced[i]++;
@@ -241,7 +243,8 @@ static void the_first_map_is_that_of_most_seeds(void **state)
     set_up(state);
     f = *state;
     e = open_with_seeds(f, row->seeds, row->who == SERVER ? 5 : -1);
-    if (row->who == PATIENT_CLIENT) e->seeds_until_us = e->check_peers_us = UINT64_MAX;
+    if (row->who == PATIENT_CLIENT)
+        sherd_engine_seeds(e)->until_us = sherd_engine_identity(e)->check_us = UINT64_MAX;
     found = elect(f, e, row->finds);
     sherd_engine_close(e);
     tear_down(state);
@@ -253,7 +256,7 @@ static void a_seed_that_is_gone_has_no_vote(void **state)
     struct fixture *f = *state;
     struct sherd_engine *e = open_with_seeds(f, "fg", -1);
 
-    e->seeds_until_us = e->check_peers_us = UINT64_MAX;
+    sherd_engine_seeds(e)->until_us = sherd_engine_identity(e)->check_us = UINT64_MAX;
     assert_int_equal(elect(f, e, NO_MAP), 0);
     f->cluster->modes[0] = FAKE_DOWN;
     assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
@@ -267,13 +270,15 @@ static void a_tie_is_voted_on_anew(void **state)
     struct sherd_engine *e = open_with_seeds(f, "fg", -1);
     uint64_t session;
 
-    e->seeds_until_us = e->check_peers_us = UINT64_MAX;
-    POLL_UNTIL(e, e->peers.list[0]->cluster != 0 && e->peers.list[1]->cluster != 0);
-    session = e->peers.list[0]->session;
-    e->check_peers_us = 0;
+    sherd_engine_seeds(e)->until_us = sherd_engine_identity(e)->check_us = UINT64_MAX;
+    POLL_UNTIL(e, sherd_engine_peers(e)->list[0]->cluster != 0 &&
+                      sherd_engine_peers(e)->list[1]->cluster != 0);
+    session = sherd_engine_peers(e)->list[0]->session;
+    sherd_engine_identity(e)->check_us = 0;
     assert_true(sherd_engine_poll(e, 0) >= 0);
-    assert_int_not_equal(e->peers.list[0]->session, session);
-    assert_int_not_equal(e->peers.list[0]->vote, 0); /* or the quicker one might win */
+    assert_int_not_equal(sherd_engine_peers(e)->list[0]->session, session);
+    assert_int_not_equal(sherd_engine_peers(e)->list[0]->vote,
+                         0); /* or the quicker one might win */
     assert_int_equal(elect(f, e, NO_MAP), 0);
     f->cluster->modes[0] = FAKE_GOOD;
     assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
@@ -288,14 +293,14 @@ static void a_silent_seed_takes_half_of_the_time_at_most(void **state)
     struct sherd_op op = {.kind = SHERD_OP_LOOK, .key = TEXT("k"), .timeout_ms = 3000};
     uint64_t end_us = sherd_clock_now_us() + op.timeout_ms * UINT64_C(1000);
 
-    e->seeds_until_us = UINT64_MAX;
+    sherd_engine_seeds(e)->until_us = UINT64_MAX;
     assert_int_equal(sherd_engine_submit(e, &op), 0);
     while (!sherd_engine_map(e)) {
-        e->map_asked_us = e->now_us - SHERD_MAP_AGAIN_US;
+        sherd_engine_current_map(e)->asked_us = sherd_engine_peers(e)->now_us - SHERD_MAP_AGAIN_US;
         assert_true(sherd_engine_poll(e, 10) >= 0);
         assert_true(sherd_clock_now_us() < end_us);
     }
-    assert_true(e->peers.list[1]->tried);
+    assert_true(sherd_engine_peers(e)->list[1]->tried);
     sherd_engine_close(e);
 }
 
@@ -305,11 +310,11 @@ static void seeds_that_were_away_are_tried_again(void **state)
     struct fixture *f = *state;
     struct sherd_engine *e = open_with_seeds(f, "ddd", -1);
 
-    e->seeds_until_us = UINT64_MAX;
-    e->peers.list[1]->dealer.paused_until_us = e->peers.list[2]->dealer.paused_until_us =
-        UINT64_MAX;
+    sherd_engine_seeds(e)->until_us = UINT64_MAX;
+    sherd_engine_peers(e)->list[1]->dealer.paused_until_us =
+        sherd_engine_peers(e)->list[2]->dealer.paused_until_us = UINT64_MAX;
     for (uint16_t i = 1; i < 3; i++) {
-        POLL_UNTIL(e, e->peers.list[i]->tried);
+        POLL_UNTIL(e, sherd_engine_peers(e)->list[i]->tried);
         f->cluster->modes[i] = FAKE_GOOD;
     }
     POLL_UNTIL(f->client->engine, peer_of(f, 1)->state == SHERD_PEER_READY &&
@@ -326,13 +331,14 @@ static void a_doubted_keeper_is_left(void **state)
     struct sherd_engine *e = open_with_seeds(f, "", -1);
     uint64_t session = 0;
 
-    assert_int_equal(sherd_peers_connect(&e->peers, f->cluster->endpoints[0], SHERD_KEEPER), 0);
+    assert_int_equal(
+        sherd_peers_connect(sherd_engine_peers(e), f->cluster->endpoints[0], SHERD_KEEPER), 0);
     for (int connections = 0; connections < 2; connections++) {
-        POLL_UNTIL(e, e->peers.keeper->state == SHERD_PEER_READY &&
-                          e->peers.keeper->session != session);
-        assert_false(e->doubts_keeper);
-        session = e->peers.keeper->session;
-        e->check_peers_us = 0;
+        POLL_UNTIL(e, sherd_engine_peers(e)->keeper->state == SHERD_PEER_READY &&
+                          sherd_engine_peers(e)->keeper->session != session);
+        assert_false(sherd_engine_identity(e)->doubts_keeper);
+        session = sherd_engine_peers(e)->keeper->session;
+        sherd_engine_identity(e)->check_us = 0;
         sherd_engine_doubt_keeper(e, true);
     }
     sherd_engine_close(e);
@@ -344,11 +350,12 @@ static void a_pause_does_not_end_the_vote(void **state)
     struct fixture *f = *state;
     struct sherd_engine *e = open_with_seeds(f, "qq", -1);
 
-    sherd_engine_note_cluster(e, e->peers.list[0], FAKE_CLUSTER_ID);
-    e->now_us += 10 * SHERD_GREET_US;
-    assert_false(sherd_engine_seeds_agree(e, e->peers.list[0]));
-    e->peers.polled_us += SHERD_GREET_US;
-    assert_true(sherd_engine_seeds_agree(e, e->peers.list[0]));
+    sherd_seeds_note_cluster(sherd_engine_seeds(e), sherd_engine_peers(e)->list[0],
+                             FAKE_CLUSTER_ID);
+    sherd_engine_peers(e)->now_us += 10 * SHERD_GREET_US;
+    assert_false(sherd_seeds_agree(sherd_engine_seeds(e), sherd_engine_peers(e)->list[0], true));
+    sherd_engine_peers(e)->polled_us += SHERD_GREET_US;
+    assert_true(sherd_seeds_agree(sherd_engine_seeds(e), sherd_engine_peers(e)->list[0], true));
     sherd_engine_close(e);
 }
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
 
 enum { PATIENCE_US = 10000000 };
@@ -53,8 +53,8 @@ static void one_that_times_out_may_take_another_with_it(void **state)
         assert_int_equal(sherd_submit(f->client, &ops[i]), 0);
     }
     ops[1].done = forget_the_one_before;
-    e->now_us = sherd_clock_now_us() + PATIENCE_US;
-    sherd_runs_expire_waiting(e);
+    sherd_engine_peers(e)->now_us = sherd_clock_now_us() + PATIENCE_US;
+    sherd_admission_expire(sherd_engine_admission(e));
     assert_int_equal(ops[2].outcome, SHERD_NO_CLUSTER);
     assert_false(sherd_engine_has_waiting(e));
 }

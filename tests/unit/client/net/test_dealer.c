@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
 
 enum {
@@ -148,7 +148,8 @@ static void who_is_sought_and_only_accepts_is_tried_again(void **state)
 
     (void)state;
     sherd_engine_life_at(e, endpoint, 1);
-    POLL_UNTIL(e, sherd_peers_at(&e->peers, endpoint)->dealer.is_lost); /* none from before */
+    POLL_UNTIL(
+        e, sherd_peers_at(sherd_engine_peers(e), endpoint)->dealer.is_lost); /* none from before */
     listener = listen_at(endpoint);
     frozen = next_connection(listener, client);
     close(next_connection(listener, client));
@@ -199,7 +200,7 @@ static void an_idle_client_wakes_to_connect_again(void **state)
     uint64_t end_us;
 
     greet_all(f);
-    dealer = &sherd_peers_of(&f->client->engine->peers, 3)->dealer;
+    dealer = &sherd_peers_of(sherd_engine_peers(f->client->engine), 3)->dealer;
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
     end_us = sherd_clock_now_us() + PATIENCE_MS * 1000;
     while (dealer->pause_us < SHERD_DEALER_PAUSE_MAX_US) {
@@ -222,16 +223,16 @@ static bool waits_after_a_pause(struct fixture *f)
 {
     struct sherd_engine *e = f->client->engine;
 
-    e->greet_until_us = 0;
-    e->now_us -= 1000000;
+    sherd_engine_connector(e)->greet_until_us = 0;
+    sherd_engine_peers(e)->now_us -= 1000000;
     assert_true(sherd_poll(f->client, 0) >= 0);
-    return e->greet_until_us != 0;
+    return sherd_engine_connector(e)->greet_until_us != 0;
 }
 
 /* Takes a node down, until the client's next turn would hear of it. */
 static struct sherd_peer *lose_a_node(struct fixture *f)
 {
-    struct sherd_peer *p = sherd_peers_of(&f->client->engine->peers, 3);
+    struct sherd_peer *p = sherd_peers_of(sherd_engine_peers(f->client->engine), 3);
 
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
     assert_int_equal(
@@ -244,7 +245,7 @@ static struct sherd_peer *lose_a_node(struct fixture *f)
 static void a_node_that_is_lost_while_polling_is_not_waited_for(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
     struct sherd_peer *p;
 
     greet_all(f);
@@ -294,8 +295,8 @@ static void who_waits_for_a_greeting_keeps_half_its_time(void **state)
     uint64_t begun_us;
 
     greet_all(f);
-    sherd_peers_of(&e->peers, 3)->tried = false;
-    e->greet_until_us = UINT64_MAX;
+    sherd_peers_of(sherd_engine_peers(e), 3)->tried = false;
+    sherd_engine_connector(e)->greet_until_us = UINT64_MAX;
     begun_us = sherd_clock_now_us();
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_NOT_FOUND);

@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "client/net/lookup.h"
 #include "tests/support/client_fixture.h"
 
@@ -189,15 +189,15 @@ static void a_name_that_was_found_in_a_pause_is_waited_for(void **state)
     struct sherd_engine *e = f->client->engine;
 
     greet_all(f);
-    assert_int_equal(sherd_peers_connect(&e->peers, "tcp://node.test:1", 3), 0);
+    assert_int_equal(sherd_peers_connect(sherd_engine_peers(e), "tcp://node.test:1", 3), 0);
     assert_true(sherd_poll(f->client, 0) >= 0);
     assert_true(take(asked));
     answer_with("127.0.0.1");
-    assert_true(is_readable(sherd_peers_of(&e->peers, 3)->dealer.lookup, PATIENCE_MS));
-    e->greet_until_us = 0;
-    e->now_us -= 1000000;
+    assert_true(is_readable(sherd_peers_of(sherd_engine_peers(e), 3)->dealer.lookup, PATIENCE_MS));
+    sherd_engine_connector(e)->greet_until_us = 0;
+    sherd_engine_peers(e)->now_us -= 1000000;
     assert_true(sherd_poll(f->client, 0) >= 0);
-    assert_int_not_equal(e->greet_until_us, 0);
+    assert_int_not_equal(sherd_engine_connector(e)->greet_until_us, 0);
 }
 
 static void closing_does_not_wait_for_the_name_server(void **state)

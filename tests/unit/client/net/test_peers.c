@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "client/engine/engine_parts.h"
+#include "client/engine/inspect.h"
 #include "client/net/call_ids.h"
 #include "tests/support/client_fixture.h"
 
@@ -52,9 +52,10 @@ static void an_idle_client_takes_what_comes_unasked(void **state)
     const uint64_t least = f->cluster->k * FAKE_BABBLE;
 
     get_once_from(f, FAKE_BABBLING);
-    f->client->engine->peers.tick_us = 0;
+    sherd_engine_peers(f->client->engine)->tick_us = 0;
     assert_true(sherd_poll(f->client, 0) >= 0);
-    f->client->engine->peers.tick_us = UINT64_MAX; /* one tick is enough, however much there is */
+    sherd_engine_peers(f->client->engine)->tick_us =
+        UINT64_MAX; /* one tick is enough, however much there is */
     for (int i = 0; i < 300 && stats_of(f)->bad_messages < least; i++)
         assert_true(sherd_poll(f->client, 10) >= 0);
     assert_in_range(stats_of(f)->bad_messages, least, UINT64_MAX);
@@ -84,7 +85,7 @@ static void a_node_that_answered_twice_does_not_stay_behind(void **state)
     struct fixture *f = *state;
 
     greet_all(f);
-    f->client->engine->peers.tick_us = UINT64_MAX; /* only some ticks would find it */
+    sherd_engine_peers(f->client->engine)->tick_us = UINT64_MAX; /* only some ticks would find it */
     get_once_from(f, FAKE_REPEATING);
     for (int i = 0; i < 20; i++) { /* a busy machine causes hedges too */
         uint64_t hedges = stats_of(f)->hedges;
@@ -98,7 +99,7 @@ static void a_node_that_answered_twice_does_not_stay_behind(void **state)
 static void two_requests_of_one_id_are_both_heard(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
     const struct sherd_request r = {.kind = SHERD_GET_MAP, .id = SHERD_ID_MAP, .shard_frame = -1};
     struct sherd_peer *p;
 
@@ -117,15 +118,17 @@ static void two_requests_of_one_id_are_both_heard(void **state)
 /* As if the last PONG, and the last wait for one, were so much longer ago. */
 static void let_pass(struct sherd_engine *e, uint64_t time_us)
 {
-    e->peers.ponged_us -= MIN(e->peers.ponged_us, time_us);
-    e->wake_until_us -= MIN(e->wake_until_us, time_us);
+    sherd_engine_peers(e)->ponged_us -= MIN(sherd_engine_peers(e)->ponged_us, time_us);
+    sherd_engine_freshness(e)->wake_until_us -=
+        MIN(sherd_engine_freshness(e)->wake_until_us, time_us);
 }
 
 /* Whether the operation, submitted after a pause, is held back. No PONG comes. */
 static bool waits_after_a_pause(struct fixture *f, struct sherd_op *op)
 {
     set_modes(f, FAKE_SILENT);
-    f->client->engine->peers.ponged_us = f->client->engine->wake_until_us = 0;
+    sherd_engine_peers(f->client->engine)->ponged_us =
+        sherd_engine_freshness(f->client->engine)->wake_until_us = 0;
     assert_int_equal(sherd_submit(f->client, op), 0);
     assert_true(sherd_poll(f->client, 0) >= 0);
     return sherd_engine_has_waiting(f->client->engine);
@@ -149,7 +152,7 @@ static void not_if_it_has_no_time_for_that(void **state)
 {
     static struct sherd_op op;
     struct fixture *f = *state;
-    struct sherd_peers *ps = &f->client->engine->peers;
+    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
 
     op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a"), .timeout_ms = 1000};
     greet_all(f);
@@ -169,7 +172,7 @@ static void a_call_without_an_operation_learns_of_a_newer_map(void **state)
     greet_all(f);
     atomic_store(&f->cluster->version, 2);
     for (int i = 0; i < 50 && info.map_version != 2; i++) { /* a busy machine may take too long */
-        e->peers.ponged_us = e->caught_up_us = 0;
+        sherd_engine_peers(e)->ponged_us = sherd_engine_freshness(e)->caught_up_us = 0;
         assert_int_equal(sherd_cluster_describe(f->client, &outcome, &info), 0);
     }
     assert_int_equal(info.map_version, 2);
@@ -185,10 +188,10 @@ static void a_commit_does_not(void **state)
 
     greet_all(f);
     assert_int_equal(sherd_txn_begin(f->client, 0, &txn), 0);
-    e->peers.ponged_us = e->caught_up_us = 0;
+    sherd_engine_peers(e)->ponged_us = sherd_engine_freshness(e)->caught_up_us = 0;
     assert_int_equal(sherd_txn_commit(txn, &outcome, NULL), 0);
     assert_int_equal(outcome, SHERD_OK);
-    assert_int_equal(e->caught_up_us, 0);
+    assert_int_equal(sherd_engine_freshness(e)->caught_up_us, 0);
     sherd_txn_end(txn);
 }
 
@@ -201,8 +204,9 @@ static void a_write_waits_for_the_map_that_such_a_call_was_told_of(void **state)
     op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a"), .timeout_ms = 60000};
     greet_all(f);
     set_modes(f, FAKE_SILENT);
-    e->peers.ponged_us = e->caught_up_us = sherd_clock_now_us();
-    e->version_told = 2;
+    sherd_engine_peers(e)->ponged_us = sherd_engine_freshness(e)->caught_up_us =
+        sherd_clock_now_us();
+    sherd_engine_freshness(e)->version_told = 2;
     assert_int_equal(sherd_submit(f->client, &op), 0);
     assert_true(sherd_poll(f->client, 0) >= 0);
     assert_true(sherd_engine_has_waiting(e));
@@ -214,7 +218,7 @@ static void an_unanswered_acceptance_of_a_loss_is_uncertain(void **state)
     struct fixture *f = *state;
     struct sherd_engine *e = f->client->engine;
     void *deaf = zmq_socket(f->cluster->context, ZMQ_ROUTER);
-    size_t size = sizeof(e->keeper);
+    size_t size = sizeof(sherd_engine_connector(e)->keeper);
     enum sherd_outcome outcome = SHERD_OK;
 
     greet_all(f);
@@ -222,9 +226,12 @@ static void an_unanswered_acceptance_of_a_loss_is_uncertain(void **state)
     assert_int_equal(sherd_accept_loss(f->client, &outcome), 0);
     assert_int_equal(outcome, SHERD_NO_QUORUM); /* it knows no keeper */
     assert_int_equal(zmq_bind(deaf, "tcp://127.0.0.1:*"), 0);
-    assert_int_equal(zmq_getsockopt(deaf, ZMQ_LAST_ENDPOINT, e->keeper, &size), 0);
-    assert_int_equal(sherd_peers_connect(&e->peers, e->keeper, SHERD_KEEPER), 0);
-    POLL_UNTIL(e, e->peers.keeper->state == SHERD_PEER_READY);
+    assert_int_equal(
+        zmq_getsockopt(deaf, ZMQ_LAST_ENDPOINT, sherd_engine_connector(e)->keeper, &size), 0);
+    assert_int_equal(
+        sherd_peers_connect(sherd_engine_peers(e), sherd_engine_connector(e)->keeper, SHERD_KEEPER),
+        0);
+    POLL_UNTIL(e, sherd_engine_peers(e)->keeper->state == SHERD_PEER_READY);
     for (int i = 0; i < 50 && outcome == SHERD_NO_QUORUM; i++) /* in time, on a busy machine */
         assert_int_equal(sherd_accept_loss(f->client, &outcome), 0);
     zmq_close(deaf);

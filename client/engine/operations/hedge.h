@@ -3,8 +3,8 @@
  * As long as the longest answer of the last window took ("hedged requests": Dean and Barroso, "The
  * Tail at Scale", CACM 56(2), 2013). A window has a least duration as well: the answers of one wave
  * all take as long, so some hundred of them may be one sample, which every other wave exceeds. */
-#ifndef SHERD_CLIENT_ENGINE_HEDGE_H
-#define SHERD_CLIENT_ENGINE_HEDGE_H
+#ifndef SHERD_CLIENT_ENGINE_OPERATIONS_HEDGE_H
+#define SHERD_CLIENT_ENGINE_OPERATIONS_HEDGE_H
 
 #include <stdbool.h>
 #include <stdint.h>

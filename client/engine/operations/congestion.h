@@ -5,8 +5,8 @@
  * instead: on the way is a base, and as much again as has arrived in the last one or two periods.
  * By Little's law it then takes as long as those, and the base, at any rate from some 100 Mbit/s
  * on. All times are those in which the owner polled. */
-#ifndef SHERD_CLIENT_ENGINE_CONGESTION_H
-#define SHERD_CLIENT_ENGINE_CONGESTION_H
+#ifndef SHERD_CLIENT_ENGINE_OPERATIONS_CONGESTION_H
+#define SHERD_CLIENT_ENGINE_OPERATIONS_CONGESTION_H
 
 #include <sys/param.h>
 

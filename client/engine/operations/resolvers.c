@@ -1,18 +1,16 @@
-#include "client/engine/resolve.h"
+#include "client/engine/operations/resolvers.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/engine/engine_parts.h"
-
 enum { TIMEOUT_MS = 1000 }; /* short: who waits does not see meanwhile that its key is free */
 
-/* One that is in the engine's list asks; those who joined it only wait for what it finds. */
+/* One that is in the list asks; those who joined it only wait for what it finds. */
 struct sherd_resolver {
     struct sherd_resolver *next, **link;
     struct sherd_resolver *joined;
-    struct sherd_engine *engine;
+    struct sherd_resolvers *owner;
     struct sherd_op op;
     struct sherd_ballot id;
     enum sherd_asking how;
@@ -42,17 +40,15 @@ static int look(struct sherd_resolver *r)
 {
     r->op.kind = SHERD_OP_LOOK;
     r->op.done = on_looked;
-    return sherd_engine_submit(r->engine, &r->op);
+    return sherd_waiting_add(r->owner->waiting, &r->op);
 }
 
 static void on_shut(struct sherd_op *op)
 {
     struct sherd_resolver *r = op->context;
-    struct sherd_engine *e = r->engine;
 
     /* This is noted here because who asked may have run out of time meanwhile. */
-    if (op->outcome == SHERD_CONFLICT)
-        sherd_met_stay_away(&e->met, r->id, e->now_us, sherd_engine_random(e));
+    if (op->outcome == SHERD_CONFLICT) sherd_env_builder_stay_away(r->owner->builder, r->id);
     if ((op->outcome != SHERD_OK && op->outcome != SHERD_LOST) || look(r) < 0)
         end(r, SHERD_TIMEOUT);
 }
@@ -63,7 +59,7 @@ static int shut(struct sherd_resolver *r)
     r->op.kind = r->how == SHERD_ASK_END ? SHERD_OP_SHUT : SHERD_OP_TXN_END;
     r->op.large = sherd_decision_shut_clock(r->id);
     r->op.done = on_shut;
-    return sherd_engine_submit(r->engine, &r->op);
+    return sherd_waiting_add(r->owner->waiting, &r->op);
 }
 
 /* If each key of a transaction asked for itself, their Finishes would outbid each other. That the
@@ -71,7 +67,7 @@ static int shut(struct sherd_resolver *r)
  * costs a round. But who only looks ends nothing: `how` has to match. */
 static bool join(struct sherd_resolver *r)
 {
-    for (struct sherd_resolver *asks = r->engine->resolvers; asks; asks = asks->next) {
+    for (struct sherd_resolver *asks = r->owner->first; asks; asks = asks->next) {
         if (asks->how != r->how || memcmp(asks->key, r->key, sizeof(r->key)) != 0) continue;
         r->joined = asks->joined;
         asks->joined = r;
@@ -80,14 +76,15 @@ static bool join(struct sherd_resolver *r)
     return false;
 }
 
-int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_asking how,
-                  sherd_resolve_handler *told, void *context, uint64_t tag)
+int sherd_resolvers_ask(struct sherd_resolvers *resolvers, struct sherd_ballot id,
+                        enum sherd_asking how, sherd_resolve_handler *told, void *context,
+                        uint64_t tag)
 {
     struct sherd_resolver *r = calloc(1, sizeof(*r));
     int rc;
 
     if (!r) return -ENOMEM;
-    r->engine = e;
+    r->owner = resolvers;
     r->id = id;
     r->how = how;
     r->told = told;
@@ -103,21 +100,21 @@ int sherd_resolve(struct sherd_engine *e, struct sherd_ballot id, enum sherd_ask
         free(r);
         return rc;
     }
-    r->next = e->resolvers;
-    r->link = &e->resolvers;
+    r->next = resolvers->first;
+    r->link = &resolvers->first;
     if (r->next) r->next->link = &r->next;
-    e->resolvers = r;
+    resolvers->first = r;
     return 0;
 }
 
-void sherd_resolvers_fini(struct sherd_resolver **first)
+void sherd_resolvers_fini(struct sherd_resolvers *resolvers)
 {
-    for (struct sherd_resolver *r = *first, *next; r; r = next) {
+    for (struct sherd_resolver *r = resolvers->first, *next; r; r = next) {
         next = r->next;
         for (struct sherd_resolver *joined; r; r = joined) {
             joined = r->joined;
             free(r);
         }
     }
-    *first = NULL;
+    resolvers->first = NULL;
 }

@@ -1,12 +1,11 @@
-/* env.c - what a step of an operation is told of the world: time, chance, and the nodes. */
-#include "client/engine/engine_parts.h"
+#include "client/engine/operations/env.h"
 
 enum { FAVOUR_US = 10000, SMALL_BYTES = 128 << 10 };
 
 /* splitmix64 (Steele, Lea and Flood 2014): for backing off, nothing secret. */
-uint64_t sherd_engine_random(struct sherd_engine *e)
+static uint64_t next_random(struct sherd_env_builder *b)
 {
-    uint64_t z = (e->random_state += UINT64_C(0x9e3779b97f4a7c15));
+    uint64_t z = (b->random_state += UINT64_C(0x9e3779b97f4a7c15));
 
     z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
     z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
@@ -14,13 +13,13 @@ uint64_t sherd_engine_random(struct sherd_engine *e)
 }
 
 /* A step out of these phases binds the newest map; the others look at the map bound to. */
-static const struct sherd_map *map_of_step(const struct sherd_engine *e,
+static const struct sherd_map *map_of_step(const struct sherd_env_builder *b,
                                            const struct sherd_operation *op)
 {
     if (op->map && op->phase != SHERD_PHASE_IDLE && op->phase != SHERD_PHASE_WAITING &&
         op->phase != SHERD_PHASE_COMPUTING)
         return op->map;
-    return e->map->map;
+    return b->current->map;
 }
 
 /* A node that has lost its state since the epoch began has no vote in it: the map does not know its
@@ -47,34 +46,42 @@ static bool counts_stragglers(const struct sherd_operation *op)
 /* What a small read costs is its messages, and fewer nodes mean more reads in each. A large value
  * is read from its data shards, which need no decoding; so is one value alone. A cache counts how
  * often a value is read where its lowest slot is, and sheds parity. */
-static bool shares_messages(const struct sherd_engine *e, const struct sherd_operation *op)
+static bool shares_messages(const struct sherd_env_builder *b, const struct sherd_operation *op)
 {
-    const struct sherd_namespaces *all = &e->map->map->namespaces;
+    const struct sherd_namespaces *all = &b->current->map->namespaces;
     const struct sherd_namespace *ns = sherd_namespaces_of_key(all, op->key);
 
-    return e->read_bytes <= SMALL_BYTES && e->active_runs > 1 && (!ns || ns->kind != SHERD_CACHE);
+    return b->flow->read_bytes <= SMALL_BYTES && b->pool->active_runs > 1 &&
+           (!ns || ns->kind != SHERD_CACHE);
 }
 
 /* The same for all reads that begin within FAVOUR_US. */
-static uint16_t first_node(const struct sherd_engine *e, const struct sherd_map *map)
+static uint16_t first_node(const struct sherd_env_builder *b, const struct sherd_map *map)
 {
-    return (uint16_t)((e->client + e->now_us / FAVOUR_US) % map->node_count);
+    return (uint16_t)((b->timekeeper->client + b->peers->now_us / FAVOUR_US) % map->node_count);
 }
 
-bool sherd_engine_are_all_well(const struct sherd_engine *e)
+static bool are_all_well(const struct sherd_env_builder *b)
 {
-    if (!e->map || e->map->has_earlier_lives) return false;
-    for (uint16_t node = 0; node < e->map->map->node_count; node++) {
-        const struct sherd_peer *peer = sherd_peers_of(&e->peers, node);
+    if (!b->current->map || b->current->ref->has_earlier_lives) return false;
+    for (uint16_t node = 0; node < b->current->map->node_count; node++) {
+        const struct sherd_peer *peer = sherd_peers_of(b->peers, node);
         if (!sherd_peer_is_reachable(peer, false) || peer->slow || peer->overdue ||
-            peer->incarnation != e->map->map->nodes[node].incarnation)
+            peer->incarnation != b->current->map->nodes[node].incarnation)
             return false;
     }
     return true;
 }
 
+void sherd_env_builder_survey(struct sherd_env_builder *b) { b->are_all_well = are_all_well(b); }
+
+void sherd_env_builder_stay_away(struct sherd_env_builder *b, struct sherd_ballot id)
+{
+    sherd_met_stay_away(&b->met, id, b->peers->now_us, next_random(b));
+}
+
 /* Returns the slots that are overdue. */
-static uint32_t look_at_each(const struct sherd_engine *e, const struct sherd_map *map,
+static uint32_t look_at_each(const struct sherd_env_builder *b, const struct sherd_map *map,
                              const struct sherd_partition *p, bool stragglers_too,
                              struct sherd_env *env)
 {
@@ -82,7 +89,7 @@ static uint32_t look_at_each(const struct sherd_engine *e, const struct sherd_ma
 
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
+        const struct sherd_peer *peer = sherd_peers_of(b->peers, p->node[slot]);
         if (peer && peer->state == SHERD_PEER_READY && peer->late) env->late |= sherd_slot(slot);
         if (!sherd_peer_is_reachable(peer, stragglers_too) || !is_same_life(map, p, slot, peer))
             continue;
@@ -94,45 +101,46 @@ static uint32_t look_at_each(const struct sherd_engine *e, const struct sherd_ma
 }
 
 /* Sets which slots of the key's partition can be reached, which are slow, and which late. */
-static void look_at_nodes(const struct sherd_engine *e, const struct sherd_operation *op,
+static void look_at_nodes(const struct sherd_env_builder *b, const struct sherd_operation *op,
                           struct sherd_env *env)
 {
-    const struct sherd_map *map = map_of_step(e, op);
+    const struct sherd_map *map = map_of_step(b, op);
     const struct sherd_partition *p =
         map == op->map ? op->partition : sherd_map_find(map, op->key, op->key_hash);
     uint32_t overdue = 0, prompt;
 
-    if (e->are_all_well && map == e->map->map)
+    if (b->are_all_well && map == b->current->map)
         env->reachable = sherd_partition_holders(p);
     else
-        overdue = look_at_each(e, map, p, counts_stragglers(op), env);
+        overdue = look_at_each(b, map, p, counts_stragglers(op), env);
     prompt = env->reachable & ~env->slow & ~overdue;
-    if (op->phase == SHERD_PHASE_IDLE && op->goal != SHERD_GOAL_SET && shares_messages(e, op))
-        env->favoured = sherd_reader_favoured(p, prompt, first_node(e, map));
+    if (op->phase == SHERD_PHASE_IDLE && op->goal != SHERD_GOAL_SET && shares_messages(b, op))
+        env->favoured = sherd_reader_favoured(p, prompt, first_node(b, map));
     else if (overdue != 0) /* of a cache too: at worst a round trip more, for shed parity */
         env->favoured = prompt;
 }
 
 /* Nodes answer in order: who has not answered a later PING is behind. It is worth waiting for only
  * if it is well, and others have queues too. With a newer map there may be others to ask. */
-static void look_at_queues(const struct sherd_engine *e, const struct sherd_run *run,
+static void look_at_queues(const struct sherd_env_builder *b, const struct sherd_run *run,
                            struct sherd_env *env)
 {
     const struct sherd_partition *p = run->op.partition;
-    uint64_t left_us = run->op.deadline_us > e->now_us ? run->op.deadline_us - e->now_us : 0;
+    uint64_t left_us =
+        run->op.deadline_us > b->peers->now_us ? run->op.deadline_us - b->peers->now_us : 0;
     uint32_t well = env->reachable & ~env->slow;
 
-    if (run->op.map != e->map->map) return;
+    if (run->op.map != b->current->map) return;
     for (uint32_t rest = sherd_partition_holders(p); rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        const struct sherd_peer *peer = sherd_peers_of(&e->peers, p->node[slot]);
+        const struct sherd_peer *peer = sherd_peers_of(b->peers, p->node[slot]);
         if (!peer || peer->ponged_id > run->ping_before) continue;
         env->behind |= sherd_slot(slot);
         if (sherd_slots_has(well, slot) &&
-            sherd_hedge_is_in_vain(&e->hedge, e->peers.polled_us - peer->heard_us, left_us))
+            sherd_hedge_is_in_vain(b->hedge, b->peers->polled_us - peer->heard_us, left_us))
             env->queued |= sherd_slot(slot);
     }
-    if (env->queued != 0 && !sherd_peers_are_loaded(&e->peers)) env->queued = 0;
+    if (env->queued != 0 && !sherd_peers_are_loaded(b->peers)) env->queued = 0;
 }
 
 static bool may_ask_again(const struct sherd_operation *op)
@@ -141,20 +149,20 @@ static bool may_ask_again(const struct sherd_operation *op)
            op->phase == SHERD_PHASE_PROPOSING;
 }
 
-void sherd_run_env(struct sherd_engine *e, const struct sherd_run *run,
-                   const struct sherd_event *event, struct sherd_env *env)
+void sherd_env_builder_build(struct sherd_env_builder *b, const struct sherd_run *run,
+                             const struct sherd_event *event, struct sherd_env *env)
 {
     *env = (struct sherd_env){
-        .map = e->map->map,
-        .clock = &e->clock,
-        .met = &e->met,
-        .client = e->client,
-        .now_us = e->now_us,
-        .wall_ms = e->wall_ms,
-        .random = sherd_engine_random(e),
-        .hedge_us = e->hedge.delay_us,
-        .straggler_us = (uint32_t)e->peers.straggler_us,
+        .map = b->current->map,
+        .clock = &b->timekeeper->clock,
+        .met = &b->met,
+        .client = b->timekeeper->client,
+        .now_us = b->peers->now_us,
+        .wall_ms = b->peers->wall_ms,
+        .random = next_random(b),
+        .hedge_us = b->hedge->delay_us,
+        .straggler_us = (uint32_t)b->peers->straggler_us,
     };
-    look_at_nodes(e, &run->op, env);
-    if (event->kind == SHERD_EVENT_TIMER && may_ask_again(&run->op)) look_at_queues(e, run, env);
+    look_at_nodes(b, &run->op, env);
+    if (event->kind == SHERD_EVENT_TIMER && may_ask_again(&run->op)) look_at_queues(b, run, env);
 }

@@ -1,8 +1,8 @@
-/* results.c - an operation's outcome, in the caller's terms. */
+#include "client/engine/operations/results.h"
+
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/engine/engine_parts.h"
 #include "coord/operation/transaction.h"
 
 void sherd_op_clear_results(struct sherd_op *op)
@@ -16,18 +16,19 @@ void sherd_op_clear_results(struct sherd_op *op)
 }
 
 /* `done` may submit the operation again, or free it: nothing touches it after this. */
-static void tell(struct sherd_engine *e, struct sherd_op *op, enum sherd_outcome outcome)
+static void tell(struct sherd_results *results, struct sherd_op *op, enum sherd_outcome outcome)
 {
     op->outcome = outcome;
     op->internal = NULL;
-    e->finished++;
+    results->finished++;
     if (op->done) op->done(op);
 }
 
-void sherd_op_end(struct sherd_engine *e, struct sherd_op *op, enum sherd_outcome outcome)
+void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
+                       enum sherd_outcome outcome)
 {
     sherd_op_clear_results(op);
-    tell(e, op, outcome);
+    tell(results, op, outcome);
 }
 
 static void fill_found(struct sherd_run *run, struct sherd_op *op)
@@ -123,21 +124,15 @@ static void fill_task(const struct sherd_operation *op, struct sherd_transaction
 }
 
 /* All were under way when the leader's write took effect, if it did: theirs came just before. */
-static void answer_overtaken(struct sherd_engine *e, struct sherd_run *leader,
+static void answer_overtaken(struct sherd_results *results, struct sherd_run *leader,
                              enum sherd_outcome outcome)
 {
     while (leader->first_follower && leader->first_follower->is_overtaken)
-        sherd_op_end(e, sherd_run_drop_follower(e, leader->first_follower), outcome);
+        sherd_results_end(results, sherd_pool_drop_follower(results->pool, leader->first_follower),
+                          outcome);
 }
 
-/* Only of reads that have an answer: those that fail may well be the large ones. */
-static void note_read(struct sherd_engine *e, size_t size)
-{
-    e->read_bytes = (7 * e->read_bytes + size) / 8;
-    e->feared_bytes /= 2;
-}
-
-void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
+void sherd_results_answer(struct sherd_results *results, struct sherd_run *run)
 {
     struct sherd_op *op = run->user;
     enum sherd_outcome outcome = run->op.outcome;
@@ -151,7 +146,7 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
     case SHERD_GOAL_LOOK:
         if (ok) fill_found(run, op);
         if (op->kind == SHERD_OP_GET && (ok || outcome == SHERD_NOT_FOUND))
-            note_read(e, op->result.size);
+            sherd_flow_note_read(results->flow, op->result.size);
         if ((outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST) && op->tell_deletion)
             op->result.version = sherd_version_of(run->op.version);
         break;
@@ -174,6 +169,6 @@ void sherd_run_answer(struct sherd_engine *e, struct sherd_run *run)
     /* It was tried again as if the nodes were away, but it is not they that need looking after. */
     if (run->lacked_memory && (outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT))
         outcome = SHERD_NO_MEMORY;
-    answer_overtaken(e, run, outcome);
-    tell(e, op, outcome);
+    answer_overtaken(results, run, outcome);
+    tell(results, op, outcome);
 }

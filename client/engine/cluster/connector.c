@@ -1,0 +1,63 @@
+#include "client/engine/cluster/connector.h"
+
+#include <errno.h>
+
+enum { CONNECT_AGAIN_US = 200000 };
+
+int sherd_connector_start(struct sherd_connector *c, const char *const *seeds, size_t count)
+{
+    int rc = 0;
+
+    if (c->self_node >= 0) rc = sherd_peers_connect(c->peers, c->self_endpoint, c->self_node);
+    for (size_t i = 0; rc == 0 && i < count; i++)
+        rc = sherd_peers_connect(c->peers, seeds[i], SHERD_NO_PEER_NODE);
+    /* A server's keeper wants to hear of it; a client rarely has anything to say to one. */
+    if (rc == 0 && c->self_node >= 0 && c->keeper[0])
+        rc = sherd_peers_connect(c->peers, c->keeper, SHERD_KEEPER);
+    return rc;
+}
+
+void sherd_connector_need_keeper(struct sherd_connector *c)
+{
+    if (!c->peers->keeper && c->keeper[0]) sherd_peers_connect(c->peers, c->keeper, SHERD_KEEPER);
+}
+
+void sherd_connector_note_map(struct sherd_connector *c, bool is_first)
+{
+    if (is_first) sherd_connector_await_greetings(c);
+    c->has_new_map = true;
+}
+
+void sherd_connector_connect(struct sherd_connector *c)
+{
+    const struct sherd_map *map = c->current->map;
+
+    c->has_new_map = false;
+    c->error = 0;
+    c->peers->are_clocks_stale = true; /* seeds become nodes */
+    for (uint16_t i = 0; i < map->node_count; i++) {
+        const char *endpoint = i == c->self_node ? c->self_endpoint : map->nodes[i].endpoint;
+        int rc = sherd_peers_connect(c->peers, endpoint, i);
+
+        /* A node that cannot be connected to is one that does not answer: the others go on. No
+         * other map need ever come, so it is tried again, unless its endpoint is none. */
+        if (rc == -ENOMEM || rc == -EMFILE) c->error = rc;
+    }
+    c->retry_us = c->error != 0 ? c->peers->now_us + CONNECT_AGAIN_US : 0;
+}
+
+void sherd_connector_connect_if_due(struct sherd_connector *c)
+{
+    if (c->has_new_map || (c->retry_us != 0 && c->retry_us <= c->peers->now_us))
+        sherd_connector_connect(c);
+}
+
+void sherd_connector_await_greetings(struct sherd_connector *c)
+{
+    c->greet_until_us = c->peers->now_us + SHERD_GREET_US;
+}
+
+bool sherd_connector_is_greeting(const struct sherd_connector *c, uint64_t extra_us)
+{
+    return c->peers->now_us < c->greet_until_us + extra_us && sherd_peers_are_greeting(c->peers);
+}

@@ -1,0 +1,231 @@
+#include "client/engine/operations/admission.h"
+
+#include "coord/base/prefetch.h"
+#include "coord/operation/chunk.h"
+#include "coord/operation/transaction.h"
+
+enum {
+    EXPIRE_US = 20000,
+    TURN_BYTES = SHERD_PACE_BYTES / 2, /* nodes work on one half while we do on the other */
+};
+
+static void dequeue(struct sherd_admission *a, struct sherd_op *op, struct sherd_op *before)
+{
+    sherd_waiting_remove(a->waiting, op, before);
+    sherd_freshness_note_dequeued(a->freshness);
+}
+
+void sherd_admission_expire(struct sherd_admission *a)
+{
+    struct sherd_op *before = NULL, *op;
+
+    if (a->peers->now_us - a->expired_us < EXPIRE_US) return;
+    a->expired_us = a->peers->now_us;
+    while ((op = sherd_waiting_after(a->waiting, before)) != NULL) {
+        uint64_t forgotten = a->forgotten_count;
+
+        if (sherd_waiting_deadline_us(op) > a->peers->now_us) {
+            before = op;
+            continue;
+        }
+        dequeue(a, op, before);
+        sherd_results_end(a->results, op, a->current->map ? SHERD_TIMEOUT : SHERD_NO_CLUSTER);
+        if (a->forgotten_count != forgotten) before = NULL; /* `done` may have taken that away */
+    }
+}
+
+void sherd_admission_forget(struct sherd_admission *a, struct sherd_op *op)
+{
+    struct sherd_op *before = NULL, *at;
+
+    while ((at = sherd_waiting_after(a->waiting, before)) != NULL && at != op)
+        before = at;
+    if (at) {
+        dequeue(a, op, before);
+        a->forgotten_count++;
+    }
+    sherd_pool_forget(a->pool, op);
+    op->internal = NULL;
+}
+
+static struct sherd_meta meta_of(const struct sherd_admission *a, const struct sherd_run *run)
+{
+    const struct sherd_op *user = run->user;
+    struct sherd_current nothing = {.ttl_ms = run->rules.ttl_ms};
+    struct sherd_new_value value;
+
+    sherd_compute(user, &nothing, a->peers->wall_ms, &value); /* SET and DELETE look at nothing */
+    if (value.tombstone) return (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
+    if (user->kind == SHERD_OP_JOIN)
+        return (struct sherd_meta){.checksum = user->large,
+                                   .expires_ms = value.expires_ms,
+                                   .size = (uint32_t)user->number,
+                                   .flags = SHERD_META_LARGE};
+    return (struct sherd_meta){
+        .checksum = sherd_checksum(user->value.data, user->value.size),
+        .expires_ms = value.expires_ms,
+        .size = (uint32_t)user->value.size,
+    };
+}
+
+/* That of the operation's key; decision records of all are in `default`, which stays. NULL: it is
+ * in no map, or keys are as nodes know them. */
+static const struct sherd_namespace *namespace_of(const struct sherd_admission *a,
+                                                  const struct sherd_op *op)
+{
+    if (a->current->ns_name[0] != '\0' && sherd_op_is_urgent(op))
+        return &a->current->map->namespaces.list[0];
+    if (op->ns == 0) return a->current->ns;
+    return sherd_namespaces_numbered(&a->current->map->namespaces, (uint16_t)(op->ns - 1));
+}
+
+static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sherd_op *user)
+{
+    const struct sherd_namespace *ns = namespace_of(a, user);
+    struct sherd_plan plan = sherd_plan_of(user->kind);
+    struct sherd_operation *op = &run->op;
+    uint16_t ns_id = ns ? ns->id : 0;
+
+    run->user = user;
+    run->is_write = plan.is_write;
+    run->value = user->value;
+    /* What is sherd's own (a chunk of a value) has no rules: its value has. */
+    run->rules = (struct sherd_namespace){0};
+    if (ns && *(const uint8_t *)user->key.data != SHERD_OWN_KEY) run->rules = *ns;
+    if (ns) run->rules.compress = ns->compress;
+    op->key = (struct sherd_bytes){run->key, sherd_key_in(ns_id, user->key, run->key)};
+    op->goal = (uint8_t)plan.goal;
+    if (plan.is_task) sherd_transaction_fill_operation(user->context, op);
+    op->want_value = plan.want_value;
+    op->ask_all = plan.ask_all;
+    op->is_unnoticed = a->is_server;
+    op->ack_quorum = user->ack_quorum;
+    op->tag = sherd_run_tag(run);
+    op->key_hash = sherd_maps_hash_key(a->current->map, op->key);
+    sherd_prefetch(sherd_map_find(a->current->map, op->key, op->key_hash),
+                   offsetof(struct sherd_partition, open));
+    op->deadline_us = sherd_waiting_deadline_us(user);
+    op->due_us = op->deadline_us;
+    if (op->goal == SHERD_GOAL_SET) op->meta = meta_of(a, run);
+    if (op->goal == SHERD_GOAL_SET) sherd_run_pack(run);
+    if (user->kind == SHERD_OP_JOIN) op->before_clock = sherd_chunk_before(user->large);
+    op->only_voters = user->kind == SHERD_OP_REPAIR_VOTERS;
+    op->gives_way = user->kind == SHERD_OP_TXN_END;
+    if (user->kind == SHERD_OP_SHUT || user->kind == SHERD_OP_TXN_END)
+        op->shut_clock = sherd_chunk_before(user->large);
+    if (user->kind == SHERD_OP_CAS || user->kind == SHERD_OP_SHED || user->kind == SHERD_OP_EVICT ||
+        (user->kind == SHERD_OP_REMOVE && user->use_expect))
+        op->expected = sherd_ballot_of(user->expect);
+}
+
+/* The places of the last chunk are for what is urgent. */
+static bool has_place(const struct sherd_admission *a, const struct sherd_op *op)
+{
+    uint32_t chunks = SHERD_RUNS_CHUNKS_MAX - !sherd_op_is_urgent(op);
+
+    return a->pool->active_runs < chunks * SHERD_RUNS_CHUNK;
+}
+
+static bool is_write_too_many(const struct sherd_admission *a, const struct sherd_op *op)
+{
+    return a->pool->active_writes >= SHERD_WRITES_MAX && sherd_plan_of(op->kind).is_write &&
+           !sherd_op_is_urgent(op);
+}
+
+/* NULL: the first is next. Somebody must be waiting. */
+static struct sherd_op *before_next(const struct sherd_admission *a)
+{
+    return is_write_too_many(a, a->waiting->first) ? a->waiting->passed_last : NULL;
+}
+
+/* Writes may wait for a quorum that reads do not need: once they have taken all their places, reads
+ * pass those that are left waiting. */
+static struct sherd_op *next_to_start(const struct sherd_admission *a)
+{
+    if (!a->waiting->first) return NULL;
+    return sherd_waiting_after(a->waiting, before_next(a));
+}
+
+/* A client that was just opened, or finds connections changed after a pause, waits a moment for all
+ * nodes: its first write is to reach them all. One that was idle waits for the newest map. But it
+ * has half of its time to do without. */
+static bool must_wait_for_greeting(const struct sherd_admission *a, const struct sherd_op *op)
+{
+    bool expects_news = sherd_connector_is_greeting(a->connector, 0) ||
+                        sherd_freshness_is_waking_up(a->freshness, sherd_waiting_deadline_us(op)) ||
+                        sherd_timekeeper_has_doubts(a->timekeeper);
+
+    return expects_news && sherd_waiting_has_half_left(a->waiting, op, a->peers->now_us);
+}
+
+bool sherd_admission_can_start(const struct sherd_admission *a)
+{
+    const struct sherd_op *op = next_to_start(a);
+
+    if (!op || !a->current->map || a->connector->has_new_map || !a->timekeeper->time.is_known)
+        return false;
+    if (is_write_too_many(a, op)) return true; /* to be passed, which takes nothing */
+    if (!has_place(a, op) || sherd_current_map_is_looking(a->current)) return false;
+    if (a->lacks_run && !a->pool->free_runs) return false;
+    if (sherd_flow_is_full(a->flow) && !sherd_op_is_urgent(op)) return false;
+    if (sherd_timekeeper_must_renew(a->timekeeper) && !sherd_op_is_urgent(op)) return false;
+    if (sherd_flow_must_wait_for_link(a->flow, op)) return false;
+    if (must_wait_for_greeting(a, op)) return false;
+    return !sherd_peers_are_full(a->peers);
+}
+
+/* Why the operation is not to be started at all; SHERD_OK: it is. */
+static enum sherd_outcome refuse(const struct sherd_admission *a, const struct sherd_op *op)
+{
+    bool is_own = *(const uint8_t *)op->key.data == SHERD_OWN_KEY;
+    uint64_t size = op->kind == SHERD_OP_JOIN ? (uint64_t)op->number : op->value.size;
+    const struct sherd_namespace *ns = namespace_of(a, op);
+
+    if (!ns && (op->ns != 0 || a->current->ns_name[0] != '\0')) return SHERD_NO_NAMESPACE;
+    if (ns && !is_own && sherd_rules_forbid(ns, size)) return SHERD_TOO_BIG;
+    if (sherd_flow_is_too_late(a->flow, op, sherd_waiting_deadline_us(op),
+                               sherd_waiting_timeout_us(a->waiting, op)))
+        return SHERD_TIMEOUT;
+    return SHERD_OK;
+}
+
+/* Starts the next operation, or ends it, and adds its weight to *bytes. False: it has to wait. */
+static bool start_next(struct sherd_admission *a, struct sherd_op *user, uint64_t *bytes)
+{
+    enum sherd_outcome refused = refuse(a, user);
+    struct sherd_run *run = refused == SHERD_OK ? sherd_pool_take(a->pool) : NULL;
+
+    if (refused == SHERD_OK && !run) {
+        a->lacks_run = a->pool->active_runs > 0; /* one of them will end */
+        if (a->lacks_run) return false;
+        refused = SHERD_NO_MEMORY;
+    }
+    dequeue(a, user, before_next(a));
+    if (!run) {
+        sherd_results_end(a->results, user, refused);
+        return true;
+    }
+    fill_run(a, run, user);
+    sherd_pool_launch(a->pool, run);
+    *bytes += run->share.bytes;
+    /* Its checksum has just brought it into the cache: it is encoded now, and so passes smaller
+     * operations before it. Only the writes of one key have an order. */
+    if (run->value.size >= SHERD_BULKY_BYTES) sherd_stepper_tell(a->stepper, run);
+    return true;
+}
+
+void sherd_admission_start(struct sherd_admission *a)
+{
+    size_t left = a->waiting->count; /* who is refused may come again, and be refused again */
+    uint64_t bytes = 0;
+
+    a->lacks_run = false;
+    for (; left > 0 && bytes < TURN_BYTES && sherd_admission_can_start(a); left--) {
+        struct sherd_op *user = next_to_start(a);
+
+        if (is_write_too_many(a, user))
+            sherd_waiting_pass(a->waiting, user);
+        else if (!start_next(a, user, &bytes))
+            return;
+    }
+}

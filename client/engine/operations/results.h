@@ -1,0 +1,25 @@
+/* results.h - gives callers the outcomes of their operations, in the terms of sherd.h.
+ *
+ * Both functions call the operation's `done`, which may submit, forget or free operations. */
+#ifndef SHERD_CLIENT_ENGINE_OPERATIONS_RESULTS_H
+#define SHERD_CLIENT_ENGINE_OPERATIONS_RESULTS_H
+
+#include "client/engine/caller.h"
+#include "client/engine/operations/pool.h"
+
+/* The owner sets the first group of members and zeroes the rest. */
+struct sherd_results {
+    struct sherd_pool *pool;
+    struct sherd_flow *flow;
+
+    int finished; /* operations, since the owner last cleared this */
+};
+
+/* Answers the caller of a run, and those of the writes that it has overtaken. */
+void sherd_results_answer(struct sherd_results *results, struct sherd_run *run);
+
+/* Ends an operation that has no run, with no result but its outcome. */
+void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
+                       enum sherd_outcome outcome);
+
+#endif

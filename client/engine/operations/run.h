@@ -1,0 +1,83 @@
+/* run.h - a run is one operation in progress: its state machine (coord/operation/operation.h), the
+ * bytes that it works on, and the requests that it has sent. Runs come from the pool. */
+#ifndef SHERD_CLIENT_ENGINE_OPERATIONS_RUN_H
+#define SHERD_CLIENT_ENGINE_OPERATIONS_RUN_H
+
+#include "client/base/timers.h"
+#include "client/engine/maps.h"
+#include "client/engine/operations/congestion.h"
+#include "client/value/compute.h"
+#include "client/value/pieces.h"
+#include "coord/operation/operation.h"
+
+enum {
+    SHERD_TIMER_RUN = 1,         /* the kind of a run's timer */
+    SHERD_BULKY_BYTES = 8 << 10, /* a turn of such values is too much for the nearest caches */
+};
+
+/* The events that a run has yet to be told (inbox.h). */
+struct sherd_pending {
+    struct sherd_run *next;
+    bool queued;
+    bool start, map;
+    bool follows; /* `follow` is to be told, `outcome` with it */
+    enum sherd_event_kind follow;
+    enum sherd_outcome outcome;
+    uint16_t round; /* of the two sets */
+    uint32_t unsent, gone;
+};
+
+struct sherd_run {
+    struct sherd_operation op; /* op.key is `key` */
+    struct sherd_op *user;     /* NULL: answered already */
+    uint32_t index, generation;
+    bool active, is_write;
+    struct sherd_timer timer;
+    struct sherd_pending pending;
+    struct sherd_map_ref *bound; /* holds op.map */
+    struct sherd_pace_share share;
+    struct sherd_flight flight;
+
+    /* One writer per key: leaders are in the bucket of their key, the rest wait behind them. */
+    bool is_follower;
+    bool is_overtaken; /* a follower that its leader overwrites (`coalesce`); these come first */
+    struct sherd_run *next_leader, *first_follower, *last_follower, *next_follower;
+    struct sherd_run *next_free;
+
+    uint32_t reachable; /* slots, at its last step */
+    uint16_t asked_round;
+    bool lacked_memory;             /* in this round: a request was not sent, or a shard not kept */
+    uint8_t asked[SHERD_SLOTS_MAX]; /* requests of this round on the way, by slot */
+    uint64_t ping_before;           /* the last PING, to whichever node, before its last request */
+    uint64_t asked_polled_us; /* when the round began, in the time in which its owner polled */
+    uint32_t first_silent;    /* slots of its first question that have not answered */
+
+    struct sherd_seen *promised; /* lent to op.finisher; NULL before its first PROMISE */
+    struct sherd_pieces pieces;
+    struct sherd_shards fresh, old;
+    uint64_t evicting_bytes;      /* its part of flow control's */
+    struct sherd_bytes value;     /* to be written: the caller's, or in `made` */
+    struct sherd_namespace rules; /* for what is written; zero: none */
+    struct sherd_joined decoded;  /* the current value; malloc'ed */
+    uint8_t *made;                /* the new one, where the client makes it */
+    int64_t number;
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+};
+
+/* The part of a request's id that names the run (client/net/call_ids.h). */
+static inline uint64_t sherd_run_tag(const struct sherd_run *run)
+{
+    return (uint64_t)run->generation << 32 | (uint64_t)run->index << 16;
+}
+
+/* Compresses the new value, which op.meta describes, if that is wanted and worth it. */
+void sherd_run_pack(struct sherd_run *run);
+
+/* Frees the current value. */
+void sherd_run_drop_decoded(struct sherd_run *run);
+
+/* Frees all values and shards and lets go of the map. The run can then be used again. */
+void sherd_run_reset(struct sherd_run *run);
+void sherd_run_fini(struct sherd_run *run);
+
+#endif
