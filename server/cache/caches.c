@@ -24,7 +24,7 @@ void sherd_caches_fini(struct sherd_caches *caches)
 
 void sherd_caches_fit(struct sherd_caches *caches)
 {
-    for (uint16_t i = 0; i < SHERD_NAMESPACES_MAX; i++) {
+    for (unsigned i = 0; i < SHERD_NAMESPACES_MAX; i++) {
         const struct sherd_namespace *ns = &caches->partitions->namespaces.list[i];
         struct sherd_cache *cache = &caches->list[i];
         bool is_cache =

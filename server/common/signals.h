@@ -15,19 +15,19 @@
 #include "server/common/sightings.h"
 
 struct sherd_signals {
-    /* Set before the service is opened. */
-    bool takes_new_incarnation; /* the store was replaced */
-
     /* Set by the service. */
     _Atomic uint64_t ticks;         /* grows as long as the service is not stuck */
-    _Atomic bool refuses;           /* the store refuses changes, or could not keep a map */
-    _Atomic bool is_tight;          /* the process is near `max_memory` */
-    _Atomic uint32_t lately_size;   /* of the largest value that came lately */
     _Atomic uint64_t recover_asked; /* how often RECOVER came */
     _Atomic uint64_t serial;        /* the store generation that is durable (serial.h) */
+    _Atomic uint32_t lately_size;   /* of the largest value that came lately */
     _Atomic uint32_t forgotten_slots[SHERD_PARTITIONS]; /* slot incarnations */
     _Atomic uint8_t retained[SHERD_PARTITIONS];         /* coord/map/retained.h */
     struct sherd_frozen frozen;
+    _Atomic bool refuses;  /* the store refuses changes, or could not keep a map */
+    _Atomic bool is_tight; /* the process is near `max_memory` */
+
+    /* Set before the service is opened. */
+    bool takes_new_incarnation; /* the store was replaced */
 
     /* Set by the background thread: what the keeper and the other nodes say of this node. */
     _Atomic uint64_t serial_heard;   /* the highest store generation that one has named */

@@ -63,7 +63,7 @@ bool sherd_work_queues_has_repairs(const struct sherd_work_queues *queues)
 void sherd_work_queues_resolve_later(struct sherd_work_queues *queues,
                                      const struct sherd_store_key *key, struct sherd_ballot ballot)
 {
-    unsigned slot = queues->partitions->states[key->partition].slot;
+    uint64_t slot = queues->partitions->states[key->partition].slot;
     struct sherd_queue_item item = {.due_ms = queues->clock->now_ms + SHERD_SWEEP_AFTER_MS +
                                               slot * SHERD_SWEEP_PER_SLOT_MS,
                                     .hash = key->hash,

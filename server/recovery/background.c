@@ -13,7 +13,6 @@
 #include "server/recovery/compare.h"
 #include "server/recovery/confirmation.h"
 #include "server/recovery/heartbeat.h"
-#include "server/recovery/lookout.h"
 #include "server/recovery/recovery.h"
 #include "server/recovery/sweep.h"
 
@@ -140,7 +139,7 @@ static uint32_t run_turn(struct sherd_background *b)
     note_absence(b);
     note_reached(b);
     note_clocks(b);
-    sherd_lookout_turn(&t->signals->sightings, b->conf, t->engine, b->sealed.report.incarnation);
+    sherd_turn_answer_sightings(t, b->conf, b->sealed.report.incarnation);
     sherd_jobs_turn(&b->jobs, t->now_ms, t->signals);
     changed = sherd_sealed_turn(&b->sealed, t);
     if (changed)

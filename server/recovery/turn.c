@@ -17,3 +17,18 @@ bool sherd_turn_hears(const struct sherd_turn *t, const struct sherd_partition *
 {
     return sherd_turn_count_heard(t, p, slots) == sherd_slots_count(slots);
 }
+
+void sherd_turn_answer_sightings(const struct sherd_turn *t, const struct sherd_conf *conf,
+                                 uint64_t own)
+{
+    struct sherd_sightings *s = &t->signals->sightings;
+
+    for (int node = 0; node < (int)conf->node_count; node++) {
+        const char *endpoint = conf->nodes[node].endpoint;
+        uint64_t sought = atomic_exchange(&s->sought[node], 0);
+
+        if (sought == 0) continue;
+        atomic_store(&s->seen[node],
+                     node == conf->self ? own : sherd_engine_life_at(t->engine, endpoint, sought));
+    }
+}

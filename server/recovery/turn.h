@@ -2,6 +2,7 @@
 #ifndef SHERD_SERVER_RECOVERY_TURN_H
 #define SHERD_SERVER_RECOVERY_TURN_H
 
+#include "client/base/conf.h"
 #include "client/engine/engine.h"
 #include "server/common/progress.h"
 #include "server/common/signals.h"
@@ -30,5 +31,10 @@ unsigned sherd_turn_count_heard(const struct sherd_turn *t, const struct sherd_p
 
 /* Whether all of them are. */
 bool sherd_turn_hears(const struct sherd_turn *t, const struct sherd_partition *p, uint32_t slots);
+
+/* Tells the keeper which incarnation answers at each endpoint that it has asked about
+ * (sightings.h). `own` is the incarnation of this node. */
+void sherd_turn_answer_sightings(const struct sherd_turn *t, const struct sherd_conf *conf,
+                                 uint64_t own);
 
 #endif

@@ -202,7 +202,7 @@ struct sherd_store_lmdb_config {
                               process that ends without close() leaves behind is damaged */
 };
 
-/* On disk (server/store/lmdb/lmdb_parts.h). Opening reads everything but the shards. 0, -EBUSY:
+/* On disk (server/store/lmdb/lmdb.h). Opening reads everything but the shards. 0, -EBUSY:
  * another process has it, -EUCLEAN: what is there is damaged, and nothing of it can be saved,
  * -EOWNERDEAD: it was open with a `sync_ms`, and not closed: what it lacks nobody knows,
  * -EPROTONOSUPPORT: it or the LMDB library is of another format, -EIDRM: its file `identity` is

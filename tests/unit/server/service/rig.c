@@ -2,44 +2,11 @@
 
 #include <stdlib.h>
 
-struct rig *rig_new(const struct sherd_conf *conf, uint64_t incarnation,
-                    struct sherd_signals *signals)
+static void init_requests(struct rig *s, const struct sherd_conf *conf,
+                          struct sherd_signals *signals)
 {
     static const struct sherd_progress no_progress;
-    struct rig *s = calloc(1, sizeof(*s));
 
-    if (!s) return NULL;
-    sherd_local_node_init(&s->node, conf, incarnation, signals);
-    s->budget = (struct sherd_budget){
-        .clock = &s->node.clock,
-        .stores = &s->node.stores,
-        .counters = &s->node.counters,
-        .signals = signals,
-    };
-    s->caches = (struct sherd_caches){
-        .clock = &s->node.clock,
-        .partitions = &s->node.partitions,
-        .stores = &s->node.stores,
-        .parity = &s->node.parity,
-        .records = &s->node.records,
-    };
-    sherd_eviction_init(&s->eviction, &s->caches, &s->node.parity, &s->node.queues, signals);
-    s->scan = (struct sherd_scan){
-        .clock = &s->node.clock,
-        .partitions = &s->node.partitions,
-        .stores = &s->node.stores,
-        .metadata = &s->node.metadata,
-        .records = &s->node.records,
-        .queues = &s->node.queues,
-        .parity = &s->node.parity,
-        .caches = &s->caches,
-    };
-    s->scrub = (struct sherd_scrub){
-        .clock = &s->node.clock,
-        .partitions = &s->node.partitions,
-        .load = &s->load,
-        .records = &s->node.records,
-    };
     s->replies = (struct sherd_replies){
         .partitions = &s->node.partitions,
         .clock = &s->node.clock,
@@ -101,6 +68,46 @@ struct rig *rig_new(const struct sherd_conf *conf, uint64_t incarnation,
         .counters = &s->node.counters,
         .signals = signals,
     };
+}
+
+struct rig *rig_new(const struct sherd_conf *conf, uint64_t incarnation,
+                    struct sherd_signals *signals)
+{
+    struct rig *s = calloc(1, sizeof(*s));
+
+    if (!s) return NULL;
+    sherd_local_node_init(&s->node, conf, incarnation, signals);
+    s->budget = (struct sherd_budget){
+        .clock = &s->node.clock,
+        .stores = &s->node.stores,
+        .counters = &s->node.counters,
+        .signals = signals,
+    };
+    s->caches = (struct sherd_caches){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .parity = &s->node.parity,
+        .records = &s->node.records,
+    };
+    sherd_eviction_init(&s->eviction, &s->caches, &s->node.parity, &s->node.queues, signals);
+    s->scan = (struct sherd_scan){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .stores = &s->node.stores,
+        .metadata = &s->node.metadata,
+        .records = &s->node.records,
+        .queues = &s->node.queues,
+        .parity = &s->node.parity,
+        .caches = &s->caches,
+    };
+    s->scrub = (struct sherd_scrub){
+        .clock = &s->node.clock,
+        .partitions = &s->node.partitions,
+        .load = &s->load,
+        .records = &s->node.records,
+    };
+    init_requests(s, conf, signals);
     return s;
 }
 

@@ -1,4 +1,4 @@
-/* What a node does not do while its wall clock is far from the others' (server/service/skew.c). */
+/* What a node does not do while its wall clock is far from the others' (local_clock.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
