@@ -1,16 +1,25 @@
+#include "client/api/client.h"
+
 #include <bsd/string.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/api/client_parts.h"
 #include "client/base/clock.h"
 #include "client/base/conf.h"
 #include "client/base/conf_values.h"
 #include "client/base/host.h"
 
-enum { SEEDS_MAX = SHERD_NODES_MAX };
+enum { SEEDS_MAX = SHERD_NODES_MAX, DEFAULT_TIMEOUT_MS = 5000 };
+
+struct sherd_client {
+    struct sherd_engine *engine;
+    uint32_t timeout_ms;
+    uint16_t uploads; /* of values in chunks, so far */
+    unsigned watches; /* that were not ended */
+    LIST_HEAD(, sherd_client_cleanup) cleanups;
+};
 
 /* ---- opening ---- */
 
@@ -22,8 +31,23 @@ static int fail(char *error, size_t error_size, int rc, const char *what)
     return rc;
 }
 
-static int open_engine(const struct sherd_options *options, const char *const *seeds,
-                       size_t seed_count, const struct sherd_conf *conf, struct sherd_engine **out)
+int sherd_client_open(const struct sherd_engine_config *config, struct sherd_client **out)
+{
+    struct sherd_client *c = calloc(1, sizeof(*c));
+    int rc = c ? sherd_engine_open(config, &c->engine) : -ENOMEM;
+
+    if (rc < 0) {
+        free(c);
+        return rc;
+    }
+    c->timeout_ms = config->timeout_ms ? config->timeout_ms : DEFAULT_TIMEOUT_MS;
+    LIST_INIT(&c->cleanups);
+    *out = c;
+    return 0;
+}
+
+static int open_with(const struct sherd_options *options, const char *const *seeds,
+                     size_t seed_count, const struct sherd_conf *conf, struct sherd_client **out)
 {
     const struct sherd_engine_config config = {
         .seeds = seeds,
@@ -35,11 +59,11 @@ static int open_engine(const struct sherd_options *options, const char *const *s
         .straggler_ms = options->straggler_ms || !conf ? options->straggler_ms : conf->straggler_ms,
     };
 
-    return sherd_engine_open(&config, out);
+    return sherd_client_open(&config, out);
 }
 
 /* The configured nodes are the seeds. */
-static int open_conf(const struct sherd_options *options, struct sherd_engine **out, char *error,
+static int open_conf(const struct sherd_options *options, struct sherd_client **out, char *error,
                      size_t error_size)
 {
     const char *seeds[SEEDS_MAX];
@@ -53,13 +77,13 @@ static int open_conf(const struct sherd_options *options, struct sherd_engine **
     }
     for (size_t i = 0; i < conf.node_count; i++)
         seeds[i] = conf.nodes[i].endpoint;
-    rc = open_engine(options, seeds, conf.node_count, &conf, out);
+    rc = open_with(options, seeds, conf.node_count, &conf, out);
     if (rc < 0) fail(error, error_size, rc, options->conf);
     sherd_conf_fini(&conf);
     return rc;
 }
 
-static int open_seeds(const struct sherd_options *options, struct sherd_engine **out, char *error,
+static int open_seeds(const struct sherd_options *options, struct sherd_client **out, char *error,
                       size_t error_size)
 {
     const char *seeds[SEEDS_MAX];
@@ -76,7 +100,7 @@ static int open_seeds(const struct sherd_options *options, struct sherd_engine *
         else
             seeds[count++] = seed;
     }
-    if (rc == 0) rc = open_engine(options, seeds, count, NULL, out);
+    if (rc == 0) rc = open_with(options, seeds, count, NULL, out);
     if (rc == -EINVAL && odd && error)
         snprintf(error, error_size, "the seed '%s' is not tcp://HOST:PORT", odd);
     else if (rc < 0)
@@ -88,28 +112,21 @@ static int open_seeds(const struct sherd_options *options, struct sherd_engine *
 int sherd_open(const struct sherd_options *options, struct sherd_client **out, char *error,
                size_t error_size)
 {
-    struct sherd_client *c = calloc(1, sizeof(*c));
     int rc;
 
     *out = NULL;
-    if (!c) return fail(error, error_size, -ENOMEM, "sherd_open");
-    c->timeout_ms = options->timeout_ms ? options->timeout_ms : SHERD_DEFAULT_TIMEOUT_MS;
     sherd_host_lock();
     if (options->ns && !sherd_namespace_is_name(options->ns))
         rc = fail(error, error_size, -EINVAL, "ns is not the name of a namespace");
     else if (options->conf)
-        rc = open_conf(options, &c->engine, error, error_size);
+        rc = open_conf(options, out, error, error_size);
     else if (options->seeds)
-        rc = open_seeds(options, &c->engine, error, error_size);
+        rc = open_seeds(options, out, error, error_size);
     else
         rc = fail(error, error_size, -EINVAL, "neither conf nor seeds");
     sherd_host_unlock();
-    if (rc < 0) {
-        free(c);
-        return rc;
-    }
+    if (rc < 0) return rc;
     sherd_host_teach_allocator();
-    *out = c;
     return 0;
 }
 
@@ -117,7 +134,8 @@ void sherd_close(struct sherd_client *c)
 {
     if (!c || sherd_engine_is_inherited(c->engine)) return;
     sherd_engine_close(c->engine);
-    sherd_txns_fini(c);
+    while (!LIST_EMPTY(&c->cleanups))
+        LIST_FIRST(&c->cleanups)->run(LIST_FIRST(&c->cleanups)->context);
     free(c);
 }
 
@@ -128,6 +146,22 @@ uint32_t sherd_client_timeout_ms(const struct sherd_client *c) { return c->timeo
 void sherd_client_set_timeout_ms(struct sherd_client *c, uint32_t timeout_ms)
 {
     c->timeout_ms = timeout_ms;
+}
+
+uint16_t sherd_client_next_upload(struct sherd_client *c) { return c->uploads++; }
+
+void sherd_client_add_watch(struct sherd_client *c) { c->watches++; }
+
+void sherd_client_remove_watch(struct sherd_client *c) { c->watches--; }
+
+void sherd_client_add_cleanup(struct sherd_client *c, struct sherd_client_cleanup *cleanup)
+{
+    LIST_INSERT_HEAD(&c->cleanups, cleanup, link);
+}
+
+void sherd_client_remove_cleanup(struct sherd_client_cleanup *cleanup)
+{
+    LIST_REMOVE(cleanup, link);
 }
 
 /* ---- operations ---- */

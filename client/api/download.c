@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
 #include "coord/operation/chunk.h"
 
 /* A chunk on the way, or here. */
@@ -62,7 +62,7 @@ static struct fetching *place_of(struct sherd_download *d, uint32_t index)
 /* One that is still on the way is let go of: its answer is for nobody. */
 static void drop(struct sherd_download *d, struct fetching *f)
 {
-    if (f->op.internal) sherd_engine_forget(d->client->engine, &f->op);
+    if (f->op.internal) sherd_engine_forget(sherd_client_engine(d->client), &f->op);
     sherd_value_fini(&f->op.result);
     f->is_asked = false;
 }
@@ -79,7 +79,7 @@ static int ask(struct sherd_download *d, uint32_t index)
     f->op = (struct sherd_op){.kind = SHERD_OP_GET};
     f->op.key = (struct sherd_bytes){f->key, sherd_chunk_key(&chunk, f->key)};
     f->index = index;
-    rc = sherd_engine_submit(d->client->engine, &f->op);
+    rc = sherd_engine_submit(sherd_client_engine(d->client), &f->op);
     f->is_asked = rc == 0;
     return rc;
 }
@@ -102,7 +102,7 @@ static int explain_loss(struct sherd_download *d, enum sherd_outcome *outcome)
     bool same = look.outcome == SHERD_OK && look.large == d->stamp &&
                 look.result.version.client == d->version.client;
 
-    const struct sherd_namespace *ns = sherd_engine_namespace(d->client->engine);
+    const struct sherd_namespace *ns = sherd_engine_namespace(sherd_client_engine(d->client));
     bool is_cache = ns && ns->kind == SHERD_CACHE;
     if (rc == 0 && same && is_cache) return forget(d, outcome);
     if (look.outcome == SHERD_OK)
@@ -120,7 +120,7 @@ static int wait_for(struct sherd_download *d, uint32_t index)
 
     for (uint32_t i = index; i <= last && i - index < SHERD_CHUNKS_AHEAD && rc == 0; i++)
         rc = ask(d, i);
-    if (rc == 0) rc = sherd_engine_poll(d->client->engine, 0); /* they leave now */
+    if (rc == 0) rc = sherd_engine_poll(sherd_client_engine(d->client), 0); /* they leave now */
     if (rc >= 0) rc = sherd_client_wait(d->client, &place_of(d, index)->op);
     if (rc < 0) drop(d, place_of(d, index));
     return rc;

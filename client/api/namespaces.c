@@ -2,7 +2,8 @@
 #include <bsd/string.h>
 #include <errno.h>
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
+#include "client/api/nodes.h"
 #include "client/base/clock.h"
 #include "coord/membership/map_codec.h"
 
@@ -30,7 +31,7 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                   enum sherd_outcome *outcome)
 {
     const struct sherd_map *map;
-    int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+    int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
 
     *count = 0;
     if (rc < 0) return rc;
@@ -69,7 +70,7 @@ int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
     char padded[SHERD_NAMESPACE_BYTES_MAX] = "";
     const struct sherd_namespace *found = NULL;
     const struct sherd_map *map = NULL;
-    int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+    int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
 
     *ns = 0;
     *outcome = map ? SHERD_NO_NAMESPACE : SHERD_NO_CLUSTER;
@@ -77,9 +78,9 @@ int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
     strlcpy(padded, name, sizeof(padded));
     while (rc >= 0 && !(found = sherd_namespaces_named(&map->namespaces, padded)) &&
            sherd_clock_now_us() < end_us) { /* it may have been made a moment ago */
-        sherd_engine_refresh(c->engine);
-        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
-        map = sherd_engine_map(c->engine);
+        sherd_engine_refresh(sherd_client_engine(c));
+        rc = sherd_engine_poll(sherd_client_engine(c), SHERD_POLL_MS);
+        map = sherd_engine_map(sherd_client_engine(c));
     }
     if (found) *ns = found->id + 1U;
     if (found) *outcome = SHERD_OK;
@@ -135,9 +136,9 @@ static int ask(struct sherd_client *c, const struct sherd_namespace_change *chan
         q = (struct sherd_question){
             .node = SHERD_KEEPER, .kind = SHERD_NAMESPACE, .want = SHERD_SEALED};
         q.body = (struct sherd_bytes){body, sherd_namespace_change_encode(change, body)};
-        rc = sherd_client_ask(c, &q, 1);
+        rc = sherd_nodes_ask(c, &q, 1);
         if (rc == 0 && q.reason == SHERD_REASON_SEALING)
-            rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
+            rc = sherd_engine_poll(sherd_client_engine(c), SHERD_POLL_MS);
     } while (rc >= 0 && q.reason == SHERD_REASON_SEALING && sherd_clock_now_us() < end_us);
     *before = q.map_version;
     *outcome = q.outcome == SHERD_DENIED ? outcome_of(q.reason) : q.outcome;
@@ -147,20 +148,20 @@ static int ask(struct sherd_client *c, const struct sherd_namespace_change *chan
 static int change(struct sherd_client *c, const struct sherd_namespace_change *wanted,
                   enum sherd_outcome *outcome)
 {
-    uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
+    uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
     uint64_t before = 0;
     int rc = ask(c, wanted, end_us, &before, outcome);
 
     while (rc >= 0 && *outcome == SHERD_OK) {
-        const struct sherd_map *map = sherd_engine_map(c->engine);
+        const struct sherd_map *map = sherd_engine_map(sherd_client_engine(c));
 
         if (map && map->version > before) {
             if (is_taken(map, wanted)) *outcome = SHERD_CONFLICT;
             if (*outcome != SHERD_OK || is_in(map, wanted)) break;
         }
         if (sherd_clock_now_us() >= end_us) *outcome = SHERD_UNCERTAIN;
-        sherd_engine_refresh(c->engine);
-        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
+        sherd_engine_refresh(sherd_client_engine(c));
+        rc = sherd_engine_poll(sherd_client_engine(c), SHERD_POLL_MS);
     }
     return rc < 0 ? rc : 0;
 }
@@ -201,7 +202,7 @@ int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sher
     int rc = describe(ns, SHERD_NAMESPACE_CREATE, SHERD_RULES_ALL, &wanted);
 
     if (rc == 0 && ns->tier == SHERD_NS_DISK) {
-        rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+        rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
         *outcome = map ? SHERD_BAD_ARGUMENT : SHERD_NO_CLUSTER;
         if (!map || !have_disks(map)) return rc;
     }

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
 #include "client/base/clock.h"
 #include "client/engine/engine.h"
 
@@ -48,7 +48,7 @@ static void on_call_done(void *context, const struct sherd_answer *a)
 /* A change names its cluster and map, so it waits for a map. */
 static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t end_us)
 {
-    const struct sherd_map *map = sherd_engine_map(c->engine);
+    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(c));
     struct sherd_request r = {.kind = q->kind, .body = q->body, .shard_frame = -1};
 
     if (is_change(q)) {
@@ -56,7 +56,8 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
         r.since = map->cluster;
         r.epoch = (uint32_t)(q->for_map != 0 ? q->for_map : map->version);
     }
-    return sherd_engine_call(c->engine, q->node, &r, sherd_clock_ms_until(end_us), on_call_done, q);
+    return sherd_engine_call(sherd_client_engine(c), q->node, &r, sherd_clock_ms_until(end_us),
+                             on_call_done, q);
 }
 
 /* Sends those whose node is connected by now; each has what is left of the time for its answer.
@@ -86,22 +87,24 @@ static bool is_any_under_way(const struct sherd_question *list, size_t count)
     return false;
 }
 
-int sherd_client_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
+int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
 {
-    uint64_t end_us = sherd_clock_now_us() + c->timeout_ms * UINT64_C(1000);
-    int rc = sherd_engine_check_poll(c->engine);
+    uint64_t end_us = sherd_clock_now_us() + sherd_client_timeout_ms(c) * UINT64_C(1000);
+    int rc = sherd_engine_check_poll(sherd_client_engine(c));
 
-    if (rc == 0) rc = sherd_engine_poll(c->engine, 0); /* connections may have ended in a pause */
+    if (rc == 0)
+        rc = sherd_engine_poll(sherd_client_engine(c),
+                               0); /* connections may have ended in a pause */
     if (rc < 0) return rc;
     for (size_t i = 0; i < count; i++)
         list[i].outcome = SHERD_NO_QUORUM;
     while (rc >= 0) {
         rc = send_unsent(c, list, count, end_us);
         if (rc == 0 && !is_any_under_way(list, count)) return 0;
-        if (rc >= 0) rc = sherd_engine_poll(c->engine, rc > 0 ? SHERD_POLL_MS : -1);
+        if (rc >= 0) rc = sherd_engine_poll(sherd_client_engine(c), rc > 0 ? SHERD_POLL_MS : -1);
     }
     for (size_t i = 0; i < count; i++)
-        sherd_engine_cancel(c->engine, &list[i]);
+        sherd_engine_cancel(sherd_client_engine(c), &list[i]);
     return rc;
 }
 
@@ -114,7 +117,7 @@ int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *
                      char **json)
 {
     struct sherd_question w = stats_of(node);
-    int rc = sherd_client_ask(c, &w, 1);
+    int rc = sherd_nodes_ask(c, &w, 1);
 
     *json = w.text;
     *outcome = w.outcome;
@@ -129,7 +132,7 @@ int sherd_node_stats_all(struct sherd_client *c, struct sherd_node_report *repor
     if (!list) return -ENOMEM;
     for (size_t i = 0; i < count; i++)
         list[i] = stats_of(reports[i].node);
-    rc = sherd_client_ask(c, list, count);
+    rc = sherd_nodes_ask(c, list, count);
     for (size_t i = 0; i < count; i++) {
         if (rc < 0) {
             free(list[i].text);
@@ -145,7 +148,7 @@ int sherd_node_stats_all(struct sherd_client *c, struct sherd_node_report *repor
 int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome *outcome)
 {
     struct sherd_question w = {.node = node, .kind = SHERD_RECOVER, .want = SHERD_ACK};
-    int rc = sherd_client_ask(c, &w, 1);
+    int rc = sherd_nodes_ask(c, &w, 1);
 
     *outcome = w.outcome;
     return rc;
@@ -154,7 +157,7 @@ int sherd_node_recover(struct sherd_client *c, uint16_t node, enum sherd_outcome
 int sherd_accept_loss(struct sherd_client *c, enum sherd_outcome *outcome)
 {
     struct sherd_question w = {.node = SHERD_KEEPER, .kind = SHERD_ACCEPT_LOSS, .want = SHERD_ACK};
-    int rc = sherd_client_ask(c, &w, 1);
+    int rc = sherd_nodes_ask(c, &w, 1);
 
     *outcome = w.reason == SHERD_REASON_STRANGER ? SHERD_NO_QUORUM : w.outcome;
     return rc;
@@ -174,7 +177,7 @@ static bool has_its_shards(const struct sherd_engine *e, const struct sherd_part
 struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const bool *is_serving,
                                          size_t count)
 {
-    const struct sherd_map *map = sherd_engine_map(c->engine);
+    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(c));
     struct sherd_outage outage = {0};
 
     for (uint16_t i = 0; map && i < map->partition_count; i++) {
@@ -187,8 +190,9 @@ struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const boo
             uint8_t slot = sherd_slots_first(rest);
             uint16_t node = p->node[slot];
 
-            if (node < count ? is_serving[node] : sherd_engine_is_reachable(c->engine, node))
-                serving += has_its_shards(c->engine, p, slot);
+            if (node < count ? is_serving[node]
+                             : sherd_engine_is_reachable(sherd_client_engine(c), node))
+                serving += has_its_shards(sherd_client_engine(c), p, slot);
         }
         if (serving < sherd_partition_quorum(p).q || serving < sherd_namespace_min_shards(ns))
             outage.unwritable++;
@@ -199,7 +203,7 @@ struct sherd_outage sherd_cluster_outage(const struct sherd_client *c, const boo
 
 bool sherd_nodes_are_mostly_foreign(const struct sherd_client *c)
 {
-    const struct sherd_engine *e = c->engine;
+    const struct sherd_engine *e = sherd_client_engine(c);
     unsigned own = 0, foreign = 0;
 
     for (uint16_t node = 0; node < sherd_engine_map(e)->node_count; node++) {

@@ -1,8 +1,26 @@
-/* nodes.h - what a client knows about the servers at its nodes' endpoints. */
+/* nodes.h - questions to single nodes or to the keeper, and what a client knows about the servers
+ * at its nodes' endpoints. */
 #ifndef SHERD_CLIENT_API_NODES_H
 #define SHERD_CLIENT_API_NODES_H
 
 #include <sherd/sherd.h>
+
+/* A question to one node, and what came of it. */
+struct sherd_question {
+    uint8_t kind, want; /* enum sherd_message_kind: of the request, of the answer hoped for */
+    uint16_t node;
+    struct sherd_bytes body;
+    bool is_sent, done;
+    uint64_t for_map;           /* of a change: the version that the keeper has named; 0: ours */
+    enum sherd_outcome outcome; /* DENIED: another answer; `reason` says why */
+    uint8_t reason;
+    uint64_t map_version; /* of SEALED */
+    char *text;           /* of STATS_ARE; malloc'ed, the caller's */
+};
+
+/* All at once: each waits for its connection first, then for the answer. NO_QUORUM: neither came in
+ * time; but UNCERTAIN if a change was sent. 0, or negative errno. */
+int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count);
 
 /* Whether more of the nodes' endpoints lead to servers of another cluster than to reachable servers
  * of this one. The client must have a map. */

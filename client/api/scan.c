@@ -54,7 +54,7 @@ static int run_batch(struct sherd_client *c, struct batch *b)
     int first = 0;
 
     while (submitted < b->count &&
-           (first = sherd_engine_submit(c->engine, &b->ops[submitted])) == 0)
+           (first = sherd_engine_submit(sherd_client_engine(c), &b->ops[submitted])) == 0)
         submitted++;
     for (size_t i = 0; i < submitted; i++) {
         int rc = sherd_client_wait(c, &b->ops[i]);
@@ -175,7 +175,7 @@ static int take_listed(struct sherd_walk *w, const struct sherd_partition *p,
 static uint16_t begin_behind(struct sherd_walk *w, const struct sherd_namespace *ns,
                              struct sherd_bytes after)
 {
-    const struct sherd_map *map = sherd_engine_map(w->client->engine);
+    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(w->client));
     struct sherd_bytes last = {w->last, sherd_key_in(ns->id, after, w->last)};
 
     if (after.size == 0) return 0;
@@ -185,7 +185,7 @@ static uint16_t begin_behind(struct sherd_walk *w, const struct sherd_namespace 
 
 static const struct sherd_namespace *namespace_of(const struct scan *s)
 {
-    const struct sherd_engine *e = s->walk.client->engine;
+    const struct sherd_engine *e = sherd_client_engine(s->walk.client);
 
     if (s->ns == 0) return sherd_engine_namespace(e);
     return sherd_namespaces_numbered(&sherd_engine_map(e)->namespaces, (uint16_t)(s->ns - 1));
@@ -228,7 +228,7 @@ static int scan_namespace(struct scan *s, struct sherd_client *c,
         return -EINVAL;
     s->walk = (struct sherd_walk){.client = c, .first_records = FIRST_RECORDS, .take = take_listed};
     s->ns = options->ns;
-    rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+    rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
     if (rc < 0) return rc;
     if (map) return scan_partitions(s, options);
     sherd_walk_end(&s->walk, SHERD_NO_CLUSTER);

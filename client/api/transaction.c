@@ -1,10 +1,33 @@
-/* transaction.c - many keys at once: what a transaction reads and writes before its commit. */
+/* transaction.c - the sherd_txn_* functions. A transaction collects its reads and writes in a set
+ * of keys, and hands that to a committer. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/api/transaction_parts.h"
+#include "client/api/client.h"
+#include "client/api/txn_committer.h"
+#include "client/api/txn_precheck.h"
 #include "client/value/compute.h"
+
+struct sherd_txn {
+    struct sherd_client *client;
+    struct sherd_client_cleanup cleanup;
+    struct sherd_txn_deadline deadline;
+    uint32_t ns;                       /* of the keys that are named now */
+    bool commit_called;                /* nothing can be added any more */
+    struct sherd_committer *committer; /* NULL unless the commit has needed one */
+    struct sherd_txn_keys keys;
+};
+
+static void free_txn(void *context)
+{
+    struct sherd_txn *t = context;
+
+    sherd_client_remove_cleanup(&t->cleanup);
+    sherd_committer_free(t->committer);
+    sherd_txn_keys_fini(&t->keys);
+    free(t);
+}
 
 int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn **out)
 {
@@ -13,106 +36,54 @@ int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn
     *out = t;
     if (!t) return -ENOMEM;
     t->client = c;
-    t->end_us = sherd_txn_end_of(within_ms);
-    t->within_ms = within_ms;
-    t->machine.keys = t->keys;
-    t->next = c->txns;
-    t->link = &c->txns;
-    if (t->next) t->next->link = &t->next;
-    c->txns = t;
+    t->deadline = sherd_txn_deadline_in(within_ms);
+    t->cleanup = (struct sherd_client_cleanup){.run = free_txn, .context = t};
+    sherd_client_add_cleanup(c, &t->cleanup);
     return 0;
-}
-
-void sherd_txn_free(struct sherd_txn *t)
-{
-    *t->link = t->next;
-    if (t->next) t->next->link = t->link;
-    for (uint16_t i = 0; i < t->machine.count; i++) {
-        sherd_value_fini(&t->items[i]->value);
-        free(t->items[i]);
-    }
-    sherd_value_fini(&t->decision.value);
-    free(t);
-}
-
-void sherd_txns_fini(struct sherd_client *c)
-{
-    while (c->txns)
-        sherd_txn_free(c->txns);
 }
 
 void sherd_txn_end(struct sherd_txn *t)
 {
     if (!t) return;
-    t->released = true;
-    if (!t->commit_called || t->machine.phase == SHERD_TRANSACTION_DONE) sherd_txn_free(t);
+    if (t->committer)
+        sherd_committer_when_idle(t->committer, free_txn, t);
+    else
+        free_txn(t);
 }
 
 void sherd_txn_use(struct sherd_txn *t, uint32_t ns) { t->ns = ns; }
 
-bool sherd_txn_number_namespaces(struct sherd_txn *t)
+static uint32_t operation_ms(const struct sherd_txn *t)
 {
-    uint32_t own = sherd_client_namespace(t->client);
-    bool all = true;
-
-    for (uint16_t i = 0; i < t->machine.count; i++) {
-        if (t->items[i]->ns == 0) t->items[i]->ns = own;
-        all = all && t->items[i]->ns != 0;
-    }
-    return all;
+    return sherd_txn_deadline_operation_ms(&t->deadline, t->client);
 }
 
-static struct sherd_txn_item *find(const struct sherd_txn *t, uint32_t ns, struct sherd_bytes key)
-{
-    for (uint16_t i = 0; i < t->machine.count; i++)
-        if (t->items[i]->ns == ns && t->items[i]->key.size == key.size &&
-            memcmp(t->items[i]->key.data, key.data, key.size) == 0)
-            return t->items[i];
-    return NULL;
-}
+/* ---- reading and writing ---- */
 
 /* Only a map tells whether the client's own namespace is one that was named by its number. */
 static int tell_namespaces_apart(struct sherd_txn *t)
 {
     const struct sherd_map *map = NULL;
-    bool are_mixed = t->machine.count > 0 && (t->items[0]->ns == 0) != (t->ns == 0);
+    bool are_mixed = t->keys.count > 0 && (t->keys.items[0]->ns == 0) != (t->ns == 0);
 
     if (!are_mixed || sherd_client_namespace(t->client) != 0) return 0;
-    int rc = sherd_client_wait_for_map(t->client, sherd_txn_time_left_ms(t), &map);
+    int rc = sherd_client_wait_for_map(t->client, operation_ms(t), &map);
     return rc == 0 && !map ? -ENOTCONN : rc;
 }
 
-/* The item of a key; made if there is none, and room for it with a value of so many bytes. 0 or
- * negative errno. */
+/* The item of a key in the present namespace; see sherd_txn_keys_get(). */
 static int get_item(struct sherd_txn *t, struct sherd_bytes key, size_t value_size,
                     struct sherd_txn_item **out)
 {
-    struct sherd_txn_item *item = NULL;
-    uint8_t *copy = NULL;
-    uint32_t ns;
+    uint32_t own;
     int rc;
 
     if (!sherd_client_is_key(key) || t->commit_called || t->ns > UINT16_MAX) return -EINVAL;
     rc = tell_namespaces_apart(t);
     if (rc < 0) return rc;
-    sherd_txn_number_namespaces(t);
-    ns = t->ns ? t->ns : sherd_client_namespace(t->client);
-    *out = find(t, ns, key);
-    if (*out) return 0;
-    if (t->machine.count == SHERD_TXN_KEYS_MAX ||
-        t->bytes + key.size + value_size > SHERD_TXN_BYTES_MAX)
-        return -E2BIG;
-    item = calloc(1, sizeof(*item) + key.size);
-    if (!item) return -ENOMEM;
-    copy = (uint8_t *)(item + 1);
-    memcpy(copy, key.data, key.size);
-    item->key = (struct sherd_bytes){copy, key.size};
-    item->ns = ns;
-    item->txn = t;
-    item->index = t->machine.count;
-    t->bytes += key.size;
-    t->items[t->machine.count++] = *out = item;
-    return 0;
+    own = sherd_client_namespace(t->client);
+    sherd_txn_keys_number(&t->keys, own);
+    return sherd_txn_keys_get(&t->keys, t->ns ? t->ns : own, key, value_size, out);
 }
 
 static int copy_value(struct sherd_bytes from, struct sherd_value *to)
@@ -133,18 +104,9 @@ static int write_key(struct sherd_txn *t, struct sherd_bytes key, struct sherd_b
     int rc = value.size > SHERD_VALUE_MAX ? -EMSGSIZE : copy_value(value, &copy);
 
     if (rc == 0) rc = get_item(t, key, value.size, &item);
-    if (rc == 0 && t->bytes - item->value.size + value.size > SHERD_TXN_BYTES_MAX) rc = -E2BIG;
-    if (rc < 0) {
-        sherd_value_fini(&copy);
-        return rc;
-    }
-    t->bytes = t->bytes - item->value.size + value.size;
-    sherd_value_fini(&item->value);
-    item->value = copy;
-    item->ttl_ms = ttl_ms;
-    item->deletes = deletes;
-    t->keys[item->index].writes = true;
-    return 0;
+    if (rc == 0) rc = sherd_txn_keys_write(&t->keys, item, copy, ttl_ms, deletes);
+    if (rc < 0) sherd_value_fini(&copy);
+    return rc;
 }
 
 int sherd_txn_set(struct sherd_txn *t, struct sherd_bytes key, struct sherd_bytes value,
@@ -166,19 +128,6 @@ static int read_own(const struct sherd_txn_item *item, enum sherd_outcome *outco
     return copy_value((struct sherd_bytes){item->value.data, item->value.size}, value);
 }
 
-/* Whether it is as it was when it was read first. */
-static bool note_read(struct sherd_transaction_key *key, const struct sherd_op *op)
-{
-    struct sherd_ballot version = sherd_ballot_of(op->result.version);
-    bool exists = op->outcome == SHERD_OK;
-
-    if (key->reads) return sherd_ballot_equal(key->read, version) && key->existed == exists;
-    key->reads = true;
-    key->existed = exists;
-    key->read = version;
-    return true;
-}
-
 int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcome *outcome,
                   struct sherd_value *value)
 {
@@ -191,16 +140,17 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
         return 0;
     }
     if (rc < 0) return rc;
-    if (t->keys[item->index].writes) return read_own(item, outcome, value);
+    if (t->keys.states[item->index].writes) return read_own(item, outcome, value);
     op.ns = item->ns;
-    op.timeout_ms = sherd_txn_time_left_ms(t);
-    if (sherd_txn_is_late(t->end_us))
+    op.timeout_ms = operation_ms(t);
+    if (sherd_txn_deadline_has_passed(&t->deadline))
         op.outcome = SHERD_TIMEOUT;
     else
         rc = sherd_run(t->client, &op);
     if (rc < 0) return rc;
     if ((op.outcome == SHERD_OK || op.outcome == SHERD_NOT_FOUND) &&
-        !note_read(&t->keys[item->index], &op))
+        !sherd_txn_keys_note_read(&t->keys, item, op.outcome == SHERD_OK,
+                                  sherd_ballot_of(op.result.version)))
         op.outcome = SHERD_CONFLICT;
     *outcome = op.outcome;
     if (op.outcome == SHERD_OK)
@@ -208,4 +158,118 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
     else
         sherd_value_fini(&op.result);
     return 0;
+}
+
+/* ---- committing ---- */
+
+/* One write by itself needs no decision record: it is a set, or a compare-and-set. But there is
+ * none that deletes what was not there, if it still is not. */
+static bool is_alone(const struct sherd_txn *t)
+{
+    const struct sherd_transaction_key *key = &t->keys.states[0];
+
+    return t->keys.count == 1 && key->writes &&
+           !(t->keys.items[0]->deletes && key->reads && !key->existed);
+}
+
+static int write_alone(struct sherd_txn *t, enum sherd_outcome *outcome)
+{
+    const struct sherd_transaction_key *key = &t->keys.states[0];
+    const struct sherd_txn_item *item = t->keys.items[0];
+    struct sherd_op op = {
+        .kind = key->reads ? SHERD_OP_CAS : SHERD_OP_SET,
+        .ns = item->ns,
+        .key = item->key,
+        .value = {item->value.data, item->value.size},
+        .ttl_ms = item->ttl_ms,
+        .timeout_ms = operation_ms(t),
+        .use_expect = key->reads,
+    };
+    int rc;
+
+    if (item->deletes) op.kind = key->reads ? SHERD_OP_REMOVE : SHERD_OP_DELETE;
+    if (key->existed) op.expect = sherd_version_of(key->read);
+    rc = sherd_run(t->client, &op);
+    *outcome = op.outcome == SHERD_NOT_FOUND ? SHERD_CONFLICT : op.outcome;
+    return rc;
+}
+
+static int commit_all(struct sherd_txn *t, struct sherd_txn_verdict *out)
+{
+    if (sherd_txn_keys_number(&t->keys, sherd_client_namespace(t->client))) {
+        int rc = sherd_txn_precheck(t->client, &t->keys, operation_ms(t), out);
+
+        if (rc < 0 || out->outcome != SHERD_OK) return rc;
+    }
+    t->committer = sherd_committer_new(t->client, &t->keys, t->deadline);
+    return t->committer ? sherd_committer_run(t->committer, out) : -ENOMEM;
+}
+
+/* Why nothing need be tried; SHERD_OK: it is to be. */
+static enum sherd_outcome refuse(const struct sherd_txn *t, const struct sherd_map *map)
+{
+    if (!map) return SHERD_NO_CLUSTER;
+    return sherd_txn_deadline_has_passed(&t->deadline) ? SHERD_TIMEOUT : SHERD_OK;
+}
+
+/* With its namespace at hand no time is spent on a newer map: its operations ask for that. */
+static int map_to_commit_by(struct sherd_txn *t, const struct sherd_map **out)
+{
+    if (sherd_client_namespace(t->client) == 0)
+        return sherd_client_wait_for_map(t->client, operation_ms(t), out);
+    *out = sherd_engine_map(sherd_client_engine(t->client));
+    return sherd_engine_check_poll(sherd_client_engine(t->client));
+}
+
+int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
+                     struct sherd_bytes *failed_key)
+{
+    struct sherd_txn_verdict verdict = {.failed_index = t->keys.count};
+    const struct sherd_map *map;
+    int rc = t->commit_called ? -EINVAL : map_to_commit_by(t, &map);
+
+    *outcome = SHERD_UNCERTAIN;
+    if (failed_key) *failed_key = (struct sherd_bytes){NULL, 0};
+    if (rc < 0) return rc;
+    t->commit_called = true;
+    verdict.outcome = refuse(t, map);
+    if (verdict.outcome == SHERD_OK && is_alone(t)) {
+        rc = write_alone(t, &verdict.outcome);
+        verdict.failed_index = 0;
+    } else if (verdict.outcome == SHERD_OK && t->keys.count > 0) {
+        rc = commit_all(t, &verdict);
+    }
+    *outcome = rc < 0 ? SHERD_UNCERTAIN : verdict.outcome;
+    if (failed_key && *outcome != SHERD_OK && verdict.failed_index < t->keys.count)
+        *failed_key = t->keys.items[verdict.failed_index]->key;
+    return rc;
+}
+
+int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
+                  enum sherd_outcome (*work)(void *context, struct sherd_txn *t), void *context,
+                  enum sherd_outcome *outcome)
+{
+    const struct sherd_txn_deadline deadline = sherd_txn_deadline_in(within_ms);
+    unsigned tries = 0;
+    int rc = 0;
+
+    do {
+        bool is_hurried_repetition = tries > 0 && sherd_txn_deadline_is_near(&deadline);
+        struct sherd_txn *t = NULL;
+        uint16_t conflicts;
+
+        rc = sherd_txn_begin(c, sherd_clock_ms_until(deadline.end_us), &t);
+        if (rc < 0) return rc;
+        *outcome = work(context, t);
+        if (*outcome == SHERD_OK) rc = sherd_txn_commit(t, outcome, NULL);
+        conflicts = t->committer ? sherd_committer_conflicts(t->committer) : 0;
+        sherd_txn_end(t);
+        if (rc == 0 && is_hurried_repetition && sherd_transaction_may_lack_time(*outcome)) {
+            *outcome = SHERD_CONFLICT; /* of the one before, which had time enough */
+            break;
+        }
+        if (rc == 0 && *outcome == SHERD_CONFLICT)
+            rc = sherd_txn_deadline_back_off(&deadline, sherd_client_engine(c), ++tries, conflicts);
+    } while (rc == 0 && *outcome == SHERD_CONFLICT && !sherd_txn_deadline_has_passed(&deadline));
+    return rc;
 }

@@ -26,11 +26,11 @@ static struct sherd_version name_of(const struct sherd_seen *seen)
 static int take(struct sherd_walk *w, const struct sherd_partition *p,
                 const struct sherd_listed *listed)
 {
-    const struct sherd_map *map = sherd_engine_map(w->client->engine);
+    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(w->client));
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&map->namespaces, listed->key);
     struct search *s = (struct search *)w;
     struct sherd_txn_key key = {.key = sherd_key_within(listed->key)};
-    uint64_t wall_ms = sherd_engine_time_ms(w->client->engine);
+    uint64_t wall_ms = sherd_engine_time_ms(sherd_client_engine(w->client));
     int rc = 0;
 
     (void)p;
@@ -52,12 +52,12 @@ static int search(struct search *s)
 {
     struct sherd_client *c = s->walk.client;
     const struct sherd_map *map;
-    int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
+    int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
 
     if (rc == 0 && !map) sherd_walk_end(&s->walk, SHERD_NO_CLUSTER);
     for (uint16_t i = 0; rc == 0 && !s->walk.is_over; i++) {
         enum sherd_outcome before = s->walk.outcome;
-        if (i >= sherd_engine_map(c->engine)->partition_count) break;
+        if (i >= sherd_engine_map(sherd_client_engine(c))->partition_count) break;
         rc = sherd_walk_partition(&s->walk, i);
         if (s->walk.is_over && s->walk.outcome == SHERD_NO_NAMESPACE) {
             s->walk.is_over = false;
@@ -120,7 +120,7 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
 
 static int run(struct sherd_client *c, struct sherd_op *op)
 {
-    int rc = sherd_engine_submit(c->engine, op);
+    int rc = sherd_engine_submit(sherd_client_engine(c), op);
 
     return rc < 0 ? rc : sherd_client_wait(c, op);
 }

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
 #include "client/base/clock.h"
 #include "coord/operation/chunk.h"
 
@@ -80,7 +80,7 @@ static int wait_for(struct sherd_upload *u, struct sending *s)
 
     for (unsigned tries = 0; rc == 0 && is_passing(s->op.outcome, tries) && !is_given_up(u);
          tries++) {
-        rc = sherd_engine_submit(u->client->engine, &s->op);
+        rc = sherd_engine_submit(sherd_client_engine(u->client), &s->op);
         if (rc == 0) rc = sherd_client_wait(u->client, &s->op);
     }
     if (rc == 0 && u->outcome == SHERD_OK) /* of the value, a chunk changes nothing */
@@ -94,7 +94,9 @@ static int wait_for(struct sherd_upload *u, struct sending *s)
 static int find_namespace(struct sherd_upload *u)
 {
     const struct sherd_map *map = NULL;
-    int rc = u->ns == 0 ? sherd_client_wait_for_map(u->client, u->client->timeout_ms, &map) : 0;
+    int rc = u->ns == 0
+                 ? sherd_client_wait_for_map(u->client, sherd_client_timeout_ms(u->client), &map)
+                 : 0;
 
     if (u->ns == 0) u->ns = sherd_client_namespace(u->client);
     if (rc == 0 && u->ns == 0) u->outcome = map ? SHERD_NO_NAMESPACE : SHERD_NO_CLUSTER;
@@ -106,7 +108,7 @@ static struct sherd_bytes key_of(const struct sherd_upload *u, uint32_t index,
 {
     const struct sherd_chunk chunk = {
         .stamp = u->stamp,
-        .client = sherd_engine_client(u->client->engine),
+        .client = sherd_engine_client(sherd_client_engine(u->client)),
         .index = index,
         .owner = u->key,
     };
@@ -128,7 +130,7 @@ static void give_back(struct sherd_upload *u)
                               .key = key_of(u, u->sent - 1, key),
                               .timeout_ms = GIVE_BACK_MS};
 
-        if (sherd_engine_submit(u->client->engine, &op) < 0) return;
+        if (sherd_engine_submit(sherd_client_engine(u->client), &op) < 0) return;
         if (sherd_client_wait(u->client, &op) < 0) return;
         /* FULL: its nodes refused the chunk, too. A cache may take all the time to say so. */
         if (op.outcome != SHERD_OK && op.outcome != SHERD_FULL) return;
@@ -149,7 +151,7 @@ static int see_off(struct sherd_engine *e, const struct sherd_op *op)
 static bool is_too_big(const struct sherd_upload *u)
 {
     return sherd_client_namespace(u->client) == u->ns &&
-           sherd_rules_forbid(sherd_engine_namespace(u->client->engine), u->size);
+           sherd_rules_forbid(sherd_engine_namespace(sherd_client_engine(u->client)), u->size);
 }
 
 /* Ends an upload whose commit would be refused: until then its chunks take others' room. */
@@ -159,7 +161,7 @@ static int check_limits(struct sherd_upload *u)
     int rc = 0;
 
     if (is_too_big(u)) /* by a map from before the caller's pause, maybe */
-        rc = sherd_client_wait_for_map(u->client, u->client->timeout_ms, &map);
+        rc = sherd_client_wait_for_map(u->client, sherd_client_timeout_ms(u->client), &map);
     if (rc == 0 && is_too_big(u))
         u->outcome = SHERD_TOO_BIG;
     else if (rc == 0 && is_over(u))
@@ -171,13 +173,13 @@ static int check_limits(struct sherd_upload *u)
  * up in seconds. */
 static void draw_stamp(struct sherd_upload *u)
 {
-    struct sherd_engine *e = u->client->engine;
+    struct sherd_engine *e = sherd_client_engine(u->client);
 
     sherd_engine_pin(e, u->end_us); /* the chunks' keys and the version name one client */
     /* Later than its end by each node's clock, which may be ahead of the cluster's time. */
     u->stamp = sherd_engine_clock_in(e, sherd_clock_ms_until(u->end_us) +
                                             (uint64_t)SHERD_CLOCK_AHEAD_MAX_MS);
-    u->stamp |= u->client->uploads++;
+    u->stamp |= sherd_client_next_upload(u->client);
 }
 
 /* Sends the current chunk, and makes room for the next one. */
@@ -192,10 +194,10 @@ static int send_current(struct sherd_upload *u)
     s->op = (struct sherd_op){.kind = SHERD_OP_SET, .ns = u->ns};
     s->op.key = key_of(u, u->sent, s->key);
     s->op.value = (struct sherd_bytes){s->bytes, s->size};
-    rc = sherd_engine_submit(u->client->engine, &s->op);
+    rc = sherd_engine_submit(sherd_client_engine(u->client), &s->op);
     if (rc < 0) return rc;
     u->sent++;
-    rc = see_off(u->client->engine, &s->op);
+    rc = see_off(sherd_client_engine(u->client), &s->op);
     if (rc >= 0) rc = wait_for(u, current(u));
     current(u)->size = 0;
     return rc;
@@ -253,14 +255,14 @@ static void be_consistent(struct sherd_upload *u, struct sherd_op *result)
 
 static uint32_t timeout_ms_of(const struct sherd_upload *u)
 {
-    return MIN(sherd_clock_ms_until(u->end_us), u->client->timeout_ms);
+    return MIN(sherd_clock_ms_until(u->end_us), sherd_client_timeout_ms(u->client));
 }
 
 /* There a chunk may be evicted at any time, and the value is a miss. */
 static bool is_in_cache(const struct sherd_upload *u)
 {
     return sherd_client_namespace(u->client) == u->ns &&
-           sherd_engine_namespace(u->client->engine)->kind == SHERD_CACHE;
+           sherd_engine_namespace(sherd_client_engine(u->client))->kind == SHERD_CACHE;
 }
 
 /* Chunks were acknowledged up to minutes ago. A value that has lost one since must not be
@@ -280,7 +282,7 @@ static int look_at_chunks(struct sherd_upload *u, enum sherd_outcome *outcome)
                                             .ns = u->ns,
                                             .key = key_of(u, count, looks[count].key),
                                             .timeout_ms = timeout_ms_of(u)};
-        rc = sherd_engine_submit(u->client->engine, &looks[count].op);
+        rc = sherd_engine_submit(sherd_client_engine(u->client), &looks[count].op);
         if (rc == 0) count++;
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -313,7 +315,7 @@ static int write_value(struct sherd_upload *u, struct sherd_op *result)
     if (result->outcome == SHERD_OK && is_over(u)) result->outcome = SHERD_TIMEOUT;
     if (rc < 0 || result->outcome != SHERD_OK) return rc;
     result->timeout_ms = timeout_ms_of(u);
-    rc = sherd_engine_submit(u->client->engine, result);
+    rc = sherd_engine_submit(sherd_client_engine(u->client), result);
     if (rc < 0) return rc;
     rc = sherd_client_wait(u->client, result);
     if (rc < 0) u->is_uncertain = true;
@@ -327,7 +329,7 @@ static int write_value(struct sherd_upload *u, struct sherd_op *result)
 int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result)
 {
     const struct sending *only = current(u);
-    int rc = sherd_engine_check_poll(u->client->engine);
+    int rc = sherd_engine_check_poll(sherd_client_engine(u->client));
 
     if (rc < 0) return rc;
     if (u->is_committed) return -EINVAL;
@@ -355,11 +357,13 @@ void sherd_put_end(struct sherd_upload *u)
 {
     if (!u) return;
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
-        if (u->sending[i].op.internal) sherd_engine_forget(u->client->engine, &u->sending[i].op);
+        if (u->sending[i].op.internal)
+            sherd_engine_forget(sherd_client_engine(u->client), &u->sending[i].op);
     /* One that has failed has tried already, or lacks the memory to. */
-    if (u->outcome == SHERD_OK && sherd_engine_check_poll(u->client->engine) == 0) give_back(u);
+    if (u->outcome == SHERD_OK && sherd_engine_check_poll(sherd_client_engine(u->client)) == 0)
+        give_back(u);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         free(u->sending[i].bytes);
-    if (u->stamp != 0) sherd_engine_unpin(u->client->engine);
+    if (u->stamp != 0) sherd_engine_unpin(sherd_client_engine(u->client));
     free(u);
 }

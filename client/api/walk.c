@@ -15,7 +15,7 @@ void sherd_walk_end(struct sherd_walk *w, enum sherd_outcome outcome)
 static int take(struct sherd_walk *w, uint16_t partition, const struct sherd_listed *key)
 {
     const struct sherd_partition *p =
-        sherd_map_partition(sherd_engine_map(w->client->engine), partition);
+        sherd_map_partition(sherd_engine_map(sherd_client_engine(w->client)), partition);
     int rc = 0;
 
     w->last_size = key->key.size;
@@ -28,13 +28,14 @@ static int take(struct sherd_walk *w, uint16_t partition, const struct sherd_lis
 /* One page may take all of its time because of one node; the listing after it does without. */
 static bool is_out_of_time(const struct sherd_walk *w)
 {
-    return sherd_clock_now_us() - w->progress_us > w->client->timeout_ms * UINT64_C(2000);
+    return sherd_clock_now_us() - w->progress_us >
+           sherd_client_timeout_ms(w->client) * UINT64_C(2000);
 }
 
 /* One listing. *again: it could not be brought to its end. */
 static int list(struct sherd_walk *w, struct sherd_listing *l, uint16_t partition, bool *again)
 {
-    struct sherd_engine *e = w->client->engine;
+    struct sherd_engine *e = sherd_client_engine(w->client);
     struct sherd_listed key;
     int rc = 0;
 
@@ -65,10 +66,10 @@ static int list_once(struct sherd_walk *w, uint16_t partition, bool is_first, bo
         .passes_late = true,
         .passes_slow = is_first && w->what == SHERD_LIST_KEYS, /* a lock may be on one node alone */
         .passes_behind = w->what == SHERD_LIST_KEYS,
-        .timeout_ms = w->client->timeout_ms,
+        .timeout_ms = sherd_client_timeout_ms(w->client),
     };
     struct sherd_listing *l = NULL;
-    int rc = sherd_listing_open(w->client->engine, &options, &l);
+    int rc = sherd_listing_open(sherd_client_engine(w->client), &options, &l);
 
     if (rc == 0) sherd_listing_ask(l, w->first_records);
     w->first_records = 0;
@@ -81,7 +82,7 @@ static int list_once(struct sherd_walk *w, uint16_t partition, bool is_first, bo
  * is not told so. */
 static int look_for_newer_map(struct sherd_walk *w)
 {
-    struct sherd_engine *e = w->client->engine;
+    struct sherd_engine *e = sherd_client_engine(w->client);
     uint64_t version = sherd_engine_map(e)->version;
     uint64_t end_us = sherd_clock_now_us() + NEWER_MS * UINT64_C(1000);
     int rc = 0;
@@ -96,7 +97,7 @@ static int look_for_newer_map(struct sherd_walk *w)
 
 int sherd_walk_partition(struct sherd_walk *w, uint16_t partition)
 {
-    struct sherd_engine *e = w->client->engine;
+    struct sherd_engine *e = sherd_client_engine(w->client);
     bool again = true, is_first = true;
     int rc = 0;
 

@@ -4,7 +4,7 @@
 #ifndef SHERD_CLIENT_API_WALK_H
 #define SHERD_CLIENT_API_WALK_H
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
 #include "client/engine/listing.h"
 
 struct sherd_walk {

@@ -1,11 +1,13 @@
+#include "client/api/watch_streams.h"
+
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "client/api/watch_parts.h"
+#include "client/api/client.h"
 #include "client/base/clock.h"
 #include "client/engine/maps.h"
 #include "coord/base/bytes.h"
+#include "coord/operation/watch_origin.h"
 #include "coord/wire/wire.h"
 
 enum {
@@ -14,61 +16,80 @@ enum {
     ANSWER_MS = 2000,
     SILENT_US = 60 * 1000000, /* then what it says may be long known and forgotten here */
     FEEDS_MAX = 1 << 16,      /* keys with something not told yet; then no more are asked for */
-    FEEDS_FEW = 1 << 10,      /* from here on, what a look will find anyway is not kept */
+    FEEDS_FEW = 1 << 10,      /* from here on, what a listing will find anyway is not kept */
     HEAD_BYTES = 16 + SHERD_WATCH_ORIGIN_BYTES,
 };
 
-/* Whether it is one that was asked for. */
-static bool is_watched(const struct sherd_watch *w, struct sherd_bytes key)
+struct sherd_watch_stream {
+    struct sherd_watch_streams *owner;
+    uint64_t position; /* 0: it has not begun */
+    uint64_t began;    /* a moment of the coverage */
+    uint64_t next_us, heard_us;
+    uint64_t asked_us;                /* when the outstanding request was sent */
+    struct sherd_watch_origin origin; /* of its last page */
+    uint16_t node;
+    bool asked;
+    bool is_rolled_back; /* its server has started with an earlier copy of its store */
+};
+
+void sherd_watch_streams_init(struct sherd_watch_streams *streams,
+                              const struct sherd_watch_scope *scope,
+                              struct sherd_watch_coverage *coverage, struct sherd_watch_keys *keys)
 {
-    return sherd_watch_has_namespace(w) && sherd_key_namespace(key) == w->ns &&
-           sherd_bytes_has_prefix(key, (struct sherd_bytes){w->prefix, w->prefix_size}) &&
+    *streams = (struct sherd_watch_streams){.scope = scope, .coverage = coverage, .keys = keys};
+}
+
+void sherd_watch_streams_fini(struct sherd_watch_streams *streams)
+{
+    for (uint16_t i = 0; i < SHERD_NODES_MAX; i++) {
+        if (streams->of[i]) sherd_engine_cancel(streams->scope->engine, streams->of[i]);
+        free(streams->of[i]);
+    }
+}
+
+/* Whether it is one that was asked for. */
+static bool is_watched(const struct sherd_watch_streams *streams, struct sherd_bytes key)
+{
+    return sherd_watch_scope_exists(streams->scope) &&
+           sherd_key_namespace(key) == streams->scope->ns &&
+           sherd_bytes_has_prefix(key, sherd_watch_scope_prefix(streams->scope)) &&
            sherd_client_is_key(sherd_key_within(key));
 }
 
-/* Whether the look that makes this node's changes count has still to begin. It finds what stands
- * then: as if the node had begun to tell only now (PROTOCOL 11). */
-static bool is_before_look(const struct sherd_watch *w, uint16_t node, uint16_t part)
+/* True if the listing that makes this node's changes count has yet to begin. It will find the state
+ * of that time, as if the node's stream had begun only then (PROTOCOL 11). */
+static bool is_before_listing(const struct sherd_watch_streams *streams, uint16_t node,
+                              uint16_t part)
 {
-    bool is_under_way = w->look.is_open && w->look.part == part;
-
-    return w->streams[node]->began > (is_under_way ? w->look.moment : w->parts[part].looked);
+    return streams->of[node]->began > sherd_watch_coverage_newest(streams->coverage, part);
 }
 
-static void add_item(struct sherd_watch *w, uint16_t node, struct sherd_bytes key,
+static void add_item(struct sherd_watch_streams *streams, uint16_t node, struct sherd_bytes key,
                      const struct sherd_entry *entries, uint8_t count)
 {
-    const struct sherd_map *map = sherd_engine_map(w->client->engine);
+    const struct sherd_map *map = sherd_engine_map(streams->scope->engine);
     uint64_t hash = sherd_maps_hash_key(map, key);
     struct sherd_watched *k = NULL;
     uint16_t part = 0;
     int slot = -1;
 
-    if (!is_watched(w, key)) return;
-    part = (uint16_t)(sherd_map_partition_of(map, key, hash) - w->first);
-    slot = sherd_partition_slot_of(sherd_watch_partition_of(w, part), node);
+    if (!is_watched(streams, key)) return;
+    part = (uint16_t)(sherd_map_partition_of(map, key, hash) - streams->scope->first);
+    slot = sherd_partition_slot_of(sherd_watch_scope_partition(streams->scope, part), node);
     if (slot < 0) return;
-    /* They would fill all room while the looks go round, and the nodes would overflow again. */
-    if (w->feeds >= FEEDS_FEW && is_before_look(w, node, part)) return;
-    k = sherd_watch_index_find(&w->parts[part].keys, hash, key);
+    /* They would fill all space while the listings go round, and the nodes would overflow again. */
+    if (streams->keys->feeds >= FEEDS_FEW && is_before_listing(streams, node, part)) return;
+    k = sherd_watch_keys_find(streams->keys, part, hash, key);
     if (k && sherd_ballot_compare(entries[count - 1].ballot, k->last.ballot) <= 0) return;
-    if (!k) k = sherd_watch_learn(w, part, hash, key);
-    if (k && !k->feed) {
-        k->feed = calloc(1, sizeof(*k->feed));
-        k->heard_us = sherd_clock_now_us();
-        w->feeds += k->feed != NULL;
-    }
-    if (!k || !k->feed) { /* as if the node had not told it: it begins anew */
-        w->streams[node]->position = 0;
-        return;
-    }
-    sherd_feed_add(k->feed, (uint8_t)slot, entries, count);
-    sherd_watch_freshen(w, k);
+    if (!k) k = sherd_watch_keys_add(streams->keys, part, hash, key);
+    /* Without memory the change is missed, so the stream has to begin again. */
+    if (!k || !sherd_watch_keys_feed(streams->keys, k, (uint8_t)slot, entries, count))
+        streams->of[node]->position = 0;
 }
 
 static void note_origin(struct sherd_watch_stream *s, const struct sherd_watch_origin *origin)
 {
-    const struct sherd_map *map = sherd_engine_map(s->watch->client->engine);
+    const struct sherd_map *map = sherd_engine_map(s->owner->scope->engine);
 
     if (origin->process != s->origin.process && s->node < map->node_count)
         s->is_rolled_back = sherd_watch_origin_is_rolled_back(&s->origin, origin, map, s->node);
@@ -92,12 +113,11 @@ static bool take_page(struct sherd_watch_stream *s, struct sherd_bytes body)
     if (from != s->position || from == 0) {
         /* A first page brings no changes: it is asked for even when there is no room for any. */
         if (body.size > HEAD_BYTES) return false;
-        s->began = ++s->watch->moment;
-        s->watch->must_check = true;
+        s->began = sherd_watch_coverage_begin_stream(s->owner->coverage);
     }
     s->position = next;
     while (s->position != 0 && (rc = sherd_wire_next_item(body, &at, &key, entries, &count)) == 0)
-        if (count > 0) add_item(s->watch, s->node, key, entries, count);
+        if (count > 0) add_item(s->owner, s->node, key, entries, count);
     if (rc == -EBADMSG) s->position = 0; /* what follows in it is not known */
     return rc != -EBADMSG;
 }
@@ -120,7 +140,7 @@ static void on_page(void *context, const struct sherd_answer *a)
 
 static void ask(struct sherd_watch_stream *s, uint64_t now_us)
 {
-    const struct sherd_watch *w = s->watch;
+    const struct sherd_watch_streams *streams = s->owner;
 
     if (s->position != 0 && now_us - s->heard_us > SILENT_US) s->position = 0;
 
@@ -129,89 +149,91 @@ static void ask(struct sherd_watch_stream *s, uint64_t now_us)
         .what = SHERD_LIST_CHANGES,
         .limit = PAGE_BYTES,
         .since = s->position,
-        .body = {w->prefix, w->prefix_size},
+        .body = sherd_watch_scope_prefix(streams->scope),
         .shard_frame = -1,
     };
 
     s->next_us = now_us + POLL_US;
     s->asked_us = now_us;
-    s->asked = sherd_engine_is_reachable(w->client->engine, s->node) &&
-               sherd_engine_call(w->client->engine, s->node, &r, ANSWER_MS, on_page, s) == 0;
+    s->asked = sherd_engine_is_reachable(streams->scope->engine, s->node) &&
+               sherd_engine_call(streams->scope->engine, s->node, &r, ANSWER_MS, on_page, s) == 0;
 }
 
-void sherd_watch_ask(struct sherd_watch *w)
+void sherd_watch_streams_ask(struct sherd_watch_streams *streams)
 {
-    const struct sherd_map *map = sherd_engine_map(w->client->engine);
+    const struct sherd_map *map = sherd_engine_map(streams->scope->engine);
     uint64_t now_us = sherd_clock_now_us();
 
     for (uint16_t i = 0; map && i < map->node_count; i++) {
-        struct sherd_watch_stream *s = w->streams[i];
+        struct sherd_watch_stream *s = streams->of[i];
         if (!s) {
-            s = w->streams[i] = calloc(1, sizeof(*s));
+            s = streams->of[i] = calloc(1, sizeof(*s));
             if (!s) continue;
-            s->watch = w;
+            s->owner = streams;
             s->node = i;
         }
-        /* The first answer brings no changes, and looks wait for it: they make room. */
-        bool may_ask = w->feeds < FEEDS_MAX || s->position == 0;
+        /* The first answer brings no changes, and listings wait for it: they free feeds. */
+        bool may_ask = streams->keys->feeds < FEEDS_MAX || s->position == 0;
         if (!s->asked && s->next_us <= now_us && may_ask) ask(s, now_us);
     }
 }
 
-bool sherd_watch_is_heard(const struct sherd_watch *w, const struct sherd_partition *p)
+bool sherd_watch_streams_have_begun(const struct sherd_watch_streams *streams,
+                                    const struct sherd_partition *p)
 {
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
         uint16_t node = p->node[sherd_slots_first(rest)];
-        const struct sherd_watch_stream *s = w->streams[node];
-        if ((!s || s->position == 0) && sherd_engine_is_reachable(w->client->engine, node))
+        const struct sherd_watch_stream *s = streams->of[node];
+        if ((!s || s->position == 0) && sherd_engine_is_reachable(streams->scope->engine, node))
             return false;
     }
     return true;
 }
 
 /* One that is late for a moment, on a busy machine, has still just answered. */
-static bool answers(const struct sherd_watch *w, uint16_t node, uint64_t now_us)
+static bool answers(const struct sherd_watch_streams *streams, uint16_t node, uint64_t now_us)
 {
-    const struct sherd_watch_stream *s = w->streams[node];
+    const struct sherd_watch_stream *s = streams->of[node];
 
-    return sherd_engine_is_reachable(w->client->engine, node) ||
+    return sherd_engine_is_reachable(streams->scope->engine, node) ||
            (s && s->heard_us + ANSWER_MS * 1000 > now_us);
 }
 
-bool sherd_watch_hears(const struct sherd_watch *w)
+bool sherd_watch_streams_have_quorums(const struct sherd_watch_streams *streams)
 {
     uint64_t now_us = sherd_clock_now_us();
 
-    for (uint16_t i = 0; i < w->part_count && sherd_watch_has_namespace(w); i++) {
-        const struct sherd_partition *p = sherd_watch_partition_of(w, i);
+    for (uint16_t i = 0; i < streams->scope->part_count && sherd_watch_scope_exists(streams->scope);
+         i++) {
+        const struct sherd_partition *p = sherd_watch_scope_partition(streams->scope, i);
         uint8_t count = 0;
 
         for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1)
-            count += answers(w, p->node[sherd_slots_first(rest)], now_us);
+            count += answers(streams, p->node[sherd_slots_first(rest)], now_us);
         if (!p->lost && count < sherd_partition_quorum(p).r) return false;
     }
     return true;
 }
 
-bool sherd_watch_is_rolled_back(const struct sherd_watch *w)
+bool sherd_watch_streams_are_rolled_back(const struct sherd_watch_streams *streams)
 {
-    uint16_t node_count = sherd_engine_map(w->client->engine)->node_count;
+    uint16_t node_count = sherd_engine_map(streams->scope->engine)->node_count;
     unsigned count = 0;
 
     for (uint16_t node = 0; node < node_count; node++)
-        count += w->streams[node] && w->streams[node]->is_rolled_back;
+        count += streams->of[node] && streams->of[node]->is_rolled_back;
     return 2 * count > node_count;
 }
 
-uint32_t sherd_watch_told_slots(const struct sherd_watch *w, const struct sherd_partition *p,
-                                uint64_t looked)
+uint32_t sherd_watch_streams_begun_by(const struct sherd_watch_streams *streams,
+                                      const struct sherd_partition *p, uint64_t moment)
 {
     uint32_t told = 0;
 
     for (uint32_t rest = p->voters; rest != 0; rest &= rest - 1) {
         uint8_t slot = sherd_slots_first(rest);
-        const struct sherd_watch_stream *s = w->streams[p->node[slot]];
-        if (s && s->position != 0 && s->began <= looked) told |= sherd_slot(slot);
+        const struct sherd_watch_stream *s = streams->of[p->node[slot]];
+        if (s && s->position != 0 && s->began <= moment) told |= sherd_slot(slot);
     }
     return told;
 }

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
 #include "server/cache/evict.h"
 #include "tests/allocations/life.h"
 
@@ -30,7 +30,7 @@ static void queue(struct life *l)
 }
 
 /* A client that knows the keeper: no configuration names its socket. */
-static int open_admin(const struct life *l, struct sherd_client *out)
+static int open_admin(const struct life *l, struct sherd_client **out)
 {
     char seed[256];
     const char *seeds[] = {seed};
@@ -41,33 +41,32 @@ static int open_admin(const struct life *l, struct sherd_client *out)
                                          .timeout_ms = TIMEOUT_MS};
 
     nodes_seed(&l->nodes, seed, sizeof(seed));
-    *out = (struct sherd_client){.timeout_ms = TIMEOUT_MS};
-    return sherd_engine_open(&config, &out->engine);
+    return sherd_client_open(&config, out);
 }
 
 static int create(struct life *l, enum sherd_outcome *outcome)
 {
     struct sherd_ns ns = {
         .name = "pages", .k = 2, .m = 1, .kind = SHERD_NS_CACHE, .compress = true};
-    struct sherd_client admin;
+    struct sherd_client *admin = NULL;
     int rc = open_admin(l, &admin);
 
     if (rc < 0) return rc;
-    rc = sherd_ns_create(&admin, &ns, outcome);
+    rc = sherd_ns_create(admin, &ns, outcome);
     if (rc == 0 && *outcome == SHERD_CONFLICT) *outcome = SHERD_OK; /* it came after all */
-    sherd_engine_close(admin.engine);
+    sherd_close(admin);
     return rc;
 }
 
 static int drop(struct life *l, enum sherd_outcome *outcome)
 {
-    struct sherd_client admin;
+    struct sherd_client *admin = NULL;
     int rc = open_admin(l, &admin);
 
     if (rc < 0) return rc;
-    rc = sherd_ns_drop(&admin, "pages", outcome);
+    rc = sherd_ns_drop(admin, "pages", outcome);
     if (rc == 0 && *outcome == SHERD_NO_NAMESPACE) *outcome = SHERD_OK;
-    sherd_engine_close(admin.engine);
+    sherd_close(admin);
     return rc;
 }
 

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
 #include "coord/map/decision.h"
 #include "coord/operation/transaction.h"
 #include "tests/allocations/life.h"
@@ -44,11 +44,11 @@ static int commit(struct life *l, enum sherd_outcome *outcome)
 /* A write of a transaction that nobody will decide. */
 static int leave(struct life *l, enum sherd_outcome *outcome)
 {
-    struct sherd_ballot id = sherd_engine_new_transaction_id(l->client->engine);
+    struct sherd_ballot id = sherd_engine_new_transaction_id(sherd_client_engine(l->client));
     struct sherd_transaction_task task = {
         .goal = SHERD_GOAL_SET, .is_provisional = true, .own_clock = id.clock};
     struct sherd_op op = {.kind = SHERD_OP_TXN_SET, .key = locked, .value = from, .context = &task};
-    int rc = sherd_engine_submit(l->client->engine, &op);
+    int rc = sherd_engine_submit(sherd_client_engine(l->client), &op);
 
     if (rc == 0) rc = sherd_client_wait(l->client, &op);
     *outcome = op.outcome == SHERD_CONFLICT ? SHERD_OK : op.outcome; /* of an earlier try */
@@ -67,12 +67,12 @@ static int meet(struct life *l, enum sherd_outcome *outcome)
 
 static int shut_out(struct life *l, enum sherd_outcome *outcome)
 {
-    struct sherd_ballot id = sherd_engine_new_transaction_id(l->client->engine);
+    struct sherd_ballot id = sherd_engine_new_transaction_id(sherd_client_engine(l->client));
     uint8_t key[SHERD_DECISION_KEY_BYTES];
     struct sherd_op op = {.kind = SHERD_OP_SHUT,
                           .key = sherd_decision_key(id, key),
                           .large = sherd_decision_shut_clock(id)};
-    int rc = sherd_engine_submit(l->client->engine, &op);
+    int rc = sherd_engine_submit(sherd_client_engine(l->client), &op);
 
     if (rc == 0) rc = sherd_client_wait(l->client, &op);
     *outcome = op.outcome;

@@ -49,7 +49,7 @@ bool is_readable(int fd, int ms)
 
 const struct sherd_engine_stats *stats_of(const struct fixture *f)
 {
-    return sherd_engine_stats(f->client->engine);
+    return sherd_engine_stats(sherd_client_engine(f->client));
 }
 
 void set_modes(struct fixture *f, enum fake_mode mode)
@@ -62,10 +62,10 @@ void greet_all(struct fixture *f)
 {
     uint64_t end_us = sherd_clock_now_us() + 20000000;
 
-    while (!sherd_engine_env_builder(f->client->engine)->are_all_well &&
+    while (!sherd_engine_env_builder(sherd_client_engine(f->client))->are_all_well &&
            sherd_clock_now_us() < end_us)
         assert_true(sherd_poll(f->client, 10) >= 0);
-    assert_true(sherd_engine_env_builder(f->client->engine)->are_all_well);
+    assert_true(sherd_engine_env_builder(sherd_client_engine(f->client))->are_all_well);
 }
 
 enum sherd_outcome set(struct fixture *f, const char *key, struct sherd_bytes value)

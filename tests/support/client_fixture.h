@@ -3,7 +3,7 @@
 #ifndef SHERD_TESTS_CLIENT_FIXTURE_H
 #define SHERD_TESTS_CLIENT_FIXTURE_H
 
-#include "client/api/client_parts.h"
+#include "client/api/client.h"
 #include "client/base/clock.h"
 #include "tests/support/fake_cluster.h"
 

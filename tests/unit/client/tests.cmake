@@ -12,6 +12,7 @@ sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS 
 sherd_add_test(unit txn_deadline
   LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run
         -Wl,--wrap=sherd_engine_submit)
+sherd_add_test(unit watch_pages LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit txn_limits LINKS sherd_fake_cluster)
 sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
 sherd_add_test(unit append LINKS sherd_fake_cluster -Wl,--wrap=sherd_compute,--wrap=free)

@@ -60,10 +60,10 @@ static void the_old_value_is_not_held_while_the_new_one_is_written(void **state)
     prepare(f, ", and more");
     pauses_nodes = true;
     assert_int_equal(sherd_submit(f->client, &append), 0);
-    POLL_UNTIL(f->client->engine, is_computed);
+    POLL_UNTIL(sherd_client_engine(f->client), is_computed);
     assert_null(old_value);
     set_modes(f, FAKE_GOOD);
-    POLL_UNTIL(f->client->engine, !append.internal);
+    POLL_UNTIL(sherd_client_engine(f->client), !append.internal);
     check_value(f, "k", TEXT("the old value, and more"));
 }
 

@@ -280,7 +280,7 @@ static void test_scan_looks_for_a_newer_map(void **state)
     struct sherd_map *map = NULL;
 
     assert_int_equal(set(f, "scan-1", TEXT("v")), SHERD_OK);
-    map = (struct sherd_map *)(uintptr_t)sherd_engine_map(f->client->engine);
+    map = (struct sherd_map *)(uintptr_t)sherd_engine_map(sherd_client_engine(f->client));
     for (uint16_t i = 0; i < map->partition_count; i++)
         map->partitions[i].lost = true;
     atomic_store(&f->cluster->version, 2);
@@ -295,7 +295,7 @@ static void test_scan_that_is_stopped_tells_of_a_loss(void **state)
 
     for (char key[] = "scan-0"; key[5] <= '9'; key[5]++)
         assert_int_equal(set(f, key, TEXT("v")), SHERD_OK);
-    map = sherd_engine_map(f->client->engine);
+    map = sherd_engine_map(sherd_client_engine(f->client));
     ((struct sherd_map *)(uintptr_t)map)->partitions[0].lost = true;
     assert_int_equal(scan(f, "scan-", 1, "LOST").count, 1);
 }
@@ -349,7 +349,7 @@ static void test_scan_without_nodes(void **state)
     struct fixture *f = *state;
 
     assert_int_equal(set(f, "scan-1", TEXT("x")), SHERD_OK);
-    f->client->timeout_ms = 1000;
+    sherd_client_set_timeout_ms(f->client, 1000);
     atomic_store(&f->cluster->modes[1], FAKE_DOWN);
     atomic_store(&f->cluster->modes[2], FAKE_SILENT);
     assert_int_equal(scan(f, "scan-", 0, "OK").count, 1);

@@ -167,7 +167,7 @@ static void what_was_there_stays_until_the_end(void **state)
 /* From now on chunks start, and do not end. */
 static void stall_writes(struct fixture *f)
 {
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     uint64_t end_us = sherd_clock_now_us() + DEADLINE_US;
 
     assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK); /* so the client has the map */
@@ -189,16 +189,16 @@ static void who_gives_up_leaves_nothing_under_way(void **state)
 
     stall_writes(f);
     add(u, bytes, SIZE);
-    assert_int_equal(sherd_engine_pool(f->client->engine)->active_runs, 2);
+    assert_int_equal(sherd_engine_pool(sherd_client_engine(f->client))->active_runs, 2);
     sherd_put_end(u);
-    assert_int_equal(sherd_engine_pool(f->client->engine)->active_runs, 0);
+    assert_int_equal(sherd_engine_pool(sherd_client_engine(f->client))->active_runs, 0);
     free(bytes);
 }
 
 static void a_chunk_that_starts_late_is_waited_for_only_until_then(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     uint8_t *bytes = noise(SHERD_VALUE_MAX);
     struct sherd_upload *u = begin(f, "key", 0);
 
@@ -215,7 +215,8 @@ static void a_chunk_that_starts_late_is_waited_for_only_until_then(void **state)
 /* Somebody else has the thread, for longer than an operation may take. */
 static void be_away(const struct fixture *f)
 {
-    uint64_t ms = sherd_engine_waiting(f->client->engine)->timeout_ms * UINT64_C(6) / 5;
+    uint64_t ms =
+        sherd_engine_waiting(sherd_client_engine(f->client))->timeout_ms * UINT64_C(6) / 5;
 
     nanosleep(&(struct timespec){(time_t)(ms / 1000), (long)(ms % 1000) * 1000000}, NULL);
 }
@@ -229,7 +230,7 @@ static void the_caller_may_be_slow(void **state)
     struct sherd_op op;
     size_t got = 0;
 
-    sherd_engine_waiting(f->client->engine)->timeout_ms = 1500;
+    sherd_engine_waiting(sherd_client_engine(f->client))->timeout_ms = 1500;
     add(u, bytes, SHERD_VALUE_MAX + 1);
     be_away(f);
     add(u, bytes + SHERD_VALUE_MAX + 1, SIZE - SHERD_VALUE_MAX - 1);
@@ -272,7 +273,7 @@ static void delete_own(struct fixture *f, struct sherd_bytes key)
 {
     struct sherd_op op = {.kind = SHERD_OP_DELETE, .key = key};
 
-    assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
+    assert_int_equal(sherd_engine_submit(sherd_client_engine(f->client), &op), 0);
     assert_int_equal(sherd_client_wait(f->client, &op), 0);
     assert_int_equal(op.outcome, SHERD_OK);
 }
@@ -319,7 +320,8 @@ static void in_a_cache_it_replaces_the_value_all_the_same(void **state)
     struct fixture *f = *state;
 
     assert_int_equal(set(f, "key", TEXT("old")), SHERD_OK);
-    sherd_engine_current_map(f->client->engine)->ref->map->namespaces.list[0].kind = SHERD_CACHE;
+    sherd_engine_current_map(sherd_client_engine(f->client))->ref->map->namespaces.list[0].kind =
+        SHERD_CACHE;
     assert_int_equal(put_and_lose_a_chunk(f), SHERD_OK);
 }
 
@@ -360,7 +362,8 @@ static void a_value_that_leaves_a_cache_while_it_is_read_is_a_miss(void **state)
     struct sherd_download *d = open_value(f, "key", SIZE);
     assert_int_equal(sherd_delete(f->client, TEXT("key"), &outcome), 0);
     assert_int_equal(read_a_byte(d), SHERD_CONFLICT);
-    sherd_engine_current_map(f->client->engine)->ref->map->namespaces.list[0].kind = SHERD_CACHE;
+    sherd_engine_current_map(sherd_client_engine(f->client))->ref->map->namespaces.list[0].kind =
+        SHERD_CACHE;
     assert_int_equal(read_a_byte(d), SHERD_NOT_FOUND);
     sherd_get_end(d);
     free(bytes);
@@ -407,9 +410,9 @@ static void a_look_of_a_server_keeps_nothing_in_a_cache(void **state)
     struct sherd_op look = {.kind = SHERD_OP_LOOK, .key = TEXT("key")};
 
     greet_all(f);
-    sherd_engine_admission(f->client->engine)->is_server = true;
+    sherd_engine_admission(sherd_client_engine(f->client))->is_server = true;
     run(f, &look);
-    sherd_engine_admission(f->client->engine)->is_server = false;
+    sherd_engine_admission(sherd_client_engine(f->client))->is_server = false;
     assert_int_equal(look.outcome, SHERD_NOT_FOUND);
     assert_int_equal(f->cluster->noticed_reads, 0);
     run(f, &look);
@@ -461,8 +464,9 @@ static void no_more_is_sent_than_the_namespace_allows(void **state)
     enum sherd_outcome outcome = SHERD_OK;
 
     add(u, bytes, SIZE);
-    sherd_engine_current_map(f->client->engine)->ref->map->namespaces.list[0].value_bytes_max =
-        SIZE;
+    sherd_engine_current_map(sherd_client_engine(f->client))
+        ->ref->map->namespaces.list[0]
+        .value_bytes_max = SIZE;
     assert_int_equal(sherd_put_write(u, (struct sherd_bytes){bytes, SIZE}, &outcome), 0);
     assert_int_equal(outcome, SHERD_TOO_BIG);
     assert_true(f->cluster->deletes > f->cluster->n); /* of more than one chunk */

@@ -63,8 +63,8 @@ static void lock(struct fixture *f, const char *key)
     struct sherd_transaction_task task = {.goal = SHERD_GOAL_SET, .is_provisional = true};
     struct sherd_op op = {.kind = SHERD_OP_TXN_SET, .key = TEXT(key), .context = &task};
 
-    task.own_clock = sherd_engine_new_transaction_id(f->client->engine).clock;
-    assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
+    task.own_clock = sherd_engine_new_transaction_id(sherd_client_engine(f->client)).clock;
+    assert_int_equal(sherd_engine_submit(sherd_client_engine(f->client), &op), 0);
     assert_int_equal(sherd_client_wait(f->client, &op), 0);
     assert_int_equal(op.outcome, SHERD_OK);
 }
@@ -74,7 +74,7 @@ static enum sherd_outcome commit_into_outage(struct fixture *f, uint32_t look_ms
     enum sherd_outcome outcome = SHERD_OK;
     struct sherd_txn *t = NULL;
 
-    f->client->timeout_ms = WITHIN_MS;
+    sherd_client_set_timeout_ms(f->client, WITHIN_MS);
     greet_all(f);
     lock(f, "b");
     assert_int_equal(sherd_txn_begin(f->client, WITHIN_MS, &t), 0);
@@ -104,7 +104,7 @@ static struct sherd_txn *begin_large(struct fixture *f, uint32_t timeout_ms, uin
     static const uint8_t zeros[SHERD_VALUE_MAX];
     struct sherd_txn *t = NULL;
 
-    f->client->timeout_ms = timeout_ms;
+    sherd_client_set_timeout_ms(f->client, timeout_ms);
     greet_all(f);
     assert_int_equal(sherd_txn_begin(f->client, within_ms, &t), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("a"), (struct sherd_bytes){zeros, sizeof(zeros)}, 0), 0);

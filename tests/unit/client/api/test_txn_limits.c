@@ -72,7 +72,7 @@ static void a_key_is_one_by_both_names_of_its_namespace_before_any_map(void **st
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_txn *t = NULL;
 
-    assert_null(sherd_engine_map(f->client->engine));
+    assert_null(sherd_engine_map(sherd_client_engine(f->client)));
     assert_int_equal(sherd_txn_begin(f->client, 0, &t), 0);
     assert_int_equal(sherd_txn_set(t, TEXT("k"), TEXT("first"), 0), 0);
     sherd_txn_use(t, DEFAULT);

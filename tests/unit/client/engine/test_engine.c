@@ -100,8 +100,8 @@ static void test_no_quorum(void **state)
     assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
     atomic_store(&f->cluster->modes[0], FAKE_DOWN);
     atomic_store(&f->cluster->modes[1], FAKE_DOWN);
-    while (sherd_engine_is_reachable(f->client->engine, 0) ||
-           sherd_engine_is_reachable(f->client->engine, 1))
+    while (sherd_engine_is_reachable(sherd_client_engine(f->client), 0) ||
+           sherd_engine_is_reachable(sherd_client_engine(f->client), 1))
         assert_true(sherd_poll(f->client, 10) >= 0);
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_NO_QUORUM);
@@ -138,7 +138,7 @@ static void test_what_is_lost_is_asked_again_but_not_what_is_late(void **state)
 static void test_silent_node(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     const struct sherd_peer *silent;
 
     greet_all(f);
@@ -187,7 +187,7 @@ static void test_who_polls_seldom_forgives(void **state)
     struct sherd_peer *peer;
 
     assert_int_equal(set(f, "k", TEXT("value")), SHERD_OK);
-    peer = sherd_peers_of(sherd_engine_peers(f->client->engine), 0);
+    peer = sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), 0);
     peer->straggling = true;
     while (peer->straggling && sherd_clock_now_us() < end_us) {
         struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("other")};
@@ -205,7 +205,7 @@ static void test_a_lost_ping_is_not_the_last(void **state)
 {
     enum { LIMIT_US = 5000000 };
     struct fixture *f = *state;
-    const struct sherd_peers *peers = sherd_engine_peers(f->client->engine);
+    const struct sherd_peers *peers = sherd_engine_peers(sherd_client_engine(f->client));
     uint64_t end_us = sherd_clock_now_us() + LIMIT_US;
     struct sherd_peer *peer;
 
@@ -269,7 +269,7 @@ static bool all_were_asked(const struct fake_cluster *c, const int *before)
 static void test_endpoint_that_is_none(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK); /* so there is a map */
     strcpy(sherd_engine_current_map(e)->ref->map->nodes[5].endpoint, "tcp://nowhere");
@@ -340,10 +340,10 @@ static void test_nodes_return(void **state)
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     atomic_store(&f->cluster->modes[2], FAKE_DOWN);
-    while (sherd_engine_is_reachable(f->client->engine, 2))
+    while (sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
     atomic_store(&f->cluster->modes[2], FAKE_GOOD);
-    while (!sherd_engine_is_reachable(f->client->engine, 2))
+    while (!sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_OK);
@@ -401,13 +401,13 @@ static void test_no_votes_of_other_lives(void **state)
     struct fixture *f = *state;
     int before = stop_two_after_a_set(f, FAKE_DOWN);
 
-    while (sherd_engine_is_reachable(f->client->engine, 1) ||
-           sherd_engine_is_reachable(f->client->engine, 2))
+    while (sherd_engine_is_reachable(sherd_client_engine(f->client), 1) ||
+           sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
     for (unsigned i = 1; i < 3; i++)
         atomic_store(&f->cluster->modes[i], FAKE_GOOD);
-    while (!sherd_engine_is_reachable(f->client->engine, 1) ||
-           !sherd_engine_is_reachable(f->client->engine, 2))
+    while (!sherd_engine_is_reachable(sherd_client_engine(f->client), 1) ||
+           !sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
     check_that_a_set_is_not_sent(f, before);
 }
@@ -416,7 +416,7 @@ static void test_no_votes_of_other_lives(void **state)
 static void test_no_votes_of_who_is_just_late(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
+    struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
     int before = stop_two_after_a_set(f, FAKE_PAUSED);
 
     for (uint16_t node = 1; node < 3; node++) {
@@ -454,7 +454,7 @@ static void test_explain_and_repair(void **state)
     atomic_store(&f->cluster->modes[2], FAKE_DOWN);
     assert_int_equal(set(f, "k", TEXT("some value")), SHERD_OK);
     atomic_store(&f->cluster->modes[2], FAKE_GOOD);
-    while (!sherd_engine_is_reachable(f->client->engine, 2))
+    while (!sherd_engine_is_reachable(sherd_client_engine(f->client), 2))
         assert_true(sherd_poll(f->client, 10) >= 0);
     run(f, &explain);
     assert_int_equal(explain.outcome, SHERD_OK);
@@ -544,7 +544,7 @@ static void test_no_second_promise_while_nodes_are_behind(void **state)
     atomic_store(&f->cluster->modes[4], FAKE_PAUSED);
     atomic_store(&f->cluster->modes[5], FAKE_PAUSED);
     op.timeout_ms = 30000;
-    assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
+    assert_int_equal(sherd_engine_submit(sherd_client_engine(f->client), &op), 0);
     while (op.internal && atomic_load(&f->cluster->promises) < 4)
         assert_true(sherd_poll(f->client, 10) >= 0);
     assert_int_equal(sherd_poll(f->client, 2 * SHERD_FINISH_PATIENCE_US / 1000), 0);
@@ -556,7 +556,7 @@ static void test_no_second_promise_while_nodes_are_behind(void **state)
     atomic_store(&f->cluster->modes[4], FAKE_PAUSED);
     assert_true(sherd_poll(f->client, 2 * SHERD_FINISH_PATIENCE_US / 1000) >= 0);
     assert_true(atomic_load(&f->cluster->promises) <= 5);
-    sherd_engine_forget(f->client->engine, &op);
+    sherd_engine_forget(sherd_client_engine(f->client), &op);
 }
 
 int main(void)

@@ -79,7 +79,7 @@ static void the_window_grows_also_where_nodes_are_far(void **state)
 static void fall_silent(struct fixture *f)
 {
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    sherd_engine_flow(f->client->engine)->congestion.arrived = (struct sherd_pace){0};
+    sherd_engine_flow(sherd_client_engine(f->client))->congestion.arrived = (struct sherd_pace){0};
     set_modes(f, FAKE_SILENT);
 }
 
@@ -113,19 +113,21 @@ static void forget_many(struct sherd_engine *e)
 /* Polls until the pace has forgotten what began before, and gives how many are under way. */
 static size_t started_after_a_while(struct fixture *f)
 {
-    uint64_t period = sherd_engine_flow(f->client->engine)->in_flight.period;
+    uint64_t period = sherd_engine_flow(sherd_client_engine(f->client))->in_flight.period;
 
     for (int polls = 0;
-         polls < 3 || sherd_engine_flow(f->client->engine)->in_flight.period < period + 4; polls++)
+         polls < 3 ||
+         sherd_engine_flow(sherd_client_engine(f->client))->in_flight.period < period + 4;
+         polls++)
         assert_int_equal(sherd_poll(f->client, 10), 0);
-    return sherd_engine_pool(f->client->engine)->active_runs;
+    return sherd_engine_pool(sherd_client_engine(f->client))->active_runs;
 }
 
 /* Nobody answers, so none of them ends. But much has arrived just before: all start. */
 static void large_writes_start_a_few_at_a_time(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     set_modes(f, FAKE_SILENT);
@@ -149,16 +151,17 @@ static void while_nothing_arrives_no_more_than_the_base_is_sent(void **state)
     fall_silent(f);
     submit_many(f, SHERD_OP_SET);
     assert_int_equal(started_after_a_while(f), SHERD_CONGESTION_BASE_BYTES >> 20);
-    forget_many(f->client->engine);
-    assert_int_equal(sherd_pace_bytes(&sherd_engine_flow(f->client->engine)->congestion.arrived),
-                     0);
+    forget_many(sherd_client_engine(f->client));
+    assert_int_equal(
+        sherd_pace_bytes(&sherd_engine_flow(sherd_client_engine(f->client))->congestion.arrived),
+        0);
 }
 
 /* Whether a set of this size starts while the window is full, and these nodes owe an answer. */
 static bool may_start(struct fixture *f, size_t size, uint32_t nodes)
 {
     static uint8_t value[SHERD_CONGESTION_SMALL_BYTES + 1];
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k")};
     bool may;
 
@@ -185,7 +188,7 @@ static void a_full_window_stops_neither_small_values_nor_an_idle_link(void **sta
 static void who_waits_for_a_quorum_leaves_the_window(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     uint64_t end_us = sherd_clock_now_us() + 5000000;
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
@@ -230,7 +233,7 @@ static void submit_crowd(struct fixture *f, size_t from, size_t to)
 /* What ends a transaction starts, though it is a write. */
 static void check_decision_passes(struct fixture *f)
 {
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     uint8_t key[SHERD_DECISION_KEY_BYTES];
     struct sherd_op op = {.kind = SHERD_OP_SET,
                           .key = sherd_decision_key(sherd_engine_new_transaction_id(e), key)};
@@ -245,7 +248,7 @@ static void check_decision_passes(struct fixture *f)
 static void reads_pass_writes_that_wait_for_a_quorum(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     size_t last = LEN(crowd) - 1;
 
     greet_all(f);
@@ -277,7 +280,7 @@ static void reads_start_slowly_until_some_were_small(void **state)
     fall_silent(f);
     submit_many(f, SHERD_OP_GET);
     assert_int_equal(started_after_a_while(f), 8);
-    forget_many(f->client->engine);
+    forget_many(sherd_client_engine(f->client));
 
     set_modes(f, FAKE_GOOD);
     for (int i = 0; i < 8; i++)
@@ -285,8 +288,8 @@ static void reads_start_slowly_until_some_were_small(void **state)
     set_modes(f, FAKE_SILENT);
     submit_many(f, SHERD_OP_GET);
     assert_int_equal(sherd_poll(f->client, 0), 0);
-    assert_int_equal(sherd_engine_pool(f->client->engine)->active_runs, LEN(many.ops));
-    forget_many(f->client->engine);
+    assert_int_equal(sherd_engine_pool(sherd_client_engine(f->client))->active_runs, LEN(many.ops));
+    forget_many(sherd_client_engine(f->client));
 }
 
 /* A set that has waited so long of its minute, where operations take 40 s. */
@@ -296,7 +299,7 @@ static enum sherd_outcome set_after(struct fixture *f, uint64_t waited_s)
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .timeout_ms = 60000};
 
     op.value = (struct sherd_bytes){value, sizeof(value)};
-    sherd_engine_flow(f->client->engine)->congestion.flight_us = 40000000;
+    sherd_engine_flow(sherd_client_engine(f->client))->congestion.flight_us = 40000000;
     assert_int_equal(sherd_submit(f->client, &op), 0);
     op.size -= waited_s * 1000000; /* its deadline is there while it waits */
     assert_int_equal(sherd_client_wait(f->client, &op), 0);
@@ -308,9 +311,11 @@ static void what_has_waited_too_long_is_not_begun(void **state)
     struct fixture *f = *state;
 
     /* One set may count for nothing: it had to wait, or was answered between two polls. */
-    for (int i = 0; i < 100 && sherd_engine_flow(f->client->engine)->congestion.flight_us == 0; i++)
+    for (int i = 0;
+         i < 100 && sherd_engine_flow(sherd_client_engine(f->client))->congestion.flight_us == 0;
+         i++)
         assert_int_equal(set(f, "k", TEXT("old")), SHERD_OK);
-    assert_true(sherd_engine_flow(f->client->engine)->congestion.flight_us > 0);
+    assert_true(sherd_engine_flow(sherd_client_engine(f->client))->congestion.flight_us > 0);
     assert_int_equal(set_after(f, 31), SHERD_TIMEOUT);
     check_value(f, "k", TEXT("old"));
     assert_int_equal(set_after(f, 10), SHERD_OK);
@@ -320,7 +325,7 @@ static void what_has_waited_too_long_is_not_begun(void **state)
 static void where_all_takes_long_the_last_node_has_as_long(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op = {.kind = SHERD_OP_SET, .key = TEXT("k"), .value = TEXT("v")};
 
     greet_all(f);
@@ -352,7 +357,7 @@ static void a_silent_node_does_not_make_writes_look_long(void **state)
 {
     enum { STRAGGLER_US = 900000 };
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     greet_all(f);
     sherd_engine_flow(e)->straggler_us = STRAGGLER_US;
@@ -367,7 +372,7 @@ static void a_value_of_a_transaction_arrives_once(void **state)
 {
     static uint8_t value[1 << 20];
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_congestion *c = &sherd_engine_flow(e)->congestion;
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_txn *t = NULL;
@@ -390,7 +395,7 @@ static void a_chunk_has_begun_when_its_write_returns(void **state)
 {
     static uint8_t chunk[SHERD_VALUE_MAX];
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     enum sherd_outcome outcome = SHERD_LOST;
     struct sherd_upload *u = NULL;
 
@@ -414,15 +419,16 @@ static void answers_are_heard_and_timed(void **state)
     struct fixture *f = *state;
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    assert_true(sherd_peers_of(sherd_engine_peers(f->client->engine), 0)->heard_us > 0);
-    sherd_engine_peers(f->client->engine)->tick_us = 0;
+    assert_true(sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), 0)->heard_us >
+                0);
+    sherd_engine_peers(sherd_client_engine(f->client))->tick_us = 0;
     sherd_poll(f->client, 0);
-    assert_true(sherd_engine_peers(f->client->engine)->round_trip_us > 0);
+    assert_true(sherd_engine_peers(sherd_client_engine(f->client))->round_trip_us > 0);
 }
 
 static void not_all_are_well_once_a_session_ends(void **state)
 {
-    struct sherd_engine *e = ((struct fixture *)*state)->client->engine;
+    struct sherd_engine *e = sherd_client_engine(((struct fixture *)*state)->client);
 
     greet_all(*state);
     sherd_peers_disconnect(sherd_engine_peers(e), sherd_peers_of(sherd_engine_peers(e), 1));
@@ -433,10 +439,10 @@ static void misses_do_not_count_as_large_reads(void **state)
 {
     struct fixture *f = *state;
 
-    sherd_engine_flow(f->client->engine)->read_bytes = 1 << 20;
+    sherd_engine_flow(sherd_client_engine(f->client))->read_bytes = 1 << 20;
     for (int i = 0; i < 32; i++)
         run(f, &(struct sherd_op){.kind = SHERD_OP_GET, .key = TEXT("none")});
-    assert_true(sherd_engine_flow(f->client->engine)->read_bytes < 32 << 10);
+    assert_true(sherd_engine_flow(sherd_client_engine(f->client))->read_bytes < 32 << 10);
 }
 
 static void reads_that_fail_do_not_count_as_small(void **state)
@@ -445,11 +451,11 @@ static void reads_that_fail_do_not_count_as_small(void **state)
     struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 50};
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    sherd_engine_flow(f->client->engine)->read_bytes = 1 << 20;
+    sherd_engine_flow(sherd_client_engine(f->client))->read_bytes = 1 << 20;
     set_modes(f, FAKE_SILENT);
     run(f, &op);
     assert_int_not_equal(op.outcome, SHERD_OK);
-    assert_int_equal(sherd_engine_flow(f->client->engine)->read_bytes, 1 << 20);
+    assert_int_equal(sherd_engine_flow(sherd_client_engine(f->client))->read_bytes, 1 << 20);
 }
 
 /* Four nodes hold a write that nobody decides. */
@@ -460,7 +466,7 @@ static void leave_undecided(struct fixture *f, const char *key)
     f->cluster->modes[0] = f->cluster->modes[1] = FAKE_FULL;
     assert_int_equal(sherd_submit(f->client, &op), 0);
     assert_int_equal(sherd_poll(f->client, 0), 0);
-    sherd_engine_forget(f->client->engine, &op);
+    sherd_engine_forget(sherd_client_engine(f->client), &op);
     run(f, &(struct sherd_op){.kind = SHERD_OP_EXPLAIN, .key = TEXT("heard from all")});
     f->cluster->modes[0] = f->cluster->modes[1] = FAKE_GOOD;
 }
@@ -468,7 +474,7 @@ static void leave_undecided(struct fixture *f, const char *key)
 static void an_eviction_that_reads_waits_for_others_that_do(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op = {.kind = SHERD_OP_EVICT, .key = TEXT("k"), .number = 1};
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
@@ -488,7 +494,7 @@ static enum sherd_outcome remove_as(struct fixture *f, enum sherd_op_kind kind,
 {
     struct sherd_op op = {.kind = kind, .key = TEXT("k"), .use_expect = true, .expect = v};
 
-    assert_int_equal(sherd_engine_submit(f->client->engine, &op), 0);
+    assert_int_equal(sherd_engine_submit(sherd_client_engine(f->client), &op), 0);
     assert_int_equal(sherd_client_wait(f->client, &op), 0);
     return op.outcome;
 }
@@ -552,7 +558,7 @@ static void a_commit_leaves_when_the_client_is_closed(void **state)
     uint64_t end_us = sherd_clock_now_us() + 5000000;
 
     greet_all(f);
-    sherd_engine_flow(f->client->engine)->straggler_us = 5000000;
+    sherd_engine_flow(sherd_client_engine(f->client))->straggler_us = 5000000;
     atomic_store(&f->cluster->modes[1], FAKE_SILENT);
     run(f, &op);
     assert_int_equal(op.outcome, SHERD_OK);

@@ -34,7 +34,7 @@ static void waves_that_differ_as_usual_are_not_hedged(void **state)
 static void a_few_slow_reads_are_enough_to_hedge_later(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     set_modes(f, FAKE_SLOW);
@@ -58,7 +58,7 @@ static void a_node_is_waited_for_only_while_it_may_be_answering(void **state)
 /* Begins a read of nodes that say nothing now, but look as if they were behind a full link. */
 static struct sherd_run *read_behind_queues(struct fixture *f, struct sherd_op *op)
 {
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_run *run;
 
     greet_all(f);
@@ -96,7 +96,7 @@ static uint32_t queued_nodes(struct sherd_engine *e, const struct sherd_run *run
 static void a_read_is_told_whose_answers_are_coming(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op;
     struct sherd_run *run = read_behind_queues(f, &op);
 
@@ -114,7 +114,7 @@ static void a_read_is_told_whose_answers_are_coming(void **state)
 static void on_an_idle_link_no_hedge_is_put_off(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op;
     struct sherd_run *run = read_behind_queues(f, &op);
 
@@ -131,7 +131,7 @@ static void on_an_idle_link_no_hedge_is_put_off(void **state)
 static void a_silent_node_does_not_make_reads_look_long(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     const struct sherd_run *last;
 
     greet_all(f);
@@ -171,7 +171,7 @@ static void hedge_now(struct sherd_engine *e, struct sherd_run *run, uint32_t si
 static void who_made_a_read_hedge_is_passed_by_until_it_answers(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op;
     struct sherd_run *run = read_behind_queues(f, &op);
     struct sherd_peer *first = sherd_peers_of(sherd_engine_peers(e), run->op.partition->node[0]);

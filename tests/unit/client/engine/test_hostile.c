@@ -10,16 +10,11 @@
 
 #include <cmocka.h>
 
-#include "client/api/watch_parts.h"
 #include "coord/base/bytes.h"
 #include "coord/wire/wire.h"
 #include "tests/support/client_fixture.h"
 
-enum {
-    DEADLINE_US = 20 * 1000 * 1000,
-    PAGE_ROOM = 300 << 10,
-    HEAD_BYTES = 16 + SHERD_WATCH_ORIGIN_BYTES
-};
+enum { DEADLINE_US = 20 * 1000 * 1000 };
 
 /* Its shards would be taken for those of the other code. */
 static void a_write_does_not_go_on_under_another_code(void **state)
@@ -120,84 +115,6 @@ static void a_map_that_cannot_be_is_not_asked_for(void **state)
     assert_in_range(f->cluster->maps_shown, before, before + f->cluster->n); /* of greetings */
 }
 
-static struct sherd_watch *begin_watch(struct fixture *f)
-{
-    struct sherd_watch *w = NULL;
-    enum sherd_outcome outcome = SHERD_LOST;
-
-    assert_int_equal(sherd_watch_begin(f->client, TEXT(""), &w, &outcome), 0);
-    assert_int_equal(outcome, SHERD_OK);
-    return w;
-}
-
-/* It has room for the partitions that it began with. */
-static void a_watch_ends_with_the_shape_of_its_namespace(void **state)
-{
-    struct fixture *f = *state;
-    struct sherd_watch *w = begin_watch(f);
-    struct sherd_watch_event event;
-
-    w->part_count--;
-    assert_int_equal(sherd_watch_next(w, 0, &event), 1);
-    assert_int_equal(event.kind, SHERD_WATCH_END);
-    sherd_watch_end(w);
-}
-
-/* A page that goes from position `from`, 0 or 1, to 1, of about this size. */
-static struct sherd_bytes page_of_changes(uint64_t from, size_t size)
-{
-    static uint8_t rooms[2][PAGE_ROOM];
-    uint8_t *room = rooms[from];
-    const struct sherd_entry entry = {
-        .ballot = {1, 1, 1},
-          .version = {1, 1, 1}
-    };
-    struct sherd_writer_buffer page = {room, HEAD_BYTES, size};
-    char key[16];
-
-    sherd_bytes_put_u64(sherd_bytes_put_u64(room, from), 1);
-    do
-        snprintf(key, sizeof(key), "k%zu", page.size);
-    while (sherd_wire_put_item(&page, TEXT(key), &entry, 1) == 0);
-    return (struct sherd_bytes){room, page.size};
-}
-
-/* How many keys a watch has learnt when each node has shown some pages, of these sizes. */
-static size_t watch_pages(struct fixture *f, size_t first_size, size_t size)
-{
-    enum { TIMES = 5 };
-    uint64_t began_us = sherd_clock_now_us();
-    struct sherd_watch *w = NULL;
-    struct sherd_watch_event event;
-    size_t keys;
-
-    fake_cluster_set_changes(f->cluster, page_of_changes(0, first_size), page_of_changes(1, size));
-    w = begin_watch(f);
-    while (f->cluster->changes_shown < TIMES * f->cluster->n) {
-        assert_true(sherd_watch_next(w, 1, &event) >= 0);
-        assert_true(sherd_clock_now_us() - began_us < DEADLINE_US);
-    }
-    keys = w->keys;
-    sherd_watch_end(w);
-    return keys;
-}
-
-static void pages_of_changes_are_taken(void **state)
-{
-    assert_true(watch_pages(*state, HEAD_BYTES, 1000) > 0);
-}
-
-/* A stream that begins anew is asked even when the watch has no more room. */
-static void but_no_first_page_that_has_any(void **state)
-{
-    assert_int_equal(watch_pages(*state, 1000, HEAD_BYTES), 0);
-}
-
-static void nor_one_larger_than_was_asked_for(void **state)
-{
-    assert_int_equal(watch_pages(*state, HEAD_BYTES, PAGE_ROOM), 0);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,10 +124,6 @@ int main(void)
         ON_CLUSTER(a_value_that_always_comes_damaged_is_not_lost),
         ON_CLUSTER(a_scan_keeps_to_its_prefix),
         ON_CLUSTER(a_map_that_cannot_be_is_not_asked_for),
-        ON_CLUSTER(a_watch_ends_with_the_shape_of_its_namespace),
-        ON_CLUSTER(pages_of_changes_are_taken),
-        ON_CLUSTER(but_no_first_page_that_has_any),
-        ON_CLUSTER(nor_one_larger_than_was_asked_for),
     };
 
     return cmocka_run_group_tests_name("hostile", tests, NULL, NULL);

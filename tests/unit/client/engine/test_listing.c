@@ -30,7 +30,7 @@ static struct sherd_listing *open_listing(struct fixture *f)
     struct sherd_listing *l = NULL;
 
     write_keys(f, 100);
-    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    assert_int_equal(sherd_listing_open(sherd_client_engine(f->client), &options, &l), 0);
     return l;
 }
 
@@ -46,7 +46,7 @@ static unsigned take_page(struct fixture *f, struct sherd_listing *l)
     while ((state = sherd_listing_next(l, &listed)) != SHERD_LISTING_HELD) {
         assert_true(state == SHERD_LISTING_KEY || state == SHERD_LISTING_WAIT);
         keys += state == SHERD_LISTING_KEY;
-        assert_true(sherd_engine_poll(f->client->engine, 10) >= 0);
+        assert_true(sherd_engine_poll(sherd_client_engine(f->client), 10) >= 0);
     }
     return keys;
 }
@@ -70,9 +70,9 @@ static unsigned count_shards(struct fixture *f, bool with_all_shards)
     enum sherd_listing_state state;
     unsigned count = 0;
 
-    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    assert_int_equal(sherd_listing_open(sherd_client_engine(f->client), &options, &l), 0);
     while ((state = sherd_listing_next(l, &listed)) == SHERD_LISTING_WAIT)
-        assert_true(sherd_engine_poll(f->client->engine, 10) >= 0);
+        assert_true(sherd_engine_poll(sherd_client_engine(f->client), 10) >= 0);
     assert_int_equal(state, SHERD_LISTING_KEY);
     for (unsigned slot = 0; slot < SHERD_SLOTS_MAX; slot++)
         count += listed.shards[slot].data != NULL;
@@ -123,11 +123,11 @@ static enum sherd_listing_state list_slots(struct fixture *f, uint32_t slots)
     struct sherd_listed listed;
     enum sherd_listing_state state;
 
-    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    assert_int_equal(sherd_listing_open(sherd_client_engine(f->client), &options, &l), 0);
     while ((state = sherd_listing_next(l, &listed)) == SHERD_LISTING_WAIT ||
            state == SHERD_LISTING_KEY) { /* each page has a deadline */
         if (state == SHERD_LISTING_KEY) assert_int_equal(listed.answers.heard, slots);
-        assert_true(sherd_engine_poll(f->client->engine, 10) >= 0);
+        assert_true(sherd_engine_poll(sherd_client_engine(f->client), 10) >= 0);
     }
     sherd_listing_close(l);
     return state;
@@ -161,7 +161,7 @@ static void a_node_that_is_behind_is_done_without(void **state)
 /* The first `count` nodes are slow, for some seconds. */
 static void make_slow(struct fixture *f, uint16_t count)
 {
-    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
+    struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
 
     for (uint16_t node = 0; node < f->cluster->n; node++) {
         sherd_peers_of(ps, node)->slow = node < count;
@@ -176,7 +176,7 @@ static enum sherd_listing_state list_beside(struct fixture *f, uint16_t slow, ui
 {
     const struct sherd_listing_options options = {
         .passes_late = true, .passes_slow = true, .timeout_ms = 60000};
-    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
+    struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
     struct sherd_listing *l = NULL;
     struct sherd_listed listed;
     enum sherd_listing_state state;
@@ -186,13 +186,13 @@ static enum sherd_listing_state list_beside(struct fixture *f, uint16_t slow, ui
     make_slow(f, slow);
     for (uint16_t node = slow; node < slow + late; node++)
         atomic_store(&f->cluster->modes[node], FAKE_SILENT);
-    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    assert_int_equal(sherd_listing_open(sherd_client_engine(f->client), &options, &l), 0);
     assert_int_equal(sherd_listing_next(l, &listed), SHERD_LISTING_WAIT);
     for (uint16_t node = slow; node < slow + late; node++)
         sherd_peers_of(ps, node)->late = true;
     state = sherd_listing_next(l, &listed);
     for (int ms = 0; state == SHERD_LISTING_WAIT && ms < limit_ms; ms++) {
-        assert_true(sherd_engine_poll(f->client->engine, 1) >= 0);
+        assert_true(sherd_engine_poll(sherd_client_engine(f->client), 1) >= 0);
         state = sherd_listing_next(l, &listed);
     }
     sherd_listing_close(l);
@@ -221,7 +221,7 @@ static unsigned asked_beside_slow(struct fixture *f, uint16_t count)
     unsigned asked;
 
     make_slow(f, count);
-    assert_int_equal(sherd_listing_open(f->client->engine, &options, &l), 0);
+    assert_int_equal(sherd_listing_open(sherd_client_engine(f->client), &options, &l), 0);
     asked = sherd_listing_ask(l, 0);
     sherd_listing_close(l);
     return asked;
@@ -312,11 +312,11 @@ static void a_scan_passes_no_key_that_may_be_missing(void **state)
 
     f->cluster->version = 2;
     write_keys(f, 20);
-    map = (struct sherd_map *)(uintptr_t)sherd_engine_map(f->client->engine);
+    map = (struct sherd_map *)(uintptr_t)sherd_engine_map(sherd_client_engine(f->client));
     for (uint16_t i = 0; i < map->partition_count; i++)
         for (unsigned slot = 0; slot < f->cluster->n; slot++)
             map->partitions[i].open[0].incarnation[slot]++;
-    f->client->timeout_ms = 100;
+    sherd_client_set_timeout_ms(f->client, 100);
     scan_for_nothing(f, "", SHERD_NO_QUORUM);
 }
 
@@ -331,7 +331,8 @@ static void pages_from_before_an_epoch_was_clean_are_stale(void **state)
     f->cluster->version = 2;
     l = open_listing(f);
     take_page(f, l);
-    p = ((struct sherd_map *)(uintptr_t)sherd_engine_map(f->client->engine))->partitions;
+    p = ((struct sherd_map *)(uintptr_t)sherd_engine_map(sherd_client_engine(f->client)))
+            ->partitions;
     p->open[0] = p->open[1];
     p->open_count = 1;
     assert_int_equal(sherd_listing_next(l, &listed), SHERD_LISTING_STALE);

@@ -62,7 +62,7 @@ static void an_operation_without_a_run_waits_for_the_next_turn(void **state)
 {
     static struct sherd_op ops[SHERD_RUNS_CHUNK + 1];
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     greet_all(f);
     for (size_t i = 0; i < LEN(ops); i++) {
@@ -107,14 +107,15 @@ static void begin_finish(struct fixture *f, struct sherd_op *op)
     struct sherd_ballot id;
 
     greet_all(f);
-    id = sherd_engine_new_transaction_id(f->client->engine);
+    id = sherd_engine_new_transaction_id(sherd_client_engine(f->client));
     *op = (struct sherd_op){.kind = SHERD_OP_SHUT, /* needs a Finish whatever it finds */
                             .key = sherd_decision_key(id, key),
                             .large = sherd_decision_shut_clock(id),
                             .timeout_ms = TIMEOUT_MS};
-    lacking_size = sherd_finisher_room_bytes(&sherd_engine_map(f->client->engine)->partitions[0]);
+    lacking_size =
+        sherd_finisher_room_bytes(&sherd_engine_map(sherd_client_engine(f->client))->partitions[0]);
     has_lacked = false;
-    assert_int_equal(sherd_engine_submit(f->client->engine, op), 0);
+    assert_int_equal(sherd_engine_submit(sherd_client_engine(f->client), op), 0);
     while (!has_lacked && op->internal)
         assert_true(sherd_poll(f->client, 1) >= 0);
     assert_true(has_lacked);

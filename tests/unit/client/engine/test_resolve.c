@@ -29,7 +29,7 @@ static void on_told(void *context, uint64_t tag, enum sherd_outcome outcome)
 static void ask(struct fixture *f, struct sherd_ballot id, enum sherd_asking how, struct answers *a,
                 unsigned tag)
 {
-    assert_int_equal(sherd_resolve(f->client->engine, id, how, on_told, a, tag), 0);
+    assert_int_equal(sherd_resolve(sherd_client_engine(f->client), id, how, on_told, a, tag), 0);
 }
 
 static void await(struct fixture *f, const struct answers *a, unsigned count)
@@ -47,7 +47,7 @@ static struct sherd_ballot new_id(struct fixture *f)
     struct sherd_ballot id;
 
     greet_all(f);
-    id = sherd_engine_new_transaction_id(f->client->engine);
+    id = sherd_engine_new_transaction_id(sherd_client_engine(f->client));
     id.client++;
     return id;
 }
@@ -61,7 +61,7 @@ static struct sherd_ballot new_committed(struct fixture *f)
     struct sherd_op record = {
         .kind = SHERD_OP_TXN_SET, .key = sherd_decision_key(id, key), .context = &task};
 
-    assert_int_equal(sherd_engine_submit(f->client->engine, &record), 0);
+    assert_int_equal(sherd_engine_submit(sherd_client_engine(f->client), &record), 0);
     assert_int_equal(sherd_client_wait(f->client, &record), 0);
     assert_int_equal(record.outcome, SHERD_OK);
     return id;
@@ -120,7 +120,7 @@ static void test_who_is_outbid_stays_away_but_not_its_own_client(void **state)
 {
     static const enum sherd_asking hows[] = {SHERD_ASK_END, SHERD_ASK_END_OR_GIVE_WAY};
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     bool was_away = false;
 
     for (unsigned round = 0; round < 10; round++) {

@@ -25,7 +25,7 @@ uint64_t __wrap_sherd_clock_wall_ms_now(void)
 
 static uint64_t client_of(const struct fixture *f)
 {
-    return sherd_engine_client(f->client->engine);
+    return sherd_engine_client(sherd_client_engine(f->client));
 }
 
 static void set_clocks(struct fixture *f, int64_t ahead_ms)
@@ -42,7 +42,7 @@ static bool is_ahead_by(const struct fixture *f, int64_t ahead_ms)
 /* As if the client had drawn a ballot while the nodes' clocks were an hour ahead for a moment. */
 static void leap(struct fixture *f)
 {
-    sherd_hlc_next(&sherd_engine_timekeeper(f->client->engine)->clock,
+    sherd_hlc_next(&sherd_engine_timekeeper(sherd_client_engine(f->client))->clock,
                    sherd_now_ms(f->client) + HOUR_MS);
 }
 
@@ -131,7 +131,7 @@ static void test_what_is_under_way_ends_first(void **state)
     greet_all(f);
     set_modes(f, FAKE_SILENT);
     assert_int_equal(sherd_submit(f->client, &first), 0);
-    while (sherd_engine_pool(f->client->engine)->active_runs == 0 && first.internal)
+    while (sherd_engine_pool(sherd_client_engine(f->client))->active_runs == 0 && first.internal)
         assert_true(sherd_poll(f->client, 1) >= 0);
     leap(f);
     assert_int_equal(sherd_submit(f->client, &second), 0);
@@ -139,7 +139,7 @@ static void test_what_is_under_way_ends_first(void **state)
     assert_int_equal(client_of(f), before);
 
     set_modes(f, FAKE_GOOD);
-    sherd_engine_forget(f->client->engine, &first);
+    sherd_engine_forget(sherd_client_engine(f->client), &first);
     assert_int_equal(sherd_client_wait(f->client, &second), 0);
     assert_int_equal(second.outcome, SHERD_OK);
 }

@@ -15,19 +15,19 @@ enum { PATIENCE_US = 20000000, STRANGER = 3, CLAIMED = 77 };
 
 static struct sherd_peer *peer_of(const struct fixture *f, uint16_t node)
 {
-    return sherd_peers_of(sherd_engine_peers(f->client->engine), node);
+    return sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), node);
 }
 
 /* It comes back as a life that the map does not know. */
 static void restart_as(struct fixture *f, enum fake_mode mode)
 {
     greet_all(f);
-    sherd_engine_identity(f->client->engine)->check_us =
+    sherd_engine_identity(sherd_client_engine(f->client))->check_us =
         UINT64_MAX; /* it looks when a test says so */
     f->cluster->modes[STRANGER] = FAKE_DOWN;
-    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_DOWN);
+    POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, STRANGER)->state == SHERD_PEER_DOWN);
     f->cluster->modes[STRANGER] = (int)mode;
-    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
+    POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, STRANGER)->state == SHERD_PEER_READY);
 }
 
 static void another_clusters_node_is_told_nothing_of_keys(void **state)
@@ -35,14 +35,14 @@ static void another_clusters_node_is_told_nothing_of_keys(void **state)
     const struct sherd_request forget = {.kind = SHERD_FORGET, .key = TEXT("k"), .shard_frame = -1};
     const struct sherd_request stats = {.kind = SHERD_STATS, .shard_frame = -1};
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     restart_as(f, FAKE_FOREIGN);
     assert_false(sherd_engine_is_reachable(e, STRANGER));
     assert_int_equal(sherd_engine_call(e, STRANGER, &forget, 1000, NULL, NULL), -ENOTCONN);
     assert_int_equal(sherd_engine_call(e, STRANGER, &stats, 1000, NULL, NULL), 0);
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->cluster != 0);
+    POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, STRANGER)->cluster != 0);
     assert_false(sherd_engine_is_reachable(e, STRANGER)); /* nor when it has shown its map */
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
     check_value(f, "k", TEXT("v"));
@@ -54,33 +54,34 @@ static void a_new_life_of_this_cluster_is_written_to(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_GOOD);
-    POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(f->client->engine, STRANGER));
+    POLL_UNTIL(sherd_client_engine(f->client),
+               sherd_engine_is_reachable(sherd_client_engine(f->client), STRANGER));
     assert_int_equal(set(f, "k", TEXT("v")), SHERD_OK);
-    POLL_UNTIL(f->client->engine, f->cluster->requests[STRANGER] > 0);
+    POLL_UNTIL(sherd_client_engine(f->client), f->cluster->requests[STRANGER] > 0);
 }
 
 /* Nothing is sent to it meanwhile that would make anybody ask. */
 static void a_stranger_that_had_no_map_is_asked_again(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     restart_as(f, FAKE_GOOD);
-    POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(e, STRANGER));
+    POLL_UNTIL(sherd_client_engine(f->client), sherd_engine_is_reachable(e, STRANGER));
     peer_of(f, STRANGER)->cluster = 0;
     sherd_engine_identity(e)->check_us = 0;
-    POLL_UNTIL(f->client->engine, sherd_engine_is_reachable(e, STRANGER));
+    POLL_UNTIL(sherd_client_engine(f->client), sherd_engine_is_reachable(e, STRANGER));
 }
 
 /* Whether the connection is made anew when the engine looks next. */
 static bool is_left(struct fixture *f)
 {
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     uint64_t session = peer_of(f, STRANGER)->session;
 
     sherd_engine_identity(e)->check_us = 0;
     assert_true(sherd_poll(f->client, 0) >= 0);
-    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->state == SHERD_PEER_READY);
+    POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, STRANGER)->state == SHERD_PEER_READY);
     return peer_of(f, STRANGER)->session != session;
 }
 
@@ -89,7 +90,7 @@ static void another_clusters_node_is_left(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_FOREIGN);
-    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->cluster != 0);
+    POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, STRANGER)->cluster != 0);
     assert_true(is_left(f));
 }
 
@@ -98,16 +99,17 @@ static void a_new_life_is_left_only_if_it_is_another_nodes(void **state)
     struct fixture *f = *state;
 
     restart_as(f, FAKE_GOOD);
-    POLL_UNTIL(f->client->engine, peer_of(f, STRANGER)->cluster != 0);
+    POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, STRANGER)->cluster != 0);
     assert_false(is_left(f));
-    sherd_engine_current_map(f->client->engine)->ref->map->nodes[0].incarnation =
+    sherd_engine_current_map(sherd_client_engine(f->client))->ref->map->nodes[0].incarnation =
         peer_of(f, STRANGER)->incarnation;
     assert_true(is_left(f));
 }
 
 static bool look_for(struct fixture *f, uint64_t life)
 {
-    return sherd_engine_life_at(f->client->engine, f->cluster->endpoints[STRANGER], life) == life;
+    return sherd_engine_life_at(sherd_client_engine(f->client), f->cluster->endpoints[STRANGER],
+                                life) == life;
 }
 
 static void a_claim_does_not_cost_the_connection_to_the_right_node(void **state)
@@ -135,7 +137,7 @@ static void an_unknown_life_is_left_if_another_is_sought(void **state)
 static void a_life_that_was_replaced_is_left(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     greet_all(f);
     sherd_engine_identity(e)->check_us = UINT64_MAX;
@@ -156,7 +158,7 @@ static void a_silent_node_is_left_if_another_life_is_sought(void **state)
     greet_all(f);
     session = peer_of(f, STRANGER)->session;
     f->cluster->modes[STRANGER] = FAKE_SILENT;
-    POLL_UNTIL(f->client->engine,
+    POLL_UNTIL(sherd_client_engine(f->client),
                !look_for(f, CLAIMED) && peer_of(f, STRANGER)->session != session);
 }
 
@@ -194,7 +196,7 @@ static struct sherd_engine *open_with_seeds(struct fixture *f, const char *lette
         seeds[i] = f->cluster->endpoints[i];
         f->cluster->modes[i] = (int)modes[(unsigned char)letters[i]];
         if (letters[i] == 'd')
-            POLL_UNTIL(f->client->engine, peer_of(f, i)->state == SHERD_PEER_DOWN);
+            POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, i)->state == SHERD_PEER_DOWN);
     }
     assert_int_equal(sherd_engine_open(&config, &e), 0);
     return e;
@@ -317,8 +319,8 @@ static void seeds_that_were_away_are_tried_again(void **state)
         POLL_UNTIL(e, sherd_engine_peers(e)->list[i]->tried);
         f->cluster->modes[i] = FAKE_GOOD;
     }
-    POLL_UNTIL(f->client->engine, peer_of(f, 1)->state == SHERD_PEER_READY &&
-                                      peer_of(f, 2)->state == SHERD_PEER_READY);
+    POLL_UNTIL(sherd_client_engine(f->client), peer_of(f, 1)->state == SHERD_PEER_READY &&
+                                                   peer_of(f, 2)->state == SHERD_PEER_READY);
     f->cluster->modes[0] = FAKE_FOREIGN;
     assert_int_equal(elect(f, e, OUR_MAP), FAKE_CLUSTER_ID);
     sherd_engine_close(e);

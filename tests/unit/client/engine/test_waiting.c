@@ -43,7 +43,7 @@ static void one_that_times_out_may_take_another_with_it(void **state)
 {
     static struct sherd_op ops[3];
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     for (size_t i = 0; i < LEN(ops); i++) {
         ops[i] = (struct sherd_op){.kind = SHERD_OP_GET,
@@ -108,7 +108,7 @@ static void silent_nodes_cost_one_timeout_together(void **state)
         reports[i] = (struct sherd_node_report){.node = i};
         if (i < SILENT) f->cluster->modes[i] = FAKE_SILENT;
     }
-    f->client->timeout_ms = TIMEOUT_MS;
+    sherd_client_set_timeout_ms(f->client, TIMEOUT_MS);
     began_us = sherd_clock_now_us();
     assert_int_equal(sherd_node_stats_all(f->client, reports, LEN(reports)), 0);
     assert_true(sherd_clock_now_us() - began_us < SILENT * TIMEOUT_MS * 1000);
@@ -148,7 +148,7 @@ static void the_longest_timeout_is_not_the_shortest(void **state)
 
     greet_all(f);
     f->cluster->modes[0] = FAKE_SLOW;
-    f->client->timeout_ms = UINT32_MAX;
+    sherd_client_set_timeout_ms(f->client, UINT32_MAX);
     ask_for_stats_often(f);
     /* That rounds up to 2^32 only if the clock is read twice in one microsecond. */
     assert_int_equal(sherd_clock_ms_until(sherd_clock_now_us() + UINT64_C(1500) * UINT32_MAX),
@@ -164,7 +164,8 @@ static void who_asks_all_does_not_wait_for_the_late(void **state)
 
     greet_all(f);
     f->cluster->modes[0] = FAKE_SILENT;
-    while (sherd_engine_is_reachable(f->client->engine, 0) && sherd_clock_now_us() < end_us)
+    while (sherd_engine_is_reachable(sherd_client_engine(f->client), 0) &&
+           sherd_clock_now_us() < end_us)
         run(f, &op);
     op.timeout_ms = LESS_THAN_ITS_PATIENCE_MS;
     do /* again, if the machine was busy */

@@ -143,7 +143,7 @@ static void who_is_sought_and_only_accepts_is_tried_again(void **state)
 {
     const char *endpoint = new_endpoint();
     struct sherd_client *client = open_with_seed(endpoint);
-    struct sherd_engine *e = client->engine;
+    struct sherd_engine *e = sherd_client_engine(client);
     int listener, frozen;
 
     (void)state;
@@ -200,7 +200,7 @@ static void an_idle_client_wakes_to_connect_again(void **state)
     uint64_t end_us;
 
     greet_all(f);
-    dealer = &sherd_peers_of(sherd_engine_peers(f->client->engine), 3)->dealer;
+    dealer = &sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), 3)->dealer;
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
     end_us = sherd_clock_now_us() + PATIENCE_MS * 1000;
     while (dealer->pause_us < SHERD_DEALER_PAUSE_MAX_US) {
@@ -212,7 +212,7 @@ static void an_idle_client_wakes_to_connect_again(void **state)
         assert_true(sherd_clock_now_us() < end_us);
     }
     atomic_store(&f->cluster->modes[3], FAKE_GOOD);
-    while (!sherd_engine_is_reachable(f->client->engine, 3)) {
+    while (!sherd_engine_is_reachable(sherd_client_engine(f->client), 3)) {
         assert_true(sherd_poll(f->client, 10) >= 0);
         assert_true(sherd_clock_now_us() < end_us + PATIENCE_MS * 1000);
     }
@@ -221,7 +221,7 @@ static void an_idle_client_wakes_to_connect_again(void **state)
 /* One turn, the first for a second. Whether it begins a time in which nodes are waited for. */
 static bool waits_after_a_pause(struct fixture *f)
 {
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     sherd_engine_connector(e)->greet_until_us = 0;
     sherd_engine_peers(e)->now_us -= 1000000;
@@ -232,7 +232,7 @@ static bool waits_after_a_pause(struct fixture *f)
 /* Takes a node down, until the client's next turn would hear of it. */
 static struct sherd_peer *lose_a_node(struct fixture *f)
 {
-    struct sherd_peer *p = sherd_peers_of(sherd_engine_peers(f->client->engine), 3);
+    struct sherd_peer *p = sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), 3);
 
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
     assert_int_equal(
@@ -245,7 +245,7 @@ static struct sherd_peer *lose_a_node(struct fixture *f)
 static void a_node_that_is_lost_while_polling_is_not_waited_for(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
+    struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
     struct sherd_peer *p;
 
     greet_all(f);
@@ -290,7 +290,7 @@ static void a_question_is_not_sent_on_a_connection_that_ended_in_a_pause(void **
 static void who_waits_for_a_greeting_keeps_half_its_time(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_op op = {.kind = SHERD_OP_GET, .key = TEXT("k"), .timeout_ms = 1500};
     uint64_t begun_us;
 

@@ -91,7 +91,7 @@ static void wait_for_answers(struct fixture *f, const struct sherd_peer *p)
 /* The first node, with a PING on its way and nothing else. It answers as `mode` says. */
 static struct sherd_peer *ping_first_node(struct fixture *f, enum fake_mode mode)
 {
-    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
+    struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
     struct sherd_peer *p;
 
     greet_all(f);
@@ -109,8 +109,8 @@ static uint64_t poll_after_pause(struct fixture *f)
 {
     uint64_t begun_us = sherd_clock_now_us();
 
-    sherd_engine_peers(f->client->engine)->now_us -= PAUSE_US;
-    sherd_engine_peers(f->client->engine)->tick_us = 0;
+    sherd_engine_peers(sherd_client_engine(f->client))->now_us -= PAUSE_US;
+    sherd_engine_peers(sherd_client_engine(f->client))->tick_us = 0;
     assert_true(sherd_poll(f->client, 0) >= 0);
     return sherd_clock_now_us() - begun_us;
 }

@@ -186,7 +186,7 @@ static void old_news_does_not_end_a_lookup(void **state)
 static void a_name_that_was_found_in_a_pause_is_waited_for(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     greet_all(f);
     assert_int_equal(sherd_peers_connect(sherd_engine_peers(e), "tcp://node.test:1", 3), 0);

@@ -52,9 +52,9 @@ static void an_idle_client_takes_what_comes_unasked(void **state)
     const uint64_t least = f->cluster->k * FAKE_BABBLE;
 
     get_once_from(f, FAKE_BABBLING);
-    sherd_engine_peers(f->client->engine)->tick_us = 0;
+    sherd_engine_peers(sherd_client_engine(f->client))->tick_us = 0;
     assert_true(sherd_poll(f->client, 0) >= 0);
-    sherd_engine_peers(f->client->engine)->tick_us =
+    sherd_engine_peers(sherd_client_engine(f->client))->tick_us =
         UINT64_MAX; /* one tick is enough, however much there is */
     for (int i = 0; i < 300 && stats_of(f)->bad_messages < least; i++)
         assert_true(sherd_poll(f->client, 10) >= 0);
@@ -85,7 +85,8 @@ static void a_node_that_answered_twice_does_not_stay_behind(void **state)
     struct fixture *f = *state;
 
     greet_all(f);
-    sherd_engine_peers(f->client->engine)->tick_us = UINT64_MAX; /* only some ticks would find it */
+    sherd_engine_peers(sherd_client_engine(f->client))->tick_us =
+        UINT64_MAX; /* only some ticks would find it */
     get_once_from(f, FAKE_REPEATING);
     for (int i = 0; i < 20; i++) { /* a busy machine causes hedges too */
         uint64_t hedges = stats_of(f)->hedges;
@@ -99,7 +100,7 @@ static void a_node_that_answered_twice_does_not_stay_behind(void **state)
 static void two_requests_of_one_id_are_both_heard(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
+    struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
     const struct sherd_request r = {.kind = SHERD_GET_MAP, .id = SHERD_ID_MAP, .shard_frame = -1};
     struct sherd_peer *p;
 
@@ -127,11 +128,11 @@ static void let_pass(struct sherd_engine *e, uint64_t time_us)
 static bool waits_after_a_pause(struct fixture *f, struct sherd_op *op)
 {
     set_modes(f, FAKE_SILENT);
-    sherd_engine_peers(f->client->engine)->ponged_us =
-        sherd_engine_freshness(f->client->engine)->wake_until_us = 0;
+    sherd_engine_peers(sherd_client_engine(f->client))->ponged_us =
+        sherd_engine_freshness(sherd_client_engine(f->client))->wake_until_us = 0;
     assert_int_equal(sherd_submit(f->client, op), 0);
     assert_true(sherd_poll(f->client, 0) >= 0);
-    return sherd_engine_has_waiting(f->client->engine);
+    return sherd_engine_has_waiting(sherd_client_engine(f->client));
 }
 
 /* Who polls rarely reads every PONG when it is old already. */
@@ -143,16 +144,16 @@ static void a_write_waits_for_a_pong_only_once(void **state)
     op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a")};
     greet_all(f);
     assert_true(waits_after_a_pause(f, &op));
-    let_pass(f->client->engine, 2 * SHERD_IDLE_US);
+    let_pass(sherd_client_engine(f->client), 2 * SHERD_IDLE_US);
     assert_true(sherd_poll(f->client, 0) >= 0);
-    assert_false(sherd_engine_has_waiting(f->client->engine));
+    assert_false(sherd_engine_has_waiting(sherd_client_engine(f->client)));
 }
 
 static void not_if_it_has_no_time_for_that(void **state)
 {
     static struct sherd_op op;
     struct fixture *f = *state;
-    struct sherd_peers *ps = sherd_engine_peers(f->client->engine);
+    struct sherd_peers *ps = sherd_engine_peers(sherd_client_engine(f->client));
 
     op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a"), .timeout_ms = 1000};
     greet_all(f);
@@ -165,7 +166,7 @@ static void not_if_it_has_no_time_for_that(void **state)
 static void a_call_without_an_operation_learns_of_a_newer_map(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_cluster_info info = {0};
     enum sherd_outcome outcome;
 
@@ -182,7 +183,7 @@ static void a_call_without_an_operation_learns_of_a_newer_map(void **state)
 static void a_commit_does_not(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     struct sherd_txn *txn;
     enum sherd_outcome outcome;
 
@@ -199,7 +200,7 @@ static void a_write_waits_for_the_map_that_such_a_call_was_told_of(void **state)
 {
     static struct sherd_op op;
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
 
     op = (struct sherd_op){.kind = SHERD_OP_SET, .key = TEXT("a"), .timeout_ms = 60000};
     greet_all(f);
@@ -216,13 +217,13 @@ static void a_write_waits_for_the_map_that_such_a_call_was_told_of(void **state)
 static void an_unanswered_acceptance_of_a_loss_is_uncertain(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_engine *e = f->client->engine;
+    struct sherd_engine *e = sherd_client_engine(f->client);
     void *deaf = zmq_socket(f->cluster->context, ZMQ_ROUTER);
     size_t size = sizeof(sherd_engine_connector(e)->keeper);
     enum sherd_outcome outcome = SHERD_OK;
 
     greet_all(f);
-    f->client->timeout_ms = 100;
+    sherd_client_set_timeout_ms(f->client, 100);
     assert_int_equal(sherd_accept_loss(f->client, &outcome), 0);
     assert_int_equal(outcome, SHERD_NO_QUORUM); /* it knows no keeper */
     assert_int_equal(zmq_bind(deaf, "tcp://127.0.0.1:*"), 0);

@@ -1,0 +1,310 @@
+#include "client/api/txn_committer.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "client/engine/maps.h"
+#include "client/engine/resolve.h"
+#include "coord/map/decision.h"
+
+enum {
+    MS_PER_MIB = 250, /* twice what 100 Mbit/s takes at 4+2; an outage is told so much later, too */
+    IDS_MAX = 256,    /* that are drawn for one try */
+};
+
+/* What the present phase does with one key, or with the decision record. */
+struct task {
+    struct sherd_transaction_task protocol; /* first: the engine finds it through op.context */
+    struct sherd_committer *committer;
+    uint16_t index;
+};
+
+struct sherd_committer {
+    struct sherd_client *client;
+    struct sherd_engine *engine;
+    struct sherd_txn_keys *keys;
+    struct sherd_txn_deadline deadline;
+    struct sherd_transaction machine;
+    struct sherd_txn_item decision;
+    uint8_t decision_key[SHERD_DECISION_KEY_BYTES];
+    void (*idle)(void *context);
+    void *idle_context;
+    struct task tasks[]; /* one for each key, and a last one for the decision record */
+};
+
+struct sherd_committer *sherd_committer_new(struct sherd_client *client,
+                                            struct sherd_txn_keys *keys,
+                                            struct sherd_txn_deadline deadline)
+{
+    struct sherd_committer *c = calloc(1, sizeof(*c) + (keys->count + 1U) * sizeof(c->tasks[0]));
+
+    if (!c) return NULL;
+    c->client = client;
+    c->engine = sherd_client_engine(client);
+    c->keys = keys;
+    c->deadline = deadline;
+    c->machine.keys = keys->states;
+    c->machine.count = keys->count;
+    c->machine.phase = SHERD_TRANSACTION_DONE; /* no attempt is under way */
+    for (uint16_t i = 0; i <= keys->count; i++) {
+        c->tasks[i].committer = c;
+        c->tasks[i].index = i;
+    }
+    return c;
+}
+
+void sherd_committer_free(struct sherd_committer *c)
+{
+    if (!c) return;
+    sherd_value_fini(&c->decision.value);
+    free(c);
+}
+
+uint16_t sherd_committer_conflicts(const struct sherd_committer *c) { return c->machine.conflicts; }
+
+void sherd_committer_when_idle(struct sherd_committer *c, void (*idle)(void *context),
+                               void *context)
+{
+    c->idle = idle;
+    c->idle_context = context;
+    if (c->machine.phase == SHERD_TRANSACTION_DONE) idle(context);
+}
+
+static uint32_t operation_ms(const struct sherd_committer *c)
+{
+    return sherd_txn_deadline_operation_ms(&c->deadline, c->client);
+}
+
+/* All values are sent at once, and the time of the last runs while it waits for the link. */
+static uint32_t task_time_ms(const struct sherd_committer *c)
+{
+    uint64_t more_ms = (uint64_t)(c->keys->bytes >> 20) * MS_PER_MIB;
+
+    /* What comes after the decision has all the time that an operation has. */
+    if (c->machine.phase >= SHERD_TRANSACTION_APPLYING) return sherd_client_timeout_ms(c->client);
+    if (c->machine.phase != SHERD_TRANSACTION_PREPARING) return operation_ms(c);
+    return (uint32_t)MIN(sherd_clock_ms_until(c->deadline.end_us), operation_ms(c) + more_ms);
+}
+
+static void run_tasks(struct sherd_committer *c);
+
+/* When the id was chosen the client may not have known yet which nodes are down. */
+static bool has_better_home(const struct sherd_committer *c)
+{
+    const struct sherd_engine *e = c->engine;
+    const struct sherd_map *map = sherd_engine_map(e);
+
+    if (sherd_engine_can_write(e, &map->partitions[c->machine.home.partition])) return false;
+    for (uint16_t i = 0; i < map->namespaces.list[0].partitions; i++)
+        if (sherd_engine_can_write(e, &map->partitions[i])) return true;
+    return false;
+}
+
+static void on_task_done(struct sherd_committer *c, uint16_t index, enum sherd_outcome outcome,
+                         struct sherd_ballot ballot, uint32_t held)
+{
+    struct sherd_transaction *m = &c->machine;
+
+    sherd_transaction_told(m, index, outcome, ballot, held);
+    if (m->waiting > 0) return;
+    sherd_transaction_next(m);
+    if (m->phase == SHERD_TRANSACTION_DECIDING && has_better_home(c))
+        sherd_transaction_leave_home(m);
+    if (m->phase != SHERD_TRANSACTION_DONE) {
+        run_tasks(c);
+        return;
+    }
+    sherd_engine_unpin(c->engine);
+    if (c->idle) c->idle(c->idle_context);
+}
+
+static void on_done(struct sherd_op *op)
+{
+    struct task *task = op->context;
+
+    on_task_done(task->committer, task->index, op->outcome, task->protocol.ballot,
+                 task->protocol.held);
+}
+
+static void on_resolved(void *context, uint64_t tag, enum sherd_outcome outcome)
+{
+    on_task_done(context, (uint16_t)tag, outcome, SHERD_BALLOT_ZERO, 0);
+}
+
+static int submit(struct sherd_committer *c, struct task *task)
+{
+    struct sherd_txn_item *item =
+        task->index < c->machine.count ? c->keys->items[task->index] : &c->decision;
+    bool deletes = item->deletes || c->machine.phase == SHERD_TRANSACTION_CLEARING;
+    bool is_decided = c->machine.phase >= SHERD_TRANSACTION_APPLYING;
+
+    if (c->machine.phase == SHERD_TRANSACTION_RESOLVING)
+        return sherd_resolve(c->engine, c->machine.id, SHERD_ASK_END, on_resolved, c, task->index);
+    item->op = (struct sherd_op){
+        .kind = deletes ? SHERD_OP_TXN_DELETE : SHERD_OP_TXN_SET,
+        .ns = item->ns,
+        .key = item->key,
+ /* A COMMIT carries no value, and is to take no space in the congestion window. */
+        .value = {item->value.data, is_decided ? 0 : item->value.size},
+        .ttl_ms = item->ttl_ms,
+        .timeout_ms = task_time_ms(c),
+        .done = on_done,
+        .context = task,
+    };
+    return sherd_engine_submit(c->engine, &item->op);
+}
+
+/* One that cannot even begin ends as if it had failed. Whoever is told last goes on, so `c` may be
+ * gone, or in another phase, after that. */
+static void run_tasks(struct sherd_committer *c)
+{
+    struct task *due[SHERD_TXN_KEYS_MAX + 1];
+    uint16_t count = 0;
+
+    for (uint16_t i = 0; i <= c->machine.count; i++)
+        if (sherd_transaction_get_task(&c->machine, i, &c->tasks[i].protocol))
+            due[count++] = &c->tasks[i];
+    for (uint16_t i = 0; i < count; i++)
+        if (submit(c, due[i]) < 0)
+            on_task_done(c, due[i]->index, SHERD_NO_MEMORY, SHERD_BALLOT_ZERO, 0);
+}
+
+static size_t decision_bytes(const struct sherd_committer *c)
+{
+    size_t bytes = 0;
+
+    for (uint16_t i = 0; i < c->machine.count; i++)
+        bytes += SHERD_KEY_PREFIX_BYTES + sherd_decision_item_bytes(c->keys->items[i]->key);
+    return bytes;
+}
+
+/* Of this try: its key, and the keys written as nodes know them. */
+static int fill_decision(struct sherd_committer *c, struct sherd_ballot id)
+{
+    struct sherd_txn_item *item = &c->decision;
+    uint8_t name[SHERD_KEY_BYTES_MAX], *at = malloc(decision_bytes(c));
+
+    if (!at) return -ENOMEM;
+    sherd_value_fini(&item->value);
+    item->value.data = at;
+    for (uint16_t i = 0; i < c->machine.count; i++) {
+        uint16_t ns = (uint16_t)(c->keys->items[i]->ns - 1);
+        struct sherd_bytes key = {name, sherd_key_in(ns, c->keys->items[i]->key, name)};
+        if (c->keys->states[i].writes) at = sherd_decision_put(at, key);
+    }
+    item->value.size = (size_t)(at - (uint8_t *)item->value.data);
+    item->key = sherd_decision_key(id, c->decision_key);
+    item->ttl_ms = UINT64_MAX;
+    return 0;
+}
+
+static int poll_until(struct sherd_committer *c, enum sherd_transaction_phase phase)
+{
+    int rc = 0;
+
+    while (rc >= 0 && c->machine.phase < phase)
+        rc = sherd_engine_poll(c->engine, -1);
+    return rc < 0 ? rc : 0;
+}
+
+static void note_caches(struct sherd_committer *c)
+{
+    const struct sherd_namespaces *all = &sherd_engine_map(c->engine)->namespaces;
+
+    for (uint16_t i = 0; i < c->machine.count; i++) {
+        const struct sherd_namespace *ns =
+            sherd_namespaces_numbered(all, (uint16_t)(c->keys->items[i]->ns - 1));
+
+        c->keys->states[i].is_cached = ns && ns->kind == SHERD_CACHE;
+    }
+}
+
+static uint16_t home_of(const struct sherd_map *map, struct sherd_ballot id)
+{
+    uint8_t name[SHERD_DECISION_KEY_BYTES];
+    struct sherd_bytes key = sherd_decision_key(id, name);
+
+    return sherd_maps_partition_of(map, key);
+}
+
+/* One whose record can be written, if there is any: the keys stay locked while that waits. */
+static struct sherd_ballot choose_id(struct sherd_engine *e)
+{
+    const struct sherd_map *map = sherd_engine_map(e);
+    struct sherd_ballot best = sherd_engine_new_transaction_id(e);
+
+    for (int i = 1; i < IDS_MAX; i++) {
+        if (sherd_engine_can_write(e, &map->partitions[home_of(map, best)])) break;
+        struct sherd_ballot id = sherd_engine_new_transaction_id(e);
+
+        if (!map->partitions[home_of(map, id)].lost)
+            best = id; /* a new client reaches nobody yet */
+    }
+    return best;
+}
+
+/* If it cannot begin, the phase stays DONE. */
+static int begin_try(struct sherd_committer *c)
+{
+    const struct sherd_map *map = sherd_engine_map(c->engine);
+    struct sherd_ballot id = choose_id(c->engine);
+    int rc;
+
+    if (!sherd_txn_keys_number(c->keys, sherd_client_namespace(c->client))) {
+        c->machine.outcome = SHERD_NO_NAMESPACE;
+        c->machine.failed_index = c->machine.count;
+        c->machine.again = false;
+        return 0;
+    }
+    rc = fill_decision(c, id);
+    if (rc < 0) return rc;
+    note_caches(c);
+    sherd_transaction_begin(&c->machine, id, map, home_of(map, id),
+                            sherd_txn_deadline_is_near(&c->deadline));
+    return 0;
+}
+
+/* Its id and its ballots name one client: the engine is pinned until the try is DONE. */
+static int try_once(struct sherd_committer *c)
+{
+    int rc;
+
+    sherd_engine_pin(c->engine, c->deadline.end_us);
+    rc = begin_try(c);
+    if (c->machine.phase == SHERD_TRANSACTION_DONE) {
+        sherd_engine_unpin(c->engine);
+        return rc;
+    }
+    run_tasks(c);
+    return poll_until(c, SHERD_TRANSACTION_APPLYING);
+}
+
+/* Whoever was in the way may be dead, and no transaction ends another one: a plain stat does, when
+ * that one has had its time. It leaves time for another try, which tells if nodes have gone. */
+static int stat_failed_key(struct sherd_committer *c)
+{
+    const struct sherd_txn_item *item = NULL;
+    struct sherd_op op = {.kind = SHERD_OP_LOOK, .timeout_ms = operation_ms(c) / 2 + 1};
+
+    if (c->machine.failed_index == c->machine.count) return 0;
+    item = c->keys->items[c->machine.failed_index];
+    op.ns = item->ns;
+    op.key = item->key;
+    return sherd_run(c->client, &op);
+}
+
+int sherd_committer_run(struct sherd_committer *c, struct sherd_txn_verdict *out)
+{
+    const struct sherd_transaction *m = &c->machine;
+    int rc = try_once(c);
+
+    while (rc == 0 && m->failed && m->again && !sherd_txn_deadline_has_passed(&c->deadline)) {
+        rc = poll_until(c, SHERD_TRANSACTION_DONE);
+        if (rc == 0) rc = stat_failed_key(c);
+        if (rc == 0)
+            rc = sherd_txn_deadline_back_off(&c->deadline, c->engine, m->tries, m->conflicts);
+        if (rc == 0 && !sherd_txn_deadline_has_passed(&c->deadline)) rc = try_once(c);
+    }
+    *out = (struct sherd_txn_verdict){m->outcome, m->failed_index};
+    return rc;
+}

@@ -1,0 +1,61 @@
+/* txn_deadline.h - the time that a transaction has, and how it is spent on operations and pauses.
+ */
+#ifndef SHERD_CLIENT_API_TXN_DEADLINE_H
+#define SHERD_CLIENT_API_TXN_DEADLINE_H
+
+#include <bsd/stdlib.h>
+#include <sys/param.h>
+
+#include "client/api/client.h"
+#include "client/base/clock.h"
+#include "coord/operation/transaction.h"
+
+struct sherd_txn_deadline {
+    uint64_t end_us;    /* on the monotonic clock */
+    uint64_t within_us; /* the whole time */
+};
+
+/* A deadline that is `within_ms` from now; 0 stands for the default. */
+static inline struct sherd_txn_deadline sherd_txn_deadline_in(uint32_t within_ms)
+{
+    uint64_t within_us = (within_ms ? within_ms : SHERD_TXN_WITHIN_MS) * UINT64_C(1000);
+
+    return (struct sherd_txn_deadline){sherd_clock_now_us() + within_us, within_us};
+}
+
+static inline bool sherd_txn_deadline_has_passed(const struct sherd_txn_deadline *d)
+{
+    return sherd_clock_now_us() >= d->end_us;
+}
+
+/* True in the last quarter of the time. An attempt that begins then may fail for lack of time. */
+static inline bool sherd_txn_deadline_is_near(const struct sherd_txn_deadline *d)
+{
+    return sherd_clock_now_us() >= d->end_us - d->within_us / 4;
+}
+
+/* The timeout for one operation of the transaction. */
+static inline uint32_t sherd_txn_deadline_operation_ms(const struct sherd_txn_deadline *d,
+                                                       const struct sherd_client *c)
+{
+    uint32_t left_ms = sherd_clock_ms_until(d->end_us), timeout_ms = sherd_client_timeout_ms(c);
+
+    return MIN(left_ms, timeout_ms);
+}
+
+/* Polls for a random time after a conflict, before the next attempt. 0, or negative errno. */
+static inline int sherd_txn_deadline_back_off(const struct sherd_txn_deadline *d,
+                                              struct sherd_engine *e, unsigned tries,
+                                              uint16_t conflicts)
+{
+    uint32_t most_us =
+        sherd_transaction_backoff_max_us(tries, conflicts, sherd_clock_ms_until(d->end_us));
+    uint64_t until_us = sherd_clock_now_us() + arc4random_uniform(most_us);
+    int rc = 0;
+
+    while (rc >= 0 && sherd_clock_now_us() < until_us)
+        rc = sherd_engine_poll(e, 1);
+    return rc < 0 ? rc : 0;
+}
+
+#endif
