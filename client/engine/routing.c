@@ -7,9 +7,23 @@
 
 /* ---- answers to operations ---- */
 
-/* Keeps the shards that came with an answer; what is broken or finds no memory is taken out of it.
- * Damage is flagged in the answer, and reported to its node. From memory a node answers a READ
- * unchecked; asked to check, it drops what is damaged there, and repairs it. */
+/* Takes a broken shard out of an answer. Damage is flagged in the answer, and reported to its node.
+ * From memory a node answers a READ unchecked; asked to check, it drops what is damaged there, and
+ * repairs it. */
+static void reject_shard(struct sherd_routing *rt, const struct sherd_run *run,
+                         struct sherd_answer *a, struct sherd_entry *entry)
+{
+    rt->peers->stats->corrupt_shards += entry->has_shard;
+    /* One that is only of a wrong size would come so again. */
+    if (sherd_crc32c(entry->shard.data, entry->shard.size) != entry->crc) {
+        a->flags |= SHERD_ANSWER_DAMAGED;
+        sherd_stepper_report_shard(rt->stepper, run, a->slot, SHERD_CHECK);
+    }
+    entry->has_shard = false;
+    entry->shard.data = NULL;
+}
+
+/* Keeps the shards that came with an answer; one that is broken or finds no memory is removed. */
 static void keep_shards(struct sherd_routing *rt, struct sherd_run *run, struct sherd_answer *a,
                         struct sherd_incoming *in)
 {
@@ -20,14 +34,7 @@ static void keep_shards(struct sherd_routing *rt, struct sherd_run *run, struct 
 
         if (!entry->shard.data) continue;
         if (!sherd_piece_is_intact(entry, run->op.partition->k)) {
-            rt->peers->stats->corrupt_shards += entry->has_shard;
-            /* One that is only of a wrong size would come so again. */
-            if (sherd_crc32c(entry->shard.data, entry->shard.size) != entry->crc) {
-                a->flags |= SHERD_ANSWER_DAMAGED;
-                sherd_stepper_report_shard(rt->stepper, run, a->slot, SHERD_CHECK);
-            }
-            entry->has_shard = false;
-            entry->shard.data = NULL;
+            reject_shard(rt, run, a, entry);
             continue;
         }
         framed = sherd_incoming_take(in, entry->shard, &frame);

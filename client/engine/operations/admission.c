@@ -121,7 +121,7 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
 /* The places of the last chunk are for what is urgent. */
 static bool has_place(const struct sherd_admission *a, const struct sherd_op *op)
 {
-    uint32_t chunks = SHERD_RUNS_CHUNKS_MAX - !sherd_op_is_urgent(op);
+    size_t chunks = SHERD_RUNS_CHUNKS_MAX - !sherd_op_is_urgent(op);
 
     return a->pool->active_runs < chunks * SHERD_RUNS_CHUNK;
 }

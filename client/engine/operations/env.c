@@ -1,5 +1,7 @@
 #include "client/engine/operations/env.h"
 
+#include "coord/base/assert.h"
+
 enum { FAVOUR_US = 10000, SMALL_BYTES = 128 << 10 };
 
 /* splitmix64 (Steele, Lea and Flood 2014): for backing off, nothing secret. */
@@ -152,6 +154,7 @@ static bool may_ask_again(const struct sherd_operation *op)
 void sherd_env_builder_build(struct sherd_env_builder *b, const struct sherd_run *run,
                              const struct sherd_event *event, struct sherd_env *env)
 {
+    SHERD_ASSERT(b->current->map); /* no operation starts without one */
     *env = (struct sherd_env){
         .map = b->current->map,
         .clock = &b->timekeeper->clock,

@@ -373,8 +373,8 @@ void sherd_stepper_timer(struct sherd_stepper *s, struct sherd_run *run)
     bool was_reading = run->op.phase == SHERD_PHASE_READING;
 
     if (run->is_follower) {
-        sherd_results_end(s->results, sherd_pool_drop_follower(s->pool, run),
-                          SHERD_TIMEOUT); /* nothing was sent */
+        /* Nothing of it was sent. */
+        sherd_results_end(s->results, sherd_pool_drop_follower(s->pool, run), SHERD_TIMEOUT);
         return;
     }
     mark_stragglers(s, run);
