@@ -221,7 +221,7 @@ void chaos_wipe_keeper(struct chaos *c)
     c->keepers_lost++;
 }
 
-/* A server moves a damaged store aside (server/service/notes.c). */
+/* A server moves a damaged store aside (server/node/local_node.c). */
 void chaos_expect_intact(const struct chaos *c)
 {
     char path[PATH_SIZE];

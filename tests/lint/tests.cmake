@@ -2,9 +2,10 @@
 foreach(name IN ITEMS folders layers layers_refuse promises words)
   sherd_add_script(lint ${name})
 endforeach()
-sherd_add_script(lint format WAITS SECONDS 20)
+# These two run at the lowest priority, in the time that the other tests leave over.
+sherd_add_script(lint format WAITS SECONDS 20 TIMEOUT 1200)
 if(NOT SHERD_LTO) # clang-tidy does not know the options that gcc gets for it.
-  sherd_add_script(lint tidy BUSY SECONDS 100 TIMEOUT 1200)
+  sherd_add_script(lint tidy WAITS SECONDS 100 TIMEOUT 1200)
 endif()
 sherd_add_script(lint pure ARGS $<TARGET_OBJECTS:sherd_coord>)
 sherd_add_script(lint hooks ARGS $<TARGET_FILE:sherd> $<IF:$<BOOL:${SHERD_TEST_HOOKS}>,YES,NO>)

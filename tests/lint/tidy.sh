@@ -1,15 +1,27 @@
-#!/bin/sh
+#!/bin/bash
 # tidy.sh [FILE...]: runs clang-tidy on these C files, or on all that are not in unlinted.txt. That
 # list names the files that predate the linter; findings in its headers do not count either.
 # The compiler's options come from $SHERD_BUILD, which is build/dev unless set.
-set -u
+set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 2
-linted=$(tests/lint/sources.sh | grep '\.[ch]$' | grep -vxFf tests/lint/unlinted.txt)
-filter=$(echo "$linted" | sed 's|.*|{"name":"/&"}|' | paste -sd,)
+unlinted=tests/lint/unlinted.txt
 # shellcheck disable=SC2046 # a list of names
-[ $# -gt 0 ] || set -- $(echo "$linted" | grep '\.c$')
+[ $# -gt 0 ] || set -- $(tests/lint/sources.sh | grep '\.c$' | grep -vxFf $unlinted)
+
+# clang-tidy's own filters keep a finding in an old header if one of its notes is in a new file.
+report_findings() {
+    awk -F: '
+    function is_unlinted(path) {
+        while (!(path in unlinted)) if (!sub(/^[^\/]*\//, "", path)) return 0
+        return 1
+    }
+    NR == FNR { unlinted[$0]; next }
+    /: (warning|error): / { hidden = is_unlinted($1) && !/: error: /; if (!hidden) failed = 1 }
+    !hidden { print }
+    END { exit failed }' $unlinted -
+}
 
 # It only computes, so it gives way to the tests with deadlines that run beside it.
 printf '%s\n' "$@" | nice -n 19 xargs -n 1 -P "${JOBS:-$(nproc)}" clang-tidy --quiet \
-    -p "${SHERD_BUILD:-build/dev}" --header-filter='.*' --line-filter="[$filter]" \
-    --extra-arg=-fno-caret-diagnostics
+    -p "${SHERD_BUILD:-build/dev}" --header-filter='.*' --warnings-as-errors='-*' \
+    --extra-arg=-fno-caret-diagnostics | report_findings

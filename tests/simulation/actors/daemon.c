@@ -428,7 +428,7 @@ static bool try_shed(struct sim_node *n, uint8_t key)
     return true;
 }
 
-/* As server/cache/pressure.c, but any holder may: the newest committed value that it has a shard
+/* As server/cache/eviction.c, but any holder may: the newest committed value that it has a shard
  * of, also one that has expired. Whether it began to. */
 static bool try_evict(struct sim_node *n, uint8_t key)
 {

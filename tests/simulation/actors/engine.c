@@ -34,7 +34,7 @@ static bool is_reachable(const struct sim_client *cl, uint16_t node)
            (cl->waiting[node] < LATE_REQUESTS || cl->cluster->node[node].slow_us != 0);
 }
 
-/* As client/engine/env.c: who lost its state since the epoch began has no vote in it. */
+/* As client/engine/operations/env.c: who lost its state since the epoch began has no vote in it. */
 static bool is_same_life(const struct sim_client *cl, const struct sherd_partition *p, uint8_t slot)
 {
     uint16_t node = p->node[slot];
@@ -212,7 +212,7 @@ static void refresh(struct sim_op *o, uint32_t slots)
     if (cl->connected[node]) send(cl, node, &r);
 }
 
-/* Where client/engine/step.c asks for memory, and there is none. */
+/* Where client/engine/operations/step.c asks for memory, and there is none. */
 static bool has_no_memory(struct sim_op *o, struct sherd_event *refusal)
 {
     struct sim_cluster *c = o->client->cluster;
@@ -369,7 +369,7 @@ void sim_op_step(struct sim_op *o, struct sherd_event event)
         SHERD_ASSERT(turns < 100);
     }
     if (o->over && o->op.outcome == SHERD_LOST &&
-        o->op.partition->k == 0) /* client/engine/results.c */
+        o->op.partition->k == 0) /* client/engine/operations/results.c */
         o->op.outcome = SHERD_NO_NAMESPACE;
     if (o->over) {
         sim_uploads_look(o);
@@ -465,7 +465,7 @@ static void take_answer(struct sim_client *cl, struct sherd_answer *a)
     sim_op_step(o, (struct sherd_event){.kind = SHERD_EVENT_ANSWER, .slot = a->slot, .answer = a});
 }
 
-/* As client/engine/network.c: whose answer tells of a newer map is asked for it, now and then. */
+/* As client/engine/routing.c: whose answer tells of a newer map is asked for it, now and then. */
 static void ask_for_newer(struct sim_client *cl, uint8_t node, uint64_t version)
 {
     struct sherd_request r = {.kind = SHERD_GET_MAP, .id = 2, .shard_frame = -1};

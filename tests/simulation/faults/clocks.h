@@ -1,7 +1,8 @@
 /* clocks.h - the time of clients and daemons, and servers' clocks that are far off.
  *
- * Clients and daemons have no wall clock. Like client/engine/time.c they estimate the cluster's
- * time from PONGs. Safety must not rest on that estimate, so faults mislead some of them. */
+ * Clients and daemons have no wall clock. Like client/engine/cluster/timekeeper.c they estimate the
+ * cluster's time from PONGs. Safety must not rest on that estimate, so faults mislead some of them.
+ */
 #ifndef SHERD_TESTS_SIMULATION_FAULTS_CLOCKS_H
 #define SHERD_TESTS_SIMULATION_FAULTS_CLOCKS_H
 

@@ -30,8 +30,8 @@ void sim_expiry_note_marker(struct sim_cluster *c, uint8_t key, const struct she
 /* Whether some clock has come to this expiry: then shards may be gone without any loss. */
 bool sim_expiry_is_due(const struct sim_cluster *c, const struct sherd_meta *meta);
 
-/* As server/service/walker.c: the node frees the shards of what expired long ago; with --cache
- * also as server/cache/expired.c. */
+/* As server/upkeep/scan.c: the node frees the shards of what expired long ago; with --cache
+ * also as server/cache/expiry.c. */
 void sim_expiry_strip(struct sim_node *n, uint8_t key);
 
 #endif

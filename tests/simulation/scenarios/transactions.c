@@ -56,7 +56,7 @@ struct resolving {
     void *context;
 };
 
-/* As client/engine/resolve.c, but each asks for itself. */
+/* As client/engine/operations/resolvers.c, but each asks for itself. */
 static void on_looked(struct sim_op *o)
 {
     const struct resolving *r = o->context;

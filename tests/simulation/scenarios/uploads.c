@@ -104,7 +104,7 @@ void sim_uploads_give(struct sim_op *o)
     if (sim_below(&c->world, 3) == 0) u = last_of(o);
     if (!u) u = begin(o);
     if (!u) return;
-    /* As client/engine/runs.c. Its size says which value it is. */
+    /* As client/engine/operations/admission.c. Its size says which value it is. */
     o->op.meta = (struct sherd_meta){
         .checksum = u->stamp, .size = (uint32_t)o->value, .flags = SHERD_META_LARGE};
     o->op.before_clock = sherd_chunk_before(u->stamp);
@@ -147,7 +147,7 @@ void sim_uploads_look(struct sim_op *o)
 
 /* ---- the engine of server/recovery/chunks.c ---- */
 
-/* As client/engine/results.c. */
+/* As client/engine/operations/results.c. */
 static void on_done(struct sim_op *o)
 {
     struct sherd_op *op = o->context;

@@ -30,7 +30,7 @@ void sim_uploads_hold_up(const struct sim_op *o);
 /* Of an operation that is over: if it has found a large value, sets `current` and judges that. */
 void sim_uploads_look(struct sim_op *o);
 
-/* As server/service/walker.c: lists the node's chunks whose upload must have ended. */
+/* As server/upkeep/scan.c: lists the node's chunks whose upload must have ended. */
 void sim_uploads_collect(struct sim_node *n);
 
 /* In a settled cluster: whether there are chunks of what is not a value. */
