@@ -1,11 +1,11 @@
 /* phases.h - the inside of operation.h, shared by the files that make it up:
- *   operation.c         events to phases
- *   read.c    READING, and giving a value to those that lack it
- *   write.c   WRITING
- *   finish.c  PROMISING, PROPOSING
- *   resolve.c  RESOLVING, and APPLY
- *   common.c  waiting, ballots, the end
- *   request.c the requests of a SEND effect */
+ *   operation.c  events to phases
+ *   read.c       READING, and giving a value to those that lack it
+ *   write.c      WRITING
+ *   finish.c     PROMISING, PROPOSING
+ *   resolve.c    RESOLVING, and APPLY
+ *   common.c     waiting, ballots, the end
+ *   request.c    the requests of a SEND effect */
 #ifndef SHERD_COORD_OPERATION_PHASES_H
 #define SHERD_COORD_OPERATION_PHASES_H
 
