@@ -472,7 +472,8 @@ static bool mark_out(struct sim_cluster *c, uint8_t node)
 
 /* Some nodes are marked out, and then others lose their state, until fewer than k voters are left.
  * The first return with their stores. Key 0 has k shards then, and must be read; key 1 was deleted
- * meanwhile, maybe long ago, and must not come back (coord/map/retained.h). */
+ * meanwhile, maybe long ago, and must not come back (coord/map/retained.h). If such a loss could
+ * not be salvaged, as with 1+2, no node loses its state. */
 static void return_with_stores(struct sim_cluster *c)
 {
     uint16_t index = sim_partition_of(c, 0);
@@ -481,12 +482,14 @@ static void return_with_stores(struct sim_cluster *c)
     struct sherd_quorum quorum = sherd_quorum_of(left, p.k);
     uint8_t wiped = (uint8_t)(left - p.k + 1);
 
-    if (c->cache || c->partitions != c->default_partitions || c->nodes != p.k + p.m ||
-        wiped >= quorum.q || wiped > p.m || c->expiry || c->undone)
+    if (c->cache || c->partitions != c->default_partitions || c->nodes != p.k + p.m || c->expiry ||
+        c->undone)
         return;
+    if (wiped >= quorum.q || wiped > p.m) wiped = 0;
     if (c->has_transactions && c->vacate_ms > 10000) return; /* their judge needs tombstones */
     ask(c, HISTORY_GET, 0, 0);                               /* brings the client the newest map */
     ask(c, HISTORY_SET, 0, 0);
+    if (c->keys > 1) ask(c, HISTORY_SET, 1, 0);
     settle(c);
     if (c->world.failed) return;
     for (uint8_t slot = 0; slot < out; slot++)
