@@ -1,4 +1,4 @@
-/* At a node's address there is another one, of this cluster or of another (docs/client-internals.md). */
+/* Another node, of this cluster or of another, is at an address (docs/client-internals.md). */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
