@@ -91,3 +91,4 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/sherd.pc
   DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
 
 add_subdirectory(cli)
+add_subdirectory(gateway)

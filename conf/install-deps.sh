@@ -10,9 +10,13 @@
 set -eu
 
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
-    libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev"
+    libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
+    liblua5.1-0-dev libmicrohttpd-dev"
 tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
+# The clients that the gateway must serve, and the servers that it is compared with.
+tests="$tests curl redis-server redis-tools memcached libmemcached-tools nodejs node-redis python3
+    python3-redis python3-django python3-pymemcache python3-jsonschema"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }

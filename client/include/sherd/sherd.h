@@ -40,6 +40,8 @@ extern "C" {
 #define SHERD_VALUE_MAX (4u << 20)
 #define SHERD_LARGE_MAX (1u << 30)
 
+#define SHERD_ATTRIBUTES_MAX 8192 /* bytes; see sherd/attributes.h */
+
 enum { SHERD_NS_MAX = 16, SHERD_NS_NAME_SIZE = 32 }; /* of namespaces; with the closing zero */
 
 struct sherd_client; /* opaque */
@@ -95,6 +97,9 @@ enum sherd_op_kind {
     SHERD_OP_APPEND,    /* adds bytes at the end, up to SHERD_VALUE_MAX; no value: empty */
     SHERD_OP_REMOVE,    /* delete if there is a value (and, with use_expect, of version `expect`):
                            NOT_FOUND, CONFLICT otherwise */
+    SHERD_OP_TOUCH,     /* gives the value a new expiry; conditions and outcomes as of REMOVE */
+    SHERD_OP_PREPEND,   /* as APPEND, but at the beginning */
+    SHERD_OP_TAKE,      /* REMOVE, and `result` has the value that was deleted */
     SHERD_OP_FINISH,    /* decide what is undecided under the key (the sweep) */
     SHERD_OP_REPAIR,    /* ... and give every reachable holder its shard; FULL: a write quorum has
                            theirs, and the others no room */
@@ -131,7 +136,8 @@ struct sherd_value {
     void *data; /* malloc'ed; NULL when there are no bytes */
     size_t size;
     struct sherd_version version;
-    uint64_t expires_ms; /* by sherd_now_ms(); 0: never */
+    uint64_t expires_ms;           /* by sherd_now_ms(); 0: never */
+    struct sherd_bytes attributes; /* owned too; see sherd/attributes.h */
 };
 
 /* One operation. The caller owns it and keeps it (and key, value) unchanged until `done` is called
@@ -153,6 +159,8 @@ struct sherd_op {
     int64_t delta;
     uint64_t ttl_ms; /* writes: 0: as the namespace says (`default`: never expires); INCREMENT and
                         APPEND: as before. UINT64_MAX: never expires */
+    uint64_t expires_ms; /* writes: if not 0, the expiry by sherd_now_ms(), in place of ttl_ms */
+    struct sherd_bytes attributes; /* SET, CAS, ADD, REPLACE: stored with the value */
     /* 0: the client's default. What has spent more than half of it waiting for a full link, so that
      * the rest will not do, is not begun: TIMEOUT then comes early. */
     uint32_t timeout_ms;

@@ -1,0 +1,18 @@
+/* ns_rules.c - the rules of a namespace, as far as the client knows them without waiting. */
+#include <sherd/async.h>
+
+#include "client/api/client.h"
+
+bool sherd_ns_rules(struct sherd_client *c, uint32_t ns, struct sherd_ns_rules *out)
+{
+    const struct sherd_engine *engine = sherd_client_engine(c);
+    const struct sherd_map *map = sherd_engine_map(engine);
+    const struct sherd_namespace *found = sherd_engine_namespace(engine);
+
+    if (!map || ns > UINT16_MAX + 1U) return false;
+    if (ns != 0) found = sherd_namespaces_numbered(&map->namespaces, (uint16_t)(ns - 1));
+    if (!found) return false;
+    *out = (struct sherd_ns_rules){
+        .number = found->id + 1U, .value_max = found->value_bytes_max, .ttl_ms = found->ttl_ms};
+    return true;
+}

@@ -1,0 +1,24 @@
+/* listener.h - the sockets on which the gateway listens. Only loopback addresses and Unix sockets
+ * are allowed, because the gateway does not authenticate its clients. */
+#ifndef SHERD_CLIENT_GATEWAY_LISTENER_H
+#define SHERD_CLIENT_GATEWAY_LISTENER_H
+
+#include <stdbool.h>
+
+enum { GATEWAY_ADDRESS_SIZE = 128 };
+
+struct gateway_listener {
+    int fd;
+    bool is_unix;
+    char address[GATEWAY_ADDRESS_SIZE]; /* as bound, so with the port that 0 stood for */
+};
+
+/* `address` is HOST:PORT, [IPV6]:PORT, a port alone, unix:PATH, or a path with a slash in it.
+ * Returns 0, -EINVAL for an address that is malformed or not allowed, or another negative errno.
+ * Failures are logged. */
+int gateway_listener_open(struct gateway_listener *listener, const char *address);
+
+/* Removes a Unix socket's file, too. */
+void gateway_listener_close(struct gateway_listener *listener);
+
+#endif

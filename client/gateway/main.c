@@ -1,0 +1,101 @@
+/* sherd-gateway: opens the listeners, starts the threads, and waits for a signal to stop. */
+#include <malloc.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "client/base/log.h"
+#include "client/gateway/options.h"
+#include "client/gateway/worker.h"
+
+enum {
+    EXIT_ENVIRONMENT = 6,
+    DESCRIPTORS_SPARE = 64,    /* for the listeners and the like */
+    DESCRIPTORS_A_THREAD = 96, /* for its clients of the cluster */
+    MMAP_THRESHOLD = 8 << 20,
+    TRIM_THRESHOLD = 32 << 20,
+};
+
+/* Clients must not be able to take the descriptors that the gateway needs to reach the cluster. */
+static void fit_descriptors(struct gateway *gateway)
+{
+    rlim_t own = DESCRIPTORS_SPARE + (rlim_t)DESCRIPTORS_A_THREAD * gateway->threads;
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return;
+    limit.rlim_cur = limit.rlim_max;
+    if (setrlimit(RLIMIT_NOFILE, &limit) < 0 || limit.rlim_cur >= own + gateway->connections_max)
+        return;
+    if (limit.rlim_cur <= own)
+        log_fatal(EXIT_ENVIRONMENT, "more than %lu file descriptors are needed; see 'ulimit -n'",
+                  (unsigned long)own);
+    gateway->connections_max = (unsigned)(limit.rlim_cur - own);
+    log_warn("the limit of file descriptors (ulimit -n) allows only %u connections",
+             gateway->connections_max);
+}
+
+/* Returns whether all threads started, and finished their requests. */
+static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, size_t count,
+                  const sigset_t *signals)
+{
+    struct gateway_worker *workers[GATEWAY_THREADS_MAX];
+    unsigned started = 0;
+    int signal_number;
+
+    while (started < gateway->threads &&
+           gateway_worker_start(gateway, endpoints, count, &workers[started]) == 0)
+        started++;
+
+    bool is_clean = started == gateway->threads;
+    if (is_clean) {
+        for (size_t i = 0; i < count; i++)
+            printf("%s %s\n", endpoints[i].protocol->name, endpoints[i].listener.address);
+        (void)fflush(stdout);
+        sigwait(signals, &signal_number);
+        log_info("stopping");
+    }
+    for (unsigned i = 0; i < started; i++)
+        gateway_worker_stop(workers[i]);
+    for (unsigned i = 0; i < started; i++) {
+        if (gateway_worker_join(workers[i])) continue;
+        log_warn("some requests were not finished within %d s", GATEWAY_DRAIN_MS / 1000);
+        is_clean = false;
+    }
+    return is_clean;
+}
+
+int main(int argc, char **argv)
+{
+    static struct gateway_options options;
+    struct gateway_endpoint endpoints[GATEWAY_ADDRESSES_MAX];
+    size_t count = 0;
+    sigset_t signals;
+
+    gateway_options_parse(&options, argc, argv);
+    log_init("gateway", SHERD_LOG_INFO);
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGTERM);
+    sigaddset(&signals, SIGINT);
+    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+    (void)signal(SIGPIPE, SIG_IGN);
+    /* Without this, each large value would cost a new mapping and its page faults. */
+    mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD);
+    mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD);
+    fit_descriptors(&options.gateway);
+    options.gateway.started_ms = gateway_now_ms();
+    for (; count < options.address_count; count++) {
+        endpoints[count].protocol = options.addresses[count].protocol;
+        if (gateway_listener_open(&endpoints[count].listener, options.addresses[count].text) < 0)
+            break;
+    }
+
+    bool is_clean =
+        count == options.address_count && serve(&options.gateway, endpoints, count, &signals);
+    while (count > 0)
+        gateway_listener_close(&endpoints[--count].listener);
+    if (!is_clean) _exit(EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
+    return EXIT_SUCCESS;
+}
