@@ -58,6 +58,13 @@ set_property(SOURCE ${cli}/main.c APPEND PROPERTY
 
 sherd_add_fuzz(history LINKS sherd_coord sherd_history_tests)
 
+# Every fuzz_gateway_NAME.c is a target on the gateway's code, with corpus/gateway_NAME.
+file(GLOB gateway_targets CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} fuzz_gateway_*.c)
+list(TRANSFORM gateway_targets REPLACE "^fuzz_(.*)\\.c$" "\\1")
+foreach(name IN LISTS gateway_targets)
+  sherd_add_fuzz(${name} LINKS sherd_gateway_core sherd_coord)
+endforeach()
+
 # Writes the corpora: `fuzz_corpus tests/fuzz/corpus`, when a format has changed.
 add_executable(fuzz_corpus corpus.c corpus_store.c corpus_texts.c ../support/wire_messages.c
   ${server}/store/lmdb/format/record.c)

@@ -124,7 +124,7 @@ report() {
     folder=$work/$1
     code=$(cat "$folder/code" 2>/dev/null || echo 1)
     after=$(find "$folder/corpus" -type f | wc -l)
-    printf '%-8s %10s runs %7s/s %6s edges %5d new units' "$1" \
+    printf '%-18s %10s runs %7s/s %6s edges %5d new units' "$1" \
         "$(field 'number_of_executed_units:' "$folder/log")" \
         "$(field 'average_exec_per_sec:' "$folder/log")" \
         "$(field ' cov:' "$folder/log")" $((after - $(cat "$folder/before")))
