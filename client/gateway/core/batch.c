@@ -1,0 +1,305 @@
+#include "client/gateway/core/batch.h"
+
+#include <errno.h>
+#include <sherd/async.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "client/gateway/core/limits.h"
+
+enum { READS_AT_ONCE = 64 };
+
+struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gateway_job **jobs,
+                                        size_t job_count)
+{
+    size_t slot_count = jobs[0]->lane_count, list_bytes = job_count * sizeof(struct gateway_job *);
+    struct gateway_batch *b = calloc(1, sizeof(*b) + slot_count * sizeof(b->slots[0]) + list_bytes);
+
+    if (!b) return NULL;
+    b->client = client;
+    b->slot_count = slot_count;
+    b->jobs = memcpy(b->slots + slot_count, jobs, list_bytes);
+    b->job_count = job_count;
+
+    /* Jobs behind one that overwrites the key see what that has written, and need no read. */
+    bool is_overwritten = false;
+    for (size_t j = 0; j < job_count; j++) {
+        for (size_t i = 0; i < jobs[j]->key_count; i++) {
+            struct gateway_key *key = &jobs[j]->keys[i];
+            struct gateway_slot *slot = &b->slots[key->index];
+
+            key->item = &slot->item;
+            if (j == 0) slot->key = key;
+            if (!is_overwritten) slot->need = MAX(slot->need, key->need);
+        }
+        is_overwritten |= job_count > 1 && jobs[j]->keys[0].need == GATEWAY_NEED_NOTHING;
+    }
+    return b;
+}
+
+static void release(struct gateway_batch *b)
+{
+    sherd_txn_end(b->txn);
+    b->txn = NULL;
+    for (struct gateway_slot *slot = b->slots; slot < b->slots + b->slot_count; slot++) {
+        gateway_item_fini(&slot->item);
+        sherd_value_fini(&slot->read.result);
+    }
+}
+
+void gateway_batch_free(struct gateway_batch *b)
+{
+    release(b);
+    free(b);
+}
+
+static enum sherd_outcome outcome_of_errno(int rc)
+{
+    if (rc == -EMSGSIZE || rc == -E2BIG) return SHERD_TOO_BIG;
+    if (rc == -ENOTCONN) return SHERD_NO_CLUSTER;
+    return rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT;
+}
+
+static bool was_found(const struct sherd_op *read) { return read->outcome != SHERD_NOT_FOUND; }
+
+/* Writing */
+
+/* A key that had no value and still has none needs no write. */
+static bool must_write(const struct gateway_slot *slot)
+{
+    return slot->item.changes != 0 &&
+           (slot->item.exists || slot->need == GATEWAY_NEED_NOTHING || was_found(&slot->read));
+}
+
+static struct sherd_op *describe_write(struct gateway_slot *slot)
+{
+    const struct gateway_item *item = &slot->item;
+
+    slot->write = (struct sherd_op){.kind = item->exists ? SHERD_OP_SET : SHERD_OP_DELETE,
+                                    .ns = slot->key->ns,
+                                    .key = slot->key->key,
+                                    .value = item->value,
+                                    .attributes = item->attributes,
+                                    .expires_ms = item->expires_ms,
+                                    .ttl_ms = item->expires_ms == 0 ? UINT64_MAX : 0};
+    return &slot->write;
+}
+
+static void on_written(struct sherd_op *op)
+{
+    struct gateway_batch *b = op->context;
+
+    b->slots[0].item.version = op->result.version;
+    b->done(b, op->outcome == SHERD_NOT_FOUND ? SHERD_CONFLICT : op->outcome);
+}
+
+static int write_one(struct gateway_batch *b)
+{
+    struct gateway_slot *slot = &b->slots[0];
+    struct sherd_op *op = describe_write(slot);
+
+    op->done = on_written;
+    op->context = b;
+    if (slot->need != GATEWAY_NEED_NOTHING) {
+        op->kind = slot->item.has_new_value ? SHERD_OP_CAS : SHERD_OP_TOUCH;
+        if (!slot->item.exists) op->kind = SHERD_OP_REMOVE;
+        if (op->kind == SHERD_OP_TOUCH) op->value = op->attributes = (struct sherd_bytes){0};
+        if (was_found(&slot->read)) op->expect = slot->read.result.version;
+        op->use_expect = true;
+    }
+    return sherd_submit(b->client, op);
+}
+
+static void on_committed(void *context, enum sherd_outcome outcome)
+{
+    struct gateway_batch *b = context;
+
+    b->done(b, outcome);
+}
+
+static int write_many(struct gateway_batch *b)
+{
+    int rc = sherd_txn_begin(b->client, 0, &b->txn);
+
+    for (struct gateway_slot *slot = b->slots; rc == 0 && slot < b->slots + b->slot_count; slot++) {
+        if (slot->need != GATEWAY_NEED_NOTHING) rc = sherd_txn_expect(b->txn, &slot->read);
+        if (rc < 0 || !must_write(slot)) continue;
+        rc = slot->item.is_large ? -EMSGSIZE : sherd_txn_write(b->txn, describe_write(slot));
+    }
+    return rc < 0 ? rc : sherd_txn_submit(b->txn, on_committed, b);
+}
+
+/* Running */
+
+static void fill_item(struct gateway_batch *b, struct gateway_slot *slot, uint64_t now_ms)
+{
+    const struct sherd_op *read = &slot->read;
+    struct gateway_item *item = &slot->item;
+    struct sherd_ns_rules rules = {0};
+
+    sherd_ns_rules(b->client, slot->key->ns, &rules);
+    item->default_expires_ms = rules.ttl_ms != 0 ? now_ms + rules.ttl_ms : 0;
+    item->value_max =
+        rules.value_max != 0 ? MIN(rules.value_max, SHERD_VALUE_MAX) : SHERD_VALUE_MAX;
+    if (slot->need == GATEWAY_NEED_NOTHING) return;
+    item->version = read->result.version;
+    item->exists = was_found(read);
+    if (!item->exists) return;
+    item->is_lost = read->outcome == SHERD_LOST;
+    item->size =
+        read->kind == SHERD_OP_GET && read->outcome == SHERD_OK ? read->result.size : read->size;
+    item->is_large = item->size > SHERD_VALUE_MAX;
+    item->value = (struct sherd_bytes){read->result.data, read->result.size};
+    item->attributes = read->result.attributes;
+    item->expires_ms = read->result.expires_ms;
+}
+
+static unsigned count_changes(const struct gateway_batch *b)
+{
+    unsigned changes = 0;
+
+    for (size_t i = 0; i < b->slot_count; i++)
+        changes += b->slots[i].item.changes;
+    return changes;
+}
+
+static enum sherd_outcome run_job(struct gateway_batch *b, struct gateway_job *job)
+{
+    unsigned changes = count_changes(b);
+
+    job->hits = 0;
+    for (size_t i = 0; i < job->key_count; i++)
+        job->hits += job->keys[i].item->exists;
+    if (!job->run(job)) return SHERD_DENIED;
+    job->has_changed = count_changes(b) != changes;
+    for (size_t i = 0; i < job->key_count; i++) {
+        const struct gateway_item *item = job->keys[i].item;
+
+        if (item->has_new_value &&
+            (item->size > item->value_max || item->attributes.size > SHERD_ATTRIBUTES_MAX))
+            return SHERD_TOO_BIG;
+    }
+    return SHERD_OK;
+}
+
+static enum sherd_outcome run_jobs(struct gateway_batch *b)
+{
+    uint64_t now_ms = sherd_now_ms(b->client);
+    enum sherd_outcome outcome = SHERD_OK;
+    bool has_changes = false, is_closed = false;
+
+    for (size_t i = 0; i < b->slot_count; i++)
+        fill_item(b, &b->slots[i], now_ms);
+    for (size_t j = 0; j < b->job_count && outcome == SHERD_OK; j++) {
+        struct gateway_job *job = b->jobs[j];
+
+        if (is_closed || (job->needs_version && has_changes)) {
+            b->job_count = j;
+            break;
+        }
+        job->now_ms = now_ms;
+        outcome = run_job(b, job);
+        has_changes |= job->has_changed;
+        is_closed = job->needs_version && job->has_changed;
+    }
+    return outcome;
+}
+
+static void read_more(struct gateway_batch *b);
+
+static void run(struct gateway_batch *b)
+{
+    enum sherd_outcome outcome = run_jobs(b);
+    bool writes = false;
+
+    for (size_t i = 0; i < b->slot_count; i++)
+        writes |= must_write(&b->slots[i]);
+    if (outcome == SHERD_OK && writes) {
+        b->has_run = true;
+
+        int rc = b->slot_count == 1 ? write_one(b) : write_many(b);
+        if (rc < 0) b->done(b, outcome_of_errno(rc));
+    } else if (outcome == SHERD_OK && b->slot_count > 1) {
+        /* If each key still has its version after all were read, they had those at one moment. */
+        b->is_validating = true;
+        b->asked = 0;
+        read_more(b);
+    } else {
+        b->done(b, outcome);
+    }
+}
+
+/* Reading */
+
+static enum sherd_outcome judge_read(struct gateway_batch *b, const struct sherd_op *op)
+{
+    bool is_marker = op->outcome == SHERD_LOST && op->kind == SHERD_OP_LOOK &&
+                     !gateway_version_equal(op->result.version, (struct sherd_version){0});
+
+    if (op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND && op->outcome != SHERD_TOO_BIG &&
+        !is_marker)
+        return op->outcome;
+    if (b->is_validating) {
+        const struct gateway_slot *slot =
+            (const void *)((const char *)op - offsetof(struct gateway_slot, write));
+
+        return was_found(op) == was_found(&slot->read) &&
+                       gateway_version_equal(op->result.version, slot->read.result.version)
+                   ? SHERD_OK
+                   : SHERD_CONFLICT;
+    }
+    b->read_bytes += op->result.size;
+    return b->read_bytes > GATEWAY_REQUEST_BYTES_MAX ? SHERD_TOO_BIG : SHERD_OK;
+}
+
+static void on_read(struct sherd_op *op)
+{
+    struct gateway_batch *b = op->context;
+
+    b->pending--;
+    if (b->outcome == SHERD_OK) b->outcome = judge_read(b, op);
+    read_more(b);
+}
+
+static void read_more(struct gateway_batch *b)
+{
+    while (b->outcome == SHERD_OK && b->asked < b->slot_count && b->pending < READS_AT_ONCE) {
+        struct gateway_slot *slot = &b->slots[b->asked++];
+        struct sherd_op *op = b->is_validating ? &slot->write : &slot->read;
+        bool wants_value = slot->need == GATEWAY_NEED_VALUE && !b->is_validating;
+
+        if (slot->need == GATEWAY_NEED_NOTHING) continue;
+        *op = (struct sherd_op){.kind = wants_value ? SHERD_OP_GET : SHERD_OP_LOOK,
+                                .ns = slot->key->ns,
+                                .key = slot->key->key,
+                                .tell_deletion = true,
+                                .done = on_read,
+                                .context = b};
+
+        int rc = sherd_submit(b->client, op);
+        if (rc < 0) b->outcome = outcome_of_errno(rc);
+        b->pending += rc == 0;
+    }
+    if (b->pending != 0) return;
+    if (b->outcome != SHERD_OK || b->is_validating)
+        b->done(b, b->outcome);
+    else
+        run(b);
+}
+
+void gateway_batch_start(struct gateway_batch *b)
+{
+    struct sherd_ns_rules rules;
+
+    release(b);
+    b->has_run = b->is_validating = false;
+    b->outcome = SHERD_OK;
+    b->asked = b->read_bytes = 0;
+    /* Without the namespace's rules and the cluster's time no job can run. A read brings both, or
+     * says why it cannot. */
+    for (struct gateway_slot *slot = b->slots; slot < b->slots + b->slot_count; slot++)
+        if (sherd_now_ms(b->client) == 0 || !sherd_ns_rules(b->client, slot->key->ns, &rules))
+            slot->need = MAX(slot->need, GATEWAY_NEED_META);
+    read_more(b);
+}

@@ -1,0 +1,52 @@
+/* batch.h - one round of reading, running and writing: for one job, or for several jobs of one key.
+ *
+ * The batch knows nothing of who waits. Its owner decides what to do about its outcome. */
+#ifndef SHERD_CLIENT_GATEWAY_CORE_BATCH_H
+#define SHERD_CLIENT_GATEWAY_CORE_BATCH_H
+
+#include "client/gateway/core/job.h"
+
+/* One distinct key of the batch. */
+struct gateway_slot {
+    const struct gateway_key *key;
+    enum gateway_need need;
+    struct gateway_item item;
+    struct sherd_op read, write; /* the second also validates a read */
+};
+
+struct gateway_batch {
+    struct sherd_client *client;
+    struct gateway_job **jobs;
+    /* The batch may leave the last jobs out, and lowers this: they need a version that only the
+     * write of the others will make. */
+    size_t job_count;
+    /* SHERD_CONFLICT: a key has changed, and the batch may be started again. */
+    void (*done)(struct gateway_batch *batch, enum sherd_outcome outcome);
+    bool has_run; /* the jobs did, so a failure is one of their writes */
+
+    /* For the owner. */
+    void *owner;
+    uint64_t deadline_ms, due_ms;
+    unsigned attempts;
+    LIST_ENTRY(gateway_batch) link;
+
+    /* For batch.c. */
+    bool is_validating;
+    enum sherd_outcome outcome;
+    size_t asked, pending, read_bytes;
+    struct sherd_txn *txn;
+    size_t slot_count;
+    struct gateway_slot slots[];
+};
+
+/* The list of jobs is copied. Returns NULL if there is no memory. */
+struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gateway_job **jobs,
+                                        size_t job_count);
+
+/* `done` may be called before this returns. */
+void gateway_batch_start(struct gateway_batch *batch);
+
+/* The items are valid until then. */
+void gateway_batch_free(struct gateway_batch *batch);
+
+#endif

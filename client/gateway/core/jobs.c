@@ -1,0 +1,200 @@
+#include "client/gateway/core/jobs.h"
+
+#include <bsd/stdlib.h>
+#include <sys/param.h>
+
+#include "client/gateway/core/batch.h"
+#include "client/gateway/core/lanes.h"
+
+enum {
+    BATCH_JOBS_MAX = 1024,
+    RETRY_FOR_MS = 5000,
+    RETRIES_AT_ONCE = 2,
+    BACKOFF_SHIFT_MAX = 5,
+};
+
+struct gateway_jobs {
+    struct gateway_task task;
+    struct gateway_loop *loop;
+    struct gateway_lanes lanes;
+    struct gateway_job_list refused;
+    LIST_HEAD(, gateway_batch) waiting; /* to be started again */
+    size_t count;
+    bool has_ended_some;
+};
+
+static void end_job(struct gateway_jobs *jobs, struct gateway_job *job, enum sherd_outcome outcome)
+{
+    struct gateway_counters *counters = &gateway_loop_gateway(jobs->loop)->counters;
+
+    gateway_count(&counters->requests, 1);
+    if (outcome != SHERD_OK) {
+        gateway_count(&counters->failures, outcome != SHERD_DENIED);
+    } else if (job->has_changed) {
+        gateway_count(&counters->writes, 1);
+    } else {
+        if (job->hits != 0) gateway_count(&counters->hits, (int64_t)job->hits);
+        if (job->hits != job->key_count)
+            gateway_count(&counters->misses, (int64_t)(job->key_count - job->hits));
+    }
+    jobs->count--;
+    jobs->has_ended_some = true;
+    job->done(job, outcome);
+}
+
+static bool try_again(struct gateway_jobs *jobs, struct gateway_batch *batch)
+{
+    uint64_t now_ms = gateway_now_ms();
+
+    if (batch->attempts++ == 0) batch->deadline_ms = now_ms + RETRY_FOR_MS;
+    if (now_ms >= batch->deadline_ms) return false;
+    batch->due_ms = now_ms;
+    if (batch->attempts > RETRIES_AT_ONCE)
+        batch->due_ms += arc4random_uniform(1U << MIN(batch->attempts, BACKOFF_SHIFT_MAX));
+    LIST_INSERT_HEAD(&jobs->waiting, batch, link);
+    return true;
+}
+
+/* Whether a job of a batch that failed is to run again, since the failure may not be its own. */
+static bool stays(const struct gateway_batch *batch, struct gateway_job *job,
+                  enum sherd_outcome outcome)
+{
+    if (outcome == SHERD_OK || batch->job_count == 1) return false;
+    if (outcome == SHERD_TOO_BIG || outcome == SHERD_FULL || outcome == SHERD_LOST)
+        job->is_solo = true;
+    return job->is_solo || (batch->has_run && !job->has_changed);
+}
+
+static void on_batch_done(struct gateway_batch *batch, enum sherd_outcome outcome)
+{
+    struct gateway_jobs *jobs = batch->owner;
+
+    if (outcome == SHERD_CONFLICT && try_again(jobs, batch)) return;
+    for (size_t j = batch->job_count; j-- > 0;) {
+        if (!stays(batch, batch->jobs[j], outcome)) {
+            gateway_lanes_leave(&jobs->lanes, batch->jobs[j]);
+            continue;
+        }
+        if (j == 0) STAILQ_INSERT_TAIL(&jobs->lanes.ready, batch->jobs[j], link);
+        batch->jobs[j] = NULL;
+    }
+    for (size_t j = 0; j < batch->job_count; j++)
+        if (batch->jobs[j]) end_job(jobs, batch->jobs[j], outcome);
+    gateway_batch_free(batch);
+}
+
+static bool may_share(const struct gateway_job *job)
+{
+    return job && job->key_count == 1 && !job->is_solo && !job->may_abandon;
+}
+
+static void start(struct gateway_jobs *jobs, struct gateway_job *job)
+{
+    struct gateway_job *list[BATCH_JOBS_MAX];
+    size_t count = 1;
+
+    list[0] = job;
+    while (may_share(job) && count < BATCH_JOBS_MAX &&
+           may_share(gateway_lanes_behind(list[count - 1]))) {
+        list[count] = gateway_lanes_behind(list[count - 1]);
+        count++;
+    }
+
+    struct gateway_batch *batch = gateway_batch_new(gateway_loop_client(jobs->loop), list, count);
+    if (!batch) {
+        gateway_lanes_leave(&jobs->lanes, job);
+        end_job(jobs, job, SHERD_NO_MEMORY);
+        return;
+    }
+    batch->owner = jobs;
+    batch->done = on_batch_done;
+    gateway_batch_start(batch);
+}
+
+static struct gateway_job *take_first(struct gateway_job_list *list)
+{
+    struct gateway_job *job = STAILQ_FIRST(list);
+
+    if (job) STAILQ_REMOVE_HEAD(list, link);
+    return job;
+}
+
+/* Jobs start only here, so that all which came in one turn can share a batch. */
+static int turn(struct gateway_task *task)
+{
+    struct gateway_jobs *jobs = (struct gateway_jobs *)task;
+    struct gateway_batch *batch, *next;
+    struct gateway_job *job;
+
+    jobs->has_ended_some = false;
+    LIST_FOREACH_SAFE(batch, &jobs->waiting, link, next)
+    {
+        if (batch->due_ms > gateway_now_ms()) continue;
+        LIST_REMOVE(batch, link);
+        gateway_batch_start(batch);
+    }
+    while ((job = take_first(&jobs->refused)) != NULL)
+        end_job(jobs, job, job->outcome);
+    while ((job = take_first(&jobs->lanes.ready)) != NULL)
+        start(jobs, job);
+    if (jobs->has_ended_some) return 0; /* their replies are yet to be sent */
+    return LIST_EMPTY(&jobs->waiting) ? -1 : 1;
+}
+
+static bool drain(struct gateway_task *task) { return ((struct gateway_jobs *)task)->count == 0; }
+
+struct gateway_jobs *gateway_jobs_new(struct gateway_loop *loop)
+{
+    struct gateway_jobs *jobs = calloc(1, sizeof(*jobs));
+
+    if (!jobs) return NULL;
+    jobs->task = (struct gateway_task){.turn = turn, .drain = drain, .is_last = true};
+    jobs->loop = loop;
+    gateway_lanes_init(&jobs->lanes);
+    STAILQ_INIT(&jobs->refused);
+    gateway_loop_add_task(loop, &jobs->task);
+    return jobs;
+}
+
+void gateway_jobs_free(struct gateway_jobs *jobs)
+{
+    if (jobs) gateway_lanes_fini(&jobs->lanes);
+    free(jobs);
+}
+
+static enum sherd_outcome check(const struct gateway_job *job)
+{
+    if (job->key_count > GATEWAY_REQUEST_KEYS_MAX) return SHERD_TOO_BIG;
+    for (size_t i = 0; i < job->key_count; i++) {
+        struct sherd_bytes key = job->keys[i].key;
+
+        if (key.size == 0 || key.size > SHERD_KEY_MAX || *(const char *)key.data == '\0')
+            return SHERD_BAD_ARGUMENT;
+    }
+    return SHERD_OK;
+}
+
+void gateway_jobs_submit(struct gateway_jobs *jobs, struct gateway_job *job)
+{
+    jobs->count++;
+    job->is_solo = job->has_changed = false;
+    job->outcome = check(job);
+    if (job->outcome == SHERD_OK && !gateway_lanes_join(&jobs->lanes, job))
+        job->outcome = SHERD_NO_MEMORY;
+    if (job->outcome != SHERD_OK) STAILQ_INSERT_TAIL(&jobs->refused, job, link);
+}
+
+const char *gateway_outcome_text(enum sherd_outcome outcome)
+{
+    switch (outcome) {
+    case SHERD_BAD_ARGUMENT:
+        return "a key has 1 to 1024 bytes, and does not begin with a zero byte";
+    case SHERD_TOO_BIG:
+        return "too large: the limits are 4 MiB a value (or the namespace's own), 64 MiB and 16384 "
+               "keys a request, and 256 keys where several are written at once; nothing changed";
+    case SHERD_CONFLICT: return "other clients kept changing these keys for 5 s; nothing changed";
+    case SHERD_UNCERTAIN:
+        return "the write is uncertain: it may or may not take effect, at most once";
+    default: return sherd_outcome_text(outcome);
+    }
+}

@@ -1,0 +1,163 @@
+#include "client/gateway/core/loop.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { EVENTS_MAX = 256, DRAIN_TURN_MS = 10 };
+
+struct gateway_loop {
+    struct gateway *gateway;
+    struct sherd_client *client;
+    int epoll;
+    struct gateway_watcher cluster, wake;
+    _Atomic bool must_stop;
+    TAILQ_HEAD(, gateway_task) tasks;
+    int event_count;
+    struct epoll_event events[EVENTS_MAX];
+};
+
+uint64_t gateway_now_ms(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+struct gateway *gateway_loop_gateway(const struct gateway_loop *loop) { return loop->gateway; }
+
+struct sherd_client *gateway_loop_client(const struct gateway_loop *loop) { return loop->client; }
+
+int gateway_loop_watch(struct gateway_loop *loop, struct gateway_watcher *w, uint32_t events)
+{
+    struct epoll_event event = {.events = events, .data.ptr = w};
+    int change = w->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
+
+    if (events == w->events) return 0;
+    if (events == 0) {
+        change = EPOLL_CTL_DEL;
+        for (int i = 0; i < loop->event_count; i++)
+            if (loop->events[i].data.ptr == w) loop->events[i].data.ptr = NULL;
+    }
+    if (epoll_ctl(loop->epoll, change, w->fd, &event) < 0) return -errno;
+    w->events = events;
+    return 0;
+}
+
+void gateway_loop_add_task(struct gateway_loop *loop, struct gateway_task *task)
+{
+    if (task->is_last)
+        TAILQ_INSERT_TAIL(&loop->tasks, task, link);
+    else
+        TAILQ_INSERT_HEAD(&loop->tasks, task, link);
+}
+
+void gateway_loop_wake(struct gateway_loop *loop) { eventfd_write(loop->wake.fd, 1); }
+
+void gateway_loop_stop(struct gateway_loop *loop)
+{
+    atomic_store(&loop->must_stop, true);
+    gateway_loop_wake(loop);
+}
+
+static void on_wake(struct gateway_watcher *w, uint32_t events)
+{
+    eventfd_t count;
+
+    (void)events;
+    eventfd_read(w->fd, &count);
+}
+
+static int open_descriptors(struct gateway_loop *loop)
+{
+    loop->epoll = epoll_create1(EPOLL_CLOEXEC);
+    loop->wake.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (loop->epoll < 0 || loop->wake.fd < 0) return -errno;
+    loop->wake.on_events = on_wake;
+    loop->cluster.fd = sherd_fd(loop->client); /* it has no handler: each turn polls the client */
+
+    int rc = gateway_loop_watch(loop, &loop->wake, EPOLLIN);
+    return rc < 0 ? rc : gateway_loop_watch(loop, &loop->cluster, EPOLLIN);
+}
+
+int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *error,
+                     size_t error_size)
+{
+    struct gateway_loop *loop = calloc(1, sizeof(*loop));
+    int rc = -ENOMEM;
+
+    *out = NULL;
+    snprintf(error, error_size, "%s", strerror(ENOMEM));
+    if (!loop) return rc;
+    loop->gateway = gateway;
+    loop->epoll = loop->wake.fd = -1;
+    TAILQ_INIT(&loop->tasks);
+    rc = sherd_open(&gateway->cluster, &loop->client, error, error_size);
+    if (rc == 0) {
+        rc = open_descriptors(loop);
+        snprintf(error, error_size, "cannot make an event loop: %s", strerror(-rc));
+    }
+    if (rc < 0)
+        gateway_loop_free(loop);
+    else
+        *out = loop;
+    return rc;
+}
+
+void gateway_loop_free(struct gateway_loop *loop)
+{
+    if (!loop) return;
+    sherd_close(loop->client);
+    if (loop->epoll >= 0) close(loop->epoll);
+    if (loop->wake.fd >= 0) close(loop->wake.fd);
+    free(loop);
+}
+
+/* -1 is the latest. */
+static int sooner(int a_ms, int b_ms) { return (unsigned)a_ms < (unsigned)b_ms ? a_ms : b_ms; }
+
+static void turn(struct gateway_loop *loop, int timeout_ms)
+{
+    struct gateway_task *task;
+
+    sherd_poll(loop->client, 0);
+    TAILQ_FOREACH(task, &loop->tasks, link)
+    timeout_ms = sooner(timeout_ms, task->turn(task));
+    timeout_ms = sooner(timeout_ms, sherd_next_timeout_ms(loop->client));
+    loop->event_count = epoll_wait(loop->epoll, loop->events, EVENTS_MAX, timeout_ms);
+    for (int i = 0; i < loop->event_count; i++) {
+        struct gateway_watcher *w = loop->events[i].data.ptr;
+
+        if (w && w->on_events) w->on_events(w, loop->events[i].events);
+    }
+    loop->event_count = 0;
+}
+
+static bool is_drained(struct gateway_loop *loop)
+{
+    struct gateway_task *task;
+    bool drained = true;
+
+    TAILQ_FOREACH(task, &loop->tasks, link)
+    if (task->drain && !task->drain(task)) drained = false;
+    return drained;
+}
+
+bool gateway_loop_run(struct gateway_loop *loop)
+{
+    while (!atomic_load(&loop->must_stop))
+        turn(loop, -1);
+
+    uint64_t end_ms = gateway_now_ms() + GATEWAY_DRAIN_MS;
+    while (!is_drained(loop)) {
+        if (gateway_now_ms() >= end_ms) return false;
+        turn(loop, DRAIN_TURN_MS);
+    }
+    return true;
+}

@@ -1,0 +1,68 @@
+/* loop.h - the event loop of one gateway thread, with that thread's client of the cluster.
+ *
+ * Everything that is registered with a loop runs in its thread, and nothing there may block. Within
+ * the `done` of a sherd operation, no call that polls or waits is allowed. */
+#ifndef SHERD_CLIENT_GATEWAY_CORE_LOOP_H
+#define SHERD_CLIENT_GATEWAY_CORE_LOOP_H
+
+#include <bsd/sys/queue.h>
+#include <sherd/sherd.h>
+
+#include "client/gateway/core/limits.h"
+
+/* What the threads of a gateway share. Only the counters change after the start. */
+struct gateway {
+    struct sherd_options cluster; /* for a thread that needs a client of its own */
+    const char *ns;               /* the namespace of Redis, memcached and /cache */
+    unsigned threads, connections_max;
+    uint64_t started_ms; /* by gateway_now_ms() */
+    struct gateway_counters counters;
+};
+
+struct gateway_loop;
+
+/* A descriptor to wait for. `events` are those of epoll, level-triggered. */
+struct gateway_watcher {
+    int fd;
+    uint32_t events; /* the loop's; zero it before the first use */
+    void (*on_events)(struct gateway_watcher *w, uint32_t events);
+};
+
+/* A part of the gateway that has work in each turn of the loop. */
+struct gateway_task {
+    /* Called before the loop sleeps. Returns the milliseconds after which it must be called again,
+     * or -1. */
+    int (*turn)(struct gateway_task *task);
+    /* Called in each turn after SIGTERM, and may be NULL. It begins no new request, and returns
+     * whether all requests in flight are finished. */
+    bool (*drain)(struct gateway_task *task);
+    bool is_last; /* it runs after the others, which may have given it work */
+    TAILQ_ENTRY(gateway_task) link;
+};
+
+/* Opens the client too. Returns 0, or a negative errno with a line in `error`. */
+int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *error,
+                     size_t error_size);
+void gateway_loop_free(struct gateway_loop *loop);
+
+/* Runs until gateway_loop_stop() was called, and then until all tasks are drained or
+ * GATEWAY_DRAIN_MS have passed. Returns whether they were drained. */
+bool gateway_loop_run(struct gateway_loop *loop);
+
+/* Any thread may call these two. Waking makes the loop run its tasks once more. */
+void gateway_loop_stop(struct gateway_loop *loop);
+void gateway_loop_wake(struct gateway_loop *loop);
+
+/* Sets the events to wait for; 0 ends the watching, after which no event is reported any more, not
+ * even one of this turn. Returns 0 or a negative errno. */
+int gateway_loop_watch(struct gateway_loop *loop, struct gateway_watcher *w, uint32_t events);
+
+void gateway_loop_add_task(struct gateway_loop *loop, struct gateway_task *task);
+
+struct gateway *gateway_loop_gateway(const struct gateway_loop *loop);
+struct sherd_client *gateway_loop_client(const struct gateway_loop *loop);
+
+/* The monotonic clock. Expiry goes by sherd_now_ms() instead. */
+uint64_t gateway_now_ms(void);
+
+#endif
