@@ -53,6 +53,9 @@ struct sherd_engine {
     struct sherd_calls calls;
     struct sherd_routing routing;
 
+    struct sherd_alarms alarms;
+    struct sherd_readiness readiness;
+
     pid_t opener;
     bool is_polling;
     uint64_t flush_us; /* when something queued must leave */
@@ -169,6 +172,20 @@ static void init_routing(struct sherd_engine *e)
     };
 }
 
+static void init_alarms(struct sherd_engine *e)
+{
+    sherd_alarms_init(&e->alarms);
+    e->readiness = (struct sherd_readiness){
+        .peers = &e->peers,
+        .current = &e->current,
+        .freshness = &e->freshness,
+        .timekeeper = &e->timekeeper,
+        .waiting = &e->waiting,
+        .pool = &e->pool,
+        .alarms = &e->alarms,
+    };
+}
+
 static int init_peers(struct sherd_engine *e, const struct sherd_engine_config *config)
 {
     e->peers.handlers = &sherd_routing_handlers;
@@ -211,6 +228,7 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
     init_cluster(e, config);
     init_operations(e, config);
     init_routing(e);
+    init_alarms(e);
     rc = init_peers(e, config);
     if (rc == 0) rc = open_engine(e, config);
     if (rc < 0) {
@@ -223,7 +241,8 @@ int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_eng
 
 static bool is_busy(const struct sherd_engine *e)
 {
-    return e->pool.active_runs > 0 || e->calls.active > 0 || e->waiting.first;
+    return e->pool.active_runs > 0 || e->calls.active > 0 || e->waiting.first ||
+           sherd_alarms_are_set(&e->alarms);
 }
 
 /* A write that is done may have a shard left for a straggler: if that goes now, nobody has to
@@ -242,6 +261,7 @@ void sherd_engine_close(struct sherd_engine *e)
     if (!e) return;
     sherd_stepper_end_answered(&e->stepper);
     wait_for_credit(e);
+    sherd_alarms_fini(&e->alarms);
     sherd_peers_fini(&e->peers);
     sherd_pool_fini(&e->pool);
     sherd_calls_fini(&e->calls);
@@ -317,7 +337,7 @@ static void check_servers(struct sherd_engine *e)
  * something has happened that the poll should return for. */
 static bool turn(struct sherd_engine *e, uint64_t away_us)
 {
-    bool was_holding = sherd_engine_is_holding(e);
+    bool was_holding = sherd_engine_is_holding(e), has_rung;
 
     sherd_peers_receive(&e->peers);
     e->peers.polled_us += away_us < AWAY_US ? away_us : AWAY_US;
@@ -335,8 +355,9 @@ static bool turn(struct sherd_engine *e, uint64_t away_us)
     sherd_env_builder_survey(&e->builder);
     if (e->waiting.first) sherd_admission_expire(&e->admission);
     sherd_current_map_ask_if_missing(&e->current);
+    has_rung = sherd_alarms_run(&e->alarms, e->peers.now_us);
     start_and_flush(e);
-    return (was_holding && !sherd_engine_is_holding(e)) || e->results.finished > 0 ||
+    return has_rung || (was_holding && !sherd_engine_is_holding(e)) || e->results.finished > 0 ||
            e->calls.has_ended || e->routing.has_news;
 }
 
@@ -349,7 +370,7 @@ static bool has_work(const struct sherd_engine *e)
 /* When the next turn is due, if nothing arrives before. */
 static uint64_t due_us(const struct sherd_engine *e)
 {
-    uint64_t next_us = sherd_timers_next_us(&e->timers);
+    uint64_t next_us = MIN(sherd_timers_next_us(&e->timers), e->alarms.due_us);
     uint64_t paced_us = sherd_flow_due_us(&e->flow);
     uint64_t look_us = sherd_peers_look_us(&e->peers);
 
@@ -481,6 +502,48 @@ void sherd_engine_on_push(struct sherd_engine *e, sherd_push_handler *handler, v
 const struct sherd_engine_stats *sherd_engine_stats(const struct sherd_engine *e)
 {
     return &e->stats;
+}
+
+/* ---- waiting without polling ---- */
+
+void sherd_engine_set_alarm(struct sherd_engine *e, struct sherd_alarm *a, uint64_t due_us)
+{
+    sherd_alarms_set(&e->alarms, a, due_us);
+}
+
+void sherd_engine_cancel_alarm(struct sherd_engine *e, struct sherd_alarm *a)
+{
+    if (a->is_set) sherd_alarms_cancel(&e->alarms, a);
+}
+
+void sherd_engine_await_map(struct sherd_engine *e, struct sherd_wait *w, uint32_t timeout_ms,
+                            void (*done)(void *context), void *context)
+{
+    uint64_t end_us = sherd_clock_now_us() + timeout_ms * UINT64_C(1000);
+
+    sherd_readiness_await(&e->readiness, w, end_us, false, done, context);
+}
+
+void sherd_engine_await_pin(struct sherd_engine *e, struct sherd_wait *w, uint64_t end_us,
+                            void (*done)(void *context), void *context)
+{
+    uint64_t latest_us = sherd_clock_now_us() + e->waiting.timeout_ms * UINT64_C(1000);
+
+    sherd_readiness_await(&e->readiness, w, MIN(end_us, latest_us), true, done, context);
+}
+
+void sherd_engine_cancel_wait(struct sherd_engine *e, struct sherd_wait *w)
+{
+    sherd_engine_cancel_alarm(e, &w->alarm);
+}
+
+int sherd_engine_poll_until(struct sherd_engine *e, const bool *is_done)
+{
+    int rc = 0;
+
+    while (rc >= 0 && !*is_done)
+        rc = sherd_engine_poll(e, -1);
+    return MIN(rc, 0);
 }
 
 /* ---- the map ---- */

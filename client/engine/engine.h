@@ -17,6 +17,7 @@
 #include <sherd/sherd.h>
 
 #include "client/engine/caller.h"
+#include "client/engine/readiness.h"
 #include "client/net/stats.h"
 #include "coord/map/map.h"
 #include "coord/wire/message.h"
@@ -48,6 +49,27 @@ void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op);
 int sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
 int sherd_engine_fd(const struct sherd_engine *e);
 int sherd_engine_next_timeout_ms(const struct sherd_engine *e);
+
+/* Sets an alarm (alarms.h) for a time of sherd_clock_now_us(), or for the next turn if that is 0.
+ * It must stay where it is until it has rung, is cancelled, or the engine is closed. Cancelling one
+ * that is not set does nothing, also after the engine was closed. */
+void sherd_engine_set_alarm(struct sherd_engine *e, struct sherd_alarm *a, uint64_t due_us);
+void sherd_engine_cancel_alarm(struct sherd_engine *e, struct sherd_alarm *a);
+
+/* Calls `done` from a later poll, when the map and the time are up to date (readiness.h) or the
+ * time is over. There may then still be no map. The wait is kept and cancelled like an alarm. */
+void sherd_engine_await_map(struct sherd_engine *e, struct sherd_wait *w, uint32_t timeout_ms,
+                            void (*done)(void *context), void *context);
+
+/* The same, until `end_us` and for the default timeout at most. The client id is pinned just before
+ * `done` is called, in any case; a wait that is cancelled pins nothing. See sherd_engine_unpin().
+ */
+void sherd_engine_await_pin(struct sherd_engine *e, struct sherd_wait *w, uint64_t end_us,
+                            void (*done)(void *context), void *context);
+void sherd_engine_cancel_wait(struct sherd_engine *e, struct sherd_wait *w);
+
+/* Polls until a callback has set *is_done. Returns 0, or an error of sherd_engine_poll(). */
+int sherd_engine_poll_until(struct sherd_engine *e, const bool *is_done);
 
 /* The callers' namespace, or NULL: no map yet, or none of the maps so far has it. Valid as a map.
  */
