@@ -6,7 +6,7 @@ target_include_directories(sherd_gateway_core PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sherd_gateway_core PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 target_link_libraries(sherd_gateway_core
   PUBLIC sherd PkgConfig::BSD PkgConfig::JANSSON PkgConfig::LUA PkgConfig::MD PkgConfig::MHD
-    Threads::Threads m
+    PkgConfig::SODIUM Threads::Threads m
   PRIVATE sherd_flags)
 
 add_executable(sherd_gateway main.c)
