@@ -27,6 +27,7 @@ enum cli_option {
     CLI_VERSION,
     CLI_DIR,
     CLI_CONF,
+    CLI_SEEDS,
     CLI_NAME,
     CLI_NS,
     CLI_TIMEOUT,
@@ -47,6 +48,7 @@ enum cli_option {
     CLI_SCRUB_RATE,
     CLI_STORE,
     CLI_SYNC,
+    CLI_GATEWAY,
     CLI_PURGE,
     CLI_WATCH,
     CLI_ACCEPT_LOSS,
@@ -67,10 +69,10 @@ enum cli_option {
 #define CLI_TAKES(option) (UINT64_C(1) << CLI_##option)
 
 struct cli_options {
-    bool json, help, version, watch, accept_loss, purge, existing, lost;
-    unsigned questions;                 /* how often -h, --help or --version was given */
-    uint64_t given;                     /* CLI_TAKES() of what the command line has */
-    const char *dir, *conf, *name, *ns; /* NULL: not given */
+    bool json, help, version, watch, accept_loss, gateway, purge, existing, lost;
+    unsigned questions;                         /* how often -h, --help or --version was given */
+    uint64_t given;                             /* CLI_TAKES() of what the command line has */
+    const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
     const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
     uint64_t timeout_ms; /* 0: not given */
@@ -91,6 +93,7 @@ struct cli_command {
     const char *help;    /* examples, and what the usage line cannot say */
     uint64_t options;    /* CLI_TAKES() of what it takes besides the global ones */
     bool takes_no_ns;    /* -n would be ignored, and may have been meant as --name */
+    bool needs_conf;     /* --seeds tells neither the keeper nor which nodes there should be */
     bool only_reads;     /* values: its reports need not say that nothing changed */
     int words_min, words_max;
     int (*run)(struct cli *cli);

@@ -40,6 +40,8 @@ static const struct row {
     [CLI_DIR] = {"dir", PATH, FIELD(dir), 0, 0, "DIR", "the local cluster that lives in DIR"},
     [CLI_CONF] = {"conf", PATH, FIELD(conf), 0, 0, "FILE",
                   "the cluster that FILE describes (default: $SHERD_CONF)"},
+    [CLI_SEEDS] = {"seeds", TEXT, FIELD(seeds), 0, 0, "LIST",
+                   "the cluster of these servers: tcp://HOST:PORT,tcp://HOST:PORT,..."},
     [CLI_NAME] = {"name", TEXT, FIELD(name), 0, 0, "NAME",
                   "the local cluster NAME (default: \"default\")"},
     [CLI_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME",
@@ -76,6 +78,8 @@ static const struct row {
                    "disk (default; also called lmdb), or memory: lost when the servers stop"},
     [CLI_SYNC] = {"sync", TEXT, FIELD(sync), 0, 0, "WHEN",
                   "to the disk: always, or every so often, such as 100ms (default: always)"},
+    [CLI_GATEWAY] = {"gateway", FLAG, FIELD(gateway), 0, 0, "",
+                     "also start a gateway for Redis, memcached and HTTP clients"},
     [CLI_PURGE] = {"purge", FLAG, FIELD(purge), 0, 0, "", "remove what is kept on disk, too"},
     [CLI_WATCH] = {"watch", FLAG, FIELD(watch), 0, 0, "", "show progress until it is done"},
     [CLI_ACCEPT_LOSS] = {"accept-loss", FLAG, FIELD(accept_loss), 0, 0, "",
@@ -107,7 +111,7 @@ static const struct row {
 
 #define GLOBAL                                                                                   \
     (CLI_TAKES(JSON) | CLI_TAKES(HELP) | CLI_TAKES(VERSION) | CLI_TAKES(DIR) | CLI_TAKES(CONF) | \
-     CLI_TAKES(NAME) | CLI_TAKES(NS) | CLI_TAKES(TIMEOUT))
+     CLI_TAKES(SEEDS) | CLI_TAKES(NAME) | CLI_TAKES(NS) | CLI_TAKES(TIMEOUT))
 
 enum { FIRST_LONG = 256 }; /* what getopt_long answers for rows[0] */
 
@@ -294,16 +298,22 @@ int cli_options_check(const struct cli *cli)
 {
     uint64_t given = cli->options.given;
     uint64_t refused = given & ~(GLOBAL | cli->command->options);
-    uint64_t where = given & (CLI_TAKES(DIR) | CLI_TAKES(CONF) | CLI_TAKES(NAME));
+    uint64_t where =
+        given & (CLI_TAKES(DIR) | CLI_TAKES(CONF) | CLI_TAKES(SEEDS) | CLI_TAKES(NAME));
 
     if (cli->command->takes_no_ns) refused |= given & CLI_TAKES(NS);
     if (refused != 0)
         return cli_fail(cli, CLI_USAGE, "takes no --%s; see 'sherd %s --help'",
                         rows[__builtin_ctzll(refused)].name, cli->command->name);
     if ((where & (where - 1)) != 0)
-        return cli_fail(cli, CLI_USAGE, "--dir, --conf and --name name the cluster: give only one");
+        return cli_fail(cli, CLI_USAGE,
+                        "--dir, --conf, --seeds and --name name the cluster: give only one");
     if (cli->options.conf != NULL && cli->options.conf[0] == '\0')
         return cli_fail(cli, CLI_USAGE, "--conf must not be empty");
+    if (cli->options.seeds != NULL && cli->command->needs_conf)
+        return cli_fail(cli, CLI_USAGE,
+                        "needs the cluster's configuration, which names the keeper and all nodes: "
+                        "give --conf FILE instead of --seeds");
     return 0;
 }
 

@@ -74,6 +74,11 @@ int cli_place_find(const struct cli *cli, struct cli_place *out)
     int code;
 
     memset(out, 0, sizeof(*out));
+    if (o->seeds != NULL) {
+        out->seeds = o->seeds;
+        snprintf(out->conf, sizeof(out->conf), "%s", o->seeds);
+        return 0;
+    }
     if (conf == NULL && o->dir == NULL && o->name == NULL) conf = getenv("SHERD_CONF");
     if (conf != NULL && conf[0] != '\0') {
         if (strlen(conf) >= CLI_PATH_SIZE)
@@ -95,8 +100,9 @@ int cli_place_find_local(const struct cli *cli, struct cli_place *out)
     int code = cli_place_find(cli, out);
 
     if (code != 0 || out->dir[0] != '\0') return code;
-    return cli_fail(cli, CLI_USAGE,
-                    "works on local clusters only: use --dir or --name, not --conf or SHERD_CONF");
+    return cli_fail(
+        cli, CLI_USAGE,
+        "works on local clusters only: use --dir or --name, not --seeds, --conf or SHERD_CONF");
 }
 
 int cli_place_load(const struct cli *cli, const struct cli_place *place, struct sherd_conf *out)
@@ -133,7 +139,10 @@ int cli_place_node(const struct cli *cli, const struct sherd_conf *conf, const c
 
 void cli_place_file(const char *dir, unsigned node, const char *suffix, char out[CLI_PATH_SIZE])
 {
-    snprintf(out, CLI_PATH_SIZE, "%.1000s/node-%u.%s", dir, node, suffix);
+    if (node == CLI_GATEWAY_PROCESS)
+        snprintf(out, CLI_PATH_SIZE, "%.1000s/gateway.%s", dir, suffix);
+    else
+        snprintf(out, CLI_PATH_SIZE, "%.1000s/node-%u.%s", dir, node, suffix);
 }
 
 /* As one word of a shell; but for a newline, which no local cluster's folder has. */

@@ -2,7 +2,8 @@
  *
  * --dir DIR and --name NAME (under $XDG_STATE_HOME/sherd) are local clusters, made by
  * `cluster up`: DIR/cluster.conf, and for each node N DIR/node-N.conf, .log, .pid and .state.
- * --conf FILE or $SHERD_CONF is any cluster. Nothing given: the local cluster "default". */
+ * --conf FILE, $SHERD_CONF or --seeds LIST is any cluster. Nothing given: the local cluster
+ * "default". */
 #ifndef SHERD_CLI_PLACE_H
 #define SHERD_CLI_PLACE_H
 
@@ -13,7 +14,8 @@ enum { CLI_PATH_SIZE = SHERD_CONF_PATH_BYTES_MAX };
 
 struct cli_place {
     char dir[CLI_PATH_SIZE];  /* "": not a local cluster */
-    char conf[CLI_PATH_SIZE]; /* the configuration that a client reads */
+    char conf[CLI_PATH_SIZE]; /* the configuration that a client reads, or the start of `seeds` */
+    const char *seeds; /* NULL unless --seeds names the cluster, which then has no configuration */
 };
 
 /* Finds it from the options alone; it need not exist. 0, or an exit code. */
@@ -41,7 +43,10 @@ const char *cli_place_again(const struct cli *cli, char out[CLI_AGAIN_SIZE]);
 int cli_place_node(const struct cli *cli, const struct sherd_conf *conf, const char *word,
                    uint16_t *out);
 
-/* DIR/node-N.SUFFIX */
+/* Stands for the gateway where the number of a node selects a process or its files. */
+enum { CLI_GATEWAY_PROCESS = SHERD_NODES_MAX };
+
+/* DIR/node-N.SUFFIX, or DIR/gateway.SUFFIX */
 void cli_place_file(const char *dir, unsigned node, const char *suffix, char out[CLI_PATH_SIZE]);
 
 #endif

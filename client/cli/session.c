@@ -12,14 +12,17 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
                         struct cli_session *out)
 {
     struct cli_session s = {.place = *place, .timeout_ms = timeout_ms};
-    struct sherd_options options = {.conf = s.place.conf, .ns = cli->options.ns};
+    struct sherd_options options = {.seeds = place->seeds, .ns = cli->options.ns};
     char error[1024] = "";
     int code, rc;
 
     if (cli->options.timeout_ms > 0) s.timeout_ms = (uint32_t)cli->options.timeout_ms;
     options.timeout_ms = s.timeout_ms;
-    code = cli_place_load(cli, &s.place, &s.conf);
-    if (code != 0) return code;
+    if (place->seeds == NULL) {
+        options.conf = s.place.conf;
+        code = cli_place_load(cli, &s.place, &s.conf);
+        if (code != 0) return code;
+    }
     if (place->dir[0] != '\0' && cli_probe_is_displaced(place->dir, &s.conf)) {
         sherd_conf_fini(&s.conf);
         return cli_fail(cli, CLI_ENVIRONMENT,
@@ -30,6 +33,7 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
     rc = sherd_open(&options, &s.client, error, sizeof(error));
     if (rc != 0) {
         sherd_conf_fini(&s.conf);
+        if (rc == -EINVAL && place->seeds != NULL) return cli_fail(cli, CLI_USAGE, "%s", error);
         if (rc == -EINVAL && cli->options.ns != NULL) /* the configuration was read before */
             return cli_fail(cli, CLI_USAGE, "--ns '%.60s' is not the name of a namespace",
                             cli->options.ns);
@@ -171,7 +175,8 @@ int cli_session_fail(const struct cli *cli, const struct cli_session *s, const s
     char shown[CLI_SHOWN_SIZE], text[CLI_LINE_SIZE];
     bool is_silence =
         outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER;
-    enum cause cause = is_silence ? cause_of_silence(cli, &s->place) : CAUSE_UNKNOWN;
+    enum cause cause =
+        is_silence && s->place.seeds == NULL ? cause_of_silence(cli, &s->place) : CAUSE_UNKNOWN;
     bool is_keeper = cause == CAUSE_KEEPER;
 
     if (cause == CAUSE_UNKNOWN) return cli_fail_outcome(cli, op->key, outcome);

@@ -8,7 +8,7 @@ enum { CLI_TIMEOUT_MS = 5000 };
 
 struct cli_session {
     struct cli_place place;
-    struct sherd_conf conf;
+    struct sherd_conf conf; /* zeroed with --seeds */
     struct sherd_client *client;
     uint32_t timeout_ms;  /* of the whole command, or of each part of a long one */
     uint64_t deadline_ms; /* monotonic */

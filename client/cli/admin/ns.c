@@ -370,6 +370,7 @@ const struct cli_command cli_ns_create = {
                CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS),
     .words_min = 1,
     .words_max = 1,
+    .needs_conf = true,
     .run = run_create,
 };
 
@@ -386,6 +387,7 @@ const struct cli_command cli_ns_set = {
                CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS),
     .words_min = 1,
     .words_max = 1,
+    .needs_conf = true,
     .run = run_set,
 };
 
@@ -397,5 +399,6 @@ const struct cli_command cli_ns_drop = {
             "  sherd ns drop sessions\n",
     .words_min = 1,
     .words_max = 1,
+    .needs_conf = true,
     .run = run_drop,
 };

@@ -385,5 +385,6 @@ const struct cli_command cli_recover = {
     .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),
     .words_max = 1,
     .takes_no_ns = true,
+    .needs_conf = true,
     .run = run_recover,
 };

@@ -339,5 +339,6 @@ const struct cli_command cli_status = {
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",
     .options = CLI_TAKES(WAIT),
+    .needs_conf = true,
     .run = run_status,
 };

@@ -8,6 +8,7 @@
 #include "client/cli/admin/health.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
+#include "client/cli/local/gateway.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
 
@@ -111,15 +112,6 @@ static void catch_interrupts(void)
         if (signal(numbers[i], SIG_IGN) != SIG_IGN) signal(numbers[i], interrupt);
 }
 
-static int died(const struct cli *cli, const char *dir, unsigned node)
-{
-    char line[CLI_LOG_LINE_SIZE];
-
-    cli_local_last_log(dir, node, line);
-    return cli_fail(cli, CLI_ENVIRONMENT, "node %u ended at once: %s (%s/node-%u.log)", node,
-                    line[0] != '\0' ? line : "it said nothing", dir, node);
-}
-
 /* A keeper without a map waits for that of the nodes, also if there never was one. */
 static int not_ready(const struct cli *cli, const struct cli_place *place, unsigned node,
                      uint64_t ms)
@@ -165,7 +157,7 @@ static int wait_for(const struct cli *cli, struct cli_session *s, unsigned first
         }
         unsigned dead = find_dead(s->place.dir, node, last);
         if (dead <= last)
-            code = died(cli, s->place.dir, dead);
+            code = cli_local_report_end(cli, s->place.dir, dead);
         else if (cli_now_ms() - began_ms > limit_ms)
             code = not_ready(cli, &s->place, node, limit_ms);
         else
@@ -260,13 +252,15 @@ static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned 
     if ((cli->options.given & (CLI_TAKES(STORE) | CLI_TAKES(SYNC))) == 0)
         cli->options.store = sherd_conf_store_of(old.conf.store);
     running = cli_probe_count_running(place->dir, (unsigned)old.conf.node_count);
-    if (running > 0)
+    bool has_gateway = cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) != 0;
+    if (running > 0 || has_gateway)
         code = cli_fail(
             cli, CLI_ENVIRONMENT,
-            "the cluster in %s is running already (%u of %zu nodes): 'sherd cluster start%s' "
+            "the cluster in %s is running already (%u of %zu nodes%s): 'sherd cluster start%s' "
             "starts the others, 'sherd cluster down%s' stops it; or choose another --dir or "
             "--name",
-            place->dir, running, old.conf.node_count, again, again);
+            place->dir, running, old.conf.node_count, has_gateway ? ", and the gateway" : "", again,
+            again);
     else if (!may_be_kept(&old))
         cli_layout_remove(place, (unsigned)old.conf.node_count);
     else if ((cli->options.given & SHAPE) != 0 && !cli_layout_is_written(cli, place))
@@ -290,8 +284,26 @@ static int start_all(struct cli *cli, const struct cli_place *place, unsigned co
     for (unsigned i = 0; i < count && code == 0; i++)
         code = spawn_node(cli, place, i, init && i == 0);
     if (code == 0) code = wait_ready(cli, place, 0, count - 1, true);
+    if (code == 0 && cli->options.gateway) code = cli_gateway_start(cli, place, &is_interrupted);
     if (code != 0) end_all(place->dir, count, init || !would_lose(cli, place, count));
     return code;
+}
+
+/* Prints the result of a start as JSON, with the gateway if one was asked for. */
+static int print_json(const struct cli *cli, const struct cli_place *place, json_t *result)
+{
+    if (cli->options.gateway)
+        json_object_set_new(result, "gateway", cli_gateway_describe(cli, place));
+    return cli_print_json(result);
+}
+
+static int print_gateway(const struct cli *cli, const struct cli_place *place)
+{
+    json_t *gateway = cli->options.gateway ? cli_gateway_describe(cli, place) : NULL;
+
+    cli_gateway_print_usage(gateway);
+    json_decref(gateway);
+    return CLI_OK;
 }
 
 static int print_again(const struct cli *cli, const struct cli_place *place, unsigned count)
@@ -299,13 +311,14 @@ static int print_again(const struct cli *cli, const struct cli_place *place, uns
     char nodes[CLI_COUNT_TEXT];
 
     if (cli->options.json)
-        return cli_print_json(json_pack("{s:s, s:o, s:o, s:i}", "outcome", "OK", "dir",
-                                        cli_json_text(place->dir), "conf",
-                                        cli_json_text(place->conf), "nodes", (int)count));
+        return print_json(cli, place,
+                          json_pack("{s:s, s:o, s:o, s:i}", "outcome", "OK", "dir",
+                                    cli_json_text(place->dir), "conf", cli_json_text(place->conf),
+                                    "nodes", (int)count));
     printf("%s started again, with what they had%s; files and logs in %s\n",
            cli_show_count(nodes, count, "node"),
            would_lose(cli, place, count) ? ", unless they were killed (--sync)" : "", place->dir);
-    return CLI_OK;
+    return print_gateway(cli, place);
 }
 
 static int print_up(const struct cli *cli, const struct cli_place *place)
@@ -315,16 +328,17 @@ static int print_up(const struct cli *cli, const struct cli_place *place)
     char nodes[CLI_COUNT_TEXT];
 
     if (cli->options.json)
-        return cli_print_json(json_pack("{s:s, s:o, s:o, s:i, s:s, s:i, s:i, s:i}", "outcome", "OK",
-                                        "dir", cli_json_text(place->dir), "conf",
-                                        cli_json_text(place->conf), "nodes", (int)o->nodes, "code",
-                                        o->code, "base_port", (int)first, "keeper_node", 0,
-                                        "keeper_port", (int)last + 1));
+        return print_json(cli, place,
+                          json_pack("{s:s, s:o, s:o, s:i, s:s, s:i, s:i, s:i}", "outcome", "OK",
+                                    "dir", cli_json_text(place->dir), "conf",
+                                    cli_json_text(place->conf), "nodes", (int)o->nodes, "code",
+                                    o->code, "base_port", (int)first, "keeper_node", 0,
+                                    "keeper_port", (int)last + 1));
     printf("%s at %s on ports %llu to %llu; node 0 carries the keeper, on port %llu\n"
            "%s; files and logs in %s\n",
            cli_show_count(nodes, o->nodes, "node"), o->code, first, last, last + 1,
            cli_layout_is_on_disk(cli) ? "data on disk" : "data in memory only", place->dir);
-    return CLI_OK;
+    return print_gateway(cli, place);
 }
 
 static int bring_up(struct cli *cli, const struct cli_place *place)
@@ -375,7 +389,7 @@ static int run_down(struct cli *cli)
     int code = open_local(cli, &local);
     char nodes[CLI_COUNT_TEXT];
     unsigned count, running;
-    bool kept, may_kill, is_spread;
+    bool kept, may_kill, is_spread, has_gateway;
 
     if (code != 0) return code;
     count = (unsigned)local.conf.node_count;
@@ -384,6 +398,10 @@ static int run_down(struct cli *cli)
     kept = may_be_kept(&local) && !cli->options.purge;
     may_kill = !kept || !would_lose(cli, &local.place, count);
     sherd_conf_fini(&local.conf);
+    has_gateway = cli_probe_pid(local.place.dir, CLI_GATEWAY_PROCESS) != 0;
+    if (!cli_gateway_stop(local.place.dir)) /* first, so that its requests can finish */
+        return cli_fail(cli, CLI_ENVIRONMENT,
+                        "the gateway does not end; 'sherd cluster list' shows its process");
     if (!end_all(local.place.dir, count, may_kill))
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "some servers have not ended: 'sherd cluster list' shows which, 'sherd "
@@ -394,9 +412,11 @@ static int run_down(struct cli *cli)
         return cli_fail(cli, CLI_ENVIRONMENT, "what nodes kept in %s cannot be removed",
                         local.place.dir);
     if (cli->options.json)
-        return cli_print_json(json_pack("{s:s, s:o, s:i, s:b}", "outcome", "OK", "dir",
+        return cli_print_json(json_pack("{s:s, s:o, s:i, s:b, s:o*}", "outcome", "OK", "dir",
                                         cli_json_text(local.place.dir), "stopped", (int)running,
-                                        "kept", kept));
+                                        "kept", kept, "gateway_stopped",
+                                        has_gateway ? json_true() : NULL));
+    if (has_gateway) puts("the gateway stopped");
     cli_show_count(nodes, running, "node");
     cli_place_again(cli, again);
     if (kept)
@@ -477,20 +497,26 @@ static int start_stopped(struct cli *cli)
     if (code == 0)
         code = wait_ready(cli, &local.place, 0, (unsigned)local.conf.node_count - 1, false);
     sherd_conf_fini(&local.conf);
+    if (code == 0 && cli->options.gateway)
+        code = cli_gateway_start(cli, &local.place, &is_interrupted);
     if (code != 0) return code;
     if (cli->options.json)
-        return cli_print_json(json_pack("{s:s, s:i}", "outcome", "OK", "started", (int)started));
+        return print_json(cli, &local.place,
+                          json_pack("{s:s, s:i}", "outcome", "OK", "started", (int)started));
     printf("%s started\n", cli_show_count(nodes, started, "node"));
-    return CLI_OK;
+    return print_gateway(cli, &local.place);
 }
 
 static int run_start(struct cli *cli)
 {
     struct local local;
     uint16_t node = 0;
-    int code = cli->count == 0 ? start_stopped(cli) : open_node(cli, &local, &node);
+    int code;
 
-    if (code != 0 || cli->count == 0) return code;
+    if (cli->count == 0) return start_stopped(cli);
+    if (cli->options.gateway) return cli_fail(cli, CLI_USAGE, "give either NODE or --gateway");
+    code = open_node(cli, &local, &node);
+    if (code != 0) return code;
     code = check_start(cli, &local, node);
     if (code == 0) code = spawn_node(cli, &local.place, node, false);
     if (code == 0) {
@@ -536,11 +562,13 @@ const struct cli_command cli_cluster_up = {
         "--sync 100ms is faster, and what is not stopped in order counts as lost. Files and logs\n"
         "are in $XDG_STATE_HOME/sherd/NAME (without it: ~/.local/state/sherd/NAME), or --dir.\n"
         "Node 0 carries the keeper, on the port after the last node's; when node 0 is killed,\n"
-        "epochs do not move until it is back.\n\n"
+        "epochs do not move until it is back. --gateway serves Redis, memcached and HTTP\n"
+        "clients on the three ports after the keeper's.\n\n"
         "  sherd cluster up\n"
+        "  sherd cluster up --gateway\n"
         "  sherd cluster up --store memory\n"
         "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",
-    .options = SHAPE,
+    .options = SHAPE | CLI_TAKES(GATEWAY),
     .takes_no_ns = true,
     .run = run_up,
 };
@@ -579,7 +607,9 @@ const struct cli_command cli_cluster_start = {
         "It goes on with what it had on disk and catches up; what it had only in memory\n"
         "is rebuilt. Returns when it answers; 'sherd recover NODE --watch' when it is whole.\n\n"
         "  sherd cluster start 2\n"
-        "  sherd cluster start\n",
+        "  sherd cluster start\n"
+        "  sherd cluster start --gateway\n",
+    .options = CLI_TAKES(GATEWAY),
     .words_max = 1,
     .takes_no_ns = true,
     .run = run_start,

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "client/cli/commands.h"
+#include "client/cli/local/gateway.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
 #include "client/cli/local/registry.h"
@@ -10,15 +11,13 @@
 static json_t *json_of_node(const char *dir, const struct sherd_conf *conf, unsigned node)
 {
     pid_t pid = cli_probe_pid(dir, node);
-    const char *state =
-        pid == 0 ? "stopped" : (cli_local_is_suspended(pid) ? "suspended" : "running");
 
-    return json_pack("{s:i, s:o, s:i, s:s}", "id", (int)node, "pid",
-                     pid == 0 ? json_null() : json_integer(pid), "port",
-                     (int)cli_probe_port(conf->nodes[node].endpoint), "state", state);
+    return json_pack(
+        "{s:i, s:o, s:i, s:s}", "id", (int)node, "pid", pid == 0 ? json_null() : json_integer(pid),
+        "port", (int)cli_probe_port(conf->nodes[node].endpoint), "state", cli_local_state_of(pid));
 }
 
-static json_t *json_of_local(const char *dir, const struct sherd_conf *conf)
+static json_t *json_of_local(const char *dir, const struct sherd_conf *conf, json_t *gateway)
 {
     json_t *nodes = json_array();
     char code[16];
@@ -26,7 +25,8 @@ static json_t *json_of_local(const char *dir, const struct sherd_conf *conf)
     for (unsigned i = 0; i < conf->node_count; i++)
         json_array_append_new(nodes, json_of_node(dir, conf, i));
     snprintf(code, sizeof(code), "%u+%u", conf->k, conf->m);
-    return json_pack("{s:o, s:s, s:o}", "dir", cli_json_text(dir), "code", code, "nodes", nodes);
+    return json_pack("{s:o, s:s, s:o, s:o*}", "dir", cli_json_text(dir), "code", code, "nodes",
+                     nodes, "gateway", gateway);
 }
 
 static void print_local(const json_t *cluster)
@@ -45,6 +45,7 @@ static void print_local(const json_t *cluster)
             printf(" pid %d", (int)json_integer_value(json_object_get(node, "pid")));
         putchar('\n');
     }
+    cli_gateway_print_line(json_object_get(cluster, "gateway"));
 }
 
 /* Adds a cluster to the list; one whose configuration is broken is left out, with a report. */
@@ -54,7 +55,7 @@ static int add_local(const struct cli *cli, const struct cli_place *place, json_
     int code = cli_place_load(cli, place, &conf);
 
     if (code != 0) return code;
-    json_array_append_new(list, json_of_local(place->dir, &conf));
+    json_array_append_new(list, json_of_local(place->dir, &conf, cli_gateway_describe(cli, place)));
     sherd_conf_fini(&conf);
     return 0;
 }
@@ -67,7 +68,7 @@ struct list {
 static void add_dir(void *context, const char *dir)
 {
     const struct list *list = context;
-    struct cli_place place;
+    struct cli_place place = {0};
 
     snprintf(place.dir, sizeof(place.dir), "%.1000s", dir);
     snprintf(place.conf, sizeof(place.conf), "%.1000s/cluster.conf", dir);
@@ -94,8 +95,8 @@ static int add_all(const struct cli *cli, json_t *clusters)
 
 static int run_list(struct cli *cli)
 {
-    bool is_named =
-        cli->options.dir != NULL || cli->options.name != NULL || cli->options.conf != NULL;
+    bool is_named = cli->options.dir != NULL || cli->options.name != NULL ||
+                    cli->options.conf != NULL || cli->options.seeds != NULL;
     json_t *list = json_array();
     struct cli_place place;
     const json_t *cluster;

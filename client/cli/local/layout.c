@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/local/gateway.h"
 #include "client/cli/local/local.h"
 #include "client/cli/local/registry.h"
 
@@ -20,10 +21,16 @@ bool cli_layout_is_on_disk(const struct cli *cli)
     return strcmp(sherd_conf_store_of(cli->options.store), "lmdb") == 0;
 }
 
+/* The keeper's port follows those of the nodes, and the gateway's follow the keeper's. */
+static unsigned last_port(const struct cli_options *o)
+{
+    return (unsigned)(o->base_port + o->nodes) + (o->gateway ? CLI_GATEWAY_PORTS : 0);
+}
+
 int cli_layout_check(const struct cli *cli)
 {
     const struct cli_options *o = &cli->options;
-    unsigned long long first = o->base_port, last = o->base_port + o->nodes; /* the keeper's */
+    unsigned long long first = o->base_port, last = last_port(o);
     unsigned k = 0, m = 0;
 
     if (sherd_parse_code(o->code, &k, &m) != 0)
@@ -68,7 +75,7 @@ static int try_port(unsigned port)
     return rc;
 }
 
-static int check_port(const struct cli *cli, unsigned port, const char *advice)
+int cli_layout_check_port(const struct cli *cli, unsigned port, const char *advice)
 {
     int rc = try_port(port);
 
@@ -83,17 +90,18 @@ static int check_port(const struct cli *cli, unsigned port, const char *advice)
 
 int cli_layout_check_ports(const struct cli *cli)
 {
-    unsigned first = (unsigned)cli->options.base_port, last = first + (unsigned)cli->options.nodes;
+    unsigned first = (unsigned)cli->options.base_port, last = last_port(&cli->options);
     int code = 0;
 
-    for (unsigned port = first; port <= last && code == 0; port++) /* the last is the keeper's */
-        code = check_port(cli, port, "choose others with --base-port");
+    for (unsigned port = first; port <= last && code == 0; port++)
+        code = cli_layout_check_port(cli, port, "choose others with --base-port");
     return code;
 }
 
 int cli_layout_check_port_of(const struct cli *cli, const struct sherd_conf *conf, unsigned node)
 {
-    return check_port(cli, cli_probe_port(conf->nodes[node].endpoint), "stop that first");
+    return cli_layout_check_port(cli, cli_probe_port(conf->nodes[node].endpoint),
+                                 "stop that first");
 }
 
 /* ---- the files: cluster.conf is file 0, node-N.conf file N + 1 ---- */

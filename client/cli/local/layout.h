@@ -10,7 +10,11 @@ int cli_layout_check(const struct cli *cli);
 /* True if those options, once checked, ask for a cluster on disk. */
 bool cli_layout_is_on_disk(const struct cli *cli);
 
-/* Whether all ports of the nodes and the keeper can be bound now. 0, or an exit code. */
+/* Whether a port can be bound now; `advice` ends the report. 0, or an exit code. */
+int cli_layout_check_port(const struct cli *cli, unsigned port, const char *advice);
+
+/* Whether all ports of the nodes, the keeper and the gateway can be bound now. 0, or an exit code.
+ */
 int cli_layout_check_ports(const struct cli *cli);
 
 /* The same for one node of a cluster that is there. */

@@ -15,9 +15,9 @@
 
 extern char **environ;
 
-enum { LOCK_FD = 3, POLL_MS = 10, SERVER_PLACES = 3 };
+enum { LOCK_FD = 3, POLL_MS = 10, PLACES = 3, NAME_SIZE = 16 };
 
-bool cli_local_is_suspended(pid_t pid)
+static bool is_suspended(pid_t pid)
 {
     char path[64], text[256] = "";
     const char *after;
@@ -32,13 +32,38 @@ bool cli_local_is_suspended(pid_t pid)
     return after != NULL && after[1] == ' ' && after[2] == 'T';
 }
 
+const char *cli_local_state_of(pid_t pid)
+{
+    if (pid == 0) return "stopped";
+    return is_suspended(pid) ? "suspended" : "running";
+}
+
+static const char *name_of(unsigned node, char out[NAME_SIZE])
+{
+    if (node == CLI_GATEWAY_PROCESS) return "the gateway";
+    snprintf(out, NAME_SIZE, "node %u", node);
+    return out;
+}
+
 /* ---- Starting ---- */
 
-/* $SHERD_SERVER, beside this program, in the build tree; "sherd-server": wherever PATH has it. */
-static const char *find_server(char out[CLI_PATH_SIZE])
+struct program {
+    const char *name;
+    const char *variable;       /* of the environment, which may name another file */
+    const char *places[PLACES]; /* relative to this program: beside it, and in the build tree */
+};
+
+static const struct program server_program = {
+    "sherd-server", "SHERD_SERVER", {"", "../server/", "../../server/"}
+};
+static const struct program gateway_program = {
+    "sherd-gateway", "SHERD_GATEWAY", {"", "../gateway/"}
+};
+
+/* Returns the program's bare name, which is looked up in PATH, if it is found nowhere else. */
+static const char *find_program(const struct program *program, char out[CLI_PATH_SIZE])
 {
-    static const char *const places[SERVER_PLACES] = {"", "../server/", "../../server/"};
-    const char *named = getenv("SHERD_SERVER");
+    const char *named = getenv(program->variable);
     char self[CLI_PATH_SIZE];
     ssize_t size = readlink("/proc/self/exe", self, sizeof(self) - 1);
     char *slash;
@@ -46,13 +71,13 @@ static const char *find_server(char out[CLI_PATH_SIZE])
     if (named != NULL && named[0] != '\0') return named;
     self[size > 0 ? size : 0] = '\0';
     slash = strrchr(self, '/');
-    if (slash == NULL) return "sherd-server";
+    if (slash == NULL) return program->name;
     slash[1] = '\0';
-    for (size_t i = 0; i < SERVER_PLACES; i++) {
-        snprintf(out, CLI_PATH_SIZE, "%.900s%ssherd-server", self, places[i]);
+    for (size_t i = 0; i < PLACES && program->places[i] != NULL; i++) {
+        snprintf(out, CLI_PATH_SIZE, "%.900s%s%s", self, program->places[i], program->name);
         if (access(out, X_OK) == 0) return out;
     }
-    return "sherd-server";
+    return program->name;
 }
 
 /* Opens and locks the pid file. A descriptor, or a negative errno (-EBUSY: the node is running). */
@@ -100,18 +125,13 @@ static int spawn_server(const char *server, char **argv, int lock_fd, int log_fd
     return -rc;
 }
 
-static int spawn_locked(const char *dir, unsigned node, bool init, int lock_fd, const char *server)
+static int spawn_locked(const char *dir, unsigned node, char **argv, int lock_fd,
+                        const char *server)
 {
-    char log_path[CLI_PATH_SIZE], conf_path[CLI_PATH_SIZE], text[16];
-    char name[] = "sherd-server", config[] = "--config", init_word[] = "--init";
-    char lost[] = "--store-lost"; /* there is one place for it: if it is not there, it is gone */
-    char keeper_lost[] = "--keeper-lost"; /* likewise */
-    char *for_keeper = init ? init_word : keeper_lost;
-    char *argv[] = {name, config, conf_path, lost, node == 0 ? for_keeper : NULL, NULL};
+    char log_path[CLI_PATH_SIZE], text[16];
     pid_t pid = 0;
     int log_fd, rc, size;
 
-    cli_place_file(dir, node, "conf", conf_path);
     cli_place_file(dir, node, "log", log_path);
     log_fd = open(log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (log_fd < 0) return -errno;
@@ -126,19 +146,39 @@ static int spawn_locked(const char *dir, unsigned node, bool init, int lock_fd, 
     return rc;
 }
 
-int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node, bool init)
+static int spawn(const struct cli *cli, const char *dir, unsigned node,
+                 const struct program *program, char **argv)
 {
-    char path[CLI_PATH_SIZE];
-    const char *server = find_server(path);
+    char path[CLI_PATH_SIZE], name[NAME_SIZE];
+    const char *file = find_program(program, path);
     int fd = lock_pid_file(dir, node), rc;
 
-    if (fd == -EBUSY) return cli_fail(cli, CLI_ENVIRONMENT, "node %u is running already", node);
+    if (fd == -EBUSY)
+        return cli_fail(cli, CLI_ENVIRONMENT, "%s is running already", name_of(node, name));
     if (fd < 0) return cli_fail(cli, CLI_ENVIRONMENT, "cannot write in %s: %s", dir, strerror(-fd));
-    rc = spawn_locked(dir, node, init, fd, server);
+    rc = spawn_locked(dir, node, argv, fd, file);
     close(fd);
     if (rc == 0) return 0;
-    return cli_fail(cli, CLI_ENVIRONMENT, "cannot start %s: %s; SHERD_SERVER names another", server,
-                    strerror(-rc));
+    return cli_fail(cli, CLI_ENVIRONMENT, "cannot start %s: %s; %s names another", file,
+                    strerror(-rc), program->variable);
+}
+
+int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node, bool init)
+{
+    char conf_path[CLI_PATH_SIZE];
+    char name[] = "sherd-server", config[] = "--config", init_word[] = "--init";
+    char lost[] = "--store-lost"; /* there is one place for it: if it is not there, it is gone */
+    char keeper_lost[] = "--keeper-lost"; /* likewise */
+    char *for_keeper = init ? init_word : keeper_lost;
+    char *argv[] = {name, config, conf_path, lost, node == 0 ? for_keeper : NULL, NULL};
+
+    cli_place_file(dir, node, "conf", conf_path);
+    return spawn(cli, dir, node, &server_program, argv);
+}
+
+int cli_local_spawn_gateway(const struct cli *cli, const char *dir, char **argv)
+{
+    return spawn(cli, dir, CLI_GATEWAY_PROCESS, &gateway_program, argv);
 }
 
 /* ---- Stopping ---- */
@@ -192,20 +232,27 @@ bool cli_local_wait_gone(const char *dir, unsigned count, unsigned timeout_ms)
 
 /* ---- Files ---- */
 
-void cli_local_last_log(const char *dir, unsigned node, char out[CLI_LOG_LINE_SIZE])
+static void read_last_line(const char *path, char out[CLI_LOG_LINE_SIZE])
 {
-    char path[CLI_PATH_SIZE], line[CLI_LOG_LINE_SIZE];
-    FILE *file;
+    char line[CLI_LOG_LINE_SIZE];
+    FILE *file = fopen(path, "re");
 
-    out[0] = '\0';
-    cli_place_file(dir, node, "log", path);
-    file = fopen(path, "re");
     if (file == NULL) return;
     while (fgets(line, sizeof(line), file) != NULL) {
         line[strcspn(line, "\n")] = '\0';
         if (line[0] != '\0') memcpy(out, line, sizeof(line));
     }
     fclose(file);
+}
+
+int cli_local_report_end(const struct cli *cli, const char *dir, unsigned node)
+{
+    char path[CLI_PATH_SIZE], name[NAME_SIZE], line[CLI_LOG_LINE_SIZE] = "it said nothing";
+
+    cli_place_file(dir, node, "log", path);
+    read_last_line(path, line);
+    return cli_fail(cli, CLI_ENVIRONMENT, "%s ended at once: %s (%s)", name_of(node, name), line,
+                    path);
 }
 
 int cli_local_make_folder(const char *path)

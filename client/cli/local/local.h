@@ -11,12 +11,15 @@
 #include "client/cli/place.h"
 #include "client/cli/probe.h"
 
-/* Whether a running process is stopped (SIGSTOP). */
-bool cli_local_is_suspended(pid_t pid);
+/* "stopped" for pid 0, "suspended" after SIGSTOP, and otherwise "running". */
+const char *cli_local_state_of(pid_t pid);
 
 /* Starts sherd-server for DIR/node-N.conf, with a lock on DIR/node-N.pid and its output at the end
  * of DIR/node-N.log; does not wait for it. 0, or an exit code. */
 int cli_local_spawn(const struct cli *cli, const char *dir, unsigned node, bool init);
+
+/* Starts sherd-gateway likewise, as the process CLI_GATEWAY_PROCESS. */
+int cli_local_spawn_gateway(const struct cli *cli, const char *dir, char **argv);
 
 /* Sends a signal if the node's server is running. */
 void cli_local_signal(const char *dir, unsigned node, int number);
@@ -27,9 +30,11 @@ bool cli_local_wait_gone(const char *dir, unsigned count, unsigned timeout_ms);
 /* The same for one node. */
 bool cli_local_wait_one_gone(const char *dir, unsigned node, unsigned timeout_ms);
 
-/* The last line of DIR/node-N.log, "" if there is none. */
 enum { CLI_LOG_LINE_SIZE = 2048 }; /* longer than any that a server writes */
-void cli_local_last_log(const char *dir, unsigned node, char out[CLI_LOG_LINE_SIZE]);
+
+/* Reports that a process ended right after its start, with the last line of its log. Returns the
+ * exit code. */
+int cli_local_report_end(const struct cli *cli, const char *dir, unsigned node);
 
 /* Makes a folder and those above it. 0, or a negative errno. */
 int cli_local_make_folder(const char *path);

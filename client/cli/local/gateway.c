@@ -1,0 +1,155 @@
+#include "client/cli/local/gateway.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "client/cli/local/layout.h"
+#include "client/cli/local/local.h"
+
+enum { START_MS_MAX = 30000, PAUSE_MS = 10, DRAIN_MS = 15000, KILL_MS = 5000, ADDRESS_SIZE = 32 };
+
+enum protocol { REDIS, MEMCACHED, HTTP }; /* in the order of their ports */
+
+struct addresses {
+    unsigned first_port;
+    char of[CLI_GATEWAY_PORTS][ADDRESS_SIZE];
+};
+
+static int find_addresses(const struct cli *cli, const struct cli_place *place,
+                          struct addresses *out)
+{
+    struct sherd_conf conf;
+    int code = cli_place_load(cli, place, &conf);
+
+    if (code != 0) return code;
+    out->first_port = cli_probe_port(conf.keeper) + 1;
+    sherd_conf_fini(&conf);
+    for (unsigned i = 0; i < CLI_GATEWAY_PORTS; i++)
+        snprintf(out->of[i], ADDRESS_SIZE, "127.0.0.1:%u", out->first_port + i);
+    return 0;
+}
+
+static int spawn(const struct cli *cli, const struct cli_place *place, struct addresses *at)
+{
+    struct cli_place copy = *place; /* the words of a command line are not const */
+    char name[] = "sherd-gateway", dir[] = "--dir";
+    char redis[] = "--redis", memcached[] = "--memcached", http[] = "--http";
+    char *argv[] = {name,          dir,       copy.dir,          redis,
+                    at->of[REDIS], memcached, at->of[MEMCACHED], http,
+                    at->of[HTTP],  NULL};
+
+    return cli_local_spawn_gateway(cli, place->dir, argv);
+}
+
+/* When it is ready, the gateway prints the protocol and the address of each listener. */
+static bool has_announced(const char *log, off_t from, const struct addresses *at)
+{
+    char line[CLI_LOG_LINE_SIZE], last[ADDRESS_SIZE + 8];
+    FILE *file = fopen(log, "re");
+    bool is_found = false;
+
+    if (file == NULL) return false;
+    snprintf(last, sizeof(last), "http %s\n", at->of[HTTP]);
+    if (fseeko(file, from, SEEK_SET) == 0)
+        while (!is_found && fgets(line, sizeof(line), file) != NULL)
+            is_found = strcmp(line, last) == 0;
+    (void)fclose(file);
+    return is_found;
+}
+
+static int spawn_and_wait(const struct cli *cli, const struct cli_place *place,
+                          struct addresses *at, const volatile sig_atomic_t *is_interrupted)
+{
+    uint64_t limit_ms = cli->options.timeout_ms > 0 ? cli->options.timeout_ms : START_MS_MAX;
+    uint64_t deadline_ms = cli_now_ms() + limit_ms;
+    char log[CLI_PATH_SIZE];
+    struct stat status;
+
+    cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "log", log);
+
+    off_t old_size = stat(log, &status) == 0 ? status.st_size : 0;
+    int code = spawn(cli, place, at);
+
+    while (code == 0 && !has_announced(log, old_size, at)) {
+        if (*is_interrupted)
+            code = cli_fail(cli, CLI_ENVIRONMENT, "interrupted");
+        else if (cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) == 0)
+            code = cli_local_report_end(cli, place->dir, CLI_GATEWAY_PROCESS);
+        else if (cli_now_ms() > deadline_ms)
+            code = cli_fail(cli, CLI_ENVIRONMENT, "the gateway is not ready after %.1f s; see %s",
+                            (double)limit_ms / 1000, log);
+        else
+            cli_sleep_ms(PAUSE_MS);
+    }
+    return code;
+}
+
+int cli_gateway_start(const struct cli *cli, const struct cli_place *place,
+                      const volatile sig_atomic_t *is_interrupted)
+{
+    struct addresses at;
+    int code = find_addresses(cli, place, &at);
+
+    if (code != 0 || cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) != 0) return code;
+    for (unsigned i = 0; i < CLI_GATEWAY_PORTS && code == 0; i++)
+        code = cli_layout_check_port(cli, at.first_port + i, "the gateway needs it");
+    if (code == 0) code = spawn_and_wait(cli, place, &at, is_interrupted);
+    if (code != 0) cli_gateway_stop(place->dir);
+    return code;
+}
+
+bool cli_gateway_stop(const char *dir)
+{
+    char path[CLI_PATH_SIZE];
+
+    cli_local_signal(dir, CLI_GATEWAY_PROCESS, SIGTERM);
+    cli_local_signal(dir, CLI_GATEWAY_PROCESS, SIGCONT); /* in case it is suspended */
+    if (!cli_local_wait_one_gone(dir, CLI_GATEWAY_PROCESS, DRAIN_MS))
+        cli_local_signal(dir, CLI_GATEWAY_PROCESS, SIGKILL);
+    if (!cli_local_wait_one_gone(dir, CLI_GATEWAY_PROCESS, KILL_MS)) return false;
+    cli_place_file(dir, CLI_GATEWAY_PROCESS, "pid", path);
+    unlink(path);
+    return true;
+}
+
+json_t *cli_gateway_describe(const struct cli *cli, const struct cli_place *place)
+{
+    pid_t pid = cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS);
+    char path[CLI_PATH_SIZE];
+    struct addresses at;
+
+    cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "pid", path);
+    if (access(path, F_OK) != 0 || find_addresses(cli, place, &at) != 0) return NULL;
+    return json_pack("{s:o, s:s, s:s, s:s, s:s}", "pid", pid == 0 ? json_null() : json_integer(pid),
+                     "state", cli_local_state_of(pid), "redis", at.of[REDIS], "memcached",
+                     at.of[MEMCACHED], "http", at.of[HTTP]);
+}
+
+static const char *text_of(const json_t *gateway, const char *name)
+{
+    return json_string_value(json_object_get(gateway, name));
+}
+
+void cli_gateway_print_usage(const json_t *gateway)
+{
+    if (gateway == NULL) return;
+    printf("the gateway is ready:\n"
+           "  Redis      redis-cli -p %u\n"
+           "  memcached  %s\n"
+           "  HTTP       curl http://%s/v1/namespaces/default/keys/KEY\n",
+           cli_probe_port(text_of(gateway, "redis")), text_of(gateway, "memcached"),
+           text_of(gateway, "http"));
+}
+
+void cli_gateway_print_line(const json_t *gateway)
+{
+    const json_t *pid = json_object_get(gateway, "pid");
+
+    if (gateway == NULL) return;
+    printf("  %-19s %-9s", "gateway", text_of(gateway, "state"));
+    if (json_is_integer(pid))
+        printf(" pid %d  redis %s  memcached %s  http %s", (int)json_integer_value(pid),
+               text_of(gateway, "redis"), text_of(gateway, "memcached"), text_of(gateway, "http"));
+    putchar('\n');
+}
