@@ -1,6 +1,5 @@
 /* main.c - sherd-bench: a table of commands. Each has its file. */
 #include <errno.h>
-#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +7,7 @@
 #include <time.h>
 
 #include "bench/bench.h"
+#include "client/base/heap.h"
 #include "client/base/standard.h"
 
 static const struct bench_command *const commands[] = {
@@ -112,19 +112,12 @@ static int run(int argc, char **argv)
     return bench_fail(BENCH_USAGE, "no command '%.60s'; sherd-bench --help lists them", argv[1]);
 }
 
-/* As sherd_open() does: what sherd is put beside must not be slower for giving memory back. */
-static void keep_memory(void)
-{
-    mallopt(M_MMAP_THRESHOLD, 32 << 20);
-    mallopt(M_TRIM_THRESHOLD, 64 << 20);
-}
-
 int main(int argc, char **argv)
 {
     int code;
 
     sherd_hold_standard();
-    keep_memory();
+    sherd_heap_keep_freed_memory();
     signal(SIGPIPE, SIG_IGN); /* a store or a program that has ended is an error like others */
     code = run(argc, argv);
 

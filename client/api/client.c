@@ -125,9 +125,7 @@ int sherd_open(const struct sherd_options *options, struct sherd_client **out, c
     else
         rc = fail(error, error_size, -EINVAL, "neither conf nor seeds");
     sherd_host_unlock();
-    if (rc < 0) return rc;
-    sherd_host_teach_allocator();
-    return 0;
+    return rc;
 }
 
 void sherd_close(struct sherd_client *c)

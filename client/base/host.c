@@ -94,16 +94,3 @@ int sherd_host_new_context(void **out)
     *out = zmq_ctx_new();
     return *out ? 0 : -ENOMEM;
 }
-
-/* glibc keeps freed memory only up to twice the largest block that it has seen freed (mallopt(3),
- * M_MMAP_THRESHOLD). What it gives back to the kernel has to be faulted in again: that made gets of
- * 64 KiB five times as slow. */
-void sherd_host_teach_allocator(void)
-{
-#ifndef __SANITIZE_ADDRESS__ /* whose allocator learns nothing, and takes long over it */
-    enum { LARGEST = (32 << 20) - 8192 };   /* that it learns from, with its head */
-    void *volatile block = malloc(LARGEST); /* volatile: else the compiler leaves both out */
-
-    free(block);
-#endif
-}

@@ -1,4 +1,4 @@
-/* host.h - the process in which the library is a guest: its descriptors, threads and heap. */
+/* host.h - the process in which the library is a guest: its descriptors and threads. */
 #ifndef SHERD_CLIENT_BASE_HOST_H
 #define SHERD_CLIENT_BASE_HOST_H
 
@@ -17,8 +17,5 @@ int sherd_host_start_thread(pthread_t *out, void *(*run)(void *), void *argument
  * few descriptors, or threads, are to be had, over which libzmq would abort the process (and still
  * does, if others take them just now). */
 int sherd_host_new_context(void **out);
-
-/* Makes glibc keep freed memory for the next value. Thresholds that the process has set stay. */
-void sherd_host_teach_allocator(void);
 
 #endif

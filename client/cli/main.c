@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/base/heap.h"
 #include "client/base/standard.h"
 #include "client/cli/commands.h"
 
@@ -253,6 +254,7 @@ int main(int argc, char **argv)
     int code;
 
     sherd_hold_standard();
+    sherd_heap_keep_freed_memory();
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is an error like a full disk */
     setlocale(LC_CTYPE, "");  /* so that keys in other alphabets are shown as they are */
     code = run(&cli, argc, argv);
