@@ -267,13 +267,6 @@ int sherd_delete(struct sherd_client *c, struct sherd_bytes key, enum sherd_outc
     return rc;
 }
 
-void sherd_value_fini(struct sherd_value *v)
-{
-    if (!v) return;
-    free(v->data);
-    *v = (struct sherd_value){0};
-}
-
 /* ---- the cluster ---- */
 
 int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,

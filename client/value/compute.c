@@ -19,10 +19,15 @@ struct sherd_plan sherd_plan_of(enum sherd_op_kind kind)
         [SHERD_OP_INCREMENT]  = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .want_value = true},
         [SHERD_OP_APPEND]     = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .want_value = true},
         [SHERD_OP_REMOVE]     = {.goal = SHERD_GOAL_UPDATE, .is_write = true},
+        [SHERD_OP_TOUCH]      = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .want_value = true},
+        [SHERD_OP_PREPEND]    = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .want_value = true},
+        [SHERD_OP_TAKE]       = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .want_value = true},
         [SHERD_OP_EVICT]      = {.goal = SHERD_GOAL_UPDATE, .is_write = true},
         [SHERD_OP_FINISH]     = {.goal = SHERD_GOAL_FINISH},
         [SHERD_OP_REPAIR]     = {.goal = SHERD_GOAL_REPAIR},
-        [SHERD_OP_JOIN]       = {.goal = SHERD_GOAL_SET, .is_write = true},
+        [SHERD_OP_JOIN]       = {.goal = SHERD_GOAL_SET, .is_write = true, .is_join = true},
+        [SHERD_OP_JOIN_CAS]   = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .is_join = true},
+        [SHERD_OP_JOIN_REPLACE] = {.goal = SHERD_GOAL_UPDATE, .is_write = true, .is_join = true},
         [SHERD_OP_SHUT]       = {.goal = SHERD_GOAL_FINISH},
         [SHERD_OP_SHED]       = {.goal = SHERD_GOAL_SHED},
         [SHERD_OP_REPAIR_VOTERS] = {.goal = SHERD_GOAL_REPAIR},
@@ -73,13 +78,17 @@ static enum sherd_outcome check_state(const struct sherd_op *op,
 {
     switch (op->kind) {
     case SHERD_OP_CAS:
+    case SHERD_OP_JOIN_CAS:
         if (current->exists) return is_expected(op, current) ? SHERD_OK : SHERD_CONFLICT;
         return expects_nothing(op) ? SHERD_OK : SHERD_NOT_FOUND;
     case SHERD_OP_TXN_SET:
     case SHERD_OP_TXN_DELETE: return is_as_read(op->context, current) ? SHERD_OK : SHERD_NOT_FOUND;
     case SHERD_OP_ADD: return current->exists ? SHERD_CONFLICT : SHERD_OK;
-    case SHERD_OP_REPLACE: return current->exists ? SHERD_OK : SHERD_NOT_FOUND;
+    case SHERD_OP_REPLACE:
+    case SHERD_OP_JOIN_REPLACE: return current->exists ? SHERD_OK : SHERD_NOT_FOUND;
     case SHERD_OP_REMOVE:
+    case SHERD_OP_TOUCH:
+    case SHERD_OP_TAKE:
     case SHERD_OP_EVICT:
         if (!current->exists) return evicts_expired(op, current) ? SHERD_OK : SHERD_NOT_FOUND;
         return !op->use_expect || is_expected(op, current) ? SHERD_OK : SHERD_CONFLICT;
@@ -122,21 +131,28 @@ static enum sherd_outcome increment(const struct sherd_op *op, const struct sher
     return SHERD_OK;
 }
 
-static enum sherd_outcome append(const struct sherd_op *op, const struct sherd_current *current,
-                                 struct sherd_new_value *out)
+static enum sherd_outcome concatenate(struct sherd_bytes head, struct sherd_bytes tail,
+                                      struct sherd_new_value *out)
 {
-    if (current->exists) out->head = current->bytes;
-    out->tail = op->value;
-    return out->head.size + out->tail.size > SHERD_VALUE_MAX ? SHERD_TOO_BIG : SHERD_OK;
+    out->head = head;
+    out->tail = tail;
+    return head.size + tail.size > SHERD_VALUE_MAX ? SHERD_TOO_BIG : SHERD_OK;
+}
+
+/* Whether the new value is made from one that is there. */
+static bool builds_on(const struct sherd_op *op, const struct sherd_current *current)
+{
+    return current->exists && sherd_plan_of(op->kind).want_value;
 }
 
 static uint64_t expiry_of(const struct sherd_op *op, const struct sherd_current *current,
                           uint64_t wall_ms)
 {
-    bool changes = op->kind == SHERD_OP_INCREMENT || op->kind == SHERD_OP_APPEND;
     uint64_t ttl_ms = op->ttl_ms ? op->ttl_ms : current->ttl_ms;
 
-    if (op->ttl_ms == 0 && changes && current->exists) return current->expires_ms;
+    if (op->expires_ms != 0) return op->expires_ms == UINT64_MAX ? 0 : op->expires_ms;
+    if (op->ttl_ms == 0 && op->kind != SHERD_OP_TOUCH && builds_on(op, current))
+        return current->expires_ms;
     if (ttl_ms == 0 || ttl_ms == UINT64_MAX) return 0; /* never */
     return ttl_ms > UINT64_MAX - wall_ms ? UINT64_MAX : wall_ms + ttl_ms;
 }
@@ -145,19 +161,31 @@ enum sherd_outcome sherd_compute(const struct sherd_op *op, const struct sherd_c
                                  uint64_t wall_ms, struct sherd_new_value *out)
 {
     enum sherd_outcome outcome = check_state(op, current);
+    struct sherd_bytes old = current->exists ? current->bytes : (struct sherd_bytes){NULL, 0};
 
     if (outcome != SHERD_OK) return outcome;
-    *out = (struct sherd_new_value){.expires_ms = expiry_of(op, current, wall_ms)};
+    *out = (struct sherd_new_value){
+        .attributes = builds_on(op, current) ? current->attributes : op->attributes,
+        .expires_ms = expiry_of(op, current, wall_ms),
+    };
+    out->tombstone = op->expires_ms != 0 && op->expires_ms <= wall_ms;
+    if (sherd_plan_of(op->kind).is_join) {
+        out->chunks = (struct sherd_chunks_name){.stamp = op->large, .size = (uint32_t)op->number};
+        return SHERD_OK;
+    }
     switch (op->kind) {
     case SHERD_OP_DELETE:
     case SHERD_OP_REMOVE:
+    case SHERD_OP_TAKE:
     case SHERD_OP_EVICT:
-    case SHERD_OP_TXN_DELETE:
-        out->tombstone = true;
-        out->expires_ms = 0;
-        return SHERD_OK;
+    case SHERD_OP_TXN_DELETE: *out = (struct sherd_new_value){.tombstone = true}; return SHERD_OK;
     case SHERD_OP_INCREMENT: return increment(op, current, out);
-    case SHERD_OP_APPEND: return append(op, current, out);
+    case SHERD_OP_APPEND: return concatenate(old, op->value, out);
+    case SHERD_OP_PREPEND: return concatenate(op->value, old, out);
+    case SHERD_OP_TOUCH:
+        out->head = old;
+        out->chunks = current->chunks;
+        return SHERD_OK;
     default: out->head = op->value; return SHERD_OK;
     }
 }

@@ -2,9 +2,9 @@
 
 #include <errno.h>
 #include <lz4.h>
-#include <sherd/ecc.h>
 #include <stdlib.h>
 
+#include "client/value/coded.h"
 #include "coord/base/bytes.h"
 
 enum {
@@ -38,9 +38,10 @@ int sherd_unpack(struct sherd_bytes packed, const struct sherd_meta *meta, void 
     struct sherd_bytes_reader in = sherd_bytes_read(packed);
     uint32_t size = sherd_bytes_take_u32(&in);
     struct sherd_bytes block = sherd_bytes_take(&in, size);
+    int coded_size = (int)sherd_meta_coded_size(meta);
 
     if (in.broken || size == 0 ||
-        LZ4_decompress_safe(block.data, value, (int)size, (int)meta->size) != (int)meta->size)
+        LZ4_decompress_safe(block.data, value, (int)size, coded_size) != coded_size)
         return -EBADMSG;
-    return sherd_checksum(value, meta->size) == meta->checksum ? 0 : -EBADMSG;
+    return sherd_coded_is_intact(meta, value) ? 0 : -EBADMSG;
 }

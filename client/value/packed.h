@@ -12,7 +12,7 @@
 int sherd_pack(struct sherd_bytes value, uint8_t **out, size_t *size);
 
 /* Makes the value of `meta` out of what was cut; more bytes may follow it. `value` has room for
- * meta->size bytes. 0, or -EBADMSG: that is not what it is. */
+ * sherd_meta_coded_size() bytes. 0, or -EBADMSG: that is not what it is. */
 int sherd_unpack(struct sherd_bytes packed, const struct sherd_meta *meta, void *value);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/value/coded.h"
 #include "client/value/packed.h"
 #include "coord/base/prefetch.h"
 #include "coord/base/quorum.h"
@@ -157,9 +158,9 @@ int sherd_shards_join(struct sherd_ecc *ecc, const void *const shards[], size_t 
     int rc;
 
     if (meta->flags & SHERD_META_PACKED) return join_packed(ecc, shards, size, meta, out);
-    rc = sherd_ecc_join(ecc, shards, meta->size, out->value);
+    rc = sherd_ecc_join(ecc, shards, sherd_meta_coded_size(meta), out->value);
     if (rc < 0) return rc;
-    return sherd_checksum(out->value, meta->size) == meta->checksum ? 0 : -EBADMSG;
+    return sherd_coded_is_intact(meta, out->value) ? 0 : -EBADMSG;
 }
 
 /* Each of the k shards that were used is left out in turn, for the next one at hand. */
@@ -205,7 +206,7 @@ static int join_of_size(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sh
 int sherd_pieces_join(struct sherd_pieces *p, struct sherd_ecc *ecc, struct sherd_ballot version,
                       const struct sherd_meta *meta, struct sherd_joined *out)
 {
-    size_t size = sherd_ecc_shard_size(sherd_ecc_k(ecc), meta->size);
+    size_t size = sherd_ecc_shard_size(sherd_ecc_k(ecc), sherd_meta_coded_size(meta));
     int rc, second_rc;
 
     if (!(meta->flags & SHERD_META_PACKED)) return join_of_size(p, ecc, version, size, meta, out);

@@ -36,7 +36,7 @@ void sherd_pieces_fini(struct sherd_pieces *p);
 /* Whether shards of this size can be those of a value. */
 static inline bool sherd_shard_fits(const struct sherd_meta *meta, unsigned k, size_t size)
 {
-    size_t whole = sherd_ecc_shard_size(k, meta->size);
+    size_t whole = sherd_ecc_shard_size(k, sherd_meta_coded_size(meta));
 
     return (meta->flags & SHERD_META_PACKED) ? size > 0 && size <= whole : size == whole;
 }
@@ -52,7 +52,7 @@ int sherd_pieces_add(struct sherd_pieces *p, uint8_t slot, const struct sherd_en
 
 /* A value that is put together. */
 struct sherd_joined {
-    uint8_t *value; /* the caller gives room for meta->size bytes */
+    uint8_t *value; /* the caller gives room for sherd_meta_coded_size() bytes */
     /* What a PACKED value's shards were cut from, and at most k - 1 bytes more. NULL at first;
      * the caller frees it, also after an error. */
     uint8_t *packed;

@@ -18,8 +18,11 @@ enum {
     SHERD_NODES_MAX = 256,          /* of a cluster */
     SHERD_OPEN_EPOCHS_MAX = 16,     /* epochs of one partition since its last clean one */
     SHERD_KEY_BYTES_MAX = 1052,     /* 1024 of a caller's, and what names a chunk and a namespace */
-    SHERD_VALUE_BYTES_MAX = 4 << 20,    /* of what is written at once; larger ones are in chunks */
-    SHERD_LARGE_BYTES_MAX = 1 << 30,    /* ... of the whole */
+    SHERD_VALUE_BYTES_MAX = 4 << 20,   /* of what is written at once; larger ones are in chunks */
+    SHERD_LARGE_BYTES_MAX = 1 << 30,   /* ... of the whole */
+    SHERD_ATTRIBUTES_BYTES_MAX = 8192, /* beside a value */
+    SHERD_CODED_BYTES_MAX =
+        SHERD_VALUE_BYTES_MAX + SHERD_ATTRIBUTES_BYTES_MAX, /* cut into shards */
     SHERD_SHARD_SMALL_MAX = 16 << 10,   /* a node keeps larger shards in frames, to be shared */
     SHERD_SHARD_INLINE_MAX = 48 << 10,  /* larger shards travel as frames of their own */
     SHERD_REPLY_FULL_BYTES = 6 << 20,   /* of a reply: then a node refuses to add shards to it */

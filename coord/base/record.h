@@ -17,8 +17,9 @@ enum sherd_meta_flags {
                             see  choose.h */
     SHERD_META_PACKED =
         32, /* its shards are of a smaller form of the value: client/value/packed.h */
-    SHERD_META_LARGE = 16, /* the value is in chunks, which have keys of their own: no shards here.
-                              `checksum` says which, `size` is of the whole (PROTOCOL 8) */
+    SHERD_META_LARGE = 16, /* the value is in chunks, which have keys of their own; shards here
+                              are of its attributes. `checksum` says which chunks, `size` is of the
+                              whole (PROTOCOL 8) */
     SHERD_META_PROVISIONAL = 64, /* written by a transaction: before its COMMIT it counts for
                                     nothing but that transaction's decision (PROTOCOL 6) */
     SHERD_META_EVICTED = 128,    /* of a tombstone: a cache made room; for who watches */
@@ -26,11 +27,29 @@ enum sherd_meta_flags {
 
 /* What is known of a value beside its bytes; the same on every holder. */
 struct sherd_meta {
-    uint64_t checksum;   /* XXH3_64 of the whole value */
+    uint64_t checksum;   /* XXH3_64 of the whole value, followed by its attributes */
     uint64_t expires_ms; /* wall clock; 0: never */
-    uint32_t size;       /* bytes of the whole value */
-    uint8_t flags;       /* enum sherd_meta_flags */
+    uint64_t uploader;   /* of a LARGE value that was given a new expiry: the client that its chunks
+                            name. 0: they name the client of its version */
+    uint32_t size;       /* bytes of the whole value, without its attributes */
+    uint16_t attributes_size;
+    uint8_t flags; /* enum sherd_meta_flags */
 };
+
+/* The bytes that are cut into shards, before any compression: the value, then its attributes. A
+ * LARGE value has only its attributes here, followed by their XXH3_64, since `checksum` is taken.
+ */
+static inline uint32_t sherd_meta_coded_size(const struct sherd_meta *m)
+{
+    if ((m->flags & SHERD_META_LARGE) == 0) return m->size + m->attributes_size;
+    return m->attributes_size == 0 ? 0 : m->attributes_size + (uint32_t)sizeof(uint64_t);
+}
+
+/* The client that the chunks of a LARGE value name. */
+static inline uint64_t sherd_meta_uploader(const struct sherd_meta *m, struct sherd_ballot version)
+{
+    return m->uploader != 0 ? m->uploader : version.client;
+}
 
 /* One version that a node accepted. */
 struct sherd_entry {
@@ -91,7 +110,8 @@ static inline bool sherd_may_be_within_run(struct sherd_ballot ballot, struct sh
 /* Whether it never has shards: then a single copy says all there is to know. */
 static inline bool sherd_meta_is_bare(const struct sherd_meta *m)
 {
-    return (m->flags & (SHERD_META_TOMBSTONE | SHERD_META_LOST | SHERD_META_LARGE)) != 0;
+    return (m->flags & (SHERD_META_TOMBSTONE | SHERD_META_LOST)) != 0 ||
+           ((m->flags & SHERD_META_LARGE) != 0 && m->attributes_size == 0);
 }
 
 /* Whether it waits for the decision of the transaction that wrote it. */

@@ -95,6 +95,7 @@ struct sherd_operation {
     /* Filled in by the owner before START. */
     uint8_t goal;
     bool want_value;   /* UPDATE: the current bytes are needed to compute the new ones */
+    bool keeps_chunks; /* ... of a LARGE value its attributes will do; else it is TOO_BIG */
     bool ask_all;      /* LOOK: hear every holder that answers (explain) */
     bool only_voters;  /* REPAIR: learners get nothing, but what a Finish proposes */
     bool is_unnoticed; /* a server asks: its reads do not keep a value in a cache */
@@ -105,7 +106,7 @@ struct sherd_operation {
     uint64_t deadline_us;
     struct sherd_meta meta; /* SET: of the new value; UPDATE: at COMPUTED */
     /* For values in chunks (PROTOCOL 8); clocks of ballots, 0: not asked for. */
-    uint64_t before_clock; /* SET: no attempt has a ballot from here on */
+    uint64_t before_clock; /* SET, UPDATE: no attempt has a ballot from here on */
     uint64_t shut_clock;   /* FINISH: afterwards, no attempt below this takes effect any more */
     /* SHED; UPDATE without want_value: the version that is meant, which must be a value. Zero: read
      * first. One of the present epoch is not read before an UPDATE: a round less. */

@@ -45,7 +45,7 @@ void sherd_op_deliver(struct sherd_turn *t)
         sherd_op_finish(t, SHERD_NOT_FOUND);
     } else if (op->found.flags & SHERD_META_LOST) {
         sherd_op_finish(t, SHERD_LOST);
-    } else if (op->goal == SHERD_GOAL_GET && !(op->found.flags & SHERD_META_LARGE)) {
+    } else if (op->goal == SHERD_GOAL_GET && !sherd_meta_is_bare(&op->found)) {
         op->phase = SHERD_PHASE_DECODING;
         op->phase_due_us = UINT64_MAX;
         sherd_effects_add(t->out, (struct sherd_effect){.kind = SHERD_EFFECT_DECODE});
@@ -64,7 +64,7 @@ static void compute(struct sherd_turn *t)
         sherd_op_finish(t, SHERD_LOST);
         return;
     }
-    if (op->want_value && op->exists && (op->found.flags & SHERD_META_LARGE)) {
+    if (op->want_value && !op->keeps_chunks && op->exists && (op->found.flags & SHERD_META_LARGE)) {
         sherd_op_finish(t, SHERD_TOO_BIG);
         return;
     }

@@ -41,6 +41,10 @@ void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool pr
     struct sherd_meta meta = op->meta;
 
     SHERD_ASSERT(!op->promise_write); /* else a Finish without room would call this attempt dead */
+    if (op->before_clock != 0 && ballot.clock >= op->before_clock) {
+        sherd_op_finish(t, SHERD_TIMEOUT); /* what it names may be swept already */
+        return;
+    }
     op->phase = SHERD_PHASE_WRITING;
     op->writer.conditional = op->goal == SHERD_GOAL_UPDATE && !promised;
     op->writer.finishes = false;
@@ -118,16 +122,12 @@ void sherd_op_write(struct sherd_turn *t)
         sherd_op_promise(t);
         return;
     }
-    struct sherd_ballot ballot = sherd_op_own_ballot(t);
-    if (op->before_clock != 0 && ballot.clock >= op->before_clock)
-        sherd_op_finish(t, SHERD_TIMEOUT); /* what it names may be swept already */
-    else
-        sherd_op_write_at(t, ballot, false);
+    sherd_op_write_at(t, sherd_op_own_ballot(t), false);
 }
 
 static uint64_t room_backoffs(const struct sherd_operation *op)
 {
-    return sherd_meta_is_bare(&op->meta) ? 1 : 1 + op->meta.size / ROOM_BYTES;
+    return sherd_meta_is_bare(&op->meta) ? 1 : 1 + sherd_meta_coded_size(&op->meta) / ROOM_BYTES;
 }
 
 /* Not until the time is up: the caller is to hear FULL, not that nodes are missing. A transaction's

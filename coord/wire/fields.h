@@ -6,6 +6,7 @@
 
 #include "coord/base/assert.h"
 #include "coord/base/bytes.h"
+#include "coord/base/meta_extension.h"
 #include "coord/base/prefetch.h"
 #include "coord/wire/wire.h"
 
@@ -27,6 +28,8 @@ enum {
                      SHERD_META_RUN | SHERD_META_LARGE | SHERD_META_PACKED |
                      SHERD_META_PROVISIONAL | SHERD_META_EVICTED,
 };
+
+#define META_SIZE_EXTENDED (UINT32_C(1) << 31) /* in the size of a meta: an extension follows */
 
 static inline size_t room(const struct sherd_writer_buffer *out)
 {
@@ -70,8 +73,9 @@ static inline uint8_t *put_meta(uint8_t *at, const struct sherd_meta *m)
 {
     at = sherd_bytes_put_u64(at, m->checksum);
     at = sherd_bytes_put_u64(at, m->expires_ms);
-    at = sherd_bytes_put_u32(at, m->size);
-    return sherd_bytes_put_u8(at, m->flags);
+    at = sherd_bytes_put_u32(at, m->size | (sherd_meta_is_extended(m) ? META_SIZE_EXTENDED : 0));
+    at = sherd_bytes_put_u8(at, m->flags);
+    return sherd_meta_put_extension(at, m);
 }
 
 static inline struct sherd_meta take_meta(struct sherd_bytes_reader *in)
@@ -82,6 +86,8 @@ static inline struct sherd_meta take_meta(struct sherd_bytes_reader *in)
     m.expires_ms = sherd_bytes_take_u64(in);
     m.size = sherd_bytes_take_u32(in);
     m.flags = sherd_bytes_take_u8(in);
+    sherd_meta_take_extension(in, (m.size & META_SIZE_EXTENDED) != 0, &m);
+    m.size &= ~META_SIZE_EXTENDED;
     bool is_large = (m.flags & SHERD_META_LARGE) != 0;
     sherd_bytes_require(
         in, (m.flags & ~META_FLAGS_ALL) == 0 &&
@@ -135,7 +141,7 @@ static inline uint8_t *put_shard(uint8_t *at, struct sherd_bytes shard, size_t i
 {
     if (shard.data == NULL) return at;
 
-    SHERD_ASSERT(shard.size <= SHERD_VALUE_BYTES_MAX);
+    SHERD_ASSERT(shard.size <= SHERD_CODED_BYTES_MAX);
     at = sherd_bytes_put_u32(at, (uint32_t)shard.size);
     if (shard.size > inline_max) return at;
     sherd_copy_uncached(at, shard.data, shard.size);
@@ -148,7 +154,7 @@ static inline struct sherd_bytes take_shard(struct sherd_bytes_reader *in,
 {
     uint32_t size = sherd_bytes_take_u32(in);
 
-    sherd_bytes_require(in, size <= SHERD_VALUE_BYTES_MAX);
+    sherd_bytes_require(in, size <= SHERD_CODED_BYTES_MAX);
     if (size <= inline_max) return sherd_bytes_take(in, size);
 
     bool here = from->next_frame < from->frame_count && from->frames[from->next_frame].size == size;
@@ -160,8 +166,8 @@ static inline struct sherd_bytes take_shard(struct sherd_bytes_reader *in,
 
 static inline size_t entry_bytes(const struct sherd_entry *e, size_t inline_max)
 {
-    return ENTRY_FIXED_BYTES + version_bytes(e->version, e->ballot) +
-           shard_bytes(e->shard, inline_max);
+    return ENTRY_FIXED_BYTES + sherd_meta_extension_size(&e->meta) +
+           version_bytes(e->version, e->ballot) + shard_bytes(e->shard, inline_max);
 }
 
 static inline size_t entries_bytes(const struct sherd_entry *entries, uint8_t count,

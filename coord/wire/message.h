@@ -165,7 +165,8 @@ static inline bool sherd_request_brings_shard(const struct sherd_request *r)
 {
     /* Who repairs a value that has expired by his clock makes no shards of it, nor who rebuilds
      * one that was freed, or parity that others have shed. */
-    if (r->kind == SHERD_INSERT && r->meta.size != 0 && r->shard.size == 0) return false;
+    if (r->kind == SHERD_INSERT && sherd_meta_coded_size(&r->meta) != 0 && r->shard.size == 0)
+        return false;
     return !sherd_meta_is_bare(&r->meta);
 }
 

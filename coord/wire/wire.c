@@ -180,7 +180,8 @@ static size_t value_bytes(const struct sherd_request *r)
     size_t expect = r->flags & SHERD_WITH_EXPECT ? BALLOT_BYTES : 0;
     size_t home = sherd_request_has_home(r) ? HOME_BYTES : 0;
 
-    return META_BYTES + sizeof(r->crc) + version_bytes(r->version, r->ballot) + expect + home +
+    return META_BYTES + sherd_meta_extension_size(&r->meta) + sizeof(r->crc) +
+           version_bytes(r->version, r->ballot) + expect + home +
            shard_bytes(r->shard, SHERD_SHARD_INLINE_MAX);
 }
 

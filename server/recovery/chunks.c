@@ -148,7 +148,7 @@ static struct replaced *place(const struct check *c)
 static bool is_value(const struct check *c)
 {
     return c->op.outcome == SHERD_OK && c->op.large == c->upload.stamp &&
-           c->op.result.version.client == c->upload.client;
+           c->op.uploader == c->upload.client;
 }
 
 /* Whether it says that the value is another one, or none. */

@@ -34,7 +34,9 @@ void sherd_jobs_turn(struct sherd_jobs *jobs, uint64_t now_ms, const struct sher
 /* The larger of `size` and what a job would read of this value. */
 static inline uint32_t sherd_jobs_larger(uint32_t size, const struct sherd_meta *meta)
 {
-    return !sherd_meta_is_bare(meta) && meta->size > size ? meta->size : size;
+    uint32_t coded = sherd_meta_is_bare(meta) ? 0 : sherd_meta_coded_size(meta);
+
+    return coded > size ? coded : size;
 }
 
 /* What a job would read of the value that this LOOK has found, if any. */

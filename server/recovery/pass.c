@@ -206,10 +206,12 @@ static int verify_in_place(const struct sherd_pass *pass, const struct sherd_met
     }
     rc = sherd_ecc_decode(pass->ecc, size, shards, made);
     if (rc < 0) return rc;
-    return sherd_checksum_of_pieces(k, data, meta->size) == meta->checksum ? 0 : -EBADMSG;
+    return sherd_checksum_of_pieces(k, data, sherd_meta_coded_size(meta)) == meta->checksum
+               ? 0
+               : -EBADMSG;
 }
 
-static int verify_packed(const struct sherd_pass *pass, const struct sherd_meta *meta,
+static int verify_joined(const struct sherd_pass *pass, const struct sherd_meta *meta,
                          const void *const shards[], size_t size)
 {
     struct sherd_joined joined = {.value = pass->tools->scratch};
@@ -228,17 +230,17 @@ static bool rebuild_own(struct sherd_pass *pass, const struct sherd_seen *seen)
     int rc;
 
     if (!gather(pass, seen, shards, &own.size)) return false;
-    if (seen->meta.flags & SHERD_META_PACKED)
-        rc = verify_packed(pass, &seen->meta, shards, own.size);
+    if (seen->meta.flags & (SHERD_META_PACKED | SHERD_META_LARGE))
+        rc = verify_joined(pass, &seen->meta, shards, own.size);
     else
         rc = verify_in_place(pass, &seen->meta, shards, own.size, data);
-    pass->verified_bytes += seen->meta.size;
+    pass->verified_bytes += sherd_meta_coded_size(&seen->meta);
     if (rc == -EBADMSG) {
         pass->unverified++;
         if (pass->takes_unverified) rc = 0;
     }
     own.data = data[pass->slot];
-    if (rc == 0 && !own.data) { /* parity, or packed */
+    if (rc == 0 && !own.data) { /* parity, or joined */
         own.data = pass->tools->scratch;
         rc = sherd_ecc_rebuild(pass->ecc, own.size, shards, pass->slot, pass->tools->scratch);
     }
@@ -331,7 +333,7 @@ static void give_own(struct sherd_pass *pass, const struct sherd_seen *seen)
         if (!sherd_meta_is_expired(&seen->meta, wall_ms)) {
             if (pass->reuses)
                 sherd_rate_take(&pass->tools->throttle.rate,
-                                seen->meta.size / sherd_ecc_k(pass->ecc));
+                                sherd_meta_coded_size(&seen->meta) / sherd_ecc_k(pass->ecc));
             repair(pass);
             return;
         }

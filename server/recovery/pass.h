@@ -29,7 +29,7 @@ enum sherd_pass_state {
 };
 
 /* The largest value, and its padding. */
-enum { SHERD_PASS_SCRATCH_BYTES = SHERD_VALUE_BYTES_MAX + SHERD_SLOTS_MAX };
+enum { SHERD_PASS_SCRATCH_BYTES = SHERD_CODED_BYTES_MAX + SHERD_SLOTS_MAX };
 
 /* What passes share. */
 struct sherd_pass_tools {

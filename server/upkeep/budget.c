@@ -184,8 +184,8 @@ void sherd_budget_fit(struct sherd_budget *b)
 
 static void raise_to(struct sherd_largest *l, const struct sherd_request *r)
 {
-    l->value = MAX(l->value, MIN(r->meta.size, SHERD_VALUE_BYTES_MAX));
-    l->shard = MAX(l->shard, (uint32_t)MIN(r->shard.size, SHERD_VALUE_BYTES_MAX));
+    l->value = MAX(l->value, MIN(r->meta.size + r->meta.attributes_size, SHERD_CODED_BYTES_MAX));
+    l->shard = MAX(l->shard, (uint32_t)MIN(r->shard.size, SHERD_CODED_BYTES_MAX));
 }
 
 void sherd_budget_note_size(struct sherd_budget *b, const struct sherd_request *r)

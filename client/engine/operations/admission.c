@@ -48,24 +48,14 @@ void sherd_admission_forget(struct sherd_admission *a, struct sherd_op *op)
     op->internal = NULL;
 }
 
-static struct sherd_meta meta_of(const struct sherd_admission *a, const struct sherd_run *run)
+/* SET and DELETE look at nothing. A lack of memory is reported when the value is to be encoded. */
+static void set_value(const struct sherd_admission *a, struct sherd_run *run)
 {
-    const struct sherd_op *user = run->user;
     struct sherd_current nothing = {.ttl_ms = run->rules.ttl_ms};
     struct sherd_new_value value;
 
-    sherd_compute(user, &nothing, a->peers->wall_ms, &value); /* SET and DELETE look at nothing */
-    if (value.tombstone) return (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
-    if (user->kind == SHERD_OP_JOIN)
-        return (struct sherd_meta){.checksum = user->large,
-                                   .expires_ms = value.expires_ms,
-                                   .size = (uint32_t)user->number,
-                                   .flags = SHERD_META_LARGE};
-    return (struct sherd_meta){
-        .checksum = sherd_checksum(user->value.data, user->value.size),
-        .expires_ms = value.expires_ms,
-        .size = (uint32_t)user->value.size,
-    };
+    sherd_compute(run->user, &nothing, a->peers->wall_ms, &value);
+    (void)sherd_run_set_value(run, &value);
 }
 
 /* That of the operation's key; decision records of all are in `default`, which stays. NULL: it is
@@ -97,6 +87,7 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
     op->goal = (uint8_t)plan.goal;
     if (plan.is_task) sherd_transaction_fill_operation(user->context, op);
     op->want_value = plan.want_value;
+    op->keeps_chunks = user->kind == SHERD_OP_TOUCH;
     op->ask_all = plan.ask_all;
     op->is_unnoticed = a->is_server;
     op->ack_quorum = user->ack_quorum;
@@ -106,14 +97,14 @@ static void fill_run(struct sherd_admission *a, struct sherd_run *run, struct sh
                    offsetof(struct sherd_partition, open));
     op->deadline_us = sherd_waiting_deadline_us(user);
     op->due_us = op->deadline_us;
-    if (op->goal == SHERD_GOAL_SET) op->meta = meta_of(a, run);
-    if (op->goal == SHERD_GOAL_SET) sherd_run_pack(run);
-    if (user->kind == SHERD_OP_JOIN) op->before_clock = sherd_chunk_before(user->large);
+    if (op->goal == SHERD_GOAL_SET) set_value(a, run);
+    if (plan.is_join) op->before_clock = sherd_chunk_before(user->large);
     op->only_voters = user->kind == SHERD_OP_REPAIR_VOTERS;
     op->gives_way = user->kind == SHERD_OP_TXN_END;
     if (user->kind == SHERD_OP_SHUT || user->kind == SHERD_OP_TXN_END)
         op->shut_clock = sherd_chunk_before(user->large);
-    if (user->kind == SHERD_OP_CAS || user->kind == SHERD_OP_SHED || user->kind == SHERD_OP_EVICT ||
+    if (user->kind == SHERD_OP_CAS || user->kind == SHERD_OP_JOIN_CAS ||
+        user->kind == SHERD_OP_SHED || user->kind == SHERD_OP_EVICT ||
         (user->kind == SHERD_OP_REMOVE && user->use_expect))
         op->expected = sherd_ballot_of(user->expect);
 }
@@ -178,7 +169,7 @@ bool sherd_admission_can_start(const struct sherd_admission *a)
 static enum sherd_outcome refuse(const struct sherd_admission *a, const struct sherd_op *op)
 {
     bool is_own = *(const uint8_t *)op->key.data == SHERD_OWN_KEY;
-    uint64_t size = op->kind == SHERD_OP_JOIN ? (uint64_t)op->number : op->value.size;
+    uint64_t size = sherd_plan_of(op->kind).is_join ? (uint64_t)op->number : op->value.size;
     const struct sherd_namespace *ns = namespace_of(a, op);
 
     if (!ns && (op->ns != 0 || a->current->ns_name[0] != '\0')) return SHERD_NO_NAMESPACE;

@@ -1,14 +1,15 @@
 #include "client/engine/operations/results.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "coord/operation/transaction.h"
 
 void sherd_op_clear_results(struct sherd_op *op)
 {
     op->result = (struct sherd_value){0};
-    op->size = op->large = 0;
+    op->size = op->large = op->uploader = 0;
     op->number = 0;
     op->shards_held = op->shards_total = op->k = op->slot_count = 0;
     op->partition = 0;
@@ -31,30 +32,35 @@ void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
     tell(results, op, outcome);
 }
 
+static void hand_over_found(struct sherd_run *run, struct sherd_op *op)
+{
+    op->result = run->found;
+    op->size = run->found.size;
+    run->found = (struct sherd_value){0};
+}
+
 static void fill_found(struct sherd_run *run, struct sherd_op *op)
 {
     const struct sherd_partition *p = run->op.partition;
 
     op->degraded = (p->voters & run->reachable) != sherd_slots_below(sherd_partition_slots(p));
+    hand_over_found(run, op);
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.found.expires_ms;
     op->size = run->op.found.size;
-    if (run->op.found.flags & SHERD_META_LARGE) op->large = run->op.found.checksum;
-    if (op->kind != SHERD_OP_GET || op->large != 0) return;
-    op->result.size = run->op.found.size;
-    if (op->result.size == 0) return;
-    op->result.data = run->decoded.value;
-    run->decoded.value = NULL;
+    if ((run->op.found.flags & SHERD_META_LARGE) == 0) return;
+    op->large = run->op.found.checksum;
+    op->uploader = sherd_meta_uploader(&run->op.found, run->op.version);
 }
 
-static char *copy_text(struct sherd_bytes text)
+static void fill_number(struct sherd_op *op, int64_t number)
 {
-    char *copy = malloc(text.size + 1);
+    enum { TEXT_SIZE = sizeof("-9223372036854775808") };
 
-    if (!copy) return NULL;
-    memcpy(copy, text.data, text.size);
-    copy[text.size] = '\0';
-    return copy;
+    op->number = number;
+    op->result.data = malloc(TEXT_SIZE);
+    if (op->result.data)
+        op->result.size = (size_t)snprintf(op->result.data, TEXT_SIZE, "%" PRId64, number);
 }
 
 static void fill_written(struct sherd_run *run, struct sherd_op *op)
@@ -64,10 +70,8 @@ static void fill_written(struct sherd_run *run, struct sherd_op *op)
     op->size = run->op.meta.size;
     op->shards_held = sherd_slots_count(run->op.held);
     op->shards_total = sherd_partition_slots(run->op.partition);
-    if (op->kind != SHERD_OP_INCREMENT) return;
-    op->number = run->number;
-    op->result.data = copy_text(run->value);
-    if (op->result.data) op->result.size = run->value.size;
+    if (op->kind == SHERD_OP_TAKE) hand_over_found(run, op);
+    if (op->kind == SHERD_OP_INCREMENT) fill_number(op, run->number);
 }
 
 /* What one slot says of the version, from all answers that show it. */

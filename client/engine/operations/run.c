@@ -1,20 +1,58 @@
 #include "client/engine/operations/run.h"
 
+#include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "client/value/coded.h"
 #include "client/value/packed.h"
 
-void sherd_run_pack(struct sherd_run *run)
+static void pack(struct sherd_run *run)
 {
     uint8_t *packed = NULL;
     size_t size = 0;
 
-    if (!run->rules.compress || sherd_meta_is_bare(&run->op.meta)) return;
+    if (!run->rules.compress || (run->op.meta.flags & (SHERD_META_TOMBSTONE | SHERD_META_LARGE)))
+        return;
     if (sherd_pack(run->value, &packed, &size) == 0) return;
     free(run->made);
     run->made = packed;
     run->value = (struct sherd_bytes){packed, size};
     run->op.meta.flags |= SHERD_META_PACKED;
+}
+
+int sherd_run_set_value(struct sherd_run *run, const struct sherd_new_value *value)
+{
+    bool is_callers = value->head.data == run->user->value.data;
+    int rc;
+
+    free(run->made);
+    run->number = value->number;
+    rc = sherd_coded_make(value, is_callers, &run->op.meta, &run->value, &run->made);
+    if (run->user->kind == SHERD_OP_EVICT) run->op.meta.flags |= SHERD_META_EVICTED;
+    if (rc == 0) pack(run);
+    return rc;
+}
+
+int sherd_run_keep_found(struct sherd_run *run)
+{
+    const struct sherd_meta *meta = &run->op.found;
+    struct sherd_bytes attributes = sherd_coded_attributes(meta, run->decoded.value);
+    void *copy = attributes.size != 0 ? malloc(attributes.size) : NULL;
+
+    if (attributes.size != 0 && !copy) return -ENOMEM;
+    if (copy) memcpy(copy, attributes.data, attributes.size);
+    sherd_value_fini(&run->found);
+    run->found = (struct sherd_value){
+        .size = sherd_coded_value(meta, run->decoded.value).size,
+        .version = sherd_version_of(run->op.version),
+        .expires_ms = meta->expires_ms,
+        .attributes = {copy, attributes.size},
+    };
+    if (run->found.size == 0) return 0;
+    run->found.data = run->decoded.value;
+    run->decoded.value = NULL;
+    return 0;
 }
 
 void sherd_run_drop_decoded(struct sherd_run *run)
@@ -30,6 +68,7 @@ void sherd_run_reset(struct sherd_run *run)
     sherd_shards_reset(&run->fresh);
     sherd_shards_reset(&run->old);
     sherd_run_drop_decoded(run);
+    sherd_value_fini(&run->found);
     free(run->made);
     run->made = NULL;
     free(run->promised);

@@ -59,6 +59,7 @@ struct sherd_run {
     struct sherd_bytes value;     /* to be written: the caller's, or in `made` */
     struct sherd_namespace rules; /* for what is written; zero: none */
     struct sherd_joined decoded;  /* the current value; malloc'ed */
+    struct sherd_value found;     /* GET, TAKE: what the caller is to get */
     uint8_t *made;                /* the new one, where the client makes it */
     int64_t number;
     uint8_t key[SHERD_KEY_BYTES_MAX];
@@ -70,8 +71,12 @@ static inline uint64_t sherd_run_tag(const struct sherd_run *run)
     return (uint64_t)run->generation << 32 | (uint64_t)run->index << 16;
 }
 
-/* Compresses the new value, which op.meta describes, if that is wanted and worth it. */
-void sherd_run_pack(struct sherd_run *run);
+/* Makes this the value to be written, compressed if that is wanted and worth it, and describes it
+ * in op.meta. Returns 0, or -ENOMEM: then `value` has a size but no bytes. */
+int sherd_run_set_value(struct sherd_run *run, const struct sherd_new_value *value);
+
+/* Moves the current value, which op.found describes, from `decoded` to `found`. 0 or -ENOMEM. */
+int sherd_run_keep_found(struct sherd_run *run);
 
 /* Frees the current value. */
 void sherd_run_drop_decoded(struct sherd_run *run);

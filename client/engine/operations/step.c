@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/base/test_hooks.h"
+#include "client/value/coded.h"
 
 /* ---- effects ---- */
 
@@ -110,10 +111,11 @@ static struct sherd_ecc *ecc_of(const struct sherd_stepper *s, const struct sher
 static int decode(struct sherd_stepper *s, struct sherd_run *run)
 {
     const struct sherd_operation *op = &run->op;
+    size_t size = sherd_meta_coded_size(&op->found);
     int rc;
 
     free(run->decoded.value);
-    run->decoded.value = malloc(op->found.size ? op->found.size : 1);
+    run->decoded.value = malloc(size ? size : 1);
     if (!run->decoded.value) return -ENOMEM;
     rc = sherd_pieces_join(&run->pieces, ecc_of(s, run), op->version, &op->found, &run->decoded);
     if (run->decoded.left_out != 0)
@@ -126,6 +128,7 @@ static void on_decode(struct sherd_stepper *s, struct sherd_run *run)
 {
     int rc = decode(s, run);
 
+    if (rc == 0) rc = sherd_run_keep_found(run);
     if (rc == 0)
         follow(s, run, SHERD_EVENT_DECODED, SHERD_OK);
     else if (rc == -ENOMEM)
@@ -136,7 +139,7 @@ static void on_decode(struct sherd_stepper *s, struct sherd_run *run)
 
 static void on_encode_old(struct sherd_stepper *s, struct sherd_run *run)
 {
-    struct sherd_bytes value = {NULL, run->op.found.size};
+    struct sherd_bytes value = {NULL, sherd_meta_coded_size(&run->op.found)};
     int rc = decode(s, run);
 
     value.data = run->decoded.value;
@@ -157,83 +160,64 @@ static void on_encode_old(struct sherd_stepper *s, struct sherd_run *run)
 /* False: what follows in the list must not be carried out. */
 static bool on_encode_new(struct sherd_stepper *s, struct sherd_run *run)
 {
-    if (sherd_shards_encode(&run->fresh, ecc_of(s, run), run->value) == 0) return true;
+    bool has_bytes = run->value.data || run->value.size == 0;
+
+    if (has_bytes && sherd_shards_encode(&run->fresh, ecc_of(s, run), run->value) == 0) return true;
     follow(s, run, SHERD_EVENT_REFUSED, SHERD_NO_MEMORY); /* nothing of it was sent */
     return false;
 }
 
-/* The new value as one piece: the caller's own bytes, or made here. */
-static bool keep_value(struct sherd_run *run, const struct sherd_new_value *v)
+/* What the operation has found. With want_value its bytes are in run->decoded. */
+static struct sherd_current current_of(const struct sherd_run *run)
 {
-    size_t size = v->head.size + v->tail.size;
-    struct sherd_bytes given = run->user->value;
-    uint8_t *made;
-
-    run->number = v->number;
-    run->value = v->head;
-    /* By its size too: an empty one that is appended may point anywhere. */
-    if (v->tombstone || (v->head.data == given.data && size == given.size)) return true;
-    made = malloc(size ? size : 1);
-    if (!made) return false;
-    if (v->head.size) memcpy(made, v->head.data, v->head.size);
-    if (v->tail.size) memcpy(made + v->head.size, v->tail.data, v->tail.size);
-    free(run->made);
-    run->made = made;
-    run->value = (struct sherd_bytes){made, size};
-    return true;
-}
-
-static void set_meta(struct sherd_run *run, const struct sherd_new_value *v)
-{
-    if (v->tombstone) {
-        run->op.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
-        if (run->user->kind == SHERD_OP_EVICT) run->op.meta.flags |= SHERD_META_EVICTED;
-        return;
-    }
-    run->op.meta = (struct sherd_meta){
-        .checksum = sherd_checksum(run->value.data, run->value.size),
-        .expires_ms = v->expires_ms,
-        .size = (uint32_t)run->value.size,
-    };
-    sherd_run_pack(run);
-}
-
-static void on_compute(struct sherd_stepper *s, struct sherd_run *run)
-{
-    struct sherd_operation *op = &run->op;
+    const struct sherd_operation *op = &run->op;
     struct sherd_current current = {
         .exists = op->exists,
         .version = sherd_version_of(op->version),
         .expires_ms = op->found.expires_ms,
         .ttl_ms = run->rules.ttl_ms,
     };
+
+    if (!op->want_value || !op->exists) return current;
+    current.bytes = sherd_coded_value(&op->found, run->decoded.value);
+    current.attributes = sherd_coded_attributes(&op->found, run->decoded.value);
+    if (op->found.flags & SHERD_META_LARGE)
+        current.chunks = (struct sherd_chunks_name){
+            op->found.checksum, sherd_meta_uploader(&op->found, op->version), op->found.size};
+    return current;
+}
+
+/* Makes the value to be written, or says why there is none. */
+static enum sherd_outcome compute(const struct sherd_stepper *s, struct sherd_run *run)
+{
+    struct sherd_current current = current_of(run);
     struct sherd_new_value value;
     enum sherd_outcome outcome;
 
-    if (op->want_value && op->exists) {
-        int rc = decode(s, run);
-        if (rc == -ENOMEM) {
-            follow(s, run, SHERD_EVENT_REFUSED, no_memory(run));
-            return;
-        }
-        if (rc < 0) {
-            follow(s, run, SHERD_EVENT_CORRUPT, SHERD_OK);
-            return;
-        }
-        current.bytes = (struct sherd_bytes){run->decoded.value, op->found.size};
+    if (!run->user) return SHERD_TIMEOUT;
+    outcome = sherd_compute(run->user, &current, s->peers->wall_ms, &value);
+    if (outcome != SHERD_OK) return outcome;
+    if (run->user->kind != SHERD_OP_TOUCH &&
+        sherd_rules_forbid(&run->rules, sherd_new_value_size(&value)))
+        return SHERD_TOO_BIG;
+    if (sherd_run_set_value(run, &value) < 0) return no_memory(run);
+    if (run->user->kind == SHERD_OP_TAKE && sherd_run_keep_found(run) < 0) return no_memory(run);
+    sherd_run_drop_decoded(run);
+    return SHERD_OK;
+}
+
+static void on_compute(struct sherd_stepper *s, struct sherd_run *run)
+{
+    const struct sherd_operation *op = &run->op;
+    int rc = op->want_value && op->exists && !sherd_meta_is_bare(&op->found) ? decode(s, run) : 0;
+    enum sherd_outcome outcome;
+
+    if (rc < 0 && rc != -ENOMEM) {
+        follow(s, run, SHERD_EVENT_CORRUPT, SHERD_OK);
+        return;
     }
-    outcome =
-        run->user ? sherd_compute(run->user, &current, s->peers->wall_ms, &value) : SHERD_TIMEOUT;
-    if (outcome == SHERD_OK && sherd_rules_forbid(&run->rules, value.head.size + value.tail.size))
-        outcome = SHERD_TOO_BIG;
-    if (outcome == SHERD_OK && !keep_value(run, &value)) outcome = no_memory(run);
-    if (outcome == SHERD_OK) {
-        sherd_run_drop_decoded(run);
-        set_meta(run, &value);
-        follow(s, run, SHERD_EVENT_COMPUTED, SHERD_OK);
-    } else {
-        follow(s, run, SHERD_EVENT_REFUSED, outcome);
-    }
+    outcome = rc == 0 ? compute(s, run) : no_memory(run);
+    follow(s, run, outcome == SHERD_OK ? SHERD_EVENT_COMPUTED : SHERD_EVENT_REFUSED, outcome);
 }
 
 static void on_resolved(void *context, uint64_t tag, enum sherd_outcome outcome)

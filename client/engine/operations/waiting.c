@@ -24,8 +24,10 @@ int sherd_waiting_add(struct sherd_waiting *w, struct sherd_op *op)
     if (!sherd_plan_of(op->kind).is_known || op->key.size == 0 || op->ns > UINT16_MAX ||
         op->key.size > w->key_bytes_max)
         return -EINVAL;
-    if (op->value.size > SHERD_VALUE_MAX) return -EMSGSIZE;
+    if (op->value.size > SHERD_VALUE_MAX || op->attributes.size > SHERD_ATTRIBUTES_MAX)
+        return -EMSGSIZE;
     if (op->value.size != 0 && !op->value.data) return -EINVAL;
+    if (op->attributes.size != 0 && !op->attributes.data) return -EINVAL;
     op->size = sherd_clock_now_us() + sherd_waiting_timeout_us(w, op); /* the deadline */
     op->internal = &end_of_list;
     if (!w->last) {

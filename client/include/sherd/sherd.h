@@ -105,6 +105,8 @@ enum sherd_op_kind {
                            theirs, and the others no room */
     /* For sherd_put_* and the servers; `large` says which upload. */
     SHERD_OP_JOIN,          /* `number` bytes in chunks become the value */
+    SHERD_OP_JOIN_CAS,      /* ... as by CAS */
+    SHERD_OP_JOIN_REPLACE,  /* ... as by REPLACE */
     SHERD_OP_SHUT,          /* afterwards, they never do */
     SHERD_OP_SHED,          /* for a cache's nodes: the parity of version `expect` may go */
     SHERD_OP_EVICT,         /* ... version `expect` goes, also if expired; `number`: its size */
@@ -175,6 +177,7 @@ struct sherd_op {
     uint64_t size;       /* LOOK, EXPLAIN: bytes of the value; GET that ends with TOO_BIG: too */
     uint64_t large;      /* not 0: the value is in chunks: sherd_get_begin(). JOIN, SHUT: set by who
                             asks */
+    uint64_t uploader;   /* with `large`: the client that wrote the chunks */
     int64_t number;      /* INCREMENT: the new value */
     uint8_t shards_held; /* writes: how many nodes are known to hold their shard */
     uint8_t shards_total;

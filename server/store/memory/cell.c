@@ -53,6 +53,11 @@ static size_t version_offset(const struct sherd_store_cell *c)
     return upper_offset(c) - ((c->flags & SHERD_CELL_VERSIONED) ? SHERD_CELL_BALLOT_BYTES : 0u);
 }
 
+static unsigned char *extension_of(struct sherd_store_cell *c)
+{
+    return expiry_of(c) + ((c->flags & SHERD_CELL_EXPIRES) ? SHERD_CELL_EXPIRY_BYTES : 0U);
+}
+
 static unsigned char *shard_of(struct sherd_store_cell *c)
 {
     return c->tail + key_offset(c) + c->key_size;
@@ -145,6 +150,7 @@ struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, ui
         .value_size = (uint16_t)e->meta.size,
         .shard_size = (uint16_t)size,
         .key_size = key.size & SHERD_CELL_KEY_MASK,
+        .is_extended = sherd_meta_is_extended(&e->meta),
         .meta_flags_upper = ((unsigned)e->meta.flags >> SHERD_CELL_HEAT_SHIFT) & 3U,
         .meta_flags = e->meta.flags & SHERD_CELL_META_FLAGS,
         .flags = flags_of(e, (framed && e->has_shard) || size > SHERD_SHARD_SMALL_MAX, wide),
@@ -158,6 +164,7 @@ struct sherd_store_cell *sherd_store_cell_of_entry(struct sherd_slabs *slabs, ui
     c = new_cell(slabs, partition, &shape, key, inline_bytes);
     if (!c) return NULL;
     if (c->flags & SHERD_CELL_EXPIRES) memcpy(expiry_of(c), &e->meta.expires_ms, 8);
+    sherd_meta_put_extension(extension_of(c), &e->meta);
     if (c->flags & SHERD_CELL_VERSIONED) write_ballot(c->tail + version_offset(c), e->version);
     if (c->flags & SHERD_CELL_WIDE) write_upper(c, &upper);
     sherd_copy_uncached(shard_of(c), e->shard.data, inline_bytes);
@@ -238,6 +245,9 @@ static struct sherd_bytes shard_view(struct sherd_store_cell *c)
 
 void sherd_store_cell_entry(struct sherd_store_cell *c, struct sherd_entry *out)
 {
+    struct sherd_bytes_reader extension =
+        sherd_bytes_read((struct sherd_bytes){extension_of(c), sherd_store_cell_extension_size(c)});
+
     out->ballot = ballot_of(c);
     out->version = ballot_of(c); /* to read back what was just written in parts is slow */
     if (c->flags & SHERD_CELL_VERSIONED) out->version = read_ballot(c->tail + version_offset(c));
@@ -247,6 +257,7 @@ void sherd_store_cell_entry(struct sherd_store_cell *c, struct sherd_entry *out)
     out->meta.size = WHOLE(c, value_size);
     out->meta.flags = (uint8_t)((c->meta_flags & SHERD_CELL_META_FLAGS) |
                                 c->meta_flags_upper << SHERD_CELL_HEAT_SHIFT);
+    sherd_meta_take_extension(&extension, c->is_extended, &out->meta);
     out->committed = (c->flags & SHERD_CELL_COMMITTED) != 0;
     out->shown = (c->flags & SHERD_CELL_SHOWN) != 0;
     out->has_shard = (c->flags & SHERD_CELL_SHARD) != 0;

@@ -9,7 +9,7 @@
 
 #include <zmq.h>
 
-#include "coord/base/record.h"
+#include "coord/base/meta_extension.h"
 #include "server/store/memory/slabs.h"
 
 enum sherd_store_cell_flags {
@@ -33,12 +33,14 @@ struct sherd_store_cell {
     uint64_t checksum;
     uint32_t crc;
     uint16_t epoch, value_size, shard_size; /* the lower half */
-    uint16_t key_size : 13;
+    uint16_t key_size : 12;
+    uint16_t is_extended : 1;      /* there is an extension (meta_extension.h) */
     uint16_t is_expired : 1;       /* by the store's expire() */
     uint16_t meta_flags_upper : 2; /* the two highest of the value's flags */
     uint8_t meta_flags;            /* the others, and above them SHERD_CELL_HEAT */
     uint8_t flags;
-    unsigned char tail[]; /* those that there are of: frame, expiry, version, upper, key, shard */
+    /* Those that there are of: frame, expiry, extension, version, upper, key, shard. */
+    unsigned char tail[];
 };
 
 enum {
@@ -46,21 +48,27 @@ enum {
     SHERD_CELL_FRAME_BYTES = SHERD_CELL_FRAME_AT + sizeof(zmq_msg_t),
     SHERD_CELL_HEAT_SHIFT = 6, /* two bits; so many flags are beside it */
     SHERD_CELL_META_FLAGS = 63,
-    SHERD_CELL_KEY_MASK = 0x1fff,
+    SHERD_CELL_KEY_MASK = 0xfff,
     SHERD_CELL_EXPIRY_BYTES = 8,
     SHERD_CELL_BALLOT_BYTES = 20,
     SHERD_CELL_UPPER_BYTES = sizeof(struct sherd_store_cell_upper),
     SHERD_CELL_HEADER_BYTES_MAX = offsetof(struct sherd_store_cell, tail) + SHERD_CELL_FRAME_BYTES +
                                   SHERD_CELL_EXPIRY_BYTES + SHERD_CELL_BALLOT_BYTES +
-                                  SHERD_CELL_UPPER_BYTES,
+                                  SHERD_CELL_UPPER_BYTES + SHERD_META_EXTENSION_BYTES_MAX,
     SHERD_CELL_MALLOC_BYTES = 8, /* what the allocator keeps beside each piece */
     SHERD_CELL_ZMQ_BYTES = 128,  /* what ZeroMQ keeps beside the bytes of a frame, about */
 };
+
+static inline size_t sherd_store_cell_extension_size(const struct sherd_store_cell *c)
+{
+    return c->is_extended ? sherd_meta_extension_size_for(c->meta_flags) : 0;
+}
 
 static inline struct sherd_bytes sherd_store_cell_key(const struct sherd_store_cell *c)
 {
     size_t at = ((c->flags & SHERD_CELL_FRAMED) ? SHERD_CELL_FRAME_BYTES : 0u) +
                 ((c->flags & SHERD_CELL_EXPIRES) ? SHERD_CELL_EXPIRY_BYTES : 0u) +
+                sherd_store_cell_extension_size(c) +
                 ((c->flags & SHERD_CELL_VERSIONED) ? SHERD_CELL_BALLOT_BYTES : 0u) +
                 ((c->flags & SHERD_CELL_WIDE) ? SHERD_CELL_UPPER_BYTES : 0u);
 

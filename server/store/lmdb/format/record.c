@@ -14,7 +14,8 @@ enum entry_flags {
     ELSEWHERE = 8, /* the shard: its id is here */
     HAS_VERSION = 16,
     EXPIRES = 32,
-    ENTRY_FLAGS = 63,
+    EXTENDED = 64,
+    ENTRY_FLAGS = 127,
 };
 
 void sherd_stored_db_key(struct sherd_stored_name name, uint8_t out[SHERD_STORED_DB_KEY_BYTES])
@@ -183,6 +184,7 @@ static uint64_t take_entry(struct sherd_bytes_reader *in, struct sherd_entry *e)
         sherd_bytes_require(in, e->meta.expires_ms != 0);
     }
     e->meta.size = sherd_bytes_take_u32(in);
+    sherd_meta_take_extension(in, (flags & EXTENDED) != 0, &e->meta);
     e->crc = sherd_bytes_take_u32(in);
     return take_shard(in, flags, e);
 }
@@ -219,13 +221,14 @@ static uint8_t flags_of(const struct sherd_entry *e, uint64_t shard_id)
 
     return (uint8_t)((e->committed ? COMMITTED : 0) | (e->shown ? SHOWN : 0) |
                      (e->has_shard ? HAS_SHARD : 0) | (shard_id != 0 ? ELSEWHERE : 0) |
-                     (versioned ? HAS_VERSION : 0) | (e->meta.expires_ms != 0 ? EXPIRES : 0));
+                     (versioned ? HAS_VERSION : 0) | (e->meta.expires_ms != 0 ? EXPIRES : 0) |
+                     (sherd_meta_is_extended(&e->meta) ? EXTENDED : 0));
 }
 
 static size_t entry_bytes(const struct sherd_entry *e, uint64_t shard_id)
 {
     uint8_t flags = flags_of(e, shard_id);
-    size_t size = 2 + SHERD_STORED_BALLOT_BYTES + 8 + 4 + 4;
+    size_t size = 2 + SHERD_STORED_BALLOT_BYTES + 8 + 4 + 4 + sherd_meta_extension_size(&e->meta);
 
     if (flags & HAS_VERSION) size += SHERD_STORED_BALLOT_BYTES;
     if (flags & EXPIRES) size += 8;
@@ -244,6 +247,7 @@ static uint8_t *put_entry(uint8_t *at, const struct sherd_entry *e, uint64_t sha
     at = sherd_bytes_put_u64(at, e->meta.checksum);
     if (flags & EXPIRES) at = sherd_bytes_put_u64(at, e->meta.expires_ms);
     at = sherd_bytes_put_u32(at, e->meta.size);
+    at = sherd_meta_put_extension(at, &e->meta);
     at = sherd_bytes_put_u32(at, e->crc);
     if (!(flags & HAS_SHARD)) return at;
     at = sherd_bytes_put_u32(at, (uint32_t)e->shard.size);

@@ -21,8 +21,7 @@
 #ifndef SHERD_SERVER_STORE_LMDB_FORMAT_RECORD_H
 #define SHERD_SERVER_STORE_LMDB_FORMAT_RECORD_H
 
-#include "coord/base/bytes.h"
-#include "coord/base/record.h"
+#include "coord/base/meta_extension.h"
 
 enum {
     /* A shard in its record is written three times: by PREPARE, by COMMIT, and when it is merged. A
@@ -33,8 +32,8 @@ enum {
     SHERD_STORED_SEGMENT_KEY_BYTES = SHERD_STORED_NUMBERED_KEY_BYTES + 2, /* at most */
     SHERD_STORED_CRC_BYTES = 4,
     SHERD_STORED_BALLOT_BYTES = 20,
-    SHERD_STORED_ENTRY_BYTES_MAX =
-        2 + 2 * SHERD_STORED_BALLOT_BYTES + 8 + 8 + 4 + 4 + 4 + SHERD_STORED_INLINE_MAX,
+    SHERD_STORED_ENTRY_BYTES_MAX = 2 + 2 * SHERD_STORED_BALLOT_BYTES + 8 + 8 + 4 + 4 + 4 +
+                                   SHERD_META_EXTENSION_BYTES_MAX + SHERD_STORED_INLINE_MAX,
     SHERD_STORED_RECORD_BYTES_MAX = 2 + SHERD_KEY_BYTES_MAX + 2 + 2 * SHERD_STORED_BALLOT_BYTES +
                                     SHERD_ENTRIES_MAX * SHERD_STORED_ENTRY_BYTES_MAX,
 };
