@@ -64,9 +64,15 @@ enum cli_option {
     CLI_TIER,
     CLI_MIN_SHARDS,
     CLI_LOST,
+    CLI_ATTR,
 };
 
 #define CLI_TAKES(option) (UINT64_C(1) << CLI_##option)
+
+struct cli_attributes {
+    size_t size;
+    char bytes[SHERD_ATTRIBUTES_MAX]; /* see sherd/attributes.h */
+};
 
 struct cli_options {
     bool json, help, version, watch, accept_loss, gateway, purge, existing, lost;
@@ -79,6 +85,7 @@ struct cli_options {
     uint64_t ttl_ms, limit, wait_s, default_ttl_s;
     uint64_t nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
+    struct cli_attributes attributes;
 };
 
 /* ---- Commands ---- */
@@ -120,6 +127,9 @@ void cli_options_print(FILE *out, uint64_t options);
 
 /* What --ttl says, for the library: 0 when it is not given. */
 uint64_t cli_ttl_ms(const struct cli *cli);
+
+/* What all --attr options say, for the library. */
+struct sherd_bytes cli_attributes(const struct cli *cli);
 
 /* Decimal numbers with an optional '-' or '+'. 0, or an exit code; `what` names it in the report.
  */

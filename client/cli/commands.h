@@ -9,8 +9,10 @@ extern const struct cli_command cli_cluster_up, cli_cluster_down, cli_cluster_li
 extern const struct cli_command cli_cluster_kill, cli_cluster_start, cli_cluster_wipe;
 /* writes.c */
 extern const struct cli_command cli_set, cli_mset, cli_cas, cli_incr, cli_append, cli_del;
+extern const struct cli_command cli_prepend, cli_touch, cli_expire;
 /* reads.c */
 extern const struct cli_command cli_get, cli_mget, cli_exists, cli_ttl, cli_explain;
+extern const struct cli_command cli_take, cli_attrs;
 /* txn.c */
 extern const struct cli_command cli_txn;
 /* undecided.c */

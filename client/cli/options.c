@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <limits.h>
+#include <sherd/attributes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +15,7 @@ enum kind {
     PATH, /* a text in which a leading '~' is the home folder */
     NUMBER,
     SIZE,
+    ATTRIBUTE, /* NAME=VALUE; each use of the option adds one */
     /* Durations, by the unit of a bare number and of the row's limits. */
     MILLISECONDS,
     SECONDS,       /* kept in milliseconds */
@@ -106,6 +108,8 @@ static const struct row {
     [CLI_MIN_SHARDS] = {"min-shards", NUMBER, FIELD(min_shards), 0, SHERD_SLOTS_MAX, "N",
                         "refuse a write that would have fewer shards; 0: the default"},
     [CLI_LOST] = {"lost", FLAG, FIELD(lost), 0, 0, "", "only the keys whose values are lost"},
+    [CLI_ATTR] = {"attr", ATTRIBUTE, FIELD(attributes), 0, 0, "NAME=VALUE",
+                  "store this attribute with the value; may be repeated"},
 };
 /* clang-format on */
 
@@ -187,6 +191,28 @@ static int parse_path(const struct cli *cli, const struct row *row, const char *
     return 0;
 }
 
+static int parse_attribute(const struct cli *cli, const char *text, struct cli_attributes *out)
+{
+    char name[UINT8_MAX + 1];
+    size_t name_size = strcspn(text, "=");
+    int rc;
+
+    if (text[name_size] != '=' || name_size == 0 || name_size >= sizeof(name))
+        return cli_fail(cli, CLI_USAGE,
+                        "--attr must be NAME=VALUE, with a name of 1 to 255 bytes, not '%.60s'",
+                        text);
+    memcpy(name, text, name_size);
+    name[name_size] = '\0';
+    text += name_size + 1;
+    rc = sherd_attributes_add(out->bytes, sizeof(out->bytes), &out->size, name,
+                              (struct sherd_bytes){text, strlen(text)});
+    if (rc == -EEXIST) return cli_fail(cli, CLI_USAGE, "--attr names '%.60s' twice", name);
+    if (rc < 0)
+        return cli_fail(cli, CLI_USAGE, "the attributes take more than %d bytes, with 3 for each",
+                        SHERD_ATTRIBUTES_MAX);
+    return 0;
+}
+
 static int take(struct cli *cli, const struct row *row, const char *text)
 {
     void *field = (char *)&cli->options + row->field;
@@ -202,6 +228,7 @@ static int take(struct cli *cli, const struct row *row, const char *text)
     case SECONDS:
     case WHOLE_SECONDS: return parse_duration(cli, row, text, field);
     case SIZE: return parse_size(cli, row, text, field);
+    case ATTRIBUTE: return parse_attribute(cli, text, field);
     case NUMBER:
         snprintf(what, sizeof(what), "--%s", row->name);
         code = cli_number(cli, what, text, (int64_t)row->min, (int64_t)row->max, &number);
@@ -326,6 +353,11 @@ void cli_options_print(FILE *out, uint64_t options)
         snprintf(left, sizeof(left), "--%s %s", rows[i].name, rows[i].argument);
         fprintf(out, "  %-22s %s\n", left, rows[i].help);
     }
+}
+
+struct sherd_bytes cli_attributes(const struct cli *cli)
+{
+    return (struct sherd_bytes){cli->options.attributes.bytes, cli->options.attributes.size};
 }
 
 uint64_t cli_ttl_ms(const struct cli *cli)

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sherd/async.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -74,6 +75,10 @@ static uint64_t size_of(FILE *file)
 static int begin_upload(const struct cli *cli, struct cli_session *s, struct sherd_bytes key,
                         struct storing *st)
 {
+    const struct sherd_op write = {.kind = SHERD_OP_SET,
+                                   .key = key,
+                                   .ttl_ms = cli_ttl_ms(cli),
+                                   .attributes = cli_attributes(cli)};
     size_t size = SHERD_VALUE_MAX + 1;
     void *first = malloc(size);
     int rc;
@@ -81,8 +86,11 @@ static int begin_upload(const struct cli *cli, struct cli_session *s, struct she
     if (first == NULL) return -ENOMEM;
     size = read_part(st, first, size);
     st->begun_ms = cli_now_ms();
-    rc = sherd_put_begin(s->client, key, cli_ttl_ms(cli), (uint32_t)cli->options.timeout_ms,
-                         &st->upload);
+    if (write.attributes.size == 0)
+        rc = sherd_put_begin(s->client, key, write.ttl_ms, (uint32_t)cli->options.timeout_ms,
+                             &st->upload);
+    else
+        rc = sherd_put_open(s->client, &write, (uint32_t)cli->options.timeout_ms, &st->upload);
     if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
     free(first);
     return rc;

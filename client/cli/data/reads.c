@@ -1,6 +1,7 @@
-/* reads.c - get, mget, exists, ttl, explain. */
+/* reads.c - get, take, mget, exists, ttl, attrs, explain. */
 #include <errno.h>
 #include <limits.h>
+#include <sherd/attributes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -8,7 +9,7 @@
 #include "client/cli/data/large.h"
 #include "coord/base/quorum.h"
 
-/* What each command does with a finished operation whose outcome is OK. */
+/* What each command does with a finished operation that has found a value. */
 typedef int show_result(const struct cli *cli, const struct cli_session *s,
                         const struct sherd_op *op);
 
@@ -22,8 +23,9 @@ static int read_key(const struct cli *cli, enum sherd_op_kind kind, show_result 
     if (code != 0) return code;
     code = cli_session_run(cli, &session, &op);
     if (code == 0) {
-        code = op.outcome == SHERD_OK ? show(cli, &session, &op)
-                                      : cli_session_fail(cli, &session, &op);
+        bool is_found = op.outcome == SHERD_OK || op.large != 0; /* without its bytes */
+
+        code = is_found ? show(cli, &session, &op) : cli_session_fail(cli, &session, &op);
         sherd_value_fini(&op.result);
     }
     cli_session_close(&session);
@@ -39,6 +41,21 @@ static int64_t left_ms_of(const struct cli_session *s, const struct sherd_op *op
     return op->result.expires_ms > now_ms ? (int64_t)(op->result.expires_ms - now_ms) : 0;
 }
 
+static json_t *json_of_attributes(struct sherd_bytes attributes)
+{
+    json_t *out = json_array();
+    struct sherd_bytes name, value;
+
+    while (sherd_attributes_next(&attributes, &name, &value)) {
+        json_t *attribute = json_object();
+
+        cli_json_bytes(attribute, "name", name);
+        cli_json_bytes(attribute, "value", value);
+        json_array_append_new(out, attribute);
+    }
+    return out;
+}
+
 static json_t *json_of(const struct cli_session *s, const struct sherd_op *op, uint64_t size)
 {
     char version[SHERD_VERSION_TEXT_SIZE];
@@ -46,10 +63,12 @@ static json_t *json_of(const struct cli_session *s, const struct sherd_op *op, u
     json_t *out;
 
     sherd_version_format(op->result.version, version);
-    out = json_pack("{s:s, s:s, s:I}", "outcome", sherd_outcome_name(op->outcome), "version",
-                    version, "size", (json_int_t)size);
+    out = json_pack("{s:s, s:s, s:I}", "outcome", sherd_outcome_name(SHERD_OK), "version", version,
+                    "size", (json_int_t)size);
     cli_json_bytes(out, "key", op->key);
     json_object_set_new(out, "ttl_ms", left_ms < 0 ? json_null() : json_integer(left_ms));
+    if (op->kind == SHERD_OP_GET || op->kind == SHERD_OP_TAKE)
+        json_object_set_new(out, "attributes", json_of_attributes(op->result.attributes));
     return out;
 }
 
@@ -142,6 +161,15 @@ static int run_get(struct cli *cli)
     return code;
 }
 
+/* ---- take ---- */
+
+static int show_take(const struct cli *cli, const struct cli_session *s, const struct sherd_op *op)
+{
+    return show_get(cli, s, op, (struct cli_range){0, UINT64_MAX});
+}
+
+static int run_take(struct cli *cli) { return read_key(cli, SHERD_OP_TAKE, show_take); }
+
 /* ---- mget ---- */
 
 enum { KEYS_AT_ONCE = 64 }; /* their values are in memory together */
@@ -206,7 +234,7 @@ static int run_mget(struct cli *cli)
     return result;
 }
 
-/* ---- exists, ttl ---- */
+/* ---- exists, ttl, attrs ---- */
 
 static int show_exists(const struct cli *cli, const struct cli_session *s,
                        const struct sherd_op *op)
@@ -227,6 +255,19 @@ static int show_ttl(const struct cli *cli, const struct cli_session *s, const st
         puts("never");
     else
         printf("%lld.%03lld\n", (long long)left_ms / 1000, (long long)left_ms % 1000);
+    return CLI_OK;
+}
+
+static int show_attrs(const struct cli *cli, const struct cli_session *s, const struct sherd_op *op)
+{
+    struct sherd_bytes rest = op->result.attributes, name, value;
+    char shown[CLI_SHOWN_SIZE];
+
+    if (cli->options.json) return cli_print_json(json_of(s, op, op->size));
+    while (sherd_attributes_next(&rest, &name, &value)) {
+        printf("%s=", cli_show(shown, name, name.size));
+        puts(cli_show(shown, value, SHERD_KEY_MAX));
+    }
     return CLI_OK;
 }
 
@@ -364,6 +405,8 @@ static int run_exists(struct cli *cli) { return read_key(cli, SHERD_OP_LOOK, sho
 
 static int run_ttl(struct cli *cli) { return read_key(cli, SHERD_OP_LOOK, show_ttl); }
 
+static int run_attrs(struct cli *cli) { return read_key(cli, SHERD_OP_GET, show_attrs); }
+
 static int run_explain(struct cli *cli) { return read_key(cli, SHERD_OP_EXPLAIN, show_explain); }
 
 const struct cli_command cli_get = {
@@ -380,6 +423,18 @@ const struct cli_command cli_get = {
     .words_min = 1,
     .words_max = 1,
     .run = run_get,
+};
+
+const struct cli_command cli_take = {
+    .name = "take",
+    .arguments = "KEY",
+    .summary = "prints a value and deletes it, in one step",
+    .help = "Of several that take one value, only one gets it. Exit code 1: no value.\n"
+            "A value above 4 MiB is refused, and stays.\n\n"
+            "  sherd take ticket\n",
+    .words_min = 1,
+    .words_max = 1,
+    .run = run_take,
 };
 
 const struct cli_command cli_mget = {
@@ -422,6 +477,19 @@ const struct cli_command cli_ttl = {
     .words_min = 1,
     .words_max = 1,
     .run = run_ttl,
+};
+
+const struct cli_command cli_attrs = {
+    .name = "attrs",
+    .arguments = "KEY",
+    .summary = "the attributes of a value, one NAME=VALUE a line",
+    .help = "A line shows the first 1024 bytes of an attribute; --json has all of them.\n\n"
+            "  sherd set page '<p>Hello' --attr content-type=text/html\n"
+            "  sherd attrs page\n",
+    .only_reads = true,
+    .words_min = 1,
+    .words_max = 1,
+    .run = run_attrs,
 };
 
 const struct cli_command cli_explain = {

@@ -1,4 +1,4 @@
-/* writes.c - set, mset, cas, incr, append, del. */
+/* writes.c - set, mset, cas, incr, append, prepend, touch, expire, del. */
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -19,7 +19,7 @@ static int print_written(const struct cli *cli, const struct sherd_op *op)
         cli_json_bytes(out, "key", op->key);
         if (op->kind == SHERD_OP_INCREMENT)
             json_object_set_new(out, "number", json_integer(op->number));
-        if (op->kind == SHERD_OP_APPEND)
+        if (op->kind == SHERD_OP_APPEND || op->kind == SHERD_OP_PREPEND)
             json_object_set_new(out, "size", json_integer((json_int_t)op->size));
         return cli_print_json(out);
     }
@@ -56,6 +56,7 @@ static int write_key(const struct cli *cli, struct sherd_op *op)
     if (code == 0) code = cli_session_open(cli, CLI_TIMEOUT_MS, &session);
     if (code != 0) return code;
     op->ttl_ms = cli_ttl_ms(cli);
+    op->attributes = cli_attributes(cli);
     code = cli_session_run(cli, &session, op);
     if (code == 0 && op->kind == SHERD_OP_REMOVE && op->outcome == SHERD_LOST) {
         *op = (struct sherd_op){.kind = SHERD_OP_DELETE, .key = op->key}; /* it does not look */
@@ -155,6 +156,7 @@ static int run_mset(struct cli *cli)
     for (int i = 0; code == 0 && i < count; i++) {
         ops[i].kind = SHERD_OP_SET;
         ops[i].ttl_ms = cli_ttl_ms(cli);
+        ops[i].attributes = cli_attributes(cli);
         ops[i].value = (struct sherd_bytes){cli->words[2 * i + 1], strlen(cli->words[2 * i + 1])};
         code = cli_key(cli, cli->words[2 * i], &ops[i].key);
     }
@@ -170,6 +172,18 @@ static int run_mset(struct cli *cli)
 static int run_append(struct cli *cli)
 {
     return write_value(cli, &(struct sherd_op){.kind = SHERD_OP_APPEND}, 1);
+}
+
+static int run_prepend(struct cli *cli)
+{
+    return write_value(cli, &(struct sherd_op){.kind = SHERD_OP_PREPEND}, 1);
+}
+
+static int run_touch(struct cli *cli)
+{
+    if (cli_ttl_ms(cli) == 0)
+        return cli_fail(cli, CLI_USAGE, "--ttl is missing: give a time such as 1h, or 0 for never");
+    return write_key(cli, &(struct sherd_op){.kind = SHERD_OP_TOUCH});
 }
 
 static int run_cas(struct cli *cli)
@@ -211,9 +225,9 @@ const struct cli_command cli_set = {
         "happened is never repeated: the exit code is 4, and reading the key shows which it was.\n"
         "Without --ttl it expires as its namespace says: never, unless --default-ttl was given.\n\n"
         "  sherd set greeting 'Good morning'\n"
-        "  sherd set photo --file photo.jpg --ttl 1h\n"
+        "  sherd set photo --file photo.jpg --ttl 1h --attr content-type=image/jpeg\n"
         "  tar c src | sherd set src.tar -\n",
-    .options = CLI_TAKES(FILE) | CLI_TAKES(TTL),
+    .options = CLI_TAKES(FILE) | CLI_TAKES(TTL) | CLI_TAKES(ATTR),
     .words_min = 1,
     .words_max = 2,
     .run = run_set,
@@ -226,7 +240,7 @@ const struct cli_command cli_mset = {
     .help = "All on their way at once. Some may fail and others not: the exit code is that of the\n"
             "first that did. With 'sherd txn' it is all or nothing.\n\n"
             "  sherd mset first 1 second 2 third 3\n",
-    .options = CLI_TAKES(TTL),
+    .options = CLI_TAKES(TTL) | CLI_TAKES(ATTR),
     .words_min = 2,
     .words_max = INT_MAX,
     .run = run_mset,
@@ -241,7 +255,7 @@ const struct cli_command cli_cas = {
             "The value has 4 MiB at most.\n\n"
             "  sherd cas lock none \"$(hostname)\"\n"
             "  sherd cas counter 1-18f2ab34c1d0000-9d2c01aa77e3b5f0 8\n",
-    .options = CLI_TAKES(FILE) | CLI_TAKES(TTL),
+    .options = CLI_TAKES(FILE) | CLI_TAKES(TTL) | CLI_TAKES(ATTR),
     .words_min = 2,
     .words_max = 3,
     .run = run_cas,
@@ -273,6 +287,43 @@ const struct cli_command cli_append = {
     .words_min = 1,
     .words_max = 2,
     .run = run_append,
+};
+
+const struct cli_command cli_prepend = {
+    .name = "prepend",
+    .arguments = "KEY VALUE | KEY --file FILE | KEY -",
+    .summary = "adds bytes at the beginning of the value",
+    .help = "No value counts as an empty one. It expires as before unless --ttl is given.\n"
+            "With what is added it has 4 MiB at most.\n\n"
+            "  sherd prepend log 'the newest line'\n",
+    .options = CLI_TAKES(FILE) | CLI_TAKES(TTL),
+    .words_min = 1,
+    .words_max = 2,
+    .run = run_prepend,
+};
+
+const struct cli_command cli_touch = {
+    .name = "touch",
+    .arguments = "KEY --ttl TIME",
+    .summary = "gives a value a new expiry",
+    .help = "The value and its attributes stay, under a new version. Exit code 1: no value.\n\n"
+            "  sherd touch session --ttl 30min\n"
+            "  sherd touch session --ttl 0\n",
+    .options = CLI_TAKES(TTL),
+    .words_min = 1,
+    .words_max = 1,
+    .run = run_touch,
+};
+
+const struct cli_command cli_expire = {
+    .name = "expire",
+    .arguments = "KEY --ttl TIME",
+    .summary = "another name for 'touch'",
+    .help = "  sherd expire session --ttl 30min\n",
+    .options = CLI_TAKES(TTL),
+    .words_min = 1,
+    .words_max = 1,
+    .run = run_touch,
 };
 
 const struct cli_command cli_del = {
