@@ -23,7 +23,9 @@ static void pack(struct sherd_run *run)
 
 int sherd_run_set_value(struct sherd_run *run, const struct sherd_new_value *value)
 {
-    bool is_callers = value->head.data == run->user->value.data;
+    struct sherd_bytes given = run->user->value;
+    /* By its size too: an empty one that is appended may point anywhere. */
+    bool is_callers = value->head.data == given.data && value->head.size == given.size;
     int rc;
 
     free(run->made);
