@@ -171,10 +171,8 @@ bool sherd_client_is_key(struct sherd_bytes key)
 
 int sherd_submit(struct sherd_client *c, struct sherd_op *op)
 {
-    bool is_internal = op->kind >= SHERD_OP_JOIN;
-
-    return is_internal || !sherd_client_is_key(op->key) ? -EINVAL
-                                                        : sherd_engine_submit(c->engine, op);
+    if (!sherd_op_kind_is_public(op->kind) || !sherd_client_is_key(op->key)) return -EINVAL;
+    return sherd_engine_submit(c->engine, op);
 }
 
 int sherd_poll(struct sherd_client *c, int timeout_ms)

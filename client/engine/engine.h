@@ -19,6 +19,7 @@
 #include "client/engine/caller.h"
 #include "client/engine/readiness.h"
 #include "client/net/stats.h"
+#include "client/value/kinds.h"
 #include "coord/map/map.h"
 #include "coord/wire/message.h"
 

@@ -76,7 +76,7 @@ static bool is_as_read(const struct sherd_transaction_task *task,
 static enum sherd_outcome check_state(const struct sherd_op *op,
                                       const struct sherd_current *current)
 {
-    switch (op->kind) {
+    switch ((int)op->kind) {
     case SHERD_OP_CAS:
     case SHERD_OP_JOIN_CAS:
         if (current->exists) return is_expected(op, current) ? SHERD_OK : SHERD_CONFLICT;
@@ -173,7 +173,7 @@ enum sherd_outcome sherd_compute(const struct sherd_op *op, const struct sherd_c
         out->chunks = (struct sherd_chunks_name){.stamp = op->large, .size = (uint32_t)op->number};
         return SHERD_OK;
     }
-    switch (op->kind) {
+    switch ((int)op->kind) {
     case SHERD_OP_DELETE:
     case SHERD_OP_REMOVE:
     case SHERD_OP_TAKE:

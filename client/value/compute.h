@@ -4,6 +4,7 @@
 
 #include <sherd/sherd.h>
 
+#include "client/value/kinds.h"
 #include "coord/operation/operation.h"
 
 static inline struct sherd_ballot sherd_ballot_of(struct sherd_version v)

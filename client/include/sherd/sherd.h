@@ -100,21 +100,6 @@ enum sherd_op_kind {
     SHERD_OP_TOUCH,     /* gives the value a new expiry; conditions and outcomes as of REMOVE */
     SHERD_OP_PREPEND,   /* as APPEND, but at the beginning */
     SHERD_OP_TAKE,      /* REMOVE, and `result` has the value that was deleted */
-    SHERD_OP_FINISH,    /* decide what is undecided under the key (the sweep) */
-    SHERD_OP_REPAIR,    /* ... and give every reachable holder its shard; FULL: a write quorum has
-                           theirs, and the others no room */
-    /* For sherd_put_* and the servers; `large` says which upload. */
-    SHERD_OP_JOIN,          /* `number` bytes in chunks become the value */
-    SHERD_OP_JOIN_CAS,      /* ... as by CAS */
-    SHERD_OP_JOIN_REPLACE,  /* ... as by REPLACE */
-    SHERD_OP_SHUT,          /* afterwards, they never do */
-    SHERD_OP_SHED,          /* for a cache's nodes: the parity of version `expect` may go */
-    SHERD_OP_EVICT,         /* ... version `expect` goes, also if expired; `number`: its size */
-    SHERD_OP_REPAIR_VOTERS, /* REPAIR, but learners are left to their rebuild */
-    /* The library's own, for sherd_txn_*. */
-    SHERD_OP_TXN_SET,
-    SHERD_OP_TXN_DELETE,
-    SHERD_OP_TXN_END, /* for who waits for one: SHUT of its record, which gives way to rivals */
 };
 
 enum sherd_slot_state {

@@ -1,0 +1,44 @@
+/* kinds.h - the kinds of operation that only the library and the servers use.
+ *
+ * They continue enum sherd_op_kind of sherd.h. The engine takes them, and sherd_submit() refuses
+ * them. */
+#ifndef SHERD_CLIENT_VALUE_KINDS_H
+#define SHERD_CLIENT_VALUE_KINDS_H
+
+#include <sherd/sherd.h>
+
+#define SHERD_OP_INTERNAL(index) ((enum sherd_op_kind)(SHERD_OP_TAKE + 1 + (index)))
+
+/* Decides what is undecided under the key. */
+#define SHERD_OP_FINISH SHERD_OP_INTERNAL(0)
+/* As FINISH, and gives every reachable holder its shard. FULL means that a write quorum has theirs,
+ * and the others have no free space. */
+#define SHERD_OP_REPAIR SHERD_OP_INTERNAL(1)
+/* As REPAIR, but learners are left to their rebuild. */
+#define SHERD_OP_REPAIR_VOTERS SHERD_OP_INTERNAL(2)
+
+/* The `number` bytes in the chunks of the upload `large` become the value, as by SET, CAS or
+ * REPLACE. */
+#define SHERD_OP_JOIN         SHERD_OP_INTERNAL(3)
+#define SHERD_OP_JOIN_CAS     SHERD_OP_INTERNAL(4)
+#define SHERD_OP_JOIN_REPLACE SHERD_OP_INTERNAL(5)
+/* After this, the upload `large` can never become the value. */
+#define SHERD_OP_SHUT SHERD_OP_INTERNAL(6)
+
+/* Lets a cache's nodes drop the parity of the version `expect`. */
+#define SHERD_OP_SHED SHERD_OP_INTERNAL(7)
+/* Deletes the version `expect` from a cache, even if it has expired. `number` is its size. */
+#define SHERD_OP_EVICT SHERD_OP_INTERNAL(8)
+
+/* The steps of a transaction. `context` points to a struct sherd_transaction_task. */
+#define SHERD_OP_TXN_SET    SHERD_OP_INTERNAL(9)
+#define SHERD_OP_TXN_DELETE SHERD_OP_INTERNAL(10)
+/* A SHUT of a decision record by one who waits for it. It gives way to others who do the same. */
+#define SHERD_OP_TXN_END SHERD_OP_INTERNAL(11)
+
+static inline bool sherd_op_kind_is_public(enum sherd_op_kind kind)
+{
+    return (unsigned)kind < SHERD_OP_INTERNAL(0);
+}
+
+#endif
