@@ -125,7 +125,11 @@ static int write_many(struct gateway_batch *b)
     for (struct gateway_slot *slot = b->slots; rc == 0 && slot < b->slots + b->slot_count; slot++) {
         if (slot->need != GATEWAY_NEED_NOTHING) rc = sherd_txn_expect(b->txn, &slot->read);
         if (rc < 0 || !must_write(slot)) continue;
-        rc = slot->item.is_large ? -EMSGSIZE : sherd_txn_write(b->txn, describe_write(slot));
+        if (slot->item.is_large) return -EMSGSIZE;
+        /* A transaction changes an expiry by writing the value again, so it must have been read. */
+        if (!slot->item.has_new_value && slot->item.exists && slot->need != GATEWAY_NEED_VALUE)
+            return -EINVAL;
+        rc = sherd_txn_write(b->txn, describe_write(slot));
     }
     return rc < 0 ? rc : sherd_txn_submit(b->txn, on_committed, b);
 }
@@ -201,7 +205,10 @@ static enum sherd_outcome run_jobs(struct gateway_batch *b)
         job->now_ms = now_ms;
         outcome = run_job(b, job);
         has_changes |= job->has_changed;
-        is_closed = job->needs_version && job->has_changed;
+        /* If a job was expected to overwrite the key and did not, those behind it need a read. */
+        is_closed = job->has_changed
+                        ? job->needs_version
+                        : b->job_count > 1 && job->keys[0].need == GATEWAY_NEED_NOTHING;
     }
     return outcome;
 }
