@@ -1,7 +1,8 @@
 #!/bin/sh
 # demo.sh - sherd in a few minutes, from nothing: builds it, stores real files on six servers at
 # 4+2, kills two, reads everything back, starts the two with empty disks, watches them being rebuilt,
-# kills two others, and reads everything back again.
+# kills two others, and reads everything back again. On the way it shares keys between Redis,
+# memcached and HTTP clients through the gateway.
 #
 #   client/demo.sh
 #
@@ -59,7 +60,8 @@ build_it() {
     if pkg-config --exists cmocka; then tests=ON; else tests=OFF; fi
     mkdir -p build
     { cmake --preset "$preset" -Wno-dev -DBUILD_TESTING=$tests &&
-        cmake --build --preset "$preset" --target sherd_cli sherd_server; } >build/demo.log 2>&1 || {
+        cmake --build --preset "$preset" --target sherd_cli sherd_server sherd_gateway
+    } >build/demo.log 2>&1 || {
         tail -n 30 build/demo.log
         return 1
     }
@@ -82,7 +84,7 @@ start_cluster() {
     for _ in 1 2 3 4 5; do
         port=$((10000 + $(od -An -N2 -tu2 /dev/urandom) % 20000))
         if "$sherd" cluster up --nodes 6 --code 4+2 --dir "$work/cluster" --base-port $port \
-            2>"$work/error"; then
+            --gateway 2>"$work/error"; then
             return 0
         fi
         cat "$work/error" >&2
@@ -106,11 +108,28 @@ check_all() {
     done
 }
 
+# reads TEXT COMMAND...: shows the command and its output, which must be TEXT.
+reads() {
+    wanted=$1
+    shift
+    got=$("$@")
+    printf '$ %s\n%s\n' "$*" "$got"
+    [ "$got" = "$wanted" ]
+}
+
+# The gateway's ports follow those of the six servers and the keeper.
+all_clients_read() { # KEY VALUE
+    reads "$2" redis-cli -p $((port + 7)) get "$1"
+    reads "$2" memccat --servers=127.0.0.1:$((port + 8)) "$1"
+    reads "$2" curl -fsS "http://127.0.0.1:$((port + 9))/v1/namespaces/default/keys/$1"
+    reads "$2" "$sherd" get "$1"
+}
+
 number_of() { sed -n "s/.*\"$1\":\([0-9]*\).*/\1/p"; }
 
 step="installing packages (conf/install-deps.sh)"
 say "$step"
-conf/install-deps.sh
+conf/install-deps.sh --demo
 
 step="building (build/demo.log)"
 say "$step"
@@ -119,11 +138,16 @@ build_it
 
 work=$(mktemp -d)
 
-step="starting six servers"
+step="starting six servers and a gateway"
 say "$step"
 start_cluster
 SHERD_CONF=$work/cluster/cluster.conf
-export SHERD_CONF
+export SHERD_CONF no_proxy=127.0.0.1
+
+step="writing a key with redis-cli, reading it with Redis, memcached, HTTP and sherd clients"
+say "$step"
+reads OK redis-cli -p $((port + 7)) set fruit cherry
+all_clients_read fruit cherry
 
 step="storing real files"
 say "$step"
@@ -160,6 +184,7 @@ say "$step"
 cluster kill 0
 cluster kill 2
 check_all
+all_clients_read fruit cherry
 
 step="overhead"
 say "$step"

@@ -3,6 +3,7 @@
 #
 #   conf/install-deps.sh            installs what building needs and is missing
 #   conf/install-deps.sh --tests    the same, with what tests/run.sh needs besides
+#   conf/install-deps.sh --demo     what building needs, and the clients that client/demo.sh runs
 #   conf/install-deps.sh --compare  what building needs, and what bench compares sherd with
 #   ... --check                     installs nothing; prints what is missing, exits 1 if anything is
 #
@@ -15,9 +16,11 @@ build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczm
 tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
 # The clients that the gateway must serve, and the servers that it is compared with.
-tests="$tests curl redis-server redis-tools memcached libmemcached-tools nodejs node-redis python3
-    python3-redis python3-django python3-pymemcache python3-jsonschema"
+demo="curl redis-tools libmemcached-tools"
+tests="$tests $demo redis-server memcached nodejs node-redis python3
+    python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
+compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
@@ -58,6 +61,7 @@ for option in "$@"; do
     case $option in
     --check) check=yes ;;
     --tests) packages="$packages $tests" ;;
+    --demo) packages="$packages $demo" ;;
     --compare) packages="$packages $compare" ;;
     --help | -h)
         usage
