@@ -63,30 +63,6 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
     return 0;
 }
 
-int sherd_ns_find(struct sherd_client *c, const char *name, uint32_t *ns,
-                  enum sherd_outcome *outcome)
-{
-    uint64_t end_us = sherd_clock_now_us() + SHERD_NAMESPACE_US;
-    char padded[SHERD_NAMESPACE_BYTES_MAX] = "";
-    const struct sherd_namespace *found = NULL;
-    const struct sherd_map *map = NULL;
-    int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
-
-    *ns = 0;
-    *outcome = map ? SHERD_NO_NAMESPACE : SHERD_NO_CLUSTER;
-    if (!map || !sherd_namespace_is_name(name)) return rc;
-    strlcpy(padded, name, sizeof(padded));
-    while (rc >= 0 && !(found = sherd_namespaces_named(&map->namespaces, padded)) &&
-           sherd_clock_now_us() < end_us) { /* it may have been made a moment ago */
-        sherd_engine_refresh(sherd_client_engine(c));
-        rc = sherd_engine_poll(sherd_client_engine(c), SHERD_POLL_MS);
-        map = sherd_engine_map(sherd_client_engine(c));
-    }
-    if (found) *ns = found->id + 1U;
-    if (found) *outcome = SHERD_OK;
-    return rc < 0 ? rc : 0;
-}
-
 static bool is_in(const struct sherd_map *map, const struct sherd_namespace_change *change)
 {
     const struct sherd_namespace *want = &change->ns;

@@ -1,10 +1,12 @@
 /* transaction.c - the sherd_txn_* functions. A transaction collects its reads and writes in a set
  * of keys, and hands that to a committer. */
 #include <errno.h>
+#include <sherd/async.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/api/client.h"
+#include "client/api/completion.h"
 #include "client/api/txn_committer.h"
 #include "client/api/txn_precheck.h"
 #include "client/value/compute.h"
@@ -13,8 +15,17 @@ struct sherd_txn {
     struct sherd_client *client;
     struct sherd_client_cleanup cleanup;
     struct sherd_txn_deadline deadline;
-    uint32_t ns;                       /* of the keys that are named now */
-    bool commit_called;                /* nothing can be added any more */
+    uint32_t ns;           /* of the keys that are named now */
+    bool commit_called;    /* nothing can be added any more */
+    bool is_committing;    /* the outcome is not known yet */
+    bool is_contradictory; /* it expects two different states of one key */
+    sherd_done_fn *done;   /* NULL if it was ended while it was committing */
+    void *context;
+    struct sherd_txn_verdict verdict;
+    struct sherd_completion completion; /* of sherd_txn_commit() */
+    struct sherd_alarm start;
+    struct sherd_wait map_wait;
+    struct sherd_txn_precheck precheck;
     struct sherd_committer *committer; /* NULL unless the commit has needed one */
     struct sherd_txn_keys keys;
 };
@@ -45,7 +56,9 @@ int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn
 void sherd_txn_end(struct sherd_txn *t)
 {
     if (!t) return;
-    if (t->committer)
+    if (t->is_committing) /* a poll has failed in sherd_txn_commit() */
+        t->done = NULL;
+    else if (t->committer)
         sherd_committer_when_idle(t->committer, free_txn, t);
     else
         free_txn(t);
@@ -61,50 +74,71 @@ static uint32_t operation_ms(const struct sherd_txn *t)
 /* ---- reading and writing ---- */
 
 /* Only a map tells whether the client's own namespace is one that was named by its number. */
-static int tell_namespaces_apart(struct sherd_txn *t)
+static bool needs_map_for(const struct sherd_txn *t, uint32_t ns)
+{
+    const struct sherd_engine *e = sherd_client_engine(t->client);
+    bool are_mixed = t->keys.count > 0 && (t->keys.items[0]->ns == 0) != (ns == 0);
+
+    return are_mixed && (!sherd_engine_map(e) || sherd_engine_is_looking(e));
+}
+
+/* The calls that may wait do so before they name a key of the present namespace. */
+static int wait_to_tell_namespaces_apart(struct sherd_txn *t)
 {
     const struct sherd_map *map = NULL;
-    bool are_mixed = t->keys.count > 0 && (t->keys.items[0]->ns == 0) != (t->ns == 0);
 
-    if (!are_mixed || sherd_client_namespace(t->client) != 0) return 0;
-    int rc = sherd_client_wait_for_map(t->client, operation_ms(t), &map);
-    return rc == 0 && !map ? -ENOTCONN : rc;
+    if (t->commit_called || !needs_map_for(t, t->ns)) return 0;
+    return sherd_client_wait_for_map(t->client, operation_ms(t), &map);
 }
 
-/* The item of a key in the present namespace; see sherd_txn_keys_get(). */
-static int get_item(struct sherd_txn *t, struct sherd_bytes key, size_t value_size,
+/* The item of a key; see sherd_txn_keys_get(). */
+static int get_item(struct sherd_txn *t, uint32_t ns, struct sherd_bytes key, size_t value_size,
                     struct sherd_txn_item **out)
 {
-    uint32_t own;
-    int rc;
+    uint32_t own = sherd_client_namespace(t->client);
 
-    if (!sherd_client_is_key(key) || t->commit_called || t->ns > UINT16_MAX) return -EINVAL;
-    rc = tell_namespaces_apart(t);
-    if (rc < 0) return rc;
-    own = sherd_client_namespace(t->client);
+    if (!sherd_client_is_key(key) || t->commit_called || ns > UINT16_MAX) return -EINVAL;
+    if (needs_map_for(t, ns)) return -ENOTCONN;
     sherd_txn_keys_number(&t->keys, own);
-    return sherd_txn_keys_get(&t->keys, t->ns ? t->ns : own, key, value_size, out);
+    return sherd_txn_keys_get(&t->keys, ns ? ns : own, key, value_size, out);
 }
 
-static int copy_value(struct sherd_bytes from, struct sherd_value *to)
+static void *copy_bytes(struct sherd_bytes from)
 {
-    *to = (struct sherd_value){.size = from.size};
-    if (from.size == 0) return 0;
-    to->data = malloc(from.size);
-    if (!to->data) return -ENOMEM;
-    memcpy(to->data, from.data, from.size);
-    return 0;
+    void *copy = from.size != 0 ? malloc(from.size) : NULL;
+
+    return copy ? memcpy(copy, from.data, from.size) : NULL;
 }
 
-static int write_key(struct sherd_txn *t, struct sherd_bytes key, struct sherd_bytes value,
-                     uint64_t ttl_ms, bool deletes)
+static int copy_value(struct sherd_bytes value, struct sherd_bytes attributes,
+                      struct sherd_value *to)
 {
+    *to = (struct sherd_value){
+        .data = copy_bytes(value),
+        .size = value.size,
+        .attributes = {copy_bytes(attributes), attributes.size},
+    };
+    if ((to->data || value.size == 0) && (to->attributes.data || attributes.size == 0)) return 0;
+    sherd_value_fini(to);
+    return -ENOMEM;
+}
+
+int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write)
+{
+    bool deletes = write->kind == SHERD_OP_DELETE;
     struct sherd_value copy = {0};
     struct sherd_txn_item *item = NULL;
-    int rc = value.size > SHERD_VALUE_MAX ? -EMSGSIZE : copy_value(value, &copy);
+    int rc = 0;
 
-    if (rc == 0) rc = get_item(t, key, value.size, &item);
-    if (rc == 0) rc = sherd_txn_keys_write(&t->keys, item, copy, ttl_ms, deletes);
+    if (!deletes) {
+        if (write->kind != SHERD_OP_SET) return -EINVAL;
+        if (write->value.size > SHERD_VALUE_MAX || write->attributes.size > SHERD_ATTRIBUTES_MAX)
+            return -EMSGSIZE;
+        rc = copy_value(write->value, write->attributes, &copy);
+        copy.expires_ms = write->expires_ms;
+    }
+    if (rc == 0) rc = get_item(t, write->ns, write->key, sherd_txn_value_bytes(&copy), &item);
+    if (rc == 0) rc = sherd_txn_keys_write(&t->keys, item, copy, write->ttl_ms, deletes);
     if (rc < 0) sherd_value_fini(&copy);
     return rc;
 }
@@ -112,12 +146,46 @@ static int write_key(struct sherd_txn *t, struct sherd_bytes key, struct sherd_b
 int sherd_txn_set(struct sherd_txn *t, struct sherd_bytes key, struct sherd_bytes value,
                   uint64_t ttl_ms)
 {
-    return write_key(t, key, value, ttl_ms, false);
+    const struct sherd_op write = {
+        .kind = SHERD_OP_SET, .ns = t->ns, .key = key, .value = value, .ttl_ms = ttl_ms};
+    int rc = wait_to_tell_namespaces_apart(t);
+
+    return rc < 0 ? rc : sherd_txn_write(t, &write);
 }
 
 int sherd_txn_delete(struct sherd_txn *t, struct sherd_bytes key)
 {
-    return write_key(t, key, (struct sherd_bytes){NULL, 0}, 0, true);
+    const struct sherd_op write = {.kind = SHERD_OP_DELETE, .ns = t->ns, .key = key};
+    int rc = wait_to_tell_namespaces_apart(t);
+
+    return rc < 0 ? rc : sherd_txn_write(t, &write);
+}
+
+/* Returns false if an earlier read of the key found something else. */
+static bool note_read(struct sherd_txn *t, const struct sherd_txn_item *item,
+                      const struct sherd_op *read)
+{
+    return sherd_txn_keys_note_read(&t->keys, item, read->outcome != SHERD_NOT_FOUND,
+                                    sherd_ballot_of(read->result.version));
+}
+
+static bool tells_the_state(const struct sherd_op *read)
+{
+    if ((read->kind != SHERD_OP_GET && read->kind != SHERD_OP_LOOK) || !read->tell_deletion)
+        return false;
+    if (read->outcome == SHERD_LOST)
+        return !sherd_ballot_is_zero(sherd_ballot_of(read->result.version));
+    return read->outcome == SHERD_OK || read->outcome == SHERD_NOT_FOUND ||
+           read->outcome == SHERD_TOO_BIG;
+}
+
+int sherd_txn_expect(struct sherd_txn *t, const struct sherd_op *read)
+{
+    struct sherd_txn_item *item = NULL;
+    int rc = tells_the_state(read) ? get_item(t, read->ns, read->key, 0, &item) : -EINVAL;
+
+    if (rc == 0 && !note_read(t, item, read)) t->is_contradictory = true;
+    return rc;
 }
 
 static int read_own(const struct sherd_txn_item *item, enum sherd_outcome *outcome,
@@ -125,7 +193,8 @@ static int read_own(const struct sherd_txn_item *item, enum sherd_outcome *outco
 {
     *outcome = item->deletes ? SHERD_NOT_FOUND : SHERD_OK;
     if (item->deletes) return 0;
-    return copy_value((struct sherd_bytes){item->value.data, item->value.size}, value);
+    return copy_value((struct sherd_bytes){item->value.data, item->value.size},
+                      item->value.attributes, value);
 }
 
 int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcome *outcome,
@@ -133,8 +202,9 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
 {
     struct sherd_op op = {.kind = SHERD_OP_GET, .key = key, .tell_deletion = true};
     struct sherd_txn_item *item = NULL;
-    int rc = get_item(t, key, 0, &item);
+    int rc = wait_to_tell_namespaces_apart(t);
 
+    if (rc == 0) rc = get_item(t, t->ns, key, 0, &item);
     if (rc == -ENOTCONN) {
         *outcome = SHERD_NO_CLUSTER;
         return 0;
@@ -148,9 +218,7 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
     else
         rc = sherd_run(t->client, &op);
     if (rc < 0) return rc;
-    if ((op.outcome == SHERD_OK || op.outcome == SHERD_NOT_FOUND) &&
-        !sherd_txn_keys_note_read(&t->keys, item, op.outcome == SHERD_OK,
-                                  sherd_ballot_of(op.result.version)))
+    if ((op.outcome == SHERD_OK || op.outcome == SHERD_NOT_FOUND) && !note_read(t, item, &op))
         op.outcome = SHERD_CONFLICT;
     *outcome = op.outcome;
     if (op.outcome == SHERD_OK)
@@ -172,77 +240,140 @@ static bool is_alone(const struct sherd_txn *t)
            !(t->keys.items[0]->deletes && key->reads && !key->existed);
 }
 
-static int write_alone(struct sherd_txn *t, enum sherd_outcome *outcome)
+/* This may free the transaction. */
+static void finish(void *context, struct sherd_txn_verdict verdict)
 {
-    const struct sherd_transaction_key *key = &t->keys.states[0];
-    const struct sherd_txn_item *item = t->keys.items[0];
-    struct sherd_op op = {
-        .kind = key->reads ? SHERD_OP_CAS : SHERD_OP_SET,
-        .ns = item->ns,
-        .key = item->key,
-        .value = {item->value.data, item->value.size},
-        .ttl_ms = item->ttl_ms,
-        .timeout_ms = operation_ms(t),
-        .use_expect = key->reads,
-    };
-    int rc;
+    struct sherd_txn *t = context;
 
-    if (item->deletes) op.kind = key->reads ? SHERD_OP_REMOVE : SHERD_OP_DELETE;
-    if (key->existed) op.expect = sherd_version_of(key->read);
-    rc = sherd_run(t->client, &op);
-    *outcome = op.outcome == SHERD_NOT_FOUND ? SHERD_CONFLICT : op.outcome;
-    return rc;
+    t->verdict = verdict;
+    t->is_committing = false;
+    if (t->done)
+        t->done(t->context, verdict.outcome);
+    else
+        sherd_txn_end(t);
 }
 
-static int commit_all(struct sherd_txn *t, struct sherd_txn_verdict *out)
+static void finish_without_blame(struct sherd_txn *t, enum sherd_outcome outcome)
 {
-    if (sherd_txn_keys_number(&t->keys, sherd_client_namespace(t->client))) {
-        int rc = sherd_txn_precheck(t->client, &t->keys, operation_ms(t), out);
+    finish(t, (struct sherd_txn_verdict){outcome, t->keys.count});
+}
 
-        if (rc < 0 || out->outcome != SHERD_OK) return rc;
+static void on_written_alone(struct sherd_op *op)
+{
+    enum sherd_outcome outcome = op->outcome == SHERD_NOT_FOUND ? SHERD_CONFLICT : op->outcome;
+
+    finish(op->context, (struct sherd_txn_verdict){outcome, 0});
+}
+
+static void write_alone(struct sherd_txn *t)
+{
+    const struct sherd_transaction_key *key = &t->keys.states[0];
+    struct sherd_txn_item *item = t->keys.items[0];
+    struct sherd_op *op = &item->op;
+
+    *op = sherd_txn_item_op(item, key->reads ? SHERD_OP_CAS : SHERD_OP_SET);
+    if (item->deletes) op->kind = key->reads ? SHERD_OP_REMOVE : SHERD_OP_DELETE;
+    if (key->existed) op->expect = sherd_version_of(key->read);
+    op->use_expect = key->reads;
+    op->timeout_ms = operation_ms(t);
+    op->done = on_written_alone;
+    op->context = t;
+
+    int rc = sherd_submit(t->client, op);
+
+    if (rc < 0) finish_without_blame(t, rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT);
+}
+
+static void on_prechecked(void *context, struct sherd_txn_verdict verdict)
+{
+    struct sherd_txn *t = context;
+
+    if (verdict.outcome != SHERD_OK) {
+        finish(t, verdict);
+        return;
     }
     t->committer = sherd_committer_new(t->client, &t->keys, t->deadline);
-    return t->committer ? sherd_committer_run(t->committer, out) : -ENOMEM;
+    if (t->committer)
+        sherd_committer_start(t->committer, finish, t);
+    else
+        finish_without_blame(t, SHERD_NO_MEMORY);
+}
+
+static void commit_all(struct sherd_txn *t)
+{
+    if (!sherd_txn_keys_number(&t->keys, sherd_client_namespace(t->client))) {
+        finish_without_blame(t, SHERD_NO_NAMESPACE);
+        return;
+    }
+    t->precheck = (struct sherd_txn_precheck){
+        .client = t->client, .keys = &t->keys, .done = on_prechecked, .context = t};
+    sherd_txn_precheck_start(&t->precheck, operation_ms(t));
 }
 
 /* Why nothing need be tried; SHERD_OK: it is to be. */
-static enum sherd_outcome refuse(const struct sherd_txn *t, const struct sherd_map *map)
+static enum sherd_outcome refuse(const struct sherd_txn *t)
 {
-    if (!map) return SHERD_NO_CLUSTER;
-    return sherd_txn_deadline_has_passed(&t->deadline) ? SHERD_TIMEOUT : SHERD_OK;
+    if (!sherd_engine_map(sherd_client_engine(t->client))) return SHERD_NO_CLUSTER;
+    if (sherd_txn_deadline_has_passed(&t->deadline)) return SHERD_TIMEOUT;
+    return t->is_contradictory ? SHERD_CONFLICT : SHERD_OK;
 }
 
-/* With its namespace at hand no time is spent on a newer map: its operations ask for that. */
-static int map_to_commit_by(struct sherd_txn *t, const struct sherd_map **out)
+static void start_commit(void *context)
 {
-    if (sherd_client_namespace(t->client) == 0)
-        return sherd_client_wait_for_map(t->client, operation_ms(t), out);
-    *out = sherd_engine_map(sherd_client_engine(t->client));
-    return sherd_engine_check_poll(sherd_client_engine(t->client));
+    struct sherd_txn *t = context;
+    enum sherd_outcome refusal = refuse(t);
+
+    if (refusal != SHERD_OK || t->keys.count == 0)
+        finish_without_blame(t, refusal);
+    else if (is_alone(t))
+        write_alone(t);
+    else
+        commit_all(t);
 }
+
+int sherd_txn_submit(struct sherd_txn *t, sherd_done_fn *done, void *context)
+{
+    struct sherd_engine *e = sherd_client_engine(t->client);
+
+    if (t->commit_called || !done) return -EINVAL;
+    t->commit_called = t->is_committing = true;
+    t->done = done;
+    t->context = context;
+    t->start = (struct sherd_alarm){.ring = start_commit, .context = t};
+    /* With its namespace at hand no time is spent on a newer map: its operations ask for that. */
+    if (sherd_client_namespace(t->client) != 0)
+        sherd_engine_set_alarm(e, &t->start, 0);
+    else
+        sherd_engine_await_map(e, &t->map_wait, operation_ms(t), start_commit, t);
+    return 0;
+}
+
+/* ---- the forms that wait ---- */
 
 int sherd_txn_commit(struct sherd_txn *t, enum sherd_outcome *outcome,
                      struct sherd_bytes *failed_key)
 {
-    struct sherd_txn_verdict verdict = {.failed_index = t->keys.count};
-    const struct sherd_map *map;
-    int rc = t->commit_called ? -EINVAL : map_to_commit_by(t, &map);
+    struct sherd_engine *e = sherd_client_engine(t->client);
+    int rc = t->commit_called ? -EINVAL : sherd_engine_check_poll(e);
 
     *outcome = SHERD_UNCERTAIN;
     if (failed_key) *failed_key = (struct sherd_bytes){NULL, 0};
+    if (rc == 0) rc = sherd_txn_submit(t, sherd_completion_done, &t->completion);
+    if (rc == 0) rc = sherd_engine_poll_until(e, &t->completion.is_done);
     if (rc < 0) return rc;
-    t->commit_called = true;
-    verdict.outcome = refuse(t, map);
-    if (verdict.outcome == SHERD_OK && is_alone(t)) {
-        rc = write_alone(t, &verdict.outcome);
-        verdict.failed_index = 0;
-    } else if (verdict.outcome == SHERD_OK && t->keys.count > 0) {
-        rc = commit_all(t, &verdict);
-    }
-    *outcome = rc < 0 ? SHERD_UNCERTAIN : verdict.outcome;
-    if (failed_key && *outcome != SHERD_OK && verdict.failed_index < t->keys.count)
-        *failed_key = t->keys.items[verdict.failed_index]->key;
-    return rc;
+    *outcome = t->verdict.outcome;
+    if (failed_key && *outcome != SHERD_OK && t->verdict.failed_index < t->keys.count)
+        *failed_key = t->keys.items[t->verdict.failed_index]->key;
+    return 0;
+}
+
+static int poll_until_us(struct sherd_client *c, uint64_t until_us)
+{
+    int rc = 0;
+
+    while (rc >= 0 && sherd_clock_now_us() < until_us)
+        rc = sherd_poll(c, 1);
+    return rc < 0 ? rc : 0;
 }
 
 int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
@@ -269,7 +400,7 @@ int sherd_txn_run(struct sherd_client *c, uint32_t within_ms,
             break;
         }
         if (rc == 0 && *outcome == SHERD_CONFLICT)
-            rc = sherd_txn_deadline_back_off(&deadline, sherd_client_engine(c), ++tries, conflicts);
+            rc = poll_until_us(c, sherd_txn_deadline_retry_us(&deadline, ++tries, conflicts));
     } while (rc == 0 && *outcome == SHERD_CONFLICT && !sherd_txn_deadline_has_passed(&deadline));
     return rc;
 }

@@ -27,6 +27,15 @@ struct sherd_committer {
     struct sherd_transaction machine;
     struct sherd_txn_item decision;
     uint8_t decision_key[SHERD_DECISION_KEY_BYTES];
+    struct sherd_wait pin;
+    struct sherd_alarm pause; /* between two tries */
+    struct sherd_op stat;
+    unsigned depth; /* of nested calls that run tasks; only the outermost may call the owner */
+    bool is_active; /* something is under way */
+    bool is_judged; /* the outcome of the present try is known, and so is `tries_again` */
+    bool tries_again;
+    sherd_txn_verdict_fn *done;
+    void *done_context;
     void (*idle)(void *context);
     void *idle_context;
     struct task tasks[]; /* one for each key, and a last one for the decision record */
@@ -67,7 +76,7 @@ void sherd_committer_when_idle(struct sherd_committer *c, void (*idle)(void *con
 {
     c->idle = idle;
     c->idle_context = context;
-    if (c->machine.phase == SHERD_TRANSACTION_DONE) idle(context);
+    if (!c->is_active) idle(context);
 }
 
 static uint32_t operation_ms(const struct sherd_committer *c)
@@ -87,6 +96,7 @@ static uint32_t task_time_ms(const struct sherd_committer *c)
 }
 
 static void run_tasks(struct sherd_committer *c);
+static void settle(struct sherd_committer *c);
 
 /* When the id was chosen the client may not have known yet which nodes are down. */
 static bool has_better_home(const struct sherd_committer *c)
@@ -110,18 +120,15 @@ static void on_task_done(struct sherd_committer *c, uint16_t index, enum sherd_o
     sherd_transaction_next(m);
     if (m->phase == SHERD_TRANSACTION_DECIDING && has_better_home(c))
         sherd_transaction_leave_home(m);
-    if (m->phase != SHERD_TRANSACTION_DONE) {
-        run_tasks(c);
-        return;
-    }
-    sherd_engine_unpin(c->engine);
-    if (c->idle) c->idle(c->idle_context);
+    if (m->phase != SHERD_TRANSACTION_DONE) run_tasks(c);
+    if (c->depth == 0) settle(c);
 }
 
 static void on_done(struct sherd_op *op)
 {
     struct task *task = op->context;
 
+    sherd_value_fini(&op->result);
     on_task_done(task->committer, task->index, op->outcome, task->protocol.ballot,
                  task->protocol.held);
 }
@@ -140,22 +147,17 @@ static int submit(struct sherd_committer *c, struct task *task)
 
     if (c->machine.phase == SHERD_TRANSACTION_RESOLVING)
         return sherd_resolve(c->engine, c->machine.id, SHERD_ASK_END, on_resolved, c, task->index);
-    item->op = (struct sherd_op){
-        .kind = deletes ? SHERD_OP_TXN_DELETE : SHERD_OP_TXN_SET,
-        .ns = item->ns,
-        .key = item->key,
- /* A COMMIT carries no value, and is to take no space in the congestion window. */
-        .value = {item->value.data, is_decided ? 0 : item->value.size},
-        .ttl_ms = item->ttl_ms,
-        .timeout_ms = task_time_ms(c),
-        .done = on_done,
-        .context = task,
-    };
+    item->op = sherd_txn_item_op(item, deletes ? SHERD_OP_TXN_DELETE : SHERD_OP_TXN_SET);
+    /* A COMMIT carries no value, and is to take no space in the congestion window. */
+    if (is_decided) item->op.value.size = item->op.attributes.size = 0;
+    item->op.timeout_ms = task_time_ms(c);
+    item->op.done = on_done;
+    item->op.context = task;
     return sherd_engine_submit(c->engine, &item->op);
 }
 
 /* One that cannot even begin ends as if it had failed. Whoever is told last goes on, so `c` may be
- * gone, or in another phase, after that. */
+ * in another phase after that. */
 static void run_tasks(struct sherd_committer *c)
 {
     struct task *due[SHERD_TXN_KEYS_MAX + 1];
@@ -164,9 +166,11 @@ static void run_tasks(struct sherd_committer *c)
     for (uint16_t i = 0; i <= c->machine.count; i++)
         if (sherd_transaction_get_task(&c->machine, i, &c->tasks[i].protocol))
             due[count++] = &c->tasks[i];
+    c->depth++;
     for (uint16_t i = 0; i < count; i++)
         if (submit(c, due[i]) < 0)
             on_task_done(c, due[i]->index, SHERD_NO_MEMORY, SHERD_BALLOT_ZERO, 0);
+    c->depth--;
 }
 
 static size_t decision_bytes(const struct sherd_committer *c)
@@ -196,15 +200,6 @@ static int fill_decision(struct sherd_committer *c, struct sherd_ballot id)
     item->key = sherd_decision_key(id, c->decision_key);
     item->ttl_ms = UINT64_MAX;
     return 0;
-}
-
-static int poll_until(struct sherd_committer *c, enum sherd_transaction_phase phase)
-{
-    int rc = 0;
-
-    while (rc >= 0 && c->machine.phase < phase)
-        rc = sherd_engine_poll(c->engine, -1);
-    return rc < 0 ? rc : 0;
 }
 
 static void note_caches(struct sherd_committer *c)
@@ -243,68 +238,124 @@ static struct sherd_ballot choose_id(struct sherd_engine *e)
     return best;
 }
 
-/* If it cannot begin, the phase stays DONE. */
-static int begin_try(struct sherd_committer *c)
+/* If it cannot begin, the phase stays DONE and the result says why. */
+static enum sherd_outcome begin_try(struct sherd_committer *c)
 {
     const struct sherd_map *map = sherd_engine_map(c->engine);
     struct sherd_ballot id = choose_id(c->engine);
-    int rc;
 
-    if (!sherd_txn_keys_number(c->keys, sherd_client_namespace(c->client))) {
-        c->machine.outcome = SHERD_NO_NAMESPACE;
-        c->machine.failed_index = c->machine.count;
-        c->machine.again = false;
-        return 0;
-    }
-    rc = fill_decision(c, id);
-    if (rc < 0) return rc;
+    if (!sherd_txn_keys_number(c->keys, sherd_client_namespace(c->client)))
+        return SHERD_NO_NAMESPACE;
+    if (fill_decision(c, id) < 0) return SHERD_NO_MEMORY;
     note_caches(c);
     sherd_transaction_begin(&c->machine, id, map, home_of(map, id),
                             sherd_txn_deadline_is_near(&c->deadline));
-    return 0;
+    return SHERD_OK;
 }
 
-/* Its id and its ballots name one client: the engine is pinned until the try is DONE. */
-static int try_once(struct sherd_committer *c)
+/* The id of a try and its ballots name one client, so the engine is pinned until it is DONE. */
+static void on_pinned(void *context)
 {
-    int rc;
+    struct sherd_committer *c = context;
+    enum sherd_outcome refusal = begin_try(c);
 
-    sherd_engine_pin(c->engine, c->deadline.end_us);
-    rc = begin_try(c);
-    if (c->machine.phase == SHERD_TRANSACTION_DONE) {
-        sherd_engine_unpin(c->engine);
-        return rc;
+    c->is_judged = false;
+    if (refusal != SHERD_OK) {
+        c->machine.outcome = refusal;
+        c->machine.failed_index = c->machine.count;
+        c->machine.again = false;
     }
-    run_tasks(c);
-    return poll_until(c, SHERD_TRANSACTION_APPLYING);
+    if (c->machine.phase != SHERD_TRANSACTION_DONE) run_tasks(c);
+    settle(c);
+}
+
+static void try_once(struct sherd_committer *c)
+{
+    sherd_engine_await_pin(c->engine, &c->pin, c->deadline.end_us, on_pinned, c);
+}
+
+static void report(struct sherd_committer *c)
+{
+    c->done(c->done_context,
+            (struct sherd_txn_verdict){c->machine.outcome, c->machine.failed_index});
+}
+
+/* This may free the committer. */
+static void become_idle(struct sherd_committer *c)
+{
+    c->is_active = false;
+    if (c->idle) c->idle(c->idle_context);
+}
+
+static void on_pause_over(void *context)
+{
+    struct sherd_committer *c = context;
+
+    if (!sherd_txn_deadline_has_passed(&c->deadline)) {
+        try_once(c);
+        return;
+    }
+    report(c);
+    become_idle(c);
+}
+
+static void back_off(struct sherd_committer *c)
+{
+    c->pause = (struct sherd_alarm){.ring = on_pause_over, .context = c};
+    sherd_engine_set_alarm(
+        c->engine, &c->pause,
+        sherd_txn_deadline_retry_us(&c->deadline, c->machine.tries, c->machine.conflicts));
+}
+
+static void on_stat(struct sherd_op *op)
+{
+    sherd_value_fini(&op->result);
+    back_off(op->context);
 }
 
 /* Whoever was in the way may be dead, and no transaction ends another one: a plain stat does, when
- * that one has had its time. It leaves time for another try, which tells if nodes have gone. */
-static int stat_failed_key(struct sherd_committer *c)
+ * that one has had its time. It leaves time for another try, which tells if nodes have gone.
+ * Returns false if no stat is under way. */
+static bool stat_failed_key(struct sherd_committer *c)
 {
-    const struct sherd_txn_item *item = NULL;
-    struct sherd_op op = {.kind = SHERD_OP_LOOK, .timeout_ms = operation_ms(c) / 2 + 1};
+    if (c->machine.failed_index == c->machine.count) return false;
 
-    if (c->machine.failed_index == c->machine.count) return 0;
-    item = c->keys->items[c->machine.failed_index];
-    op.ns = item->ns;
-    op.key = item->key;
-    return sherd_run(c->client, &op);
+    const struct sherd_txn_item *item = c->keys->items[c->machine.failed_index];
+
+    c->stat = (struct sherd_op){.kind = SHERD_OP_LOOK,
+                                .ns = item->ns,
+                                .key = item->key,
+                                .timeout_ms = operation_ms(c) / 2 + 1,
+                                .done = on_stat,
+                                .context = c};
+    return sherd_engine_submit(c->engine, &c->stat) == 0;
 }
 
-int sherd_committer_run(struct sherd_committer *c, struct sherd_txn_verdict *out)
+/* Acts on the phase that a try has reached, and may free the committer. The owner hears of the
+ * outcome only after the tasks that apply it were submitted, or its next write of one of these keys
+ * would be queued ahead of them. */
+static void settle(struct sherd_committer *c)
 {
     const struct sherd_transaction *m = &c->machine;
-    int rc = try_once(c);
 
-    while (rc == 0 && m->failed && m->again && !sherd_txn_deadline_has_passed(&c->deadline)) {
-        rc = poll_until(c, SHERD_TRANSACTION_DONE);
-        if (rc == 0) rc = stat_failed_key(c);
-        if (rc == 0)
-            rc = sherd_txn_deadline_back_off(&c->deadline, c->engine, m->tries, m->conflicts);
-        if (rc == 0 && !sherd_txn_deadline_has_passed(&c->deadline)) rc = try_once(c);
+    if (m->phase < SHERD_TRANSACTION_APPLYING) return;
+    if (!c->is_judged) {
+        c->is_judged = true;
+        c->tries_again = m->failed && m->again && !sherd_txn_deadline_has_passed(&c->deadline);
+        if (!c->tries_again) report(c);
     }
-    *out = (struct sherd_txn_verdict){m->outcome, m->failed_index};
-    return rc;
+    if (m->phase != SHERD_TRANSACTION_DONE) return;
+    sherd_engine_unpin(c->engine);
+    if (!c->tries_again)
+        become_idle(c);
+    else if (!stat_failed_key(c))
+        back_off(c);
+}
+
+void sherd_committer_start(struct sherd_committer *c, sherd_txn_verdict_fn *done, void *context)
+{
+    c->done = done;
+    c->done_context = context;
+    c->is_active = true;
+    try_once(c);
 }

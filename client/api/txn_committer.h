@@ -19,14 +19,14 @@ struct sherd_committer *sherd_committer_new(struct sherd_client *client,
 /* Only when it is idle, or after the client's engine was closed. NULL is ignored. */
 void sherd_committer_free(struct sherd_committer *c);
 
-/* Polls until the outcome is known. Call it once, when the client has a map. 0, or negative errno.
- */
-int sherd_committer_run(struct sherd_committer *c, struct sherd_txn_verdict *out);
+/* Begins the commit. Call it once, when the client has a map. `done` is called from a later poll,
+ * as soon as the outcome is known. */
+void sherd_committer_start(struct sherd_committer *c, sherd_txn_verdict_fn *done, void *context);
 
 /* How many writes of the last attempt met a competing writer. */
 uint16_t sherd_committer_conflicts(const struct sherd_committer *c);
 
-/* Calls `idle` as soon as no operation is under way, which may be at once. `idle` may free the
+/* Calls `idle` as soon as nothing is under way, which may be at once. `idle` may free the
  * committer and the keys. */
 void sherd_committer_when_idle(struct sherd_committer *c, void (*idle)(void *context),
                                void *context);

@@ -43,19 +43,14 @@ static inline uint32_t sherd_txn_deadline_operation_ms(const struct sherd_txn_de
     return MIN(left_ms, timeout_ms);
 }
 
-/* Polls for a random time after a conflict, before the next attempt. 0, or negative errno. */
-static inline int sherd_txn_deadline_back_off(const struct sherd_txn_deadline *d,
-                                              struct sherd_engine *e, unsigned tries,
-                                              uint16_t conflicts)
+/* When to make the next attempt after a conflict: a random time from now. */
+static inline uint64_t sherd_txn_deadline_retry_us(const struct sherd_txn_deadline *d,
+                                                   unsigned tries, uint16_t conflicts)
 {
     uint32_t most_us =
         sherd_transaction_backoff_max_us(tries, conflicts, sherd_clock_ms_until(d->end_us));
-    uint64_t until_us = sherd_clock_now_us() + arc4random_uniform(most_us);
-    int rc = 0;
 
-    while (rc >= 0 && sherd_clock_now_us() < until_us)
-        rc = sherd_engine_poll(e, 1);
-    return rc < 0 ? rc : 0;
+    return sherd_clock_now_us() + arc4random_uniform(most_us);
 }
 
 #endif

@@ -4,6 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+struct sherd_op sherd_txn_item_op(const struct sherd_txn_item *item, enum sherd_op_kind kind)
+{
+    return (struct sherd_op){
+        .kind = kind,
+        .ns = item->ns,
+        .key = item->key,
+        .value = {item->value.data, item->value.size},
+        .attributes = item->value.attributes,
+        .ttl_ms = item->ttl_ms,
+        .expires_ms = item->value.expires_ms,
+    };
+}
+
 void sherd_txn_keys_fini(struct sherd_txn_keys *keys)
 {
     for (uint16_t i = 0; i < keys->count; i++) {
@@ -59,7 +72,8 @@ int sherd_txn_keys_get(struct sherd_txn_keys *keys, uint32_t ns, struct sherd_by
 int sherd_txn_keys_write(struct sherd_txn_keys *keys, struct sherd_txn_item *item,
                          struct sherd_value value, uint64_t ttl_ms, bool deletes)
 {
-    size_t bytes = keys->bytes - item->value.size + value.size;
+    size_t bytes =
+        keys->bytes - sherd_txn_value_bytes(&item->value) + sherd_txn_value_bytes(&value);
 
     if (bytes > SHERD_TXN_BYTES_MAX) return -E2BIG;
     keys->bytes = bytes;

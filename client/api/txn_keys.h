@@ -13,7 +13,7 @@ struct sherd_txn_item {
     uint16_t index; /* in the set */
     uint32_t ns;    /* as in struct sherd_op */
     struct sherd_bytes key;
-    struct sherd_value value; /* to be written */
+    struct sherd_value value; /* to be written, with its attributes and its expiry */
     uint64_t ttl_ms;
     bool deletes;
     struct sherd_op op; /* for whoever runs an operation on this key, one at a time */
@@ -32,6 +32,17 @@ struct sherd_txn_verdict {
     enum sherd_outcome outcome;
     uint16_t failed_index; /* the key that is to blame, or the number of keys if none is */
 };
+
+typedef void sherd_txn_verdict_fn(void *context, struct sherd_txn_verdict verdict);
+
+/* What a value counts for against the limit on bytes. */
+static inline size_t sherd_txn_value_bytes(const struct sherd_value *value)
+{
+    return value->size + value->attributes.size;
+}
+
+/* An operation of this kind that writes the item's value. */
+struct sherd_op sherd_txn_item_op(const struct sherd_txn_item *item, enum sherd_op_kind kind);
 
 void sherd_txn_keys_fini(struct sherd_txn_keys *keys);
 

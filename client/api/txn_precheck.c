@@ -1,6 +1,5 @@
 #include "client/api/txn_precheck.h"
 
-#include "client/api/client.h"
 #include "client/value/compute.h"
 
 enum {
@@ -41,45 +40,52 @@ static bool shows_a_change(const struct sherd_op *stat, const struct sherd_trans
                                              sherd_ballot_of(stat->result.version));
 }
 
-/* Stats all keys that were read, at once. A key that gets no answer is left to the commit. */
-static int check_reads(struct sherd_client *c, const struct sherd_txn_keys *keys,
-                       uint32_t timeout_ms, struct sherd_txn_verdict *out)
+static void on_stat(struct sherd_op *op)
 {
-    bool is_submitted[SHERD_TXN_KEYS_MAX];
-    int first_rc = 0;
+    struct sherd_txn_precheck *p = op->context;
+    const struct sherd_txn_item *item =
+        (const void *)((const char *)op - offsetof(struct sherd_txn_item, op));
 
-    for (uint16_t i = 0; i < keys->count; i++) {
-        struct sherd_txn_item *item = keys->items[i];
-
-        item->op = (struct sherd_op){
-            .kind = SHERD_OP_LOOK, .ns = item->ns, .key = item->key, .timeout_ms = timeout_ms};
-        is_submitted[i] = keys->states[i].reads && sherd_submit(c, &item->op) == 0;
-    }
-    for (uint16_t i = 0; i < keys->count; i++) {
-        if (!is_submitted[i]) continue;
-        int rc = sherd_client_wait(c, &keys->items[i]->op);
-
-        if (first_rc == 0) first_rc = rc;
-        if (rc == 0 && out->outcome == SHERD_OK &&
-            shows_a_change(&keys->items[i]->op, &keys->states[i]))
-            *out = (struct sherd_txn_verdict){SHERD_CONFLICT, i};
-    }
-    return first_rc;
+    if (item->index < p->verdict.failed_index && shows_a_change(op, &p->keys->states[item->index]))
+        p->verdict = (struct sherd_txn_verdict){SHERD_CONFLICT, item->index};
+    sherd_value_fini(&op->result);
+    if (--p->pending == 0) p->done(p->context, p->verdict);
 }
 
-int sherd_txn_precheck(struct sherd_client *c, const struct sherd_txn_keys *keys,
-                       uint32_t operation_ms, struct sherd_txn_verdict *out)
+/* Stats all keys that were read, at once. A key that gets no answer is left to the commit. */
+static void check_reads(struct sherd_txn_precheck *p)
 {
-    uint32_t timeout_ms = operation_ms / TIME_PART + 1;
-    bool is_large = keys->bytes >= LARGE_BYTES;
-    const struct sherd_map *map = NULL;
-    int rc;
+    for (uint16_t i = 0; i < p->keys->count; i++) {
+        struct sherd_txn_item *item = p->keys->items[i];
 
-    *out = (struct sherd_txn_verdict){SHERD_OK, keys->count};
-    if (!is_large && find_forbidden(c, keys).outcome == SHERD_OK) return 0;
+        item->op = (struct sherd_op){.kind = SHERD_OP_LOOK,
+                                     .ns = item->ns,
+                                     .key = item->key,
+                                     .timeout_ms = p->timeout_ms,
+                                     .done = on_stat,
+                                     .context = p};
+        if (p->keys->states[i].reads && sherd_submit(p->client, &item->op) == 0) p->pending++;
+    }
+}
+
+static bool is_large(const struct sherd_txn_keys *keys) { return keys->bytes >= LARGE_BYTES; }
+
+static void on_map(void *context)
+{
+    struct sherd_txn_precheck *p = context;
+
+    p->verdict = find_forbidden(p->client, p->keys);
+    if (p->verdict.outcome == SHERD_OK && is_large(p->keys)) check_reads(p);
+    if (p->pending == 0) p->done(p->context, p->verdict);
+}
+
+void sherd_txn_precheck_start(struct sherd_txn_precheck *p, uint32_t operation_ms)
+{
+    p->timeout_ms = operation_ms / TIME_PART + 1;
+    p->verdict = find_forbidden(p->client, p->keys);
     /* After a pause the map may be old: catch up before refusing, and before sending much. */
-    rc = sherd_client_wait_for_map(c, timeout_ms, &map);
-    if (rc < 0) return rc;
-    *out = find_forbidden(c, keys);
-    return out->outcome == SHERD_OK && is_large ? check_reads(c, keys, timeout_ms, out) : 0;
+    if (p->verdict.outcome != SHERD_OK || is_large(p->keys))
+        sherd_engine_await_map(sherd_client_engine(p->client), &p->wait, p->timeout_ms, on_map, p);
+    else
+        p->done(p->context, p->verdict);
 }

@@ -5,11 +5,24 @@
 #ifndef SHERD_CLIENT_API_TXN_PRECHECK_H
 #define SHERD_CLIENT_API_TXN_PRECHECK_H
 
+#include "client/api/client.h"
 #include "client/api/txn_keys.h"
 
-/* All keys must have the numbers of their namespaces. *out is SHERD_OK unless the commit would
- * fail. Takes half of `operation_ms` at most. 0, or negative errno. */
-int sherd_txn_precheck(struct sherd_client *c, const struct sherd_txn_keys *keys,
-                       uint32_t operation_ms, struct sherd_txn_verdict *out);
+/* The owner sets the first group of members and zeroes the rest. */
+struct sherd_txn_precheck {
+    struct sherd_client *client;
+    const struct sherd_txn_keys *keys; /* all have the numbers of their namespaces */
+    sherd_txn_verdict_fn *done;
+    void *context;
+
+    struct sherd_wait wait;
+    uint32_t timeout_ms;
+    uint16_t pending; /* stats that are under way */
+    struct sherd_txn_verdict verdict;
+};
+
+/* Calls `done`, at once if there is nothing to check. The verdict is SHERD_OK unless the commit
+ * would fail. Takes half of `operation_ms` at most. */
+void sherd_txn_precheck_start(struct sherd_txn_precheck *p, uint32_t operation_ms);
 
 #endif

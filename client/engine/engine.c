@@ -537,15 +537,6 @@ void sherd_engine_cancel_wait(struct sherd_engine *e, struct sherd_wait *w)
     sherd_engine_cancel_alarm(e, &w->alarm);
 }
 
-int sherd_engine_poll_until(struct sherd_engine *e, const bool *is_done)
-{
-    int rc = 0;
-
-    while (rc >= 0 && !*is_done)
-        rc = sherd_engine_poll(e, -1);
-    return MIN(rc, 0);
-}
-
 /* ---- the map ---- */
 
 const struct sherd_map *sherd_engine_map(const struct sherd_engine *e) { return e->current.map; }

@@ -70,7 +70,14 @@ void sherd_engine_await_pin(struct sherd_engine *e, struct sherd_wait *w, uint64
 void sherd_engine_cancel_wait(struct sherd_engine *e, struct sherd_wait *w);
 
 /* Polls until a callback has set *is_done. Returns 0, or an error of sherd_engine_poll(). */
-int sherd_engine_poll_until(struct sherd_engine *e, const bool *is_done);
+static inline int sherd_engine_poll_until(struct sherd_engine *e, const bool *is_done)
+{
+    int rc = 0;
+
+    while (rc >= 0 && !*is_done)
+        rc = sherd_engine_poll(e, -1);
+    return rc < 0 ? rc : 0;
+}
 
 /* The callers' namespace, or NULL: no map yet, or none of the maps so far has it. Valid as a map.
  */

@@ -37,11 +37,13 @@ SHERD_API int sherd_ns_find_submit(struct sherd_client *c, const char *name, uin
  * Begin one with sherd_txn_begin(), and read its keys with ordinary operations. */
 
 /* The transaction will commit only if the key is still as `read` found it. That is a GET or LOOK
- * with `tell_deletion` that ended with OK, NOT_FOUND or TOO_BIG. Returns as sherd_txn_set(). */
+ * with `tell_deletion` that ended with OK, NOT_FOUND or TOO_BIG, or with LOST and the version of
+ * the loss. Returns as sherd_txn_set(), and -EINVAL for any other operation. If two reads of one
+ * key disagree, the commit ends with CONFLICT. */
 SHERD_API int sherd_txn_expect(struct sherd_txn *t, const struct sherd_op *read);
 
 /* Adds a SET or DELETE. Its namespace, key, value, attributes and expiry are copied. Returns as
- * sherd_txn_set(). */
+ * sherd_txn_set(), but does not wait for a map before it returns -ENOTCONN. */
 SHERD_API int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write);
 
 /* As sherd_txn_commit(). The transaction must not be ended before `done`. */

@@ -10,7 +10,7 @@ sherd_add_test(unit dealer LABELS tsan
 sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS tsan)
 sherd_add_test(unit txn_deadline
-  LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll,--wrap=sherd_run
+  LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_now_us,--wrap=sherd_engine_poll
         -Wl,--wrap=sherd_engine_submit)
 sherd_add_test(unit watch_pages LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit txn_limits LINKS sherd_fake_cluster)

@@ -28,8 +28,6 @@ int __real_sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
 int __wrap_sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
 int __real_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
 int __wrap_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
-int __real_sherd_run(struct sherd_client *c, struct sherd_op *op);
-int __wrap_sherd_run(struct sherd_client *c, struct sherd_op *op);
 
 static void skip_ms(uint64_t ms) { skipped_us += ms * 1000; }
 
@@ -45,16 +43,13 @@ int __wrap_sherd_engine_poll(struct sherd_engine *e, int timeout_ms)
 int __wrap_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
 {
     if (op->value.size == SHERD_VALUE_MAX) value_timeout_ms = op->timeout_ms;
-    return __real_sherd_engine_submit(e, op);
-}
-
-int __wrap_sherd_run(struct sherd_client *c, struct sherd_op *op)
-{
-    if (!outage.f || outage.has_begun) return __real_sherd_run(c, op);
+    if (op->kind != SHERD_OP_LOOK || !outage.f || outage.has_begun)
+        return __real_sherd_engine_submit(e, op);
     set_modes(outage.f, FAKE_SILENT);
     outage.has_begun = true;
     skip_ms(outage.look_ms != 0 ? outage.look_ms : op->timeout_ms);
-    return 0;
+    op->timeout_ms = 1;
+    return __real_sherd_engine_submit(e, op);
 }
 
 /* Leaves a write that nobody decides. */
