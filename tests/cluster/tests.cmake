@@ -98,6 +98,7 @@ sherd_add_test(cluster doomed ${harness})
 sherd_add_script(cluster lost_record TIMEOUT 400)
 
 # values/
+sherd_add_script(cluster attributes SECONDS 10)
 sherd_add_test(cluster burst ${harness})
 sherd_add_test(cluster dead_clients LONG BUSY LONG_ARGS --full ${harness})
 sherd_add_test(cluster large LONG_ARGS --full ${harness})

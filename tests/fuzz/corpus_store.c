@@ -9,13 +9,13 @@ static const uint8_t shard[200] = {1, 2, 3};
 static struct sherd_entry entry(uint64_t clock, bool committed, size_t shard_size)
 {
     return (struct sherd_entry){
-        .ballot = {clock, 77,  3},
-        .version = {clock,     77,    3},
-        .meta = {clock,    0,    100, 0},
+        .ballot = {clock,        77,         3},
+        .version = {clock,            77,                  3},
+        .meta = {.checksum = clock,           .size = 100   },
         .committed = committed,
         .has_shard = true,
         .crc = 9,
-        .shard = {shard, shard_size}
+        .shard = {shard,shard_size}
     };
 }
 

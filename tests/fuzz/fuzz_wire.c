@@ -21,13 +21,13 @@ static bool is_size(const struct sherd_meta *m)
 {
     uint32_t max = m->flags & SHERD_META_LARGE ? SHERD_LARGE_BYTES_MAX : SHERD_VALUE_BYTES_MAX;
 
-    return m->size <= max;
+    return m->size <= max && m->attributes_size <= SHERD_ATTRIBUTES_BYTES_MAX;
 }
 
 static void check_limits(const struct sherd_request *r)
 {
     SHERD_ASSERT(r->key.size <= SHERD_KEY_BYTES_MAX && r->slot < SHERD_SLOTS_MAX);
-    SHERD_ASSERT(r->shard.size <= SHERD_VALUE_BYTES_MAX && is_size(&r->meta));
+    SHERD_ASSERT(r->shard.size <= SHERD_CODED_BYTES_MAX && is_size(&r->meta));
     SHERD_ASSERT(r->partition < SHERD_PARTITIONS && r->key_hash == 0);
 }
 
@@ -35,7 +35,7 @@ static void check_answer_limits(const struct sherd_answer *a)
 {
     SHERD_ASSERT(a->entry_count <= SHERD_ENTRIES_MAX && a->slot < SHERD_SLOTS_MAX);
     for (uint8_t i = 0; i < a->entry_count; i++) {
-        SHERD_ASSERT(a->entries[i].shard.size <= SHERD_VALUE_BYTES_MAX);
+        SHERD_ASSERT(a->entries[i].shard.size <= SHERD_CODED_BYTES_MAX);
         SHERD_ASSERT(is_size(&a->entries[i].meta));
     }
 }

@@ -402,6 +402,7 @@ struct sim_network {
     X(evicted_expired, "... that had expired")                      \
     X(freed_early, "shards of expired values freed early")          \
     X(stripped, "shards of expired values freed")                   \
+    X(touched, "large values touched")                              \
     X(uploads, "large values")                                      \
     X(collected, "... whose chunks were collected")                 \
     X(forgotten, "tombstones gone")                                 \

@@ -54,8 +54,16 @@ static struct sherd_ballot random_version(struct sherd_ballot ballot)
 
 static struct sherd_meta random_meta(void)
 {
-    return (struct sherd_meta){wire_random(), wire_random(), wire_below(SHERD_VALUE_BYTES_MAX + 1),
-                               (uint8_t)(wire_below(128) & (7 | SHERD_META_PROVISIONAL))};
+    struct sherd_meta m = {
+        .checksum = wire_random(),
+        .expires_ms = wire_random(),
+        .size = wire_below(SHERD_VALUE_BYTES_MAX + 1),
+        .flags = (uint8_t)(wire_below(128) & (7 | SHERD_META_PROVISIONAL | SHERD_META_LARGE)),
+    };
+
+    if (wire_below(2)) m.attributes_size = (uint16_t)wire_below(SHERD_ATTRIBUTES_BYTES_MAX + 1);
+    if ((m.flags & SHERD_META_LARGE) && wire_below(2)) m.uploader = wire_random();
+    return m;
 }
 
 /* None, empty, small, at both sides of the border. `small`: none that makes a long frame 0. */

@@ -277,7 +277,7 @@ static void submit(struct victim *v)
     fate->left--;
     snprintf(v->key, sizeof(v->key), "key-%u", test_below(&fate->random, 200));
     v->op = (struct sherd_op){
-        .kind = (enum sherd_op_kind)test_below(&fate->random, SHERD_OP_REPAIR + 1),
+        .kind = (enum sherd_op_kind)test_below(&fate->random, SHERD_OP_TAKE + 1),
         .key = {v->key,   strlen(v->key)},
         .value = {v->value, size          },
         .use_expect = test_below(&fate->random, 2),

@@ -244,7 +244,8 @@ static struct sherd_event decode(struct sim_op *o)
 
     if (has_no_memory(o, &refusal)) return refusal;
     if (comes_out_wrong(o)) return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
-    if (sim_pieces_join(o, bytes) && sim_value_read(bytes, o->op.found.size, &o->current))
+    if (sim_pieces_join(o, bytes) &&
+        sim_value_read(bytes, sherd_meta_coded_size(&o->op.found), &o->current))
         return (struct sherd_event){.kind = SHERD_EVENT_DECODED};
     sim_fail(&o->client->cluster->world, "key %u: the shards do not give the value", o->key);
     return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
@@ -258,7 +259,8 @@ static struct sherd_event encode_old(struct sim_op *o)
     if (has_no_memory(o, &refusal)) return refusal;
     if (comes_out_wrong(o)) return (struct sherd_event){.kind = SHERD_EVENT_CORRUPT};
     if (sim_pieces_join(o, bytes)) {
-        sim_value_encode(sim_op_code(o), bytes, o->op.found.size, &o->old_shards);
+        sim_value_encode(sim_op_code(o), bytes, sherd_meta_coded_size(&o->op.found),
+                         &o->old_shards);
         return (struct sherd_event){.kind = SHERD_EVENT_ENCODED};
     }
     sim_fail(&o->client->cluster->world, "key %u: the shards do not give the old value", o->key);
@@ -280,7 +282,7 @@ static struct sherd_event encode_new(struct sim_op *o)
 
 static struct sherd_event compute(struct sim_op *o)
 {
-    if (o->op.want_value && o->op.exists) {
+    if (o->op.want_value && o->op.exists && !sherd_meta_is_bare(&o->op.found)) {
         struct sherd_event e = decode(o);
         if (e.kind != SHERD_EVENT_DECODED) return e;
     }

@@ -19,6 +19,7 @@ enum {
 static struct sherd_event computed(struct sim_op *o, int64_t value)
 {
     sim_op_set_value(o, value);
+    sim_uploads_update(o);
     sim_expiry_give(o);
     return (struct sherd_event){.kind = SHERD_EVENT_COMPUTED};
 }
@@ -210,6 +211,7 @@ static void describe(struct sim_op *o, struct history_call *call)
     default: o->delta = call->value = ++c->next_value; break;
     }
     if (o->kind == HISTORY_CAS) expect_value(o, call);
+    if (o->kind == HISTORY_REPLACE && c->uploads) o->op.want_value = o->op.keeps_chunks = true;
 }
 
 static struct sim_op *open_call(struct sim_client *cl, enum history_kind kind, uint8_t key,
@@ -290,6 +292,7 @@ static struct sim_op *draw(struct sim_cluster *c)
     uint64_t timeout_us = TIMEOUT_MIN_US + sim_below(&c->world, TIMEOUT_MAX_US - TIMEOUT_MIN_US);
 
     if (c->uploads && sim_below(&c->world, 3) == 0) kind = HISTORY_SET;
+    if (c->uploads && sim_below(&c->world, 6) == 0) kind = HISTORY_REPLACE; /* a touch */
     return may_call(cl, key) ? make(cl, kind, key, timeout_us) : NULL;
 }
 

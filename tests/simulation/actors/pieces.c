@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "tests/simulation/actors/value.h"
 #include "tests/simulation/story.h"
 
 /* The place for a slot's shard of one version: nodes show it once for each ballot that carried it.
@@ -21,7 +22,7 @@ static struct sim_piece *piece_of(struct sim_op *o, uint8_t slot, struct sherd_b
 /* As the client does (client/value/pieces.h): a shard of another size or CRC is none. */
 static bool is_intact(const struct sim_op *o, struct sherd_entry *e)
 {
-    if (e->shard.size == sherd_ecc_shard_size(sim_op_code(o)->k, e->meta.size) &&
+    if (e->shard.size == sherd_ecc_shard_size(sim_op_code(o)->k, sherd_meta_coded_size(&e->meta)) &&
         sherd_crc32c(e->shard.data, e->shard.size) == e->crc)
         return true;
     sim_trace(&o->client->cluster->world, "%s: a shard of key %u is broken",
@@ -55,7 +56,7 @@ void sim_pieces_keep(struct sim_op *o, struct sherd_answer *a)
 
 static void gather(const struct sim_op *o, const void *pieces[SIM_SLOTS_MAX])
 {
-    size_t size = sherd_ecc_shard_size(sim_op_code(o)->k, o->op.found.size);
+    size_t size = sherd_ecc_shard_size(sim_op_code(o)->k, sherd_meta_coded_size(&o->op.found));
 
     memset(pieces, 0, SIM_SLOTS_MAX * sizeof(pieces[0]));
     for (const struct sim_piece *p = o->pieces; p; p = p->next) {
@@ -67,10 +68,13 @@ static void gather(const struct sim_op *o, const void *pieces[SIM_SLOTS_MAX])
 bool sim_pieces_join(struct sim_op *o, uint8_t *bytes)
 {
     const void *pieces[SIM_SLOTS_MAX];
-    size_t size = o->op.found.size;
+    size_t size = sherd_meta_coded_size(&o->op.found);
+    int64_t value = 0;
 
     gather(o, pieces);
     if (size > SIM_VALUE_BYTES_MAX) return false;
     if (sherd_ecc_join(sim_op_code(o)->ecc, pieces, size, bytes) < 0) return false;
+    if (o->op.found.flags & SHERD_META_LARGE) /* see uploads.h */
+        return sim_value_read(bytes, size, &value) && value == o->op.found.size;
     return sherd_checksum(bytes, size) == o->op.found.checksum;
 }

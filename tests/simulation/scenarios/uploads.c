@@ -95,6 +95,19 @@ static struct upload *last_of(const struct sim_op *o)
     return NULL;
 }
 
+/* As client/value/coded.c. */
+static void make_large(struct sim_op *o, uint64_t stamp, uint64_t uploader)
+{
+    uint32_t coded_size = o->op.meta.size;
+
+    o->op.meta = (struct sherd_meta){.checksum = stamp,
+                                     .uploader = uploader,
+                                     .size = (uint32_t)o->value,
+                                     .flags = SHERD_META_LARGE};
+    if (coded_size > sizeof(uint64_t) && o->value % 2 == 0)
+        o->op.meta.attributes_size = (uint16_t)(coded_size - sizeof(uint64_t));
+}
+
 void sim_uploads_give(struct sim_op *o)
 {
     struct sim_cluster *c = o->client->cluster;
@@ -104,10 +117,19 @@ void sim_uploads_give(struct sim_op *o)
     if (sim_below(&c->world, 3) == 0) u = last_of(o);
     if (!u) u = begin(o);
     if (!u) return;
-    /* As client/engine/operations/admission.c. Its size says which value it is. */
-    o->op.meta = (struct sherd_meta){
-        .checksum = u->stamp, .size = (uint32_t)o->value, .flags = SHERD_META_LARGE};
-    o->op.before_clock = sherd_chunk_before(u->stamp);
+    make_large(o, u->stamp, 0);
+    o->op.before_clock = sherd_chunk_before(u->stamp); /* as client/engine/operations/admission.c */
+}
+
+void sim_uploads_update(struct sim_op *o)
+{
+    const struct sherd_meta *found = &o->op.found;
+
+    o->op.before_clock = 0;
+    if (o->kind == HISTORY_CAS && o->value != 0) sim_uploads_give(o);
+    if (!o->op.keeps_chunks || (found->flags & SHERD_META_LARGE) == 0) return;
+    make_large(o, found->checksum, sherd_meta_uploader(found, o->op.version));
+    o->client->cluster->counts->touched++;
 }
 
 void sim_uploads_hold_up(const struct sim_op *o)
@@ -115,7 +137,7 @@ void sim_uploads_hold_up(const struct sim_op *o)
     struct sim_cluster *c = o->client->cluster;
     uint64_t nodes = 0, time_us = 0;
 
-    if (o->op.before_clock == 0 || sim_below(&c->world, 2) == 0) return;
+    if ((o->op.before_clock == 0 && !o->op.keeps_chunks) || sim_below(&c->world, 2) == 0) return;
     nodes = sim_random(&c->world) | sim_random(&c->world);
     time_us = WITHIN_MS_MAX * SIM_MS + sim_below(&c->world, HELD_UP_US);
     c->held_until_us = MAX(c->held_until_us, c->world.now_us + time_us);
@@ -158,6 +180,7 @@ static void on_done(struct sim_op *o)
               o->key, (unsigned)(op->large & UINT16_MAX), sherd_outcome_name(o->op.outcome));
     op->outcome = o->op.outcome;
     op->large = has_found_large(o) ? o->op.found.checksum : 0;
+    op->uploader = sherd_meta_uploader(&o->op.found, o->op.version);
     op->result.version = sherd_version_of(o->op.version);
     op->done(op);
 }

@@ -6,6 +6,9 @@
  * else writes: an upload only knows which nodes look after one. Judged is that no read which begins
  * after a chunk has gone finds the value, and that in the calm no other chunks stay.
  *
+ * The size of a large value says which value of the history it is. Some have attributes, for which
+ * the bytes of that value stand. A REPLACE stands for a touch: it keeps the chunks that it finds.
+ *
  * Minutes are made short: clocks differ by less, and the grace for readers takes 60 ms. */
 #ifndef SHERD_TESTS_SIMULATION_SCENARIOS_UPLOADS_H
 #define SHERD_TESTS_SIMULATION_SCENARIOS_UPLOADS_H
@@ -23,6 +26,9 @@ void sim_uploads_close(struct sim_cluster *c);
 /* After sim_op_set_value() of a set: it may become the commit of an upload, or one that is
  * repeated. */
 void sim_uploads_give(struct sim_op *o);
+
+/* After sim_op_set_value() of an update: it may become a touch, or a conditional commit. */
+void sim_uploads_update(struct sim_op *o);
 
 /* Before it is submitted: some of its messages may be held up beyond its stamp. */
 void sim_uploads_hold_up(const struct sim_op *o);

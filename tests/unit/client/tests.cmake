@@ -16,6 +16,7 @@ sherd_add_test(unit watch_pages LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit txn_limits LINKS sherd_fake_cluster)
 sherd_add_test(unit set_back LINKS sherd_fake_cluster -Wl,--wrap=sherd_clock_wall_ms_now)
 sherd_add_test(unit append LINKS sherd_fake_cluster -Wl,--wrap=sherd_compute,--wrap=free)
+sherd_add_test(unit attributes LINKS sherd_fake_cluster)
 sherd_add_test(unit no_memory
   LINKS sherd_fake_cluster -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc)
 sherd_add_test(unit log LINKS sherd_client_core)

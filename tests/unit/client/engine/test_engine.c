@@ -466,7 +466,8 @@ static void test_explain_and_repair(void **state)
         assert_int_equal(explain.slots[i].state, is_two ? SHERD_SLOT_MISSING : SHERD_SLOT_HELD);
     }
     assert_int_equal(missing, 1);
-    run(f, &repair);
+    assert_int_equal(sherd_engine_submit(sherd_client_engine(f->client), &repair), 0);
+    assert_int_equal(sherd_client_wait(f->client, &repair), 0);
     assert_int_equal(repair.outcome, SHERD_OK);
     assert_int_equal(repair.shards_held, 6);
     run(f, &explain);

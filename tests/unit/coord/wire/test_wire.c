@@ -43,6 +43,8 @@ static void same_meta(const struct sherd_meta *a, const struct sherd_meta *b)
 {
     assert_int_equal(a->checksum, b->checksum);
     assert_int_equal(a->expires_ms, b->expires_ms);
+    assert_int_equal(a->uploader, b->uploader);
+    assert_int_equal(a->attributes_size, b->attributes_size);
     assert_int_equal(a->size, b->size);
     assert_int_equal(a->flags, b->flags);
 }

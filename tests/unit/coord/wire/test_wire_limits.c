@@ -95,7 +95,7 @@ static struct limit {
     {"key beyond the limit",     SHERD_PREPARE,   R + 61, 2, SHERD_KEY_BYTES_MAX + 1,     BAD },
     {"shard beyond the frame",   SHERD_PREPARE,   R + 64, 4, 4,                           BAD },
     {"shard without its frame",  SHERD_PREPARE,   R + 64, 4, FRAMED,                      BAD },
-    {"shard beyond the limit",   SHERD_PREPARE,   R + 64, 4, SHERD_VALUE_BYTES_MAX + 1,   BAD },
+    {"shard beyond the limit",   SHERD_PREPARE,   R + 64, 4, SHERD_CODED_BYTES_MAX + 1,   BAD },
     {"last partition",           SHERD_LIST,      R + 16, 2, SHERD_PARTITIONS - 1,        GOOD},
     {"partition 1216",           SHERD_LIST,      R + 16, 2, SHERD_PARTITIONS,            BAD },
     {"unknown list",             SHERD_LIST,      R + 18, 1, SHERD_LIST_LOCKED + 1,       BAD },
@@ -200,12 +200,12 @@ static void sizes_end_at_their_limits(void **state)
         assert_int_equal(wire_read_all(m.frames, 1), BAD);
     }
 
-    uint8_t *large = calloc(1, SHERD_VALUE_BYTES_MAX + 1);
+    uint8_t *large = calloc(1, SHERD_CODED_BYTES_MAX + 1);
     m = plain_record(SHERD_PREPARE);
     for (uint32_t over = 0; over < 2; over++) {
         m.frames[0].size = R + 68;
-        m.frames[1] = (struct sherd_bytes){large, SHERD_VALUE_BYTES_MAX + over};
-        sherd_bytes_put_u32(m.out.data + R + 64, SHERD_VALUE_BYTES_MAX + over);
+        m.frames[1] = (struct sherd_bytes){large, SHERD_CODED_BYTES_MAX + over};
+        sherd_bytes_put_u32(m.out.data + R + 64, SHERD_CODED_BYTES_MAX + over);
         assert_int_equal(wire_read_all(m.frames, 2), over ? BAD : GOOD);
     }
     free(large);
@@ -338,12 +338,12 @@ static void bytes_are_as_documented(void **state)
         .flags = SHERD_WITH_EXPECT,
         .slot = 5,
         .epoch = 9,
-        .ballot = {.epoch = 9,              .clock = 2, .client = 0x8000000000000001},
-        .version = {.epoch = 8,                       .clock = 4,                        .client = 3},
-        .expect = {.epoch = 7,            .clock = 6,.client = 5},
-        .meta = {0x21,  0x22,   3, SHERD_META_CONDITIONAL},
+        .ballot = {.epoch = 9,                       .clock = 2, .client = 0x8000000000000001},
+        .version = {.epoch = 8,                                .clock = 4,                                 .client = 3},
+        .expect = {.epoch = 7,                     .clock = 6,.client = 5},
+        .meta = {.checksum = 0x21,  .expires_ms = 0x22,   .size = 3, .flags = SHERD_META_CONDITIONAL},
         .crc = 0x11223344,
-        .key = {"ab",                    2                        },
+        .key = {"ab",                 2       },
         .shard = {"xyz", 3          },
     };
     struct wire_message m;

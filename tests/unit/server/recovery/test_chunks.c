@@ -76,7 +76,9 @@ static void find_value(uint64_t stamp)
     struct sherd_op *op = asked(SHERD_OP_LOOK);
 
     op->large = stamp;
-    op->result.version = (struct sherd_version){.clock = now.now_ms << 16, .client = CLIENT};
+    op->uploader = CLIENT;
+    op->result.version =
+        (struct sherd_version){.clock = now.now_ms << 16, .client = CLIENT + 1}; /* touched */
     fake_finish(engine, SHERD_OK);
 }
 

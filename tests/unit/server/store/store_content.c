@@ -184,9 +184,11 @@ static int put(struct sherd_store *s, const struct sherd_store_key *key, struct 
     }
     e = &r->entries[r->count++];
     *e = (struct sherd_entry){
-        .ballot = {last.clock + 1 + random_next(random) % 9,           random_next(random), 1},
-        .meta = { random_next(random), random_next(random) % 4 ? 0 : random_next(random),
-                   (uint32_t)random_next(random),          (uint8_t)(random_next(random) % 4)},
+        .ballot = {last.clock + 1 + random_next(random) % 9,                        random_next(random), 1},
+        .meta = { .checksum = random_next(random),
+                   .expires_ms = random_next(random) % 4 ? 0 : random_next(random),
+                   .size = (uint32_t)random_next(random),
+                   .flags = (uint8_t)(random_next(random) % 4)},
         .committed = random_next(random) % 2,
         .has_shard = random_next(random) % 4 != 0,
     };

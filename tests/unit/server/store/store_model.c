@@ -89,6 +89,8 @@ static void assert_entry_equal(struct sherd_store *s, const struct sherd_entry *
     assert_int_equal(a->meta.checksum, b->meta.checksum);
     assert_int_equal(a->meta.expires_ms, b->meta.expires_ms);
     assert_int_equal(a->meta.size, b->meta.size);
+    assert_int_equal(a->meta.attributes_size, b->meta.attributes_size);
+    assert_int_equal(a->meta.uploader, b->meta.uploader);
     assert_int_equal(a->meta.flags, b->meta.flags);
     assert_int_equal(a->committed, b->committed);
     assert_int_equal(a->shown, b->shown);
@@ -177,13 +179,26 @@ static void clear_model_record(struct sherd_record *r)
     *r = (struct sherd_record){0};
 }
 
+static struct sherd_meta some_meta(void)
+{
+    struct sherd_meta m = {
+        .checksum = next_random(),
+        .expires_ms = one_in(4) ? next_random() : 0,
+        .size = (uint32_t)next_random() >> (one_in(2) ? 16 : 0),
+        .flags = (uint8_t)next_random(),
+    };
+
+    if (one_in(4)) m.attributes_size = (uint16_t)(next_random() % (SHERD_ATTRIBUTES_BYTES_MAX + 1));
+    if ((m.flags & SHERD_META_LARGE) && one_in(4)) m.uploader = next_random();
+    return m;
+}
+
 static struct sherd_entry some_entry(void)
 {
     size_t size = shard_sizes[next_random() % LEN(shard_sizes)];
     struct sherd_entry e = {
         .ballot = some_ballot(),
-        .meta = {next_random(), one_in(4) ? next_random() : 0,
-                 (uint32_t)next_random() >> (one_in(2) ? 16 : 0), (uint8_t)next_random()},
+        .meta = some_meta(),
         .committed = one_in(2),
         .shown = one_in(8),
         .has_shard = !one_in(4),
