@@ -14,14 +14,9 @@ struct copy {
 /* Begins a transaction if there is none. */
 static int put_format(struct sherd_lmdb_turn *t)
 {
-    uint8_t format[4];
     int rc = sherd_lmdb_turn_begin(t);
 
-    if (rc < 0) return rc;
-    sherd_bytes_put_u32(format, SHERD_LMDB_FORMAT);
-    rc = sherd_lmdb_metadata_put(t->metadata, (struct sherd_bytes){"f", 1},
-                                 (struct sherd_bytes){format, sizeof(format)});
-    return sherd_lmdb_errno(rc);
+    return rc < 0 ? rc : sherd_lmdb_errno(sherd_lmdb_metadata_put_format(t->metadata));
 }
 
 static int make(struct sherd_lmdb_turn *t, int (*fill)(struct sherd_lmdb_turn *t, void *context),

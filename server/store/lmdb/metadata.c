@@ -174,9 +174,20 @@ static int put_state(struct sherd_lmdb_metadata *meta)
                                    (struct sherd_bytes){bytes, sizeof(bytes)});
 }
 
+int sherd_lmdb_metadata_put_format(struct sherd_lmdb_metadata *meta)
+{
+    uint8_t format[sizeof(uint32_t)];
+
+    sherd_bytes_put_u32(format, SHERD_LMDB_FORMAT);
+    meta->now.has_older_format = false;
+    return sherd_lmdb_metadata_put(meta, (struct sherd_bytes){"f", 1},
+                                   (struct sherd_bytes){format, sizeof(format)});
+}
+
 int sherd_lmdb_metadata_put_totals(struct sherd_lmdb_metadata *meta)
 {
-    int rc = 0;
+    /* An older release would take the new entries for damage, and drop them. */
+    int rc = meta->now.has_older_format ? sherd_lmdb_metadata_put_format(meta) : 0;
 
     for (unsigned p = 0; rc == 0 && p < SHERD_PARTITIONS; p++)
         if (meta->touched[p]) rc = put_part(meta, p);

@@ -35,6 +35,9 @@ int sherd_lmdb_metadata_save(struct sherd_lmdb_metadata *meta, enum sherd_store_
 /* Writes the totals that have changed, and the number of the transaction. A commit must follow. */
 int sherd_lmdb_metadata_put_totals(struct sherd_lmdb_metadata *meta);
 
+/* Notes that the file has the present format. */
+int sherd_lmdb_metadata_put_format(struct sherd_lmdb_metadata *meta);
+
 /* Writes one piece of an item, and its copy. */
 int sherd_lmdb_metadata_put_piece(struct sherd_lmdb_metadata *meta, uint8_t note, uint32_t piece,
                                   struct sherd_bytes bytes);

@@ -148,10 +148,16 @@ static int take_piece(struct check *c, struct sherd_bytes key, struct sherd_byte
     return 0;
 }
 
+static bool is_format_known(const struct check *c)
+{
+    return c->format >= SHERD_LMDB_FORMAT_OLDEST && c->format <= SHERD_LMDB_FORMAT;
+}
+
 static void take_state(struct check *c, struct sherd_bytes_reader *in)
 {
     c->transaction = sherd_bytes_take_u64(in) ^ c->identity;
-    if (c->is_older || c->format != SHERD_LMDB_FORMAT) return; /* 'f' comes before 's' */
+    if (c->is_older || !is_format_known(c)) return; /* 'f' comes before 's' */
+    c->totals->has_older_format = c->format < SHERD_LMDB_FORMAT;
     c->totals->next_id = sherd_bytes_take_u64(in);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         c->totals->note_crcs[i] = sherd_bytes_take_u32(in);
@@ -337,7 +343,7 @@ static int check_notes(struct check *c, struct sherd_lmdb_pages *p, const struct
     rc = sherd_lmdb_pages_walk(p, &c->trees[NOTES], how, visit_note, c);
     if (rc < 0) return rc;
     /* Another format has other trees, and is not damaged for that. */
-    if (c->format != SHERD_LMDB_FORMAT) return c->format != 0 ? -EPROTONOSUPPORT : -EUCLEAN;
+    if (!is_format_known(c)) return c->format != 0 ? -EPROTONOSUPPORT : -EUCLEAN;
     if (c->trees_seen != (1u << TREES) - 1) return -EUCLEAN;
     return c->transaction == m->transaction ? 0 : -EUCLEAN;
 }

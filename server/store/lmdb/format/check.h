@@ -34,7 +34,8 @@
 #define SHERD_LMDB_DB_JOURNAL "journal"
 
 enum {
-    SHERD_LMDB_FORMAT = 4,
+    SHERD_LMDB_FORMAT = 5,
+    SHERD_LMDB_FORMAT_OLDEST = 4, /* the same, but no entry has an extension */
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,
@@ -59,6 +60,7 @@ struct sherd_lmdb_totals {
     uint64_t next_id;
     uint64_t dirt_id;  /* shards from this one on may be of dropped partitions; 0: none are */
     uint64_t again_id; /* not 0: there was a drop meanwhile; when dirt_id is here it begins anew */
+    bool has_older_format; /* the next commit raises it */
 };
 
 /* Adds a record, and takes one away again (`times` -1). */

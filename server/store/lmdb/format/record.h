@@ -9,7 +9,7 @@
  * and an entry, with what its flags say it has:
  *
  *   u8 flags, u8 flags of the meta, ballot, [version], u64 checksum, [u64 expiry], u32 size,
- *   u32 CRC, [u32 size of the shard, then its bytes or the u64 id of it]
+ *   [extension], u32 CRC, [u32 size of the shard, then its bytes or the u64 id of it]
  *
  * A ballot is u32 epoch, u64 clock, u64 client. What is zero, or a version that equals the ballot,
  * is left out. A record has one encoding: what was decoded encodes to the same bytes.
