@@ -97,9 +97,11 @@ enum sherd_op_kind {
     SHERD_OP_APPEND,    /* adds bytes at the end, up to SHERD_VALUE_MAX; no value: empty */
     SHERD_OP_REMOVE,    /* delete if there is a value (and, with use_expect, of version `expect`):
                            NOT_FOUND, CONFLICT otherwise */
-    SHERD_OP_TOUCH,     /* gives the value a new expiry; conditions and outcomes as of REMOVE */
+    SHERD_OP_TOUCH,     /* gives a value of any size a new expiry and version; conditions and
+                           outcomes as of REMOVE */
     SHERD_OP_PREPEND,   /* as APPEND, but at the beginning */
-    SHERD_OP_TAKE,      /* REMOVE, and `result` has the value that was deleted */
+    SHERD_OP_TAKE,      /* REMOVE, and `result` has the value that was deleted, with its version.
+                           TOO_BIG: it is above SHERD_VALUE_MAX, and stays */
 };
 
 enum sherd_slot_state {
@@ -124,7 +126,7 @@ struct sherd_value {
     size_t size;
     struct sherd_version version;
     uint64_t expires_ms;           /* by sherd_now_ms(); 0: never */
-    struct sherd_bytes attributes; /* owned too; see sherd/attributes.h */
+    struct sherd_bytes attributes; /* a separate allocation; see sherd/attributes.h */
 };
 
 /* One operation. The caller owns it and keeps it (and key, value) unchanged until `done` is called
@@ -144,10 +146,14 @@ struct sherd_op {
      * of them. */
     bool coalesce;
     int64_t delta;
-    uint64_t ttl_ms; /* writes: 0: as the namespace says (`default`: never expires); INCREMENT and
-                        APPEND: as before. UINT64_MAX: never expires */
-    uint64_t expires_ms; /* writes: if not 0, the expiry by sherd_now_ms(), in place of ttl_ms */
-    struct sherd_bytes attributes; /* SET, CAS, ADD, REPLACE: stored with the value */
+    uint64_t ttl_ms; /* writes: 0: as the namespace says (`default`: never expires); INCREMENT,
+                        APPEND, PREPEND: as before. UINT64_MAX: never expires */
+    /* Writes: if not 0, the expiry by sherd_now_ms(), in place of ttl_ms. UINT64_MAX: never. If it
+     * has passed, the write deletes the value. */
+    uint64_t expires_ms;
+    /* Stored with the value. INCREMENT, APPEND, PREPEND and TOUCH keep those of a value that is
+     * there. GET and TAKE return them in `result`, a GET also when it ends with TOO_BIG. */
+    struct sherd_bytes attributes;
     /* 0: the client's default. What has spent more than half of it waiting for a full link, so that
      * the rest will not do, is not begun: TIMEOUT then comes early. */
     uint32_t timeout_ms;
@@ -160,8 +166,7 @@ struct sherd_op {
     struct sherd_value
         result;          /* GET: the bytes; INCREMENT: the new number's text; version for all */
     uint64_t size;       /* LOOK, EXPLAIN: bytes of the value; GET that ends with TOO_BIG: too */
-    uint64_t large;      /* not 0: the value is in chunks: sherd_get_begin(). JOIN, SHUT: set by who
-                            asks */
+    uint64_t large;      /* not 0: the value is in chunks: sherd_get_begin() */
     uint64_t uploader;   /* with `large`: the client that wrote the chunks */
     int64_t number;      /* INCREMENT: the new value */
     uint8_t shards_held; /* writes: how many nodes are known to hold their shard */
@@ -176,8 +181,9 @@ struct sherd_op {
 };
 
 /* Queues an operation. 0, -EINVAL (key empty, longer than SHERD_KEY_MAX, or with a zero as its
- * first byte; bad kind), -EMSGSIZE (value above SHERD_VALUE_MAX), -ENOMEM: then `done` is not
- * called. Only writes of one key keep their order: a get may pass a set that has not ended. */
+ * first byte; bad kind), -EMSGSIZE (value above SHERD_VALUE_MAX, or attributes above
+ * SHERD_ATTRIBUTES_MAX), -ENOMEM: then `done` is not called. Only writes of one key keep their
+ * order: a get may pass a set that has not ended. */
 SHERD_API int sherd_submit(struct sherd_client *c, struct sherd_op *op);
 
 /* Moves operations; waits up to timeout_ms for something to happen (0: not at all; -1: until
