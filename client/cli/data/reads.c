@@ -25,7 +25,14 @@ static int read_key(const struct cli *cli, enum sherd_op_kind kind, show_result 
     if (code == 0) {
         bool is_found = op.outcome == SHERD_OK || op.large != 0; /* without its bytes */
 
-        code = is_found ? show(cli, &session, &op) : cli_session_fail(cli, &session, &op);
+        if (is_found)
+            code = show(cli, &session, &op);
+        else if (op.outcome == SHERD_TOO_BIG)
+            code = cli_report(cli, op.outcome, NULL,
+                              "nothing changed: the value has more than 4 MiB; use 'sherd get', "
+                              "and then 'sherd del'");
+        else
+            code = cli_session_fail(cli, &session, &op);
         sherd_value_fini(&op.result);
     }
     cli_session_close(&session);
