@@ -45,7 +45,8 @@ expect 1 sherd get expired
 expect 0 sherd ns show cache --json
 prints '"tier":"disk"'
 ! grep 'rebuild: \|damaged\|erases' "$work/log" || fail "a store was not taken as it is"
-expect 0 sherd set new pear
+expect 0 sherd set new pear --attr kind=fruit
+expect 0 sherd touch large --ttl 1h
 stop_all
 
 echo '== once more, without one node'
@@ -53,4 +54,6 @@ serve "$SHERD_CONF" --self 0 --keeper-dir "$work/keeper"
 serve "$SHERD_CONF" --self 1
 reads_back_whole
 has default new pear
+expect 0 sherd attrs new
+prints kind=fruit
 stop_all

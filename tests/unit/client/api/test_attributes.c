@@ -1,6 +1,7 @@
 /* Attributes, absolute expiry, TOUCH, PREPEND and TAKE, as a program sees them. */
 #include <errno.h>
 #include <setjmp.h>
+#include <sherd/async.h>
 #include <sherd/attributes.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -148,6 +149,32 @@ static void a_value_is_taken_once(void **state)
     expect(f, (struct sherd_op){.kind = SHERD_OP_TAKE}, SHERD_NOT_FOUND);
 }
 
+static void a_transaction_writes_attributes_and_expiry(void **state)
+{
+    struct fixture *f = *state;
+    struct sherd_op write = {.kind = SHERD_OP_SET,
+                             .key = TEXT("k"),
+                             .value = TEXT("new"),
+                             .attributes = TEXT("other bytes")};
+    struct sherd_txn *txn = NULL;
+    struct sherd_value old;
+    enum sherd_outcome outcome;
+
+    store(f, "old", 0);
+    write.expires_ms = sherd_now_ms(f->client) + HOUR_MS;
+    assert_int_equal(sherd_txn_begin(f->client, 0, &txn), 0);
+    assert_int_equal(sherd_txn_get(txn, write.key, &outcome, &old), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    assert_bytes(old.attributes, TEXT(tag));
+    sherd_value_fini(&old);
+    assert_int_equal(sherd_txn_write(txn, &write), 0);
+    assert_int_equal(sherd_txn_commit(txn, &outcome, NULL), 0);
+    assert_int_equal(outcome, SHERD_OK);
+    sherd_txn_end(txn);
+    assert_int_equal(expect_found(f, SHERD_OP_GET, write.value, write.attributes),
+                     write.expires_ms);
+}
+
 static void the_limits_hold_together(void **state)
 {
     struct fixture *f = *state;
@@ -187,6 +214,7 @@ int main(void)
         ON_CLUSTER(a_touch_changes_only_the_expiry),
         ON_CLUSTER(an_expiry_in_the_past_deletes),
         ON_CLUSTER(a_value_is_taken_once),
+        ON_CLUSTER(a_transaction_writes_attributes_and_expiry),
         ON_CLUSTER(the_limits_hold_together),
         ON_CLUSTER(internal_kinds_are_refused),
     };
