@@ -537,6 +537,21 @@ void sherd_engine_cancel_wait(struct sherd_engine *e, struct sherd_wait *w)
     sherd_engine_cancel_alarm(e, &w->alarm);
 }
 
+static void set_flag(void *flag) { *(bool *)flag = true; }
+
+int sherd_engine_wait_for_map(struct sherd_engine *e, uint32_t timeout_ms)
+{
+    struct sherd_wait w = {0};
+    bool is_done = false;
+    int rc = sherd_engine_check_poll(e);
+
+    if (rc < 0) return rc;
+    sherd_engine_await_map(e, &w, timeout_ms, set_flag, &is_done);
+    if (!sherd_readiness_advance(&w)) rc = sherd_engine_poll_until(e, &is_done);
+    sherd_engine_cancel_wait(e, &w);
+    return rc;
+}
+
 /* ---- the map ---- */
 
 const struct sherd_map *sherd_engine_map(const struct sherd_engine *e) { return e->current.map; }

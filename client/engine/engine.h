@@ -69,6 +69,9 @@ void sherd_engine_await_pin(struct sherd_engine *e, struct sherd_wait *w, uint64
                             void (*done)(void *context), void *context);
 void sherd_engine_cancel_wait(struct sherd_engine *e, struct sherd_wait *w);
 
+/* As sherd_engine_await_map(), but it polls until then. 0, or an error of sherd_engine_poll(). */
+int sherd_engine_wait_for_map(struct sherd_engine *e, uint32_t timeout_ms);
+
 /* Polls until a callback has set *is_done. Returns 0, or an error of sherd_engine_poll(). */
 static inline int sherd_engine_poll_until(struct sherd_engine *e, const bool *is_done)
 {

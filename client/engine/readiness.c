@@ -55,7 +55,7 @@ static bool advance(void *context)
     }
     if (w->stage == AWAITING_MAP) {
         if (!r->current->map || sherd_current_map_is_looking(r->current)) return false;
-        w->stage_end_us = halfway_us(r->peers->now_us, w->alarm.due_us);
+        w->stage_end_us = halfway_us(sherd_clock_now_us(), w->alarm.due_us);
         w->stage = AWAITING_TIME;
     }
     if (w->stage == AWAITING_TIME) {
@@ -64,6 +64,9 @@ static bool advance(void *context)
     }
     return !w->pins || !expects_new_id(r);
 }
+
+/* Outside a turn the peers' time is old, so only a turn can tell that a catching up is over. */
+bool sherd_readiness_advance(struct sherd_wait *w) { return w->stage != CATCHING_UP && advance(w); }
 
 static void finish(void *context)
 {

@@ -42,4 +42,7 @@ struct sherd_readiness {
 void sherd_readiness_await(struct sherd_readiness *r, struct sherd_wait *w, uint64_t end_us,
                            bool pins, void (*done)(void *context), void *context);
 
+/* Goes through the stages that need no turn of the engine. Returns true if none is left. */
+bool sherd_readiness_advance(struct sherd_wait *w);
+
 #endif
