@@ -1,198 +1,240 @@
-/* download.c - a value of any size, read in its order, a few chunks ahead. */
+/* download.c - a value of any size, read in its order, a few chunks ahead.
+ *
+ * A call sets the download's stage, and advance() takes it as far as it can go without waiting.
+ * The calls that wait run advance() between polls, and sherd_get_submit() from an alarm. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "client/api/client.h"
-#include "coord/operation/chunk.h"
+#include "client/api/chunks.h"
+
+enum stage {
+    IDLE,     /* no call is under way */
+    FETCHING, /* the chunk at the position */
+    LOOKING,  /* at the value's entry, because that chunk is gone */
+    REMOVING, /* the entry of a cached value that has lost a chunk */
+};
 
 /* A chunk on the way, or here. */
 struct fetching {
-    struct sherd_op op;
-    uint8_t key[SHERD_KEY_BYTES_MAX];
+    struct sherd_chunk_op get;
     bool is_asked;
     uint32_t index;
 };
 
 struct sherd_download {
     struct sherd_client *client;
+    struct sherd_engine *engine;
+    uint32_t ns;
     struct sherd_version version;
-    uint64_t stamp, size, at;
+    struct sherd_chunk name; /* of all chunks, but for the index; no stamp if there are none */
+    uint64_t size, at;
     struct sherd_value whole; /* of a value that is not in chunks */
     struct fetching fetching[SHERD_CHUNKS_AHEAD];
-    struct sherd_bytes key;
-    uint8_t key_bytes[SHERD_KEY_MAX];
+
+    /* The call under way. */
+    enum stage stage;
+    bool is_second_try;
+    struct sherd_op entry; /* the operation of LOOKING and REMOVING */
+    enum sherd_outcome outcome;
+    struct sherd_value *part;
+    sherd_done_fn *done; /* NULL if the caller waits */
+    void *context;
+    struct sherd_alarm alarm;
+
+    uint8_t key[SHERD_KEY_MAX];
 };
 
-/* A get tells of a large value all that a look does, and brings a small one. */
-int sherd_get_begin(struct sherd_client *c, struct sherd_bytes key, struct sherd_op *look,
-                    struct sherd_download **out)
-{
-    struct sherd_download *d = calloc(1, sizeof(*d));
-    int rc = 0;
+/* ---- chunks ---- */
 
-    if (!d) return -ENOMEM;
-    *look = (struct sherd_op){.kind = SHERD_OP_GET, .key = key};
-    rc = sherd_run(c, look);
-    if (rc == 0 && look->large != 0) look->outcome = SHERD_OK;
-    if (rc < 0 || look->outcome != SHERD_OK) {
-        free(d);
-        return rc;
-    }
-    d->client = c;
-    d->version = look->result.version;
-    d->stamp = look->large;
-    d->size = look->size;
-    d->whole = look->result;
-    look->result.data = NULL; /* a look brings no bytes */
-    look->result.size = 0;
-    memcpy(d->key_bytes, key.data, key.size);
-    d->key = (struct sherd_bytes){d->key_bytes, key.size};
-    *out = d;
-    return 0;
+static void wake(struct sherd_op *op)
+{
+    struct sherd_download *d = op->context;
+
+    if (d->done) sherd_engine_set_alarm(d->engine, &d->alarm, 0);
 }
 
-void sherd_get_seek(struct sherd_download *d, uint64_t at) { d->at = at; }
-
-static struct fetching *place_of(struct sherd_download *d, uint32_t index)
+static struct fetching *place_of(struct sherd_download *d, uint64_t index)
 {
     return &d->fetching[index % SHERD_CHUNKS_AHEAD];
+}
+
+static struct fetching *current(struct sherd_download *d)
+{
+    return place_of(d, d->at / SHERD_VALUE_MAX);
 }
 
 /* One that is still on the way is let go of: its answer is for nobody. */
 static void drop(struct sherd_download *d, struct fetching *f)
 {
-    if (f->op.internal) sherd_engine_forget(sherd_client_engine(d->client), &f->op);
-    sherd_value_fini(&f->op.result);
+    sherd_chunks_forget(d->engine, &f->get.op);
+    sherd_value_fini(&f->get.op.result);
     f->is_asked = false;
 }
 
-static int ask(struct sherd_download *d, uint32_t index)
+static void ask(struct sherd_download *d, uint32_t index)
 {
+    const struct sherd_op get = {.kind = SHERD_OP_GET, .ns = d->ns, .done = wake, .context = d};
     struct fetching *f = place_of(d, index);
-    struct sherd_chunk chunk = {
-        .stamp = d->stamp, .client = d->version.client, .index = index, .owner = d->key};
-    int rc;
+    struct sherd_chunk chunk = d->name;
 
-    if (f->is_asked && f->index == index) return 0;
+    if (f->is_asked && f->index == index) return;
     drop(d, f);
-    f->op = (struct sherd_op){.kind = SHERD_OP_GET};
-    f->op.key = (struct sherd_bytes){f->key, sherd_chunk_key(&chunk, f->key)};
-    f->index = index;
-    rc = sherd_engine_submit(sherd_client_engine(d->client), &f->op);
-    f->is_asked = rc == 0;
-    return rc;
+    chunk.index = f->index = index;
+    f->is_asked = true;
+    sherd_chunk_op_submit(&f->get, d->engine, &get, &chunk);
+}
+
+/* Asks for the chunk at the position and some after it. */
+static void ask_ahead(struct sherd_download *d)
+{
+    uint32_t first = (uint32_t)(d->at / SHERD_VALUE_MAX);
+    uint32_t last = (uint32_t)((d->size - 1) / SHERD_VALUE_MAX);
+
+    for (uint32_t i = first; i <= last && i - first < SHERD_CHUNKS_AHEAD; i++)
+        ask(d, i);
+}
+
+/* ---- the steps; each returns false if it has to wait ---- */
+
+static void end_with(struct sherd_download *d, enum sherd_outcome outcome)
+{
+    d->outcome = outcome;
+    d->stage = IDLE;
+}
+
+static void ask_entry(struct sherd_download *d, enum sherd_op_kind kind, enum stage stage)
+{
+    d->entry = (struct sherd_op){
+        .kind = kind, .ns = d->ns, .key = d->name.owner, .done = wake, .context = d};
+    if (kind == SHERD_OP_REMOVE) {
+        d->entry.expect = d->version;
+        d->entry.use_expect = true;
+    }
+    d->stage = stage;
+    if (sherd_engine_submit(d->engine, &d->entry) < 0) end_with(d, SHERD_BAD_ARGUMENT);
+}
+
+static bool fetch(struct sherd_download *d)
+{
+    struct fetching *f = current(d);
+    enum sherd_outcome outcome;
+
+    if (d->at >= d->size || d->name.stamp == 0) {
+        end_with(d, SHERD_OK);
+        return true;
+    }
+    ask_ahead(d);
+    if (f->get.op.internal) return false;
+    outcome = f->get.op.outcome;
+    if (outcome == SHERD_OK) {
+        uint64_t size = MIN(d->size - (uint64_t)f->index * SHERD_VALUE_MAX, SHERD_VALUE_MAX);
+
+        end_with(d, f->get.op.result.size == size ? SHERD_OK : SHERD_LOST);
+        return true;
+    }
+    drop(d, f); /* it is asked for again when it is read again */
+    if (outcome == SHERD_NOT_FOUND)
+        ask_entry(d, SHERD_OP_LOOK, LOOKING);
+    else if (d->is_second_try)
+        end_with(d, outcome);
+    d->is_second_try = true; /* the first may have timed out while the caller did not poll */
+    return true;
 }
 
 /* Chunks go only when their value has; those of a cache also by themselves. Then the value is a
- * miss, and its entry goes, for the rest to follow. */
-static int forget(struct sherd_download *d, enum sherd_outcome *outcome)
+ * miss, and its entry is removed, so that the other chunks follow. */
+static bool explain_loss(struct sherd_download *d)
 {
-    struct sherd_op gone = {
-        .kind = SHERD_OP_REMOVE, .key = d->key, .expect = d->version, .use_expect = true};
+    const struct sherd_op *look = &d->entry;
+    bool is_cached, is_same;
 
-    *outcome = SHERD_NOT_FOUND;
-    return sherd_run(d->client, &gone);
-}
-
-static int explain_loss(struct sherd_download *d, enum sherd_outcome *outcome)
-{
-    struct sherd_op look = {.kind = SHERD_OP_LOOK, .key = d->key};
-    int rc = sherd_run(d->client, &look);
-    bool same = look.outcome == SHERD_OK && look.large == d->stamp &&
-                look.result.version.client == d->version.client;
-
-    const struct sherd_namespace *ns = sherd_engine_namespace(sherd_client_engine(d->client));
-    bool is_cache = ns && ns->kind == SHERD_CACHE;
-    if (rc == 0 && same && is_cache) return forget(d, outcome);
-    if (look.outcome == SHERD_OK)
-        *outcome = same ? SHERD_LOST : SHERD_CONFLICT;
+    if (look->internal) return false;
+    is_cached = sherd_chunks_are_cached(d->client, d->ns);
+    is_same = look->large == d->name.stamp && look->uploader == d->name.client;
+    if (look->outcome == SHERD_OK && is_same && is_cached)
+        ask_entry(d, SHERD_OP_REMOVE, REMOVING);
+    else if (look->outcome == SHERD_OK)
+        end_with(d, is_same ? SHERD_LOST : SHERD_CONFLICT);
     else /* in a cache the entry may have been evicted, too */
-        *outcome = look.outcome == SHERD_NOT_FOUND && !is_cache ? SHERD_CONFLICT : look.outcome;
-    return rc;
+        end_with(d,
+                 look->outcome == SHERD_NOT_FOUND && !is_cached ? SHERD_CONFLICT : look->outcome);
+    return true;
 }
 
-/* Asks for the chunk and some after it, and waits for it. */
-static int wait_for(struct sherd_download *d, uint32_t index)
+static bool await_removal(struct sherd_download *d)
 {
-    uint32_t last = (uint32_t)((d->size - 1) / SHERD_VALUE_MAX);
-    int rc = 0;
-
-    for (uint32_t i = index; i <= last && i - index < SHERD_CHUNKS_AHEAD && rc == 0; i++)
-        rc = ask(d, i);
-    if (rc == 0) rc = sherd_engine_poll(sherd_client_engine(d->client), 0); /* they leave now */
-    if (rc >= 0) rc = sherd_client_wait(d->client, &place_of(d, index)->op);
-    if (rc < 0) drop(d, place_of(d, index));
-    return rc;
+    if (d->entry.internal) return false;
+    end_with(d, SHERD_NOT_FOUND);
+    return true;
 }
 
-/* The bytes from d->at to the end of their chunk. */
-static int fetch(struct sherd_download *d, struct sherd_bytes *out, enum sherd_outcome *outcome)
+/* Returns true when the call has ended. After OK, the bytes at the position are at hand. */
+static bool advance(struct sherd_download *d)
 {
-    uint32_t index = (uint32_t)(d->at / SHERD_VALUE_MAX);
-    size_t before = (size_t)(d->at % SHERD_VALUE_MAX);
-    uint64_t left = d->size - d->at;
-    const struct sherd_op *op = &place_of(d, index)->op;
-    int rc = wait_for(d, index);
+    static bool (*const steps[])(struct sherd_download *) = {
+        [FETCHING] = fetch,
+        [LOOKING] = explain_loss,
+        [REMOVING] = await_removal,
+    };
 
-    if (rc == 0 && op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND) {
-        drop(d, place_of(d, index)); /* the caller may have come back late: nobody was polling */
-        rc = wait_for(d, index);
-    }
+    while (d->stage != IDLE)
+        if (!steps[d->stage](d)) return false;
+    return true;
+}
+
+/* ---- calls ---- */
+
+static int begin_call(struct sherd_download *d)
+{
+    if (d->stage != IDLE) return -EBUSY;
+    d->stage = FETCHING;
+    d->is_second_try = false;
+    return 0;
+}
+
+static int wait_for_bytes(struct sherd_download *d, enum sherd_outcome *outcome)
+{
+    int rc = begin_call(d);
+
+    *outcome = SHERD_OK;
     if (rc < 0) return rc;
-    *outcome = op->outcome;
-    if (op->outcome != SHERD_OK) {
-        drop(d, place_of(d, index)); /* asked again when it is read again */
-        return *outcome == SHERD_NOT_FOUND ? explain_loss(d, outcome) : 0;
-    }
-    if (left > SHERD_VALUE_MAX - before) left = SHERD_VALUE_MAX - before;
-    if (op->result.size != before + left) {
-        *outcome = SHERD_LOST;
+    while (rc >= 0 && !advance(d))
+        rc = sherd_engine_poll(d->engine, -1);
+    /* The requests for the next chunks leave now, whatever the caller does next. */
+    if (rc >= 0 && d->name.stamp != 0 && d->at < d->size) rc = sherd_engine_poll(d->engine, 0);
+    if (rc >= 0) {
+        *outcome = d->outcome;
         return 0;
     }
-    *out = (struct sherd_bytes){(const uint8_t *)op->result.data + before, (size_t)left};
-    return 0;
-}
-
-/* What is at hand from d->at on; nothing at the end, or if it cannot be had. */
-static int next_bytes(struct sherd_download *d, struct sherd_bytes *out,
-                      enum sherd_outcome *outcome)
-{
-    *out = (struct sherd_bytes){NULL, 0};
-    *outcome = SHERD_OK;
-    if (d->at >= d->size) return 0;
-    if (d->stamp != 0) return fetch(d, out, outcome);
-    *out = (struct sherd_bytes){(const uint8_t *)d->whole.data + d->at, (size_t)(d->size - d->at)};
-    return 0;
-}
-
-int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
-                   enum sherd_outcome *outcome)
-{
-    struct sherd_bytes bytes = {0};
-    int rc = 0;
-
-    *outcome = SHERD_OK;
-    if (size > 0) rc = next_bytes(d, &bytes, outcome);
-    *got = size < bytes.size ? size : bytes.size;
-    if (*got > 0) memcpy(buffer, bytes.data, *got);
-    d->at += *got;
+    sherd_chunks_forget(d->engine, &d->entry);
+    d->stage = IDLE;
     return rc;
 }
 
-int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sherd_outcome *outcome)
+/* The bytes from the position to the end of their chunk, after a call that ended with OK. */
+static struct sherd_bytes bytes_at_hand(struct sherd_download *d)
 {
-    struct fetching *f = place_of(d, (uint32_t)(d->at / SHERD_VALUE_MAX));
-    struct sherd_bytes bytes;
-    int rc = next_bytes(d, &bytes, outcome);
+    const struct sherd_value *from = d->name.stamp != 0 ? &current(d)->get.op.result : &d->whole;
+    size_t before = (size_t)(d->at % SHERD_VALUE_MAX);
 
-    *part = (struct sherd_value){.version = d->version};
-    if (bytes.size == 0) return rc;
-    if (bytes.data == f->op.result.data) {
-        part->data = f->op.result.data;
-        f->op.result.data = NULL;
+    if (d->at >= d->size) return (struct sherd_bytes){NULL, 0};
+    return (struct sherd_bytes){(const uint8_t *)from->data + before, from->size - before};
+}
+
+/* Moves the bytes at hand into *part. Returns 0 or -ENOMEM. */
+static int hand_over(struct sherd_download *d, struct sherd_value *part)
+{
+    struct fetching *f = current(d);
+    struct sherd_bytes bytes = bytes_at_hand(d);
+
+    if (bytes.size == 0) return 0;
+    if (bytes.data == f->get.op.result.data) {
+        part->data = f->get.op.result.data;
+        f->get.op.result.data = NULL;
         drop(d, f);
-    } else { /* the rest of a chunk; or a small value, which stays for who seeks back */
+    } else { /* the rest of a chunk; or a small value, which stays for a caller that seeks back */
         part->data = malloc(bytes.size);
         if (!part->data) return -ENOMEM;
         memcpy(part->data, bytes.data, bytes.size);
@@ -202,9 +244,118 @@ int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sher
     return 0;
 }
 
+static void ring(void *context)
+{
+    struct sherd_download *d = context;
+    sherd_done_fn *done = d->done;
+
+    if (!advance(d)) return;
+    *d->part = (struct sherd_value){.version = d->version};
+    if (d->outcome == SHERD_OK && hand_over(d, d->part) < 0) d->outcome = SHERD_NO_MEMORY;
+    d->done = NULL;
+    done(d->context, d->outcome);
+}
+
+static int new_download(struct sherd_client *c, const struct sherd_op *read,
+                        struct sherd_download **out)
+{
+    struct sherd_download *d = calloc(1, sizeof(*d));
+
+    if (!d) return -ENOMEM;
+    d->client = c;
+    d->engine = sherd_client_engine(c);
+    d->ns = read->ns;
+    d->version = read->result.version;
+    memcpy(d->key, read->key.data, read->key.size);
+    d->name.stamp = read->large;
+    d->name.client = read->uploader;
+    d->name.owner = (struct sherd_bytes){d->key, read->key.size};
+    d->size = read->size;
+    d->alarm = (struct sherd_alarm){.ring = ring, .context = d};
+    *out = d;
+    return 0;
+}
+
+int sherd_get_open(struct sherd_client *c, const struct sherd_op *read, struct sherd_download **out)
+{
+    bool is_read = read->kind == SHERD_OP_GET || read->kind == SHERD_OP_LOOK;
+
+    if (!is_read || read->internal || read->large == 0 || read->size > SHERD_LARGE_MAX ||
+        read->ns > UINT16_MAX || !sherd_client_is_key(read->key))
+        return -EINVAL;
+    return new_download(c, read, out);
+}
+
+/* A get tells of a large value all that a look does, and brings a small one. */
+int sherd_get_begin(struct sherd_client *c, struct sherd_bytes key, struct sherd_op *look,
+                    struct sherd_download **out)
+{
+    int rc;
+
+    *look = (struct sherd_op){.kind = SHERD_OP_GET, .key = key};
+    rc = sherd_run(c, look);
+    if (rc == 0 && look->large != 0) look->outcome = SHERD_OK;
+    if (rc < 0 || look->outcome != SHERD_OK) return rc;
+    rc = new_download(c, look, out);
+    if (rc < 0) {
+        sherd_value_fini(&look->result);
+        return rc;
+    }
+    (*out)->whole = (struct sherd_value){.data = look->result.data, .size = look->result.size};
+    look->result.data = NULL; /* a look brings no bytes; the attributes are the caller's */
+    look->result.size = 0;
+    return 0;
+}
+
+void sherd_get_seek(struct sherd_download *d, uint64_t at)
+{
+    d->at = at;
+    if (d->done) sherd_engine_set_alarm(d->engine, &d->alarm, 0);
+}
+
+int sherd_get_submit(struct sherd_download *d, struct sherd_value *part, sherd_done_fn *done,
+                     void *context)
+{
+    int rc = done && part ? begin_call(d) : -EINVAL;
+
+    if (rc < 0) return rc;
+    d->part = part;
+    d->done = done;
+    d->context = context;
+    sherd_engine_set_alarm(d->engine, &d->alarm, 0);
+    return 0;
+}
+
+int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,
+                   enum sherd_outcome *outcome)
+{
+    struct sherd_bytes bytes;
+    int rc = 0;
+
+    *got = 0;
+    *outcome = SHERD_OK;
+    if (size > 0) rc = wait_for_bytes(d, outcome);
+    if (size == 0 || rc < 0 || *outcome != SHERD_OK) return rc;
+    bytes = bytes_at_hand(d);
+    *got = MIN(size, bytes.size);
+    if (*got > 0) memcpy(buffer, bytes.data, *got);
+    d->at += *got;
+    return 0;
+}
+
+int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sherd_outcome *outcome)
+{
+    int rc = wait_for_bytes(d, outcome);
+
+    *part = (struct sherd_value){.version = d->version};
+    return rc < 0 || *outcome != SHERD_OK ? rc : hand_over(d, part);
+}
+
 void sherd_get_end(struct sherd_download *d)
 {
     if (!d) return;
+    sherd_engine_cancel_alarm(d->engine, &d->alarm);
+    sherd_chunks_forget(d->engine, &d->entry);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         drop(d, &d->fetching[i]);
     sherd_value_fini(&d->whole);

@@ -4,7 +4,8 @@ sherd_add_test(unit conf
 foreach(name IN ITEMS client engine flow hedge hostile judge listing peers resolve strangers waiting)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
-sherd_add_test(unit large LINKS sherd_fake_cluster -Wl,--wrap=sherd_client_wait LABELS tsan)
+sherd_add_test(unit large LINKS sherd_fake_cluster -Wl,--wrap=sherd_engine_submit LABELS tsan)
+sherd_add_test(unit large_async LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit dealer LABELS tsan
   LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect,--wrap=zmq_close)
 sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)

@@ -18,23 +18,34 @@
 enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000, STALL_MS = 10000 };
 
 static bool hides_commits;                    /* they happen, and end UNCERTAIN */
-static uint8_t last_set[SHERD_KEY_BYTES_MAX]; /* the key that was waited for last */
+static uint8_t last_set[SHERD_KEY_BYTES_MAX]; /* the key of the last upload's first chunk */
 static size_t last_set_size;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
-int __real_sherd_client_wait(struct sherd_client *c, struct sherd_op *op);
-int __wrap_sherd_client_wait(struct sherd_client *c, struct sherd_op *op);
+int __real_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
+int __wrap_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op);
 
-int __wrap_sherd_client_wait(struct sherd_client *c, struct sherd_op *op)
+static void (*commit_done)(struct sherd_op *op);
+
+static void hide_commit(struct sherd_op *op)
 {
-    int rc = __real_sherd_client_wait(c, op);
+    op->outcome = SHERD_UNCERTAIN;
+    commit_done(op);
+}
 
-    if (hides_commits && op->kind == SHERD_OP_JOIN) op->outcome = SHERD_UNCERTAIN;
-    if (op->kind == SHERD_OP_SET && op->key.size != 0) {
+int __wrap_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
+{
+    struct sherd_chunk chunk;
+
+    if (hides_commits && op->kind == SHERD_OP_JOIN) {
+        commit_done = op->done;
+        op->done = hide_commit;
+    }
+    if (op->kind == SHERD_OP_SET && sherd_chunk_parse(op->key, &chunk) && chunk.index == 0) {
         memcpy(last_set, op->key.data, op->key.size);
         last_set_size = op->key.size;
     }
-    return rc;
+    return __real_sherd_engine_submit(e, op);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
