@@ -12,11 +12,15 @@
 #include "client/gateway/redis/text.h"
 #include "client/gateway/redis/writer.h"
 
-#define REDIS_ERROR_SYNTAX  "ERR syntax error"
-#define REDIS_ERROR_INTEGER "ERR value is not an integer or out of range"
-#define REDIS_ERROR_FLOAT   "ERR value is not a valid float"
-#define REDIS_ERROR_MEMORY  "ERR the gateway is out of memory"
-#define REDIS_ERROR_TYPE    "WRONGTYPE Operation against a key holding the wrong kind of value"
+#define REDIS_ERROR_SYNTAX     "ERR syntax error"
+#define REDIS_ERROR_INTEGER    "ERR value is not an integer or out of range"
+#define REDIS_ERROR_FLOAT      "ERR value is not a valid float"
+#define REDIS_ERROR_MEMORY     "ERR the gateway is out of memory"
+#define REDIS_ERROR_REPLY_SIZE "ERR reply too large: the limit is 128 MiB; nothing changed"
+#define REDIS_ERROR_TYPE       "WRONGTYPE Operation against a key holding the wrong kind of value"
+
+/* The version of Redis that the gateway behaves as. Clients choose their commands by it. */
+#define REDIS_VERSION "7.0.15"
 
 enum { REDIS_NAME_SIZE = 256 };
 
@@ -24,7 +28,6 @@ enum { REDIS_NAME_SIZE = 256 };
 struct redis_thread {
     struct gateway_thread *gateway;
     struct redis_table *table;
-    struct redis_scripts *scripts;
     struct redis_parsed parsed;
 };
 
@@ -46,8 +49,8 @@ struct redis_call {
     struct redis_writer *out;
     struct redis_client *client; /* only for commands without keys, and for scripts */
     struct redis_thread *thread;
-    struct redis_request *request;         /* the job that it runs in, if any (request.h) */
-    struct gateway_connection *connection; /* only for REDIS_CONTROL and REDIS_ALONE */
+    struct redis_request *request;         /* the job that it runs in, if any */
+    struct gateway_connection *connection; /* if it runs at once, and not in a job */
 };
 
 /* The keys of one call: `key_count` arguments, `step` apart. */
@@ -63,7 +66,7 @@ enum {
     REDIS_WRITES = 1 << 0,
     REDIS_NO_SCRIPT = 1 << 1, /* a script may not call it */
     REDIS_SCRIPT = 1 << 2,    /* it may use the functions of nested.h */
-    /* The next two take their own place among the replies, and get no `out`. */
+    /* The next two may leave `out` empty, and take a place among the replies to fill later. */
     REDIS_CONTROL = 1 << 3, /* it acts on the connection, and MULTI does not queue it */
     REDIS_ALONE = 1 << 4,   /* nothing else of the connection runs meanwhile; not inside MULTI */
 };
@@ -93,6 +96,9 @@ static inline struct gateway_item *redis_item(const struct redis_call *call, siz
 /* The type of an item that exists, and was read with GATEWAY_NEED_VALUE. */
 enum redis_type redis_type_of(const struct gateway_item *item);
 
+/* The name that TYPE gives to such an item, or "none" to one that does not exist. */
+const char *redis_type_name(const struct gateway_item *item);
+
 /* Each of the following replies with an error if it returns false or NULL. */
 
 /* The item of a key that has no value, or a value of this type whose bytes are known. */
@@ -115,6 +121,9 @@ bool redis_database_argument(struct redis_call *call, size_t index, unsigned *ou
 /* These reply with an error, if need be, as INCRBY and INCRBYFLOAT do. */
 bool redis_add_integers(struct redis_call *call, int64_t a, int64_t b, int64_t *sum);
 bool redis_add_floats(struct redis_call *call, long double a, long double b, long double *sum);
+
+/* Whether the text is the number of a database. It sets *out only then, and writes no reply. */
+bool redis_parse_database(struct sherd_bytes text, unsigned *out);
 
 void redis_write_arity_error(struct redis_writer *out, const struct redis_command *command);
 

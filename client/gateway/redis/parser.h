@@ -2,7 +2,7 @@
  *
  * It reads both forms of a request: an array of bulk strings, and an inline command, which is one
  * line of words. It does no I/O. A request may arrive in any pieces, and the time for it stays
- * linear in its size. Nothing is allocated for a request until all of it is there. */
+ * linear in its size. It allocates only for bytes that have arrived. */
 #ifndef SHERD_CLIENT_GATEWAY_REDIS_PARSER_H
 #define SHERD_CLIENT_GATEWAY_REDIS_PARSER_H
 
@@ -17,7 +17,7 @@ enum {
 /* How far an incomplete request has been checked. All zero at the beginning of a request. */
 struct redis_parser {
     size_t at;
-    uint32_t count, left; /* of the bulk strings */
+    uint32_t left; /* bulk strings */
 };
 
 /* The result of a parse. Zero it first; it can be used for many requests, of any connections. */

@@ -1,0 +1,192 @@
+#include "client/gateway/redis/redis.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "client/base/log.h"
+#include "client/gateway/redis/multi.h"
+#include "client/gateway/redis/request.h"
+#include "client/gateway/redis/session.h"
+#include "client/gateway/redis/table.h"
+
+/* The cluster's time, or this machine's until the first request has reached the cluster. */
+static uint64_t now_ms(const struct redis_thread *thread)
+{
+    uint64_t cluster_ms = sherd_now_ms(gateway_loop_client(thread->gateway->loop));
+    struct timespec now;
+
+    if (cluster_ms != 0) return cluster_ms;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+static void refuse_unknown(struct redis_call *call)
+{
+    /* A web page can make a browser send an HTTP request here, with commands in its body. */
+    if (redis_is_word(call->args[0], "post") || redis_is_word(call->args[0], "host:")) {
+        log_warn("a connection is closed: it has sent an HTTP request to the Redis address");
+        gateway_connection_end(call->connection);
+        return;
+    }
+    redis_table_write_unknown(call->thread->table, call->args, call->count, call->out);
+    redis_multi_spoil(call->connection);
+}
+
+static void refuse_arity(struct redis_call *call)
+{
+    if (!redis_is_word(call->args[0], "exec")) {
+        redis_write_arity_error(call->out, call->command);
+        redis_multi_spoil(call->connection);
+        return;
+    }
+    redis_write_error(call->out, "EXECABORT Transaction discarded because of: wrong number of "
+                                 "arguments for 'exec' command");
+    redis_multi_reset(call->connection);
+}
+
+static void submit(struct redis_call *call)
+{
+    struct redis_plan plan;
+    const char *error =
+        redis_statement_plan(call->command, call->args, call->count, call->client->database, &plan);
+
+    if (error) {
+        redis_write_error(call->out, "%s", error);
+        return;
+    }
+
+    struct redis_request *request =
+        redis_request_new(call->connection, call->client, call->command, &plan);
+    if (request) redis_request_submit(request);
+    if (call->command->flags & REDIS_SCRIPT) gateway_connection_pause(call->connection);
+}
+
+/* Returns false if the command must wait for those before it. */
+static bool dispatch(struct redis_call *call)
+{
+    const struct redis_command *command = call->command;
+
+    if (!command) {
+        refuse_unknown(call);
+    } else if (!redis_arity_fits(command, call->count)) {
+        refuse_arity(call);
+    } else if (!(command->flags & REDIS_CONTROL) && redis_multi_is_open(call->connection)) {
+        redis_multi_queue(call);
+    } else if (!(command->flags & REDIS_CONTROL) &&
+               (command->first_key != 0 || (command->flags & REDIS_SCRIPT))) {
+        submit(call);
+    } else {
+        if (command->flags & REDIS_ALONE) {
+            gateway_connection_pause(call->connection);
+            if (!gateway_connection_is_idle(call->connection)) return false;
+        }
+        call->now_ms = now_ms(call->thread);
+        command->run(call);
+    }
+    return true;
+}
+
+/* Takes over the bytes. */
+static void reply_at_once(struct gateway_connection *connection, struct gateway_buffer *bytes)
+{
+    struct gateway_reply *reply = gateway_reply_new(connection, 0);
+
+    if (!reply) {
+        gateway_buffer_fini(bytes);
+        return;
+    }
+    reply->bytes = *bytes;
+    gateway_reply_end(reply);
+}
+
+static void greet(struct redis_client *client)
+{
+    static _Atomic uint64_t last_id;
+
+    client->id = atomic_fetch_add(&last_id, 1) + 1;
+    client->opened_ms = gateway_now_ms();
+}
+
+static size_t feed(struct gateway_connection *connection, struct sherd_bytes input)
+{
+    struct redis_session *session = gateway_connection_session(connection);
+    struct redis_thread *thread = gateway_connection_state(connection);
+    struct redis_parsed *parsed = &thread->parsed;
+    struct gateway_buffer bytes = {0};
+    struct redis_writer out = {.bytes = &bytes, .is_resp3 = session->client.is_resp3};
+    enum redis_parse_result result = redis_parse(&session->parser, input, parsed);
+
+    if (result == REDIS_PARSE_MORE) return 0;
+    if (session->client.id == 0) greet(&session->client);
+    if (result == REDIS_PARSE_ERROR) {
+        redis_write_error(&out, "ERR %s", parsed->error);
+        gateway_connection_end(connection);
+        parsed->size = input.size;
+    } else if (parsed->count != 0) {
+        struct redis_call call = {
+            .command = redis_table_resolve(thread->table, parsed->args, parsed->count),
+            .args = parsed->args,
+            .count = parsed->count,
+            .out = &out,
+            .client = &session->client,
+            .thread = thread,
+            .connection = connection};
+
+        if (!dispatch(&call)) return 0;
+    }
+    if (out.is_too_large) {
+        bytes.size = 0;
+        redis_write_error(&out, REDIS_ERROR_REPLY_SIZE);
+    }
+    if (bytes.data || bytes.has_failed) reply_at_once(connection, &bytes);
+    return parsed->size;
+}
+
+static void refuse(struct gateway_connection *connection, struct gateway_buffer *out,
+                   const char *why)
+{
+    (void)connection;
+    redis_write_error(&(struct redis_writer){.bytes = out}, "ERR %s", why);
+}
+
+static void accept_connection(struct gateway_thread *thread, void *state, int fd)
+{
+    static const struct gateway_stream stream = {.session_size = sizeof(struct redis_session),
+                                                 .feed = feed,
+                                                 .close = redis_multi_reset,
+                                                 .refuse = refuse};
+
+    gateway_connection_open(thread, &stream, state, fd);
+}
+
+static void stop(void *state)
+{
+    struct redis_thread *thread = state;
+
+    if (!thread) return;
+    redis_table_free(thread->table);
+    redis_parsed_fini(&thread->parsed);
+    free(thread);
+}
+
+static void *start(struct gateway_thread *gateway)
+{
+    struct redis_thread *thread = calloc(1, sizeof(*thread));
+
+    if (thread) {
+        thread->gateway = gateway;
+        thread->table = redis_table_new();
+        if (thread->table) return thread;
+    }
+    log_error("there is no memory for the Redis protocol");
+    stop(thread);
+    return NULL;
+}
+
+const struct gateway_protocol redis_protocol = {
+    .name = "redis",
+    .refusal = "-ERR max number of clients reached\r\n",
+    .start = start,
+    .stop = stop,
+    .accept = accept_connection,
+};
