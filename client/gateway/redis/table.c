@@ -9,8 +9,9 @@
 enum { BUCKETS = 512, NAME_BYTES_MAX = 32, SHOWN_BYTES_MAX = 128 };
 
 static const struct redis_command *const lists[] = {
-    redis_string_commands, redis_key_commands,    redis_expiry_commands, redis_scan_commands,
-    redis_multi_commands,  redis_client_commands, redis_server_commands,
+    redis_string_commands, redis_key_commands,   redis_expiry_commands,
+    redis_scan_commands,   redis_multi_commands, redis_client_commands,
+    redis_server_commands, redis_hash_commands,  redis_script_commands,
 };
 
 struct redis_table {
