@@ -7,7 +7,10 @@
 #include "coord/map/decision.h"
 
 struct search {
-    struct sherd_walk walk; /* first */
+    struct sherd_client *client;
+    enum sherd_outcome outcome;
+    bool is_over;
+    bool has_looked; /* as in struct sherd_walk */
     /* Called for each key and each transaction that it waits for. 0, or negative errno. */
     int (*found)(struct search *s, const struct sherd_txn_key *key);
     void (*each)(void *context, const struct sherd_txn_key *key); /* of a list */
@@ -23,17 +26,14 @@ static struct sherd_version name_of(const struct sherd_seen *seen)
     return (struct sherd_version){seen->version.clock, seen->version.client, 0};
 }
 
-static int take(struct sherd_walk *w, const struct sherd_partition *p,
-                const struct sherd_listed *listed)
+static int take(struct search *s, const struct sherd_listed *listed)
 {
-    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(w->client));
+    const struct sherd_map *map = sherd_engine_map(sherd_client_engine(s->client));
     const struct sherd_namespace *ns = sherd_namespaces_of_key(&map->namespaces, listed->key);
-    struct search *s = (struct search *)w;
     struct sherd_txn_key key = {.key = sherd_key_within(listed->key)};
-    uint64_t wall_ms = sherd_engine_time_ms(sherd_client_engine(w->client));
+    uint64_t wall_ms = sherd_engine_time_ms(sherd_client_engine(s->client));
     int rc = 0;
 
-    (void)p;
     if (!ns) return 0;
     memcpy(key.ns, ns->name, sizeof(key.ns));
     for (uint16_t i = 0; i < listed->answers.count && rc == 0; i++) {
@@ -47,23 +47,44 @@ static int take(struct sherd_walk *w, const struct sherd_partition *p,
     return rc;
 }
 
-/* All partitions of all namespaces; one that is dropped meanwhile has nothing any more. */
+static void end_search(struct search *s, enum sherd_outcome outcome)
+{
+    s->outcome = outcome;
+    s->is_over = true;
+}
+
+static int search_partition(struct search *s, uint16_t partition)
+{
+    struct sherd_walk w = {.client = s->client,
+                           .partition = partition,
+                           .what = SHERD_LIST_LOCKED,
+                           .has_looked = s->has_looked};
+    struct sherd_listed listed;
+    enum sherd_walk_state state;
+    int rc = 0;
+
+    while (rc >= 0 && !s->is_over && (state = sherd_walk_next(&w, &listed)) != SHERD_WALK_END)
+        rc = state == SHERD_WALK_KEY ? take(s, &listed) : sherd_poll(s->client, SHERD_POLL_MS);
+    sherd_walk_fini(&w);
+    s->has_looked = w.has_looked;
+    /* The others are searched although this one is lost, or its namespace was dropped. */
+    if (w.outcome == SHERD_LOST)
+        s->outcome = SHERD_LOST;
+    else if (w.outcome != SHERD_OK && w.outcome != SHERD_NO_NAMESPACE)
+        end_search(s, w.outcome);
+    return rc < 0 ? rc : 0;
+}
+
+/* All partitions of all namespaces. */
 static int search(struct search *s)
 {
-    struct sherd_client *c = s->walk.client;
+    const struct sherd_engine *e = sherd_client_engine(s->client);
     const struct sherd_map *map;
-    int rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
+    int rc = sherd_client_wait_for_map(s->client, sherd_client_timeout_ms(s->client), &map);
 
-    if (rc == 0 && !map) sherd_walk_end(&s->walk, SHERD_NO_CLUSTER);
-    for (uint16_t i = 0; rc == 0 && !s->walk.is_over; i++) {
-        enum sherd_outcome before = s->walk.outcome;
-        if (i >= sherd_engine_map(sherd_client_engine(c))->partition_count) break;
-        rc = sherd_walk_partition(&s->walk, i);
-        if (s->walk.is_over && s->walk.outcome == SHERD_NO_NAMESPACE) {
-            s->walk.is_over = false;
-            s->walk.outcome = before;
-        }
-    }
+    if (rc == 0 && !map) end_search(s, SHERD_NO_CLUSTER);
+    for (uint16_t i = 0; rc == 0 && !s->is_over && i < sherd_engine_map(e)->partition_count; i++)
+        rc = search_partition(s, i);
     return rc;
 }
 
@@ -78,14 +99,14 @@ int sherd_txn_list(struct sherd_client *c,
                    enum sherd_outcome *outcome)
 {
     struct search s = {
-        .walk = {.client = c, .what = SHERD_LIST_LOCKED, .take = take},
+        .client = c,
         .found = hand_out,
         .each = each,
         .context = context,
     };
     int rc = search(&s);
 
-    *outcome = s.walk.outcome;
+    *outcome = s.outcome;
     return rc;
 }
 
@@ -104,16 +125,16 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     int rc = 0;
 
     if (!is_of(key->txn, s->txn)) return 0;
-    rc = sherd_ns_find(s->walk.client, key->ns, &op.ns, &outcome);
+    rc = sherd_ns_find(s->client, key->ns, &op.ns, &outcome);
     if (rc < 0 || outcome != SHERD_OK) return rc;
-    rc = sherd_run(s->walk.client, &op);
+    rc = sherd_run(s->client, &op);
     if (rc == 0 && op.outcome != SHERD_OK && op.outcome != SHERD_NOT_FOUND)
-        sherd_walk_end(&s->walk, op.outcome);
+        end_search(s, op.outcome);
     s->keys++;
-    if (rc < 0 || s->walk.is_over) return rc;
+    if (rc < 0 || s->is_over) return rc;
     /* One PREPARE may have come after all else was over, and the record gone. */
     op.kind = SHERD_OP_LOOK;
-    rc = sherd_run(s->walk.client, &op);
+    rc = sherd_run(s->client, &op);
     s->took_effect = s->took_effect || is_of(op.result.version, s->txn);
     return rc;
 }
@@ -149,7 +170,7 @@ int sherd_txn_resolve(struct sherd_client *c, struct sherd_version txn, bool *co
                       unsigned *keys, enum sherd_outcome *outcome)
 {
     struct search s = {
-        .walk = {.client = c, .what = SHERD_LIST_LOCKED, .take = take},
+        .client = c,
         .found = finish,
         .txn = txn,
     };
@@ -162,6 +183,6 @@ int sherd_txn_resolve(struct sherd_client *c, struct sherd_version txn, bool *co
     *keys = s.keys;
     *committed = *committed || s.took_effect;
     /* Who still waited for a transaction without a decision record will never have heard of one. */
-    if (s.walk.outcome != SHERD_OK || *committed || s.keys > 0) *outcome = s.walk.outcome;
+    if (s.outcome != SHERD_OK || *committed || s.keys > 0) *outcome = s.outcome;
     return rc;
 }

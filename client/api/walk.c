@@ -4,124 +4,120 @@
 
 #include "client/base/clock.h"
 
-enum { POLL_MS = 100, AGAIN_MS = 20, NEWER_MS = 100 };
+enum { AGAIN_US = 20000, NEWER_MAP_US = 100000 };
 
-void sherd_walk_end(struct sherd_walk *w, enum sherd_outcome outcome)
+static const struct sherd_map *map_of(const struct sherd_walk *w)
 {
+    return sherd_engine_map(sherd_client_engine(w->client));
+}
+
+void sherd_walk_fini(struct sherd_walk *w)
+{
+    sherd_listing_close(w->listing);
+    w->listing = NULL;
+}
+
+static enum sherd_walk_state end(struct sherd_walk *w, enum sherd_outcome outcome)
+{
+    sherd_walk_fini(w);
     w->outcome = outcome;
-    w->is_over = true;
+    return SHERD_WALK_END;
 }
 
-static int take(struct sherd_walk *w, uint16_t partition, const struct sherd_listed *key)
-{
-    const struct sherd_partition *p =
-        sherd_map_partition(sherd_engine_map(sherd_client_engine(w->client)), partition);
-    int rc = 0;
-
-    w->last_size = key->key.size;
-    memcpy(w->last, key->key.data, key->key.size);
-    if (key->answers.count > 0) rc = w->take(w, p, key);
-    w->progress_us = sherd_clock_now_us(); /* however long the caller took */
-    return rc;
-}
-
-/* One page may take all of its time because of one node; the listing after it does without. */
-static bool is_out_of_time(const struct sherd_walk *w)
-{
-    return sherd_clock_now_us() - w->progress_us >
-           sherd_client_timeout_ms(w->client) * UINT64_C(2000);
-}
-
-/* One listing. *again: it could not be brought to its end. */
-static int list(struct sherd_walk *w, struct sherd_listing *l, uint16_t partition, bool *again)
-{
-    struct sherd_engine *e = sherd_client_engine(w->client);
-    struct sherd_listed key;
-    int rc = 0;
-
-    *again = false;
-    while (rc >= 0 && !w->is_over) {
-        enum sherd_listing_state state = sherd_listing_next(l, &key);
-        /* Nobody goes back behind a key that was taken: so none before it may be missing. */
-        if (state == SHERD_LISTING_KEY && sherd_listing_is_whole(l)) {
-            rc = take(w, partition, &key);
-        } else if (state == SHERD_LISTING_WAIT) {
-            rc = sherd_engine_poll(e, POLL_MS);
-        } else {
-            *again = state != SHERD_LISTING_END;
-            break;
-        }
-    }
-    return rc < 0 ? rc : 0;
-}
-
-static int list_once(struct sherd_walk *w, uint16_t partition, bool is_first, bool *again)
+static int open_listing(struct sherd_walk *w)
 {
     const struct sherd_listing_options options = {
-        .partition = partition,
+        .partition = w->partition,
         .what = w->what,
         .after = {w->last, w->last_size},
+        .from_hash = w->from_hash,
         .prefix = w->prefix,
         .with_passed = true,
         .passes_late = true,
-        .passes_slow = is_first && w->what == SHERD_LIST_KEYS, /* a lock may be on one node alone */
+ /* A lock may be on one node alone. */
+        .passes_slow = !w->has_failed && w->what == SHERD_LIST_KEYS,
         .passes_behind = w->what == SHERD_LIST_KEYS,
         .timeout_ms = sherd_client_timeout_ms(w->client),
     };
-    struct sherd_listing *l = NULL;
-    int rc = sherd_listing_open(sherd_client_engine(w->client), &options, &l);
+    int rc = sherd_listing_open(sherd_client_engine(w->client), &options, &w->listing);
 
-    if (rc == 0) sherd_listing_ask(l, w->first_records);
+    if (rc == 0) sherd_listing_ask(w->listing, w->first_records);
     w->first_records = 0;
-    if (rc == 0) rc = list(w, l, partition, again);
-    sherd_listing_close(l);
     return rc;
 }
 
-/* A loss may have been accepted since the map was made, and who asks none of the partition's nodes
- * is not told so. */
-static int look_for_newer_map(struct sherd_walk *w)
+void sherd_walk_prefetch(struct sherd_walk *w)
 {
-    struct sherd_engine *e = sherd_client_engine(w->client);
-    uint64_t version = sherd_engine_map(e)->version;
-    uint64_t end_us = sherd_clock_now_us() + NEWER_MS * UINT64_C(1000);
-    int rc = 0;
+    const struct sherd_partition *p = sherd_map_partition(map_of(w), w->partition);
 
+    /* A failure comes up again when the walk has its turn. */
+    if (!w->listing && p->k != 0 && !p->lost) (void)open_listing(w);
+}
+
+/* Gives nodes the time to come back, or a newer map the time to arrive. */
+static enum sherd_walk_state pause_for(struct sherd_walk *w, uint64_t pause_us)
+{
+    w->pause_end_us = sherd_clock_now_us() + pause_us;
+    w->pause_map = map_of(w)->version;
+    return SHERD_WALK_WAIT;
+}
+
+static bool is_pausing(const struct sherd_walk *w)
+{
+    return w->pause_map == map_of(w)->version && sherd_clock_now_us() < w->pause_end_us;
+}
+
+/* A loss may have been accepted since the map was made, and a client that asks none of the
+ * partition's nodes is not told so. */
+static enum sherd_walk_state meet_loss(struct sherd_walk *w)
+{
+    if (!w->has_looked) pause_for(w, NEWER_MAP_US);
     w->has_looked = true;
-    while (rc >= 0 && sherd_engine_map(e)->version == version && sherd_clock_now_us() < end_us) {
-        sherd_engine_refresh(e);
-        rc = sherd_engine_poll(e, AGAIN_MS);
-    }
-    return rc;
+    if (!is_pausing(w)) return end(w, SHERD_LOST);
+    sherd_engine_refresh(sherd_client_engine(w->client));
+    return SHERD_WALK_WAIT;
 }
 
-int sherd_walk_partition(struct sherd_walk *w, uint16_t partition)
+static uint64_t waited_us(struct sherd_walk *w)
 {
-    struct sherd_engine *e = sherd_client_engine(w->client);
-    bool again = true, is_first = true;
-    int rc = 0;
+    uint64_t now_us = sherd_clock_now_us();
 
-    w->progress_us = sherd_clock_now_us();
-    while (again && rc >= 0 && !w->is_over) {
-        const struct sherd_partition *p = sherd_map_partition(sherd_engine_map(e), partition);
-        if (p->k == 0) {
-            sherd_walk_end(w, SHERD_NO_NAMESPACE);
-            break;
-        }
-        if (p->lost && !w->has_looked) {
-            rc = look_for_newer_map(w);
-            continue;
-        }
-        if (p->lost) {
-            w->outcome = SHERD_LOST; /* the others are walked through nevertheless */
-            break;
-        }
-        rc = list_once(w, partition, is_first, &again);
-        is_first = false;
-        if (!again || rc < 0) break;
-        if (is_out_of_time(w)) sherd_walk_end(w, SHERD_NO_QUORUM);
-        rc = sherd_engine_poll(e, AGAIN_MS); /* nodes come back, or a newer map comes */
+    if (w->waiting_us == 0) w->waiting_us = now_us;
+    return now_us - w->waiting_us;
+}
+
+/* One page may take all of its time because of one node; the listing after it does without. */
+static enum sherd_walk_state break_off(struct sherd_walk *w)
+{
+    if (waited_us(w) > sherd_client_timeout_ms(w->client) * UINT64_C(2000))
+        return end(w, SHERD_NO_QUORUM);
+    sherd_walk_fini(w);
+    w->has_failed = true;
+    return pause_for(w, AGAIN_US);
+}
+
+enum sherd_walk_state sherd_walk_next(struct sherd_walk *w, struct sherd_listed *out)
+{
+    if (!w->listing) {
+        const struct sherd_partition *p = sherd_map_partition(map_of(w), w->partition);
+
+        if (p->k == 0) return end(w, SHERD_NO_NAMESPACE);
+        if (p->lost) return meet_loss(w);
+        if (is_pausing(w)) return SHERD_WALK_WAIT;
+        if (open_listing(w) < 0) return end(w, SHERD_NO_MEMORY);
     }
-    w->last_size = 0;
-    return rc < 0 ? rc : 0;
+
+    enum sherd_listing_state state = sherd_listing_next(w->listing, out);
+
+    if (state == SHERD_LISTING_END) return end(w, SHERD_OK);
+    if (state == SHERD_LISTING_WAIT) {
+        (void)waited_us(w);
+        return SHERD_WALK_WAIT;
+    }
+    /* Nobody goes back behind a key that was taken, so none before it may be missing. */
+    if (state != SHERD_LISTING_KEY || !sherd_listing_is_whole(w->listing)) return break_off(w);
+    w->last_size = out->key.size;
+    memcpy(w->last, out->key.data, out->key.size);
+    sherd_walk_resume(w);
+    return SHERD_WALK_KEY;
 }

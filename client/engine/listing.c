@@ -185,6 +185,10 @@ static void ask(struct stream *s, uint16_t records)
         .shard_frame = -1,
     };
 
+    if (s->cursor_size == 0 && o->from_hash != 0) {
+        r.flags |= SHERD_FROM_HASH;
+        r.since = o->from_hash;
+    }
     s->state = STREAM_WAITING;
     drop_frame(s);
     /* A node known to be late is not waited for: all others would wait with it, page by page. */

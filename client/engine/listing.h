@@ -14,11 +14,13 @@ struct sherd_listing;
 
 struct sherd_listing_options {
     uint16_t partition;
-    uint8_t what;              /* enum sherd_list_what: KEYS, or LOCKED */
-    uint32_t slots;            /* 0: the voters. Else these holders, and it fails without any one */
-    struct sherd_bytes after;  /* begins behind this key; empty: at the first. Copied */
-    uint32_t page_bytes;       /* 0: 1 MiB */
-    uint64_t since;            /* only keys with an entry whose clock is at least this */
+    uint8_t what;             /* enum sherd_list_what: KEYS, or LOCKED */
+    uint32_t slots;           /* 0: the voters. Else these holders, and it fails without any one */
+    struct sherd_bytes after; /* begins behind this key; empty: at the first. Copied */
+    uint64_t from_hash;  /* without `after` and `since`: begins at the first key with this hash or a
+                            higher one */
+    uint32_t page_bytes; /* 0: 1 MiB */
+    uint64_t since;      /* only keys with an entry whose clock is at least this */
     struct sherd_bytes prefix; /* copied */
     bool with_shards;          /* ask k of the voters for shards too */
     bool with_all_shards;      /* ... all of them */

@@ -57,8 +57,8 @@ struct sherd_scanner;
 struct sherd_scan_page {
     const struct sherd_scanned *keys;
     size_t count; /* may be 0 before the end, too */
-    /* A scan that is begun here, by any client, hands out all keys that follow this page, and maybe
-     * a few of this page again. 0: this page is the last. */
+    /* A scan that is begun here, by any client, hands out all keys that follow this page, and none
+     * before them. It is below 2^53. 0: this page is the last. */
     uint64_t position;
 };
 
@@ -67,11 +67,14 @@ struct sherd_scan_page {
 SHERD_API int sherd_scan_begin(struct sherd_client *c, const struct sherd_scan_options *options,
                                uint64_t position, struct sherd_scanner **out);
 
-/* Fills *page with about `count` keys. After LOST (a partition is) the scan may go on. */
+/* Fills *page with about `count` keys, and 4096 at most. A page that has taken 100 ms ends early.
+ * The page has keys whatever the outcome. After LOST (a partition is) the scan may go on. After any
+ * other failure it is over, and one that begins at the page's position may repeat the last key. */
 SHERD_API int sherd_scan_submit(struct sherd_scanner *s, size_t count, struct sherd_scan_page *page,
                                 sherd_done_fn *done, void *context);
 
-/* Not while a page is under way. NULL is allowed. */
+/* It may be called at any time before sherd_close(): a `done` that is still to come is then not
+ * called. NULL is allowed. */
 SHERD_API void sherd_scan_end(struct sherd_scanner *s);
 
 /* ---- Values of any size ---- */
