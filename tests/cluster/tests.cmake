@@ -106,6 +106,7 @@ set_property(TEST cluster.large APPEND PROPERTY ENVIRONMENT # That file gives th
   LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp)
 sherd_add_script(cluster ns SECONDS 12)
 sherd_add_test(cluster scan ${harness} sherd_ecc)
+sherd_add_test(cluster async ${harness})
 sherd_add_test(cluster stale_map WAITS SECONDS 5 ${harness})
 sherd_add_test(cluster watch SECONDS 20 ${harness})
 sherd_add_script(cluster watch_end)
