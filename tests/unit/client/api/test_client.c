@@ -264,8 +264,10 @@ static void test_scan(void **state)
     all = scan(f, "scan-", 0, "OK");
     assert_int_equal(all.count, 180);
     assert_int_equal(all.sizes, 1800);
+    /* Only a node's first page of each partition is limited. */
     assert_in_range(f->cluster->lists_with_records, 1,
-                    f->cluster->n); /* the very first of each node */
+                    f->cluster->n *
+                        sherd_engine_map(sherd_client_engine(f->client))->partition_count);
     assert_int_equal(scan(f, "scan-19", 0, "OK").count, 10);
     assert_int_equal(scan(f, "scan-", 7, "OK").count, 7);
     atomic_store(&f->cluster->version, 2);
