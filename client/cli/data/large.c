@@ -86,11 +86,7 @@ static int begin_upload(const struct cli *cli, struct cli_session *s, struct she
     if (first == NULL) return -ENOMEM;
     size = read_part(st, first, size);
     st->begun_ms = cli_now_ms();
-    if (write.attributes.size == 0)
-        rc = sherd_put_begin(s->client, key, write.ttl_ms, (uint32_t)cli->options.timeout_ms,
-                             &st->upload);
-    else
-        rc = sherd_put_open(s->client, &write, (uint32_t)cli->options.timeout_ms, &st->upload);
+    rc = sherd_put_open(s->client, &write, (uint32_t)cli->options.timeout_ms, &st->upload);
     if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
     free(first);
     return rc;
