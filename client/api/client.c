@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/base/clock.h"
 #include "client/base/conf.h"
 #include "client/base/conf_values.h"
 #include "client/base/host.h"
@@ -270,18 +269,8 @@ int sherd_delete(struct sherd_client *c, struct sherd_bytes key, enum sherd_outc
 int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,
                               const struct sherd_map **out)
 {
-    uint64_t end_us = sherd_clock_now_us() + timeout_ms * UINT64_C(1000);
-    int rc = sherd_engine_check_poll(c->engine);
+    int rc = sherd_engine_wait_for_map(c->engine, timeout_ms);
 
-    *out = NULL;
-    if (rc == 0) rc = sherd_engine_catch_up(c->engine, timeout_ms);
-    if (rc < 0) return rc;
-    while (((*out = sherd_engine_map(c->engine)) == NULL || sherd_engine_is_looking(c->engine)) &&
-           sherd_clock_now_us() < end_us) {
-        rc = sherd_engine_poll(c->engine, SHERD_POLL_MS);
-        if (rc < 0) return rc;
-    }
-    if (*out) rc = sherd_engine_await_time(c->engine, sherd_clock_ms_until(end_us));
     *out = rc == 0 ? sherd_engine_map(c->engine) : NULL;
     return rc;
 }
