@@ -76,6 +76,8 @@ enum sherd_request_flags {
     SHERD_SUSPECT = SHERD_ONE_SHOT,
     /* LIST, DISCARD: for a salvage, so it is served even if the partition is lost (retained.h). */
     SHERD_SALVAGING = SHERD_UNREAD,
+    /* LIST of keys, without a key: begins at the hash in `since`, and filters by no clock. */
+    SHERD_FROM_HASH = SHERD_UNNOTICED,
 };
 
 /* Why a NACK or a STALE. Append only. */

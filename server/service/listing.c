@@ -54,7 +54,7 @@ static bool is_wanted(const struct sherd_request *r, const struct sherd_store_ke
     if (!sherd_bytes_has_prefix(key->key, r->body)) return false;
     for (uint8_t i = 0; i < record->count; i++) {
         const struct sherd_entry *e = &record->entries[i];
-        if (e->ballot.clock < r->since) continue;
+        if (e->ballot.clock < r->since && !(r->flags & SHERD_FROM_HASH)) continue;
         if (r->what == SHERD_LIST_KEYS || sherd_entry_is_provisional(e)) return true;
     }
     return false;
@@ -129,6 +129,7 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
 
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
     if (sherd_eviction_must_collect_soon(l->eviction)) a->flags |= SHERD_ANSWER_HURRY;
+    if (r->flags & SHERD_FROM_HASH) cursor.hash = r->since;
     if (r->key.size != 0)
         cursor.hash = sherd_hash_key(l->partitions->cluster, r->key.data, r->key.size);
     while ((rc = sherd_records_next(l->records, &cursor, loads, &key, &record)) == 1) {
