@@ -12,9 +12,7 @@
  *          plus 4 for each node: some 30 clients of six nodes use up the usual limit of 1024. Keep
  *          descriptors 0 to 2 open: else ZeroMQ may get one, and the program's output with it.
  *          To look a name up takes a thread, 2 descriptors, and the resolver's, for that time.
- * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini). After
- *          sherd_open() glibc takes all blocks below 32 MiB from the heap, the program's too, and
- *          may keep them when they are freed; unless the process has set thresholds (mallopt).
+ * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini).
  * Values:  up to SHERD_VALUE_MAX at once; up to SHERD_LARGE_MAX by sherd_put_* and sherd_get_*.
  * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline, but for
  *          the time to clean up, where its comment says so.
