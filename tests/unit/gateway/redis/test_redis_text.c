@@ -1,0 +1,86 @@
+/* Integers and patterns in the arguments of Redis commands. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/gateway/redis/text.h"
+
+static struct sherd_bytes bytes_of(const char *text)
+{
+    return (struct sherd_bytes){text, strlen(text)};
+}
+
+static void integers(void **state)
+{
+    static const char *const invalid[] = {"",
+                                          "-",
+                                          "-0",
+                                          "01",
+                                          "+1",
+                                          " 1",
+                                          "1.0",
+                                          "9223372036854775808",
+                                          "-9223372036854775809",
+                                          "18446744073709551617"};
+    static const struct {
+        const char *text;
+        int64_t number;
+    } valid[] = {
+        {"0",                    0        },
+        {"-12",                  -12      },
+        {"9223372036854775807",  INT64_MAX},
+        {"-9223372036854775808", INT64_MIN}
+    };
+    int64_t number = 0;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
+        assert_false(redis_parse_integer(bytes_of(invalid[i]), &number));
+    for (size_t i = 0; i < sizeof(valid) / sizeof(valid[0]); i++) {
+        assert_true(redis_parse_integer(bytes_of(valid[i].text), &number));
+        assert_int_equal(number, valid[i].number);
+    }
+}
+
+static void patterns(void **state)
+{
+    static const struct {
+        const char *pattern, *text;
+        bool matches;
+    } cases[] = {
+        {"*",                                          "",                   true },
+        {"",                                           "a",                  false},
+        {"h?llo",                                      "hello",              true },
+        {"h?llo",                                      "hllo",               false},
+        {"a*b*c",                                      "abxbcc",             true },
+        {"a*b",                                        "abx",                false},
+        {"[a-c]",                                      "b",                  true },
+        {"[c-a]",                                      "b",                  true },
+        {"[^a]x",                                      "ax",                 false},
+        {"[\\]]",                                      "]",                  true },
+        {"[ab",                                        "b",                  true },
+        {"\\*",                                        "a",                  false},
+        {"\\*",                                        "*",                  true },
+        {"a\\",                                        "a\\",                true },
+ /* A matcher that backtracks into every star would not finish this one. */
+        {"*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*a*b",
+         "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        if (redis_matches(bytes_of(cases[i].pattern), bytes_of(cases[i].text)) != cases[i].matches)
+            fail_msg("'%s' on '%s'", cases[i].pattern, cases[i].text);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(integers), cmocka_unit_test(patterns)};
+
+    return cmocka_run_group_tests_name("redis_text", tests, NULL, NULL);
+}
