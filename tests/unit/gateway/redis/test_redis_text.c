@@ -1,4 +1,4 @@
-/* Integers and patterns in the arguments of Redis commands. */
+/* Integers and patterns in the arguments of Redis commands, and the codes of errors. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "client/gateway/redis/text.h"
+#include "client/gateway/redis/command.h"
 
 static struct sherd_bytes bytes_of(const char *text)
 {
@@ -78,9 +78,26 @@ static void patterns(void **state)
             fail_msg("'%s' on '%s'", cases[i].pattern, cases[i].text);
 }
 
+static void failures_have_no_code_that_makes_clients_retry(void **state)
+{
+    (void)state;
+    for (enum sherd_outcome outcome = SHERD_OK + 1; outcome < SHERD_OUTCOME_COUNT; outcome++) {
+        const char *code = outcome == SHERD_UNCERTAIN ? "-UNCERTAIN " : "-ERR ";
+        struct gateway_buffer bytes = {0};
+
+        redis_write_failure(&(struct redis_writer){.bytes = &bytes}, outcome);
+        assert_memory_equal(bytes.data, code, strlen(code));
+        gateway_buffer_fini(&bytes);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(integers), cmocka_unit_test(patterns)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(integers),
+        cmocka_unit_test(patterns),
+        cmocka_unit_test(failures_have_no_code_that_makes_clients_retry),
+    };
 
     return cmocka_run_group_tests_name("redis_text", tests, NULL, NULL);
 }
