@@ -30,11 +30,13 @@ struct redis_sha redis_sha_of(struct sherd_bytes bytes)
     return sha;
 }
 
+static char lower(char digit) { return (char)tolower((unsigned char)digit); }
+
 bool redis_sha_parse(struct sherd_bytes text, struct redis_sha *out)
 {
     if (text.size != REDIS_SHA_DIGITS) return false;
     for (size_t i = 0; i < REDIS_SHA_DIGITS; i++)
-        out->digits[i] = (char)tolower(((const unsigned char *)text.data)[i]);
+        out->digits[i] = lower(((const char *)text.data)[i]);
     out->digits[REDIS_SHA_DIGITS] = '\0';
     return true;
 }
@@ -51,18 +53,21 @@ static struct script *use(const struct redis_sha *sha)
     return *node;
 }
 
+static void evict(struct script *script)
+{
+    tdelete(script, &cache.tree, compare);
+    TAILQ_REMOVE(&cache.by_use, script, link);
+    cache.count--;
+    cache.bytes -= script->size;
+    free(script);
+}
+
 static void shrink_to(size_t count)
 {
-    struct script *script = TAILQ_FIRST(&cache.by_use), *next;
-
-    for (; script && (cache.count > count || cache.bytes > REDIS_SCRIPT_CACHE_BYTES_MAX);
-         script = next) {
+    for (struct script *script = TAILQ_FIRST(&cache.by_use), *next; script; script = next) {
+        if (cache.count <= count && cache.bytes <= REDIS_SCRIPT_CACHE_BYTES_MAX) break;
         next = TAILQ_NEXT(script, link);
-        tdelete(script, &cache.tree, compare);
-        TAILQ_REMOVE(&cache.by_use, script, link);
-        cache.count--;
-        cache.bytes -= script->size;
-        free(script);
+        evict(script);
     }
 }
 

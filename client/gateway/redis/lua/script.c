@@ -159,7 +159,10 @@ static void write_raised(lua_State *lua, struct run *run)
     if (lua_istable(lua, -1)) {
         lua_pushliteral(lua, "err");
         lua_rawget(lua, -2);
-        if (lua_isstring(lua, -1)) code = "";
+        if (lua_isstring(lua, -1))
+            code = "";
+        else
+            lua_pop(lua, 1);
     }
     lua_pushfstring(lua, "%s%s script: %s, on " CHUNK_NAME ":%d.", code,
                     lua_isstring(lua, -1) ? lua_tostring(lua, -1) : luaL_typename(lua, -1),
