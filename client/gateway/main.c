@@ -1,5 +1,4 @@
 /* sherd-gateway: opens the listeners, starts the threads, and waits for a signal to stop. */
-#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -7,16 +6,15 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "client/base/heap.h"
 #include "client/base/log.h"
 #include "client/gateway/options.h"
 #include "client/gateway/worker.h"
 
 enum {
     EXIT_ENVIRONMENT = 6,
-    DESCRIPTORS_SPARE = 64,    /* for the listeners and the like */
+    DESCRIPTORS_SPARE = 320,   /* for the listeners, and the clients that stream changes */
     DESCRIPTORS_A_THREAD = 96, /* for its clients of the cluster */
-    MMAP_THRESHOLD = 8 << 20,
-    TRIM_THRESHOLD = 32 << 20,
 };
 
 /* Clients must not be able to take the descriptors that the gateway needs to reach the cluster. */
@@ -81,9 +79,7 @@ int main(int argc, char **argv)
     sigaddset(&signals, SIGINT);
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
-    /* Without this, each large value would cost a new mapping and its page faults. */
-    mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD);
-    mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD);
+    sherd_heap_keep_freed_memory();
     fit_descriptors(&options.gateway);
     options.gateway.started_ms = gateway_now_ms();
     for (; count < options.address_count; count++) {
