@@ -21,8 +21,7 @@ enum { KNOWN = 1, QUIET = 2, TELLS_VALUE = 4, TELLS_KEY = 8, CLOSES = 16 };
 
 static const struct opcode {
     enum memcached_command command;
-    size_t extras_size;
-    unsigned traits;
+    unsigned extras_size, traits;
 } opcodes[] = {
     [0x00] = {MEMCACHED_GET,       0,  KNOWN | TELLS_VALUE                    },
     [0x01] = {MEMCACHED_SET,       8,  KNOWN                                  },
@@ -186,11 +185,11 @@ static void write_failure(const struct memcached_request *r, const struct memcac
         [MEMCACHED_NOT_FOUND] = {0x01, "Not found"                                     },
         [MEMCACHED_EXISTS] = {0x02, "Data exists for key."                          },
         [MEMCACHED_TOO_LARGE] = {0x03, "Too large."                                    },
-        [MEMCACHED_CLIENT_ERROR] = {0x04, ""                                              },
+        [MEMCACHED_CLIENT_ERROR] = {0x04, NULL                                            },
         [MEMCACHED_NOT_STORED] = {0x05, "Not stored."                                   },
         [MEMCACHED_NOT_A_NUMBER] = {0x06, "Non-numeric server-side value for incr or decr"},
         [MEMCACHED_UNKNOWN_COMMAND] = {0x81, "Unknown command"                               },
-        [MEMCACHED_SERVER_ERROR] = {0x84, ""                                              },
+        [MEMCACHED_SERVER_ERROR] = {0x84, NULL                                            },
     };
     enum memcached_status status = result->status;
 
@@ -204,7 +203,7 @@ static void write_failure(const struct memcached_request *r, const struct memcac
 
     if (status == MEMCACHED_NOT_FOUND && r->binary.wants_key)
         p.key = (struct sherd_bytes){r->key.data, r->key.size};
-    else
+    else if (text)
         p.value = (struct sherd_bytes){text, strlen(text)};
     write_packet(r, &p, out);
 }

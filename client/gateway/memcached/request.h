@@ -63,16 +63,16 @@ struct memcached_key {
 struct memcached_request {
     enum memcached_dialect dialect;
     enum memcached_command command;
-    enum memcached_status refusal;
     const char *reason; /* of the refusal; a constant */
-    bool closes;        /* the connection, after the reply */
-    bool is_silent;     /* noreply: not even an error is sent */
-    bool is_quiet;      /* the expected reply is left out */
+    enum memcached_status refusal;
+    bool closes;    /* the connection, after the reply */
+    bool is_silent; /* noreply: not even an error is sent */
+    bool is_quiet;  /* the expected reply is left out */
 
     struct memcached_key key;
-    bool has_value; /* on a line: a block of value.size bytes follows */
     struct sherd_bytes value;
     uint32_t flags;
+    bool has_value; /* for the parser: value.size bytes follow the line or the key */
     bool has_exptime, has_cas;
     int64_t exptime; /* as the protocol gives it: 0, seconds from now, a Unix time, or negative */
     uint64_t cas, delta, initial;

@@ -247,7 +247,7 @@ static enum memcached_status run_arithmetic(struct memcached_operation *o,
     o->result.number = number;
     o->result.ttl_s = ttl_of(expires_ms, o->job.now_ms);
     if (r->wants_value) gateway_buffer_add(&o->result.value, text, size);
-    return rewrite(o, (struct sherd_bytes){text, size}, 0, expires_ms);
+    return rewrite(o, (struct sherd_bytes){text, size}, state_of(item), expires_ms);
 }
 
 static enum memcached_status run_delete(struct memcached_operation *o, struct gateway_item *item)
