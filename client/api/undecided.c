@@ -117,6 +117,13 @@ static bool is_of(struct sherd_version v, struct sherd_version txn)
     return v.clock == txn.clock && v.client == txn.client;
 }
 
+static int run(struct sherd_client *c, struct sherd_op *op)
+{
+    int rc = sherd_engine_submit(sherd_client_engine(c), op);
+
+    return rc < 0 ? rc : sherd_client_wait(c, op);
+}
+
 /* Now that it is decided, this tells the key's nodes. */
 static int finish(struct search *s, const struct sherd_txn_key *key)
 {
@@ -127,7 +134,7 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     if (!is_of(key->txn, s->txn)) return 0;
     rc = sherd_ns_find(s->client, key->ns, &op.ns, &outcome);
     if (rc < 0 || outcome != SHERD_OK) return rc;
-    rc = sherd_run(s->client, &op);
+    rc = run(s->client, &op);
     if (rc == 0 && op.outcome != SHERD_OK && op.outcome != SHERD_NOT_FOUND)
         end_search(s, op.outcome);
     s->keys++;
@@ -137,13 +144,6 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     rc = sherd_run(s->client, &op);
     s->took_effect = s->took_effect || is_of(op.result.version, s->txn);
     return rc;
-}
-
-static int run(struct sherd_client *c, struct sherd_op *op)
-{
-    int rc = sherd_engine_submit(sherd_client_engine(c), op);
-
-    return rc < 0 ? rc : sherd_client_wait(c, op);
 }
 
 /* As resolve.c. OK: it took effect; NOT_FOUND: it did not, or all its keys know;
