@@ -117,6 +117,7 @@ static bool is_of(struct sherd_version v, struct sherd_version txn)
     return v.clock == txn.clock && v.client == txn.client;
 }
 
+/* Unlike sherd_run(), this takes the library's own kinds of operations. */
 static int run(struct sherd_client *c, struct sherd_op *op)
 {
     int rc = sherd_engine_submit(sherd_client_engine(c), op);
@@ -137,12 +138,14 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     rc = run(s->client, &op);
     if (rc == 0 && op.outcome != SHERD_OK && op.outcome != SHERD_NOT_FOUND)
         end_search(s, op.outcome);
+    sherd_value_fini(&op.result);
     s->keys++;
     if (rc < 0 || s->is_over) return rc;
     /* One PREPARE may have come after all else was over, and the record gone. */
     op.kind = SHERD_OP_LOOK;
-    rc = sherd_run(s->client, &op);
+    rc = run(s->client, &op);
     s->took_effect = s->took_effect || is_of(op.result.version, s->txn);
+    sherd_value_fini(&op.result);
     return rc;
 }
 
