@@ -185,6 +185,10 @@ static void ask(struct stream *s, uint16_t records)
         .shard_frame = -1,
     };
 
+    if (s->cursor_size == 0 && o->from_hash != 0) {
+        r.flags |= SHERD_FROM_HASH;
+        r.since = o->from_hash;
+    }
     s->state = STREAM_WAITING;
     drop_frame(s);
     /* A node known to be late is not waited for: all others would wait with it, page by page. */
@@ -356,8 +360,7 @@ enum sherd_listing_state sherd_listing_next(struct sherd_listing *l, struct sher
         if (state != SHERD_LISTING_KEY) return state;
         lowest = lowest_of(l);
         if (!lowest) return end_of(l);
-        if ((fold(l, lowest, out) || l->options.with_passed) &&
-            out->key_hash >= l->options.from_hash)
+        if (fold(l, lowest, out) || l->options.with_passed)
             return misses_the_slow(l, out) ? SHERD_LISTING_FAILED : SHERD_LISTING_KEY;
     }
 }
