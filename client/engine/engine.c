@@ -573,23 +573,6 @@ int sherd_engine_take_map(struct sherd_engine *e, struct sherd_bytes encoded)
     return sherd_routing_take_map(&e->routing, encoded);
 }
 
-int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms)
-{
-    uint64_t begun_us = sherd_clock_now_us(), most_us = timeout_ms * UINT64_C(1000) / 2;
-    int rc;
-
-    if (!sherd_freshness_begin_catch_up(&e->freshness, begun_us)) return 0;
-    rc = sherd_engine_poll(e, 0); /* connections may have ended meanwhile */
-    for (size_t i = 0; i < e->peers.count; i++)
-        sherd_peer_ping(&e->peers, e->peers.list[i]);
-    e->flush_us = 0;
-    while (rc >= 0 && sherd_freshness_is_catching_up(&e->freshness, begun_us) &&
-           e->peers.now_us - begun_us < most_us)
-        rc = sherd_engine_poll(e, 1);
-    sherd_freshness_end_catch_up(&e->freshness);
-    return MIN(rc, 0);
-}
-
 /* ---- the nodes ---- */
 
 int sherd_engine_self_node(const struct sherd_engine *e) { return e->connector.self_node; }
@@ -654,35 +637,7 @@ bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out)
     return e->timekeeper.time.is_known;
 }
 
-int sherd_engine_await_time(struct sherd_engine *e, uint32_t timeout_ms)
-{
-    uint64_t begun_us = sherd_clock_now_us(), timeout_us = timeout_ms * UINT64_C(1000);
-    int rc = 0;
-
-    while (rc >= 0 &&
-           (!e->timekeeper.time.is_known || sherd_timekeeper_has_doubts(&e->timekeeper)) &&
-           sherd_clock_now_us() - begun_us <
-               (e->timekeeper.time.is_known ? timeout_us / 2 : timeout_us))
-        rc = sherd_engine_poll(e, 1);
-    return MIN(rc, 0);
-}
-
 uint64_t sherd_engine_client(const struct sherd_engine *e) { return e->timekeeper.client; }
-
-void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us)
-{
-    end_us = MIN(end_us, sherd_clock_now_us() + e->waiting.timeout_ms * UINT64_C(1000));
-    /* An error of polling comes up again in the caller's first operation. */
-    if (!e->is_polling && sherd_engine_catch_up(e, sherd_clock_ms_until(end_us)) == 0)
-        (void)sherd_engine_await_time(e, sherd_clock_ms_until(end_us));
-    while (!e->is_polling &&
-           sherd_hlc_is_stranded(&e->timekeeper.clock, sherd_timekeeper_now_ms(&e->timekeeper))) {
-        bool may_help = is_busy(e) || e->timekeeper.pins == 0;
-
-        if (!may_help || sherd_clock_now_us() >= end_us || sherd_engine_poll(e, 1) < 0) break;
-    }
-    e->timekeeper.pins++;
-}
 
 void sherd_engine_unpin(struct sherd_engine *e) { e->timekeeper.pins--; }
 

@@ -98,11 +98,6 @@ void sherd_engine_doubt_keeper(struct sherd_engine *e, bool doubts);
  * a life that the map does not have there. */
 uint64_t sherd_engine_life_at(struct sherd_engine *e, const char *endpoint, uint64_t sought);
 
-/* For who goes by the map without an operation: after a pause, polls until a node has said whether
- * there is a newer one, and that has come. For 0.4 s, and half of `timeout_ms`, at most. 0, or an
- * error of sherd_engine_poll(). */
-int sherd_engine_catch_up(struct sherd_engine *e, uint32_t timeout_ms);
-
 /* Asks some node for a newer map. */
 void sherd_engine_refresh(struct sherd_engine *e);
 
@@ -141,9 +136,7 @@ uint64_t sherd_engine_clock_in(const struct sherd_engine *e, uint64_t ms);
 
 /* If the cluster's time is set back by more than a minute, an engine takes a new client id between
  * operations (coord/base/ballot.h). A caller that needs one id for several operations pins it
- * first, and unpins it once. Pinning polls until the time is up to date and a change of id that is
- * due has been made, until `end_us` or for the default timeout at most. */
-void sherd_engine_pin(struct sherd_engine *e, uint64_t end_us);
+ * first with sherd_engine_await_pin(), and unpins it once. */
 void sherd_engine_unpin(struct sherd_engine *e);
 
 /* The name of a new transaction (coord/operation/transaction.h). */
@@ -191,10 +184,6 @@ uint64_t sherd_engine_time_ms(const struct sherd_engine *e);
 
 /* The cluster's time as of the last turn, which reads no clock. */
 uint64_t sherd_engine_turn_time_ms(const struct sherd_engine *e);
-
-/* Polls until the time is known, and for half of `timeout_ms` at most until it is beyond doubt. 0,
- * or an error of sherd_engine_poll(). */
-int sherd_engine_await_time(struct sherd_engine *e, uint32_t timeout_ms);
 
 /* The cluster's time is the monotonic clock, in ms, plus *out. False: it is not known yet. */
 bool sherd_engine_clock_offset(const struct sherd_engine *e, int64_t *out);

@@ -19,7 +19,7 @@ struct sherd_timekeeper {
     struct sherd_cluster_time time;
     struct sherd_hlc clock;
     uint64_t client;
-    size_t pins; /* callers that need `client` to stay as it is; see sherd_engine_pin() */
+    size_t pins; /* callers that need `client` to stay as it is; see sherd_engine_unpin() */
 };
 
 /* Estimates the time anew. */

@@ -271,7 +271,7 @@ static int64_t draw_skew(struct sim_cluster *c, uint64_t limit_ms)
 }
 
 /* It is an hour ahead for a moment, in which its owner draws a ballot that nobody takes. Not with
- * transactions or uploads: sherd_engine_pin() is not simulated. */
+ * transactions or uploads: pinning an id is not simulated. */
 static void leap(struct sim_client *cl)
 {
     struct sim_cluster *c = cl->cluster;
