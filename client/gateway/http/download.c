@@ -1,0 +1,167 @@
+/* GET and HEAD of a key. A large value is read part by part, as fast as the client takes it. */
+#include <inttypes.h>
+#include <sherd/async.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "client/gateway/http/headers.h"
+#include "client/gateway/http/routes.h"
+
+enum { BLOCK_BYTES = 256 << 10 };
+
+struct download {
+    struct sherd_op read;
+    uint64_t size, first, length; /* of the value, and the range that is sent */
+    bool is_partial, has_failed;
+    struct sherd_download *large;
+    struct sherd_value part;
+    size_t part_sent;
+};
+
+static void on_part(void *context, enum sherd_outcome outcome);
+
+static int fetch_part(struct http_request *r)
+{
+    struct download *d = r->state;
+
+    sherd_value_fini(&d->part);
+    d->part = (struct sherd_value){0};
+    d->part_sent = 0;
+    return sherd_get_submit(d->large, &d->part, on_part, r);
+}
+
+/* An error closes the connection short of Content-Length, which tells the client. */
+static ssize_t read_body(void *context, uint64_t position, char *out, size_t capacity)
+{
+    struct http_request *r = context;
+    struct download *d = r->state;
+    size_t size = MIN(MIN(capacity, d->length - position), d->part.size - d->part_sent);
+
+    if (r->is_waiting) return 0;
+    if (d->has_failed || !d->large) return MHD_CONTENT_READER_END_WITH_ERROR;
+    if (size == 0) {
+        if (fetch_part(r) < 0) return MHD_CONTENT_READER_END_WITH_ERROR;
+        http_request_wait(r);
+        return 0;
+    }
+    memcpy(out, (const char *)d->part.data + d->part_sent, size);
+    d->part_sent += size;
+    return (ssize_t)size;
+}
+
+static void reply(struct http_request *r, bool is_modified)
+{
+    struct download *d = r->state;
+    const struct sherd_value *value = &d->read.result;
+    uint64_t now_ms = sherd_now_ms(r->server->client);
+    unsigned status = d->is_partial ? MHD_HTTP_PARTIAL_CONTENT : MHD_HTTP_OK;
+
+    if (d->large || r->is_head || !is_modified)
+        http_reply(r, is_modified ? status : MHD_HTTP_NOT_MODIFIED,
+                   MHD_create_response_from_callback(d->length, d->large ? BLOCK_BYTES : 1,
+                                                     read_body, r, NULL));
+    else if (d->length == 0)
+        http_reply_empty(r, status);
+    else
+        http_reply(r, status,
+                   MHD_create_response_from_buffer(d->length, (char *)value->data + d->first,
+                                                   MHD_RESPMEM_PERSISTENT));
+    http_headers_put_etag(r, value->version);
+    if (!is_modified) return;
+    http_headers_put_attributes(r, value->attributes);
+    http_reply_header(r, MHD_HTTP_HEADER_ACCEPT_RANGES, "bytes");
+    if (value->expires_ms != 0)
+        http_reply_header(r, "Sherd-TTL", "%" PRIu64,
+                          howmany(MAX(value->expires_ms, now_ms + 1) - now_ms, 1000));
+    if (d->is_partial)
+        http_reply_header(r, MHD_HTTP_HEADER_CONTENT_RANGE,
+                          "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, d->first,
+                          d->first + d->length - 1, d->size);
+}
+
+/* The reply begins only once the first part is here, so that most failures get their status. */
+static void on_part(void *context, enum sherd_outcome outcome)
+{
+    struct http_request *r = context;
+    struct download *d = r->state;
+
+    d->has_failed = outcome != SHERD_OK || d->part.size == 0;
+    if (r->status != 0)
+        http_request_resume(r);
+    else if (outcome != SHERD_OK)
+        http_fail_outcome(r, outcome);
+    else
+        reply(r, true);
+}
+
+static bool choose_range(struct http_request *r)
+{
+    struct download *d = r->state;
+    const char *header = http_request_header(r, MHD_HTTP_HEADER_RANGE);
+
+    if (!header || r->is_head || !http_headers_allow_range(r, d->read.result.version)) return true;
+
+    enum http_range range = http_parse_range(header, d->size, &d->first, &d->length);
+    d->is_partial = range == HTTP_RANGE_PART;
+    if (range != HTTP_RANGE_OUTSIDE) return true;
+    http_fail(r, MHD_HTTP_RANGE_NOT_SATISFIABLE, "BAD_RANGE",
+              "the range is outside the value, which has %" PRIu64 " bytes", d->size);
+    http_reply_header(r, MHD_HTTP_HEADER_CONTENT_RANGE, "bytes */%" PRIu64, d->size);
+    return false;
+}
+
+static void open_large(struct http_request *r)
+{
+    struct download *d = r->state;
+
+    if (!http_request_begin_transfer(r)) return;
+
+    int rc = sherd_get_open(r->server->client, &d->read, &d->large);
+    if (rc == 0) {
+        sherd_get_seek(d->large, d->first);
+        rc = fetch_part(r);
+    }
+    http_request_await(r, rc);
+}
+
+static void on_read(struct sherd_op *op)
+{
+    struct http_request *r = op->context;
+    struct download *d = r->state;
+    bool is_large = op->outcome == SHERD_TOO_BIG;
+
+    http_request_count(r, is_large ? SHERD_OK : op->outcome, false);
+    if (op->outcome != SHERD_OK && !is_large) {
+        http_fail_outcome(r, op->outcome);
+        return;
+    }
+    d->size = d->length = is_large ? op->size : op->result.size;
+
+    enum http_verdict verdict = http_headers_judge(r, &op->result.version, false);
+    if (verdict == HTTP_VERDICT_NOT_MODIFIED) reply(r, false);
+    if (verdict != HTTP_VERDICT_GO_ON || !choose_range(r)) return;
+    if (is_large && !r->is_head)
+        open_large(r);
+    else if (http_request_hold(r, op->result.size))
+        reply(r, true);
+}
+
+static void run(struct http_request *r)
+{
+    struct download *d = r->state;
+
+    d->read.kind = SHERD_OP_GET; /* also for HEAD, because LOOK brings no attributes */
+    http_request_submit(r, &d->read, on_read);
+}
+
+static void fini(struct http_request *r)
+{
+    struct download *d = r->state;
+
+    sherd_get_end(d->large);
+    sherd_value_fini(&d->part);
+    sherd_value_fini(&d->read.result);
+}
+
+const struct http_handler http_get_value = {
+    .state_size = sizeof(struct download), .run = run, .fini = fini};

@@ -1,0 +1,93 @@
+/* One page of a namespace's keys. The cursor is the page's last key, so any gateway can go on from
+ * it, and no key comes twice. */
+#include <sherd/async.h>
+
+#include "client/gateway/http/routes.h"
+
+enum { LIMIT_DEFAULT = 100, LIMIT_MAX = 1000 };
+
+struct listing {
+    struct sherd_scanner *scanner;
+    struct sherd_scan_page page;
+    uint64_t limit;
+    json_t *keys;
+    struct gateway_buffer cursor;
+    bool is_incomplete;
+};
+
+static bool add_key(struct listing *l, const struct sherd_scanned *key)
+{
+    json_t *json = json_pack("{snsIso*}", "key", "size", (json_int_t)key->size, "lost",
+                             key->is_lost ? json_true() : NULL);
+
+    if (json_array_append_new(l->keys, json) < 0) return false;
+    if (json_array_size(l->keys) == l->limit) http_base64_encode(key->key, true, &l->cursor);
+    return http_json_set_bytes(json, "key", key->key) && !l->cursor.has_failed;
+}
+
+static void on_page(void *context, enum sherd_outcome outcome)
+{
+    struct http_request *r = context;
+    struct listing *l = r->state;
+    size_t taken = 0;
+
+    l->is_incomplete |= outcome == SHERD_LOST;
+    if (outcome == SHERD_LOST) outcome = SHERD_OK;
+    while (outcome == SHERD_OK && taken < l->page.count && json_array_size(l->keys) < l->limit)
+        if (!add_key(l, &l->page.keys[taken++])) outcome = SHERD_NO_MEMORY;
+
+    bool has_more = taken < l->page.count || l->page.position != 0;
+    size_t missing = l->limit - json_array_size(l->keys);
+    if (outcome != SHERD_OK)
+        http_fail_outcome(r, outcome);
+    else if (has_more && missing != 0)
+        http_request_await(r, sherd_scan_submit(l->scanner, missing, &l->page, on_page, r));
+    else
+        http_reply_json(
+            r, MHD_HTTP_OK,
+            json_pack("{sOsosb}", "keys", l->keys, "cursor",
+                      has_more ? json_stringn(l->cursor.data, l->cursor.size) : json_null(),
+                      "incomplete", l->is_incomplete));
+}
+
+static bool begin_scan(struct http_request *r, struct sherd_bytes prefix, struct sherd_bytes cursor)
+{
+    struct listing *l = r->state;
+
+    if (http_base64_decode(cursor, &r->key) && !r->key.has_failed) {
+        struct sherd_scan_options options = {r->ns, prefix, http_view(&r->key)};
+
+        if (sherd_scan_begin(r->server->client, &options, 0, &l->scanner) == 0) return true;
+    }
+    return http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                     "'cursor' must come from an earlier page, and 'prefix' may have %d bytes",
+                     SHERD_KEY_MAX);
+}
+
+static void run(struct http_request *r)
+{
+    struct listing *l = r->state;
+    struct gateway_buffer prefix = {0}, cursor = {0};
+
+    l->limit = LIMIT_DEFAULT;
+    l->keys = json_array();
+    if (http_request_number(r, "limit", 1, LIMIT_MAX, &l->limit) &&
+        http_request_parameter(r, "prefix", &prefix) &&
+        http_request_parameter(r, "cursor", &cursor) &&
+        begin_scan(r, http_view(&prefix), http_view(&cursor)))
+        http_request_await(r, sherd_scan_submit(l->scanner, l->limit, &l->page, on_page, r));
+    gateway_buffer_fini(&prefix);
+    gateway_buffer_fini(&cursor);
+}
+
+static void fini(struct http_request *r)
+{
+    struct listing *l = r->state;
+
+    sherd_scan_end(l->scanner);
+    json_decref(l->keys);
+    gateway_buffer_fini(&l->cursor);
+}
+
+const struct http_handler http_list_keys = {
+    .state_size = sizeof(struct listing), .run = run, .fini = fini};

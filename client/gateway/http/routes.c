@@ -1,0 +1,159 @@
+#include "client/gateway/http/routes.h"
+
+#include <sherd/async.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define NAMESPACE "/v1/namespaces/{ns}"
+
+/* openapi.json describes the same routes. GET stands for HEAD too. */
+static const struct route {
+    const char *method, *path, *parameters;
+    const struct http_handler *handler;
+} routes[] = {
+  /* clang-format off */
+    {"GET",    NAMESPACE "/keys/{key}",  "",                    &http_get_value},
+    {"PUT",    NAMESPACE "/keys/{key}",  "ttl",                 &http_put_value},
+    {"DELETE", NAMESPACE "/keys/{key}",  "",                    &http_delete_value},
+    {"GET",    NAMESPACE "/keys",        "prefix limit cursor", &http_list_keys},
+    {"POST",   NAMESPACE "/batch/get",   "",                    &http_batch_get},
+    {"POST",   NAMESPACE "/batch/put",   "",                    &http_batch_put},
+    {"POST",   NAMESPACE "/transaction", "",                    &http_transact},
+    {"GET",    NAMESPACE "/changes",     "prefix",              &http_stream_changes},
+    {"GET",    "/cache",                 "key transaction_id",  &http_cache_get},
+    {"POST",   "/cache",                 "transaction_id",      &http_cache_set},
+    {"POST",   "/transaction/start",     "",                    &http_transaction_start},
+    {"POST",   "/transaction/commit",    "transaction_id",      &http_transaction_commit},
+    {"POST",   "/transaction/rollback",  "transaction_id",      &http_transaction_rollback},
+    {"GET",    "/stats",                 "",                    &http_get_stats},
+    {"GET",    "/nodes",                 "",                    &http_get_nodes},
+    {"GET",    "/openapi.json",          "",                    &http_get_openapi},
+  /* clang-format on */
+};
+
+static bool is_on_unix_socket(const struct http_request *r)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+
+    return info && info->client_addr && info->client_addr->sa_family == AF_UNIX;
+}
+
+/* A browser can reach loopback on behalf of any page. Host shows a page whose name was rebound to
+ * this machine. Origin shows a script or form, and Sec-Fetch-Site an image, frame or link. */
+static bool check_origin(struct http_request *r)
+{
+    static const char scheme[] = "http://";
+    const char *host = http_request_header(r, MHD_HTTP_HEADER_HOST);
+    const char *origin = http_request_header(r, MHD_HTTP_HEADER_ORIGIN);
+    const char *site = http_request_header(r, "Sec-Fetch-Site");
+
+    if (host && !http_host_is_loopback(host) && !is_on_unix_socket(r))
+        return http_fail(r, MHD_HTTP_FORBIDDEN, "FORBIDDEN_HOST",
+                         "Host must be localhost or a loopback address");
+
+    bool is_own = !origin || (host && strncmp(origin, scheme, strlen(scheme)) == 0 &&
+                              strcasecmp(origin + strlen(scheme), host) == 0);
+    if (is_own && (!site || strcmp(site, "none") == 0 || strcmp(site, "same-origin") == 0))
+        return true;
+    return http_fail(r, MHD_HTTP_FORBIDDEN, "FORBIDDEN_ORIGIN",
+                     "web pages of another origin may not use the gateway");
+}
+
+static bool read_length(struct http_request *r)
+{
+    const char *length = http_request_header(r, MHD_HTTP_HEADER_CONTENT_LENGTH);
+    const char *coding = http_request_header(r, MHD_HTTP_HEADER_TRANSFER_ENCODING);
+
+    if (!coding && !length) return true;
+    if (!coding && http_parse_number(http_text(length), &r->length) &&
+        r->length != HTTP_LENGTH_UNKNOWN)
+        return true;
+    r->length = HTTP_LENGTH_UNKNOWN;
+    if (coding && !length && strcasecmp(coding, "chunked") == 0) return true;
+    return http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                     "a body needs either a valid Content-Length or Transfer-Encoding: chunked");
+}
+
+static const struct route *find_route(struct http_request *r, const char *method,
+                                      struct sherd_bytes path, struct sherd_bytes *ns,
+                                      struct sherd_bytes *key)
+{
+    struct gateway_buffer allowed = {0};
+    const struct route *found = NULL;
+
+    for (size_t i = 0; !found && i < sizeof(routes) / sizeof(routes[0]); i++) {
+        if (!http_path_matches(routes[i].path, path, ns, key)) continue;
+        if (strcmp(routes[i].method, r->is_head ? "GET" : method) == 0)
+            found = &routes[i];
+        else
+            gateway_buffer_printf(&allowed, "%s%s", allowed.size != 0 ? ", " : "",
+                                  strcmp(routes[i].method, "GET") == 0 ? "GET, HEAD"
+                                                                       : routes[i].method);
+    }
+    if (!found && allowed.size == 0) {
+        http_fail(r, MHD_HTTP_NOT_FOUND, "NO_ROUTE", "there is no such path; see /openapi.json");
+    } else if (!found) {
+        http_fail(r, MHD_HTTP_METHOD_NOT_ALLOWED, "BAD_METHOD", "this path takes only %.*s",
+                  (int)allowed.size, allowed.data);
+        http_reply_header(r, MHD_HTTP_HEADER_ALLOW, "%.*s", (int)allowed.size, allowed.data);
+    }
+    gateway_buffer_fini(&allowed);
+    return found;
+}
+
+static bool read_key(struct http_request *r, struct sherd_bytes encoded)
+{
+    if (!http_percent_decode(encoded, false, &r->key))
+        return http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                         "the key is not correctly percent-encoded");
+    if (r->key.has_failed) return http_fail_outcome(r, SHERD_NO_MEMORY);
+    return http_is_key(http_view(&r->key)) || http_fail_outcome(r, SHERD_BAD_ARGUMENT);
+}
+
+static void on_namespace(void *context, enum sherd_outcome outcome)
+{
+    if (outcome == SHERD_OK)
+        http_request_resume(context);
+    else
+        http_fail_outcome(context, outcome);
+}
+
+static void find_namespace(struct http_request *r, struct sherd_bytes name)
+{
+    if (name.size == 0 || name.size >= sizeof(r->ns_name)) {
+        http_fail_outcome(r, SHERD_NO_NAMESPACE);
+        return;
+    }
+    memcpy(r->ns_name, name.data, name.size);
+    http_request_await(
+        r, sherd_ns_find_submit(r->server->client, r->ns_name, &r->ns, on_namespace, r));
+}
+
+void http_route(struct http_request *r, const char *method, const char *target)
+{
+    struct sherd_bytes ns = {0}, key = {0};
+
+    r->is_head = strcmp(method, "HEAD") == 0;
+    r->query = http_text(target);
+
+    struct sherd_bytes path = http_split(&r->query, '?');
+    if (!read_length(r) || !check_origin(r)) return;
+
+    const struct route *route = find_route(r, method, path, &ns, &key);
+    if (!route || (key.data && !read_key(r, key))) return;
+    r->handler = route->handler;
+    if (!http_query_has_only(r->query, route->parameters))
+        http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                  "a query parameter is unknown or repeated; known here: %s",
+                  *route->parameters != '\0' ? route->parameters : "none");
+    else if (http_request_header(r, MHD_HTTP_HEADER_CONTENT_ENCODING) ||
+             http_request_header(r, MHD_HTTP_HEADER_CONTENT_RANGE))
+        http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
+                  "a request may have neither Content-Encoding nor Content-Range");
+    else if ((r->state = calloc(1, r->handler->state_size + 1)) == NULL)
+        http_fail_outcome(r, SHERD_NO_MEMORY);
+    else if (ns.data)
+        find_namespace(r, ns);
+}

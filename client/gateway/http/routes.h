@@ -1,0 +1,23 @@
+/* routes.h - decides whether a request is admitted, and which handler serves it. */
+#ifndef SHERD_CLIENT_GATEWAY_HTTP_ROUTES_H
+#define SHERD_CLIENT_GATEWAY_HTTP_ROUTES_H
+
+#include "client/gateway/http/request.h"
+
+extern const struct http_handler http_get_value;                    /* download.c */
+extern const struct http_handler http_put_value, http_delete_value; /* upload.c */
+extern const struct http_handler http_list_keys;                    /* listing.c */
+extern const struct http_handler http_stream_changes;               /* changes.c */
+extern const struct http_handler http_get_stats, http_get_nodes;    /* survey.c */
+extern const struct http_handler http_get_openapi;                  /* openapi.c */
+/* operations.c */
+extern const struct http_handler http_batch_get, http_batch_put, http_transact;
+extern const struct http_handler http_cache_get, http_cache_set;
+extern const struct http_handler http_transaction_start, http_transaction_commit,
+    http_transaction_rollback;
+
+/* Fills in the request from its head, or replies with an error. It may wait for the number of the
+ * namespace. `target` is not decoded, and must last as long as the request. */
+void http_route(struct http_request *r, const char *method, const char *target);
+
+#endif

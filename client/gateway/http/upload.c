@@ -1,0 +1,190 @@
+/* PUT and DELETE of a key.
+ *
+ * Preconditions are evaluated before the body is read, and the write then carries the condition
+ * under which that verdict still holds. A body is collected in memory until it turns out to be a
+ * large value. From then on it is passed on part by part, as fast as the cluster takes it. */
+#include <inttypes.h>
+#include <sherd/async.h>
+#include <string.h>
+
+#include "client/gateway/http/headers.h"
+#include "client/gateway/http/plan.h"
+#include "client/gateway/http/routes.h"
+
+enum { PART_BYTES = 1 << 20 };
+
+struct upload {
+    struct sherd_op look, write;
+    struct gateway_buffer attributes;
+    struct sherd_upload *large;
+    uint64_t size_max;
+    bool is_complete; /* the whole body has arrived */
+};
+
+static bool has_preconditions(const struct http_request *r)
+{
+    return http_request_header(r, MHD_HTTP_HEADER_IF_MATCH) ||
+           http_request_header(r, MHD_HTTP_HEADER_IF_NONE_MATCH);
+}
+
+/* A version never returns, so a list in If-None-Match that passes now will always pass. */
+static void make_conditional(struct http_request *r)
+{
+    struct upload *u = r->state;
+    const char *match = http_request_header(r, MHD_HTTP_HEADER_IF_MATCH);
+    const char *none = http_request_header(r, MHD_HTTP_HEADER_IF_NONE_MATCH);
+    bool is_put = u->write.kind == SHERD_OP_SET;
+
+    if (match && strcmp(match, "*") != 0) {
+        u->write.expect = u->look.result.version;
+        u->write.use_expect = true;
+        if (is_put) u->write.kind = SHERD_OP_CAS;
+    } else if (match) {
+        if (is_put) u->write.kind = SHERD_OP_REPLACE;
+    } else if (u->look.outcome == SHERD_NOT_FOUND && !is_put) {
+        http_fail_outcome(r, SHERD_NOT_FOUND);
+    } else if (none && strcmp(none, "*") == 0) {
+        u->write.kind = SHERD_OP_ADD;
+    }
+}
+
+static void on_looked(struct sherd_op *op)
+{
+    struct http_request *r = op->context;
+    const struct sherd_version *version = op->outcome == SHERD_OK ? &op->result.version : NULL;
+
+    if (!version && op->outcome != SHERD_NOT_FOUND)
+        http_fail_outcome(r, op->outcome);
+    else if (http_headers_judge(r, version, true) == HTTP_VERDICT_GO_ON)
+        make_conditional(r);
+    http_request_resume(r);
+}
+
+static void begin_write(struct http_request *r, enum sherd_op_kind kind)
+{
+    struct upload *u = r->state;
+
+    u->write.kind = kind;
+    u->write.ns = r->ns;
+    u->write.key = http_view(&r->key);
+    u->look.kind = SHERD_OP_LOOK;
+    if (has_preconditions(r)) http_request_submit(r, &u->look, on_looked);
+}
+
+static bool check_size(struct http_request *r, uint64_t size)
+{
+    const struct upload *u = r->state;
+
+    if (size <= u->size_max) return size <= SHERD_VALUE_MAX || http_request_begin_transfer(r);
+    return http_fail(r, MHD_HTTP_CONTENT_TOO_LARGE, "TOO_BIG",
+                     "the limit for a value in this namespace is %" PRIu64 " bytes", u->size_max);
+}
+
+static void begin_put(struct http_request *r)
+{
+    struct upload *u = r->state;
+    struct sherd_ns_rules rules = {0};
+    uint64_t ttl = 0;
+
+    sherd_ns_rules(r->server->client, r->ns, &rules);
+    u->size_max = rules.value_max != 0 ? rules.value_max : SHERD_LARGE_MAX;
+    if (!http_request_number(r, "ttl", 0, HTTP_TTL_MAX, &ttl) ||
+        !http_headers_get_attributes(r, &u->attributes) ||
+        (r->length != HTTP_LENGTH_UNKNOWN && !check_size(r, r->length)))
+        return;
+    u->write.ttl_ms = ttl * 1000;
+    u->write.attributes = http_view(&u->attributes);
+    begin_write(r, SHERD_OP_SET);
+}
+
+static void begin_delete(struct http_request *r) { begin_write(r, SHERD_OP_REMOVE); }
+
+static void on_written(void *context, enum sherd_outcome outcome)
+{
+    struct http_request *r = context;
+    const struct upload *u = r->state;
+
+    http_request_count(r, outcome, true);
+    if (outcome == SHERD_OK) {
+        http_reply_empty(r, MHD_HTTP_NO_CONTENT);
+        if (r->handler == &http_put_value) http_headers_put_etag(r, u->write.result.version);
+    } else if ((outcome == SHERD_CONFLICT || outcome == SHERD_NOT_FOUND) && has_preconditions(r)) {
+        http_fail_precondition(r);
+    } else {
+        http_fail_outcome(r, outcome);
+    }
+}
+
+static void on_op_done(struct sherd_op *op)
+{
+    if (op->kind == SHERD_OP_REMOVE && op->outcome == SHERD_LOST && !op->use_expect) {
+        op->kind = SHERD_OP_DELETE; /* only this deletes a value that is lost */
+        http_request_submit(op->context, op, on_op_done);
+        return;
+    }
+    on_written(op->context, op->outcome);
+}
+
+static void on_part_taken(void *context, enum sherd_outcome outcome)
+{
+    struct http_request *r = context;
+    struct upload *u = r->state;
+
+    http_request_drop_body(r);
+    if (outcome != SHERD_OK)
+        on_written(r, outcome);
+    else if (u->is_complete)
+        http_request_await(r, sherd_put_submit_commit(u->large, &u->write, on_written, r));
+    else
+        http_request_resume(r);
+}
+
+static void send_part(struct http_request *r)
+{
+    struct upload *u = r->state;
+    int rc = u->large ? 0 : sherd_put_open(r->server->client, &u->write, 0, &u->large);
+
+    if (rc == 0) rc = sherd_put_submit(u->large, http_view(&r->body), on_part_taken, r);
+    http_request_await(r, rc);
+}
+
+static bool receive(struct http_request *r, struct sherd_bytes part)
+{
+    if (!check_size(r, r->received + part.size)) return false;
+    if (!r->is_transfer || r->body.size == 0 || r->body.size + part.size <= PART_BYTES)
+        return http_request_collect(r, part);
+    send_part(r);
+    return false;
+}
+
+static void run(struct http_request *r)
+{
+    struct upload *u = r->state;
+
+    u->is_complete = true;
+    if (u->large) {
+        send_part(r);
+        return;
+    }
+    u->write.value = http_view(&r->body);
+    http_request_submit(r, &u->write, on_op_done);
+}
+
+static void fini(struct http_request *r)
+{
+    struct upload *u = r->state;
+
+    if (u->large) sherd_put_abandon(u->large);
+    sherd_value_fini(&u->look.result);
+    sherd_value_fini(&u->write.result);
+    gateway_buffer_fini(&u->attributes);
+}
+
+const struct http_handler http_put_value = {.state_size = sizeof(struct upload),
+                                            .begin = begin_put,
+                                            .receive = receive,
+                                            .run = run,
+                                            .fini = fini};
+
+const struct http_handler http_delete_value = {
+    .state_size = sizeof(struct upload), .begin = begin_delete, .run = run, .fini = fini};
