@@ -175,9 +175,10 @@ static void free_if_unused(struct stream *s)
     free(s);
 }
 
-static int socket_of(const struct http_request *r)
+static void reply(struct http_request *r, struct MHD_Response *response)
 {
-    return MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+    http_reply(r, MHD_HTTP_OK, response);
+    http_reply_header(r, MHD_HTTP_HEADER_CONTENT_TYPE, "text/event-stream");
 }
 
 static void on_news(struct http_helper *h, bool has_ended)
@@ -191,13 +192,11 @@ static void on_news(struct http_helper *h, bool has_ended)
     } else if (r->status != 0) {
         /* A stream has no end to wait for, so a reader that lags must not delay the shutdown. */
         if (has_ended && r->server->is_draining && !r->is_waiting)
-            shutdown(socket_of(r), SHUT_RDWR);
+            shutdown(http_request_socket(r), SHUT_RDWR);
         http_request_resume(r);
     } else if (atomic_load(&s->has_begun)) {
-        http_reply(
-            r, MHD_HTTP_OK,
-            MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QUEUE_BYTES, read_body, s, NULL));
-        http_reply_header(r, MHD_HTTP_HEADER_CONTENT_TYPE, "text/event-stream");
+        reply(r,
+              MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, QUEUE_BYTES, read_body, s, NULL));
     } else if (has_ended) {
         http_fail_outcome(r, s->outcome);
     }
@@ -238,7 +237,8 @@ static void start_stream(struct http_request *r)
         http_fail_outcome(r, SHERD_NO_MEMORY);
         return;
     }
-    subscriber->hangup = (struct gateway_watcher){.fd = socket_of(r), .on_events = on_hangup};
+    subscriber->hangup =
+        (struct gateway_watcher){.fd = http_request_socket(r), .on_events = on_hangup};
     gateway_loop_watch(r->server->thread->loop, &subscriber->hangup, EPOLLRDHUP);
     http_request_wait(r);
 }
@@ -249,6 +249,8 @@ static void run(struct http_request *r)
     if (r->key.size > SHERD_KEY_MAX)
         http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT", "the limit for 'prefix' is %d bytes",
                   SHERD_KEY_MAX);
+    else if (r->is_head) /* libmicrohttpd would send a last chunk behind the head */
+        reply(r, MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT));
     else if (!http_take_slot(&r->server->shared->streams, STREAMS_MAX))
         http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "BUSY",
                   "the limit for streams of changes is %d at once", STREAMS_MAX);

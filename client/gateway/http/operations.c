@@ -142,6 +142,7 @@ static void submit(struct http_request *r, void (*reply)(struct http_request *r)
 
         job->keys[job->key_count] = (struct gateway_key){
             .ns = r->ns, .key = http_view(&step->key), .need = needs[step->kind]};
+        r->has_written |= step->kind >= HTTP_STEP_PUT;
         job->needs_version |= step->kind <= HTTP_STEP_GET;
         job->may_abandon |= step->kind == HTTP_STEP_CHECK || job->key_count != 0;
     }

@@ -7,6 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { SHORT_REPLY_BYTES = 1024 }; /* such a reply is sent even beyond the limit for memory */
+
+int http_request_socket(const struct http_request *r)
+{
+    return MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+}
+
 const char *http_request_header(const struct http_request *r, const char *name)
 {
     return MHD_lookup_connection_value(r->connection, MHD_HEADER_KIND, name);
@@ -185,11 +192,13 @@ void http_reply_json(struct http_request *r, unsigned status, json_t *json)
 {
     struct gateway_buffer text = dump(json);
 
-    /* The short reply to a write must not be refused, because the write has taken effect. */
-    if (text.size <= HTTP_PROBLEM_SIZE || http_request_hold(r, text.size))
-        reply_text(r, status, text);
-    else
+    if (r->has_written || text.size <= SHORT_REPLY_BYTES) {
+        count_bytes(r, (int64_t)text.size);
+    } else if (!http_request_hold(r, text.size)) {
         gateway_buffer_fini(&text);
+        return;
+    }
+    reply_text(r, status, text);
 }
 
 void http_reply_header(struct http_request *r, const char *name, const char *format, ...)

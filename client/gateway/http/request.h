@@ -45,10 +45,12 @@ struct http_request {
 
     unsigned status; /* 0 until there is a reply */
     struct MHD_Response *response;
+    bool has_written; /* so its reply must not be refused for its size */
     bool is_waiting, is_transfer;
     size_t held_bytes;
 };
 
+int http_request_socket(const struct http_request *r);
 const char *http_request_header(const struct http_request *r, const char *name);
 
 /* Appends the decoded value of a query parameter, if there is one. This and the other functions

@@ -61,19 +61,31 @@ static bool check_origin(struct http_request *r)
                      "web pages of another origin may not use the gateway");
 }
 
+static enum MHD_Result count_framing(void *count, enum MHD_ValueKind kind, const char *name,
+                                     const char *value)
+{
+    (void)kind, (void)value;
+    *(unsigned *)count += strcasecmp(name, MHD_HTTP_HEADER_CONTENT_LENGTH) == 0 ||
+                          strcasecmp(name, MHD_HTTP_HEADER_TRANSFER_ENCODING) == 0;
+    return MHD_YES;
+}
+
+/* With two headers that tell where the body ends, a value might be stored cut short. */
 static bool read_length(struct http_request *r)
 {
     const char *length = http_request_header(r, MHD_HTTP_HEADER_CONTENT_LENGTH);
     const char *coding = http_request_header(r, MHD_HTTP_HEADER_TRANSFER_ENCODING);
+    unsigned count = 0;
 
-    if (!coding && !length) return true;
-    if (!coding && http_parse_number(http_text(length), &r->length) &&
+    MHD_get_connection_values(r->connection, MHD_HEADER_KIND, count_framing, &count);
+    if (count == 0) return true;
+    if (count == 1 && length && http_parse_number(http_text(length), &r->length) &&
         r->length != HTTP_LENGTH_UNKNOWN)
         return true;
     r->length = HTTP_LENGTH_UNKNOWN;
-    if (coding && !length && strcasecmp(coding, "chunked") == 0) return true;
+    if (count == 1 && coding && strcasecmp(coding, "chunked") == 0) return true;
     return http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
-                     "a body needs either a valid Content-Length or Transfer-Encoding: chunked");
+                     "a body needs either one valid Content-Length or Transfer-Encoding: chunked");
 }
 
 static const struct route *find_route(struct http_request *r, const char *method,

@@ -25,7 +25,7 @@ struct daemon {
     struct http_server server;
     struct MHD_Daemon *mhd;
     uint64_t due_ms;
-    size_t exchanges;
+    size_t in_flight; /* requests whose head has arrived */
     bool has_adopted; /* the socket that is being added */
 };
 
@@ -55,7 +55,6 @@ static void *on_target(void *context, const char *target, struct MHD_Connection 
     e->request.server = &d->server;
     e->request.connection = connection;
     e->is_late = d->server.is_draining;
-    d->exchanges++;
     return e;
 }
 
@@ -69,10 +68,10 @@ static void on_completed(void *context, struct MHD_Connection *connection, void 
     if (!e) return;
     if (why == MHD_REQUEST_TERMINATED_TIMEOUT_REACHED)
         gateway_count(&d->server.gateway->counters.closed_for_limit, 1);
+    d->in_flight -= e->phase != PHASE_NEW;
     http_request_fini(&e->request);
     free(e);
     *exchange = NULL;
-    d->exchanges--;
 }
 
 static enum MHD_Result send_reply(struct http_request *r)
@@ -94,12 +93,24 @@ static void begin(struct http_request *r)
     if (r->status == 0 && r->handler->begin) r->handler->begin(r);
 }
 
-static enum MHD_Result take_head(struct exchange *e, const char *method)
+/* libmicrohttpd waits for edges, and misses a hangup that came together with the last bytes. The
+ * request would keep its memory until the timeout. A shutdown makes a new edge. */
+static void reveal_hangup(const struct http_request *r)
+{
+    int fd = http_request_socket(r);
+    char byte = 0;
+
+    if (r->received != r->length && recv(fd, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0)
+        shutdown(fd, SHUT_RD);
+}
+
+static enum MHD_Result take_head(struct daemon *d, struct exchange *e, const char *method)
 {
     struct http_request *r = &e->request;
 
     if (e->phase == PHASE_NEW) {
         e->phase = PHASE_ROUTED;
+        d->in_flight++;
         if (e->is_late)
             http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "STOPPING", "the gateway is stopping");
         else
@@ -116,6 +127,7 @@ static enum MHD_Result take_head(struct exchange *e, const char *method)
     if (r->status != 0 &&
         (r->length > DISCARDED_BYTES_MAX || http_request_header(r, MHD_HTTP_HEADER_EXPECT)))
         return send_reply(r);
+    reveal_hangup(r);
     return MHD_YES;
 }
 
@@ -132,6 +144,7 @@ static enum MHD_Result take_body(struct http_request *r, const char *data, size_
     if (r->status != 0) http_request_drop_body(r);
     r->received += part.size;
     *size = 0;
+    reveal_hangup(r);
     return r->received <= 2 * (uint64_t)SHERD_LARGE_MAX ? MHD_YES : MHD_NO;
 }
 
@@ -159,12 +172,12 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 {
     struct exchange *e = *exchange;
 
-    (void)context, (void)connection, (void)url, (void)version;
+    (void)connection, (void)url, (void)version;
     if (!e) return MHD_NO;
 
     struct http_request *r = &e->request;
     if (r->is_waiting) return MHD_YES;
-    if (e->phase < PHASE_BODY) return take_head(e, method);
+    if (e->phase < PHASE_BODY) return take_head(context, e, method);
     if (*size != 0) return take_body(r, data, size);
     if (e->phase == PHASE_BODY && r->status == 0) run(r);
     e->phase = PHASE_REPLY;
@@ -237,7 +250,7 @@ static bool drain(struct gateway_task *task)
     if (!d->server.is_draining) MHD_run(d->mhd); /* a request may have arrived unread */
     d->server.is_draining = true;
     http_helpers_stop(&d->server);
-    return d->exchanges == 0 && LIST_EMPTY(&d->server.helpers);
+    return d->in_flight == 0 && LIST_EMPTY(&d->server.helpers);
 }
 
 static void stop(void *state)
