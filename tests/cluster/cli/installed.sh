@@ -1,6 +1,7 @@
 #!/bin/sh
-# installed.sh: what `cmake --install` leaves is enough, also after it was moved: to run a cluster,
-# and to build the first program of docs/library.md, shared and static, by pkg-config and CMake.
+# installed.sh: what `cmake --install` leaves is enough, also after it was moved: to run a cluster
+# with a gateway, and to build the first program of docs/library.md, shared and static, by
+# pkg-config and CMake.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../harness/lib.sh"
 
@@ -12,9 +13,15 @@ export PKG_CONFIG_LIBDIR="${pc%/*}" # no other package is needed
 libdir=$(pkg-config --variable=libdir sherd)
 
 sherd=$prefix/bin/sherd
-unset SHERD_SERVER
-cluster_up
+unset SHERD_SERVER SHERD_GATEWAY
+cluster_up --gateway
 seed=tcp://127.0.0.1:$base_port
+
+program=$(readlink "/proc/$(cat "$cluster/gateway.pid")/exe")
+[ "$program" = "$(realpath "$prefix/bin/sherd-gateway")" ] ||
+    fail "the gateway is not the installed one"
+expect 0 redis-cli -p $((base_port + 7)) incr visits
+prints 1
 
 # The files that the server's help names.
 expect 0 "$prefix/bin/sherd-server" --help

@@ -1,0 +1,106 @@
+"""Runs the workloads of registers.py and bank.py through several gateways while servers are killed.
+
+This program judges the bank. It leaves the registers' history for check_history to judge.
+"""
+
+import argparse
+import functools
+import random
+import subprocess
+import threading
+import time
+
+import bank
+from clients import MemcachedClient, RedisClient
+from registers import Registers
+
+PATIENCE_S = 90
+PAUSE_S = 0.004  # between steps, to leave processor time to the servers
+
+
+class Worker(threading.Thread):
+    """Repeats `step`, and counts how often it returned true."""
+
+    def __init__(self, step):
+        super().__init__(daemon=True)
+        self.step = step
+        self.successes = 0
+        self.must_stop = False
+        self.has_stopped = False
+
+    def run(self):
+        while not self.must_stop:
+            self.successes += self.step()
+            time.sleep(random.uniform(0, 2 * PAUSE_S))
+        self.has_stopped = True
+
+
+def wait_for_progress(workers, steps):
+    goals = [worker.successes + steps for worker in workers]
+    deadline = time.monotonic() + PATIENCE_S
+    while any(worker.successes < goal for worker, goal in zip(workers, goals)):
+        assert all(worker.is_alive() for worker in workers), "a client has failed"
+        assert time.monotonic() < deadline, "a client makes no progress"
+        time.sleep(0.01)
+
+
+def inject_faults(options, workers, registers):
+    """Writes go on without one server. Without two they are refused, or end uncertain."""
+
+    def sherd(*words):
+        command = [options.sherd, *map(str, words), "--dir", options.dir]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
+    wait_for_progress(workers, 5)
+    for number in range(options.rounds):
+        first, second = random.sample(range(options.nodes), 2)
+        print(f"round {number}: killing node {first}", flush=True)
+        sherd("cluster", "kill", first)
+        wait_for_progress(workers, 3)
+        if number % 2 == 1:
+            print(f"round {number}: killing node {second}", flush=True)
+            sherd("cluster", "kill", second)
+        sherd("cluster", "start")
+        wait_for_progress(workers, 3)
+        registers.change_keys()
+    wait_for_progress(workers, 3)
+
+
+def run(options, registers):
+    tellers, steps = [], []
+    for number, (redis_port, memcached_port) in enumerate(options.gateway):
+        tellers.append(bank.Teller(number, RedisClient(redis_port)))
+        clients = RedisClient(redis_port), RedisClient(redis_port), MemcachedClient(memcached_port)
+        steps += [functools.partial(registers.step, client) for client in clients]
+    bank.open_accounts(tellers[0].client)
+    workers = [Worker(step) for step in steps + [teller.step for teller in tellers]]
+    for worker in workers:
+        worker.start()
+    try:
+        inject_faults(options, workers, registers)
+    finally:
+        for worker in workers:
+            worker.must_stop = True
+        for worker in workers:
+            worker.join()
+    assert all(worker.has_stopped for worker in workers), "a client has failed"
+    for workload in registers, *tellers:
+        workload.check()
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument(
+        "--gateway", action="append", nargs=2, type=int, metavar=("REDIS_PORT", "MEMCACHED_PORT")
+    )
+    for name in "--rounds", "--nodes":
+        parser.add_argument(name, type=int, required=True)
+    for name in "--sherd", "--dir", "--history":
+        parser.add_argument(name, required=True)
+    options = parser.parse_args()
+    with open(options.history, "w", encoding="ascii") as file:
+        run(options, Registers(file))
+
+
+if __name__ == "__main__":
+    main()
