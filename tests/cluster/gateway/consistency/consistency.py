@@ -35,13 +35,22 @@ class Worker(threading.Thread):
         self.has_stopped = True
 
 
-def wait_for_progress(workers, steps):
-    goals = [worker.successes + steps for worker in workers]
+def wait_until(workers, condition, what):
     deadline = time.monotonic() + PATIENCE_S
-    while any(worker.successes < goal for worker, goal in zip(workers, goals)):
+    while not condition():
         assert all(worker.is_alive() for worker in workers), "a client has failed"
-        assert time.monotonic() < deadline, "a client makes no progress"
+        assert time.monotonic() < deadline, f"waited in vain for {what}"
         time.sleep(0.01)
+
+
+def wait_for_progress(workers, steps):
+    goals = {worker: worker.successes + steps for worker in workers}
+    wait_until(workers, lambda: all(w.successes >= goals[w] for w in workers), "progress")
+
+
+def wait_for_error(workers, registers):
+    before = registers.errors.total()
+    wait_until(workers, lambda: registers.errors.total() > before, "a request to fail")
 
 
 def inject_faults(options, workers, registers):
@@ -60,6 +69,7 @@ def inject_faults(options, workers, registers):
         if number % 2 == 1:
             print(f"round {number}: killing node {second}", flush=True)
             sherd("cluster", "kill", second)
+            wait_for_error(workers, registers)
         sherd("cluster", "start")
         wait_for_progress(workers, 3)
         registers.change_keys()

@@ -64,6 +64,7 @@ class Registers:
         self.generation = 0
         self.endings = collections.Counter()
         self.succeeded = set()
+        self.errors = collections.Counter()
 
     def change_keys(self):
         """Calls of unknown outcome make the checker's search grow, so no key collects many."""
@@ -90,20 +91,22 @@ class Registers:
         if random.random() < ABANDON_RATE:
             client.send(requests)
             client.close()
-            replies = [UNKNOWN] * len(calls)
-        else:
-            replies = client.pipeline(*requests)
+            for call in calls:
+                self.record(call, type="info")
+            return False
         has_written = False
-        for call, reply in zip(calls, replies):
+        for call, reply in zip(calls, client.pipeline(*requests)):
             ending = ending_of(call, reply)
             self.record(call, **ending)
             if ending["type"] == "ok":
                 self.succeeded.add(call.operation)
                 has_written |= call.operation.f != "get"
+            elif "error" not in ending:
+                self.errors["unknown" if reply is UNKNOWN else "refused"] += 1
         return has_written
 
     def check(self):
         """A history in which an operation always fails would be linearizable too."""
         missing = set(itertools.chain(*OPERATIONS.values())) - self.succeeded
         assert not missing, f"these never succeeded: {missing}"
-        print("events:", dict(self.endings))
+        print("events:", dict(self.endings), "errors:", dict(self.errors))
