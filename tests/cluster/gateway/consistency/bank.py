@@ -35,6 +35,11 @@ def audit(client):
     return True
 
 
+def audit_often(client):
+    """Reads back to back, because a torn read needs a commit to fall between its keys."""
+    return all(audit(client) for _ in range(10))
+
+
 def open_accounts(client):
     reply = set_all(client, ACCOUNTS, OPENING_BALANCE)
     assert reply == "OK", f"the accounts were not opened: {reply}"

@@ -82,6 +82,8 @@ def run(options, registers):
         tellers.append(bank.Teller(number, RedisClient(redis_port)))
         clients = RedisClient(redis_port), RedisClient(redis_port), MemcachedClient(memcached_port)
         steps += [functools.partial(registers.step, client) for client in clients]
+        if options.auditors:
+            steps.append(functools.partial(bank.audit_often, RedisClient(redis_port)))
     bank.open_accounts(tellers[0].client)
     workers = [Worker(step) for step in steps + [teller.step for teller in tellers]]
     for worker in workers:
@@ -103,8 +105,9 @@ def main():
     parser.add_argument(
         "--gateway", action="append", nargs=2, type=int, metavar=("REDIS_PORT", "MEMCACHED_PORT")
     )
-    for name in "--rounds", "--nodes":
-        parser.add_argument(name, type=int, required=True)
+    parser.add_argument("--rounds", type=int, default=3, help="of killing and restarting")
+    parser.add_argument("--auditors", action="store_true", help="add clients that only run MGET")
+    parser.add_argument("--nodes", type=int, required=True)
     for name in "--sherd", "--dir", "--history":
         parser.add_argument(name, required=True)
     options = parser.parse_args()

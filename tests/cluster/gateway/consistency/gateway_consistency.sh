@@ -1,6 +1,6 @@
 #!/bin/sh
-# gateway_consistency.sh [ROUNDS]: clients of two gateways see one consistent store while servers
-# are killed and restarted, ROUNDS times (default: 3).
+# gateway_consistency.sh [--rounds N] [--auditors]: clients of two gateways see one consistent
+# store while servers are killed and restarted.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../../harness/lib.sh"
 # shellcheck source=tests/cluster/gateway/gateway.sh
@@ -13,6 +13,6 @@ for threads in 1 2; do
     ports="$ports --gateway $REDIS_PORT $MEMCACHED_PORT"
 done
 # shellcheck disable=SC2086 # a list of words
-/usr/bin/python3 "$(dirname "$0")/consistency.py" $ports --rounds "${1:-3}" --nodes 4 \
+/usr/bin/python3 "$(dirname "$0")/consistency.py" $ports "$@" --nodes 4 \
     --sherd "$sherd" --dir "$cluster" --history "$work/history" || fail "see above"
 "$SHERD_BUILD/tests/check_history" "$work/history" || fail "the history is not shown linearizable"
