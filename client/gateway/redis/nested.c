@@ -46,6 +46,22 @@ static void want_key(struct redis_request *request, struct sherd_bytes name)
     if (!copy || request->wanted.has_failed) request->abandoned = REDIS_ERROR_MEMORY;
 }
 
+/* Returns whether the job has all keys of the statement, and asks for those that it lacks. */
+static bool find_items(struct redis_request *request, struct redis_statement *statement)
+{
+    bool has_all = true;
+
+    for (size_t i = 0; i < statement->key_count; i++) {
+        struct gateway_key *key = &statement->keys[i];
+
+        key->item = find_item(request, key);
+        if (key->item) continue;
+        want_key(request, key->key);
+        has_all = false;
+    }
+    return has_all;
+}
+
 /* Items borrow values from arguments, but this statement ends before the job does. */
 static bool copy_borrowed_values(const struct redis_statement *statement, size_t size,
                                  uint64_t now_ms)
@@ -83,11 +99,7 @@ bool redis_run_nested(struct redis_call *script, struct redis_client *client,
         return false;
     }
     redis_statement_init(statement, command, &plan);
-    for (struct gateway_key *key = statement->keys; key < statement->keys + plan.key_count; key++) {
-        key->item = find_item(request, key);
-        if (!key->item) want_key(request, key->key);
-    }
-    if (!redis_request_is_abandoned(request)) {
+    if (find_items(request, statement)) {
         context.client = client;
         context.out = out;
         redis_statement_run(statement, &context, statement->keys);

@@ -138,10 +138,9 @@ static bool is_space(char c) { return isspace((unsigned char)c) != 0; }
 
 static int hex_value(char c)
 {
-    int lower = tolower((unsigned char)c);
-
-    if (!isxdigit(lower)) return -1;
-    return lower <= '9' ? lower - '0' : lower - 'a' + 10;
+    if (c >= '0' && c <= '9') return c - '0';
+    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
+    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
 }
 
 /* Takes what follows a backslash between double quotes. */

@@ -1,7 +1,6 @@
 #include "client/gateway/redis/table.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -33,18 +32,22 @@ static size_t bucket_of(const struct redis_table *table, struct sherd_bytes name
     return at;
 }
 
+static void add(struct redis_table *table, const struct redis_command *command)
+{
+    struct sherd_bytes name = {command->name, strlen(command->name)};
+
+    assert(table->count < BUCKETS / 2);
+    table->buckets[bucket_of(table, name)] = command;
+    table->ordered[table->count++] = command;
+}
+
 struct redis_table *redis_table_new(void)
 {
     struct redis_table *table = calloc(1, sizeof(*table));
 
-    for (size_t i = 0; table && i < sizeof(lists) / sizeof(lists[0]); i++) {
-        for (const struct redis_command *command = lists[i]; command->name; command++) {
-            struct sherd_bytes name = {command->name, strlen(command->name)};
-
-            assert(table->count < BUCKETS / 2);
-            table->buckets[bucket_of(table, name)] = table->ordered[table->count++] = command;
-        }
-    }
+    for (size_t i = 0; table && i < sizeof(lists) / sizeof(lists[0]); i++)
+        for (const struct redis_command *command = lists[i]; command->name; command++)
+            add(table, command);
     return table;
 }
 
@@ -82,7 +85,7 @@ void redis_table_write_unknown(const struct redis_table *table, const struct she
         char name[NAME_BYTES_MAX] = "";
 
         for (size_t i = 0; parent->name[i] != '\0'; i++)
-            name[i] = (char)toupper((unsigned char)parent->name[i]);
+            name[i] = (char)(parent->name[i] - 'a' + 'A');
         redis_write_error(out, "ERR unknown subcommand '%.*s'. Try %s HELP.", REDIS_SHOWN(args[1]),
                           name);
         return;

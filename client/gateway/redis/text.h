@@ -9,7 +9,8 @@
 enum { REDIS_FLOAT_TEXT_SIZE = 5 << 10 };
 
 /* The arguments of "%.*s" for at most 128 bytes of an argument. */
-#define REDIS_SHOWN(bytes) (int)((bytes).size < 128 ? (bytes).size : 128), (const char *)(bytes).data
+#define REDIS_SHOWN(bytes) \
+    (int)((bytes).size < 128 ? (bytes).size : 128), (const char *)(bytes).data
 
 /* Whether `text` is `word`, in any case. */
 bool redis_is_word(struct sherd_bytes text, const char *word);

@@ -23,7 +23,7 @@ void redis_write_error(struct redis_writer *w, const char *format, ...)
 
 void redis_write_integer(struct redis_writer *w, int64_t number);
 void redis_write_bulk(struct redis_writer *w, struct sherd_bytes bytes);
-void redis_write_text(struct redis_writer *w, const char *text);         /* as a bulk string */
+void redis_write_text(struct redis_writer *w, const char *text);            /* as a bulk string */
 void redis_write_verbatim(struct redis_writer *w, struct sherd_bytes text); /* of the format txt */
 void redis_write_null(struct redis_writer *w);
 void redis_write_null_array(struct redis_writer *w);

@@ -149,6 +149,10 @@ class Transactions(Case):
         self.assertEqual(lines(*body)[-4:], ["*2", "+OK", ":1", ":1"])
         self.assertIsNone(self.r.get("inside"))
 
+    def test_a_closed_connection_discards_its_transaction(self):
+        self.assertEqual(lines("WATCH left", "MULTI", "SET unsent 1"), ["+OK", "+OK", "+QUEUED"])
+        self.assertIsNone(self.r.get("unsent"))
+
     def test_a_refused_command_or_watch_aborts(self):
         for start in [["MULTI", "NOPE"], ["MULTI", "KEYS *"], ['WATCH ""', "MULTI"]]:
             self.assertRegex(lines(*start, "SET aborted 1", "EXEC")[-1], "^-EXECABORT")
