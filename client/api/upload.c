@@ -65,7 +65,9 @@ static bool is_over(const struct sherd_upload *u)
 
 static uint32_t timeout_ms_of(const struct sherd_upload *u)
 {
-    return MAX(1, MIN(sherd_clock_ms_until(u->chunks.end_us), sherd_client_timeout_ms(u->client)));
+    uint32_t left_ms = sherd_clock_ms_until(u->chunks.end_us);
+
+    return MIN(MAX(left_ms, 1), sherd_client_timeout_ms(u->client));
 }
 
 static void on_map(void *context)

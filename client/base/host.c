@@ -42,7 +42,7 @@ void sherd_host_unlock(void)
     pthread_setcancelstate(before, NULL);
 }
 
-static bool has_descriptors(void)
+bool sherd_host_has_descriptors(void)
 {
     int taken[DESCRIPTORS], count = 0;
 
@@ -90,7 +90,7 @@ static bool has_threads(void)
 int sherd_host_new_context(void **out)
 {
     if (!has_threads()) return -EAGAIN;
-    if (!has_descriptors()) return -EMFILE;
+    if (!sherd_host_has_descriptors()) return -EMFILE;
     *out = zmq_ctx_new();
     return *out ? 0 : -ENOMEM;
 }

@@ -3,6 +3,7 @@
 #define SHERD_CLIENT_BASE_HOST_H
 
 #include <pthread.h>
+#include <stdbool.h>
 
 /* One thread at a time opens a client: what it has found to be free must still be when ZeroMQ takes
  * it. Cancellation is put off until the unlock. No pthread_atfork(): its handlers would deadlock
@@ -12,6 +13,9 @@ void sherd_host_unlock(void);
 
 /* A thread in which no signal handler of the caller's runs. 0, or -EAGAIN. */
 int sherd_host_start_thread(pthread_t *out, void *(*run)(void *), void *argument);
+
+/* Whether enough descriptors are free for another client to start and to connect. */
+bool sherd_host_has_descriptors(void);
 
 /* A ZeroMQ context; under the lock, if there are other threads. 0, -ENOMEM; -EMFILE, -EAGAIN: too
  * few descriptors, or threads, are to be had, over which libzmq would abort the process (and still

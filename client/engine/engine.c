@@ -444,7 +444,7 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e) { return e->waiting.
 
 uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e) { return e->peers.round_trip_us; }
 
-int sherd_engine_fd(const struct sherd_engine *e) { return e->peers.epoll; }
+int sherd_engine_fd(const struct sherd_engine *e) { return e->peers.links.epoll; }
 
 int sherd_engine_next_timeout_ms(const struct sherd_engine *e)
 {

@@ -2,7 +2,7 @@
  *
  * Everything that talks to nodes goes through here: the public API (client.c), and in a server the
  * background thread (sweep, rebuild, catch-up, scan), which is a client of its peers. Belongs to
- * one thread. One DEALER per node; what is queued for one node in one turn, or one wave (wave.h),
+ * one thread. One link per node; what is queued for one node in one turn, or one wave (wave.h),
  * leaves as one message.
  *
  * A turn (sherd_engine_poll): flush what callers queued; take what has arrived, in bounded batches;
@@ -27,7 +27,7 @@ struct sherd_engine;
 struct zmq_msg_t;
 
 struct sherd_engine_config {
-    void *zmq_context;        /* NULL: the engine makes its own, with one IO thread */
+    void *zmq_context;        /* NULL: the engine takes a shared one (contexts.h) */
     const char *const *seeds; /* endpoints to ask for the first map; may be empty in a server */
     size_t seed_count;
     const char *keeper; /* endpoint; NULL: not known */

@@ -22,24 +22,24 @@ static bool may_leave(const struct sherd_outbox *o, const struct sherd_batch *ba
     return o->credit == 0 || credit_for(o, batch) <= o->credit;
 }
 
-static int send_now(struct sherd_outbox *o, void *socket, struct sherd_envelope *e,
-                    struct sherd_batch *batch)
+static int send_now(struct sherd_outbox *o, const struct sherd_route *route,
+                    struct sherd_envelope *e, struct sherd_batch *batch)
 {
     uint64_t used = credit_for(o, batch);
     int rc;
 
     e->number = ++o->number;
-    rc = sherd_batch_send(batch, socket, e);
+    rc = sherd_batch_send(batch, route, e);
     if (rc == 0) o->used = used;
     return rc;
 }
 
-int sherd_outbox_put(struct sherd_outbox *o, void *socket, struct sherd_envelope *e,
-                     struct sherd_batch *batch)
+int sherd_outbox_put(struct sherd_outbox *o, const struct sherd_route *route,
+                     struct sherd_envelope *e, struct sherd_batch *batch)
 {
     struct sherd_held *held;
 
-    if (!o->first && may_leave(o, batch)) return send_now(o, socket, e, batch);
+    if (!o->first && may_leave(o, batch)) return send_now(o, route, e, batch);
     held = calloc(1, sizeof(*held));
     if (!held) {
         sherd_batch_clear(batch);
@@ -66,38 +66,40 @@ static void drop_first(struct sherd_outbox *o)
 }
 
 /* It has an id for the node to say so if it does not know the session. */
-static int reserve(struct sherd_outbox *o, void *socket, struct sherd_envelope *e, uint64_t credit)
+static int reserve(struct sherd_outbox *o, const struct sherd_route *route,
+                   struct sherd_envelope *e, uint64_t credit)
 {
     struct sherd_request r = {
         .kind = SHERD_RESERVE, .id = SHERD_ID_RESERVE, .since = credit, .shard_frame = -1};
     struct sherd_batch batch = {0};
     int rc = sherd_batch_add(&batch, &r, NULL);
 
-    if (rc == 0) rc = send_now(o, socket, e, &batch);
+    if (rc == 0) rc = send_now(o, route, e, &batch);
     sherd_batch_fini(&batch);
     return rc;
 }
 
-int sherd_outbox_advance(struct sherd_outbox *o, void *socket, struct sherd_envelope *e,
-                         uint64_t now_us)
+int sherd_outbox_advance(struct sherd_outbox *o, const struct sherd_route *route,
+                         struct sherd_envelope *e, uint64_t now_us)
 {
     while (o->first && may_leave(o, &o->first->batch)) {
-        int rc = send_now(o, socket, e, &o->first->batch);
+        int rc = send_now(o, route, e, &o->first->batch);
 
         drop_first(o);
         if (rc < 0) return rc;
     }
     if (!o->first || now_us < o->reserve_us) return 0;
     o->reserve_us = now_us + RESERVE_AGAIN_US;
-    return reserve(o, socket, e, credit_for(o, &o->first->batch));
+    return reserve(o, route, e, credit_for(o, &o->first->batch));
 }
 
-void sherd_outbox_withdraw(struct sherd_outbox *o, void *socket, struct sherd_envelope *e)
+void sherd_outbox_withdraw(struct sherd_outbox *o, const struct sherd_route *route,
+                           struct sherd_envelope *e)
 {
     if (o->has_withdrawn) return;
     o->has_withdrawn = true;
     o->reserve_us = 0;
-    reserve(o, socket, e, 0); /* if that is lost, the grant ends by itself */
+    reserve(o, route, e, 0); /* if that is lost, the grant ends by itself */
 }
 
 void sherd_outbox_reset(struct sherd_outbox *o)

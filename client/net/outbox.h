@@ -18,16 +18,17 @@ struct sherd_outbox {
 };
 
 /* Sends the batch or holds it. It is empty afterwards, whatever is returned. */
-int sherd_outbox_put(struct sherd_outbox *o, void *socket, struct sherd_envelope *e,
-                     struct sherd_batch *batch);
+int sherd_outbox_put(struct sherd_outbox *o, const struct sherd_route *route,
+                     struct sherd_envelope *e, struct sherd_batch *batch);
 
 /* Sends what is held as far as the credit goes, and asks for more. */
-int sherd_outbox_advance(struct sherd_outbox *o, void *socket, struct sherd_envelope *e,
-                         uint64_t now_us);
+int sherd_outbox_advance(struct sherd_outbox *o, const struct sherd_route *route,
+                         struct sherd_envelope *e, uint64_t now_us);
 
 /* Takes back what was asked for, until the next advance. Once for a message: who went to the end of
  * the node's queue with each short call would never get to its head. */
-void sherd_outbox_withdraw(struct sherd_outbox *o, void *socket, struct sherd_envelope *e);
+void sherd_outbox_withdraw(struct sherd_outbox *o, const struct sherd_route *route,
+                           struct sherd_envelope *e);
 
 /* Drops what is held, and begins anew. */
 void sherd_outbox_reset(struct sherd_outbox *o);

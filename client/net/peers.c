@@ -5,16 +5,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/param.h>
-#include <unistd.h>
 
-#include "client/base/host.h"
 #include "client/net/call_ids.h"
 
 enum {
-    MESSAGES_PER_TURN = 64, /* of one peer: the others want their turn too */
-    EVENTS_MAX = 64,
+    MESSAGES_PER_TURN = 64, /* for each peer */
+    UNTIDY_TURNS_MAX = 16,  /* a node that never stops sending must not keep the others away */
     PING_US = 250000,
     TICK_US = 50000,
     QUEUED_US = 1000, /* how long something nobody waits for may wait for company */
@@ -82,8 +79,8 @@ static void send_held(struct sherd_peers *ps, struct sherd_peer *p)
 
     if (!sherd_outbox_is_holding(&p->outbox)) return;
     e = envelope_of(ps, p);
-    p->check = true;
-    if (sherd_outbox_advance(&p->outbox, p->dealer.socket, &e, ps->now_us) == -EPIPE)
+    ps->links.may_have_input = true;
+    if (sherd_outbox_advance(&p->outbox, &p->link->route, &e, ps->now_us) == -EPIPE)
         forget_session(ps, p);
 }
 
@@ -94,8 +91,8 @@ void sherd_peers_withdraw(struct sherd_peers *ps)
         struct sherd_envelope e = envelope_of(ps, p);
 
         if (!sherd_outbox_is_holding(&p->outbox)) continue;
-        sherd_outbox_withdraw(&p->outbox, p->dealer.socket, &e);
-        p->check = true;
+        sherd_outbox_withdraw(&p->outbox, &p->link->route, &e);
+        ps->links.may_have_input = true;
         ps->tick_us = 0; /* the next poll asks again */
     }
 }
@@ -105,9 +102,9 @@ static void send_batch(struct sherd_peers *ps, struct sherd_peer *p)
     size_t bytes = sherd_batch_bytes(&p->batch);
     uint32_t records = p->batch.count;
     struct sherd_envelope e = envelope_of(ps, p);
-    int rc = sherd_outbox_put(&p->outbox, p->dealer.socket, &e, &p->batch);
+    int rc = sherd_outbox_put(&p->outbox, &p->link->route, &e, &p->batch);
 
-    p->check = true; /* sending may have swallowed the news of what arrived */
+    ps->links.may_have_input = true; /* sending may have swallowed the news of what arrived */
     if (rc == 0) {
         count_sent(ps, p, bytes, records);
         if (p->queued_count > 0)
@@ -236,7 +233,7 @@ static void begin_session(struct sherd_peers *ps, struct sherd_peer *p)
 void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p)
 {
     forget_session(ps, p);
-    sherd_dealer_give_up(&p->dealer);
+    sherd_link_give_up(p->link);
 }
 
 /* If one clock has stepped, all may have: the other nodes are asked at once. */
@@ -366,48 +363,33 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
         ps->handlers->newer_map(ps->owner, p, e.map_version);
 }
 
-/* Only the keeper speaks unasked: nodes send answers, and credit for what is held
- * (docs/formats.md). To stop here spares the two system calls with which ZeroMQ finds that there is
- * nothing more. Its descriptor stays silent until it has found that: after the next sending, or at
- * the next tick. */
-static bool has_said_all(const struct sherd_peer *p)
+/* Returns true if nothing is left. */
+static bool receive(struct sherd_peers *ps)
 {
-    /* A repeated answer fools the count; two requests of one id, as for maps, fool the id. */
-    bool is_answered = p->unanswered == 0 && p->wave.last_id == 0;
+    int rc = 0;
 
-    return is_answered && p->node != SHERD_KEEPER && !sherd_outbox_is_holding(&p->outbox);
-}
+    for (size_t left = MESSAGES_PER_TURN * (ps->count + 1); left > 0; left--) {
+        void *from;
 
-/* `to_the_end`: also beyond what was asked for. */
-static void receive(struct sherd_peers *ps, struct sherd_peer *p, bool to_the_end)
-{
-    int taken = 0, rc = 0;
-
-    p->is_unread = false;
-    while (taken < MESSAGES_PER_TURN && !p->is_unread) {
-        rc = sherd_incoming_receive(&ps->incoming, p->dealer.socket);
-        if (rc == -EBADMSG || rc == -ENOMEM) {
+        rc = sherd_links_receive(&ps->links, &ps->incoming, &from);
+        if (rc == -EBADMSG || rc == -ENOMEM)
             ps->stats->bad_messages++;
-        } else if (rc == 0) {
-            on_message(ps, p);
-        } else {
+        else if (rc < 0)
             break;
-        }
-        taken++;
-        p->is_unread = !to_the_end && has_said_all(p);
+        else if (from)
+            on_message(ps, from);
     }
     sherd_incoming_clear(&ps->incoming);
-    p->check = taken == MESSAGES_PER_TURN;
+    return rc == -EAGAIN;
 }
 
 static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 {
     uint64_t session = p->session;
-    enum sherd_dealer_news news;
+    enum sherd_link_news news;
 
-    p->check_monitor = false;
-    while ((news = sherd_dealer_take_news(&p->dealer)) != SHERD_DEALER_NO_NEWS) {
-        if (news == SHERD_DEALER_CONNECTED) {
+    while ((news = sherd_link_take_news(p->link)) != SHERD_LINK_NO_NEWS) {
+        if (news == SHERD_LINK_CONNECTED) {
             begin_session(ps, p);
             continue;
         }
@@ -425,54 +407,41 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 
 void sherd_peers_receive(struct sherd_peers *ps)
 {
-    /* has_said_all() trusts the node. One that says more is found here, once a tick: else it would
-     * fill the memory. */
-    bool is_tick = ps->now_us >= ps->tick_us;
+    struct sherd_links *links = &ps->links;
 
-    for (size_t i = 0; i < ps->count; i++) {
-        struct sherd_peer *p = ps->list[i];
-        bool is_unasked = p->unanswered == 0; /* whatever is there */
-        /* What arrived before a disconnection counts, so messages come first. */
-        if (p->check || is_tick) receive(ps, p, is_tick || is_unasked);
-        if (p->check_monitor) watch_connection(ps, p);
-        if (sherd_dealer_reconnect(&p->dealer, ps->now_us)) p->check = true;
+    /* What arrived before a disconnection counts, so messages come first. */
+    if (links->may_have_input || ps->now_us >= ps->tick_us) receive(ps);
+    if (links->may_have_news) sherd_links_gather_news(links);
+    for (size_t i = 0; i < ps->count; i++)
+        if (ps->list[i]->link->has_news) watch_connection(ps, ps->list[i]);
+    if (links->is_untidy && (receive(ps) || ++ps->untidy_turns == UNTIDY_TURNS_MAX)) {
+        sherd_links_tidy(links);
+        ps->untidy_turns = 0;
     }
+    for (size_t i = 0; i < ps->count; i++)
+        sherd_link_reconnect(ps->list[i]->link, ps->now_us);
 }
 
 bool sherd_peers_must_check(const struct sherd_peers *ps)
 {
-    for (size_t i = 0; i < ps->count; i++)
-        if (ps->list[i]->check || ps->list[i]->check_monitor) return true;
-    return false;
+    return ps->links.may_have_input || ps->links.may_have_news || ps->links.is_untidy;
 }
 
 uint64_t sherd_peers_look_us(const struct sherd_peers *ps)
 {
     uint64_t next_us = UINT64_MAX;
 
-    for (size_t i = 0; i < ps->count; i++) {
-        if (ps->list[i]->is_unread) next_us = MIN(next_us, ps->tick_us);
-        next_us = MIN(next_us, sherd_dealer_due_us(&ps->list[i]->dealer));
-    }
+    for (size_t i = 0; i < ps->count; i++)
+        next_us = MIN(next_us, sherd_link_due_us(ps->list[i]->link));
     return next_us;
 }
 
 int sherd_peers_wait(struct sherd_peers *ps, uint64_t wait_us)
 {
-    struct epoll_event events[EVENTS_MAX];
     uint64_t wait_ms = (wait_us + 999) / 1000;
-    int count;
 
     if (wait_us > UINT64_MAX - 999 || wait_ms > INT32_MAX) wait_ms = INT32_MAX;
-    count = epoll_wait(ps->epoll, events, EVENTS_MAX, (int)wait_ms);
-    for (int i = 0; i < count; i++) {
-        struct sherd_peer *p = sherd_dealer_owner(&events[i]);
-        if (sherd_dealer_is_monitor(&events[i]))
-            p->check_monitor = true;
-        else
-            p->check = true;
-    }
-    return count < 0 ? -errno : 0;
+    return sherd_links_wait(&ps->links, (int)wait_ms);
 }
 
 bool sherd_peers_are_full(const struct sherd_peers *ps)
@@ -488,7 +457,7 @@ bool sherd_peers_are_full(const struct sherd_peers *ps)
 
 static void free_peer(struct sherd_peer *p)
 {
-    sherd_dealer_close(&p->dealer);
+    sherd_link_close(p->link);
     sherd_batch_fini(&p->batch);
     sherd_outbox_reset(&p->outbox);
     free(p->queued);
@@ -500,8 +469,7 @@ static int open_peer(struct sherd_peers *ps, struct sherd_peer *p)
     /* A full batch is sent before it takes more, so there are never more. */
     p->queued = malloc((SHERD_BATCH_RECORDS_MAX + 1) * sizeof(*p->queued));
     if (!p->queued) return -ENOMEM;
-    p->check_monitor = true;
-    return sherd_dealer_open(&p->dealer, ps->zmq_context, ps->epoll, p->endpoint, p);
+    return sherd_link_open(&ps->links, p->endpoint, p, &p->link);
 }
 
 struct sherd_peer *sherd_peers_at(const struct sherd_peers *ps, const char *endpoint)
@@ -564,7 +532,7 @@ int sherd_peers_connect(struct sherd_peers *ps, const char *endpoint, int node)
     if (rc < 0) return rc;
     assign(ps, p, node);
     /* Inproc has no connection to watch; its queue waits for whoever binds. */
-    if (fresh && !p->dealer.monitor) begin_session(ps, p);
+    if (fresh && p->link->is_local) begin_session(ps, p);
     return 0;
 }
 
@@ -584,11 +552,7 @@ void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p)
 
 int sherd_peers_init(struct sherd_peers *ps, void *zmq_context)
 {
-    ps->own_context = zmq_context == NULL;
-    ps->zmq_context = zmq_context;
-    ps->epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (ps->epoll < 0) return -errno;
-    return zmq_context ? 0 : sherd_host_new_context(&ps->zmq_context);
+    return sherd_links_open(&ps->links, zmq_context);
 }
 
 void sherd_peers_fini(struct sherd_peers *ps)
@@ -598,14 +562,11 @@ void sherd_peers_fini(struct sherd_peers *ps)
         struct sherd_envelope e = envelope_of(ps, p);
 
         if (p->batch.count != 0 && p->state == SHERD_PEER_READY)
-            sherd_outbox_put(&p->outbox, p->dealer.socket, &e, &p->batch);
+            sherd_outbox_put(&p->outbox, &p->link->route, &e, &p->batch);
     }
     while (ps->count > 0)
         free_peer(ps->list[--ps->count]);
     free(ps->list);
     sherd_incoming_fini(&ps->incoming);
-    if (ps->epoll >= 0) close(ps->epoll);
-    if (!ps->own_context || !ps->zmq_context) return;
-    while (zmq_ctx_term(ps->zmq_context) < 0 && errno == EINTR) /* by a handler of the caller's */
-        continue;
+    sherd_links_close(&ps->links);
 }

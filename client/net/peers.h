@@ -1,4 +1,4 @@
-/* peers.h - one DEALER per node: connections, sessions, batches out, messages in, PINGs.
+/* peers.h - one link per node: connections, sessions, batches out, messages in, PINGs.
  *
  *   DOWN --connected--> GREETING --PONG--> READY        --disconnected--> DOWN
  *                          '<--STALE(SESSION), another incarnation--'
@@ -19,7 +19,7 @@
 
 #include <sherd/sherd.h>
 
-#include "client/net/dealer.h"
+#include "client/net/links.h"
 #include "client/net/outbox.h"
 #include "client/net/stats.h"
 #include "client/net/wave.h"
@@ -42,9 +42,7 @@ struct sherd_peer {
     enum sherd_peer_state state;
     uint64_t session, incarnation;
 
-    struct sherd_dealer dealer;
-    bool check, check_monitor; /* look before sleeping */
-    bool is_unread;            /* not found empty yet: its descriptor is silent until a tick */
+    struct sherd_link *link;
 
     struct sherd_batch batch;
     struct sherd_unsent {
@@ -52,8 +50,8 @@ struct sherd_peer {
         uint8_t slot;
     } * queued; /* those of the batch that want an answer */
     size_t queued_count;
-    /* ... and those of this session that have left it. Too many once an answer was lost, which only
-     * costs system calls; a RESERVE is not counted, though it may get a STALE. */
+    /* ... and those of this session that have left it. Too many once an answer was lost; a RESERVE
+     * is not counted, though it may get a STALE. */
     size_t unanswered;
     bool urgent;        /* somebody waits for an answer to something in the batch */
     uint64_t queued_us; /* since when the batch has something */
@@ -99,9 +97,8 @@ struct sherd_peer_handlers {
 };
 
 struct sherd_peers {
-    void *zmq_context;
-    bool own_context;
-    int epoll;
+    struct sherd_links links;
+    unsigned untidy_turns; /* in which there was too much input to tidy the links */
     struct sherd_peer **list;
     size_t count, capacity;
     struct sherd_peer *by_node[SHERD_NODES_MAX];
@@ -126,15 +123,15 @@ struct sherd_peers {
     uint64_t wave_us;      /* when the last wave left; 0: the next waits for nobody */
 };
 
-/* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: its
- * own. 0, -ENOMEM, or negative errno of epoll. */
+/* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: a
+ * shared one. 0, or negative errno. */
 int sherd_peers_init(struct sherd_peers *ps, void *zmq_context);
 
 /* Sends what is queued and has credit, for at most 200 ms after it, and closes. Calls no handler.
  */
 void sherd_peers_fini(struct sherd_peers *ps);
 
-/* The peer of an endpoint, made when there is none. -EINVAL: not an endpoint; -ENOMEM; -EMFILE. */
+/* The peer of an endpoint, made when there is none. -EINVAL: not an endpoint; -ENOMEM. */
 int sherd_peers_connect(struct sherd_peers *ps, const char *endpoint, int node);
 void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p);
 
@@ -163,8 +160,7 @@ void sherd_peer_ping(struct sherd_peers *ps, struct sherd_peer *p);
 /* Of one that is not DOWN, nor inproc: its connection is made anew. Not from a handler. */
 void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p);
 
-/* Takes what has arrived, a bounded part of it; while a tick is due, from every socket. Makes lost
- * connections again. */
+/* Takes what has arrived, a bounded part of it. Makes lost connections again. */
 void sherd_peers_receive(struct sherd_peers *ps);
 
 /* Sends batches: all, or those that somebody waits for or that have waited a millisecond. Returns

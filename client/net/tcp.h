@@ -6,7 +6,7 @@
  * Keep-alive (RFC 9293, 3.8.4): whoever loses power, or gives a connection up while the network is
  * cut, says nothing of it. A node would keep that connection, with its descriptor and queues, for
  * ever. It closes an idle one after all probes (120 s). A client closes after the first (70 s,
- * by SILENCE_MAX_MS in dealer.c), so it does not write into a connection that the node has dropped.
+ * by SILENCE_MAX_MS in links.c), so it does not write into a connection that the node has dropped.
  * The keeper closes after the first, too (STUCK_MAX_MS in keeper.c).
  */
 #ifndef SHERD_CLIENT_NET_TCP_H

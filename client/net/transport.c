@@ -1,6 +1,7 @@
 #include "client/net/transport.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -136,20 +137,22 @@ bool sherd_incoming_take(struct sherd_incoming *in, struct sherd_bytes shard, zm
            share_first(in, shard, out);
 }
 
-int sherd_monitor_receive(void *monitor, uint16_t *event)
+int sherd_monitor_receive(void *monitor, struct sherd_monitor_event *event)
 {
-    zmq_msg_t first;
+    zmq_msg_t frame;
     int rc = -EAGAIN;
 
-    zmq_msg_init(&first);
-    if (sherd_frame_receive(&first, monitor) >= 0) {
-        *event = 0;
-        if (zmq_msg_size(&first) >= sizeof(*event))
-            memcpy(event, zmq_msg_data(&first), sizeof(*event));
-        if (zmq_msg_more(&first)) skip_rest(monitor); /* the endpoint */
+    zmq_msg_init(&frame);
+    if (sherd_frame_receive(&frame, monitor) >= 0) {
+        *event = (struct sherd_monitor_event){0};
+        if (zmq_msg_size(&frame) >= sizeof(event->kind))
+            memcpy(&event->kind, zmq_msg_data(&frame), sizeof(event->kind));
+        if (zmq_msg_more(&frame) && sherd_frame_receive(&frame, monitor) >= 0)
+            snprintf(event->address, sizeof(event->address), "%.*s", (int)zmq_msg_size(&frame),
+                     (const char *)zmq_msg_data(&frame));
         rc = 0;
     }
-    zmq_msg_close(&first);
+    zmq_msg_close(&frame);
     return rc;
 }
 
@@ -277,19 +280,32 @@ static int send_frames(struct sherd_batch *b, void *socket)
     return 0;
 }
 
-int sherd_batch_send(struct sherd_batch *b, void *socket, struct sherd_envelope *e)
+/* Returns false if the socket has no such connection. */
+static bool send_id(const struct sherd_route *route)
 {
+    zmq_msg_t id;
+
+    zmq_msg_init_size(&id, SHERD_ROUTE_ID_BYTES); /* so few bytes need no allocation */
+    memcpy(zmq_msg_data(&id), route->id, SHERD_ROUTE_ID_BYTES);
+    if (sherd_frame_send(&id, route->socket, ZMQ_DONTWAIT | ZMQ_SNDMORE) >= 0) return true;
+    zmq_msg_close(&id);
+    return false;
+}
+
+int sherd_batch_send(struct sherd_batch *b, const struct sherd_route *route,
+                     struct sherd_envelope *e)
+{
+    int flags = ZMQ_DONTWAIT | (b->frame_count ? ZMQ_SNDMORE : 0);
     zmq_msg_t first;
     int rc;
 
     put_envelope(b, e);
     rc = sherd_frame_make(&b->buffer, &first);
-    if (rc == 0 &&
-        sherd_frame_send(&first, socket, ZMQ_DONTWAIT | (b->frame_count ? ZMQ_SNDMORE : 0)) < 0) {
+    if (rc == 0 && (!send_id(route) || sherd_frame_send(&first, route->socket, flags) < 0)) {
         zmq_msg_close(&first);
         rc = -EAGAIN;
     }
-    if (rc == 0) rc = send_frames(b, socket);
+    if (rc == 0) rc = send_frames(b, route->socket);
     sherd_batch_clear(b);
     return rc;
 }

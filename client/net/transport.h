@@ -1,10 +1,11 @@
-/* transport.h - messages in and out of DEALER sockets: the only zmq_msg_send and zmq_msg_recv of
- * the client. Nothing here blocks. Frames: wire.h. */
+/* transport.h - messages in and out of the socket of links.h: the only zmq_msg_send and
+ * zmq_msg_recv of the client. Nothing here blocks. Frames: wire.h. */
 #ifndef SHERD_CLIENT_NET_TRANSPORT_H
 #define SHERD_CLIENT_NET_TRANSPORT_H
 
 #include <zmq.h>
 
+#include "coord/base/limits.h"
 #include "coord/wire/wire.h"
 
 enum {
@@ -36,8 +37,21 @@ bool sherd_incoming_take(struct sherd_incoming *in, struct sherd_bytes shard, zm
 void sherd_incoming_clear(struct sherd_incoming *in);
 void sherd_incoming_fini(struct sherd_incoming *in);
 
-/* The next event of a socket's monitor (ZMQ_EVENT_...): 0, or -EAGAIN: none is waiting. */
-int sherd_monitor_receive(void *monitor, uint16_t *event);
+struct sherd_monitor_event {
+    uint16_t kind; /* ZMQ_EVENT_... */
+    char address[SHERD_ENDPOINT_BYTES_MAX];
+};
+
+/* The next event of a socket's monitor: 0, or -EAGAIN: none is waiting. */
+int sherd_monitor_receive(void *monitor, struct sherd_monitor_event *event);
+
+enum { SHERD_ROUTE_ID_BYTES = 16 };
+
+/* One connection of a ROUTER socket. Its routing id is text, because ZeroMQ ends it at a zero. */
+struct sherd_route {
+    void *socket;
+    char id[SHERD_ROUTE_ID_BYTES + 1];
+};
 
 /* Requests for one node, to leave as one message. Zero it before first use. */
 struct sherd_batch {
@@ -61,7 +75,8 @@ size_t sherd_batch_bytes(const struct sherd_batch *b);
 /* Sends the batch under this envelope (its count is filled in) and empties it. 0, or, with the
  * batch emptied too: -EAGAIN: nothing left this process; -EPIPE: the connection broke meanwhile;
  * -ENOMEM: as -EAGAIN. */
-int sherd_batch_send(struct sherd_batch *b, void *socket, struct sherd_envelope *e);
+int sherd_batch_send(struct sherd_batch *b, const struct sherd_route *route,
+                     struct sherd_envelope *e);
 
 /* For a batch that has to wait: *to keeps no more memory than it needs, and *from is empty. */
 void sherd_batch_move(struct sherd_batch *to, struct sherd_batch *from);

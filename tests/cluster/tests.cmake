@@ -75,6 +75,7 @@ sherd_add_script(cluster flood TIMEOUT 300)
 sherd_add_test(cluster garbage SECONDS 10
   SOURCES cluster/network/false_server.c cluster/network/frames.c support/wire_messages.c
   ${harness} sherd_coord sherd_ecc PkgConfig::ZMQ)
+sherd_add_test(cluster handles ${harness})
 sherd_add_script(cluster in_transit)
 sherd_add_script(cluster strangers SECONDS 5)
 

@@ -86,7 +86,7 @@ static void leave_misplaced(struct sherd_identity *id)
         if (!p) continue;
         sherd_identity_verify(id, p);
         if (node == id->self_node || !is_misplaced(id, p)) continue;
-        if (leads_to_replaced(p)) sherd_dealer_hurry(&p->dealer); /* the name may lag behind */
+        if (leads_to_replaced(p)) sherd_link_hurry(p->link); /* the name may lag behind */
         sherd_peer_give_up(id->peers, p);
     }
 }
@@ -108,7 +108,7 @@ bool sherd_identity_seek(struct sherd_identity *id, struct sherd_peer *p, uint64
 {
     if (p->sought == sought) return false;
     p->sought = sought;
-    sherd_dealer_hurry(&p->dealer);
+    sherd_link_hurry(p->link);
     sherd_peer_ping(id->peers, p); /* a machine that has died closes no connection */
     return true;
 }

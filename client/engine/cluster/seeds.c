@@ -51,7 +51,7 @@ static void open_vote(struct sherd_seeds *s)
 
         if (!is_seed(p) || p->state != SHERD_PEER_DOWN) continue;
         p->tried = false;
-        p->dealer.paused_until_us = 0;
+        p->link->paused_until_us = 0;
     }
 }
 

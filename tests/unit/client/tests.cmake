@@ -6,8 +6,8 @@ foreach(name IN ITEMS client engine flow hedge hostile judge listing peers resol
 endforeach()
 sherd_add_test(unit large LINKS sherd_fake_cluster -Wl,--wrap=sherd_engine_submit LABELS tsan)
 sherd_add_test(unit large_async LINKS sherd_fake_cluster LABELS tsan)
-sherd_add_test(unit dealer LABELS tsan
-  LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect,--wrap=zmq_close)
+sherd_add_test(unit links LABELS tsan
+  LINKS sherd_fake_cluster -Wl,--wrap=zmq_connect,--wrap=zmq_disconnect)
 sherd_add_test(unit lookup LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit host LINKS sherd_fake_cluster -Wl,--wrap=zmq_ctx_new LABELS tsan)
 sherd_add_test(unit txn_deadline

@@ -165,10 +165,10 @@ static void a_silent_node_is_left_if_another_life_is_sought(void **state)
 static void a_life_that_is_sought_ends_the_pause_once(void **state)
 {
     struct fixture *f = *state;
-    struct sherd_dealer *d;
+    struct sherd_link *d;
 
     greet_all(f);
-    d = &peer_of(f, STRANGER)->dealer;
+    d = peer_of(f, STRANGER)->link;
     for (int i = 0; i < 2; i++) {
         d->paused_until_us = UINT64_MAX;
         assert_false(look_for(f, CLAIMED));
@@ -313,8 +313,8 @@ static void seeds_that_were_away_are_tried_again(void **state)
     struct sherd_engine *e = open_with_seeds(f, "ddd", -1);
 
     sherd_engine_seeds(e)->until_us = UINT64_MAX;
-    sherd_engine_peers(e)->list[1]->dealer.paused_until_us =
-        sherd_engine_peers(e)->list[2]->dealer.paused_until_us = UINT64_MAX;
+    sherd_engine_peers(e)->list[1]->link->paused_until_us =
+        sherd_engine_peers(e)->list[2]->link->paused_until_us = UINT64_MAX;
     for (uint16_t i = 1; i < 3; i++) {
         POLL_UNTIL(e, sherd_engine_peers(e)->list[i]->tried);
         f->cluster->modes[i] = FAKE_GOOD;

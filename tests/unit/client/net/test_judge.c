@@ -118,7 +118,7 @@ static uint64_t poll_after_pause(struct fixture *f)
 static void what_came_during_a_pause_took_no_time(void **state)
 {
     struct sherd_peer *p = ping_first_node(*state, FAKE_GOOD);
-    zmq_pollitem_t pong = {.socket = p->dealer.socket, .events = ZMQ_POLLIN};
+    zmq_pollitem_t pong = {.socket = p->link->route.socket, .events = ZMQ_POLLIN};
     uint64_t took_us;
 
     assert_int_equal(zmq_poll(&pong, 1, LIMIT_MS), 1);

@@ -15,6 +15,7 @@
 #include "client/engine/inspect.h"
 #include "client/net/lookup.h"
 #include "tests/support/client_fixture.h"
+#include "tests/unit/client/net/one_link.h"
 
 enum { PATIENCE_MS = 10000 };
 
@@ -46,7 +47,6 @@ __attribute__((visibility("default"))) int getaddrinfo(const char *host, const c
 
 struct world {
     void *context, *router;
-    int epoll;
     char numeric[SHERD_ENDPOINT_BYTES_MAX], named[SHERD_ENDPOINT_BYTES_MAX]; /* of the router */
 };
 
@@ -56,7 +56,6 @@ static int make_world(void **state)
 
     w.context = zmq_ctx_new();
     w.router = zmq_socket(w.context, ZMQ_ROUTER);
-    w.epoll = epoll_create1(EPOLL_CLOEXEC);
     zmq_setsockopt(w.router, ZMQ_LINGER, &(int){0}, sizeof(int));
     assert_int_equal(zmq_bind(w.router, "tcp://127.0.0.1:*"), 0);
     zmq_getsockopt(w.router, ZMQ_LAST_ENDPOINT, w.numeric, &(size_t){sizeof(w.numeric)});
@@ -71,7 +70,6 @@ static int end_world(void **state)
     struct world *w = *state;
 
     zmq_close(w->router);
-    close(w->epoll);
     return 0;
 }
 
@@ -81,34 +79,17 @@ static void answer_with(const char *address)
     assert_int_equal(eventfd_write(may_answer, 1), 0);
 }
 
-static void ask_again(struct sherd_dealer *d)
+static void ask_again(struct one_link *d)
 {
-    assert_true(sherd_dealer_reconnect(d, sherd_dealer_due_us(d)));
+    assert_true(reconnect(d, sherd_link_due_us(d->link)));
     assert_true(take(asked));
 }
 
-static void open_named(const struct world *w, struct sherd_dealer *d)
+static void open_named(const struct world *w, struct one_link *d)
 {
-    assert_int_equal(sherd_dealer_open(d, w->context, w->epoll, w->named, NULL), 0);
-    assert_false(d->is_looking_up);
+    open_link(d, w->context, w->named);
+    assert_int_equal(d->link->lookup, -1);
     ask_again(d);
-}
-
-/* Sleeps on the epoll, as a client does. */
-static enum sherd_dealer_news next_news(struct sherd_dealer *d)
-{
-    uint64_t end_us = sherd_clock_now_us() + PATIENCE_MS * UINT64_C(1000);
-    enum sherd_dealer_news news;
-
-    while ((news = sherd_dealer_take_news(d)) == SHERD_DEALER_NO_NEWS) {
-        struct epoll_event event;
-
-        assert_true(sherd_clock_now_us() < end_us);
-        assert_int_equal(epoll_wait(d->epoll, &event, 1, PATIENCE_MS), 1);
-        if (!sherd_dealer_is_monitor(&event))
-            zmq_getsockopt(d->socket, ZMQ_EVENTS, &(int){0}, &(size_t){sizeof(int)});
-    }
-    return news;
 }
 
 static void only_names_are_looked_up(void **state)
@@ -126,60 +107,59 @@ static void only_names_are_looked_up(void **state)
 static void a_silent_name_server_holds_up_no_other_node(void **state)
 {
     struct world *w = *state;
-    struct sherd_dealer named = {0}, other = {0};
+    struct one_link named = {0}, other = {0};
     unsigned before = answers;
 
     open_named(w, &named);
-    assert_int_equal(sherd_dealer_open(&other, w->context, w->epoll, w->numeric, NULL), 0);
-    assert_int_equal(next_news(&other), SHERD_DEALER_CONNECTED);
+    open_link(&other, w->context, w->numeric);
+    assert_int_equal(next_news(&other), SHERD_LINK_CONNECTED);
     assert_int_equal(answers, before);
-    sherd_dealer_close(&other);
+    sherd_links_close(&other.all);
 
     answer_with("127.0.0.1");
-    assert_int_equal(next_news(&named), SHERD_DEALER_CONNECTED);
-    sherd_dealer_close(&named);
+    assert_int_equal(next_news(&named), SHERD_LINK_CONNECTED);
+    sherd_links_close(&named.all);
 }
 
 static void each_attempt_asks_anew(void **state)
 {
     struct world *w = *state;
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
 
     open_named(w, &d);
     answer_with(NULL);
-    assert_int_equal(next_news(&d), SHERD_DEALER_LOST);
+    assert_int_equal(next_news(&d), SHERD_LINK_LOST);
 
     ask_again(&d);
     answer_with("127.0.0.2"); /* where nobody listens */
-    assert_int_equal(next_news(&d), SHERD_DEALER_LOST);
+    assert_int_equal(next_news(&d), SHERD_LINK_LOST);
 
     ask_again(&d);
     answer_with("127.0.0.1");
-    assert_int_equal(next_news(&d), SHERD_DEALER_CONNECTED);
-    sherd_dealer_close(&d);
+    assert_int_equal(next_news(&d), SHERD_LINK_CONNECTED);
+    sherd_links_close(&d.all);
 }
 
 /* A loss is told twice. Were the second believed, a thread would be started after each pause. */
 static void old_news_does_not_end_a_lookup(void **state)
 {
     struct world *w = *state;
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
 
     open_named(w, &d);
     answer_with("127.0.0.1");
-    assert_int_equal(next_news(&d), SHERD_DEALER_CONNECTED);
+    assert_int_equal(next_news(&d), SHERD_LINK_CONNECTED);
     zmq_close(w->router);
     w->router = NULL;
-    assert_int_equal(next_news(&d), SHERD_DEALER_LOST);
-    assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    assert_int_equal(next_news(&d), SHERD_LINK_LOST);
 
     ask_again(&d);
-    assert_int_equal(sherd_dealer_take_news(&d), SHERD_DEALER_NO_NEWS);
-    assert_int_equal(sherd_dealer_due_us(&d), UINT64_MAX);
-    assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.monitor, 0, ZMQ_POLLIN, 0}, 1, 0), 0);
+    sherd_links_gather_news(&d.all);
+    assert_int_equal(sherd_link_take_news(d.link), SHERD_LINK_NO_NEWS);
+    assert_int_equal(sherd_link_due_us(d.link), UINT64_MAX);
     answer_with(NULL);
-    assert_int_equal(next_news(&d), SHERD_DEALER_LOST);
-    sherd_dealer_close(&d);
+    assert_int_equal(next_news(&d), SHERD_LINK_LOST);
+    sherd_links_close(&d.all);
 }
 
 /* Else the first write of a client that was opened long before would go without the node. */
@@ -193,7 +173,7 @@ static void a_name_that_was_found_in_a_pause_is_waited_for(void **state)
     assert_true(sherd_poll(f->client, 0) >= 0);
     assert_true(take(asked));
     answer_with("127.0.0.1");
-    assert_true(is_readable(sherd_peers_of(sherd_engine_peers(e), 3)->dealer.lookup, PATIENCE_MS));
+    assert_true(is_readable(sherd_peers_of(sherd_engine_peers(e), 3)->link->lookup, PATIENCE_MS));
     sherd_engine_connector(e)->greet_until_us = 0;
     sherd_engine_peers(e)->now_us -= 1000000;
     assert_true(sherd_poll(f->client, 0) >= 0);

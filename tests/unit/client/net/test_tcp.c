@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "client/net/dealer.h"
 #include "server/common/router.h"
+#include "tests/unit/client/net/one_link.h"
 
 static int option_of(int fd, int level, int name)
 {
@@ -47,32 +47,31 @@ static void receive(void *socket, zmq_msg_t *frame)
 static void a_silent_connection_ends_at_the_client_first(void **state)
 {
     void *context = zmq_ctx_new(), *router = NULL;
-    int epoll = epoll_create1(EPOLL_CLOEXEC);
     zmq_msg_t identity, at_node, at_client;
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
     char endpoint[64];
 
     (void)state;
     assert_int_equal(sherd_router_bind(context, "tcp://127.0.0.1:*", 0, 0, &router), 0);
     zmq_getsockopt(router, ZMQ_LAST_ENDPOINT, endpoint, &(size_t){sizeof(endpoint)});
-    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
-    assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.socket, 0, ZMQ_POLLOUT, 0}, 1, 10000), 1);
-    assert_int_equal(zmq_send(d.socket, "?", 1, 0), 1);
+    open_link(&d, context, endpoint);
+    send_text(&d, "?");
     receive(router, &identity);
     receive(router, &at_node);
     assert_true(zmq_msg_send(&identity, router, ZMQ_SNDMORE) > 0);
     assert_int_equal(zmq_send(router, "!", 1, 0), 1);
-    receive(d.socket, &at_client);
+    receive(d.all.socket, &identity);
+    zmq_msg_close(&identity);
+    receive(d.all.socket, &at_client);
 
     assert_in_range(patience_s(&at_node), 1, 120);
     assert_in_range(patience_s(&at_client), 1, patience_s(&at_node) - 1);
 
     zmq_msg_close(&at_node);
     zmq_msg_close(&at_client);
-    sherd_dealer_close(&d);
+    sherd_links_close(&d.all);
     zmq_close(router);
     zmq_ctx_term(context);
-    close(epoll);
 }
 
 int main(void)

@@ -62,7 +62,8 @@ static void a_grant_that_is_not_used_ends(void **state)
 enum { LARGE = 100000 };
 
 struct link {
-    void *context, *client, *node;
+    void *context, *node;
+    struct sherd_route client;
     struct sherd_outbox outbox;
     struct sherd_envelope envelope;
     struct sherd_incoming in;
@@ -74,10 +75,11 @@ static int open_link(void **state)
     static struct link l;
 
     l = (struct link){.context = zmq_ctx_new(), .envelope.type = SHERD_REQUESTS};
-    l.client = zmq_socket(l.context, ZMQ_PAIR);
-    l.node = zmq_socket(l.context, ZMQ_PAIR);
+    l.client = (struct sherd_route){zmq_socket(l.context, ZMQ_ROUTER), "0123456789abcdef"};
+    l.node = zmq_socket(l.context, ZMQ_DEALER);
+    zmq_setsockopt(l.client.socket, ZMQ_CONNECT_ROUTING_ID, l.client.id, SHERD_ROUTE_ID_BYTES);
     *state = &l;
-    return zmq_bind(l.node, "inproc://node") || zmq_connect(l.client, "inproc://node");
+    return zmq_bind(l.node, "inproc://node") || zmq_connect(l.client.socket, "inproc://node");
 }
 
 static int close_link(void **state)
@@ -86,7 +88,7 @@ static int close_link(void **state)
 
     sherd_outbox_reset(&l->outbox);
     sherd_incoming_fini(&l->in);
-    zmq_close(l->client);
+    zmq_close(l->client.socket);
     zmq_close(l->node);
     return zmq_ctx_term(l->context);
 }
@@ -99,7 +101,7 @@ static void put(struct link *l, uint8_t kind)
 
     if (kind == SHERD_PREPARE) r.shard = (struct sherd_bytes){shard, LARGE};
     assert_int_equal(sherd_batch_add(&batch, &r, NULL), 0);
-    assert_int_equal(sherd_outbox_put(&l->outbox, l->client, &l->envelope, &batch), 0);
+    assert_int_equal(sherd_outbox_put(&l->outbox, &l->client, &l->envelope, &batch), 0);
     sherd_batch_fini(&batch);
 }
 
@@ -110,7 +112,7 @@ static struct sherd_request arrival(struct link *l, uint64_t now_us)
     struct sherd_wire_reader in;
     struct sherd_envelope e;
 
-    assert_int_equal(sherd_outbox_advance(&l->outbox, l->client, &l->envelope, now_us), 0);
+    assert_int_equal(sherd_outbox_advance(&l->outbox, &l->client, &l->envelope, now_us), 0);
     if (sherd_incoming_receive(&l->in, l->node) == -EAGAIN) return r;
     assert_int_equal(sherd_wire_open(&in, l->in.views, l->in.count, &e), 0);
     assert_int_equal(e.number, ++l->arrived);
@@ -133,10 +135,10 @@ static void nothing_passes_what_waits_for_credit(void **state)
     sherd_outbox_raise_credit(&l->outbox, 2 * bytes - 1);
     assert_int_equal(arrival(l, 1000).kind, 0);
     assert_int_equal(arrival(l, 1000000).kind, SHERD_RESERVE);
-    sherd_outbox_withdraw(&l->outbox, l->client, &l->envelope);
+    sherd_outbox_withdraw(&l->outbox, &l->client, &l->envelope);
     assert_int_equal(arrival(l, 1000000).since, 0);
     assert_int_equal(arrival(l, 1000000).since, 2 * bytes);
-    sherd_outbox_withdraw(&l->outbox, l->client, &l->envelope); /* not its place a second time */
+    sherd_outbox_withdraw(&l->outbox, &l->client, &l->envelope); /* not its place a second time */
     assert_int_equal(arrival(l, 1000000).kind, 0);
     sherd_outbox_raise_credit(&l->outbox, 2 * bytes);
     sherd_outbox_raise_credit(&l->outbox, bytes); /* an answer to something earlier */

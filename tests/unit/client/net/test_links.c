@@ -1,4 +1,4 @@
-/* When a client connects again, and when it waits for that (dealer.h, peers.h). */
+/* When a client connects again, and when it waits for that (links.h, peers.h). */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <setjmp.h>
@@ -15,6 +15,7 @@
 
 #include "client/engine/inspect.h"
 #include "tests/support/client_fixture.h"
+#include "tests/unit/client/net/one_link.h"
 
 enum {
     PATIENCE_MS = 10000,
@@ -23,7 +24,7 @@ enum {
 
 static int calls_before_signal = -1; /* of the two functions below; negative: there is none */
 
-static _Thread_local int last_linger_ms; /* of the socket that was closed last */
+static _Thread_local int last_linger_ms; /* of the connection that was removed last */
 
 static bool is_interrupted(void)
 {
@@ -38,8 +39,6 @@ int __real_zmq_connect(void *socket, const char *endpoint);
 int __real_zmq_disconnect(void *socket, const char *endpoint);
 int __wrap_zmq_connect(void *socket, const char *endpoint);
 int __wrap_zmq_disconnect(void *socket, const char *endpoint);
-int __real_zmq_close(void *socket);
-int __wrap_zmq_close(void *socket);
 #pragma GCC visibility pop
 
 int __wrap_zmq_connect(void *socket, const char *endpoint)
@@ -49,13 +48,8 @@ int __wrap_zmq_connect(void *socket, const char *endpoint)
 
 int __wrap_zmq_disconnect(void *socket, const char *endpoint)
 {
-    return is_interrupted() ? -1 : __real_zmq_disconnect(socket, endpoint);
-}
-
-int __wrap_zmq_close(void *socket)
-{
     zmq_getsockopt(socket, ZMQ_LINGER, &last_linger_ms, &(size_t){sizeof(int)});
-    return __real_zmq_close(socket);
+    return is_interrupted() ? -1 : __real_zmq_disconnect(socket, endpoint);
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
 
@@ -64,7 +58,7 @@ static const char *new_endpoint(void)
     static char endpoint[64];
     static unsigned count;
 
-    snprintf(endpoint, sizeof(endpoint), "ipc://@sherd-dealer-%d-%u", (int)getpid(), count++);
+    snprintf(endpoint, sizeof(endpoint), "ipc://@sherd-links-%d-%u", (int)getpid(), count++);
     return endpoint;
 }
 
@@ -149,7 +143,7 @@ static void who_is_sought_and_only_accepts_is_tried_again(void **state)
     (void)state;
     sherd_engine_life_at(e, endpoint, 1);
     POLL_UNTIL(
-        e, sherd_peers_at(sherd_engine_peers(e), endpoint)->dealer.is_lost); /* none from before */
+        e, sherd_peers_at(sherd_engine_peers(e), endpoint)->link->is_lost); /* none from before */
     listener = listen_at(endpoint);
     frozen = next_connection(listener, client);
     close(next_connection(listener, client));
@@ -196,14 +190,14 @@ static void a_client_that_nobody_polls_does_not_connect_again(void **state)
 static void an_idle_client_wakes_to_connect_again(void **state)
 {
     struct fixture *f = *state;
-    const struct sherd_dealer *dealer;
+    const struct sherd_link *link;
     uint64_t end_us;
 
     greet_all(f);
-    dealer = &sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), 3)->dealer;
+    link = sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), 3)->link;
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
     end_us = sherd_clock_now_us() + PATIENCE_MS * 1000;
-    while (dealer->pause_us < SHERD_DEALER_PAUSE_MAX_US) {
+    while (link->pause_us < SHERD_LINK_PAUSE_MAX_US) {
         int ms = sherd_next_timeout_ms(f->client);
         bool woke = is_readable(sherd_fd(f->client), ms < 0 ? PATIENCE_MS : ms);
 
@@ -236,8 +230,8 @@ static struct sherd_peer *lose_a_node(struct fixture *f)
 
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
     assert_int_equal(
-        zmq_poll(&(zmq_pollitem_t){p->dealer.monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
-    p->check_monitor = true; /* its descriptor has told us instead */
+        zmq_poll(&(zmq_pollitem_t){p->link->all->monitor, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    p->link->all->may_have_news = true; /* its descriptor has told us instead */
     return p;
 }
 
@@ -303,14 +297,6 @@ static void who_waits_for_a_greeting_keeps_half_its_time(void **state)
     assert_true(sherd_clock_now_us() - begun_us >= op.timeout_ms * UINT64_C(1000) / 2);
 }
 
-static void wait_for_news(struct sherd_dealer *d, enum sherd_dealer_news wanted)
-{
-    zmq_pollitem_t item = {.socket = d->monitor, .events = ZMQ_POLLIN};
-
-    assert_int_equal(zmq_poll(&item, 1, PATIENCE_MS), 1);
-    assert_int_equal(sherd_dealer_take_news(d), wanted);
-}
-
 static void *bind_router(void *context, const char *endpoint)
 {
     void *router = zmq_socket(context, ZMQ_ROUTER);
@@ -325,38 +311,35 @@ static void pauses_grow_until_a_connection_is_made(void **state)
     static const uint64_t pauses_ms[] = {50, 100, 200, 400, 500, 500};
     const char *endpoint = new_endpoint();
     void *context = zmq_ctx_new(), *router;
-    int epoll = epoll_create1(EPOLL_CLOEXEC);
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
     uint64_t now_us = 1;
 
     (void)state;
-    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
-    wait_for_news(&d, SHERD_DEALER_LOST);
+    open_link(&d, context, endpoint);
+    wait_for_news(&d, SHERD_LINK_LOST);
     for (size_t i = 0; i < LEN(pauses_ms); i++) {
-        assert_true(sherd_dealer_reconnect(&d, now_us));
-        assert_int_equal(sherd_dealer_due_us(&d), UINT64_MAX); /* an attempt takes its time */
-        wait_for_news(&d, SHERD_DEALER_LOST);
-        assert_in_range(sherd_dealer_due_us(&d) - now_us, pauses_ms[i] * 1000,
-                        pauses_ms[i] * 1000 + SHERD_DEALER_PAUSE_US);
-        now_us = sherd_dealer_due_us(&d);
-        assert_false(sherd_dealer_reconnect(&d, now_us - 1));
+        assert_true(reconnect(&d, now_us));
+        assert_int_equal(sherd_link_due_us(d.link), UINT64_MAX); /* an attempt takes its time */
+        wait_for_news(&d, SHERD_LINK_LOST);
+        assert_in_range(sherd_link_due_us(d.link) - now_us, pauses_ms[i] * 1000,
+                        pauses_ms[i] * 1000 + SHERD_LINK_PAUSE_US);
+        now_us = sherd_link_due_us(d.link);
+        assert_false(reconnect(&d, now_us - 1));
     }
     router = bind_router(context, endpoint);
-    assert_true(sherd_dealer_reconnect(&d, now_us));
-    wait_for_news(&d, SHERD_DEALER_CONNECTED);
-    assert_int_equal(sherd_dealer_due_us(&d), UINT64_MAX);
+    assert_true(reconnect(&d, now_us));
+    wait_for_news(&d, SHERD_LINK_CONNECTED);
+    assert_int_equal(sherd_link_due_us(d.link), UINT64_MAX);
 
     zmq_close(router);
-    wait_for_news(&d, SHERD_DEALER_LOST);
-    wait_for_news(&d, SHERD_DEALER_LOST); /* told twice */
-    now_us = sherd_dealer_due_us(&d);
-    assert_true(sherd_dealer_reconnect(&d, now_us));
-    wait_for_news(&d, SHERD_DEALER_LOST);
-    assert_in_range(sherd_dealer_due_us(&d) - now_us, SHERD_DEALER_PAUSE_US,
-                    2 * SHERD_DEALER_PAUSE_US);
+    wait_for_news(&d, SHERD_LINK_LOST);
+    now_us = sherd_link_due_us(d.link);
+    assert_true(reconnect(&d, now_us));
+    wait_for_news(&d, SHERD_LINK_LOST);
+    assert_in_range(sherd_link_due_us(d.link) - now_us, SHERD_LINK_PAUSE_US,
+                    2 * SHERD_LINK_PAUSE_US);
 
-    sherd_dealer_close(&d);
-    close(epoll);
+    sherd_links_close(&d.all);
     zmq_ctx_term(context);
 }
 
@@ -364,18 +347,17 @@ static void pauses_grow_until_a_connection_is_made(void **state)
 static void closing_does_not_wait_for_a_handshake(void **state)
 {
     const char *endpoint = new_endpoint();
-    int listener = listen_at(endpoint), epoll = epoll_create1(EPOLL_CLOEXEC);
+    int listener = listen_at(endpoint);
     void *context = zmq_ctx_new();
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
 
     (void)state;
-    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
+    open_link(&d, context, endpoint);
     assert_true(is_readable(listener, PATIENCE_MS));
-    sherd_dealer_close(&d);
+    sherd_links_close(&d.all);
     assert_int_equal(last_linger_ms, 0);
 
     zmq_ctx_term(context);
-    close(epoll);
     close(listener);
 }
 
@@ -383,20 +365,18 @@ static void no_success_is_believed_until_the_next_attempt(void **state)
 {
     const char *endpoint = new_endpoint();
     void *context = zmq_ctx_new(), *router = bind_router(context, endpoint);
-    int epoll = epoll_create1(EPOLL_CLOEXEC);
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
 
     (void)state;
-    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
-    d.is_lost = true; /* as if it had been given up, and a later one had failed */
-    wait_for_news(&d, SHERD_DEALER_LOST);
-    assert_true(sherd_dealer_reconnect(&d, 1));
-    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+    open_link(&d, context, endpoint);
+    sherd_link_give_up(d.link); /* as if it had been given up, and a later one had failed */
+    wait_for_news(&d, SHERD_LINK_LOST);
+    assert_true(reconnect(&d, 1));
+    wait_for_news(&d, SHERD_LINK_CONNECTED);
 
     zmq_close(router);
-    sherd_dealer_close(&d);
+    sherd_links_close(&d.all);
     assert_true(last_linger_ms > 0);
-    close(epoll);
     zmq_ctx_term(context);
 }
 
@@ -405,27 +385,26 @@ static void what_arrived_before_a_loss_is_received_whole(void **state)
 {
     enum { FRAMES = 250 };
     const char *endpoint = new_endpoint();
-    void *context = zmq_ctx_new(), *node = zmq_socket(context, ZMQ_DEALER);
-    int epoll = epoll_create1(EPOLL_CLOEXEC);
+    void *context = zmq_ctx_new(), *node = zmq_socket(context, ZMQ_DEALER), *from;
     struct sherd_incoming in = {0};
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
 
     (void)state;
     assert_int_equal(zmq_bind(node, endpoint), 0);
-    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
-    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+    open_link(&d, context, endpoint);
+    wait_for_news(&d, SHERD_LINK_CONNECTED);
     for (int left = FRAMES; left > 0; left--)
         assert_int_equal(zmq_send(node, "", 0, left > 1 ? ZMQ_SNDMORE : 0), 0);
-    assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.socket, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.all.socket, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS),
+                     1);
     zmq_close(node);
-    wait_for_news(&d, SHERD_DEALER_LOST);
-    wait_for_news(&d, SHERD_DEALER_LOST);
-    assert_int_equal(sherd_incoming_receive(&in, d.socket), 0);
+    wait_for_news(&d, SHERD_LINK_LOST);
+    assert_int_equal(sherd_links_receive(&d.all, &in, &from), 0);
+    assert_ptr_equal(from, &d);
     assert_int_equal(in.count, FRAMES);
 
     sherd_incoming_fini(&in);
-    sherd_dealer_close(&d);
-    close(epoll);
+    sherd_links_close(&d.all);
     zmq_ctx_term(context);
 }
 
@@ -433,29 +412,26 @@ static void what_was_sent_after_a_loss_is_not_sent_on_the_next_connection(void *
 {
     const char *endpoint = new_endpoint();
     void *context = zmq_ctx_new(), *router = bind_router(context, endpoint);
-    int epoll = epoll_create1(EPOLL_CLOEXEC);
     struct sherd_incoming in = {0};
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
 
     (void)state;
-    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
-    wait_for_news(&d, SHERD_DEALER_CONNECTED);
+    open_link(&d, context, endpoint);
+    wait_for_news(&d, SHERD_LINK_CONNECTED);
     zmq_close(router);
-    wait_for_news(&d, SHERD_DEALER_LOST);
-    wait_for_news(&d, SHERD_DEALER_LOST);
-    assert_int_equal(zmq_send(d.socket, "old", 3, ZMQ_DONTWAIT), 3);
+    wait_for_news(&d, SHERD_LINK_LOST);
+    send_text(&d, "old");
     router = bind_router(context, endpoint);
-    assert_true(sherd_dealer_reconnect(&d, 1));
-    wait_for_news(&d, SHERD_DEALER_CONNECTED);
-    assert_int_equal(zmq_send(d.socket, "new", 3, 0), 3);
+    assert_true(reconnect(&d, 1));
+    wait_for_news(&d, SHERD_LINK_CONNECTED);
+    send_text(&d, "new");
     assert_int_equal(zmq_poll(&(zmq_pollitem_t){router, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
     assert_int_equal(sherd_incoming_receive(&in, router), 0);
     assert_memory_equal(in.views[1].data, "new", 3);
 
     sherd_incoming_fini(&in);
     zmq_close(router);
-    sherd_dealer_close(&d);
-    close(epoll);
+    sherd_links_close(&d.all);
     zmq_ctx_term(context);
 }
 
@@ -464,10 +440,9 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     int listener = socket(AF_INET, SOCK_STREAM, 0), queued = socket(AF_INET, SOCK_STREAM, 0);
-    int epoll = epoll_create1(EPOLL_CLOEXEC);
     void *context = zmq_ctx_new();
     socklen_t size = sizeof(address);
-    struct sherd_dealer d = {0};
+    struct one_link d = {0};
     uint64_t begun_us = sherd_clock_now_us();
     char endpoint[32];
 
@@ -479,15 +454,45 @@ static void an_attempt_that_nobody_answers_is_given_up(void **state)
     assert_true(is_readable(listener, PATIENCE_MS));
     snprintf(endpoint, sizeof(endpoint), "tcp://127.0.0.1:%u", ntohs(address.sin_port));
 
-    assert_int_equal(sherd_dealer_open(&d, context, epoll, endpoint, NULL), 0);
-    wait_for_news(&d, SHERD_DEALER_LOST);
+    open_link(&d, context, endpoint);
+    wait_for_news(&d, SHERD_LINK_LOST);
     assert_true(sherd_clock_now_us() - begun_us > 2000000); /* it was not refused */
 
-    sherd_dealer_close(&d);
+    sherd_links_close(&d.all);
     zmq_ctx_term(context);
-    close(epoll);
     close(queued);
     close(listener);
+}
+
+/* One of them is given up; the other one must not notice. */
+static void two_links_may_lead_to_one_address(void **state)
+{
+    void *context = zmq_ctx_new(), *router = bind_router(context, "tcp://127.0.0.1:*");
+    struct sherd_incoming in = {0};
+    struct sherd_link *first = NULL;
+    struct one_link d = {0};
+    char endpoint[64];
+
+    (void)state;
+    zmq_getsockopt(router, ZMQ_LAST_ENDPOINT, endpoint, &(size_t){sizeof(endpoint)});
+    open_link(&d, context, endpoint);
+    wait_for_news(&d, SHERD_LINK_CONNECTED);
+    first = d.link;
+    assert_int_equal(sherd_link_open(&d.all, endpoint, &d, &d.link), 0);
+    wait_for_news(&d, SHERD_LINK_CONNECTED);
+    sherd_link_give_up(d.link);
+    sherd_links_tidy(&d.all);
+
+    d.link = first;
+    assert_int_equal(sherd_link_take_news(first), SHERD_LINK_NO_NEWS);
+    send_text(&d, "still there");
+    assert_int_equal(zmq_poll(&(zmq_pollitem_t){router, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
+    assert_int_equal(sherd_incoming_receive(&in, router), 0);
+
+    sherd_incoming_fini(&in);
+    zmq_close(router);
+    sherd_links_close(&d.all);
+    zmq_ctx_term(context);
 }
 
 int main(void)
@@ -506,6 +511,7 @@ int main(void)
         cmocka_unit_test(no_success_is_believed_until_the_next_attempt),
         cmocka_unit_test(what_arrived_before_a_loss_is_received_whole),
         cmocka_unit_test(what_was_sent_after_a_loss_is_not_sent_on_the_next_connection),
+        cmocka_unit_test(two_links_may_lead_to_one_address),
         cmocka_unit_test(an_attempt_that_nobody_answers_is_given_up),
     };
     struct CMUnitTest rows[LEN(strangers)];
@@ -514,5 +520,5 @@ int main(void)
         rows[i] = (struct CMUnitTest){
             .name = strangers[i].name, .test_func = is_tried_again, .initial_state = &strangers[i]};
     return cmocka_run_group_tests_name("strangers", rows, NULL, NULL) +
-           cmocka_run_group_tests_name("dealer", tests, NULL, NULL);
+           cmocka_run_group_tests_name("links", tests, NULL, NULL);
 }
