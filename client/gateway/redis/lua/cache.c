@@ -1,7 +1,6 @@
 #include "client/gateway/redis/lua/cache.h"
 
 #include <bsd/sys/queue.h>
-#include <ctype.h>
 #include <pthread.h>
 #include <search.h>
 #include <sha1.h>
@@ -30,7 +29,10 @@ struct redis_sha redis_sha_of(struct sherd_bytes bytes)
     return sha;
 }
 
-static char lower(char digit) { return (char)tolower((unsigned char)digit); }
+static char lower(char digit)
+{
+    return (char)(digit >= 'A' && digit <= 'F' ? digit + 'a' - 'A' : digit);
+}
 
 bool redis_sha_parse(struct sherd_bytes text, struct redis_sha *out)
 {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# gateway_redis_clients.sh: unmodified Redis clients, scripts, hashes, and replies compared with Redis's.
+# gateway_redis_clients.sh: unmodified Redis clients, scripts, hashes, and a comparison with Redis.
 # shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../../harness/lib.sh"
 # shellcheck source=tests/cluster/gateway/gateway.sh

@@ -7,5 +7,5 @@
 # shellcheck source=tests/cluster/gateway/redis_clients/redis_tests.sh
 . "$(dirname "$0")/redis_tests.sh"
 
-export SEEDS=${SEEDS:-100}
+export SEEDS="${SEEDS:-100}"
 redis_tests test_same_replies

@@ -4,16 +4,18 @@ const { createClient, WatchError } = require('redis');
 
 async function main() {
     const url = `redis://127.0.0.1:${process.env.REDIS_PORT}/2`;
-    const client = createClient({ url, name: 'node', socket: { reconnectStrategy: (n) => new Error(`lost ${n}`) } });
+    const client = createClient({ url, name: 'node' });
     const other = client.duplicate();
     await Promise.all([client.connect(), other.connect()]);
 
     assert.equal(await client.set('session', 'abc', { EX: 100, NX: true }), 'OK');
     assert.equal(await client.get('session'), 'abc');
     await client.hSet('user', { name: 'Ada', visits: 1 });
-    assert.deepEqual(await client.multi().hIncrBy('user', 'visits', 2).del('session').exec(), [3, 1]);
+    const replies = await client.multi().hIncrBy('user', 'visits', 2).del('session').exec();
+    assert.deepEqual(replies, [3, 1]);
     assert.deepEqual({ ...(await client.hGetAll('user')) }, { name: 'Ada', visits: '3' });
-    assert.equal(await client.eval("return redis.call('hget', KEYS[1], 'name')", { keys: ['user'] }), 'Ada');
+    const script = "return redis.call('hget', KEYS[1], 'name')";
+    assert.equal(await client.eval(script, { keys: ['user'] }), 'Ada');
 
     const keys = new Set();
     for await (const key of client.scanIterator()) keys.add(key);

@@ -38,8 +38,8 @@ class Clients(unittest.TestCase):
         self.assertRegex(report, r"Biggest +hash found .*user.* has 2 fields")
 
     def test_redis_benchmark(self):
-        tests = "ping,set,get,incr,hset,mset"
-        report = self.output("redis-benchmark", *ADDRESS, "-t", tests, *"-n 96 -c 4 -P 4 --csv".split())
+        options = "-t ping,set,get,incr,hset,mset -n 96 -c 4 -P 4 --csv".split()
+        report = self.output("redis-benchmark", *ADDRESS, *options)
         self.assertEqual(len(report.splitlines()), 8, report)
         self.assertGreaterEqual(int(self.redis.get("counter:__rand_int__")), 96)
 

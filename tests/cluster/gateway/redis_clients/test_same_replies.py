@@ -53,7 +53,8 @@ SCRIPTS = r"""
     return (pcall(cjson.decode, '{'))
     return {bit.tohex(255, -4), bit.tohex(-1), bit.tobit(2^32 + 1), bit.bnot(0), bit.bswap(1)}
     return {bit.band(7, 14, 12), bit.bor(1, 2^31), bit.bxor(5, 1), bit.lshift(1, 33)}
-    return {bit.rshift(-256, 4), bit.arshift(-256, 4), bit.rol(-2, 33), bit.ror(1, 1), bit.ror(5, 0)}
+    return {bit.rshift(-256, 4), bit.arshift(-256, 4), bit.rol(-2, 33)}
+    return {bit.ror(1, 1), bit.ror(5, 0)}
     return {('a,b'):gsub(',', ';'), ('abc'):find('b'), unpack({1, 2})}
     local t = {3, 1, 2} table.sort(t) return table.concat(t, string.format('%03d', math.floor(7.5)))
     math.randomseed(1) local n = math.random(3, 4) return {n == 3 or n == 4, math.random(1)}
@@ -106,7 +107,8 @@ class SameReplies(unittest.TestCase):
         self.history, self.queued = [], []
         try:
             for server in self.servers:
-                server.pipeline([["hello", version], ["flushall"], ["script", "flush"]])
+                server.call("hello", version)
+            self.compare([["flushall"], ["script", "flush"]])
             yield
         finally:
             for server in self.servers:
@@ -135,9 +137,10 @@ class SameReplies(unittest.TestCase):
                     self.compare([c for _ in range(PIPELINE_STEPS) for c in sequence.step()])
 
     def test_scripts(self):
+        commands = [["eval", text.lstrip(" "), 0] for text in SCRIPTS] + SCRIPT_COMMANDS
         for version in 2, 3:
             with self.connected(version):
-                for command in [["eval", text.lstrip(" "), 0] for text in SCRIPTS] + SCRIPT_COMMANDS:
+                for command in commands:
                     self.history = []
                     with self.subTest(version=version):
                         self.compare([command])

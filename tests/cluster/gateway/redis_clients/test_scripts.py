@@ -39,7 +39,7 @@ class Scripts(unittest.TestCase):
     def test_time_limit(self):
         for endless in [
             "while true do pcall(function() while true do end end) end",
-            "coroutine.resume(coroutine.create(function() while true do redis.call('ping') end end))",
+            "pcall(coroutine.wrap(function() while true do redis.call('ping') end end))",
             "pcall(string.find, ('a'):rep(60), ('a*'):rep(30) .. 'b')",
             "while true do string.rep('', 2^31 - 1) end",
         ]:
