@@ -18,7 +18,8 @@ tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr
 # The clients that the gateway must serve, and the servers that it is compared with.
 demo="curl redis-tools libmemcached-tools"
 tests="$tests $demo redis-server memcached nodejs node-redis python3
-    python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema"
+    python3-redis python3-django python3-django-redis python3-pymemcache python3-jsonschema
+    openapi-specification"
 compare="redis-server memcached etcd-server libnghttp2-dev gnuplot-nox" # tests skip without these
 compare="$compare redis-tools libmemcached-tools wrk python3" # for bench/gateway.py
 
