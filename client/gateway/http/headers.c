@@ -48,7 +48,7 @@ static bool add_metadata(struct collector *c, const char *given, const char *val
     char name[NAME_SIZE] = "";
 
     for (size_t i = 0; given[i] != '\0' && i < sizeof(name) - 1; i++)
-        name[i] = (char)tolower((unsigned char)given[i]);
+        name[i] = (char)(isupper((unsigned char)given[i]) ? given[i] - 'A' + 'a' : given[i]);
     if (strlen(given) >= sizeof(name) || !is_metadata(http_text(name)))
         return http_fail(c->request, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
                          "the name of a " META_PREFIX " header is invalid or reserved");

@@ -34,6 +34,12 @@ void http_helper_notify(struct http_helper *h)
     if (!atomic_exchange(&h->has_news, true)) gateway_loop_wake(h->server->thread->loop);
 }
 
+static void join(struct http_helper *h)
+{
+    pthread_join(h->thread, NULL); /* it has nothing left to do but return */
+    LIST_REMOVE(h, link);
+}
+
 void http_helpers_poll(struct http_server *server)
 {
     struct http_helper *h, *next;
@@ -42,10 +48,7 @@ void http_helpers_poll(struct http_server *server)
     {
         bool has_ended = atomic_load(&h->has_ended);
 
-        if (has_ended) {
-            pthread_join(h->thread, NULL); /* it has nothing left to do but return */
-            LIST_REMOVE(h, link);
-        }
+        if (has_ended) join(h);
         if (atomic_exchange(&h->has_news, false) || has_ended) h->on_news(h, has_ended);
     }
 }

@@ -51,7 +51,7 @@ static void *on_target(void *context, const char *target, struct MHD_Connection 
     struct exchange *e = calloc(1, sizeof(*e) + size + 1);
 
     if (!e) return NULL;
-    if (target) memcpy(e->target, target, size);
+    if (target) memcpy(e->target, target, size + 1);
     e->request.server = &d->server;
     e->request.connection = connection;
     e->is_late = d->server.is_draining;

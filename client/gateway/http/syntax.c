@@ -43,7 +43,10 @@ bool http_parse_number(struct sherd_bytes text, uint64_t *out)
     return text.size != 0;
 }
 
-static int hex_digit(unsigned char c) { return isdigit(c) ? c - '0' : tolower(c) - 'a' + 10; }
+static int hex_digit(unsigned char c)
+{
+    return isdigit(c) ? c - '0' : c - (isupper(c) ? 'A' : 'a') + 10;
+}
 
 bool http_percent_decode(struct sherd_bytes text, bool is_query, struct gateway_buffer *out)
 {

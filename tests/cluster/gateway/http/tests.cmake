@@ -1,2 +1,2 @@
 sherd_add_script(cluster gateway_http SECONDS 15 LABELS tsan)
-sherd_add_script(cluster gateway_http_long LONG SECONDS 90 TIMEOUT 600)
+sherd_add_script(cluster gateway_http_long LONG SECONDS 130 TIMEOUT 600)
