@@ -59,9 +59,9 @@ static void check_round_trips(struct sherd_bytes bytes)
     SHERD_ASSERT(again && http_json_get_bytes(again, "value", &member, &problem));
     fuzz_same(http_view(&member), bytes);
     http_base64_encode(bytes, true, &cursor);
-    SHERD_ASSERT(http_base64_decode(http_view(&cursor), &key));
+    SHERD_ASSERT(http_base64_decode(http_view(&cursor), true, &key));
     fuzz_same(http_view(&key), bytes);
-    http_base64_decode(bytes, &key);
+    http_base64_decode(bytes, false, &key);
     free(text);
     json_decref(object);
     json_decref(again);

@@ -1,14 +1,13 @@
 #include "client/gateway/http/json.h"
 
+#include <sodium/utils.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "client/gateway/http/syntax.h"
 
-#define ALPHANUMERICS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
-
-enum { NAME_SIZE = 32, DIGIT_BITS = 6, DIGIT_MASK = 63 };
+enum { NAME_SIZE = 32 };
 
 bool http_problem_set(struct http_problem *problem, enum sherd_outcome outcome, const char *format,
                       ...)
@@ -108,7 +107,7 @@ bool http_json_get_bytes(const json_t *object, const char *name, struct gateway_
     struct sherd_bytes text = {json_string_value(given), json_string_length(given)};
     if (plain)
         gateway_buffer_add(out, text.data, text.size);
-    else if (!http_base64_decode(text, out))
+    else if (!http_base64_decode(text, false, out))
         return http_problem_set(problem, SHERD_BAD_ARGUMENT, "'%s' is not base64", coded_name);
     return !out->has_failed || http_problem_set(problem, SHERD_NO_MEMORY, "no memory is left");
 }
@@ -138,52 +137,33 @@ bool http_json_set_version(json_t *object, struct sherd_version version)
     return json_object_set_new(object, "version", json_string(text)) == 0;
 }
 
+static int variant(bool is_for_url)
+{
+    return is_for_url ? sodium_base64_VARIANT_URLSAFE_NO_PADDING : sodium_base64_VARIANT_ORIGINAL;
+}
+
 void http_base64_encode(struct sherd_bytes bytes, bool is_for_url, struct gateway_buffer *out)
 {
-    const char *digits = is_for_url ? ALPHANUMERICS "-_" : ALPHANUMERICS "+/";
-    const unsigned char *in = bytes.data;
-    char *text = gateway_buffer_reserve(out, bytes.size / 3 * 4 + 4);
-    unsigned bits = 0, count = 0;
+    size_t size = sodium_base64_encoded_len(bytes.size, variant(is_for_url)); /* with a zero */
+    char *text = gateway_buffer_reserve(out, size);
+
+    if (!text || bytes.size == 0) return;
+    sodium_bin2base64(text, size, bytes.data, bytes.size, variant(is_for_url));
+    out->size += size - 1;
+}
+
+bool http_base64_decode(struct sherd_bytes text, bool is_for_url, struct gateway_buffer *out)
+{
+    unsigned char *bytes = (unsigned char *)gateway_buffer_reserve(out, text.size);
+    const unsigned char *digits = text.data;
     size_t size = 0;
 
-    if (!text) return;
-    for (size_t i = 0; i < bytes.size; i++) {
-        bits = bits << 8 | in[i];
-        for (count += 8; count >= DIGIT_BITS; count -= DIGIT_BITS)
-            text[size++] = digits[bits >> (count - DIGIT_BITS) & DIGIT_MASK];
-    }
-    if (count != 0) text[size++] = digits[bits << (DIGIT_BITS - count) & DIGIT_MASK];
-    while (!is_for_url && size % 4 != 0)
-        text[size++] = '=';
+    if (!bytes || text.size == 0) return true; /* has_failed tells of the former */
+    for (size_t i = 0; i < text.size; i++)
+        if (digits[i] > 'z') return false; /* libsodium 1.0.18 takes high bytes for digits */
+    if (sodium_base642bin(bytes, text.size, text.data, text.size, NULL, &size, NULL,
+                          variant(is_for_url)) < 0)
+        return false;
     out->size += size;
-}
-
-static int digit_value(char c)
-{
-    if (c >= 'A' && c <= 'Z') return c - 'A';
-    if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-    if (c >= '0' && c <= '9') return c - '0' + 52;
-    if (c == '+' || c == '-') return 62;
-    return c == '/' || c == '_' ? 63 : -1;
-}
-
-bool http_base64_decode(struct sherd_bytes text, struct gateway_buffer *out)
-{
-    const char *in = text.data;
-    unsigned bits = 0, count = 0;
-
-    if (text.size != 0 && text.size % 4 == 0 && in[text.size - 1] == '=')
-        text.size -= in[text.size - 2] == '=' ? 2 : 1;
-    if (!gateway_buffer_reserve(out, text.size / 4 * 3 + 2)) return true; /* has_failed tells */
-    for (size_t i = 0; i < text.size; i++) {
-        int value = digit_value(in[i]);
-
-        if (value < 0) return false;
-        bits = bits << DIGIT_BITS | (unsigned)value;
-        count += DIGIT_BITS;
-        if (count < 8) continue;
-        count -= 8;
-        out->data[out->size++] = (char)(bits >> count);
-    }
-    return count < DIGIT_BITS;
+    return true;
 }

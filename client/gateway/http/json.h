@@ -43,8 +43,8 @@ bool http_json_get_bytes(const json_t *object, const char *name, struct gateway_
 bool http_json_set_bytes(json_t *object, const char *name, struct sherd_bytes bytes);
 bool http_json_set_version(json_t *object, struct sherd_version version);
 
-/* Decoding accepts both the standard alphabet and the one for URLs, with or without padding. */
+/* Both append. The form for URLs has its own alphabet, and no padding. */
 void http_base64_encode(struct sherd_bytes bytes, bool is_for_url, struct gateway_buffer *out);
-bool http_base64_decode(struct sherd_bytes text, struct gateway_buffer *out);
+bool http_base64_decode(struct sherd_bytes text, bool is_for_url, struct gateway_buffer *out);
 
 #endif

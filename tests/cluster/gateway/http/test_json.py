@@ -47,7 +47,8 @@ class Cache(Case):
         for body in ("", "[]", "{", b'{"\xff', '{"key":"a","key":"b","value":""}', {"key": "bad"},
                      {**good, "value": 1}, {**good, "key": ""}, {**good, "ttl": -1},
                      {**good, "ttl": "1"}, {**good, "transactionId": "\u00e9" * 99},
-                     {**good, "value_base64": "AA=="}, {"key": "bad", "value_base64": "A"}):
+                     {**good, "value_base64": "AA=="}, {"key": "bad", "value_base64": "A"},
+                     {"key": "bad", "value_base64": "AA\u00e9"}):
             self.assert_error(call("POST", "/cache", body), 400, "BAD_ARGUMENT")
         self.assert_error(call("GET", "/cache"), 400, "BAD_ARGUMENT")
         self.assertEqual(self.get("bad").json, MISSING)
