@@ -94,7 +94,8 @@ SHERD_API int sherd_put_submit_commit(struct sherd_upload *u, struct sherd_op *r
                                       sherd_done_fn *done, void *context);
 
 /* As sherd_put_end(), but what was sent is deleted during later polls. It may be called at any
- * time: a `done` that is still to come is then not called. */
+ * time: a `done` that is still to come is then not called, and a commit that is under way may still
+ * take effect. It also frees an upload that was committed. */
 SHERD_API void sherd_put_abandon(struct sherd_upload *u);
 
 /* As sherd_get_begin(), for the large value that `read` has found: a GET that ended with TOO_BIG,

@@ -8,11 +8,14 @@
  * Forks:   in a child, calls that would poll the parent's client return -EPERM, and sherd_close()
  *          does nothing. The child may open its own, safely only if no other thread was in the
  *          library at the fork, and no host name was being looked up.
- * Costs:   two threads (sherd_open() briefly starts four, to see that it can), and 6 descriptors
- *          plus 4 for each node: some 30 clients of six nodes use up the usual limit of 1024. Keep
- *          descriptors 0 to 2 open: else ZeroMQ may get one, and the program's output with it.
+ * Costs:   4 descriptors, and one for each node and for the keeper if it is used: 64 clients of six
+ *          nodes fit into the usual limit of 1024. The clients of a process share ZeroMQ contexts,
+ *          at most one for each processor and 8 in all. Each takes 5 descriptors and two threads
+ *          (sherd_open() briefly starts four, to see that it can). Keep descriptors 0 to 2 open:
+ *          else ZeroMQ may get one, and the program's output with it.
  *          To look a name up takes a thread, 2 descriptors, and the resolver's, for that time.
- * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini).
+ * Memory:  struct sherd_bytes borrows; struct sherd_value owns (sherd_value_fini). The library
+ *          leaves the malloc settings of the process alone.
  * Values:  up to SHERD_VALUE_MAX at once; up to SHERD_LARGE_MAX by sherd_put_* and sherd_get_*.
  * Time:    milliseconds, in names that end in _ms. No call blocks longer than its deadline, but for
  *          the time to clean up, where its comment says so.
@@ -250,8 +253,8 @@ SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
 SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 
 /* Frees the upload; one that was not committed changes nothing. It waits up to 4 s to delete what
- * that has sent, and moves other operations on meanwhile; called from `done`, it leaves this to the
- * servers. NULL is allowed. */
+ * that has sent, and moves other operations on meanwhile; called from `done`, it leaves this to
+ * later polls. NULL is allowed. */
 SHERD_API void sherd_put_end(struct sherd_upload *u);
 
 /* Looks at the value of `key`, whatever its size. `look` is filled as that of a SHERD_OP_LOOK; *out

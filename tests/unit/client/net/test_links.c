@@ -196,7 +196,7 @@ static void an_idle_client_wakes_to_connect_again(void **state)
     greet_all(f);
     link = sherd_peers_of(sherd_engine_peers(sherd_client_engine(f->client)), 3)->link;
     atomic_store(&f->cluster->modes[3], FAKE_DOWN);
-    end_us = sherd_clock_now_us() + PATIENCE_MS * 1000;
+    end_us = sherd_clock_now_us() + PATIENCE_MS * UINT64_C(1000);
     while (link->pause_us < SHERD_LINK_PAUSE_MAX_US) {
         int ms = sherd_next_timeout_ms(f->client);
         bool woke = is_readable(sherd_fd(f->client), ms < 0 ? PATIENCE_MS : ms);
@@ -208,7 +208,7 @@ static void an_idle_client_wakes_to_connect_again(void **state)
     atomic_store(&f->cluster->modes[3], FAKE_GOOD);
     while (!sherd_engine_is_reachable(sherd_client_engine(f->client), 3)) {
         assert_true(sherd_poll(f->client, 10) >= 0);
-        assert_true(sherd_clock_now_us() < end_us + PATIENCE_MS * 1000);
+        assert_true(sherd_clock_now_us() < end_us + PATIENCE_MS * UINT64_C(1000));
     }
 }
 
@@ -423,7 +423,10 @@ static void what_was_sent_after_a_loss_is_not_sent_on_the_next_connection(void *
     send_text(&d, "old");
     router = bind_router(context, endpoint);
     assert_true(reconnect(&d, 1));
-    wait_for_news(&d, SHERD_LINK_CONNECTED);
+    if (next_news(&d) == SHERD_LINK_LOST) { /* a late word of the old connection */
+        assert_true(reconnect(&d, sherd_link_due_us(d.link)));
+        wait_for_news(&d, SHERD_LINK_CONNECTED);
+    }
     send_text(&d, "new");
     assert_int_equal(zmq_poll(&(zmq_pollitem_t){router, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS), 1);
     assert_int_equal(sherd_incoming_receive(&in, router), 0);
