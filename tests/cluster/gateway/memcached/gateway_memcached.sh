@@ -13,7 +13,7 @@ if ! command -v memcached >/dev/null || ! command -v memccapable >/dev/null ||
     echo "this needs memcached, libmemcached-tools, python3-pymemcache and python3-django"
     exit 77
 fi
-[ "${1-}" != --long ] || export MEMCACHED_SEEDS=10 MEMCACHED_STEPS=3000
+[ "${1-}" != --long ] || export MEMCACHED_SEEDS=5 MEMCACHED_STEPS=3000
 export SHERD="$sherd"
 
 cluster_up

@@ -96,6 +96,10 @@ class Commands(Case):
         reply = self.ask(b"ma count N50 J9 t v\r\nma count T900 v\r\nmg count t\r\n")
         self.assertRegex(reply, rb"^VA 1 t50\r\n9\r\nVA 2\r\n10\r\nHD t(900|8\d\d)\r\n$")
 
+    def test_a_negative_value_is_no_number(self):
+        reply = self.ask(store(b"minus", b"-1") + b"incr minus 1\r\n")
+        self.assertRegex(reply, b"^STORED\r\nCLIENT_ERROR .* non-numeric")
+
     def test_an_unknown_packet_is_skipped(self):
         replies = self.connect().ask_binary(packet(0x7F, b"key", bytes(4), packet(0x0B)))
         self.assertEqual([reply.status for reply in replies], [0x81])

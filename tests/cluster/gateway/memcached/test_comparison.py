@@ -21,7 +21,8 @@ from wire import GATEWAY, Connection, packet
 SEEDS = int(os.environ.get("MEMCACHED_SEEDS", 2))
 STEPS = int(os.environ.get("MEMCACHED_STEPS", 500))
 KEYS = [b"a", b"b", b"c", b"k" * 180]
-VALUES = [b"", b"0", b"7", b"10", b"99", b"18446744073709551615", b"-1", b"x", b"\0\r\n\xff"]
+# No value has a minus sign: once it is overwritten, memcached may still find it behind a number.
+VALUES = [b"", b"0", b"7", b"10", b"99", b"18446744073709551615", b"x", b"\xff\0\r\n"]
 DELTAS = [0, 1, 9, 1000, 2**63, 2**64 - 1]
 FLAGS = [0, 0, 1, 2**32 - 1]
 TTLS = [0, 0, 10000, 50000]
