@@ -7,6 +7,7 @@
 #include "client/gateway/memcached/text.h"
 #include "client/gateway/memcached/words.h"
 
+#define BAD_KEY   "error decoding key"
 #define BAD_TOKEN "bad token in command line format"
 
 /* As in memcached, a command ignores the flags that only other commands use. */
@@ -117,11 +118,13 @@ static const char *take_key(struct memcached_request *r)
         r->key = *given;
         return NULL;
     }
+    for (size_t i = 0; i < given->size; i++) /* libsodium 1.0.18 takes such bytes for digits */
+        if ((unsigned char)given->data[i] > 0x7f) return BAD_KEY;
 
     int rc =
         sodium_base642bin((unsigned char *)r->key.data, sizeof(r->key.data), given->data,
                           given->size, NULL, &r->key.size, NULL, sodium_base64_VARIANT_ORIGINAL);
-    return rc == 0 ? NULL : "error decoding key";
+    return rc == 0 ? NULL : BAD_KEY;
 }
 
 bool memcached_meta_parse(struct sherd_bytes line, struct memcached_request *r)

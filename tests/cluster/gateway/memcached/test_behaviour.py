@@ -91,6 +91,7 @@ class Commands(Case):
         reply = self.ask(b"ms YSBi 1 b k\r\nx\r\nmg YSBi k b s\r\n")
         self.assertEqual(reply, b"HD kYSBi b\r\nHD kYSBi b s1\r\n")
         self.assertEqual(sherd("get", "a b"), b"x")
+        self.assertEqual(self.ask(b"mg YS\xc3\xa9 b\r\n"), b"CLIENT_ERROR error decoding key\r\n")
 
     def test_arithmetic_can_set_the_expiry(self):
         reply = self.ask(b"ma count N50 J9 t v\r\nma count T900 v\r\nmg count t\r\n")
