@@ -1,7 +1,8 @@
 include(CMakePackageConfigHelpers)
 
 # Everything of the client but its logs, compiled once.
-sherd_sources(sources base net value engine engine/cluster engine/operations api)
+sherd_sources(sources base net value engine engine/cluster engine/operations api api/txn
+  api/watch)
 list(FILTER sources EXCLUDE REGEX "/base/(log|test_hooks)\\.c$")
 add_library(sherd_client_objects OBJECT ${sources})
 target_include_directories(sherd_client_objects PUBLIC

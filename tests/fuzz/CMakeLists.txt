@@ -49,6 +49,7 @@ set_source_files_properties(${cli_sources} PROPERTIES
   COMPILE_OPTIONS "-include;${CMAKE_CURRENT_SOURCE_DIR}/world_names.h")
 sherd_add_fuzz(cli RUNS 1000
   SOURCES cli_cluster.c cli_world.c ${cli_sources} ${PROJECT_SOURCE_DIR}/client/api/version.c
+    ${PROJECT_SOURCE_DIR}/client/value/attributes.c
   LINKS sherd_coord PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::JANSSON PkgConfig::MD
     Threads::Threads)
 target_include_directories(fuzz_cli PRIVATE ${PROJECT_SOURCE_DIR}/client/include)

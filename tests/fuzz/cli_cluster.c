@@ -1,6 +1,6 @@
 /* cli_cluster.c - the library's functions that client/cli uses, answered by the script. */
 #include <errno.h>
-#include <sherd/sherd.h>
+#include <sherd/async.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -87,14 +87,14 @@ int sherd_run(struct sherd_client *c, struct sherd_op *op)
 }
 
 /* Uploads and downloads: memory that the command line must give back, and any outcome. */
-int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl_ms,
-                    uint32_t within_ms, struct sherd_upload **out)
+int sherd_put_open(struct sherd_client *c, const struct sherd_op *write, uint32_t within_ms,
+                   struct sherd_upload **out)
 {
-    struct sherd_op op = {.key = key};
+    struct sherd_op op = {.key = write->key};
     int rc = check_op(&op);
 
     SHERD_ASSERT(c != NULL);
-    (void)ttl_ms, (void)within_ms;
+    (void)within_ms;
     if (rc == 0) *out = malloc(1);
     return rc;
 }

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "client/api/watch_streams.h"
+#include "client/api/watch/watch_streams.h"
 #include "client/engine/inspect.h"
 #include "coord/base/bytes.h"
 #include "coord/operation/watch_origin.h"

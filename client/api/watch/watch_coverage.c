@@ -1,4 +1,4 @@
-#include "client/api/watch_coverage.h"
+#include "client/api/watch/watch_coverage.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
 #ifndef SHERD_CLIENT_API_TXN_COMMITTER_H
 #define SHERD_CLIENT_API_TXN_COMMITTER_H
 
-#include "client/api/txn_deadline.h"
-#include "client/api/txn_keys.h"
+#include "client/api/txn/txn_deadline.h"
+#include "client/api/txn/txn_keys.h"
 
 struct sherd_committer;
 

@@ -1,4 +1,4 @@
-#include "client/api/watch_keys.h"
+#include "client/api/watch/watch_keys.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
 
-#include "client/api/watch_scope.h"
+#include "client/api/watch/watch_scope.h"
 #include "client/base/timers.h"
 #include "coord/operation/feed.h"
 

@@ -1,4 +1,4 @@
-#include "client/api/watch_resync.h"
+#include "client/api/watch/watch_resync.h"
 
 #include <errno.h>
 #include <string.h>

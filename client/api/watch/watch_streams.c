@@ -1,4 +1,4 @@
-#include "client/api/watch_streams.h"
+#include "client/api/watch/watch_streams.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -7,7 +7,7 @@
 #ifndef SHERD_CLIENT_API_WATCH_COVERAGE_H
 #define SHERD_CLIENT_API_WATCH_COVERAGE_H
 
-#include "client/api/watch_scope.h"
+#include "client/api/watch/watch_scope.h"
 
 struct sherd_watch_partition {
     uint32_t epoch;

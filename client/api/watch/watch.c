@@ -11,7 +11,7 @@
 
 #include "client/api/client.h"
 #include "client/api/nodes.h"
-#include "client/api/watch_resync.h"
+#include "client/api/watch/watch_resync.h"
 #include "client/base/clock.h"
 
 enum {

@@ -6,7 +6,7 @@
 #ifndef SHERD_CLIENT_API_WATCH_RESYNC_H
 #define SHERD_CLIENT_API_WATCH_RESYNC_H
 
-#include "client/api/watch_streams.h"
+#include "client/api/watch/watch_streams.h"
 #include "client/engine/listing.h"
 
 struct sherd_watch_resync {

@@ -1,4 +1,4 @@
-#include "client/api/txn_precheck.h"
+#include "client/api/txn/txn_precheck.h"
 
 #include "client/value/compute.h"
 

@@ -1,4 +1,4 @@
-#include "client/api/txn_committer.h"
+#include "client/api/txn/txn_committer.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "client/api/txn_keys.h"
+#include "client/api/txn/txn_keys.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #define SHERD_CLIENT_API_TXN_PRECHECK_H
 
 #include "client/api/client.h"
-#include "client/api/txn_keys.h"
+#include "client/api/txn/txn_keys.h"
 
 /* The owner sets the first group of members and zeroes the rest. */
 struct sherd_txn_precheck {

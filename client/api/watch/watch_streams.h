@@ -6,8 +6,8 @@
 #ifndef SHERD_CLIENT_API_WATCH_STREAMS_H
 #define SHERD_CLIENT_API_WATCH_STREAMS_H
 
-#include "client/api/watch_coverage.h"
-#include "client/api/watch_keys.h"
+#include "client/api/watch/watch_coverage.h"
+#include "client/api/watch/watch_keys.h"
 
 struct sherd_watch_streams {
     const struct sherd_watch_scope *scope;

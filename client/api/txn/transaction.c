@@ -7,8 +7,8 @@
 
 #include "client/api/client.h"
 #include "client/api/completion.h"
-#include "client/api/txn_committer.h"
-#include "client/api/txn_precheck.h"
+#include "client/api/txn/txn_committer.h"
+#include "client/api/txn/txn_precheck.h"
 #include "client/value/compute.h"
 
 struct sherd_txn {
