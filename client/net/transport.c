@@ -283,13 +283,12 @@ static int send_frames(struct sherd_batch *b, void *socket)
 /* Returns false if the socket has no such connection. */
 static bool send_id(const struct sherd_route *route)
 {
-    zmq_msg_t id;
+    int rc;
 
-    zmq_msg_init_size(&id, SHERD_ROUTE_ID_BYTES); /* so few bytes need no allocation */
-    memcpy(zmq_msg_data(&id), route->id, SHERD_ROUTE_ID_BYTES);
-    if (sherd_frame_send(&id, route->socket, ZMQ_DONTWAIT | ZMQ_SNDMORE) >= 0) return true;
-    zmq_msg_close(&id);
-    return false;
+    do
+        rc = zmq_send(route->socket, route->id, SHERD_ROUTE_ID_BYTES, ZMQ_DONTWAIT | ZMQ_SNDMORE);
+    while (rc < 0 && errno == EINTR);
+    return rc >= 0;
 }
 
 int sherd_batch_send(struct sherd_batch *b, const struct sherd_route *route,
