@@ -1,4 +1,6 @@
 /* life_large.c - a value in chunks, put and read again. */
+#include <sherd/async.h>
+#include <sherd/attributes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,9 +14,12 @@ static uint8_t bytes[SIZE], part[PART];
 static int put(struct life *l, enum sherd_outcome *outcome)
 {
     struct sherd_upload *upload = NULL;
+    uint8_t attributes[32];
+    struct sherd_op write = {.kind = SHERD_OP_SET, .key = key, .attributes.data = attributes};
     struct sherd_op result;
-    int rc = sherd_put_begin(l->client, key, 0, 0, &upload);
+    int rc = sherd_attributes_add(attributes, sizeof(attributes), &write.attributes.size, "a", key);
 
+    if (rc == 0) rc = sherd_put_open(l->client, &write, 0, &upload);
     if (rc == 0) rc = sherd_put_write(upload, (struct sherd_bytes){bytes, SIZE}, outcome);
     if (rc == 0 && *outcome == SHERD_OK) {
         rc = sherd_put_commit(upload, &result);
@@ -45,6 +50,7 @@ static int get(struct life *l, enum sherd_outcome *outcome)
     size_t got = 1;
 
     *outcome = look.outcome;
+    sherd_value_fini(&look.result);
     for (size_t at = 0; rc == 0 && *outcome == SHERD_OK && got > 0; at += got) {
         rc = sherd_get_read(download, part, PART, &got, outcome);
         if (at + got > SIZE || memcmp(part, bytes + at, got) != 0)
