@@ -66,8 +66,11 @@ static void on_completed(void *context, struct MHD_Connection *connection, void 
 
     (void)connection;
     if (!e) return;
-    if (why == MHD_REQUEST_TERMINATED_TIMEOUT_REACHED)
+    if (why == MHD_REQUEST_TERMINATED_TIMEOUT_REACHED) {
+        log_warn("closing an HTTP connection: the limit for a pause is %d s",
+                 GATEWAY_STALL_MS / 1000);
         gateway_count(&d->server.gateway->counters.closed_for_limit, 1);
+    }
     d->in_flight -= e->phase != PHASE_NEW;
     http_request_fini(&e->request);
     free(e);
