@@ -65,11 +65,21 @@ static bool was_found(const struct sherd_op *read) { return read->outcome != SHE
 
 /* Writing */
 
-/* A key that had no value and still has none needs no write. */
+/* Only a key that has had no value all along needs no write. One that was created and deleted again
+ * does, since a WATCH must notice that. */
 static bool must_write(const struct gateway_slot *slot)
 {
     return slot->item.changes != 0 &&
-           (slot->item.exists || slot->need == GATEWAY_NEED_NOTHING || was_found(&slot->read));
+           (slot->item.was_set || slot->need == GATEWAY_NEED_NOTHING || was_found(&slot->read));
+}
+
+/* Only a transaction can delete a key on the condition that it has no value. */
+static bool needs_transaction(const struct gateway_batch *b)
+{
+    const struct gateway_slot *slot = &b->slots[0];
+
+    return b->slot_count > 1 ||
+           (!slot->item.exists && slot->need != GATEWAY_NEED_NOTHING && !was_found(&slot->read));
 }
 
 static struct sherd_op *describe_write(struct gateway_slot *slot)
@@ -225,7 +235,7 @@ static void run(struct gateway_batch *b)
     if (outcome == SHERD_OK && writes) {
         b->has_run = true;
 
-        int rc = b->slot_count == 1 ? write_one(b) : write_many(b);
+        int rc = needs_transaction(b) ? write_many(b) : write_one(b);
         if (rc < 0) b->done(b, outcome_of_errno(rc));
     } else if (outcome == SHERD_OK && b->slot_count > 1) {
         /* If each key still has its version after all were read, they had those at one moment. */

@@ -1,6 +1,5 @@
 #include "client/gateway/core/buffer.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,20 +49,26 @@ void gateway_buffer_add_number(struct gateway_buffer *b, int64_t number)
     gateway_buffer_add(b, at, (size_t)(digits + DIGITS_MAX - at));
 }
 
-void gateway_buffer_printf(struct gateway_buffer *b, const char *format, ...)
+void gateway_buffer_vprintf(struct gateway_buffer *b, const char *format, va_list arguments)
 {
-    va_list arguments;
     char *text = NULL;
-
-    va_start(arguments, format);
     int size = vasprintf(&text, format, arguments);
-    va_end(arguments);
+
     if (size < 0) {
         b->has_failed = true;
         return;
     }
     gateway_buffer_add(b, text, (size_t)size);
     free(text);
+}
+
+void gateway_buffer_printf(struct gateway_buffer *b, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    gateway_buffer_vprintf(b, format, arguments);
+    va_end(arguments);
 }
 
 void gateway_buffer_fini(struct gateway_buffer *b)

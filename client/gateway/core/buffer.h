@@ -4,6 +4,7 @@
 #define SHERD_CLIENT_GATEWAY_CORE_BUFFER_H
 
 #include <sherd/base.h>
+#include <stdarg.h>
 #include <stdbool.h>
 
 struct gateway_buffer {
@@ -21,6 +22,8 @@ void gateway_buffer_add_text(struct gateway_buffer *b, const char *text);
 void gateway_buffer_add_number(struct gateway_buffer *b, int64_t number);
 void gateway_buffer_printf(struct gateway_buffer *b, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+void gateway_buffer_vprintf(struct gateway_buffer *b, const char *format, va_list arguments)
+    __attribute__((format(printf, 2, 0)));
 
 /* Frees the bytes, and leaves an empty buffer. */
 void gateway_buffer_fini(struct gateway_buffer *b);

@@ -16,6 +16,7 @@ enum {
     RUNNING_BYTES_MAX = 16 << 20, /* of requests, or of expected replies, that run at once */
     STALL_CHECK_MS = 1000,
     LINGER_MS = 1000,
+    DESERTED_MS = 2000,
 };
 
 struct gateway_connection {
@@ -62,6 +63,11 @@ struct gateway_thread *gateway_connection_thread(const struct gateway_connection
 }
 
 bool gateway_connection_is_idle(const struct gateway_connection *c) { return c->reply_count == 0; }
+
+bool gateway_connection_is_deserted(const struct gateway_connection *c)
+{
+    return c->watcher.fd < 0 || (c->has_eof && gateway_now_ms() - c->progress_ms >= DESERTED_MS);
+}
 
 void gateway_connection_pause(struct gateway_connection *c) { c->is_paused = true; }
 

@@ -61,6 +61,11 @@ void gateway_reply_end(struct gateway_reply *reply);
 /* Whether every reply so far has ended. */
 bool gateway_connection_is_idle(const struct gateway_connection *c);
 
+/* Whether long work that only reads should stop: the socket is closed, or the client has ended its
+ * side and nothing has moved for 2 s. A client that has only ended its side may still wait for the
+ * reply, but TCP does not tell it from one that has gone. */
+bool gateway_connection_is_deserted(const struct gateway_connection *c);
+
 /* `feed` is not called again until every reply so far has ended. A request that must run alone
  * calls this and returns 0 unless the connection is idle; and calls it again after taking its
  * reply. */

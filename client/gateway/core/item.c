@@ -8,8 +8,11 @@
 
 void gateway_item_delete(struct gateway_item *item)
 {
+    bool was_set = item->was_set;
+
     gateway_item_set(item, (struct sherd_bytes){0}, (struct sherd_bytes){0}, 0, 0);
     item->exists = false;
+    item->was_set = was_set;
 }
 
 void gateway_item_expire(struct gateway_item *item, uint64_t expires_ms, uint64_t now_ms)
@@ -25,7 +28,7 @@ void gateway_item_expire(struct gateway_item *item, uint64_t expires_ms, uint64_
 void gateway_item_set(struct gateway_item *item, struct sherd_bytes value,
                       struct sherd_bytes attributes, uint64_t expires_ms, uint64_t now_ms)
 {
-    item->exists = item->has_new_value = true;
+    item->exists = item->has_new_value = item->was_set = true;
     item->is_large = item->is_lost = false;
     item->value = value;
     item->attributes = attributes;

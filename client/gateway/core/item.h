@@ -24,6 +24,7 @@ struct gateway_item {
     /* For jobs.c. */
     unsigned changes;
     bool has_new_value;
+    bool was_set; /* it was given a value, even if that was deleted again */
     void *owned;
 };
 

@@ -59,7 +59,8 @@ static bool try_again(struct gateway_jobs *jobs, struct gateway_batch *batch)
 static bool stays(const struct gateway_batch *batch, struct gateway_job *job,
                   enum sherd_outcome outcome)
 {
-    if (outcome == SHERD_OK || batch->job_count == 1) return false;
+    /* After an uncertain write, a job that ran again could see the change of a job behind it. */
+    if (outcome == SHERD_OK || outcome == SHERD_UNCERTAIN || batch->job_count == 1) return false;
     if (outcome == SHERD_TOO_BIG || outcome == SHERD_FULL || outcome == SHERD_LOST)
         job->is_solo = true;
     return job->is_solo || (batch->has_run && !job->has_changed);
@@ -78,8 +79,14 @@ static void on_batch_done(struct gateway_batch *batch, enum sherd_outcome outcom
         if (j == 0) STAILQ_INSERT_TAIL(&jobs->lanes.ready, batch->jobs[j], link);
         batch->jobs[j] = NULL;
     }
-    for (size_t j = 0; j < batch->job_count; j++)
-        if (batch->jobs[j]) end_job(jobs, batch->jobs[j], outcome);
+    for (size_t j = 0; j < batch->job_count; j++) {
+        struct gateway_job *job = batch->jobs[j];
+
+        if (!job) continue;
+        /* A job that has changed nothing has no write to be uncertain about. */
+        end_job(jobs, job,
+                outcome == SHERD_UNCERTAIN && !job->has_changed ? SHERD_TIMEOUT : outcome);
+    }
     gateway_batch_free(batch);
 }
 

@@ -30,6 +30,14 @@ uint64_t gateway_now_ms(void)
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
+uint64_t gateway_thread_time_us(void)
+{
+    struct timespec used;
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
+}
+
 struct gateway *gateway_loop_gateway(const struct gateway_loop *loop) { return loop->gateway; }
 
 struct sherd_client *gateway_loop_client(const struct gateway_loop *loop) { return loop->client; }

@@ -65,4 +65,7 @@ struct sherd_client *gateway_loop_client(const struct gateway_loop *loop);
 /* The monotonic clock. Expiry goes by sherd_now_ms() instead. */
 uint64_t gateway_now_ms(void);
 
+/* The processor time that this thread has used. */
+uint64_t gateway_thread_time_us(void);
+
 #endif

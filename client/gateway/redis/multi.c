@@ -2,9 +2,13 @@
 
 #include <stdlib.h>
 
+#include "client/gateway/redis/nested.h"
 #include "client/gateway/redis/request.h"
 #include "client/gateway/redis/session.h"
 #include "client/gateway/redis/table.h"
+
+/* The thread serves nobody else while EXEC runs, and each command may copy a value of 4 MiB. */
+enum { EXEC_TIME_US = 2000000 };
 
 /* A key as WATCH has found it. A key without a value has the version of its deletion, so one that
  * is created and deleted again has changed, too. */
@@ -208,6 +212,7 @@ static void run_exec(struct redis_call *call)
     const struct sighting *sightings = (const void *)multi->sightings.data;
     struct gateway_key *keys = call->keys;
     const struct redis_statement *statement;
+    uint64_t end_us = gateway_thread_time_us() + EXEC_TIME_US;
 
     multi->client = *call->client;
     call->client = &multi->client;
@@ -219,6 +224,9 @@ static void run_exec(struct redis_call *call)
     redis_write_array(call->out, multi->queue_count);
     STAILQ_FOREACH(statement, &multi->queue, link)
     {
+        if (gateway_thread_time_us() > end_us)
+            redis_abandon(call,
+                          "ERR the transaction exceeded the time limit of 2 s; nothing changed");
         if (redis_request_is_abandoned(call->request) || call->out->is_too_large) return;
         redis_statement_run(statement, call, keys);
         if (statement->key_count != 0) keys += statement->key_count;

@@ -24,6 +24,7 @@ static bool run(struct gateway_job *job)
 
     request->abandoned = request->keys.has_failed ? REDIS_ERROR_MEMORY : NULL;
     request->wanted.size = 0;
+    request->script_us = 0;
     if (request->abandoned) return false;
     if (request->run)
         request->run(&call);

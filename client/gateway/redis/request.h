@@ -26,6 +26,8 @@ struct redis_request {
     const char *abandoned;
     struct gateway_buffer wanted; /* of struct gateway_key */
 
+    uint64_t script_us; /* the processor time that scripts have used in the present run */
+
     /* For request.c and nested.c. */
     struct gateway_buffer keys; /* of the job, once it has more than the statement's */
     SLIST_HEAD(, redis_name) names;

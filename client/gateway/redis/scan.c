@@ -128,10 +128,14 @@ static void go_through_page(struct walk *w)
 
 static void on_page(void *context, enum sherd_outcome outcome)
 {
+    struct walk *w = context;
+
+    if (outcome == SHERD_OK && gateway_connection_is_deserted(w->reply->connection))
+        outcome = SHERD_TIMEOUT;
     if (outcome == SHERD_OK)
-        go_through_page(context);
+        go_through_page(w);
     else
-        finish(context, outcome);
+        finish(w, outcome);
 }
 
 static bool compare_type(struct gateway_job *job)

@@ -1,8 +1,6 @@
 #include "client/gateway/redis/writer.h"
 
 #include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static void end_line(struct redis_writer *w) { gateway_buffer_add(w->bytes, "\r\n", 2); }
@@ -14,12 +12,9 @@ static void write_header(struct redis_writer *w, char type, int64_t number)
     end_line(w);
 }
 
-static void write_line(struct redis_writer *w, char type, const char *text)
+/* Ends the line that begins at `start`, in which line breaks become spaces. */
+static void end_text_line(struct redis_writer *w, size_t start)
 {
-    size_t start = w->bytes->size;
-
-    gateway_buffer_add(w->bytes, &type, 1);
-    gateway_buffer_add_text(w->bytes, text);
     for (size_t i = start; i < w->bytes->size; i++)
         if (w->bytes->data[i] == '\r' || w->bytes->data[i] == '\n') w->bytes->data[i] = ' ';
     end_line(w);
@@ -27,22 +22,25 @@ static void write_line(struct redis_writer *w, char type, const char *text)
 
 void redis_write_ok(struct redis_writer *w) { gateway_buffer_add(w->bytes, "+OK\r\n", 5); }
 
-void redis_write_status(struct redis_writer *w, const char *text) { write_line(w, '+', text); }
+void redis_write_status(struct redis_writer *w, const char *text)
+{
+    size_t start = w->bytes->size;
+
+    gateway_buffer_add_text(w->bytes, "+");
+    gateway_buffer_add_text(w->bytes, text);
+    end_text_line(w, start);
+}
 
 void redis_write_error(struct redis_writer *w, const char *format, ...)
 {
+    size_t start = w->bytes->size;
     va_list arguments;
-    char *text = NULL;
 
+    gateway_buffer_add_text(w->bytes, "-");
     va_start(arguments, format);
-    int size = vasprintf(&text, format, arguments);
+    gateway_buffer_vprintf(w->bytes, format, arguments);
     va_end(arguments);
-    if (size < 0) {
-        w->bytes->has_failed = true;
-        return;
-    }
-    write_line(w, '-', text);
-    free(text);
+    end_text_line(w, start);
 }
 
 void redis_write_integer(struct redis_writer *w, int64_t number) { write_header(w, ':', number); }

@@ -69,12 +69,12 @@ static void install_handler(void)
     sigaction(SIGVTALRM, &action, NULL);
 }
 
-static bool start_timer(timer_t *timer)
+static bool start_timer(timer_t *timer, long limit_us)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGVTALRM};
     const struct itimerspec limit = {
-        .it_value = {REDIS_SANDBOX_TIME_MS / 1000, REDIS_SANDBOX_TIME_MS % 1000 * 1000000L}
+        .it_value = {limit_us / 1000000, limit_us % 1000000 * 1000}
     };
     sigset_t signals;
 
@@ -122,13 +122,15 @@ static void interpret(lua_CFunction body, void *context)
     redis_sandbox_stop(has_returned ? REDIS_SANDBOX_RETURNED : REDIS_SANDBOX_FAILED);
 }
 
-enum redis_sandbox_end redis_sandbox_run(lua_CFunction body, void *context)
+enum redis_sandbox_end redis_sandbox_run(lua_CFunction body, void *context, uint64_t spent_us)
 {
+    long left_us = REDIS_SANDBOX_TIME_MS * 1000L - (long)spent_us;
     timer_t timer;
 
+    if (left_us <= 0) return REDIS_SANDBOX_TIME_LIMIT;
     run.is_overdue = false;
     run.bytes = 0;
-    if (!start_timer(&timer)) return REDIS_SANDBOX_FAILED;
+    if (!start_timer(&timer, left_us)) return REDIS_SANDBOX_FAILED;
     interpret(body, context);
     timer_delete(timer);
     for (struct block *block = LIST_FIRST(&run.blocks), *next; block; block = next) {

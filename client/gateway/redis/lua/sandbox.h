@@ -12,6 +12,7 @@
 #define SHERD_CLIENT_GATEWAY_REDIS_LUA_SANDBOX_H
 
 #include <lua.h>
+#include <stdint.h>
 
 enum {
     REDIS_SANDBOX_TIME_MS = 250, /* of the thread's processor time */
@@ -26,8 +27,9 @@ enum redis_sandbox_end {
     REDIS_SANDBOX_FAILED, /* the system has no memory or timer, or `body` raised an error */
 };
 
-/* `body` gets `context` as a light userdata. Runs do not nest. */
-enum redis_sandbox_end redis_sandbox_run(lua_CFunction body, void *context);
+/* `body` gets `context` as a light userdata. Runs do not nest. `spent_us` is what earlier runs have
+ * used of the same time limit. */
+enum redis_sandbox_end redis_sandbox_run(lua_CFunction body, void *context, uint64_t spent_us);
 
 /* The functions below are for code within a run. */
 

@@ -9,6 +9,7 @@
 #include "client/gateway/redis/lua/sandbox.h"
 #include "client/gateway/redis/lua/values.h"
 #include "client/gateway/redis/nested.h"
+#include "client/gateway/redis/request.h"
 
 #define CHUNK_NAME "@user_script"
 
@@ -223,7 +224,12 @@ static const char *execute(struct redis_call *call, const struct redis_script *s
 
     if (!parse_shebang(&run)) return NULL;
 
-    const char *error = error_of(redis_sandbox_run(body, &run));
+    /* The scripts of a transaction share one time limit. */
+    struct redis_request *request = call->request;
+    uint64_t began_us = gateway_thread_time_us();
+    const char *error = error_of(redis_sandbox_run(body, &run, request ? request->script_us : 0));
+
+    if (request) request->script_us += gateway_thread_time_us() - began_us;
     redis_api_fini(&run.api);
     redis_cjson_fini(&run.cjson);
     if (error) call->out->bytes->size = reply_begin;

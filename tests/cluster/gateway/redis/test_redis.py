@@ -104,6 +104,14 @@ class Limits(Case):
             pipeline.execute()
         self.assertIsNone(self.r.get("queued"))
 
+    def test_the_scripts_of_a_transaction_share_one_time_limit(self):
+        pipeline = self.r.pipeline().set("slow", 1)
+        for _ in range(2000):
+            pipeline.eval("for i = 1, 1e6 do end", 0)
+        with self.refused("time limit of 250 ms"):
+            pipeline.execute()
+        self.assertIsNone(self.r.get("slow"))
+
 
 class Transactions(Case):
     def commits_after(self, key, interfere):
@@ -125,6 +133,13 @@ class Transactions(Case):
         self.assertFalse(self.commits_after("w", lambda: other.set("w", 1)))
         self.assertFalse(self.commits_after("w", lambda: other.expire("w", 100)))
         self.assertTrue(self.commits_after("w", lambda: other.set("elsewhere", 1)))
+
+    def test_watch_sees_a_key_that_one_request_creates_and_deletes(self):
+        for is_transaction in [False, True]:
+            pipeline = self.other.pipeline(is_transaction).incr("brief").delete("brief")
+            self.assertFalse(self.commits_after("brief", pipeline.execute))
+        pipeline = self.other.pipeline().incr("brief").delete("brief").set("second", 1)
+        self.assertFalse(self.commits_after("brief", pipeline.execute))
 
     def test_transfers_through_two_gateways_lose_nothing(self):
         def transfer(pipeline):
