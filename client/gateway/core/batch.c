@@ -8,7 +8,12 @@
 
 #include "client/gateway/core/limits.h"
 
-enum { READS_AT_ONCE = 64 };
+enum {
+    READS_AT_ONCE = 64,
+    /* Each job may copy the value, for example into its reply. Only between batches are replies
+     * sent and the limits on memory enforced. */
+    SHARED_BYTES_MAX = 16 << 20,
+};
 
 struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gateway_job **jobs,
                                         size_t job_count)
@@ -202,19 +207,22 @@ static enum sherd_outcome run_jobs(struct gateway_batch *b)
     uint64_t now_ms = sherd_now_ms(b->client);
     enum sherd_outcome outcome = SHERD_OK;
     bool has_changes = false, is_closed = false;
+    uint64_t shared_bytes = 0;
 
     for (size_t i = 0; i < b->slot_count; i++)
         fill_item(b, &b->slots[i], now_ms);
     for (size_t j = 0; j < b->job_count && outcome == SHERD_OK; j++) {
         struct gateway_job *job = b->jobs[j];
 
-        if (is_closed || (job->needs_version && has_changes)) {
+        if (is_closed || shared_bytes >= SHARED_BYTES_MAX || (job->needs_version && has_changes)) {
             b->job_count = j;
             break;
         }
         job->now_ms = now_ms;
         outcome = run_job(b, job);
         has_changes |= job->has_changed;
+        if (b->job_count > 1 && job->keys[0].need == GATEWAY_NEED_VALUE)
+            shared_bytes += b->slots[0].item.size;
         /* If a job was expected to overwrite the key and did not, those behind it need a read. */
         is_closed = job->has_changed
                         ? job->needs_version

@@ -18,7 +18,7 @@ struct gateway_batch {
     struct sherd_client *client;
     struct gateway_job **jobs;
     /* The batch may leave the last jobs out, and lowers this: they need a version that only the
-     * write of the others will make. */
+     * write of the others will make, or they would copy a large value too often at once. */
     size_t job_count;
     /* SHERD_CONFLICT: a key has changed, and the batch may be started again. */
     void (*done)(struct gateway_batch *batch, enum sherd_outcome outcome);

@@ -337,7 +337,7 @@ static void enforce_output_limits(struct gateway_connection *c)
 {
     if (unsent(c) + c->reply_bytes > GATEWAY_QUEUED_BYTES_MAX)
         note_limit(c, "more than 320 MiB of replies are queued for it");
-    else if (c->is_blocked && unsent(c) > GATEWAY_QUEUED_BYTES_PAUSE / 8 && is_memory_short(c, 0))
+    else if (c->is_blocked && unsent(c) > READ_BYTES && is_memory_short(c, 0))
         note_limit(c, "it does not take its replies, and all clients together hold 1 GiB");
     else
         return;

@@ -151,7 +151,8 @@ static void on_type(struct gateway_job *job, enum sherd_outcome outcome)
     struct walk *w = (struct walk *)job;
 
     if (outcome == SHERD_OK && w->has_type) take(w, w->key.key);
-    on_page(w, outcome);
+    /* A lost value has no type, and must not keep the scan from the keys behind it. */
+    on_page(w, outcome == SHERD_LOST ? SHERD_OK : outcome);
 }
 
 /* The servers filter by what all matching keys begin with. Returns the size of that. */

@@ -96,6 +96,13 @@ class Limits(Case):
             self.r.pipeline().set("beside", 1).mget(["full"] * 33).execute()
         self.assertEqual((self.r.strlen("full"), self.r.get("beside")), (4 * MIB, None))
 
+    def test_many_changes_of_one_large_value_keep_their_order(self):
+        pipeline = self.r.pipeline(transaction=False).set("shared", bytes(3 * MIB))
+        for _ in range(12):
+            pipeline.append("shared", "x")
+        self.assertEqual(pipeline.execute()[1:], [3 * MIB + i + 1 for i in range(12)])
+        self.r.delete("shared")
+
     def test_size_of_a_transaction(self):
         pipeline = self.r.pipeline()
         for _ in range(16):
