@@ -69,7 +69,7 @@ static void on_done(struct sherd_op *op)
         log_unverifiable(job->jobs, op->key);
     unlink_job(job);
     job->done(job->context, op->key, op->outcome);
-    free(op->result.data);
+    sherd_value_fini(&op->result);
     free(job);
 }
 

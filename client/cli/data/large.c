@@ -205,9 +205,10 @@ int cli_fetch_file(const struct cli *cli, struct cli_session *s, struct cli_rang
 {
     struct sherd_download *download = NULL;
     struct sherd_bytes key = look->key;
-    int rc = sherd_get_begin(s->client, key, look, &download);
-    int code;
+    int rc, code;
 
+    sherd_value_fini(&look->result); /* the attributes that an earlier get has brought */
+    rc = sherd_get_begin(s->client, key, look, &download);
     if (rc < 0) return cli_fail_errno(cli, rc);
     if (look->outcome != SHERD_OK) return 0;
     if (range.first >= look->size)
