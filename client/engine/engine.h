@@ -174,7 +174,7 @@ bool sherd_engine_incarnation_of(const struct sherd_engine *e, uint16_t node, ui
 /* To the farthest node that is not late, without any queue. */
 uint64_t sherd_engine_round_trip_us(const struct sherd_engine *e);
 
-/* -ENOMEM or -EMFILE while some node of the map has no socket for lack of them; else 0. */
+/* -ENOMEM while some node of the map has no link for lack of memory; else 0. */
 int sherd_engine_connect_error(const struct sherd_engine *e);
 
 /* The cluster's time in milliseconds since 1970 (coord/base/cluster_time.h), or 0 before any node

@@ -41,7 +41,7 @@ void sherd_connector_connect(struct sherd_connector *c)
 
         /* A node that cannot be connected to is one that does not answer: the others go on. No
          * other map need ever come, so it is tried again, unless its endpoint is none. */
-        if (rc == -ENOMEM || rc == -EMFILE) c->error = rc;
+        if (rc == -ENOMEM) c->error = rc;
     }
     c->retry_us = c->error != 0 ? c->peers->now_us + CONNECT_AGAIN_US : 0;
 }

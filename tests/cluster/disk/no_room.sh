@@ -38,10 +38,8 @@ status_says 'node 3 is full'
 echo '== a keeper that cannot check the keys says why, once'
 keeper=$(cat "$cluster/node-0.pid")
 limit=$(prlimit --pid "$keeper" --nofile --output SOFT --noheadings --raw)
-# One is left, and a few more after the kills: enough to begin the check, but not for its sockets.
-free=0
-while [ -L "/proc/$keeper/fd/$free" ]; do free=$((free + 1)); done
-prlimit --pid "$keeper" --nofile=$((free + 1)):
+# The descriptors that the kills set free lie above this limit, so the check gets none.
+prlimit --pid "$keeper" --nofile=16:
 kill -KILL "$(cat "$cluster/node-4.pid")" "$(cat "$cluster/node-5.pid")"
 file_says "$cluster/node-0.log" 'cannot check keys: Too many open files'
 sleep 1 # further turns of the keeper: nothing tells of them, if it is silent as it should be
