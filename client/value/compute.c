@@ -1,5 +1,6 @@
 #include "client/value/compute.h"
 
+#include <sherd/attributes.h>
 #include <stdio.h>
 
 #include "coord/operation/transaction.h"
@@ -72,6 +73,15 @@ static bool is_as_read(const struct sherd_transaction_task *task,
                                             sherd_ballot_of(current->version));
 }
 
+/* Such a value has an encoding of its own, which added bytes would break. */
+static bool has_redis_type(const struct sherd_current *current)
+{
+    struct sherd_bytes type;
+
+    return current->exists &&
+           sherd_attributes_find(current->attributes, SHERD_ATTRIBUTE_REDIS_TYPE, &type);
+}
+
 /* Whether the key is in the state that the operation asks for. */
 static enum sherd_outcome check_state(const struct sherd_op *op,
                                       const struct sherd_current *current)
@@ -84,6 +94,8 @@ static enum sherd_outcome check_state(const struct sherd_op *op,
     case SHERD_OP_TXN_SET:
     case SHERD_OP_TXN_DELETE: return is_as_read(op->context, current) ? SHERD_OK : SHERD_NOT_FOUND;
     case SHERD_OP_ADD: return current->exists ? SHERD_CONFLICT : SHERD_OK;
+    case SHERD_OP_APPEND:
+    case SHERD_OP_PREPEND: return has_redis_type(current) ? SHERD_BAD_VALUE : SHERD_OK;
     case SHERD_OP_REPLACE:
     case SHERD_OP_JOIN_REPLACE: return current->exists ? SHERD_OK : SHERD_NOT_FOUND;
     case SHERD_OP_REMOVE:

@@ -15,23 +15,23 @@ struct sherd_bytes {
 
 /* What became of an operation: not an error code (those are negative errno).
  * X(name, exit code of the command line, sentence for humans). Append only: it is wire format. */
-#define SHERD_OUTCOME_MAP(X)                                                                \
-    X(OK, 0, "done")                                                                        \
-    X(NOT_FOUND, 1, "no value under this key")                                              \
-    X(CONFLICT, 3, "nothing changed: the key is not in the expected state")                 \
-    X(UNCERTAIN, 4, "may or may not take effect, at most once")                             \
-    X(NO_QUORUM, 5, "too few nodes answer; nothing changed")                                \
-    X(LOST, 7, "more shards are lost than the code can rebuild")                            \
-    X(TOO_BIG, 2, "the value is larger than the limit")                                     \
-    X(TIMEOUT, 5, "no answer within the deadline; nothing changed")                         \
-    X(DENIED, 3, "refused")                                                                 \
-    X(BAD_ARGUMENT, 2, "an argument is outside its limits")                                 \
-    X(FULL, 3, "nothing changed: the nodes have no room left for this value")               \
-    X(BAD_VALUE, 3, "nothing changed: the stored value is not a number, or would overflow") \
-    X(CLOCK, 3, "nothing changed: a clock is 60 s off, or was ahead; see 'sherd status'")   \
-    X(NO_MEMORY, 6, "this process has no memory left")                                      \
-    X(NO_CLUSTER, 6, "no node of the cluster can be reached")                               \
-    X(NO_NAMESPACE, 2, "there is no such namespace")                                        \
+#define SHERD_OUTCOME_MAP(X)                                                                    \
+    X(OK, 0, "done")                                                                            \
+    X(NOT_FOUND, 1, "no value under this key")                                                  \
+    X(CONFLICT, 3, "nothing changed: the key is not in the expected state")                     \
+    X(UNCERTAIN, 4, "may or may not take effect, at most once")                                 \
+    X(NO_QUORUM, 5, "too few nodes answer; nothing changed")                                    \
+    X(LOST, 7, "more shards are lost than the code can rebuild")                                \
+    X(TOO_BIG, 2, "the value is larger than the limit")                                         \
+    X(TIMEOUT, 5, "no answer within the deadline; nothing changed")                             \
+    X(DENIED, 3, "refused")                                                                     \
+    X(BAD_ARGUMENT, 2, "an argument is outside its limits")                                     \
+    X(FULL, 3, "nothing changed: the nodes have no room left for this value")                   \
+    X(BAD_VALUE, 3, "nothing changed: the value is not a number, would overflow, or is a hash") \
+    X(CLOCK, 3, "nothing changed: a clock is 60 s off, or was ahead; see 'sherd status'")       \
+    X(NO_MEMORY, 6, "this process has no memory left")                                          \
+    X(NO_CLUSTER, 6, "no node of the cluster can be reached")                                   \
+    X(NO_NAMESPACE, 2, "there is no such namespace")                                            \
     X(DAMAGED, 6, "nothing changed: the value was damaged on its way to the nodes")
 
 enum sherd_outcome {

@@ -41,6 +41,14 @@ expect 1 sherd touch small --ttl 1h
 echo '== updates keep them'
 expect 0 sherd set small middle --attr a=one
 expect 0 sherd prepend small '<'
+expect 0 sherd set hash fields --attr redis-type=hash
+for command in append prepend; do
+    expect 3 sherd $command hash x
+    says 'is a hash'
+done
+expect 0 sherd get hash
+[ "$(cat "$out")" = fields ] || fail "a refused append has changed the value"
+expect 0 sherd del hash
 expect 0 sherd append small '>'
 expect 0 sherd set full --file "$work/full" --attr "a=$longest"
 expect 0 sherd set large --file "$work/large" --attr "a=$longest" --ttl 1min
