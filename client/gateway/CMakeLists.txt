@@ -1,7 +1,7 @@
 # sherd-gateway. It reaches the cluster only through the public library.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 list(FILTER sources EXCLUDE REGEX "/main\\.c$")
-add_library(sherd_gateway_core STATIC ${sources} ../base/log.c) # also for tests
+add_library(sherd_gateway_core STATIC ${sources} ../base/clock.c ../base/log.c) # also for tests
 target_include_directories(sherd_gateway_core PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sherd_gateway_core PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 target_link_libraries(sherd_gateway_core

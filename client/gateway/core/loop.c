@@ -6,8 +6,9 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <time.h>
 #include <unistd.h>
+
+#include "client/base/clock.h"
 
 enum { EVENTS_MAX = 256, DRAIN_TURN_MS = 10 };
 
@@ -22,21 +23,9 @@ struct gateway_loop {
     struct epoll_event events[EVENTS_MAX];
 };
 
-uint64_t gateway_now_ms(void)
-{
-    struct timespec now;
+uint64_t gateway_now_ms(void) { return sherd_clock_now_us() / 1000; }
 
-    clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
-uint64_t gateway_thread_time_us(void)
-{
-    struct timespec used;
-
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-    return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
-}
+uint64_t gateway_thread_time_us(void) { return sherd_clock_thread_us(); }
 
 struct gateway *gateway_loop_gateway(const struct gateway_loop *loop) { return loop->gateway; }
 
