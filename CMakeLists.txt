@@ -36,6 +36,9 @@ pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET GLOBAL lmdb>=0.9.24)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET GLOBAL liblz4>=1.9)
 pkg_check_modules(LUA REQUIRED IMPORTED_TARGET GLOBAL lua5.1) # the version that Redis scripts expect
 pkg_check_modules(MHD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd>=0.9.75)
+pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls>=3.7) # as libmicrohttpd uses
+pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET GLOBAL cjose)
+pkg_check_modules(CURL REQUIRED IMPORTED_TARGET GLOBAL libcurl)
 pkg_check_modules(MD REQUIRED IMPORTED_TARGET GLOBAL libmd) # SHA-256
 if(BUILD_TESTING)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET GLOBAL cmocka>=1.1.5)

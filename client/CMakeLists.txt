@@ -1,9 +1,9 @@
 include(CMakePackageConfigHelpers)
 
 # Everything of the client but its logs, compiled once.
-sherd_sources(sources base net value engine engine/cluster engine/operations api api/txn
+sherd_sources(sources base access net value engine engine/cluster engine/operations api api/txn
   api/watch)
-list(FILTER sources EXCLUDE REGEX "/base/(log|test_hooks)\\.c$")
+list(FILTER sources EXCLUDE REGEX "/base/(log|refusals|test_hooks)\\.c$")
 add_library(sherd_client_objects OBJECT ${sources})
 target_include_directories(sherd_client_objects PUBLIC
   ${PROJECT_SOURCE_DIR} # "client/engine/engine.h"
@@ -21,7 +21,7 @@ target_link_libraries(sherd_client_objects PRIVATE
   sherd_flags PkgConfig::ZMQ PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::LZ4 Threads::Threads)
 
 # For the server and for tests, which look inside.
-add_library(sherd_client_core STATIC base/log.c $<TARGET_OBJECTS:sherd_client_objects>)
+add_library(sherd_client_core STATIC base/log.c base/refusals.c $<TARGET_OBJECTS:sherd_client_objects>)
 target_include_directories(sherd_client_core PUBLIC
   ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/include)
 target_link_libraries(sherd_client_core

@@ -4,7 +4,8 @@ list(FILTER sources EXCLUDE REGEX "/server/(main|accept|getpid)\\.c$")
 add_library(sherd_server_core STATIC ${sources})
 target_include_directories(sherd_server_core PUBLIC ${PROJECT_SOURCE_DIR}) # "server/store/store.h"
 target_link_libraries(sherd_server_core
-  PUBLIC sherd_client_core sherd_coord sherd_ecc PkgConfig::ZMQ PkgConfig::JANSSON Threads::Threads
+  PUBLIC sherd_client_core sherd_coord sherd_ecc PkgConfig::CZMQ PkgConfig::ZMQ PkgConfig::JANSSON
+    Threads::Threads
   PRIVATE sherd_flags PkgConfig::LMDB)
 
 add_executable(sherd_server main.c accept.c getpid.c)

@@ -28,6 +28,14 @@ struct sherd_conf_node {
     char zone[SHERD_ZONE_BYTES_MAX];         /* "": none */
 };
 
+/* What gateways read. "": not set. */
+struct sherd_conf_gateway {
+    char tls_cert_path[SHERD_CONF_PATH_BYTES_MAX], tls_key_path[SHERD_CONF_PATH_BYTES_MAX];
+    char jwt_secret[SHERD_CONF_PATH_BYTES_MAX]; /* at least 32 bytes */
+    char jwks_path[SHERD_CONF_PATH_BYTES_MAX];
+    char oidc_issuer[SHERD_CONF_PATH_BYTES_MAX], jwt_audience[SHERD_CONF_PATH_BYTES_MAX];
+};
+
 struct sherd_conf {
     char cluster[SHERD_CONF_CLUSTER_BYTES_MAX];
     unsigned k, m;                         /* 1 <= k, k + m <= SHERD_SLOTS_MAX */
@@ -36,6 +44,11 @@ struct sherd_conf {
     size_t node_count;                     /* k + m .. SHERD_NODES_MAX */
     uint32_t partitions;                   /* of `default`: 1..SHERD_DEFAULT_PARTITIONS */
     uint32_t straggler_ms;
+
+    /* The paths of this group are absolute, or relative to the working folder. "": not set. */
+    bool is_security_none; /* listening beyond loopback needs no keys */
+    char credential[SHERD_CONF_PATH_BYTES_MAX];
+    struct sherd_conf_gateway gateway;
 
     /* Only servers read the rest. */
     int self;                                   /* id of this node, or SHERD_CONF_NO_SELF */

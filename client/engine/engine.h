@@ -16,6 +16,7 @@
 
 #include <sherd/sherd.h>
 
+#include "client/base/keys.h"
 #include "client/engine/caller.h"
 #include "client/engine/readiness.h"
 #include "client/net/stats.h"
@@ -36,7 +37,8 @@ struct sherd_engine_config {
     int self_node;      /* -1; in a server: this node is reached at self_endpoint instead */
     const char *self_endpoint; /* "inproc://service" */
     uint32_t timeout_ms, straggler_ms;
-    uint64_t window_bytes; /* in flight per node; 0: 64 MiB. More waits in the engine */
+    uint64_t window_bytes;         /* in flight per node; 0: 64 MiB. More waits in the engine */
+    const struct sherd_keys *keys; /* copied; NULL: the links are not encrypted */
 };
 
 int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_engine **out);

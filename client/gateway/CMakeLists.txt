@@ -1,12 +1,14 @@
 # sherd-gateway. It reaches the cluster only through the public library.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 list(FILTER sources EXCLUDE REGEX "/main\\.c$")
-add_library(sherd_gateway_core STATIC ${sources} ../base/clock.c ../base/log.c) # also for tests
+add_library(sherd_gateway_core STATIC ${sources} # also for tests
+  ../base/clock.c ../base/conf.c ../base/conf_values.c ../base/log.c ../base/refusals.c)
 target_include_directories(sherd_gateway_core PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(sherd_gateway_core PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 target_link_libraries(sherd_gateway_core
   PUBLIC sherd PkgConfig::BSD PkgConfig::JANSSON PkgConfig::LUA PkgConfig::MD PkgConfig::MHD
-    PkgConfig::SODIUM Threads::Threads m
+    PkgConfig::CJOSE PkgConfig::CONFUSE PkgConfig::CURL PkgConfig::GNUTLS PkgConfig::SODIUM
+    Threads::Threads m
   PRIVATE sherd_flags)
 
 add_executable(sherd_gateway main.c)

@@ -22,18 +22,20 @@ enum sherd_message_kind {
     /* to one partition */
     SHERD_LIST = 10, /* a page of keys; answer SHERD_PAGE */
     /* to a node */
-    SHERD_PING = 16,    /* answer PONG */
-    SHERD_GET_MAP = 17, /* answer MAP with the newest map */
-    SHERD_SEAL = 18,    /* body: a map; answer SEALED */
-    SHERD_LIVE = 19,    /* map_version is live; answer SEALED */
-    SHERD_STATS = 20,   /* answer STATS_ARE: a JSON text */
-    SHERD_RECOVER = 21, /* look through all partitions now; answer ACK */
-    SHERD_RESERVE = 22, /* credit for a large message; it comes in an envelope, later */
+    SHERD_PING = 16,      /* answer PONG */
+    SHERD_GET_MAP = 17,   /* answer MAP with the newest map */
+    SHERD_SEAL = 18,      /* body: a map; answer SEALED */
+    SHERD_LIVE = 19,      /* map_version is live; answer SEALED */
+    SHERD_STATS = 20,     /* answer STATS_ARE: a JSON text */
+    SHERD_RECOVER = 21,   /* look through all partitions now; answer ACK */
+    SHERD_RESERVE = 22,   /* credit for a large message; it comes in an envelope, later */
+    SHERD_GET_USERS = 23, /* answer USERS, with a roster unless its digest is `since` */
     /* to the keeper */
     SHERD_HEARTBEAT = 24, /* body: struct sherd_report; answer HEARD or NACK; maps are pushed */
     SHERD_ACCEPT_LOSS = 25,
     SHERD_NAMESPACE = 26, /* body: struct sherd_namespace_change; answer SEALED or NACK */
     SHERD_STARTING = 27,  /* a node opens its store; no answer (docs/formats.md) */
+    SHERD_SET_USER = 28,  /* body: a roster of one user; answer USERS, with its record, or NACK */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,
@@ -47,6 +49,7 @@ enum sherd_message_kind {
     SHERD_SEALED = 41,
     SHERD_STATS_ARE = 42,
     SHERD_HEARD = 43, /* with the highest serial heard of the store (PROTOCOL 7.13) */
+    SHERD_USERS = 44,
 };
 
 /* Requests to a key or a partition. New ones take the free numbers below SHERD_PING. */
@@ -105,6 +108,7 @@ enum sherd_reason {
     SHERD_REASON_HOME_LOST,  /* STALE: as LOST, of the partition where its transaction is decided */
     SHERD_REASON_DAMAGED,    /* NACK: the shard of a PREPARE or INSERT does not fit its CRC */
     SHERD_REASON_STORE_FULL, /* NACK of PROMISE: no room in the store to keep it */
+    SHERD_REASON_DENIED, /* NACK of any request: its sender has no right to it; nothing was done */
 };
 
 enum { SHERD_LIST_RECORDS_MOST = UINT16_MAX }; /* as many as a node ever looks at for a page */

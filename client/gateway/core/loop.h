@@ -8,6 +8,7 @@
 #include <bsd/sys/queue.h>
 #include <sherd/sherd.h>
 
+#include "client/base/conf.h"
 #include "client/gateway/core/limits.h"
 
 /* What the threads of a gateway share. Only the counters change after the start. */
@@ -16,6 +17,9 @@ struct gateway {
     const char *ns;               /* the namespace of Redis, memcached and /cache */
     unsigned threads, connections_max;
     uint64_t started_ms; /* by gateway_now_ms() */
+    struct sherd_conf_gateway settings;
+    struct gateway_users *users; /* NULL: clients need not sign in */
+    struct gateway_tls *tls;     /* NULL: connections are not encrypted */
     struct gateway_counters counters;
 };
 

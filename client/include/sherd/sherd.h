@@ -65,6 +65,10 @@ struct sherd_options {
     uint32_t timeout_ms;   /* default deadline of operations; 0: 5000 */
     uint32_t straggler_ms; /* after q ACKs, wait this long for the rest; 0: as `conf` says, or 20.
                               Where operations take longer, as long as they do, up to a second */
+    /* The credential file, for a cluster with keys (docs/security.md). NULL: the one that the
+     * environment variable SHERD_CREDENTIAL names, or else `conf`. Its seeds serve if neither
+     * `conf` nor `seeds` is given. */
+    const char *credential;
 };
 
 /* Opens a client; does not wait for any server. On success *out is the caller's, for sherd_close.

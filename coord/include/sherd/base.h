@@ -24,7 +24,7 @@ struct sherd_bytes {
     X(LOST, 7, "more shards are lost than the code can rebuild")                                \
     X(TOO_BIG, 2, "the value is larger than the limit")                                         \
     X(TIMEOUT, 5, "no answer within the deadline; nothing changed")                             \
-    X(DENIED, 3, "refused")                                                                     \
+    X(DENIED, 3, "access denied: the credential is missing, revoked, or lacks the right")       \
     X(BAD_ARGUMENT, 2, "an argument is outside its limits")                                     \
     X(FULL, 3, "nothing changed: the nodes have no room left for this value")                   \
     X(BAD_VALUE, 3, "nothing changed: the value is not a number, would overflow, or is a hash") \
@@ -32,7 +32,8 @@ struct sherd_bytes {
     X(NO_MEMORY, 6, "this process has no memory left")                                          \
     X(NO_CLUSTER, 6, "no node of the cluster can be reached")                                   \
     X(NO_NAMESPACE, 2, "there is no such namespace")                                            \
-    X(DAMAGED, 6, "nothing changed: the value was damaged on its way to the nodes")
+    X(DAMAGED, 6, "nothing changed: the value was damaged on its way to the nodes")             \
+    X(INCOMPATIBLE, 6, "the servers speak another version of the protocol")
 
 enum sherd_outcome {
 #define X(name, code, text) SHERD_##name,

@@ -1,0 +1,55 @@
+/* users.h - the cluster's users, as the gateway's protocols see them.
+ *
+ * The gateway reaches the cluster with its own credential, so it is the gateway that enforces each
+ * user's role, namespaces and prefix. A thread of its own keeps the list of users up to date, and
+ * no function here waits for that thread's I/O. Any thread may call them. */
+#ifndef SHERD_CLIENT_GATEWAY_CORE_USERS_H
+#define SHERD_CLIENT_GATEWAY_CORE_USERS_H
+
+#include <sherd/users.h>
+
+struct gateway;
+struct gateway_users;
+
+/* Who a connection or a request is. All zero: it has not signed in. It is small, because it names
+ * the record and does not hold it. It lapses when the user is revoked or rotated. */
+struct gateway_login {
+    char name[SHERD_USER_NAME_SIZE];
+    uint64_t changed_ms; /* of the record that it signed in under */
+};
+
+enum gateway_verdict {
+    GATEWAY_ALLOWED,
+    GATEWAY_SIGN_IN,   /* it has not signed in, or its login has lapsed */
+    GATEWAY_FORBIDDEN, /* the user lacks the role, or the key is not one of its own */
+};
+
+/* Starts the thread, and waits briefly for the first list. Until there is one, nobody can sign in.
+ * Returns 0, or a negative errno, logged. */
+int gateway_users_start(struct gateway *gateway, struct gateway_users **out);
+void gateway_users_stop(struct gateway_users *users);
+
+/* Signs in by password. Returns false, and counts a refusal, if name or password is wrong. */
+bool gateway_users_sign_in(struct gateway *gateway, struct sherd_bytes name,
+                           struct sherd_bytes password, struct gateway_login *out);
+
+/* Signs in a user whose identity was proved otherwise. Returns false if there is no such user, or
+ * it is revoked. */
+bool gateway_users_find(struct gateway *gateway, const char *name, struct gateway_login *out);
+
+/* Whether the login may act with `role` on `key` in the namespace `ns`. For a scan, `key` is the
+ * prefix of the keys, so an empty one stands for the whole namespace. Without `ns`, only the role
+ * is checked. All is allowed on a gateway that has no users. A refusal is counted. */
+enum gateway_verdict gateway_users_check(struct gateway *gateway, const struct gateway_login *login,
+                                         enum sherd_role role, const char *ns,
+                                         struct sherd_bytes key);
+
+/* Copies the login's record, or that of an administrator on a gateway that has no users. Returns
+ * false where gateway_users_check() would say GATEWAY_SIGN_IN. */
+bool gateway_users_describe(struct gateway *gateway, const struct gateway_login *login,
+                            struct sherd_user *out);
+
+/* Counts a refusal, and logs it at a bounded rate. `why` must hold no secret. */
+void gateway_users_note_refusal(struct gateway *gateway, const char *why);
+
+#endif

@@ -1,0 +1,46 @@
+/* users.h - this server's copy of the cluster's users, shared by all its threads.
+ *
+ * It starts with the roster in the node's credential, merged with the files `users` in the node's
+ * folders. The keeper's thread adds administrators' changes, and the background thread merges the
+ * rosters of other nodes. Every function may be called from any thread, and those that only read
+ * never wait for a disk. */
+#ifndef SHERD_SERVER_ACCESS_USERS_H
+#define SHERD_SERVER_ACCESS_USERS_H
+
+#include "client/access/credential.h"
+#include "client/base/conf.h"
+#include "coord/wire/message.h"
+
+struct sherd_users;
+
+/* `credential` is NULL in a cluster without keys. Returns 0, or a negative errno, logged. */
+int sherd_users_open(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                     struct sherd_users **out);
+void sherd_users_close(struct sherd_users *users);
+
+/* Grows with each change. It is one atomic load, so that a thread can cache its look-ups. */
+uint64_t sherd_users_generation(const struct sherd_users *users);
+
+/* Copies the user who has this public key. Returns false if there is none, or it is revoked. */
+bool sherd_users_find_key(struct sherd_users *users, const uint8_t key[SHERD_CURVE_KEY_SIZE],
+                          struct sherd_user *out);
+
+/* Calls `each` for every user who has a public key and is not revoked. It must not call back. */
+void sherd_users_each_key(struct sherd_users *users,
+                          void (*each)(void *context, const struct sherd_user *user),
+                          void *context);
+
+/* The body of the answer to a GET_USERS request, in *body, which is malloc'ed or NULL. With `only`,
+ * the asker may see no other record than that of this name. Returns 0 or -ENOMEM. */
+int sherd_users_answer(struct sherd_users *users, const struct sherd_request *request,
+                       const char *only, void **body, size_t *size);
+
+/* Merges an encoded roster of another node, and saves the result. Returns 0 or a negative errno. */
+int sherd_users_merge(struct sherd_users *users, struct sherd_bytes encoded);
+
+/* The keeper's part of sherd_user_store(). The change is durable when this returns
+ * SHERD_REASON_NONE, and user->changed_ms is then the new one. */
+enum sherd_reason sherd_users_store(struct sherd_users *users, struct sherd_user *user,
+                                    uint64_t wall_ms);
+
+#endif
