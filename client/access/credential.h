@@ -32,10 +32,16 @@ struct sherd_credential {
     size_t users_size;
 };
 
-/* Returns 0; or -ENOENT, -EACCES, -EINVAL or -ENOMEM with one line in `error`, which never quotes
- * the file's contents. A file that every user of the machine may read is refused. */
+/* Returns 0; or -ENOENT, -EACCES, -EINVAL, -EMFILE or -ENOMEM with one line in `error`, which never
+ * quotes the file's contents. A file that every user of the machine may read or write is refused.
+ * After a failure *out is zeroed. */
 int sherd_credential_load(const char *path, struct sherd_credential *out, char *error,
                           size_t error_size);
+
+/* The same for the `size` bytes of a file's text, which are followed by a zero and are modified.
+ * `path` is only named in errors. */
+int sherd_credential_parse(char *text, size_t size, const char *path, struct sherd_credential *out,
+                           char *error, size_t error_size);
 
 /* Wipes the secrets. A zeroed one is allowed. */
 void sherd_credential_fini(struct sherd_credential *credential);
