@@ -123,9 +123,9 @@ static void catch_signals(void)
     signal(SIGXFSZ, SIG_IGN); /* a file that may not grow is a fault of the store like others */
 }
 
-static int open_service(const struct sherd_conf *conf, void *zmq_context,
-                        struct sherd_progress *progress, struct sherd_signals *signals,
-                        struct sherd_service **out)
+static int open_service(const struct sherd_conf *conf, struct sherd_access *access,
+                        void *zmq_context, struct sherd_progress *progress,
+                        struct sherd_signals *signals, struct sherd_service **out)
 {
     struct sherd_starting starting;
     uint64_t incarnation;
@@ -134,14 +134,14 @@ static int open_service(const struct sherd_conf *conf, void *zmq_context,
     if (rc < 0) return rc;
     arc4random_buf(&incarnation, sizeof(incarnation));
     incarnation = sherd_newcomer_incarnation(incarnation, strcmp(conf->store, "lmdb") == 0);
-    rc = sherd_service_open(conf, zmq_context, incarnation, progress, signals, out);
+    rc = sherd_service_open(conf, access, zmq_context, incarnation, progress, signals, out);
     sherd_starting_end(&starting);
     return rc;
 }
 
 /* Runs the node's threads until a signal; 0 or negative errno. */
-static int run_threads(const struct sherd_conf *conf, bool init, bool is_replaced,
-                       void *zmq_context)
+static int run_threads(const struct sherd_conf *conf, struct sherd_access *access, bool init,
+                       bool is_replaced, void *zmq_context)
 {
     struct sherd_progress progress = {0};
     struct sherd_signals signals = {.takes_new_incarnation = is_replaced};
@@ -149,13 +149,14 @@ static int run_threads(const struct sherd_conf *conf, bool init, bool is_replace
     struct sherd_service *service = NULL;
     struct sherd_background *background = NULL;
     struct sherd_keeper *keeper = NULL;
-    int rc = open_service(conf, zmq_context, &progress, &signals, &service);
+    int rc = open_service(conf, access, zmq_context, &progress, &signals, &service);
 
     if (rc == 0 && conf->keeper_dir[0])
-        rc = sherd_keeper_start(conf, init, zmq_context, &signals.sightings, &keeper);
+        rc = sherd_keeper_start(conf, access, init, zmq_context, &signals.sightings, &keeper);
     if (rc == 0) {
         sherd_service_life(service, &life);
-        rc = sherd_background_start(conf, zmq_context, &life, &progress, &signals, &background);
+        rc = sherd_background_start(conf, access, zmq_context, &life, &progress, &signals,
+                                    &background);
         if (rc < 0) log_error("background: %s", zmq_strerror(-rc));
     }
     if (rc == 0) {
@@ -169,7 +170,8 @@ static int run_threads(const struct sherd_conf *conf, bool init, bool is_replace
 }
 
 /* The context ends with the threads, so that the endpoints are free for another run. */
-static int run(const struct sherd_conf *conf, bool init, bool is_replaced)
+static int run(const struct sherd_conf *conf, struct sherd_access *access, bool init,
+               bool is_replaced)
 {
     void *zmq_context;
     int rc = sherd_host_new_context(&zmq_context);
@@ -180,7 +182,7 @@ static int run(const struct sherd_conf *conf, bool init, bool is_replaced)
         return rc;
     }
     zmq_ctx_set(zmq_context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);
-    rc = run_threads(conf, init, is_replaced, zmq_context);
+    rc = run_threads(conf, access, init, is_replaced, zmq_context);
     zmq_ctx_term(zmq_context);
     return rc;
 }
@@ -221,6 +223,7 @@ int main(int argc, char **argv)
 {
     struct arguments a = parse(argc, argv);
     struct sherd_conf conf;
+    struct sherd_access access = {0};
     char error[512];
     int rc;
 
@@ -252,10 +255,11 @@ int main(int argc, char **argv)
     log_init("sherd-server", (int)conf.log_level);
     catch_signals();
     sherd_accept_init(&conf);
-    rc = strcmp(conf.store, "lmdb") == 0 ? sherd_state_dir_check(&conf, a.init) : 0;
-    if (rc == 0) rc = run(&conf, a.init, false);
+    rc = strcmp(conf.store, "lmdb") == 0 ? sherd_state_dir_check(&conf, access.credential, a.init)
+                                         : 0;
+    if (rc == 0) rc = run(&conf, &access, a.init, false);
     while (rc == -EREMCHG)
-        rc = run(&conf, a.init, true);
+        rc = run(&conf, &access, a.init, true);
     sherd_conf_fini(&conf);
     if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
     return rc < 0 ? EXIT_ENVIRONMENT : 0;

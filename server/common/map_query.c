@@ -14,6 +14,7 @@
 enum { RECONNECT_MS = 20 };
 
 struct query {
+    const struct sherd_credential *credential;
     sherd_map_query_fn *on_map;
     void *context;
     void *zmq_context;
@@ -91,10 +92,10 @@ static void await_answers(struct query *q, uint32_t timeout_ms)
     }
 }
 
-void sherd_map_query(const struct sherd_conf *conf, uint32_t timeout_ms, sherd_map_query_fn *on_map,
-                     void *context)
+void sherd_map_query(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                     uint32_t timeout_ms, sherd_map_query_fn *on_map, void *context)
 {
-    struct query q = {.on_map = on_map, .context = context};
+    struct query q = {.credential = credential, .on_map = on_map, .context = context};
 
     if (conf->keeper_dir[0] && read_keeper_file(&q, conf->keeper_dir)) return;
     if (sherd_host_new_context(&q.zmq_context) < 0) return;

@@ -7,6 +7,7 @@
 
 #include <sherd/base.h>
 
+#include "client/access/credential.h"
 #include "client/base/conf.h"
 
 /* Gets one encoded map, which is empty if its sender has none yet. Returns true to end the query.
@@ -16,7 +17,7 @@ typedef bool sherd_map_query_fn(void *context, bool is_of_keeper, struct sherd_b
 /* Calls `on_map` for each answer that arrives within `timeout_ms`. If this node carries the keeper,
  * the keeper's file answers for it. A keeper that has lost its file gives no answer. Neither does
  * anyone for whom no socket can be had. */
-void sherd_map_query(const struct sherd_conf *conf, uint32_t timeout_ms, sherd_map_query_fn *on_map,
-                     void *context);
+void sherd_map_query(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                     uint32_t timeout_ms, sherd_map_query_fn *on_map, void *context);
 
 #endif

@@ -9,7 +9,13 @@
 #include "client/net/tcp.h"
 #include "server/common/address.h"
 
+/* zmq.h 4.3.4 names this option only for programs that ask for the draft API. */
+#ifndef ZMQ_ZAP_ENFORCE_DOMAIN
+#define ZMQ_ZAP_ENFORCE_DOMAIN 93
+#endif
+
 enum { FIRST_BYTES = 4096, LINGER_MS = 200 };
+enum { KEY_TEXT_BYTES = SHERD_CURVE_KEY_SIZE / 4 * 5 }; /* in Z85 */
 
 static void drop_frames(struct sherd_router_message *m)
 {
@@ -116,6 +122,16 @@ size_t sherd_router_message_bytes(const struct sherd_router_message *m)
     for (size_t i = 0; i < m->frame_count; i++)
         bytes += m->views[i].size;
     return bytes;
+}
+
+/* The ZAP handler names the key as the user id. libzmq lets that win over a property of the same
+ * name that the peer sends. */
+bool sherd_router_sender_key(const struct sherd_router_message *m,
+                             uint8_t key[SHERD_CURVE_KEY_SIZE])
+{
+    const char *text = m->frame_count > 0 ? zmq_msg_gets(&m->frames[0], "User-Id") : NULL;
+
+    return text && strlen(text) == KEY_TEXT_BYTES && zmq_z85_decode(key, text);
 }
 
 size_t sherd_router_reply_bytes(const struct sherd_router_reply *r)
@@ -246,8 +262,23 @@ void sherd_router_reply_fini(struct sherd_router_reply *r)
     *r = (struct sherd_router_reply){0};
 }
 
+/* Without the two ZAP options, libzmq admits every key while the context has no ZAP handler. */
+static int set_curve_server(void *socket, const struct sherd_credential *credential)
+{
+    static const char domain[] = "sherd";
+    const int on = 1;
+
+    if (zmq_setsockopt(socket, ZMQ_ZAP_DOMAIN, domain, strlen(domain)) < 0 ||
+        zmq_setsockopt(socket, ZMQ_ZAP_ENFORCE_DOMAIN, &on, sizeof(on)) < 0 ||
+        zmq_setsockopt(socket, ZMQ_CURVE_SERVER, &on, sizeof(on)) < 0)
+        return -1;
+    return zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, credential->cluster_secret,
+                          sizeof(credential->cluster_secret));
+}
+
 /* Never with ZMQ_HEARTBEAT_IVL: together with a limit on what waits, libzmq 4.3.4 aborts. */
-static int open_router(void *zmq_context, const char *endpoint, int waiting_max, int stuck_max_ms,
+static int open_router(void *zmq_context, const char *endpoint,
+                       const struct sherd_credential *credential, int waiting_max, int stuck_max_ms,
                        void **out)
 {
     static const struct {
@@ -269,6 +300,7 @@ static int open_router(void *zmq_context, const char *endpoint, int waiting_max,
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &size_max, sizeof(size_max));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_RCVHWM, &waiting_max, sizeof(waiting_max));
     if (rc == 0) rc = zmq_setsockopt(socket, ZMQ_TCP_MAXRT, &stuck_max_ms, sizeof(stuck_max_ms));
+    if (rc == 0 && credential) rc = set_curve_server(socket, credential);
     rc = rc < 0 ? -errno : sherd_address_bind(socket, endpoint);
     if (rc < 0) {
         zmq_close(socket);
@@ -278,10 +310,11 @@ static int open_router(void *zmq_context, const char *endpoint, int waiting_max,
     return 0;
 }
 
-int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, int stuck_max_ms,
+int sherd_router_bind(void *zmq_context, const char *endpoint,
+                      const struct sherd_credential *credential, int waiting_max, int stuck_max_ms,
                       void **out)
 {
-    int rc = open_router(zmq_context, endpoint, waiting_max, stuck_max_ms, out);
+    int rc = open_router(zmq_context, endpoint, credential, waiting_max, stuck_max_ms, out);
 
     if (rc < 0)
         log_error("cannot listen on %s: %s", endpoint,

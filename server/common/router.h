@@ -5,6 +5,7 @@
 
 #include <zmq.h>
 
+#include "client/access/credential.h"
 #include "coord/wire/wire.h"
 
 /* Messages that may wait for one connection; more are dropped. ZeroMQ learns only by halves that
@@ -28,6 +29,12 @@ struct sherd_router_message {
 int sherd_router_receive(void *socket, struct sherd_router_message *m);
 void sherd_router_message_fini(struct sherd_router_message *m);
 size_t sherd_router_message_bytes(const struct sherd_router_message *m);
+
+/* Copies the public key with which the sender of `m` passed the handshake. Returns false if there
+ * is none, as on inproc. It takes no lock and no system call. The key is proven only on a socket
+ * that was bound with a credential: on any other, a peer can claim what it likes. */
+bool sherd_router_sender_key(const struct sherd_router_message *m,
+                             uint8_t key[SHERD_CURVE_KEY_SIZE]);
 
 /* An answer, or another message to one peer, being built. Zero it before first use. */
 struct sherd_router_reply {
@@ -55,8 +62,10 @@ size_t sherd_router_reply_bytes(const struct sherd_router_reply *r);
 
 /* A ROUTER with the options every server socket has. While `waiting_max` messages of a connection
  * wait here, no more are read from it; 0: no limit. One ends whose peer has not acknowledged what
- * was sent for `stuck_max_ms`; 0: when TCP gives up. 0, or negative errno, logged. */
-int sherd_router_bind(void *zmq_context, const char *endpoint, int waiting_max, int stuck_max_ms,
+ * was sent for `stuck_max_ms`; 0: when TCP gives up. With a `credential` it speaks only CURVE, and
+ * admits nobody unless the context has a ZAP handler. 0, or negative errno, logged. */
+int sherd_router_bind(void *zmq_context, const char *endpoint,
+                      const struct sherd_credential *credential, int waiting_max, int stuck_max_ms,
                       void **out);
 
 #endif

@@ -142,7 +142,8 @@ static bool begin_walk(struct sherd_auditor *a, struct sherd_audit_walk *w,
 static int poll_engine(struct sherd_auditor *a, const struct sherd_membership *m,
                        struct sherd_bytes map, uint64_t now_ms)
 {
-    const struct sherd_engine_config config = {.zmq_context = a->zmq_context, .self_node = -1};
+    const struct sherd_engine_config config = {
+        .zmq_context = a->zmq_context, .self_node = -1, .keys = a->keys};
     const struct sherd_map *known;
     int rc = 0;
 

@@ -27,10 +27,11 @@ struct sherd_audit_bookmark {
     uint8_t key[SHERD_KEY_BYTES_MAX]; /* it survives, and so do all before it */
 };
 
-/* All zero to begin with, but for the context. */
+/* All zero to begin with, but for the context and the keys. */
 struct sherd_auditor {
     void *zmq_context; /* the server's: libzmq aborts if a new one's threads lack descriptors */
-    struct sherd_engine *engine; /* NULL: no audit is wanted */
+    const struct sherd_keys *keys; /* NULL in a cluster without keys */
+    struct sherd_engine *engine;   /* NULL: no audit is wanted */
     uint64_t opened_ms;
     int logged_error; /* negative errno, since audits are wanted: it is not said each turn */
     uint16_t next;    /* partition to look at first */

@@ -25,6 +25,7 @@ enum { WAITING_MAX = 16 }; /* messages of a connection: heartbeats go on while a
 enum { STUCK_MAX_MS = 10000 };
 
 struct sherd_keeper {
+    struct sherd_access *access;
     pthread_t thread;
     void *socket, *stop_in, *stop_out; /* ROUTER; PAIR in the thread, PAIR of who stops it */
 
@@ -101,8 +102,8 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
 {
     char endpoint[64];
     uint64_t unique;
-    int rc = sherd_router_bind(zmq_context, k->authority.conf->keeper, WAITING_MAX, STUCK_MAX_MS,
-                               &k->socket);
+    int rc = sherd_router_bind(zmq_context, k->authority.conf->keeper, k->access->credential,
+                               WAITING_MAX, STUCK_MAX_MS, &k->socket);
 
     if (rc < 0) return rc;
     /* An address would not do: ZeroMQ gives a name back only some time after its socket is closed,
@@ -128,6 +129,7 @@ static void connect_modules(struct sherd_keeper *k, struct sherd_sightings *sigh
         .authority = &k->authority, .peers = &k->peers, .sightings = sightings};
     k->refusals.authority = &k->authority;
     k->server = (struct sherd_keeper_server){.socket = k->socket,
+                                             .access = k->access,
                                              .authority = &k->authority,
                                              .peers = &k->peers,
                                              .claims = &k->claims,
@@ -162,8 +164,9 @@ static int start_thread(struct sherd_keeper *k)
     return -rc;
 }
 
-int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_context,
-                       struct sherd_sightings *sightings, struct sherd_keeper **out)
+int sherd_keeper_start(const struct sherd_conf *conf, struct sherd_access *access, bool init,
+                       void *zmq_context, struct sherd_sightings *sightings,
+                       struct sherd_keeper **out)
 {
     struct sherd_keeper *k = NULL;
     int rc = 0;
@@ -177,7 +180,9 @@ int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_conte
         log_error("keeper: no memory left");
         return -ENOMEM;
     }
+    k->access = access;
     k->auditor.zmq_context = zmq_context;
+    k->auditor.keys = sherd_access_keys(access);
     k->serials.fd = -1;
     rc = sherd_keeper_authority_open(&k->authority, conf, init, &k->counters);
     if (rc == 0) sherd_keeper_serials_open(&k->serials, conf->keeper_dir);

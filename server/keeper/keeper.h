@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "client/base/conf.h"
+#include "server/access/access.h"
 #include "server/common/sightings.h"
 
 struct sherd_keeper;
@@ -23,8 +24,9 @@ struct sherd_keeper;
  * than configured -ENOENT   no map, and not told to make or take one -EBADMSG  the map's file is
  * damaged: never taken for a new cluster -EBUSY    another process uses the directory other     of
  * the file, the socket, memory */
-int sherd_keeper_start(const struct sherd_conf *conf, bool init, void *zmq_context,
-                       struct sherd_sightings *sightings, struct sherd_keeper **out);
+int sherd_keeper_start(const struct sherd_conf *conf, struct sherd_access *access, bool init,
+                       void *zmq_context, struct sherd_sightings *sightings,
+                       struct sherd_keeper **out);
 
 /* Stops the thread within 1 s and joins it. NULL is allowed. */
 void sherd_keeper_stop(struct sherd_keeper *k);

@@ -5,6 +5,7 @@
 #ifndef SHERD_SERVER_KEEPER_SERVE_H
 #define SHERD_SERVER_KEEPER_SERVE_H
 
+#include "server/access/access.h"
 #include "server/common/router.h"
 #include "server/keeper/authority.h"
 #include "server/keeper/claim.h"
@@ -15,6 +16,7 @@
 /* Ready for use once the pointers are set and the rest is zero. */
 struct sherd_keeper_server {
     void *socket; /* the keeper's ROUTER, borrowed */
+    struct sherd_access *access;
     struct sherd_keeper_authority *authority;
     struct sherd_keeper_peers *peers;
     struct sherd_keeper_claims *claims;

@@ -129,7 +129,7 @@ static void find_lost_shards(struct sherd_local_node *node, uint16_t partition)
 }
 
 int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
-                          uint64_t budget_bytes)
+                          const struct sherd_credential *credential, uint64_t budget_bytes)
 {
     bool in_memory = strcmp(conf->store, "lmdb") != 0;
     int rc;
@@ -142,7 +142,8 @@ int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf
     sherd_metadata_expect_disk(&node->metadata, conf->accepts_old_store);
     rc = open_lmdb(node, conf);
     if (rc < 0) return rc;
-    if (node->metadata.map && sherd_state_dir_check_cluster(conf, node->partitions.cluster) < 0)
+    if (node->metadata.map &&
+        sherd_state_dir_check_cluster(conf, credential, node->partitions.cluster) < 0)
         return -EXDEV;
     if (sherd_rollback_check(&node->metadata, conf->state_dir) < 0) return -EPERM;
     sherd_metadata_begin(&node->metadata, rc == 0);

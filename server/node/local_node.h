@@ -4,6 +4,7 @@
 #ifndef SHERD_SERVER_NODE_LOCAL_NODE_H
 #define SHERD_SERVER_NODE_LOCAL_NODE_H
 
+#include "client/access/credential.h"
 #include "client/base/conf.h"
 #include "server/node/records.h"
 
@@ -27,7 +28,7 @@ void sherd_local_node_init(struct sherd_local_node *node, const struct sherd_con
 /* Opens the stores that the configuration names, and reads back the node metadata. If there is
  * none, it saves the incarnation. 0, or negative errno, logged. */
 int sherd_local_node_open(struct sherd_local_node *node, const struct sherd_conf *conf,
-                          uint64_t budget_bytes);
+                          const struct sherd_credential *credential, uint64_t budget_bytes);
 
 /* Also closes the stores. */
 void sherd_local_node_fini(struct sherd_local_node *node);

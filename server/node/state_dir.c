@@ -104,7 +104,8 @@ static int refuse(const struct sherd_conf *conf, int foreign, const struct past 
     return -EPROTO;
 }
 
-int sherd_state_dir_check(const struct sherd_conf *conf, bool init)
+int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                          bool init)
 {
     uint64_t end_us = sherd_clock_now_us() + WAIT_US;
     struct past past = {.node = conf->self};
@@ -120,7 +121,8 @@ int sherd_state_dir_check(const struct sherd_conf *conf, bool init)
         if (past.verdict == PAST_NO_STORE || (is_there && foreign < 0)) return 0;
         if ((!is_there && past.verdict == PAST_STORE) || sherd_clock_now_us() >= end_us)
             return refuse(conf, foreign, &past);
-        if (past.verdict == PAST_UNKNOWN) sherd_map_query(conf, QUERY_MS, judge_past, &past);
+        if (past.verdict == PAST_UNKNOWN)
+            sherd_map_query(conf, credential, QUERY_MS, judge_past, &past);
         usleep(PAUSE_US);
     }
 }
@@ -150,11 +152,12 @@ static bool count_cluster(void *context, bool is_of_keeper, struct sherd_bytes m
     return c->is_own_found;
 }
 
-int sherd_state_dir_check_cluster(const struct sherd_conf *conf, uint64_t cluster)
+int sherd_state_dir_check_cluster(const struct sherd_conf *conf,
+                                  const struct sherd_credential *credential, uint64_t cluster)
 {
     struct census c = {.own = cluster};
 
-    sherd_map_query(conf, QUERY_MS, count_cluster, &c);
+    sherd_map_query(conf, credential, QUERY_MS, count_cluster, &c);
     if (c.is_own_found || (!c.is_keeper_of_other && 2 * c.nodes_of_other <= conf->node_count))
         return 0;
     log_error("state_dir %s holds a store of another cluster, %016" PRIx64 ", while %s of cluster "

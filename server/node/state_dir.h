@@ -7,6 +7,7 @@
 #ifndef SHERD_SERVER_NODE_STATE_DIR_H
 #define SHERD_SERVER_NODE_STATE_DIR_H
 
+#include "client/access/credential.h"
 #include "client/base/conf.h"
 
 enum { SHERD_STORE_PATH_BYTES_MAX = SHERD_CONF_PATH_BYTES_MAX + 32 };
@@ -17,11 +18,13 @@ void sherd_state_dir_store_path(const struct sherd_conf *conf, int node,
 
 /* Before the store is opened. `init` is the option --init. It may wait five seconds for the keeper,
  * or for the servers with which this one shares the folder. */
-int sherd_state_dir_check(const struct sherd_conf *conf, bool init);
+int sherd_state_dir_check(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                          bool init);
 
 /* Before anything is written to a store of `cluster`. It waits up to a second for the keeper or a
  * node of that cluster, and refuses if the keeper or most nodes are of another. */
-int sherd_state_dir_check_cluster(const struct sherd_conf *conf, uint64_t cluster);
+int sherd_state_dir_check_cluster(const struct sherd_conf *conf,
+                                  const struct sherd_credential *credential, uint64_t cluster);
 
 /* Renames this node's damaged store to the first free one of store-N.damaged, store-N.damaged.2,
  * and so on. */

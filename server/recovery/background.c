@@ -28,6 +28,7 @@ enum {
 
 struct sherd_background {
     const struct sherd_conf *conf;
+    struct sherd_access *access;
     atomic_bool stopping;
     bool started;
     pthread_t thread;
@@ -190,6 +191,7 @@ static int open_engine(struct sherd_background *b, void *zmq_context, uint64_t s
         .keeper = b->conf->keeper[0] ? b->conf->keeper : NULL,
         .self_node = b->conf->self,
         .self_endpoint = SHERD_SERVICE_ENDPOINT,
+        .keys = sherd_access_keys(b->access),
         .timeout_ms = OP_TIMEOUT_MS,
         .straggler_ms = b->conf->straggler_ms,
         .window_bytes = MIN(spare_bytes, WINDOW_BYTES_MAX), /* what a stopped node keeps here */
@@ -213,15 +215,17 @@ static int take_up(struct sherd_background *b, const struct sherd_service_life *
     return 0;
 }
 
-int sherd_background_start(const struct sherd_conf *conf, void *zmq_context,
-                           const struct sherd_service_life *life, struct sherd_progress *progress,
-                           struct sherd_signals *signals, struct sherd_background **out)
+int sherd_background_start(const struct sherd_conf *conf, struct sherd_access *access,
+                           void *zmq_context, const struct sherd_service_life *life,
+                           struct sherd_progress *progress, struct sherd_signals *signals,
+                           struct sherd_background **out)
 {
     struct sherd_background *b = calloc(1, sizeof(*b));
     int rc;
 
     if (!b) return -ENOMEM;
     b->conf = conf;
+    b->access = access;
     b->started_ms = sherd_clock_now_us() / 1000;
     sherd_sealed_init(&b->sealed, (uint16_t)conf->self, life->incarnation);
     b->sealed.report.endpoint = sherd_newcomer_hash(conf->nodes[conf->self].endpoint);

@@ -45,6 +45,7 @@ struct sherd_service_socket {
 
 struct sherd_service {
     const struct sherd_conf *conf;
+    struct sherd_access *access;
     struct sherd_signals *signals;
 
     /* The modules. Each calls only those before it. */
@@ -94,10 +95,11 @@ static int watch(struct sherd_service *s, struct sherd_service_socket *socket)
 static int open_sockets(struct sherd_service *s, void *zmq_context)
 {
     int rc = sherd_router_bind(zmq_context, s->conf->nodes[s->conf->self].endpoint,
+                               s->access->credential,
                                (int)MIN(s->budget.messages_max, TURN_MESSAGES), 0, &s->tcp.router);
 
     if (rc == 0)
-        rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, 0, 0, &s->inproc.router);
+        rc = sherd_router_bind(zmq_context, SHERD_SERVICE_ENDPOINT, NULL, 0, 0, &s->inproc.router);
     if (rc < 0) return rc;
     s->epoll = epoll_create1(EPOLL_CLOEXEC);
     rc = s->epoll < 0 ? -errno : watch(s, &s->tcp);
@@ -221,16 +223,16 @@ static int open_node(struct sherd_service *s)
     sherd_budget_set(&s->budget, s->conf->max_memory_bytes);
     s->credit.window = s->budget.window;
     s->credit.grants.bytes_max = s->budget.spare;
-    rc = sherd_local_node_open(&s->node, s->conf, s->budget.bytes);
+    rc = sherd_local_node_open(&s->node, s->conf, s->access->credential, s->budget.bytes);
     if (rc < 0) return rc;
     sherd_caches_fit(&s->caches);
     sherd_scrub_begin(&s->scrub, s->conf->scrub_rate_bytes);
     return 0;
 }
 
-int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
-                       struct sherd_progress *progress, struct sherd_signals *signals,
-                       struct sherd_service **out)
+int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *access,
+                       void *zmq_context, uint64_t incarnation, struct sherd_progress *progress,
+                       struct sherd_signals *signals, struct sherd_service **out)
 {
     struct sherd_service *s = calloc(1, sizeof(*s));
     int rc;
@@ -241,6 +243,7 @@ int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_
         return -ENOMEM;
     }
     s->conf = conf;
+    s->access = access;
     s->signals = signals;
     s->epoll = -1;
     sherd_local_node_init(&s->node, conf, incarnation, signals);

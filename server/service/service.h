@@ -20,6 +20,7 @@
 #include <sherd/base.h>
 
 #include "client/base/conf.h"
+#include "server/access/access.h"
 #include "server/common/progress.h"
 #include "server/common/signals.h"
 
@@ -29,10 +30,10 @@ struct sherd_service;
 
 /* Opens the store, binds the node's endpoint and SHERD_SERVICE_ENDPOINT. 0, or negative errno,
  * logged. `incarnation`: random, of a memory that begins now; a store that remembers an earlier one
- * goes on with that. `progress` and `signals` outlive the service. */
-int sherd_service_open(const struct sherd_conf *conf, void *zmq_context, uint64_t incarnation,
-                       struct sherd_progress *progress, struct sherd_signals *signals,
-                       struct sherd_service **out);
+ * goes on with that. `access`, `progress` and `signals` outlive the service. */
+int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *access,
+                       void *zmq_context, uint64_t incarnation, struct sherd_progress *progress,
+                       struct sherd_signals *signals, struct sherd_service **out);
 
 /* Of the memory that the service has. Before sherd_service_run; the map is a view. */
 struct sherd_service_life {

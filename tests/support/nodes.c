@@ -105,15 +105,15 @@ static int open_all(struct nodes *n, unsigned node)
     incarnation = sherd_newcomer_incarnation(incarnation, strcmp(one->conf.store, "lmdb") == 0);
     one->context = zmq_ctx_new();
     if (!one->context) return -ENOMEM;
-    rc = sherd_service_open(&one->conf, one->context, incarnation, &one->progress, &one->signals,
-                            &one->service);
+    rc = sherd_service_open(&one->conf, &one->access, one->context, incarnation, &one->progress,
+                            &one->signals, &one->service);
     if (rc == 0 && node == 0)
-        rc = sherd_keeper_start(&one->conf, !one->conf.is_keeper_lost, one->context,
+        rc = sherd_keeper_start(&one->conf, &one->access, !one->conf.is_keeper_lost, one->context,
                                 &one->signals.sightings, &n->keeper);
     if (rc < 0) return rc;
     sherd_service_life(one->service, &life);
-    return sherd_background_start(&one->conf, one->context, &life, &one->progress, &one->signals,
-                                  &one->background);
+    return sherd_background_start(&one->conf, &one->access, one->context, &life, &one->progress,
+                                  &one->signals, &one->background);
 }
 
 int nodes_start(struct nodes *n, unsigned node)

@@ -19,6 +19,7 @@ struct nodes_one {
     struct sherd_conf conf; /* as node 0's, but `self`; `nodes` is shared */
     struct sherd_progress progress;
     struct sherd_signals signals;
+    struct sherd_access access;
     struct sherd_service *service;
     struct sherd_background *background;
     void *context;

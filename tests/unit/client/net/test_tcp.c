@@ -52,7 +52,7 @@ static void a_silent_connection_ends_at_the_client_first(void **state)
     char endpoint[64];
 
     (void)state;
-    assert_int_equal(sherd_router_bind(context, "tcp://127.0.0.1:*", 0, 0, &router), 0);
+    assert_int_equal(sherd_router_bind(context, "tcp://127.0.0.1:*", NULL, 0, 0, &router), 0);
     zmq_getsockopt(router, ZMQ_LAST_ENDPOINT, endpoint, &(size_t){sizeof(endpoint)});
     open_link(&d, context, endpoint);
     send_text(&d, "?");

@@ -206,7 +206,8 @@ void call(struct node *n, enum sherd_message_kind kind)
 
 int start(struct world *w, bool init)
 {
-    return sherd_keeper_start(&w->conf, init, w->zmq_context, &w->sightings, &w->keeper);
+    return sherd_keeper_start(&w->conf, &w->access, init, w->zmq_context, &w->sightings,
+                              &w->keeper);
 }
 
 void start_cluster(struct world *w)

@@ -28,6 +28,7 @@ struct world {
     char directory[64];
     struct sherd_conf conf;
     struct sherd_conf_node conf_nodes[NODES + 1];
+    struct sherd_access access;
     void *zmq_context;
     struct sherd_keeper *keeper;
     struct sherd_sightings sightings;

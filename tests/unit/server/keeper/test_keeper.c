@@ -330,8 +330,9 @@ static void test_one_process_a_directory(void **state)
     struct sherd_keeper *second = NULL;
 
     start_cluster(w);
-    assert_int_equal(sherd_keeper_start(&w->conf, true, w->zmq_context, &w->sightings, &second),
-                     -EBUSY);
+    assert_int_equal(
+        sherd_keeper_start(&w->conf, &w->access, true, w->zmq_context, &w->sightings, &second),
+        -EBUSY);
     assert_null(second);
 }
 

@@ -43,6 +43,7 @@ static void it_holds_its_senders_up_and_ends_what_is_stuck(void **state)
                               .keeper = "inproc://keeper",
                               .keeper_dir = "/tmp/sherd-keeper-XXXXXX"};
     void *context = zmq_ctx_new(), *socket = zmq_socket(context, ZMQ_DEALER);
+    struct sherd_access access = {0};
     struct sherd_sightings sightings = {0};
     struct sherd_keeper *keeper = NULL;
     uint64_t end_us = sherd_clock_now_us() + PATIENCE_US;
@@ -50,7 +51,7 @@ static void it_holds_its_senders_up_and_ends_what_is_stuck(void **state)
 
     (void)state;
     assert_non_null(mkdtemp(conf.keeper_dir));
-    assert_int_equal(sherd_keeper_start(&conf, true, context, &sightings, &keeper), 0);
+    assert_int_equal(sherd_keeper_start(&conf, &access, true, context, &sightings, &keeper), 0);
     zmq_setsockopt(socket, ZMQ_LINGER, &none, sizeof(none));
     zmq_setsockopt(socket, ZMQ_SNDHWM, &one, sizeof(one));
     assert_int_equal(zmq_connect(socket, conf.keeper), 0);

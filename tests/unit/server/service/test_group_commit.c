@@ -88,6 +88,7 @@ static void share_syncs(void **state)
     struct sherd_conf_node node = {.endpoint = "inproc://tcp-stand-in", .weight = 1};
     const struct sherd_conf conf = {
         .k = 1, .node_count = 1, .nodes = &node, .partitions = 1, .max_memory_bytes = 1 << 30};
+    struct sherd_access access = {0};
     struct sherd_progress progress = {0};
     struct sherd_signals signals = {0};
     struct sherd_store_ops ops;
@@ -96,7 +97,8 @@ static void share_syncs(void **state)
     row = *state;
     syncing_us = received = synced = largest = 0;
     stop = false;
-    assert_int_equal(sherd_service_open(&conf, context, 1, &progress, &signals, &service), 0);
+    assert_int_equal(sherd_service_open(&conf, &access, context, 1, &progress, &signals, &service),
+                     0);
     ops = *last_store->ops;
     ops.sync = count_sync;
     last_store->ops = &ops;

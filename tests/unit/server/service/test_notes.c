@@ -39,7 +39,7 @@ static int begin(uint64_t incarnation)
     s->node.clock.now_ms = 100000;
     s->node.clock.wall_ms = UINT64_C(1700000000000);
     sherd_budget_set(&s->budget, conf.max_memory_bytes);
-    return sherd_local_node_open(&s->node, &conf, s->budget.bytes);
+    return sherd_local_node_open(&s->node, &conf, NULL, s->budget.bytes);
 }
 
 static void end(void) { rig_free(s); }

@@ -191,13 +191,16 @@ static void watch_store(void)
     last_store->ops = &ops_now;
 }
 
+static struct sherd_access without_keys;
+
 static int start(void **state)
 {
     (void)state;
     stop = false;
     numbers[0] = numbers[1] = 0;
     context = zmq_ctx_new();
-    if (sherd_service_open(&conf, context, INCARNATION, &progress, &signals, &service) < 0)
+    if (sherd_service_open(&conf, &without_keys, context, INCARNATION, &progress, &signals,
+                           &service) < 0)
         return -1;
     watch_store();
     if (pthread_create(&thread, NULL, serve, NULL) != 0) return -1;
