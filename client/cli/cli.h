@@ -29,6 +29,7 @@ enum cli_option {
     CLI_CONF,
     CLI_SEEDS,
     CLI_NAME,
+    CLI_CREDENTIAL,
     CLI_NS,
     CLI_TIMEOUT,
     CLI_FILE,
@@ -49,6 +50,11 @@ enum cli_option {
     CLI_STORE,
     CLI_SYNC,
     CLI_GATEWAY,
+    CLI_SECURE,
+    CLI_HOSTS,
+    CLI_FROM,
+    CLI_STATE_DIR,
+    CLI_YES,
     CLI_PURGE,
     CLI_WATCH,
     CLI_ACCEPT_LOSS,
@@ -81,6 +87,8 @@ struct cli_options {
     const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
     const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
+    const char *credential, *hosts, *from, *state_dir; /* NULL: not given */
+    bool secure, yes;
     uint64_t timeout_ms; /* 0: not given */
     uint64_t ttl_ms, limit, wait_s, default_ttl_s;
     uint64_t nodes, base_port, zones, min_shards;

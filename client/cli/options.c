@@ -46,6 +46,8 @@ static const struct row {
                    "the cluster of these servers: tcp://HOST:PORT,tcp://HOST:PORT,..."},
     [CLI_NAME] = {"name", TEXT, FIELD(name), 0, 0, "NAME",
                   "the local cluster NAME (default: \"default\")"},
+    [CLI_CREDENTIAL] = {"credential", PATH, FIELD(credential), 0, 0, "FILE",
+                        "act as the user of this key file (default: $SHERD_CREDENTIAL)"},
     [CLI_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME",
                 "the keys' namespace; also -n (default: \"default\")"},
     [CLI_TIMEOUT] = {"timeout", MILLISECONDS, FIELD(timeout_ms), 1, TIMEOUT_MS_MAX, "TIME",
@@ -82,6 +84,15 @@ static const struct row {
                   "to the disk: always, or every so often, such as 100ms (default: always)"},
     [CLI_GATEWAY] = {"gateway", FLAG, FIELD(gateway), 0, 0, "",
                      "also start a gateway for Redis, memcached and HTTP clients"},
+    [CLI_SECURE] = {"secure", FLAG, FIELD(secure), 0, 0, "",
+                    "make keys: connections are encrypted, and only users get in"},
+    [CLI_HOSTS] = {"hosts", TEXT, FIELD(hosts), 0, 0, "LIST",
+                   "the nodes: HOST[:PORT][=ZONE],... (default port: 7500)"},
+    [CLI_FROM] = {"from", PATH, FIELD(from), 0, 0, "FILE",
+                  "make keys for the existing cluster that FILE describes"},
+    [CLI_STATE_DIR] = {"state-dir", TEXT, FIELD(state_dir), 0, 0, "DIR",
+                       "where each host keeps its data (default: /var/lib/sherd)"},
+    [CLI_YES] = {"yes", FLAG, FIELD(yes), 0, 0, "", "do not ask first at a terminal"},
     [CLI_PURGE] = {"purge", FLAG, FIELD(purge), 0, 0, "", "remove what is kept on disk, too"},
     [CLI_WATCH] = {"watch", FLAG, FIELD(watch), 0, 0, "", "show progress until it is done"},
     [CLI_ACCEPT_LOSS] = {"accept-loss", FLAG, FIELD(accept_loss), 0, 0, "",
@@ -115,7 +126,8 @@ static const struct row {
 
 #define GLOBAL                                                                                   \
     (CLI_TAKES(JSON) | CLI_TAKES(HELP) | CLI_TAKES(VERSION) | CLI_TAKES(DIR) | CLI_TAKES(CONF) | \
-     CLI_TAKES(SEEDS) | CLI_TAKES(NAME) | CLI_TAKES(NS) | CLI_TAKES(TIMEOUT))
+     CLI_TAKES(SEEDS) | CLI_TAKES(NAME) | CLI_TAKES(CREDENTIAL) | CLI_TAKES(NS) |                \
+     CLI_TAKES(TIMEOUT))
 
 enum { FIRST_LONG = 256 }; /* what getopt_long answers for rows[0] */
 
@@ -337,6 +349,8 @@ int cli_options_check(const struct cli *cli)
                         "--dir, --conf, --seeds and --name name the cluster: give only one");
     if (cli->options.conf != NULL && cli->options.conf[0] == '\0')
         return cli_fail(cli, CLI_USAGE, "--conf must not be empty");
+    if (cli->options.credential != NULL && cli->options.credential[0] == '\0')
+        return cli_fail(cli, CLI_USAGE, "--credential must not be empty");
     if (cli->options.seeds != NULL && cli->command->needs_conf)
         return cli_fail(cli, CLI_USAGE,
                         "needs the cluster's configuration, which names the keeper and all nodes: "

@@ -67,13 +67,13 @@ static int find_dir(const struct cli *cli, const char *dir, struct cli_place *ou
     return 0;
 }
 
-int cli_place_find(const struct cli *cli, struct cli_place *out)
+static int find(const struct cli *cli, const char *credential, struct cli_place *out)
 {
     const struct cli_options *o = &cli->options;
     const char *conf = o->conf;
     int code;
 
-    memset(out, 0, sizeof(*out));
+    *out = (struct cli_place){.credential = credential};
     if (o->seeds != NULL) {
         out->seeds = o->seeds;
         snprintf(out->conf, sizeof(out->conf), "%s", o->seeds);
@@ -84,6 +84,11 @@ int cli_place_find(const struct cli *cli, struct cli_place *out)
         if (strlen(conf) >= CLI_PATH_SIZE)
             return cli_fail(cli, CLI_USAGE, "the path of the configuration is too long");
         snprintf(out->conf, sizeof(out->conf), "%s", conf);
+        out->has_conf = true;
+        return 0;
+    }
+    if (credential != NULL && o->dir == NULL && o->name == NULL) {
+        snprintf(out->conf, sizeof(out->conf), "%s", credential);
         return 0;
     }
     if (o->dir != NULL)
@@ -92,13 +97,24 @@ int cli_place_find(const struct cli *cli, struct cli_place *out)
         code = find_named(cli, o->name != NULL ? o->name : "default", out);
     if (code != 0) return code;
     snprintf(out->conf, sizeof(out->conf), "%.1000s/cluster.conf", out->dir);
+    out->has_conf = true;
     return 0;
+}
+
+int cli_place_find(const struct cli *cli, struct cli_place *out)
+{
+    const char *credential = cli->options.credential;
+
+    if (credential == NULL) credential = getenv("SHERD_CREDENTIAL");
+    return find(cli, credential != NULL && credential[0] != '\0' ? credential : NULL, out);
 }
 
 int cli_place_find_local(const struct cli *cli, struct cli_place *out)
 {
-    int code = cli_place_find(cli, out);
+    int code = find(cli, NULL, out);
 
+    /* Neither this process nor those that it starts may take the credential of another cluster. */
+    unsetenv("SHERD_CREDENTIAL");
     if (code != 0 || out->dir[0] != '\0') return code;
     return cli_fail(
         cli, CLI_USAGE,

@@ -2,8 +2,8 @@
  *
  * --dir DIR and --name NAME (under $XDG_STATE_HOME/sherd) are local clusters, made by
  * `cluster up`: DIR/cluster.conf, and for each node N DIR/node-N.conf, .log, .pid and .state.
- * --conf FILE, $SHERD_CONF or --seeds LIST is any cluster. Nothing given: the local cluster
- * "default". */
+ * --conf FILE, $SHERD_CONF or --seeds LIST is any cluster. Without these, a credential names the
+ * cluster by its seeds. Nothing given: the local cluster "default". */
 #ifndef SHERD_CLI_PLACE_H
 #define SHERD_CLI_PLACE_H
 
@@ -14,14 +14,17 @@ enum { CLI_PATH_SIZE = SHERD_CONF_PATH_BYTES_MAX };
 
 struct cli_place {
     char dir[CLI_PATH_SIZE];  /* "": not a local cluster */
-    char conf[CLI_PATH_SIZE]; /* the configuration that a client reads, or the start of `seeds` */
-    const char *seeds; /* NULL unless --seeds names the cluster, which then has no configuration */
+    char conf[CLI_PATH_SIZE]; /* the configuration that a client reads, or what stands for it */
+    bool has_conf;            /* false if --seeds or a credential names the cluster */
+    const char *seeds;        /* NULL unless --seeds names it */
+    const char *credential;   /* NULL: the one that the configuration names, if any */
 };
 
 /* Finds it from the options alone; it need not exist. 0, or an exit code. */
 int cli_place_find(const struct cli *cli, struct cli_place *out);
 
-/* As above; refuses what is no local cluster. 0, or an exit code. */
+/* As above, for the commands that start and stop servers. Refuses what is no local cluster, and
+ * uses the cluster's own credential. 0, or an exit code. */
 int cli_place_find_local(const struct cli *cli, struct cli_place *out);
 
 /* The folder of all named clusters. False: the environment does not name one. */

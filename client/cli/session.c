@@ -12,13 +12,18 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
                         struct cli_session *out)
 {
     struct cli_session s = {.place = *place, .timeout_ms = timeout_ms};
-    struct sherd_options options = {.seeds = place->seeds, .ns = cli->options.ns};
+    struct sherd_options options = {
+        .seeds = place->seeds, .ns = cli->options.ns, .credential = place->credential};
     char error[1024] = "";
     int code, rc;
 
     if (cli->options.timeout_ms > 0) s.timeout_ms = (uint32_t)cli->options.timeout_ms;
     options.timeout_ms = s.timeout_ms;
-    if (place->seeds == NULL) {
+    if (!place->has_conf && cli->command != NULL && cli->command->needs_conf)
+        return cli_fail(cli, CLI_USAGE,
+                        "needs the cluster's configuration, which names the keeper and all nodes: "
+                        "give --conf FILE or set SHERD_CONF");
+    if (place->has_conf) {
         options.conf = s.place.conf;
         code = cli_place_load(cli, &s.place, &s.conf);
         if (code != 0) return code;
@@ -32,7 +37,10 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
     }
     rc = sherd_open(&options, &s.client, error, sizeof(error));
     if (rc != 0) {
+        bool has_credential = cli_session_credential(&s) != NULL;
+
         sherd_conf_fini(&s.conf);
+        if (rc == -EINVAL && has_credential) return cli_fail(cli, CLI_ENVIRONMENT, "%s", error);
         if (rc == -EINVAL && place->seeds != NULL) return cli_fail(cli, CLI_USAGE, "%s", error);
         if (rc == -EINVAL && cli->options.ns != NULL) /* the configuration was read before */
             return cli_fail(cli, CLI_USAGE, "--ns '%.60s' is not the name of a namespace",
@@ -51,6 +59,12 @@ int cli_session_open(const struct cli *cli, uint32_t timeout_ms, struct cli_sess
     int code = cli_place_find(cli, &place);
 
     return code != 0 ? code : cli_session_open_at(cli, &place, timeout_ms, out);
+}
+
+const char *cli_session_credential(const struct cli_session *s)
+{
+    if (s->place.credential != NULL) return s->place.credential;
+    return s->conf.credential[0] != '\0' ? s->conf.credential : NULL;
 }
 
 void cli_session_close(struct cli_session *s)
@@ -176,7 +190,7 @@ int cli_session_fail(const struct cli *cli, const struct cli_session *s, const s
     bool is_silence =
         outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT || outcome == SHERD_NO_CLUSTER;
     enum cause cause =
-        is_silence && s->place.seeds == NULL ? cause_of_silence(cli, &s->place) : CAUSE_UNKNOWN;
+        is_silence && s->place.has_conf ? cause_of_silence(cli, &s->place) : CAUSE_UNKNOWN;
     bool is_keeper = cause == CAUSE_KEEPER;
 
     if (cause == CAUSE_UNKNOWN) return cli_fail_outcome(cli, op->key, outcome);

@@ -8,7 +8,7 @@ enum { CLI_TIMEOUT_MS = 5000 };
 
 struct cli_session {
     struct cli_place place;
-    struct sherd_conf conf; /* zeroed with --seeds */
+    struct sherd_conf conf; /* zeroed unless place.has_conf */
     struct sherd_client *client;
     uint32_t timeout_ms;  /* of the whole command, or of each part of a long one */
     uint64_t deadline_ms; /* monotonic */
@@ -22,6 +22,9 @@ int cli_session_open(const struct cli *cli, uint32_t timeout_ms, struct cli_sess
 int cli_session_open_at(const struct cli *cli, const struct cli_place *place, uint32_t timeout_ms,
                         struct cli_session *out);
 void cli_session_close(struct cli_session *s);
+
+/* The path of the credential that the session uses, or NULL if the cluster has no keys. */
+const char *cli_session_credential(const struct cli_session *s);
 
 /* Runs one operation within the deadline. An UNCERTAIN write is never repeated, because the repeat
  * could overwrite a later write of another client. 0 with op->outcome set, or an exit code. The
