@@ -59,6 +59,13 @@ static const struct rule {
     {"keeper", sherd_conf_is_keeper, ENDPOINT ", or \"\" for none", 0, 0},
     {"partitions", NULL, NULL, 1, SHERD_DEFAULT_PARTITIONS},
     {"straggler_ms", NULL, NULL, 1, 60000},
+    {"security", sherd_conf_is_security, "\"curve\" or \"none\"", 0, 0},
+    {"credential", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"tls_cert_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"tls_key_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"jwks_path", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"oidc_issuer", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
+    {"jwt_audience", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"self", NULL, NULL, 0, SHERD_NODES_MAX - 1},
     {"keeper_dir", sherd_conf_is_path, "shorter than 1024 bytes", 0, 0},
     {"state_dir", sherd_conf_is_folder, "a path of 1 to 1023 bytes", 0, 0},
@@ -123,6 +130,22 @@ static int check_option(cfg_t *cfg, cfg_opt_t *option)
         if (text != NULL && rule->is_good(text)) return 0;
         cfg_error(cfg, "%s = \"%.80s\": must be %s", name, text ? text : "", rule->must_be);
     }
+    return -1;
+}
+
+/* Unlike check_option(), it never repeats the value. */
+static int check_secret(cfg_t *cfg, cfg_opt_t *option)
+{
+    const char *text = cfg_opt_getnstr(option, 0), *name = cfg_opt_name(option);
+    struct stat file;
+
+    if (text != NULL && *text == '\0') return 0;
+    if (text == NULL || !sherd_conf_is_secret(text))
+        cfg_error(cfg, "%s must have %d to 1023 characters", name, SHERD_CONF_SECRET_BYTES_MIN);
+    else if (stat(cfg->filename, &file) == 0 && (file.st_mode & S_IROTH))
+        cfg_error(cfg, "every user of this machine can read %s here; chmod 600 this file", name);
+    else
+        return 0;
     return -1;
 }
 
@@ -400,12 +423,20 @@ static int load_file(cfg_t *cfg, const char *path)
     return rc;
 }
 
+/* The path of a file that the configuration names. Returns false if it does not fit. */
+static bool locate(const char *name, char *out, size_t size)
+{
+    char expanded[PATH_BYTES_MAX];
+
+    if (sherd_expand_home(name, expanded, sizeof(expanded)) == 0) name = expanded;
+    return (size_t)snprintf(out, size, "%s%s", name[0] == '/' ? "" : current->folder, name) < size;
+}
+
 /* include("file"): libconfuse's own leaves its lexer inside the file when that has an error. */
 static int on_include(cfg_t *cfg, cfg_opt_t *option, int argc, const char **argv)
 {
-    char path[PATH_BYTES_MAX], expanded[PATH_BYTES_MAX];
-    const char *name;
-    int size, rc;
+    char path[PATH_BYTES_MAX];
+    int rc;
 
     (void)option;
     if (argc != 1) {
@@ -416,9 +447,7 @@ static int on_include(cfg_t *cfg, cfg_opt_t *option, int argc, const char **argv
         cfg_error(cfg, "includes are nested too deeply");
         return -1;
     }
-    name = sherd_expand_home(argv[0], expanded, sizeof(expanded)) == 0 ? expanded : argv[0];
-    size = snprintf(path, sizeof(path), "%s%s", name[0] == '/' ? "" : current->folder, name);
-    if (size < 0 || (size_t)size >= sizeof(path)) {
+    if (!locate(argv[0], path, sizeof(path))) {
         cfg_error(cfg, "the name of the included file is too long");
         return -1;
     }
@@ -450,10 +479,35 @@ static void fill_nodes(cfg_t *cfg, struct sherd_conf_node *nodes, size_t count)
     }
 }
 
+/* A relative name is relative to the folder of the first file, as that of an include is. */
+static bool fill_path(cfg_t *cfg, const char *option, char out[SHERD_CONF_PATH_BYTES_MAX])
+{
+    const char *name = cfg_getstr(cfg, option);
+
+    if (*name == '\0' || locate(name, out, SHERD_CONF_PATH_BYTES_MAX)) return true;
+    fail("%s: with the folder of the configuration, the path is longer than 1023 bytes", option);
+    return false;
+}
+
+static bool fill_security(cfg_t *cfg, struct sherd_conf *conf)
+{
+    struct sherd_conf_gateway *gateway = &conf->gateway;
+
+    conf->is_security_none = strcasecmp(cfg_getstr(cfg, "security"), "none") == 0;
+    copy(gateway->jwt_secret, sizeof(gateway->jwt_secret), cfg_getstr(cfg, "jwt_secret"));
+    copy(gateway->oidc_issuer, sizeof(gateway->oidc_issuer), cfg_getstr(cfg, "oidc_issuer"));
+    copy(gateway->jwt_audience, sizeof(gateway->jwt_audience), cfg_getstr(cfg, "jwt_audience"));
+    return fill_path(cfg, "credential", conf->credential) &&
+           fill_path(cfg, "tls_cert_path", gateway->tls_cert_path) &&
+           fill_path(cfg, "tls_key_path", gateway->tls_key_path) &&
+           fill_path(cfg, "jwks_path", gateway->jwks_path);
+}
+
 static int fill(cfg_t *cfg, struct sherd_conf *out)
 {
     struct sherd_conf conf = {.node_count = cfg_size(cfg, "node")};
 
+    if (!fill_security(cfg, &conf)) return -EINVAL;
     conf.nodes = calloc(conf.node_count, sizeof(conf.nodes[0]));
     if (conf.nodes == NULL) return -ENOMEM;
     fill_nodes(cfg, conf.nodes, conf.node_count);
@@ -489,6 +543,14 @@ static cfg_t *new_cfg(void)
         CFG_STR("keeper", "", CFGF_NONE),
         CFG_INT_CB("partitions", SHERD_DEFAULT_PARTITIONS, CFGF_NONE, parse_number),
         CFG_INT_CB("straggler_ms", 20, CFGF_NONE, parse_milliseconds),
+        CFG_STR("security", "curve", CFGF_NONE),
+        CFG_STR("credential", "", CFGF_NONE),
+        CFG_STR("tls_cert_path", "", CFGF_NONE),
+        CFG_STR("tls_key_path", "", CFGF_NONE),
+        CFG_STR("jwt_secret", "", CFGF_NONE),
+        CFG_STR("jwks_path", "", CFGF_NONE),
+        CFG_STR("oidc_issuer", "", CFGF_NONE),
+        CFG_STR("jwt_audience", "", CFGF_NONE),
         CFG_INT_CB("self", SHERD_CONF_NO_SELF, CFGF_NONE, parse_number),
         CFG_STR("keeper_dir", "", CFGF_NONE),
         CFG_STR("state_dir", "/var/lib/sherd", CFGF_NONE),
@@ -508,6 +570,7 @@ static cfg_t *new_cfg(void)
     if (cfg == NULL) return NULL;
     cfg_set_error_function(cfg, on_error);
     cfg_set_validate_func(cfg, "node", check_node);
+    cfg_set_validate_func(cfg, "jwt_secret", check_secret);
     for (size_t i = 0; i < LEN(rules); i++)
         cfg_set_validate_func(cfg, rules[i].path, check_option);
     return cfg;

@@ -15,6 +15,7 @@
 enum {
     SHERD_CONF_CLUSTER_BYTES_MAX = 64, /* with the closing zero */
     SHERD_CONF_PATH_BYTES_MAX = 1024,  /* with the closing zero */
+    SHERD_CONF_SECRET_BYTES_MIN = 32,
     SHERD_CONF_WEIGHT_MAX = 1000,
     SHERD_CONF_NO_SELF = -1,
 };
@@ -31,7 +32,7 @@ struct sherd_conf_node {
 /* What gateways read. "": not set. */
 struct sherd_conf_gateway {
     char tls_cert_path[SHERD_CONF_PATH_BYTES_MAX], tls_key_path[SHERD_CONF_PATH_BYTES_MAX];
-    char jwt_secret[SHERD_CONF_PATH_BYTES_MAX]; /* at least 32 bytes */
+    char jwt_secret[SHERD_CONF_PATH_BYTES_MAX]; /* see sherd_conf_is_secret() */
     char jwks_path[SHERD_CONF_PATH_BYTES_MAX];
     char oidc_issuer[SHERD_CONF_PATH_BYTES_MAX], jwt_audience[SHERD_CONF_PATH_BYTES_MAX];
 };
@@ -90,6 +91,9 @@ int sherd_parse_code(const char *text, unsigned *k, unsigned *m);
 
 /* The store that `text` names: "lmdb" (also for "disk") or "memory". NULL if it names none. */
 const char *sherd_conf_store_of(const char *text);
+
+/* Whether `jwt_secret` may be that. A shorter one could be guessed from a token. */
+bool sherd_conf_is_secret(const char *text);
 
 /* Whether the option `sync` may be that. */
 bool sherd_conf_is_sync(const char *text);

@@ -232,6 +232,16 @@ bool sherd_conf_is_zone(const char *text)
 
 bool sherd_conf_is_path(const char *text) { return strlen(text) < SHERD_CONF_PATH_BYTES_MAX; }
 
+bool sherd_conf_is_secret(const char *text)
+{
+    return strlen(text) >= SHERD_CONF_SECRET_BYTES_MIN && sherd_conf_is_path(text);
+}
+
+bool sherd_conf_is_security(const char *text)
+{
+    return strcasecmp(text, "curve") == 0 || strcasecmp(text, "none") == 0;
+}
+
 bool sherd_conf_is_folder(const char *text) { return *text != '\0' && sherd_conf_is_path(text); }
 
 /* The resolver would take 10.0.0.010 for 10.0.0.8. */

@@ -11,6 +11,7 @@ int sherd_conf_parse_digits(const char **text, uint64_t *out);
 int sherd_conf_parse_sync(const char *text, uint32_t *ms);
 
 bool sherd_conf_is_store(const char *text);
+bool sherd_conf_is_security(const char *text);
 bool sherd_conf_is_code(const char *text);
 bool sherd_conf_is_memory(const char *text);
 bool sherd_conf_is_rate(const char *text);
