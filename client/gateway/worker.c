@@ -10,6 +10,8 @@
 
 #include "client/base/log.h"
 #include "client/gateway/core/connection.h"
+#include "client/gateway/core/lobby.h"
+#include "client/gateway/core/tls.h"
 
 enum {
     ACCEPTS_A_TURN = 8, /* few, so that the threads share a burst of connections */
@@ -55,7 +57,8 @@ static void admit(struct acceptor *a, int fd)
     if (atomic_fetch_add(&counters->refused_connections, 1) == 0)
         log_warn("connections are refused: the limit is %u (--max-connections)",
                  gateway->connections_max);
-    send(fd, a->protocol->refusal, strlen(a->protocol->refusal), MSG_NOSIGNAL);
+    if (!gateway_tls_covers(gateway->tls, fd))
+        send(fd, a->protocol->refusal, strlen(a->protocol->refusal), MSG_NOSIGNAL);
     shutdown(fd, SHUT_WR);
     close(fd);
 }
@@ -111,9 +114,23 @@ static void free_worker(struct gateway_worker *worker)
     for (struct acceptor *a = worker->acceptors; a < worker->acceptors + worker->count; a++)
         if (a->state) a->protocol->stop(a->state);
     gateway_connections_free(worker->thread.connections);
+    gateway_lobby_free(worker->thread.lobby);
     gateway_jobs_free(worker->thread.jobs);
     gateway_loop_free(worker->thread.loop);
     free(worker);
+}
+
+static int start_protocol(struct acceptor *a)
+{
+    struct gateway_thread *thread = &a->worker->thread;
+    void *(*start)(struct gateway_thread *) = a->protocol->start;
+
+    if (a->protocol->start_tls &&
+        gateway_tls_covers(gateway_loop_gateway(thread->loop)->tls, a->watcher.fd))
+        start = a->protocol->start_tls;
+    if (!start) return 0;
+    a->state = start(thread);
+    return a->state ? 0 : -ENOMEM;
 }
 
 static int set_up(struct gateway_worker *worker, const struct gateway_endpoint *endpoints,
@@ -123,7 +140,8 @@ static int set_up(struct gateway_worker *worker, const struct gateway_endpoint *
 
     thread->jobs = gateway_jobs_new(thread->loop);
     thread->connections = gateway_connections_new(thread->loop);
-    if (!thread->jobs || !thread->connections) return -ENOMEM;
+    thread->lobby = gateway_lobby_new(thread->loop);
+    if (!thread->jobs || !thread->connections || !thread->lobby) return -ENOMEM;
     for (size_t i = 0; i < count; i++) {
         struct acceptor *a = &worker->acceptors[worker->count++];
 
@@ -131,7 +149,7 @@ static int set_up(struct gateway_worker *worker, const struct gateway_endpoint *
         a->watcher.on_events = on_connection;
         a->worker = worker;
         a->protocol = endpoints[i].protocol;
-        if (a->protocol->start && (a->state = a->protocol->start(thread)) == NULL) return -ENOMEM;
+        if (start_protocol(a) < 0) return -ENOMEM;
     }
     worker->task = (struct gateway_task){.turn = turn, .drain = drain};
     gateway_loop_add_task(thread->loop, &worker->task);

@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "client/base/log.h"
+#include "client/gateway/core/lobby.h"
+#include "client/gateway/core/tls.h"
 
 enum {
     READ_BYTES = 64 << 10,
@@ -24,6 +26,8 @@ struct gateway_connection {
     struct gateway_thread *thread;
     const struct gateway_stream *stream;
     void *state;
+    struct gateway_tls_session *tls; /* NULL: it is not encrypted */
+    struct gateway_guest guest;
     struct gateway_buffer input, output;
     size_t fed, sent; /* of `input` and `output` */
     STAILQ_HEAD(, gateway_reply) replies;
@@ -71,6 +75,8 @@ bool gateway_connection_is_deserted(const struct gateway_connection *c)
 
 void gateway_connection_pause(struct gateway_connection *c) { c->is_paused = true; }
 
+void gateway_connection_admit(struct gateway_connection *c) { gateway_lobby_leave(&c->guest); }
+
 static struct gateway_counters *counters_of(const struct gateway_connection *c)
 {
     return &gateway_loop_gateway(c->thread->loop)->counters;
@@ -110,6 +116,9 @@ static void close_socket(struct gateway_connection *c)
 {
     if (c->watcher.fd < 0) return;
     gateway_loop_watch(c->thread->loop, &c->watcher, 0);
+    gateway_lobby_leave(&c->guest);
+    gateway_tls_session_free(c->tls);
+    c->tls = NULL;
     close(c->watcher.fd);
     c->watcher.fd = -1;
     gateway_count(&counters_of(c)->connections, -1);
@@ -231,12 +240,14 @@ static void feed_buffered(struct gateway_connection *c)
 static void receive(struct gateway_connection *c)
 {
     char *scratch = c->thread->connections->scratch;
-    ssize_t size = recv(c->watcher.fd, scratch, READ_BYTES, 0);
+    ssize_t size = c->tls && !c->is_lingering ? gateway_tls_receive(c->tls, scratch, READ_BYTES)
+                                              : recv(c->watcher.fd, scratch, READ_BYTES, 0);
     size_t taken = 0;
 
     if (size < 0 && errno != EAGAIN && errno != EINTR) close_socket(c);
     if (size == 0) c->has_eof = true;
     if (size <= 0 || c->is_ending) return;
+    if (!gateway_loop_gateway(c->thread->loop)->users) gateway_connection_admit(c);
     if (unsent(c) == 0) c->progress_ms = gateway_now_ms();
     c->is_incomplete = false;
     if (!c->input.data) taken = feed(c, scratch, (size_t)size);
@@ -250,7 +261,9 @@ static void receive(struct gateway_connection *c)
 static void transmit(struct gateway_connection *c)
 {
     if (c->watcher.fd >= 0 && unsent(c) != 0 && !c->is_blocked) {
-        ssize_t size = send(c->watcher.fd, c->output.data + c->sent, unsent(c), MSG_NOSIGNAL);
+        const char *bytes = c->output.data + c->sent;
+        ssize_t size = c->tls ? gateway_tls_send(c->tls, bytes, unsent(c))
+                              : send(c->watcher.fd, bytes, unsent(c), MSG_NOSIGNAL);
 
         if (size < 0 && errno != EAGAIN && errno != EINTR) close_socket(c);
         if (size > 0) {
@@ -274,7 +287,7 @@ static void on_events(struct gateway_watcher *w, uint32_t events)
     struct gateway_connection *c = (struct gateway_connection *)w;
 
     if (events & EPOLLOUT) c->is_blocked = false;
-    if (events & EPOLLIN)
+    if ((events & EPOLLIN) || gateway_tls_is_blocked(c->tls))
         receive(c);
     else if (events & (EPOLLERR | EPOLLHUP))
         close_socket(c);
@@ -287,12 +300,16 @@ void gateway_connection_open(struct gateway_thread *thread, const struct gateway
                              void *state, int fd)
 {
     struct gateway_connection *c = calloc(1, sizeof(*c) + stream->session_size);
+    struct gateway *gateway = gateway_loop_gateway(thread->loop);
 
-    if (!c) {
+    if (!c || (gateway_tls_covers(gateway->tls, fd) &&
+               (c->tls = gateway_tls_session_new(gateway->tls, fd)) == NULL)) {
+        free(c);
         close(fd);
-        gateway_count(&gateway_loop_gateway(thread->loop)->counters.connections, -1);
+        gateway_count(&gateway->counters.connections, -1);
         return;
     }
+    if (gateway->users || c->tls) gateway_lobby_enter(thread->lobby, &c->guest, fd);
     c->watcher = (struct gateway_watcher){.fd = fd, .on_events = on_events};
     c->thread = thread;
     c->stream = stream;
@@ -327,6 +344,7 @@ static void finish(struct gateway_connection *c)
     if (c->has_eof) {
         close_socket(c);
     } else if (!c->is_lingering) {
+        if (c->tls) gateway_tls_end(c->tls);
         shutdown(c->watcher.fd, SHUT_WR);
         c->is_lingering = true;
         c->progress_ms = gateway_now_ms();
@@ -365,8 +383,9 @@ static void serve(struct gateway_connection *c)
     if (has_requests && may_feed(c)) mark_dirty(c);
 
     bool reads = !c->has_eof && (c->is_ending || !has_requests);
+    bool writes = c->is_blocked || gateway_tls_is_blocked(c->tls);
     /* EPOLLERR keeps it registered while it waits for nothing else. */
-    uint32_t events = EPOLLERR | (reads ? EPOLLIN : 0U) | (c->is_blocked ? EPOLLOUT : 0U);
+    uint32_t events = EPOLLERR | (reads ? EPOLLIN : 0U) | (writes ? EPOLLOUT : 0U);
     if (gateway_loop_watch(c->thread->loop, &c->watcher, events) < 0) close_socket(c);
 }
 

@@ -58,6 +58,9 @@ void *gateway_reply_request(struct gateway_reply *reply);
 /* The reply is complete, and must not be used any more; nor may its request. */
 void gateway_reply_end(struct gateway_reply *reply);
 
+/* The client has signed in. Until then, on a gateway with users, it is in the lobby (lobby.h). */
+void gateway_connection_admit(struct gateway_connection *c);
+
 /* Whether every reply so far has ended. */
 bool gateway_connection_is_idle(const struct gateway_connection *c);
 

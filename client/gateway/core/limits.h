@@ -17,6 +17,8 @@ enum {
     GATEWAY_QUEUED_BYTES_PAUSE = 32 << 20, /* of unsent replies: the connection is not read */
     GATEWAY_QUEUED_BYTES_MAX = 320 << 20,  /* of unsent replies: the connection is closed */
     GATEWAY_BUFFERED_BYTES_MAX = 1 << 30,  /* of requests and replies, on all connections */
+    GATEWAY_LOBBY_MAX = 1024,              /* connections that have not signed in, in one thread */
+    GATEWAY_LOBBY_MS = 10000,              /* they have so long to do it */
     GATEWAY_STALL_MS = 60000, /* a client may pause so long within a request, or a reply */
     GATEWAY_DRAIN_MS = 10000, /* after SIGTERM, requests in flight have so long */
 };

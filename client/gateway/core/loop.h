@@ -20,6 +20,7 @@ struct gateway {
     struct sherd_conf_gateway settings;
     struct gateway_users *users; /* NULL: clients need not sign in */
     struct gateway_tls *tls;     /* NULL: connections are not encrypted */
+    bool is_exposed;             /* it may listen beyond loopback */
     struct gateway_counters counters;
 };
 

@@ -12,6 +12,7 @@ struct gateway_thread {
     struct gateway_loop *loop;
     struct gateway_jobs *jobs;
     struct gateway_connections *connections;
+    struct gateway_lobby *lobby;
 };
 
 struct gateway_protocol {
@@ -21,6 +22,7 @@ struct gateway_protocol {
     /* Both are optional. They make and free the protocol's state for one thread, in the main thread
      * while that thread does not run. `start` returns NULL after it has logged the reason. */
     void *(*start)(struct gateway_thread *thread);
+    void *(*start_tls)(struct gateway_thread *thread); /* if it does TLS itself, for such ports */
     void (*stop)(void *state);
 
     /* Takes over a new non-blocking socket, which is counted in counters.connections. The protocol

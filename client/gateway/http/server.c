@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "client/base/log.h"
+#include "client/gateway/core/lobby.h"
+#include "client/gateway/core/tls.h"
 #include "client/gateway/http/helper.h"
 #include "client/gateway/http/http.h"
 #include "client/gateway/http/routes.h"
@@ -26,6 +28,7 @@ struct daemon {
     struct MHD_Daemon *mhd;
     uint64_t due_ms;
     size_t in_flight; /* requests whose head has arrived */
+    bool is_encrypted;
     bool has_adopted; /* the socket that is being added */
 };
 
@@ -107,6 +110,14 @@ static void reveal_hangup(const struct http_request *r)
         shutdown(fd, SHUT_RD);
 }
 
+static void leave_lobby(const struct http_request *r)
+{
+    struct gateway_guest *guest =
+        MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+
+    if (guest && r->status != MHD_HTTP_UNAUTHORIZED) gateway_lobby_leave(guest);
+}
+
 static enum MHD_Result take_head(struct daemon *d, struct exchange *e, const char *method)
 {
     struct http_request *r = &e->request;
@@ -118,6 +129,7 @@ static enum MHD_Result take_head(struct daemon *d, struct exchange *e, const cha
             http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "STOPPING", "the gateway is stopping");
         else
             http_route(r, method, e->target);
+        leave_lobby(r);
     }
     if (e->phase == PHASE_ROUTED && !r->is_waiting) {
         e->phase = PHASE_BEGUN;
@@ -189,16 +201,28 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
 
 /* Connections */
 
-static void on_connection(void *context, struct MHD_Connection *connection, void **unused,
+static struct gateway_guest *enter_lobby(struct daemon *d, struct MHD_Connection *connection)
+{
+    struct gateway_guest *guest = calloc(1, sizeof(*guest));
+    int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+
+    if (guest) gateway_lobby_enter(d->server.thread->lobby, guest, fd);
+    return guest;
+}
+
+static void on_connection(void *context, struct MHD_Connection *connection, void **guest,
                           enum MHD_ConnectionNotificationCode what)
 {
     struct daemon *d = context;
 
-    (void)connection, (void)unused;
-    if (what == MHD_CONNECTION_NOTIFY_STARTED)
+    if (what == MHD_CONNECTION_NOTIFY_STARTED) {
         d->has_adopted = true;
-    else
-        gateway_count(&d->server.gateway->counters.connections, -1);
+        *guest = d->is_encrypted || d->server.gateway->users ? enter_lobby(d, connection) : NULL;
+        return;
+    }
+    if (*guest) gateway_lobby_leave(*guest);
+    free(*guest);
+    gateway_count(&d->server.gateway->counters.connections, -1);
 }
 
 static void accept_socket(struct gateway_thread *thread, void *state, int fd)
@@ -268,24 +292,30 @@ static void stop(void *state)
 
 static bool start_daemon(struct daemon *d)
 {
+    unsigned flags = MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME;
+
+    /* Without TLS, the list of options ends before the last two. */
     d->mhd = MHD_start_daemon(
-        MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
-        on_request, d, MHD_OPTION_URI_LOG_CALLBACK, on_target, d, MHD_OPTION_NOTIFY_COMPLETED,
-        on_completed, d, MHD_OPTION_NOTIFY_CONNECTION, on_connection, d,
-        MHD_OPTION_CONNECTION_LIMIT, d->server.gateway->connections_max + 1,
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT,
-        (unsigned)GATEWAY_STALL_MS / 1000, MHD_OPTION_END);
+        flags | (d->is_encrypted ? MHD_USE_TLS : 0), 0, NULL, NULL, on_request, d,
+        MHD_OPTION_URI_LOG_CALLBACK, on_target, d, MHD_OPTION_NOTIFY_COMPLETED, on_completed, d,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, d, MHD_OPTION_CONNECTION_LIMIT,
+        d->server.gateway->connections_max + 1, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)CONNECTION_BYTES, MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)GATEWAY_STALL_MS / 1000,
+        d->is_encrypted ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END,
+        gateway_tls_pick_certificate, MHD_OPTION_HTTPS_PRIORITIES, GATEWAY_TLS_PRIORITIES,
+        MHD_OPTION_END);
     if (!d->mhd) return false;
     d->watcher.fd = MHD_get_daemon_info(d->mhd, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd;
     d->watcher.on_events = on_events;
     return gateway_loop_watch(d->server.thread->loop, &d->watcher, EPOLLIN) == 0;
 }
 
-static void *start(struct gateway_thread *thread)
+static void *start_server(struct gateway_thread *thread, bool is_encrypted)
 {
     struct daemon *d = calloc(1, sizeof(*d));
 
     if (!d) return NULL;
+    d->is_encrypted = is_encrypted;
     d->server = (struct http_server){.thread = thread,
                                      .gateway = gateway_loop_gateway(thread->loop),
                                      .client = gateway_loop_client(thread->loop),
@@ -304,6 +334,10 @@ static void *start(struct gateway_thread *thread)
     return d;
 }
 
+static void *start(struct gateway_thread *thread) { return start_server(thread, false); }
+
+static void *start_tls(struct gateway_thread *thread) { return start_server(thread, true); }
+
 const struct gateway_protocol http_protocol = {
     .name = "http",
     .refusal = "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nRetry-After: 1\r\n"
@@ -311,6 +345,7 @@ const struct gateway_protocol http_protocol = {
                "{\"error\": {\"code\": \"BUSY\", \"message\": "
                "\"the limit for connections (--max-connections) is reached\"}}\n",
     .start = start,
+    .start_tls = start_tls,
     .stop = stop,
     .accept = accept_socket,
 };
