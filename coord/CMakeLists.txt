@@ -11,5 +11,5 @@ target_include_directories(sherd_coord SYSTEM PRIVATE
   $<TARGET_PROPERTY:PkgConfig::XXHASH,INTERFACE_INCLUDE_DIRECTORIES>)
 target_link_libraries(sherd_coord PRIVATE sherd_flags)
 # Without optimization gcc keeps the header's unused functions, and with them malloc.
-set_source_files_properties(membership/map_codec.c PROPERTIES
+set_source_files_properties(base/client_id.c membership/map_codec.c PROPERTIES
   COMPILE_OPTIONS $<$<OR:$<CONFIG:>,$<CONFIG:Debug>>:-O1>)

@@ -13,7 +13,7 @@
 
 struct sherd_ballot {
     uint64_t clock;
-    uint64_t client; /* 64 random bits of the handle that made it */
+    uint64_t client; /* the id of the handle that made it (client_id.h) */
     uint32_t epoch;  /* of the key's partition */
 };
 

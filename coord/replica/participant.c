@@ -614,6 +614,7 @@ void sherd_participant_step(const struct sherd_participant_env *env, const struc
     case SHERD_INSERT: on_insert(&s); break;
     case SHERD_DISCARD: on_discard(&s); break;
     case SHERD_SHED: on_shed(&s); break;
+    case SHERD_SETTLE: answer->kind = SHERD_ACK; break; /* the owner queues the key */
     default: nack(&s, SHERD_REASON_BAD); break;
     }
 }

@@ -19,6 +19,7 @@ enum sherd_message_kind {
     SHERD_SHED = 11,    /* a parity shard of a cache may go, if there is little room (PROTOCOL 8) */
     SHERD_DISCARD = 12, /* a learner drops its entry `ballot` of an older epoch, or all such entries
                            if that is zero (retained.h) */
+    SHERD_SETTLE = 13,  /* the node is to finish the key, which the sender may not (PROTOCOL 5.4) */
     /* to one partition */
     SHERD_LIST = 10, /* a page of keys; answer SHERD_PAGE */
     /* to a node */
@@ -126,6 +127,7 @@ enum sherd_list_what {
     SHERD_LIST_SHED,      /* ... whose parity is to go, with its version */
     SHERD_LIST_CHANGES,   /* of all partitions: what has changed (server/service/changes.h) */
     SHERD_LIST_LOCKED,    /* as KEYS, but only those that wait for the decision of a transaction */
+    SHERD_LIST_ASKED,     /* of all partitions: keys that a SETTLE has named */
 };
 
 /* Where a transaction is decided, as its client knows (PROTOCOL 6.1). */

@@ -28,6 +28,7 @@ static const uint16_t request_fields[] = {
     [SHERD_INSERT] = KNOWN | EPOCH | BALLOT | VALUE | KEY,
     [SHERD_SHED] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_DISCARD] = KNOWN | EPOCH | BALLOT | KEY,
+    [SHERD_SETTLE] = KNOWN | EPOCH | KEY,
     [SHERD_LIST] = KNOWN | EPOCH | LIST | SINCE | KEY | BODY,
     [SHERD_PING] = KNOWN,
     [SHERD_GET_MAP] = KNOWN,
@@ -75,7 +76,7 @@ enum {
                        SHERD_ANSWER_FRAMED | SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY |
                        SHERD_ANSWER_DAMAGED,
     REASON_LAST = SHERD_REASON_DENIED,
-    LIST_LAST = SHERD_LIST_LOCKED,
+    LIST_LAST = SHERD_LIST_ASKED,
 };
 
 static uint16_t request_fields_of(uint8_t kind)
