@@ -18,9 +18,10 @@ struct gateway {
     unsigned threads, connections_max;
     uint64_t started_ms; /* by gateway_now_ms() */
     struct sherd_conf_gateway settings;
-    struct gateway_users *users; /* NULL: clients need not sign in */
-    struct gateway_tls *tls;     /* NULL: connections are not encrypted */
-    bool is_exposed;             /* it may listen beyond loopback */
+    struct gateway_users *users;   /* NULL: clients need not sign in */
+    struct gateway_tls *tls;       /* NULL: connections are not encrypted */
+    struct gateway_tokens *tokens; /* NULL: no token is accepted */
+    bool is_exposed;               /* it may listen beyond loopback */
     struct gateway_counters counters;
 };
 

@@ -1,0 +1,26 @@
+/* tokens.h - the gateway's verifier of bearer tokens.
+ *
+ * It owns the keys, and remembers the tokens that it has verified. A thread of its own keeps the
+ * keys of `jwks_path` or `oidc_issuer` up to date, and a refresh that fails leaves the old keys in
+ * use. Any thread may verify and reload, and neither waits for I/O. */
+#ifndef SHERD_CLIENT_GATEWAY_TOKENS_TOKENS_H
+#define SHERD_CLIENT_GATEWAY_TOKENS_TOKENS_H
+
+#include "client/base/conf.h"
+#include "client/gateway/tokens/jwt.h"
+
+struct gateway_tokens;
+
+/* Sets *out to NULL if neither the settings nor the environment name a key. It waits briefly for an
+ * issuer's keys. `settings` must outlast *out. Returns 0, or a negative errno, logged. */
+int gateway_tokens_start(const struct sherd_conf_gateway *settings, struct gateway_tokens **out);
+
+/* These two accept NULL. A reload makes the thread read the public keys again. */
+void gateway_tokens_stop(struct gateway_tokens *tokens);
+void gateway_tokens_reload(struct gateway_tokens *tokens);
+
+/* Returns NULL if the token is valid now, and otherwise a static sentence that says why not. */
+const char *gateway_tokens_verify(struct gateway_tokens *tokens, struct sherd_bytes token,
+                                  struct jwt_claims *out);
+
+#endif
