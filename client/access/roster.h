@@ -19,8 +19,13 @@ void sherd_roster_fini(struct sherd_roster *roster);
 /* NULL if there is none of this name. Valid until the roster changes. */
 const struct sherd_user *sherd_roster_find(const struct sherd_roster *roster, const char *name);
 
+/* Orders two valid records of one name: positive if `a` supersedes `b`, and 0 if they are equal.
+ * Of two that were changed in the same millisecond the lower role stands, so a revocation does. */
+int sherd_roster_compare(const struct sherd_user *a, const struct sherd_user *b);
+
 /* Merges one valid record, or an encoded roster. They return 1 if the roster has changed and 0 if
- * not; or, with the roster unchanged, -ENOMEM, -ENOSPC (too many users) or -EBADMSG. */
+ * not; or, with the roster unchanged, -ENOMEM, -ENOSPC (too many users), -EBADMSG, or
+ * -EPROTONOSUPPORT (the format of a later release). */
 int sherd_roster_put(struct sherd_roster *roster, const struct sherd_user *user);
 int sherd_roster_merge(struct sherd_roster *roster, struct sherd_bytes encoded);
 
