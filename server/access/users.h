@@ -1,9 +1,9 @@
 /* users.h - this server's copy of the cluster's users, shared by all its threads.
  *
- * It starts with the roster in the node's credential, merged with the files `users` in the node's
- * folders. The keeper's thread adds administrators' changes, and the background thread merges the
- * rosters of other nodes. Every function may be called from any thread, and those that only read
- * never wait for a disk. */
+ * It starts with the roster in the node's credential, merged with the files `users` in keeper_dir
+ * and `users-N` in the state_dir of a disk store. The keeper's thread adds administrators' changes,
+ * and the background thread merges the rosters of other nodes. Every function may be called from
+ * any thread, and those that only read never wait for a disk. */
 #ifndef SHERD_SERVER_ACCESS_USERS_H
 #define SHERD_SERVER_ACCESS_USERS_H
 
@@ -35,11 +35,22 @@ void sherd_users_each_key(struct sherd_users *users,
 int sherd_users_answer(struct sherd_users *users, const struct sherd_request *request,
                        const char *only, void **body, size_t *size);
 
-/* Merges an encoded roster of another node, and saves the result. Returns 0 or a negative errno. */
+/* The digest of the roster, for `since` of a GET_USERS request. */
+uint64_t sherd_users_digest(struct sherd_users *users);
+
+/* Whether sherd_users_open() found a saved roster. */
+bool sherd_users_were_saved(const struct sherd_users *users);
+
+/* Merges the body of a USERS answer, which may be empty. The result counts at once, and is not
+ * saved yet. Returns 0 or an error of sherd_roster_merge(). */
 int sherd_users_merge(struct sherd_users *users, struct sherd_bytes encoded);
 
+/* Writes the files that lack a change. A failure is logged, and the next call tries again. */
+void sherd_users_save(struct sherd_users *users);
+
 /* The keeper's part of sherd_user_store(). The change is durable when this returns
- * SHERD_REASON_NONE, and user->changed_ms is then the new one. */
+ * SHERD_REASON_NONE, and user->changed_ms is then the new one. The other reasons are EXISTS (a
+ * conflict), FULL, MISSING (the record is not valid) and STORE_FULL (it could not be saved). */
 enum sherd_reason sherd_users_store(struct sherd_users *users, struct sherd_user *user,
                                     uint64_t wall_ms);
 

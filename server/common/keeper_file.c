@@ -1,31 +1,21 @@
 #include "server/common/keeper_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/base/write_all.h"
 #include "coord/base/bytes.h"
 #include "coord/membership/map_codec.h"
 #include "server/common/directory.h"
+#include "server/common/whole_file.h"
 
 enum {
     FILE_MAGIC = 0x706b6873, /* "shkp" */
     FILE_FORMAT = 1,
     HEAD_BYTES = 16,
     HASH_BYTES = 8,
-    FILE_BYTES_MAX = 64 << 20, /* far above the largest map */
-    PATH_BYTES_MAX = 1100,
 };
-
-static void path_of(const struct sherd_keeper_file *f, const char *name, char *out)
-{
-    snprintf(out, PATH_BYTES_MAX, "%s/%s", f->directory, name);
-}
 
 int sherd_keeper_file_open(struct sherd_keeper_file *f, const char *directory, bool create)
 {
@@ -49,53 +39,13 @@ void sherd_keeper_file_close(struct sherd_keeper_file *f)
     f->lock = -1;
 }
 
-static int read_all(int fd, uint8_t *out, size_t size)
-{
-    while (size > 0) {
-        ssize_t got = read(fd, out, size);
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return -errno;
-        if (got == 0) return -EBADMSG; /* cut while we read */
-        out += got;
-        size -= (size_t)got;
-    }
-    return 0;
-}
-
-/* The whole file, in memory that is the caller's. */
-static int load(const char *path, uint8_t **out, size_t *out_size)
-{
-    struct stat status;
-    uint8_t *data = NULL;
-    int rc = 0, fd = open(path, O_RDONLY | O_CLOEXEC);
-
-    if (fd < 0) return -errno;
-    if (fstat(fd, &status) < 0) rc = -errno;
-    if (rc == 0 && (!S_ISREG(status.st_mode) || status.st_size < HEAD_BYTES + HASH_BYTES ||
-                    status.st_size > FILE_BYTES_MAX))
-        rc = -EBADMSG;
-    if (rc == 0 && !(data = malloc((size_t)status.st_size))) rc = -ENOMEM;
-    if (rc == 0) rc = read_all(fd, data, (size_t)status.st_size);
-    if (rc == 0 && fsync(fd) < 0) rc = -errno; /* it may have been copied here a moment ago */
-    close(fd);
-    if (rc < 0) {
-        free(data);
-        return rc;
-    }
-    *out = data;
-    *out_size = (size_t)status.st_size;
-    return 0;
-}
-
 int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, size_t *size,
                            uint64_t *live)
 {
-    char path[PATH_BYTES_MAX];
     uint8_t *data = NULL;
     size_t whole = 0;
 
-    path_of(f, "map", path);
-    int rc = load(path, &data, &whole);
+    int rc = sherd_whole_file_read(f->directory, "map", HEAD_BYTES + HASH_BYTES, &data, &whole);
     if (rc < 0) return rc;
 
     struct sherd_bytes_reader head = sherd_bytes_read((struct sherd_bytes){data, HEAD_BYTES});
@@ -119,21 +69,9 @@ int sherd_keeper_file_read(const struct sherd_keeper_file *f, uint8_t **bytes, s
     return 0;
 }
 
-static int write_file(const char *path, const uint8_t *data, size_t size)
-{
-    int rc, fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-
-    if (fd < 0) return -errno;
-    rc = sherd_write_all(fd, data, size);
-    if (rc == 0 && fsync(fd) < 0) rc = -errno;
-    if (close(fd) < 0 && rc == 0) rc = -errno;
-    return rc;
-}
-
 int sherd_keeper_file_write(const struct sherd_keeper_file *f, struct sherd_bytes encoded,
                             uint64_t live)
 {
-    char path[PATH_BYTES_MAX], temporary[PATH_BYTES_MAX];
     size_t size = HEAD_BYTES + encoded.size + HASH_BYTES;
     uint8_t *data = malloc(size), *at = data;
     int rc;
@@ -145,11 +83,7 @@ int sherd_keeper_file_write(const struct sherd_keeper_file *f, struct sherd_byte
     at = sherd_bytes_put(at, encoded);
     sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){data, size - HASH_BYTES}));
 
-    path_of(f, "map", path);
-    path_of(f, "map.new", temporary);
-    rc = write_file(temporary, data, size);
-    if (rc == 0 && rename(temporary, path) < 0) rc = -errno;
-    if (rc == 0) rc = sherd_directory_sync(f->directory);
+    rc = sherd_whole_file_write(f->directory, "map", (struct sherd_bytes){data, size});
     free(data);
     return rc;
 }
