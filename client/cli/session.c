@@ -37,10 +37,11 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
     }
     rc = sherd_open(&options, &s.client, error, sizeof(error));
     if (rc != 0) {
-        bool has_credential = cli_session_credential(&s) != NULL;
+        const char *credential = cli_session_credential(&s);
+        bool is_of_credential = credential != NULL && strstr(error, credential) != NULL;
 
         sherd_conf_fini(&s.conf);
-        if (rc == -EINVAL && has_credential) return cli_fail(cli, CLI_ENVIRONMENT, "%s", error);
+        if (is_of_credential) return cli_fail(cli, CLI_ENVIRONMENT, "%s", error);
         if (rc == -EINVAL && place->seeds != NULL) return cli_fail(cli, CLI_USAGE, "%s", error);
         if (rc == -EINVAL && cli->options.ns != NULL) /* the configuration was read before */
             return cli_fail(cli, CLI_USAGE, "--ns '%.60s' is not the name of a namespace",

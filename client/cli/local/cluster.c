@@ -3,12 +3,14 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/cli/admin/health.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
 #include "client/cli/local/gateway.h"
+#include "client/cli/local/keys.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
 
@@ -189,7 +191,7 @@ static int wait_ready(struct cli *cli, const struct cli_place *place, unsigned f
 #define SHAPE                                                                                      \
     (CLI_TAKES(NODES) | CLI_TAKES(CODE) | CLI_TAKES(BASE_PORT) | CLI_TAKES(ZONES) |                \
      CLI_TAKES(MAX_MEMORY) | CLI_TAKES(RECOVERY_RATE) | CLI_TAKES(SCRUB_RATE) | CLI_TAKES(STORE) | \
-     CLI_TAKES(SYNC))
+     CLI_TAKES(SYNC) | CLI_TAKES(SECURE))
 
 /* Whether there is anything on disk of nodes 0..count-1, whatever the configuration says now. */
 static bool is_kept(const struct cli_place *place, unsigned count)
@@ -230,7 +232,8 @@ static bool would_lose(const struct cli *cli, const struct cli_place *place, uns
 
 /* Looks at the cluster that was in the folder before. What it kept in memory only is gone with its
  * servers: room is made. What it has on disk is taken up again, as it is: *nodes is set.
- * Either way it keeps its kind of store, unless the options choose one. */
+ * Either way it keeps its kind of store, unless the options choose one, and one with keys gets keys
+ * again. */
 static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned *nodes)
 {
     char again[CLI_AGAIN_SIZE];
@@ -251,6 +254,7 @@ static int look_at_old(struct cli *cli, const struct cli_place *place, unsigned 
     if (code != 0) return code;
     if ((cli->options.given & (CLI_TAKES(STORE) | CLI_TAKES(SYNC))) == 0)
         cli->options.store = sherd_conf_store_of(old.conf.store);
+    if (old.conf.credential[0] != '\0') cli->options.secure = true;
     running = cli_probe_count_running(place->dir, (unsigned)old.conf.node_count);
     bool has_gateway = cli_probe_pid(place->dir, CLI_GATEWAY_PROCESS) != 0;
     if (running > 0 || has_gateway)
@@ -302,6 +306,9 @@ static int print_gateway(const struct cli *cli, const struct cli_place *place)
     json_t *gateway = cli->options.gateway ? cli_gateway_describe(cli, place) : NULL;
 
     cli_gateway_print_usage(gateway);
+    if (gateway != NULL && cli_keys_exist(place->dir))
+        puts("sign in as admin with the password in admin.key; for HTTP, 'sherd user token admin' "
+             "prints a token");
     json_decref(gateway);
     return CLI_OK;
 }
@@ -338,6 +345,8 @@ static int print_up(const struct cli *cli, const struct cli_place *place)
            "%s; files and logs in %s\n",
            cli_show_count(nodes, o->nodes, "node"), o->code, first, last, last + 1,
            cli_layout_is_on_disk(cli) ? "data on disk" : "data in memory only", place->dir);
+    if (o->secure)
+        printf("only users get in; 'sherd user add' makes one, and admin.key there is yours\n");
     return print_gateway(cli, place);
 }
 
@@ -374,6 +383,8 @@ static int run_up(struct cli *cli)
     if (lock == -EWOULDBLOCK)
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "the cluster in %s is being started by another command", place.dir);
+    if (is_new && lock >= 0 && cli->options.secure)
+        (void)fchmod(lock, 0700);              /* keys are 0600 anyway */
     code = bring_up(cli, &place);              /* it reports a folder that cannot be made */
     if (code != 0 && is_new) rmdir(place.dir); /* unless it has logs */
     if (lock >= 0) close(lock);
@@ -563,9 +574,12 @@ const struct cli_command cli_cluster_up = {
         "are in $XDG_STATE_HOME/sherd/NAME (without it: ~/.local/state/sherd/NAME), or --dir.\n"
         "Node 0 carries the keeper, on the port after the last node's; when node 0 is killed,\n"
         "epochs do not move until it is back. --gateway serves Redis, memcached and HTTP\n"
-        "clients on the three ports after the keeper's.\n\n"
+        "clients on the three ports after the keeper's. With --secure, connections are encrypted,\n"
+        "and commands that name the cluster act as its administrator, unless they have a\n"
+        "--credential.\n\n"
         "  sherd cluster up\n"
         "  sherd cluster up --gateway\n"
+        "  sherd cluster up --secure\n"
         "  sherd cluster up --store memory\n"
         "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",
     .options = SHAPE | CLI_TAKES(GATEWAY),

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cli/local/keys.h"
 #include "client/cli/local/layout.h"
 #include "client/cli/local/local.h"
 
@@ -33,12 +34,17 @@ static int find_addresses(const struct cli *cli, const struct cli_place *place,
 static int spawn(const struct cli *cli, const struct cli_place *place, struct addresses *at)
 {
     struct cli_place copy = *place; /* the words of a command line are not const */
-    char name[] = "sherd-gateway", dir[] = "--dir";
+    char name[] = "sherd-gateway", dir[] = "--dir", conf[] = "--conf";
     char redis[] = "--redis", memcached[] = "--memcached", http[] = "--http";
     char *argv[] = {name,          dir,       copy.dir,          redis,
                     at->of[REDIS], memcached, at->of[MEMCACHED], http,
                     at->of[HTTP],  NULL};
 
+    if (cli_keys_exist(place->dir)) { /* with its own credential, and not the administrator's */
+        cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "conf", copy.conf);
+        argv[1] = conf;
+        argv[2] = copy.conf;
+    }
     return cli_local_spawn_gateway(cli, place->dir, argv);
 }
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "client/cli/local/gateway.h"
+#include "client/cli/local/keys.h"
 #include "client/cli/local/local.h"
 #include "client/cli/local/registry.h"
 
@@ -128,6 +129,7 @@ static void print_cluster(FILE *file, const struct cli_options *o, const struct 
     fprintf(file, "%scluster = \"%s\"\n", first_line, name);
     fprintf(file, "code = \"%s\"\nstore = \"%s\"\nsync = \"%s\"\n", o->code,
             sherd_conf_store_of(o->store), o->sync);
+    if (o->secure) fputs(CLI_KEYS_CONF_LINES, file);
     fprintf(file, "keeper = \"tcp://127.0.0.1:%llu\"\n", port + o->nodes);
     for (uint64_t i = 0; i < o->nodes; i++) {
         fprintf(file, "node %llu { endpoint = \"tcp://127.0.0.1:%llu\"", (unsigned long long)i,
@@ -141,6 +143,7 @@ static void print_cluster(FILE *file, const struct cli_options *o, const struct 
 static void print_node(FILE *file, const struct cli_options *o, const char *dir, unsigned node)
 {
     fprintf(file, "include(\"cluster.conf\")\nself = %u\n", node);
+    if (o->secure) fprintf(file, "credential = \"node-%u.key\"\n", node);
     fprintf(file, "state_dir = \"%s/node-%u.state\"\n", dir, node);
     if (node == 0) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
     fprintf(file, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
@@ -205,12 +208,24 @@ static bool find_in_the_way(const struct cli_place *place, unsigned count, char 
     return access(out, F_OK) == 0;
 }
 
+static int write_keys(const struct cli_options *o, const char *dir)
+{
+    struct sherd_conf_node nodes[SHERD_NODES_MAX];
+    struct sherd_conf conf = {.nodes = nodes, .node_count = o->nodes};
+
+    for (unsigned i = 0; i < o->nodes; i++)
+        snprintf(nodes[i].endpoint, sizeof(nodes[i].endpoint), "tcp://127.0.0.1:%u",
+                 (unsigned)o->base_port + i);
+    return cli_keys_write(dir, &conf);
+}
+
 int cli_layout_write(const struct cli *cli, const struct cli_place *place)
 {
     char path[CLI_PATH_SIZE];
     int rc;
 
-    if (find_in_the_way(place, (unsigned)cli->options.nodes, path))
+    if (find_in_the_way(place, (unsigned)cli->options.nodes, path) ||
+        (cli->options.secure && cli_keys_find(place->dir, (unsigned)cli->options.nodes, path)))
         return cli_fail(cli, CLI_ENVIRONMENT,
                         "%s is there already: choose another --dir, or remove it", path);
     if (strpbrk(place->dir, "\"\\$\n\r") != NULL)
@@ -220,6 +235,7 @@ int cli_layout_write(const struct cli *cli, const struct cli_place *place)
     rc = cli_local_make_folder(place->dir);
     for (unsigned i = 0; i <= cli->options.nodes && rc == 0; i++)
         rc = write_file(&cli->options, place, i);
+    if (rc == 0 && cli->options.secure) rc = write_keys(&cli->options, place->dir);
     if (rc == 0) {
         cli_registry_add(place->dir);
         return 0;
@@ -359,4 +375,5 @@ void cli_layout_remove(const struct cli_place *place, unsigned node_count)
     keeper_of(place, path);
     cli_local_remove(path);
     cli_local_remove(place->conf);
+    if (cli_keys_exist(place->dir)) cli_keys_remove(place->dir, node_count);
 }
