@@ -6,6 +6,6 @@ set_target_properties(sherd_cli PROPERTIES OUTPUT_NAME sherd)
 target_include_directories(sherd_cli PRIVATE ${PROJECT_SOURCE_DIR}) # "client/cli/cli.h"
 target_compile_definitions(sherd_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 target_link_libraries(sherd_cli PRIVATE
-  sherd_flags sherd sherd_coord PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
+  sherd_flags sherd sherd_ecc PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
   PkgConfig::MD PkgConfig::SODIUM PkgConfig::ZMQ Threads::Threads)
 install(TARGETS sherd_cli RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
