@@ -27,11 +27,22 @@ enum gateway_verdict {
 /* Starts the thread, and waits briefly for the first list. Until there is one, nobody can sign in.
  * Returns 0, or a negative errno, logged. */
 int gateway_users_start(struct gateway *gateway, struct gateway_users **out);
+/* The other threads that have used it must have ended. NULL is allowed. */
 void gateway_users_stop(struct gateway_users *users);
 
 /* Signs in by password. Returns false, and counts a refusal, if name or password is wrong. */
 bool gateway_users_sign_in(struct gateway *gateway, struct sherd_bytes name,
                            struct sherd_bytes password, struct gateway_login *out);
+
+/* The same, but it counts no refusal. Both leave *out alone if they return false. */
+bool gateway_users_try(struct gateway *gateway, struct sherd_bytes name,
+                       struct sherd_bytes password, struct gateway_login *out);
+
+/* Asks for a poll soon, because a client may know of a user that the gateway does not know yet. The
+ * ticket is refreshed once a poll that began after this call has ended, with or without success.
+ * The gateway must have users. */
+uint64_t gateway_users_refresh(struct gateway *gateway);
+bool gateway_users_is_refreshed(struct gateway *gateway, uint64_t ticket);
 
 /* Signs in a user whose identity was proved otherwise. Returns false if there is no such user, or
  * it is revoked. */
@@ -44,6 +55,15 @@ enum gateway_verdict gateway_users_check(struct gateway *gateway, const struct g
                                          enum sherd_role role, const char *ns,
                                          struct sherd_bytes key);
 
+/* The same for a request that names no key, or keeps to the user's prefix by itself. */
+enum gateway_verdict gateway_users_check_namespace(struct gateway *gateway,
+                                                   const struct gateway_login *login,
+                                                   enum sherd_role role, const char *ns);
+
+/* Whether the login holds and has at least this role. It counts no refusal. */
+bool gateway_users_has_role(struct gateway *gateway, const struct gateway_login *login,
+                            enum sherd_role role);
+
 /* Copies the login's record, or that of an administrator on a gateway that has no users. Returns
  * false where gateway_users_check() would say GATEWAY_SIGN_IN. */
 bool gateway_users_describe(struct gateway *gateway, const struct gateway_login *login,
@@ -51,5 +71,8 @@ bool gateway_users_describe(struct gateway *gateway, const struct gateway_login 
 
 /* Counts a refusal, and logs it at a bounded rate. `why` must hold no secret. */
 void gateway_users_note_refusal(struct gateway *gateway, const char *why);
+
+/* The refusals of this process so far. */
+uint64_t gateway_users_count_refusals(void);
 
 #endif
