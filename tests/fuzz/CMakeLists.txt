@@ -29,7 +29,8 @@ sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord)
 sherd_add_fuzz(map LINKS sherd_coord)
 sherd_add_fuzz(report LINKS sherd_coord)
 sherd_add_fuzz(keeper LINKS sherd_coord
-  SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/common/keeper_file.c)
+  SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/common/keeper_file.c
+    ${PROJECT_SOURCE_DIR}/server/common/whole_file.c)
 set(server ${PROJECT_SOURCE_DIR}/server)
 sherd_sources(lmdb_sources ${server}/store/lmdb ${server}/store/lmdb/format)
 sherd_add_fuzz(store RUNS 1000
