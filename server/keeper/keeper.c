@@ -129,7 +129,7 @@ static void connect_modules(struct sherd_keeper *k, struct sherd_sightings *sigh
         .authority = &k->authority, .peers = &k->peers, .sightings = sightings};
     k->refusals.authority = &k->authority;
     k->server = (struct sherd_keeper_server){.socket = k->socket,
-                                             .access = k->access,
+                                             .guard.access = k->access,
                                              .authority = &k->authority,
                                              .peers = &k->peers,
                                              .claims = &k->claims,

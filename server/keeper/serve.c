@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/access/roster.h"
 #include "client/base/clock.h"
 #include "client/base/log.h"
 #include "coord/base/bytes.h"
@@ -195,7 +196,8 @@ static void on_get_map(struct sherd_keeper_server *s, const struct sherd_request
 
 static void on_stats(struct sherd_keeper_server *s, const struct sherd_request *r)
 {
-    char *text = sherd_keeper_stats(s->authority, s->refusals, s->serials, s->counters);
+    char *text =
+        sherd_keeper_stats(s->authority, s->refusals, s->serials, s->counters, s->guard.access);
 
     answer(s, r, SHERD_STATS_ARE, (struct sherd_bytes){text, text ? strlen(text) : 0});
     free(text);
@@ -250,9 +252,85 @@ static void on_accept_loss(struct sherd_keeper_server *s, const struct sherd_req
     answer_plain(s, r, SHERD_ACK);
 }
 
-static void on_request(struct sherd_keeper_server *s, const struct sherd_request *r)
+static void deny(struct sherd_keeper_server *s, const struct sherd_request *r,
+                 const struct sherd_rights *rights)
 {
+    sherd_guard_note_denial(&s->guard, rights, r);
+    refuse(s, r, SHERD_REASON_DENIED);
+}
+
+static void answer_users(struct sherd_keeper_server *s, const struct sherd_request *r,
+                         const char *only)
+{
+    void *body = NULL;
+    size_t size = 0;
+
+    if (r->id == 0 || s->reply.buffer.size > SHERD_ANSWERS_BYTES_MAX ||
+        sherd_users_answer(s->guard.access->users, r, only, &body, &size) < 0)
+        s->counters->messages_dropped++;
+    else
+        answer(s, r, SHERD_USERS, (struct sherd_bytes){body, size});
+    free(body);
+}
+
+struct role_search {
+    const char *name;
+    enum sherd_role role;
+};
+
+static void note_role(void *context, const struct sherd_user *user)
+{
+    struct role_search *search = context;
+
+    if (strcmp(user->name, search->name) == 0) search->role = user->role;
+}
+
+static enum sherd_reason store_user(struct sherd_keeper_server *s,
+                                    const struct sherd_rights *rights, struct sherd_user *user)
+{
+    struct role_search before = {user->name, SHERD_ROLE_NONE};
+    enum sherd_reason reason;
+
+    sherd_users_each_key(s->guard.access->users, note_role, &before);
+    if (!sherd_rights_may_change_role(rights, before.role, user->role)) return SHERD_REASON_DENIED;
+    reason = sherd_users_store(s->guard.access->users, user, sherd_clock_wall_ms_now());
+    if (reason == SHERD_REASON_NONE)
+        log_info("keeper: %s sets the user %s: %s", rights->name[0] ? rights->name : "the operator",
+                 user->name, sherd_role_name(user->role));
+    return reason;
+}
+
+static void on_set_user(struct sherd_keeper_server *s, const struct sherd_request *r,
+                        const struct sherd_rights *rights)
+{
+    struct sherd_roster change = {0};
+    enum sherd_reason reason = SHERD_REASON_MISSING;
+    void *body = NULL;
+    size_t size = 0;
+
+    if (sherd_roster_merge(&change, r->body) >= 0 && change.count == 1)
+        reason = store_user(s, rights, change.users);
+    if (reason == SHERD_REASON_DENIED)
+        deny(s, r, rights);
+    else if (reason != SHERD_REASON_NONE)
+        refuse(s, r, reason);
+    else if (sherd_roster_encode(change.users, 1, &body, &size) == 0)
+        answer(s, r, SHERD_USERS, (struct sherd_bytes){body, size});
+    free(body);
+    sherd_roster_fini(&change);
+}
+
+static void on_request(struct sherd_keeper_server *s, const struct sherd_request *r,
+                       const struct sherd_rights *rights)
+{
+    if (sherd_rights_check(rights, &s->authority->membership.map->namespaces, r) !=
+        SHERD_PERMITTED) {
+        deny(s, r, rights);
+        return;
+    }
     switch (r->kind) {
+    case SHERD_GET_USERS: answer_users(s, r, sherd_rights_only_user(rights)); return;
+    case SHERD_SET_USER: on_set_user(s, r, rights); return;
     case SHERD_NAMESPACE: on_namespace(s, r); return;
     case SHERD_HEARTBEAT: on_heartbeat(s, r); return;
     case SHERD_STARTING:
@@ -275,6 +353,8 @@ static void on_request(struct sherd_keeper_server *s, const struct sherd_request
 
 static int serve_message(struct sherd_keeper_server *s)
 {
+    const struct sherd_map *map = s->authority->membership.map;
+    const struct sherd_rights *rights;
     struct sherd_wire_reader in;
     struct sherd_envelope e, back = sherd_keeper_peers_envelope(s->peers, SHERD_ANSWERS);
     struct sherd_request r;
@@ -284,11 +364,13 @@ static int serve_message(struct sherd_keeper_server *s)
         s->counters->bad_message++;
         return 0;
     }
-    sherd_hlc_merge(&s->peers->clock, e.clock, sherd_clock_wall_ms_now());
+    rights = sherd_guard_identify(&s->guard, &s->in, &map->namespaces, map->version);
+    if (rights->role >= SHERD_ROLE_WRITER)
+        sherd_hlc_merge(&s->peers->clock, e.clock, sherd_clock_wall_ms_now());
     back.session = e.session;
     if (sherd_router_begin(&s->reply, &back) < 0) return 0; /* asked again */
     while ((rc = sherd_wire_next_request(&in, &r)) == 0)
-        on_request(s, &r);
+        on_request(s, &r, rights);
     if (rc == -EBADMSG) s->counters->bad_message++;
     return s->reply.count > 0 ? send_reply(s) : 0;
 }

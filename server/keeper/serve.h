@@ -6,6 +6,7 @@
 #define SHERD_SERVER_KEEPER_SERVE_H
 
 #include "server/access/access.h"
+#include "server/access/guard.h"
 #include "server/common/router.h"
 #include "server/keeper/authority.h"
 #include "server/keeper/claim.h"
@@ -15,8 +16,8 @@
 
 /* Ready for use once the pointers are set and the rest is zero. */
 struct sherd_keeper_server {
-    void *socket; /* the keeper's ROUTER, borrowed */
-    struct sherd_access *access;
+    void *socket;             /* the keeper's ROUTER, borrowed */
+    struct sherd_guard guard; /* with its `access` set */
     struct sherd_keeper_authority *authority;
     struct sherd_keeper_peers *peers;
     struct sherd_keeper_claims *claims;

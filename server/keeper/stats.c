@@ -167,26 +167,30 @@ static json_t *crowded_zones_json(const struct sherd_map *map)
     return out;
 }
 
-static json_t *counters_json(const struct sherd_keeper_counters *counters)
+static json_t *counters_json(const struct sherd_keeper_counters *counters,
+                             const struct sherd_access *access)
 {
     json_t *out = json_object();
 
 #define X(name) json_object_set_new(out, #name, number(counters->name));
     SHERD_KEEPER_COUNTER_MAP(X)
 #undef X
+    json_object_set_new(out, "denied", number(atomic_load(&access->refusals.count)));
     return out;
 }
 
 char *sherd_keeper_stats(const struct sherd_keeper_authority *a,
                          const struct sherd_keeper_refusals *refusals,
                          const struct sherd_keeper_serials *serials,
-                         const struct sherd_keeper_counters *counters)
+                         const struct sherd_keeper_counters *counters,
+                         const struct sherd_access *access)
 {
     const struct sherd_map *map = a->membership.map;
     json_t *out = json_object();
     char *text;
 
     json_object_set_new(out, "cluster", hex(map->cluster));
+    json_object_set_new(out, "secure", json_boolean(access->credential != NULL));
     json_object_set_new(out, "k", number(map->namespaces.list[0].k));
     json_object_set_new(out, "m", number(map->namespaces.list[0].m));
     json_object_set_new(out, "version", number(map->version));
@@ -204,7 +208,7 @@ char *sherd_keeper_stats(const struct sherd_keeper_authority *a,
     json_object_set_new(out, "one_loss_from_lost", number(count_worn(&a->membership)));
     json_object_set_new(out, "crowded_zones", crowded_zones_json(map));
     json_object_set_new(out, "nodes", nodes_json(a, refusals, serials));
-    json_object_set_new(out, "counters", counters_json(counters));
+    json_object_set_new(out, "counters", counters_json(counters, access));
     text = json_dumps(out, JSON_COMPACT);
     json_decref(out);
     return text;

@@ -8,6 +8,7 @@
 
 #include "coord/replica/partition.h"
 #include "server/common/signals.h"
+#include "server/node/asked_keys.h"
 #include "server/node/local_clock.h"
 #include "server/node/queue.h"
 #include "server/node/stores.h"
@@ -29,6 +30,7 @@ struct sherd_work_queues {
     bool undecided_lost;          /* `undecided` lacks some entries */
     bool is_searching;            /* the background scan is looking for them */
     uint64_t lost_spans; /* bits: counters of undecided.h that have not been 0 in this search */
+    struct sherd_asked_keys asked; /* keys that clients want finished */
 };
 
 /* Limits the queues for a process of `budget_bytes`. Until then they take nothing. */

@@ -17,10 +17,13 @@
 
 #include "coord/operation/watch_origin.h"
 #include "coord/wire/wire.h"
+#include "server/access/rights.h"
 
 enum {
     SHERD_CHANGES_BYTES = 8 << 20, /* in two halves: when one is full the older one goes */
-    SHERD_CHANGES_ORIGIN_AT = 16,  /* in an answer's body */
+    SHERD_CHANGES_BLOCK_BYTES = 2 << 10,
+    SHERD_CHANGES_BLOCKS = SHERD_CHANGES_BYTES / 2 / SHERD_CHANGES_BLOCK_BYTES, /* of a half */
+    SHERD_CHANGES_ORIGIN_AT = 16, /* in an answer's body */
     SHERD_CHANGES_HEAD =
         SHERD_CHANGES_ORIGIN_AT + SHERD_WATCH_ORIGIN_BYTES, /* of an answer's body */
 };
@@ -30,6 +33,8 @@ struct sherd_changes {
     struct sherd_writer_buffer half[2]; /* items; the newer one first */
     uint64_t end;                       /* position behind the newest; 0: nobody watches */
     uint64_t asked_ms;                  /* when somebody asked last */
+    /* For each block of each half, where the item begins that holds its first byte. */
+    uint32_t item_at[2][SHERD_CHANGES_BLOCKS];
 };
 
 static inline bool sherd_changes_are_wanted(const struct sherd_changes *c) { return c->end != 0; }
@@ -45,9 +50,11 @@ void sherd_changes_reset(struct sherd_changes *c);
 void sherd_changes_tick(struct sherd_changes *c, uint64_t now_ms);
 
 /* Fills `page`, which has room for SHERD_CHANGES_HEAD and `limit` bytes, but leaves the origin to
- * the caller. Returns whether that is all there is at present. -ENOMEM: nothing can be kept. */
+ * the caller. Only keys that `rights` may see are listed. Returns whether that is all there is at
+ * present. -ENOMEM: nothing can be kept. */
 int sherd_changes_list(struct sherd_changes *c, uint64_t since, struct sherd_bytes prefix,
-                       uint32_t limit, uint64_t now_ms, struct sherd_writer_buffer *page);
+                       const struct sherd_rights *rights, uint32_t limit, uint64_t now_ms,
+                       struct sherd_writer_buffer *page);
 
 void sherd_changes_fini(struct sherd_changes *c);
 

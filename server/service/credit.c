@@ -17,7 +17,7 @@ uint64_t sherd_credit_take(struct sherd_credit *c, uint64_t id,
     return session->credit_used + c->window;
 }
 
-void sherd_credit_reserve(struct sherd_credit *c, uint64_t id, uint64_t credit,
+void sherd_credit_reserve(struct sherd_credit *c, uint64_t id, uint64_t credit, bool may_write,
                           struct sherd_router_message *in)
 {
     uint64_t used = sherd_sessions_find(c->sessions, id)->credit_used;
@@ -32,6 +32,8 @@ void sherd_credit_reserve(struct sherd_credit *c, uint64_t id, uint64_t credit,
         c->counters->bad_request++;
         return;
     }
+    /* A reader sends no shards, so its grant sets nothing aside and keeps no writer waiting. */
+    if (!may_write) wanted.bytes = 0;
     memcpy(wanted.identity, zmq_msg_data(&in->identity), size);
     wanted.identity_size = (uint8_t)size;
     sherd_grants_ask(&c->grants, &wanted);

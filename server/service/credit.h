@@ -27,7 +27,7 @@ uint64_t sherd_credit_take(struct sherd_credit *c, uint64_t id,
                            const struct sherd_router_message *in);
 
 /* Carries out a RESERVE in such a message. */
-void sherd_credit_reserve(struct sherd_credit *c, uint64_t id, uint64_t credit,
+void sherd_credit_reserve(struct sherd_credit *c, uint64_t id, uint64_t credit, bool may_write,
                           struct sherd_router_message *in);
 
 /* Sends credit to waiting sessions, in arrival order. Returns whether it may have used `router`. */

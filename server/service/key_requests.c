@@ -186,6 +186,7 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
         reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
         sherd_records_note_suspect(k->records, &key);
+    if (r->kind == SHERD_SETTLE) sherd_asked_keys_add(&k->queues->asked, r->key, &record);
     if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_budget_note_size(k->budget, r);
     env.room = has_room(k, r, &record);
     env.frees_room = !env.room && frees_room(k, r, &record);

@@ -1,5 +1,6 @@
 #include "server/service/listing.h"
 
+#include <bsd/stdlib.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -18,6 +19,7 @@ enum {
     SLICES_A_TURN = 5,
     QUEUE_VISITS_MAX = 8192,
     UNDECIDED_AGAIN_MS = 2000,
+    STAND_IN_TRIES = 32, /* for each record at which a page should end */
 };
 
 void sherd_listing_fini(struct sherd_listing *l)
@@ -112,9 +114,30 @@ static struct sherd_slice take_slice(struct sherd_listing *l)
     return slice;
 }
 
+/* Moves the reader's cursor without naming a stored key: it makes up a key whose hash lies between
+ * the two. Returns false if it finds none, which gets less likely as the gap widens. */
+static bool put_stand_in(const struct sherd_listing *l, uint64_t above, uint64_t below,
+                         struct sherd_writer_buffer *out)
+{
+    uint8_t key[2 + sizeof(uint64_t)] = {SHERD_OWN_KEY, UINT8_MAX};
+    uint64_t first = (uint64_t)arc4random() * STAND_IN_TRIES;
+
+    for (unsigned i = 0; i < STAND_IN_TRIES; i++) {
+        sherd_bytes_put_u64(key + 2, first + i);
+
+        uint64_t hash = sherd_hash_key(l->partitions->cluster, key, sizeof(key));
+
+        if (hash <= above || hash >= below) continue;
+        put_item(out, (struct sherd_bytes){key, sizeof(key)}, NULL, 0);
+        return true;
+    }
+    return false;
+}
+
 /* Appends to what *out has. */
 static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
-                      struct sherd_writer_buffer *out, struct sherd_answer *a)
+                      const struct sherd_rights *rights, struct sherd_writer_buffer *out,
+                      struct sherd_answer *a)
 {
     struct sherd_store_key cursor = {r->partition, 0, r->key}, key;
     struct sherd_record record;
@@ -125,6 +148,7 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
     bool is_busy = sherd_load_is_busy(l->load, l->clock->now_ms);
     unsigned visits = 0, visits_max = visits_max_of(r, is_busy);
     struct sherd_slice slice = take_slice(l);
+    uint64_t seen_hash; /* of the last key that the reader may see */
     int rc;
 
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
@@ -132,9 +156,12 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
     if (r->flags & SHERD_FROM_HASH) cursor.hash = r->since;
     if (r->key.size != 0)
         cursor.hash = sherd_hash_key(l->partitions->cluster, r->key.data, r->key.size);
+    seen_hash = cursor.hash;
     while ((rc = sherd_records_next(l->records, &cursor, loads, &key, &record)) == 1) {
-        bool wanted = is_wanted(r, &key, &record);
+        bool is_visible = sherd_rights_may_see(rights, key.key);
+        bool wanted = is_visible && is_wanted(r, &key, &record);
         cursor = key;
+        if (is_visible) seen_hash = key.hash;
         if (wanted) {
             if (!show(l, &key, &record)) return;
             trim_shards(&record, with_shards);
@@ -144,8 +171,9 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
         }
         if (out->size >= end) return;
         if (++visits < visits_max && !sherd_slice_is_over(slice)) continue;
+        if (!is_visible && !put_stand_in(l, seen_hash, key.hash, out)) continue;
         /* An item without entries only moves the reader's cursor. */
-        if (!wanted) put_item(out, key.key, NULL, 0);
+        if (is_visible && !wanted) put_item(out, key.key, NULL, 0);
         return;
     }
     if (rc == 0) a->flags |= SHERD_ANSWER_END;
@@ -154,7 +182,8 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
 /* Shards are not copied twice: their page is written just where it will be in the reply, once the
  * answer is added to that. */
 static void list_keys_in_place(struct sherd_listing *l, const struct sherd_request *r,
-                               struct sherd_writer_buffer *reply, struct sherd_answer *a)
+                               const struct sherd_rights *rights, struct sherd_writer_buffer *reply,
+                               struct sherd_answer *a)
 {
     size_t size = reply->size, head = sherd_wire_answer_bytes(a);
     size_t likely = (r->flags & SHERD_WITH_SHARD) ? limit_of(r) : 0; /* to grow is to copy */
@@ -164,7 +193,7 @@ static void list_keys_in_place(struct sherd_listing *l, const struct sherd_reque
         return;
     }
     reply->size += head;
-    list_keys(l, r, reply, a);
+    list_keys(l, r, rights, reply, a);
     a->body = (struct sherd_bytes){reply->data + size + head, reply->size - size - head};
     reply->size = size;
 }
@@ -285,13 +314,13 @@ static void put_origin(const struct sherd_listing *l, uint8_t *at)
     sherd_watch_origin_put(at, &origin);
 }
 
-static void list_changes(struct sherd_listing *l, const struct sherd_request *r, uint32_t limit,
-                         struct sherd_answer *a)
+static void list_changes(struct sherd_listing *l, const struct sherd_request *r,
+                         const struct sherd_rights *rights, uint32_t limit, struct sherd_answer *a)
 {
-    int rc =
-        reserve(&l->page, SHERD_CHANGES_HEAD + (size_t)limit)
-            ? sherd_changes_list(l->changes, r->since, r->body, limit, l->clock->now_ms, &l->page)
-            : -ENOMEM;
+    int rc = reserve(&l->page, SHERD_CHANGES_HEAD + (size_t)limit)
+                 ? sherd_changes_list(l->changes, r->since, r->body, rights, limit,
+                                      l->clock->now_ms, &l->page)
+                 : -ENOMEM;
 
     if (rc < 0) l->counters->no_memory++; /* an empty page, which is none of these */
     if (rc >= 0) put_origin(l, l->page.data + SHERD_CHANGES_ORIGIN_AT);
@@ -307,7 +336,8 @@ static void list_digest(struct sherd_listing *l, const struct sherd_request *r,
 }
 
 void sherd_listing_answer(struct sherd_listing *l, const struct sherd_request *r,
-                          struct sherd_writer_buffer *reply, struct sherd_answer *a)
+                          const struct sherd_rights *rights, struct sherd_writer_buffer *reply,
+                          struct sherd_answer *a)
 {
     uint32_t limit = limit_of(r);
 
@@ -316,13 +346,17 @@ void sherd_listing_answer(struct sherd_listing *l, const struct sherd_request *r
     a->epoch = r->partition < l->partitions->count ? l->partitions->states[r->partition].epoch : 0;
     switch (r->what) {
     case SHERD_LIST_KEYS:
-    case SHERD_LIST_LOCKED: list_keys_in_place(l, r, reply, a); return;
+    case SHERD_LIST_LOCKED: list_keys_in_place(l, r, rights, reply, a); return;
     case SHERD_LIST_UNDECIDED: list_queue(l, &l->queues->undecided, limit, &l->page, a); break;
     case SHERD_LIST_REPAIR: list_repair(l, r->since, limit, a); return;
+    case SHERD_LIST_ASKED:
+        a->body = sherd_asked_keys_take(&l->queues->asked);
+        a->flags |= SHERD_ANSWER_END;
+        return;
     case SHERD_LIST_DIGEST: list_digest(l, r, a); return;
     case SHERD_LIST_EVICT: list_chosen(l, &l->queues->victims, limit, a); break;
     case SHERD_LIST_SHED: list_chosen(l, &l->queues->sheds, limit, a); break;
-    case SHERD_LIST_CHANGES: list_changes(l, r, limit, a); break;
+    case SHERD_LIST_CHANGES: list_changes(l, r, rights, limit, a); break;
     case SHERD_LIST_LEFTOVERS: list_queue(l, &l->queues->chunks, limit, &l->page, a); break;
     default: list_queue(l, &l->queues->dead, limit, &l->page, a); break;
     }

@@ -45,8 +45,10 @@ void sherd_listing_fini(struct sherd_listing *l);
 static inline void sherd_listing_begin_turn(struct sherd_listing *l) { l->slices_end_us = 0; }
 
 /* Fills the answer, a PAGE. Its body lies in `l`, or behind the end of `reply`, to which the answer
- * must be added next. */
+ * must be added next. The pages that others than nodes may ask for name only keys that `rights` may
+ * see. */
 void sherd_listing_answer(struct sherd_listing *l, const struct sherd_request *r,
-                          struct sherd_writer_buffer *reply, struct sherd_answer *a);
+                          const struct sherd_rights *rights, struct sherd_writer_buffer *reply,
+                          struct sherd_answer *a);
 
 #endif

@@ -84,9 +84,9 @@ static void on_heartbeat(struct sherd_requests *q, const struct sherd_request *r
 }
 
 static void on_stats(struct sherd_requests *q, const struct sherd_request *r,
-                     struct sherd_router_reply *reply)
+                     const struct sherd_rights *rights, struct sherd_router_reply *reply)
 {
-    char *text = sherd_node_stats_json(q->stats);
+    char *text = sherd_node_stats_json(q->stats, rights);
     struct sherd_answer a = {
         .kind = SHERD_STATS_ARE, .body = {text, text ? strlen(text) : 0}
     };
@@ -95,20 +95,42 @@ static void on_stats(struct sherd_requests *q, const struct sherd_request *r,
     free(text);
 }
 
+/* A large answer that nobody gets is not made: one message could ask for gigabytes of them. */
+static bool is_answer_dropped(struct sherd_requests *q, const struct sherd_request *r,
+                              const struct sherd_router_reply *reply)
+{
+    if (r->id != 0 && reply->buffer.size <= SHERD_ANSWERS_BYTES_MAX) return false;
+    q->counters->answers_dropped++;
+    return true;
+}
+
+static void on_get_users(struct sherd_requests *q, const struct sherd_request *r,
+                         const struct sherd_rights *rights, struct sherd_router_reply *reply)
+{
+    struct sherd_answer a = {.kind = SHERD_USERS};
+    void *body = NULL;
+
+    if (is_answer_dropped(q, r, reply)) return;
+    if (sherd_users_answer(q->guard->access->users, r, sherd_rights_only_user(rights), &body,
+                           &a.body.size) < 0) {
+        q->counters->no_memory++;
+        return;
+    }
+    a.body.data = body;
+    sherd_replies_add(q->replies, r, &a, NULL, reply);
+    free(body);
+}
+
 static void on_list(struct sherd_requests *q, const struct sherd_request *r,
-                    struct sherd_router_reply *reply)
+                    const struct sherd_rights *rights, struct sherd_router_reply *reply)
 {
     struct sherd_answer a;
 
-    /* A page that nobody gets is not made: one message could ask for gigabytes of them. */
-    if (r->id == 0 || reply->buffer.size > SHERD_ANSWERS_BYTES_MAX) {
-        q->counters->answers_dropped++;
-        return;
-    }
+    if (is_answer_dropped(q, r, reply)) return;
     memset(&a, 0, offsetof(struct sherd_answer, entries));
     a.kind = SHERD_PAGE;
     a.max = SHERD_BALLOT_ZERO;
-    sherd_listing_answer(q->listing, r, &reply->buffer, &a);
+    sherd_listing_answer(q->listing, r, rights, &reply->buffer, &a);
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
 
@@ -129,7 +151,8 @@ static bool is_current(struct sherd_requests *q, const struct sherd_request *r,
     return false;
 }
 
-static void on_node_request(struct sherd_requests *q, const struct sherd_request *r, bool is_local,
+static void on_node_request(struct sherd_requests *q, const struct sherd_request *r,
+                            const struct sherd_rights *rights, bool is_local,
                             struct sherd_router_reply *reply)
 {
     struct sherd_report report;
@@ -137,7 +160,8 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     switch (r->kind) {
     case SHERD_PING: on_ping(q, r, reply); return;
     case SHERD_GET_MAP: on_get_map(q, r, reply); return;
-    case SHERD_STATS: on_stats(q, r, reply); return;
+    case SHERD_STATS: on_stats(q, r, rights, reply); return;
+    case SHERD_GET_USERS: on_get_users(q, r, rights, reply); return;
     case SHERD_HEARTBEAT:
         if (sherd_report_decode(r->body, &report) < 0) break;
         on_heartbeat(q, r, &report, reply);
@@ -168,8 +192,27 @@ static bool names_partition(const struct sherd_request *r)
            r->what == SHERD_LIST_DIGEST;
 }
 
-void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r, bool is_local,
-                          zmq_msg_t *frame, struct sherd_router_reply *reply)
+void sherd_requests_deny(struct sherd_requests *q, const struct sherd_request *r,
+                         const struct sherd_rights *rights, struct sherd_router_reply *reply)
+{
+    sherd_guard_note_denial(q->guard, rights, r);
+    sherd_replies_add_small(q->replies, r, SHERD_NACK, SHERD_REASON_DENIED, reply);
+}
+
+bool sherd_requests_admit(struct sherd_requests *q, const struct sherd_request *r,
+                          const struct sherd_rights *rights, struct sherd_router_reply *reply)
+{
+    enum sherd_permission permission = sherd_rights_check(rights, &q->partitions->namespaces, r);
+
+    if (permission == SHERD_PERMITTED) return true;
+    if (permission != SHERD_FOREIGN || is_current(q, r, reply))
+        sherd_requests_deny(q, r, rights, reply);
+    return false;
+}
+
+void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
+                          const struct sherd_rights *rights, bool is_local, zmq_msg_t *frame,
+                          struct sherd_router_reply *reply)
 {
     q->counters->requests++;
     if (!is_local && sherd_load_counts(r))
@@ -178,6 +221,7 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r, boo
     case SHERD_PREPARE:
     case SHERD_PROMISE:
     case SHERD_READ:
+    case SHERD_SETTLE:
     case SHERD_COMMIT:
     case SHERD_ABORT:
     case SHERD_FORGET:
@@ -189,13 +233,13 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r, boo
         break;
     case SHERD_LIST:
         if (names_partition(r)) {
-            if (is_current(q, r, reply)) on_list(q, r, reply);
+            if (is_current(q, r, reply)) on_list(q, r, rights, reply);
         } else if (is_local || r->what == SHERD_LIST_CHANGES) {
-            on_list(q, r, reply);
+            on_list(q, r, rights, reply);
         } else {
-            on_node_request(q, r, is_local, reply); /* refused there */
+            on_node_request(q, r, rights, is_local, reply); /* refused there */
         }
         break;
-    default: on_node_request(q, r, is_local, reply); break;
+    default: on_node_request(q, r, rights, is_local, reply); break;
     }
 }

@@ -7,6 +7,7 @@
 #define SHERD_SERVER_SERVICE_REQUESTS_H
 
 #include "coord/replica/partition.h"
+#include "server/access/guard.h"
 #include "server/cache/caches.h"
 #include "server/common/signals.h"
 #include "server/node/counters.h"
@@ -21,6 +22,7 @@
 struct sherd_requests {
     const struct sherd_local_clock *clock;
     const struct sherd_node_stats *stats;
+    struct sherd_guard *guard;
     struct sherd_partitions *partitions;
     struct sherd_metadata *metadata;
     struct sherd_caches *caches;
@@ -32,10 +34,20 @@ struct sherd_requests {
     struct sherd_signals *signals;
 };
 
-/* Serves one request that went through sherd_key_requests_locate(). `is_local`: it came from this
+/* Answers a request with DENIED, and counts it. */
+void sherd_requests_deny(struct sherd_requests *q, const struct sherd_request *r,
+                         const struct sherd_rights *rights, struct sherd_router_reply *reply);
+
+/* Whether the sender may make a request that went through sherd_key_requests_locate(). If not, the
+ * request has been answered, and nothing else may be done for it. */
+bool sherd_requests_admit(struct sherd_requests *q, const struct sherd_request *r,
+                          const struct sherd_rights *rights, struct sherd_router_reply *reply);
+
+/* Serves one request that was admitted. `is_local`: it came from this
  * node's background thread. `frame` is the frame of its shard, or NULL; it is moved from if kept.
  */
-void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r, bool is_local,
-                          zmq_msg_t *frame, struct sherd_router_reply *reply);
+void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
+                          const struct sherd_rights *rights, bool is_local, zmq_msg_t *frame,
+                          struct sherd_router_reply *reply);
 
 #endif

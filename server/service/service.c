@@ -9,6 +9,7 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "coord/base/bytes.h"
 #include "server/node/local_node.h"
 #include "server/node/rollback.h"
 #include "server/service/credit.h"
@@ -49,6 +50,7 @@ struct sherd_service {
     struct sherd_signals *signals;
 
     /* The modules. Each calls only those before it. */
+    struct sherd_guard guard;
     struct sherd_local_node node;
     struct sherd_budget budget;
     struct sherd_caches caches;
@@ -165,6 +167,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
     };
     s->stats = (struct sherd_node_stats){
         .conf = conf,
+        .access = s->access,
         .progress = progress,
         .signals = signals,
         .clock = &s->node.clock,
@@ -196,6 +199,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
     s->requests = (struct sherd_requests){
         .clock = &s->node.clock,
         .stats = &s->stats,
+        .guard = &s->guard,
         .partitions = &s->node.partitions,
         .metadata = &s->node.metadata,
         .caches = &s->caches,
@@ -243,7 +247,7 @@ int sherd_service_open(const struct sherd_conf *conf, struct sherd_access *acces
         return -ENOMEM;
     }
     s->conf = conf;
-    s->access = access;
+    s->access = s->guard.access = access;
     s->signals = signals;
     s->epoll = -1;
     sherd_local_node_init(&s->node, conf, incarnation, signals);
@@ -326,20 +330,22 @@ static bool needs_incarnation(const struct sherd_request *r)
 }
 
 static void serve_record(struct sherd_service *s, struct sherd_request *r,
-                         const struct sherd_envelope *e, bool is_local,
-                         struct sherd_router_reply *reply)
+                         const struct sherd_envelope *e, const struct sherd_rights *rights,
+                         bool is_local, struct sherd_router_reply *reply)
 {
+    if (!sherd_requests_admit(&s->requests, r, rights, reply)) return;
     if (e->incarnation == 0 && needs_incarnation(r))
         s->node.counters.bad_request++;
     else if (r->kind == SHERD_RESERVE && !is_local)
-        sherd_credit_reserve(&s->credit, e->session, r->since, &s->in);
+        sherd_credit_reserve(&s->credit, e->session, r->since, rights->role >= SHERD_ROLE_WRITER,
+                             &s->in);
     else
-        sherd_requests_serve(&s->requests, r, is_local, frame_of(s, r), reply);
+        sherd_requests_serve(&s->requests, r, rights, is_local, frame_of(s, r), reply);
 }
 
 static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
-                          const struct sherd_envelope *e, bool is_local,
-                          struct sherd_router_reply *reply)
+                          const struct sherd_envelope *e, const struct sherd_rights *rights,
+                          bool is_local, struct sherd_router_reply *reply)
 {
     struct sherd_request group[SHERD_SERVICE_GROUP];
     int rc = 0;
@@ -351,9 +357,45 @@ static void serve_records(struct sherd_service *s, struct sherd_wire_reader *in,
             count++;
         sherd_key_requests_locate(&s->keys, group, count, reply);
         for (size_t i = 0; i < count; i++)
-            serve_record(s, &group[i], e, is_local, reply);
+            serve_record(s, &group[i], e, rights, is_local, reply);
     }
     if (rc == -EBADMSG) s->node.counters.bad_message++;
+}
+
+/* Of a sender who is not revoked. Only writers make ballots, so only they move the node's clock. */
+static void serve_session(struct sherd_service *s, struct sherd_wire_reader *in,
+                          const struct sherd_envelope *e, const struct sherd_rights *rights,
+                          bool is_local, struct sherd_router_reply *reply)
+{
+    struct sherd_bytes_reader key =
+        sherd_bytes_read((struct sherd_bytes){rights->public_key, sizeof(rights->public_key)});
+    uint64_t owner = sherd_bytes_take_u64(&key), credit = 0;
+    enum sherd_session_verdict verdict = SHERD_SESSION_UNKNOWN;
+
+    if (rights->role >= SHERD_ROLE_WRITER)
+        sherd_hlc_merge(&s->node.clock.hlc, e->clock, s->node.clock.wall_ms);
+    if (!is_for_another_life(s, e))
+        verdict = sherd_sessions_check_for(&s->sessions, owner, e->session, e->number);
+    if (verdict == SHERD_SESSION_TAKE && !is_local)
+        credit = sherd_credit_take(&s->credit, e->session, &s->in);
+    if (!sherd_replies_begin(&s->replies, reply, e->session, credit)) return;
+    switch (verdict) {
+    case SHERD_SESSION_REPEAT: s->node.counters.repeated++; break;
+    case SHERD_SESSION_UNKNOWN: refuse_session(s, in, reply); break;
+    case SHERD_SESSION_TAKE: serve_records(s, in, e, rights, is_local, reply); break;
+    }
+}
+
+/* A revoked sender gets no session and no credit, and moves no clock. */
+static void deny_message(struct sherd_service *s, struct sherd_wire_reader *in,
+                         const struct sherd_envelope *e, const struct sherd_rights *rights,
+                         struct sherd_router_reply *reply)
+{
+    struct sherd_request r;
+
+    if (!sherd_replies_begin(&s->replies, reply, e->session, 0)) return;
+    while (sherd_wire_next_request(in, &r) == 0)
+        sherd_requests_deny(&s->requests, &r, rights, reply);
 }
 
 /* Serves the message in s->in; its answers wait in s->pending until the store is synced. */
@@ -362,26 +404,22 @@ static void serve_message(struct sherd_service *s, void *socket)
     struct sherd_pending_reply *pending = &s->pending[s->reply_count];
     struct sherd_wire_reader in;
     struct sherd_envelope e;
-    enum sherd_session_verdict verdict = SHERD_SESSION_UNKNOWN;
+    const struct sherd_rights *rights = &sherd_all_rights;
     bool is_local = socket == s->inproc.router;
-    uint64_t credit = 0;
 
     s->node.counters.messages++;
     if (sherd_wire_open(&in, s->in.views, s->in.frame_count, &e) < 0 || e.type != SHERD_REQUESTS) {
         s->node.counters.bad_message++;
         return;
     }
-    sherd_hlc_merge(&s->node.clock.hlc, e.clock, s->node.clock.wall_ms);
-    if (!is_for_another_life(s, &e))
-        verdict = sherd_sessions_check(&s->sessions, e.session, e.number);
-    if (verdict == SHERD_SESSION_TAKE && !is_local)
-        credit = sherd_credit_take(&s->credit, e.session, &s->in);
-    if (!sherd_replies_begin(&s->replies, &pending->reply, e.session, credit)) return;
-    switch (verdict) {
-    case SHERD_SESSION_REPEAT: s->node.counters.repeated++; break;
-    case SHERD_SESSION_UNKNOWN: refuse_session(s, &in, &pending->reply); break;
-    case SHERD_SESSION_TAKE: serve_records(s, &in, &e, is_local, &pending->reply); break;
-    }
+    if (!is_local)
+        rights = sherd_guard_identify(&s->guard, &s->in, &s->node.partitions.namespaces,
+                                      s->node.partitions.hash);
+    pending->reply.count = 0; /* in case there is no memory to begin it */
+    if (rights->role == SHERD_ROLE_NONE)
+        deny_message(s, &in, &e, rights, &pending->reply);
+    else
+        serve_session(s, &in, &e, rights, is_local, &pending->reply);
     if (pending->reply.count == 0) return;
     pending->socket = socket;
     zmq_msg_init(&pending->identity);

@@ -24,6 +24,18 @@ enum sherd_session_verdict sherd_sessions_check(struct sherd_sessions *s, uint64
     return SHERD_SESSION_TAKE;
 }
 
+enum sherd_session_verdict sherd_sessions_check_for(struct sherd_sessions *s, uint64_t owner,
+                                                    uint64_t id, uint64_t number)
+{
+    const struct sherd_session *known = sherd_sessions_find(s, id);
+    enum sherd_session_verdict verdict;
+
+    if (known && known->owner != owner) return SHERD_SESSION_UNKNOWN;
+    verdict = sherd_sessions_check(s, id, number);
+    if (!known && verdict == SHERD_SESSION_TAKE) sherd_sessions_find(s, id)->owner = owner;
+    return verdict;
+}
+
 struct sherd_session *sherd_sessions_find(struct sherd_sessions *s, uint64_t id)
 {
     struct sherd_session *set = s->sets[id % SHERD_SESSION_SETS];

@@ -1,7 +1,8 @@
 /* sessions.h - at most once: the last message number of each session (PROTOCOL 2).
  *
  * Bounded: 4096 sessions in sets of four, the one used longest ago makes room. A session that was
- * forgotten is refused, and its client begins a new one. */
+ * forgotten is refused, and its client begins a new one. A session belongs to the user who began
+ * it, so nobody can use up the numbers or the credit of another. */
 #ifndef SHERD_SERVER_SERVICE_SESSIONS_H
 #define SHERD_SERVER_SERVICE_SESSIONS_H
 
@@ -14,6 +15,7 @@ struct sherd_sessions {
     uint64_t clock; /* of use, for eviction */
     struct sherd_session {
         uint64_t id, last_number, used;
+        uint64_t owner;
         uint64_t credit_used, granted_ms; /* granted_ms 0: it has used its last grant */
         bool is_tardy;                    /* grants.h */
     } sets[SHERD_SESSION_SETS][SHERD_SESSION_WAYS];
@@ -27,6 +29,11 @@ enum sherd_session_verdict {
 
 enum sherd_session_verdict sherd_sessions_check(struct sherd_sessions *s, uint64_t id,
                                                 uint64_t number);
+
+/* The same, for the user whom `owner` stands for. The session of another user is unknown, and is
+ * left as it is. */
+enum sherd_session_verdict sherd_sessions_check_for(struct sherd_sessions *s, uint64_t owner,
+                                                    uint64_t id, uint64_t number);
 
 /* NULL: it is not known. */
 struct sherd_session *sherd_sessions_find(struct sherd_sessions *s, uint64_t id);

@@ -59,25 +59,28 @@ static json_t *key_json(const uint8_t *key, size_t size)
     return json_string(hexed);
 }
 
-static json_t *keys_json(const struct sherd_last_keys *last)
+static json_t *keys_json(const struct sherd_last_keys *last, const struct sherd_rights *rights)
 {
     json_t *keys = json_array();
 
     for (unsigned i = 0; i < SHERD_LAST_KEYS; i++)
-        if (last->size[i] != 0) json_array_append_new(keys, key_json(last->key[i], last->size[i]));
+        if (last->size[i] != 0 &&
+            sherd_rights_may_see(rights, (struct sherd_bytes){last->key[i], last->size[i]}))
+            json_array_append_new(keys, key_json(last->key[i], last->size[i]));
     return keys;
 }
 
-static json_t *damaged_json(const struct sherd_damage *d)
+static json_t *damaged_json(const struct sherd_damage *d, const struct sherd_rights *rights)
 {
     return json_pack("{s:o,s:o,s:o}", "shards", number(d->shards), "partitions",
-                     number(d->partitions), "keys", keys_json(&d->keys));
+                     number(d->partitions), "keys", keys_json(&d->keys, rights));
 }
 
-static json_t *suspect_json(const struct sherd_suspicion *suspicion)
+static json_t *suspect_json(const struct sherd_suspicion *suspicion,
+                            const struct sherd_rights *rights)
 {
     return json_pack("{s:o,s:o}", "reports", number(suspicion->reports), "keys",
-                     keys_json(&suspicion->keys));
+                     keys_json(&suspicion->keys, rights));
 }
 
 enum { SMALL_KEY_BYTES = 16, SMALL_SHARD_BYTES = 1024 };
@@ -99,7 +102,7 @@ static json_t *memory_tier_json(const struct sherd_node_stats *s)
                      number(stats.bytes_max), "keys", number(stats.keys), "full", is_full(store));
 }
 
-static json_t *store_json(const struct sherd_node_stats *s)
+static json_t *store_json(const struct sherd_node_stats *s, const struct sherd_rights *rights)
 {
     struct sherd_store_stats stats;
     int fault = sherd_metadata_refusal(s->metadata);
@@ -110,8 +113,8 @@ static json_t *store_json(const struct sherd_node_stats *s)
         "{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "memory",
         memory_tier_json(s), "kind", s->conf->store, "deleted", s->stores->main->is_deleted, "full",
         is_full(s->stores->main), "fault", fault ? json_string(strerror(-fault)) : json_null(),
-        "damaged", damaged_json(&s->records->damage), "suspect",
-        suspect_json(&s->records->suspicion), "bytes", number(stats.bytes), "bytes_max",
+        "damaged", damaged_json(&s->records->damage, rights), "suspect",
+        suspect_json(&s->records->suspicion, rights), "bytes", number(stats.bytes), "bytes_max",
         number(stats.bytes_max), "keys", number(stats.keys), "shards", number(stats.shards),
         "shard_bytes", number(stats.shard_bytes), "undecided", number(stats.undecided),
         "tombstones", number(stats.tombstones), "lost", number(stats.lost));
@@ -124,6 +127,7 @@ static json_t *counters_json(const struct sherd_node_stats *s)
 #define X(name) json_object_set_new(refused, #name, number(s->counters->name));
     SHERD_COUNTER_MAP(X)
 #undef X
+    json_object_set_new(refused, "denied", number(atomic_load(&s->access->refusals.count)));
     return json_pack("{s:o,s:o,s:o,s:o,s:o}", "requests", number(s->counters->requests), "messages",
                      number(s->counters->messages), "bytes_in", number(s->counters->bytes_in),
                      "bytes_out", number(s->counters->bytes_out), "refused", refused);
@@ -202,7 +206,7 @@ static json_t *unreached_json(const struct sherd_node_stats *s)
     return nodes;
 }
 
-char *sherd_node_stats_json(const struct sherd_node_stats *s)
+char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd_rights *rights)
 {
     uint64_t keeper_ms = atomic_load(&s->progress->keeper_heard_ms);
     json_t *out = json_object();
@@ -211,13 +215,14 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s)
     json_object_set_new(out, "node", number(s->partitions->node));
     json_object_set_new(out, "incarnation", hex(s->partitions->incarnation));
     json_object_set_new(out, "cluster", hex(s->partitions->cluster));
+    json_object_set_new(out, "secure", json_boolean(s->access->credential != NULL));
     json_object_set_new(out, "map_version", number(s->partitions->version));
     json_object_set_new(out, "live", number(s->partitions->live));
     json_object_set_new(out, "uptime_ms", number(s->clock->now_ms - s->clock->started_ms));
     json_object_set_new(out, "wall_ms", number(s->clock->wall_ms));
     json_object_set_new(out, "cpu_us", number(cpu_us()));
     json_object_set_new(out, "partitions", partitions_json(s));
-    json_object_set_new(out, "store", store_json(s));
+    json_object_set_new(out, "store", store_json(s, rights));
     json_object_set_new(
         out, "unconfirmed",
         json_boolean(s->metadata->serial.is_unconfirmed && s->partitions->version != 0));

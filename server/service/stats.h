@@ -5,6 +5,8 @@
 
 #include "client/base/conf.h"
 #include "coord/replica/partition.h"
+#include "server/access/access.h"
+#include "server/access/rights.h"
 #include "server/common/progress.h"
 #include "server/common/signals.h"
 #include "server/node/counters.h"
@@ -17,6 +19,7 @@
 
 struct sherd_node_stats {
     const struct sherd_conf *conf;
+    const struct sherd_access *access;
     const struct sherd_progress *progress;
     const struct sherd_signals *signals;
     const struct sherd_local_clock *clock;
@@ -29,7 +32,7 @@ struct sherd_node_stats {
     const struct sherd_counters *counters;
 };
 
-/* JSON text, for free(); NULL: no memory. */
-char *sherd_node_stats_json(const struct sherd_node_stats *s);
+/* JSON text, for free(); NULL: no memory. It names only keys that `rights` may see. */
+char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd_rights *rights);
 
 #endif

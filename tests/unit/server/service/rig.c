@@ -6,6 +6,7 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
                           struct sherd_signals *signals)
 {
     static const struct sherd_progress no_progress;
+    static const struct sherd_access no_keys;
 
     s->replies = (struct sherd_replies){
         .partitions = &s->node.partitions,
@@ -27,6 +28,7 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
     };
     s->stats = (struct sherd_node_stats){
         .conf = conf,
+        .access = &no_keys,
         .progress = &no_progress,
         .signals = signals,
         .clock = &s->node.clock,

@@ -48,7 +48,7 @@ static unsigned list(uint64_t since, const char *prefix, uint64_t now_ms, uint64
 
     page = (struct sherd_writer_buffer){room, 0, sizeof(room)};
     assert_true(sherd_changes_list(&changes, since, (struct sherd_bytes){prefix, strlen(prefix)},
-                                   PAGE, now_ms, &page) >= 0);
+                                   &sherd_all_rights, PAGE, now_ms, &page) >= 0);
     in = sherd_bytes_read((struct sherd_bytes){page.data, page.size});
     from = sherd_bytes_take_u64(&in);
     next = sherd_bytes_take_u64(&in);

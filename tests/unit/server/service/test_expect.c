@@ -63,7 +63,7 @@ static void the_first_map_may_come_in_the_same_message(void **state)
     s->node.partitions.cluster = 0;
     sherd_key_requests_locate(&s->keys, &r, 1, &reply);
     s->node.partitions.cluster = CLUSTER;
-    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     sherd_router_reply_fini(&reply);
     assert_int_equal(held().count, 1);
 }

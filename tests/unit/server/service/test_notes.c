@@ -77,7 +77,7 @@ static void serve(struct sherd_request r, bool is_local)
 
     r.shard_frame = -1;
     sherd_key_requests_locate(&s->keys, &r, 1, &reply);
-    sherd_requests_serve(&s->requests, &r, is_local, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, &sherd_all_rights, is_local, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }
 

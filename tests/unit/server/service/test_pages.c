@@ -34,7 +34,7 @@ static void shards_that_fit_no_message_are_left_out(void **state)
     for (unsigned i = 0; i < SHERD_ENTRIES_MAX; i++)
         prepare_largest(1000 - i);
     assert_int_equal(held().count, SHERD_ENTRIES_MAX);
-    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     assert_int_equal(reply.count, 1);
     assert_in_range(reply.buffer.size, SHERD_ENTRIES_MAX * sizeof(struct sherd_ballot), 4096);
     sherd_router_reply_fini(&reply);
@@ -49,10 +49,10 @@ static void a_page_that_nobody_gets_is_not_made(void **state)
     (void)state;
     unanswered.id = 0;
     serve(request_of(SHERD_PREPARE, 0));
-    sherd_requests_serve(&s->requests, &unanswered, false, NULL, &reply);
-    sherd_requests_serve(&s->requests, &r, false, NULL, &full);
+    sherd_requests_serve(&s->requests, &unanswered, &sherd_all_rights, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &full);
     assert_false(held().entries[0].shown);
-    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     assert_true(held().entries[0].shown);
     sherd_router_reply_fini(&reply);
     sherd_router_reply_fini(&full);

@@ -168,7 +168,8 @@ static void list_undecided(struct rig *service)
     const struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_UNDECIDED};
     struct sherd_answer a = {.kind = SHERD_PAGE};
 
-    sherd_listing_answer(&service->listing, &r, &(struct sherd_writer_buffer){0}, &a);
+    sherd_listing_answer(&service->listing, &r, &sherd_all_rights, &(struct sherd_writer_buffer){0},
+                         &a);
     assert_false(a.flags & SHERD_ANSWER_END);
 }
 
@@ -186,7 +187,8 @@ static void digest_a_part(struct rig *service)
     struct sherd_answer a = {.kind = SHERD_PAGE};
     struct sherd_digest digest = {0};
 
-    sherd_listing_answer(&service->listing, &r, &(struct sherd_writer_buffer){0}, &a);
+    sherd_listing_answer(&service->listing, &r, &sherd_all_rights, &(struct sherd_writer_buffer){0},
+                         &a);
     assert_true(sherd_digest_decode(a.body, &digest));
     assert_true(digest.records > 0 && digest.last != UINT64_MAX);
 }

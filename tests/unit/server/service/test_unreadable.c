@@ -107,7 +107,7 @@ static void repairs_of_one_message_have_only_so_much_loaded(void **state)
     answered = (struct sherd_answer){0};
     r.id = 1;
     sherd_key_requests_locate(&s->keys, &r, 1, &reply);
-    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     assert_int_equal(s->node.counters.reply_full, 1);
     assert_int_equal(answered.kind, 0); /* a NACK would be taken for a full store */
 }

@@ -128,7 +128,7 @@ static size_t list_repair(uint64_t arrived)
     struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_REPAIR, .since = arrived};
     struct sherd_answer a = {0};
 
-    sherd_listing_answer(&s->listing, &r, NULL, &a);
+    sherd_listing_answer(&s->listing, &r, &sherd_all_rights, NULL, &a);
     return a.body.size;
 }
 
@@ -138,7 +138,7 @@ static void sweep_after(uint64_t ms)
     struct sherd_answer a = {0};
 
     s->node.clock.now_ms += ms;
-    sherd_listing_answer(&s->listing, &r, NULL, &a);
+    sherd_listing_answer(&s->listing, &r, &sherd_all_rights, NULL, &a);
 }
 
 static void an_entry_is_overdue_from_its_sweep_until_it_is_decided(void **state)
@@ -428,7 +428,7 @@ static struct sherd_digest digest_in(uint64_t first, const struct sherd_digest_r
     uint8_t body[SHERD_DIGEST_RANGE_BYTES];
 
     if (range) r.body = (struct sherd_bytes){body, sherd_digest_range_encode(range, body)};
-    sherd_listing_answer(&s->listing, &r, NULL, &a);
+    sherd_listing_answer(&s->listing, &r, &sherd_all_rights, NULL, &a);
     assert_true(sherd_digest_decode(a.body, &out));
     return out;
 }
@@ -524,7 +524,7 @@ static void stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal(void **stat
     (void)state;
     memcpy(s->node.records.damage.keys.key[0], "a\0b", 3);
     s->node.records.damage.keys.size[0] = 3;
-    text = sherd_node_stats_json(&s->stats);
+    text = sherd_node_stats_json(&s->stats, &sherd_all_rights);
     assert_non_null(strstr(text, "\"0x610062\""));
     free(text);
 }
@@ -544,7 +544,7 @@ static void a_suspected_shard_is_named_and_kept(void **state)
     serve(r);
     r.key = (struct sherd_bytes){"none", 4};
     serve(r);
-    text = sherd_node_stats_json(&s->stats);
+    text = sherd_node_stats_json(&s->stats, &sherd_all_rights);
     assert_non_null(strstr(text, "\"suspect\":{\"reports\":2,\"keys\":[\"k\"]}"));
     free(text);
     assert_true(held().entries[0].has_shard);

@@ -67,7 +67,7 @@ void serve_as_it_is(struct sherd_request r)
     struct sherd_router_reply reply = {0};
 
     sherd_key_requests_locate(&s->keys, &r, 1, &reply);
-    sherd_requests_serve(&s->requests, &r, false, NULL, &reply);
+    sherd_requests_serve(&s->requests, &r, &sherd_all_rights, false, NULL, &reply);
     sherd_router_reply_fini(&reply);
 }
 
@@ -106,7 +106,7 @@ struct sherd_answer list(uint16_t records, unsigned *keys)
     struct sherd_bytes key;
     size_t at = 0;
 
-    sherd_listing_answer(&s->listing, &r, &reply, &a);
+    sherd_listing_answer(&s->listing, &r, &sherd_all_rights, &reply, &a);
     *keys = 0;
     while (sherd_wire_next_item(a.body, &at, &key, a.entries, &a.entry_count) == 0)
         ++*keys;

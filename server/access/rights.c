@@ -1,0 +1,200 @@
+#include "server/access/rights.h"
+
+#include <string.h>
+
+#include "coord/base/client_id.h"
+#include "coord/map/decision.h"
+#include "coord/operation/chunk.h"
+
+const struct sherd_rights sherd_all_rights = {.role = SHERD_ROLE_NODE};
+
+/* What a request touches. */
+enum scope {
+    SERVER,     /* no namespace in particular */
+    KEY_READ,   /* it reads its key */
+    KEY_WRITE,  /* it changes what is stored under its key */
+    PARTITION,  /* it lists the partition that it names */
+    KEY_PREFIX, /* it lists the keys that begin with its body */
+};
+
+struct rule {
+    const char *name;     /* NULL: there is no such rule */
+    enum sherd_role role; /* the least */
+    enum scope scope;
+    uint8_t node_flags; /* that only nodes may set */
+};
+
+static const struct rule requests[] = {
+    [SHERD_READ] = {"READ",        SHERD_ROLE_READER, KEY_READ,  0},
+    [SHERD_SETTLE] = {"SETTLE",      SHERD_ROLE_READER, KEY_WRITE, 0},
+    [SHERD_PING] = {"PING",        SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_GET_MAP] = {"GET_MAP",     SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_STATS] = {"STATS",       SHERD_ROLE_READER, SERVER,    0},
+    [SHERD_GET_USERS] = {"GET_USERS",   SHERD_ROLE_READER, SERVER,    0},
+ /* A batch of reads with long keys needs credit too. */
+    [SHERD_RESERVE] = {"RESERVE",     SHERD_ROLE_READER, SERVER,    0},
+
+    [SHERD_PREPARE] = {"PREPARE",     SHERD_ROLE_WRITER, KEY_WRITE, 0},
+    [SHERD_PROMISE] = {"PROMISE",     SHERD_ROLE_WRITER, KEY_WRITE, 0},
+    [SHERD_COMMIT] = {"COMMIT",      SHERD_ROLE_WRITER, KEY_WRITE, 0},
+    [SHERD_ABORT] = {"ABORT",       SHERD_ROLE_WRITER, KEY_WRITE, 0},
+
+    [SHERD_RECOVER] = {"RECOVER",     SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_ACCEPT_LOSS] = {"ACCEPT_LOSS", SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_NAMESPACE] = {"NAMESPACE",   SHERD_ROLE_ADMIN,  SERVER,    0},
+    [SHERD_SET_USER] = {"SET_USER",    SHERD_ROLE_ADMIN,  SERVER,    0},
+
+    [SHERD_FORGET] = {"FORGET",      SHERD_ROLE_NODE,   KEY_WRITE, 0},
+    [SHERD_INSERT] = {"INSERT",      SHERD_ROLE_NODE,   KEY_WRITE, 0},
+    [SHERD_SHED] = {"SHED",        SHERD_ROLE_NODE,   KEY_WRITE, 0},
+    [SHERD_DISCARD] = {"DISCARD",     SHERD_ROLE_NODE,   KEY_WRITE, 0},
+    [SHERD_SEAL] = {"SEAL",        SHERD_ROLE_NODE,   SERVER,    0},
+    [SHERD_LIVE] = {"LIVE",        SHERD_ROLE_NODE,   SERVER,    0},
+    [SHERD_HEARTBEAT] = {"HEARTBEAT",   SHERD_ROLE_NODE,   SERVER,    0},
+    [SHERD_STARTING] = {"STARTING",    SHERD_ROLE_NODE,   SERVER,    0},
+};
+
+static const struct rule listings[] = {
+    [SHERD_LIST_KEYS] = {"LIST KEYS",      SHERD_ROLE_READER, PARTITION,  SHERD_SALVAGING},
+    [SHERD_LIST_LOCKED] = {"LIST LOCKED",    SHERD_ROLE_READER, PARTITION,  SHERD_SALVAGING},
+    [SHERD_LIST_CHANGES] = {"LIST CHANGES",   SHERD_ROLE_READER, KEY_PREFIX, SHERD_SALVAGING},
+
+    [SHERD_LIST_DIGEST] = {"LIST DIGEST",    SHERD_ROLE_NODE,   PARTITION,  0              },
+    [SHERD_LIST_UNDECIDED] = {"LIST UNDECIDED", SHERD_ROLE_NODE,   SERVER,     0              },
+    [SHERD_LIST_ASKED] = {"LIST ASKED",     SHERD_ROLE_NODE,   SERVER,     0              },
+    [SHERD_LIST_REPAIR] = {"LIST REPAIR",    SHERD_ROLE_NODE,   SERVER,     0              },
+    [SHERD_LIST_DEAD] = {"LIST DEAD",      SHERD_ROLE_NODE,   SERVER,     0              },
+    [SHERD_LIST_LEFTOVERS] = {"LIST LEFTOVERS", SHERD_ROLE_NODE,   SERVER,     0              },
+    [SHERD_LIST_EVICT] = {"LIST EVICT",     SHERD_ROLE_NODE,   SERVER,     0              },
+    [SHERD_LIST_SHED] = {"LIST SHED",      SHERD_ROLE_NODE,   SERVER,     0              },
+};
+
+static const struct rule *rule_of(const struct sherd_request *r)
+{
+    static const struct rule none;
+
+    if (r->kind == SHERD_LIST)
+        return r->what < sizeof(listings) / sizeof(*listings) ? &listings[r->what] : &none;
+    return r->kind < sizeof(requests) / sizeof(*requests) ? &requests[r->kind] : &none;
+}
+
+const char *sherd_rights_request_name(const struct sherd_request *r)
+{
+    const char *name = rule_of(r)->name;
+
+    return name ? name : "an unknown request";
+}
+
+void sherd_rights_init(struct sherd_rights *rights, const struct sherd_user *user,
+                       const struct sherd_namespaces *namespaces)
+{
+    /* Only gateways enforce a prefix, so such a user has no rights on the native port. */
+    *rights = (struct sherd_rights){.role = user->prefix[0] ? SHERD_ROLE_NONE : user->role,
+                                    .is_limited = user->ns_count != 0};
+    memcpy(rights->public_key, user->public_key, sizeof(rights->public_key));
+    memcpy(rights->name, user->name, sizeof(rights->name));
+    for (uint16_t i = 0; i < namespaces->count; i++) {
+        const struct sherd_namespace *ns = &namespaces->list[i];
+
+        if (ns->k != 0 && sherd_user_may(user, SHERD_ROLE_READER, ns->name))
+            rights->ns[rights->ns_count++] = ns->id;
+    }
+}
+
+_Static_assert((int)SHERD_NAMESPACES_MAX <= (int)SHERD_USER_NS_MAX, "`ns` can hold all of a map");
+
+static bool has_namespace(const struct sherd_rights *rights, uint16_t id)
+{
+    if (!rights->is_limited) return true;
+    for (uint8_t i = 0; i < rights->ns_count; i++)
+        if (rights->ns[i] == id) return true;
+    return false;
+}
+
+static bool is_callers_key(struct sherd_bytes key)
+{
+    return key.size > 0 && key.size <= SHERD_KEY_MAX && *(const uint8_t *)key.data != SHERD_OWN_KEY;
+}
+
+/* Whether the key is one that the library makes for a value. Any other could hide a second prefix,
+ * which the background would follow with the rights of a node. */
+static bool is_values_key(struct sherd_bytes key)
+{
+    struct sherd_bytes within = sherd_key_within(key);
+    struct sherd_chunk chunk;
+
+    return is_callers_key(within) ||
+           (sherd_chunk_parse(within, &chunk) && is_callers_key(chunk.owner));
+}
+
+/* Everybody who meets a transaction's write must learn its outcome, which the metadata of its
+ * decision record tell. The shards name its keys. */
+static bool may_use_decision(const struct sherd_rights *rights, const struct sherd_request *r,
+                             enum scope scope, struct sherd_ballot transaction)
+{
+    if (scope == KEY_READ && !(r->flags & (SHERD_WITH_SHARD | SHERD_SUSPECT))) return true;
+    if (rights->role < SHERD_ROLE_WRITER) return false;
+    return !rights->is_limited ||
+           sherd_client_id_belongs_to(transaction.client, rights->public_key);
+}
+
+static enum sherd_permission check_key(const struct sherd_rights *rights,
+                                       const struct sherd_request *r, enum scope scope)
+{
+    struct sherd_ballot transaction;
+
+    if (is_values_key(r->key))
+        return has_namespace(rights, sherd_key_namespace(r->key)) ? SHERD_PERMITTED : SHERD_FOREIGN;
+    if (sherd_decision_parse(r->key, &transaction) &&
+        may_use_decision(rights, r, scope, transaction))
+        return SHERD_PERMITTED;
+    return SHERD_FORBIDDEN;
+}
+
+static enum sherd_permission check_partition(const struct sherd_rights *rights,
+                                             const struct sherd_namespaces *namespaces,
+                                             uint16_t partition)
+{
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(namespaces, partition);
+
+    return !rights->is_limited || (ns && has_namespace(rights, ns->id)) ? SHERD_PERMITTED
+                                                                        : SHERD_FOREIGN;
+}
+
+/* A namespace that the map lacks may be a new one of this user. That is safe to permit, because
+ * each key of a page must also pass sherd_rights_may_see(). */
+static enum sherd_permission check_prefix(const struct sherd_rights *rights,
+                                          const struct sherd_namespaces *namespaces,
+                                          struct sherd_bytes prefix)
+{
+    const struct sherd_namespace *ns = sherd_namespaces_of_key(namespaces, prefix);
+
+    return !ns || has_namespace(rights, ns->id) ? SHERD_PERMITTED : SHERD_FORBIDDEN;
+}
+
+enum sherd_permission sherd_rights_check(const struct sherd_rights *rights,
+                                         const struct sherd_namespaces *namespaces,
+                                         const struct sherd_request *r)
+{
+    const struct rule *rule = rule_of(r);
+
+    if (rights == &sherd_all_rights) return SHERD_PERMITTED;
+    if (!rule->name || rights->role < rule->role) return SHERD_FORBIDDEN;
+    if (rights->role == SHERD_ROLE_NODE) return SHERD_PERMITTED;
+    if (r->flags & rule->node_flags) return SHERD_FORBIDDEN;
+    switch (rule->scope) {
+    case SERVER: return SHERD_PERMITTED;
+    case KEY_READ:
+    case KEY_WRITE: return check_key(rights, r, rule->scope);
+    case PARTITION: return check_partition(rights, namespaces, r->partition);
+    case KEY_PREFIX: return check_prefix(rights, namespaces, r->body);
+    }
+    return SHERD_FORBIDDEN;
+}
+
+bool sherd_rights_may_see(const struct sherd_rights *rights, struct sherd_bytes key)
+{
+    if (rights->role >= SHERD_ROLE_ADMIN) return true;
+    return rights->role >= SHERD_ROLE_READER && is_values_key(key) &&
+           has_namespace(rights, sherd_key_namespace(key));
+}
