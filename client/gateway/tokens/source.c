@@ -72,7 +72,7 @@ static int on_progress(void *must_stop, curl_off_t to_get, curl_off_t got, curl_
                        curl_off_t sent)
 {
     (void)to_get, (void)got, (void)to_send, (void)sent;
-    return *(_Atomic bool *)must_stop;
+    return **(_Atomic bool **)must_stop;
 }
 
 /* Redirections are not followed, because they could lead to a URL that is not safe. */
@@ -92,7 +92,7 @@ static bool download(const char *url, _Atomic bool *must_stop, struct gateway_bu
         curl_easy_setopt(curl, CURLOPT_WRITEDATA, out);
         curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
         curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
-        curl_easy_setopt(curl, CURLOPT_XFERINFODATA, (void *)must_stop);
+        curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &must_stop);
         code = curl_easy_perform(curl);
         curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
         curl_easy_cleanup(curl);
