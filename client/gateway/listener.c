@@ -104,7 +104,7 @@ static const char *split(const char *text, char host[GATEWAY_ADDRESS_SIZE])
     return problem ? NULL : port;
 }
 
-static int open_tcp(struct gateway_listener *listener, const char *text)
+static int open_tcp(struct gateway_listener *listener, const char *text, bool is_exposed)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
     struct addrinfo *found = NULL;
@@ -114,10 +114,12 @@ static int open_tcp(struct gateway_listener *listener, const char *text)
 
     if (!port || getaddrinfo(host, port, &hints, &found) != 0)
         log_error("'%s' is no address: write 127.0.0.1:PORT, or the path of a Unix socket", text);
-    else if (!is_loopback(found->ai_addr))
-        log_error("%s is not a loopback address. The gateway has no authentication, so it listens "
-                  "only on loopback and on Unix sockets",
-                  text);
+    else if (!is_exposed && !is_loopback(found->ai_addr))
+        log_error(
+            "%s is not a loopback address. To listen there, the gateway needs a credential "
+            "('sherd cluster init' makes one) and TLS (tls_cert_path and tls_key_path); see "
+            "docs/security.md. On a network whose members are all trusted, give --security none",
+            text);
     else
         rc = listen_on(listener, found->ai_addr, found->ai_addrlen);
     if (rc == 0) note_bound_address(listener);
@@ -125,7 +127,7 @@ static int open_tcp(struct gateway_listener *listener, const char *text)
     return rc;
 }
 
-int gateway_listener_open(struct gateway_listener *listener, const char *address)
+int gateway_listener_open(struct gateway_listener *listener, const char *address, bool is_exposed)
 {
     static const char prefix[] = "unix:";
     int rc;
@@ -136,7 +138,7 @@ int gateway_listener_open(struct gateway_listener *listener, const char *address
     else if (strchr(address, '/') && !strstr(address, "://"))
         rc = open_unix(listener, address);
     else
-        rc = open_tcp(listener, address);
+        rc = open_tcp(listener, address, is_exposed);
     if (rc < 0 && rc != -EINVAL) log_error("cannot listen on %s: %s", address, strerror(-rc));
     return rc;
 }

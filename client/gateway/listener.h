@@ -1,5 +1,4 @@
-/* listener.h - the sockets on which the gateway listens. Only loopback addresses and Unix sockets
- * are allowed, because the gateway does not authenticate its clients. */
+/* listener.h - the sockets on which the gateway listens. */
 #ifndef SHERD_CLIENT_GATEWAY_LISTENER_H
 #define SHERD_CLIENT_GATEWAY_LISTENER_H
 
@@ -14,9 +13,9 @@ struct gateway_listener {
 };
 
 /* `address` is HOST:PORT, [IPV6]:PORT, a port alone, unix:PATH, or a path with a slash in it.
- * Returns 0, -EINVAL for an address that is malformed or not allowed, or another negative errno.
- * Failures are logged. */
-int gateway_listener_open(struct gateway_listener *listener, const char *address);
+ * Unless `is_exposed`, a host must be on loopback. Returns 0, -EINVAL for an address that is
+ * malformed or not allowed, or another negative errno. Failures are logged. */
+int gateway_listener_open(struct gateway_listener *listener, const char *address, bool is_exposed);
 
 /* Removes a Unix socket's file, too. */
 void gateway_listener_close(struct gateway_listener *listener);

@@ -9,6 +9,7 @@
 #include "client/base/heap.h"
 #include "client/base/log.h"
 #include "client/gateway/options.h"
+#include "client/gateway/security.h"
 #include "client/gateway/worker.h"
 
 enum {
@@ -41,7 +42,7 @@ static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, s
 {
     struct gateway_worker *workers[GATEWAY_THREADS_MAX];
     unsigned started = 0;
-    int signal_number;
+    int signal_number = 0;
 
     while (started < gateway->threads &&
            gateway_worker_start(gateway, endpoints, count, &workers[started]) == 0)
@@ -52,7 +53,8 @@ static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, s
         for (size_t i = 0; i < count; i++)
             printf("%s %s\n", endpoints[i].protocol->name, endpoints[i].listener.address);
         (void)fflush(stdout);
-        sigwait(signals, &signal_number);
+        while (sigwait(signals, &signal_number) == 0 && signal_number == SIGHUP)
+            gateway_security_reload(gateway);
         log_info("stopping");
     }
     for (unsigned i = 0; i < started; i++)
@@ -77,14 +79,17 @@ int main(int argc, char **argv)
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGINT);
+    sigaddset(&signals, SIGHUP);
     pthread_sigmask(SIG_BLOCK, &signals, NULL);
     (void)signal(SIGPIPE, SIG_IGN);
     sherd_heap_keep_freed_memory();
     fit_descriptors(&options.gateway);
     options.gateway.started_ms = gateway_now_ms();
+    if (!gateway_security_start(&options)) _exit(EXIT_ENVIRONMENT);
     for (; count < options.address_count; count++) {
         endpoints[count].protocol = options.addresses[count].protocol;
-        if (gateway_listener_open(&endpoints[count].listener, options.addresses[count].text) < 0)
+        if (gateway_listener_open(&endpoints[count].listener, options.addresses[count].text,
+                                  options.gateway.is_exposed) < 0)
             break;
     }
 
@@ -93,5 +98,6 @@ int main(int argc, char **argv)
     while (count > 0)
         gateway_listener_close(&endpoints[--count].listener);
     if (!is_clean) _exit(EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
+    gateway_security_stop(&options.gateway);
     return EXIT_SUCCESS;
 }

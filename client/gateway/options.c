@@ -4,6 +4,7 @@
 #include <err.h>
 #include <getopt.h>
 #include <stdio.h>
+#include <strings.h>
 
 #include "client/gateway/http/http.h"
 #include "client/gateway/memcached/memcached.h"
@@ -12,23 +13,31 @@
 enum { CONNECTIONS_MAX = 1 << 20 };
 
 static const char usage[] =
-    "usage: sherd-gateway (--dir DIR | --conf FILE | --seeds LIST) [OPTION...]\n"
+    "usage: sherd-gateway (--dir DIR | --conf FILE | --seeds LIST | --credential FILE)\n"
+    "                     [OPTION...]\n"
     "\n"
     "Serves a sherd cluster to Redis, memcached and HTTP clients.\n"
     "\n"
     "  --dir DIR            the folder of a cluster that 'sherd cluster up' made\n"
     "  --conf FILE          a configuration file of the cluster\n"
     "  --seeds LIST         some of its servers: tcp://HOST:PORT,tcp://HOST:PORT,...\n"
+    "  --credential FILE    the gateway's own credential; its clients must then sign in\n"
     "  --ns NAME            the namespace for Redis, memcached and /cache (default: default)\n"
     "  --redis ADDR         listen for Redis clients\n"
     "  --memcached ADDR     listen for memcached clients\n"
     "  --http ADDR          listen for HTTP clients\n"
     "  --threads N          threads that serve clients (default: 1)\n"
     "  --max-connections N  connections of all protocols together (default: 16384)\n"
+    "  --auth               clients must sign in, although the cluster has no keys\n"
+    "  --tls-cert-path FILE the certificate chain for TLS, in PEM\n"
+    "  --tls-key-path FILE  its private key\n"
+    "  --security none      listen beyond loopback without sign-in or without TLS\n"
     "\n"
-    "ADDR is HOST:PORT on loopback, such as 127.0.0.1:6379, or the path of a Unix socket.\n"
+    "ADDR is HOST:PORT, such as 127.0.0.1:6379, or the path of a Unix socket. An address\n"
+    "beyond loopback needs sign-in and TLS; see docs/security.md.\n"
     "Port 0 stands for any free port. When it is ready, the gateway prints one line with the\n"
-    "protocol and the address for each listener. SIGTERM finishes the requests in flight.\n";
+    "protocol and the address for each listener. SIGTERM finishes the requests in flight,\n"
+    "and SIGHUP reads the certificate and the keys of tokens again.\n";
 
 static unsigned number_of(const char *name, const char *text, unsigned max)
 {
@@ -69,6 +78,15 @@ static void take(struct gateway_options *o, int option, const char *text)
     case 'd':
     case 'c':
     case 's': set_cluster(o, option, text); break;
+    case 'C': o->gateway.cluster.credential = text; break;
+    case 'a': o->needs_users = true; break;
+    case 'T': o->tls_cert_path = text; break;
+    case 'K': o->tls_key_path = text; break;
+    case 'S':
+        if (strcasecmp(text, "none") != 0)
+            errx(GATEWAY_EXIT_USAGE, "--security can only be 'none'");
+        o->gateway.is_exposed = true;
+        break;
     case 'n': o->gateway.ns = o->gateway.cluster.ns = text; break;
     case 'R': add_address(o, &redis_protocol, text); break;
     case 'M': add_address(o, &memcached_protocol, text); break;
@@ -85,20 +103,28 @@ static void take(struct gateway_options *o, int option, const char *text)
 
 void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
 {
+    /* clang-format off */
     static const struct option known[] = {
-        {"dir",              required_argument, NULL, 'd'},
-        {"conf",              required_argument, NULL, 'c'},
-        {"seeds",                  required_argument, NULL, 's'},
-        {"ns",required_argument, NULL, 'n'},
-        {"redis",               required_argument, NULL, 'R'},
-        {"memcached",            required_argument, NULL, 'M'},
-        {"http",              required_argument, NULL, 'H'},
-        {"threads",                  required_argument, NULL, 't'},
-        {"max-connections",              required_argument, NULL, 'm'},
-        {"help",               no_argument, NULL, 'h'},
-        {"version",            no_argument, NULL, 'v'},
-        {0             },
+        {"dir",             required_argument, NULL, 'd'},
+        {"conf",            required_argument, NULL, 'c'},
+        {"seeds",           required_argument, NULL, 's'},
+        {"credential",      required_argument, NULL, 'C'},
+        {"ns",              required_argument, NULL, 'n'},
+        {"redis",           required_argument, NULL, 'R'},
+        {"memcached",       required_argument, NULL, 'M'},
+        {"http",            required_argument, NULL, 'H'},
+        {"threads",         required_argument, NULL, 't'},
+        {"max-connections", required_argument, NULL, 'm'},
+        {"auth",            no_argument,       NULL, 'a'},
+        {"tls-cert-path",   required_argument, NULL, 'T'},
+        {"tls-key-path",    required_argument, NULL, 'K'},
+        {"security",        required_argument, NULL, 'S'},
+        {"help",            no_argument,       NULL, 'h'},
+        {"version",         no_argument,       NULL, 'v'},
+        {0},
     };
+    /* clang-format on */
+    struct sherd_options *cluster = &o->gateway.cluster;
     int option;
 
     o->gateway.ns = "default";
@@ -107,8 +133,11 @@ void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
     while ((option = getopt_long(argc, argv, "h", known, NULL)) != -1)
         take(o, option, optarg);
     if (optind < argc) errx(GATEWAY_EXIT_USAGE, "'%s' is no option; see --help", argv[optind]);
-    if (!o->gateway.cluster.conf && !o->gateway.cluster.seeds)
-        errx(GATEWAY_EXIT_USAGE, "name the cluster with --dir, --conf or --seeds; see --help");
+    if (!cluster->credential) cluster->credential = getenv("SHERD_CREDENTIAL");
+    if (cluster->credential && *cluster->credential == '\0') cluster->credential = NULL;
+    if (!cluster->conf && !cluster->seeds && !cluster->credential)
+        errx(GATEWAY_EXIT_USAGE,
+             "name the cluster with --dir, --conf, --seeds or --credential; see --help");
     if (o->address_count == 0)
         errx(GATEWAY_EXIT_USAGE, "give an address with --redis, --memcached or --http; see --help");
 }

@@ -17,7 +17,9 @@ struct gateway_options {
         const char *text;
     } addresses[GATEWAY_ADDRESSES_MAX];
     size_t address_count;
-    char conf[PATH_MAX]; /* the file that --dir stands for */
+    char conf[PATH_MAX];                      /* the file that --dir stands for */
+    const char *tls_cert_path, *tls_key_path; /* they replace those of the configuration */
+    bool needs_users;
 };
 
 /* Exits after --help and --version, and with a message after a mistake. */

@@ -10,7 +10,7 @@ cluster_up
 
 echo '== mistakes in the options'
 expect 2 "$gateway" --redis 127.0.0.1:0
-says '--dir, --conf or --seeds'
+says '--dir, --conf, --seeds or --credential'
 expect 2 "$gateway" --dir "$cluster"
 says '--redis, --memcached or --http'
 expect 2 "$gateway" --dir "$cluster" --redis 127.0.0.1:0 --threads many
