@@ -49,13 +49,13 @@ echo '== real clients'
 ASAN_OPTIONS="${ASAN_OPTIONS:-}:quarantine_size_mb=4" gateway_up $tls \
     --redis 0 --memcached 0 --http 0 --redis "$work/redis" --http "$work/http"
 expect 0 redis-cli --tls --cacert "$work/first.crt" -p "$REDIS_PORT" set fruit cherry
-expect 0 curl -sf --cacert "$work/first.crt" "https://127.0.0.1:$HTTP_PORT/cache/fruit"
+expect 0 curl -sf --cacert "$work/first.crt" "https://127.0.0.1:$HTTP_PORT/v1/namespaces/default/keys/fruit"
 prints cherry
 
 echo '== Unix sockets are not encrypted'
 expect 0 redis-cli -s "$work/redis" get fruit
 prints cherry
-expect 0 curl -sf --unix-socket "$work/http" http://localhost/cache/fruit
+expect 0 curl -sf --unix-socket "$work/http" http://localhost/v1/namespaces/default/keys/fruit
 prints cherry
 
 WORK=$work GATEWAY_PID=$gateway_pid /usr/bin/python3 "$(dirname "$0")/tls.py" || fail tls.py

@@ -72,7 +72,7 @@ class TlsTest(unittest.TestCase):
 
     def test_plain_text_gets_no_answer(self):
         requests = {"redis": b"GET fruit\r\n", "memcached": b"get fruit\r\n",
-                    "http": b"GET /cache/fruit HTTP/1.1\r\nHost: localhost\r\n\r\n"}
+                    "http": b"GET /v1/namespaces/default/keys/fruit HTTP/1.1\r\nHost: localhost\r\n\r\n"}
         for protocol, request in requests.items():
             with self.subTest(protocol), connect(protocol) as connection:
                 connection.sendall(request)
