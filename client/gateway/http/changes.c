@@ -22,6 +22,7 @@ struct stream {
     struct http_helper helper;
     struct gateway_buffer prefix;
     char ns[SHERD_NS_NAME_SIZE];
+    struct http_pass pass;
     enum sherd_outcome outcome; /* why it could not begin */
     _Atomic bool has_begun;
 
@@ -104,6 +105,13 @@ static bool tell(struct stream *s, const struct sherd_watch_event *e)
     return is_told && e->kind != SHERD_WATCH_END;
 }
 
+static bool may_go_on(struct stream *s)
+{
+    if (http_pass_is_valid(s->helper.server->gateway, &s->pass)) return true;
+    enqueue(s, "end", "{\"cause\": \"signed_out\"}");
+    return false;
+}
+
 static void follow(struct stream *s, struct sherd_watch *watch)
 {
     uint64_t heartbeat_ms = gateway_now_ms() + HEARTBEAT_MS;
@@ -112,6 +120,7 @@ static void follow(struct stream *s, struct sherd_watch *watch)
     while (goes_on && !atomic_load(&s->helper.must_stop)) {
         struct sherd_watch_event event;
 
+        if (!may_go_on(s)) return;
         if (is_full(s)) {
             nanosleep(&(struct timespec){.tv_nsec = REST_NS}, NULL);
             continue;
@@ -223,6 +232,7 @@ static void start_stream(struct http_request *r)
     }
     pthread_mutex_init(&s->lock, NULL);
     memcpy(s->ns, r->ns_name, sizeof(s->ns));
+    s->pass = r->pass;
     s->prefix = r->key;
     r->key = (struct gateway_buffer){0};
     s->outcome = SHERD_NO_CLUSTER;
@@ -245,7 +255,7 @@ static void start_stream(struct http_request *r)
 
 static void run(struct http_request *r)
 {
-    if (!http_request_parameter(r, "prefix", &r->key)) return;
+    if (!http_request_parameter(r, "prefix", &r->key) || !http_narrow_prefix(r, &r->key)) return;
     if (r->key.size > SHERD_KEY_MAX)
         http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT", "the limit for 'prefix' is %d bytes",
                   SHERD_KEY_MAX);

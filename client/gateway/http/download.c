@@ -38,7 +38,8 @@ static ssize_t read_body(void *context, uint64_t position, char *out, size_t cap
     size_t size = MIN(MIN(capacity, d->length - position), d->part.size - d->part_sent);
 
     if (r->is_waiting) return 0;
-    if (d->has_failed || !d->large) return MHD_CONTENT_READER_END_WITH_ERROR;
+    if (d->has_failed || !d->large || !http_pass_is_valid(r->server->gateway, &r->pass))
+        return MHD_CONTENT_READER_END_WITH_ERROR;
     if (size == 0) {
         if (fetch_part(r) < 0) return MHD_CONTENT_READER_END_WITH_ERROR;
         http_request_wait(r);

@@ -72,7 +72,7 @@ static void run(struct http_request *r)
     l->limit = LIMIT_DEFAULT;
     l->keys = json_array();
     if (http_request_number(r, "limit", 1, LIMIT_MAX, &l->limit) &&
-        http_request_parameter(r, "prefix", &prefix) &&
+        http_request_parameter(r, "prefix", &prefix) && http_narrow_prefix(r, &prefix) &&
         http_request_parameter(r, "cursor", &cursor) &&
         begin_scan(r, http_view(&prefix), http_view(&cursor)))
         http_request_await(r, sherd_scan_submit(l->scanner, l->limit, &l->page, on_page, r));

@@ -14,6 +14,7 @@ struct operation {
     /* What the last run of the job has found. */
     json_t *items; /* NULL if there was no memory */
     size_t failed_step;
+    bool is_abandoned; /* at that step */
 
     bool has_id;
     struct gateway_buffer id; /* of an open transaction */
@@ -82,6 +83,7 @@ static bool run_job(struct gateway_job *job)
 
     json_decref(o->items);
     o->items = json_array();
+    o->is_abandoned = false;
     for (size_t i = 0; i < job->key_count; i++) {
         struct http_step *step = &o->plan.steps[i];
         const struct gateway_item *item = job->keys[i].item;
@@ -90,6 +92,7 @@ static bool run_job(struct gateway_job *job)
         if ((step->kind == HTTP_STEP_CHECK && !holds(step, item)) ||
             read_bytes > GATEWAY_REQUEST_BYTES_MAX) { /* one key may be named many times */
             o->failed_step = i;
+            o->is_abandoned = true;
             return false;
         }
         if (step->kind == HTTP_STEP_GET) read_item(o, step, item);
@@ -106,7 +109,7 @@ static void on_job_done(struct gateway_job *job, enum sherd_outcome outcome)
 
     if (outcome == SHERD_OK)
         o->reply(r);
-    else if (outcome != SHERD_DENIED)
+    else if (outcome != SHERD_DENIED || !o->is_abandoned) /* servers deny a revoked gateway */
         http_fail_outcome(r, outcome);
     else if (o->plan.steps[o->failed_step].kind != HTTP_STEP_CHECK)
         http_fail_outcome(r, SHERD_TOO_BIG);
@@ -121,6 +124,20 @@ static void on_job_done(struct gateway_job *job, enum sherd_outcome outcome)
     http_plan_fini(&o->plan);
 }
 
+static bool check_plan(struct http_request *r)
+{
+    const struct operation *o = r->state;
+
+    for (size_t i = 0; i < o->plan.count; i++) {
+        const struct http_step *step = &o->plan.steps[i];
+
+        if (!http_check_key(r, step->kind >= HTTP_STEP_PUT ? SHERD_ROLE_WRITER : SHERD_ROLE_READER,
+                            http_view(&step->key)))
+            return false;
+    }
+    return true;
+}
+
 static void submit(struct http_request *r, void (*reply)(struct http_request *r))
 {
     static const enum gateway_need needs[] = {
@@ -132,6 +149,7 @@ static void submit(struct http_request *r, void (*reply)(struct http_request *r)
     struct operation *o = r->state;
     struct gateway_job *job = &o->job;
 
+    if (!check_plan(r)) return;
     job->keys = calloc(o->plan.count + 1, sizeof(*job->keys));
     if (!job->keys) {
         http_fail_outcome(r, SHERD_NO_MEMORY);
@@ -216,13 +234,14 @@ static void transact(struct http_request *r)
 
 /* /cache, and open transactions */
 
-/* Takes transaction_id from the query, or out of the body. */
+/* Takes transaction_id from the query, or out of the body. It must be one of the user's own. */
 static bool take_id(struct http_request *r, bool is_needed)
 {
     static const char name[] = "transaction_id";
     struct operation *o = r->state;
     const json_t *member = http_json_get(r->json, name);
     struct sherd_bytes unused;
+    struct http_problem problem;
 
     o->has_id = http_query_find(r->query, name, &unused);
     if (member ? o->has_id || !json_is_string(member) : is_needed && !o->has_id)
@@ -231,7 +250,11 @@ static bool take_id(struct http_request *r, bool is_needed)
     if (member) gateway_buffer_add(&o->id, json_string_value(member), json_string_length(member));
     o->has_id |= member != NULL;
     json_object_del(r->json, name);
-    return http_request_parameter(r, name, &o->id);
+    if (!http_request_parameter(r, name, &o->id)) return false;
+    return !o->has_id ||
+           http_transactions_is_owner(r->server->shared->transactions, http_view(&o->id),
+                                      &r->pass.login, &problem) ||
+           http_fail_problem(r, &problem);
 }
 
 static bool add_to_transaction(struct http_request *r)
@@ -289,7 +312,7 @@ static void cache_set(struct http_request *r)
         http_fail_problem(r, &problem);
     else if (!o->has_id)
         submit(r, reply_success);
-    else if (add_to_transaction(r))
+    else if (check_plan(r) && add_to_transaction(r))
         reply_success(r);
 }
 
@@ -297,7 +320,8 @@ static void start(struct http_request *r)
 {
     char id[HTTP_TRANSACTION_ID_SIZE];
 
-    if (http_transactions_start(r->server->shared->transactions, gateway_now_ms(), id))
+    if (http_transactions_start(r->server->shared->transactions, gateway_now_ms(), &r->pass.login,
+                                id))
         http_reply_json(r, MHD_HTTP_OK, json_pack("{ss}", "transaction_id", id));
     else
         http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "BUSY", "the limit for open transactions is %d",

@@ -8,6 +8,7 @@
 
 #include <microhttpd.h>
 
+#include "client/gateway/http/access.h"
 #include "client/gateway/http/json.h"
 #include "client/gateway/http/server.h"
 #include "client/gateway/http/syntax.h"
@@ -35,6 +36,7 @@ struct http_request {
     const struct http_handler *handler;
     void *state; /* the handler's, zeroed at first */
 
+    struct http_pass pass;
     bool is_head;
     struct sherd_bytes query;
     char ns_name[SHERD_NS_NAME_SIZE]; /* empty if the path has none */

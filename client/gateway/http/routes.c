@@ -7,28 +7,61 @@
 
 #define NAMESPACE "/v1/namespaces/{ns}"
 
+/* Where a request needs its route's role. */
+enum scope {
+    SCOPE_CLOSED, /* so that a route which names no scope admits nobody */
+    SCOPE_PUBLIC, /* it needs no sign-in */
+    SCOPE_ROLE,   /* anywhere */
+    SCOPE_KEYS,   /* in its namespace; the handler checks each key once it knows them */
+    SCOPE_KEY,    /* for the key in its path */
+};
+
+static void report_health(struct http_request *r) { http_reply_empty(r, MHD_HTTP_NO_CONTENT); }
+
+static const struct http_handler http_get_health = {.run = report_health};
+
 /* openapi.json describes the same routes. GET stands for HEAD too. */
 static const struct route {
     const char *method, *path, *parameters;
     const struct http_handler *handler;
+    enum scope scope;
+    enum sherd_role role;
 } routes[] = {
   /* clang-format off */
-    {"GET",    NAMESPACE "/keys/{key}",  "",                    &http_get_value},
-    {"PUT",    NAMESPACE "/keys/{key}",  "ttl",                 &http_put_value},
-    {"DELETE", NAMESPACE "/keys/{key}",  "",                    &http_delete_value},
-    {"GET",    NAMESPACE "/keys",        "prefix limit cursor", &http_list_keys},
-    {"POST",   NAMESPACE "/batch/get",   "",                    &http_batch_get},
-    {"POST",   NAMESPACE "/batch/put",   "",                    &http_batch_put},
-    {"POST",   NAMESPACE "/transaction", "",                    &http_transact},
-    {"GET",    NAMESPACE "/changes",     "prefix",              &http_stream_changes},
-    {"GET",    "/cache",                 "key transaction_id",  &http_cache_get},
-    {"POST",   "/cache",                 "transaction_id",      &http_cache_set},
-    {"POST",   "/transaction/start",     "",                    &http_transaction_start},
-    {"POST",   "/transaction/commit",    "transaction_id",      &http_transaction_commit},
-    {"POST",   "/transaction/rollback",  "transaction_id",      &http_transaction_rollback},
-    {"GET",    "/stats",                 "",                    &http_get_stats},
-    {"GET",    "/nodes",                 "",                    &http_get_nodes},
-    {"GET",    "/openapi.json",          "",                    &http_get_openapi},
+    {"GET",    NAMESPACE "/keys/{key}", "",                    &http_get_value,
+     SCOPE_KEY, SHERD_ROLE_READER},
+    {"PUT",    NAMESPACE "/keys/{key}", "ttl",                 &http_put_value,
+     SCOPE_KEY, SHERD_ROLE_WRITER},
+    {"DELETE", NAMESPACE "/keys/{key}", "",                    &http_delete_value,
+     SCOPE_KEY, SHERD_ROLE_WRITER},
+    {"GET",    NAMESPACE "/keys",       "prefix limit cursor", &http_list_keys,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"POST",   NAMESPACE "/batch/get",  "",                    &http_batch_get,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"POST",   NAMESPACE "/batch/put",  "",                    &http_batch_put,
+     SCOPE_KEYS, SHERD_ROLE_WRITER},
+    {"POST",   NAMESPACE "/transaction", "",                    &http_transact,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"GET",    NAMESPACE "/changes",    "prefix",              &http_stream_changes,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"GET",    "/cache",                "key transaction_id",  &http_cache_get,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"POST",   "/cache",                "transaction_id",      &http_cache_set,
+     SCOPE_KEYS, SHERD_ROLE_WRITER},
+    {"POST",   "/transaction/start",    "",                    &http_transaction_start,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"POST",   "/transaction/commit",   "transaction_id",      &http_transaction_commit,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"POST",   "/transaction/rollback", "transaction_id",      &http_transaction_rollback,
+     SCOPE_KEYS, SHERD_ROLE_READER},
+    {"GET",    "/stats",                "",                    &http_get_stats,
+     SCOPE_ROLE, SHERD_ROLE_READER},
+    {"GET",    "/nodes",                "",                    &http_get_nodes,
+     SCOPE_ROLE, SHERD_ROLE_ADMIN},
+    {"GET",    "/health",               "",                    &http_get_health,
+     SCOPE_PUBLIC, SHERD_ROLE_NONE},
+    {"GET",    "/openapi.json",         "",                    &http_get_openapi,
+     SCOPE_PUBLIC, SHERD_ROLE_NONE},
   /* clang-format on */
 };
 
@@ -40,21 +73,29 @@ static bool is_on_unix_socket(const struct http_request *r)
     return info && info->client_addr && info->client_addr->sa_family == AF_UNIX;
 }
 
+static bool is_origin_of(const char *origin, const char *scheme, const char *host)
+{
+    return host && strncmp(origin, scheme, strlen(scheme)) == 0 &&
+           strcasecmp(origin + strlen(scheme), host) == 0;
+}
+
 /* A browser can reach loopback on behalf of any page. Host shows a page whose name was rebound to
- * this machine. Origin shows a script or form, and Sec-Fetch-Site an image, frame or link. */
+ * this machine, which matters where being on this machine is all that admits a client. Origin shows
+ * a script or form, and Sec-Fetch-Site an image, frame or link. */
 static bool check_origin(struct http_request *r)
 {
-    static const char scheme[] = "http://";
+    const struct gateway *gateway = r->server->gateway;
+    bool is_local = !gateway->users && !gateway->is_exposed;
     const char *host = http_request_header(r, MHD_HTTP_HEADER_HOST);
     const char *origin = http_request_header(r, MHD_HTTP_HEADER_ORIGIN);
     const char *site = http_request_header(r, "Sec-Fetch-Site");
 
-    if (host && !http_host_is_loopback(host) && !is_on_unix_socket(r))
+    if (is_local && host && !http_host_is_loopback(host) && !is_on_unix_socket(r))
         return http_fail(r, MHD_HTTP_FORBIDDEN, "FORBIDDEN_HOST",
                          "Host must be localhost or a loopback address");
 
-    bool is_own = !origin || (host && strncmp(origin, scheme, strlen(scheme)) == 0 &&
-                              strcasecmp(origin + strlen(scheme), host) == 0);
+    bool is_own = !origin || is_origin_of(origin, gateway->tls ? "https://" : "http://", host) ||
+                  (!is_local && is_origin_of(origin, "https://", host)); /* behind a proxy */
     if (is_own && (!site || strcmp(site, "none") == 0 || strcmp(site, "same-origin") == 0))
         return true;
     return http_fail(r, MHD_HTTP_FORBIDDEN, "FORBIDDEN_ORIGIN",
@@ -132,13 +173,28 @@ static void on_namespace(void *context, enum sherd_outcome outcome)
         http_fail_outcome(context, outcome);
 }
 
-static void find_namespace(struct http_request *r, struct sherd_bytes name)
+static bool read_namespace(struct http_request *r, struct sherd_bytes name)
 {
-    if (name.size == 0 || name.size >= sizeof(r->ns_name)) {
-        http_fail_outcome(r, SHERD_NO_NAMESPACE);
-        return;
-    }
+    if (name.size == 0 || name.size >= sizeof(r->ns_name))
+        return http_fail_outcome(r, SHERD_NO_NAMESPACE);
     memcpy(r->ns_name, name.data, name.size);
+    return true;
+}
+
+/* It comes before the namespace is looked up, so a refusal does not tell whether that exists. */
+static bool check_access(struct http_request *r, const struct route *route)
+{
+    switch (route->scope) {
+    case SCOPE_PUBLIC: return true;
+    case SCOPE_ROLE: return http_check_role(r, route->role);
+    case SCOPE_KEYS: return http_check_namespace(r, route->role);
+    case SCOPE_KEY: return http_check_key(r, route->role, http_view(&r->key));
+    default: return http_fail_outcome(r, SHERD_DENIED);
+    }
+}
+
+static void find_namespace(struct http_request *r)
+{
     http_request_await(
         r, sherd_ns_find_submit(r->server->client, r->ns_name, &r->ns, on_namespace, r));
 }
@@ -154,7 +210,9 @@ void http_route(struct http_request *r, const char *method, const char *target)
     if (!read_length(r) || !check_origin(r)) return;
 
     const struct route *route = find_route(r, method, path, &ns, &key);
-    if (!route || (key.data && !read_key(r, key))) return;
+    if (!route || (route->scope != SCOPE_PUBLIC && !http_sign_in(r))) return;
+    if ((key.data && !read_key(r, key)) || (ns.data && !read_namespace(r, ns))) return;
+    if (!check_access(r, route)) return;
     r->handler = route->handler;
     if (!http_query_has_only(r->query, route->parameters))
         http_fail(r, MHD_HTTP_BAD_REQUEST, "BAD_ARGUMENT",
@@ -167,5 +225,5 @@ void http_route(struct http_request *r, const char *method, const char *target)
     else if ((r->state = calloc(1, r->handler->state_size + 1)) == NULL)
         http_fail_outcome(r, SHERD_NO_MEMORY);
     else if (ns.data)
-        find_namespace(r, ns);
+        find_namespace(r);
 }

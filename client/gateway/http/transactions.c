@@ -11,6 +11,7 @@
 
 struct transaction {
     char id[HTTP_TRANSACTION_ID_SIZE];
+    struct gateway_login owner;
     uint64_t expires_ms;
     struct http_plan plan;
     size_t key_count, bytes;
@@ -68,7 +69,7 @@ uint64_t http_transactions_expire(struct http_transactions *all, uint64_t now_ms
 }
 
 bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
-                             char id[HTTP_TRANSACTION_ID_SIZE])
+                             const struct gateway_login *owner, char id[HTTP_TRANSACTION_ID_SIZE])
 {
     struct transaction *t = calloc(1, sizeof(*t));
 
@@ -76,6 +77,7 @@ bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
     (void)snprintf(t->id, sizeof(t->id), "%08x%08x%08x%08x", arc4random(), arc4random(),
                    arc4random(), arc4random());
     memcpy(id, t->id, sizeof(t->id));
+    t->owner = *owner;
     t->expires_ms = now_ms + HTTP_TRANSACTION_MS;
     pthread_mutex_lock(&all->lock);
 
@@ -89,6 +91,13 @@ bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
     return fits;
 }
 
+static bool fail_as_unknown(struct http_problem *problem)
+{
+    return http_problem_set(problem, SHERD_NOT_FOUND,
+                            "no such transaction is open in this gateway; one expires after %d s",
+                            HTTP_TRANSACTION_MS / 1000);
+}
+
 static struct transaction *find(struct http_transactions *all, struct sherd_bytes id,
                                 struct http_problem *problem)
 {
@@ -96,10 +105,20 @@ static struct transaction *find(struct http_transactions *all, struct sherd_byte
 
     TAILQ_FOREACH(t, &all->open, link)
     if (http_text_is(id, t->id)) return t;
-    http_problem_set(problem, SHERD_NOT_FOUND,
-                     "no such transaction is open in this gateway; one expires after %d s",
-                     HTTP_TRANSACTION_MS / 1000);
+    fail_as_unknown(problem);
     return NULL;
+}
+
+bool http_transactions_is_owner(struct http_transactions *all, struct sherd_bytes id,
+                                const struct gateway_login *login, struct http_problem *problem)
+{
+    pthread_mutex_lock(&all->lock);
+
+    const struct transaction *t = find(all, id, problem);
+    bool is_owner =
+        t && t->owner.changed_ms == login->changed_ms && strcmp(t->owner.name, login->name) == 0;
+    pthread_mutex_unlock(&all->lock);
+    return is_owner || fail_as_unknown(problem);
 }
 
 static struct http_step *find_step(const struct transaction *t, enum http_step_kind kind,

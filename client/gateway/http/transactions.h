@@ -8,6 +8,7 @@
 #define SHERD_CLIENT_GATEWAY_HTTP_TRANSACTIONS_H
 
 #include "client/gateway/core/limits.h"
+#include "client/gateway/core/users.h"
 #include "client/gateway/http/plan.h"
 
 enum {
@@ -27,7 +28,11 @@ uint64_t http_transactions_expire(struct http_transactions *all, uint64_t now_ms
 
 /* Returns false if too many are open, or there is no memory. */
 bool http_transactions_start(struct http_transactions *all, uint64_t now_ms,
-                             char id[HTTP_TRANSACTION_ID_SIZE]);
+                             const struct gateway_login *owner, char id[HTTP_TRANSACTION_ID_SIZE]);
+
+/* The transaction of another login counts as one that is not open. */
+bool http_transactions_is_owner(struct http_transactions *all, struct sherd_bytes id,
+                                const struct gateway_login *login, struct http_problem *problem);
 
 /* Adds a PUT, or the CHECK for what was read, and may take over the step's bytes. CONFLICT: the key
  * was read before, and has changed since. */

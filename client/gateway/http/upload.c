@@ -125,6 +125,12 @@ static void on_op_done(struct sherd_op *op)
     on_written(op->context, op->outcome);
 }
 
+/* A body can take minutes, during which the user may be revoked. */
+static bool may_still_write(struct http_request *r)
+{
+    return http_check_key(r, SHERD_ROLE_WRITER, http_view(&r->key));
+}
+
 static void on_part_taken(void *context, enum sherd_outcome outcome)
 {
     struct http_request *r = context;
@@ -142,6 +148,9 @@ static void on_part_taken(void *context, enum sherd_outcome outcome)
 static void send_part(struct http_request *r)
 {
     struct upload *u = r->state;
+
+    if (!may_still_write(r)) return;
+
     int rc = u->large ? 0 : sherd_put_open(r->server->client, &u->write, 0, &u->large);
 
     if (rc == 0) rc = sherd_put_submit(u->large, http_view(&r->body), on_part_taken, r);
@@ -167,7 +176,7 @@ static void run(struct http_request *r)
         return;
     }
     u->write.value = http_view(&r->body);
-    http_request_submit(r, &u->write, on_op_done);
+    if (may_still_write(r)) http_request_submit(r, &u->write, on_op_done);
 }
 
 static void fini(struct http_request *r)

@@ -1,0 +1,39 @@
+/* access.h - who sent a request, and whether that user may do what it asks.
+ *
+ * Each request signs in by itself, with its Authorization header. A pass lapses when its token
+ * expires, or its user is revoked or rotated, so a request that lasts must check again. All is
+ * allowed on a gateway that has no users. */
+#ifndef SHERD_CLIENT_GATEWAY_HTTP_ACCESS_H
+#define SHERD_CLIENT_GATEWAY_HTTP_ACCESS_H
+
+#include "client/gateway/core/buffer.h"
+#include "client/gateway/core/users.h"
+
+struct http_request;
+
+/* All zero: the request has not signed in. */
+struct http_pass {
+    struct gateway_login login;
+    uint64_t until_ms; /* since 1970; 0: it does not expire */
+};
+
+/* Any thread may call this one. A lapse is counted as a refusal. */
+bool http_pass_is_valid(struct gateway *gateway, const struct http_pass *pass);
+
+/* The others have replied with 401 or 403 if they return false. */
+
+bool http_sign_in(struct http_request *r);
+
+/* Checks the role only. */
+bool http_check_role(struct http_request *r, enum sherd_role role);
+
+/* Checks the role in the request's namespace, for at least some of its keys. */
+bool http_check_namespace(struct http_request *r, enum sherd_role role);
+
+bool http_check_key(struct http_request *r, enum sherd_role role, struct sherd_bytes key);
+
+/* Checks that the user may read the keys with this prefix. If they include the user's own keys and
+ * others, the prefix is first extended to the user's own. */
+bool http_narrow_prefix(struct http_request *r, struct gateway_buffer *prefix);
+
+#endif
