@@ -8,6 +8,8 @@
 #include "client/gateway/http/request.h"
 #include "client/gateway/tokens/tokens.h"
 
+enum { RETRY_POLL_MS = 5, RETRY_WAIT_MS = 2000 };
+
 static const char lapsed[] = "the token has expired, or the user was revoked or rotated";
 
 /* The challenge never offers Basic. A browser would ask for the password, and then send it on
@@ -28,6 +30,50 @@ static bool refuse(struct http_request *r, const char *why)
     return ask_to_sign_in(r, why);
 }
 
+/* Waiting for newer users or keys */
+
+static bool has_caught_up(struct http_request *r)
+{
+    struct gateway *gateway = r->server->gateway;
+
+    return r->retry.users_ticket != 0 ? gateway_users_is_refreshed(gateway, r->retry.users_ticket)
+                                      : !gateway_tokens_is_refreshing(gateway->tokens);
+}
+
+static int retry_due(struct gateway_task *task)
+{
+    struct http_retries *retries = (struct http_retries *)task;
+    struct http_request *r, *next;
+    bool has_work = !LIST_EMPTY(&retries->requests);
+
+    LIST_FOREACH_SAFE(r, &retries->requests, retry.link, next)
+    {
+        if (!has_caught_up(r) && gateway_now_ms() < r->retry.due_ms) continue;
+        LIST_REMOVE(r, retry.link);
+        http_request_resume(r);
+        gateway_loop_wake(r->server->thread->loop);
+        r->retry.again(r);
+    }
+    return has_work ? RETRY_POLL_MS : -1;
+}
+
+static bool wait_or_refuse(struct http_request *r, bool is_for_users, const char *why)
+{
+    struct http_server *server = r->server;
+
+    if (r->retry.due_ms != 0) return refuse(r, why);
+    if (is_for_users) r->retry.users_ticket = gateway_users_refresh(server->gateway);
+    if (!is_for_users && has_caught_up(r)) return refuse(r, why);
+    if (!server->retries.task.turn) {
+        server->retries.task = (struct gateway_task){.turn = retry_due, .is_last = true};
+        gateway_loop_add_task(server->thread->loop, &server->retries.task);
+    }
+    r->retry.due_ms = gateway_now_ms() + RETRY_WAIT_MS;
+    LIST_INSERT_HEAD(&server->retries.requests, r, retry.link);
+    http_request_wait(r);
+    return false;
+}
+
 /* Signing in */
 
 static bool sign_in_by_token(struct http_request *r, const char *token)
@@ -35,15 +81,18 @@ static bool sign_in_by_token(struct http_request *r, const char *token)
     struct gateway *gateway = r->server->gateway;
     struct gateway_login login;
     struct jwt_claims claims;
-    const char *fault = gateway->tokens
-                            ? gateway_tokens_verify(gateway->tokens, http_text(token), &claims)
-                            : "the gateway has no jwt_secret, jwks_path or oidc_issuer";
 
+    if (!gateway->tokens)
+        return refuse(r, "the gateway has no jwt_secret, jwks_path or oidc_issuer");
+
+    const char *fault = gateway_tokens_verify(gateway->tokens, http_text(token), &claims);
+    if (fault == jwt_unknown_key || fault == jwt_wrong_signature)
+        return wait_or_refuse(r, false, fault);
     if (fault) return refuse(r, fault);
     if (!gateway_users_find(gateway, claims.subject, &login))
-        return refuse(r, "the token's user does not exist, or was revoked");
+        return wait_or_refuse(r, true, "the token's user does not exist, or was revoked");
     if (claims.generation != 0 && claims.generation != login.changed_ms)
-        return refuse(r, "the token's user was rotated after the token was made");
+        return wait_or_refuse(r, true, "the token's user was rotated after the token was made");
     r->pass = (struct http_pass){login, claims.until_ms};
     return true;
 }
@@ -57,12 +106,12 @@ static bool sign_in_by_password(struct http_request *r, const char *encoded)
     if (is_decoded) {
         struct sherd_bytes password = http_view(&decoded), name = http_split(&password, ':');
 
-        is_known = gateway_users_sign_in(r->server->gateway, name, password, &r->pass.login);
+        is_known = gateway_users_try(r->server->gateway, name, password, &r->pass.login);
         sodium_memzero(decoded.data, decoded.size);
     }
     gateway_buffer_fini(&decoded);
     if (!is_decoded) return refuse(r, "Basic needs NAME:PASSWORD in base64");
-    return is_known || ask_to_sign_in(r, "the name or the password is wrong");
+    return is_known || wait_or_refuse(r, true, "the name or the password is wrong");
 }
 
 /* Returns what follows the scheme and its spaces, or NULL if the header has another scheme. */
@@ -74,9 +123,10 @@ static const char *after_scheme(const char *header, const char *scheme)
     return header + size + strspn(header + size, " ");
 }
 
-bool http_sign_in(struct http_request *r)
+bool http_sign_in(struct http_request *r, void (*again)(struct http_request *r))
 {
     if (!r->server->gateway->users) return true;
+    r->retry.again = again;
 
     const char *header = http_request_header(r, MHD_HTTP_HEADER_AUTHORIZATION);
     const char *token = after_scheme(header, "Bearer"), *basic = after_scheme(header, "Basic");
@@ -101,45 +151,44 @@ bool http_pass_is_valid(struct gateway *gateway, const struct http_pass *pass)
     return judge(gateway, pass, SHERD_ROLE_READER, NULL, http_text("")) == GATEWAY_ALLOWED;
 }
 
-static bool check(struct http_request *r, enum sherd_role role, const char *ns,
-                  struct sherd_bytes key)
+static bool obey(struct http_request *r, enum gateway_verdict verdict, enum sherd_role role,
+                 const char *where)
 {
-    enum gateway_verdict verdict = judge(r->server->gateway, &r->pass, role, ns, key);
-
     if (verdict == GATEWAY_ALLOWED) return true;
     if (verdict == GATEWAY_SIGN_IN) return ask_to_sign_in(r, lapsed);
     return http_fail(r, MHD_HTTP_FORBIDDEN, "DENIED", "the user %s lacks the role %s%s",
-                     r->pass.login.name, sherd_role_name(role),
-                     ns ? " for this namespace or key" : "");
+                     r->pass.login.name, sherd_role_name(role), where);
+}
+
+static const char *namespace_of(const struct http_request *r)
+{
+    return *r->ns_name != '\0' ? r->ns_name : r->server->gateway->ns;
 }
 
 bool http_check_role(struct http_request *r, enum sherd_role role)
 {
-    return check(r, role, NULL, http_text(""));
+    return obey(r, judge(r->server->gateway, &r->pass, role, NULL, http_text("")), role, "");
 }
 
 bool http_check_key(struct http_request *r, enum sherd_role role, struct sherd_bytes key)
 {
-    return check(r, role, *r->ns_name != '\0' ? r->ns_name : r->server->gateway->ns, key);
-}
-
-static bool describe(struct http_request *r, struct sherd_user *user)
-{
-    return gateway_users_describe(r->server->gateway, &r->pass.login, user) || refuse(r, lapsed);
+    return obey(r, judge(r->server->gateway, &r->pass, role, namespace_of(r), key), role,
+                " for this namespace or key");
 }
 
 bool http_check_namespace(struct http_request *r, enum sherd_role role)
 {
-    struct sherd_user user;
-
-    return describe(r, &user) && http_check_key(r, role, http_text(user.prefix));
+    return obey(
+        r, gateway_users_check_namespace(r->server->gateway, &r->pass.login, role, namespace_of(r)),
+        role, " in this namespace");
 }
 
 bool http_narrow_prefix(struct http_request *r, struct gateway_buffer *prefix)
 {
     struct sherd_user user;
 
-    if (!describe(r, &user)) return false;
+    if (!gateway_users_describe(r->server->gateway, &r->pass.login, &user))
+        return refuse(r, lapsed);
     if (prefix->size < strlen(user.prefix) &&
         http_bytes_equal(http_view(prefix), (struct sherd_bytes){user.prefix, prefix->size}))
         gateway_buffer_add_text(prefix, user.prefix + prefix->size);

@@ -6,6 +6,8 @@
 #ifndef SHERD_CLIENT_GATEWAY_HTTP_ACCESS_H
 #define SHERD_CLIENT_GATEWAY_HTTP_ACCESS_H
 
+#include <bsd/sys/queue.h>
+
 #include "client/gateway/core/buffer.h"
 #include "client/gateway/core/users.h"
 
@@ -17,12 +19,23 @@ struct http_pass {
     uint64_t until_ms; /* since 1970; 0: it does not expire */
 };
 
+/* For access.c: what a request waits for before it tries to sign in a second time. */
+struct http_retry {
+    void (*again)(struct http_request *r);
+    uint64_t users_ticket; /* 0: it waits for the keys of tokens instead */
+    uint64_t due_ms;       /* 0: it has not waited */
+    LIST_ENTRY(http_request) link;
+};
+
 /* Any thread may call this one. A lapse is counted as a refusal. */
 bool http_pass_is_valid(struct gateway *gateway, const struct http_pass *pass);
 
-/* The others have replied with 401 or 403 if they return false. */
+/* A client may know a new user, password or signing key before the gateway does. So if this returns
+ * false, it has either replied with 401, or the request waits for the gateway to catch up. It then
+ * calls `again`, which is to repeat this call. A request waits only once. */
+bool http_sign_in(struct http_request *r, void (*again)(struct http_request *r));
 
-bool http_sign_in(struct http_request *r);
+/* The others have replied with 401 or 403 if they return false. */
 
 /* Checks the role only. */
 bool http_check_role(struct http_request *r, enum sherd_role role);

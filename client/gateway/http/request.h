@@ -36,7 +36,9 @@ struct http_request {
     const struct http_handler *handler;
     void *state; /* the handler's, zeroed at first */
 
+    const char *method, *target;
     struct http_pass pass;
+    struct http_retry retry;
     bool is_head;
     struct sherd_bytes query;
     char ns_name[SHERD_NS_NAME_SIZE]; /* empty if the path has none */

@@ -199,10 +199,14 @@ static void find_namespace(struct http_request *r)
         r, sherd_ns_find_submit(r->server->client, r->ns_name, &r->ns, on_namespace, r));
 }
 
+static void route_again(struct http_request *r) { http_route(r, r->method, r->target); }
+
 void http_route(struct http_request *r, const char *method, const char *target)
 {
     struct sherd_bytes ns = {0}, key = {0};
 
+    r->method = method;
+    r->target = target;
     r->is_head = strcmp(method, "HEAD") == 0;
     r->query = http_text(target);
 
@@ -210,7 +214,7 @@ void http_route(struct http_request *r, const char *method, const char *target)
     if (!read_length(r) || !check_origin(r)) return;
 
     const struct route *route = find_route(r, method, path, &ns, &key);
-    if (!route || (route->scope != SCOPE_PUBLIC && !http_sign_in(r))) return;
+    if (!route || (route->scope != SCOPE_PUBLIC && !http_sign_in(r, route_again))) return;
     if ((key.data && !read_key(r, key)) || (ns.data && !read_namespace(r, ns))) return;
     if (!check_access(r, route)) return;
     r->handler = route->handler;

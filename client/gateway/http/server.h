@@ -10,12 +10,19 @@ struct http_shared {
     _Atomic unsigned transfers, streams; /* of large values, and of changes */
 };
 
+/* The requests that will try to sign in once more. It belongs to access.c. */
+struct http_retries {
+    struct gateway_task task;
+    LIST_HEAD(, http_request) requests;
+};
+
 struct http_server {
     struct gateway_thread *thread;
     struct gateway *gateway;
     struct sherd_client *client;
     struct http_shared *shared;
     LIST_HEAD(, http_helper) helpers;
+    struct http_retries retries;
     struct http_survey *survey; /* of the nodes, while one is under way */
     bool must_run;              /* the daemon has work that its descriptor does not announce */
     bool is_draining;

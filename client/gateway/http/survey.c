@@ -88,6 +88,7 @@ static json_t *describe_gateway(const struct http_survey *s, struct gateway *gat
                   "memory_bytes", s->resident_bytes, "hit_ratio", reads > 0 ? hits / reads : 0.0,
                   "cluster", s->outcome == SHERD_OK ? describe_cluster(s->nodes) : json_null());
 
+    json_object_set_new(json, "refusals", json_integer((json_int_t)gateway_users_count_refusals()));
 #define X(name, meaning) json_object_set_new(json, #name, json_integer((json_int_t)counters->name));
     GATEWAY_COUNTER_MAP(X)
 #undef X

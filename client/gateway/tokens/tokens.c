@@ -41,7 +41,7 @@ struct gateway_tokens {
 
     pthread_mutex_t lock; /* for all below */
     pthread_cond_t changed;
-    bool must_refresh, has_tried;
+    bool must_refresh, is_resting;
     uint64_t quiet_until_us; /* until then, no token causes a refresh */
     struct verified cache[CACHE_SLOTS];
 };
@@ -105,10 +105,10 @@ static void *keep_fresh(void *context)
         bool is_fresh = refresh(t);
 
         pthread_mutex_lock(&t->lock);
-        t->has_tried = true;
+        t->is_resting = true;
         pthread_cond_broadcast(&t->changed);
         wait_for(t, &t->must_refresh, is_fresh ? REFRESH_S : RETRY_S);
-        t->must_refresh = false;
+        t->must_refresh = t->is_resting = false;
         pthread_mutex_unlock(&t->lock);
     }
     return NULL;
@@ -121,6 +121,15 @@ void gateway_tokens_reload(struct gateway_tokens *tokens)
     tokens->must_refresh = true;
     pthread_cond_broadcast(&tokens->changed);
     pthread_mutex_unlock(&tokens->lock);
+}
+
+bool gateway_tokens_is_refreshing(struct gateway_tokens *tokens)
+{
+    pthread_mutex_lock(&tokens->lock);
+
+    bool is_refreshing = tokens->has_thread && (tokens->must_refresh || !tokens->is_resting);
+    pthread_mutex_unlock(&tokens->lock);
+    return is_refreshing;
 }
 
 /* Anybody can send a token with an unknown key, so this must not flood the issuer. */
@@ -217,7 +226,7 @@ static int start_refreshing(struct gateway_tokens *t)
     }
     t->has_thread = true;
     pthread_mutex_lock(&t->lock);
-    wait_for(t, &t->has_tried, FIRST_WAIT_S);
+    wait_for(t, &t->is_resting, FIRST_WAIT_S);
     pthread_mutex_unlock(&t->lock);
     return 0;
 }

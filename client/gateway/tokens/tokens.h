@@ -19,6 +19,9 @@ int gateway_tokens_start(const struct sherd_conf_gateway *settings, struct gatew
 void gateway_tokens_stop(struct gateway_tokens *tokens);
 void gateway_tokens_reload(struct gateway_tokens *tokens);
 
+/* Whether the public keys are being read again, or are about to be. */
+bool gateway_tokens_is_refreshing(struct gateway_tokens *tokens);
+
 /* Returns NULL if the token is valid now, and otherwise a static sentence that says why not. */
 const char *gateway_tokens_verify(struct gateway_tokens *tokens, struct sherd_bytes token,
                                   struct jwt_claims *out);
