@@ -24,6 +24,8 @@ extern const struct cli_command cli_scan, cli_import, cli_verify;
 /* ns.c */
 extern const struct cli_command cli_ns_list, cli_ns_show;
 extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;
+/* token.c */
+extern const struct cli_command cli_user_token;
 /* status.c, recover.c */
 extern const struct cli_command cli_status, cli_recover;
 

@@ -41,7 +41,7 @@ static const struct cli_command *const commands[] = {
     &cli_ttl,          &cli_scan,         &cli_import,       &cli_verify,       &cli_status,
     &cli_recover,      &cli_explain,      &cli_ns_list,      &cli_ns_show,      &cli_ns_create,
     &cli_ns_set,       &cli_ns_drop,      &cli_txn_ls,       &cli_txn_resolve,  &cli_txn,
-    &cli_watch,        &help_command,     &version_command,
+    &cli_watch,        &cli_user_token,   &help_command,     &version_command,
 };
 
 /* How many of the words name the command: 0, 1 or 2. */
