@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/access/credential.h"
 #include "client/base/conf.h"
 #include "client/base/conf_values.h"
 #include "client/base/host.h"
@@ -46,7 +47,8 @@ int sherd_client_open(const struct sherd_engine_config *config, struct sherd_cli
 }
 
 static int open_with(const struct sherd_options *options, const char *const *seeds,
-                     size_t seed_count, const struct sherd_conf *conf, struct sherd_client **out)
+                     size_t seed_count, const struct sherd_conf *conf,
+                     const struct sherd_keys *keys, struct sherd_client **out)
 {
     const struct sherd_engine_config config = {
         .seeds = seeds,
@@ -56,37 +58,32 @@ static int open_with(const struct sherd_options *options, const char *const *see
         .self_node = -1,
         .timeout_ms = options->timeout_ms,
         .straggler_ms = options->straggler_ms || !conf ? options->straggler_ms : conf->straggler_ms,
+        .keys = keys,
     };
 
     return sherd_client_open(&config, out);
 }
 
 /* The configured nodes are the seeds. */
-static int open_conf(const struct sherd_options *options, struct sherd_client **out, char *error,
+static int open_conf(const struct sherd_options *options, const struct sherd_conf *conf,
+                     const struct sherd_keys *keys, struct sherd_client **out, char *error,
                      size_t error_size)
 {
     const char *seeds[SEEDS_MAX];
-    char text[512] = "";
-    struct sherd_conf conf;
-    int rc = sherd_conf_load(options->conf, &conf, text, sizeof(text));
+    int rc;
 
-    if (rc < 0) {
-        if (error && error_size > 0) strlcpy(error, text, error_size);
-        return rc;
-    }
-    for (size_t i = 0; i < conf.node_count; i++)
-        seeds[i] = conf.nodes[i].endpoint;
-    rc = open_with(options, seeds, conf.node_count, &conf, out);
-    if (rc < 0) fail(error, error_size, rc, options->conf);
-    sherd_conf_fini(&conf);
-    return rc;
+    for (size_t i = 0; i < conf->node_count; i++)
+        seeds[i] = conf->nodes[i].endpoint;
+    rc = open_with(options, seeds, conf->node_count, conf, keys, out);
+    return rc < 0 ? fail(error, error_size, rc, options->conf) : 0;
 }
 
-static int open_seeds(const struct sherd_options *options, struct sherd_client **out, char *error,
+static int open_seeds(const struct sherd_options *options, const char *list,
+                      const struct sherd_keys *keys, struct sherd_client **out, char *error,
                       size_t error_size)
 {
     const char *seeds[SEEDS_MAX];
-    char *text = strdup(options->seeds), *rest = text, *seed;
+    char *text = strdup(list), *rest = text, *seed;
     const char *odd = NULL; /* only blamed, not refused: ZeroMQ's ipc:// does for tests */
     size_t count = 0;
     int rc = 0;
@@ -99,31 +96,63 @@ static int open_seeds(const struct sherd_options *options, struct sherd_client *
         else
             seeds[count++] = seed;
     }
-    if (rc == 0) rc = open_with(options, seeds, count, NULL, out);
+    if (rc == 0) rc = open_with(options, seeds, count, NULL, keys, out);
     if (rc == -EINVAL && odd && error)
         snprintf(error, error_size, "the seed '%s' is not tcp://HOST:PORT", odd);
     else if (rc < 0)
-        fail(error, error_size, rc, options->seeds);
+        fail(error, error_size, rc, list);
     free(text);
+    return rc;
+}
+
+/* NULL if there is none. `conf` is zeroed if none was given. */
+static const char *credential_path(const struct sherd_options *options,
+                                   const struct sherd_conf *conf)
+{
+    const char *path = secure_getenv("SHERD_CREDENTIAL");
+
+    if (options->credential) return options->credential;
+    if (path && path[0] != '\0') return path;
+    return conf->credential[0] != '\0' ? conf->credential : NULL;
+}
+
+static int open_as_user(const struct sherd_options *options, const struct sherd_conf *conf,
+                        struct sherd_client **out, char *error, size_t error_size)
+{
+    const char *path = credential_path(options, conf);
+    struct sherd_credential credential = {0};
+    int rc = path ? sherd_credential_load(path, &credential, error, error_size) : 0;
+    const struct sherd_keys *keys = path ? &credential.keys : NULL;
+    const char *seeds = options->seeds ? options->seeds : credential.seeds;
+
+    if (rc < 0) return rc;
+    if (options->conf)
+        rc = open_conf(options, conf, keys, out, error, error_size);
+    else if (seeds)
+        rc = open_seeds(options, seeds, keys, out, error, error_size);
+    else
+        rc = fail(error, error_size, -EINVAL, "neither conf nor seeds");
+    sherd_credential_fini(&credential);
     return rc;
 }
 
 int sherd_open(const struct sherd_options *options, struct sherd_client **out, char *error,
                size_t error_size)
 {
-    int rc;
+    struct sherd_conf conf = {0};
+    char text[512] = "";
+    int rc = 0;
 
     *out = NULL;
     sherd_host_lock();
     if (options->ns && !sherd_namespace_is_name(options->ns))
-        rc = fail(error, error_size, -EINVAL, "ns is not the name of a namespace");
+        rc = fail(text, sizeof(text), -EINVAL, "ns is not the name of a namespace");
     else if (options->conf)
-        rc = open_conf(options, out, error, error_size);
-    else if (options->seeds)
-        rc = open_seeds(options, out, error, error_size);
-    else
-        rc = fail(error, error_size, -EINVAL, "neither conf nor seeds");
+        rc = sherd_conf_load(options->conf, &conf, text, sizeof(text));
+    if (rc == 0) rc = open_as_user(options, &conf, out, text, sizeof(text));
+    sherd_conf_fini(&conf);
     sherd_host_unlock();
+    if (rc < 0 && error && error_size > 0) strlcpy(error, text, error_size);
     return rc;
 }
 
@@ -134,6 +163,11 @@ void sherd_close(struct sherd_client *c)
     while (!LIST_EMPTY(&c->cleanups))
         LIST_FIRST(&c->cleanups)->run(LIST_FIRST(&c->cleanups)->context);
     free(c);
+}
+
+const char *sherd_refusal_text(const struct sherd_client *c)
+{
+    return sherd_engine_refusal_text(c->engine);
 }
 
 struct sherd_engine *sherd_client_engine(const struct sherd_client *c) { return c->engine; }
@@ -271,7 +305,8 @@ int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,
 {
     int rc = sherd_engine_wait_for_map(c->engine, timeout_ms);
 
-    *out = rc == 0 ? sherd_engine_map(c->engine) : NULL;
+    *out =
+        rc == 0 && sherd_engine_refusal(c->engine) == SHERD_OK ? sherd_engine_map(c->engine) : NULL;
     return rc;
 }
 
@@ -301,7 +336,7 @@ int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
     int rc = sherd_client_wait_for_map(c, c->timeout_ms, &map);
 
     if (rc < 0) return rc;
-    *outcome = map ? SHERD_OK : SHERD_NO_CLUSTER;
+    *outcome = sherd_engine_map_outcome(c->engine);
     if (!map) return 0;
     *out = (struct sherd_cluster_info){
         .cluster = map->cluster,

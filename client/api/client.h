@@ -54,7 +54,8 @@ int sherd_client_wait(struct sherd_client *c, struct sherd_op *op);
  */
 uint32_t sherd_client_namespace(const struct sherd_client *c);
 
-/* Sets *out to the newest map, or to NULL if none came in time. The map has the client's namespace
+/* Sets *out to the newest map, or to NULL if none came in time or the client is refused;
+ * sherd_engine_map_outcome() then says which. The map has the client's namespace
  * if that exists, because a client that was idle asks for a newer one (readiness.h). It
  * also waits for the cluster's time. 0, or the negative errno of the poll. */
 int sherd_client_wait_for_map(struct sherd_client *c, uint32_t timeout_ms,

@@ -35,7 +35,7 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
 
     *count = 0;
     if (rc < 0) return rc;
-    *outcome = map ? SHERD_OK : SHERD_NO_CLUSTER;
+    *outcome = sherd_engine_map_outcome(sherd_client_engine(c));
     for (uint16_t i = 0; map && i < map->namespaces.count; i++) {
         const struct sherd_namespace *ns = &map->namespaces.list[i];
         struct sherd_ns *to = &out[*count];
@@ -93,6 +93,7 @@ static enum sherd_outcome outcome_of(uint8_t reason)
     case SHERD_REASON_MISSING: return SHERD_NO_NAMESPACE;
     case SHERD_REASON_STRANGER:
     case SHERD_REASON_NODES: return SHERD_NO_QUORUM;
+    case SHERD_REASON_DENIED: return SHERD_DENIED;
     case SHERD_REASON_FULL: return SHERD_FULL;
     case SHERD_REASON_SEALING: return SHERD_TIMEOUT; /* it is still busy with another change */
     default: return SHERD_BAD_ARGUMENT;
@@ -179,7 +180,7 @@ int sherd_ns_create(struct sherd_client *c, const struct sherd_ns *ns, enum sher
 
     if (rc == 0 && ns->tier == SHERD_NS_DISK) {
         rc = sherd_client_wait_for_map(c, sherd_client_timeout_ms(c), &map);
-        *outcome = map ? SHERD_BAD_ARGUMENT : SHERD_NO_CLUSTER;
+        *outcome = map ? SHERD_BAD_ARGUMENT : sherd_engine_map_outcome(sherd_client_engine(c));
         if (!map || !have_disks(map)) return rc;
     }
     return rc < 0 ? rc : change(c, &wanted, outcome);

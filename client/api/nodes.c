@@ -60,6 +60,20 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
                              on_call_done, q);
 }
 
+/* Ends a question that could not be sent, if that is due to a refusal. Without a map, the nodes
+ * have no numbers yet, and a change cannot be made. */
+static bool end_if_refused(const struct sherd_engine *e, struct sherd_question *q)
+{
+    enum sherd_outcome refusal = sherd_engine_node_refusal(e, q->node);
+
+    if (refusal == SHERD_OK && !sherd_engine_map(e)) refusal = sherd_engine_refusal(e);
+    if (refusal == SHERD_OK) return false;
+    q->outcome = refusal;
+    if (refusal == SHERD_DENIED) q->reason = SHERD_REASON_DENIED;
+    q->done = true;
+    return true;
+}
+
 /* Sends those whose node is connected by now; each has what is left of the time for its answer.
  * Returns how many are left, or negative errno. */
 static int send_unsent(struct sherd_client *c, struct sherd_question *list, size_t count,
@@ -74,7 +88,7 @@ static int send_unsent(struct sherd_client *c, struct sherd_question *list, size
         if (q->is_sent) continue;
         rc = send_one(c, q, end_us);
         if (rc < 0 && rc != -ENOTCONN) return rc;
-        q->is_sent = rc == 0;
+        q->is_sent = rc == 0 || end_if_refused(sherd_client_engine(c), q);
         left += !q->is_sent;
     }
     return left;
@@ -85,6 +99,15 @@ static bool is_any_under_way(const struct sherd_question *list, size_t count)
     for (const struct sherd_question *q = list; q < list + count; q++)
         if (q->is_sent && !q->done) return true;
     return false;
+}
+
+/* The keeper's version shows only once something was sent to it. It has done nothing with that. */
+static void note_incompatible(const struct sherd_engine *e, struct sherd_question *list,
+                              size_t count)
+{
+    for (struct sherd_question *q = list; q < list + count; q++)
+        if (q->outcome != SHERD_OK && sherd_engine_node_refusal(e, q->node) == SHERD_INCOMPATIBLE)
+            q->outcome = SHERD_INCOMPATIBLE;
 }
 
 int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count)
@@ -100,7 +123,10 @@ int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t 
         list[i].outcome = SHERD_NO_QUORUM;
     while (rc >= 0) {
         rc = send_unsent(c, list, count, end_us);
-        if (rc == 0 && !is_any_under_way(list, count)) return 0;
+        if (rc == 0 && !is_any_under_way(list, count)) {
+            note_incompatible(sherd_client_engine(c), list, count);
+            return 0;
+        }
         if (rc >= 0) rc = sherd_engine_poll(sherd_client_engine(c), rc > 0 ? SHERD_POLL_MS : -1);
     }
     for (size_t i = 0; i < count; i++)

@@ -12,14 +12,16 @@ struct sherd_question {
     struct sherd_bytes body;
     bool is_sent, done;
     uint64_t for_map;           /* of a change: the version that the keeper has named; 0: ours */
-    enum sherd_outcome outcome; /* DENIED: another answer; `reason` says why */
+    enum sherd_outcome outcome; /* DENIED: another answer, or a refused key; see `reason` */
     uint8_t reason;
     uint64_t map_version; /* of SEALED */
     char *text;           /* of STATS_ARE; malloc'ed, the caller's */
 };
 
 /* All at once: each waits for its connection first, then for the answer. NO_QUORUM: neither came in
- * time; but UNCERTAIN if a change was sent. 0, or negative errno. */
+ * time; but UNCERTAIN if a change was sent. A server that refuses this client as a whole is not
+ * waited for: the outcome is INCOMPATIBLE, or DENIED with the reason DENIED. 0, or negative errno.
+ */
 int sherd_nodes_ask(struct sherd_client *c, struct sherd_question *list, size_t count);
 
 /* Whether more of the nodes' endpoints lead to servers of another cluster than to reachable servers

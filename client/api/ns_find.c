@@ -40,14 +40,14 @@ static const struct sherd_namespace *find(const struct search *s)
 static void finish(void *context)
 {
     struct search *s = context;
-    const struct sherd_namespace *found = find(s);
-    enum sherd_outcome miss = sherd_engine_map(s->engine) ? SHERD_NO_NAMESPACE : SHERD_NO_CLUSTER;
+    enum sherd_outcome outcome = sherd_engine_map_outcome(s->engine);
+    const struct sherd_namespace *found = outcome == SHERD_OK ? find(s) : NULL;
     sherd_done_fn *done = s->done;
     void *done_context = s->context;
 
     *s->ns = found ? found->id + 1U : 0;
     free_search(s);
-    done(done_context, found ? SHERD_OK : miss);
+    done(done_context, outcome == SHERD_OK && !found ? SHERD_NO_NAMESPACE : outcome);
 }
 
 /* The namespace may have been made a moment ago, so the nodes are asked for a newer map. */
@@ -68,7 +68,7 @@ static void on_map(void *context)
 {
     struct search *s = context;
 
-    if (find(s) || !sherd_engine_map(s->engine) || s->name[0] == '\0')
+    if (find(s) || sherd_engine_map_outcome(s->engine) != SHERD_OK || s->name[0] == '\0')
         finish(s);
     else
         sherd_engine_set_alarm(s->engine, &s->alarm, s->end_us);

@@ -274,9 +274,10 @@ static void begin_page(struct sherd_scanner *s)
 static void on_map(void *context)
 {
     struct sherd_scanner *s = context;
+    enum sherd_outcome outcome = sherd_engine_map_outcome(s->engine);
 
-    if (!sherd_engine_map(s->engine)) {
-        hand_out(s, SHERD_NO_CLUSTER);
+    if (outcome != SHERD_OK) {
+        hand_out(s, outcome);
     } else if (!namespace_of(s)) {
         hand_out(s, SHERD_NO_NAMESPACE);
     } else {

@@ -107,8 +107,10 @@ static enum sherd_outcome check_limits(struct sherd_upload *u)
     struct sherd_ns_rules rules;
 
     if (u->chunks.ns == 0) {
-        if (!sherd_ns_rules(u->client, u->write.ns, &rules))
-            return sherd_engine_map(u->engine) ? SHERD_NO_NAMESPACE : SHERD_NO_CLUSTER;
+        enum sherd_outcome outcome = sherd_engine_map_outcome(u->engine);
+
+        if (outcome != SHERD_OK) return outcome;
+        if (!sherd_ns_rules(u->client, u->write.ns, &rules)) return SHERD_NO_NAMESPACE;
         u->chunks.ns = rules.number;
     }
     if (is_too_big(u)) return SHERD_TOO_BIG;

@@ -89,6 +89,12 @@ static uint64_t waited_us(struct sherd_walk *w)
 /* One page may take all of its time because of one node; the listing after it does without. */
 static enum sherd_walk_state break_off(struct sherd_walk *w)
 {
+    enum sherd_outcome refusal = sherd_engine_read_refusal(
+        sherd_client_engine(w->client), sherd_map_partition(map_of(w), w->partition));
+
+    if (refusal != SHERD_OK) return end(w, refusal);
+    /* The first listing may have done without slow nodes that would serve it. */
+    if (w->has_failed && sherd_listing_is_denied(w->listing)) return end(w, SHERD_DENIED);
     if (waited_us(w) > sherd_client_timeout_ms(w->client) * UINT64_C(2000))
         return end(w, SHERD_NO_QUORUM);
     sherd_walk_fini(w);

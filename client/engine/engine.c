@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/test_hooks.h"
 #include "client/engine/inspect.h"
+#include "client/engine/refused.h"
 #include "client/engine/resolve.h"
 #include "client/engine/routing.h"
 
@@ -59,6 +60,7 @@ struct sherd_engine {
     pid_t opener;
     bool is_polling;
     uint64_t flush_us; /* when something queued must leave */
+    char refusal_text[SHERD_REFUSAL_TEXT_SIZE];
 };
 
 /* ---- opening and closing ---- */
@@ -88,6 +90,9 @@ static void init_cluster(struct sherd_engine *e, const struct sherd_engine_confi
         .identity = &e->identity,
         .connector = &e->connector,
     };
+    e->timekeeper.has_key = config->keys != NULL;
+    if (config->keys)
+        memcpy(e->timekeeper.public_key, config->keys->public_key, SHERD_CURVE_KEY_SIZE);
     sherd_timekeeper_renew(&e->timekeeper);
 }
 
@@ -188,6 +193,9 @@ static void init_alarms(struct sherd_engine *e)
 
 static int init_peers(struct sherd_engine *e, const struct sherd_engine_config *config)
 {
+    int rc;
+
+    e->peers.on_refusal = config->on_refusal;
     e->peers.handlers = &sherd_routing_handlers;
     e->peers.owner = &e->routing;
     e->peers.stats = &e->stats;
@@ -195,7 +203,8 @@ static int init_peers(struct sherd_engine *e, const struct sherd_engine_config *
     e->peers.straggler_us = e->flow.straggler_us;
     e->peers.window_bytes = config->window_bytes ? config->window_bytes : DEFAULT_WINDOW_BYTES;
     e->peers.now_us = sherd_clock_now_us();
-    return sherd_peers_init(&e->peers, config->zmq_context);
+    rc = sherd_peers_init(&e->peers, config->zmq_context);
+    return rc < 0 || !config->keys ? rc : sherd_links_use_keys(&e->peers.links, config->keys);
 }
 
 /* Returns false if the name, which may be NULL, does not fit. */
@@ -353,6 +362,8 @@ static bool turn(struct sherd_engine *e, uint64_t away_us)
     sherd_peers_tick(&e->peers, is_busy(e));
     if (e->peers.are_clocks_stale) sherd_timekeeper_update(&e->timekeeper);
     sherd_env_builder_survey(&e->builder);
+    /* A server retries what fails, so its operations are paced by their deadlines. */
+    if (e->connector.self_node < 0) sherd_refused_end_operations(&e->admission);
     if (e->waiting.first) sherd_admission_expire(&e->admission);
     sherd_current_map_ask_if_missing(&e->current);
     has_rung = sherd_alarms_run(&e->alarms, e->peers.now_us);
@@ -547,7 +558,9 @@ int sherd_engine_wait_for_map(struct sherd_engine *e, uint32_t timeout_ms)
 
     if (rc < 0) return rc;
     sherd_engine_await_map(e, &w, timeout_ms, set_flag, &is_done);
-    if (!sherd_readiness_advance(&w)) rc = sherd_engine_poll_until(e, &is_done);
+    /* Only a turn can tell whether a refusal still holds. */
+    if (sherd_engine_refusal(e) != SHERD_OK || !sherd_readiness_advance(&w))
+        rc = sherd_engine_poll_until(e, &is_done);
     sherd_engine_cancel_wait(e, &w);
     return rc;
 }
@@ -580,6 +593,34 @@ int sherd_engine_self_node(const struct sherd_engine *e) { return e->connector.s
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node)
 {
     return sherd_identity_is_reachable(&e->identity, node);
+}
+
+enum sherd_outcome sherd_engine_refusal(const struct sherd_engine *e)
+{
+    return sherd_refused_by_cluster(&e->peers);
+}
+
+enum sherd_outcome sherd_engine_node_refusal(const struct sherd_engine *e, uint16_t node)
+{
+    return sherd_peer_refusal(&e->peers, sherd_peers_of(&e->peers, node));
+}
+
+enum sherd_outcome sherd_engine_read_refusal(const struct sherd_engine *e,
+                                             const struct sherd_partition *p)
+{
+    return sherd_refused_by_partition(&e->peers, p, sherd_partition_quorum(p).r);
+}
+
+enum sherd_outcome sherd_engine_map_outcome(const struct sherd_engine *e)
+{
+    enum sherd_outcome refusal = sherd_engine_refusal(e);
+
+    return refusal != SHERD_OK || e->current.map ? refusal : SHERD_NO_CLUSTER;
+}
+
+const char *sherd_engine_refusal_text(struct sherd_engine *e)
+{
+    return sherd_refused_describe(&e->peers, e->refusal_text) ? e->refusal_text : NULL;
 }
 
 bool sherd_engine_is_slow(const struct sherd_engine *e, uint16_t node)

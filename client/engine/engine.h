@@ -39,6 +39,8 @@ struct sherd_engine_config {
     uint32_t timeout_ms, straggler_ms;
     uint64_t window_bytes;         /* in flight per node; 0: 64 MiB. More waits in the engine */
     const struct sherd_keys *keys; /* copied; NULL: the links are not encrypted */
+    /* Called from a poll with one line whenever a server refuses this engine; may be NULL. */
+    void (*on_refusal)(const char *text);
 };
 
 int sherd_engine_open(const struct sherd_engine_config *config, struct sherd_engine **out);
@@ -159,6 +161,20 @@ bool sherd_engine_has_waiting(const struct sherd_engine *e);
 
 /* Whether a node is connected, was not late lately, and is known to be of this cluster. */
 bool sherd_engine_is_reachable(const struct sherd_engine *e, uint16_t node);
+
+/* DENIED or INCOMPATIBLE if the cluster refuses this client as a whole (refused.h), if one node or
+ * the keeper does, or if too many voters of a partition do for a read. Otherwise OK. Waits for the
+ * map end early in the first case. */
+enum sherd_outcome sherd_engine_refusal(const struct sherd_engine *e);
+enum sherd_outcome sherd_engine_node_refusal(const struct sherd_engine *e, uint16_t node);
+enum sherd_outcome sherd_engine_read_refusal(const struct sherd_engine *e,
+                                             const struct sherd_partition *p);
+
+/* What a wait for the map has come to: a refusal, NO_CLUSTER if there is no map, or OK. */
+enum sherd_outcome sherd_engine_map_outcome(const struct sherd_engine *e);
+
+/* See sherd_refusal_text(). */
+const char *sherd_engine_refusal_text(struct sherd_engine *e);
 
 /* Whether a node takes much longer to answer than most. */
 bool sherd_engine_is_slow(const struct sherd_engine *e, uint16_t node);

@@ -53,7 +53,7 @@ struct sherd_listing {
     uint8_t prefix[SHERD_KEY_BYTES_MAX];
     struct sherd_quorum quorum;
     uint8_t k;
-    uint32_t epoch, oldest_epoch, voters, heard;
+    uint32_t epoch, oldest_epoch, voters, heard, denied;
     bool is_stale, has_passed_slow;
     uint8_t stream_count;
     struct stream *streams[SHERD_SLOTS_MAX];
@@ -144,6 +144,7 @@ static void on_page(void *context, const struct sherd_answer *a)
 
     if (refused || (a && a->kind == SHERD_PAGE && a->epoch != s->listing->epoch))
         s->listing->is_stale = true;
+    if (a && sherd_answer_is_denied(a)) s->listing->denied |= sherd_slot(s->slot);
     if (!a || a->kind != SHERD_PAGE || a->epoch != s->listing->epoch) {
         silence(s);
         return;
@@ -463,6 +464,12 @@ bool sherd_listing_should_give_way(const struct sherd_listing *l)
     for (uint8_t i = 0; i < l->stream_count; i++)
         flags |= l->streams[i]->flags;
     return (flags & SHERD_ANSWER_BUSY) && !(flags & SHERD_ANSWER_HURRY);
+}
+
+bool sherd_listing_is_denied(const struct sherd_listing *l)
+{
+    return sherd_slots_count(l->heard & l->voters) < l->quorum.r &&
+           sherd_slots_count((l->heard | l->denied) & l->voters) >= l->quorum.r;
 }
 
 uint32_t sherd_listing_heard(const struct sherd_listing *l) { return l->heard; }

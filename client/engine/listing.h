@@ -72,6 +72,8 @@ unsigned sherd_listing_ask(struct sherd_listing *l, uint16_t records);
 bool sherd_listing_should_give_way(const struct sherd_listing *l);
 /* After KEY: whether enough nodes have answered to tell that no key is missing so far. */
 bool sherd_listing_is_whole(const struct sherd_listing *l);
+/* Whether too few voters answer only because some have denied the request. */
+bool sherd_listing_is_denied(const struct sherd_listing *l);
 /* Slots that answered every page so far. */
 uint32_t sherd_listing_heard(const struct sherd_listing *l);
 uint32_t sherd_listing_epoch(const struct sherd_listing *l);

@@ -5,6 +5,7 @@
 #include "client/engine/cluster/timekeeper.h"
 #include "client/engine/operations/pool.h"
 #include "client/engine/operations/waiting.h"
+#include "client/engine/refused.h"
 
 enum stage { CATCHING_UP, AWAITING_MAP, AWAITING_TIME, AWAITING_ID };
 
@@ -48,6 +49,7 @@ static bool advance(void *context)
     struct sherd_wait *w = context;
     struct sherd_readiness *r = w->readiness;
 
+    if (sherd_refused_by_cluster(r->peers) != SHERD_OK) return true;
     if (w->stage == CATCHING_UP) {
         if (is_catching_up(w)) return false;
         sherd_freshness_end_catch_up(r->freshness);

@@ -4,7 +4,7 @@
  * after a pause, a node says whether there is a newer map, and that arrives; there is a map, and
  * the client's namespace is no longer looked for; the time is known and beyond doubt; and, for a
  * wait that pins, a change of the client id that is due has been made. Waits that overlap share the
- * first stage. */
+ * first stage. A wait ends in any stage if the cluster refuses the client (refused.h). */
 #ifndef SHERD_CLIENT_ENGINE_READINESS_H
 #define SHERD_CLIENT_ENGINE_READINESS_H
 

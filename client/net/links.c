@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "client/net/contexts.h"
+#include "client/net/curve.h"
 #include "client/net/frame.h"
 #include "client/net/lookup.h"
 #include "client/net/tcp.h"
@@ -26,6 +27,10 @@ enum {
     HANDSHAKE_MAX_MS = 30000,
     SILENCE_MAX_MS = 10000, /* of an established connection, before TCP gives it up */
     EVENTS_MAX = 64,
+    HANG_UPS_MAX = 4,
+    HANDSHAKE_FAILURES = ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
+                         ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL,
+    ZAP_REFUSED = 400, /* the status with which a server refuses a key (ZeroMQ RFC 27) */
 };
 
 /* ---- descriptors and options ---- */
@@ -246,12 +251,39 @@ int sherd_links_receive(struct sherd_links *all, struct sherd_incoming *in, void
     return rc < 0 ? rc : sherd_incoming_receive(in, all->socket);
 }
 
+/* A server with another cluster key cannot read our first command, and just closes the connection.
+ * So does an overloaded server, or a proxy whose server is down. All servers of a cluster have the
+ * same key, so this counts as a refusal only while none has proven to have ours. If only one side
+ * has keys, libzmq reports the mismatch for most attempts, and such a hang-up for the others. */
+static void note_hang_up(struct sherd_link *l)
+{
+    if (!l->all->has_keys || l->all->is_cluster_key_proven) return;
+    if (l->hang_ups < HANG_UPS_MAX) l->hang_ups++;
+    if (l->hang_ups == HANG_UPS_MAX) l->refusal = SHERD_REFUSAL_STRANGER;
+}
+
+/* The loss of the connection follows as an event of its own. */
+static void note_failed_handshake(struct sherd_link *l, const struct sherd_monitor_event *event)
+{
+    if (event->kind == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL) {
+        if (event->value == EPIPE || event->value == ECONNRESET) note_hang_up(l);
+        return;
+    }
+    l->hang_ups = 0;
+    if (event->kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
+        l->all->is_cluster_key_proven = true;
+        if (event->value == ZAP_REFUSED) l->refusal = SHERD_REFUSAL_KEY;
+    } else if (event->value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH) {
+        l->refusal = l->all->has_keys ? SHERD_REFUSAL_NO_KEYS : SHERD_REFUSAL_NEEDS_KEY;
+    }
+}
+
 static void note_event(struct sherd_link *l, uint16_t event)
 {
     /* An attempt that was given up does not end at once, and may succeed after the next one has
      * failed. It then ends without a word: whoever believed it would never connect again. */
     if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED && !l->is_lost && !l->saw_loss) {
-        l->saw_success = true;
+        l->saw_success = l->all->is_cluster_key_proven = true;
     } else {
         l->saw_loss = true;
         l->all->is_untidy = true;
@@ -266,7 +298,11 @@ void sherd_links_gather_news(struct sherd_links *all)
     while (sherd_monitor_receive(all->monitor, &event) == 0) {
         struct sherd_link *l = link_at(all, event.address);
 
-        if (l) note_event(l, event.kind);
+        if (!l) continue;
+        if (event.kind & HANDSHAKE_FAILURES)
+            note_failed_handshake(l, &event);
+        else
+            note_event(l, event.kind);
     }
     all->may_have_news = all->is_untidy; /* then the look-ups have to wait */
     for (struct sherd_link *l = LIST_FIRST(&all->list); l; l = LIST_NEXT(l, entry))
@@ -322,7 +358,7 @@ static int open_socket(struct sherd_links *all)
 static int try_to_open_monitor(struct sherd_links *all)
 {
     const int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED |
-                       ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_MONITOR_STOPPED;
+                       ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_MONITOR_STOPPED | HANDSHAKE_FAILURES;
     uint64_t name[2];
     char address[64];
     int rc;
@@ -366,6 +402,12 @@ int sherd_links_open(struct sherd_links *all, void *zmq_context)
     return rc < 0 ? rc : open_monitor(all);
 }
 
+int sherd_links_use_keys(struct sherd_links *all, const struct sherd_keys *keys)
+{
+    all->has_keys = true;
+    return sherd_curve_set_client(all->socket, keys);
+}
+
 /* The monitor stops when the socket is gone, which is after its connections have lingered. */
 static void await_end_of_socket(struct sherd_links *all)
 {
@@ -387,6 +429,8 @@ void sherd_links_close(struct sherd_links *all)
         sherd_link_close(l);
     sherd_links_tidy(all);
     if (all->epoll >= 0) close(all->epoll);
+    /* libzmq does not wipe the options of a socket. */
+    if (all->has_keys) sherd_curve_set_client(all->socket, &(struct sherd_keys){0});
     if (all->socket && !must_wait) zmq_socket_monitor(all->socket, NULL, 0);
     if (all->socket) zmq_close(all->socket);
     if (must_wait) await_end_of_socket(all);

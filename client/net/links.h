@@ -20,6 +20,8 @@
 
 #include <bsd/sys/queue.h>
 
+#include "client/base/keys.h"
+#include "client/net/refusal.h"
 #include "client/net/transport.h"
 #include "coord/base/limits.h"
 
@@ -51,7 +53,9 @@ struct sherd_link {
 
     bool has_news; /* sherd_link_take_news() is to be called */
     bool saw_success, saw_loss;
-    int lookup;                         /* its descriptor; negative: none */
+    enum sherd_refusal_cause refusal; /* of a handshake; the owner clears it when it has seen it */
+    unsigned hang_ups;                /* handshakes that the server ended without a reason */
+    int lookup;                       /* its descriptor; negative: none */
     uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
 
@@ -60,6 +64,8 @@ struct sherd_links {
     void *context, *socket, *monitor;
     bool is_context_shared;
     bool had_local;
+    bool has_keys;
+    bool is_cluster_key_proven; /* some server has shown that it has the secret of it */
     int epoll;
     LIST_HEAD(, sherd_link) list;
     uint64_t attempts;
@@ -71,6 +77,9 @@ struct sherd_links {
 /* Opens a zeroed one. Without a `zmq_context` it takes a shared one (contexts.h). Returns 0 or a
  * negative errno. Close it also after a failure. */
 int sherd_links_open(struct sherd_links *all, void *zmq_context);
+
+/* Makes all later connections use CURVE. Returns 0, or -ENOTSUP. */
+int sherd_links_use_keys(struct sherd_links *all, const struct sherd_keys *keys);
 
 /* Closes all links too. What was sent on a connection may still leave for 200 ms. In a shared
  * context this waits for that; in another one, zmq_ctx_term() does. */

@@ -70,6 +70,7 @@ static struct sherd_envelope envelope_of(const struct sherd_peers *ps, const str
         .incarnation = p->incarnation,
         .map_version = ps->map_version,
         .clock = ps->clock->last,
+        .version = p->wire_version,
     };
 }
 
@@ -236,6 +237,38 @@ void sherd_peer_give_up(struct sherd_peers *ps, struct sherd_peer *p)
     sherd_link_give_up(p->link);
 }
 
+static void note_refusal(struct sherd_peers *ps, struct sherd_peer *p,
+                         enum sherd_refusal_cause cause, uint64_t asked_us)
+{
+    char text[SHERD_REFUSAL_TEXT_SIZE];
+
+    p->refusal.cause = cause;
+    p->refusal.asked_us = asked_us;
+    p->tried = true;
+    ps->refused_us = ps->now_us;
+    if (!ps->on_refusal) return;
+    sherd_refusal_describe(&p->refusal, p->endpoint, ps->versions, text);
+    ps->on_refusal(text);
+}
+
+/* The server has done nothing with what was sent in this session. A node is greeted again in a
+ * second; the keeper is never greeted, so its calls are failed instead. */
+static void on_versions(struct sherd_peers *ps, struct sherd_peer *p,
+                        struct sherd_wire_versions theirs)
+{
+    uint8_t common = sherd_wire_agree(ps->versions, theirs);
+
+    if (p->state == SHERD_PEER_DOWN || common == p->wire_version) return;
+    if (common != 0) {
+        p->wire_version = common;
+        begin_session(ps, p);
+        return;
+    }
+    p->refusal.versions = theirs;
+    note_refusal(ps, p, SHERD_REFUSAL_VERSION, ps->now_us);
+    if (p->node == SHERD_KEEPER) ps->handlers->gone(ps->owner, p);
+}
+
 /* If one clock has stepped, all may have: the other nodes are asked at once. */
 static void read_node_clock(struct sherd_peers *ps, struct sherd_peer *p, struct sherd_bytes body,
                             uint64_t asked_us)
@@ -247,8 +280,11 @@ static void read_node_clock(struct sherd_peers *ps, struct sherd_peer *p, struct
     ps->tick_us = 0;
 }
 
+/* The answer is a PONG, or the NACK with which a node says that the key was revoked. */
 static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct sherd_answer *a)
 {
+    bool is_refused = a->kind != SHERD_PONG;
+
     for (unsigned i = 0; i < p->ping_count; i++) {
         const struct sherd_ping *ping = &p->pings[(p->ping_first + i) % SHERD_PINGS_MAX];
         if (ping->id != a->id) continue;
@@ -256,11 +292,16 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
         if (ping->now_us > ps->ponged_us) ps->ponged_us = ping->now_us;
         p->ponged_id = ping->id & ~SHERD_ID_PING;
         sherd_peer_note_pong(ps, p, ping);
-        read_node_clock(ps, p, a->body, ping->now_us);
+        if (is_refused)
+            note_refusal(ps, p, SHERD_REFUSAL_KEY, ping->now_us);
+        else
+            read_node_clock(ps, p, a->body, ping->now_us);
         p->ping_first = (p->ping_first + i + 1) % SHERD_PINGS_MAX;
         p->ping_count -= i + 1;
         break;
     }
+    if (is_refused) return;
+    p->refusal.cause = SHERD_REFUSAL_NONE;
     if (p->state == SHERD_PEER_GREETING) {
         p->state = SHERD_PEER_READY;
         p->tried = true;
@@ -305,7 +346,7 @@ static bool on_answer(struct sherd_peers *ps, struct sherd_peer *p, struct sherd
     sherd_wave_answered(&p->wave, a->id, ps->now_us);
     if ((a->id & SHERD_ID_PING) == 0)
         ps->handlers->answer(ps->owner, p, a, &ps->incoming);
-    else if (a->kind == SHERD_PONG)
+    else if (a->kind == SHERD_PONG || sherd_answer_is_denied(a))
         on_pong(ps, p, a);
     return a->kind != SHERD_STALE || a->reason != SHERD_REASON_SESSION;
 }
@@ -346,9 +387,14 @@ static void on_message(struct sherd_peers *ps, struct sherd_peer *p)
 {
     struct sherd_wire_reader in;
     struct sherd_envelope e;
+    struct sherd_wire_versions theirs;
 
     ps->stats->messages_in++;
     ps->stats->bytes_in += ps->incoming.bytes;
+    if (sherd_wire_take_versions(ps->incoming.views[0], &theirs) == 0) {
+        on_versions(ps, p, theirs);
+        return;
+    }
     if (sherd_wire_open(&in, ps->incoming.views, ps->incoming.count, &e) < 0) {
         ps->stats->bad_messages++;
         return;
@@ -390,9 +436,14 @@ static void watch_connection(struct sherd_peers *ps, struct sherd_peer *p)
 
     while ((news = sherd_link_take_news(p->link)) != SHERD_LINK_NO_NEWS) {
         if (news == SHERD_LINK_CONNECTED) {
+            p->refusal.cause = SHERD_REFUSAL_NONE;
+            p->wire_version = ps->versions.highest;
             begin_session(ps, p);
             continue;
         }
+        if (p->link->refusal != SHERD_REFUSAL_NONE)
+            note_refusal(ps, p, p->link->refusal, p->attempt_us);
+        p->link->refusal = SHERD_REFUSAL_NONE;
         p->tried = true;
         p->vote = 0;
         if (p->state != SHERD_PEER_DOWN) {
@@ -419,7 +470,8 @@ void sherd_peers_receive(struct sherd_peers *ps)
         ps->untidy_turns = 0;
     }
     for (size_t i = 0; i < ps->count; i++)
-        sherd_link_reconnect(ps->list[i]->link, ps->now_us);
+        if (sherd_link_reconnect(ps->list[i]->link, ps->now_us))
+            ps->list[i]->attempt_us = ps->now_us;
 }
 
 bool sherd_peers_must_check(const struct sherd_peers *ps)
@@ -494,6 +546,7 @@ static int make(struct sherd_peers *ps, const char *endpoint, struct sherd_peer 
     p = calloc(1, sizeof(*p));
     if (!p) return -ENOMEM;
     p->node = SHERD_NO_PEER_NODE;
+    p->attempt_us = ps->now_us;
     strlcpy(p->endpoint, endpoint, sizeof(p->endpoint));
     rc = open_peer(ps, p);
     if (rc < 0) {
@@ -552,6 +605,7 @@ void sherd_peers_disconnect(struct sherd_peers *ps, struct sherd_peer *p)
 
 int sherd_peers_init(struct sherd_peers *ps, void *zmq_context)
 {
+    ps->versions = sherd_wire_own_versions();
     return sherd_links_open(&ps->links, zmq_context);
 }
 

@@ -43,6 +43,9 @@ struct sherd_peer {
     uint64_t session, incarnation;
 
     struct sherd_link *link;
+    uint64_t attempt_us; /* when the last attempt to connect began */
+    struct sherd_refusal refusal;
+    uint8_t wire_version; /* of this connection */
 
     struct sherd_batch batch;
     struct sherd_unsent {
@@ -121,6 +124,10 @@ struct sherd_peers {
     bool are_clocks_stale; /* the owner is to estimate the time anew, and clears this */
     uint64_t stepped_us;   /* when a node's clock was last found to have stepped; 0: never */
     uint64_t wave_us;      /* when the last wave left; 0: the next waits for nobody */
+
+    struct sherd_wire_versions versions;  /* that this side speaks */
+    uint64_t refused_us;                  /* when a server last refused; 0: never */
+    void (*on_refusal)(const char *text); /* may be NULL; the owner sets it */
 };
 
 /* Zeroed but for window_bytes, straggler_us, handlers, owner, stats and clock. `context`: NULL: a
@@ -148,6 +155,19 @@ static inline struct sherd_peer *sherd_peers_of(const struct sherd_peers *ps, ui
 static inline bool sherd_peer_is_reachable(const struct sherd_peer *p, bool stragglers_too)
 {
     return p && p->state == SHERD_PEER_READY && !p->late && (stragglers_too || !p->straggling);
+}
+
+/* False if no server can be refusing. It costs nothing. */
+static inline bool sherd_peers_may_refuse(const struct sherd_peers *ps)
+{
+    return ps->refused_us != 0 && ps->now_us <= ps->refused_us + SHERD_REFUSAL_LAPSE_US;
+}
+
+/* DENIED or INCOMPATIBLE if this server refuses the client as a whole, else OK. `p` may be NULL. */
+static inline enum sherd_outcome sherd_peer_refusal(const struct sherd_peers *ps,
+                                                    const struct sherd_peer *p)
+{
+    return p ? sherd_refusal_outcome(&p->refusal, ps->now_us) : SHERD_OK;
 }
 
 /* Queues a request; see sherd_batch_add for `frame`. 0, or, when it was not queued (the handler

@@ -145,8 +145,12 @@ int sherd_monitor_receive(void *monitor, struct sherd_monitor_event *event)
     zmq_msg_init(&frame);
     if (sherd_frame_receive(&frame, monitor) >= 0) {
         *event = (struct sherd_monitor_event){0};
-        if (zmq_msg_size(&frame) >= sizeof(event->kind))
-            memcpy(&event->kind, zmq_msg_data(&frame), sizeof(event->kind));
+        if (zmq_msg_size(&frame) >= sizeof(event->kind) + sizeof(event->value)) {
+            const uint8_t *data = zmq_msg_data(&frame);
+
+            memcpy(&event->kind, data, sizeof(event->kind));
+            memcpy(&event->value, data + sizeof(event->kind), sizeof(event->value));
+        }
         if (zmq_msg_more(&frame) && sherd_frame_receive(&frame, monitor) >= 0)
             snprintf(event->address, sizeof(event->address), "%.*s", (int)zmq_msg_size(&frame),
                      (const char *)zmq_msg_data(&frame));

@@ -38,7 +38,8 @@ void sherd_incoming_clear(struct sherd_incoming *in);
 void sherd_incoming_fini(struct sherd_incoming *in);
 
 struct sherd_monitor_event {
-    uint16_t kind; /* ZMQ_EVENT_... */
+    uint16_t kind;  /* ZMQ_EVENT_... */
+    uint32_t value; /* its meaning depends on the kind */
     char address[SHERD_ENDPOINT_BYTES_MAX];
 };
 

@@ -97,7 +97,7 @@ int sherd_wire_put_envelope(struct sherd_writer_buffer *out, const struct sherd_
 
     uint8_t *at = out->data + out->size;
     at = sherd_bytes_put_u16(at, SHERD_WIRE_MAGIC);
-    at = sherd_bytes_put_u8(at, SHERD_WIRE_VERSION);
+    at = sherd_bytes_put_u8(at, e->version != 0 ? e->version : SHERD_WIRE_VERSION);
     at = sherd_bytes_put_u8(at, e->type);
     at = sherd_bytes_put_u32(at, e->count);
     at = sherd_bytes_put_u64(at, e->session);

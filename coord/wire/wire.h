@@ -26,6 +26,7 @@ struct sherd_envelope {
                              answers: the sender's own */
     uint64_t map_version; /* newest map that the sender has */
     uint64_t clock;       /* sender's hybrid logical clock */
+    uint8_t version;      /* to be written, as agreed (versions.h); 0: SHERD_WIRE_VERSION */
 };
 
 enum { SHERD_ENVELOPE_BYTES = 48 };
@@ -60,6 +61,11 @@ static inline size_t sherd_wire_request_bytes_max(const struct sherd_request *r)
 static inline size_t sherd_wire_inline_max(const struct sherd_answer *a)
 {
     return a->flags & SHERD_ANSWER_FRAMED ? SHERD_SHARD_SMALL_MAX : SHERD_SHARD_INLINE_MAX;
+}
+
+static inline bool sherd_answer_is_denied(const struct sherd_answer *a)
+{
+    return a->kind == SHERD_NACK && a->reason == SHERD_REASON_DENIED;
 }
 
 /* The credit that a message of so many bytes, in all its frames, uses. */

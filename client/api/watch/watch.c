@@ -110,9 +110,14 @@ static bool is_among_expiries(const struct sherd_watch *w, const struct sherd_wa
 
 static void check_end(struct sherd_watch *w)
 {
+    enum sherd_outcome refusal;
+
     if (w->is_over) return;
+    refusal = sherd_watch_streams_refusal(&w->streams);
     if (!sherd_watch_scope_exists(&w->scope))
         w->cause = SHERD_WATCH_DROPPED;
+    else if (refusal != SHERD_OK)
+        w->cause = refusal == SHERD_DENIED ? SHERD_WATCH_DENIED : SHERD_WATCH_INCOMPATIBLE;
     else if (sherd_nodes_are_mostly_foreign(w->client) && !sherd_watch_hears(w))
         w->cause = SHERD_WATCH_REPLACED;
     else if (sherd_watch_streams_are_rolled_back(&w->streams))
@@ -162,7 +167,7 @@ int sherd_watch_begin(struct sherd_client *c, struct sherd_bytes prefix, struct 
     *out = NULL;
     if (rc < 0) return rc;
     ns = sherd_engine_namespace(sherd_client_engine(c));
-    *outcome = !map ? SHERD_NO_CLUSTER : !ns ? SHERD_NO_NAMESPACE : SHERD_OK;
+    *outcome = map && !ns ? SHERD_NO_NAMESPACE : sherd_engine_map_outcome(sherd_client_engine(c));
     if (*outcome != SHERD_OK) return 0;
     w = calloc(1, sizeof(*w));
     if (!w) return -ENOMEM;

@@ -29,6 +29,7 @@ struct sherd_watch_stream {
     struct sherd_watch_origin origin; /* of its last page */
     uint16_t node;
     bool asked;
+    bool is_denied;      /* by its last answer */
     bool is_rolled_back; /* its server has started with an earlier copy of its store */
 };
 
@@ -128,6 +129,7 @@ static void on_page(void *context, const struct sherd_answer *a)
     uint64_t now_us = sherd_clock_now_us();
 
     s->asked = false;
+    s->is_denied = a && sherd_answer_is_denied(a);
     s->next_us = now_us + POLL_US;
     if (now_us - s->asked_us > SILENT_US) { /* nobody polled: it may be long known and forgotten */
         s->position = 0;
@@ -213,6 +215,25 @@ bool sherd_watch_streams_have_quorums(const struct sherd_watch_streams *streams)
         if (!p->lost && count < sherd_partition_quorum(p).r) return false;
     }
     return true;
+}
+
+enum sherd_outcome sherd_watch_streams_refusal(const struct sherd_watch_streams *streams)
+{
+    const struct sherd_engine *engine = streams->scope->engine;
+    uint16_t node_count = sherd_engine_map(engine)->node_count;
+    enum sherd_outcome outcome = SHERD_OK;
+    unsigned count = 0;
+
+    for (uint16_t node = 0; node < node_count; node++) {
+        const struct sherd_watch_stream *s = streams->of[node];
+        enum sherd_outcome refusal =
+            s && s->is_denied ? SHERD_DENIED : sherd_engine_node_refusal(engine, node);
+
+        if (refusal == SHERD_OK) continue;
+        outcome = refusal;
+        count++;
+    }
+    return 2 * count > node_count ? outcome : sherd_engine_refusal(engine);
 }
 
 bool sherd_watch_streams_are_rolled_back(const struct sherd_watch_streams *streams)

@@ -35,6 +35,9 @@ uint32_t sherd_watch_streams_begun_by(const struct sherd_watch_streams *streams,
 /* True if a read quorum of every partition that is not lost answers. */
 bool sherd_watch_streams_have_quorums(const struct sherd_watch_streams *streams);
 
+/* DENIED or INCOMPATIBLE if most nodes refuse the client or this watch. Otherwise OK. */
+enum sherd_outcome sherd_watch_streams_refusal(const struct sherd_watch_streams *streams);
+
 /* True if most nodes were rolled back. A single such node is refused and rebuilt. */
 bool sherd_watch_streams_are_rolled_back(const struct sherd_watch_streams *streams);
 

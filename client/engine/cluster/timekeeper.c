@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "client/base/clock.h"
+#include "coord/base/client_id.h"
 
 /* How much longer than for other greetings a client waits for a second node's clock. */
 enum { SECOND_OPINION_US = 800000 };
@@ -80,7 +81,10 @@ uint64_t sherd_timekeeper_now_ms(const struct sherd_timekeeper *t)
 
 void sherd_timekeeper_renew(struct sherd_timekeeper *t)
 {
-    arc4random_buf(&t->client, sizeof(t->client));
+    uint64_t random;
+
+    arc4random_buf(&random, sizeof(random));
+    t->client = sherd_client_id_make(t->has_key ? t->public_key : NULL, random);
     t->clock = (struct sherd_hlc){0};
 }
 

@@ -15,6 +15,8 @@ struct sherd_timekeeper {
     const struct sherd_current_map *current;
     const struct sherd_identity *identity;
     const struct sherd_connector *connector;
+    bool has_key;
+    uint8_t public_key[SHERD_CURVE_KEY_SIZE]; /* the client id shows whose it is */
 
     struct sherd_cluster_time time;
     struct sherd_hlc clock;

@@ -73,7 +73,8 @@ struct sherd_options {
 
 /* Opens a client; does not wait for any server. On success *out is the caller's, for sherd_close.
  * On failure *out is NULL, and `error` (may be NULL) has one line for a human.
- * -ENOENT, -EINVAL, -ENOMEM; -EMFILE, -EAGAIN: too few descriptors, or threads, are to be had (if
+ * -ENOENT, -EINVAL, -ENOMEM; -EACCES: the credential cannot be read, or everybody may read it;
+ * -EMFILE, -EAGAIN: too few descriptors, or threads, are to be had (if
  * others take the last ones during this call, libzmq aborts the process). Whether there is such a
  * namespace, operations will tell: NO_NAMESPACE. `conf` is read with libconfuse, which has one
  * lexer for the process: a program that may be parsing with it meanwhile must use `seeds`.
@@ -86,6 +87,12 @@ SHERD_API int sherd_open(const struct sherd_options *options, struct sherd_clien
  * are abandoned: their outcome stays unknown, `done` is not called; they must be there until this
  * returns. NULL is allowed. */
 SHERD_API void sherd_close(struct sherd_client *c);
+
+/* After DENIED or INCOMPATIBLE: why servers refuse this client as a whole, as one line for a human,
+ * which is valid until the client is next used. NULL if none does; after DENIED, the user then
+ * lacks the right to that request, or was revoked a moment ago. A refused client keeps trying, and
+ * works again within about a second of being accepted. */
+SHERD_API const char *sherd_refusal_text(const struct sherd_client *c);
 
 enum sherd_op_kind {
     SHERD_OP_GET,
@@ -442,9 +449,11 @@ enum sherd_watch_kind {
 /* After REPLACED and ROLLED_BACK, what the watch has told may no longer be true. Discard it, close
  * the client, and open a new one. */
 enum sherd_watch_cause {
-    SHERD_WATCH_DROPPED,     /* the namespace was dropped */
-    SHERD_WATCH_REPLACED,    /* another cluster answers at the endpoints */
-    SHERD_WATCH_ROLLED_BACK, /* most nodes have gone back in time, as when a backup is restored */
+    SHERD_WATCH_DROPPED,      /* the namespace was dropped */
+    SHERD_WATCH_REPLACED,     /* another cluster answers at the endpoints */
+    SHERD_WATCH_ROLLED_BACK,  /* most nodes have gone back in time, as when a backup is restored */
+    SHERD_WATCH_DENIED,       /* the credential was revoked, or has no right to the namespace */
+    SHERD_WATCH_INCOMPATIBLE, /* the servers now speak another version of the protocol */
 };
 
 struct sherd_watch_event {
