@@ -35,6 +35,7 @@ struct sherd_plan sherd_plan_of(enum sherd_op_kind kind)
         [SHERD_OP_TXN_SET]    = {.is_task = true},
         [SHERD_OP_TXN_DELETE] = {.is_task = true},
         [SHERD_OP_TXN_END]    = {.goal = SHERD_GOAL_FINISH},
+        [SHERD_OP_SETTLE]     = {.goal = SHERD_GOAL_FINISH},
     };
     /* clang-format on */
     struct sherd_plan plan = {0};

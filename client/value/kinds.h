@@ -35,6 +35,9 @@
 #define SHERD_OP_TXN_DELETE SHERD_OP_INTERNAL(10)
 /* A SHUT of a decision record by one who waits for it. It gives way to others who do the same. */
 #define SHERD_OP_TXN_END SHERD_OP_INTERNAL(11)
+/* A FINISH that a client has asked this server for. It ends a transaction as soon as a read would.
+ */
+#define SHERD_OP_SETTLE SHERD_OP_INTERNAL(12)
 
 static inline bool sherd_op_kind_is_public(enum sherd_op_kind kind)
 {

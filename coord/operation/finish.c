@@ -2,7 +2,10 @@
 #include "coord/map/decision.h"
 #include "coord/operation/phases.h"
 
-enum { RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2 }; /* shown by all: a node may be half full */
+enum {
+    RUN_FROM_BALLOTS = SHERD_ENTRIES_MAX / 2, /* shown by all: a node may be half full */
+    SERVER_TURN_US = 250 * MS, /* a writer keeps still so long, or it would outbid the server */
+};
 
 /* `max`: the highest ballot that a node refused it for. Where the read before heard no write
  * quorum the rival cannot win either: that is no reason to leave it to others. */
@@ -57,6 +60,10 @@ void sherd_op_promise(struct sherd_turn *t)
 
     sherd_op_bind(t);
     if (sherd_op_meets_loss(t, SHERD_PHASE_PROMISING)) return;
+    if (sherd_op_leaves_key_to_server(t)) {
+        sherd_op_await_server(t, SHERD_PHASE_READING, REREAD_US);
+        return;
+    }
     op->phase = SHERD_PHASE_PROMISING;
     op->round++;
     op->finisher.partition = op->partition;
@@ -188,6 +195,11 @@ static bool make_room(struct sherd_turn *t, const struct sherd_seen *settled)
     uint32_t lacking = settled ? op->finisher.answers.heard & ~settled->holds : 0;
 
     if (!op->crowded || lacking == 0 || !is_at_hand(t, settled)) return false;
+    if (sherd_op_is_limited(t)) { /* only nodes may INSERT */
+        op->crowded = false;
+        sherd_op_await_server(t, SHERD_PHASE_PROMISING, SERVER_TURN_US);
+        return true;
+    }
     sherd_op_note_current(op, settled, t->env->wall_ms);
     op->chosen = settled->ballot;
     op->inserting = lacking;
@@ -273,12 +285,26 @@ static bool lacks_room(const struct sherd_turn *t)
     return full != 0 && sherd_slots_count(others) < sherd_partition_quorum(op->partition).q;
 }
 
+/* A read goes on without its promises: sherd_op_promise() leaves the next Finish to a server. */
+static bool is_denied(const struct sherd_turn *t)
+{
+    const struct sherd_operation *op = t->op;
+
+    return op->finisher.verdict == SHERD_FINISHER_AGAIN && !sherd_op_leaves_key_to_server(t) &&
+           sherd_env_is_denied(t->env, op->partition->voters, op->finisher.denied,
+                               sherd_partition_quorum(op->partition).q);
+}
+
 void sherd_op_on_promise(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
     const struct sherd_choice *choice = &op->finisher.choice;
 
     op->phase_due_us = op->finisher.due_us;
+    if (is_denied(t)) {
+        sherd_op_finish(t, op->alive ? SHERD_UNCERTAIN : SHERD_DENIED);
+        return;
+    }
     if (lacks_room(t)) {
         sherd_op_on_promise_full(t);
         return;

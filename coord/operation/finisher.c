@@ -6,7 +6,7 @@ void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
     uint32_t holders = sherd_partition_holders(f->partition);
 
     f->verdict = SHERD_FINISHER_RUNNING;
-    f->answered = f->failed = f->full = 0;
+    f->answered = f->failed = f->full = f->denied = 0;
     f->met_damage = false;
     f->max = f->forgotten = SHERD_BALLOT_ZERO;
     f->map_version = 0;
@@ -94,6 +94,7 @@ void sherd_finisher_answer(struct sherd_finisher *f, uint8_t slot, const struct 
         f->failed |= bit;
         if (a->kind == SHERD_NACK) f->max = sherd_ballot_max(f->max, a->max);
         if (a->kind == SHERD_NACK && a->reason == SHERD_REASON_STORE_FULL) f->full |= bit;
+        if (sherd_answer_denies(a)) f->denied |= bit;
         if (a->kind == SHERD_STALE && a->epoch > f->partition->epoch) {
             end(f, SHERD_FINISHER_STALE);
             return;

@@ -27,6 +27,7 @@ struct sherd_finisher {
     enum sherd_finisher_verdict verdict;
     uint32_t answered, failed;
     uint32_t full;                 /* those of `failed` that had no room for the promise */
+    uint32_t denied;               /* those of `failed` that refused for lack of rights */
     bool met_damage;               /* a shard may come the next time (SHERD_ANSWER_DAMAGED) */
     struct sherd_ballot max;       /* highest ballot that a NACK named */
     struct sherd_ballot forgotten; /* highest epoch, and highest clock, of what may be forgotten */

@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-enum { AWAY_FIRST_MS = 1000, AWAY_GROWTH = 4, AWAY_MAX_MS = 16000 };
+enum { AWAY_FIRST_MS = 1000, AWAY_GROWTH = 4, AWAY_MAX_MS = 16000, DENIED_US = 30000000 };
 
 static struct sherd_meeting *find(struct sherd_met *met, struct sherd_ballot id)
 {
@@ -47,4 +47,14 @@ bool sherd_met_is_away(struct sherd_met *met, struct sherd_ballot id, uint64_t n
     const struct sherd_meeting *m = find(met, id);
 
     return m && now_us < m->away_until_us;
+}
+
+void sherd_met_note_denial(struct sherd_met *met, uint64_t now_us)
+{
+    if (met) met->denied_until_us = now_us + DENIED_US;
+}
+
+bool sherd_met_was_denied(const struct sherd_met *met, uint64_t now_us)
+{
+    return met && now_us < met->denied_until_us;
 }

@@ -1,7 +1,9 @@
 /* met.h - what a client remembers of the undecided transactions that it has met (PROTOCOL 6).
  *
  * It outlasts operations: one with little time goes on where the one before it gave up. A
- * transaction is known by the clock and the client of its ballots. Times are monotonic. */
+ * transaction is known by the clock and the client of its ballots. Times are monotonic.
+ *
+ * The client also remembers here that a node has refused it for lack of rights (PROTOCOL 5.4). */
 #ifndef SHERD_COORD_OPERATION_MET_H
 #define SHERD_COORD_OPERATION_MET_H
 
@@ -19,6 +21,7 @@ struct sherd_met {
         uint32_t away_ms;  /* the limit that the last time away was drawn from; 0: there was none */
     } list[SHERD_MET_MAX]; /* the oldest makes room */
     uint8_t next;
+    uint64_t denied_until_us;
 };
 
 /* When the client first met it; now, if it does not remember. */
@@ -32,5 +35,9 @@ uint64_t sherd_met_since(struct sherd_met *met, struct sherd_ballot id, uint64_t
 void sherd_met_stay_away(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us,
                          uint64_t random);
 bool sherd_met_is_away(struct sherd_met *met, struct sherd_ballot id, uint64_t now_us);
+
+/* A refusal is remembered for half a minute, because the user's rights may change. */
+void sherd_met_note_denial(struct sherd_met *met, uint64_t now_us);
+bool sherd_met_was_denied(const struct sherd_met *met, uint64_t now_us);
 
 #endif

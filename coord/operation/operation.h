@@ -20,12 +20,12 @@
  * A list of effects never has messages of two rounds that want answers: between two attempts the
  * operation waits (at least until the next timer).
  *
- * What a write may say: OK only when q ACKs (f with expect) came in; NO_QUORUM, FULL, CONFLICT only
- * when every attempt is proved dead; else UNCERTAIN. After a Finish that chose a ballot below the
- * attempt's and buried it, the attempt is dead too: had anybody finished it before, what was chosen
- * would be higher; after the proposal is complete nobody can any more. The same is proved when what
- * stands is of an older version than the attempt, under a higher ballot: then another Finish, above
- * the attempt, has passed it over. */
+ * What a write may say: OK only when q ACKs (f with expect) came in; NO_QUORUM, FULL, CONFLICT or
+ * DENIED only when every attempt is proved dead; else UNCERTAIN. After a Finish that chose a ballot
+ * below the attempt's and buried it, the attempt is dead too: had anybody finished it before, what
+ * was chosen would be higher; after the proposal is complete nobody can any more. The same is
+ * proved when what stands is of an older version than the attempt, under a higher ballot: then
+ * another Finish, above the attempt, has passed it over. */
 #ifndef SHERD_COORD_OPERATION_OPERATION_H
 #define SHERD_COORD_OPERATION_OPERATION_H
 
@@ -99,8 +99,10 @@ struct sherd_operation {
     bool ask_all;      /* LOOK: hear every holder that answers (explain) */
     bool only_voters;  /* REPAIR: learners get nothing, but what a Finish proposes */
     bool is_unnoticed; /* a server asks: its reads do not keep a value in a cache */
-    bool ack_quorum;   /* answer at q ACKs, not when every reachable voter has answered */
-    uint64_t tag; /* request ids are tag | round; the low 16 bits of it are 0, the rest is not */
+    bool is_asked;   /* FINISH: a client waits for it, so a transaction has no more time than with a
+                        read */
+    bool ack_quorum; /* answer at q ACKs, not when every reachable voter has answered */
+    uint64_t tag;    /* request ids are tag | round; the low 16 bits of it are 0, the rest is not */
     struct sherd_bytes key; /* borrowed until DONE */
     uint64_t key_hash;
     uint64_t deadline_us;
@@ -156,6 +158,7 @@ struct sherd_operation {
     bool heard_quorum;   /* some read round heard r voters */
     bool missed_shards;  /* the pieces' round did not hear a holder, or met damage */
     bool asked_map;      /* whether a newer one takes the loss of the partition back */
+    bool was_denied;     /* some node has refused one of its requests for lack of rights */
     bool crowded;        /* some node has no room left for what is proposed to finish */
     bool making_room;    /* INSERTING is for that, and PROMISING follows */
     uint64_t blocked_us; /* since when `blocker` is */

@@ -4,6 +4,7 @@
  *   write.c      WRITING
  *   finish.c     PROMISING, PROPOSING
  *   resolve.c    RESOLVING, and APPLY
+ *   denied.c     asking a server to do what this client may not
  *   common.c     waiting, ballots, the end
  *   request.c    the requests of a SEND effect */
 #ifndef SHERD_COORD_OPERATION_PHASES_H
@@ -88,6 +89,16 @@ void sherd_op_on_blocked(struct sherd_turn *t, struct sherd_ballot by, enum sher
 void sherd_op_on_resolved(struct sherd_turn *t, enum sherd_outcome outcome);
 void sherd_op_apply(struct sherd_turn *t);
 void sherd_op_on_propose(struct sherd_turn *t);
+
+/* A node has refused a request of this operation for lack of rights. */
+void sherd_op_note_denial(struct sherd_turn *t);
+/* True if that has happened to this client lately. It then does not try what few users may do. */
+bool sherd_op_is_limited(const struct sherd_turn *t);
+/* True for the read of such a client, which sends nothing that changes a record. */
+bool sherd_op_leaves_key_to_server(const struct sherd_turn *t);
+/* Asks a holder to finish the key. The second form also waits a while for that. */
+void sherd_op_ask_server(struct sherd_turn *t);
+void sherd_op_await_server(struct sherd_turn *t, enum sherd_phase resume, uint64_t least_us);
 
 /* A server's upkeep, but no SHUT: others wait for the end of a transaction or an upload. */
 static inline bool sherd_op_is_patient(const struct sherd_operation *op)

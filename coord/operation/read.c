@@ -1,4 +1,5 @@
 /* read.c - READING, and what follows a complete read. PROTOCOL 4. */
+#include "coord/map/decision.h"
 #include "coord/operation/phases.h"
 
 /* What stands in the way of a decision, or of a conditional write that was refused again, may be
@@ -197,8 +198,11 @@ static void finish_what_is_shown(struct sherd_turn *t)
 static bool has_more_to_decide(const struct sherd_operation *op)
 {
     const struct sherd_choice *choice = &op->reader.choice;
+    struct sherd_ballot transaction;
 
     if (op->gives_way && choice->seen) return false;
+    /* A decision may be on its way, and no reader would bury it. */
+    if (op->is_asked && sherd_decision_parse(op->key, &transaction)) return false;
     return choice->passed_over || op->shut_clock != 0;
 }
 
@@ -260,7 +264,7 @@ static void on_possible(struct sherd_turn *t)
         sherd_op_finish(t, SHERD_CONFLICT);
     else if (seen && sherd_seen_is_provisional(seen))
         sherd_op_on_blocked(t, seen->ballot, SHERD_PHASE_READING);
-    else if (op->possible_reads++ == 0 && op->goal != SHERD_GOAL_FINISH)
+    else if (op->possible_reads++ == 0 && (op->goal != SHERD_GOAL_FINISH || op->is_asked))
         sherd_op_wait(t, SHERD_PHASE_READING, REREAD_US);
     else if (op->goal == SHERD_GOAL_FINISH || op->goal == SHERD_GOAL_REPAIR)
         finish_what_is_shown(t);
@@ -297,6 +301,7 @@ void sherd_op_on_read(struct sherd_turn *t)
     case SHERD_READER_OVERTAKEN: on_overtaken(t); break;
     case SHERD_READER_AGAIN: sherd_op_pause(t, SHERD_PHASE_READING); break;
     case SHERD_READER_STALE: sherd_op_refresh(t, SHERD_PHASE_READING, op->reader.stale); break;
+    case SHERD_READER_DENIED: sherd_op_finish(t, SHERD_DENIED); break;
     }
 }
 

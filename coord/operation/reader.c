@@ -86,7 +86,7 @@ void sherd_reader_start(struct sherd_reader *r, const struct sherd_env *env,
     if (r->at_once && r->want_value && !is_in_vain) shards = holders(r);
     if (r->at_once || r->ask_all) others = holders(r) & ~shards;
     r->verdict = SHERD_READER_RUNNING;
-    r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = 0;
+    r->asked = r->wanted = r->again = r->answered = r->failed = r->stale = r->denied = 0;
     r->met_damage = false;
     r->answers = sherd_answers_in(r->seen, SHERD_SEEN_MAX);
     give_up_later(r, env);
@@ -238,6 +238,14 @@ static void look(struct sherd_reader *r, const struct sherd_env *env, struct she
     if (all_answered(r)) end(r, doubt(r));
 }
 
+/* Notes the refusal of one more slot. */
+static bool is_denied(struct sherd_reader *r, uint32_t bit, const struct sherd_env *env)
+{
+    r->denied |= bit;
+    return sherd_env_is_denied(env, r->partition->voters, r->denied,
+                               sherd_partition_quorum(r->partition).r);
+}
+
 void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sherd_answer *a,
                          const struct sherd_env *env, struct sherd_effects *out)
 {
@@ -260,7 +268,10 @@ void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sher
             return;
         }
     }
-    look(r, env, out);
+    if (sherd_answer_denies(a) && is_denied(r, bit, env))
+        end(r, SHERD_READER_DENIED);
+    else
+        look(r, env, out);
 }
 
 void sherd_reader_gone(struct sherd_reader *r, uint32_t slots, const struct sherd_env *env,

@@ -16,6 +16,7 @@ enum sherd_reader_verdict {
     SHERD_READER_AGAIN,     /* not enough answered in this epoch: read again soon */
     SHERD_READER_STALE,     /* a node knows a newer epoch: fetch the map */
     SHERD_READER_OVERTAKEN, /* those asked last hold a newer value than the first did */
+    SHERD_READER_DENIED,    /* so many refused for lack of rights that no quorum is left */
 };
 
 struct sherd_reader {
@@ -33,6 +34,7 @@ struct sherd_reader {
     uint32_t answered; /* latest request answered, or known to stay unanswered */
     uint32_t failed;   /* STALE, connection lost, passed by */
     uint32_t stale;    /* know a newer epoch */
+    uint32_t denied;   /* refused for lack of rights */
     bool met_damage;   /* a shard may come the next time (SHERD_ANSWER_DAMAGED) */
     /* These two last from round to round: zero them before the first. */
     uint8_t stuck_rounds;             /* in a row, that only who was not heard could have settled */

@@ -11,12 +11,13 @@ enum { LOOK_SHARE = 8, LOOK_PAUSE_MAX_US = 500 * MS };
 static bool is_over(const struct sherd_turn *t)
 {
     const struct sherd_operation *op = t->op;
-    uint64_t within_ms =
-        op->goal == SHERD_GOAL_FINISH ? SHERD_ABANDONED_AFTER_MS : SHERD_DECIDE_WITHIN_MS;
+    bool is_sweep = op->goal == SHERD_GOAL_FINISH && !op->is_asked;
+    uint64_t within_ms = is_sweep ? SHERD_ABANDONED_AFTER_MS : SHERD_DECIDE_WITHIN_MS;
 
     if (sherd_clock_wall_ms(op->blocker.clock) + within_ms <= t->env->wall_ms) return true;
     if (sherd_ballot_is_ahead(op->blocker, t->env->wall_ms)) return true; /* clocks were set back */
-    if (sherd_goal_is_upkeep(op->goal)) return op->blocker.epoch < op->partition->epoch;
+    if (sherd_goal_is_upkeep(op->goal) && !op->is_asked)
+        return op->blocker.epoch < op->partition->epoch;
     return t->env->now_us - op->blocked_us >= within_ms * MS;
 }
 
@@ -34,6 +35,10 @@ static void resolve(struct sherd_turn *t, enum sherd_phase resume)
     struct sherd_operation *op = t->op;
     bool ends = is_over(t) && !sherd_met_is_away(t->env->met, op->blocker, t->env->now_us);
 
+    if (ends && sherd_op_is_limited(t)) { /* it may not write the decision record */
+        sherd_op_ask_server(t);
+        ends = false;
+    }
     op->asking = ends ? SHERD_ASK_END_OR_GIVE_WAY : SHERD_ASK_ONLY;
     op->resolve_version = t->env->map->version;
     op->lost_transaction = SHERD_BALLOT_ZERO;
@@ -76,6 +81,21 @@ static enum sherd_message_kind prepare_verdict(struct sherd_operation *op,
     return committed ? SHERD_COMMIT : SHERD_ABORT;
 }
 
+/* The answers are wanted only because a refusal teaches the client to leave this to servers. They
+ * still reach the operation when its next round has begun. */
+static void pass_on_verdict(struct sherd_turn *t, bool committed)
+{
+    struct sherd_operation *op = t->op;
+
+    if (sherd_op_leaves_key_to_server(t)) {
+        sherd_op_ask_server(t);
+        return;
+    }
+    op->prepare_round = ++op->round;
+    sherd_effects_send(t->out, prepare_verdict(op, op->blocker, committed, 0),
+                       sherd_partition_holders(op->partition), 0);
+}
+
 void sherd_op_on_resolved(struct sherd_turn *t, enum sherd_outcome outcome)
 {
     struct sherd_operation *op = t->op;
@@ -88,9 +108,7 @@ void sherd_op_on_resolved(struct sherd_turn *t, enum sherd_outcome outcome)
             look_later(t, (enum sherd_phase)op->resume);
         return;
     }
-    if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND)
-        sherd_effects_tell(t->out, prepare_verdict(op, op->blocker, outcome == SHERD_OK, 0),
-                           sherd_partition_holders(op->partition));
+    if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND) pass_on_verdict(t, outcome == SHERD_OK);
     if (outcome == SHERD_LOST) {
         op->lost_transaction = op->blocker;
         op->resume = SHERD_PHASE_PROMISING;

@@ -93,7 +93,10 @@ void sherd_op_write(struct sherd_turn *t)
     }
     reachable = sherd_slots_count(op->partition->voters & t->env->reachable);
     quorum = sherd_partition_quorum(op->partition);
-    if (op->unread && reachable < quorum.f) { /* a PROMISE comes first, and needs what was read */
+    /* A node that has not heard of the user's rights yet may keep f voters from acknowledging. */
+    bool may_be_denied_f = quorum.f > quorum.q && sherd_op_is_limited(t);
+    /* A PROMISE comes first, and needs what was read. */
+    if (op->unread && (reachable < quorum.f || may_be_denied_f)) {
         sherd_op_wait(t, SHERD_PHASE_READING, 1);
         return;
     }
@@ -116,7 +119,8 @@ void sherd_op_write(struct sherd_turn *t)
     /* One bad link may do; or a voter that has missed the value, and cannot tell that from a
      * tombstone that it forgot (meets_expect). */
     uint32_t willing = op->partition->voters & t->env->reachable & ~op->blank;
-    bool may_miss_f = sherd_slots_count(willing) < quorum.f || op->damaged_attempts > 0;
+    bool may_miss_f =
+        sherd_slots_count(willing) < quorum.f || op->damaged_attempts > 0 || may_be_denied_f;
     if (op->promises_first || (op->goal == SHERD_GOAL_UPDATE && may_miss_f)) {
         op->promise_write = true;
         sherd_op_promise(t);
@@ -173,7 +177,9 @@ static void on_write_dead(struct sherd_turn *t)
     op->bury = SHERD_BALLOT_ZERO;
     if ((w->damaged & w->voters) && op->damaged_attempts < DAMAGED_ATTEMPTS_MAX)
         op->damaged_attempts++;
-    if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
+    if (sherd_env_is_denied(t->env, w->voters, w->denied, least_voters(op))) {
+        sherd_op_finish(t, SHERD_DENIED);
+    } else if (w->reason == SHERD_REASON_FULL && !may_wait_for_room(t)) {
         sherd_op_finish(t, SHERD_FULL);
     } else if (w->reason == SHERD_REASON_DAMAGED && !may_send_again(op)) {
         sherd_op_finish(t, SHERD_DAMAGED);

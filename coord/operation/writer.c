@@ -120,7 +120,7 @@ static void look(struct sherd_writer *w, const struct sherd_env *env, struct she
 static uint32_t left_out(const struct sherd_writer *w, const struct sherd_env *env)
 {
     uint32_t unable =
-        w->full | w->ahead | w->damaged | (w->stales == LASTING_STALES ? w->stale : 0);
+        w->full | w->ahead | w->damaged | w->denied | (w->stales == LASTING_STALES ? w->stale : 0);
 
     if (w->is_provisional) return 0; /* it has no last attempt to go by: see awaited() */
     return is_enough(w, env->reachable & ~unable) ? w->voters & env->late : 0;
@@ -161,7 +161,7 @@ void sherd_writer_start(struct sherd_writer *w, const struct sherd_env *env,
     w->acked = w->contested = w->stale = w->abort_stale = w->confirmed = 0;
     w->outvoted = w->is_home_lost = false;
     w->reason = SHERD_REASON_NONE;
-    w->full = w->ahead = w->damaged = 0;
+    w->full = w->ahead = w->damaged = w->denied = 0;
     w->max = SHERD_BALLOT_ZERO;
     await_acks(w, env);
     sherd_effects_send(out, SHERD_PREPARE, w->holders & ~w->dead, 0);
@@ -175,6 +175,8 @@ static void note_reason(struct sherd_writer *w, uint32_t bit, uint8_t reason)
         w->ahead |= bit;
     else if (reason == SHERD_REASON_DAMAGED)
         w->damaged |= bit;
+    else if (reason == SHERD_REASON_DENIED)
+        w->denied |= bit;
     else if (w->reason == SHERD_REASON_NONE || w->reason == SHERD_REASON_BALLOT)
         w->reason = reason; /* VERSION says more than "a higher ballot" */
 }
@@ -198,7 +200,7 @@ static void on_prepare_answer(struct sherd_writer *w, uint32_t bit, const struct
         w->max = sherd_ballot_max(w->max, a->max);
         note_reason(w, bit, a->reason);
         judge_reason(w);
-        w->contested |= bit & ~(w->full | w->ahead | w->damaged);
+        w->contested |= bit & ~(w->full | w->ahead | w->damaged | w->denied);
         w->refusing |= bit;
         w->dead |= bit; /* it never held this ballot, and never will: PROTOCOL 2, at most once */
     } else if (a->kind == SHERD_STALE) {
@@ -268,6 +270,14 @@ static bool is_delayed_proposal(const struct sherd_writer *w, const struct sherd
                                                     w->refusing & ~w->left_out);
 }
 
+/* Who is denied can run no Finish, so the refusals still to come are its only proof. */
+static bool awaits_refusals(const struct sherd_writer *w, const struct sherd_env *env)
+{
+    return !w->finishes && env->now_us < w->abort_at_us &&
+           (w->holders & ~w->acked & ~w->refusing & ~w->dead) != 0 &&
+           sherd_env_is_denied(env, w->voters, w->denied, w->quorum.q);
+}
+
 void sherd_writer_timer(struct sherd_writer *w, const struct sherd_env *env,
                         struct sherd_effects *out)
 {
@@ -283,7 +293,12 @@ void sherd_writer_timer(struct sherd_writer *w, const struct sherd_env *env,
         break;
     case SHERD_WRITER_SETTLING: commit(w, env, out); break;
     case SHERD_WRITER_COMMITTING: end(w, SHERD_WRITER_COMPLETE); break;
-    case SHERD_WRITER_ABORTING: end(w, SHERD_WRITER_EXPOSED); break;
+    case SHERD_WRITER_ABORTING:
+        if (awaits_refusals(w, env))
+            w->due_us = env->now_us + ABORT_PATIENCE_US;
+        else
+            end(w, SHERD_WRITER_EXPOSED);
+        break;
     case SHERD_WRITER_DONE: break;
     }
 }

@@ -59,6 +59,7 @@ struct sherd_writer {
     uint32_t full, ahead;    /* refused for want of room, for their clock */
     uint32_t contested;      /* refused for another writer, or for a newer epoch */
     uint32_t damaged;        /* refused a shard that came damaged */
+    uint32_t denied;         /* refused for lack of rights */
     bool outvoted;           /* ABORTING: so many voters refused it that it never was complete */
     bool is_home_lost;       /* some node said so */
     uint8_t stales;          /* attempts in a row before this, for which a voter was not ready */

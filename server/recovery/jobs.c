@@ -166,16 +166,16 @@ int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sh
 static bool is_finishing(const struct sherd_jobs *jobs, struct sherd_bytes key)
 {
     for (const struct sherd_job *job = jobs->first; job; job = job->next)
-        if (job->op.kind == SHERD_OP_FINISH && job->op.key.size == key.size &&
-            memcmp(job->key, key.data, key.size) == 0)
+        if ((job->op.kind == SHERD_OP_FINISH || job->op.kind == SHERD_OP_SETTLE) &&
+            job->op.key.size == key.size && memcmp(job->key, key.data, key.size) == 0)
             return true;
     return false;
 }
 
-int sherd_jobs_finish(struct sherd_jobs *jobs, struct sherd_bytes key, uint32_t value_size,
-                      uint32_t timeout_ms, sherd_job_done *done, void *context)
+int sherd_jobs_finish(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
+                      uint32_t value_size, uint32_t timeout_ms, sherd_job_done *done, void *context)
 {
-    const struct sherd_op op = {.kind = SHERD_OP_FINISH, .key = key, .timeout_ms = timeout_ms};
+    const struct sherd_op op = {.kind = kind, .key = key, .timeout_ms = timeout_ms};
 
     return is_finishing(jobs, key) ? -EALREADY : queue(jobs, &op, value_size, done, context);
 }

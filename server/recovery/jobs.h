@@ -54,10 +54,11 @@ bool sherd_jobs_would_hold_up(const struct sherd_jobs *jobs, uint32_t value_size
 int sherd_jobs_start(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
                      uint32_t value_size, sherd_job_done *done, void *context);
 
-/* Likewise, a FINISH with a time of its own. -EALREADY: the key has one, which this would outbid.
- */
-int sherd_jobs_finish(struct sherd_jobs *jobs, struct sherd_bytes key, uint32_t value_size,
-                      uint32_t timeout_ms, sherd_job_done *done, void *context);
+/* Likewise, a FINISH or a SETTLE with a time of its own. -EALREADY: the key has one of these, which
+ * this would outbid. */
+int sherd_jobs_finish(struct sherd_jobs *jobs, enum sherd_op_kind kind, struct sherd_bytes key,
+                      uint32_t value_size, uint32_t timeout_ms, sherd_job_done *done,
+                      void *context);
 
 /* Likewise, the SHUT of the upload with this stamp. */
 int sherd_jobs_shut(struct sherd_jobs *jobs, struct sherd_bytes key, uint64_t stamp,

@@ -12,6 +12,7 @@
 
 enum {
     SWEEP_MS = 500,
+    ASKED_MS = 100,
     FORGET_MS = 2000,
     REMOVAL_MS = 50,
     BRISK_MS = 10,       /* instead of that, for victims ... */
@@ -19,6 +20,7 @@ enum {
     PAGE_BYTES = 64 << 10,
     OWN_TIMEOUT_MS = 2000,
     FINISHING_MAX = 64,
+    SETTLING_MAX = 16,
     BRIEF_MS = 300,    /* of a FINISH that may well be in vain, and that other jobs wait for */
     OUTAGE_MS = 10000, /* without a write quorum, until other caches make room instead */
     REMOVALS_MAX = 128,
@@ -45,10 +47,10 @@ struct removal {
 };
 
 struct sherd_sweep {
-    struct list undecided, repair, dead, leftover;
+    struct list undecided, asked, repair, dead, leftover;
     struct removal evict, shed;
     uint64_t brisk_until_ms;
-    unsigned finishing;
+    unsigned finishing, settling;
     bool has_brief;                       /* one of those has BRIEF_MS */
     uint8_t unwritable[SHERD_PARTITIONS]; /* times in a row that each had no write quorum */
     uint64_t count_due_ms;                /* when that is looked at next */
@@ -67,6 +69,7 @@ int sherd_sweep_new(struct sherd_sweep **out)
 
     if (!s) return -ENOMEM;
     s->undecided = (struct list){.what = SHERD_LIST_UNDECIDED, .every_ms = SWEEP_MS};
+    s->asked = (struct list){.what = SHERD_LIST_ASKED, .every_ms = ASKED_MS};
     s->repair = (struct list){.what = SHERD_LIST_REPAIR, .every_ms = SWEEP_MS};
     s->dead = (struct list){.what = SHERD_LIST_DEAD, .every_ms = FORGET_MS};
     s->leftover = (struct list){.what = SHERD_LIST_LEFTOVERS, .every_ms = FORGET_MS};
@@ -91,6 +94,7 @@ void sherd_sweep_free(struct sherd_sweep *s)
 {
     if (!s) return;
     free(s->undecided.page);
+    free(s->asked.page);
     free(s->repair.page);
     free(s->dead.page);
     free(s->leftover.page);
@@ -200,7 +204,8 @@ static void on_brief_finished(void *context, struct sherd_bytes key, enum sherd_
 static bool start_finish(struct sherd_sweep *s, const struct listed *key, uint32_t ms,
                          sherd_job_done *done)
 {
-    if (sherd_jobs_finish(s->jobs, key->key, key->value_size, ms, done, s) < 0) return false;
+    if (sherd_jobs_finish(s->jobs, SHERD_OP_FINISH, key->key, key->value_size, ms, done, s) < 0)
+        return false;
     s->finishing++;
     return true;
 }
@@ -229,6 +234,31 @@ static void finish_some(struct sherd_sweep *s)
         if (finish(s, &next)) continue;
         s->undecided.at = at;
         return;
+    }
+}
+
+/* Keys that clients have asked for */
+
+static void on_settled(void *context, struct sherd_bytes key, enum sherd_outcome outcome)
+{
+    struct sherd_sweep *s = context;
+
+    (void)key;
+    (void)outcome; /* a client that still waits asks again */
+    s->settling--;
+}
+
+/* They have places of their own, so that no client can hold up the resolver. */
+static void settle_some(struct sherd_sweep *s)
+{
+    struct listed next;
+
+    while (s->settling < SETTLING_MAX && next_key(&s->asked, &next)) {
+        uint32_t ms = can_write(s->jobs->engine, next.key) ? SHERD_SWEEP_TIMEOUT_MS : BRIEF_MS;
+
+        if (sherd_jobs_finish(s->jobs, SHERD_OP_SETTLE, next.key, next.value_size, ms, on_settled,
+                              s) == 0)
+            s->settling++;
     }
 }
 
@@ -327,6 +357,7 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
     s->signals = t->signals;
     s->jobs = t->jobs;
     fill(&s->undecided, t);
+    fill(&s->asked, t);
     fill(&s->repair, t);
     fill(&s->dead, t);
     fill(&s->leftover, t);
@@ -336,6 +367,7 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
         fill(&s->shed.list, t);
     }
     finish_some(s);
+    settle_some(s);
     remove_some(&s->evict);
     atomic_store(&t->signals->is_evicting, s->evict.running > 0);
     remove_some(&s->shed);

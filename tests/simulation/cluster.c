@@ -16,6 +16,7 @@
 #include "tests/simulation/scenarios/expiry.h"
 #include "tests/simulation/scenarios/feed.h"
 #include "tests/simulation/scenarios/namespaces.h"
+#include "tests/simulation/scenarios/rights.h"
 #include "tests/simulation/scenarios/settled.h"
 #include "tests/simulation/scenarios/straddle.h"
 #include "tests/simulation/scenarios/transactions.h"
@@ -29,6 +30,7 @@ enum {
     LAST_CALL_US = 2 * SIM_SECOND,
     SCAN_US = 7 * SIM_SECOND, /* and the map that follows it */
     FEW_US = 20 * SIM_SECOND,
+    LIMITED_CALL_US = 1500 * SIM_MS,
     SLOW_US = 600 * SIM_MS,
     BUSY_US = 5 * SIM_MS, /* mean wait after a client that was busy */
 };
@@ -248,7 +250,7 @@ static void settle(struct sim_cluster *c)
 
 /* A call of the first client, in the calm. NULL: the history has no room for it, or the key no
  * namespace. */
-static const struct sim_op *call_and_wait(struct sim_cluster *c, enum history_kind kind,
+static const struct sim_op *call_as_it_is(struct sim_cluster *c, enum history_kind kind,
                                           uint8_t key)
 {
     struct sim_client *cl = &c->client[0];
@@ -259,6 +261,18 @@ static const struct sim_op *call_and_wait(struct sim_cluster *c, enum history_ki
     o = sim_load_ask(cl, kind, key, LAST_CALL_US);
     while (o && !o->over && !c->world.failed)
         run_for(c, SIM_MS);
+    return o;
+}
+
+/* The same with the least rights that will do, if rights are checked. */
+static const struct sim_op *call_and_wait(struct sim_cluster *c, enum history_kind kind,
+                                          uint8_t key)
+{
+    const struct sim_op *o = NULL;
+
+    if (kind == HISTORY_GET) sim_rights_give_first(c, SIM_ROLE_READER);
+    o = call_as_it_is(c, kind, key);
+    sim_rights_give_first(c, SIM_ROLE_WRITER);
     return o;
 }
 
@@ -363,6 +377,7 @@ static void storm(struct sim_cluster *c, uint64_t time_ms)
     if (c->config.straddle) run_for(c, sim_straddle_storm(c));
     c->is_staged = false;
     if (c->config.namespaces) sim_namespaces_change(c);
+    sim_rights_start(c);
     call(c, 0);
     sim_faults_start(c);
     if (c->config.rack) sim_audit_cut_rack(c);
@@ -454,6 +469,59 @@ static void stay_slow(struct sim_cluster *c)
     for (uint8_t i = 0; i < c->nodes; i++)
         c->node[i].slow_us = 0;
     run_for(c, SLOW_US);
+}
+
+static void expect_call(struct sim_cluster *c, enum history_kind kind, enum sherd_outcome outcome)
+{
+    uint64_t began_us = c->world.now_us;
+    const struct sim_op *o = c->world.failed ? NULL : call_as_it_is(c, kind, 0);
+
+    if (o && (o->op.outcome != outcome || c->world.now_us - began_us > LIMITED_CALL_US))
+        sim_fail(&c->world, "with limited rights, call %d is not promptly %s, but ends with %s",
+                 kind, sherd_outcome_name(outcome), sherd_outcome_name(o->op.outcome));
+}
+
+/* A write has reached one node too few, and the reader cannot ask one of the others. It must get
+ * its answer before the resolver would have finished the write. */
+static void read_interrupted_write(struct sim_cluster *c, const struct sherd_partition *p)
+{
+    struct sherd_quorum quorum = sherd_partition_quorum(p);
+
+    for (uint8_t slot = 0; slot <= quorum.n - quorum.q; slot++)
+        sim_network_cut(c, SIM_CLIENT, (uint8_t)p->node[slot], slot == 0 ? 2 * SIM_SECOND : 1);
+    interrupt_write(c, 0);
+    run_for(c, LOOK_US);
+    sim_rights_give_first(c, SIM_ROLE_READER);
+    expect_call(c, HISTORY_GET, SHERD_OK);
+    run_for(c, 2 * SIM_SECOND);
+}
+
+/* What is forbidden is DENIED at once, but one node that refuses does not stop the others. */
+static void meet_limits(struct sim_cluster *c)
+{
+    const struct sherd_partition *p = &c->keeper.file->map->partitions[sim_partition_of(c, 0)];
+
+    if (c->partitions != c->default_partitions || c->expiry || c->uploads) return;
+    ask(c, HISTORY_GET, 0, 0); /* brings the client the newest map */
+    ask(c, HISTORY_SET, 0, 0);
+    sim_rights_give_first(c, SIM_ROLE_READER);
+    expect_call(c, HISTORY_SET, SHERD_DENIED);
+    expect_call(c, HISTORY_DELETE, SHERD_DENIED);
+    expect_call(c, HISTORY_INCREMENT, SHERD_DENIED);
+    sim_rights_give_first(c, SIM_ROLE_REVOKED);
+    expect_call(c, HISTORY_GET, SHERD_DENIED);
+    sim_rights_give_first(c, SIM_ROLE_WRITER);
+    if (p->m >= 2) {
+        c->node[p->node[0]].calm_role = SIM_ROLE_REVOKED;
+        expect_call(c, HISTORY_INCREMENT, SHERD_OK);
+        expect_call(c, HISTORY_SET, SHERD_OK);
+        expect_call(c, HISTORY_GET, SHERD_OK);
+        sim_rights_give_first(c, SIM_ROLE_WRITER);
+    }
+    settle(c);
+    read_interrupted_write(c, p);
+    sim_rights_give_first(c, SIM_ROLE_WRITER);
+    settle(c);
 }
 
 /* Cuts a node off until it is marked out of key 0's partition. False: the others cannot go on. */
@@ -621,6 +689,7 @@ void sim_cluster_run(struct sim_cluster *c, const struct sim_config *config,
     }
     if (!c->world.failed) storm(c, c->plan.storm_ms);
     if (!c->world.failed && config->rack && sim_below(&c->world, 4) == 0) fail_in_turn(c);
+    if (!c->world.failed && config->rights && config->seed % 3 == 0) meet_limits(c);
     if (!c->world.failed && config->seed % 16 == 0) stay_full(c);
     if (!c->world.failed && config->seed % 64 == 8) stay_slow(c);
     if (!c->world.failed && config->seed % 16 / 2 == 2) return_with_stores(c);

@@ -139,6 +139,7 @@ struct sim_config {
     bool full_cache;             /* ... in a cache that is short of room (daemon.c, expiry.h) */
     bool namespaces;             /* are made and dropped (namespaces.h) */
     bool uploads;                /* some values are large ones (uploads.h) */
+    bool rights;                 /* clients have limited rights, which change (rights.h) */
     bool trace;
     bool quiet;                    /* prints no history of a failure */
     const struct sim_skips *skips; /* NULL: none */
@@ -167,7 +168,8 @@ struct sim_key {
 /* What one node has of one key. Shards lie in `room`. */
 struct sim_cell {
     struct sherd_record record;
-    bool repair; /* on the repair list */
+    bool repair;   /* on the repair list */
+    bool is_asked; /* a client wants it finished */
     uint64_t repair_at_us;
     struct sherd_answers listed; /* by the voters, if the job has it as `shown` */
     struct sherd_seen seen[SHERD_SEEN_MAX];
@@ -209,6 +211,7 @@ struct sim_client {
     uint64_t pinged_us[SIM_NODES_MAX];
     uint64_t incarnation[SIM_NODES_MAX];
     struct sim_op *ops;
+    uint8_t role; /* enum sim_role */
     /* callers: what was read last under each key */
     struct sherd_ballot known[SIM_KEYS_MAX];
     int64_t known_value[SIM_KEYS_MAX];
@@ -307,6 +310,8 @@ struct sim_node {
     const struct sim_map *map;
     uint8_t rebuilt[SHERD_PARTITIONS / 8], scanned[SHERD_PARTITIONS / 8];
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8]; /* of these, only this outlasts a stop */
+    uint8_t roles[SIM_CLIENTS_MAX];            /* enum sim_role, as far as this node has heard */
+    uint8_t calm_role;                         /* of the first client, in the calm */
     /* the daemon */
     struct sim_client daemon;
     struct sim_job jobs[SIM_PARTITIONS_MAX];
@@ -388,6 +393,8 @@ struct sim_network {
     X(transactions, "transactions committed")                       \
     X(aborted, "... that came to nothing")                          \
     X(resolved, "... that others looked after")                     \
+    X(denials, "requests denied")                                   \
+    X(settles, "keys finished for a client")                        \
     X(sessions, "sessions refused")                                 \
     X(discards, "retained entries discarded")                       \
     X(salvages, "partitions salvaged")                              \

@@ -109,6 +109,9 @@ pieces() {
 4+2 250 --uploads
 2+1 750 --uploads
 1+2 1000 --uploads
+4+2 500 --rights
+2+2 500 --rights
+1+2 1000 --rights
 8+3 2000
 3+4 4000
 4+2 10500

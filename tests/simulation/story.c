@@ -47,6 +47,7 @@ const char *sim_message_name(uint8_t kind)
         NAME(INSERT);
         NAME(SHED);
         NAME(DISCARD);
+        NAME(SETTLE);
         NAME(LIST);
         NAME(PING);
         NAME(GET_MAP);
@@ -88,6 +89,7 @@ const char *sim_reason_name(uint8_t reason)
         [SHERD_REASON_HOME_LOST] = " (home lost)",
         [SHERD_REASON_DAMAGED] = " (damaged)",
         [SHERD_REASON_STORE_FULL] = " (no room for a promise)",
+        [SHERD_REASON_DENIED] = " (denied)",
     };
 
     return reason < sizeof(names) / sizeof(names[0]) && names[reason] ? names[reason] : " (?)";

@@ -1,8 +1,8 @@
 /* test_simulation.c - many schedules of a whole cluster under faults, and the judgement of each.
  *
  * Usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] [--rack]
- *                        [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--trace]
- *                        [--shrink]
+ *                        [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights]
+ *                        [--trace] [--shrink]
  * A failing schedule prints its seed and the command that replays it alone, and is then made short
  * and told as a story (--shrink does that for a schedule that is known to fail).
  * SHERD_SIMULATION_PERCENT scales --runs, for builds that are slow; SHERD_SIMULATION_NO_STORY
@@ -23,14 +23,14 @@ enum { RUNS_MAX = 1 << 30 };
 struct options {
     uint64_t seed, runs;
     unsigned k, m;
-    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, trace, shrink;
+    bool large, takeover, rack, straddle, expiry, cache, namespaces, uploads, rights, trace, shrink;
 };
 
 static int usage(FILE *to)
 {
     fprintf(to, "usage: test_simulation [--seed N] [--runs N] [--code k+m] [--large] [--takeover] "
-                "[--rack] [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--trace] "
-                "[--shrink]\n");
+                "[--rack] [--straddle] [--expiry] [--cache] [--namespaces] [--uploads] [--rights] "
+                "[--trace] [--shrink]\n");
     return to == stdout ? 0 : 2;
 }
 
@@ -65,6 +65,7 @@ static bool parse_option(int c, struct options *o)
     case 'f': return o->cache = true;
     case 'n': return o->namespaces = true;
     case 'u': return o->uploads = true;
+    case 'i': return o->rights = true;
     case 't': return o->trace = true;
     case 'k': return o->shrink = true;
     default: return false;
@@ -85,6 +86,7 @@ static bool parse(int argc, char **argv, struct options *o)
         {"cache",      no_argument,       NULL, 'f'},
         {"namespaces", no_argument,       NULL, 'n'},
         {"uploads",    no_argument,       NULL, 'u'},
+        {"rights",     no_argument,       NULL, 'i'},
         {"trace",      no_argument,       NULL, 't'},
         {"shrink",     no_argument,       NULL, 'k'},
         {NULL,         0,                 NULL, 0  }
@@ -115,6 +117,7 @@ static void print_modes(const struct options *o, const char *before)
     if (o->cache) printf("%scache", before);
     if (o->namespaces) printf("%snamespaces", before);
     if (o->uploads) printf("%suploads", before);
+    if (o->rights) printf("%srights", before);
 }
 
 static void print_counts(const struct sim_counts *n, const struct options *o)
@@ -184,6 +187,7 @@ static bool run(const struct options *o, struct sim_code code, struct sim_code o
                                     .full_cache = o->cache,
                                     .namespaces = o->namespaces,
                                     .uploads = o->uploads,
+                                    .rights = o->rights,
                                     .trace = o->trace,
                                     .checker = checker};
         sim_cluster_run(c, &config, counts);

@@ -10,12 +10,15 @@ struct search {
     struct sherd_client *client;
     enum sherd_outcome outcome;
     bool is_over;
+    bool is_denied;  /* the last partition that was searched is not open to this user */
+    bool has_access; /* some partition was */
     bool has_looked; /* as in struct sherd_walk */
     /* Called for each key and each transaction that it waits for. 0, or negative errno. */
     int (*found)(struct search *s, const struct sherd_txn_key *key);
     void (*each)(void *context, const struct sherd_txn_key *key); /* of a list */
     void *context;
     struct sherd_version txn; /* to be ended */
+    bool is_left_to_servers;  /* ... by them, since this user may not write its decision record */
     unsigned keys;            /* ... that waited for it */
     bool took_effect;         /* some of them show it */
 };
@@ -67,15 +70,24 @@ static int search_partition(struct search *s, uint16_t partition)
         rc = state == SHERD_WALK_KEY ? take(s, &listed) : sherd_poll(s->client, SHERD_POLL_MS);
     sherd_walk_fini(&w);
     s->has_looked = w.has_looked;
-    /* The others are searched although this one is lost, or its namespace was dropped. */
+    s->is_denied = w.outcome == SHERD_DENIED;
+    if (!s->is_denied && w.outcome != SHERD_NO_NAMESPACE) s->has_access = true;
+    /* The others are searched although this one is lost or closed, or its namespace was dropped. */
     if (w.outcome == SHERD_LOST)
         s->outcome = SHERD_LOST;
-    else if (w.outcome != SHERD_OK && w.outcome != SHERD_NO_NAMESPACE)
+    else if (w.outcome != SHERD_OK && w.outcome != SHERD_NO_NAMESPACE && !s->is_denied)
         end_search(s, w.outcome);
     return rc < 0 ? rc : 0;
 }
 
-/* All partitions of all namespaces. */
+static uint16_t last_of_namespace(const struct sherd_map *map, uint16_t partition)
+{
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(&map->namespaces, partition);
+
+    return ns ? (uint16_t)(ns->first + ns->partitions - 1) : partition;
+}
+
+/* All partitions of all namespaces that are open to this user. */
 static int search(struct search *s)
 {
     const struct sherd_engine *e = sherd_client_engine(s->client);
@@ -83,8 +95,11 @@ static int search(struct search *s)
     int rc = sherd_client_wait_for_map(s->client, sherd_client_timeout_ms(s->client), &map);
 
     if (rc == 0 && !map) end_search(s, SHERD_NO_CLUSTER);
-    for (uint16_t i = 0; rc == 0 && !s->is_over && i < sherd_engine_map(e)->partition_count; i++)
+    for (uint16_t i = 0; rc == 0 && !s->is_over && i < sherd_engine_map(e)->partition_count; i++) {
         rc = search_partition(s, i);
+        if (s->is_denied) i = last_of_namespace(sherd_engine_map(e), i);
+    }
+    if (rc == 0 && !s->is_over && !s->has_access) end_search(s, SHERD_DENIED);
     return rc;
 }
 
@@ -125,7 +140,8 @@ static int run(struct sherd_client *c, struct sherd_op *op)
     return rc < 0 ? rc : sherd_client_wait(c, op);
 }
 
-/* Now that it is decided, this tells the key's nodes. */
+/* Now that it is decided, this tells the key's nodes. If it is left to the servers, a read has them
+ * end the transaction once that has had its time (PROTOCOL 5.4). */
 static int finish(struct search *s, const struct sherd_txn_key *key)
 {
     struct sherd_op op = {.kind = SHERD_OP_FINISH, .key = key->key, .tell_deletion = true};
@@ -133,6 +149,7 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     int rc = 0;
 
     if (!is_of(key->txn, s->txn)) return 0;
+    if (s->is_left_to_servers) op.kind = SHERD_OP_LOOK;
     rc = sherd_ns_find(s->client, key->ns, &op.ns, &outcome);
     if (rc < 0 || outcome != SHERD_OK) return rc;
     rc = run(s->client, &op);
@@ -149,23 +166,54 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     return rc;
 }
 
-/* As resolve.c. OK: it took effect; NOT_FOUND: it did not, or all its keys know;
- * others: it is not known. */
-static int decide(struct sherd_client *c, struct sherd_version txn, enum sherd_outcome *outcome)
+/* Runs a SHUT or a LOOK on the decision record. After a LOOK, OK: it took effect; NOT_FOUND: it did
+ * not, or all its keys know; TIMEOUT: it may be undecided; others: it is not known. */
+static int run_on_record(const struct search *s, enum sherd_op_kind kind,
+                         enum sherd_outcome *outcome)
 {
-    struct sherd_ballot id = sherd_ballot_of(txn);
+    struct sherd_ballot id = sherd_ballot_of(s->txn);
     uint8_t key[SHERD_DECISION_KEY_BYTES];
-    struct sherd_op op = {.kind = SHERD_OP_SHUT,
+    struct sherd_op op = {.kind = kind,
                           .key = sherd_decision_key(id, key),
                           .large = sherd_decision_shut_clock(id),
                           .tell_deletion = true};
-    int rc = run(c, &op);
+    int rc = run(s->client, &op);
 
-    if (rc == 0 && (op.outcome == SHERD_OK || op.outcome == SHERD_LOST)) {
-        op.kind = SHERD_OP_LOOK;
-        rc = run(c, &op);
-    }
     *outcome = sherd_decision_seen(op.outcome, sherd_ballot_of(op.result.version));
+    return rc;
+}
+
+/* For a user who may not write the decision record. Only that tells whether the reads of the
+ * waiting keys have ended the transaction. */
+static int resolve_by_reading(struct search *s, bool *committed, enum sherd_outcome *outcome)
+{
+    int rc = 0;
+
+    s->is_left_to_servers = true;
+    rc = search(s);
+    *outcome = s->outcome;
+    if (rc == 0 && s->outcome == SHERD_OK) rc = run_on_record(s, SHERD_OP_LOOK, outcome);
+    if (rc < 0 || s->outcome != SHERD_OK) return rc;
+    *committed = *outcome == SHERD_OK || s->took_effect;
+    if (*committed || (*outcome == SHERD_NOT_FOUND && s->keys > 0)) *outcome = SHERD_OK;
+    if (*outcome == SHERD_TIMEOUT) *outcome = SHERD_DENIED; /* this user cannot end it */
+    return 0;
+}
+
+/* As resolvers.c, and then the keys are told. */
+static int resolve(struct search *s, bool *committed, enum sherd_outcome *outcome)
+{
+    int rc = run_on_record(s, SHERD_OP_SHUT, outcome);
+
+    if (rc == 0 && *outcome == SHERD_DENIED) return resolve_by_reading(s, committed, outcome);
+    if (rc == 0 && (*outcome == SHERD_OK || *outcome == SHERD_LOST))
+        rc = run_on_record(s, SHERD_OP_LOOK, outcome);
+    *committed = *outcome == SHERD_OK;
+    if (rc < 0 || (*outcome != SHERD_OK && *outcome != SHERD_NOT_FOUND)) return rc;
+    rc = search(s);
+    *committed = *committed || s->took_effect;
+    /* Who still waited for a transaction without a decision record will never have heard of one. */
+    if (s->outcome != SHERD_OK || *committed || s->keys > 0) *outcome = s->outcome;
     return rc;
 }
 
@@ -177,15 +225,10 @@ int sherd_txn_resolve(struct sherd_client *c, struct sherd_version txn, bool *co
         .found = finish,
         .txn = txn,
     };
-    int rc = decide(c, txn, outcome);
+    int rc = 0;
 
-    *keys = 0;
-    *committed = *outcome == SHERD_OK;
-    if (rc < 0 || (*outcome != SHERD_OK && *outcome != SHERD_NOT_FOUND)) return rc;
-    rc = search(&s);
+    *committed = false;
+    rc = resolve(&s, committed, outcome);
     *keys = s.keys;
-    *committed = *committed || s.took_effect;
-    /* Who still waited for a transaction without a decision record will never have heard of one. */
-    if (s.outcome != SHERD_OK || *committed || s.keys > 0) *outcome = s.outcome;
     return rc;
 }

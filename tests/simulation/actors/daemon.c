@@ -393,6 +393,11 @@ static void start_task(struct sim_node *n, uint8_t key, enum task task)
     uint64_t timeout_us = task == TASK_SWEEP ? SHERD_SWEEP_TIMEOUT_MS * SIM_MS : TIMEOUT_US;
     struct sim_op *o = sim_op_new(&n->daemon, goal, key, timeout_us);
 
+    if (task == TASK_SWEEP && n->cells[key].is_asked) {
+        n->cells[key].is_asked = false;
+        n->cluster->counts->settles++;
+        o->op.is_asked = true;
+    }
     o->task = (uint8_t)task;
     o->done = on_task;
     sim_op_submit(o);
@@ -508,7 +513,7 @@ void sim_daemon_tick(struct sim_node *n)
         look_for_tombstone(n, key);
         if (is_busy(n, key) || try_shed(n, key) || try_evict(n, key)) continue;
         if (key >= c->keys) sim_record_sweep(n, key);
-        if (is_due(n, key))
+        if (is_due(n, key) || cell->is_asked)
             start_task(n, key, TASK_SWEEP);
         else if ((cell->repair || lacks_shard(n, key)) && cell->repair_at_us <= c->world.now_us)
             start_repair(n, key);

@@ -11,6 +11,7 @@
 #include "tests/simulation/network.h"
 #include "tests/simulation/scenarios/feed.h"
 #include "tests/simulation/scenarios/markers.h"
+#include "tests/simulation/scenarios/rights.h"
 #include "tests/simulation/story.h"
 
 enum { TICK_US = 100 * SIM_MS, PAGE_BYTES = SIM_MESSAGE_BYTES_MAX - 1024 };
@@ -282,6 +283,7 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     sim_feed_hear(n, (uint8_t)key, &n->cells[key].record, &record);
     keep(&n->cells[key], &record);
     if (change.repair_me || change.repair_others) n->cells[key].repair = true;
+    if (r->kind == SHERD_SETTLE) n->cells[key].is_asked = true;
 }
 
 /* ---- requests to the node ---- */
@@ -396,6 +398,17 @@ static void put_off(struct sim_node *n, uint8_t from, const struct sherd_envelop
     answer(n, from, e, r, &a);
 }
 
+static void deny(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
+                 const struct sherd_request *r)
+{
+    struct sherd_answer a = {.kind = SHERD_NACK, .reason = SHERD_REASON_DENIED};
+
+    n->cluster->counts->denials++;
+    sim_trace(&n->cluster->world, "node %u: %s from %s: denied", n->id, sim_message_name(r->kind),
+              sim_who(from).text);
+    answer(n, from, e, r, &a);
+}
+
 static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
                   struct sherd_request *r)
 {
@@ -415,7 +428,9 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
     }
     c->counts->garbled += flip(c, &r->shard, c->weather.garble);
     reason = sherd_partitions_check_request(&n->all, r);
-    if (reason != SHERD_REASON_NONE)
+    if (!sim_rights_allow(n, from, r, (uint8_t)key))
+        deny(n, from, e, r);
+    else if (reason != SHERD_REASON_NONE)
         refuse(n, from, e, r, reason);
     else if (r->kind == SHERD_LIST)
         list(n, from, e, r);
