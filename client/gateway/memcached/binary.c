@@ -23,38 +23,40 @@ static const struct opcode {
     enum memcached_command command;
     unsigned extras_size, traits;
 } opcodes[] = {
-    [0x00] = {MEMCACHED_GET,       0,  KNOWN | TELLS_VALUE                    },
-    [0x01] = {MEMCACHED_SET,       8,  KNOWN                                  },
-    [0x02] = {MEMCACHED_ADD,       8,  KNOWN                                  },
-    [0x03] = {MEMCACHED_REPLACE,   8,  KNOWN                                  },
-    [0x04] = {MEMCACHED_DELETE,    0,  KNOWN                                  },
-    [0x05] = {MEMCACHED_INCREMENT, 20, KNOWN                                  },
-    [0x06] = {MEMCACHED_DECREMENT, 20, KNOWN                                  },
-    [0x07] = {MEMCACHED_NOOP,      0,  KNOWN | CLOSES                         },
-    [0x08] = {MEMCACHED_FLUSH,     4,  KNOWN                                  },
-    [0x09] = {MEMCACHED_GET,       0,  KNOWN | QUIET | TELLS_VALUE            },
-    [0x0a] = {MEMCACHED_NOOP,      0,  KNOWN                                  },
-    [0x0b] = {MEMCACHED_VERSION,   0,  KNOWN                                  },
-    [0x0c] = {MEMCACHED_GET,       0,  KNOWN | TELLS_VALUE | TELLS_KEY        },
-    [0x0d] = {MEMCACHED_GET,       0,  KNOWN | QUIET | TELLS_VALUE | TELLS_KEY},
-    [0x0e] = {MEMCACHED_APPEND,    0,  KNOWN                                  },
-    [0x0f] = {MEMCACHED_PREPEND,   0,  KNOWN                                  },
-    [0x10] = {MEMCACHED_STATS,     0,  KNOWN                                  },
-    [0x11] = {MEMCACHED_SET,       8,  KNOWN | QUIET                          },
-    [0x12] = {MEMCACHED_ADD,       8,  KNOWN | QUIET                          },
-    [0x13] = {MEMCACHED_REPLACE,   8,  KNOWN | QUIET                          },
-    [0x14] = {MEMCACHED_DELETE,    0,  KNOWN | QUIET                          },
-    [0x15] = {MEMCACHED_INCREMENT, 20, KNOWN | QUIET                          },
-    [0x16] = {MEMCACHED_DECREMENT, 20, KNOWN | QUIET                          },
-    [0x17] = {MEMCACHED_NOOP,      0,  KNOWN | QUIET | CLOSES                 },
-    [0x18] = {MEMCACHED_FLUSH,     4,  KNOWN | QUIET                          },
-    [0x19] = {MEMCACHED_APPEND,    0,  KNOWN | QUIET                          },
-    [0x1a] = {MEMCACHED_PREPEND,   0,  KNOWN | QUIET                          },
-    [0x1c] = {MEMCACHED_GET,       4,  KNOWN                                  },
-    [0x1d] = {MEMCACHED_GET,       4,  KNOWN | TELLS_VALUE                    },
-    [0x1e] = {MEMCACHED_GET,       4,  KNOWN | QUIET | TELLS_VALUE            },
-    [0x23] = {MEMCACHED_GET,       4,  KNOWN | TELLS_VALUE | TELLS_KEY        },
-    [0x24] = {MEMCACHED_GET,       4,  KNOWN | QUIET | TELLS_VALUE | TELLS_KEY},
+    [0x00] = {MEMCACHED_GET,        0,  KNOWN | TELLS_VALUE                    },
+    [0x01] = {MEMCACHED_SET,        8,  KNOWN                                  },
+    [0x02] = {MEMCACHED_ADD,        8,  KNOWN                                  },
+    [0x03] = {MEMCACHED_REPLACE,    8,  KNOWN                                  },
+    [0x04] = {MEMCACHED_DELETE,     0,  KNOWN                                  },
+    [0x05] = {MEMCACHED_INCREMENT,  20, KNOWN                                  },
+    [0x06] = {MEMCACHED_DECREMENT,  20, KNOWN                                  },
+    [0x07] = {MEMCACHED_NOOP,       0,  KNOWN | CLOSES                         },
+    [0x08] = {MEMCACHED_FLUSH,      4,  KNOWN                                  },
+    [0x09] = {MEMCACHED_GET,        0,  KNOWN | QUIET | TELLS_VALUE            },
+    [0x0a] = {MEMCACHED_NOOP,       0,  KNOWN                                  },
+    [0x0b] = {MEMCACHED_VERSION,    0,  KNOWN                                  },
+    [0x0c] = {MEMCACHED_GET,        0,  KNOWN | TELLS_VALUE | TELLS_KEY        },
+    [0x0d] = {MEMCACHED_GET,        0,  KNOWN | QUIET | TELLS_VALUE | TELLS_KEY},
+    [0x0e] = {MEMCACHED_APPEND,     0,  KNOWN                                  },
+    [0x0f] = {MEMCACHED_PREPEND,    0,  KNOWN                                  },
+    [0x10] = {MEMCACHED_STATS,      0,  KNOWN                                  },
+    [0x11] = {MEMCACHED_SET,        8,  KNOWN | QUIET                          },
+    [0x12] = {MEMCACHED_ADD,        8,  KNOWN | QUIET                          },
+    [0x13] = {MEMCACHED_REPLACE,    8,  KNOWN | QUIET                          },
+    [0x14] = {MEMCACHED_DELETE,     0,  KNOWN | QUIET                          },
+    [0x15] = {MEMCACHED_INCREMENT,  20, KNOWN | QUIET                          },
+    [0x16] = {MEMCACHED_DECREMENT,  20, KNOWN | QUIET                          },
+    [0x17] = {MEMCACHED_NOOP,       0,  KNOWN | QUIET | CLOSES                 },
+    [0x18] = {MEMCACHED_FLUSH,      4,  KNOWN | QUIET                          },
+    [0x19] = {MEMCACHED_APPEND,     0,  KNOWN | QUIET                          },
+    [0x1a] = {MEMCACHED_PREPEND,    0,  KNOWN | QUIET                          },
+    [0x1c] = {MEMCACHED_GET,        4,  KNOWN                                  },
+    [0x1d] = {MEMCACHED_GET,        4,  KNOWN | TELLS_VALUE                    },
+    [0x1e] = {MEMCACHED_GET,        4,  KNOWN | QUIET | TELLS_VALUE            },
+    [0x20] = {MEMCACHED_MECHANISMS, 0,  KNOWN                                  },
+    [0x21] = {MEMCACHED_SIGN_IN,    0,  KNOWN                                  },
+    [0x23] = {MEMCACHED_GET,        4,  KNOWN | TELLS_VALUE | TELLS_KEY        },
+    [0x24] = {MEMCACHED_GET,        4,  KNOWN | QUIET | TELLS_VALUE | TELLS_KEY},
 };
 
 static uint64_t get_number(const uint8_t *at, size_t size)
@@ -77,8 +79,9 @@ static bool has_shape(const struct opcode *op, size_t extras_size, size_t key_si
 {
     if (extras_size != op->extras_size && (op->command != MEMCACHED_FLUSH || extras_size != 0))
         return false;
-    if (value_size != 0 && !memcached_is_store(op->command)) return false;
-    return op->command == MEMCACHED_STATS || (key_size != 0) == (op->command >= MEMCACHED_GET);
+    if (value_size != 0 && !memcached_takes_value(op->command)) return false;
+    return op->command == MEMCACHED_STATS || op->command == MEMCACHED_SIGN_IN ||
+           (key_size != 0) == (op->command >= MEMCACHED_GET);
 }
 
 static void take_extras(const uint8_t *extras, size_t size, struct memcached_request *r)
@@ -188,6 +191,7 @@ static void write_failure(const struct memcached_request *r, const struct memcac
         [MEMCACHED_CLIENT_ERROR] = {0x04, NULL                                            },
         [MEMCACHED_NOT_STORED] = {0x05, "Not stored."                                   },
         [MEMCACHED_NOT_A_NUMBER] = {0x06, "Non-numeric server-side value for incr or decr"},
+        [MEMCACHED_DENIED] = {0x20, NULL                                            },
         [MEMCACHED_UNKNOWN_COMMAND] = {0x81, "Unknown command"                               },
         [MEMCACHED_SERVER_ERROR] = {0x84, NULL                                            },
     };
@@ -225,6 +229,10 @@ static void write_success(const struct memcached_request *r, const struct memcac
         p.value = (struct sherd_bytes){number, 8};
     } else if (r->command == MEMCACHED_VERSION) {
         p.value = (struct sherd_bytes){MEMCACHED_VERSION_TEXT, strlen(MEMCACHED_VERSION_TEXT)};
+    } else if (r->command == MEMCACHED_MECHANISMS) {
+        p.value = (struct sherd_bytes){MEMCACHED_SASL_MECHANISM, strlen(MEMCACHED_SASL_MECHANISM)};
+    } else if (r->command == MEMCACHED_SIGN_IN) {
+        p.value = (struct sherd_bytes){"Authenticated", strlen("Authenticated")};
     }
     while (r->command == MEMCACHED_STATS && value.size != 0) {
         struct packet stat = {.key = memcached_word_next(&value)};

@@ -3,9 +3,11 @@
 
 #include <string.h>
 
+#include "client/base/log.h"
 #include "client/gateway/core/connection.h"
 #include "client/gateway/core/databases.h"
 #include "client/gateway/core/flush.h"
+#include "client/gateway/memcached/access.h"
 #include "client/gateway/memcached/parser.h"
 #include "client/gateway/memcached/stats.h"
 #include "client/gateway/memcached/storage.h"
@@ -21,6 +23,7 @@ struct call {
 
 struct session {
     struct memcached_parser parser;
+    struct gateway_identity identity;
     struct call *first_retrieval, *last_retrieval;
     bool has_retrieval_failed;
 };
@@ -111,6 +114,8 @@ static void start(struct gateway_thread *thread, struct call *call)
         end_call(call);
         break;
     case MEMCACHED_NOOP:
+    case MEMCACHED_MECHANISMS:
+    case MEMCACHED_SIGN_IN:
     case MEMCACHED_VERSION: end_call(call); break;
     default: start_job(thread, call);
     }
@@ -135,13 +140,27 @@ static void serve(struct gateway_connection *c, const struct memcached_request *
     start(gateway_connection_thread(c), call);
 }
 
+static enum memcached_dialect dialect_of(const struct session *s)
+{
+    return s->parser.is_binary ? MEMCACHED_BINARY : MEMCACHED_TEXT;
+}
+
 static size_t feed(struct gateway_connection *c, struct sherd_bytes input)
 {
     struct session *s = gateway_connection_session(c);
     struct memcached_request r;
     size_t size = memcached_parse(&s->parser, input, &r);
+    const char *limit =
+        gateway_identity_limit(gateway_loop_gateway(gateway_connection_thread(c)->loop),
+                               &s->identity, size != 0 ? size : input.size, size != 0);
 
-    if (size == 0) return 0;
+    if (limit) {
+        r = (struct memcached_request){.dialect = dialect_of(s), .closes = true};
+        memcached_access_turn_away(&r, limit);
+        size = input.size;
+    } else if (size == 0 || !memcached_access_apply(c, &s->identity, &r)) {
+        return 0;
+    }
     if (r.command == MEMCACHED_FLUSH || r.command == MEMCACHED_STATS) { /* these run alone */
         gateway_connection_pause(c);
         if (!gateway_connection_is_idle(c)) return 0;
@@ -154,8 +173,7 @@ static size_t feed(struct gateway_connection *c, struct sherd_bytes input)
 static void refuse(struct gateway_connection *c, struct gateway_buffer *out, const char *why)
 {
     const struct session *s = gateway_connection_session(c);
-    struct memcached_request r = {.dialect =
-                                      s->parser.is_binary ? MEMCACHED_BINARY : MEMCACHED_TEXT};
+    struct memcached_request r = {.dialect = dialect_of(s)};
     struct memcached_result result = {.status = MEMCACHED_SERVER_ERROR, .reason = why};
 
     memcached_write_reply(&r, &result, out);
@@ -169,8 +187,20 @@ static void accept_client(struct gateway_thread *thread, void *state, int fd)
     gateway_connection_open(thread, &stream, state, fd);
 }
 
+static void *start_thread(struct gateway_thread *thread)
+{
+    struct gateway_sign_ins *sign_ins = gateway_sign_ins_new(thread->loop);
+
+    if (!sign_ins) log_error("there is no memory for the memcached protocol");
+    return sign_ins;
+}
+
+static void stop_thread(void *state) { gateway_sign_ins_free(state); }
+
 const struct gateway_protocol memcached_protocol = {
     .name = "memcached",
     .refusal = "ERROR Too many open connections\r\n",
+    .start = start_thread,
+    .stop = stop_thread,
     .accept = accept_client,
 };

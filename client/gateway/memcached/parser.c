@@ -42,7 +42,7 @@ static size_t take_value(struct memcached_parser *p, struct sherd_bytes input, s
     size_t trailer = p->is_binary ? 0 : 2;
 
     if (r->value.size > SHERD_VALUE_MAX) refuse_large_value(r);
-    if (!memcached_is_store(r->command)) {
+    if (!memcached_takes_value(r->command)) {
         p->to_skip = r->value.size + trailer;
         r->value.size = 0;
         return size;

@@ -12,6 +12,8 @@
 /* Clients choose their features by the number, so it is that of the memcached that is followed. */
 #define MEMCACHED_VERSION_TEXT "1.6.18-sherd"
 
+#define MEMCACHED_SASL_MECHANISM "PLAIN"
+
 enum {
     MEMCACHED_KEY_MAX = 250,
     MEMCACHED_OPAQUE_MAX = 31,
@@ -28,6 +30,8 @@ enum memcached_command {
     MEMCACHED_VERSION,
     MEMCACHED_STATS, /* `key` names the group */
     MEMCACHED_FLUSH,
+    MEMCACHED_MECHANISMS, /* of SASL */
+    MEMCACHED_SIGN_IN,    /* with SASL, `key` names the mechanism */
 
     /* These act on the key. */
     MEMCACHED_GET, /* with `has_exptime`, it also touches */
@@ -51,7 +55,8 @@ enum memcached_status {
     MEMCACHED_NOT_A_NUMBER,
     MEMCACHED_TOO_LARGE,
     MEMCACHED_UNKNOWN_COMMAND,
-    MEMCACHED_CLIENT_ERROR, /* this and the next come with a reason */
+    MEMCACHED_DENIED, /* this and the next two come with a reason */
+    MEMCACHED_CLIENT_ERROR,
     MEMCACHED_SERVER_ERROR,
 };
 
@@ -82,7 +87,8 @@ struct memcached_request {
     int64_t create_exptime;
     bool may_win; /* the right to fetch a stale value anew, or one that expires before this: */
     int64_t recache_exptime;
-    bool invalidates; /* marks the value as stale, where it would be deleted or the token is old */
+    bool is_read_only; /* its user may not write, and so never wins */
+    bool invalidates;  /* marks the value as stale, where it would be deleted or the token is old */
 
     /* What only the reply needs. */
     struct {
@@ -123,6 +129,11 @@ static inline void memcached_refuse(struct memcached_request *r, enum memcached_
 static inline bool memcached_is_store(enum memcached_command command)
 {
     return command >= MEMCACHED_SET && command <= MEMCACHED_PREPEND;
+}
+
+static inline bool memcached_takes_value(enum memcached_command command)
+{
+    return memcached_is_store(command) || command == MEMCACHED_SIGN_IN;
 }
 
 static inline bool memcached_is_arithmetic(enum memcached_command command)

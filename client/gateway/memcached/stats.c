@@ -5,6 +5,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/gateway/core/users.h"
 #include "client/gateway/memcached/words.h"
 
 #define COUNTER_MAP(X) \
@@ -78,6 +79,7 @@ static void report_general(const struct gateway *gateway, struct gateway_buffer 
     add(out, "curr_connections", gateway->counters.connections);
     add(out, "total_connections", gateway->counters.connections_total);
     add(out, "rejected_connections", gateway->counters.refused_connections);
+    add(out, "refusals", gateway_users_count_refusals());
 #define X(name) add(out, #name, counters.name);
     COUNTER_MAP(X)
 #undef X

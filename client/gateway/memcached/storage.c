@@ -141,8 +141,8 @@ static enum memcached_status run_get(struct memcached_operation *o, struct gatew
 
         result->is_stale = state & STALE;
         result->has_other_winner = state & WON;
-        result->has_won =
-            !(state & WON) && (!item->exists || result->is_stale || is_due(o, expires_ms));
+        result->has_won = !r->is_read_only && !(state & WON) &&
+                          (!item->exists || result->is_stale || is_due(o, expires_ms));
         if (result->has_won) return rewrite(o, item->value, state | WON, expires_ms);
     }
     if (expires_ms != item->expires_ms) gateway_item_expire(item, expires_ms, o->job.now_ms);

@@ -227,7 +227,7 @@ static void write_success(const struct memcached_request *r, const struct memcac
     case MEMCACHED_DELETE: gateway_buffer_add_text(out, "DELETED"); break;
     case MEMCACHED_INCREMENT:
     case MEMCACHED_DECREMENT: gateway_buffer_printf(out, "%" PRIu64, result->number); break;
-    default: gateway_buffer_add_text(out, memcached_is_store(r->command) ? "STORED" : "OK");
+    default: gateway_buffer_add_text(out, memcached_takes_value(r->command) ? "STORED" : "OK");
     }
 }
 
@@ -241,6 +241,7 @@ void memcached_text_write(const struct memcached_request *r, const struct memcac
         [MEMCACHED_NOT_A_NUMBER] = "CLIENT_ERROR cannot increment or decrement non-numeric value",
         [MEMCACHED_TOO_LARGE] = "SERVER_ERROR object too large for cache",
         [MEMCACHED_UNKNOWN_COMMAND] = "ERROR",
+        [MEMCACHED_DENIED] = "CLIENT_ERROR ",
         [MEMCACHED_CLIENT_ERROR] = "CLIENT_ERROR ",
         [MEMCACHED_SERVER_ERROR] = "SERVER_ERROR ",
     };

@@ -27,8 +27,10 @@ static void quit(struct redis_call *call)
 static void reset(struct redis_call *call)
 {
     redis_multi_reset(call->connection);
-    *call->client =
-        (struct redis_client){.id = call->client->id, .opened_ms = call->client->opened_ms};
+    *call->client = (struct redis_client){.id = call->client->id,
+                                          .opened_ms = call->client->opened_ms,
+                                          .identity = call->client->identity};
+    call->client->identity->login = (struct gateway_login){0};
     redis_write_status(call->out, "RESET");
 }
 
@@ -37,24 +39,70 @@ static void select_database(struct redis_call *call)
     if (redis_database_argument(call, 1, &call->client->database)) redis_write_ok(call->out);
 }
 
-/* As in a Redis without a password, the user "default" is accepted with any. */
-static bool check_user(struct redis_call *call, struct sherd_bytes user)
+static bool refuse_password(struct redis_call *call)
 {
-    if (user.size == strlen("default") && memcmp(user.data, "default", user.size) == 0) return true;
     redis_write_error(call->out, "WRONGPASS invalid username-password pair or user is disabled.");
     return false;
+}
+
+/* If it returns false, it has replied with an error or set `must_wait`. */
+static bool sign_in(struct redis_call *call, struct sherd_bytes user, struct sherd_bytes password)
+{
+    struct gateway_identity *identity = call->client->identity;
+    struct gateway_login before = identity->login;
+
+    /* As in a Redis without a password, the user "default" is accepted with any. */
+    if (!redis_gateway(call)->users)
+        return (user.size == strlen("default") && memcmp(user.data, "default", user.size) == 0) ||
+               refuse_password(call);
+    if (!call->connection) {
+        redis_write_error(call->out, "ERR a client cannot sign in inside a transaction");
+        return false;
+    }
+
+    enum gateway_sign_in result = gateway_identity_sign_in(call->thread->sign_ins, call->connection,
+                                                           identity, user, password);
+    call->must_wait = result == GATEWAY_SIGN_IN_WAITS;
+    if (result == GATEWAY_SIGN_IN_WRONG) return refuse_password(call);
+    /* The new user may have no right to learn whether the watched keys change. */
+    if (strcmp(before.name, identity->login.name) != 0) redis_multi_spoil_watches(call->connection);
+    return result == GATEWAY_SIGN_IN_DONE;
+}
+
+/* A client that knows no user names gives "user:password". Without a colon, the user is "default",
+ * as in Redis. */
+static bool sign_in_by_password(struct redis_call *call, struct sherd_bytes text)
+{
+    const char *colon = memchr(text.data, ':', text.size);
+
+    if (!colon) return sign_in(call, (struct sherd_bytes){"default", strlen("default")}, text);
+
+    size_t size = (size_t)(colon - (const char *)text.data);
+    return sign_in(call, (struct sherd_bytes){text.data, size},
+                   (struct sherd_bytes){colon + 1, text.size - size - 1});
 }
 
 static void auth(struct redis_call *call)
 {
     if (call->count > 3)
         redis_write_error(call->out, REDIS_ERROR_SYNTAX);
-    else if (call->count == 2)
+    else if (call->count == 2 && !redis_gateway(call)->users)
         redis_write_error(call->out,
                           "ERR AUTH <password> called without any password configured for the "
                           "default user. Are you sure your configuration is correct?");
-    else if (check_user(call, call->args[1]))
+    else if (call->count == 2 ? sign_in_by_password(call, call->args[1])
+                              : sign_in(call, call->args[1], call->args[2]))
         redis_write_ok(call->out);
+}
+
+static const char *user_name(const struct redis_client *client)
+{
+    return gateway_identity_has_login(client->identity) ? client->identity->login.name : "default";
+}
+
+static void acl_whoami(struct redis_call *call)
+{
+    redis_write_text(call->out, user_name(call->client));
 }
 
 static bool set_name(struct redis_call *call, struct sherd_bytes name)
@@ -78,19 +126,31 @@ static bool set_name(struct redis_call *call, struct sherd_bytes name)
 
 static bool apply_hello_options(struct redis_call *call)
 {
+    const struct sherd_bytes *auth = NULL, *name = NULL;
+
     for (size_t i = 2; i < call->count; i++) {
         if (redis_is_word(call->args[i], "auth") && i + 2 < call->count) {
-            if (!check_user(call, call->args[i + 1])) return false;
+            auth = &call->args[i + 1];
             i += 2;
         } else if (redis_is_word(call->args[i], "setname") && i + 1 < call->count) {
-            if (!set_name(call, call->args[++i])) return false;
+            name = &call->args[++i];
         } else {
             redis_write_error(call->out, "ERR Syntax error in HELLO option '%.*s'",
                               REDIS_SHOWN(call->args[i]));
             return false;
         }
     }
-    return true;
+    if (auth && !sign_in(call, auth[0], auth[1])) return false;
+    if (gateway_users_check_namespace(redis_gateway(call), &call->client->identity->login,
+                                      SHERD_ROLE_READER, NULL) != GATEWAY_ALLOWED) {
+        redis_write_error(call->out,
+                          "NOAUTH HELLO must be called with the client already authenticated, "
+                          "otherwise the HELLO AUTH <user> <pass> option can be used to "
+                          "authenticate the client and select the RESP protocol version at the "
+                          "same time");
+        return false;
+    }
+    return !name || set_name(call, *name);
 }
 
 static void write_pair(struct redis_writer *out, const char *name, const char *value)
@@ -164,30 +224,36 @@ static void client_info(struct redis_call *call)
                           "id=%" PRIu64 " name=%s age=%" PRIu64
                           " idle=0 flags=N db=%u sub=0 psub=0 "
                           "ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 obl=0 oll=0 omem=0 "
-                          "tot-mem=0 cmd=client|info user=default resp=%d\n",
+                          "tot-mem=0 cmd=client|info user=%s resp=%d\n",
                           client->id, client->name, (gateway_now_ms() - client->opened_ms) / 1000,
-                          client->database, client->is_resp3 ? 3 : 2);
+                          client->database, user_name(client), client->is_resp3 ? 3 : 2);
     redis_write_verbatim(call->out, (struct sherd_bytes){text.data, text.size});
     gateway_buffer_fini(&text);
 }
 
 static const struct redis_command client_subcommands[] = {
-    {"client|setname",          client_setname, 3, .flags = REDIS_NO_SCRIPT},
-    {"client|getname",                        client_getname, 2, .flags = REDIS_NO_SCRIPT},
-    {"client|id",                         client_id, 2, .flags = REDIS_NO_SCRIPT},
-    {"client|setinfo",client_setinfo, 4, .flags = REDIS_NO_SCRIPT},
-    {"client|info", client_info, 2, .flags = REDIS_NO_SCRIPT},
-    {0              },
+    {"client|setname",                           client_setname, 3, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|getname",                                         client_getname, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|id",                                          client_id, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|setinfo",client_setinfo, 4, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {"client|info", client_info, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {0                               },
+};
+
+static const struct redis_command acl_subcommands[] = {
+    {"acl|whoami", acl_whoami, 2, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {0          },
 };
 
 const struct redis_command redis_client_commands[] = {
-    {"ping",       ping, .arity = -1},
-    {"echo", echo, .arity = 2},
-    {"select",       select_database, .arity = 2},
-    {"quit",  quit, -1, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"reset",     reset, 1, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"auth",  auth, -2, .flags = REDIS_NO_SCRIPT},
-    {"hello",       hello, -1, .flags = REDIS_NO_SCRIPT},
-    {"client",          .arity = -2, .subcommands = client_subcommands},
-    {0           },
+    {"ping",                                                    ping, -1, .flags = REDIS_ANY_USER},
+    {"echo",                                                       echo, 2, .flags = REDIS_ANY_USER},
+    {"select",                                                         select_database, 2, .flags = REDIS_ANY_USER},
+    {"quit",quit, -1, .flags = REDIS_NO_AUTH | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"reset",                                  reset, 1, .flags = REDIS_NO_AUTH | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"auth",                                                  auth, -2, .flags = REDIS_NO_AUTH | REDIS_NO_SCRIPT},
+    {"hello",                                                        hello, -1, .flags = REDIS_NO_AUTH | REDIS_NO_SCRIPT},
+    {"client",                                                         .arity = -2, .subcommands = client_subcommands},
+    {"acl",                                                       .arity = -2, .subcommands = acl_subcommands},
+    {0},
 };

@@ -7,7 +7,7 @@
 #ifndef SHERD_CLIENT_GATEWAY_REDIS_COMMAND_H
 #define SHERD_CLIENT_GATEWAY_REDIS_COMMAND_H
 
-#include "client/gateway/core/protocol.h"
+#include "client/gateway/core/identity.h"
 #include "client/gateway/redis/parser.h"
 #include "client/gateway/redis/text.h"
 #include "client/gateway/redis/writer.h"
@@ -27,6 +27,7 @@ enum { REDIS_NAME_SIZE = 256 };
 /* What the connections of one thread share. */
 struct redis_thread {
     struct gateway_thread *gateway;
+    struct gateway_sign_ins *sign_ins;
     struct redis_table *table;
     struct redis_parsed parsed;
 };
@@ -34,6 +35,7 @@ struct redis_thread {
 /* The settings of a connection. A transaction or a script works on a copy. */
 struct redis_client {
     uint64_t id, opened_ms;
+    struct gateway_identity *identity; /* in the session */
     unsigned database;
     bool is_resp3;
     char name[REDIS_NAME_SIZE];
@@ -51,6 +53,7 @@ struct redis_call {
     struct redis_thread *thread;
     struct redis_request *request;         /* the job that it runs in, if any */
     struct gateway_connection *connection; /* if it runs at once, and not in a job */
+    bool must_wait; /* set by a sign-in, which then has no reply yet and is called again */
 };
 
 /* The keys of one call: `key_count` arguments, `step` apart. */
@@ -69,6 +72,10 @@ enum {
     /* The next two may leave `out` empty, and take a place among the replies to fill later. */
     REDIS_CONTROL = 1 << 3, /* it acts on the connection, and MULTI does not queue it */
     REDIS_ALONE = 1 << 4,   /* nothing else of the connection runs meanwhile; not inside MULTI */
+    /* Who may run a command that names no key (access.h). */
+    REDIS_NO_AUTH = 1 << 5,  /* everybody, also before signing in */
+    REDIS_ANY_USER = 1 << 6, /* users of the namespace: it shows no key, or only their own */
+    REDIS_ALL_KEYS = 1 << 7, /* those of them who have no prefix */
 };
 
 /* A table of commands ends with an entry that has no name. */
@@ -87,6 +94,11 @@ struct redis_command {
 };
 
 enum redis_type { REDIS_STRING, REDIS_HASH, REDIS_OTHER_TYPE };
+
+static inline struct gateway *redis_gateway(const struct redis_call *call)
+{
+    return gateway_loop_gateway(call->thread->gateway->loop);
+}
 
 static inline struct gateway_item *redis_item(const struct redis_call *call, size_t index)
 {

@@ -82,6 +82,18 @@ void redis_multi_spoil(struct gateway_connection *connection)
     if (redis_multi_is_open(connection)) session_of(connection)->multi->is_spoiled = true;
 }
 
+void redis_multi_fail_watch(struct redis_call *call)
+{
+    struct redis_multi *multi = make_multi(call);
+
+    if (multi) multi->has_failed_watch = true;
+}
+
+void redis_multi_spoil_watches(struct gateway_connection *connection)
+{
+    if (session_of(connection)->multi) session_of(connection)->multi->has_failed_watch = true;
+}
+
 /* Appends the call to a list of the transaction, or replies with an error and returns false. */
 static bool keep(struct redis_call *call, unsigned database, struct statement_list *list,
                  struct redis_plan *plan)
@@ -276,10 +288,10 @@ static void exec(struct redis_call *call)
 }
 
 const struct redis_command redis_multi_commands[] = {
-    {"multi",                                   open_multi, 1, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"exec",                                        exec, 1, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"discard",                                         discard, 1, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"multi",                                                    open_multi, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"exec",                                                         exec, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
+    {"discard",                                                          discard, 1, .flags = REDIS_ANY_USER | REDIS_CONTROL | REDIS_NO_SCRIPT},
     {"watch",watch, -2, 1, -1, 1, GATEWAY_NEED_META, .flags = REDIS_CONTROL | REDIS_NO_SCRIPT},
-    {"unwatch", unwatch, 1, .flags = REDIS_NO_SCRIPT},
-    {0                                },
+    {"unwatch", unwatch, 1, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {0                                                 },
 };

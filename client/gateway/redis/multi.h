@@ -16,6 +16,12 @@ void redis_multi_queue(struct redis_call *call);
 /* Notes that a command was refused. If a transaction is open, its EXEC will fail. */
 void redis_multi_spoil(struct gateway_connection *connection);
 
+/* Notes that a WATCH was refused, so that the next EXEC does not run unguarded. */
+void redis_multi_fail_watch(struct redis_call *call);
+
+/* Makes the next EXEC fail if keys are watched. */
+void redis_multi_spoil_watches(struct gateway_connection *connection);
+
 /* Discards the transaction and the watches. */
 void redis_multi_reset(struct gateway_connection *connection);
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/redis/access.h"
 #include "client/gateway/redis/request.h"
 
 void redis_abandon(struct redis_call *script, const char *error)
@@ -82,11 +83,25 @@ bool redis_run_nested(struct redis_call *script, struct redis_client *client,
 {
     struct redis_request *request = script->request;
     struct redis_call context = *script;
+    char denial[REDIS_DENIAL_SIZE];
     struct redis_plan plan;
 
     if (redis_request_is_abandoned(request)) return false;
+    context.command = command;
+    context.args = args;
+    context.count = count;
+    context.client = client;
+    context.out = out;
 
-    const char *error = redis_statement_plan(command, args, count, client->database, &plan);
+    enum gateway_verdict verdict = redis_access_check(&context, denial);
+    if (verdict == GATEWAY_SIGN_IN) { /* the login has lapsed, and half a script must not stay */
+        redis_abandon(script, REDIS_ERROR_NO_AUTH);
+        return false;
+    }
+
+    const char *error = verdict == GATEWAY_ALLOWED
+                            ? redis_statement_plan(command, args, count, client->database, &plan)
+                            : denial;
     if (error) {
         redis_write_error(out, "%s", error);
         return true;
@@ -100,8 +115,6 @@ bool redis_run_nested(struct redis_call *script, struct redis_client *client,
     }
     redis_statement_init(statement, command, &plan);
     if (find_items(request, statement)) {
-        context.client = client;
-        context.out = out;
         redis_statement_run(statement, &context, statement->keys);
         if (!copy_borrowed_values(statement, size, script->now_ms) || out->bytes->has_failed)
             redis_abandon(script, REDIS_ERROR_MEMORY);

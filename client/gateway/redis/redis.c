@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "client/base/log.h"
+#include "client/gateway/redis/access.h"
 #include "client/gateway/redis/multi.h"
 #include "client/gateway/redis/request.h"
 #include "client/gateway/redis/session.h"
@@ -24,7 +25,8 @@ static void refuse_unknown(struct redis_call *call)
 {
     /* A web page can make a browser send an HTTP request here, with commands in its body. */
     if (redis_is_word(call->args[0], "post") || redis_is_word(call->args[0], "host:")) {
-        log_warn("a connection is closed: it has sent an HTTP request to the Redis address");
+        gateway_users_note_refusal(redis_gateway(call),
+                                   "it has sent an HTTP request to the Redis address");
         gateway_connection_end(call->connection);
         return;
     }
@@ -44,6 +46,28 @@ static void refuse_arity(struct redis_call *call)
     redis_multi_reset(call->connection);
 }
 
+/* Replies with an error if it returns false. */
+static bool is_allowed(struct redis_call *call)
+{
+    char error[REDIS_DENIAL_SIZE];
+    enum gateway_verdict verdict = redis_access_check(call, error);
+
+    if (verdict == GATEWAY_ALLOWED) return true;
+    if (redis_is_word(call->args[0], "exec")) {
+        redis_write_error(call->out, "EXECABORT Transaction discarded because of: %s", error);
+        redis_multi_reset(call->connection);
+    } else {
+        redis_write_error(call->out, "%s", error);
+        redis_multi_spoil(call->connection);
+    }
+    if (verdict == GATEWAY_FORBIDDEN && redis_is_word(call->args[0], "watch"))
+        redis_multi_fail_watch(call);
+    /* Clients sign in only when they connect, so one whose login has lapsed has to do that. */
+    if (verdict == GATEWAY_SIGN_IN && gateway_identity_has_login(call->client->identity))
+        gateway_connection_end(call->connection);
+    return false;
+}
+
 static void submit(struct redis_call *call)
 {
     struct redis_plan plan;
@@ -61,7 +85,7 @@ static void submit(struct redis_call *call)
     if (call->command->flags & REDIS_SCRIPT) gateway_connection_pause(call->connection);
 }
 
-/* Returns false if the command must wait for those before it. */
+/* Returns false if the command must wait, and is to be fed again. */
 static bool dispatch(struct redis_call *call)
 {
     const struct redis_command *command = call->command;
@@ -70,6 +94,8 @@ static bool dispatch(struct redis_call *call)
         refuse_unknown(call);
     } else if (!redis_arity_fits(command, call->count)) {
         refuse_arity(call);
+    } else if (!is_allowed(call)) {
+        return true;
     } else if (!(command->flags & REDIS_CONTROL) && redis_multi_is_open(call->connection)) {
         redis_multi_queue(call);
     } else if (!(command->flags & REDIS_CONTROL) &&
@@ -83,7 +109,7 @@ static bool dispatch(struct redis_call *call)
         call->now_ms = now_ms(call->thread);
         command->run(call);
     }
-    return true;
+    return !call->must_wait;
 }
 
 /* Takes over the bytes. */
@@ -99,12 +125,13 @@ static void reply_at_once(struct gateway_connection *connection, struct gateway_
     gateway_reply_end(reply);
 }
 
-static void greet(struct redis_client *client)
+static void greet(struct redis_session *session)
 {
     static _Atomic uint64_t last_id;
 
-    client->id = atomic_fetch_add(&last_id, 1) + 1;
-    client->opened_ms = gateway_now_ms();
+    session->client.id = atomic_fetch_add(&last_id, 1) + 1;
+    session->client.opened_ms = gateway_now_ms();
+    session->client.identity = &session->identity;
 }
 
 static size_t feed(struct gateway_connection *connection, struct sherd_bytes input)
@@ -115,11 +142,17 @@ static size_t feed(struct gateway_connection *connection, struct sherd_bytes inp
     struct gateway_buffer bytes = {0};
     struct redis_writer out = {.bytes = &bytes, .is_resp3 = session->client.is_resp3};
     enum redis_parse_result result = redis_parse(&session->parser, input, parsed);
+    bool is_complete = result == REDIS_PARSE_DONE;
+    const char *limit = result == REDIS_PARSE_ERROR
+                            ? NULL
+                            : gateway_identity_limit(
+                                  gateway_loop_gateway(thread->gateway->loop), &session->identity,
+                                  is_complete ? parsed->size : input.size, is_complete);
 
-    if (result == REDIS_PARSE_MORE) return 0;
-    if (session->client.id == 0) greet(&session->client);
-    if (result == REDIS_PARSE_ERROR) {
-        redis_write_error(&out, "ERR %s", parsed->error);
+    if (result == REDIS_PARSE_MORE && !limit) return 0;
+    if (session->client.id == 0) greet(session);
+    if (limit || result == REDIS_PARSE_ERROR) {
+        redis_write_error(&out, limit ? "NOAUTH %s" : "ERR %s", limit ? limit : parsed->error);
         gateway_connection_end(connection);
         parsed->size = input.size;
     } else if (parsed->count != 0) {
@@ -164,6 +197,7 @@ static void stop(void *state)
     struct redis_thread *thread = state;
 
     if (!thread) return;
+    gateway_sign_ins_free(thread->sign_ins);
     redis_table_free(thread->table);
     redis_parsed_fini(&thread->parsed);
     free(thread);
@@ -176,7 +210,8 @@ static void *start(struct gateway_thread *gateway)
     if (thread) {
         thread->gateway = gateway;
         thread->table = redis_table_new();
-        if (thread->table) return thread;
+        if (thread->table) thread->sign_ins = gateway_sign_ins_new(gateway->loop);
+        if (thread->sign_ins) return thread;
     }
     log_error("there is no memory for the Redis protocol");
     stop(thread);

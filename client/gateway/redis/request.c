@@ -47,6 +47,7 @@ static bool restart(struct redis_request *request)
     }
     redis_request_add_keys(request, (const void *)request->wanted.data,
                            request->wanted.size / sizeof(struct gateway_key));
+    request->wanted.size = 0; /* so that a DENIED of the cluster is not taken for this run's */
     redis_request_submit(request);
     return true;
 }

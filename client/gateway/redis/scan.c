@@ -8,6 +8,7 @@
 #include "client/gateway/core/connection.h"
 #include "client/gateway/core/databases.h"
 #include "client/gateway/core/flush.h"
+#include "client/gateway/redis/access.h"
 #include "client/gateway/redis/table.h"
 
 enum {
@@ -155,18 +156,20 @@ static void on_type(struct gateway_job *job, enum sherd_outcome outcome)
     on_page(w, outcome == SHERD_LOST ? SHERD_OK : outcome);
 }
 
-/* The servers filter by what all matching keys begin with. Returns the size of that. */
-static size_t make_prefix(const struct walk *w, char out[SHERD_KEY_MAX])
+/* The servers filter by what all matching keys begin with. Returns the size of that. It always
+ * begins with `own`, the user's prefix, so the walk never sees the keys of others. */
+static size_t make_prefix(const struct walk *w, const char *own, char out[SHERD_KEY_MAX])
 {
     const char *pattern = w->query.pattern.data;
-    size_t size = gateway_database_prefix(w->database, out);
+    size_t start = gateway_database_prefix(w->database, out), size = start, own_size = strlen(own);
 
     /* strchr() also finds the closing zero, so the prefix never has a zero byte. */
     for (size_t i = 0; i < w->query.pattern.size && size < SHERD_KEY_MAX; i++) {
         if (strchr("*?[\\", pattern[i])) break;
         out[size++] = pattern[i];
     }
-    return size;
+    if (size - start >= own_size && memcmp(out + start, own, own_size) == 0) return size;
+    return (size_t)((char *)mempcpy(out + start, own, own_size) - out);
 }
 
 static char *copy_text(char *at, struct sherd_bytes *text)
@@ -178,7 +181,12 @@ static char *copy_text(char *at, struct sherd_bytes *text)
 static void begin_walk(struct redis_call *call, struct query query)
 {
     char prefix[SHERD_KEY_MAX];
+    struct sherd_user user;
 
+    if (!gateway_users_describe(redis_gateway(call), &call->client->identity->login, &user)) {
+        redis_write_error(call->out, REDIS_ERROR_NO_AUTH);
+        return;
+    }
     if (query.pattern.size > PATTERN_BYTES_MAX) {
         redis_write_error(call->out, "ERR pattern too long: the limit is 2048 bytes");
         return;
@@ -198,7 +206,7 @@ static void begin_walk(struct redis_call *call, struct query query)
     copy_text(copy_text(w->texts, &w->query.pattern), &w->query.type);
 
     struct sherd_scan_options options = {
-        .prefix = {prefix, make_prefix(w, prefix)}
+        .prefix = {prefix, make_prefix(w, user.prefix, prefix)}
     };
     int rc = sherd_scan_begin(gateway_loop_client(call->thread->gateway->loop), &options,
                               query.position, &w->scanner);
@@ -299,11 +307,13 @@ static void flushdb(struct redis_call *call) { flush(call, (int)call->client->da
 static void flushall(struct redis_call *call) { flush(call, GATEWAY_ALL_DATABASES); }
 
 const struct redis_command redis_scan_commands[] = {
-    {"scan",                                  scan, -2, .flags = REDIS_ALONE | REDIS_NO_SCRIPT},
-    {"keys",                                     keys, 2, .flags = REDIS_ALONE | REDIS_NO_SCRIPT},
-    {"dbsize",                                       dbsize, 1, .flags = REDIS_ALONE | REDIS_NO_SCRIPT},
-    {"randomkey",randomkey, 1, .flags = REDIS_ALONE | REDIS_NO_SCRIPT},
-    {"flushdb", flushdb, -1, .flags = REDIS_ALONE | REDIS_NO_SCRIPT | REDIS_WRITES},
-    {"flushall",                                flushall, -1, .flags = REDIS_ALONE | REDIS_NO_SCRIPT | REDIS_WRITES},
-    {0                                     },
+    {"scan",                                                   scan, -2, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"keys",                                                      keys, 2, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"dbsize",                                                        dbsize, 1, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"randomkey",randomkey, 1, .flags = REDIS_ANY_USER | REDIS_ALONE | REDIS_NO_SCRIPT},
+    {"flushdb", flushdb, -1,
+     .flags = REDIS_ALL_KEYS | REDIS_ALONE | REDIS_NO_SCRIPT | REDIS_WRITES},
+    {"flushall",                                                 flushall, -1,
+     .flags = REDIS_ALL_KEYS | REDIS_ALONE | REDIS_NO_SCRIPT | REDIS_WRITES},
+    {0                                                      },
 };

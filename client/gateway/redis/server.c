@@ -7,11 +7,6 @@
 #include "client/gateway/core/databases.h"
 #include "client/gateway/redis/table.h"
 
-static struct gateway *gateway_of(const struct redis_call *call)
-{
-    return gateway_loop_gateway(call->thread->gateway->loop);
-}
-
 static void write_number_as_text(struct redis_writer *out, uint64_t number)
 {
     char text[sizeof("18446744073709551615")];
@@ -109,13 +104,13 @@ static void config_get(struct redis_call *call)
         const char *name, *text;
         uint64_t number; /* if there is no text */
     } settings[] = {
-        {"appendonly",         .text = "no"                               },
-        {"databases",          .number = GATEWAY_DATABASES                },
-        {"maxclients",         .number = gateway_of(call)->connections_max},
-        {"maxmemory",          .number = 0                                },
-        {"proto-max-bulk-len", .number = SHERD_VALUE_MAX                  },
-        {"save",               .text = ""                                 },
-        {"timeout",            .number = 0                                },
+        {"appendonly",         .text = "no"                                  },
+        {"databases",          .number = GATEWAY_DATABASES                   },
+        {"maxclients",         .number = redis_gateway(call)->connections_max},
+        {"maxmemory",          .number = 0                                   },
+        {"proto-max-bulk-len", .number = SHERD_VALUE_MAX                     },
+        {"save",               .text = ""                                    },
+        {"timeout",            .number = 0                                   },
     };
     const size_t setting_count = sizeof(settings) / sizeof(settings[0]);
     size_t count = 0;
@@ -156,7 +151,7 @@ static void add_field(struct gateway_buffer *text, const char *name, uint64_t nu
 
 static void info(struct redis_call *call)
 {
-    struct gateway *gateway = gateway_of(call);
+    struct gateway *gateway = redis_gateway(call);
     struct gateway_counters *counters = &gateway->counters;
     struct gateway_buffer text = {0};
 
@@ -179,6 +174,7 @@ static void info(struct redis_call *call)
         add_field(&text, "total_connections_received", counters->connections_total);
         add_field(&text, "total_commands_processed", counters->requests);
         add_field(&text, "rejected_connections", counters->refused_connections);
+        add_field(&text, "refusals", gateway_users_count_refusals());
         add_field(&text, "keyspace_hits", counters->hits);
         add_field(&text, "keyspace_misses", counters->misses);
     }
@@ -211,22 +207,22 @@ static void wait_for_replicas(struct redis_call *call)
 }
 
 static const struct redis_command command_subcommands[] = {
-    {"command|count", command_count, .arity = 2},
-    {"command|docs",     command_docs, .arity = -2},
-    {"command|info",  command_info, .arity = -2},
-    {0   },
+    {"command|count", command_count, 2, .flags = REDIS_ANY_USER},
+    {"command|docs",              command_docs, -2, .flags = REDIS_ANY_USER},
+    {"command|info",               command_info, -2, .flags = REDIS_ANY_USER},
+    {0},
 };
 
 static const struct redis_command config_subcommands[] = {
-    {"config|get", config_get, -3, .flags = REDIS_NO_SCRIPT},
+    {"config|get", config_get, -3, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
     {0         },
 };
 
 const struct redis_command redis_server_commands[] = {
-    {"command",    command_info, -1, .subcommands = command_subcommands},
-    {"config",          .arity = -2, .subcommands = config_subcommands},
-    {"info",            info, .arity = -1},
-    {"time",server_time, .arity = 1},
-    {"wait",            wait_for_replicas, 3, .flags = REDIS_NO_SCRIPT},
-    {0},
+    {"command",                          command_info, -1, .subcommands = command_subcommands, .flags = REDIS_ANY_USER},
+    {"config",                                .arity = -2, .subcommands = config_subcommands},
+    {"info",           info, -1, .flags = REDIS_ANY_USER},
+    {"time",                           server_time, 1, .flags = REDIS_ANY_USER},
+    {"wait", wait_for_replicas, 3, .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {0                            },
 };

@@ -8,6 +8,7 @@
 struct redis_session {
     struct redis_parser parser;
     struct redis_client client;
+    struct gateway_identity identity;
     struct redis_multi *multi; /* multi.c's; NULL without WATCH and MULTI */
 };
 

@@ -7,6 +7,11 @@ static size_t key_position(const struct redis_plan *plan, size_t index)
     return plan->first + index * plan->step;
 }
 
+struct sherd_bytes redis_plan_key(const struct redis_plan *plan, size_t index)
+{
+    return plan->args[key_position(plan, index)];
+}
+
 static unsigned key_database(const struct redis_plan *plan, size_t index)
 {
     return index + 1 == plan->key_count ? plan->last_database : plan->database;
@@ -49,7 +54,7 @@ const char *redis_statement_plan(const struct redis_command *command,
     if (out->key_count > GATEWAY_REQUEST_KEYS_MAX)
         return "ERR too many keys: a command reads at most 16384 keys at once";
     for (size_t i = 0; i < out->key_count && !error; i++)
-        error = check_key(args[key_position(out, i)], key_database(out, i));
+        error = check_key(redis_plan_key(out, i), key_database(out, i));
     return error;
 }
 
@@ -62,7 +67,7 @@ size_t redis_statement_size(const struct redis_plan *plan)
         size += plan->args[i].size;
     for (size_t i = 0; i < plan->key_count; i++)
         if (key_database(plan, i) != 0)
-            size += GATEWAY_DATABASE_PREFIX_SIZE + plan->args[key_position(plan, i)].size;
+            size += GATEWAY_DATABASE_PREFIX_SIZE + redis_plan_key(plan, i).size;
     return size;
 }
 

@@ -20,6 +20,9 @@ const char *redis_statement_plan(const struct redis_command *command,
                                  const struct sherd_bytes *args, size_t count, unsigned database,
                                  struct redis_plan *out);
 
+/* A key as the client has named it. */
+struct sherd_bytes redis_plan_key(const struct redis_plan *plan, size_t index);
+
 size_t redis_statement_size(const struct redis_plan *plan);
 
 /* `memory` has redis_statement_size() bytes. */

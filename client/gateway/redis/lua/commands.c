@@ -102,10 +102,16 @@ static void script_flush(struct redis_call *call)
 }
 
 static const struct redis_command script_subcommands[] = {
-    {.name = "script|load", .run = script_load, .arity = 3, .flags = REDIS_NO_SCRIPT},
-    {.name = "script|exists",           .run = script_exists, .arity = -3, .flags = REDIS_NO_SCRIPT},
+    {.name = "script|load",
+     .run = script_load,
+     .arity = 3,
+     .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
+    {.name = "script|exists",
+     .run = script_exists,
+     .arity = -3,
+     .flags = REDIS_ANY_USER | REDIS_NO_SCRIPT},
     {.name = "script|flush",                     .run = script_flush, .arity = -2, .flags = REDIS_NO_SCRIPT},
-    {0},
+    {0 },
 };
 
 #define EVAL_COMMAND(name, run, flags)                                                        \
