@@ -1,6 +1,6 @@
 # The shard server's parts, as a library, so that tests can use them one by one; and the server.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
-list(FILTER sources EXCLUDE REGEX "/server/(main|accept|getpid)\\.c$")
+list(FILTER sources EXCLUDE REGEX "/server/(main|accept|getpid|security)\\.c$")
 add_library(sherd_server_core STATIC ${sources})
 target_include_directories(sherd_server_core PUBLIC ${PROJECT_SOURCE_DIR}) # "server/store/store.h"
 target_link_libraries(sherd_server_core
@@ -8,7 +8,7 @@ target_link_libraries(sherd_server_core
     Threads::Threads
   PRIVATE sherd_flags PkgConfig::LMDB)
 
-add_executable(sherd_server main.c accept.c getpid.c)
+add_executable(sherd_server main.c accept.c getpid.c security.c)
 set_target_properties(sherd_server PROPERTIES OUTPUT_NAME sherd-server SHERD_HOT ON)
 target_compile_definitions(sherd_server PRIVATE SHERD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(sherd_server PRIVATE

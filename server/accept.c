@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
@@ -12,23 +13,35 @@
 
 #include "client/base/clock.h"
 #include "client/base/log.h"
+#include "client/base/loopback.h"
+#include "server/access/handshakes.h"
 
 enum {
     RESERVED = 32,       /* descriptors for files, and for tools that ask the keeper */
     RESERVED_A_NODE = 6, /* ours to it, its own to the keeper, and four of the keeper's auditor */
     WARN_EVERY_US = 10000000,
+    HANDSHAKES_MIN = 8, /* they fit among the reserved descriptors */
 };
 
 /* Set once, while there is one thread. */
 static long node_port;
 static rlim_t reserved;
+static struct sherd_refusals *refusals;
+static bool has_keys, is_for_loopback;
 
-void sherd_accept_init(const struct sherd_conf *conf)
+/* libzmq's one I/O thread accepts, uses and closes all connections. In other threads it is empty.
+ */
+static _Thread_local struct sherd_handshakes handshakes;
+
+void sherd_accept_init(const struct sherd_conf *conf, struct sherd_access *access)
 {
     struct rlimit limit;
 
     node_port = strtol(strrchr(conf->nodes[conf->self].endpoint, ':') + 1, NULL, 10);
     reserved = RESERVED + RESERVED_A_NODE * conf->node_count;
+    refusals = &access->refusals;
+    has_keys = access->credential != NULL;
+    is_for_loopback = !has_keys && !conf->is_security_none;
     /* The usual 1024 are there for select(), which nothing here uses. */
     if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return;
     limit.rlim_cur = limit.rlim_max;
@@ -61,28 +74,82 @@ static void warn_of_refusal(rlim_t limit)
              (unsigned long long)limit);
 }
 
-/* The kernel gives the lowest descriptor that is free: at least so many are in use. The limit is
- * read each time, as prlimit(1) can change it. */
-static bool is_one_too_many(int listener, int fd)
+/* It is read each time, as prlimit(1) can change it. */
+static rlim_t descriptor_limit(void)
 {
     struct rlimit limit;
 
-    if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return false;
-    if ((rlim_t)fd + reserved < limit.rlim_cur) return false;
-    if ((rlim_t)fd < reserved) return false; /* nearly as many are in use without any client */
-    if (port_of(listener) != node_port) return false;
-    warn_of_refusal(limit.rlim_cur);
+    return getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : RLIM_INFINITY;
+}
+
+/* The kernel gives the lowest descriptor that is free: at least so many are in use. */
+static bool is_reserved(int fd, rlim_t limit)
+{
+    if ((rlim_t)fd + reserved < limit) return false;
+    return (rlim_t)fd >= reserved; /* nearly as many are in use without any client */
+}
+
+/* Three quarters of the descriptors for connections are kept for those that have shown a key. */
+static size_t handshake_capacity(int fd, rlim_t limit)
+{
+    if (limit <= reserved || is_reserved(fd, limit)) return HANDSHAKES_MIN;
+    return MAX(HANDSHAKES_MIN, MIN((limit - reserved) / 4, SHERD_HANDSHAKES_MAX));
+}
+
+static bool admit(int listener, int fd, const struct sockaddr *peer)
+{
+    rlim_t limit = descriptor_limit();
+
+    /* A name may have got another address between the check at the start and the bind. */
+    if (is_for_loopback && !sherd_is_loopback(peer)) {
+        sherd_refusals_add(refusals,
+                           "refused a connection from beyond loopback: there are no keys");
+        return false;
+    }
+    if (is_reserved(fd, limit) && port_of(listener) == node_port) {
+        warn_of_refusal(limit);
+        return false;
+    }
+    if (has_keys) {
+        handshakes.refusals = refusals;
+        sherd_handshakes_add(&handshakes, fd, peer, handshake_capacity(fd, limit));
+    }
     return true;
 }
 
-/* With _GNU_SOURCE glibc declares the address as a union of its own. */
+/* With _GNU_SOURCE glibc declares the address as a union of its own. libzmq always asks for it. */
 __attribute__((visibility("default"))) int accept4(int listener, __SOCKADDR_ARG address,
                                                    socklen_t *size, int flags)
 {
     int fd = (int)syscall(SYS_accept4, listener, address.__sockaddr__, size, flags);
 
-    if (fd < 0 || !is_one_too_many(listener, fd)) return fd;
+    if (fd < 0 || admit(listener, fd, address.__sockaddr__)) return fd;
     close(fd);
     errno = ECONNABORTED; /* one of the few at which libzmq does not abort */
     return -1;
+}
+
+__attribute__((visibility("default"))) ssize_t recv(int fd, void *buffer, size_t size, int flags)
+{
+    ssize_t got = recvfrom(fd, buffer, size, flags, NULL, NULL);
+
+    if (got < 0 && errno != ECONNRESET) return got;
+    if (sherd_handshakes_note_received(&handshakes, fd, buffer, (size_t)MAX(got, 0))) return got;
+    errno = ECONNRESET;
+    return -1;
+}
+
+__attribute__((visibility("default"))) ssize_t send(int fd, const void *buffer, size_t size,
+                                                    int flags)
+{
+    ssize_t sent = sendto(fd, buffer, size, flags, NULL, 0);
+
+    if (sent > 0) sherd_handshakes_note_sent(&handshakes, fd, (size_t)sent);
+    return sent;
+}
+
+__attribute__((visibility("default"))) int close(int fd)
+{
+    sherd_handshakes_note_closed(&handshakes, fd);
+    return (int)syscall(SYS_close, fd);
 }

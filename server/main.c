@@ -16,9 +16,11 @@
 #include "client/base/standard.h"
 #include "coord/membership/newcomer.h"
 #include "server/accept.h"
+#include "server/access/zap.h"
 #include "server/keeper/keeper.h"
 #include "server/node/state_dir.h"
 #include "server/recovery/background.h"
+#include "server/security.h"
 #include "server/service/service.h"
 #include "server/starting.h"
 
@@ -39,12 +41,14 @@ static int usage(FILE *out, int code)
 {
     fprintf(
         out,
-        "usage: sherd-server --config FILE [--self N] [--keeper-dir DIR] [--init]\n"
-        "                    [--keeper-lost] [--store-lost] [--accept-old-store] [-n]\n"
+        "usage: sherd-server --config FILE [--self N] [--keeper-dir DIR] [--credential FILE]\n"
+        "                    [--init] [--keeper-lost] [--store-lost] [--accept-old-store] [-n]\n"
         "\n"
         "  --config FILE     the configuration (conf/sherd.conf shows every option)\n"
         "  --self N          which of its nodes this is, instead of `self` in the file\n"
         "  --keeper-dir DIR  this node carries the keeper, instead of `keeper_dir`\n"
+        "  --credential FILE this node's keys, instead of `credential`. Without keys a server\n"
+        "                    listens only on loopback; `sherd cluster init` makes them\n"
         "  --init            with the keeper in this node and no map yet: make the first one.\n"
         "                    For one start: given always, disks that are not mounted make a new,\n"
         "                    empty cluster\n"
@@ -72,7 +76,7 @@ static int usage(FILE *out, int code)
 }
 
 struct arguments {
-    const char *config, *self, *keeper_dir;
+    const char *config, *self, *keeper_dir, *credential;
     bool init, keeper_lost, store_lost, accept_old_store, check_only, version, help, bad;
 };
 
@@ -82,6 +86,7 @@ static struct arguments parse(int argc, char **argv)
         {"config",           required_argument, NULL, 'c'},
         {"self",             required_argument, NULL, 's'},
         {"keeper-dir",       required_argument, NULL, 'k'},
+        {"credential",       required_argument, NULL, 'C'},
         {"init",             no_argument,       NULL, 'i'},
         {"keeper-lost",      no_argument,       NULL, 'K'},
         {"store-lost",       no_argument,       NULL, 'l'},
@@ -98,6 +103,7 @@ static struct arguments parse(int argc, char **argv)
         case 'c': a.config = optarg; break;
         case 's': a.self = optarg; break;
         case 'k': a.keeper_dir = optarg; break;
+        case 'C': a.credential = optarg; break;
         case 'i': a.init = true; break;
         case 'K': a.keeper_lost = true; break;
         case 'l': a.store_lost = true; break;
@@ -129,7 +135,7 @@ static int open_service(const struct sherd_conf *conf, struct sherd_access *acce
 {
     struct sherd_starting starting;
     uint64_t incarnation;
-    int rc = sherd_starting_begin(&starting, conf, zmq_context);
+    int rc = sherd_starting_begin(&starting, conf, sherd_access_keys(access), zmq_context);
 
     if (rc < 0) return rc;
     arc4random_buf(&incarnation, sizeof(incarnation));
@@ -173,6 +179,7 @@ static int run_threads(const struct sherd_conf *conf, struct sherd_access *acces
 static int run(const struct sherd_conf *conf, struct sherd_access *access, bool init,
                bool is_replaced)
 {
+    struct sherd_zap *zap = NULL;
     void *zmq_context;
     int rc = sherd_host_new_context(&zmq_context);
 
@@ -182,9 +189,43 @@ static int run(const struct sherd_conf *conf, struct sherd_access *access, bool 
         return rc;
     }
     zmq_ctx_set(zmq_context, ZMQ_MAX_SOCKETS, SOCKETS_MAX);
-    rc = run_threads(conf, access, init, is_replaced, zmq_context);
+    if (access->credential) rc = sherd_zap_start(zmq_context, access->users, &zap);
+    if (rc == 0) rc = run_threads(conf, access, init, is_replaced, zmq_context);
     zmq_ctx_term(zmq_context);
+    sherd_zap_join(zap);
     return rc;
+}
+
+/* `credential` is NULL in a cluster without keys. Returns the exit code. */
+static int serve(const struct sherd_conf *conf, const struct sherd_credential *credential,
+                 bool init)
+{
+    static struct sherd_access access;
+    int rc;
+
+    access.credential = credential;
+    log_init("sherd-server", (int)conf->log_level);
+    catch_signals();
+    sherd_accept_init(conf, &access);
+    rc = strcmp(conf->store, "lmdb") == 0 ? sherd_state_dir_check(conf, credential, init) : 0;
+    if (rc == 0) rc = sherd_users_open(conf, credential, &access.users);
+    if (rc < 0) return EXIT_ENVIRONMENT;
+    rc = run(conf, &access, init, false);
+    while (rc == -EREMCHG)
+        rc = run(conf, &access, init, true);
+    sherd_users_close(access.users);
+    if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
+    return rc < 0 ? EXIT_ENVIRONMENT : 0;
+}
+
+/* `out` has SHERD_CONF_PATH_BYTES_MAX bytes. `path` is NULL if the option was not given. */
+static bool apply_path(const char *option, const char *path, char *out)
+{
+    if (!path || strlcpy(out, path, SHERD_CONF_PATH_BYTES_MAX) < SHERD_CONF_PATH_BYTES_MAX)
+        return true;
+    fprintf(stderr, "sherd-server: %s: longer than %d bytes\n", option,
+            SHERD_CONF_PATH_BYTES_MAX - 1);
+    return false;
 }
 
 /* What the command line says goes before the file, so that one file can serve all nodes. */
@@ -202,12 +243,13 @@ static bool apply_arguments(const struct arguments *a, struct sherd_conf *conf)
                 last);
         return false;
     }
-    if (a->keeper_dir && strlcpy(conf->keeper_dir, a->keeper_dir, sizeof(conf->keeper_dir)) >=
-                             sizeof(conf->keeper_dir)) {
-        fprintf(stderr, "sherd-server: --keeper-dir: longer than %zu bytes\n",
-                sizeof(conf->keeper_dir) - 1);
+    if (a->credential && a->credential[0] == '\0') {
+        fprintf(stderr, "sherd-server: --credential: the path is empty\n");
         return false;
     }
+    if (!apply_path("--keeper-dir", a->keeper_dir, conf->keeper_dir) ||
+        !apply_path("--credential", a->credential, conf->credential))
+        return false;
     if (a->keeper_lost && (a->init || conf->keeper_dir[0] == '\0')) {
         fprintf(stderr, "sherd-server: --keeper-lost %s\n",
                 a->init ? "is for a cluster that exists, --init for a new one"
@@ -223,8 +265,8 @@ int main(int argc, char **argv)
 {
     struct arguments a = parse(argc, argv);
     struct sherd_conf conf;
-    struct sherd_access access = {0};
-    char error[512];
+    struct sherd_credential credential;
+    char error[2 * SHERD_CONF_PATH_BYTES_MAX];
     int rc;
 
     sherd_hold_standard();
@@ -248,19 +290,14 @@ int main(int argc, char **argv)
         sherd_conf_fini(&conf);
         return EXIT_USAGE;
     }
-    if (a.check_only) {
-        sherd_conf_fini(&conf);
-        return 0;
+    rc = sherd_security_check(&conf, !a.check_only, &credential, error, sizeof(error));
+    if (rc < 0) {
+        fprintf(stderr, "sherd-server: %s\n", error);
+        rc = rc == -ENXIO || rc == -ENOMEM || rc == -EMFILE ? EXIT_ENVIRONMENT : EXIT_USAGE;
+    } else if (!a.check_only) {
+        rc = serve(&conf, credential.is_node ? &credential : NULL, a.init);
     }
-    log_init("sherd-server", (int)conf.log_level);
-    catch_signals();
-    sherd_accept_init(&conf);
-    rc = strcmp(conf.store, "lmdb") == 0 ? sherd_state_dir_check(&conf, access.credential, a.init)
-                                         : 0;
-    if (rc == 0) rc = run(&conf, &access, a.init, false);
-    while (rc == -EREMCHG)
-        rc = run(&conf, &access, a.init, true);
+    sherd_credential_fini(&credential);
     sherd_conf_fini(&conf);
-    if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
-    return rc < 0 ? EXIT_ENVIRONMENT : 0;
+    return rc;
 }

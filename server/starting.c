@@ -9,6 +9,7 @@
 #include <zmq.h>
 
 #include "client/base/log.h"
+#include "client/net/curve.h"
 #include "client/net/tcp.h"
 #include "coord/membership/membership.h"
 #include "coord/membership/newcomer.h"
@@ -42,7 +43,8 @@ static void *connect_keeper(const struct sherd_starting *s)
     zmq_setsockopt(socket, ZMQ_IMMEDIATE, &on, sizeof(on));
     zmq_setsockopt(socket, ZMQ_LINGER, &off, sizeof(off));
     sherd_tcp_set_options(socket, s->conf->keeper);
-    if (zmq_connect(socket, s->conf->keeper) == 0) return socket;
+    if (sherd_curve_set_client(socket, s->keys) == 0 && zmq_connect(socket, s->conf->keeper) == 0)
+        return socket;
     zmq_close(socket);
     return NULL;
 }
@@ -78,11 +80,12 @@ static void *run(void *context)
     return NULL;
 }
 
-int sherd_starting_begin(struct sherd_starting *s, const struct sherd_conf *conf, void *zmq_context)
+int sherd_starting_begin(struct sherd_starting *s, const struct sherd_conf *conf,
+                         const struct sherd_keys *keys, void *zmq_context)
 {
     int rc;
 
-    *s = (struct sherd_starting){.conf = conf, .zmq_context = zmq_context};
+    *s = (struct sherd_starting){.conf = conf, .keys = keys, .zmq_context = zmq_context};
     arc4random_buf(&s->id, sizeof(s->id));
     s->over = eventfd(0, EFD_CLOEXEC);
     rc = s->over < 0 ? errno : pthread_getcpuclockid(pthread_self(), &s->work);

@@ -10,9 +10,11 @@
 #include <time.h>
 
 #include "client/base/conf.h"
+#include "client/base/keys.h"
 
 struct sherd_starting {
     const struct sherd_conf *conf;
+    const struct sherd_keys *keys; /* NULL in a cluster without keys */
     void *zmq_context;
     uint64_t id;
     clockid_t work; /* processor time of the thread that opens the store */
@@ -23,7 +25,7 @@ struct sherd_starting {
 /* By the thread that is about to open the store. 0, or negative errno, logged: then there is
  * nothing to end. */
 int sherd_starting_begin(struct sherd_starting *s, const struct sherd_conf *conf,
-                         void *zmq_context);
+                         const struct sherd_keys *keys, void *zmq_context);
 void sherd_starting_end(struct sherd_starting *s);
 
 #endif

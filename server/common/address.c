@@ -1,10 +1,12 @@
 #include "server/common/address.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <zmq.h>
 
 #include "client/base/log.h"
+#include "client/base/loopback.h"
 #include "client/net/lookup.h"
 
 static int bind_one(void *socket, const char *endpoint, const struct addrinfo *a)
@@ -56,4 +58,36 @@ int sherd_address_bind(void *socket, const char *endpoint)
 {
     if (sherd_lookup_is_name(endpoint)) return bind_name(socket, endpoint);
     return zmq_bind(socket, endpoint) < 0 ? -errno : 0;
+}
+
+static int parse_numeric(const char *endpoint, struct addrinfo **out)
+{
+    const struct addrinfo wanted = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+    const char *begin = endpoint + strlen("tcp://"), *end = strrchr(endpoint, ':');
+    char host[SHERD_ENDPOINT_BYTES_MAX];
+
+    if (*begin == '[') {
+        begin++;
+        end--;
+    }
+    snprintf(host, sizeof(host), "%.*s", (int)(end - begin), begin);
+    return getaddrinfo(host, NULL, &wanted, out) == 0 ? 0 : -EINVAL;
+}
+
+int sherd_address_check_loopback(const char *endpoint)
+{
+    struct addrinfo *list = NULL;
+    int rc = sherd_lookup_is_name(endpoint) ? sherd_lookup_now(endpoint, &list)
+                                            : parse_numeric(endpoint, &list);
+
+    if (rc < 0) return rc;
+    for (const struct addrinfo *a = list; a; a = a->ai_next)
+        if (!sherd_is_loopback(a->ai_addr)) rc = -EPERM;
+    freeaddrinfo(list);
+    return rc;
+}
+
+const char *sherd_address_strerror(int rc)
+{
+    return rc == -ENXIO ? "no IPv4 address was found for the name" : zmq_strerror(-rc);
 }

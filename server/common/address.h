@@ -8,4 +8,11 @@
  * of them; -ENXIO: no address was found. */
 int sherd_address_bind(void *socket, const char *endpoint);
 
+/* Returns 0 if every address of a TCP endpoint is on loopback, and -EPERM if not. It looks a name
+ * up like sherd_address_bind(), and may return -ENXIO or -ENOMEM. */
+int sherd_address_check_loopback(const char *endpoint);
+
+/* The text for an error of these functions. */
+const char *sherd_address_strerror(int rc);
+
 #endif

@@ -7,6 +7,7 @@
 
 #include "client/base/clock.h"
 #include "client/base/host.h"
+#include "client/net/curve.h"
 #include "client/net/tcp.h"
 #include "coord/wire/wire.h"
 #include "server/common/keeper_file.h"
@@ -14,7 +15,7 @@
 enum { RECONNECT_MS = 20 };
 
 struct query {
-    const struct sherd_credential *credential;
+    const struct sherd_keys *keys;
     sherd_map_query_fn *on_map;
     void *context;
     void *zmq_context;
@@ -54,8 +55,8 @@ static void *ask(struct query *q, const char *endpoint)
     sherd_tcp_set_options(socket, endpoint);
     zmq_setsockopt(socket, ZMQ_LINGER, &off, sizeof(off));
     zmq_setsockopt(socket, ZMQ_RECONNECT_IVL, &reconnect_ms, sizeof(reconnect_ms));
-    if (zmq_connect(socket, endpoint) == 0 && sherd_wire_put_envelope(&out, &e) == 0 &&
-        sherd_wire_put_request(&out, &r) == 0)
+    if (sherd_curve_set_client(socket, q->keys) == 0 && zmq_connect(socket, endpoint) == 0 &&
+        sherd_wire_put_envelope(&out, &e) == 0 && sherd_wire_put_request(&out, &r) == 0)
         zmq_send(socket, out.data, out.size, ZMQ_DONTWAIT);
     return socket;
 }
@@ -95,7 +96,8 @@ static void await_answers(struct query *q, uint32_t timeout_ms)
 void sherd_map_query(const struct sherd_conf *conf, const struct sherd_credential *credential,
                      uint32_t timeout_ms, sherd_map_query_fn *on_map, void *context)
 {
-    struct query q = {.credential = credential, .on_map = on_map, .context = context};
+    struct query q = {
+        .keys = credential ? &credential->keys : NULL, .on_map = on_map, .context = context};
 
     if (conf->keeper_dir[0] && read_keeper_file(&q, conf->keeper_dir)) return;
     if (sherd_host_new_context(&q.zmq_context) < 0) return;

@@ -15,6 +15,10 @@
 #endif
 
 enum { FIRST_BYTES = 4096, LINGER_MS = 200 };
+enum {
+    HANDSHAKE_MS = 5000,
+    BACKLOG = 1024, /* a client that finds it full during a flood waits a second */
+};
 enum { KEY_TEXT_BYTES = SHERD_CURVE_KEY_SIZE / 4 * 5 }; /* in Z85 */
 
 static void drop_frames(struct sherd_router_message *m)
@@ -266,10 +270,12 @@ void sherd_router_reply_fini(struct sherd_router_reply *r)
 static int set_curve_server(void *socket, const struct sherd_credential *credential)
 {
     static const char domain[] = "sherd";
-    const int on = 1;
+    const int on = 1, handshake_ms = HANDSHAKE_MS, backlog = BACKLOG;
 
     if (zmq_setsockopt(socket, ZMQ_ZAP_DOMAIN, domain, strlen(domain)) < 0 ||
         zmq_setsockopt(socket, ZMQ_ZAP_ENFORCE_DOMAIN, &on, sizeof(on)) < 0 ||
+        zmq_setsockopt(socket, ZMQ_HANDSHAKE_IVL, &handshake_ms, sizeof(handshake_ms)) < 0 ||
+        zmq_setsockopt(socket, ZMQ_BACKLOG, &backlog, sizeof(backlog)) < 0 ||
         zmq_setsockopt(socket, ZMQ_CURVE_SERVER, &on, sizeof(on)) < 0)
         return -1;
     return zmq_setsockopt(socket, ZMQ_CURVE_SECRETKEY, credential->cluster_secret,
@@ -316,8 +322,6 @@ int sherd_router_bind(void *zmq_context, const char *endpoint,
 {
     int rc = open_router(zmq_context, endpoint, credential, waiting_max, stuck_max_ms, out);
 
-    if (rc < 0)
-        log_error("cannot listen on %s: %s", endpoint,
-                  rc == -ENXIO ? "no IPv4 address was found for the name" : zmq_strerror(-rc));
+    if (rc < 0) log_error("cannot listen on %s: %s", endpoint, sherd_address_strerror(rc));
     return rc;
 }

@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/log.h"
 #include "coord/membership/newcomer.h"
+#include "server/common/versions.h"
 #include "server/recovery/compare.h"
 #include "server/recovery/confirmation.h"
 #include "server/recovery/heartbeat.h"
@@ -192,6 +193,7 @@ static int open_engine(struct sherd_background *b, void *zmq_context, uint64_t s
         .self_node = b->conf->self,
         .self_endpoint = SHERD_SERVICE_ENDPOINT,
         .keys = sherd_access_keys(b->access),
+        .on_refusal = sherd_versions_log_refusal,
         .timeout_ms = OP_TIMEOUT_MS,
         .straggler_ms = b->conf->straggler_ms,
         .window_bytes = MIN(spare_bytes, WINDOW_BYTES_MAX), /* what a stopped node keeps here */
