@@ -10,6 +10,7 @@
 #include "coord/base/bytes.h"
 #include "coord/membership/map_codec.h"
 #include "coord/membership/newcomer.h"
+#include "server/common/versions.h"
 #include "server/keeper/stats.h"
 
 enum { TURN_MESSAGES_MAX = 256 };
@@ -362,6 +363,7 @@ static int serve_message(struct sherd_keeper_server *s)
 
     if (sherd_wire_open(&in, s->in.views, s->in.frame_count, &e) < 0 || e.type != SHERD_REQUESTS) {
         s->counters->bad_message++;
+        sherd_versions_answer(s->socket, &s->in);
         return 0;
     }
     rights = sherd_guard_identify(&s->guard, &s->in, &map->namespaces, map->version);

@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/log.h"
 #include "coord/base/bytes.h"
+#include "server/common/versions.h"
 #include "server/node/local_node.h"
 #include "server/node/rollback.h"
 #include "server/service/credit.h"
@@ -410,6 +411,7 @@ static void serve_message(struct sherd_service *s, void *socket)
     s->node.counters.messages++;
     if (sherd_wire_open(&in, s->in.views, s->in.frame_count, &e) < 0 || e.type != SHERD_REQUESTS) {
         s->node.counters.bad_message++;
+        sherd_versions_answer(socket, &s->in);
         return;
     }
     if (!is_local)
