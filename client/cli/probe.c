@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netdb.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -57,6 +58,32 @@ unsigned cli_probe_port(const char *endpoint)
 {
     const char *colon = strrchr(endpoint, ':');
     return colon != NULL ? (unsigned)strtoul(colon + 1, NULL, 10) : 0;
+}
+
+const char *cli_probe_host(const char *endpoint, char out[CLI_HOST_SIZE])
+{
+    const char *slash = strrchr(endpoint, '/'), *host = slash != NULL ? slash + 1 : endpoint;
+    const char *colon = strrchr(host, ':');
+
+    snprintf(out, CLI_HOST_SIZE, "%.*s", colon != NULL ? (int)(colon - host) : 0, host);
+    return out;
+}
+
+bool cli_probe_is_loopback(const char *endpoint)
+{
+    struct addrinfo hints = {.ai_family = AF_INET}, *found = NULL;
+    char host[CLI_HOST_SIZE];
+    struct in6_addr six;
+    struct sockaddr_in four;
+
+    if (cli_probe_host(endpoint, host)[0] == '[') {
+        host[strcspn(host, "]")] = '\0';
+        return inet_pton(AF_INET6, host + 1, &six) == 1 && IN6_IS_ADDR_LOOPBACK(&six);
+    }
+    if (getaddrinfo(host, NULL, &hints, &found) != 0) return false;
+    memcpy(&four, found->ai_addr, sizeof(four));
+    freeaddrinfo(found);
+    return ntohl(four.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
 }
 
 struct sockaddr_in cli_probe_address(unsigned port)

@@ -23,6 +23,14 @@ unsigned cli_probe_count_running(const char *dir, unsigned count);
 /* The port of an endpoint: the part after the last colon. */
 unsigned cli_probe_port(const char *endpoint);
 
+/* The host of an endpoint, with the brackets of an IPv6 address. Returns `out`. */
+enum { CLI_HOST_SIZE = SHERD_ENDPOINT_BYTES_MAX };
+const char *cli_probe_host(const char *endpoint, char out[CLI_HOST_SIZE]);
+
+/* Whether the host of an endpoint is a loopback address, or a name for one. It may ask a name
+ * server. */
+bool cli_probe_is_loopback(const char *endpoint);
+
 /* The loopback address with this port. */
 struct sockaddr_in cli_probe_address(unsigned port);
 

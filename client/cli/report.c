@@ -142,6 +142,9 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
     case SHERD_TOO_BIG:
         return " of 4 MiB (1 GiB with 'sherd set --file'), or than its namespace allows ('sherd ns "
                "list')";
+    case SHERD_DENIED:
+        return "; name a credential with --credential or SHERD_CREDENTIAL, and see its rights with "
+               "'sherd user list'";
     case SHERD_UNCERTAIN: return "; read the key to see";
     case SHERD_CONFLICT: return "; 'sherd explain KEY' shows its version";
     case SHERD_DAMAGED: return "; look at this machine's memory and network, and at 'sherd status'";

@@ -236,3 +236,9 @@ int world_listen(int fd, int backlog)
     (void)fd, (void)backlog;
     return 0;
 }
+
+int world_getaddrinfo(const char *name, const struct addrinfo *hints, struct addrinfo **out)
+{
+    (void)name, (void)hints, (void)out;
+    return EAI_NONAME;
+}

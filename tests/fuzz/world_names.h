@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <fts.h>
 #include <ftw.h>
+#include <netdb.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -46,33 +47,35 @@ int world_socket(int domain, int type, int protocol);
 int world_setsockopt(int fd, int level, int name, const void *value, socklen_t size);
 int world_bind(int fd, const struct sockaddr *address, socklen_t size);
 int world_listen(int fd, int backlog);
+int world_getaddrinfo(const char *name, const struct addrinfo *hints, struct addrinfo **out);
 
 #ifndef WORLD_PROTOTYPES_ONLY
-#define open(...)                       world_open(__VA_ARGS__)
-#define fopen(path, mode)               world_fopen(path, mode)
-#define access(path, mode)              world_access(path, mode)
-#define stat(path, out)                 world_stat(path, out)
-#define mkstemp(path)                   world_mkstemp(path)
-#define mkdir(path, mode)               world_mkdir(path, mode)
-#define remove(path)                    world_remove(path)
-#define rmdir(path)                     world_remove(path)
-#define nftw(path, each, fds, flags)    world_nftw(path, each, fds, flags)
-#define fts_open(paths, options, order) world_fts_open(paths, options, order)
-#define opendir(path)                   world_opendir(path)
-#define readlink(path, out, size)       world_readlink(path, out, size)
-#define realpath(path, out)             world_realpath(path, out)
-#define getcwd(out, size)               world_getcwd(out, size)
-#define getenv(name)                    world_getenv(name)
-#define isatty(fd)                      world_isatty(fd)
-#define clock_gettime(clock, out)       world_clock_gettime(clock, out)
-#define nanosleep(time, left)           world_nanosleep(time, left)
-#define posix_spawnp(...)               world_posix_spawnp(__VA_ARGS__)
-#define kill(pid, number)               world_kill(pid, number)
-#define pidfd_open(pid, flags)          world_pidfd_open(pid, flags)
-#define socket(domain, type, protocol)  world_socket(domain, type, protocol)
-#define setsockopt(...)                 world_setsockopt(__VA_ARGS__)
-#define bind(fd, address, size)         world_bind(fd, address, size)
-#define listen(fd, backlog)             world_listen(fd, backlog)
+#define open(...)                           world_open(__VA_ARGS__)
+#define fopen(path, mode)                   world_fopen(path, mode)
+#define access(path, mode)                  world_access(path, mode)
+#define stat(path, out)                     world_stat(path, out)
+#define mkstemp(path)                       world_mkstemp(path)
+#define mkdir(path, mode)                   world_mkdir(path, mode)
+#define remove(path)                        world_remove(path)
+#define rmdir(path)                         world_remove(path)
+#define nftw(path, each, fds, flags)        world_nftw(path, each, fds, flags)
+#define fts_open(paths, options, order)     world_fts_open(paths, options, order)
+#define opendir(path)                       world_opendir(path)
+#define readlink(path, out, size)           world_readlink(path, out, size)
+#define realpath(path, out)                 world_realpath(path, out)
+#define getcwd(out, size)                   world_getcwd(out, size)
+#define getenv(name)                        world_getenv(name)
+#define isatty(fd)                          world_isatty(fd)
+#define clock_gettime(clock, out)           world_clock_gettime(clock, out)
+#define nanosleep(time, left)               world_nanosleep(time, left)
+#define posix_spawnp(...)                   world_posix_spawnp(__VA_ARGS__)
+#define kill(pid, number)                   world_kill(pid, number)
+#define pidfd_open(pid, flags)              world_pidfd_open(pid, flags)
+#define socket(domain, type, protocol)      world_socket(domain, type, protocol)
+#define setsockopt(...)                     world_setsockopt(__VA_ARGS__)
+#define bind(fd, address, size)             world_bind(fd, address, size)
+#define getaddrinfo(name, port, hints, out) world_getaddrinfo(name, hints, out)
+#define listen(fd, backlog)                 world_listen(fd, backlog)
 #endif
 
 #endif

@@ -579,6 +579,7 @@ int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_hea
         h.damaged += h.nodes[i].damaged;
     }
     h.has_info = sherd_cluster_describe(s->client, &outcome, &h.info) == 0 && outcome == SHERD_OK;
+    if (outcome == SHERD_DENIED || outcome == SHERD_INCOMPATIBLE) h.refusal = outcome;
     if (!h.has_info)
         h.info = (struct sherd_cluster_info){.k = (uint8_t)s->conf.k, .m = (uint8_t)s->conf.m};
     count_degraded(&h);

@@ -52,6 +52,8 @@ struct cli_health {
     struct cli_losses losses;
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
     uint64_t asked_wall_ms; /* this machine's clock when the nodes were asked */
+    /* DENIED or INCOMPATIBLE if no server would talk to this client for that reason; else OK. */
+    enum sherd_outcome refusal;
     bool is_otherwise_good; /* no problem, or only overdue writes */
 };
 

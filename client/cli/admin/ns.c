@@ -2,6 +2,7 @@
 #include <bsd/string.h>
 #include <string.h>
 
+#include "client/cli/admin/confirm.h"
 #include "client/cli/commands.h"
 #include "client/cli/session.h"
 
@@ -229,6 +230,8 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
                     "and --tier disk needs servers that all have a disk store"
                   : "'default' cannot be dropped";
         break;
+    case SHERD_DENIED:
+        return cli_fail_outcome(cli, (struct sherd_bytes){ns->name, strlen(ns->name)}, outcome);
     case SHERD_UNCERTAIN: why = "it may still take effect; 'sherd ns list' shows it"; break;
     default: break;
     }
@@ -311,6 +314,17 @@ static int run_set(struct cli *cli)
     return code;
 }
 
+static int confirm_drop(const struct cli *cli, const struct cli_session *s,
+                        const struct sherd_ns *ns)
+{
+    char text[CLI_LINE_SIZE];
+
+    if (!cli_confirm_is_needed(cli) || strcmp(ns->name, "default") == 0) return 0; /* it stays */
+    snprintf(text, sizeof(text), "The namespace '%s' (a %s) and all keys in it will be deleted.",
+             ns->name, kinds[ns->kind]);
+    return cli_confirm(cli, s, text);
+}
+
 static int run_drop(struct cli *cli)
 {
     struct cli_session session;
@@ -319,6 +333,7 @@ static int run_drop(struct cli *cli)
 
     if (code != 0) return code;
     code = find(cli, &session, &ns);
+    if (code == 0) code = confirm_drop(cli, &session, &ns);
     if (code == 0) code = change(cli, &session, &ns);
     cli_session_close(&session);
     if (code != 0) return code;
@@ -395,8 +410,9 @@ const struct cli_command cli_ns_drop = {
     .name = "ns drop",
     .arguments = "NAME",
     .summary = "removes a namespace and all that is in it",
-    .help = "At once, and for good. 'default' stays.\n\n"
+    .help = "At once, and for good. 'default' stays. At a terminal it asks first.\n\n"
             "  sherd ns drop sessions\n",
+    .options = CLI_TAKES(YES),
     .words_min = 1,
     .words_max = 1,
     .needs_conf = true,

@@ -1,6 +1,7 @@
 /* recover.c - rebuilds a node's shards now, and shows how far it is. */
 #include <string.h>
 
+#include "client/cli/admin/confirm.h"
 #include "client/cli/admin/health.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
@@ -273,7 +274,7 @@ static int ask_keeper_to_accept(const struct cli *cli, struct cli_session *s,
     }
     rc = sherd_accept_loss(s->client, &outcome);
     if (rc != 0) return cli_fail_errno(cli, rc);
-    if (outcome == SHERD_DENIED || (outcome == SHERD_NO_QUORUM && is_taking_over))
+    if ((outcome == SHERD_DENIED || outcome == SHERD_NO_QUORUM) && is_taking_over)
         return cli_fail(cli, CLI_UNHEALTHY,
                         "nothing changed: the keeper takes the map over from the nodes, and does "
                         "not know yet what is lost; 'sherd status' says what it waits for");
@@ -324,6 +325,28 @@ static int accept_loss(const struct cli *cli, struct cli_session *s, uint64_t *d
     return 0;
 }
 
+static int confirm_loss(const struct cli *cli, struct cli_session *s)
+{
+    char text[CLI_LINE_SIZE], lost[CLI_COUNT_TEXT], held[CLI_COUNT_TEXT], values[CLI_COUNT_TEXT];
+    struct cli_health h;
+    int code = cli_health_read(cli, s, &h);
+
+    if (code != 0) return code;
+    snprintf(
+        text, sizeof(text),
+        "This gives up whatever is lost, even if the nodes that have it come back. At present:\n"
+        "  %s lost, with all keys in them\n"
+        "  %s with values that need nodes which are out or cannot write\n"
+        "  %s%s LOST, whose keys will be deleted%s",
+        cli_show_count(lost, h.keeper != NULL ? cli_keeper_lost(h.keeper) : h.info.lost,
+                       "partition"),
+        cli_show_count(held, cli_keeper_failed_audits(h.keeper), "partition"),
+        h.losses.is_exact ? "" : "about ", cli_show_count(values, h.losses.values, "value"),
+        h.keeper == NULL || h.silent > 0 ? "\nNot all servers answer, so there may be more." : "");
+    cli_health_fini(&h);
+    return cli_confirm(cli, s, text);
+}
+
 static int recover_node(const struct cli *cli, struct cli_session *s, uint16_t node)
 {
     struct watch w = {.node = node};
@@ -350,6 +373,8 @@ static int run_recover(struct cli *cli)
     code = cli_session_open(cli, 2 * CLI_HEALTH_TIMEOUT_MS, &session);
     if (code != 0) return code;
     if (cli->count > 0) code = cli_place_node(cli, &session.conf, cli->words[0], &node);
+    if (code == 0 && cli->options.accept_loss && cli_confirm_is_needed(cli))
+        code = confirm_loss(cli, &session);
     if (code == 0 && cli->options.accept_loss) code = accept_loss(cli, &session, &deleted);
     if (code == 0 && cli->count > 0)
         code = recover_node(cli, &session, node);
@@ -379,10 +404,11 @@ const struct cli_command cli_recover = {
         "in\n"
         "all namespaces; a value that is written meanwhile stays. Exit code 5 while the keeper "
         "takes\n"
-        "the map over from the nodes, or if too few nodes answer to find all LOST values.\n\n"
+        "the map over from the nodes, or if too few nodes answer to find all LOST values.\n"
+        "At a terminal, --accept-loss says what is lost and asks first.\n\n"
         "  sherd recover 3 --watch\n"
         "  sherd recover --accept-loss\n",
-    .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS),
+    .options = CLI_TAKES(WATCH) | CLI_TAKES(ACCEPT_LOSS) | CLI_TAKES(YES),
     .words_max = 1,
     .takes_no_ns = true,
     .needs_conf = true,

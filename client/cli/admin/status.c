@@ -5,6 +5,7 @@
 #include "client/cli/admin/health.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
+#include "client/cli/probe.h"
 #include "coord/base/limits.h"
 
 enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000, KEY_SHOWN_MAX = 80 };
@@ -29,6 +30,15 @@ static const char *place_of(const struct cli_session *s)
     return s->place.dir[0] != '\0' ? s->place.dir : s->place.conf;
 }
 
+/* Whether servers admit this client without a key at an address that other hosts can reach. */
+static bool is_exposed(const struct cli_health *h, const struct cli_session *s)
+{
+    for (size_t i = 0; i < h->count && cli_session_credential(s) == NULL; i++)
+        if (h->nodes[i].stats != NULL && !cli_probe_is_loopback(cli_health_endpoint(h, s, i)))
+            return true;
+    return false;
+}
+
 static json_t *json_of_info(const struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
@@ -48,6 +58,8 @@ static json_t *json_of_info(const struct cli_health *h, const struct cli_session
                                      "unclean", (int)info->unclean, "lost", (int)info->lost));
     json_object_update_new(out, json_pack("{s:i, s:i}", "unwritable", (int)h->outage.unwritable,
                                           "unreadable", (int)h->outage.unreadable));
+    json_object_update_new(out, json_pack("{s:b, s:b}", "secure", cli_session_credential(s) != NULL,
+                                          "exposed", (int)is_exposed(h, s)));
     return out;
 }
 
@@ -216,10 +228,16 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
     print_mixed_stores(h);
     print_deleted_stores(h);
     print_cuts(h);
+    if (is_exposed(h, s))
+        puts("warning: the cluster has no keys and listens beyond loopback, so whoever reaches it "
+             "can "
+             "read and delete everything; 'sherd cluster init --from FILE' makes keys");
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), info->k, info->m,
            s->conf.keeper[0] == '\0' ? "none" : (h->keeper != NULL ? "answers" : "does not answer"),
            cli_show_size(size, h->bytes));
+    puts(cli_session_credential(s) != NULL ? "secure: connections are encrypted, and need a key"
+                                           : "not secure: connections need no key");
     if (h->is_degraded_known)
         snprintf(degraded, sizeof(degraded), "%llu", (unsigned long long)h->degraded);
     if (h->has_info)
@@ -270,7 +288,7 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
     for (;;) {
         uint64_t passed_ms = cli_now_ms() - began_ms;
         code = cli_health_read(cli, s, h);
-        if (code != 0) break;
+        if (code != 0 || h->refusal != SHERD_OK) break;
         if (!h->is_otherwise_good) troubled_ms = passed_ms;
         bool is_patient =
             h->is_otherwise_good && h->undecided > 0 && passed_ms < troubled_ms + sweep_ms;
@@ -291,7 +309,10 @@ static int run_status(struct cli *cli)
 
     if (code != 0) return code;
     code = read_patiently(cli, &session, &health);
-    if (code == 0) {
+    if (code == 0 && health.refusal != SHERD_OK) {
+        code = cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, health.refusal);
+        cli_health_fini(&health);
+    } else if (code == 0) {
         if (cli->options.json)
             print_json(&health, &session);
         else
@@ -334,7 +355,9 @@ const struct cli_command cli_status = {
         "docs/operations.md says what to do. It also warns if some nodes have their store on\n"
         "disk and others in memory (.nodes[].stats.store.kind), if the file of an open store was\n"
         "deleted (.nodes[].stats.store.deleted), and if a node does not reach another that\n"
-        "answers (.nodes[].stats.unreached).\n\n"
+        "answers (.nodes[].stats.unreached). It says whether the cluster has keys "
+        "(.cluster.secure),\n"
+        "and warns if it has none and listens beyond loopback (.cluster.exposed).\n\n"
         "  sherd status\n"
         "  sherd status --wait 60\n"
         "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",
