@@ -7,6 +7,8 @@
 /* cluster.c */
 extern const struct cli_command cli_cluster_up, cli_cluster_down, cli_cluster_list;
 extern const struct cli_command cli_cluster_kill, cli_cluster_start, cli_cluster_wipe;
+/* init.c */
+extern const struct cli_command cli_cluster_init;
 /* writes.c */
 extern const struct cli_command cli_set, cli_mset, cli_cas, cli_incr, cli_append, cli_del;
 extern const struct cli_command cli_prepend, cli_touch, cli_expire;

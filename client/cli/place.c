@@ -161,14 +161,16 @@ void cli_place_file(const char *dir, unsigned node, const char *suffix, char out
         snprintf(out, CLI_PATH_SIZE, "%.1000s/node-%u.%s", dir, node, suffix);
 }
 
-/* As one word of a shell; but for a newline, which no local cluster's folder has. */
-static void put_escaped(char *out, const char *path)
+const char *cli_shell_word(char word[CLI_WORD_SIZE], const char *path)
 {
+    char *out = word;
+
     for (const char *end = path + strnlen(path, CLI_PATH_SIZE); path < end; path++) {
         if (strchr(" \t!\"#$&'()*;<>?[\\]`{|}~", *path) != NULL) *out++ = '\\';
         *out++ = *path;
     }
     *out = '\0';
+    return word;
 }
 
 const char *cli_place_again(const struct cli *cli, char out[CLI_AGAIN_SIZE])
@@ -177,6 +179,6 @@ const char *cli_place_again(const struct cli *cli, char out[CLI_AGAIN_SIZE])
 
     out[0] = '\0';
     if (o->name != NULL) snprintf(out, CLI_AGAIN_SIZE, " --name %s", o->name);
-    if (o->dir != NULL) put_escaped(stpcpy(out, " --dir "), o->dir);
+    if (o->dir != NULL) cli_shell_word(stpcpy(out, " --dir "), o->dir);
     return out;
 }

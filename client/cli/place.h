@@ -37,6 +37,10 @@ int cli_place_home(const struct cli *cli, char out[CLI_PATH_SIZE]);
  * an exit code; a cluster that is not there is named as such. */
 int cli_place_load(const struct cli *cli, const struct cli_place *place, struct sherd_conf *out);
 
+/* Writes a path, which must have no newline, as one word of a shell. Returns `word`. */
+enum { CLI_WORD_SIZE = 2 * CLI_PATH_SIZE + 1 };
+const char *cli_shell_word(char word[CLI_WORD_SIZE], const char *path);
+
 /* What other commands need to mean the same local cluster, such as " --name kept", to be pasted
  * into a shell; "" for the default one. */
 enum { CLI_AGAIN_SIZE = 2 * CLI_PATH_SIZE + 8 };

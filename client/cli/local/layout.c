@@ -28,24 +28,33 @@ static unsigned last_port(const struct cli_options *o)
     return (unsigned)(o->base_port + o->nodes) + (o->gateway ? CLI_GATEWAY_PORTS : 0);
 }
 
+int cli_layout_check_storage(const struct cli *cli, unsigned *k, unsigned *m)
+{
+    const struct cli_options *o = &cli->options;
+
+    if (sherd_parse_code(o->code, k, m) != 0)
+        return cli_fail(cli, CLI_USAGE,
+                        "--code must be K+M with K at least 1 and K+M at most %d, such as 4+2, not "
+                        "'%.60s'",
+                        SHERD_SLOTS_MAX, o->code);
+    if (sherd_conf_store_of(o->store) == NULL)
+        return cli_fail(cli, CLI_USAGE, "--store must be disk or memory, not '%.60s'", o->store);
+    return 0;
+}
+
 int cli_layout_check(const struct cli *cli)
 {
     const struct cli_options *o = &cli->options;
     unsigned long long first = o->base_port, last = last_port(o);
     unsigned k = 0, m = 0;
+    int code = cli_layout_check_storage(cli, &k, &m);
 
-    if (sherd_parse_code(o->code, &k, &m) != 0)
-        return cli_fail(cli, CLI_USAGE,
-                        "--code must be K+M with K at least 1 and K+M at most %d, such as 4+2, not "
-                        "'%.60s'",
-                        SHERD_SLOTS_MAX, o->code);
+    if (code != 0) return code;
     if (o->nodes < k + m)
         return cli_fail(cli, CLI_USAGE,
                         "code %u+%u needs at least %u nodes, not %llu: use --nodes %u or a smaller "
                         "code",
                         k, m, k + m, (unsigned long long)o->nodes, k + m);
-    if (sherd_conf_store_of(o->store) == NULL)
-        return cli_fail(cli, CLI_USAGE, "--store must be disk or memory, not '%.60s'", o->store);
     if (!sherd_conf_is_sync(o->sync))
         return cli_fail(cli, CLI_USAGE,
                         "--sync must be always, or a duration such as 100ms, not '%.60s'", o->sync);

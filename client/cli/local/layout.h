@@ -4,6 +4,9 @@
 
 #include "client/cli/place.h"
 
+/* Checks --code, which it parses, and --store. 0, or an exit code. */
+int cli_layout_check_storage(const struct cli *cli, unsigned *k, unsigned *m);
+
 /* Checks the options of `cluster up`: code, number of nodes, ports, zones. 0, or an exit code. */
 int cli_layout_check(const struct cli *cli);
 
