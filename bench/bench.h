@@ -34,8 +34,8 @@ struct bench_options {
     int argc; /* the command line, from the command's name on */
     char **argv;
     uint64_t given; /* BENCH_TAKES() of what was given */
-    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo;
-    const char *dir, *conf, *ns, *sherd, *code; /* NULL: not given, as below */
+    bool json, help, set, get, zipf, fill, verify, quorum, coalesce, echo, secure;
+    const char *dir, *conf, *ns, *sherd, *code, *credential; /* NULL: not given, as below */
     const char *workload, *wanted, *format, *csv, *with;
     const char *properties[BENCH_PROPERTIES_MAX + 1]; /* files, up to the first NULL */
     const char *settings[BENCH_PROPERTIES_MAX + 1];   /* NAME=VALUE, likewise */
@@ -52,6 +52,8 @@ enum bench_option {
     BENCH_HELP,
     BENCH_DIR,
     BENCH_CONF,
+    BENCH_CREDENTIAL,
+    BENCH_SECURE,
     BENCH_NS,
     BENCH_WORKLOAD,
     BENCH_PROPERTIES,

@@ -41,6 +41,10 @@ static const struct row {
     [BENCH_DIR] = {"dir", TEXT, FIELD(dir), 0, 0, "DIR", "the local cluster that lives in DIR"},
     [BENCH_CONF] = {"conf", TEXT, FIELD(conf), 0, 0, "FILE",
                     "the cluster that FILE describes (default: $SHERD_CONF)"},
+    [BENCH_CREDENTIAL] = {"credential", TEXT, FIELD(credential), 0, 0, "FILE",
+                          "act as the user of this key file (default: $SHERD_CREDENTIAL)"},
+    [BENCH_SECURE] = {"secure", FLAG, FIELD(secure), 0, 0, "",
+                      "the clusters that it starts have keys, and encrypt their traffic"},
     [BENCH_NS] = {"ns", TEXT, FIELD(ns), 0, 0, "NAME", "the namespace of the keys (default: default)"},
     [BENCH_WORKLOAD] = {"workload", TEXT, FIELD(workload), 0, 0, "NAME",
                         "-w: a, b, c, d, e, f, read or write (default: a; compare: write, read)"},
@@ -244,7 +248,10 @@ static int refuse(const struct bench_command *command, int answer, const char *w
 
 uint64_t bench_options_of(const struct bench_command *command)
 {
-    return command->options | BENCH_TAKES(HELP) | (command->takes_folder ? 0 : BENCH_TAKES(JSON));
+    uint64_t credential = command->options & BENCH_TAKES(DIR) ? BENCH_TAKES(CREDENTIAL) : 0;
+
+    return command->options | credential | BENCH_TAKES(HELP) |
+           (command->takes_folder ? 0 : BENCH_TAKES(JSON));
 }
 
 bool bench_is_given(const struct bench_options *o, enum bench_option option)
@@ -298,6 +305,9 @@ int bench_options_parse(const struct bench_command *command, int argc, char **ar
         if (code != 0) return code;
         out->given |= UINT64_C(1) << row;
     }
+    /* The library reads it there, for every client of this process and of those that it starts. */
+    if (out->credential != NULL && setenv("SHERD_CREDENTIAL", out->credential, 1) != 0)
+        return bench_fail(BENCH_ENVIRONMENT, "no memory");
     return take_words(command, argc, argv, out);
 }
 

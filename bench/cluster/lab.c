@@ -36,6 +36,7 @@ static const struct {
 
 struct bench_lab {
     const char *results;
+    bool is_secure;
     char sherd[BENCH_PATH_SIZE], self[BENCH_PATH_SIZE];
     char folder[sizeof("/tmp/sherd-lab.XXXXXX")];
     bool is_up[BENCH_PLACES];
@@ -122,8 +123,8 @@ int bench_lab_start(struct bench_lab *lab, enum bench_place place)
     if (place == BENCH_ALONE || lab->is_up[place]) return 0;
     snprintf(command, sizeof(command),
              "exec \"$0\" cluster up --dir \"$1\" --store memory %s --max-memory 8GiB "
-             "--base-port %d >/dev/null",
-             places[place].options, port_of(place, 0));
+             "--base-port %d%s >/dev/null",
+             places[place].options, port_of(place, 0), lab->is_secure ? " --secure" : "");
     lab->is_up[place] = true; /* a part of it may be, whatever the outcome */
     return run(lab, lab->sherd, place, command, stderr);
 }
@@ -181,12 +182,14 @@ static FILE *hire_janitor(const struct bench_lab *lab)
     return bench_clean_up_later(command);
 }
 
-int bench_lab_open(const char *results, struct bench_lab **out)
+int bench_lab_open(const char *results, bool is_secure, struct bench_lab **out)
 {
     struct bench_lab *lab = calloc(1, sizeof(*lab));
 
     if (!lab) return bench_fail(BENCH_ENVIRONMENT, "no memory");
     lab->results = results;
+    lab->is_secure = is_secure;
+    unsetenv("SHERD_CREDENTIAL"); /* it would be that of another cluster */
     bench_program_find("sherd", lab->sherd);
     bench_program_find("sherd-bench", lab->self);
     strcpy(lab->folder, "/tmp/sherd-lab.XXXXXX");

@@ -12,7 +12,7 @@ struct bench_lab;
 
 /* `results`: a folder that commands may name as "$2", or NULL. 0, or an exit code after a
  * report. */
-int bench_lab_open(const char *results, struct bench_lab **out);
+int bench_lab_open(const char *results, bool is_secure, struct bench_lab **out);
 void bench_lab_close(struct bench_lab *lab); /* NULL is allowed */
 
 /* Starts the cluster, unless it runs. 0, or an exit code after a report. */

@@ -356,7 +356,7 @@ static int run(const struct bench_options *o)
     struct suite s = {.options = o, .goals = json_array(), .runs = json_array()};
     int code = o->folder ? check_needs(o->folder) : 0;
 
-    if (code == 0) code = bench_lab_open(o->folder, &s.lab);
+    if (code == 0) code = bench_lab_open(o->folder, o->secure, &s.lab);
     if (code == 0) code = measure_all(&s);
     bench_lab_close(s.lab);
     for (unsigned i = 0; i < SIDES; i++)
@@ -378,7 +378,7 @@ const struct bench_command bench_suite = {
         "run cmake again after that, and build: without etcd's library it does not begin.\n\n"
         "  sherd-bench suite bench/results\n"
         "  sherd-bench suite --goal 3 --runs 9\n",
-    .options = BENCH_TAKES(RUNS) | BENCH_TAKES(GOAL),
+    .options = BENCH_TAKES(RUNS) | BENCH_TAKES(GOAL) | BENCH_TAKES(SECURE),
     .takes_folder = true,
     .run = run,
 };
