@@ -8,6 +8,9 @@ OPENAPI_SCHEMA = pathlib.Path("/usr/share/openapi-specification/schemas/v3.0/sch
 
 
 class Contract(Case):
+    def test_a_gateway_reports_its_health(self):
+        self.assertEqual(self.ok("GET", "/health").body, b"")
+
     def test_document_is_valid(self):
         validate(self.ok("GET", "/openapi.json").json, json.loads(OPENAPI_SCHEMA.read_text()))
 
