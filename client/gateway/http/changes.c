@@ -70,9 +70,9 @@ static bool is_full(struct stream *s)
 static json_t *describe(const struct sherd_watch_event *e)
 {
     static const char *const causes[] = {
-        [SHERD_WATCH_DROPPED] = "dropped",
-        [SHERD_WATCH_REPLACED] = "replaced",
-        [SHERD_WATCH_ROLLED_BACK] = "rolled_back",
+        [SHERD_WATCH_DROPPED] = "dropped",           [SHERD_WATCH_REPLACED] = "replaced",
+        [SHERD_WATCH_ROLLED_BACK] = "rolled_back",   [SHERD_WATCH_DENIED] = "denied",
+        [SHERD_WATCH_INCOMPATIBLE] = "incompatible",
     };
 
     if (e->kind == SHERD_WATCH_READY) return json_object();
