@@ -20,6 +20,7 @@
 #include "server/keeper/keeper.h"
 #include "server/node/state_dir.h"
 #include "server/recovery/background.h"
+#include "server/recovery/user_exchange.h"
 #include "server/security.h"
 #include "server/service/service.h"
 #include "server/starting.h"
@@ -210,7 +211,8 @@ static int serve(const struct sherd_conf *conf, const struct sherd_credential *c
     rc = strcmp(conf->store, "lmdb") == 0 ? sherd_state_dir_check(conf, credential, init) : 0;
     if (rc == 0) rc = sherd_users_open(conf, credential, &access.users);
     if (rc < 0) return EXIT_ENVIRONMENT;
-    rc = run(conf, &access, init, false);
+    rc = sherd_user_exchange_catch_up(conf, &access, &stop);
+    if (rc == 0 && !stop) rc = run(conf, &access, init, false);
     while (rc == -EREMCHG)
         rc = run(conf, &access, init, true);
     sherd_users_close(access.users);

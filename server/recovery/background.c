@@ -16,6 +16,7 @@
 #include "server/recovery/heartbeat.h"
 #include "server/recovery/recovery.h"
 #include "server/recovery/sweep.h"
+#include "server/recovery/user_exchange.h"
 
 enum {
     WINDOW_BYTES_MAX = 64 << 20,
@@ -44,6 +45,7 @@ struct sherd_background {
     struct sherd_recovery *recovery;
     struct sherd_sweep *sweep;
     struct sherd_compare compare;
+    struct sherd_user_exchange user_exchange;
     uint64_t started_ms;
     uint64_t heard_ms;    /* when another node could be reached last */
     uint64_t heard_clock; /* ... as a clock of ballots, LOOKBACK_MS before */
@@ -128,6 +130,12 @@ static void note_backlog(struct sherd_background *b)
                  sherd_sweep_backlog(b->sweep) + sherd_recovery_backlog(b->recovery));
 }
 
+/* Without keys, only its answer to a heartbeat shows that a keeper is of this cluster. */
+static bool is_keeper_ours(const struct sherd_background *b)
+{
+    return b->access->credential || (b->heartbeat.is_heard && !b->heartbeat.is_refused);
+}
+
 static uint32_t run_turn(struct sherd_background *b)
 {
     struct sherd_turn *t = &b->turn;
@@ -156,6 +164,7 @@ static uint32_t run_turn(struct sherd_background *b)
         sherd_compare_turn(&b->compare, &b->sealed, t);
     }
     news_ms = sherd_heartbeat_turn(&b->heartbeat, t, sherd_recovery_is_busy(b->recovery));
+    sherd_user_exchange_turn(&b->user_exchange, t->now_ms, is_keeper_ours(b));
     note_backlog(b);
     note_seen(b);
     if (sweep_ms < wait_ms) wait_ms = sweep_ms;
@@ -245,6 +254,7 @@ int sherd_background_start(const struct sherd_conf *conf, struct sherd_access *a
         b->turn.signals = signals;
         b->turn.self = (uint16_t)conf->self;
         sherd_heartbeat_init(&b->heartbeat, b->turn.engine, &b->sealed, progress, signals);
+        sherd_user_exchange_init(&b->user_exchange, b->turn.engine, conf, access->users);
         sherd_confirmation_init(&b->confirmation, signals, life->kept, conf->accepts_old_store);
         if (life->kept) rc = take_up(b, life);
     }

@@ -88,6 +88,8 @@ static void close_all(struct nodes *n, unsigned node)
     }
     sherd_service_close(one->service);
     if (one->context) zmq_ctx_term(one->context);
+    sherd_users_close(one->access.users);
+    one->access.users = NULL;
     one->background = NULL;
     one->service = NULL;
     one->context = NULL;
@@ -105,6 +107,8 @@ static int open_all(struct nodes *n, unsigned node)
     incarnation = sherd_newcomer_incarnation(incarnation, strcmp(one->conf.store, "lmdb") == 0);
     one->context = zmq_ctx_new();
     if (!one->context) return -ENOMEM;
+    rc = sherd_users_open(&one->conf, NULL, &one->access.users);
+    if (rc < 0) return rc;
     rc = sherd_service_open(&one->conf, &one->access, one->context, incarnation, &one->progress,
                             &one->signals, &one->service);
     if (rc == 0 && node == 0)

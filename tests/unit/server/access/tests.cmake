@@ -1,0 +1,1 @@
+sherd_add_test(unit server_users LINKS sherd_server_core)
