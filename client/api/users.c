@@ -72,6 +72,10 @@ static int ask(struct sherd_engine *engine, struct source *source,
                                on_answer, source);
 
     source->state = rc == 0 ? SOURCE_ASKED : SOURCE_IDLE;
+    if (rc == -ENOTCONN && sherd_engine_node_refusal(engine, source->node) == SHERD_DENIED) {
+        source->state = SOURCE_REFUSED;
+        source->reason = SHERD_REASON_DENIED;
+    }
     return rc == -ENOTCONN ? 0 : rc;
 }
 
@@ -101,7 +105,7 @@ static uint64_t deadline_us(uint32_t timeout_ms)
 /* Returns NULL if there is no memory. */
 static struct source *sources_new(size_t count, struct sherd_roster *roster)
 {
-    struct source *sources = calloc(count + 1, sizeof(*sources)); /* never 0 bytes */
+    struct source *sources = calloc(count, sizeof(*sources));
 
     for (size_t i = 0; sources && i < count; i++)
         sources[i] = (struct source){.node = (uint16_t)i, .roster = roster};
@@ -147,7 +151,7 @@ static int ask_some(struct sherd_engine *engine, struct source *sources, size_t 
     for (size_t i = 0; rc == 0 && i < count && wanted > 0; i++) {
         struct source *source = &sources[(first + i) % count];
 
-        if (source->state != SOURCE_IDLE && source->state != SOURCE_SILENT) continue;
+        if (source->state == SOURCE_ASKED || source->state == SOURCE_REFUSED) continue;
         rc = ask(engine, source, request, end_us);
         wanted -= source->state == SOURCE_ASKED;
     }
@@ -169,7 +173,9 @@ static int pull(struct sherd_engine *engine, struct source *sources, size_t coun
         if (tally.answered != 0)
             *outcome = SHERD_OK;
         else
-            *outcome = tally.denied != 0 ? SHERD_DENIED : SHERD_NO_QUORUM;
+            *outcome = tally.denied == count ? SHERD_DENIED : SHERD_NO_QUORUM;
+        if (*outcome == SHERD_NO_QUORUM && sherd_engine_refusal(engine) != SHERD_OK)
+            *outcome = sherd_engine_refusal(engine);
         if (now_us >= end_us || (is_late && *outcome != SHERD_NO_QUORUM)) break;
         if (is_late) {
             late_us = now_us + LIST_LATE_US;
@@ -232,6 +238,7 @@ static int ask_keeper(struct sherd_engine *engine, struct source *keeper,
             rc = ask(engine, keeper, request, end_us);
         }
         if (rc == 0) rc = poll_once(engine);
+        if (sherd_engine_node_refusal(engine, SHERD_KEEPER) == SHERD_INCOMPATIBLE) break;
     }
     sherd_engine_cancel(engine, keeper);
     return rc;
@@ -287,6 +294,8 @@ int sherd_user_store(struct sherd_client *c, struct sherd_user *user, enum sherd
         request = get_users(0);
         rc = ask_keeper(engine, &keeper, &request, end_us, &was_lost);
     }
+    if (sherd_engine_node_refusal(engine, SHERD_KEEPER) == SHERD_INCOMPATIBLE)
+        *outcome = SHERD_INCOMPATIBLE;
     if (is_stored(&shown, user)) *outcome = SHERD_OK;
     sherd_roster_fini(&shown);
     free(body);
@@ -295,11 +304,29 @@ int sherd_user_store(struct sherd_client *c, struct sherd_user *user, enum sherd
 
 /* Waiting for the nodes */
 
-/* A node that denies the caller has learned that the caller's key is no longer valid. So it knows
- * the change with which the caller has revoked or replaced its own key. */
-static bool knows(const struct source *source, const struct sherd_user *user)
+/* A caller that has revoked or replaced its own key is denied by the keeper, and by exactly those
+ * nodes that no longer accept that key. */
+static bool knows(const struct source *source, const struct source *keeper,
+                  const struct sherd_user *user)
 {
-    return is_denied(source) || source->changed_ms >= user->changed_ms;
+    return source->changed_ms >= user->changed_ms || (is_denied(source) && is_denied(keeper));
+}
+
+/* Asks the nodes that are behind, and also the keeper if one of them denies the caller. */
+static int ask_again(struct sherd_engine *engine, struct source *sources, size_t count,
+                     const bool *is_behind, uint64_t end_us)
+{
+    bool is_any_denied = tally_of(sources, count).denied != 0;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i <= count; i++) {
+        struct sherd_request request = get_users(sources[i].digest);
+        bool is_wanted = i < count ? is_behind[i] : is_any_denied && !is_denied(&sources[i]);
+
+        if (is_wanted && sources[i].state != SOURCE_ASKED)
+            rc = ask(engine, &sources[i], &request, end_us);
+    }
+    return rc;
 }
 
 int sherd_user_await(struct sherd_client *c, const struct sherd_user *user, uint32_t timeout_ms,
@@ -313,28 +340,24 @@ int sherd_user_await(struct sherd_client *c, const struct sherd_user *user, uint
 
     if (rc < 0) return rc;
 
-    struct source *sources = sources_new(count, NULL);
+    struct source *sources = sources_new(count + 1, NULL); /* the nodes, and then the keeper */
     if (!sources) return -ENOMEM;
-    for (size_t i = 0; i < count; i++) {
+    sources[count].node = SHERD_KEEPER;
+    for (size_t i = 0; i <= count; i++)
         sources[i].name = user->name;
+    for (size_t i = 0; i < count; i++)
         is_behind[i] = true;
-    }
     while (rc == 0 && behind != 0 && sherd_clock_now_us() < end_us) {
-        bool is_due = sherd_clock_now_us() >= ask_us;
-
-        if (is_due) ask_us = deadline_us(SHERD_POLL_MS);
-        for (size_t i = 0; rc == 0 && is_due && i < count; i++) {
-            struct sherd_request request = get_users(sources[i].digest);
-
-            if (is_behind[i] && sources[i].state != SOURCE_ASKED)
-                rc = ask(engine, &sources[i], &request, end_us);
+        if (sherd_clock_now_us() >= ask_us) {
+            ask_us = deadline_us(SHERD_POLL_MS);
+            rc = ask_again(engine, sources, count, is_behind, end_us);
         }
         if (rc == 0) rc = poll_once(engine);
         for (size_t i = 0; i < count; i++) {
-            if (!is_behind[i] || !knows(&sources[i], user)) continue;
+            if (!is_behind[i] || !knows(&sources[i], &sources[count], user)) continue;
             is_behind[i] = false;
             behind--;
         }
     }
-    return sources_free(engine, sources, count, rc);
+    return sources_free(engine, sources, count + 1, rc);
 }

@@ -28,6 +28,7 @@ endfunction()
 sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord)
 sherd_add_fuzz(map LINKS sherd_coord)
 sherd_add_fuzz(report LINKS sherd_coord)
+sherd_add_fuzz(roster LINKS sherd_client_core)
 sherd_add_fuzz(keeper LINKS sherd_coord
   SOURCES ${PROJECT_SOURCE_DIR}/server/common/directory.c ${PROJECT_SOURCE_DIR}/server/common/keeper_file.c
     ${PROJECT_SOURCE_DIR}/server/common/whole_file.c)
