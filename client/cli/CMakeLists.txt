@@ -1,6 +1,7 @@
 # The command line: `sherd`. It uses the public library, the roster, and the reader of the configuration.
 sherd_sources(sources . access data admin local setup)
 add_executable(sherd_cli ${sources}
+  ../access/credential.c
   ../access/roster.c ../base/conf.c ../base/conf_values.c) # not part of the library's interface
 set_target_properties(sherd_cli PROPERTIES OUTPUT_NAME sherd)
 target_include_directories(sherd_cli PRIVATE ${PROJECT_SOURCE_DIR}) # "client/cli/cli.h"

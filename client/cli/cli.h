@@ -71,6 +71,7 @@ enum cli_option {
     CLI_MIN_SHARDS,
     CLI_LOST,
     CLI_ATTR,
+    CLI_ROLE,
 };
 
 #define CLI_TAKES(option) (UINT64_C(1) << CLI_##option)
@@ -94,6 +95,9 @@ struct cli_options {
     uint64_t nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
     struct cli_attributes attributes;
+    const char *role;                     /* NULL: not given */
+    const char *namespaces[SHERD_NS_MAX]; /* of each --ns; `ns` is the last one */
+    size_t namespace_count;               /* counts those that did not fit, too */
 };
 
 /* ---- Commands ---- */

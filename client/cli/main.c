@@ -41,7 +41,8 @@ static const struct cli_command *const commands[] = {
     &cli_exists,        &cli_ttl,          &cli_scan,         &cli_import,       &cli_verify,
     &cli_status,        &cli_recover,      &cli_explain,      &cli_ns_list,      &cli_ns_show,
     &cli_ns_create,     &cli_ns_set,       &cli_ns_drop,      &cli_txn_ls,       &cli_txn_resolve,
-    &cli_txn,           &cli_watch,        &cli_user_token,   &help_command,     &version_command,
+    &cli_txn,           &cli_watch,        &cli_user_add,     &cli_user_list,    &cli_user_rotate,
+    &cli_user_revoke,   &cli_user_token,   &help_command,     &version_command,
 };
 
 /* How many of the words name the command: 0, 1 or 2. */
@@ -141,6 +142,7 @@ static const struct group {
 } groups[] = {
     {"cluster", "what of the cluster: init, up, down, list, kill, start or wipe?"},
     {"ns",      "what of the namespaces: list, show, create, set or drop?"       },
+    {"user",    "what of the users: add, list, rotate, revoke or token?"         },
 };
 
 static const struct group *group_of(char **words, int count)

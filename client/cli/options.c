@@ -64,7 +64,8 @@ static const struct row {
                   "names of files, one a line, in FILE; -: from stdin"},
     [CLI_SUMS] = {"sums", PATH, FIELD(sums), 0, 0, "FILE",
                   "names and SHA-256 in FILE, as sha256sum prints them; -: from stdin"},
-    [CLI_PREFIX] = {"prefix", TEXT, FIELD(prefix), 0, 0, "TEXT", "put TEXT before each name"},
+    [CLI_PREFIX] = {"prefix", TEXT, FIELD(prefix), 0, 0, "TEXT",
+                    "put TEXT before each name; for a user, allow only keys that begin with it"},
     [CLI_NODES] = {"nodes", NUMBER, FIELD(nodes), 1, SHERD_NODES_MAX, "N",
                    "how many servers (default: 6)"},
     [CLI_CODE] = {"code", TEXT, FIELD(code), 0, 0, "K+M",
@@ -122,6 +123,7 @@ static const struct row {
     [CLI_LOST] = {"lost", FLAG, FIELD(lost), 0, 0, "", "only the keys whose values are lost"},
     [CLI_ATTR] = {"attr", ATTRIBUTE, FIELD(attributes), 0, 0, "NAME=VALUE",
                   "store this attribute with the value; may be repeated"},
+    [CLI_ROLE] = {"role", TEXT, FIELD(role), 0, 0, "ROLE", "reader, writer, gateway, admin or node"},
 };
 /* clang-format on */
 
@@ -274,6 +276,13 @@ static int bad_option(const struct cli *cli, int answer, const char *word)
                     "unknown option '%.60s'; 'sherd help' lists them, '--' ends them", word);
 }
 
+static void note_namespace(struct cli_options *options, const char *name)
+{
+    if (options->namespace_count < LEN(options->namespaces))
+        options->namespaces[options->namespace_count] = name;
+    options->namespace_count++;
+}
+
 /* Takes one option or one word. 0, or an exit code. */
 static int take_next(struct cli *cli, int argc, char **argv, const struct option *longs)
 {
@@ -287,6 +296,7 @@ static int take_next(struct cli *cli, int argc, char **argv, const struct option
         const struct row *row = &rows[answer - FIRST_LONG];
         cli->options.given |= UINT64_C(1) << (row - rows);
         if (row == &rows[CLI_HELP] || row == &rows[CLI_VERSION]) cli->options.questions++;
+        if (row == &rows[CLI_NS]) note_namespace(&cli->options, optarg);
         return take(cli, row, optarg);
     }
     if (answer != -1) return bad_option(cli, answer, argv[optind > before ? optind - 1 : before]);
