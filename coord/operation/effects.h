@@ -93,11 +93,6 @@ static inline bool sherd_env_is_only_delayed(const struct sherd_env *env, uint32
     return (silent & ~env->behind) == 0 && (failed & env->reachable) == 0;
 }
 
-static inline bool sherd_answer_denies(const struct sherd_answer *a)
-{
-    return a->kind == SHERD_NACK && a->reason == SHERD_REASON_DENIED;
-}
-
 /* True if voters have refused for lack of rights, and fewer than `need` others are within reach. */
 static inline bool sherd_env_is_denied(const struct sherd_env *env, uint32_t voters,
                                        uint32_t denied, uint8_t need)

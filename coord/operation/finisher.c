@@ -1,5 +1,7 @@
 #include "coord/operation/finisher.h"
 
+#include "coord/wire/wire.h"
+
 void sherd_finisher_start(struct sherd_finisher *f, const struct sherd_env *env,
                           struct sherd_effects *out)
 {
@@ -94,7 +96,7 @@ void sherd_finisher_answer(struct sherd_finisher *f, uint8_t slot, const struct 
         f->failed |= bit;
         if (a->kind == SHERD_NACK) f->max = sherd_ballot_max(f->max, a->max);
         if (a->kind == SHERD_NACK && a->reason == SHERD_REASON_STORE_FULL) f->full |= bit;
-        if (sherd_answer_denies(a)) f->denied |= bit;
+        if (sherd_answer_is_denied(a)) f->denied |= bit;
         if (a->kind == SHERD_STALE && a->epoch > f->partition->epoch) {
             end(f, SHERD_FINISHER_STALE);
             return;

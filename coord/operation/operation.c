@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "coord/operation/phases.h"
+#include "coord/wire/wire.h"
 
 /* There was to be one attempt, and it is proved dead. */
 static bool has_failed(const struct sherd_operation *op)
@@ -132,7 +133,7 @@ static void on_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_ans
 
     bool writes = op->phase == SHERD_PHASE_WRITING || op->phase == SHERD_PHASE_PROPOSING;
 
-    if (sherd_answer_denies(a)) sherd_op_note_denial(t);
+    if (sherd_answer_is_denied(a)) sherd_op_note_denial(t);
     if (writes && (a->id & UINT16_MAX) == op->prepare_round) {
         on_writer_answer(t, slot, a);
         return;

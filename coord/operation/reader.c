@@ -1,5 +1,7 @@
 #include "coord/operation/reader.h"
 
+#include "coord/wire/wire.h"
+
 enum {
     GIVE_UP_US = 500000,      /* a request or its answer may be lost: ask all again */
     ALL_PATIENCE_US = 300000, /* ask_all: how long to wait for the last */
@@ -268,7 +270,7 @@ void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sher
             return;
         }
     }
-    if (sherd_answer_denies(a) && is_denied(r, bit, env))
+    if (sherd_answer_is_denied(a) && is_denied(r, bit, env))
         end(r, SHERD_READER_DENIED);
     else
         look(r, env, out);

@@ -504,6 +504,8 @@ static void meet_limits(struct sim_cluster *c)
     if (c->partitions != c->default_partitions || c->expiry || c->uploads) return;
     ask(c, HISTORY_GET, 0, 0); /* brings the client the newest map */
     ask(c, HISTORY_SET, 0, 0);
+    sim_client_ask_time(&c->client[0]); /* no node counts as late any more */
+    run_for(c, LOOK_US);
     sim_rights_give_first(c, SIM_ROLE_READER);
     expect_call(c, HISTORY_SET, SHERD_DENIED);
     expect_call(c, HISTORY_DELETE, SHERD_DENIED);

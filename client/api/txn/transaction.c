@@ -206,7 +206,8 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
 
     if (rc == 0) rc = get_item(t, t->ns, key, 0, &item);
     if (rc == -ENOTCONN) {
-        *outcome = SHERD_NO_CLUSTER;
+        *outcome = sherd_engine_map_outcome(sherd_client_engine(t->client));
+        if (*outcome == SHERD_OK) *outcome = SHERD_NO_CLUSTER; /* the namespace is still sought */
         return 0;
     }
     if (rc < 0) return rc;
@@ -313,7 +314,9 @@ static void commit_all(struct sherd_txn *t)
 /* Why nothing need be tried; SHERD_OK: it is to be. */
 static enum sherd_outcome refuse(const struct sherd_txn *t)
 {
-    if (!sherd_engine_map(sherd_client_engine(t->client))) return SHERD_NO_CLUSTER;
+    enum sherd_outcome outcome = sherd_engine_map_outcome(sherd_client_engine(t->client));
+
+    if (outcome != SHERD_OK) return outcome;
     if (sherd_txn_deadline_has_passed(&t->deadline)) return SHERD_TIMEOUT;
     return t->is_contradictory ? SHERD_CONFLICT : SHERD_OK;
 }

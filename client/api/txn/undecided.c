@@ -94,7 +94,7 @@ static int search(struct search *s)
     const struct sherd_map *map;
     int rc = sherd_client_wait_for_map(s->client, sherd_client_timeout_ms(s->client), &map);
 
-    if (rc == 0 && !map) end_search(s, SHERD_NO_CLUSTER);
+    if (rc == 0 && !map) end_search(s, sherd_engine_map_outcome(e));
     for (uint16_t i = 0; rc == 0 && !s->is_over && i < sherd_engine_map(e)->partition_count; i++) {
         rc = search_partition(s, i);
         if (s->is_denied) i = last_of_namespace(sherd_engine_map(e), i);

@@ -1,6 +1,7 @@
 sherd_add_test(unit assert LINKS sherd_coord)
 sherd_add_test(unit outcome LINKS sherd_coord)
 sherd_add_test(unit ballot LINKS sherd_coord)
+sherd_add_test(unit client_id LINKS sherd_coord)
 sherd_add_test(unit prefetch LINKS sherd_coord)
 if(SHERD_SANITIZE MATCHES "address,undefined|thread")
   sherd_add_test(unit sanitizers LINKS sherd_coord sherd_ecc Threads::Threads LABELS tsan)

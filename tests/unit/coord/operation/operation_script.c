@@ -90,7 +90,7 @@ static void record(void)
     static const char effects[] = "?nodkfq!."; /* by enum sherd_effect_kind */
     static const char messages[] = {
         [SHERD_PREPARE] = 'p', [SHERD_PROMISE] = 'm', [SHERD_READ] = 'r', [SHERD_COMMIT] = 'c',
-        [SHERD_ABORT] = 'a',   [SHERD_INSERT] = 'i',  [SHERD_SHED] = 's'};
+        [SHERD_ABORT] = 'a',   [SHERD_INSERT] = 'i',  [SHERD_SHED] = 's', [SHERD_SETTLE] = 't'};
 
     for (uint8_t i = 0; i < script.out.count; i++) {
         const struct sherd_effect *e = &script.out.list[i];
@@ -108,7 +108,7 @@ static void step(struct sherd_event event)
 
 static uint16_t round_of(char letter)
 {
-    bool to_prepare = strchr("NVFUSKDHYQZC", letter) ||
+    bool to_prepare = strchr("NVFUSKDHYQZC#", letter) ||
                       (letter == 'A' && script.op.writer.state < SHERD_WRITER_COMMITTING);
     bool writes =
         script.op.phase == SHERD_PHASE_WRITING || script.op.phase == SHERD_PHASE_PROPOSING;
@@ -118,7 +118,7 @@ static uint16_t round_of(char letter)
 
 static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held)
 {
-    static const char letters[] = "ANVFUSsBXRMKDHYQZCf";
+    static const char letters[] = "ANVFUSsBXRMKDHYQZCf#%";
     static const struct {
         uint8_t kind, reason;
     } answers[] = {
@@ -140,7 +140,9 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
         {SHERD_NACK,     SHERD_REASON_LOCKED    },
         {SHERD_STALE,    SHERD_REASON_HOME_LOST },
         {SHERD_NACK,     SHERD_REASON_DAMAGED   },
-        {SHERD_NACK,     SHERD_REASON_STORE_FULL}
+        {SHERD_NACK,     SHERD_REASON_STORE_FULL},
+        {SHERD_NACK,     SHERD_REASON_DENIED    },
+        {SHERD_NACK,     SHERD_REASON_DENIED    },
     };
     size_t which = (size_t)(strchr(letters, letter) - letters);
     struct sherd_answer a = {.kind = answers[which].kind,
@@ -150,7 +152,7 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
                              .flags = letter == 'X' ? SHERD_ANSWER_EXPOSED : 0,
                              .epoch = answers[which].kind == SHERD_STALE ? EPOCH + 1 : EPOCH};
 
-    if (a.kind == SHERD_NACK &&
+    if (a.kind == SHERD_NACK && a.reason != SHERD_REASON_DENIED &&
         (!strchr("Ff", letter) || script.op.phase != SHERD_PHASE_PROMISING)) {
         script.max =
             (struct sherd_ballot){.clock = UINT64_C(1000) << 16, .client = 2, .epoch = EPOCH};
@@ -278,6 +280,7 @@ void script_happen(const char *word)
     case 'i': straggle(word); break;
     case 'j': make_two_plus_one(); break;
     case 'l': leave_one_voter(); break;
+    case '$': script.op.is_asked = true; break;
     case 'W': script.op.gives_way = true; break;
     case 'r': script.op.only_voters = true; break;
     case 'n': script.ahead = sherd_slot((uint8_t)(word[1] - '0')); break;

@@ -12,6 +12,7 @@
  *   Y  nack(bad)        H  nack(ballot of a clock that is too far ahead)
  *   S  STALE to the PREPARE, s to the ABORT (or to a READ or PROMISE): of a newer epoch
  *   Z  STALE(home lost) C  nack(damaged)     f  nack(store full)
+ *   #  nack(denied) to the PREPARE, % to any other request
  *   B  aborted          X  aborted, exposed
  *   R  state            M  promised; both with =, what they hold
  *   e  encoded          d  decoded             x  corrupt
@@ -27,6 +28,7 @@
  *   J  what became of a transaction: c committed, a aborted, o neither yet, l lost
  *   W  a FINISH that gives way                 j  the code is 2+1 (q 3, r 2)
  *   i1 the node of slot 1 straggles: it is behind, and no longer within reach
+ *   $  a FINISH that a client has asked for
  *   l  slots 1 and 2 are learning              r  a REPAIR of the voters only
  *
  * Held: - nothing; 5 prepared, 5c committed, 5t a tombstone, 5l the marker of a loss, 5g a large
@@ -37,6 +39,7 @@
  *
  * Effects; a group for each event, - for none:
  *   p PREPARE     r READ        m PROMISE  c COMMIT   a ABORT    i INSERT  s SHED
+ *   t SETTLE
  *   n ENCODE_NEW  o ENCODE_OLD  d DECODE   k COMPUTE  f REFRESH  q RESOLVE
  *   ! ANSWER      . DONE */
 /* clang-format on */

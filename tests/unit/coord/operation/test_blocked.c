@@ -73,6 +73,47 @@ static void a_young_transaction_is_not_ended(void **state)
     assert_true(only_asks());
 }
 
+static bool asks_server(void)
+{
+    return script.out.list[0].kind == SHERD_EFFECT_SEND &&
+           script.out.list[0].message == SHERD_SETTLE;
+}
+
+static void a_client_that_was_denied_has_a_server_end_it(void **state)
+{
+    (void)state;
+    sherd_met_note_denial(&met, 0);
+    get_at(0);
+    assert_false(asks_server());
+    get_at(2 * SECOND);
+    assert_true(asks_server() && only_asks());
+    get_at(60 * SECOND); /* by now its rights may have changed */
+    assert_true(!asks_server() && ends_it());
+}
+
+static void finish_at(uint64_t now_us, bool is_asked)
+{
+    script_begin(SHERD_GOAL_FINISH, 7);
+    script.env.met = &met;
+    script.env.now_us = now_us;
+    script.op.deadline_us = now_us + DEADLINE_US;
+    script.op.is_asked = is_asked;
+    happen("!");
+    read_provisional();
+}
+
+static void a_server_that_is_asked_waits_as_long_as_a_client(void **state)
+{
+    (void)state;
+    finish_at(0, true);
+    finish_at(2 * SECOND - 1, true);
+    assert_true(only_asks());
+    finish_at(2 * SECOND, false);
+    assert_true(only_asks());
+    finish_at(2 * SECOND, true);
+    assert_true(ends_it());
+}
+
 /* Else operations with little time would never get to end it. */
 static void a_new_operation_asks_soon_however_long_others_waited(void **state)
 {
@@ -123,6 +164,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_young_transaction_is_not_ended, forget),
+        cmocka_unit_test_setup(a_client_that_was_denied_has_a_server_end_it, forget),
+        cmocka_unit_test_setup(a_server_that_is_asked_waits_as_long_as_a_client, forget),
         cmocka_unit_test_setup(a_new_operation_asks_soon_however_long_others_waited, forget),
         cmocka_unit_test_setup(looks_become_rarer_up_to_a_limit, forget),
         cmocka_unit_test_setup(who_is_outbid_stays_away_longer_each_time, forget),

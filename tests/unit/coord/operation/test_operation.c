@@ -19,6 +19,22 @@ static const struct row {
     int outcome; /* SHERD_OUTCOME_COUNT: still running */
     uint32_t reachable;
 } rows[] = {
+    {"denied: a get",                  SHERD_GOAL_GET, "! %0 %1", "r r !.", SHERD_DENIED, 7},
+    {"denied: a get, by one node",     SHERD_GOAL_GET, "! %0 R12=5c d", "r r d !.", SHERD_OK, 7},
+    {"denied: a set",                  SHERD_GOAL_SET, "! #01 #2", "np a !.", SHERD_DENIED, 7},
+    {"denied: a set, by a slow node too", SHERD_GOAL_SET, "! #01 t t #2", "np a - - !.", SHERD_DENIED, 7},
+    {"denied: a set, by one node",     SHERD_GOAL_SET, "! #0 A12", "np - c!.", SHERD_OK, 7},
+    {"denied: a set that one node took, and its ABORT", SHERD_GOAL_SET, "! A2 #01 %2 t t %01",
+     "np - a - - m !.", SHERD_UNCERTAIN, 7},
+    {"denied: a reader's Finish is left to a server", SHERD_GOAL_GET,
+     "! R0=5 R1=- g2 t R0=5 R1=- g2 %01 t t R01=5c d", "r - r - r - r m - t r d !.", SHERD_OK, 7},
+    {"denied: a reader's COMMIT is left to a server", SHERD_GOAL_GET,
+     "! R01=5p R2=5p t R01=5p R2=5p Jc %0 t R01=5p R2=5p Jc", "r r - r r q c - r r q t", SHERD_OUTCOME_COUNT, 7},
+    {"denied: a writer's INSERT is left to a server", SHERD_GOAL_SET,
+     "! U01 B2 t M0=5c,6 M1=5c e U01 B2 t M0=5c,6 M2=- e %2 t M0=5c,6 M2=-",
+     "np a - m - co p a - m - o i - m - t", SHERD_OUTCOME_COUNT, 7},
+    {"asked for: a write in flight is given a moment", SHERD_GOAL_FINISH, "$ ! R0=5 R1=- g2 t",
+     "- r - - - r", SHERD_OUTCOME_COUNT, 7},
     {"get: equal answers",             SHERD_GOAL_GET, "! R01=5c d", "r d !.", SHERD_OK, 7},
     {"get: no value",                  SHERD_GOAL_GET, "! R01=-", "r !.", SHERD_NOT_FOUND, 7},
     {"get: a tombstone",               SHERD_GOAL_GET, "! R01=5tc", "r !.", SHERD_NOT_FOUND, 7},

@@ -98,7 +98,7 @@ void answer_lists(struct world *w, uint8_t what)
 
     page.body = (struct sherd_bytes){w->page, w->page_size};
     turn(w);
-    for (unsigned i = SHERD_LIST_UNDECIDED; i <= SHERD_LIST_EVICT; i++) {
+    for (unsigned i = SHERD_LIST_UNDECIDED; i <= SHERD_LIST_ASKED; i++) {
         struct fake_call *call = list_call(w, (uint8_t)i);
         if (call) fake_answer(call, i == what ? &page : &empty);
     }

@@ -32,6 +32,19 @@ static void undecided_keys_are_finished_a_few_at_a_time(void **state)
     assert_non_null(list_call(w, SHERD_LIST_UNDECIDED)); /* the page is worked off */
 }
 
+static void keys_that_clients_ask_for_have_a_few_places(void **state)
+{
+    struct world *w = *state;
+
+    for (unsigned i = 0; i < 40; i++)
+        add_to_page(w, 0, i / 2);
+    answer_lists(w, SHERD_LIST_ASKED);
+    assert_int_equal(fake_op_count(w->engine), 16);
+    assert_int_equal(w->engine->ops[15]->kind, SHERD_OP_SETTLE);
+    assert_memory_not_equal(w->engine->ops[0]->key.data, w->engine->ops[1]->key.data,
+                            w->engine->ops[0]->key.size);
+}
+
 static void a_key_is_finished_by_one_job_at_a_time(void **state)
 {
     struct world *w = *state;
@@ -494,6 +507,8 @@ int main(void)
 #define CASE(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         CASE(undecided_keys_are_finished_a_few_at_a_time),
+        CASE(keys_that_clients_ask_for_have_a_few_places),
+        CASE(large_values_wait_for_others_unless_those_are_stuck),
         CASE(a_key_is_finished_by_one_job_at_a_time),
         CASE(large_values_wait_for_others_unless_those_are_stuck),
         CASE(any_key_may_be_as_large_as_what_came_lately),
