@@ -15,7 +15,17 @@
 
 enum { FILE_BYTES_MAX = 1 << 20, Z85_KEY_LENGTH = 40 };
 
-enum field { USER, CLUSTER_KEY, SEEDS, CLUSTER_SECRET, USERS, PUBLIC_KEY, SECRET_KEY, FIELDS };
+enum field {
+    USER,
+    CLUSTER_KEY,
+    SEEDS,
+    CLUSTER_SECRET,
+    USERS,
+    PASSWORD,
+    PUBLIC_KEY,
+    SECRET_KEY,
+    FIELDS
+};
 
 static const struct {
     const char *section, *name;
@@ -26,6 +36,7 @@ static const struct {
     [SEEDS] = {"metadata", "seeds",          false},
     [CLUSTER_SECRET] = {"metadata", "cluster-secret", false},
     [USERS] = {"metadata", "users",          false},
+    [PASSWORD] = {"metadata", "password",       false},
     [PUBLIC_KEY] = {"curve",    "public-key",     true },
     [SECRET_KEY] = {"curve",    "secret-key",     true },
 };
@@ -113,6 +124,11 @@ static int read_lines(struct reader *r, char *text)
         text += strlen(byte_order_mark);
     for (r->line = 1; text && rc == 0; r->line++)
         rc = read_line(r, strsep(&text, "\n"));
+    if (rc == 0 && r->values[PASSWORD] && !r->values[CLUSTER_KEY])
+        return fail(
+            r, -EINVAL,
+            "it holds only a password, so its user can sign in at gateways but cannot connect "
+            "to the servers (only gateways enforce a prefix)");
     for (int i = 0; i < FIELDS && rc == 0; i++)
         if (fields[i].is_required && !r->values[i])
             rc = fail(r, -EINVAL,

@@ -60,13 +60,12 @@ static int send_one(struct sherd_client *c, struct sherd_question *q, uint64_t e
                              on_call_done, q);
 }
 
-/* Ends a question that could not be sent, if that is due to a refusal. Without a map, the nodes
- * have no numbers yet, and a change cannot be made. */
+/* Ends a question that could not be sent, if that is due to a refusal. */
 static bool end_if_refused(const struct sherd_engine *e, struct sherd_question *q)
 {
     enum sherd_outcome refusal = sherd_engine_node_refusal(e, q->node);
 
-    if (refusal == SHERD_OK && !sherd_engine_map(e)) refusal = sherd_engine_refusal(e);
+    if (refusal == SHERD_OK) refusal = sherd_engine_refusal(e);
     if (refusal == SHERD_OK) return false;
     q->outcome = refusal;
     if (refusal == SHERD_DENIED) q->reason = SHERD_REASON_DENIED;

@@ -186,3 +186,12 @@ void sherd_calls_note_gone(struct sherd_calls *calls, const struct sherd_peer *p
         if (calls->list[i]->active && !calls->list[i]->failed && calls->list[i]->peer == p)
             fail_call(calls, calls->list[i]);
 }
+
+void sherd_calls_note_ignored(struct sherd_calls *calls, const struct sherd_peer *p)
+{
+    const struct sherd_answer stale = {.kind = SHERD_STALE, .reason = SHERD_REASON_SESSION};
+
+    for (uint32_t i = 0, count = calls->count; i < count; i++)
+        if (calls->list[i]->active && !calls->list[i]->failed && calls->list[i]->peer == p)
+            end_call(calls, calls->list[i], &stale);
+}

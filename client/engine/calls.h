@@ -52,4 +52,8 @@ void sherd_calls_note_gone(struct sherd_calls *calls, const struct sherd_peer *p
 /* Ends the calls that were marked as failed. Call it at the end of each turn. */
 void sherd_calls_end_failed(struct sherd_calls *calls);
 
+/* The server has done nothing with its calls, so they end with STALE(SESSION), upon which their
+ * callers ask again. */
+void sherd_calls_note_ignored(struct sherd_calls *calls, const struct sherd_peer *p);
+
 #endif

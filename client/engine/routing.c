@@ -182,6 +182,13 @@ static void on_gone(void *owner, struct sherd_peer *p)
     sherd_calls_note_gone(rt->calls, p);
 }
 
+static void on_ignored(void *owner, struct sherd_peer *p)
+{
+    struct sherd_routing *rt = owner;
+
+    sherd_calls_note_ignored(rt->calls, p);
+}
+
 static void on_ready(void *owner, struct sherd_peer *p)
 {
     struct sherd_routing *rt = owner;
@@ -209,6 +216,7 @@ const struct sherd_peer_handlers sherd_routing_handlers = {
     .push = on_push,
     .unsent = on_unsent,
     .gone = on_gone,
+    .ignored = on_ignored,
     .ready = on_ready,
     .newer_map = on_newer_map,
 };

@@ -260,6 +260,7 @@ static void on_versions(struct sherd_peers *ps, struct sherd_peer *p,
 
     if (p->state == SHERD_PEER_DOWN || common == p->wire_version) return;
     if (common != 0) {
+        ps->handlers->ignored(ps->owner, p);
         p->wire_version = common;
         begin_session(ps, p);
         return;

@@ -95,6 +95,8 @@ struct sherd_peer_handlers {
     /* It never left this process. `why`: a negative errno. */
     void (*unsent)(void *owner, uint64_t id, uint8_t slot, int why);
     void (*gone)(void *owner, struct sherd_peer *p); /* nothing on the way will be answered */
+    /* The server has done nothing with what is on the way; `gone` follows. */
+    void (*ignored)(void *owner, struct sherd_peer *p);
     void (*ready)(void *owner, struct sherd_peer *p);
     void (*newer_map)(void *owner, struct sherd_peer *p, uint64_t version);
 };

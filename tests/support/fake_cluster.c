@@ -11,7 +11,7 @@
 #include "coord/base/cluster_time.h"
 #include "coord/membership/map_codec.h"
 #include "coord/replica/participant.h"
-#include "coord/wire/wire.h"
+#include "coord/wire/versions.h"
 
 enum {
     KEYS_MAX = 32768,
@@ -294,6 +294,12 @@ static void serve_key(struct fake_turn *t, struct sherd_request *r, struct sherd
     }
 }
 
+static bool is_denied(const struct fake_turn *t, const struct sherd_request *r)
+{
+    return t->mode == FAKE_REVOKING ||
+           (t->mode == FAKE_FORBIDDING && r->kind != SHERD_PING && r->kind != SHERD_GET_MAP);
+}
+
 static void serve(struct fake_turn *t, struct sherd_request *r)
 {
     static struct sherd_answer a;
@@ -303,6 +309,12 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
     a.id = r->id;
     a.slot = r->slot;
     a.map_version = a.epoch = atomic_load(&t->c->version);
+    if (is_denied(t, r)) {
+        a.kind = SHERD_NACK;
+        a.reason = SHERD_REASON_DENIED;
+        if (r->id != 0) put_answer(t, &a);
+        return;
+    }
     switch (r->kind) {
     case SHERD_PING:
         a.kind = SHERD_PONG;
@@ -413,6 +425,15 @@ static void answer_message(struct fake_turn *t, const struct sherd_envelope *req
         send_empty(t);
 }
 
+static void send_versions(struct fake_turn *t)
+{
+    uint8_t frame[SHERD_WIRE_VERSIONS_BYTES];
+
+    sherd_wire_put_versions(frame, (struct sherd_wire_versions){200, 201});
+    send_identity(t);
+    send_frame(t, frame, sizeof(frame), false);
+}
+
 static void serve_message(struct fake_turn *t)
 {
     struct sherd_wire_reader in;
@@ -420,6 +441,10 @@ static void serve_message(struct fake_turn *t)
     struct sherd_request r;
     bool refused;
 
+    if (t->mode == FAKE_NEWER) {
+        send_versions(t);
+        return;
+    }
     if (sherd_wire_open(&in, t->views, t->frame_count, &e) < 0) abort();
     /* Of another life, or forgotten: nothing of it is carried out. */
     refused = (e.incarnation != 0 && e.incarnation != t->node->incarnation) ||

@@ -32,6 +32,9 @@ enum fake_mode {
     FAKE_BEHIND,     /* has not sealed the map: STALE(EPOCH) to each LIST of keys */
     FAKE_FOREIGN,    /* shows the map of another cluster */
     FAKE_BOASTING, /* says with each message that it has a map of a version that there cannot be */
+    FAKE_REVOKING, /* NACK(DENIED) to every request */
+    FAKE_FORBIDDING, /* ... but PING and GET_MAP */
+    FAKE_NEWER,      /* speaks only the wire versions 200 and 201 */
 };
 
 struct fake_node;

@@ -4,6 +4,8 @@ sherd_add_test(unit conf
 foreach(name IN ITEMS client engine flow hedge hostile judge listing peers resolve strangers waiting)
   sherd_add_test(unit ${name} LINKS sherd_fake_cluster LABELS tsan)
 endforeach()
+sherd_add_test(unit refused LINKS sherd_fake_cluster LABELS tsan)
+sherd_add_test(unit credential LINKS sherd_client_core)
 sherd_add_test(unit large LINKS sherd_fake_cluster -Wl,--wrap=sherd_engine_submit LABELS tsan)
 sherd_add_test(unit large_async LINKS sherd_fake_cluster LABELS tsan)
 sherd_add_test(unit links LABELS tsan

@@ -1,0 +1,3 @@
+add_executable(other_release cluster/security/links/other_release.c)
+target_link_libraries(other_release PRIVATE sherd_flags sherd_client_core)
+sherd_add_script(cluster refused_links)
