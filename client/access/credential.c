@@ -144,7 +144,7 @@ static int take_key(const struct reader *r, enum field field, uint8_t *key)
 {
     const char *text = r->values[field];
 
-    if (strlen(text) == Z85_KEY_LENGTH && zmq_z85_decode(key, text)) return 0;
+    if (text && strlen(text) == Z85_KEY_LENGTH && zmq_z85_decode(key, text)) return 0;
     return fail(r, -EINVAL, "%s is not a key of %d Z85 characters", fields[field].name,
                 Z85_KEY_LENGTH);
 }
@@ -168,7 +168,7 @@ static int take_pair(const struct reader *r, enum field public_field, uint8_t *p
 
 static int take_user(const struct reader *r, struct sherd_credential *out)
 {
-    const char *name = r->values[USER];
+    const char *name = r->values[USER] ? r->values[USER] : "";
     bool is_valid =
         *name != '\0' && strlcpy(out->user, name, sizeof(out->user)) < sizeof(out->user);
 

@@ -116,7 +116,7 @@ static void answer_of(struct sherd_bytes_reader *b, uint8_t kind, struct sherd_a
 
 static void begin(struct sherd_writer_buffer *out, uint8_t type)
 {
-    struct sherd_envelope e = {type, 1, 1, 2, 3, 4, 5};
+    struct sherd_envelope e = {type, 1, 1, 2, 3, 4, 5, 0};
 
     SHERD_ASSERT(sherd_wire_put_envelope(out, &e) == 0);
 }

@@ -170,7 +170,7 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
 
 void wire_begin(struct wire_message *m, uint8_t type, uint32_t count)
 {
-    struct sherd_envelope e = {type, count, 11, 12, 13, 14, 15};
+    struct sherd_envelope e = {type, count, 11, 12, 13, 14, 15, 0};
 
     *m = (struct wire_message){
         .out = {wire_buffer, 0, sizeof(wire_buffer)},

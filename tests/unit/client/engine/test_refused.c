@@ -39,7 +39,8 @@ static enum sherd_outcome get(struct fixture *f)
 static enum sherd_outcome upload(struct fixture *f)
 {
     struct sherd_op result = {0};
-    struct sherd_bytes value = {noise(SHERD_VALUE_MAX + 1), SHERD_VALUE_MAX + 1};
+    uint8_t *bytes = noise(SHERD_VALUE_MAX + 1);
+    struct sherd_bytes value = {bytes, SHERD_VALUE_MAX + 1};
     struct sherd_upload *u;
     enum sherd_outcome outcome;
 
@@ -50,7 +51,7 @@ static enum sherd_outcome upload(struct fixture *f)
         outcome = result.outcome;
     }
     sherd_put_end(u);
-    free((void *)(uintptr_t)value.data);
+    free(bytes);
     return outcome;
 }
 
@@ -199,10 +200,10 @@ static void a_write_that_nodes_took_stays_uncertain(void **state)
     assert_int_equal(sherd_submit(f->client, &op), 0);
     POLL_UNTIL(engine_of(f), have_all_taken_a_request(f));
     set_modes(f, FAKE_REVOKING);
-    for (uint16_t node = 0; node < f->cluster->n; node++) {
+    for (unsigned node = 0; node < f->cluster->n; node++) {
         struct sherd_peers *peers = sherd_engine_peers(engine_of(f));
 
-        sherd_peer_give_up(peers, sherd_peers_of(peers, node));
+        sherd_peer_give_up(peers, sherd_peers_of(peers, (uint16_t)node));
     }
     POLL_UNTIL(engine_of(f), !op.internal);
     assert_int_equal(op.outcome, SHERD_UNCERTAIN);
