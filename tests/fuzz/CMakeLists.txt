@@ -26,9 +26,7 @@ function(sherd_add_fuzz name)
 endfunction()
 
 sherd_add_fuzz(wire SOURCES records.c LINKS sherd_coord)
-sherd_add_fuzz(credential RUNS 2000 SOURCES ${PROJECT_SOURCE_DIR}/client/access/credential.c
-  LINKS sherd_coord PkgConfig::BSD PkgConfig::SODIUM PkgConfig::ZMQ)
-target_include_directories(fuzz_credential PRIVATE ${PROJECT_SOURCE_DIR}/client/include)
+sherd_add_fuzz(credential RUNS 2000 LINKS sherd_client_core PkgConfig::SODIUM)
 sherd_add_fuzz(map LINKS sherd_coord)
 sherd_add_fuzz(report LINKS sherd_coord)
 sherd_add_fuzz(roster LINKS sherd_client_core)

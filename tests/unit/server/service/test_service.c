@@ -60,7 +60,8 @@ static size_t exchange_as(void *socket, uint64_t session, uint64_t number, uint6
                           struct sherd_answer *answers, size_t answers_max)
 {
     struct sherd_writer_buffer out = {buffer, 0, sizeof(buffer)};
-    struct sherd_envelope e = {SHERD_REQUESTS, (uint32_t)count, session, number, incarnation, 0, 0};
+    struct sherd_envelope e = {
+        SHERD_REQUESTS, (uint32_t)count, session, number, incarnation, 0, 0, 0};
     struct sherd_wire_reader in;
     struct sherd_bytes views[8];
     size_t framed = 0, got = 0;
