@@ -12,8 +12,9 @@
 #include <unistd.h>
 
 #include "client/base/log.h"
+#include "client/base/loopback.h"
 
-enum { BACKLOG = 4096, LOOPBACK_NET = 127 };
+enum { BACKLOG = 4096 };
 
 static int listen_on(struct gateway_listener *listener, const struct sockaddr *address,
                      socklen_t size)
@@ -65,15 +66,6 @@ static int open_unix(struct gateway_listener *listener, const char *path)
     return rc;
 }
 
-static bool is_loopback(const struct sockaddr *address)
-{
-    const struct sockaddr_in *v4 = (const void *)address;
-    const struct sockaddr_in6 *v6 = (const void *)address;
-
-    if (address->sa_family == AF_INET) return ntohl(v4->sin_addr.s_addr) >> 24 == LOOPBACK_NET;
-    return address->sa_family == AF_INET6 && IN6_IS_ADDR_LOOPBACK(&v6->sin6_addr);
-}
-
 static void note_bound_address(struct gateway_listener *listener)
 {
     struct sockaddr_storage bound = {0};
@@ -114,7 +106,7 @@ static int open_tcp(struct gateway_listener *listener, const char *text, bool is
 
     if (!port || getaddrinfo(host, port, &hints, &found) != 0)
         log_error("'%s' is no address: write 127.0.0.1:PORT, or the path of a Unix socket", text);
-    else if (!is_exposed && !is_loopback(found->ai_addr))
+    else if (!is_exposed && !sherd_is_loopback(found->ai_addr))
         log_error(
             "%s is not a loopback address. To listen there, the gateway needs a credential "
             "('sherd cluster init' makes one) and TLS (tls_cert_path and tls_key_path); see "

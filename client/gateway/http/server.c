@@ -115,7 +115,8 @@ static void leave_lobby(const struct http_request *r)
     struct gateway_guest *guest =
         MHD_get_connection_info(r->connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
 
-    if (guest && r->status != MHD_HTTP_UNAUTHORIZED) gateway_lobby_leave(guest);
+    if (guest && (!r->server->gateway->users || r->pass.login.name[0] != '\0'))
+        gateway_lobby_leave(guest);
 }
 
 static enum MHD_Result take_head(struct daemon *d, struct exchange *e, const char *method)
@@ -129,10 +130,10 @@ static enum MHD_Result take_head(struct daemon *d, struct exchange *e, const cha
             http_fail(r, MHD_HTTP_SERVICE_UNAVAILABLE, "STOPPING", "the gateway is stopping");
         else
             http_route(r, method, e->target);
-        leave_lobby(r);
     }
     if (e->phase == PHASE_ROUTED && !r->is_waiting) {
         e->phase = PHASE_BEGUN;
+        leave_lobby(r);
         if (r->status == 0) begin(r);
     }
     if (r->is_waiting) return MHD_YES;
