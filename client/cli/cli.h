@@ -125,6 +125,8 @@ struct cli {
     int count;
     char **word_memory; /* malloc'ed */
     int *output_error;  /* why stdout cannot be written; 0: it can */
+    /* The client of the open session, if any. Reports ask it why servers refuse it. */
+    struct sherd_client **client;
 };
 
 /* Reads the command line: options into cli->options, all other words into cli->words.

@@ -253,7 +253,8 @@ static bool may_be_txn(const struct cli *cli)
 int main(int argc, char **argv)
 {
     int output_error = 0;
-    struct cli cli = {.output_error = &output_error};
+    struct sherd_client *client = NULL;
+    struct cli cli = {.output_error = &output_error, .client = &client};
     int code;
 
     sherd_hold_standard();

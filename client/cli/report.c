@@ -143,8 +143,7 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
         return " of 4 MiB (1 GiB with 'sherd set --file'), or than its namespace allows ('sherd ns "
                "list')";
     case SHERD_DENIED:
-        return "; name a credential with --credential or SHERD_CREDENTIAL, and see its rights with "
-               "'sherd user list'";
+        return "; 'sherd user list' shows your rights, and --credential names another key file";
     case SHERD_UNCERTAIN: return "; read the key to see";
     case SHERD_CONFLICT: return "; 'sherd explain KEY' shows its version";
     case SHERD_DAMAGED: return "; look at this machine's memory and network, and at 'sherd status'";
@@ -156,10 +155,20 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
 const char *cli_outcome_text(const struct cli *cli, struct sherd_bytes subject,
                              enum sherd_outcome outcome, char out[CLI_LINE_SIZE])
 {
-    char shown[CLI_SHOWN_SIZE];
+    bool is_refused = outcome == SHERD_DENIED || outcome == SHERD_INCOMPATIBLE;
+    const char *refusal =
+        is_refused && *cli->client != NULL ? sherd_refusal_text(*cli->client) : NULL;
+    char shown[CLI_SHOWN_SIZE], text[TEXT_SIZE];
 
-    snprintf(out, CLI_LINE_SIZE, "%s%s%s%s", cli_show(shown, subject, SUBJECT_SHOWN_MAX),
-             subject.size > 0 ? ": " : "", text_of(cli, outcome), remedy_of(cli, outcome));
+    if (refusal != NULL && outcome == SHERD_DENIED)
+        snprintf(text, sizeof(text),
+                 "access denied: %s; --credential or SHERD_CREDENTIAL names the key file", refusal);
+    else if (refusal != NULL)
+        snprintf(text, sizeof(text), "%s", refusal);
+    else
+        snprintf(text, sizeof(text), "%s%s", text_of(cli, outcome), remedy_of(cli, outcome));
+    snprintf(out, CLI_LINE_SIZE, "%s%s%s", cli_show(shown, subject, SUBJECT_SHOWN_MAX),
+             subject.size > 0 ? ": " : "", text);
     return out;
 }
 

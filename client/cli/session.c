@@ -50,6 +50,8 @@ int cli_session_open_at(const struct cli *cli, const struct cli_place *place, ui
                                 : cli_fail_errno(cli, rc);
     }
     s.deadline_ms = cli_now_ms() + s.timeout_ms;
+    s.shown = cli->client;
+    *s.shown = s.client;
     *out = s;
     return 0;
 }
@@ -70,6 +72,7 @@ const char *cli_session_credential(const struct cli_session *s)
 
 void cli_session_close(struct cli_session *s)
 {
+    if (s->shown != NULL && *s->shown == s->client) *s->shown = NULL;
     sherd_close(s->client);
     s->client = NULL;
     sherd_conf_fini(&s->conf);

@@ -10,8 +10,9 @@ struct cli_session {
     struct cli_place place;
     struct sherd_conf conf; /* zeroed unless place.has_conf */
     struct sherd_client *client;
-    uint32_t timeout_ms;  /* of the whole command, or of each part of a long one */
-    uint64_t deadline_ms; /* monotonic */
+    struct sherd_client **shown; /* where reports find the client, until it is closed */
+    uint32_t timeout_ms;         /* of the whole command, or of each part of a long one */
+    uint64_t deadline_ms;        /* monotonic */
 };
 
 /* Finds the cluster and opens a client. `timeout_ms` is used unless --timeout is given. 0, or an

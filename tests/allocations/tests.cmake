@@ -20,5 +20,6 @@ list(APPEND wrap_options -Wl,--wrap=asprintf,--wrap=getline,--wrap=open_memstrea
 add_executable(test_cli_memory
   $<TARGET_OBJECTS:sherd_cli> allocations/cli_fault.c support/alloc_fault.c)
 target_include_directories(test_cli_memory PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(test_cli_memory PRIVATE sherd_flags sherd PkgConfig::ZMQ PkgConfig::BSD
+target_link_libraries(test_cli_memory PRIVATE
+  sherd_flags sherd sherd_ecc PkgConfig::ZMQ PkgConfig::BSD PkgConfig::CZMQ PkgConfig::SODIUM
   PkgConfig::CONFUSE PkgConfig::JANSSON PkgConfig::MD Threads::Threads ${wrap_options})

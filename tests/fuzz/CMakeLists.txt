@@ -45,7 +45,8 @@ sherd_add_fuzz(conf SOURCES ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_S
 # The command line and the configuration as they ship, but for the world around them: calls of the
 # system that world_names.h names end in cli_world.c, or in fuzz_conf.c; the library is cli_cluster.c.
 set(cli ${PROJECT_SOURCE_DIR}/client/cli)
-sherd_sources(cli_sources ${cli} ${cli}/data ${cli}/admin ${cli}/local)
+sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/local
+  ${cli}/setup)
 list(APPEND cli_sources
   ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c)
 set_source_files_properties(${cli_sources} PROPERTIES
@@ -53,8 +54,9 @@ set_source_files_properties(${cli_sources} PROPERTIES
 sherd_add_fuzz(cli RUNS 1000
   SOURCES cli_cluster.c cli_world.c ${cli_sources} ${PROJECT_SOURCE_DIR}/client/api/version.c
     ${PROJECT_SOURCE_DIR}/client/value/attributes.c
-  LINKS sherd_coord PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::JANSSON PkgConfig::MD
-    Threads::Threads)
+    ${PROJECT_SOURCE_DIR}/client/access/roster.c ${PROJECT_SOURCE_DIR}/client/access/user.c
+  LINKS sherd_coord PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
+    PkgConfig::MD PkgConfig::SODIUM Threads::Threads)
 target_include_directories(fuzz_cli PRIVATE ${PROJECT_SOURCE_DIR}/client/include)
 target_compile_definitions(fuzz_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 set_property(SOURCE ${cli}/main.c APPEND PROPERTY

@@ -20,7 +20,8 @@ struct sherd_client {
 int sherd_open(const struct sherd_options *options, struct sherd_client **out, char *error,
                size_t error_size)
 {
-    SHERD_ASSERT(options->conf != NULL && options->timeout_ms > 0);
+    SHERD_ASSERT(options->conf != NULL || options->seeds != NULL || options->credential != NULL);
+    SHERD_ASSERT(options->timeout_ms > 0);
     queued = 0;
     if (cli_world_has(CLI_WORLD_NO_CLIENT)) {
         snprintf(error, error_size, "%s", cli_world_byte() & 1 ? "no client" : "");
@@ -32,6 +33,12 @@ int sherd_open(const struct sherd_options *options, struct sherd_client **out, c
 }
 
 void sherd_close(struct sherd_client *c) { free(c); }
+
+const char *sherd_refusal_text(const struct sherd_client *c)
+{
+    SHERD_ASSERT(c != NULL);
+    return cli_world_byte() & 1 ? "the server refuses this key" : NULL;
+}
 
 void sherd_value_fini(struct sherd_value *v)
 {

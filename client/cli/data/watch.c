@@ -106,6 +106,9 @@ static int report_end(const struct cli *cli, enum sherd_watch_cause cause)
 {
     if (cause == SHERD_WATCH_DROPPED)
         return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, SHERD_NO_NAMESPACE);
+    if (cause == SHERD_WATCH_DENIED || cause == SHERD_WATCH_INCOMPATIBLE)
+        return cli_fail_outcome(cli, (struct sherd_bytes){"", 0},
+                                cause == SHERD_WATCH_DENIED ? SHERD_DENIED : SHERD_INCOMPATIBLE);
     return cli_fail(cli, CLI_ENVIRONMENT,
                     "%s: what was printed may no longer be true; start a new watch with --existing",
                     cause == SHERD_WATCH_REPLACED
