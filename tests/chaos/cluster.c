@@ -8,13 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "coord/base/limits.h"
 #include "tests/chaos/events.h"
+#include "tests/chaos/setup.h"
 #include "tests/support/folder.h"
 
-#define STATE  "state"  /* the servers' state_dir, in our folder */
-#define KEEPER "keeper" /* keeper_dir */
+#define KEEPER CHAOS_STATE "/keeper" /* keeper_dir */
 
 enum {
     PATH_SIZE = PROCESS_ROOT_SIZE + 64,
@@ -43,30 +45,51 @@ static void path_of(const char *name, unsigned number, char out[PATH_SIZE])
     snprintf(out, PATH_SIZE, "%s/%s%u", process_root(), name, number);
 }
 
+static void store_of(const struct chaos *c, unsigned node, char out[PATH_SIZE])
+{
+    if (c->has_keys)
+        snprintf(out, PATH_SIZE, "%s/" CHAOS_STATE "/node-%u/store-%u", process_root(), node, node);
+    else
+        path_of(CHAOS_STATE "/store-", node, out);
+}
+
+static void list_seeds(struct chaos *c)
+{
+    char address[NET_ADDRESS_SIZE];
+    size_t size = 0;
+
+    for (unsigned i = 0; i < c->nodes; i++) {
+        net_address(i, address);
+        size += (size_t)snprintf(c->seeds + size, sizeof(c->seeds) - size, "%stcp://%s:%u",
+                                 i > 0 ? "," : "", address, NET_PORT);
+    }
+}
+
+/* Without keys, one file serves all servers and clients. */
 static void write_conf(struct chaos *c)
 {
-    char path[PATH_SIZE], address[NET_ADDRESS_SIZE];
-    size_t size = 0;
+    char *path = c->conf, address[NET_ADDRESS_SIZE], state[PATH_SIZE];
     FILE *file;
 
-    snprintf(path, sizeof(path), "%s/chaos.conf", process_root());
+    snprintf(state, sizeof(state), "%s/" CHAOS_STATE, process_root());
+    if (mkdir(state, 0700) != 0) test_fail("%s: %s", state, strerror(errno));
+    snprintf(path, sizeof(c->conf), "%s/chaos.conf", process_root());
     file = fopen(path, "we");
     if (file == NULL) test_fail("%s: %s", path, strerror(errno));
     net_address(0, address);
     fprintf(file,
             "cluster = \"chaos\"\ncode = \"%u+%u\"\nkeeper = \"tcp://%s:%u\"\n"
-            "partitions = %u\nvacate_after_ms = %u\nmax_memory = \"256MiB\"\n",
+            "partitions = %u\nvacate_after_ms = %u\nmax_memory = \"256MiB\"\n"
+            "security = \"none\"\n",
             c->k, c->m, address, NET_KEEPER_PORT, c->partitions, c->vacate_after_ms);
     if (c->durable)
-        fprintf(file, "store = \"lmdb\"\nsync = \"always\"\nstate_dir = \"%s/" STATE "\"\n",
-                process_root());
+        fprintf(file, "store = \"lmdb\"\nsync = \"always\"\nstate_dir = \"%s\"\n", state);
     else
         fputs("store = \"memory\"\n", file);
     for (unsigned i = 0; i < c->nodes; i++) {
         net_address(i, address);
         fprintf(file, "node %u { endpoint = \"tcp://%s:%u\" }\n", i, address, NET_PORT);
-        size += (size_t)snprintf(c->seeds + size, sizeof(c->seeds) - size, "%stcp://%s:%u",
-                                 i > 0 ? "," : "", address, NET_PORT);
+        memcpy(c->node_confs[i], c->conf, sizeof(c->conf));
     }
     if (fclose(file) != 0) test_fail("%s: %s", path, strerror(errno));
 }
@@ -95,7 +118,13 @@ void chaos_make(struct chaos *c)
     c->hosts = c->nodes + CHAOS_WORKERS;
     c->vacate_after_ms = 6000 + test_below(&random, 4000);
     c->partitions = partitions[test_below(&random, LEN(partitions))];
-    write_conf(c);
+    list_seeds(c);
+    if (c->has_keys) {
+        c->partitions = SHERD_DEFAULT_PARTITIONS;
+        setup_with_keys(c);
+    } else {
+        write_conf(c);
+    }
     snprintf(path, sizeof(path), "%s/control", process_root());
     c->control = worker_control_map(path, true);
     if (c->control == NULL) test_fail("%s: %s", path, strerror(errno));
@@ -120,13 +149,16 @@ static const char *name_of(const struct chaos *c, unsigned host, char out[48])
 static void start(struct chaos *c, unsigned host, const char *const *argv, const char *die_at)
 {
     char name[48], path[PATH_SIZE], clock[PATH_SIZE + 32], step[64];
-    const char *more[] = {clock, die_at != NULL ? step : NULL, NULL};
+    char credential[CHAOS_PATH_SIZE + 32];
+    const char *more[] = {clock, credential, die_at != NULL ? step : NULL, NULL};
     struct chaos_process *p = &c->processes[host];
 
     TEST_CHECK(p->pid == 0);
     path_of("clock-", host, path);
     snprintf(clock, sizeof(clock), "SHERD_CLOCK_FILE=%s", path);
     if (die_at != NULL) snprintf(step, sizeof(step), "SHERD_DIE_AT=%s", die_at);
+    snprintf(credential, sizeof(credential), "SHERD_CREDENTIAL=%s",
+             host < c->nodes ? "" : c->worker_credential);
     p->starts++;
     p->stopped = false;
     p->dies_by_itself = die_at != NULL;
@@ -135,18 +167,21 @@ static void start(struct chaos *c, unsigned host, const char *const *argv, const
 
 void chaos_start_node(struct chaos *c, unsigned node)
 {
-    char conf[PATH_SIZE], keeper[PATH_SIZE], number[16];
-    const char *argv[] = {SHERD_SERVER, "--config", conf, "--self", number, NULL, NULL, NULL, NULL};
+    char keeper[PATH_SIZE], number[16];
+    const char *argv[9] = {SHERD_SERVER, "--config", c->node_confs[node]}, **more = argv + 3;
 
-    snprintf(conf, sizeof(conf), "%s/chaos.conf", process_root());
     snprintf(keeper, sizeof(keeper), "%s/" KEEPER, process_root());
     snprintf(number, sizeof(number), "%u", node);
-    if (node == 0) {
-        argv[5] = "--keeper-dir";
-        argv[6] = keeper;
-        if (c->processes[0].starts == 0) argv[7] = "--init";
-        if (c->keepers_lost > 0) argv[7] = "--keeper-lost";
+    if (!c->has_keys) {
+        *more++ = "--self";
+        *more++ = number;
     }
+    if (node == 0 && !c->has_keys) {
+        *more++ = "--keeper-dir";
+        *more++ = keeper;
+    }
+    if (node == 0 && c->processes[0].starts == 0) *more = "--init";
+    if (node == 0 && c->keepers_lost > 0) *more = "--keeper-lost";
     start(c, node, argv, NULL);
 }
 
@@ -207,7 +242,7 @@ void chaos_wipe(struct chaos *c, unsigned node)
     char path[PATH_SIZE];
 
     TEST_CHECK(c->processes[node].pid == 0);
-    path_of(STATE "/store-", node, path);
+    store_of(c, node, path);
     remove_folder(path);
 }
 
@@ -227,7 +262,7 @@ void chaos_expect_intact(const struct chaos *c)
     char path[PATH_SIZE];
 
     for (unsigned i = 0; i < c->nodes; i++) {
-        path_of(STATE "/store-", i, path);
+        store_of(c, i, path);
         strncat(path, ".damaged", sizeof(path) - strlen(path) - 1);
         if (access(path, F_OK) == 0) test_fail("%s: the server found its store damaged", path);
     }

@@ -1,5 +1,5 @@
 /* cluster.h - the processes of a chaos test: servers and clients, each in a namespace of its
- * own, started by us from one file; and one that watches whether the cluster is whole.
+ * own, started by us; and one that watches whether the cluster is whole.
  *
  * Main thread, but for what is said to be atomic. Whoever ends without having been told to fails
  * the test (chaos_check). */
@@ -11,6 +11,9 @@
 #include "tests/cluster/harness/cluster.h"
 
 enum { CHAOS_WORKERS = 3, CHAOS_SEEDS_SIZE = 40 * NET_HOSTS_MAX, CHAOS_ASK_MS = 1000 };
+enum { CHAOS_PATH_SIZE = 256 };
+
+#define CHAOS_STATE "state" /* in our folder: what servers and the keeper have on disk */
 
 struct chaos_process {
     pid_t pid; /* 0: none */
@@ -22,6 +25,9 @@ struct chaos_process {
 struct chaos {
     uint64_t seed, began_us;
     bool durable; /* servers keep their state on disk */
+    bool has_keys;
+    char conf[CHAOS_PATH_SIZE], node_confs[NET_HOSTS_MAX][CHAOS_PATH_SIZE];
+    char worker_credential[CHAOS_PATH_SIZE]; /* "": none */
     unsigned k, m, nodes, hosts;
     unsigned vacate_after_ms, partitions;
     struct net net;

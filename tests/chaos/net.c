@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +13,7 @@
 #include "tests/cluster/harness/process.h"
 #include "tests/cluster/harness/report.h"
 
-enum { SCRIPT_SIZE = 2048, OPERATOR = 254, URGENT = -15 };
+enum { SCRIPT_SIZE = 2048, OPERATOR = 254, URGENT = -15, CAPTURE_END_MS = 10000 };
 
 void net_address(unsigned host, char out[NET_ADDRESS_SIZE])
 {
@@ -154,6 +155,36 @@ void net_make(struct net *n, unsigned hosts, unsigned nodes)
     make_outer(n);
     for (unsigned i = 0; i < hosts; i++)
         make_host(n, i);
+}
+
+/* ---- Capture ---- */
+
+pid_t net_capture_start(const char *path)
+{
+    /* It writes through a link in the test's folder, so that the watchman knows it. */
+    static const char command[] = "exec tcpdump -Z root -B 65536 -i bridge0 -w \"$0\" tcp";
+    char link[PROCESS_ROOT_SIZE + 16], script[SCRIPT_SIZE];
+    const char *argv[] = {"/bin/sh", "-c", command, link, NULL};
+    char *whole;
+    pid_t pid;
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+    snprintf(link, sizeof(link), "%s/traffic.pcap", process_root());
+    whole = fd >= 0 && close(fd) == 0 ? realpath(path, NULL) : NULL;
+    if (whole == NULL || symlink(whole, link) != 0) test_fail("%s: %s", path, strerror(errno));
+    free(whole);
+    pid = process_start("tcpdump", argv, NULL);
+    snprintf(script, sizeof(script),
+             "until grep -qs 'listening on' %s/tcpdump.err; do kill -0 %ld; sleep 0.05; done",
+             process_root(), (long)pid);
+    must_run(script);
+    return pid;
+}
+
+void net_capture_stop(pid_t capture)
+{
+    kill(capture, SIGTERM);
+    if (process_wait(capture, CAPTURE_END_MS) != 0) test_fail("tcpdump has failed");
 }
 
 /* ---- Cuts ---- */

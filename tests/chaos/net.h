@@ -50,6 +50,10 @@ void net_go_first(void);
 pid_t net_start(const struct net *n, unsigned host, const char *name, const char *const *argv,
                 const char *const *more);
 
+/* Lets tcpdump write all that crosses the bridge to a file. The start returns once it listens. */
+pid_t net_capture_start(const char *path);
+void net_capture_stop(pid_t capture);
+
 /* Counted: what is cut twice must be mended twice. net_apply() makes it so. */
 void net_cut(struct net *n, uint32_t from, uint32_t to); /* every pair of these sets of hosts */
 void net_mend(struct net *n, uint32_t from, uint32_t to);

@@ -4,6 +4,8 @@
  *   --minutes N   how long faults go on (0.2)     --code K+M, --nodes N   4+2, 6
  *   --seed N      everything that is drawn (1)    --store memory|lmdb     memory
  *   --tellers N   threads of each of the three clients that work in transactions (1)
+ *   --security none|keys   with keys, `sherd cluster init` sets the cluster up (none)
+ *   --capture FILE         tcpdump writes all traffic between the hosts to FILE
  *
  * Then everything is mended, and within a minute the cluster must be healthy, every key readable,
  * nothing undecided, and on each node one shard of each value and no other. Exit code 0; 1, and a
@@ -20,6 +22,7 @@
 #include "tests/chaos/events.h"
 #include "tests/chaos/faults.h"
 #include "tests/chaos/history.h"
+#include "tests/chaos/setup.h"
 #include "tests/cluster/harness/bank.h"
 #include "tests/cluster/harness/watcher.h"
 
@@ -40,7 +43,8 @@ static struct chaos chaos;
 static struct faults faults;
 static double minutes = 0.2;
 static unsigned tellers = 1;
-static struct watcher *watcher; /* of all keys of `default` */
+static struct watcher *watcher;  /* of all keys of `default` */
+static const char *capture_path; /* NULL: none */
 static bool passed;
 
 /* ---- Options ---- */
@@ -49,7 +53,7 @@ static void usage(int code)
 {
     fprintf(code == 0 ? stdout : stderr,
             "usage: tests/chaos/run.sh [--minutes N] [--seed N] [--code K+M] [--nodes N] "
-            "[--store memory|lmdb] [--tellers N]\n");
+            "[--store memory|lmdb] [--tellers N] [--security none|keys] [--capture FILE]\n");
     exit(code);
 }
 
@@ -85,6 +89,12 @@ static bool parse_store(const char *text)
     return chaos.durable || strcmp(text, "memory") == 0;
 }
 
+static bool parse_security(const char *text)
+{
+    chaos.has_keys = strcmp(text, "keys") == 0;
+    return chaos.has_keys || strcmp(text, "none") == 0;
+}
+
 static bool parse_option(const char *name, const char *value)
 {
     uint64_t number = 0;
@@ -94,6 +104,8 @@ static bool parse_option(const char *name, const char *value)
     if (strcmp(name, "--seed") == 0) return parse_number(value, &chaos.seed);
     if (strcmp(name, "--code") == 0) return parse_code(value);
     if (strcmp(name, "--store") == 0) return parse_store(value);
+    if (strcmp(name, "--security") == 0) return parse_security(value);
+    if (strcmp(name, "--capture") == 0) return *(capture_path = value) != '\0';
     is_number = parse_number(value, &number);
     if (strcmp(name, "--tellers") == 0) {
         tellers = (unsigned)number;
@@ -134,8 +146,10 @@ static void keep_folder(void)
     else
         printf("logs and history are lost: %s: %s\n", place, strerror(errno));
     printf(
-        "again: tests/chaos/run.sh --minutes %g --seed %llu --code %u+%u --store %s --tellers %u\n",
-        minutes, (unsigned long long)chaos.seed, chaos.k, chaos.m, store_name(), tellers);
+        "again: tests/chaos/run.sh --minutes %g --seed %llu --code %u+%u --store %s --tellers %u "
+        "--security %s\n",
+        minutes, (unsigned long long)chaos.seed, chaos.k, chaos.m, store_name(), tellers,
+        chaos.has_keys ? "keys" : "none");
     fflush(stdout);
 }
 
@@ -146,13 +160,12 @@ static void make_namespace(void)
     struct sherd_ns ns = {
         .name = EVENTS_NAMESPACE, .k = (uint8_t)chaos.k, .m = (uint8_t)chaos.m, .compress = true};
     struct sherd_ns cache = {.name = CACHE_NAMESPACE, .k = ns.k, .m = ns.m, .kind = SHERD_NS_CACHE};
-    char path[PROCESS_ROOT_SIZE + 32], error[256] = "";
-    struct sherd_options options = {.conf = path, .timeout_ms = START_MS};
+    char error[256] = "";
+    struct sherd_options options = {.conf = chaos.conf, .timeout_ms = START_MS};
     enum sherd_outcome outcome = SHERD_OK;
     struct sherd_client *client = NULL;
     struct sherd_cluster_info info;
 
-    snprintf(path, sizeof(path), "%s/chaos.conf", process_root());
     if (sherd_open(&options, &client, error, sizeof(error)) < 0) test_fail("%s", error);
     if (sherd_ns_create(client, &ns, &outcome) < 0 || outcome != SHERD_OK)
         test_fail("no second namespace: %s", sherd_outcome_name(outcome));
@@ -187,6 +200,7 @@ static void start_all(void)
     watcher = watcher_begin(cluster_client(&cluster, START_MS), "");
     sherd_close(cluster.client);
     make_namespace();
+    if (chaos.has_keys) setup_writer(&chaos);
     chaos_say(&chaos, "%u nodes, code %u+%u, %u partitions, vacated after %u ms; healthy in %.1f s",
               chaos.nodes, chaos.k, chaos.m, chaos.partitions, chaos.vacate_after_ms,
               (double)ms / 1000);
@@ -334,6 +348,7 @@ static void judge(uint64_t from_us, uint64_t to_us)
 int main(int argc, char **argv)
 {
     uint64_t from_us, to_us;
+    pid_t capture = 0;
 
     if (argc > 1 && strcmp(argv[1], "--worker") == 0) return worker_main(argc - 2, argv + 2);
     setvbuf(stdout, NULL, _IOLBF, 0);
@@ -346,11 +361,13 @@ int main(int argc, char **argv)
     chaos_make(&chaos);
     atexit(keep_folder);
     faults_init(&faults, &chaos);
+    if (capture_path != NULL) capture = net_capture_start(capture_path);
     start_all();
     from_us = test_now_us();
     to_us = from_us + (uint64_t)(minutes * 60e6);
     run_faults(to_us);
     end_all();
+    if (capture != 0) net_capture_stop(capture);
     judge(from_us, to_us);
     passed = true;
     test_say("chaos: passed in %.1f s", (double)(test_now_us() - chaos.began_us) / 1e6);
