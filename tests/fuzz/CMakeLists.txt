@@ -55,7 +55,7 @@ sherd_add_fuzz(cli RUNS 1000
   SOURCES cli_cluster.c cli_world.c ${cli_sources} ${PROJECT_SOURCE_DIR}/client/api/version.c
     ${PROJECT_SOURCE_DIR}/client/value/attributes.c
     ${PROJECT_SOURCE_DIR}/client/access/roster.c ${PROJECT_SOURCE_DIR}/client/access/user.c
-  LINKS sherd_coord PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
+  LINKS sherd_coord sherd_ecc PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
     PkgConfig::MD PkgConfig::SODIUM Threads::Threads)
 target_include_directories(fuzz_cli PRIVATE ${PROJECT_SOURCE_DIR}/client/include)
 target_compile_definitions(fuzz_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
