@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "client/base/loopback.h"
 #include "client/cli/place.h"
 
 enum { CONNECT_MS = 100 };
@@ -71,19 +72,15 @@ const char *cli_probe_host(const char *endpoint, char out[CLI_HOST_SIZE])
 
 bool cli_probe_is_loopback(const char *endpoint)
 {
-    struct addrinfo hints = {.ai_family = AF_INET}, *found = NULL;
     char host[CLI_HOST_SIZE];
-    struct in6_addr six;
-    struct sockaddr_in four;
+    bool is_ipv6 = cli_probe_host(endpoint, host)[0] == '[', is_loopback;
+    struct addrinfo hints = {.ai_family = is_ipv6 ? AF_INET6 : AF_INET}, *found = NULL;
 
-    if (cli_probe_host(endpoint, host)[0] == '[') {
-        host[strcspn(host, "]")] = '\0';
-        return inet_pton(AF_INET6, host + 1, &six) == 1 && IN6_IS_ADDR_LOOPBACK(&six);
-    }
-    if (getaddrinfo(host, NULL, &hints, &found) != 0) return false;
-    memcpy(&four, found->ai_addr, sizeof(four));
+    host[strcspn(host, "]")] = '\0';
+    if (getaddrinfo(is_ipv6 ? host + 1 : host, NULL, &hints, &found) != 0) return false;
+    is_loopback = sherd_is_loopback(found->ai_addr);
     freeaddrinfo(found);
-    return ntohl(four.sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+    return is_loopback;
 }
 
 struct sockaddr_in cli_probe_address(unsigned port)

@@ -41,6 +41,17 @@ int cli_secrets_make(struct cli_secrets *out)
     return cli_secret_text_make(out->password);
 }
 
+void cli_secrets_apply(const struct cli_secrets *secrets, struct sherd_user *user)
+{
+    struct sherd_bytes password = {secrets->password, strlen(secrets->password)};
+
+    memset(user->public_key, 0, sizeof(user->public_key));
+    memset(user->password_hash, 0, sizeof(user->password_hash));
+    if (user->prefix[0] == '\0')
+        memcpy(user->public_key, secrets->public_key, sizeof(user->public_key));
+    if (password.size > 0) sherd_password_hash(password, user->password_hash);
+}
+
 void cli_secrets_wipe(struct cli_secrets *secrets) { sodium_memzero(secrets, sizeof(*secrets)); }
 
 static int sync_folder_of(const char *path)

@@ -6,8 +6,6 @@
 #ifndef SHERD_CLIENT_CLI_ACCESS_KEYFILE_H
 #define SHERD_CLIENT_CLI_ACCESS_KEYFILE_H
 
-#include <string.h>
-
 #include "client/base/keys.h"
 
 enum { CLI_SECRET_TEXT_SIZE = 44 }; /* 32 bytes in base64url, with the closing zero */
@@ -21,16 +19,7 @@ struct cli_secrets {
 int cli_secrets_make(struct cli_secrets *out);
 
 /* Sets the record's password hash, and its public key unless it has a prefix. */
-static inline void cli_secrets_apply(const struct cli_secrets *secrets, struct sherd_user *user)
-{
-    struct sherd_bytes password = {secrets->password, strlen(secrets->password)};
-
-    memset(user->public_key, 0, sizeof(user->public_key));
-    memset(user->password_hash, 0, sizeof(user->password_hash));
-    if (user->prefix[0] == '\0')
-        memcpy(user->public_key, secrets->public_key, sizeof(user->public_key));
-    if (password.size > 0) sherd_password_hash(password, user->password_hash);
-}
+void cli_secrets_apply(const struct cli_secrets *secrets, struct sherd_user *user);
 
 void cli_secrets_wipe(struct cli_secrets *secrets);
 

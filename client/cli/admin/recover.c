@@ -66,6 +66,8 @@ static int ask(const struct cli *cli, struct cli_session *s, struct watch *w)
     int rc = sherd_node_recover(s->client, w->node, &outcome);
 
     if (rc != 0) return cli_fail_errno(cli, rc);
+    if (outcome == SHERD_DENIED || outcome == SHERD_INCOMPATIBLE)
+        return cli_fail_outcome(cli, (struct sherd_bytes){"", 0}, outcome);
     cli_node_read(s, w->node, &node);
     if (outcome != SHERD_OK || node.stats == NULL || !has_map) {
         const char *why = outcome == SHERD_OK && node.stats != NULL
