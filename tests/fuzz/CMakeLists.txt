@@ -48,6 +48,7 @@ set(cli ${PROJECT_SOURCE_DIR}/client/cli)
 sherd_sources(cli_sources ${cli} ${cli}/access ${cli}/data ${cli}/admin ${cli}/local
   ${cli}/setup)
 list(APPEND cli_sources
+  ${PROJECT_SOURCE_DIR}/client/access/credential.c
   ${PROJECT_SOURCE_DIR}/client/base/conf.c ${PROJECT_SOURCE_DIR}/client/base/conf_values.c)
 set_source_files_properties(${cli_sources} PROPERTIES
   COMPILE_OPTIONS "-include;${CMAKE_CURRENT_SOURCE_DIR}/world_names.h")
@@ -56,7 +57,7 @@ sherd_add_fuzz(cli RUNS 1000
     ${PROJECT_SOURCE_DIR}/client/value/attributes.c
     ${PROJECT_SOURCE_DIR}/client/access/roster.c ${PROJECT_SOURCE_DIR}/client/access/user.c
   LINKS sherd_coord sherd_ecc PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
-    PkgConfig::MD PkgConfig::SODIUM Threads::Threads)
+    PkgConfig::MD PkgConfig::SODIUM PkgConfig::ZMQ Threads::Threads)
 target_include_directories(fuzz_cli PRIVATE ${PROJECT_SOURCE_DIR}/client/include)
 target_compile_definitions(fuzz_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSION}")
 set_property(SOURCE ${cli}/main.c APPEND PROPERTY

@@ -1,6 +1,7 @@
 /* cli_cluster.c - the library's functions that client/cli uses, answered by the script. */
 #include <errno.h>
 #include <sherd/async.h>
+#include <sherd/users.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -431,5 +432,37 @@ int sherd_cluster_describe(struct sherd_client *c, enum sherd_outcome *outcome,
     out->learning = cli_world_byte() % 3;
     out->lost = cli_world_byte() % 3;
     out->unclean = cli_world_byte() % 3;
+    return 0;
+}
+
+int sherd_user_list_update(struct sherd_client *c, struct sherd_user_list *list,
+                           enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL);
+    *outcome = cli_world_outcome();
+    if (*outcome != SHERD_OK || list->users != NULL) return 0;
+    *list = (struct sherd_user_list){malloc(sizeof(*list->users)), 1, 1};
+    SHERD_ASSERT(list->users != NULL);
+    list->users[0] =
+        (struct sherd_user){.name = "a",
+                            .role = (enum sherd_role)(cli_world_byte() % (SHERD_ROLE_NODE + 1)),
+                            .changed_ms = 1};
+    return 0;
+}
+
+int sherd_user_store(struct sherd_client *c, struct sherd_user *user, enum sherd_outcome *outcome)
+{
+    SHERD_ASSERT(c != NULL && sherd_user_fault(user) == NULL);
+    *outcome = cli_world_outcome();
+    user->changed_ms++;
+    return 0;
+}
+
+int sherd_user_await(struct sherd_client *c, const struct sherd_user *user, uint32_t timeout_ms,
+                     bool *is_behind, size_t count)
+{
+    SHERD_ASSERT(c != NULL && user != NULL && timeout_ms > 0);
+    for (size_t i = 0; i < count; i++)
+        is_behind[i] = cli_world_byte() & 1;
     return 0;
 }
