@@ -206,6 +206,20 @@ bool gateway_users_is_refreshed(struct gateway *gateway, uint64_t ticket)
 
 /* Life cycle */
 
+/* Without one, the cluster has no keys and shows all users to everybody. */
+static bool has_credential(const struct sherd_options *options)
+{
+    char error[ERROR_SIZE];
+    struct sherd_conf conf;
+
+    if (options->credential || !options->conf) return options->credential != NULL;
+    if (sherd_conf_load(options->conf, &conf, error, sizeof(error)) < 0) return true;
+
+    bool names_one = conf.credential[0] != '\0';
+    sherd_conf_fini(&conf);
+    return names_one;
+}
+
 static void free_users(struct gateway_users *users)
 {
     release(pthread_getspecific(users->seen));
@@ -232,7 +246,7 @@ int gateway_users_start(struct gateway *gateway, struct gateway_users **out)
     }
     pthread_mutex_init(&users->lock, NULL);
     pthread_cond_init(&users->wake, NULL);
-    users->has_credential = options.credential != NULL;
+    users->has_credential = has_credential(&options);
     options.ns = NULL; /* the gateway's namespace need not exist */
     options.timeout_ms = POLL_TIMEOUT_MS;
 
