@@ -203,7 +203,8 @@ class MemcachedAccess(unittest.TestCase):
         self.assertNotIn(b"secret", read("wrong"))
 
     def test_limits_before_the_sign_in(self):
-        for data, limit in (b"set a 0 0 99999\r\n" + bytes(5000), b"4 KiB"), (b"mn\r\n" * 99, b"64"):
+        large = b"set a 0 0 99999\r\n" + bytes(5000)
+        for data, limit in (large, b"4 KiB"), (b"mn\r\n" * 99, b"64"):
             connection = self.connect()
             connection.socket.sendall(data)
             self.assertIn(b"the limit is " + limit, connection.input.readlines()[-1])

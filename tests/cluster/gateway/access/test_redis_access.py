@@ -41,8 +41,8 @@ def with_keys(words, foreign_at=None):
 
 def refusal(reply):
     """NOAUTH or NOPERM, if the reply is such an error."""
-    codes = [code for code in ("NOAUTH", "NOPERM") if reply.kind == "-" and code in str(reply.value)]
-    return codes[0] if codes else None
+    error = str(reply.value) if reply.kind == "-" else ""
+    return next((code for code in ("NOAUTH", "NOPERM") if code in error), None)
 
 
 class RedisAccess(unittest.TestCase):
