@@ -4,7 +4,7 @@ sherd_add_test(unit sessions LINKS sherd_server_core)
 sherd_add_test(unit node_state LINKS sherd_server_core)
 sherd_add_test(unit service SOURCES unit/server/service/last_store.c
   LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_store_memory_open LABELS tsan)
-foreach(name IN ITEMS upkeep pressure pages unread expired busy reserve expect skew)
+foreach(name IN ITEMS upkeep pressure pages unread expired busy reserve expect skew hidden)
   sherd_add_test(unit ${name} SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core)
 endforeach()
 sherd_add_test(unit scrub SOURCES ${upkeep}

@@ -1,0 +1,92 @@
+#include "tests/cluster/security/native/caller.h"
+
+#include <bsd/stdlib.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "client/net/curve.h"
+
+enum { WAIT_MS = 20000, REQUEST_ID = 1, PING_ID = 2 };
+
+static void *open_socket(void *zmq_context, int type)
+{
+    const int linger_ms = 0, wait_ms = WAIT_MS;
+    void *socket = zmq_socket(zmq_context, type);
+
+    assert_non_null(socket);
+    assert_int_equal(zmq_setsockopt(socket, ZMQ_LINGER, &linger_ms, sizeof(linger_ms)), 0);
+    assert_int_equal(zmq_setsockopt(socket, ZMQ_RCVTIMEO, &wait_ms, sizeof(wait_ms)), 0);
+    return socket;
+}
+
+void caller_open(struct caller *c, void *zmq_context, const char *endpoint,
+                 const struct sherd_keys *keys)
+{
+    const int events = ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED;
+    char name[64];
+
+    *c = (struct caller){
+        .socket = open_socket(zmq_context, ZMQ_DEALER),
+        .monitor = open_socket(zmq_context, ZMQ_PAIR),
+        .envelope = {.type = SHERD_REQUESTS, .count = 2}
+    };
+    arc4random_buf(&c->envelope.session, sizeof(c->envelope.session));
+    zmq_msg_init(&c->frame);
+    snprintf(name, sizeof(name), "inproc://monitor-%llu", (unsigned long long)c->envelope.session);
+    assert_int_equal(zmq_socket_monitor(c->socket, name, events), 0);
+    assert_int_equal(zmq_connect(c->monitor, name), 0);
+    assert_int_equal(sherd_curve_set_client(c->socket, keys), 0);
+    assert_int_equal(zmq_connect(c->socket, endpoint), 0);
+}
+
+void caller_close(struct caller *c)
+{
+    zmq_msg_close(&c->frame);
+    zmq_socket_monitor(c->socket, NULL, 0);
+    zmq_close(c->socket);
+    zmq_close(c->monitor);
+}
+
+bool caller_is_admitted(struct caller *c)
+{
+    uint16_t event = 0;
+
+    assert_true(zmq_recv(c->monitor, &event, sizeof(event), 0) >= (int)sizeof(event));
+    return event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+}
+
+void caller_send(struct caller *c, struct sherd_request r)
+{
+    const struct sherd_request ping = {.id = PING_ID, .kind = SHERD_PING};
+    uint8_t bytes[4096];
+    struct sherd_writer_buffer out = {bytes, 0, sizeof(bytes)};
+
+    r.id = REQUEST_ID;
+    c->envelope.number++;
+    assert_int_equal(sherd_wire_put_envelope(&out, &c->envelope), 0);
+    assert_int_equal(sherd_wire_put_request(&out, &r), 0);
+    assert_int_equal(sherd_wire_put_request(&out, &ping), 0);
+    (void)zmq_send(c->socket, bytes, out.size, ZMQ_DONTWAIT); /* a refused socket takes nothing */
+}
+
+struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)
+{
+    struct sherd_wire_reader in;
+    struct sherd_answer a = {0};
+    struct sherd_bytes frame;
+
+    caller_send(c, r);
+    do { /* a grant of credit has no answers */
+        assert_true(zmq_msg_recv(&c->frame, c->socket, 0) > 0);
+        frame = (struct sherd_bytes){zmq_msg_data(&c->frame), zmq_msg_size(&c->frame)};
+        assert_int_equal(sherd_wire_open(&in, &frame, 1, &c->answered), 0);
+    } while (c->answered.count == 0);
+    c->envelope.incarnation = c->answered.incarnation;
+    assert_int_equal(sherd_wire_next_answer(&in, &a), 0);
+    if (a.id != REQUEST_ID) a.kind = 0;
+    return a;
+}
