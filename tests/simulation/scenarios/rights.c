@@ -65,7 +65,7 @@ bool sim_rights_allow(const struct sim_node *n, uint8_t from, const struct sherd
     if (role == SIM_ROLE_REVOKED || r->kind == SHERD_INSERT) return false;
     if (role == SIM_ROLE_FULL_WRITER) return true;
     if (sherd_decision_parse(r->key, &id) && id.client != c->client[client].client)
-        return reads && !(r->flags & SHERD_WITH_SHARD);
+        return r->kind == SHERD_READ && !(r->flags & SHERD_WITH_SHARD);
     if (role == SIM_ROLE_PARTIAL_WRITER && key == 1 && key < c->keys) return false;
     return reads || role != SIM_ROLE_READER;
 }
