@@ -30,7 +30,7 @@ enum {
     LAST_CALL_US = 2 * SIM_SECOND,
     SCAN_US = 7 * SIM_SECOND, /* and the map that follows it */
     FEW_US = 20 * SIM_SECOND,
-    LIMITED_CALL_US = 1500 * SIM_MS,
+    LIMITED_CALL_US = 1200 * SIM_MS,
     SLOW_US = 600 * SIM_MS,
     BUSY_US = 5 * SIM_MS, /* mean wait after a client that was busy */
 };
@@ -488,9 +488,10 @@ static void read_interrupted_write(struct sim_cluster *c, const struct sherd_par
     struct sherd_quorum quorum = sherd_partition_quorum(p);
 
     for (uint8_t slot = 0; slot <= quorum.n - quorum.q; slot++)
-        sim_network_cut(c, SIM_CLIENT, (uint8_t)p->node[slot], slot == 0 ? 2 * SIM_SECOND : 1);
+        sim_network_cut(c, SIM_CLIENT, (uint8_t)p->node[slot],
+                        slot == 0 ? 2 * SIM_SECOND : LOOK_US);
     interrupt_write(c, 0);
-    run_for(c, LOOK_US);
+    run_for(c, 2 * LOOK_US);
     sim_rights_give_first(c, SIM_ROLE_READER);
     expect_call(c, HISTORY_GET, SHERD_OK);
     run_for(c, 2 * SIM_SECOND);
