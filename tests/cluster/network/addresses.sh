@@ -36,7 +36,7 @@ expect 0 sherd get fruit
 prints cherry
 
 refuses() { # HOST TEXT: the last line of the log, which `cluster start` shows, has it
-    printf 'store = memory\ncode = "1+0"\nnode 0 { endpoint = "tcp://%s:%d" }\n' \
+    printf 'store = memory\nsecurity = none\ncode = "1+0"\nnode 0 { endpoint = "tcp://%s:%d" }\n' \
         "$1" $((base_port + 2)) >"$work/one.conf"
     expect 6 timeout 60 "$SHERD_SERVER" --config "$work/one.conf" --self 0
     tail -n 1 "$err" | grep -qF -- "$2" || fail "the log does not end with '$2'"

@@ -1,0 +1,1 @@
+sherd_add_test(unit zap LABELS tsan LINKS sherd_server_core)
