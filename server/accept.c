@@ -1,3 +1,6 @@
+/* It would make glibc define recv() inline, and clang would then not export ours. */
+#undef _FORTIFY_SOURCE
+
 #include "server/accept.h"
 
 #include <errno.h>

@@ -54,33 +54,35 @@ static void follow_users(struct sherd_zap *zap)
     start_zauth(zap);
 }
 
-/* Returns false once the server's context has ended. */
-static bool pass_request(struct sherd_zap *zap)
+/* Returns 0 or a negative errno, which is -ETERM once the server's context has ended. */
+static int pass_request(struct sherd_zap *zap)
 {
     zmsg_t *message = zmsg_recv(zap->handler);
-    bool is_passed;
+    int error;
 
-    if (!message) return errno == EINTR;
+    if (!message) return errno == EINTR ? 0 : -errno;
     follow_users(zap);
     if (zmsg_send(&message, zap->to_zauth) == 0) {
         while (!(message = zmsg_recv(zap->to_zauth)) && errno == EINTR)
             continue;
     }
-    is_passed = message && zmsg_send(&message, zap->handler) == 0;
+    error = message && zmsg_send(&message, zap->handler) == 0 ? 0 : errno;
     zmsg_destroy(&message);
-    return is_passed;
+    return -error;
 }
 
 static void *run(void *context)
 {
     struct sherd_zap *zap = context;
+    int rc;
 
     zsys_handler_set(NULL);
     zsys_set_io_threads(0); /* it has only inproc sockets */
     zsys_set_logstream(NULL);
     start_zauth(zap);
-    while (pass_request(zap))
+    while ((rc = pass_request(zap)) == 0)
         continue;
+    if (rc != -ETERM) log_fatal(1, "keys can no longer be checked: %s", zmq_strerror(-rc));
     stop_zauth(zap);
     zmq_close(zap->handler);
     return NULL;

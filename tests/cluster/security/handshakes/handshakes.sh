@@ -2,18 +2,20 @@
 # handshakes.sh [--full]: connections that never finish their handshake take little from a server,
 # and keep nobody out. Refusals are logged at a bounded rate.
 here=$(dirname "$0")
+# shellcheck source=tests/cluster/harness/lib.sh
 . "$here/../../harness/lib.sh"
 
 connections=1200
 [ "${1-}" != --full ] || connections=10000
 
-cluster_up --secure --code 1+1 --nodes 2
+cluster_up --secure --code 1+1 --nodes 2 --store disk
 expect 0 sherd set fruit cherry
 pid=$(sherd cluster list --dir "$cluster" | awk '$1 == "node" && $2 == 0 { print $NF }')
 log=$cluster/node-0.log
 
 echo "== an unknown key"
 # The key pair is the example of zmq_curve(7).
+# shellcheck disable=SC2016 # the dollar signs are part of the key
 sed -e 's|public-key = .*|public-key = "Yne@$w-vo<fVvi]a<NY6T1ed:M$fCG*[IaLV{hID"|' \
     -e 's|secret-key = .*|secret-key = "D:)Q[IlAW!ahhC2ac:9*A}h:p?([4%wOTJ%JR%cs"|' \
     "$cluster/admin.key" >"$work/unknown.key"

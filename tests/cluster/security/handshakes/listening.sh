@@ -1,5 +1,6 @@
 #!/bin/sh
 # listening.sh: a server without keys refuses to listen beyond loopback, and says what to do.
+# shellcheck source=tests/cluster/harness/lib.sh
 . "$(dirname "$0")/../../harness/lib.sh"
 
 configure() { # NODE_HOST KEEPER_HOST [LINE]
