@@ -50,7 +50,7 @@ static bool spell_host(char *text, char out[CLI_HOST_SIZE])
         (inet_pton(AF_INET, text, &address) != 1 || address.s_addr == INADDR_ANY))
         return false;
     for (char *c = text; *c != '\0'; c++)
-        *c = (char)tolower((unsigned char)*c);
+        if (*c >= 'A' && *c <= 'Z') *c += 'a' - 'A';
     return snprintf(out, CLI_HOST_SIZE, "%s", text) < CLI_HOST_SIZE;
 }
 

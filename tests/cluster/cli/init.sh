@@ -39,7 +39,7 @@ says 'cannot write in bad'
 mkdir -p full/admin
 expect 6 sherd cluster init --hosts a --code 1+0 --out full
 says 'is not empty'
-[ "$(find full | xargs)" = 'full full/admin' ] || fail "the folder was changed"
+[ "$(find full -mindepth 1)" = full/admin ] || fail "the folder was changed"
 
 echo '== names, addresses and zones'
 expect 0 sherd cluster init --hosts 'db1=a,10.0.0.2=b,fd00::3=c' --code 2+1 --name prod --out 'a b'
@@ -80,6 +80,7 @@ prints 'not secure'
 ! grep warning "$out" || fail "a cluster on loopback is warned of"
 expect 0 sherd cluster init --from "$cluster/node-0.conf" --out keys
 prints 'credential = "node.key"'
+# shellcheck disable=SC2119 # the data stays
 stop_servers
 for number in 0 1 2; do
     cp -p "keys/node-$number/node.key" "$cluster/$number.key"

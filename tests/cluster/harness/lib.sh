@@ -35,7 +35,8 @@ work=$(mktemp -d) || exit 2
 out=$work/out
 err=$work/err
 cluster=
-unset SHERD_CONF SHERD_LOG
+unset SHERD_CONF SHERD_CREDENTIAL SHERD_LOG
+[ ! -t 0 ] || exec </dev/null # at a terminal, some commands would ask a question
 export XDG_STATE_HOME="$work/state"
 
 # Sanitizers report to files: a command's stderr may be thrown away, and their exit code, 1, is also
