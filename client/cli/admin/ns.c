@@ -231,6 +231,7 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
                   : "'default' cannot be dropped";
         break;
     case SHERD_DENIED:
+    case SHERD_INCOMPATIBLE:
         return cli_fail_outcome(cli, (struct sherd_bytes){ns->name, strlen(ns->name)}, outcome);
     case SHERD_UNCERTAIN: why = "it may still take effect; 'sherd ns list' shows it"; break;
     default: break;
