@@ -63,6 +63,7 @@ target_compile_definitions(fuzz_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSIO
 set_property(SOURCE ${cli}/main.c APPEND PROPERTY
   COMPILE_OPTIONS -Dmain=sherd_cli_main -Wno-missing-prototypes)
 
+sherd_add_fuzz(handshakes SOURCES ${server}/access/handshakes.c LINKS sherd_client_core)
 sherd_add_fuzz(history LINKS sherd_coord sherd_history_tests)
 
 # Every fuzz_gateway_NAME.c is a target on the gateway's code, with corpus/gateway_NAME.
