@@ -1,5 +1,6 @@
 #include "server/access/users.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <pthread.h>
 #include <sodium.h>
@@ -23,12 +24,13 @@ struct snapshot {
 
 struct file {
     char directory[SHERD_CONF_PATH_BYTES_MAX]; /* "": this server has no such file */
-    char name[32];
+    char name[48];
     uint64_t digest; /* of the roster that needs no saving */
     bool has_failed;
 };
 
 enum { KEEPER_FILE, NODE_FILE, FILE_COUNT };
+enum { NAME_KEY_BYTES = 8 }; /* of the cluster key, with which the name of a file ends */
 
 struct sherd_users {
     /* A change holds `change_lock` throughout, and `read_lock` only to replace `current`. So either
@@ -91,7 +93,7 @@ static int load(struct sherd_users *users, struct file *file)
         users->were_saved = true;
     } else if (rc == -EBADMSG) {
         log_error("%s/%s is damaged. It holds the cluster's users: replace it with the file "
-                  "users-N from the state_dir of another node, or with a backup",
+                  "of users in the state_dir of another node, or with a backup",
                   file->directory, file->name);
     } else {
         log_error("%s/%s: %s", file->directory, file->name,
@@ -123,17 +125,51 @@ void sherd_users_save(struct sherd_users *users)
     pthread_mutex_unlock(&users->change_lock);
 }
 
-/* Nodes may share a state_dir, so a node's file has its number in the name. */
-static void name_files(struct file files[FILE_COUNT], const struct sherd_conf *conf)
+/* Nodes may share a state_dir, so a node's file has its number in the name. The name ends with the
+ * cluster key, so users count only under the key with which they were saved. A start with the wrong
+ * key, or with none, therefore cannot lose a revocation either. */
+static void name_files(struct file files[FILE_COUNT], const struct sherd_conf *conf,
+                       const struct sherd_credential *credential)
 {
     struct file *keeper = &files[KEEPER_FILE];
     struct file *node = &files[NODE_FILE];
+    char suffix[1 + 2 * NAME_KEY_BYTES + 1] = "";
 
+    if (credential) {
+        suffix[0] = '.';
+        sodium_bin2hex(suffix + 1, sizeof(suffix) - 1, credential->keys.cluster_key,
+                       NAME_KEY_BYTES);
+    }
     memcpy(keeper->directory, conf->keeper_dir, sizeof(keeper->directory));
-    snprintf(keeper->name, sizeof(keeper->name), "users");
+    snprintf(keeper->name, sizeof(keeper->name), "users%s", suffix);
     if (strcmp(conf->store, "lmdb") == 0)
         memcpy(node->directory, conf->state_dir, sizeof(node->directory));
-    snprintf(node->name, sizeof(node->name), "users-%d", conf->self);
+    snprintf(node->name, sizeof(node->name), "users-%d%s", conf->self, suffix);
+}
+
+/* Whether `name` is what the file is called under another cluster key, or without one. */
+static bool is_of_other_key(const struct file *file, const char *name)
+{
+    size_t stem = strcspn(file->name, ".");
+
+    if (strncmp(name, file->name, stem) != 0 || strcmp(name, file->name) == 0) return false;
+    return name[stem] == '\0' ||
+           (name[stem] == '.' && strlen(name + stem + 1) == (size_t)2 * NAME_KEY_BYTES);
+}
+
+static void warn_of_other_keys(const struct file *file)
+{
+    DIR *directory = opendir(file->directory);
+
+    if (!directory) return;
+    for (const struct dirent *entry; (entry = readdir(directory));)
+        if (is_of_other_key(file, entry->d_name))
+            log_warn("the users in %s/%s do not count, because they were saved %s", file->directory,
+                     entry->d_name,
+                     strchr(entry->d_name, '.')
+                         ? "under a cluster key that this server does not have"
+                         : "while the cluster had no keys");
+    closedir(directory);
 }
 
 static int take_credential(struct sherd_users *users, const struct sherd_credential *credential)
@@ -160,11 +196,13 @@ int sherd_users_open(const struct sherd_conf *conf, const struct sherd_credentia
     pthread_mutex_init(&users->change_lock, NULL);
     pthread_mutex_init(&users->read_lock, NULL);
     atomic_init(&users->generation, 1);
-    name_files(users->files, conf);
+    name_files(users->files, conf, credential);
 
     int rc = take_credential(users, credential);
-    for (size_t i = 0; rc == 0 && i < FILE_COUNT; i++)
+    for (size_t i = 0; rc == 0 && i < FILE_COUNT; i++) {
+        warn_of_other_keys(&users->files[i]);
         rc = load(users, &users->files[i]);
+    }
     if (rc == 0 && encode(&users->current) < 0) {
         log_error("users: no memory left");
         rc = -ENOMEM;

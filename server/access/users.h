@@ -1,9 +1,9 @@
 /* users.h - this server's copy of the cluster's users, shared by all its threads.
  *
- * It starts with the roster in the node's credential, merged with the files `users` in keeper_dir
- * and `users-N` in the state_dir of a disk store. The keeper's thread adds administrators' changes,
- * and the background thread merges the rosters of other nodes. Every function may be called from
- * any thread, and those that only read never wait for a disk. */
+ * It starts with the roster in the node's credential, merged with the files that were saved under
+ * the same cluster key in keeper_dir and in the state_dir of a disk store. The keeper's thread adds
+ * administrators' changes, and the background thread merges the rosters of other nodes. Every
+ * function may be called from any thread, and those that only read never wait for a disk. */
 #ifndef SHERD_SERVER_ACCESS_USERS_H
 #define SHERD_SERVER_ACCESS_USERS_H
 

@@ -72,13 +72,13 @@ expect 0 sherd user revoke alice
 prints 'Not confirmed by node 2.'
 expect 3 as alice.key get fruit
 node kill 0
-rm "$cluster/node-2.state/users-2"
+rm "$cluster/node-2.state/users-2".*
 node start 2
 is_denied_at 2 alice.key
 is_denied_at 2 admin-1.key
 
 echo "== the keeper's host has lost its folder and its copy of the users"
-rm -r "$cluster/keeper" "$cluster/node-0.state/users-0"
+rm -r "$cluster/keeper" "$cluster/node-0.state/users-0".*
 node start 0
 is_denied_at 0 admin-1.key
 expect 0 sherd user add alice --role reader --out alice-2.key

@@ -14,6 +14,7 @@
 struct fixture {
     struct sherd_conf conf;
     char file[SHERD_CONF_PATH_BYTES_MAX + 16];
+    const struct sherd_credential *credential; /* for the next restart */
     struct sherd_users *users;
     struct sherd_user alice; /* stored at the time 100 */
 };
@@ -47,7 +48,7 @@ static int restart(struct fixture *f)
 {
     sherd_users_close(f->users);
     f->users = NULL;
-    return sherd_users_open(&f->conf, NULL, &f->users);
+    return sherd_users_open(&f->conf, f->credential, &f->users);
 }
 
 static bool admits_alice(struct fixture *f)
@@ -113,6 +114,33 @@ static void test_damaged_file_is_kept(void **state)
     assert_int_equal(status.st_mode & 0777, 0600);
 }
 
+static bool admits_alice_under(struct fixture *f, const struct sherd_credential *credential)
+{
+    f->credential = credential;
+    assert_int_equal(restart(f), 0);
+    return admits_alice(f);
+}
+
+static void test_users_count_only_under_their_cluster_key(void **state)
+{
+    static const struct sherd_credential first = {.keys.cluster_key = {1}};
+    static const struct sherd_credential second = {.keys.cluster_key = {2}};
+    struct fixture *f = *state;
+
+    assert_false(admits_alice_under(f, &first));
+    assert_false(sherd_users_were_saved(f->users));
+    f->alice.changed_ms = 0;
+    f->alice.public_key[0] = 2;
+    assert_int_equal(sherd_users_store(f->users, &f->alice, 200), SHERD_REASON_NONE);
+    assert_false(admits_alice_under(f, &second));
+    assert_false(admits_alice_under(f, NULL));
+
+    /* Nothing was lost on the way. */
+    assert_true(admits_alice_under(f, &first));
+    f->alice.public_key[0] = 1;
+    assert_true(admits_alice_under(f, NULL));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +148,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_revocation_with_a_clock_that_went_back, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_unsaved_change_does_not_count, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_users_count_only_under_their_cluster_key, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_damaged_file_is_kept, set_up, tear_down),
     };
 
