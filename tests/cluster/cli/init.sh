@@ -67,7 +67,7 @@ prints 'secure: connections are encrypted'
 expect 0 sherd set fruit cherry --conf moved/admin/sherd.conf
 expect 0 sherd get fruit --credential moved/gateway/gateway.key
 prints cherry
-expect 3 sherd get fruit --conf moved/cluster.conf
+expect 3 sherd get fruit --conf moved/cluster.conf --timeout 30s
 says 'SHERD_CREDENTIAL'
 stop_all
 ! grep -qFf secrets log || fail "a secret was logged"
@@ -90,5 +90,5 @@ done
 expect 0 sherd status --conf keys/admin/sherd.conf --wait 30
 expect 0 sherd get fruit --conf keys/admin/sherd.conf
 prints plum
-expect 3 sherd get fruit
+expect 3 sherd get fruit --timeout 30s
 stop_all
