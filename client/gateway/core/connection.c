@@ -341,10 +341,10 @@ static void free_connection(struct gateway_connection *c)
  * gateway ends its own side, and drops what still comes for a moment. */
 static void finish(struct gateway_connection *c)
 {
+    if (c->tls && !c->is_lingering) gateway_tls_end(c->tls);
     if (c->has_eof) {
         close_socket(c);
     } else if (!c->is_lingering) {
-        if (c->tls) gateway_tls_end(c->tls);
         shutdown(c->watcher.fd, SHUT_WR);
         c->is_lingering = true;
         c->progress_ms = gateway_now_ms();

@@ -26,7 +26,8 @@ struct gateway_tls {
 
 struct gateway_tls_session {
     gnutls_session_t gnutls;
-    bool is_established, is_blocked;
+    int fd;
+    bool is_established, is_blocked, has_eof;
 };
 
 static struct certificate *_Atomic current;
@@ -163,6 +164,19 @@ bool gateway_tls_covers(const struct gateway_tls *tls, int fd)
 
 /* Sessions */
 
+/* Many clients shut their socket down without ending the session. GnuTLS must not see that, because
+ * it would then refuse to send their replies. The protocols know an incomplete request anyway. */
+static ssize_t pull(gnutls_transport_ptr_t context, void *data, size_t size)
+{
+    struct gateway_tls_session *s = context;
+    ssize_t got = recv(s->fd, data, size, 0);
+
+    if (got != 0) return got;
+    s->has_eof = true;
+    errno = EAGAIN;
+    return -1;
+}
+
 struct gateway_tls_session *gateway_tls_session_new(const struct gateway_tls *tls, int fd)
 {
     struct gateway_tls_session *s = calloc(1, sizeof(*s));
@@ -176,7 +190,10 @@ struct gateway_tls_session *gateway_tls_session_new(const struct gateway_tls *tl
         gateway_tls_session_free(s);
         return NULL;
     }
+    s->fd = fd;
     gnutls_transport_set_int(s->gnutls, fd);
+    gnutls_transport_set_ptr2(s->gnutls, s, gnutls_transport_get_ptr(s->gnutls));
+    gnutls_transport_set_pull_function(s->gnutls, pull);
     return s;
 }
 
@@ -187,11 +204,10 @@ void gateway_tls_session_free(struct gateway_tls_session *s)
     free(s);
 }
 
-/* Turns a result of GnuTLS that is not positive into one of a system call. Many clients close their
- * socket without ending the session, and the protocols know an incomplete request anyway. */
+/* Turns a result of GnuTLS that is not positive into one of a system call. */
 static ssize_t result_of(ssize_t rc)
 {
-    if (rc == 0 || rc == GNUTLS_E_PREMATURE_TERMINATION) return 0;
+    if (rc == 0) return 0;
     errno = rc == GNUTLS_E_AGAIN || rc == GNUTLS_E_INTERRUPTED ? EAGAIN : EPROTO;
     return -1;
 }
@@ -203,7 +219,7 @@ static int shake_hands(struct gateway_tls_session *s)
 
     s->is_established = rc == 0;
     s->is_blocked = rc == GNUTLS_E_AGAIN && gnutls_record_get_direction(s->gnutls) == 1;
-    if (gnutls_error_is_fatal(rc) && rc != GNUTLS_E_PREMATURE_TERMINATION) {
+    if (gnutls_error_is_fatal(rc)) {
         gnutls_alert_send_appropriate(s->gnutls, rc);
         sherd_refusals_add(&refusals, "a TLS handshake failed: %s", gnutls_strerror(rc));
     }
@@ -215,12 +231,12 @@ ssize_t gateway_tls_receive(struct gateway_tls_session *s, char *data, size_t si
     ssize_t rc = s->is_established ? 0 : shake_hands(s);
     size_t got = 0;
 
-    if (rc < 0) return result_of(rc);
+    if (rc < 0) return s->has_eof ? 0 : result_of(rc);
     do {
         rc = gnutls_record_recv(s->gnutls, data + got, size - got);
         if (rc > 0) got += (size_t)rc;
     } while (rc == RECORD_BYTES_MAX && size - got >= RECORD_BYTES_MAX);
-    return got != 0 ? (ssize_t)got : result_of(rc);
+    return got != 0 || s->has_eof ? (ssize_t)got : result_of(rc);
 }
 
 ssize_t gateway_tls_send(struct gateway_tls_session *s, const char *data, size_t size)
