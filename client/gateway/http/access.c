@@ -93,6 +93,8 @@ static bool sign_in_by_token(struct http_request *r, const char *token)
         return wait_or_refuse(r, true, "the token's user does not exist, or was revoked");
     if (claims.generation != 0 && claims.generation != login.changed_ms)
         return wait_or_refuse(r, true, "the token's user was rotated after the token was made");
+    if (claims.generation == 0 && claims.issued_ms < login.changed_ms)
+        return refuse(r, "the token's 'iat' is before its user was added or rotated");
     r->pass = (struct http_pass){login, claims.until_ms};
     return true;
 }

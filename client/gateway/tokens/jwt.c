@@ -59,14 +59,17 @@ static const char *read_claims(const json_t *claims, struct jwt_claims *out)
 {
     const json_t *subject = json_object_get(claims, "sub");
     const json_t *from = json_object_get(claims, "nbf"), *until = json_object_get(claims, "exp");
+    const json_t *issued = json_object_get(claims, "iat");
     size_t size = json_string_length(subject);
 
     if (size == 0 || size >= sizeof(out->subject)) return "the token's 'sub' is no user's name";
     if (!json_is_number(until)) return "the token needs a number as 'exp'";
     if (from && !json_is_number(from)) return "the token's 'nbf' is no number";
+    if (issued && !json_is_number(issued)) return "the token's 'iat' is no number";
     memcpy(out->subject, json_string_value(subject), size + 1);
     out->from_ms = time_ms(from, -EARLY_LEEWAY_MS);
     out->until_ms = time_ms(until, LATE_LEEWAY_MS);
+    out->issued_ms = issued ? time_ms(issued, LATE_LEEWAY_MS) : UINT64_MAX;
     return NULL;
 }
 

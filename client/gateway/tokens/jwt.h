@@ -20,6 +20,7 @@ struct jwt_rules {
 struct jwt_claims {
     char subject[SHERD_USER_NAME_SIZE];
     uint64_t from_ms, until_ms; /* since 1970, with the leeway for clocks that differ */
+    uint64_t issued_ms;         /* likewise; UINT64_MAX: the token does not say */
     uint64_t generation;        /* the `changed_ms` that the user must have; 0: any */
 };
 
