@@ -13,7 +13,7 @@
 #include "client/gateway/redis/table.h"
 
 enum { LEVEL_DEBUG, LEVEL_VERBOSE, LEVEL_NOTICE, LEVEL_WARNING };
-enum { LOG_LINES_MAX = 16, LOG_LINE_SIZE = 256 };
+enum { LOG_LINES_MAX = 16, LOG_LINES_A_SECOND = 64, LOG_LINE_SIZE = 256 };
 
 static struct redis_api *api_of(lua_State *lua) { return lua_touserdata(lua, lua_upvalueindex(1)); }
 
@@ -173,6 +173,16 @@ static int setresp(lua_State *lua)
     return 0;
 }
 
+/* Any reader may run scripts, and must not be able to fill the log with them. */
+static bool may_log(void)
+{
+    static _Atomic uint64_t second, lines;
+    uint64_t now_s = gateway_now_ms() / 1000;
+
+    if (atomic_exchange(&second, now_s) != now_s) lines = 0;
+    return lines++ < LOG_LINES_A_SECOND;
+}
+
 /* A script must not be able to flood the log, or to forge lines in it. */
 static int log_line(lua_State *lua)
 {
@@ -195,7 +205,7 @@ static int log_line(lua_State *lua)
     for (char *at = line; *at; at++)
         if (iscntrl((unsigned char)*at)) *at = ' ';
     redis_sandbox_shield();
-    (level < LEVEL_WARNING ? log_info : log_warn)("script:%s", line);
+    if (may_log()) (level < LEVEL_WARNING ? log_info : log_warn)("script:%s", line);
     redis_sandbox_unshield();
     return 0;
 }
