@@ -59,4 +59,4 @@ expect 0 curl -sf --unix-socket "$work/http" http://localhost/v1/namespaces/defa
 prints cherry
 
 WORK=$work GATEWAY_PID=$gateway_pid /usr/bin/python3 "$(dirname "$0")/tls.py" || fail tls.py
-[ "$(wc -l <"$work/gateway.log")" -lt 60 ] || fail "refusals fill the log"
+[ "$(grep -vc 'script:' "$work/gateway.log")" -lt 60 ] || fail "refusals fill the log"

@@ -79,6 +79,25 @@ class TlsTest(unittest.TestCase):
                 with contextlib.suppress(ConnectionResetError), connection.makefile("rb") as stream:
                     self.assertNotIn(b"cherry", stream.read())
 
+    def test_a_client_that_has_shut_down_its_side_gets_its_replies(self):
+        requests = {"redis": b"GET fruit\r\n", "memcached": b"get fruit\r\n"}
+        for protocol, request in requests.items():
+            with self.subTest(protocol), connect_tls(protocol) as connection:
+                connection.sendall(request * 100)
+                socket.socket.shutdown(connection, socket.SHUT_WR)  # TLS stays in use
+                with connection.makefile("rb") as stream:
+                    self.assertEqual(stream.read().count(b"cherry"), 100)
+
+    def test_scripts_cannot_fill_the_log(self):
+        script = "for i = 1, 16 do redis.log(redis.LOG_WARNING, 'hello') end"
+        with redis.Redis(unix_socket_path=str(WORK / "redis")) as client:
+            began = time.monotonic()
+            for _ in range(50):
+                client.eval(script, 0)
+            seconds = int(time.monotonic() - began) + 2
+        lines = (WORK / "gateway.log").read_text().count("script: hello")
+        self.assertTrue(64 <= lines <= 64 * seconds, lines)
+
     def test_tls_1_2_is_accepted(self):
         context = ssl.create_default_context(cafile=WORK / "first.crt")
         context.maximum_version = ssl.TLSVersion.TLSv1_2
