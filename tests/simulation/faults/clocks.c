@@ -130,8 +130,10 @@ static void call(struct sim_cluster *c, enum history_kind kind, uint8_t key)
 {
     enum sherd_outcome outcome = call_once(c, kind, key);
 
-    /* On links without order, the answer to an ABORT can overtake the NACK that proves it dead. */
-    if (outcome == SHERD_UNCERTAIN && !c->weather.sessions) outcome = call_once(c, kind, key);
+    /* The protocol allows UNCERTAIN even in the calm (PROTOCOL 3.3): a server that finishes the key
+     * may see the write and supersede it. And on links without order, the answer to an ABORT can
+     * overtake the NACK that proves the write dead. */
+    if (outcome == SHERD_UNCERTAIN) outcome = call_once(c, kind, key);
     if (outcome == SHERD_OK || outcome == SHERD_NOT_FOUND) return;
     sim_fail(&c->world, "after the clocks were set, key %u: call %d ends with %s", key, kind,
              sherd_outcome_name(outcome));
