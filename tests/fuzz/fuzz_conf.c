@@ -45,6 +45,14 @@ int world_open(const char *path, int flags, ...)
     return -1;
 }
 
+/* Only its owner may read a file, so that it can hold a secret. */
+int world_stat(const char *path, struct stat *out)
+{
+    (void)path;
+    *out = (struct stat){.st_mode = S_IFREG | S_IRUSR};
+    return 0;
+}
+
 char *world_getenv(const char *name)
 {
     static char home[] = "/home/user";
