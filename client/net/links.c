@@ -14,6 +14,7 @@
 #include "client/net/contexts.h"
 #include "client/net/curve.h"
 #include "client/net/frame.h"
+#include "client/net/greeting.h"
 #include "client/net/lookup.h"
 #include "client/net/tcp.h"
 
@@ -27,7 +28,7 @@ enum {
     HANDSHAKE_MAX_MS = 30000,
     SILENCE_MAX_MS = 10000, /* of an established connection, before TCP gives it up */
     EVENTS_MAX = 64,
-    HANG_UPS_MAX = 4,
+    HANG_UPS_MAX = 3,
     HANDSHAKE_FAILURES = ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
                          ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL,
     ZAP_REFUSED = 400, /* the status with which a server refuses a key (ZeroMQ RFC 27) */
@@ -114,6 +115,12 @@ static int connect_to(struct sherd_link *l, const char *numeric)
     return 0;
 }
 
+static void end_greeting(struct sherd_link *l)
+{
+    if (l->greeting >= 0) close(l->greeting);
+    l->greeting = -1;
+}
+
 static void end_lookup(struct sherd_link *l)
 {
     if (l->lookup < 0) return;
@@ -152,7 +159,7 @@ int sherd_link_open(struct sherd_links *all, const char *endpoint, void *owner,
     l->owner = owner;
     l->endpoint = endpoint;
     l->route.socket = all->socket;
-    l->lookup = -1;
+    l->lookup = l->greeting = -1;
     l->has_news = true;
     l->is_connected = l->is_local = strncmp(endpoint, "inproc://", strlen("inproc://")) == 0;
     l->is_lost = !l->is_local && (sherd_lookup_is_name(endpoint) || all->is_untidy);
@@ -197,6 +204,7 @@ void sherd_link_close(struct sherd_link *l)
 {
     if (!l) return;
     end_lookup(l);
+    end_greeting(l);
     l->owner = NULL;
     l->endpoint = NULL;
     l->all->is_untidy = true;
@@ -252,13 +260,19 @@ int sherd_links_receive(struct sherd_links *all, struct sherd_incoming *in, void
 }
 
 /* A server with another cluster key cannot read our first command, and just closes the connection.
- * So does an overloaded server, or a proxy whose server is down. All servers of a cluster have the
- * same key, so this counts as a refusal only while none has proven to have ours. If only one side
- * has keys, libzmq reports the mismatch for most attempts, and such a hang-up for the others. */
+ * So does a proxy whose server is down, so a hang-up counts only if a server has greeted at that
+ * address since the one before. An overloaded server closes it too. All servers of a cluster have
+ * the same key, so this counts as a refusal only while none has proven to have ours. If only one
+ * side has keys, libzmq reports the mismatch for most attempts, and such a hang-up for the others.
+ */
 static void note_hang_up(struct sherd_link *l)
 {
+    bool has_greeted = l->greeting >= 0 && sherd_greeting_has_come(l->greeting);
+
+    end_greeting(l);
     if (!l->all->has_keys || l->all->is_cluster_key_proven) return;
-    if (l->hang_ups < HANG_UPS_MAX) l->hang_ups++;
+    l->greeting = sherd_greeting_ask(l->address);
+    l->hang_ups = has_greeted ? MIN(l->hang_ups + 1, HANG_UPS_MAX) : 0;
     if (l->hang_ups == HANG_UPS_MAX) l->refusal = SHERD_REFUSAL_STRANGER;
 }
 
@@ -270,6 +284,7 @@ static void note_failed_handshake(struct sherd_link *l, const struct sherd_monit
         return;
     }
     l->hang_ups = 0;
+    end_greeting(l);
     if (event->kind == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
         l->all->is_cluster_key_proven = true;
         if (event->value == ZAP_REFUSED) l->refusal = SHERD_REFUSAL_KEY;
@@ -284,6 +299,7 @@ static void note_event(struct sherd_link *l, uint16_t event)
      * failed. It then ends without a word: whoever believed it would never connect again. */
     if (event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED && !l->is_lost && !l->saw_loss) {
         l->saw_success = l->all->is_cluster_key_proven = true;
+        end_greeting(l);
     } else {
         l->saw_loss = true;
         l->all->is_untidy = true;

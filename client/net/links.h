@@ -55,6 +55,7 @@ struct sherd_link {
     bool saw_success, saw_loss;
     enum sherd_refusal_cause refusal; /* of a handshake; the owner clears it when it has seen it */
     unsigned hang_ups;                /* handshakes that the server ended without a reason */
+    int greeting;                     /* asked for after the last of them; negative: none */
     int lookup;                       /* its descriptor; negative: none */
     uint64_t pause_us, paused_until_us; /* after the last attempt began */
 };
