@@ -141,7 +141,12 @@ class RedisAccess(unittest.TestCase):
             self.assertEqual(prefixed.call("set", OWN, 1), OK)
             self.assertEqual(prefixed.call("dbsize").value, b"1")
             self.assertEqual([prefixed.call("randomkey")], own)
-            self.assertEqual(prefixed.call("scan", 0, "count", 1000).value[1].value, own)
+            cursor, scanned = None, []
+            while cursor != b"0":
+                position, page = prefixed.call("scan", cursor or 0, "count", 1000).value
+                cursor = position.value
+                scanned += page.value
+            self.assertEqual(scanned, own)
             for pattern in "*", "o*", "own*", "own:k*", "*key", OWN:
                 self.assertEqual(prefixed.call("keys", pattern).value, own, pattern)
             for pattern in "f*", FOREIGN, "own", "owner", "":

@@ -24,7 +24,7 @@ static const struct row {
     {"LOST",         5,  7, "lost"           },
     {"TOO_BIG",      6,  2, "larger"         },
     {"TIMEOUT",      7,  5, "nothing changed"},
-    {"DENIED",       8,  3, "refused"        },
+    {"DENIED",       8,  3, "access denied"  },
     {"BAD_ARGUMENT", 9,  2, "argument"       },
     {"FULL",         10, 3, "nothing changed"},
     {"BAD_VALUE",    11, 3, "nothing changed"},
@@ -33,6 +33,7 @@ static const struct row {
     {"NO_CLUSTER",   14, 6, "no node"        },
     {"NO_NAMESPACE", 15, 2, "no such"        },
     {"DAMAGED",      16, 6, "nothing changed"},
+    {"INCOMPATIBLE", 17, 6, "another version"},
 };
 
 static void run_row(void **state)
