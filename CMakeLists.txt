@@ -3,11 +3,12 @@ cmake_minimum_required(VERSION 3.21)
 project(sherd VERSION 0.1.0 DESCRIPTION "erasure-coded storage cluster and cache" LANGUAGES C)
 
 include(GNUInstallDirs)
-if(PROJECT_IS_TOP_LEVEL)
+option(SHERD_PROGRAMS "build the programs, and not only the library" ${PROJECT_IS_TOP_LEVEL})
+if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE) # would not be optimized
+  set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "None: no flags but those given" FORCE)
+endif()
+if(PROJECT_IS_TOP_LEVEL AND SHERD_PROGRAMS)
   include(CTest) # BUILD_TESTING
-  if(NOT CMAKE_BUILD_TYPE) # would not be optimized
-    set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "None: no flags but those given" FORCE)
-  endif()
 else()
   set(BUILD_TESTING OFF) # here and below; the other project's stays as it is
 endif()
@@ -26,20 +27,23 @@ find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET GLOBAL libisal>=2.30)
 pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET GLOBAL libzmq>=4.3.4)
-pkg_check_modules(CZMQ REQUIRED IMPORTED_TARGET GLOBAL libczmq>=4.2.1)
 pkg_check_modules(BSD REQUIRED IMPORTED_TARGET GLOBAL libbsd)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET GLOBAL libxxhash>=0.8)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET GLOBAL libsodium) # SipHash
 pkg_check_modules(CONFUSE REQUIRED IMPORTED_TARGET GLOBAL libconfuse>=3.3)
-pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET GLOBAL jansson>=2.13)
-pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET GLOBAL lmdb>=0.9.24)
 pkg_check_modules(LZ4 REQUIRED IMPORTED_TARGET GLOBAL liblz4>=1.9)
-pkg_check_modules(LUA REQUIRED IMPORTED_TARGET GLOBAL lua5.1) # the version that Redis scripts expect
-pkg_check_modules(MHD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd>=0.9.75)
-pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls>=3.7) # as libmicrohttpd uses
-pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET GLOBAL cjose)
-pkg_check_modules(CURL REQUIRED IMPORTED_TARGET GLOBAL libcurl)
-pkg_check_modules(MD REQUIRED IMPORTED_TARGET GLOBAL libmd) # SHA-256
+if(SHERD_PROGRAMS)
+  pkg_check_modules(CZMQ REQUIRED IMPORTED_TARGET GLOBAL libczmq>=4.2.1)
+  pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET GLOBAL jansson>=2.13)
+  pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET GLOBAL lmdb>=0.9.24)
+  pkg_check_modules(LUA REQUIRED IMPORTED_TARGET GLOBAL lua5.1) # what Redis scripts expect
+  pkg_check_modules(MHD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd>=0.9.75)
+  pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls>=3.7) # as libmicrohttpd uses
+  pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET GLOBAL cjose)
+  pkg_check_modules(CURL REQUIRED IMPORTED_TARGET GLOBAL libcurl)
+  pkg_check_modules(MD REQUIRED IMPORTED_TARGET GLOBAL libmd) # SHA-256
+  pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET GLOBAL libsystemd) # readiness
+endif()
 if(BUILD_TESTING)
   pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET GLOBAL cmocka>=1.1.5)
 endif()
@@ -82,11 +86,6 @@ file(RELATIVE_PATH bin_to_lib ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_
 set(CMAKE_INSTALL_RPATH "$ORIGIN/${bin_to_lib}")
 set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the static parts end up in libsherd.so
 
-# What help texts and messages refer to.
-install(FILES README.md CHANGELOG.md SECURITY.md LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(FILES conf/sherd.conf conf/local-6.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/conf)
-
 # sherd_sources(VARIABLE FOLDER...): the C files in these folders, relative to the current one.
 function(sherd_sources variable)
   list(TRANSFORM ARGN APPEND /*.c OUTPUT_VARIABLE patterns)
@@ -94,7 +93,10 @@ function(sherd_sources variable)
   set(${variable} ${sources} PARENT_SCOPE)
 endfunction()
 
-set(parts ecc coord client server bench)
+set(parts ecc coord client)
+if(SHERD_PROGRAMS)
+  list(APPEND parts client/cli client/gateway server bench conf/manual conf/packaging)
+endif()
 if(BUILD_TESTING)
   list(APPEND parts tests)
 endif()

@@ -1,7 +1,4 @@
 # sherd-bench: a user of the public headers alone, and of the codec.
-if(NOT TARGET sherd) # the library's folder has not been added
-  return()
-endif()
 sherd_sources(sources . load cluster baseline report)
 list(FILTER sources EXCLUDE REGEX "/(store|etcd|etcd_absent)\\.c$")
 add_executable(sherd_bench ${sources}
@@ -18,6 +15,7 @@ set_target_properties(sherd_bench PROPERTIES OUTPUT_NAME sherd-bench)
 target_include_directories(sherd_bench PRIVATE ${PROJECT_SOURCE_DIR}) # "bench/report/histogram.h"
 target_link_libraries(sherd_bench PRIVATE sherd_flags sherd sherd_ecc
   PkgConfig::ISAL PkgConfig::ZMQ PkgConfig::JANSSON PkgConfig::BSD Threads::Threads m)
+install(TARGETS sherd_bench COMPONENT cli)
 
 # What a durable store does by itself: beside the server, not a user of the public headers.
 if(TARGET sherd_server_core)

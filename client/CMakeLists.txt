@@ -72,10 +72,12 @@ endif()
 add_library(sherd::sherd ALIAS sherd) # the names users have, inside the tree too
 add_library(sherd::sherd_static ALIAS sherd_static)
 
-install(TARGETS sherd sherd_static EXPORT sherdTargets)
+install(TARGETS sherd sherd_static EXPORT sherdTargets
+  LIBRARY COMPONENT library NAMELINK_COMPONENT development ARCHIVE COMPONENT development)
 install(DIRECTORY include/ ${PROJECT_SOURCE_DIR}/coord/include/
-  DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
-install(EXPORT sherdTargets NAMESPACE sherd:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd)
+  DESTINATION ${CMAKE_INSTALL_INCLUDEDIR} COMPONENT development)
+install(EXPORT sherdTargets NAMESPACE sherd:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd
+  COMPONENT development)
 configure_package_config_file(sherdConfig.cmake.in sherdConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd)
 write_basic_package_version_file(sherdConfigVersion.cmake COMPATIBILITY SameMinorVersion)
@@ -87,9 +89,6 @@ list(JOIN static_needs " -l" SHERD_PC_NEEDS)
 configure_file(sherd.pc.in sherd.pc @ONLY)
 install(FILES
   ${CMAKE_CURRENT_BINARY_DIR}/sherdConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/sherdConfigVersion.cmake
-  DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd)
+  DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/sherd COMPONENT development)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/sherd.pc
-  DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
-
-add_subdirectory(cli)
-add_subdirectory(gateway)
+  DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT development)

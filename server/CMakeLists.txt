@@ -1,11 +1,11 @@
 # The shard server's parts, as a library, so that tests can use them one by one; and the server.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c ../client/daemon/*.c ../client/metrics/*.c)
 list(FILTER sources EXCLUDE REGEX "/server/(main|accept|getpid|security)\\.c$")
 add_library(sherd_server_core STATIC ${sources})
 target_include_directories(sherd_server_core PUBLIC ${PROJECT_SOURCE_DIR}) # "server/store/store.h"
 target_link_libraries(sherd_server_core
   PUBLIC sherd_client_core sherd_coord sherd_ecc PkgConfig::CZMQ PkgConfig::ZMQ PkgConfig::JANSSON
-    Threads::Threads
+    PkgConfig::MHD PkgConfig::SYSTEMD Threads::Threads
   PRIVATE sherd_flags PkgConfig::LMDB)
 
 add_executable(sherd_server main.c accept.c getpid.c security.c)
@@ -13,4 +13,4 @@ set_target_properties(sherd_server PROPERTIES OUTPUT_NAME sherd-server SHERD_HOT
 target_compile_definitions(sherd_server PRIVATE SHERD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(sherd_server PRIVATE
   sherd_flags sherd_server_core sherd_client_core PkgConfig::BSD)
-install(TARGETS sherd_server)
+install(TARGETS sherd_server COMPONENT server)

@@ -9,4 +9,4 @@ target_compile_definitions(sherd_cli PRIVATE SHERD_VERSION_TEXT="${PROJECT_VERSI
 target_link_libraries(sherd_cli PRIVATE
   sherd_flags sherd sherd_ecc PkgConfig::BSD PkgConfig::CONFUSE PkgConfig::CZMQ PkgConfig::JANSSON
   PkgConfig::MD PkgConfig::SODIUM PkgConfig::ZMQ Threads::Threads)
-install(TARGETS sherd_cli RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+install(TARGETS sherd_cli COMPONENT cli)

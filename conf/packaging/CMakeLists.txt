@@ -1,0 +1,1 @@
+# The Debian packages, one for each component of the installation.
