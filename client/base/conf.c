@@ -44,6 +44,7 @@ static struct load *current; /* under lock */
 /* ---- Options: one row each, checked while their line is known ---- */
 
 #define ENDPOINT "tcp://host:port, in quotes, with a port from 1 to 65535 and no leading zeros"
+#define ADDRESS  "an IP address without a port, such as 127.0.0.1, 0.0.0.0 or ::"
 #define SIZE     "a size such as 64MiB or 1.5G"
 
 /* Formatted by hand: clang-format would align the columns beyond 100. */
@@ -76,6 +77,9 @@ static const struct rule {
     {"scrub_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"vacate_after_ms", NULL, NULL, 1000, 7L * 24 * 3600 * 1000},
     {"log_level", sherd_conf_is_log_level, "error, warn, info or debug", 0, 0},
+    {"log_format", sherd_conf_is_log_format, "text or json", 0, 0},
+    {"metrics_port", NULL, NULL, 0, UINT16_MAX},
+    {"metrics_address", sherd_conf_is_address, ADDRESS, 0, 0},
     {"node|endpoint", sherd_conf_is_endpoint, ENDPOINT, 0, 0},
     {"node|zone", sherd_conf_is_zone, "at most 31 letters, digits, '.', '_', '-' or '/'", 0, 0},
     {"node|weight", NULL, NULL, 1, SHERD_CONF_WEIGHT_MAX},
@@ -528,6 +532,9 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     conf.move_after_ms = is_set(cfg, "vacate_after_ms") ? conf.vacate_after_ms : MOVE_AFTER_MS;
     conf.self = (int)cfg_getint(cfg, "self");
     conf.log_level = (enum sherd_conf_log)sherd_conf_log_level_of(cfg_getstr(cfg, "log_level"));
+    conf.is_log_json = strcasecmp(cfg_getstr(cfg, "log_format"), "json") == 0;
+    conf.metrics.port = (uint16_t)cfg_getint(cfg, "metrics_port");
+    sherd_conf_parse_address(cfg_getstr(cfg, "metrics_address"), conf.metrics.address);
     *out = conf;
     return 0;
 }
@@ -561,6 +568,9 @@ static cfg_t *new_cfg(void)
         CFG_STR("scrub_rate", "8MiB", CFGF_NONE),
         CFG_INT_CB("vacate_after_ms", 30000, CFGF_NONE, parse_milliseconds),
         CFG_STR("log_level", "info", CFGF_NONE),
+        CFG_STR("log_format", "text", CFGF_NONE),
+        CFG_INT_CB("metrics_port", 0, CFGF_NONE, parse_number),
+        CFG_STR("metrics_address", "127.0.0.1", CFGF_NONE),
         CFG_SEC("node", node, CFGF_MULTI | CFGF_TITLE | CFGF_NO_TITLE_DUPES),
         CFG_FUNC("include", on_include),
         CFG_END(),

@@ -15,6 +15,7 @@
 enum {
     SHERD_CONF_CLUSTER_BYTES_MAX = 64, /* with the closing zero */
     SHERD_CONF_PATH_BYTES_MAX = 1024,  /* with the closing zero */
+    SHERD_CONF_ADDRESS_BYTES_MAX = 64, /* with the closing zero */
     SHERD_CONF_SECRET_BYTES_MIN = 32,
     SHERD_CONF_WEIGHT_MAX = 1000,
     SHERD_CONF_NO_SELF = -1,
@@ -37,6 +38,12 @@ struct sherd_conf_gateway {
     char oidc_issuer[SHERD_CONF_PATH_BYTES_MAX], jwt_audience[SHERD_CONF_PATH_BYTES_MAX];
 };
 
+/* Where a server or gateway serves its metrics and health checks. */
+struct sherd_conf_metrics {
+    uint16_t port;                              /* 0: nowhere */
+    char address[SHERD_CONF_ADDRESS_BYTES_MAX]; /* numeric IPv4 or IPv6, without brackets */
+};
+
 struct sherd_conf {
     char cluster[SHERD_CONF_CLUSTER_BYTES_MAX];
     unsigned k, m;                         /* 1 <= k, k + m <= SHERD_SLOTS_MAX */
@@ -50,6 +57,10 @@ struct sherd_conf {
     bool is_security_none; /* listening beyond loopback needs no keys */
     char credential[SHERD_CONF_PATH_BYTES_MAX];
     struct sherd_conf_gateway gateway;
+
+    /* Servers and gateways read these, and log_level. */
+    struct sherd_conf_metrics metrics;
+    bool is_log_json;
 
     /* Only servers read the rest. */
     int self;                                   /* id of this node, or SHERD_CONF_NO_SELF */

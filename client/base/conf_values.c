@@ -1,6 +1,7 @@
 /* conf_values.c - what the values of a configuration may be. */
 #include "client/base/conf_values.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
 #include <pwd.h>
@@ -311,6 +312,34 @@ bool sherd_conf_is_sync(const char *text)
 {
     uint32_t ms;
     return sherd_conf_parse_sync(text, &ms) == 0;
+}
+
+int sherd_conf_parse_address(const char *text, char out[SHERD_CONF_ADDRESS_BYTES_MAX])
+{
+    struct in6_addr unused;
+
+    if (strcasecmp(text, "localhost") == 0) text = "127.0.0.1";
+    if (strcmp(text, "*") == 0) text = "0.0.0.0";
+
+    size_t size = strlen(text);
+    bool has_brackets = size > 2 && text[0] == '[' && text[size - 1] == ']';
+
+    if (size >= SHERD_CONF_ADDRESS_BYTES_MAX) return -EINVAL;
+    snprintf(out, SHERD_CONF_ADDRESS_BYTES_MAX, "%.*s", (int)(has_brackets ? size - 2 : size),
+             has_brackets ? text + 1 : text);
+    if (inet_pton(AF_INET6, out, &unused) == 1) return 0;
+    return !has_brackets && inet_pton(AF_INET, out, &unused) == 1 ? 0 : -EINVAL;
+}
+
+bool sherd_conf_is_address(const char *text)
+{
+    char address[SHERD_CONF_ADDRESS_BYTES_MAX];
+    return sherd_conf_parse_address(text, address) == 0;
+}
+
+bool sherd_conf_is_log_format(const char *text)
+{
+    return strcasecmp(text, "text") == 0 || strcasecmp(text, "json") == 0;
 }
 
 static const char *const log_levels[] = {

@@ -10,6 +10,12 @@ int sherd_conf_parse_digits(const char **text, uint64_t *out);
 /* "always": 0; "100ms": 100. 0 or -EINVAL. */
 int sherd_conf_parse_sync(const char *text, uint32_t *ms);
 
+/* Writes the IP address that `text` names: itself without brackets, 127.0.0.1 for "localhost", and
+ * 0.0.0.0 for "*". Returns 0 or -EINVAL. */
+int sherd_conf_parse_address(const char *text, char out[SHERD_CONF_ADDRESS_BYTES_MAX]);
+
+bool sherd_conf_is_address(const char *text);
+bool sherd_conf_is_log_format(const char *text);
 bool sherd_conf_is_store(const char *text);
 bool sherd_conf_is_security(const char *text);
 bool sherd_conf_is_code(const char *text);

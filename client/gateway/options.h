@@ -20,6 +20,7 @@ struct gateway_options {
     char conf[PATH_MAX];                      /* the file that --dir stands for */
     const char *tls_cert_path, *tls_key_path; /* they replace those of the configuration */
     bool needs_users;
+    struct sherd_conf_metrics metrics;
 };
 
 /* Exits after --help and --version, and with a message after a mistake. */

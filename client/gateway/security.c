@@ -19,6 +19,7 @@ static bool read_configuration(struct gateway_options *o)
         return false;
     }
     gateway->settings = conf.gateway;
+    o->metrics = conf.metrics;
     gateway->is_exposed |= conf.is_security_none;
     o->needs_users |= conf.credential[0] != '\0';
     sherd_conf_fini(&conf);
