@@ -172,13 +172,13 @@ struct sherd_store_ops {
     /* False: no entry whose ballot has this clock is undecided. */
     bool (*has_undecided)(const struct sherd_store *s, uint64_t clock);
 
-    /* The next five are for stores in memory; NULL: this one has none of them. */
+    /* The part of stats.shards and stats.shard_bytes that is of this partition. */
+    struct sherd_store_shards (*shards)(const struct sherd_store *s, uint16_t partition);
+
+    /* The next four are for stores in memory; NULL: this one has none of them. */
 
     /* Changes bytes_max; for ordinary values it counts as `withheld` less. What is there stays. */
     void (*limit)(struct sherd_store *s, uint64_t bytes_max, uint64_t withheld);
-
-    /* The part of stats.shards and stats.shard_bytes that is of this partition. */
-    struct sherd_store_shards (*shards)(const struct sherd_store *s, uint16_t partition);
 
     /* A committed value has expired: strip(), if it has a shard; and from now on it counts among
      * stats.tombstones. May be repeated. 0 or -ENOMEM. */

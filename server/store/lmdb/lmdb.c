@@ -517,6 +517,14 @@ static bool lmdb_has_undecided(const struct sherd_store *s, uint64_t clock)
                                      clock);
 }
 
+static struct sherd_store_shards lmdb_shards(const struct sherd_store *s, uint16_t partition)
+{
+    const struct sherd_store_stats *part =
+        &((const struct sherd_lmdb *)s)->metadata.now.parts[partition].stats;
+
+    return (struct sherd_store_shards){.count = part->shards, .bytes = part->shard_bytes};
+}
+
 static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *out)
 {
     const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
@@ -571,6 +579,7 @@ const struct sherd_store_ops sherd_lmdb_ops = {
     .sync = lmdb_sync,
     .fault = lmdb_fault,
     .has_undecided = lmdb_has_undecided,
+    .shards = lmdb_shards,
     .stats = lmdb_stats,
     .close = lmdb_close,
 };

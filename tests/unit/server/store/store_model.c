@@ -348,7 +348,6 @@ static void check_stats(const struct sherd_store *s, const struct model *m)
     assert_int_equal(stats.bounds_keys, want.bounds_keys);
     assert_in_range(stats.bounds_bytes, want.bounds_bytes, 2 * want.bounds_bytes);
     assert_true(stats.bytes > stats.shard_bytes);
-    if (!s->ops->shards) return;
     for (uint16_t p = 0; p < SHERD_PARTITIONS; p++) {
         struct sherd_store_shards shards = s->ops->shards(s, p);
         want.shards -= shards.count;

@@ -1,0 +1,44 @@
+#include "server/service/namespace_stats.h"
+
+static bool is_visible(const struct sherd_namespace *ns, const struct sherd_rights *rights)
+{
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+    size_t size = sherd_key_in(ns->id, (struct sherd_bytes){"k", 1}, key);
+
+    return ns->k != 0 && sherd_rights_may_see(rights, (struct sherd_bytes){key, size});
+}
+
+static json_t *describe(const struct sherd_namespace *ns, const struct sherd_partitions *partitions,
+                        const struct sherd_stores *stores)
+{
+    bool is_in_memory = sherd_stores_of(stores, ns->first)->ops->limit != NULL;
+    uint64_t keys = 0, held_bytes = 0, stored_bytes = 0;
+
+    for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
+        const struct sherd_partition_state *state = &partitions->states[p];
+        const struct sherd_store *store = sherd_stores_of(stores, p);
+        struct sherd_store_shards shards = store->ops->shards(store, p);
+
+        held_bytes += shards.bytes;
+        if (state->incarnation == 0 || state->holders == 0) continue; /* it only retains them */
+        if (state->slot < ns->k) stored_bytes += shards.bytes;
+        if (state->slot == sherd_slots_first(state->holders)) keys += shards.count;
+    }
+    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:I,s:I,s:I}", "name", ns->name, "kind",
+                     ns->kind == SHERD_CACHE ? "cache" : "store", "tier",
+                     is_in_memory ? "memory" : "disk", "k", ns->k, "m", ns->m, "keys",
+                     (json_int_t)keys, "held_bytes", (json_int_t)held_bytes, "stored_bytes",
+                     (json_int_t)stored_bytes);
+}
+
+json_t *sherd_namespace_stats_json(const struct sherd_partitions *partitions,
+                                   const struct sherd_stores *stores,
+                                   const struct sherd_rights *rights)
+{
+    const struct sherd_namespaces *all = &partitions->namespaces;
+    json_t *out = json_array();
+
+    for (const struct sherd_namespace *ns = all->list; ns < all->list + all->count; ns++)
+        if (is_visible(ns, rights)) json_array_append_new(out, describe(ns, partitions, stores));
+    return out;
+}
