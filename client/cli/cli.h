@@ -72,6 +72,7 @@ enum cli_option {
     CLI_LOST,
     CLI_ATTR,
     CLI_ROLE,
+    CLI_INTERVAL,
 };
 
 #define CLI_TAKES(option) (UINT64_C(1) << CLI_##option)
@@ -91,7 +92,7 @@ struct cli_options {
     const char *credential, *hosts, *from, *state_dir; /* NULL: not given */
     bool secure, yes;
     uint64_t timeout_ms; /* 0: not given */
-    uint64_t ttl_ms, limit, wait_s, default_ttl_s;
+    uint64_t ttl_ms, limit, wait_s, default_ttl_s, interval_ms;
     uint64_t nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
     struct cli_attributes attributes;

@@ -124,6 +124,8 @@ static const struct row {
     [CLI_ATTR] = {"attr", ATTRIBUTE, FIELD(attributes), 0, 0, "NAME=VALUE",
                   "store this attribute with the value; may be repeated"},
     [CLI_ROLE] = {"role", TEXT, FIELD(role), 0, 0, "ROLE", "reader, writer, gateway, admin or node"},
+    [CLI_INTERVAL] = {"interval", SECONDS, FIELD(interval_ms), 0, 3600, "TIME",
+                      "between two snapshots, such as 500ms or 5s (default: 2s)"},
 };
 /* clang-format on */
 
