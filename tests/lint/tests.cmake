@@ -6,6 +6,8 @@ endforeach()
 sherd_add_script(lint format WAITS SECONDS 20 TIMEOUT 1200)
 if(NOT SHERD_LTO) # clang-tidy does not know the options that gcc gets for it.
   sherd_add_script(lint tidy WAITS SECONDS 100 TIMEOUT 1200)
+  sherd_add_command(lint.tidy.deep LONG WAITS SECONDS 400 TIMEOUT 3600
+    COMMAND tests/lint/tidy.sh --deep)
 endif()
 sherd_add_script(lint pure ARGS $<TARGET_OBJECTS:sherd_coord>)
 sherd_add_script(lint hooks ARGS $<TARGET_FILE:sherd> $<IF:$<BOOL:${SHERD_TEST_HOOKS}>,YES,NO>)

@@ -1,10 +1,17 @@
 #!/bin/bash
-# tidy.sh [FILE...]: runs clang-tidy on these C files, or on all that are not in unlinted.txt. That
-# list names the files that predate the linter; findings in its headers do not count either.
+# tidy.sh [--deep] [FILE...]: runs clang-tidy on these C files, or on all that are not in
+# unlinted.txt. That list names the files that predate the linter; findings in its headers do not
+# count either. The static analyzer follows 30,000 steps from each function. With --deep it follows
+# its own default of 225,000, which takes four times as long.
 # The compiler's options come from $SHERD_BUILD, which is build/dev unless set.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 2
 unlinted=tests/lint/unlinted.txt
+steps=30000
+if [ "${1:-}" = --deep ]; then
+    steps=225000
+    shift
+fi
 # shellcheck disable=SC2046 # a list of names
 [ $# -gt 0 ] || set -- $(tests/lint/sources.sh | grep '\.c$' | grep -vxFf $unlinted)
 
@@ -24,4 +31,5 @@ report_findings() {
 # It only computes, so it gives way to the tests with deadlines that run beside it.
 printf '%s\n' "$@" | nice -n 19 xargs -n 1 -P "${JOBS:-$(nproc)}" clang-tidy --quiet \
     -p "${SHERD_BUILD:-build/dev}" --header-filter='.*' --warnings-as-errors='-*' \
-    --extra-arg=-fno-caret-diagnostics | report_findings
+    --extra-arg=-Xclang --extra-arg=-analyzer-config --extra-arg=-Xclang \
+    --extra-arg=max-nodes=$steps --extra-arg=-fno-caret-diagnostics | report_findings
