@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "coord/base/limits.h"
+#include "server/common/bulletin.h"
 #include "server/common/frozen.h"
 #include "server/common/sightings.h"
 
@@ -60,6 +61,7 @@ struct sherd_signals {
     _Atomic uint64_t rescan_asked[SHERD_PARTITIONS / 64];
 
     struct sherd_sightings sightings; /* between the keeper, if it runs here, and the background */
+    struct sherd_bulletin stats;      /* from the service to the monitor */
 };
 
 /* The keeper or a node has named a serial. If that is its first answer, `opened` is the serial that
