@@ -144,6 +144,7 @@ struct gateway_reply *gateway_reply_new(struct gateway_connection *c, size_t req
     }
     placed->reply.connection = c;
     placed->reply.request_bytes = request_size;
+    placed->reply.began_us = gateway_loop_stamp_us(c->thread->loop);
     STAILQ_INSERT_TAIL(&c->replies, &placed->reply, link);
     c->reply_count++;
     c->reply_bytes += request_size;
@@ -153,6 +154,15 @@ struct gateway_reply *gateway_reply_new(struct gateway_connection *c, size_t req
 void *gateway_reply_request(struct gateway_reply *reply)
 {
     return ((struct placed_reply *)reply)->request;
+}
+
+void gateway_reply_count(const struct gateway_reply *reply, const char *protocol,
+                         enum sherd_outcome outcome)
+{
+    struct gateway_loop *loop = reply->connection->thread->loop;
+    struct gateway_labels labels = {protocol, reply->kind, gateway_loop_gateway(loop)->ns};
+
+    gateway_loop_count(loop, labels, outcome, reply->began_us);
 }
 
 static void queue_output(struct gateway_connection *c, struct gateway_buffer *bytes)

@@ -31,10 +31,12 @@ struct gateway_stream {
 struct gateway_reply {
     struct gateway_buffer bytes;
     struct gateway_connection *connection;
+    const char *kind; /* of its request, for gateway_reply_count() */
 
     /* For connection.c. */
     bool is_ended;
     size_t request_bytes;
+    uint64_t began_us;
     STAILQ_ENTRY(gateway_reply) link;
 };
 
@@ -55,6 +57,9 @@ struct gateway_thread *gateway_connection_thread(const struct gateway_connection
  * connection will be closed. The connection and its session live until every reply has ended. */
 struct gateway_reply *gateway_reply_new(struct gateway_connection *c, size_t request_size);
 void *gateway_reply_request(struct gateway_reply *reply);
+/* Counts its request in the metrics, in the gateway's namespace. `kind` must have been set. */
+void gateway_reply_count(const struct gateway_reply *reply, const char *protocol,
+                         enum sherd_outcome outcome);
 /* The reply is complete, and must not be used any more; nor may its request. */
 void gateway_reply_end(struct gateway_reply *reply);
 

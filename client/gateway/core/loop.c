@@ -15,6 +15,7 @@ enum { EVENTS_MAX = 256, DRAIN_TURN_MS = 10 };
 struct gateway_loop {
     struct gateway *gateway;
     struct sherd_client *client;
+    struct gateway_meter *meter; /* NULL: no metrics are served */
     int epoll;
     struct gateway_watcher cluster, wake;
     _Atomic bool must_stop;
@@ -30,6 +31,18 @@ uint64_t gateway_thread_time_us(void) { return sherd_clock_thread_us(); }
 struct gateway *gateway_loop_gateway(const struct gateway_loop *loop) { return loop->gateway; }
 
 struct sherd_client *gateway_loop_client(const struct gateway_loop *loop) { return loop->client; }
+
+uint64_t gateway_loop_stamp_us(const struct gateway_loop *loop)
+{
+    return loop->meter ? sherd_clock_now_us() : 0;
+}
+
+void gateway_loop_count(struct gateway_loop *loop, struct gateway_labels labels,
+                        enum sherd_outcome outcome, uint64_t began_us)
+{
+    if (loop->meter)
+        gateway_meter_count(loop->meter, labels, outcome, sherd_clock_now_us() - began_us);
+}
 
 int gateway_loop_watch(struct gateway_loop *loop, struct gateway_watcher *w, uint32_t events)
 {
@@ -93,6 +106,7 @@ int gateway_loop_new(struct gateway *gateway, struct gateway_loop **out, char *e
     snprintf(error, error_size, "%s", strerror(ENOMEM));
     if (!loop) return rc;
     loop->gateway = gateway;
+    loop->meter = gateway->meters ? gateway_meters_take(gateway->meters) : NULL;
     loop->epoll = loop->wake.fd = -1;
     TAILQ_INIT(&loop->tasks);
     rc = sherd_open(&gateway->cluster, &loop->client, error, error_size);
@@ -127,7 +141,9 @@ static void turn(struct gateway_loop *loop, int timeout_ms)
     TAILQ_FOREACH(task, &loop->tasks, link)
     timeout_ms = sooner(timeout_ms, task->turn(task));
     timeout_ms = sooner(timeout_ms, sherd_next_timeout_ms(loop->client));
+    if (loop->meter) gateway_meter_set_busy(loop->meter, 0);
     loop->event_count = epoll_wait(loop->epoll, loop->events, EVENTS_MAX, timeout_ms);
+    if (loop->meter) gateway_meter_set_busy(loop->meter, gateway_now_ms());
     for (int i = 0; i < loop->event_count; i++) {
         struct gateway_watcher *w = loop->events[i].data.ptr;
 

@@ -10,6 +10,7 @@
 
 #include "client/base/conf.h"
 #include "client/gateway/core/limits.h"
+#include "client/gateway/core/meter.h"
 
 /* What the threads of a gateway share. Only the counters change after the start. */
 struct gateway {
@@ -21,6 +22,7 @@ struct gateway {
     struct gateway_users *users;   /* NULL: clients need not sign in */
     struct gateway_tls *tls;       /* NULL: connections are not encrypted */
     struct gateway_tokens *tokens; /* NULL: no token is accepted */
+    struct gateway_meters *meters; /* NULL: no metrics are served */
     bool is_exposed;               /* it may listen beyond loopback */
     struct gateway_counters counters;
 };
@@ -67,6 +69,12 @@ void gateway_loop_add_task(struct gateway_loop *loop, struct gateway_task *task)
 
 struct gateway *gateway_loop_gateway(const struct gateway_loop *loop);
 struct sherd_client *gateway_loop_client(const struct gateway_loop *loop);
+
+/* Counts a request that is answered now, if the gateway serves metrics. `began_us` is what
+ * gateway_loop_stamp_us() returned when it was read. */
+void gateway_loop_count(struct gateway_loop *loop, struct gateway_labels labels,
+                        enum sherd_outcome outcome, uint64_t began_us);
+uint64_t gateway_loop_stamp_us(const struct gateway_loop *loop);
 
 /* The monotonic clock. Expiry goes by sherd_now_ms() instead. */
 uint64_t gateway_now_ms(void);

@@ -32,6 +32,7 @@ struct gateway_users {
     struct snapshot *_Atomic newest; /* NULL: nobody can sign in */
     pthread_key_t seen;              /* the snapshot of each thread */
     _Atomic uint64_t polls_begun, polls_ended;
+    _Atomic enum standing standing; /* after the last poll */
 
     pthread_mutex_t lock; /* for changes of `newest`, references to it, and the flags */
     pthread_cond_t wake;
@@ -42,7 +43,6 @@ struct gateway_users {
     struct sherd_client *client;
     struct sherd_user_list list;
     uint64_t published_digest;
-    enum standing standing;
     bool has_credential;
 };
 
@@ -202,6 +202,11 @@ uint64_t gateway_users_refresh(struct gateway *gateway)
 bool gateway_users_is_refreshed(struct gateway *gateway, uint64_t ticket)
 {
     return gateway->users->polls_ended >= ticket;
+}
+
+bool gateway_users_are_current(const struct gateway_users *users)
+{
+    return users->standing == FINE && users->newest != NULL;
 }
 
 /* Life cycle */

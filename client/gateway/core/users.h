@@ -30,6 +30,9 @@ int gateway_users_start(struct gateway *gateway, struct gateway_users **out);
 /* The other threads that have used it must have ended. NULL is allowed. */
 void gateway_users_stop(struct gateway_users *users);
 
+/* Whether the last poll has reached the cluster, and its list is in use. */
+bool gateway_users_are_current(const struct gateway_users *users);
+
 /* Signs in by password. Returns false, and counts a refusal, if name or password is wrong. */
 bool gateway_users_sign_in(struct gateway *gateway, struct sherd_bytes name,
                            struct sherd_bytes password, struct gateway_login *out);

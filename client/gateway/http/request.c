@@ -136,6 +136,31 @@ void http_request_fini(struct http_request *r)
     free(r->state);
 }
 
+static enum sherd_outcome outcome_of(const struct http_request *r)
+{
+    if (r->failure != SHERD_OK || r->status < MHD_HTTP_BAD_REQUEST) return r->failure;
+    switch (r->status) {
+    case MHD_HTTP_UNAUTHORIZED:
+    case MHD_HTTP_FORBIDDEN: return SHERD_DENIED;
+    case MHD_HTTP_NOT_FOUND: return SHERD_NOT_FOUND;
+    case MHD_HTTP_CONFLICT:
+    case MHD_HTTP_PRECONDITION_FAILED: return SHERD_CONFLICT;
+    case MHD_HTTP_CONTENT_TOO_LARGE: return SHERD_TOO_BIG;
+    case MHD_HTTP_SERVICE_UNAVAILABLE: return SHERD_NO_MEMORY; /* a limit of the gateway */
+    default: return SHERD_BAD_ARGUMENT;
+    }
+}
+
+/* A name from the path becomes a label only if the cluster has such a namespace. */
+static void count_request(const struct http_request *r)
+{
+    struct gateway_labels labels = {"http", r->kind ? r->kind : GATEWAY_KIND_UNKNOWN,
+                                    r->server->gateway->ns};
+
+    if (r->ns_name[0] != '\0') labels.ns = r->has_namespace ? r->ns_name : "";
+    gateway_loop_count(r->server->thread->loop, labels, outcome_of(r), r->began_us);
+}
+
 void http_reply(struct http_request *r, unsigned status, struct MHD_Response *response)
 {
     if (r->status != 0) {
@@ -144,6 +169,7 @@ void http_reply(struct http_request *r, unsigned status, struct MHD_Response *re
     }
     r->status = status;
     r->response = response;
+    count_request(r);
     /* Anybody can store a web page as a value. It must not run with the gateway's origin. */
     http_reply_header(r, "X-Content-Type-Options", "nosniff");
     http_reply_header(r, "Content-Security-Policy", "sandbox; default-src 'none'");
@@ -244,12 +270,14 @@ static unsigned status_of(enum sherd_outcome outcome)
 
 bool http_fail_problem(struct http_request *r, const struct http_problem *problem)
 {
+    r->failure = problem->outcome;
     return http_fail(r, status_of(problem->outcome), sherd_outcome_name(problem->outcome), "%s",
                      problem->text);
 }
 
 bool http_fail_outcome(struct http_request *r, enum sherd_outcome outcome)
 {
+    r->failure = outcome;
     return http_fail(r, status_of(outcome), sherd_outcome_name(outcome), "%s",
                      gateway_outcome_text(outcome));
 }

@@ -47,6 +47,12 @@ struct http_request {
     uint64_t length, received; /* of the body, as announced and so far */
     json_t *json;              /* during `run`, if the handler takes it */
 
+    /* For the metrics. */
+    const char *kind; /* NULL until its route is known */
+    uint64_t began_us;
+    enum sherd_outcome failure; /* SHERD_OK: the status tells the outcome */
+    bool has_namespace;         /* `ns_name` was found in the cluster */
+
     unsigned status; /* 0 until there is a reply */
     struct MHD_Response *response;
     bool has_written; /* so its reply must not be refused for its size */

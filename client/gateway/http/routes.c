@@ -26,42 +26,43 @@ static const struct route {
     const struct http_handler *handler;
     enum scope scope;
     enum sherd_role role;
+    const char *kind; /* its label in the metrics */
 } routes[] = {
   /* clang-format off */
     {"GET",    NAMESPACE "/keys/{key}", "",                    &http_get_value,
-     SCOPE_KEY, SHERD_ROLE_READER},
+     SCOPE_KEY, SHERD_ROLE_READER, "get_value"},
     {"PUT",    NAMESPACE "/keys/{key}", "ttl",                 &http_put_value,
-     SCOPE_KEY, SHERD_ROLE_WRITER},
+     SCOPE_KEY, SHERD_ROLE_WRITER, "put_value"},
     {"DELETE", NAMESPACE "/keys/{key}", "",                    &http_delete_value,
-     SCOPE_KEY, SHERD_ROLE_WRITER},
+     SCOPE_KEY, SHERD_ROLE_WRITER, "delete_value"},
     {"GET",    NAMESPACE "/keys",       "prefix limit cursor", &http_list_keys,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "list_keys"},
     {"POST",   NAMESPACE "/batch/get",  "",                    &http_batch_get,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "batch_get"},
     {"POST",   NAMESPACE "/batch/put",  "",                    &http_batch_put,
-     SCOPE_KEYS, SHERD_ROLE_WRITER},
+     SCOPE_KEYS, SHERD_ROLE_WRITER, "batch_put"},
     {"POST",   NAMESPACE "/transaction", "",                    &http_transact,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "transact"},
     {"GET",    NAMESPACE "/changes",    "prefix",              &http_stream_changes,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "stream_changes"},
     {"GET",    "/cache",                "key transaction_id",  &http_cache_get,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "cache_get"},
     {"POST",   "/cache",                "transaction_id",      &http_cache_set,
-     SCOPE_KEYS, SHERD_ROLE_WRITER},
+     SCOPE_KEYS, SHERD_ROLE_WRITER, "cache_set"},
     {"POST",   "/transaction/start",    "",                    &http_transaction_start,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "transaction_start"},
     {"POST",   "/transaction/commit",   "transaction_id",      &http_transaction_commit,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "transaction_commit"},
     {"POST",   "/transaction/rollback", "transaction_id",      &http_transaction_rollback,
-     SCOPE_KEYS, SHERD_ROLE_READER},
+     SCOPE_KEYS, SHERD_ROLE_READER, "transaction_rollback"},
     {"GET",    "/stats",                "",                    &http_get_stats,
-     SCOPE_ROLE, SHERD_ROLE_READER},
+     SCOPE_ROLE, SHERD_ROLE_READER, "get_stats"},
     {"GET",    "/nodes",                "",                    &http_get_nodes,
-     SCOPE_ROLE, SHERD_ROLE_ADMIN},
+     SCOPE_ROLE, SHERD_ROLE_ADMIN, "get_nodes"},
     {"GET",    "/health",               "",                    &http_get_health,
-     SCOPE_PUBLIC, SHERD_ROLE_NONE},
+     SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_health"},
     {"GET",    "/openapi.json",         "",                    &http_get_openapi,
-     SCOPE_PUBLIC, SHERD_ROLE_NONE},
+     SCOPE_PUBLIC, SHERD_ROLE_NONE, "get_openapi"},
   /* clang-format on */
 };
 
@@ -167,10 +168,13 @@ static bool read_key(struct http_request *r, struct sherd_bytes encoded)
 
 static void on_namespace(void *context, enum sherd_outcome outcome)
 {
-    if (outcome == SHERD_OK)
-        http_request_resume(context);
+    struct http_request *r = context;
+
+    r->has_namespace = outcome == SHERD_OK;
+    if (r->has_namespace)
+        http_request_resume(r);
     else
-        http_fail_outcome(context, outcome);
+        http_fail_outcome(r, outcome);
 }
 
 static bool read_namespace(struct http_request *r, struct sherd_bytes name)
@@ -214,7 +218,9 @@ void http_route(struct http_request *r, const char *method, const char *target)
     if (!read_length(r) || !check_origin(r)) return;
 
     const struct route *route = find_route(r, method, path, &ns, &key);
-    if (!route || (route->scope != SCOPE_PUBLIC && !http_sign_in(r, route_again))) return;
+    if (!route) return;
+    r->kind = route->kind;
+    if (route->scope != SCOPE_PUBLIC && !http_sign_in(r, route_again)) return;
     if ((key.data && !read_key(r, key)) || (ns.data && !read_namespace(r, ns))) return;
     if (!check_access(r, route)) return;
     r->handler = route->handler;

@@ -57,6 +57,7 @@ static void *on_target(void *context, const char *target, struct MHD_Connection 
     if (target) memcpy(e->target, target, size + 1);
     e->request.server = &d->server;
     e->request.connection = connection;
+    e->request.began_us = gateway_loop_stamp_us(d->server.thread->loop);
     e->is_late = d->server.is_draining;
     return e;
 }

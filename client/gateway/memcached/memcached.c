@@ -16,6 +16,7 @@
 struct call {
     struct memcached_operation operation;
     struct gateway_reply *reply;
+    enum sherd_outcome outcome; /* of its job or flush */
     bool is_done;
     struct call *next; /* among the retrievals of its session */
     char value[];
@@ -27,6 +28,40 @@ struct session {
     struct call *first_retrieval, *last_retrieval;
     bool has_retrieval_failed;
 };
+
+static const char *const kinds[] = {
+    [MEMCACHED_REFUSE] = GATEWAY_KIND_UNKNOWN,
+    [MEMCACHED_NOOP] = "noop",
+    [MEMCACHED_VERSION] = "version",
+    [MEMCACHED_STATS] = "stats",
+    [MEMCACHED_FLUSH] = "flush_all",
+    [MEMCACHED_MECHANISMS] = "sasl_list",
+    [MEMCACHED_SIGN_IN] = "auth",
+    [MEMCACHED_GET] = "get",
+    [MEMCACHED_SET] = "set",
+    [MEMCACHED_ADD] = "add",
+    [MEMCACHED_REPLACE] = "replace",
+    [MEMCACHED_APPEND] = "append",
+    [MEMCACHED_PREPEND] = "prepend",
+    [MEMCACHED_INCREMENT] = "incr",
+    [MEMCACHED_DECREMENT] = "decr",
+    [MEMCACHED_DELETE] = "delete",
+};
+
+static enum sherd_outcome outcome_of(const struct call *call)
+{
+    if (call->outcome != SHERD_OK) return call->outcome;
+    switch (call->operation.result.status) {
+    case MEMCACHED_OK: return SHERD_OK;
+    case MEMCACHED_NOT_FOUND: return SHERD_NOT_FOUND;
+    case MEMCACHED_NOT_STORED:
+    case MEMCACHED_EXISTS: return SHERD_CONFLICT;
+    case MEMCACHED_NOT_A_NUMBER: return SHERD_BAD_VALUE;
+    case MEMCACHED_TOO_LARGE: return SHERD_TOO_BIG;
+    case MEMCACHED_DENIED: return SHERD_DENIED;
+    default: return SHERD_BAD_ARGUMENT;
+    }
+}
 
 /* A client stops reading the reply to a get at an error, and would take the values of the remaining
  * keys for the reply to its next request. So the keys end in order, and none follows an error. */
@@ -49,6 +84,7 @@ static void end_call(struct call *call)
     struct memcached_result *result = &call->operation.result;
 
     memcached_stats_count(r, result->status);
+    gateway_reply_count(call->reply, "memcached", outcome_of(call));
     memcached_write_reply(r, result, &call->reply->bytes);
     call->reply->bytes.has_failed |= result->value.has_failed;
     gateway_buffer_fini(&result->value);
@@ -68,10 +104,13 @@ static void fail_call(struct call *call, enum memcached_status status, const cha
 
 static void on_flushed(void *context, enum sherd_outcome outcome)
 {
+    struct call *call = context;
+
+    call->outcome = outcome;
     if (outcome == SHERD_OK)
-        end_call(context);
+        end_call(call);
     else
-        fail_call(context, MEMCACHED_SERVER_ERROR, gateway_outcome_text(outcome));
+        fail_call(call, MEMCACHED_SERVER_ERROR, gateway_outcome_text(outcome));
 }
 
 static void start_flush(struct gateway_thread *thread, struct call *call)
@@ -86,6 +125,7 @@ static void on_job_done(struct gateway_job *job, enum sherd_outcome outcome)
 {
     struct call *call = (struct call *)job;
 
+    call->outcome = outcome;
     memcached_storage_finish(&call->operation, outcome);
     end_call(call);
 }
@@ -129,6 +169,7 @@ static void serve(struct gateway_connection *c, const struct memcached_request *
     if (!reply) return;
 
     struct call *call = gateway_reply_request(reply);
+    reply->kind = kinds[r->command];
     call->reply = reply;
     call->operation.request = *r;
     call->operation.request.value.data = call->value;

@@ -113,16 +113,17 @@ static bool dispatch(struct redis_call *call)
 }
 
 /* Takes over the bytes. */
-static void reply_at_once(struct gateway_connection *connection, struct gateway_buffer *bytes)
+static void reply_at_once(struct gateway_connection *connection,
+                          const struct redis_command *command, struct gateway_buffer *bytes)
 {
-    struct gateway_reply *reply = gateway_reply_new(connection, 0);
+    struct gateway_reply *reply = redis_reply_new(connection, command, 0);
 
     if (!reply) {
         gateway_buffer_fini(bytes);
         return;
     }
     reply->bytes = *bytes;
-    gateway_reply_end(reply);
+    redis_reply_end(reply, SHERD_OK);
 }
 
 static void greet(struct redis_session *session)
@@ -139,6 +140,7 @@ static size_t feed(struct gateway_connection *connection, struct sherd_bytes inp
     struct redis_session *session = gateway_connection_session(connection);
     struct redis_thread *thread = gateway_connection_state(connection);
     struct redis_parsed *parsed = &thread->parsed;
+    const struct redis_command *command = NULL;
     struct gateway_buffer bytes = {0};
     struct redis_writer out = {.bytes = &bytes, .is_resp3 = session->client.is_resp3};
     enum redis_parse_result result = redis_parse(&session->parser, input, parsed);
@@ -156,14 +158,15 @@ static size_t feed(struct gateway_connection *connection, struct sherd_bytes inp
         gateway_connection_end(connection);
         parsed->size = input.size;
     } else if (parsed->count != 0) {
-        struct redis_call call = {
-            .command = redis_table_resolve(thread->table, parsed->args, parsed->count),
-            .args = parsed->args,
-            .count = parsed->count,
-            .out = &out,
-            .client = &session->client,
-            .thread = thread,
-            .connection = connection};
+        command = redis_table_resolve(thread->table, parsed->args, parsed->count);
+
+        struct redis_call call = {.command = command,
+                                  .args = parsed->args,
+                                  .count = parsed->count,
+                                  .out = &out,
+                                  .client = &session->client,
+                                  .thread = thread,
+                                  .connection = connection};
 
         if (!dispatch(&call)) return 0;
     }
@@ -171,7 +174,7 @@ static size_t feed(struct gateway_connection *connection, struct sherd_bytes inp
         bytes.size = 0;
         redis_write_error(&out, REDIS_ERROR_REPLY_SIZE);
     }
-    if (bytes.data || bytes.has_failed) reply_at_once(connection, &bytes);
+    if (bytes.data || bytes.has_failed) reply_at_once(connection, command, &bytes);
     return parsed->size;
 }
 

@@ -1,8 +1,38 @@
 #include "client/gateway/redis/request.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 enum { RESTARTS_MAX = 64 };
+
+struct gateway_reply *redis_reply_new(struct gateway_connection *connection,
+                                      const struct redis_command *command, size_t request_size)
+{
+    struct gateway_reply *reply = gateway_reply_new(connection, request_size);
+
+    if (reply) reply->kind = command ? command->name : GATEWAY_KIND_UNKNOWN;
+    return reply;
+}
+
+static bool begins_with(const struct gateway_buffer *bytes, const char *text)
+{
+    return bytes->size >= strlen(text) && memcmp(bytes->data, text, strlen(text)) == 0;
+}
+
+static enum sherd_outcome outcome_of(const struct gateway_buffer *bytes)
+{
+    if (!begins_with(bytes, "-")) return SHERD_OK;
+    if (begins_with(bytes, "-NOAUTH ") || begins_with(bytes, "-NOPERM ") ||
+        begins_with(bytes, "-WRONGPASS "))
+        return SHERD_DENIED;
+    return SHERD_BAD_ARGUMENT;
+}
+
+void redis_reply_end(struct gateway_reply *reply, enum sherd_outcome outcome)
+{
+    gateway_reply_count(reply, "redis", outcome == SHERD_OK ? outcome_of(&reply->bytes) : outcome);
+    gateway_reply_end(reply);
+}
 
 static struct redis_writer begin_reply(struct redis_request *request)
 {
@@ -75,7 +105,7 @@ static void done(struct gateway_job *job, enum sherd_outcome outcome)
         gateway_buffer_fini(&request->keys);
         gateway_buffer_fini(&request->wanted);
     }
-    gateway_reply_end(request->reply);
+    redis_reply_end(request->reply, is_abandoned ? SHERD_OK : outcome);
 }
 
 struct redis_request *redis_request_new(struct gateway_connection *connection,
@@ -83,8 +113,8 @@ struct redis_request *redis_request_new(struct gateway_connection *connection,
                                         const struct redis_command *command,
                                         const struct redis_plan *plan)
 {
-    struct gateway_reply *reply =
-        gateway_reply_new(connection, sizeof(struct redis_request) + redis_statement_size(plan));
+    struct gateway_reply *reply = redis_reply_new(
+        connection, command, sizeof(struct redis_request) + redis_statement_size(plan));
 
     if (!reply) return NULL;
 

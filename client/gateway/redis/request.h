@@ -35,6 +35,12 @@ struct redis_request {
     unsigned restarts;
 };
 
+/* As gateway_reply_new() and gateway_reply_end(), and they count the request. `command` is NULL if
+ * it is unknown. With the outcome SHERD_OK, an error reply counts as DENIED or BAD_ARGUMENT. */
+struct gateway_reply *redis_reply_new(struct gateway_connection *connection,
+                                      const struct redis_command *command, size_t request_size);
+void redis_reply_end(struct gateway_reply *reply, enum sherd_outcome outcome);
+
 /* Takes the connection's next place among the replies. NULL: there is no memory, and the connection
  * will be closed. */
 struct redis_request *redis_request_new(struct gateway_connection *connection,

@@ -9,6 +9,7 @@
 #include "client/gateway/core/databases.h"
 #include "client/gateway/core/flush.h"
 #include "client/gateway/redis/access.h"
+#include "client/gateway/redis/request.h"
 #include "client/gateway/redis/table.h"
 
 enum {
@@ -75,7 +76,7 @@ static void finish(struct walk *w, enum sherd_outcome outcome)
         write_result(w, &out);
     sherd_scan_end(w->scanner);
     gateway_buffer_fini(&w->found);
-    gateway_reply_end(w->reply);
+    redis_reply_end(w->reply, outcome);
 }
 
 /* The key as the client knows it. */
@@ -192,8 +193,9 @@ static void begin_walk(struct redis_call *call, struct query query)
         return;
     }
 
-    struct gateway_reply *reply = gateway_reply_new(
-        call->connection, sizeof(struct walk) + query.pattern.size + query.type.size);
+    struct gateway_reply *reply =
+        redis_reply_new(call->connection, call->command,
+                        sizeof(struct walk) + query.pattern.size + query.type.size);
     if (!reply) return;
 
     struct walk *w = gateway_reply_request(reply);
@@ -285,7 +287,7 @@ static void on_flushed(void *context, enum sherd_outcome outcome)
     else
         redis_write_error(&out, "ERR %s: the flush has stopped, and some keys may be left",
                           sherd_outcome_name(outcome));
-    gateway_reply_end(reply);
+    redis_reply_end(reply, outcome);
 }
 
 /* ASYNC waits, too: otherwise the flush could delete what the client writes next. */
@@ -297,7 +299,7 @@ static void flush(struct redis_call *call, int database)
         return;
     }
 
-    struct gateway_reply *reply = gateway_reply_new(call->connection, 0);
+    struct gateway_reply *reply = redis_reply_new(call->connection, call->command, 0);
     if (reply && !gateway_flush(call->thread->gateway, database, on_flushed, reply))
         on_flushed(reply, SHERD_NO_MEMORY);
 }
