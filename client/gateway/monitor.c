@@ -31,10 +31,13 @@ static void collect(void *context, struct sherd_metrics *out)
     sherd_metrics_add(out, SHERD_METRIC_GATEWAY_FAILURES, NULL, c->failures);
     sherd_metrics_add(out, SHERD_METRIC_GATEWAY_CONNECTIONS, NULL, c->connections);
     sherd_metrics_add(out, SHERD_METRIC_GATEWAY_ACCEPTED, NULL, c->connections_total);
-    sherd_metrics_add(out, SHERD_METRIC_GATEWAY_REFUSED_CONNECTIONS, NULL, c->refused_connections);
-    sherd_metrics_add(out, SHERD_METRIC_GATEWAY_CLOSED_FOR_LIMIT, NULL, c->closed_for_limit);
+    sherd_metrics_add(out, SHERD_METRIC_GATEWAY_REFUSALS, SHERD_LABELS("connection_limit"),
+                      c->refused_connections);
+    sherd_metrics_add(out, SHERD_METRIC_GATEWAY_REFUSALS, SHERD_LABELS("other_limit"),
+                      c->closed_for_limit);
     sherd_metrics_add(out, SHERD_METRIC_GATEWAY_BUFFERED_BYTES, NULL, c->buffered_bytes);
-    sherd_metrics_add(out, SHERD_METRIC_GATEWAY_REFUSALS, NULL, gateway_users_count_refusals());
+    sherd_metrics_add(out, SHERD_METRIC_GATEWAY_REFUSALS, SHERD_LABELS("access"),
+                      gateway_users_count_refusals());
 }
 
 static struct sherd_health check_live(const struct gateway *gateway)

@@ -2,13 +2,14 @@
 
 #include <assert.h>
 #include <bsd/string.h>
+#include <ctype.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/metrics/histogram.h"
 
-enum { CHAINS = 251 };
+enum { CHAINS = 251, OUTCOME_NAME_SIZE = 32 };
 
 /* Only its counts change once it is published. */
 struct series {
@@ -164,16 +165,19 @@ static void report_sum(const struct series **list, size_t count, struct sherd_me
     for (size_t i = 0; i < count; i++)
         sherd_histogram_merge(&latency, &list[i]->latency);
     sherd_metrics_add_histogram(out, SHERD_METRIC_GATEWAY_REQUEST_DURATION,
-                                SHERD_LABELS(s->protocol, s->ns, s->kind), &latency);
+                                SHERD_LABELS(s->protocol, s->kind, s->ns), &latency);
     for (enum sherd_outcome outcome = SHERD_OK; outcome < SHERD_OUTCOME_COUNT; outcome++) {
+        const char *upper = sherd_outcome_name(outcome);
+        char name[OUTCOME_NAME_SIZE] = "";
         uint64_t sum = 0;
 
         for (size_t i = 0; i < count; i++)
             sum += list[i]->outcomes[outcome];
         if (sum == 0) continue;
+        for (size_t i = 0; i < sizeof(name) - 1 && upper[i] != '\0'; i++)
+            name[i] = (char)tolower((unsigned char)upper[i]);
         sherd_metrics_add(out, SHERD_METRIC_GATEWAY_REQUESTS,
-                          SHERD_LABELS(s->protocol, s->ns, s->kind, sherd_outcome_name(outcome)),
-                          sum);
+                          SHERD_LABELS(s->protocol, s->kind, name, s->ns), sum);
     }
 }
 
