@@ -72,10 +72,15 @@ enum cli_option {
     CLI_LOST,
     CLI_ATTR,
     CLI_ROLE,
+    CLI_TABLES,
+    CLI_METRICS,
     CLI_INTERVAL,
 };
 
-#define CLI_TAKES(option) (UINT64_C(1) << CLI_##option)
+/* A set of options, with one bit for each. */
+typedef uint64_t cli_option_set;
+
+#define CLI_TAKES(option) ((cli_option_set)1 << CLI_##option)
 
 struct cli_attributes {
     size_t size;
@@ -85,12 +90,12 @@ struct cli_attributes {
 struct cli_options {
     bool json, help, version, watch, accept_loss, gateway, purge, existing, lost;
     unsigned questions;                         /* how often -h, --help or --version was given */
-    uint64_t given;                             /* CLI_TAKES() of what the command line has */
+    cli_option_set given;                       /* CLI_TAKES() of what the command line has */
     const char *dir, *conf, *seeds, *name, *ns; /* NULL: not given */
     const char *file, *out, *range, *list, *sums, *prefix, *after; /* NULL: not given */
     const char *code, *store, *sync, *compress, *kind, *evict, *shed_parity, *tier;
     const char *credential, *hosts, *from, *state_dir; /* NULL: not given */
-    bool secure, yes;
+    bool secure, yes, tables, metrics;
     uint64_t timeout_ms; /* 0: not given */
     uint64_t ttl_ms, limit, wait_s, default_ttl_s, interval_ms;
     uint64_t nodes, base_port, zones, min_shards;
@@ -109,12 +114,12 @@ struct cli_command {
     const char *name; /* one word, or two: "cluster up" */
     const char
         *arguments; /* of the usage line; the first `words_min` words name what must be there */
-    const char *summary; /* a line */
-    const char *help;    /* examples, and what the usage line cannot say */
-    uint64_t options;    /* CLI_TAKES() of what it takes besides the global ones */
-    bool takes_no_ns;    /* -n would be ignored, and may have been meant as --name */
-    bool needs_conf;     /* --seeds tells neither the keeper nor which nodes there should be */
-    bool only_reads;     /* values: its reports need not say that nothing changed */
+    const char *summary;    /* a line */
+    const char *help;       /* examples, and what the usage line cannot say */
+    cli_option_set options; /* CLI_TAKES() of what it takes besides the global ones */
+    bool takes_no_ns;       /* -n would be ignored, and may have been meant as --name */
+    bool needs_conf;        /* --seeds tells neither the keeper nor which nodes there should be */
+    bool only_reads;        /* values: its reports need not say that nothing changed */
     int words_min, words_max;
     int (*run)(struct cli *cli);
 };
@@ -137,8 +142,11 @@ int cli_options_parse(struct cli *cli, int argc, char **argv);
 /* Refuses what was given but the command does not take. 0, or an exit code. */
 int cli_options_check(const struct cli *cli);
 
-/* The lines of --help for a set of options (0: the global ones). */
-void cli_options_print(FILE *out, uint64_t options);
+/* The lines of --help for the options of a command (NULL: those of every command). */
+void cli_options_print(FILE *out, const struct cli_command *command);
+
+/* The same options as records of the listing that conf/manual/README.md describes. */
+void cli_options_list(FILE *out, const struct cli_command *command);
 
 /* What --ttl says, for the library: 0 when it is not given. */
 uint64_t cli_ttl_ms(const struct cli *cli);

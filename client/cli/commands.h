@@ -32,6 +32,8 @@ extern const struct cli_command cli_user_token;
 extern const struct cli_command cli_user_add, cli_user_rotate, cli_user_revoke, cli_user_list;
 /* status.c, recover.c */
 extern const struct cli_command cli_status, cli_recover;
+/* completion.c */
+extern const struct cli_command cli_completion;
 
 /* Ends any transaction that a failed command line names. The command may have been meant as a step,
  * and a commit without it would write only a part. A transaction that is ended needlessly has

@@ -19,6 +19,7 @@ static const struct cli_command help_command = {
     .arguments = "[COMMAND]",
     .summary = "this list, or how a command is used",
     .help = "  sherd help set\n  sherd help cluster up\n",
+    .options = CLI_TAKES(TABLES),
     .only_reads = true,
     .words_max = 2,
     .run = run_help,
@@ -42,7 +43,7 @@ static const struct cli_command *const commands[] = {
     &cli_status,        &cli_recover,      &cli_explain,      &cli_ns_list,      &cli_ns_show,
     &cli_ns_create,     &cli_ns_set,       &cli_ns_drop,      &cli_txn_ls,       &cli_txn_resolve,
     &cli_txn,           &cli_watch,        &cli_user_add,     &cli_user_list,    &cli_user_rotate,
-    &cli_user_revoke,   &cli_user_token,   &help_command,     &version_command,
+    &cli_user_revoke,   &cli_user_token,   &cli_completion,   &help_command,     &version_command,
 };
 
 /* How many of the words name the command: 0, 1 or 2. */
@@ -86,7 +87,7 @@ static void print_general(FILE *out, const char *group)
             group[0] != '\0' ? " " : "");
     print_overview(out, group);
     fputs("\nOptions of every command, before or after it:\n", out);
-    cli_options_print(out, 0);
+    cli_options_print(out, NULL);
     fputs(
         "\nExit codes: 0 ok, 1 not found, 2 usage, 3 not committed, 4 uncertain, 5 no quorum or "
         "not\n"
@@ -111,9 +112,27 @@ static void print_help(FILE *out, const struct cli_command *command)
     fprintf(out, "usage: %s\n%s\n", usage_of(command, usage), command->summary);
     if (command->options != 0) {
         fputs("\nOptions, besides those of every command ('sherd help'):\n", out);
-        cli_options_print(out, command->options);
+        cli_options_print(out, command);
     }
     fprintf(out, "\n%s", command->help);
+}
+
+/* The listing from which conf/manual makes the man page and the completions. */
+static void print_tables(FILE *out)
+{
+    cli_options_list(out, NULL);
+    for (size_t i = 0; i < LEN(commands); i++) {
+        const struct cli_command *command = commands[i];
+
+        fprintf(out, "command\t%s\t%s\t%s\n", command->name, command->arguments, command->summary);
+        cli_options_list(out, command);
+        for (const char *line = command->help; *line != '\0';) {
+            int size = (int)strcspn(line, "\n");
+
+            fprintf(out, "text\t%.*s\n", size, line);
+            line += size + (line[size] == '\n');
+        }
+    }
 }
 
 /* How `command` is used, or without one all commands of a group. */
@@ -125,7 +144,9 @@ static int show_help(const struct cli *cli, const struct cli_command *command, c
     FILE *out = cli->options.json ? open_memstream(&text, &size) : stdout;
 
     if (out == NULL) return cli_fail_errno(cli, -ENOMEM);
-    if (command != NULL)
+    if (cli->options.tables && cli->command == &help_command)
+        print_tables(out);
+    else if (command != NULL)
         print_help(out, command);
     else
         print_general(out, group);

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "client/base/conf.h"
-#include "client/cli/cli.h"
+#include "client/cli/commands.h"
 
 enum kind {
     FLAG,
@@ -126,6 +126,46 @@ static const struct row {
     [CLI_ROLE] = {"role", TEXT, FIELD(role), 0, 0, "ROLE", "reader, writer, gateway, admin or node"},
     [CLI_INTERVAL] = {"interval", SECONDS, FIELD(interval_ms), 0, 3600, "TIME",
                       "between two snapshots, such as 500ms or 5s (default: 2s)"},
+    [CLI_TABLES] = {"tables", FLAG, FIELD(tables), 0, 0, "",
+                    "list all commands and options, in fields separated by tabs"},
+    [CLI_METRICS] = {"metrics", FLAG, FIELD(metrics), 0, 0, "",
+                     "serve metrics and health checks, on the ports after the gateway's"},
+};
+/* clang-format on */
+
+_Static_assert(LEN(rows) <= sizeof(cli_option_set) * CHAR_BIT, "cli_option_set is too narrow");
+
+/* The values that a shell offers for an option. */
+static const char *const choices[LEN(rows)] = {
+    [CLI_STORE] = "disk|memory",      [CLI_SYNC] = "always",
+    [CLI_COMPRESS] = "lz4|none",      [CLI_KIND] = "store|cache",
+    [CLI_EVICT] = "s3fifo|lru|sieve", [CLI_SHED_PARITY] = "on|off",
+    [CLI_TIER] = "disk|memory",       [CLI_ROLE] = "reader|writer|gateway|admin|node",
+};
+
+/* Where the text of a row does not fit a command. An option of every command that is named here is
+ * also shown among the command's own. */
+/* clang-format off */
+static const struct wording {
+    const struct cli_command *command;
+    enum cli_option option;
+    const char *argument, *help;
+} wordings[] = {
+    {&cli_cluster_init, CLI_NAME, "NAME", "the name of the new cluster"},
+    {&cli_cluster_init, CLI_OUT, "DIR", "the new or empty folder to write into"},
+    {&cli_cluster_init, CLI_MAX_MEMORY, "SIZE",
+     "of each server (default: three quarters of its host's memory)"},
+    {&cli_cluster_start, CLI_GATEWAY, "", "also start the gateway; not with NODE"},
+    {&cli_get, CLI_OUT, "FILE", "write the value to FILE; -: to stdout (default)"},
+    {&cli_scan, CLI_LIMIT, "N", "stop after N keys"},
+    {&cli_watch, CLI_LIMIT, "N", "stop after N changes"},
+    {&cli_import, CLI_PREFIX, "TEXT", "put TEXT before each name"},
+    {&cli_verify, CLI_PREFIX, "TEXT", "put TEXT before each name"},
+    {&cli_user_add, CLI_NS, "NAME", "limit the user to this namespace; may be repeated"},
+    {&cli_user_add, CLI_PREFIX, "TEXT", "allow only keys that begin with TEXT"},
+    {&cli_user_add, CLI_OUT, "FILE", "write the credential to FILE (default: NAME.key)"},
+    {&cli_user_rotate, CLI_OUT, "FILE", "write the credential to FILE (default: NAME.key)"},
+    {&cli_user_token, CLI_TTL, "TIME", "how long the token lasts, at least 1s (default: 1h)"},
 };
 /* clang-format on */
 
@@ -296,7 +336,7 @@ static int take_next(struct cli *cli, int argc, char **argv, const struct option
     if (answer == SHORT_NS) answer = FIRST_LONG + CLI_NS;
     if (answer >= FIRST_LONG) {
         const struct row *row = &rows[answer - FIRST_LONG];
-        cli->options.given |= UINT64_C(1) << (row - rows);
+        cli->options.given |= (cli_option_set)1 << (row - rows);
         if (row == &rows[CLI_HELP] || row == &rows[CLI_VERSION]) cli->options.questions++;
         if (row == &rows[CLI_NS]) note_namespace(&cli->options, optarg);
         return take(cli, row, optarg);
@@ -348,15 +388,16 @@ int cli_options_parse(struct cli *cli, int argc, char **argv)
 
 int cli_options_check(const struct cli *cli)
 {
-    uint64_t given = cli->options.given;
-    uint64_t refused = given & ~(GLOBAL | cli->command->options);
-    uint64_t where =
+    cli_option_set given = cli->options.given;
+    cli_option_set refused = given & ~(GLOBAL | cli->command->options);
+    cli_option_set where =
         given & (CLI_TAKES(DIR) | CLI_TAKES(CONF) | CLI_TAKES(SEEDS) | CLI_TAKES(NAME));
 
     if (cli->command->takes_no_ns) refused |= given & CLI_TAKES(NS);
-    if (refused != 0)
-        return cli_fail(cli, CLI_USAGE, "takes no --%s; see 'sherd %s --help'",
-                        rows[__builtin_ctzll(refused)].name, cli->command->name);
+    for (size_t i = 0; i < LEN(rows); i++)
+        if ((refused >> i & 1) != 0)
+            return cli_fail(cli, CLI_USAGE, "takes no --%s; see 'sherd %s --help'", rows[i].name,
+                            cli->command->name);
     if ((where & (where - 1)) != 0)
         return cli_fail(cli, CLI_USAGE,
                         "--dir, --conf, --seeds and --name name the cluster: give only one");
@@ -371,15 +412,43 @@ int cli_options_check(const struct cli *cli)
     return 0;
 }
 
-void cli_options_print(FILE *out, uint64_t options)
+/* Finds what the help of a command says about an option. False if it does not show the option. */
+static bool find_wording(const struct cli_command *command, enum cli_option option,
+                         struct wording *out)
 {
+    for (size_t i = 0; i < LEN(wordings); i++) {
+        if (wordings[i].command != command || wordings[i].option != option) continue;
+        *out = wordings[i];
+        return true;
+    }
+    *out = (struct wording){command, option, rows[option].argument, rows[option].help};
+    return ((command == NULL ? GLOBAL : command->options) >> option & 1) != 0;
+}
+
+void cli_options_print(FILE *out, const struct cli_command *command)
+{
+    struct wording wording;
     char left[48];
 
-    for (size_t i = 0; i < LEN(rows); i++) {
-        if (((options == 0 ? GLOBAL : options) >> i & 1) == 0) continue;
-        snprintf(left, sizeof(left), "--%s %s", rows[i].name, rows[i].argument);
-        fprintf(out, "  %-22s %s\n", left, rows[i].help);
+    for (enum cli_option i = 0; i < LEN(rows); i++) {
+        if (!find_wording(command, i, &wording)) continue;
+        snprintf(left, sizeof(left), "--%s %s", rows[i].name, wording.argument);
+        fprintf(out, "  %-22s %s\n", left, wording.help);
     }
+}
+
+void cli_options_list(FILE *out, const struct cli_command *command)
+{
+    static const char *const short_forms[LEN(rows)] = {[CLI_HELP] = " -h", [CLI_NS] = " -n"};
+    struct wording wording;
+
+    for (enum cli_option i = 0; i < LEN(rows); i++) {
+        if (!find_wording(command, i, &wording)) continue;
+        fprintf(out, "option\t--%s%s\t%s\t%s\t%s\n", rows[i].name,
+                short_forms[i] != NULL ? short_forms[i] : "", wording.argument, wording.help,
+                choices[i] != NULL ? choices[i] : "");
+    }
+    if (command != NULL && command->takes_no_ns) fputs("without\t--ns\n", out);
 }
 
 struct sherd_bytes cli_attributes(const struct cli *cli)
