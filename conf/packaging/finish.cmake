@@ -1,0 +1,21 @@
+# CPack runs this on the installed files before it packs them. It does what Debian's policy asks for
+# and `cmake --install` does not: it strips, compresses, and fixes permissions.
+function(run)
+  execute_process(COMMAND ${ARGN} COMMAND_ERROR_IS_FATAL ANY)
+endfunction()
+
+set(strip strip --remove-section=.comment --remove-section=.note --enable-deterministic-archives)
+file(GLOB_RECURSE files ${CPACK_TEMPORARY_DIRECTORY}/*)
+foreach(file IN LISTS files)
+  file(RELATIVE_PATH name ${CPACK_TEMPORARY_DIRECTORY} ${file})
+  if(IS_SYMLINK ${file})
+    continue()
+  elseif(name MATCHES "/usr/bin/|/libsherd\\.so")
+    run(${strip} --strip-unneeded ${file})
+  elseif(name MATCHES "\\.a$")
+    run(${strip} --strip-debug ${file})
+  elseif(name MATCHES "/usr/share/man/|/changelog$")
+    run(gzip -9n ${file})
+  endif()
+endforeach()
+run(chmod -R u+w,go=rX ${CPACK_TEMPORARY_DIRECTORY})
