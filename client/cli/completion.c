@@ -10,12 +10,15 @@ static const char *const programs[] = {"sherd", "sherd-bench", "sherd-server", "
 
 /* What comes before a program's name in the path of its script, from the folder of this program:
  * when it is installed, and in the build tree. */
+/* clang-format off */
 static const struct shell {
-    const char *name, *places[2];
+    const char *name, *places[3];
 } shells[] = {
     {"bash", {"../share/bash-completion/completions/", "../../conf/manual/bash/"}},
-    {"zsh",  {"../share/zsh/vendor-completions/_", "../../conf/manual/zsh/_"}    },
+    {"zsh", {"../share/zsh/site-functions/_", "../share/zsh/vendor-completions/_",
+             "../../conf/manual/zsh/_"}},
 };
+/* clang-format on */
 
 /* Returns false if the script cannot be read. */
 static bool print_script(const char *folder, const char *place, const char *program)
@@ -42,7 +45,7 @@ static int print_scripts(const struct cli *cli, const struct shell *shell)
     if (readlink("/proc/self/exe", folder, sizeof(folder) - 1) > 0) slash = strrchr(folder, '/');
     if (slash == NULL) return cli_fail(cli, CLI_ENVIRONMENT, "cannot read /proc/self/exe");
     *slash = '\0';
-    for (size_t place = 0; place < LEN(shell->places); place++) {
+    for (size_t place = 0; place < LEN(shell->places) && shell->places[place] != NULL; place++) {
         if (!print_script(folder, shell->places[place], programs[0])) continue;
         for (size_t i = 1; i < LEN(programs); i++) /* The others need not be installed. */
             (void)print_script(folder, shell->places[place], programs[i]);
