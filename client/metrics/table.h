@@ -38,7 +38,7 @@
     X(REFUSALS, counter, "sherd_refusals_total", "reason", \
       "Requests and messages that this node refused or dropped.") \
     X(NAMESPACE_KEYS, gauge, "sherd_namespace_keys", "namespace,tier", \
-      "Keys of which this node holds a shard.") \
+      "This node's share of the keys: each key counts on one node.") \
     X(NAMESPACE_STORED, gauge, "sherd_namespace_stored_bytes", "namespace,tier", \
       "This node's share of the values' own size.") \
     X(NAMESPACE_HELD, gauge, "sherd_namespace_held_bytes", "namespace,tier", \

@@ -29,10 +29,6 @@ static inline char *sherd_bulletin_take(struct sherd_bulletin *b)
     return atomic_exchange(&b->text, NULL);
 }
 
-static inline void sherd_bulletin_ask(struct sherd_bulletin *b)
-{
-    free(sherd_bulletin_take(b)); /* it came too late for the last question */
-    b->is_wanted = true;
-}
+static inline void sherd_bulletin_ask(struct sherd_bulletin *b) { b->is_wanted = true; }
 
 #endif

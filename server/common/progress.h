@@ -1,4 +1,4 @@
-/* progress.h - counters of the background thread's work, which the service reports in STATS.
+/* progress.h - counters of the background thread's work, for STATS and the monitor.
  *
  * Only the background thread writes them, and no decision depends on them: what the threads tell
  * each other is in signals.h. Each field is exact, but the whole is no snapshot. */
@@ -6,6 +6,7 @@
 #define SHERD_SERVER_COMMON_PROGRESS_H
 
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "coord/base/limits.h"
@@ -15,6 +16,22 @@ enum sherd_progress_task {
     SHERD_TASK_REBUILD,  /* partitions where this node is learner */
     SHERD_TASK_SCAN,     /* partitions whose epochs are to be closed */
     SHERD_TASK_CATCH_UP, /* this node was away, or was told to RECOVER */
+};
+
+/* Whether this node does its part in the cluster, or why not (census.h). */
+enum sherd_standing {
+    SHERD_STANDING_NO_MAP,
+    SHERD_STANDING_NOT_ADMITTED,
+    SHERD_STANDING_UNCONFIRMED,
+    SHERD_STANDING_REBUILDING,
+    SHERD_STANDING_NO_QUORUM,
+    SHERD_STANDING_SETTLING,
+    SHERD_STANDING_SERVING,
+};
+
+enum {
+    SHERD_STUCK_MS = 2000,     /* a service that does not turn for so long counts as down */
+    SHERD_UNREACHED_MS = 3000, /* and so does a peer that is not reached for so long */
 };
 
 struct sherd_progress {
@@ -29,6 +46,15 @@ struct sherd_progress {
     _Atomic uint64_t compared, differed;          /* ranges of compare.h, since start */
     _Atomic uint64_t keeper_heard_ms;             /* monotonic; 0: never */
     _Atomic uint64_t reached_ms[SHERD_NODES_MAX]; /* monotonic: when each was reachable last */
+    _Atomic uint64_t stuck_ms; /* how long the process has run while the service did not turn */
+    _Atomic uint32_t standing; /* enum sherd_standing */
+    _Atomic uint32_t degraded, lost; /* partitions of the whole cluster */
 };
+
+/* For `keeper_heard_ms` and `reached_ms`. */
+static inline bool sherd_progress_is_recent(uint64_t heard_ms, uint64_t now_ms)
+{
+    return heard_ms != 0 && now_ms <= heard_ms + SHERD_UNREACHED_MS;
+}
 
 #endif

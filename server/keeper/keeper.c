@@ -12,6 +12,7 @@
 #include "client/net/frame.h"
 #include "server/keeper/audit.h"
 #include "server/keeper/serve.h"
+#include "server/keeper/stats.h"
 
 enum {
     BUSY_TICK_MS = 10, /* while a map is sealed, or an audit runs */
@@ -37,6 +38,7 @@ struct sherd_keeper {
     struct sherd_keeper_refusals refusals;
     struct sherd_keeper_server server;
     struct sherd_auditor auditor;
+    struct sherd_bulletin stats;
     bool is_auditing, has_failed_audits;
 };
 
@@ -91,6 +93,10 @@ static void *run(void *context)
         }
         decide(k);
         audit(k);
+        if (sherd_bulletin_is_wanted(&k->stats))
+            sherd_bulletin_post(&k->stats,
+                                sherd_keeper_stats(&k->authority, &k->refusals, &k->serials,
+                                                   &k->counters, k->access));
     }
     sherd_auditor_reset(&k->auditor);
     return NULL;
@@ -147,6 +153,7 @@ static void keeper_free(struct sherd_keeper *k)
     if (k->stop_out) zmq_close(k->stop_out);
     sherd_keeper_serials_close(&k->serials);
     sherd_keeper_authority_close(&k->authority);
+    free(sherd_bulletin_take(&k->stats));
     free(k);
 }
 
@@ -195,6 +202,11 @@ int sherd_keeper_start(const struct sherd_conf *conf, struct sherd_access *acces
     }
     *out = k;
     return 0;
+}
+
+struct sherd_bulletin *sherd_keeper_bulletin(struct sherd_keeper *k)
+{
+    return k ? &k->stats : NULL;
 }
 
 void sherd_keeper_stop(struct sherd_keeper *k)

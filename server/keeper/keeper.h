@@ -12,6 +12,7 @@
 
 #include "client/base/conf.h"
 #include "server/access/access.h"
+#include "server/common/bulletin.h"
 #include "server/common/sightings.h"
 
 struct sherd_keeper;
@@ -27,6 +28,9 @@ struct sherd_keeper;
 int sherd_keeper_start(const struct sherd_conf *conf, struct sherd_access *access, bool init,
                        void *zmq_context, struct sherd_sightings *sightings,
                        struct sherd_keeper **out);
+
+/* Where the keeper posts its statistics for the monitor. NULL if `k` is NULL. */
+struct sherd_bulletin *sherd_keeper_bulletin(struct sherd_keeper *k);
 
 /* Stops the thread within 1 s and joins it. NULL is allowed. */
 void sherd_keeper_stop(struct sherd_keeper *k);

@@ -11,6 +11,7 @@
 #include "client/base/log.h"
 #include "coord/membership/newcomer.h"
 #include "server/common/versions.h"
+#include "server/recovery/census.h"
 #include "server/recovery/compare.h"
 #include "server/recovery/confirmation.h"
 #include "server/recovery/heartbeat.h"
@@ -45,6 +46,7 @@ struct sherd_background {
     struct sherd_recovery *recovery;
     struct sherd_sweep *sweep;
     struct sherd_compare compare;
+    struct sherd_census census;
     struct sherd_user_exchange user_exchange;
     uint64_t started_ms;
     uint64_t heard_ms;    /* when another node could be reached last */
@@ -79,10 +81,11 @@ static void note_absence(struct sherd_background *b)
 /* Without a map it cannot be told who is which node, and nobody is missed. */
 static void note_reached(struct sherd_background *b)
 {
-    bool has_map = sherd_engine_map(b->turn.engine) != NULL;
+    const struct sherd_map *map = sherd_engine_map(b->turn.engine);
+    size_t count = MAX(b->conf->node_count, map ? map->node_count : 0U);
 
-    for (uint16_t node = 0; node < b->conf->node_count; node++)
-        if (!has_map || sherd_engine_is_reachable(b->turn.engine, node))
+    for (uint16_t node = 0; node < count; node++)
+        if (!map || sherd_engine_is_reachable(b->turn.engine, node))
             atomic_store_explicit(&b->turn.progress->reached_ms[node], b->turn.now_ms,
                                   memory_order_relaxed);
 }
@@ -130,6 +133,16 @@ static void note_backlog(struct sherd_background *b)
                  sherd_sweep_backlog(b->sweep) + sherd_recovery_backlog(b->recovery));
 }
 
+static void take_census(struct sherd_background *b)
+{
+    struct sherd_census_store store = {
+        .is_confirmed = b->confirmation.is_confirmed,
+        .is_catching_up = sherd_recovery_missed_since(b->recovery) != UINT64_MAX,
+    };
+
+    sherd_census_turn(&b->census, &b->sealed, store, &b->turn);
+}
+
 /* Without keys, only its answer to a heartbeat shows that a keeper is of this cluster. */
 static bool is_keeper_ours(const struct sherd_background *b)
 {
@@ -167,6 +180,7 @@ static uint32_t run_turn(struct sherd_background *b)
     sherd_user_exchange_turn(&b->user_exchange, t->now_ms, is_keeper_ours(b));
     note_backlog(b);
     note_seen(b);
+    take_census(b);
     if (sweep_ms < wait_ms) wait_ms = sweep_ms;
     if (news_ms < wait_ms) wait_ms = news_ms;
     return wait_ms < TURN_MS_MAX ? wait_ms : TURN_MS_MAX;

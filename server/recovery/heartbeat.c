@@ -14,7 +14,6 @@ enum {
     ASK_MS = 200,        /* between two questions for a newer map */
     ASK_FIRST_MS = 1000, /* after the start: by then the newest term is known */
     ASK_TIMEOUT_MS = 1000,
-    STUCK_MS = 2000,
     PASSED_MS_MAX = 200, /* between two turns; if more, the whole process was stopped */
 };
 
@@ -119,7 +118,7 @@ static void show_map(struct sherd_heartbeat *h, const struct sherd_turn *t)
     sherd_engine_call(t->engine, SHERD_KEEPER, &r, BEAT_TIMEOUT_MS, NULL, NULL);
 }
 
-static bool is_stuck(const struct sherd_heartbeat *h) { return h->stuck_ms >= STUCK_MS; }
+static bool is_stuck(const struct sherd_heartbeat *h) { return h->stuck_ms >= SHERD_STUCK_MS; }
 
 static void watch_service(struct sherd_heartbeat *h, uint64_t passed_ms)
 {
@@ -131,9 +130,10 @@ static void watch_service(struct sherd_heartbeat *h, uint64_t passed_ms)
     else if (ticks != 0) /* it has begun */
         h->stuck_ms += MIN(passed_ms, PASSED_MS_MAX);
     h->ticks = ticks;
+    atomic_store(&h->progress->stuck_ms, h->stuck_ms);
     if (is_stuck(h) && !was_stuck)
         log_warn("no request was served for %d s (does the disk hang?): this node counts as down",
-                 STUCK_MS / 1000);
+                 SHERD_STUCK_MS / 1000);
     if (was_stuck && !is_stuck(h)) log_info("requests are served again");
 }
 
