@@ -205,7 +205,7 @@ bool sherd_client_is_key(struct sherd_bytes key)
 int sherd_submit(struct sherd_client *c, struct sherd_op *op)
 {
     if (!sherd_op_kind_is_public(op->kind) || !sherd_client_is_key(op->key)) return -EINVAL;
-    return sherd_engine_submit(c->engine, op);
+    return sherd_engine_submit_counted(c->engine, op);
 }
 
 int sherd_poll(struct sherd_client *c, int timeout_ms)
@@ -239,6 +239,13 @@ int sherd_client_wait(struct sherd_client *c, struct sherd_op *op)
 int sherd_run(struct sherd_client *c, struct sherd_op *op)
 {
     int rc = sherd_submit(c, op);
+
+    return rc < 0 ? rc : sherd_client_wait(c, op);
+}
+
+int sherd_client_run_inner(struct sherd_client *c, struct sherd_op *op)
+{
+    int rc = sherd_engine_submit(c->engine, op);
 
     return rc < 0 ? rc : sherd_client_wait(c, op);
 }

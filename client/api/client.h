@@ -49,6 +49,10 @@ bool sherd_client_is_key(struct sherd_bytes key);
  * negative errno of the poll. */
 int sherd_client_wait(struct sherd_client *c, struct sherd_op *op);
 
+/* As sherd_run(), for an operation that is part of something larger. It is not counted, and may
+ * have one of the library's own kinds and keys. */
+int sherd_client_run_inner(struct sherd_client *c, struct sherd_op *op);
+
 /* The number of the client's own namespace, for `ns` of an operation. A namespace that is dropped
  * and created again has another number. 0 if there is no map yet, or the map lacks the namespace.
  */

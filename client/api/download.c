@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "client/api/chunks.h"
+#include "client/base/clock.h"
 
 enum stage {
     IDLE,     /* no call is under way */
@@ -30,6 +31,7 @@ struct sherd_download {
     struct sherd_version version;
     struct sherd_chunk name; /* of all chunks, but for the index; no stamp if there are none */
     uint64_t size, at;
+    uint64_t begun_us;
     struct sherd_value whole; /* of a value that is not in chunks */
     struct fetching fetching[SHERD_CHUNKS_AHEAD];
 
@@ -271,6 +273,7 @@ static int new_download(struct sherd_client *c, const struct sherd_op *read,
     d->name.client = read->uploader;
     d->name.owner = (struct sherd_bytes){d->key, read->key.size};
     d->size = read->size;
+    d->begun_us = sherd_clock_now_us();
     d->alarm = (struct sherd_alarm){.ring = ring, .context = d};
     *out = d;
     return 0;
@@ -286,21 +289,30 @@ int sherd_get_open(struct sherd_client *c, const struct sherd_op *read, struct s
     return new_download(c, read, out);
 }
 
-/* A get tells of a large value all that a look does, and brings a small one. */
+/* A get tells of a large value all that a look does, and brings a small one. Unless the value has
+ * chunks, the whole download is therefore counted as a get. */
 int sherd_get_begin(struct sherd_client *c, struct sherd_bytes key, struct sherd_op *look,
                     struct sherd_download **out)
 {
+    uint64_t begun_us = sherd_clock_now_us();
     int rc;
 
     *look = (struct sherd_op){.kind = SHERD_OP_GET, .key = key};
-    rc = sherd_run(c, look);
-    if (rc == 0 && look->large != 0) look->outcome = SHERD_OK;
-    if (rc < 0 || look->outcome != SHERD_OK) return rc;
+    rc = sherd_client_is_key(key) ? sherd_client_run_inner(c, look) : -EINVAL;
+    if (rc < 0) return rc;
+    if (look->large != 0) {
+        look->outcome = SHERD_OK;
+    } else {
+        sherd_engine_count(sherd_client_engine(c), 0, SHERD_USAGE_GET, look->outcome, begun_us);
+        sherd_engine_note_key(sherd_client_engine(c), 0, key);
+    }
+    if (look->outcome != SHERD_OK) return 0;
     rc = new_download(c, look, out);
     if (rc < 0) {
         sherd_value_fini(&look->result);
         return rc;
     }
+    (*out)->begun_us = begun_us;
     (*out)->whole = (struct sherd_value){.data = look->result.data, .size = look->result.size};
     look->result.data = NULL; /* a look brings no bytes; the attributes are the caller's */
     look->result.size = 0;
@@ -354,6 +366,10 @@ int sherd_get_take(struct sherd_download *d, struct sherd_value *part, enum sher
 void sherd_get_end(struct sherd_download *d)
 {
     if (!d) return;
+    if (d->name.stamp != 0) {
+        sherd_engine_count(d->engine, d->ns, SHERD_USAGE_DOWNLOAD, d->outcome, d->begun_us);
+        sherd_engine_note_key(d->engine, d->ns, d->name.owner);
+    }
     sherd_engine_cancel_alarm(d->engine, &d->alarm);
     sherd_chunks_forget(d->engine, &d->entry);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)

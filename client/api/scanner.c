@@ -30,6 +30,11 @@ struct sherd_scanner {
     bool wants_chunks;
     struct sherd_bytes prefix, after; /* within the namespace; they point into `texts` */
 
+    /* The scan is counted when it is ended, if it has handed out a page. */
+    uint64_t begun_us;
+    bool has_outcome;
+    enum sherd_outcome outcome; /* the last that was not OK */
+
     bool has_begun; /* the namespace was found, and the next group is valid */
     uint16_t first_partition, part_count;
     struct sherd_bytes node_prefix;
@@ -253,6 +258,8 @@ static void hand_out(struct sherd_scanner *s, enum sherd_outcome outcome)
     *s->page = (struct sherd_scan_page){
         .keys = s->buffer.keys, .count = s->buffer.count, .position = is_at_end ? 0 : s->position};
     s->page = NULL;
+    s->has_outcome = true;
+    if (outcome != SHERD_OK) s->outcome = outcome;
     s->done(s->context, outcome);
 }
 
@@ -311,6 +318,7 @@ int sherd_scan_begin(struct sherd_client *c, const struct sherd_scan_options *op
     s->prefix = copy_text(s->texts, options->prefix);
     s->after = copy_text(s->texts + s->prefix.size, options->after);
     s->position = position;
+    s->begun_us = sherd_clock_now_us();
     s->alarm = (struct sherd_alarm){.ring = on_page_complete, .is_ready = fill_page, .context = s};
     *out = s;
     return 0;
@@ -338,6 +346,8 @@ int sherd_scan_submit(struct sherd_scanner *s, size_t count, struct sherd_scan_p
 void sherd_scan_end(struct sherd_scanner *s)
 {
     if (!s) return;
+    if (s->has_outcome)
+        sherd_engine_count(s->engine, s->probe.ns, SHERD_USAGE_SCAN, s->outcome, s->begun_us);
     sherd_engine_cancel_wait(s->engine, &s->map_wait);
     sherd_engine_cancel_alarm(s->engine, &s->alarm);
     for (size_t i = 0; i < WALKS_MAX; i++)

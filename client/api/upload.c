@@ -29,6 +29,8 @@ struct sherd_upload {
     bool is_closed;    /* a commit was tried: nothing is added any more */
     bool is_uncertain; /* a commit ended UNCERTAIN: the value may stand */
     bool is_committed;
+    bool is_counted;
+    uint64_t begun_us;
 
     struct sherd_wait wait; /* for the map, or for the pin */
     bool is_waiting;
@@ -269,12 +271,26 @@ static int begin_commit(struct sherd_upload *u, struct sherd_op *result)
     return 0;
 }
 
+/* An upload counts once, with its first failure or commit. One that needed no chunks is an ordinary
+ * write. Returns the outcome. */
+static enum sherd_outcome count(struct sherd_upload *u, enum sherd_outcome outcome)
+{
+    enum sherd_usage_kind kind =
+        u->size > SHERD_VALUE_MAX ? SHERD_USAGE_UPLOAD : (enum sherd_usage_kind)u->write.kind;
+
+    if (u->is_counted) return outcome;
+    u->is_counted = true;
+    sherd_engine_count(u->engine, u->write.ns, kind, outcome, u->begun_us);
+    sherd_engine_note_key(u->engine, u->write.ns, u->write.key);
+    return outcome;
+}
+
 /* Hands over the result of a call that has ended. */
 static enum sherd_outcome end_call(struct sherd_upload *u)
 {
     struct sherd_op *result = u->result;
 
-    if (!result) return u->chunks.outcome;
+    if (!result) return has_failed(u) ? count(u, u->chunks.outcome) : SHERD_OK;
     u->result = NULL;
     *result = u->commit;
     result->kind = u->write.kind;
@@ -282,7 +298,7 @@ static enum sherd_outcome end_call(struct sherd_upload *u)
     result->context = NULL;
     /* The caller has been told that an earlier commit may stand: only success says more. */
     if (u->is_uncertain && result->outcome != SHERD_OK) result->outcome = SHERD_UNCERTAIN;
-    return result->outcome;
+    return count(u, result->outcome);
 }
 
 /* Breaks off the call under way, if there is one. The upload can then never be committed. */
@@ -368,7 +384,8 @@ int sherd_put_open(struct sherd_client *c, const struct sherd_op *write, uint32_
     u->chunks.engine = u->engine;
     u->chunks.wake = wake;
     u->chunks.context = u;
-    u->chunks.end_us = sherd_clock_now_us() + within_ms * UINT64_C(1000);
+    u->begun_us = sherd_clock_now_us();
+    u->chunks.end_us = u->begun_us + within_ms * UINT64_C(1000);
     u->chunks.name.owner = u->write.key;
     u->alarm = (struct sherd_alarm){.ring = ring, .context = u};
     *out = u;

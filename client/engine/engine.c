@@ -39,6 +39,7 @@ struct sherd_engine {
     struct sherd_identity identity;
     struct sherd_seeds seeds;
     struct sherd_timekeeper timekeeper;
+    struct sherd_reporter reporter;
 
     struct sherd_waiting waiting;
     struct sherd_inbox inbox;
@@ -94,6 +95,12 @@ static void init_cluster(struct sherd_engine *e, const struct sherd_engine_confi
     if (config->keys)
         memcpy(e->timekeeper.public_key, config->keys->public_key, SHERD_CURVE_KEY_SIZE);
     sherd_timekeeper_renew(&e->timekeeper);
+    e->reporter = (struct sherd_reporter){
+        .peers = &e->peers,
+        .current = &e->current,
+        .identity = &e->identity,
+    };
+    arc4random_buf(&e->reporter.random_state, sizeof(e->reporter.random_state));
 }
 
 static void init_operations(struct sherd_engine *e, const struct sherd_engine_config *config)
@@ -122,7 +129,8 @@ static void init_operations(struct sherd_engine *e, const struct sherd_engine_co
         .hedge = &e->hedge,
     };
     arc4random_buf(&e->builder.random_state, sizeof(e->builder.random_state));
-    e->results = (struct sherd_results){.pool = &e->pool, .flow = &e->flow};
+    e->results =
+        (struct sherd_results){.pool = &e->pool, .flow = &e->flow, .reporter = &e->reporter};
     e->resolvers = (struct sherd_resolvers){.waiting = &e->waiting, .builder = &e->builder};
     e->stepper = (struct sherd_stepper){
         .peers = &e->peers,
@@ -270,6 +278,8 @@ void sherd_engine_close(struct sherd_engine *e)
     if (!e) return;
     sherd_stepper_end_answered(&e->stepper);
     wait_for_credit(e);
+    sherd_reporter_send(&e->reporter);
+    sherd_reporter_fini(&e->reporter);
     sherd_alarms_fini(&e->alarms);
     sherd_peers_fini(&e->peers);
     sherd_pool_fini(&e->pool);
@@ -327,6 +337,7 @@ static void start_and_flush(struct sherd_engine *e)
         sherd_timekeeper_renew(&e->timekeeper);
     sherd_admission_start(&e->admission);
     sherd_stepper_drain(&e->stepper);
+    if (e->peers.now_us >= sherd_reporter_due_us(&e->reporter)) sherd_reporter_send(&e->reporter);
     do {
         flushed = flush(e);
     } while (sherd_stepper_drain(&e->stepper) && ++drains < DRAINS_MAX);
@@ -387,6 +398,7 @@ static uint64_t due_us(const struct sherd_engine *e)
 
     if (has_work(e)) return e->peers.now_us;
     if (look_us < next_us) next_us = look_us;
+    next_us = MIN(next_us, sherd_reporter_due_us(&e->reporter));
     /* Often, as in a caller's loop long sleeps hardly count as polled time. */
     if (sherd_seeds_are_voting(&e->seeds))
         next_us = MIN(next_us, e->peers.now_us + SHERD_MAP_AGAIN_US);
@@ -472,6 +484,25 @@ int sherd_engine_next_timeout_ms(const struct sherd_engine *e)
 int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
 {
     return sherd_waiting_add(&e->waiting, op);
+}
+
+int sherd_engine_submit_counted(struct sherd_engine *e, struct sherd_op *op)
+{
+    int rc = sherd_engine_submit(e, op);
+
+    if (rc == 0) sherd_waiting_mark_counted(&e->waiting, op);
+    return rc;
+}
+
+void sherd_engine_count(struct sherd_engine *e, uint32_t ns, enum sherd_usage_kind kind,
+                        enum sherd_outcome outcome, uint64_t begun_us)
+{
+    sherd_reporter_count(&e->reporter, ns, kind, outcome, begun_us);
+}
+
+void sherd_engine_note_key(struct sherd_engine *e, uint32_t ns, struct sherd_bytes key)
+{
+    sherd_reporter_note_key(&e->reporter, ns, key);
 }
 
 void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op)

@@ -23,6 +23,7 @@
 #include "client/value/kinds.h"
 #include "coord/map/map.h"
 #include "coord/wire/message.h"
+#include "coord/wire/usage.h"
 
 struct sherd_engine;
 struct zmq_msg_t;
@@ -54,6 +55,14 @@ void sherd_engine_forget(struct sherd_engine *e, struct sherd_op *op);
 int sherd_engine_poll(struct sherd_engine *e, int timeout_ms);
 int sherd_engine_fd(const struct sherd_engine *e);
 int sherd_engine_next_timeout_ms(const struct sherd_engine *e);
+
+/* The nodes are told of what a client's callers do (cluster/reporter.h), and not of the operations
+ * that this is made of. So the first function submits an operation that counts when it ends, and
+ * the others count something larger that has ended in the last turn, and each key that it used. */
+int sherd_engine_submit_counted(struct sherd_engine *e, struct sherd_op *op);
+void sherd_engine_count(struct sherd_engine *e, uint32_t ns, enum sherd_usage_kind kind,
+                        enum sherd_outcome outcome, uint64_t begun_us);
+void sherd_engine_note_key(struct sherd_engine *e, uint32_t ns, struct sherd_bytes key);
 
 /* Sets an alarm (alarms.h) for a time of sherd_clock_now_us(), or for the next turn if that is 0.
  * It must stay where it is until it has rung, is cancelled, or the engine is closed. Cancelling one

@@ -37,6 +37,8 @@ enum sherd_message_kind {
     SHERD_NAMESPACE = 26, /* body: struct sherd_namespace_change; answer SEALED or NACK */
     SHERD_STARTING = 27,  /* a node opens its store; no answer (docs/formats.md) */
     SHERD_SET_USER = 28,  /* body: a roster of one user; answer USERS, with its record, or NACK */
+    /* to a node */
+    SHERD_USAGE = 29, /* body: what a client has done (usage.h); it wants no answer */
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,

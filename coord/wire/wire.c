@@ -43,6 +43,7 @@ static const uint16_t request_fields[] = {
     [SHERD_NAMESPACE] = KNOWN | EPOCH | SINCE | BODY,
     [SHERD_STARTING] = KNOWN | SINCE,
     [SHERD_SET_USER] = KNOWN | BODY,
+    [SHERD_USAGE] = KNOWN | BODY,
 };
 
 enum answer_field { MAP_VERSION = 2, MAX = 4, ENTRIES = 8, ANSWER_BODY = 16 };

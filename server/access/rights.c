@@ -33,6 +33,8 @@ static const struct rule requests[] = {
     [SHERD_GET_USERS] = {"GET_USERS",   SHERD_ROLE_READER, SERVER,    0},
  /* A batch of reads with long keys needs credit too. */
     [SHERD_RESERVE] = {"RESERVE",     SHERD_ROLE_READER, SERVER,    0},
+ /* A report on a namespace of others is ignored (server/service/activity.h). */
+    [SHERD_USAGE] = {"USAGE",       SHERD_ROLE_READER, SERVER,    0},
 
     [SHERD_PREPARE] = {"PREPARE",     SHERD_ROLE_WRITER, KEY_WRITE, 0},
     [SHERD_PROMISE] = {"PROMISE",     SHERD_ROLE_WRITER, KEY_WRITE, 0},
@@ -103,7 +105,7 @@ void sherd_rights_init(struct sherd_rights *rights, const struct sherd_user *use
 
 _Static_assert((int)SHERD_NAMESPACES_MAX <= (int)SHERD_USER_NS_MAX, "`ns` can hold all of a map");
 
-static bool has_namespace(const struct sherd_rights *rights, uint16_t id)
+bool sherd_rights_has_namespace(const struct sherd_rights *rights, uint16_t id)
 {
     if (!rights->is_limited) return true;
     for (uint8_t i = 0; i < rights->ns_count; i++)
@@ -144,7 +146,8 @@ static enum sherd_permission check_key(const struct sherd_rights *rights,
     struct sherd_ballot transaction;
 
     if (is_values_key(r->key))
-        return has_namespace(rights, sherd_key_namespace(r->key)) ? SHERD_PERMITTED : SHERD_FOREIGN;
+        return sherd_rights_has_namespace(rights, sherd_key_namespace(r->key)) ? SHERD_PERMITTED
+                                                                               : SHERD_FOREIGN;
     if (sherd_decision_parse(r->key, &transaction) &&
         may_use_decision(rights, r, scope, transaction))
         return SHERD_PERMITTED;
@@ -157,8 +160,9 @@ static enum sherd_permission check_partition(const struct sherd_rights *rights,
 {
     const struct sherd_namespace *ns = sherd_namespaces_of_partition(namespaces, partition);
 
-    return !rights->is_limited || (ns && has_namespace(rights, ns->id)) ? SHERD_PERMITTED
-                                                                        : SHERD_FOREIGN;
+    return !rights->is_limited || (ns && sherd_rights_has_namespace(rights, ns->id))
+               ? SHERD_PERMITTED
+               : SHERD_FOREIGN;
 }
 
 /* A namespace that the map lacks may be a new one of this user. That is safe to permit, because
@@ -169,7 +173,7 @@ static enum sherd_permission check_prefix(const struct sherd_rights *rights,
 {
     const struct sherd_namespace *ns = sherd_namespaces_of_key(namespaces, prefix);
 
-    return !ns || has_namespace(rights, ns->id) ? SHERD_PERMITTED : SHERD_FORBIDDEN;
+    return !ns || sherd_rights_has_namespace(rights, ns->id) ? SHERD_PERMITTED : SHERD_FORBIDDEN;
 }
 
 enum sherd_permission sherd_rights_check(const struct sherd_rights *rights,
@@ -196,5 +200,5 @@ bool sherd_rights_may_see(const struct sherd_rights *rights, struct sherd_bytes 
 {
     if (rights->role >= SHERD_ROLE_ADMIN) return true;
     return rights->role >= SHERD_ROLE_READER && is_values_key(key) &&
-           has_namespace(rights, sherd_key_namespace(key));
+           sherd_rights_has_namespace(rights, sherd_key_namespace(key));
 }

@@ -40,6 +40,9 @@ enum sherd_permission sherd_rights_check(const struct sherd_rights *rights,
                                          const struct sherd_namespaces *namespaces,
                                          const struct sherd_request *r);
 
+/* Whether the namespace with this number is one of the user's. */
+bool sherd_rights_has_namespace(const struct sherd_rights *rights, uint16_t id);
+
 /* Whether a listing or the statistics may name this key, which is as nodes know it. */
 bool sherd_rights_may_see(const struct sherd_rights *rights, struct sherd_bytes key);
 

@@ -13,6 +13,7 @@
 #include "server/node/counters.h"
 #include "server/node/local_clock.h"
 #include "server/node/metadata.h"
+#include "server/service/activity.h"
 #include "server/service/key_requests.h"
 #include "server/service/listing.h"
 #include "server/service/replies.h"
@@ -28,6 +29,7 @@ struct sherd_requests {
     struct sherd_caches *caches;
     struct sherd_key_requests *keys;
     struct sherd_listing *listing;
+    struct sherd_activity *activity;
     struct sherd_load *load;
     struct sherd_replies *replies;
     struct sherd_counters *counters;

@@ -62,6 +62,7 @@ struct sherd_service {
     struct sherd_changes changes;
     struct sherd_replies replies;
     struct sherd_listing listing;
+    struct sherd_activity activity;
     struct sherd_node_stats stats;
     struct sherd_key_requests keys;
     struct sherd_requests requests;
@@ -166,6 +167,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .changes = &s->changes,
         .counters = &s->node.counters,
     };
+    s->activity.namespaces = &s->node.partitions.namespaces;
     s->stats = (struct sherd_node_stats){
         .conf = conf,
         .access = s->access,
@@ -178,6 +180,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .records = &s->node.records,
         .queues = &s->node.queues,
         .scrub = &s->scrub,
+        .activity = &s->activity,
         .counters = &s->node.counters,
     };
     s->keys = (struct sherd_key_requests){
@@ -206,6 +209,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .caches = &s->caches,
         .keys = &s->keys,
         .listing = &s->listing,
+        .activity = &s->activity,
         .load = &s->load,
         .replies = &s->replies,
         .counters = &s->node.counters,
@@ -286,6 +290,7 @@ void sherd_service_close(struct sherd_service *s)
     for (size_t i = 0; i < TURN_MESSAGES_MAX; i++)
         sherd_router_reply_fini(&s->pending[i].reply);
     sherd_router_message_fini(&s->in);
+    sherd_activity_fini(&s->activity);
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
     sherd_caches_fini(&s->caches);

@@ -206,6 +206,55 @@ static json_t *unreached_json(const struct sherd_node_stats *s)
     return nodes;
 }
 
+static json_t *tally_json(const char *ns, enum sherd_usage_kind kind, const struct sherd_tally *t)
+{
+    json_t *outcomes = json_object(), *buckets = json_array();
+
+    for (enum sherd_outcome o = SHERD_OK; o < SHERD_OUTCOME_COUNT; o++)
+        if (t->outcomes[o] != 0)
+            json_object_set_new(outcomes, sherd_outcome_name(o), number(t->outcomes[o]));
+    for (unsigned i = 0; i < SHERD_LATENCY_BUCKETS; i++)
+        json_array_append_new(buckets, number(t->buckets[i]));
+    return json_pack("{s:s,s:s,s:o,s:o,s:o}", "ns", ns, "kind", sherd_usage_kind_name(kind),
+                     "outcomes", outcomes, "latency_us_sum", number(t->latency_us_sum),
+                     "latency_buckets", buckets);
+}
+
+static void append_hot_keys(json_t *array, const char *ns, const struct sherd_hot_keys *hot_keys,
+                            uint64_t now_ms)
+{
+    struct sherd_hot_key top[SHERD_HOT_KEYS_SHOWN];
+    size_t count = sherd_hot_keys_top(hot_keys, now_ms, top);
+
+    for (size_t i = 0; i < count; i++)
+        json_array_append_new(array, json_pack("{s:s,s:o,s:f}", "ns", ns, "key",
+                                               key_json(top[i].key.data, top[i].key.size),
+                                               "per_second", top[i].per_second));
+}
+
+/* What clients have reported. */
+static void set_activity(json_t *out, const struct sherd_node_stats *s,
+                         const struct sherd_rights *rights)
+{
+    const struct sherd_namespaces *all = &s->partitions->namespaces;
+    json_t *bounds = json_array(), *operations = json_array(), *hot_keys = json_array();
+
+    for (unsigned i = 0; i < SHERD_LATENCY_BOUNDS; i++)
+        json_array_append_new(bounds, number(sherd_latency_bounds_us[i]));
+    for (const struct sherd_namespace *ns = all->list; ns < all->list + all->count; ns++) {
+        const struct sherd_namespace_activity *a = sherd_activity_of(s->activity, ns, rights);
+
+        if (!a) continue;
+        for (enum sherd_usage_kind kind = 0; kind < SHERD_USAGE_KINDS; kind++)
+            if (sherd_tally_total(&a->tallies[kind]) != 0)
+                json_array_append_new(operations, tally_json(ns->name, kind, &a->tallies[kind]));
+        append_hot_keys(hot_keys, ns->name, &a->hot_keys, s->clock->now_ms);
+    }
+    json_object_set_new(out, "latency_bounds_us", bounds);
+    json_object_set_new(out, "operations", operations);
+    json_object_set_new(out, "hot_keys", hot_keys);
+}
+
 char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd_rights *rights)
 {
     uint64_t keeper_ms = atomic_load(&s->progress->keeper_heard_ms);
@@ -237,9 +286,10 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     json_object_set_new(out, "recovery", recovery_json(s));
     json_object_set_new(out, "scrub", scrub_json(s));
     json_object_set_new(out, "unreached", unreached_json(s));
+    set_activity(out, s, rights);
     if (keeper_ms)
         json_object_set_new(out, "keeper_heard_ms_ago", number(s->clock->now_ms - keeper_ms));
-    text = json_dumps(out, JSON_COMPACT);
+    text = json_dumps(out, JSON_COMPACT | JSON_REAL_PRECISION(4));
     json_decref(out);
     return text;
 }

@@ -15,6 +15,7 @@ struct sherd_txn {
     struct sherd_client *client;
     struct sherd_client_cleanup cleanup;
     struct sherd_txn_deadline deadline;
+    uint64_t begun_us;
     uint32_t ns;           /* of the keys that are named now */
     bool commit_called;    /* nothing can be added any more */
     bool is_committing;    /* the outcome is not known yet */
@@ -47,6 +48,7 @@ int sherd_txn_begin(struct sherd_client *c, uint32_t within_ms, struct sherd_txn
     *out = t;
     if (!t) return -ENOMEM;
     t->client = c;
+    t->begun_us = sherd_clock_now_us();
     t->deadline = sherd_txn_deadline_in(within_ms);
     t->cleanup = (struct sherd_client_cleanup){.run = free_txn, .context = t};
     sherd_client_add_cleanup(c, &t->cleanup);
@@ -217,7 +219,7 @@ int sherd_txn_get(struct sherd_txn *t, struct sherd_bytes key, enum sherd_outcom
     if (sherd_txn_deadline_has_passed(&t->deadline))
         op.outcome = SHERD_TIMEOUT;
     else
-        rc = sherd_run(t->client, &op);
+        rc = sherd_client_run_inner(t->client, &op);
     if (rc < 0) return rc;
     if ((op.outcome == SHERD_OK || op.outcome == SHERD_NOT_FOUND) && !note_read(t, item, &op))
         op.outcome = SHERD_CONFLICT;
@@ -241,6 +243,17 @@ static bool is_alone(const struct sherd_txn *t)
            !(t->keys.items[0]->deletes && key->reads && !key->existed);
 }
 
+/* A transaction counts in the namespace of its first key. */
+static void count(const struct sherd_txn *t)
+{
+    struct sherd_engine *e = sherd_client_engine(t->client);
+    uint32_t ns = t->keys.count > 0 ? t->keys.items[0]->ns : t->ns;
+
+    sherd_engine_count(e, ns, SHERD_USAGE_TRANSACTION, t->verdict.outcome, t->begun_us);
+    for (uint16_t i = 0; i < t->keys.count; i++)
+        sherd_engine_note_key(e, t->keys.items[i]->ns, t->keys.items[i]->key);
+}
+
 /* This may free the transaction. */
 static void finish(void *context, struct sherd_txn_verdict verdict)
 {
@@ -248,6 +261,7 @@ static void finish(void *context, struct sherd_txn_verdict verdict)
 
     t->verdict = verdict;
     t->is_committing = false;
+    count(t);
     if (t->done)
         t->done(t->context, verdict.outcome);
     else
@@ -280,7 +294,7 @@ static void write_alone(struct sherd_txn *t)
     op->done = on_written_alone;
     op->context = t;
 
-    int rc = sherd_submit(t->client, op);
+    int rc = sherd_engine_submit(sherd_client_engine(t->client), op);
 
     if (rc < 0) finish_without_blame(t, rc == -ENOMEM ? SHERD_NO_MEMORY : SHERD_BAD_ARGUMENT);
 }

@@ -64,7 +64,9 @@ static void check_reads(struct sherd_txn_precheck *p)
                                      .timeout_ms = p->timeout_ms,
                                      .done = on_stat,
                                      .context = p};
-        if (p->keys->states[i].reads && sherd_submit(p->client, &item->op) == 0) p->pending++;
+        if (p->keys->states[i].reads &&
+            sherd_engine_submit(sherd_client_engine(p->client), &item->op) == 0)
+            p->pending++;
     }
 }
 

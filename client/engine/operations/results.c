@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/engine/operations/waiting.h"
 #include "coord/operation/transaction.h"
 
 void sherd_op_clear_results(struct sherd_op *op)
@@ -17,8 +18,14 @@ void sherd_op_clear_results(struct sherd_op *op)
 }
 
 /* `done` may submit the operation again, or free it: nothing touches it after this. */
-static void tell(struct sherd_results *results, struct sherd_op *op, enum sherd_outcome outcome)
+static void tell(struct sherd_results *results, struct sherd_op *op, enum sherd_outcome outcome,
+                 uint64_t counted_from_us)
 {
+    if (counted_from_us != 0) {
+        sherd_reporter_count(results->reporter, op->ns, (enum sherd_usage_kind)op->kind, outcome,
+                             counted_from_us);
+        sherd_reporter_note_key(results->reporter, op->ns, op->key);
+    }
     op->outcome = outcome;
     op->internal = NULL;
     results->finished++;
@@ -28,8 +35,10 @@ static void tell(struct sherd_results *results, struct sherd_op *op, enum sherd_
 void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
                        enum sherd_outcome outcome)
 {
+    uint64_t counted_from_us = sherd_waiting_counted_from_us(op);
+
     sherd_op_clear_results(op);
-    tell(results, op, outcome);
+    tell(results, op, outcome, counted_from_us);
 }
 
 static void hand_over_found(struct sherd_run *run, struct sherd_op *op)
@@ -143,6 +152,9 @@ void sherd_results_answer(struct sherd_results *results, struct sherd_run *run)
     bool ok = outcome == SHERD_OK;
 
     if (!op) return;
+
+    uint64_t counted_from_us = sherd_waiting_counted_from_us(op);
+
     run->user = NULL;
     sherd_op_clear_results(op);
     switch (run->op.goal) {
@@ -174,5 +186,5 @@ void sherd_results_answer(struct sherd_results *results, struct sherd_run *run)
     if (run->lacked_memory && (outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT))
         outcome = SHERD_NO_MEMORY;
     answer_overtaken(results, run, outcome);
-    tell(results, op, outcome);
+    tell(results, op, outcome, counted_from_us);
 }

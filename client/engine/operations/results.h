@@ -5,12 +5,14 @@
 #define SHERD_CLIENT_ENGINE_OPERATIONS_RESULTS_H
 
 #include "client/engine/caller.h"
+#include "client/engine/cluster/reporter.h"
 #include "client/engine/operations/pool.h"
 
 /* The owner sets the first group of members and zeroes the rest. */
 struct sherd_results {
     struct sherd_pool *pool;
     struct sherd_flow *flow;
+    struct sherd_reporter *reporter;
 
     int finished; /* operations, since the owner last cleared this */
 };

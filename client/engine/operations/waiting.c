@@ -29,6 +29,7 @@ int sherd_waiting_add(struct sherd_waiting *w, struct sherd_op *op)
     if (op->value.size != 0 && !op->value.data) return -EINVAL;
     if (op->attributes.size != 0 && !op->attributes.data) return -EINVAL;
     op->size = sherd_clock_now_us() + sherd_waiting_timeout_us(w, op); /* the deadline */
+    op->uploader = 0;                                                  /* it is not counted */
     op->internal = &end_of_list;
     if (!w->last) {
         w->first = w->last = op;
@@ -41,6 +42,11 @@ int sherd_waiting_add(struct sherd_waiting *w, struct sherd_op *op)
     }
     w->count++;
     return 0;
+}
+
+void sherd_waiting_mark_counted(const struct sherd_waiting *w, struct sherd_op *op)
+{
+    op->uploader = sherd_waiting_deadline_us(op) - sherd_waiting_timeout_us(w, op);
 }
 
 void sherd_waiting_remove(struct sherd_waiting *w, struct sherd_op *op, struct sherd_op *before)

@@ -48,6 +48,16 @@ struct sherd_op *sherd_waiting_after(const struct sherd_waiting *w, const struct
 /* The deadline is kept in `size`, so it is valid until the operation's results are written. */
 static inline uint64_t sherd_waiting_deadline_us(const struct sherd_op *op) { return op->size; }
 
+/* When an operation that is to be counted was submitted; 0 for any other. It is kept in `uploader`,
+ * and so is valid as long as the deadline is. */
+static inline uint64_t sherd_waiting_counted_from_us(const struct sherd_op *op)
+{
+    return op->uploader;
+}
+
+/* Marks an operation that was just queued as one that is to be counted. */
+void sherd_waiting_mark_counted(const struct sherd_waiting *w, struct sherd_op *op);
+
 uint64_t sherd_waiting_timeout_us(const struct sherd_waiting *w, const struct sherd_op *op);
 
 /* True if the operation has more than half of its time left. */
