@@ -23,18 +23,22 @@ enum {
     RESERVED = 32,       /* descriptors for files, and for tools that ask the keeper */
     RESERVED_A_NODE = 6, /* ours to it, its own to the keeper, and four of the keeper's auditor */
     WARN_EVERY_US = 10000000,
-    HANDSHAKES_MIN = 8, /* they fit among the reserved descriptors */
+    HANDSHAKES_MIN = 8,    /* they fit among the reserved descriptors */
+    COUNTED_FDS = 1 << 20, /* Linux allows no more descriptors by default */
 };
 
 /* Set once, while there is one thread. */
-static long node_port;
+static long node_port, metrics_port;
 static rlim_t reserved;
 static struct sherd_refusals *refusals;
+static _Atomic uint32_t *connections;
 static bool has_keys, is_for_loopback;
 
 /* libzmq's one I/O thread accepts, uses and closes all connections. In other threads it is empty.
  */
 static _Thread_local struct sherd_handshakes handshakes;
+
+static atomic_bool is_counted[COUNTED_FDS]; /* among the connections, by descriptor */
 
 void sherd_accept_init(const struct sherd_conf *conf, struct sherd_access *access)
 {
@@ -42,7 +46,9 @@ void sherd_accept_init(const struct sherd_conf *conf, struct sherd_access *acces
 
     node_port = strtol(strrchr(conf->nodes[conf->self].endpoint, ':') + 1, NULL, 10);
     reserved = RESERVED + RESERVED_A_NODE * conf->node_count;
+    metrics_port = conf->metrics.port;
     refusals = &access->refusals;
+    connections = &access->connections;
     has_keys = access->credential != NULL;
     is_for_loopback = !has_keys && !conf->is_security_none;
     /* The usual 1024 are there for select(), which nothing here uses. */
@@ -102,14 +108,16 @@ static size_t handshake_capacity(int fd, rlim_t limit)
 static bool admit(int listener, int fd, const struct sockaddr *peer)
 {
     rlim_t limit = descriptor_limit();
+    long port = port_of(listener);
 
+    if (port == metrics_port) return true;
     /* A name may have got another address between the check at the start and the bind. */
     if (is_for_loopback && !sherd_is_loopback(peer)) {
         sherd_refusals_add(refusals,
                            "refused a connection from beyond loopback: there are no keys");
         return false;
     }
-    if (is_reserved(fd, limit) && port_of(listener) == node_port) {
+    if (is_reserved(fd, limit) && port == node_port) {
         warn_of_refusal(limit);
         return false;
     }
@@ -117,6 +125,8 @@ static bool admit(int listener, int fd, const struct sockaddr *peer)
         handshakes.refusals = refusals;
         sherd_handshakes_add(&handshakes, fd, peer, handshake_capacity(fd, limit));
     }
+    if (port == node_port && fd < COUNTED_FDS && !atomic_exchange(&is_counted[fd], true))
+        atomic_fetch_add(connections, 1);
     return true;
 }
 
@@ -154,5 +164,7 @@ __attribute__((visibility("default"))) ssize_t send(int fd, const void *buffer, 
 __attribute__((visibility("default"))) int close(int fd)
 {
     sherd_handshakes_note_closed(&handshakes, fd);
+    if (fd >= 0 && fd < COUNTED_FDS && atomic_exchange(&is_counted[fd], false))
+        atomic_fetch_sub(connections, 1);
     return (int)syscall(SYS_close, fd);
 }

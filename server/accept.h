@@ -12,6 +12,9 @@
  * Beyond that, the keeper's port refuses nobody: a keeper that turned a node away, and could still
  * write maps, would take that node for silent and have its store erased.
  *
+ * The connections to the node's port are counted here, for STATS. Those to the metrics port are
+ * left to its own listener.
+ *
  * Only in the program: a library must not replace what its caller uses. */
 #ifndef SHERD_SERVER_ACCEPT_H
 #define SHERD_SERVER_ACCEPT_H

@@ -12,6 +12,7 @@ struct sherd_access {
     const struct sherd_credential *credential; /* a node's; NULL in a cluster without keys */
     struct sherd_users *users;
     struct sherd_refusals refusals; /* handshakes and requests, on both ports */
+    _Atomic uint32_t connections;   /* that are open to the node's port (server/accept.h) */
 };
 
 /* The keys with which this server connects to others, or NULL. */

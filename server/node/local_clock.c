@@ -29,6 +29,7 @@ void sherd_local_clock_compare(struct sherd_local_clock *clock)
     if (!clock->skew.is_unknown)
         lead_ms = (int64_t)clock->wall_ms - (int64_t)clock->now_ms -
                   atomic_load(&clock->signals->clock_offset_ms);
+    clock->skew.offset_ms = lead_ms;
     clock->skew.is_behind = lead_ms < -SHERD_CLOCK_AHEAD_MAX_MS;
     clock->skew.lead_ms = lead_ms > SHERD_CLOCK_AHEAD_MAX_MS ? (uint64_t)lead_ms : 0;
     report(&clock->skew, clock->now_ms);

@@ -16,6 +16,7 @@ enum { SHERD_TICK_MS = 100 }; /* the period of the service's periodic work */
 struct sherd_skew {
     bool is_unknown;    /* they have not told theirs yet */
     bool is_behind;     /* by more than SHERD_CLOCK_AHEAD_MAX_MS */
+    int64_t offset_ms;  /* this clock minus the cluster's time */
     uint64_t lead_ms;   /* 0 if within that, or behind */
     uint64_t agreed_ms; /* monotonic: when that was 0 last */
     bool is_reported;   /* in the log, since then */

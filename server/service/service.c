@@ -501,6 +501,9 @@ static void tick(struct sherd_service *s)
     if (s->node.clock.now_ms < s->tick_ms) return;
     s->tick_ms = s->node.clock.now_ms + SHERD_TICK_MS;
     atomic_fetch_add(&s->signals->ticks, 1);
+    if (sherd_bulletin_is_wanted(&s->signals->stats))
+        sherd_bulletin_post(&s->signals->stats,
+                            sherd_node_stats_json(&s->stats, &sherd_all_rights));
     sherd_work_queues_drop_decided(&s->node.queues);
     sherd_changes_tick(&s->changes, s->node.clock.now_ms);
     sherd_scan_step(&s->scan);

@@ -8,6 +8,8 @@
 
 #include <jansson.h>
 
+#include "server/service/namespace_stats.h"
+
 static json_t *number(uint64_t n) { return json_integer((json_int_t)n); }
 
 static json_t *hex(uint64_t n)
@@ -286,7 +288,12 @@ char *sherd_node_stats_json(const struct sherd_node_stats *s, const struct sherd
     json_object_set_new(out, "recovery", recovery_json(s));
     json_object_set_new(out, "scrub", scrub_json(s));
     json_object_set_new(out, "unreached", unreached_json(s));
+    json_object_set_new(out, "namespaces",
+                        sherd_namespace_stats_json(s->partitions, s->stores, rights));
     set_activity(out, s, rights);
+    json_object_set_new(out, "connections", number(atomic_load(&s->access->connections)));
+    if (!s->clock->skew.is_unknown)
+        json_object_set_new(out, "clock_offset_ms", json_integer(s->clock->skew.offset_ms));
     if (keeper_ms)
         json_object_set_new(out, "keeper_heard_ms_ago", number(s->clock->now_ms - keeper_ms));
     text = json_dumps(out, JSON_COMPACT | JSON_REAL_PRECISION(4));

@@ -132,14 +132,6 @@ static bool is_of(struct sherd_version v, struct sherd_version txn)
     return v.clock == txn.clock && v.client == txn.client;
 }
 
-/* Unlike sherd_run(), this takes the library's own kinds of operations. */
-static int run(struct sherd_client *c, struct sherd_op *op)
-{
-    int rc = sherd_engine_submit(sherd_client_engine(c), op);
-
-    return rc < 0 ? rc : sherd_client_wait(c, op);
-}
-
 /* Now that it is decided, this tells the key's nodes. If it is left to the servers, a read has them
  * end the transaction once that has had its time (PROTOCOL 5.4). */
 static int finish(struct search *s, const struct sherd_txn_key *key)
@@ -152,7 +144,7 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     if (s->is_left_to_servers) op.kind = SHERD_OP_LOOK;
     rc = sherd_ns_find(s->client, key->ns, &op.ns, &outcome);
     if (rc < 0 || outcome != SHERD_OK) return rc;
-    rc = run(s->client, &op);
+    rc = sherd_client_run_inner(s->client, &op);
     if (rc == 0 && op.outcome != SHERD_OK && op.outcome != SHERD_NOT_FOUND)
         end_search(s, op.outcome);
     sherd_value_fini(&op.result);
@@ -160,7 +152,7 @@ static int finish(struct search *s, const struct sherd_txn_key *key)
     if (rc < 0 || s->is_over) return rc;
     /* One PREPARE may have come after all else was over, and the record gone. */
     op.kind = SHERD_OP_LOOK;
-    rc = run(s->client, &op);
+    rc = sherd_client_run_inner(s->client, &op);
     s->took_effect = s->took_effect || is_of(op.result.version, s->txn);
     sherd_value_fini(&op.result);
     return rc;
@@ -177,7 +169,7 @@ static int run_on_record(const struct search *s, enum sherd_op_kind kind,
                           .key = sherd_decision_key(id, key),
                           .large = sherd_decision_shut_clock(id),
                           .tell_deletion = true};
-    int rc = run(s->client, &op);
+    int rc = sherd_client_run_inner(s->client, &op);
 
     *outcome = sherd_decision_seen(op.outcome, sherd_ballot_of(op.result.version));
     return rc;
