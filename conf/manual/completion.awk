@@ -52,7 +52,7 @@ function print_case(name,    command, operand) {
     operand = operand_offer(command)
     if (shell == "zsh" && operand != "@command") operand = zsh_action(operand)
     print "    " quote(name) ")"
-    print "        next=(" followers[name] ")"
+    print "        followers=(" followers[name] ")"
     print "        operand=" quote(operand)
     print "        takes=("
     print_options(0, command)

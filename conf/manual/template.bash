@@ -17,7 +17,7 @@ _PROGRAM_offer() {
 }
 
 _PROGRAM() {
-    local line=${COMP_LINE:0:COMP_POINT} words=() next=() takes=() operand word entry
+    local line=${COMP_LINE:0:COMP_POINT} words=() followers=() takes=() operand word entry
     local name='' awaited='' operands=0 is_help='' has_ended=''
     COMPREPLY=()
 
@@ -37,7 +37,7 @@ _PROGRAM() {
             has_ended=yes
         elif [[ ! $has_ended && $word == -?* ]]; then
             if [[ " ${takes[*]}" == *" $word="* ]]; then awaited=$word; fi
-        elif [[ $operands == 0 && " ${next[*]} " == *" $word "* ]]; then
+        elif [[ $operands == 0 && " ${followers[*]} " == *" $word "* ]]; then
             name+=${name:+ }$word
             _PROGRAM_table "$name"
             if [[ $operand == @command && ! $is_help ]]; then
@@ -57,14 +57,14 @@ _PROGRAM() {
         for entry in "${takes[@]}"; do
             if [[ $entry == "$awaited="* ]]; then _PROGRAM_offer "${entry#*=}" "$word"; fi
         done
-    elif [[ ! $has_ended && $word == -* || ! $name && ${#next[@]} == 0 ]]; then
+    elif [[ ! $has_ended && $word == -* || ! $name && ${#followers[@]} == 0 ]]; then
         if [[ $is_help ]]; then _PROGRAM_table help; fi
         _PROGRAM_offer "${takes[*]%%=*}" "$word"
     elif [[ $operand == @f* ]]; then
         if [[ ! $is_help ]]; then _PROGRAM_offer "$operand" "$word"; fi
     elif [[ $operands == 0 ]]; then
         if [[ $is_help ]]; then operand=''; fi
-        _PROGRAM_offer "${next[*]} $operand" "$word"
+        _PROGRAM_offer "${followers[*]} $operand" "$word"
     fi
 }
 

@@ -11,13 +11,13 @@ _PROGRAM_table() {
 _PROGRAM_next() {
     local result=1
 
-    if (( $#next )); then _describe command next && result=0; fi
+    if (( $#followers )); then _describe command followers && result=0; fi
     if [[ $operand == \(* ]]; then compadd -- ${=operand//[()]/} && result=0; fi
     return result
 }
 
 _PROGRAM() {
-    local -a next takes help_takes places
+    local -a followers takes help_takes places
     local operand word name awaited
 
     _PROGRAM_table ''
@@ -26,7 +26,7 @@ _PROGRAM() {
             awaited=''
         elif [[ $word == -?* ]]; then
             awaited=${(M)takes:#\*${word}[=+]\[*}
-        elif (( ${${next%%:*}[(Ie)$word]} )); then
+        elif [[ -n ${(M)followers:#${word}:*} ]]; then
             name+=${name:+ }$word
             places+=(': :')
             _PROGRAM_table $name
@@ -42,7 +42,7 @@ _PROGRAM() {
     if (( $#help_takes )); then takes=($help_takes) operand=''; fi
     if [[ $operand == _files* ]]; then
         places+=("*:file:$operand")
-    elif [[ -n $name ]] || (( $#next )); then
+    elif [[ -n $name ]] || (( $#followers )); then
         places+=(': :_PROGRAM_next' '*: :')
     fi
     _arguments -S : $takes $places
