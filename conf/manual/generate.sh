@@ -26,6 +26,6 @@ if [ -n "$PROGRAM" ]; then
     fill completion.awk template.bash >"bash/$name"
     fill completion.awk template.zsh >"zsh/_$name"
 fi
-fill page.awk "$page.scd" >"$page.scd"
-"${SCDOC:-scdoc}" <"$page.scd" >"$page.new"
+fill page.awk "$page.scd" >"$page.filled"
+"${SCDOC:-scdoc}" <"$page.filled" >"$page.new"
 mv "$page.new" "$page"

@@ -43,7 +43,7 @@ _PROGRAM() {
     if [[ $operand == _files* ]]; then
         places+=("*:file:$operand")
     elif [[ -n $name ]] || (( $#followers )); then
-        places+=(': :_PROGRAM_next' '*: :')
+        places+=(': :_PROGRAM_next' '*: : false')
     fi
     _arguments -S : $takes $places
 }
