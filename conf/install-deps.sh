@@ -13,7 +13,7 @@ set -eu
 build="gcc libc6-dev cmake ninja-build pkg-config libisal-dev libzmq3-dev libczmq-dev libbsd-dev
     libxxhash-dev libconfuse-dev libjansson-dev liblmdb-dev liblz4-dev libmd-dev libsodium-dev
     liblua5.1-0-dev libmicrohttpd-dev libgnutls28-dev libcjose-dev libssl-dev
-    libcurl4-openssl-dev libsystemd-dev scdoc"
+    libcurl4-openssl-dev libsystemd-dev scdoc dpkg-dev file"
 tests="libcmocka-dev clang clang-format clang-tidy libclang-rt-14-dev spin gcovr git patch
     e2fsprogs iproute2 nftables" # network namespaces: tests/chaos/run.sh
 # The clients that the gateway must serve, and the servers that it is compared with.
@@ -84,6 +84,14 @@ if [ "$check" = yes ]; then
     exit 1
 fi
 echo "installing: $missing"
+# The tests want only its programs. Its service would start at once, and listen on all addresses.
+case " $missing " in *" prometheus "*)
+    if [ -d /run/systemd/system ]; then
+        echo "prometheus.service is masked; 'systemctl unmask prometheus' undoes that"
+        as_root systemctl --quiet mask prometheus.service
+    fi
+    ;;
+esac
 apt_install >/dev/null || {
     echo "install-deps.sh: failed; once more in 5 s" >&2
     sleep 5
