@@ -3,6 +3,7 @@
 #define SHERD_CLIENT_CLI_ADMIN_HEALTH_H
 
 #include "client/cli/admin/losses.h"
+#include "client/cli/admin/problems.h"
 #include "client/cli/session.h"
 
 enum { CLI_HEALTH_TIMEOUT_MS = 1000 }; /* for all nodes together */
@@ -43,12 +44,14 @@ struct cli_health {
     json_t *keeper;    /* NULL: it does not answer, or there is none */
     uint64_t degraded; /* partitions with a slot without a voter, or, at least so many, on a node
                           that does not answer */
-    bool is_degraded_known;     /* not with nodes unasked; nor with silent ones and no keeper */
-    uint64_t silent;            /* nodes */
-    json_t *problems;           /* array of sentences; empty: healthy */
-    uint64_t bytes;             /* of all nodes that answer */
-    uint64_t damaged;           /* shards, likewise */
-    struct sherd_outage outage; /* as this client sees it */
+    bool is_degraded_known;       /* not with nodes unasked; nor with silent ones and no keeper */
+    uint64_t silent;              /* nodes */
+    struct cli_problems problems; /* none: healthy */
+    uint64_t bytes;               /* of all nodes that answer */
+    uint64_t damaged;             /* shards, likewise */
+    struct sherd_outage outage;   /* as this client sees it */
+    /* The same, if nodes that answer but may lack their shards or their map do not count. */
+    struct sherd_outage possible_outage;
     struct cli_losses losses;
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
     uint64_t asked_wall_ms; /* this machine's clock when the nodes were asked */
@@ -56,6 +59,9 @@ struct cli_health {
     enum sherd_outcome refusal;
     bool is_otherwise_good; /* no problem, or only overdue writes */
 };
+
+/* object[outer][name], or object[name] if `outer` is NULL. 0 if it is missing or negative. */
+uint64_t cli_stats_number(const json_t *object, const char *outer, const char *name);
 
 /* The numbers of one node. The caller frees with cli_node_fini. */
 void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out);
@@ -80,7 +86,12 @@ bool cli_node_is_whole(const struct cli_node *node);
 /* The same, but for partitions that are lost or pending. */
 bool cli_node_is_settled(const struct cli_node *node);
 
-/* Asks all nodes and the keeper. 0, or an exit code; the caller frees with cli_health_fini. */
+/* Asks the first `count` nodes and the keeper, and looks for no problems. 0, or an exit code; the
+ * caller frees with cli_health_fini. */
+int cli_health_ask(const struct cli *cli, struct cli_session *s, size_t count,
+                   struct cli_health *out);
+
+/* The same for all nodes of the configuration, with a diagnosis. */
 int cli_health_read(const struct cli *cli, struct cli_session *s, struct cli_health *out);
 void cli_health_fini(struct cli_health *h);
 

@@ -2,13 +2,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/admin/health.h"
+#include "client/cli/admin/terminal.h"
+#include "client/cli/admin/verdict.h"
+#include "client/cli/admin/warnings.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
-#include "client/cli/probe.h"
 #include "coord/base/limits.h"
 
-enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000, KEY_SHOWN_MAX = 80 };
+enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000 };
 enum { SWEEP_SLACK_MS = 700 }; /* the sweep asks twice a second */
 
 static json_t *json_of_nodes(const struct cli_health *h, const struct cli_session *s)
@@ -28,15 +29,6 @@ static json_t *json_of_nodes(const struct cli_health *h, const struct cli_sessio
 static const char *place_of(const struct cli_session *s)
 {
     return s->place.dir[0] != '\0' ? s->place.dir : s->place.conf;
-}
-
-/* Whether servers admit this client without a key at an address that other hosts can reach. */
-static bool is_exposed(const struct cli_health *h, const struct cli_session *s)
-{
-    for (size_t i = 0; i < h->count && cli_session_credential(s) == NULL; i++)
-        if (h->nodes[i].stats != NULL && !cli_probe_is_loopback(cli_health_endpoint(h, s, i)))
-            return true;
-    return false;
 }
 
 static json_t *json_of_info(const struct cli_health *h, const struct cli_session *s)
@@ -59,8 +51,17 @@ static json_t *json_of_info(const struct cli_health *h, const struct cli_session
     json_object_update_new(out, json_pack("{s:i, s:i}", "unwritable", (int)h->outage.unwritable,
                                           "unreadable", (int)h->outage.unreadable));
     json_object_update_new(out, json_pack("{s:b, s:b}", "secure", cli_session_credential(s) != NULL,
-                                          "exposed", (int)is_exposed(h, s)));
+                                          "exposed", (int)cli_warnings_is_exposed(h, s)));
     return out;
+}
+
+static json_t *json_of_verdict(const struct cli_health *h)
+{
+    struct cli_verdict verdict = cli_verdict_of(h);
+
+    return json_pack("{s:s, s:s, s:s, s:s, s:s}", "level", verdict.level, "summary",
+                     verdict.summary, "data", verdict.data.word, "reads", verdict.reads.word,
+                     "writes", verdict.writes.word);
 }
 
 static void print_json(const struct cli_health *h, const struct cli_session *s)
@@ -69,12 +70,13 @@ static void print_json(const struct cli_health *h, const struct cli_session *s)
     const char *error = is_good ? NULL : "the cluster is not healthy; 'problems' says why";
 
     cli_print_json(json_pack(
-        "{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o}", "outcome",
+        "{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o, s:o, s:o}", "outcome",
         is_good ? "OK" : "UNHEALTHY", "exit_code", is_good ? CLI_OK : CLI_UNHEALTHY, "error", error,
-        "healthy", (int)is_good, "problems", h->problems, "cluster", json_of_info(h, s),
+        "healthy", (int)is_good, "problems", h->problems.texts, "cluster", json_of_info(h, s),
         "bytes_held", (json_int_t)h->bytes, "lost_values_exact", (int)h->losses.is_exact,
         "lost_values", (json_int_t)h->losses.values, "damaged_shards", (json_int_t)h->damaged,
-        "keeper", h->keeper, "nodes", json_of_nodes(h, s)));
+        "keeper", h->keeper, "nodes", json_of_nodes(h, s), "verdict", json_of_verdict(h),
+        "next_steps", cli_problems_next_steps(&h->problems)));
 }
 
 static void print_node(const struct cli_node *node, size_t id, const char *endpoint)
@@ -99,139 +101,51 @@ static void print_node(const struct cli_node *node, size_t id, const char *endpo
                cli_show_size(limit, node->memory.bytes_max));
 }
 
-/* Ends the line with the keys that the node's store names under `field`. */
-static void print_keys(const struct cli_node *node, const char *field)
+/* Prints the text behind a label. At a terminal, it is wrapped at spaces and indented. */
+static void print_item(const char *label, const char *text)
 {
-    const json_t *keys =
-        json_object_get(json_object_get(json_object_get(node->stats, "store"), field), "keys");
-    char shown[CLI_SHOWN_SIZE];
-    const json_t *key;
+    size_t indent = strlen(label), columns = cli_terminal_size().columns;
+    size_t width = columns > 2 * indent ? columns - indent - 1 : SIZE_MAX;
+
+    fputs(label, stdout);
+    while (strlen(text) > width) {
+        const char *space = memrchr(text, ' ', width + 1);
+
+        if (space == NULL) break;
+        printf("%.*s\n%*s", (int)(space - text), text, (int)indent, "");
+        text = space + 1;
+    }
+    puts(text);
+}
+
+static void print_verdict(const struct cli_health *h)
+{
+    struct cli_verdict verdict = cli_verdict_of(h);
+    json_t *steps = cli_problems_next_steps(&h->problems);
+    const json_t *item;
     size_t i;
 
-    json_array_foreach(keys, i, key)
-    {
-        struct sherd_bytes bytes = {json_string_value(key), json_string_length(key)};
-        printf("%s %s", i > 0 ? "," : "", cli_show(shown, bytes, KEY_SHOWN_MAX));
-    }
-    putchar('\n');
-}
-
-/* Damage is no problem once it is repaired; but somebody should look for its cause. */
-static void print_damage(const struct cli_node *node, size_t id)
-{
-    char text[CLI_COUNT_TEXT];
-
-    if (node->disowned > 0)
-        printf("node %zu lost %s to damage since it started, and rebuilds or has rebuilt them\n",
-               id, cli_show_count(text, node->disowned, "partition"));
-    if (node->came_damaged > 0)
-        printf("node %zu refused %s that came damaged since it started: look at the network, and "
-               "at the senders' memory\n",
-               id, cli_show_count(text, node->came_damaged, "shard"));
-    if (node->damaged > 0) {
-        printf("node %zu found %s since it started, last of:", id,
-               cli_show_count(text, node->damaged, "damaged shard"));
-        print_keys(node, "damaged");
-    }
-    if (node->suspected > 0) {
-        printf("node %zu had a wrong shard left out of %s since it started (test its memory, and "
-               "the clients'), last of:",
-               id, cli_show_count(text, node->suspected, "read"));
-        print_keys(node, "suspect");
-    }
-}
-
-/* A warning, not a problem: nothing is missing, and no waiting would mend it. */
-static void print_crowded_zones(const struct cli_health *h)
-{
-    const char *zone;
-    const json_t *count;
-
-    if (!h->has_info) return;
-    json_object_foreach(json_object_get(h->keeper, "crowded_zones"), zone, count)
-    {
-        printf("warning: %lld of %u partitions could not be read without the nodes %s%s\n",
-               json_integer_value(count), h->info.partitions,
-               zone[0] ? "of the zone " : "that have no zone", zone);
-    }
-}
-
-/* As when a file has lost its line `store`: that shows only when all are restarted. */
-static void print_mixed_stores(const struct cli_health *h)
-{
-    size_t answering = 0, in_memory = 0, first = 0;
-
-    for (size_t i = 0; i < h->count; i++) {
-        const json_t *store = json_object_get(h->nodes[i].stats, "store");
-        const char *kind = json_string_value(json_object_get(store, "kind"));
-
-        answering += kind != NULL;
-        if (kind && strcmp(kind, "memory") == 0 && in_memory++ == 0) first = i;
-    }
-    if (in_memory == 0 || in_memory == answering) return;
-    printf("warning: %zu of %zu nodes that answer hold their shards only in memory, the others on "
-           "disk (first: node %zu)\n",
-           in_memory, answering, first);
-}
-
-/* No problem, lest `status --wait` be of no use to who restarts several of them in turn. */
-static void print_deleted_stores(const struct cli_health *h)
-{
-    for (size_t i = 0; i < h->count; i++) {
-        const json_t *store = json_object_get(h->nodes[i].stats, "store");
-
-        if (json_is_true(json_object_get(store, "deleted")))
-            printf("warning: the store of node %zu was deleted while it runs: restart it, one node "
-                   "at a time and while all is healthy, to have it rebuilt\n",
-                   i);
-    }
-}
-
-/* One that has just started has yet to be found: an attempt to connect may take 3 s. */
-static bool is_up_for_a_while(const struct cli_health *h, json_int_t node)
-{
-    enum { A_WHILE_MS = 4000 };
-
-    return node >= 0 && (size_t)node < h->count &&
-           json_integer_value(json_object_get(h->nodes[node].stats, "uptime_ms")) > A_WHILE_MS;
-}
-
-/* Clients may not notice, and the keeper hears both. */
-static void print_cuts(const struct cli_health *h)
-{
-    for (size_t i = 0; i < h->count; i++) {
-        const json_t *other;
-        size_t j, count = 0;
-
-        json_array_foreach(json_object_get(h->nodes[i].stats, "unreached"), j, other)
-        {
-            if (!is_up_for_a_while(h, json_integer_value(other))) continue;
-            if (count++ == 0) printf("warning: node %zu does not reach node", i);
-            printf("%s %lld", count > 1 ? "," : "", json_integer_value(other));
-        }
-        if (count > 0)
-            puts(", unlike this client: rebuilds and the forgetting of deleted keys may wait for "
-                 "that");
-    }
+    if (cli_health_is_good(h))
+        puts("healthy");
+    else
+        printf("NOT healthy: %s\n", verdict.summary);
+    print_item("  Data:    ", verdict.data.text);
+    print_item("  Reads:   ", verdict.reads.text);
+    print_item("  Writes:  ", verdict.writes.text);
+    json_array_foreach(steps, i, item)
+        print_item(i == 0 ? "  Next:    " : "  Then:    ", json_string_value(item));
+    json_decref(steps);
+    if (!cli_health_is_good(h)) puts("\nProblems, the gravest first:");
+    json_array_foreach(h->problems.texts, i, item) print_item("  - ", json_string_value(item));
 }
 
 static void print_text(const struct cli_health *h, const struct cli_session *s)
 {
     const struct sherd_cluster_info *info = &h->info;
     char size[CLI_SIZE_TEXT], degraded[CLI_COUNT_TEXT] = "?";
-    const json_t *problem;
-    size_t i;
 
-    puts(cli_health_is_good(h) ? "healthy" : "NOT healthy:");
-    json_array_foreach(h->problems, i, problem) printf("  %s\n", json_string_value(problem));
-    print_crowded_zones(h);
-    print_mixed_stores(h);
-    print_deleted_stores(h);
-    print_cuts(h);
-    if (is_exposed(h, s))
-        puts("warning: the cluster has no keys and listens beyond loopback, so whoever reaches it "
-             "can "
-             "read and delete everything; 'sherd cluster init --from FILE' makes keys");
+    print_verdict(h);
+    cli_warnings_print(h, s);
     printf("\ncluster %s (%s)\ncode %u+%u, keeper %s; %s held by all nodes\n", s->conf.cluster,
            place_of(s), info->k, info->m,
            s->conf.keeper[0] == '\0' ? "none" : (h->keeper != NULL ? "answers" : "does not answer"),
@@ -245,12 +159,12 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
             "partitions %u: %s degraded, %u learning, %u unclean, %u lost; map %llu, live %llu\n",
             info->partitions, degraded, info->learning, info->unclean, info->lost,
             (unsigned long long)info->map_version, (unsigned long long)cli_health_live(h));
-    puts("\nnode  endpoint                   state            keys      used of room       map"
+    puts("\nnode  endpoint                   state            keys      used of capacity   map"
          "  heartbeat");
-    for (i = 0; i < h->count; i++)
+    for (size_t i = 0; i < h->count; i++)
         print_node(&h->nodes[i], i, cli_health_endpoint(h, s, i));
-    for (i = 0; i < h->count; i++)
-        print_damage(&h->nodes[i], i);
+    for (size_t i = 0; i < h->count; i++)
+        cli_warnings_print_damage(&h->nodes[i], i);
 }
 
 static void show_progress(struct cli_bar *bar, const struct cli_health *h)
@@ -327,40 +241,24 @@ static int run_status(struct cli *cli)
 const struct cli_command cli_status = {
     .name = "status",
     .arguments = "",
-    .summary = "nodes, partitions, what is degraded or being rebuilt, and why",
+    .summary = "whether data is safe and the cluster works, why not, and what to do",
     .only_reads = true,
-    .help =
-        "Exit code 0: every node is in the file, answers and reports to the keeper, every slot\n"
-        "votes, nothing waits to be repaired, and no value is LOST; else 5. What cannot be "
-        "counted\n"
-        "is ? (--json: null). LOST values (--json: .lost_values) are counted by a scan if the "
-        "nodes\n"
-        "report any. If that takes more than a second, the number is an estimate (\"about\";\n"
-        ".lost_values_exact is false), which may include, for some minutes, values that have\n"
-        "expired and large ones that were replaced.\n"
-        "Damage that was repaired is told, and leaves the exit code 0 (--json: .damaged_shards,\n"
-        "since the nodes started). So are shards that came\n"
-        "damaged and were refused (.nodes[].stats.counters.refused.damaged), and wrong ones that\n"
-        "fit their CRC and that reads left out (.nodes[].stats.store.suspect).\n"
-        "While there are writes under way it takes some seconds, to see whether one is stuck.\n"
-        "A node that keeps namespaces in memory beside its disk has a second line for those.\n"
-        "States: down; starting; unconfirmed (serves nothing until others confirm that its store\n"
-        "is not an old copy); pending (lacks shards, and its rebuild has not begun); learning,\n"
-        "rebuilding; sealing (waits for a new epoch); unclean (another node learns, or an\n"
-        "older epoch is open); repairing; full (refuses even small values); read-only (its disk\n"
-        "is full or fails); and of lost partitions: empty, lost (forgot all it had, or a part),\n"
-        "waiting (kept its shards, which alone are too few).\n"
-        "Where there are several zones, it warns of one without which keys that have parity could\n"
-        "not be read. That does not change the exit code (--json: .keeper.crowded_zones);\n"
-        "docs/operations.md says what to do. It also warns if some nodes have their store on\n"
-        "disk and others in memory (.nodes[].stats.store.kind), if the file of an open store was\n"
-        "deleted (.nodes[].stats.store.deleted), and if a node does not reach another that\n"
-        "answers (.nodes[].stats.unreached). It says whether the cluster has keys "
-        "(.cluster.secure),\n"
-        "and warns if it has none and listens beyond loopback (.cluster.exposed).\n\n"
-        "  sherd status\n"
-        "  sherd status --wait 60\n"
-        "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",
+    .help = "The first lines say whether the data is safe, whether reads and writes work, and\n"
+            "what to do next (--json: .verdict, .next_steps). The problems follow, the gravest\n"
+            "first (.problems). The exit code is 0 if there is no problem, and otherwise 5.\n"
+            "\n"
+            "A cluster is healthy if all nodes answer and report to the keeper, every shard is\n"
+            "in place, and no value is LOST. While writes are under way, the command may take\n"
+            "some seconds to see whether one is stuck. A figure that cannot be known is shown\n"
+            "as ? (--json: null). If LOST values cannot be counted within a second, their number\n"
+            "is an estimate (\"about\"; .lost_values_exact is false).\n"
+            "\n"
+            "Warnings and reports of repaired damage do not change the exit code.\n"
+            "docs/operations.md explains them, the figures and the states of a node.\n"
+            "\n"
+            "  sherd status\n"
+            "  sherd status --wait 60\n"
+            "  sherd status --json | jq '.nodes[].stats.counters.refused'\n",
     .options = CLI_TAKES(WAIT),
     .needs_conf = true,
     .run = run_status,

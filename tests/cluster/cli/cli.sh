@@ -372,7 +372,7 @@ expect 0 sherd cluster kill 2 --dir "$cluster"
 expect 0 sherd cluster start 1 --dir "$cluster"
 expect 0 sherd get during;                    prints one-down
 # Its rebuild waits for the other: it is not whole for having nothing to do.
-status_says 'node 1: 256 partitions whose rebuild has not begun'; prints pending
+status_says 'node 1 has 256 partitions whose rebuild has not begun'; prints pending
 timeout 300 "$sherd" recover 1 --watch >/dev/null 2>"$work/waits" &
 watcher=$!
 for _ in $(seq 200); do grep -q "says why" "$work/waits" || sleep 0.1; done
@@ -408,8 +408,8 @@ expect 7 sherd explain during;                says "sherd status"
 expect 7 sherd scan;                          says "more shards are lost"
 wait $watcher;                                grep -q '"change":"lose"' "$work/lost" || fail "a value that is lost"
 expect 0 sherd watch --timeout 500            # lost partitions are in nobody's way
-expect 5 sherd status;                        prints "node 3: 256 lost partitions forgotten"
-                                              prints "node 1: 256 lost partitions kept"
+expect 5 sherd status;                        prints "node 3 has 256 lost partitions missing from its store"
+                                              prints "node 1 has 256 lost partitions still in its store"
 expect 0 sherd recover 3 --accept-loss --watch; prints "node 3 votes everywhere"
                                               prints "lost partitions begin anew"
 expect 0 sherd status --wait 20;              prints "healthy"
@@ -448,7 +448,7 @@ expect 0 sherd status --wait 20;              prints "healthy"
 node kill 2 # the rebuild waits for it, and meanwhile the node forgets that it was asked
 node wipe 1
 node start 1
-status_says 'node 1: .* partitions'
+status_says 'node 1 has .* partitions'
 : >"$work/waits"
 timeout 120 "$sherd" recover 1 --watch >"$work/waits" 2>&1 &
 watcher=$!

@@ -25,7 +25,7 @@ expect 5 sherd status --timeout 3000
 
 echo '== an outage is reported without the keeper'
 node kill 0
-status_says '256 of 256 partitions cannot be written, 0 of them not read'
+status_says '256 of 256 partitions cannot be written, and 0 of them cannot be read'
 expect 0 sherd get key --timeout 30000
 node kill 4
 status_says '"unwritable":256,"unreadable":256' --json

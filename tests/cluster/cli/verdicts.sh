@@ -30,7 +30,7 @@ expect 0 sherd cluster kill 3 --dir "$cluster"
 status_says '"vacant":256,"lost":0,"open_epochs_max":1}' --json # only now peers pass that map on
 expect 0 sherd cluster kill 0 --dir "$cluster"
 expect 0 sherd cluster start 3 --dir "$cluster"
-status_says 'node 3: 256 partitions whose rebuild has not begun'
+status_says 'node 3 has 256 partitions whose rebuild has not begun'
 expect 124 timeout 15 "$sherd" recover 3 --watch
 expect 0 sherd cluster start 0 --dir "$cluster"
 expect 0 timeout 60 "$sherd" recover 3 --watch

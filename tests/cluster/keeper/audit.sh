@@ -21,7 +21,7 @@ until_it_prints '6 of 6 shards held' sherd set whole held --timeout 30000
 
 echo '== the others go on without them, and nothing is lost when they are back'
 leave_three_shards first
-status_says '1 partition may hold values that would be lost without the nodes that are out'
+status_says '1 partition may hold values that would be lost without the nodes that are marked out'
 # One key in 256 is in that partition.
 sherd set whole again --timeout 30000 >"$out" || expect 0 sherd set other again --timeout 30000
 keeper_waits 600000

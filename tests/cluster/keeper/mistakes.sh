@@ -96,7 +96,7 @@ prints "tcp://127.0.0.1:$((base_port + 2))"
 echo "== the client's file lacks a node, and has another code"
 sed '/^node 2/d; s/2+1/1+1/' "$SHERD_CONF" >"$work/old.conf"
 expect 5 sherd status --conf "$work/old.conf"
-prints 'the cluster has 3 nodes, this file 2'
+prints 'the cluster has 3 nodes, but this file lists only 2'
 prints 'code 2+1'
 prints '? degraded'
 
@@ -109,7 +109,7 @@ stop_all
 echo "== a node has moved with its store, and the keeper's node was not restarted"
 for node in 0 1; do serve $node ''; done
 serve 2 '/^node 2/s/127.0.0.1/127.0.0.2/'
-status_says 'this file has node 2 at tcp://127.0.0.2:.* restart' --conf "$file"
+status_says 'this file has node 2 at tcp://127.0.0.2:.* differs' --conf "$file"
 stop_all
 
 echo '== a node does not reach the keeper: that was never heard, or is no more'
@@ -137,7 +137,7 @@ stop_all
 
 echo '== the stores are really gone'
 serve_all 's/\.state"/.other"/' --store-lost
-status_says '256 of 256 partitions lost'
+status_says '256 of 256 partitions are lost'
 stop_all
 
 echo '== nobody carries the keeper of a new cluster'
@@ -182,7 +182,7 @@ stop_all
 echo '== ... the first store that it hears of is of another cluster, and it cannot write'
 mkdir "$cluster/fourth/map.new"
 serve 0 's/keeper"$/fourth"/; s/\.state"/.third"/' --keeper-lost
-status_says 'it hears too few'
+status_says 'the keeper hears too few'
 for node in 1 2; do serve $node ''; done
 status_says 'node 0 is of another cluster'
 status_says 'the keeper cannot write its map'
@@ -204,7 +204,7 @@ for node in 0 1 2; do expect 0 sherd cluster kill $node --dir "$cluster"; done
 mkdir "$cluster/node-0.other" "$cluster/node-1.other"
 serve 2 ''
 serve 0 's/keeper"$/fifth"/; s/\.state"/.other"/' --keeper-lost --store-lost
-status_says 'it hears too few'
+status_says 'the keeper hears too few'
 serve 1 's/\.state"/.other"/'
 status_says 'node 1 lacks the store that it had'
 stop_last

@@ -65,5 +65,5 @@ echo '127.0.1.9 n1' >"$work/wrong"
 kill "$last"
 wait "$last" || fail "node 2: $(tail -n 3 "$work/log")"
 serve wrong --self 2
-status_says 'warning: node 2 does not reach node 1, unlike'
+status_says 'warning: node 2 does not reach node 1, although'
 ! grep 'node 0 does not reach' "$out" || fail "one that reaches all is blamed"

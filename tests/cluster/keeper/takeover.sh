@@ -52,7 +52,7 @@ lose_machine
 nodes start 5
 "$sherd" cluster start 0 --dir "$cluster" --timeout 100000 & # not ready before the keeper is
 starting=$!
-status_says 'it hears too few for 256 partitions'
+status_says 'the keeper hears too few nodes to restore the map of 256 partitions'
 expect 5 sherd status --wait 3 --timeout 300 # for two seconds it would write nothing anyway
 expect 5 sherd recover --accept-loss --timeout 30000
 says 'does not know yet what is lost'

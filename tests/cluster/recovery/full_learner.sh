@@ -16,7 +16,7 @@ for lost in 1 2 3 4 0; do
     replace_node $lost
     status_says '"vacant":0,"lost":0,"open_epochs_max":1}' --json
 done
-status_says 'node 5: .* to be rebuilt'
+status_says 'node 5 has .* to be rebuilt'
 for i in $(seq 120); do
     expect 0 sherd get "key$i" --out "$work/back" --timeout 30000
     cmp "$work/back" "$work/value" || fail "key$i has changed"

@@ -15,7 +15,7 @@ rebuild_without_keeper() {
     : >"$cluster/node-3.log"
     node start 3
     file_says "$cluster/node-3.log" 'rebuild: '
-    status_says 'with a learner' --timeout 3000 # and whatever node 3 answers, it has synced before
+    status_says 'is being rebuilt' --timeout 3000 # and whatever node 3 answers, it has synced before
     node kill 3
 }
 

@@ -14,13 +14,13 @@ printf 'set a 1\nset b 1\ncommit\n' >"$work/script"
 for _ in $(seq 30); do expect 0 sherd -n safe txn --timeout 10000 <"$work/script"; done
 
 echo '== status says what cannot be done'
-status_says '[1-9][0-9]* of 320 partitions cannot be written, 0 of them not read'
+status_says '[1-9][0-9]* of 320 partitions cannot be written, and 0 of them cannot be read'
 node kill 3
-status_says 'cannot be written, [1-9][0-9]* of them not read'
+status_says 'cannot be written, and [1-9][0-9]* of them cannot be read'
 node start 3 # empty: it is heard, and of no use to those that it shares with node 4
-status_says 'node 3: .* whose rebuild has not begun'
+status_says 'node 3 has .* whose rebuild has not begun'
 sleep 2 # nothing is to happen: heartbeats must not make the keeper count on it
-status_says 'cannot be written, [1-9][0-9]* of them not read'
+status_says 'cannot be written, and [1-9][0-9]* of them cannot be read'
 
 echo '== ... and what one more loss would cost'
 stop_servers --purge
@@ -30,4 +30,4 @@ head -c 50000 /dev/urandom >"$work/value"
 for key in $(seq 40); do expect 0 sherd set "$key" --file "$work/value" --timeout 30000; done
 node wipe 2
 node start 2
-status_says 'of 256 partitions may be LOST if one more node loses its state'
+status_says 'of 256 partitions may be LOST if one more node loses its data'

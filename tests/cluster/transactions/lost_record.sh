@@ -21,7 +21,7 @@ for verb in kill start; do
     node $verb 4
     node $verb 5
 done
-status_says '256 of [0-9]* partitions lost'
+status_says '256 of [0-9]* partitions are lost'
 expect 5 sherd status; prints "namespace 'default' has lost 256 of its 256 partitions"
 ! grep "'copies' has lost" "$out" || fail "it has five shards to spare"
 

@@ -1,0 +1,57 @@
+#include "client/cli/admin/verdict.h"
+
+#define ANSWER(word, text) ((struct cli_answer){word, text})
+
+static bool has_unasked_nodes(const struct cli_health *h) { return h->info.node_count > h->count; }
+
+static struct cli_answer judge_data(const struct cli_health *h, unsigned effects)
+{
+    if (effects & CLI_EFFECT_LOSS)
+        return ANSWER("lost", "Some is lost, unless the missing shards come back.");
+    if (!h->has_info || has_unasked_nodes(h) || h->possible_outage.unreadable > 0)
+        return ANSWER("unknown", "Unknown. It depends on nodes that are missing or not serving.");
+    if (effects & CLI_EFFECT_RISK)
+        return ANSWER("at_risk", "At risk. Some values may not survive one more failure.");
+    if (effects & CLI_EFFECT_FEWER_SHARDS)
+        return ANSWER("reduced", "No loss is known, but it survives fewer failures than usual.");
+    return ANSWER("safe", "Safe. No shard is known to be missing.");
+}
+
+/* For reads or for writes, given in how many partitions they fail, and whether they may fail. */
+static struct cli_answer judge_service(const struct cli_health *h, unsigned failing, bool may_fail)
+{
+    failing += h->info.lost;
+    if (!h->has_info) return ANSWER("fail", "Fail.");
+    if (has_unasked_nodes(h)) return ANSWER("unknown", "Unknown. Not all nodes were asked.");
+    if (failing >= h->info.partitions) return ANSWER("fail", "Fail.");
+    if (failing > 0) return ANSWER("some_fail", "Fail for some keys.");
+    if (may_fail) return ANSWER("may_fail", "May fail, because not all nodes accept them.");
+    return ANSWER("work", "Work.");
+}
+
+static const char *level_of(const struct cli_health *h, unsigned effects)
+{
+    if (cli_health_is_good(h)) return "healthy";
+    if (effects & CLI_EFFECT_LOSS) return "data_lost";
+    if (!h->has_info || (h->outage.unwritable > 0 && !has_unasked_nodes(h))) return "unavailable";
+    return effects & CLI_EFFECT_NEEDS_HELP ? "needs_action" : "recovering";
+}
+
+struct cli_verdict cli_verdict_of(const struct cli_health *h)
+{
+    unsigned effects = cli_problems_effects(&h->problems);
+    struct cli_verdict verdict = {
+        .level = level_of(h, effects),
+        .summary =
+            cli_health_is_good(h) ? "no problem was found" : cli_problems_title(&h->problems),
+        .data = judge_data(h, effects),
+        .reads = judge_service(h, h->outage.unreadable, h->possible_outage.unreadable > 0),
+        .writes =
+            judge_service(h, h->outage.unwritable,
+                          h->possible_outage.unwritable > 0 || (effects & CLI_EFFECT_REFUSALS)),
+    };
+
+    if (h->losses.values > 0 && h->info.lost == 0 && h->possible_outage.unreadable == 0)
+        verdict.reads = ANSWER("some_fail", "Work, except for the lost values.");
+    return verdict;
+}
