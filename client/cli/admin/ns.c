@@ -173,7 +173,7 @@ static int choose_protection(const struct cli *cli, struct sherd_ns *ns)
 /* Takes over what the command line says. 0, or an exit code. */
 static int choose(const struct cli *cli, struct sherd_ns *ns)
 {
-    uint64_t given = cli->options.given;
+    cli_option_set given = cli->options.given;
     unsigned k = 0, m = 0, kind = ns->kind, evict = ns->evict, compress = ns->compress;
     unsigned shed = ns->shed_parity;
     int code = 0;
@@ -240,7 +240,7 @@ static int fail(const struct cli *cli, const struct sherd_ns *ns, enum sherd_out
     return cli_report(cli, outcome, NULL, text);
 }
 
-static unsigned rules_of(uint64_t given)
+static unsigned rules_of(cli_option_set given)
 {
     return (given & CLI_TAKES(COMPRESS) ? SHERD_NS_COMPRESS : 0u) |
            (given & CLI_TAKES(SHED_PARITY) ? SHERD_NS_SHED_PARITY : 0u) |
