@@ -77,8 +77,12 @@ enum cli_option {
     CLI_INTERVAL,
 };
 
-/* A set of options, with one bit for each. */
+/* A set of options, with one bit for each. options.c asserts that it is wide enough. */
+#ifdef __SIZEOF_INT128__
+__extension__ typedef unsigned __int128 cli_option_set;
+#else
 typedef uint64_t cli_option_set;
+#endif
 
 #define CLI_TAKES(option) ((cli_option_set)1 << CLI_##option)
 
