@@ -9,10 +9,10 @@
 #include "tests/fuzz/cli_world.h"
 #include "tests/fuzz/fuzz.h"
 
-enum { QUEUE_MAX = 256, KEYS_MAX = 8 };
+enum { QUEUE_MAX = 256, KEYS_MAX = 8, SURVEYS_MAX = 100 };
 
 static struct sherd_op *queue[QUEUE_MAX];
-static size_t queued;
+static size_t queued, surveys;
 
 struct sherd_client {
     int unused;
@@ -23,7 +23,7 @@ int sherd_open(const struct sherd_options *options, struct sherd_client **out, c
 {
     SHERD_ASSERT(options->conf != NULL || options->seeds != NULL || options->credential != NULL);
     SHERD_ASSERT(options->timeout_ms > 0);
-    queued = 0;
+    queued = surveys = 0;
     if (cli_world_has(CLI_WORLD_NO_CLIENT)) {
         snprintf(error, error_size, "%s", cli_world_byte() & 1 ? "no client" : "");
         return -EINVAL;
@@ -349,6 +349,7 @@ int sherd_node_stats(struct sherd_client *c, uint16_t node, enum sherd_outcome *
 
 int sherd_node_stats_all(struct sherd_client *c, struct sherd_node_report *reports, size_t count)
 {
+    if (++surveys > SURVEYS_MAX) return -ENOMEM; /* Otherwise `top` would go on for ever. */
     for (size_t i = 0; i < count; i++)
         sherd_node_stats(c, reports[i].node, &reports[i].outcome, &reports[i].json);
     return 0;
