@@ -1,0 +1,62 @@
+# The image of sherd: server, gateway and command line. docs/containers.md explains it.
+#
+#   docker build -f docker/Dockerfile -t localhost/sherd .
+
+# Debian 12, or an image that is derived from it.
+ARG BASE=docker.io/library/debian:12-slim
+
+FROM ${BASE} AS dependencies
+COPY conf/install-deps.sh /src/conf/
+RUN /src/conf/install-deps.sh
+
+FROM dependencies AS build
+WORKDIR /src
+COPY CMakeLists.txt LICENSE *.md ./
+COPY bench bench
+COPY client client
+COPY conf conf
+COPY coord coord
+COPY docs docs
+COPY ecc ecc
+COPY server server
+ARG CMAKE_OPTIONS=
+RUN cmake -S . -B /build -G Ninja -DBUILD_TESTING=OFF -DCMAKE_INSTALL_LIBDIR=lib ${CMAKE_OPTIONS} \
+    && cmake --build /build \
+    && for component in library server gateway cli; do \
+        cmake --install /build --strip --component $component --prefix /out || exit; \
+    done
+# The packages that the final image needs are those of the libraries that the programs link.
+RUN readelf --dynamic /out/bin/sherd* /out/lib/libsherd.so.* >/dynamic \
+    && sed -n '/libsherd/d; s|.*(NEEDED).*\[\(.*\)\]|/*/\1|p' /dynamic \
+        | xargs dpkg-query --search >/owners \
+    && cut -d: -f1 /owners | sort -u >/packages
+
+FROM ${BASE}
+LABEL org.opencontainers.image.title="sherd" \
+      org.opencontainers.image.description="Erasure-coded storage cluster and cache" \
+      org.opencontainers.image.licenses="Apache-2.0"
+# Each package brings its licence as /usr/share/doc/PACKAGE/copyright. The gateway needs the
+# certificates to reach an OpenID Connect issuer.
+COPY --from=build /packages /usr/local/share/sherd/packages
+RUN apt-get -qq update \
+    && DEBIAN_FRONTEND=noninteractive xargs -a /usr/local/share/sherd/packages \
+        apt-get -qq -y --no-install-recommends install ca-certificates >/dev/null \
+    && apt-get clean && rm -rf /var/lib/apt/lists/*
+# A new volume takes its owner from the folder on which it is mounted. The folders below /setup are
+# those of the service `setup` in compose.yaml.
+RUN groupadd --gid 10001 sherd \
+    && useradd --uid 10001 --gid sherd --home-dir /var/lib/sherd --shell /usr/sbin/nologin sherd \
+    && install -d -o sherd -g sherd -m 700 /etc/sherd /var/lib/sherd \
+        /setup/keys/admin /setup/keys/gateway \
+        $(seq -f /setup/keys/node-%g 0 5) $(seq -f /setup/data/node-%g 0 5)
+COPY --from=build /out /usr/local
+COPY docker/scripts /usr/local/libexec/sherd
+
+USER 10001:10001
+WORKDIR /var/lib/sherd
+# Nodes, keeper, metrics of a server, metrics of a gateway.
+EXPOSE 7500 7599 9898 9899
+HEALTHCHECK --interval=10s --timeout=5s --start-period=30s \
+    CMD ["/usr/local/libexec/sherd/health.sh", "live"]
+ENTRYPOINT ["/usr/local/libexec/sherd/entrypoint.sh"]
+CMD ["sherd-server"]
