@@ -46,6 +46,12 @@ wait_until_healthy() {
 
 http() { curl --silent --show-error --fail --max-time 20 --noproxy '*' "$@"; }
 
+sign_up() {
+    must sherd user add shop --role writer
+    password=$(compose run --rm password shop 2>"$work/out") || fail "no password"
+    eventually http --user "shop:$password" --upload-file LICENSE "$keys/licence"
+}
+
 write_values() { # FIRST LAST
     for i in $(seq "$1" "$2"); do
         head -c $((i * i * 500)) /dev/urandom >"$work/values/$i"
@@ -63,9 +69,7 @@ read_values() {
 test_first_start() {
     must compose up -d
     wait_until_healthy
-    must sherd user add shop --role writer
-    password=$(compose run --rm password shop 2>"$work/out") || fail "no password"
-    eventually http --user "shop:$password" --upload-file LICENSE "$keys/licence"
+    sign_up
     write_values 1 40
     must_not http "$keys/1"
     must http http://127.0.0.1:9899/metrics
@@ -140,11 +144,22 @@ test_lost_volumes() {
     for name in node-0 node-3; do
         must compose run --rm --no-deps --entrypoint mkdir $name /var/lib/sherd/$name
     done
-    echo 'services: {node-0: {command: [--keeper-lost]}}' >"$work/once.yaml"
-    must compose --file "$work/once.yaml" up -d
-    wait_until_healthy
+    must compose start node-3
+    must compose run --detach --name once --use-aliases node-0 --keeper-lost
+    must sherd status --wait 90s
+    must podman rm --force once
     must compose up -d
     wait_until_healthy
+    read_values
+}
+
+test_new_keys() {
+    must compose down
+    must podman volume rm sherd_admin-key
+    must compose run --rm --env NEW_KEYS=yes setup
+    must compose up -d
+    wait_until_healthy
+    sign_up
     read_values
 }
 
@@ -162,7 +177,7 @@ if [ "${1-}" = --inside ]; then
     trap 'exit 1' INT TERM
     engine_start "$work/podman.sock"
     for step in first_start confinement image_alone killed_server new_addresses down_and_up \
-        lost_volumes removal; do
+        lost_volumes new_keys removal; do
         echo "$(date +%T) $step"
         "test_$step"
     done

@@ -54,3 +54,7 @@ empty "$keys"/*
 expect 1 $setup
 says "all keys are gone"
 [ -z "$(digest)" ] || fail "new keys were made for old data"
+
+expect 0 env NEW_KEYS=yes $setup
+[ -e "$keys/node-2/node.key" ] || fail "no new keys were made on request"
+[ ! -e "$marker" ] || fail "new keys would make a new cluster"
