@@ -93,6 +93,10 @@ static void print_new(const struct cli *cli, const struct sherd_conf *conf, cons
         printf("On %s:\n  mkdir -p %s/node-%zu\n  sherd-server --config node-%zu/sherd.conf%s\n",
                cli_probe_host(conf->nodes[i].endpoint, host), state_dir, i, i,
                i == 0 ? " --init" : "");
+    puts("On a host with the Debian packages, run this instead (docs/packages.md):\n"
+         "  sudo install -g sherd -m 640 node-N/* /etc/sherd/server/\n"
+         "  echo ONCE=--init | sudo tee /run/sherd-server.once    # on node 0 only\n"
+         "  sudo systemctl enable --now sherd-server");
     printf("The keeper runs inside node 0, at %s.\n", conf->keeper);
     if (cli_hosts_repeat(conf) && (cli->options.given & CLI_TAKES(MAX_MEMORY)) == 0)
         puts("Some nodes share a host: set max_memory in their sherd.conf, or each may take three\n"
