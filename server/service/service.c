@@ -179,6 +179,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .metadata = &s->node.metadata,
         .records = &s->node.records,
         .queues = &s->node.queues,
+        .budget = &s->budget,
         .scrub = &s->scrub,
         .activity = &s->activity,
         .counters = &s->node.counters,

@@ -16,6 +16,7 @@
 #include "server/node/stores.h"
 #include "server/node/work_queues.h"
 #include "server/service/activity.h"
+#include "server/upkeep/budget.h"
 #include "server/upkeep/scrub.h"
 
 struct sherd_node_stats {
@@ -29,6 +30,7 @@ struct sherd_node_stats {
     const struct sherd_metadata *metadata;
     const struct sherd_records *records;
     const struct sherd_work_queues *queues;
+    const struct sherd_budget *budget;
     const struct sherd_scrub *scrub;
     const struct sherd_activity *activity;
     const struct sherd_counters *counters;

@@ -108,8 +108,7 @@ void sherd_budget_set(struct sherd_budget *b, uint64_t bytes)
     sherd_prefault_init(&b->prefault, MIN(bytes / AHEAD_SHARE, AHEAD_BYTES_MAX));
 }
 
-/* Beside a store on disk, pages of files are left out: the kernel takes those back when it must. */
-static uint64_t resident_bytes(const struct sherd_budget *b)
+uint64_t sherd_budget_resident_bytes(const struct sherd_budget *b)
 {
     unsigned long long all = 0, resident = 0, of_files = 0;
     FILE *file = fopen("/proc/self/statm", "re");
@@ -134,7 +133,7 @@ static uint64_t trim(struct sherd_budget *b, uint64_t resident)
     if (!is_tight(b, resident) || resident < b->trimmed + b->bytes / TRIM_SHARE) return resident;
     malloc_trim(0);
     b->peak = 0;
-    b->trimmed = resident_bytes(b);
+    b->trimmed = sherd_budget_resident_bytes(b);
     return b->trimmed;
 }
 
@@ -142,7 +141,7 @@ static uint64_t trim(struct sherd_budget *b, uint64_t resident)
  * with it, for others that come. */
 static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_store *memory)
 {
-    uint64_t resident = trim(b, resident_bytes(b));
+    uint64_t resident = trim(b, sherd_budget_resident_bytes(b));
     struct sherd_store_stats stats;
 
     memory->ops->stats(memory, &stats);

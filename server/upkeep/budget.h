@@ -41,6 +41,10 @@ void sherd_budget_set(struct sherd_budget *b, uint64_t bytes);
 /* Keeps the process within the budget; cheap in most turns. */
 void sherd_budget_fit(struct sherd_budget *b);
 
+/* The resident memory that counts against the budget, or 0 if it is not known. Beside a store on
+ * disk, pages of files are left out: the kernel takes those back when it must. */
+uint64_t sherd_budget_resident_bytes(const struct sherd_budget *b);
+
 /* Somebody writes this value, whether or not it is taken. */
 void sherd_budget_note_size(struct sherd_budget *b, const struct sherd_request *r);
 

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "coord/wire/usage.h"
 #include "tests/support/random.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -18,7 +19,7 @@ const uint8_t wire_request_kinds[WIRE_REQUEST_KINDS] = {
     SHERD_FORGET,      SHERD_INSERT,    SHERD_LIST,  SHERD_PING,    SHERD_GET_MAP,
     SHERD_SEAL,        SHERD_LIVE,      SHERD_STATS, SHERD_RECOVER, SHERD_HEARTBEAT,
     SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,  SHERD_RESERVE, SHERD_STARTING,
-    SHERD_DISCARD,
+    SHERD_DISCARD,     SHERD_USAGE,
 };
 
 const uint8_t wire_answer_kinds[WIRE_ANSWER_KINDS] = {
@@ -129,6 +130,18 @@ static void fill_list(struct sherd_request *r, bool small)
     r->body = wire_random_bytes(wire_below(small ? 20 : SHERD_KEY_BYTES_MAX + 1));
 }
 
+/* A well-formed report, which is valid until the next call. */
+static struct sherd_bytes random_usage(void)
+{
+    static uint8_t body[SHERD_USAGE_BYTES_MAX];
+    struct sherd_usage usage = {.key_uses = 1, .samples = {{3, "key"}}};
+
+    for (unsigned i = 0; i < 3; i++)
+        sherd_tally_count(&usage.tallies[wire_below(SHERD_USAGE_KINDS)],
+                          wire_below(SHERD_OUTCOME_COUNT), wire_below(5000));
+    return (struct sherd_bytes){body, sherd_usage_encode(&usage, (uint16_t)wire_below(3), body)};
+}
+
 struct sherd_request wire_random_request(uint8_t kind, bool small)
 {
     struct sherd_request r = {.id = wire_random(), .kind = kind, .shard_frame = -1};
@@ -143,6 +156,7 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
     if (kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE) r.epoch = (uint32_t)wire_random();
     if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE)
         r.body = wire_random_bytes(wire_below(200));
+    if (kind == SHERD_USAGE) r.body = random_usage();
     return r;
 }
 

@@ -8,7 +8,7 @@
 #include "coord/wire/wire.h"
 
 enum {
-    WIRE_REQUEST_KINDS = 21,
+    WIRE_REQUEST_KINDS = 22,
     WIRE_ANSWER_KINDS = 12,
     WIRE_KINDS = WIRE_REQUEST_KINDS + WIRE_ANSWER_KINDS,
     WIRE_FRAMES_MAX = 256,

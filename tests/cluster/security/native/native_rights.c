@@ -19,6 +19,7 @@
 #include "client/base/clock.h"
 #include "coord/base/client_id.h"
 #include "coord/map/decision.h"
+#include "coord/wire/usage.h"
 #include "server/common/map_new.h"
 #include "tests/cluster/security/native/caller.h"
 
@@ -58,6 +59,7 @@ static const struct row {
     {SHERD_STATS,       0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_GET_USERS,   0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_RESERVE,     0,                    0,                SHERD_ROLE_READER, false},
+    {SHERD_USAGE,       0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_READ,        0,                    0,                SHERD_ROLE_READER, true },
     {SHERD_READ,        0,                    SHERD_WITH_SHARD, SHERD_ROLE_READER, true },
     {SHERD_SETTLE,      0,                    0,                SHERD_ROLE_READER, true },
@@ -408,6 +410,31 @@ static void statistics_show_nothing_foreign(void **state)
     }
 }
 
+static void a_user_reports_and_sees_only_its_own_namespaces(void **state)
+{
+    const struct sherd_request stats = {.kind = SHERD_STATS};
+    struct sherd_usage usage = {.key_uses = 1, .samples = {{8, "blue-hot"}}};
+    struct sherd_request report = {.kind = SHERD_USAGE};
+    uint16_t blue = sherd_key_namespace(key_in("blue", TEXT("key")));
+    uint8_t body[SHERD_USAGE_BYTES_MAX];
+
+    (void)state;
+    sherd_tally_count(&usage.tallies[SHERD_USAGE_PREPEND], SHERD_OK, 100);
+    report.body = (struct sherd_bytes){body, sherd_usage_encode(&usage, blue, body)};
+    ask(RED_WRITER, report);
+    assert_false(mentions(ask(ADMIN, stats), TEXT("prepend")));
+    assert_false(mentions(ask(ADMIN, stats), TEXT("blue-hot")));
+    assert_int_equal(ask(BLUE_WRITER, report).kind, SHERD_ACK);
+    for (enum who who = 0; who < LEN(users); who++) {
+        bool has_blue = who != RED_READER && who != RED_WRITER;
+
+        assert_int_equal(mentions(ask(who, stats), TEXT("prepend")), has_blue);
+        assert_int_equal(mentions(ask(who, stats), TEXT("blue-hot")), has_blue);
+    }
+    report.body.size--;
+    assert_int_equal(ask(BLUE_WRITER, report).reason, SHERD_REASON_BAD);
+}
+
 /* ---- sessions and users ---- */
 
 static void a_session_is_its_users(void **state)
@@ -561,6 +588,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_decision_record_is_its_owners),
         cmocka_unit_test(changes_show_nothing_foreign),
         cmocka_unit_test(statistics_show_nothing_foreign),
+        cmocka_unit_test(a_user_reports_and_sees_only_its_own_namespaces),
         cmocka_unit_test(each_role_has_its_rights_and_denials_are_counted),
         cmocka_unit_test(nobody_gets_in_without_a_known_key),
         cmocka_unit_test(a_session_is_its_users),
