@@ -10,6 +10,7 @@
  *   a record    the fields of a request or an answer, to be encoded */
 #include <errno.h>
 
+#include "coord/wire/usage.h"
 #include "coord/wire/wire.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/records.h"
@@ -24,11 +25,22 @@ static bool is_size(const struct sherd_meta *m)
     return m->size <= max && m->attributes_size <= SHERD_ATTRIBUTES_BYTES_MAX;
 }
 
+static void check_usage(struct sherd_bytes body)
+{
+    static struct sherd_usage usage;
+    static uint8_t again[SHERD_USAGE_BYTES_MAX];
+    uint16_t ns = 0;
+
+    if (sherd_usage_decode(body, &usage, &ns) == 0)
+        fuzz_same((struct sherd_bytes){again, sherd_usage_encode(&usage, ns, again)}, body);
+}
+
 static void check_limits(const struct sherd_request *r)
 {
     SHERD_ASSERT(r->key.size <= SHERD_KEY_BYTES_MAX && r->slot < SHERD_SLOTS_MAX);
     SHERD_ASSERT(r->shard.size <= SHERD_CODED_BYTES_MAX && is_size(&r->meta));
     SHERD_ASSERT(r->partition < SHERD_PARTITIONS && r->key_hash == 0);
+    if (r->kind == SHERD_USAGE) check_usage(r->body);
 }
 
 static void check_answer_limits(const struct sherd_answer *a)
