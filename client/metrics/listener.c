@@ -88,11 +88,11 @@ static enum MHD_Result send_metrics(struct sherd_metrics_listener *l,
     return send_sentence(connection, MHD_HTTP_SERVICE_UNAVAILABLE, "There is no memory left.");
 }
 
-/* NOLINTBEGIN(readability-non-const-parameter): libmicrohttpd sets the signature. */
+/* NOLINTBEGIN(readability-*): libmicrohttpd sets the signature. */
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
                                   const char *path, const char *method, const char *version,
                                   const char *body, size_t *body_size, void **request)
-/* NOLINTEND(readability-non-const-parameter) */
+/* NOLINTEND(readability-*) */
 {
     static const char *const probes[] = {[SHERD_PROBE_LIVE] = "/health/live",
                                          [SHERD_PROBE_READY] = "/health/ready",

@@ -72,7 +72,7 @@ static void add_outcomes(struct sherd_metrics *m, const json_t *operation)
         char label[WORD_BYTES] = "";
 
         for (size_t i = 0; i < sizeof(label) - 1 && outcome[i]; i++)
-            label[i] = (char)tolower((unsigned char)outcome[i]);
+            label[i] = (char)(tolower)((unsigned char)outcome[i]);
         add(m, SHERD_METRIC_OPERATIONS, SHERD_LABELS(ns, kind, label), count);
     }
     if (strcmp(kind, "get") != 0) return;

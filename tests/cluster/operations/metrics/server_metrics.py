@@ -75,7 +75,8 @@ class Server(unittest.TestCase):
         self.assertAlmostEqual(stored, 1, delta=0.01)
         self.assertEqual(samples(0, 'sherd_keeper_nodes{state="up"}'), [4])
         self.assertEqual(samples(1, "sherd_keeper_nodes"), [])
-        self.assertAlmostEqual(samples(1, "sherd_clock_skew_seconds")[0], 0, delta=5)
+        self.assertAlmostEqual(samples(1, "sherd_clock_skew_seconds")[0], 7, delta=2)
+        self.assertAlmostEqual(samples(2, "sherd_clock_skew_seconds")[0], 0, delta=2)
 
     def test_2_pages_are_valid_and_complete(self):
         shown = set()
