@@ -17,91 +17,112 @@ enum {
     "gone for good, run 'sherd recover --accept-loss', which deletes all keys in these "        \
     "partitions."
 
-/* A kind without a step of its own ends by itself once its cause is gone. */
+/* A kind without a step of its own ends by itself, or goes with another kind that has one. */
+/* clang-format off */
 static const struct {
     const char *title;
     unsigned effects;
     const char *step;
 } kinds[CLI_PROBLEM_KINDS] = {
-    [CLI_PROBLEM_LOST_WITH_NODES_DOWN] =
-        {"partitions are lost",                            LOSS,
-                                            "First bring back every node that is down or was marked out, with its store." ACCEPT_LOSS},
-    [CLI_PROBLEM_LOST_WITH_NODES_UP] = {"partitions are lost",                            LOSS,
-                                            "No node is down, so restart those that came back empty "
-                                        "with their old stores." ACCEPT_LOSS                                                         },
-    [CLI_PROBLEM_LOST_VALUES] =
-        {"values are lost",                                LOSS,
-                                            "List the keys with 'sherd -n NAMESPACE scan --lost', and write them again from a backup. "
-         "Then delete the rest with 'sherd recover --accept-loss'."                                                                  },
-    [CLI_PROBLEM_NO_MAP] = {"the cluster is not running",                     HELP,
-                                            "Start all servers, and check that this machine reaches them. A new "
-                            "cluster begins once the keeper has reached every node."                                                 },
-    [CLI_PROBLEM_OUTAGE] =
-        {"too few nodes are serving",                      HELP,
-                                            "Bring back the nodes that are not serving, with their stores. 'sherd ns show NAME' gives "
-         "the number of shards that a write needs (min-shards)."                                                                     },
-    [CLI_PROBLEM_NEEDED_NODES] =
-        {"some values depend on nodes that have failed",   RISK | HELP,
-                                            "Start or fix the nodes that are marked out or cannot write, with their stores. If those "
-         "are gone for good, 'sherd recover --accept-loss' goes on without these values."                                            },
-    [CLI_PROBLEM_LAST_SHARDS] = {"one more failure may lose data",                 RISK,
-                                            "Until the cluster is healthy, replace no disk, and restart no "
-                                 "node that keeps data in memory."                                                                   },
-    [CLI_PROBLEM_REFUSED] = {"the keeper does not admit a node",               HELP,
-                                            "Correct what the keeper reports below, and restart that node. Keep "
-                             "its store until the cluster is healthy."                                                               },
-    [CLI_PROBLEM_WRONG_FILE] = {"the configuration does not match the cluster",   HELP,
-                                            "Use a configuration file that lists all nodes of the cluster, in "
-                                "the same order as the servers' files."                                                              },
-    [CLI_PROBLEM_UNREACHABLE] =
-        {"not all nodes answer",                           FEWER_SHARDS | HELP,
-                                            "Start each node that does not answer (in a local cluster: 'sherd cluster start'). If it "
-         "is running, check its log and the network."                                                                                },
-    [CLI_PROBLEM_MOVED] = {"a node has another address in this file",        HELP,
-                                            "If the node has moved, restart the keeper's node with the new file. "
-                           "That node loses what it keeps in memory, so first read 'Move a node to "
-                           "another address' in docs/operations.md."                                                                 },
-    [CLI_PROBLEM_UNCONFIRMED] =
-        {"a restarted node is not serving yet",            FEWER_SHARDS | HELP,
-                                            "Start the keeper's node and the other nodes, so that they can confirm the store. As a "
-         "last resort, restart the node with --accept-old-store, which may bring back old values."                                   },
-    [CLI_PROBLEM_STORE_FAULT] = {"a disk refuses writes",                          REFUSALS | HELP,
-                                            "Free space on the disk of the node that refuses writes, or "
-                                 "replace the disk if it is failing."                                                                },
-    [CLI_PROBLEM_FULL] = {"a node is full",                                 REFUSALS | HELP,
-                                            "Delete keys or drop a namespace, or give the full node more disk space "
-                          "or memory and restart it."                                                                                },
-    [CLI_PROBLEM_CLOCK] = {"a node's clock is wrong",                        REFUSALS | HELP,
-                                            "Correct that node's clock, for example with NTP, or stop the node."                     },
-    [CLI_PROBLEM_KEEPER_UNREACHABLE] =
-        {"the keeper does not answer",                     HELP,
-                                            "Start the node that runs the keeper, the cluster's controller (its file sets "
-         "keeper_dir). If it is running, check that the keeper's port can be reached."                                               },
-    [CLI_PROBLEM_KEEPER_FAULT] =
-        {"the keeper cannot write to its disk",            HELP,
-                                            "Free space on the disk that holds keeper_dir, or fix that disk."                        },
-    [CLI_PROBLEM_TAKEOVER_WITHOUT_MAP] =
-        {"the keeper has lost its map",                    HELP,
-                                            "Start a node that still has its store. Use --init only if all nodes have lost theirs."  },
-    [CLI_PROBLEM_TAKEOVER_WAITS] =
-        {"the keeper needs more nodes to restore its map", HELP,
-                                            "Start the nodes that are down. Start a node with an empty folder if its store is gone." },
-    [CLI_PROBLEM_NOT_REPORTING] = {"a node does not report to the keeper",           HELP,
-                                            "Check that the node's file names this keeper, that no firewall "
-                                   "blocks the keeper's port, and that the node's disk responds."                                    },
-    [CLI_PROBLEM_GETS_NO_MAP] =
-        {"a node does not hear the keeper",                HELP,
-                                            "Check whether the network between the keeper and that node drops large packets (MTU)."  },
-    [CLI_PROBLEM_OPENING] = {"a node is starting",                             FEWER_SHARDS,        NULL              },
-    [CLI_PROBLEM_DEGRADED] = {"some partitions lack a shard",                   FEWER_SHARDS,        NULL              },
-    [CLI_PROBLEM_REBUILD] = {"a node is being rebuilt",                        FEWER_SHARDS,        NULL              },
-    [CLI_PROBLEM_REPAIR] = {"repairs are under way",                          FEWER_SHARDS,        NULL              },
-    [CLI_PROBLEM_MAP_CHANGE] = {"the cluster map is changing",                    0,                   NULL              },
-    [CLI_PROBLEM_UNDECIDED] = {"some writes were left unfinished",               0,
-                                            "Wait for the nodes to finish or undo these writes. If they stay, "
-                               "'sherd txn ls' lists the keys that wait for a transaction."                                          },
-    [CLI_PROBLEM_LOST_ON_NODE] = {"partitions are lost",                            LOSS,                NULL              },
+    [CLI_PROBLEM_LOST_WITH_NODES_DOWN] = {
+        "partitions are lost", LOSS,
+        "First bring back every node that is down or was marked out, with its store."
+        ACCEPT_LOSS},
+    [CLI_PROBLEM_LOST_WITH_NODES_UP] = {
+        "partitions are lost", LOSS,
+        "No node is down, so restart those that came back empty with their old stores."
+        ACCEPT_LOSS},
+    [CLI_PROBLEM_LOST_VALUES] = {
+        "values are lost", LOSS,
+        "List the keys with 'sherd scan --lost' (add -n NAME for another namespace), and write "
+        "them again from a backup. Then delete the rest with 'sherd recover --accept-loss'."},
+    [CLI_PROBLEM_LOST_ON_NODE] = {
+        "partitions are lost", LOSS, NULL},
+    [CLI_PROBLEM_NO_MAP] = {
+        "the cluster is not running", HELP,
+        "Start all servers, and check that this machine reaches them. A new cluster begins once "
+        "the keeper has reached every node."},
+    [CLI_PROBLEM_OUTAGE] = {
+        "too few nodes are serving", HELP,
+        "Bring back the nodes that are not serving, with their stores. 'sherd ns show NAME' "
+        "gives the number of shards that a write needs (min-shards)."},
+    [CLI_PROBLEM_NEEDED_NODES] = {
+        "some values depend on nodes that have failed", RISK | HELP,
+        "Start or fix the nodes that are marked out or cannot write, with their stores. If "
+        "those are gone for good, 'sherd recover --accept-loss' goes on without these values."},
+    [CLI_PROBLEM_LAST_SHARDS] = {
+        "one more failure may lose data", RISK,
+        "Until the cluster is healthy, replace no disk, and restart no node that keeps data in "
+        "memory."},
+    [CLI_PROBLEM_REFUSED] = {
+        "the keeper does not admit a node", HELP,
+        "Correct what the keeper reports below, and restart that node. Keep its store until the "
+        "cluster is healthy."},
+    [CLI_PROBLEM_WRONG_FILE] = {
+        "the configuration does not match the cluster", HELP,
+        "Use a configuration file that lists all nodes of the cluster, in the same order as the "
+        "servers' files."},
+    [CLI_PROBLEM_UNREACHABLE] = {
+        "not all nodes answer", FEWER_SHARDS | HELP,
+        "Start each node that does not answer (in a local cluster: 'sherd cluster start'). If "
+        "it is running, check its log and the network."},
+    [CLI_PROBLEM_MOVED] = {
+        "a node has another address in this file", HELP,
+        "If the node has moved, restart the keeper's node with the new file. That node loses "
+        "what it keeps in memory, so first read 'Move a node to another address' in "
+        "docs/operations.md."},
+    [CLI_PROBLEM_UNCONFIRMED] = {
+        "a restarted node is not serving yet", FEWER_SHARDS | HELP,
+        "Start the keeper's node and the other nodes, so that they can confirm the store. As a "
+        "last resort, restart the node with --accept-old-store, which may bring back old "
+        "values."},
+    [CLI_PROBLEM_STORE_FAULT] = {
+        "a disk refuses writes", REFUSALS | HELP,
+        "Free space on the disk of the node that refuses writes, or replace the disk if it is "
+        "failing."},
+    [CLI_PROBLEM_FULL] = {
+        "a node is full", REFUSALS | HELP,
+        "Delete keys or drop a namespace, or give the full node more disk space or memory and "
+        "restart it."},
+    [CLI_PROBLEM_CLOCK] = {
+        "a node's clock is wrong", REFUSALS | HELP,
+        "Correct that node's clock, for example with NTP, or stop the node."},
+    [CLI_PROBLEM_KEEPER_UNREACHABLE] = {
+        "the keeper does not answer", HELP,
+        "Start the node that runs the keeper, the cluster's controller (its file sets "
+        "keeper_dir). If it is running, check that the keeper's port can be reached."},
+    [CLI_PROBLEM_KEEPER_FAULT] = {
+        "the keeper cannot write to its disk", HELP,
+        "Free space on the disk that holds keeper_dir, or fix that disk."},
+    [CLI_PROBLEM_TAKEOVER_WITHOUT_MAP] = {
+        "the keeper has lost its map", HELP,
+        "Start a node that still has its store. Use --init only if all nodes have lost theirs."},
+    [CLI_PROBLEM_TAKEOVER_WAITS] = {
+        "the keeper needs more nodes to restore its map", HELP,
+        "Start the nodes that are down. Start a node with an empty folder if its store is gone."},
+    [CLI_PROBLEM_NOT_REPORTING] = {
+        "a node does not report to the keeper", HELP,
+        "Check that the node's file names this keeper, that no firewall blocks the keeper's "
+        "port, and that the node's disk responds."},
+    [CLI_PROBLEM_GETS_NO_MAP] = {
+        "a node does not hear the keeper", HELP,
+        "Check whether the network between the keeper and that node drops large packets (MTU)."},
+    [CLI_PROBLEM_OPENING] = {
+        "a node is starting", FEWER_SHARDS, NULL},
+    [CLI_PROBLEM_DEGRADED] = {
+        "some partitions lack a shard", FEWER_SHARDS, NULL},
+    [CLI_PROBLEM_REBUILD] = {
+        "a node is being rebuilt", FEWER_SHARDS, NULL},
+    [CLI_PROBLEM_REPAIR] = {
+        "repairs are under way", FEWER_SHARDS, NULL},
+    [CLI_PROBLEM_MAP_CHANGE] = {
+        "the cluster map is changing", 0, NULL},
+    [CLI_PROBLEM_UNDECIDED] = {
+        "some writes were left unfinished", 0,
+        "Wait for the nodes to finish or undo these writes. If they stay, 'sherd txn ls' lists "
+        "the keys that wait for a transaction."},
 };
+/* clang-format on */
 
 void cli_problems_add(struct cli_problems *problems, enum cli_problem kind, const char *format, ...)
 {

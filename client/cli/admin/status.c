@@ -1,6 +1,7 @@
 /* status.c - healthy or not, and why. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/cli/admin/terminal.h"
 #include "client/cli/admin/verdict.h"
@@ -79,26 +80,37 @@ static void print_json(const struct cli_health *h, const struct cli_session *s)
         "next_steps", cli_problems_next_steps(&h->problems)));
 }
 
-static void print_node(const struct cli_node *node, size_t id, const char *endpoint)
+static void print_node(const struct cli_node *node, size_t id, const char *endpoint, int width)
 {
     char size[CLI_SIZE_TEXT], limit[CLI_SIZE_TEXT], heard[16] = "-";
 
     if (node->stats == NULL) {
-        printf("%4zu  %-26s %s\n", id, endpoint, node->state);
+        printf("%4zu %-*s %s\n", id, width, endpoint, node->state);
         return;
     }
     if (node->keeper_ms >= 0)
         snprintf(heard, sizeof(heard), "%.1f s", (double)node->keeper_ms / 1000);
-    printf("%4zu  %-26s %-11s %9llu %9s of %-9s %4llu %10s", id, endpoint, node->state,
+    printf("%4zu %-*s %-11s %8llu %8s of %-8s %3llu %6s", id, width, endpoint, node->state,
            (unsigned long long)(node->keys - node->memory.keys), cli_show_size(size, node->bytes),
            cli_show_size(limit, node->bytes_max), (unsigned long long)node->live, heard);
     if (strcmp(node->state, "up") != 0 && node->total > 0)
         printf("  %llu of %llu", (unsigned long long)node->done, (unsigned long long)node->total);
     putchar('\n');
     if (node->memory.is_used)
-        printf("%4s  %-26s %-11s %9llu %9s of %s\n", "", "", "in memory",
+        printf("%4s %-*s %-11s %8llu %8s of %s\n", "", width, "", "in memory",
                (unsigned long long)node->memory.keys, cli_show_size(size, node->memory.bytes),
                cli_show_size(limit, node->memory.bytes_max));
+}
+
+static void print_nodes(const struct cli_health *h, const struct cli_session *s)
+{
+    int width = 0;
+
+    for (size_t i = 0; i < h->count; i++)
+        width = MAX(width, (int)strlen(cli_health_endpoint(h, s, i)));
+    printf("\nnode %-*s state           keys     used of capacity map  heard\n", width, "endpoint");
+    for (size_t i = 0; i < h->count; i++)
+        print_node(&h->nodes[i], i, cli_health_endpoint(h, s, i), width);
 }
 
 /* Prints the text behind a label. At a terminal, it is wrapped at spaces and indented. */
@@ -159,10 +171,7 @@ static void print_text(const struct cli_health *h, const struct cli_session *s)
             "partitions %u: %s degraded, %u learning, %u unclean, %u lost; map %llu, live %llu\n",
             info->partitions, degraded, info->learning, info->unclean, info->lost,
             (unsigned long long)info->map_version, (unsigned long long)cli_health_live(h));
-    puts("\nnode  endpoint                   state            keys      used of capacity   map"
-         "  heartbeat");
-    for (size_t i = 0; i < h->count; i++)
-        print_node(&h->nodes[i], i, cli_health_endpoint(h, s, i));
+    print_nodes(h, s);
     for (size_t i = 0; i < h->count; i++)
         cli_warnings_print_damage(&h->nodes[i], i);
 }

@@ -177,14 +177,15 @@ void cli_top_view_print(FILE *out, const json_t *snapshot, size_t rows)
     };
     size_t fixed = SUMMARY_ROWS + HEADING_ROWS * LEN(tables);
     size_t left = rows == 0 ? SIZE_MAX : MAX(rows, fixed + LEN(tables)) - fixed;
+    size_t fair = left >= 5 * (size_t)FAIR_ROWS ? FAIR_ROWS : 1;
 
     /* Each table gets a few lines in turn, and the rest goes to the first that needs it. */
-    for (size_t round = 0; round <= FAIR_ROWS; round++)
+    for (size_t round = 0; round <= fair; round++)
         for (struct table *t = tables; t < tables + LEN(tables); t++) {
             size_t wanted = json_array_size(t->rows) - t->lines;
             size_t granted = MIN(wanted, left);
 
-            if (round < FAIR_ROWS) granted = MIN(granted, 1);
+            if (round < fair) granted = MIN(granted, 1);
             t->lines += granted;
             left -= granted;
         }
