@@ -22,7 +22,10 @@ static void tell(struct sherd_results *results, struct sherd_op *op, enum sherd_
                  uint64_t counted_from_us)
 {
     if (counted_from_us != 0) {
-        sherd_reporter_count(results->reporter, op->ns, (enum sherd_usage_kind)op->kind, outcome,
+        /* A get that finds a value in chunks is a hit and no failure: a download follows it. */
+        enum sherd_outcome counted = op->large != 0 ? SHERD_OK : outcome;
+
+        sherd_reporter_count(results->reporter, op->ns, (enum sherd_usage_kind)op->kind, counted,
                              counted_from_us);
         sherd_reporter_note_key(results->reporter, op->ns, op->key);
     }
