@@ -1,26 +1,6 @@
 #include "server/service/activity.h"
 
-#include <errno.h>
-#include <stdlib.h>
-
-void sherd_activity_fini(struct sherd_activity *a)
-{
-    for (unsigned i = 0; i < SHERD_NAMESPACES_MAX; i++)
-        free(a->places[i]);
-}
-
-/* Returns NULL if there is no memory. */
-static struct sherd_namespace_activity *place_for(struct sherd_activity *a,
-                                                  const struct sherd_namespace *ns)
-{
-    struct sherd_namespace_activity **place = &a->places[ns - a->namespaces->list];
-
-    if (*place && (*place)->id == ns->id) return *place;
-    free(*place);
-    *place = calloc(1, sizeof(**place));
-    if (*place) (*place)->id = ns->id;
-    return *place;
-}
+#include <string.h>
 
 int sherd_activity_add(struct sherd_activity *a, struct sherd_bytes body,
                        const struct sherd_rights *rights, uint64_t now_ms)
@@ -35,9 +15,10 @@ int sherd_activity_add(struct sherd_activity *a, struct sherd_bytes body,
 
     if (!ns || !sherd_rights_has_namespace(rights, id)) return 0;
 
-    struct sherd_namespace_activity *place = place_for(a, ns);
+    struct sherd_namespace_activity *place = &a->places[ns - a->namespaces->list];
 
-    if (!place) return -ENOMEM;
+    if (place->id != id) memset(place, 0, sizeof(*place));
+    place->id = id;
     for (unsigned kind = 0; kind < SHERD_USAGE_KINDS; kind++)
         sherd_tally_add(&place->tallies[kind], &usage.tallies[kind]);
     sherd_hot_keys_add(&place->hot_keys, &usage, now_ms);
@@ -48,8 +29,8 @@ const struct sherd_namespace_activity *sherd_activity_of(const struct sherd_acti
                                                          const struct sherd_namespace *ns,
                                                          const struct sherd_rights *rights)
 {
-    const struct sherd_namespace_activity *place = a->places[ns - a->namespaces->list];
+    const struct sherd_namespace_activity *place = &a->places[ns - a->namespaces->list];
 
-    if (!place || ns->k == 0 || place->id != ns->id) return NULL;
+    if (ns->k == 0 || place->id != ns->id) return NULL;
     return sherd_rights_has_namespace(rights, ns->id) ? place : NULL;
 }

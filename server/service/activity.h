@@ -18,18 +18,16 @@ struct sherd_namespace_activity {
 /* Set the first member, and zero the rest. */
 struct sherd_activity {
     const struct sherd_namespaces *namespaces;
-    struct sherd_namespace_activity *places[SHERD_NAMESPACES_MAX]; /* NULL until one is needed */
+    struct sherd_namespace_activity places[SHERD_NAMESPACES_MAX];
 };
 
-void sherd_activity_fini(struct sherd_activity *a);
-
 /* Adds the body of a USAGE request. It is ignored if its namespace does not exist or is not one of
- * the sender's, which happens to honest clients too. Returns 0, -EBADMSG or -ENOMEM. */
+ * the sender's, which happens to honest clients too. Returns 0 or -EBADMSG. */
 int sherd_activity_add(struct sherd_activity *a, struct sherd_bytes body,
                        const struct sherd_rights *rights, uint64_t now_ms);
 
-/* `ns` is an element of the list of namespaces. Returns NULL if it was dropped, if nothing was
- * reported of it, or if the user may not see it. */
+/* `ns` is an element of the list of namespaces. Returns NULL if it was dropped, if its place
+ * is still another's, or if the user may not see it. */
 const struct sherd_namespace_activity *sherd_activity_of(const struct sherd_activity *a,
                                                          const struct sherd_namespace *ns,
                                                          const struct sherd_rights *rights);

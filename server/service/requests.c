@@ -95,18 +95,6 @@ static void on_stats(struct sherd_requests *q, const struct sherd_request *r,
     free(text);
 }
 
-/* Returns false if the report is malformed. */
-static bool on_usage(struct sherd_requests *q, const struct sherd_request *r,
-                     const struct sherd_rights *rights, struct sherd_router_reply *reply)
-{
-    int rc = sherd_activity_add(q->activity, r->body, rights, q->clock->now_ms);
-
-    if (rc == -EBADMSG) return false;
-    if (rc == -ENOMEM) q->counters->no_memory++;
-    sherd_replies_add_small(q->replies, r, SHERD_ACK, SHERD_REASON_NONE, reply);
-    return true;
-}
-
 /* A large answer that nobody gets is not made: one message could ask for gigabytes of them. */
 static bool is_answer_dropped(struct sherd_requests *q, const struct sherd_request *r,
                               const struct sherd_router_reply *reply)
@@ -175,8 +163,9 @@ static void on_node_request(struct sherd_requests *q, const struct sherd_request
     case SHERD_STATS: on_stats(q, r, rights, reply); return;
     case SHERD_GET_USERS: on_get_users(q, r, rights, reply); return;
     case SHERD_USAGE:
-        if (on_usage(q, r, rights, reply)) return;
-        break;
+        if (sherd_activity_add(q->activity, r->body, rights, q->clock->now_ms) < 0) break;
+        sherd_replies_add_small(q->replies, r, SHERD_ACK, SHERD_REASON_NONE, reply);
+        return;
     case SHERD_HEARTBEAT:
         if (sherd_report_decode(r->body, &report) < 0) break;
         on_heartbeat(q, r, &report, reply);

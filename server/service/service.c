@@ -291,7 +291,6 @@ void sherd_service_close(struct sherd_service *s)
     for (size_t i = 0; i < TURN_MESSAGES_MAX; i++)
         sherd_router_reply_fini(&s->pending[i].reply);
     sherd_router_message_fini(&s->in);
-    sherd_activity_fini(&s->activity);
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
     sherd_caches_fini(&s->caches);

@@ -121,10 +121,10 @@ static uint64_t gets_of(const struct sherd_activity *a, const struct sherd_names
 
 static void the_counts_of_a_dropped_namespace_go(void **state)
 {
-    struct sherd_namespaces all = {
+    static struct sherd_namespaces all = {
         .count = 2, .list = {{.id = 0, .k = 1}, {.id = 7, .k = 1}}
     };
-    struct sherd_activity a = {.namespaces = &all};
+    static struct sherd_activity a = {.namespaces = &all};
 
     (void)state;
     for (unsigned i = 0; i < 2; i++)
@@ -138,7 +138,6 @@ static void the_counts_of_a_dropped_namespace_go(void **state)
     assert_int_equal(gets_of(&a, &all.list[1]), 0);
     assert_int_equal(sherd_activity_add(&a, one_get(8), &sherd_all_rights, 0), 0);
     assert_int_equal(gets_of(&a, &all.list[1]), 1);
-    sherd_activity_fini(&a);
 }
 
 static void name_sample(struct sherd_sampled_key *sample, const char *prefix, unsigned number)
