@@ -131,6 +131,7 @@ void cli_problems_add(struct cli_problems *problems, enum cli_problem kind, cons
     va_list args;
 
     va_start(args, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): it misses the va_start(). */
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     for (size_t i = 0; i <= kind; i++)
