@@ -63,11 +63,14 @@ groups:
           summary: The server at {{ $labels.instance }} cannot write to its disk.
           next_step: Read the server's log, and free or replace the disk.
 
-      # A node that evicts is a cache, which is meant to be full.
+      # Memory from which a node evicts holds a cache, which is meant to be full.
       - alert: SherdNearlyFull
         expr: |
           sherd_store_used_bytes / sherd_store_capacity_bytes > 0.85
-            unless on (job, instance) increase(sherd_evictions_total[1h]) > 0
+            unless (
+              sherd_store_used_bytes{tier="memory"}
+                and on (job, instance) increase(sherd_evictions_total[1h]) > 0
+            )
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -1,0 +1,1 @@
+sherd_add_test(unit gateway_meter LINKS sherd_gateway_core)
