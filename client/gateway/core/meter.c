@@ -156,6 +156,13 @@ static const struct series **list_series(const struct gateway_meters *all, size_
     return list;
 }
 
+static void name_outcome(enum sherd_outcome outcome, char out[OUTCOME_NAME_SIZE])
+{
+    strlcpy(out, sherd_outcome_name(outcome), OUTCOME_NAME_SIZE);
+    for (char *c = out; *c != '\0'; c++)
+        *c = (char)(tolower)((unsigned char)*c); /* the function, not the macro */
+}
+
 /* All these series have the same labels. */
 static void report_sum(const struct series **list, size_t count, struct sherd_metrics *out)
 {
@@ -167,15 +174,13 @@ static void report_sum(const struct series **list, size_t count, struct sherd_me
     sherd_metrics_add_histogram(out, SHERD_METRIC_GATEWAY_REQUEST_DURATION,
                                 SHERD_LABELS(s->protocol, s->kind, s->ns), &latency);
     for (enum sherd_outcome outcome = SHERD_OK; outcome < SHERD_OUTCOME_COUNT; outcome++) {
-        const char *upper = sherd_outcome_name(outcome);
-        char name[OUTCOME_NAME_SIZE] = "";
+        char name[OUTCOME_NAME_SIZE];
         uint64_t sum = 0;
 
         for (size_t i = 0; i < count; i++)
             sum += list[i]->outcomes[outcome];
         if (sum == 0) continue;
-        for (size_t i = 0; i < sizeof(name) - 1 && upper[i] != '\0'; i++)
-            name[i] = (char)tolower((unsigned char)upper[i]);
+        name_outcome(outcome, name);
         sherd_metrics_add(out, SHERD_METRIC_GATEWAY_REQUESTS,
                           SHERD_LABELS(s->protocol, s->kind, name, s->ns), sum);
     }

@@ -9,7 +9,7 @@ if ! command -v promtool >/dev/null || ! command -v redis-benchmark >/dev/null; 
     exit 77
 fi
 
-cluster_up
+cluster_up --store memory
 expect 0 sherd ns create photos
 METRICS_PORT=$(random_port)
 gateway_up --redis 127.0.0.1:0 --memcached 127.0.0.1:0 --http 127.0.0.1:0 --threads 2 \
