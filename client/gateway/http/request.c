@@ -155,9 +155,8 @@ static enum sherd_outcome outcome_of(const struct http_request *r)
 static void count_request(const struct http_request *r)
 {
     struct gateway_labels labels = {"http", r->kind ? r->kind : GATEWAY_KIND_UNKNOWN,
-                                    r->server->gateway->ns};
+                                    r->known_ns ? r->known_ns : ""};
 
-    if (r->ns_name[0] != '\0') labels.ns = r->has_namespace ? r->ns_name : "";
     gateway_loop_count(r->server->thread->loop, labels, outcome_of(r), r->began_us);
 }
 

@@ -48,10 +48,10 @@ struct http_request {
     json_t *json;              /* during `run`, if the handler takes it */
 
     /* For the metrics. */
-    const char *kind; /* NULL until its route is known */
+    const char *kind;     /* NULL until its route is known */
+    const char *known_ns; /* NULL until the namespace in its path is known to exist */
     uint64_t began_us;
     enum sherd_outcome failure; /* SHERD_OK: the status tells the outcome */
-    bool has_namespace;         /* `ns_name` was found in the cluster */
 
     unsigned status; /* 0 until there is a reply */
     struct MHD_Response *response;

@@ -170,11 +170,12 @@ static void on_namespace(void *context, enum sherd_outcome outcome)
 {
     struct http_request *r = context;
 
-    r->has_namespace = outcome == SHERD_OK;
-    if (r->has_namespace)
-        http_request_resume(r);
-    else
+    if (outcome != SHERD_OK) {
         http_fail_outcome(r, outcome);
+        return;
+    }
+    r->known_ns = r->ns_name;
+    http_request_resume(r);
 }
 
 static bool read_namespace(struct http_request *r, struct sherd_bytes name)
@@ -220,6 +221,7 @@ void http_route(struct http_request *r, const char *method, const char *target)
     const struct route *route = find_route(r, method, path, &ns, &key);
     if (!route) return;
     r->kind = route->kind;
+    if (!ns.data) r->known_ns = r->server->gateway->ns;
     if (route->scope != SCOPE_PUBLIC && !http_sign_in(r, route_again)) return;
     if ((key.data && !read_key(r, key)) || (ns.data && !read_namespace(r, ns))) return;
     if (!check_access(r, route)) return;

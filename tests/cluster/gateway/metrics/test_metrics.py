@@ -104,6 +104,7 @@ class MetricsTest(unittest.TestCase):
         fetch("HTTP", "/v1/namespaces/photos/keys/secret2")
         fetch("HTTP", "/v1/namespaces/nonsense/keys/secret")
         fetch("HTTP", "/nonsense")
+        fetch("HTTP", "/v1/namespaces/nonsense/keys/%zz", "PUT", "value")
         self.await_equal(
             lambda: samples(REQUESTS, protocol="http"),
             {
@@ -111,7 +112,8 @@ class MetricsTest(unittest.TestCase):
                 "get_value ok photos": 1,
                 "get_value not_found photos": 1,
                 "get_value no_namespace ": 1,
-                "unknown not_found default": 1,
+                "unknown not_found ": 1,
+                "put_value bad_argument ": 1,
             },
         )
 
