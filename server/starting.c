@@ -9,6 +9,7 @@
 #include <zmq.h>
 
 #include "client/base/log.h"
+#include "client/daemon/notify.h"
 #include "client/net/curve.h"
 #include "client/net/tcp.h"
 #include "coord/membership/membership.h"
@@ -74,6 +75,7 @@ static void *run(void *context)
 
         if (!socket) socket = connect_keeper(s);
         if (socket && now_ns != before_ns) tell(s, socket);
+        if (now_ns != before_ns) sherd_notify_starting("opening the store");
         before_ns = now_ns;
     } while (!is_over_within(s, TELL_MS));
     if (socket) zmq_close(socket);

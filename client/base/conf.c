@@ -31,6 +31,8 @@ enum {
 };
 
 struct load {
+    const struct sherd_conf_source *source;
+    const char *origin; /* of the override that is being applied, or NULL */
     char *error;
     size_t error_size;
     char folder[PATH_BYTES_MAX]; /* of the first file: includes are relative to it */
@@ -146,7 +148,7 @@ static int check_secret(cfg_t *cfg, cfg_opt_t *option)
     if (text != NULL && *text == '\0') return 0;
     if (text == NULL || !sherd_conf_is_secret(text))
         cfg_error(cfg, "%s must have %d to 1023 characters", name, SHERD_CONF_SECRET_BYTES_MIN);
-    else if (stat(cfg->filename, &file) == 0 && (file.st_mode & S_IROTH))
+    else if (current->origin == NULL && stat(cfg->filename, &file) == 0 && (file.st_mode & S_IROTH))
         cfg_error(cfg, "every user of this machine can read %s here; chmod 600 this file", name);
     else
         return 0;
@@ -193,6 +195,22 @@ static int check_node(cfg_t *cfg, cfg_opt_t *option)
     return 0;
 }
 
+/* Returns the option or variable that overrides the setting, or NULL. */
+static const char *origin_of(const char *setting)
+{
+    for (size_t i = 0; i < current->source->override_count; i++)
+        if (strcmp(current->source->overrides[i].setting, setting) == 0)
+            return current->source->overrides[i].origin;
+    return NULL;
+}
+
+/* Makes the next error name what overrides the setting. Returns false if nothing does. */
+static bool blame(const char *setting)
+{
+    current->origin = origin_of(setting);
+    return current->origin != NULL;
+}
+
 /* What concerns more than one option. */
 static int check_whole(cfg_t *cfg)
 {
@@ -208,23 +226,110 @@ static int check_whole(cfg_t *cfg)
     for (unsigned i = 0; i < count; i++) {
         cfg_t *node = cfg_getnsec(cfg, "node", i);
         if (strcmp(cfg_getstr(node, "endpoint"), cfg_getstr(cfg, "keeper")) != 0) continue;
+        if (!blame("keeper")) blame("nodes");
         cfg_error(cfg, "keeper: node %s has the same endpoint; it needs a port of its own",
                   cfg_title(node));
         return -EINVAL;
     }
     if (sherd_parse_code(cfg_getstr(cfg, "code"), &k, &m) != 0 || count < k + m) {
+        if (!blame("code")) blame("nodes");
         cfg_error(cfg, "code %u+%u needs at least %u nodes, there are %u", k, m, k + m, count);
         return -EINVAL;
     }
     if (cfg_getint(cfg, "self") >= (long)count) {
-        cfg_error(cfg, "self = %ld: there is no such node", cfg_getint(cfg, "self"));
+        if (blame("self"))
+            cfg_error(cfg, "there are nodes 0 to %u, and no node %ld", count - 1,
+                      cfg_getint(cfg, "self"));
+        else
+            cfg_error(cfg, "self = %ld: there is no such node", cfg_getint(cfg, "self"));
         return -EINVAL;
     }
     if (*cfg_getstr(cfg, "keeper_dir") != '\0' && *cfg_getstr(cfg, "keeper") == '\0') {
+        blame("keeper_dir");
         cfg_error(cfg, "keeper_dir is set, but there is no keeper");
         return -EINVAL;
     }
     return 0;
+}
+
+/* ---- Overrides ---- */
+
+const char *sherd_conf_setting_at(size_t index)
+{
+    static const char *const without_rule[] = {"nodes", "jwt_secret"};
+
+    _Static_assert(LEN(rules) + LEN(without_rule) <= SHERD_CONF_SETTINGS_MAX, "too many settings");
+    for (size_t i = 0; i < LEN(rules); i++)
+        if (strchr(rules[i].path, '|') == NULL && index-- == 0) return rules[i].path;
+    return index < LEN(without_rule) ? without_rule[index] : NULL;
+}
+
+/* Parses and checks the value as if it stood in a file. */
+static bool set_value(cfg_t *cfg, const char *name, const char *value)
+{
+    cfg_opt_t *option = cfg_getopt(cfg, name);
+
+    return option != NULL && cfg_setopt(cfg, option, value) != NULL &&
+           option->validcb(cfg, option) == 0;
+}
+
+/* `text` is "HOST:PORT" or an endpoint, and perhaps ";zone=NAME" and ";weight=N". */
+static bool add_node(cfg_t *cfg, char *text)
+{
+    char title[16], endpoint[2 * SHERD_ENDPOINT_BYTES_MAX];
+    const char *address = strsep(&text, ";");
+
+    snprintf(title, sizeof(title), "%u", cfg_size(cfg, "node"));
+    snprintf(endpoint, sizeof(endpoint), "%s%s", strstr(address, "://") ? "" : "tcp://", address);
+
+    cfg_t *node = cfg_addtsec(cfg, "node", title);
+    if (node == NULL || !set_value(node, "endpoint", endpoint)) return false;
+    while (text != NULL) {
+        char *value = strsep(&text, ";");
+        const char *name = strsep(&value, "=");
+
+        if (value == NULL || (strcasecmp(name, "zone") != 0 && strcasecmp(name, "weight") != 0)) {
+            cfg_error(cfg, "after ';' comes zone=NAME or weight=N, not '%.80s'", name);
+            return false;
+        }
+        if (!set_value(node, name, value)) return false;
+    }
+    return check_node(cfg, cfg_getopt(cfg, "node")) == 0;
+}
+
+static int set_nodes(cfg_t *cfg, const char *list)
+{
+    char *copy = strdup(list), *rest = copy;
+    bool is_good = true;
+
+    if (copy == NULL) return -ENOMEM;
+    while (cfg_size(cfg, "node") > 0)
+        cfg_rmnsec(cfg, "node", 0);
+    while (is_good && rest != NULL) {
+        char *text = strsep(&rest, ", \t\r\n");
+        if (*text != '\0') is_good = add_node(cfg, text);
+    }
+    free(copy);
+    return is_good ? 0 : -EDOM;
+}
+
+/* Applies the overrides to what the file has set, and checks the result. */
+static int finish(cfg_t *cfg)
+{
+    const struct sherd_conf_source *source = current->source;
+    int rc = 0;
+
+    for (size_t i = 0; i < source->override_count && rc == 0; i++) {
+        const struct sherd_conf_override *override = &source->overrides[i];
+
+        current->origin = override->origin;
+        if (strcmp(override->setting, "nodes") == 0)
+            rc = set_nodes(cfg, override->value);
+        else if (!set_value(cfg, override->setting, override->value))
+            rc = -EDOM;
+    }
+    current->origin = NULL;
+    return rc != 0 || source->is_partial ? rc : check_whole(cfg);
 }
 
 /* ---- Files ---- */
@@ -252,7 +357,10 @@ static void on_error(cfg_t *cfg, const char *format, va_list args)
     char what[512];
 
     vsnprintf(what, sizeof(what), format, args);
-    fail("%s:%d: %s", cfg->filename ? cfg->filename : "?", cfg->line, what);
+    if (current->origin != NULL)
+        fail("%s: %s", current->origin, what);
+    else
+        fail("%s:%d: %s", cfg->filename ? cfg->filename : "?", cfg->line, what);
 }
 
 /* What is wrong with `c`, the character before `next`, in a line of which `quote` is open. */
@@ -403,7 +511,7 @@ static int parse_text(cfg_t *cfg, const char *path, char *text, size_t size)
             rc = 0;
         else
             rc = current->no_memory ? -ENOMEM : -EINVAL;
-        if (rc == 0 && current->depth == 1) rc = check_whole(cfg);
+        if (rc == 0 && current->depth == 1) rc = finish(cfg);
         cfg->filename = outer;
         cfg->line = line;
     }
@@ -428,12 +536,12 @@ static int load_file(cfg_t *cfg, const char *path)
 }
 
 /* The path of a file that the configuration names. Returns false if it does not fit. */
-static bool locate(const char *name, char *out, size_t size)
+static bool locate(const char *folder, const char *name, char *out, size_t size)
 {
     char expanded[PATH_BYTES_MAX];
 
     if (sherd_expand_home(name, expanded, sizeof(expanded)) == 0) name = expanded;
-    return (size_t)snprintf(out, size, "%s%s", name[0] == '/' ? "" : current->folder, name) < size;
+    return (size_t)snprintf(out, size, "%s%s", name[0] == '/' ? "" : folder, name) < size;
 }
 
 /* include("file"): libconfuse's own leaves its lexer inside the file when that has an error. */
@@ -451,7 +559,7 @@ static int on_include(cfg_t *cfg, cfg_opt_t *option, int argc, const char **argv
         cfg_error(cfg, "includes are nested too deeply");
         return -1;
     }
-    if (!locate(argv[0], path, sizeof(path))) {
+    if (!locate(current->folder, argv[0], path, sizeof(path))) {
         cfg_error(cfg, "the name of the included file is too long");
         return -1;
     }
@@ -487,8 +595,9 @@ static void fill_nodes(cfg_t *cfg, struct sherd_conf_node *nodes, size_t count)
 static bool fill_path(cfg_t *cfg, const char *option, char out[SHERD_CONF_PATH_BYTES_MAX])
 {
     const char *name = cfg_getstr(cfg, option);
+    const char *folder = origin_of(option) != NULL ? "" : current->folder;
 
-    if (*name == '\0' || locate(name, out, SHERD_CONF_PATH_BYTES_MAX)) return true;
+    if (*name == '\0' || locate(folder, name, out, SHERD_CONF_PATH_BYTES_MAX)) return true;
     fail("%s: with the folder of the configuration, the path is longer than 1023 bytes", option);
     return false;
 }
@@ -512,7 +621,7 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     struct sherd_conf conf = {.node_count = cfg_size(cfg, "node")};
 
     if (!fill_security(cfg, &conf)) return -EINVAL;
-    conf.nodes = calloc(conf.node_count, sizeof(conf.nodes[0]));
+    conf.nodes = calloc(conf.node_count > 0 ? conf.node_count : 1, sizeof(conf.nodes[0]));
     if (conf.nodes == NULL) return -ENOMEM;
     fill_nodes(cfg, conf.nodes, conf.node_count);
     copy(conf.cluster, sizeof(conf.cluster), cfg_getstr(cfg, "cluster"));
@@ -599,7 +708,7 @@ static int load_locked(const char *path, struct sherd_conf *out)
     if (slash != NULL) memcpy(current->folder, path, (size_t)(slash + 1 - path));
     cfg = new_cfg();
     if (cfg == NULL) return -ENOMEM;
-    rc = load_file(cfg, path);
+    rc = current->source->path != NULL ? load_file(cfg, path) : finish(cfg);
     if (rc == 0) rc = fill(cfg, out);
     cfg_free(cfg);
     return rc;
@@ -607,7 +716,14 @@ static int load_locked(const char *path, struct sherd_conf *out)
 
 int sherd_conf_load(const char *path, struct sherd_conf *out, char *error, size_t error_size)
 {
-    struct load load = {.error = error, .error_size = error_size};
+    return sherd_conf_load_from(&(struct sherd_conf_source){.path = path}, out, error, error_size);
+}
+
+int sherd_conf_load_from(const struct sherd_conf_source *source, struct sherd_conf *out,
+                         char *error, size_t error_size)
+{
+    struct load load = {.source = source, .error = error, .error_size = error_size};
+    const char *path = source->path != NULL ? source->path : "the environment";
     char expanded[PATH_BYTES_MAX];
     int rc = 0;
 

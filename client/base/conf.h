@@ -17,6 +17,7 @@ enum {
     SHERD_CONF_PATH_BYTES_MAX = 1024,  /* with the closing zero */
     SHERD_CONF_ADDRESS_BYTES_MAX = 64, /* with the closing zero */
     SHERD_CONF_SECRET_BYTES_MIN = 32,
+    SHERD_CONF_SETTINGS_MAX = 64,
     SHERD_CONF_WEIGHT_MAX = 1000,
     SHERD_CONF_NO_SELF = -1,
 };
@@ -88,6 +89,28 @@ struct sherd_conf {
  * -ENOENT: cannot be opened; -EINVAL: anything wrong in it; -ENOMEM, -EMFILE. Blocks on the disk.
  */
 int sherd_conf_load(const char *path, struct sherd_conf *out, char *error, size_t error_size);
+
+/* A value that replaces the one in the file. A path in it is relative to the working folder. */
+struct sherd_conf_override {
+    const char *setting, *value;
+    const char *origin; /* the option or variable that an error names */
+};
+
+struct sherd_conf_source {
+    const char *path; /* NULL: there is no file */
+    const struct sherd_conf_override *overrides;
+    size_t override_count;
+    bool is_partial; /* it need not describe a whole cluster, and may have no nodes */
+};
+
+/* Like sherd_conf_load(), with overrides. Returns -EDOM if the value of one is wrong. */
+int sherd_conf_load_from(const struct sherd_conf_source *source, struct sherd_conf *out,
+                         char *error, size_t error_size);
+
+/* The names of all settings, and NULL after the last. "nodes" stands for the node sections. Its
+ * value lists the endpoints in the order of their ids, separated by commas or blanks. "tcp://" is
+ * optional there, and each endpoint may be followed by ";zone=NAME" and ";weight=N". */
+const char *sherd_conf_setting_at(size_t index);
 
 /* Does what only a server needs, once its command line has been applied to `conf`: refuses a
  * configuration that chooses no store, and expands a leading '~' in state_dir and keeper_dir.

@@ -353,6 +353,7 @@ static const char *const log_levels[] = {
 size_t sherd_conf_log_level_of(const char *text)
 {
     size_t i = 0;
+    if (strcasecmp(text, "warning") == 0) return SHERD_CONF_WARN;
     while (i < LEN(log_levels) && strcasecmp(text, log_levels[i]) != 0)
         i++;
     return i;

@@ -8,12 +8,12 @@
 
 #include "client/base/heap.h"
 #include "client/base/log.h"
+#include "client/daemon/notify.h"
 #include "client/gateway/options.h"
 #include "client/gateway/security.h"
 #include "client/gateway/worker.h"
 
 enum {
-    EXIT_ENVIRONMENT = 6,
     DESCRIPTORS_SPARE = 320,   /* for the listeners, and the clients that stream changes */
     DESCRIPTORS_A_THREAD = 96, /* for its clients of the cluster */
 };
@@ -29,8 +29,8 @@ static void fit_descriptors(struct gateway *gateway)
     if (setrlimit(RLIMIT_NOFILE, &limit) < 0 || limit.rlim_cur >= own + gateway->connections_max)
         return;
     if (limit.rlim_cur <= own)
-        log_fatal(EXIT_ENVIRONMENT, "more than %lu file descriptors are needed; see 'ulimit -n'",
-                  (unsigned long)own);
+        log_fatal(SHERD_EXIT_ENVIRONMENT,
+                  "more than %lu file descriptors are needed; see 'ulimit -n'", (unsigned long)own);
     gateway->connections_max = (unsigned)(limit.rlim_cur - own);
     log_warn("the limit of file descriptors (ulimit -n) allows only %u connections",
              gateway->connections_max);
@@ -53,9 +53,11 @@ static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, s
         for (size_t i = 0; i < count; i++)
             printf("%s %s\n", endpoints[i].protocol->name, endpoints[i].listener.address);
         (void)fflush(stdout);
+        sherd_notify_ready("serving clients");
         while (sigwait(signals, &signal_number) == 0 && signal_number == SIGHUP)
             gateway_security_reload(gateway);
         log_info("stopping");
+        sherd_notify_stopping();
     }
     for (unsigned i = 0; i < started; i++)
         gateway_worker_stop(workers[i]);
@@ -75,7 +77,6 @@ int main(int argc, char **argv)
     sigset_t signals;
 
     gateway_options_parse(&options, argc, argv);
-    log_init("gateway", SHERD_LOG_INFO);
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGINT);
@@ -85,7 +86,7 @@ int main(int argc, char **argv)
     sherd_heap_keep_freed_memory();
     fit_descriptors(&options.gateway);
     options.gateway.started_ms = gateway_now_ms();
-    if (!gateway_security_start(&options)) _exit(EXIT_ENVIRONMENT);
+    if (!gateway_security_start(&options)) _exit(SHERD_EXIT_ENVIRONMENT);
     for (; count < options.address_count; count++) {
         endpoints[count].protocol = options.addresses[count].protocol;
         if (gateway_listener_open(&endpoints[count].listener, options.addresses[count].text,
@@ -97,7 +98,7 @@ int main(int argc, char **argv)
         count == options.address_count && serve(&options.gateway, endpoints, count, &signals);
     while (count > 0)
         gateway_listener_close(&endpoints[--count].listener);
-    if (!is_clean) _exit(EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
+    if (!is_clean) _exit(SHERD_EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
     gateway_security_stop(&options.gateway);
     return EXIT_SUCCESS;
 }

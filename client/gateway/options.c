@@ -1,143 +1,188 @@
 #include "client/gateway/options.h"
 
 #include <bsd/stdlib.h>
-#include <err.h>
-#include <getopt.h>
+#include <bsd/string.h>
+#include <errno.h>
 #include <stdio.h>
-#include <strings.h>
 
+#include "client/base/log.h"
+#include "client/daemon/environment.h"
 #include "client/gateway/http/http.h"
 #include "client/gateway/memcached/memcached.h"
 #include "client/gateway/redis/redis.h"
 
-enum { CONNECTIONS_MAX = 1 << 20 };
+enum { CONNECTIONS_MAX = 1 << 20, ERROR_SIZE = 512 };
 
-static const char usage[] =
-    "usage: sherd-gateway (--dir DIR | --conf FILE | --seeds LIST | --credential FILE)\n"
-    "                     [OPTION...]\n"
-    "\n"
-    "Serves a sherd cluster to Redis, memcached and HTTP clients.\n"
-    "\n"
-    "  --dir DIR            the folder of a cluster that 'sherd cluster up' made\n"
-    "  --conf FILE          a configuration file of the cluster\n"
-    "  --seeds LIST         some of its servers: tcp://HOST:PORT,tcp://HOST:PORT,...\n"
-    "  --credential FILE    the gateway's own credential; its clients must then sign in\n"
-    "  --ns NAME            the namespace for Redis, memcached and /cache (default: default)\n"
-    "  --redis ADDR         listen for Redis clients\n"
-    "  --memcached ADDR     listen for memcached clients\n"
-    "  --http ADDR          listen for HTTP clients\n"
-    "  --threads N          threads that serve clients (default: 1)\n"
-    "  --max-connections N  connections of all protocols together (default: 16384)\n"
-    "  --auth               clients must sign in, although the cluster has no keys\n"
-    "  --tls-cert-path FILE the certificate chain for TLS, in PEM\n"
-    "  --tls-key-path FILE  its private key\n"
-    "  --security none      listen beyond loopback without sign-in or without TLS\n"
-    "\n"
-    "ADDR is HOST:PORT, such as 127.0.0.1:6379, or the path of a Unix socket. An address\n"
-    "beyond loopback needs sign-in and TLS; see docs/security.md.\n"
-    "Port 0 stands for any free port. When it is ready, the gateway prints one line with the\n"
-    "protocol and the address for each listener. SIGTERM finishes the requests in flight,\n"
-    "and SIGHUP reads the certificate and the keys of tokens again.\n";
+/* clang-format off */
+static const struct sherd_option table[] = {
+    {"dir", "DIR", .help = "the folder of a cluster that 'sherd cluster up' made"},
+    {"conf", "FILE", .help = "a configuration file of the cluster"},
+    {"seeds", "LIST", .help = "some of its servers: tcp://HOST:PORT,tcp://HOST:PORT,..."},
+    {"credential", "FILE", .help = "the gateway's own credential; its clients must then sign in"},
+    {"ns", "NAME", .help = "the namespace for Redis, memcached and /cache (default: default)"},
+    {"redis", "ADDR", .help = "listen for Redis clients", .repeats = true},
+    {"memcached", "ADDR", .help = "listen for memcached clients", .repeats = true},
+    {"http", "ADDR", .help = "listen for HTTP clients", .repeats = true},
+    {"threads", "N", .help = "threads that serve clients (default: 1)"},
+    {"max-connections", "N", .help = "connections of all protocols together (default: 16384)"},
+    {"auth", .help = "clients must sign in, although the cluster has no keys"},
+    {"tls-cert-path", "FILE", .help = "the certificate chain for TLS, in PEM"},
+    {"tls-key-path", "FILE", .help = "its private key"},
+    {"security", "none", .help = "listen beyond loopback without sign-in or without TLS",
+     .choices = "none"},
+    {0},
+};
+/* clang-format on */
 
-static unsigned number_of(const char *name, const char *text, unsigned max)
+static const struct sherd_daemon gateway_daemon = {
+    .name = "sherd-gateway",
+    .version = SHERD_VERSION_TEXT,
+    .summary = "Serves a sherd cluster to Redis, memcached and HTTP clients.",
+    .usage = "(--dir DIR | --conf FILE | --seeds LIST | --credential FILE) [OPTION...]",
+    .notes =
+        "ADDR is HOST:PORT, such as 127.0.0.1:6379, or the path of a Unix socket. An address\n"
+        "beyond loopback needs sign-in and TLS; see docs/security.md.\n"
+        "Port 0 stands for any free port. When it is ready, the gateway prints one line with the\n"
+        "protocol and the address for each listener. SIGTERM finishes the requests in flight,\n"
+        "and SIGHUP reads the certificate and the keys of tokens again.\n",
+    .options = table,
+};
+
+static unsigned number_of(const struct gateway_options *o, const char *name, unsigned fallback,
+                          unsigned max)
 {
+    const struct sherd_argument *given = sherd_arguments_find(&o->arguments, name);
     const char *problem = NULL;
-    long long number = strtonum(text, 1, max, &problem);
+    long long number = given ? strtonum(given->value, 1, max, &problem) : fallback;
 
-    if (problem) errx(GATEWAY_EXIT_USAGE, "--%s must be from 1 to %u, not '%s'", name, max, text);
+    if (given && problem)
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s must be from 1 to %u, not '%s'", given->origin, max,
+                          given->value);
     return (unsigned)number;
 }
 
-static void add_address(struct gateway_options *o, const struct gateway_protocol *protocol,
-                        const char *text)
+static void add_addresses(struct gateway_options *o)
 {
-    if (o->address_count == GATEWAY_ADDRESSES_MAX)
-        errx(GATEWAY_EXIT_USAGE, "at most %d addresses can be given", GATEWAY_ADDRESSES_MAX);
-    o->addresses[o->address_count].protocol = protocol;
-    o->addresses[o->address_count++].text = text;
+    static const struct gateway_protocol *const protocols[] = {&redis_protocol, &memcached_protocol,
+                                                               &http_protocol, NULL};
+
+    for (size_t i = 0; i < o->arguments.count; i++) {
+        const struct gateway_protocol *const *protocol = protocols;
+
+        while (*protocol && strcmp((*protocol)->name, o->arguments.all[i].name) != 0)
+            protocol++;
+        if (!*protocol) continue;
+        if (o->address_count == GATEWAY_ADDRESSES_MAX)
+            sherd_daemon_fail(SHERD_EXIT_USAGE, "at most %d addresses can be given",
+                              GATEWAY_ADDRESSES_MAX);
+        o->addresses[o->address_count].protocol = *protocol;
+        o->addresses[o->address_count++].text = o->arguments.all[i].value;
+    }
 }
 
-static void set_cluster(struct gateway_options *o, int option, const char *text)
+/* Returns the one of --dir, --conf and --seeds that counts, or NULL. Any of them on the command
+ * line wins over the variables of all three, which come later among the arguments. */
+static const struct sherd_argument *find_cluster(const struct sherd_arguments *arguments)
 {
+    const struct sherd_argument *found = NULL;
+
+    for (size_t i = 0; i < arguments->count; i++) {
+        const struct sherd_argument *given = &arguments->all[i];
+
+        if (strcmp(given->name, "dir") != 0 && strcmp(given->name, "conf") != 0 &&
+            strcmp(given->name, "seeds") != 0)
+            continue;
+        if (found && found->is_variable == given->is_variable)
+            sherd_daemon_fail(SHERD_EXIT_USAGE, "give only one of %s",
+                              given->is_variable ? "SHERD_DIR, SHERD_CONF and SHERD_SEEDS"
+                                                 : "--dir, --conf and --seeds");
+        if (!found) found = given;
+    }
+    return found;
+}
+
+static void set_cluster(struct gateway_options *o)
+{
+    const struct sherd_argument *given = find_cluster(&o->arguments);
     struct sherd_options *cluster = &o->gateway.cluster;
 
-    if (cluster->conf || cluster->seeds)
-        errx(GATEWAY_EXIT_USAGE, "give only one of --dir, --conf and --seeds");
-    if (*text == '\0') errx(GATEWAY_EXIT_USAGE, "--dir, --conf and --seeds must not be empty");
-    if (option == 's') cluster->seeds = text;
-    if (option == 'c') cluster->conf = text;
-    if (option != 'd') return;
-    if (snprintf(o->conf, sizeof(o->conf), "%s/cluster.conf", text) >= (int)sizeof(o->conf))
-        errx(GATEWAY_EXIT_USAGE, "--dir is too long");
+    if (!given) return;
+    if (*given->value == '\0')
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "--dir, --conf and --seeds must not be empty");
+    if (strcmp(given->name, "seeds") == 0) cluster->seeds = given->value;
+    if (strcmp(given->name, "conf") == 0) cluster->conf = given->value;
+    if (strcmp(given->name, "dir") != 0) return;
+    if (snprintf(o->conf, sizeof(o->conf), "%s/cluster.conf", given->value) >= (int)sizeof(o->conf))
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s is too long", given->origin);
     cluster->conf = o->conf;
 }
 
-static void take(struct gateway_options *o, int option, const char *text)
+/* The library reads no variables, so it gets the nodes of SHERD_NODES as seeds. */
+static void use_nodes_as_seeds(struct gateway_options *o, const struct sherd_conf *conf)
 {
-    switch (option) {
-    case 'd':
-    case 'c':
-    case 's': set_cluster(o, option, text); break;
-    case 'C': o->gateway.cluster.credential = text; break;
-    case 'a': o->needs_users = true; break;
-    case 'T': o->tls_cert_path = text; break;
-    case 'K': o->tls_key_path = text; break;
-    case 'S':
-        if (strcasecmp(text, "none") != 0)
-            errx(GATEWAY_EXIT_USAGE, "--security can only be 'none'");
-        o->gateway.is_exposed = true;
-        break;
-    case 'n': o->gateway.ns = o->gateway.cluster.ns = text; break;
-    case 'R': add_address(o, &redis_protocol, text); break;
-    case 'M': add_address(o, &memcached_protocol, text); break;
-    case 'H': add_address(o, &http_protocol, text); break;
-    case 't': o->gateway.threads = number_of("threads", text, GATEWAY_THREADS_MAX); break;
-    case 'm':
-        o->gateway.connections_max = number_of("max-connections", text, CONNECTIONS_MAX);
-        break;
-    case 'h': exit(fputs(usage, stdout) < 0);
-    case 'v': exit(puts("sherd-gateway " SHERD_VERSION_TEXT) < 0);
-    default: errx(GATEWAY_EXIT_USAGE, "see --help");
+    for (size_t i = 0; i < conf->node_count; i++) {
+        if (i > 0) strlcat(o->seeds, ",", sizeof(o->seeds));
+        strlcat(o->seeds, conf->nodes[i].endpoint, sizeof(o->seeds));
     }
+    o->gateway.cluster.seeds = o->seeds;
+    o->gateway.cluster.conf = NULL;
+}
+
+static void load_configuration(struct gateway_options *o)
+{
+    struct gateway *gateway = &o->gateway;
+    struct sherd_conf_source source = {.path = gateway->cluster.conf, .is_partial = true};
+    struct sherd_conf conf;
+    char error[ERROR_SIZE];
+    int rc = sherd_arguments_load(&o->arguments, source, &conf, error, sizeof(error));
+
+    sherd_environment_warn_of_typos(&gateway_daemon);
+    if (rc < 0)
+        sherd_daemon_fail(rc == -EDOM ? SHERD_EXIT_USAGE : SHERD_EXIT_ENVIRONMENT, "%s", error);
+    gateway->settings = conf.gateway;
+    gateway->is_exposed = conf.is_security_none;
+    o->metrics = conf.metrics;
+    memcpy(o->credential, conf.credential, sizeof(o->credential));
+    if (*o->credential != '\0') gateway->cluster.credential = o->credential;
+    if (sherd_arguments_find(&o->arguments, "straggler-ms"))
+        gateway->cluster.straggler_ms = conf.straggler_ms;
+    if (sherd_arguments_find(&o->arguments, "nodes") && !gateway->cluster.seeds)
+        use_nodes_as_seeds(o, &conf);
+    sherd_conf_fini(&conf);
 }
 
 void gateway_options_parse(struct gateway_options *o, int argc, char **argv)
 {
-    /* clang-format off */
-    static const struct option known[] = {
-        {"dir",             required_argument, NULL, 'd'},
-        {"conf",            required_argument, NULL, 'c'},
-        {"seeds",           required_argument, NULL, 's'},
-        {"credential",      required_argument, NULL, 'C'},
-        {"ns",              required_argument, NULL, 'n'},
-        {"redis",           required_argument, NULL, 'R'},
-        {"memcached",       required_argument, NULL, 'M'},
-        {"http",            required_argument, NULL, 'H'},
-        {"threads",         required_argument, NULL, 't'},
-        {"max-connections", required_argument, NULL, 'm'},
-        {"auth",            no_argument,       NULL, 'a'},
-        {"tls-cert-path",   required_argument, NULL, 'T'},
-        {"tls-key-path",    required_argument, NULL, 'K'},
-        {"security",        required_argument, NULL, 'S'},
-        {"help",            no_argument,       NULL, 'h'},
-        {"version",         no_argument,       NULL, 'v'},
-        {0},
-    };
-    /* clang-format on */
+    const struct sherd_arguments *given = &o->arguments;
     struct sherd_options *cluster = &o->gateway.cluster;
-    int option;
 
-    o->gateway.ns = "default";
-    o->gateway.threads = 1;
-    o->gateway.connections_max = GATEWAY_CONNECTIONS_DEFAULT;
-    while ((option = getopt_long(argc, argv, "h", known, NULL)) != -1)
-        take(o, option, optarg);
-    if (optind < argc) errx(GATEWAY_EXIT_USAGE, "'%s' is no option; see --help", argv[optind]);
-    if (!cluster->credential) cluster->credential = getenv("SHERD_CREDENTIAL");
-    if (cluster->credential && *cluster->credential == '\0') cluster->credential = NULL;
+    log_init("gateway", SHERD_LOG_INFO);
+    if (!sherd_options_parse(&gateway_daemon, argc, argv, &o->arguments)) {
+        if (!given->stray) sherd_daemon_fail(SHERD_EXIT_USAGE, "see --help");
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "'%s' is no option; see --help", given->stray);
+    }
+    set_cluster(o);
+    add_addresses(o);
+    cluster->ns = sherd_arguments_value(given, "ns");
+    o->gateway.ns = cluster->ns ? cluster->ns : "default";
+    o->gateway.threads = number_of(o, "threads", 1, GATEWAY_THREADS_MAX);
+    o->gateway.connections_max =
+        number_of(o, "max-connections", GATEWAY_CONNECTIONS_DEFAULT, CONNECTIONS_MAX);
+    o->needs_users = sherd_arguments_find(given, "auth") != NULL;
+    o->needs_tls =
+        sherd_arguments_find(given, "tls-cert-path") || sherd_arguments_find(given, "tls-key-path");
+
+    /* An empty --credential must not turn off the sign-in that the file asks for. */
+    struct sherd_argument *credential;
+    while ((credential = sherd_arguments_find(given, "credential")) && *credential->value == '\0')
+        sherd_argument_withdraw(credential);
+
+    load_configuration(o);
     if (!cluster->conf && !cluster->seeds && !cluster->credential)
-        errx(GATEWAY_EXIT_USAGE,
-             "name the cluster with --dir, --conf, --seeds or --credential; see --help");
+        sherd_daemon_fail(
+            SHERD_EXIT_USAGE,
+            "name the cluster with --dir, --conf, --seeds or --credential; see --help");
     if (o->address_count == 0)
-        errx(GATEWAY_EXIT_USAGE, "give an address with --redis, --memcached or --http; see --help");
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "give an address with --redis, --memcached or --http; see --help");
 }

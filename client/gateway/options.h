@@ -1,12 +1,13 @@
-/* options.h - the command line of sherd-gateway. */
+/* options.h - the command line, the environment and the configuration of sherd-gateway. */
 #ifndef SHERD_CLIENT_GATEWAY_OPTIONS_H
 #define SHERD_CLIENT_GATEWAY_OPTIONS_H
 
 #include <limits.h>
 
+#include "client/daemon/options.h"
 #include "client/gateway/core/loop.h"
 
-enum { GATEWAY_THREADS_MAX = 64, GATEWAY_ADDRESSES_MAX = 16, GATEWAY_EXIT_USAGE = 2 };
+enum { GATEWAY_THREADS_MAX = 64, GATEWAY_ADDRESSES_MAX = 16 };
 
 struct gateway_protocol;
 
@@ -17,13 +18,15 @@ struct gateway_options {
         const char *text;
     } addresses[GATEWAY_ADDRESSES_MAX];
     size_t address_count;
-    char conf[PATH_MAX];                      /* the file that --dir stands for */
-    const char *tls_cert_path, *tls_key_path; /* they replace those of the configuration */
-    bool needs_users;
+    struct sherd_arguments arguments;
+    char conf[PATH_MAX];                                    /* the file that --dir stands for */
+    char seeds[SHERD_NODES_MAX * SHERD_ENDPOINT_BYTES_MAX]; /* those that SHERD_NODES lists */
+    char credential[SHERD_CONF_PATH_BYTES_MAX];
+    bool needs_users, needs_tls;
     struct sherd_conf_metrics metrics;
 };
 
-/* Exits after --help and --version, and with a message after a mistake. */
+/* Sets up the log, too. Exits after --help and --version, and with a message after a mistake. */
 void gateway_options_parse(struct gateway_options *options, int argc, char **argv);
 
 #endif

@@ -5,34 +5,12 @@
 #include "client/gateway/core/users.h"
 #include "client/gateway/tokens/tokens.h"
 
-enum { ERROR_SIZE = 512 };
-
-static bool read_configuration(struct gateway_options *o)
-{
-    struct gateway *gateway = &o->gateway;
-    struct sherd_conf conf;
-    char error[ERROR_SIZE];
-
-    if (!gateway->cluster.conf) return true;
-    if (sherd_conf_load(gateway->cluster.conf, &conf, error, sizeof(error)) < 0) {
-        log_error("%s", error);
-        return false;
-    }
-    gateway->settings = conf.gateway;
-    o->metrics = conf.metrics;
-    gateway->is_exposed |= conf.is_security_none;
-    o->needs_users |= conf.credential[0] != '\0';
-    sherd_conf_fini(&conf);
-    return true;
-}
-
 static bool start_tls(struct gateway_options *o)
 {
     const struct sherd_conf_gateway *settings = &o->gateway.settings;
-    const char *cert = o->tls_cert_path ? o->tls_cert_path : settings->tls_cert_path;
-    const char *key = o->tls_key_path ? o->tls_key_path : settings->tls_key_path;
+    const char *cert = settings->tls_cert_path, *key = settings->tls_key_path;
 
-    if (!o->tls_cert_path && !o->tls_key_path && *cert == '\0' && *key == '\0') return true;
+    if (!o->needs_tls && *cert == '\0' && *key == '\0') return true;
     if (*cert == '\0' || *key == '\0')
         log_error("TLS needs both tls_cert_path and tls_key_path");
     else
@@ -44,8 +22,7 @@ bool gateway_security_start(struct gateway_options *o)
 {
     struct gateway *gateway = &o->gateway;
 
-    if (!read_configuration(o) || !start_tls(o) ||
-        gateway_tokens_start(&gateway->settings, &gateway->tokens) < 0)
+    if (!start_tls(o) || gateway_tokens_start(&gateway->settings, &gateway->tokens) < 0)
         return false;
     /* Otherwise the gateway would lend its own credential to anybody who can reach it. */
     o->needs_users |= gateway->cluster.credential || gateway->tokens;

@@ -151,8 +151,12 @@ static int spawn(const struct cli *cli, const char *dir, unsigned node,
 {
     char path[CLI_PATH_SIZE], name[NAME_SIZE];
     const char *file = find_program(program, path);
-    int fd = lock_pid_file(dir, node), rc;
+    int fd, rc;
 
+    /* Variables such as SHERD_STATE_DIR in the user's shell are not meant for this cluster. */
+    if (setenv("SHERD_IGNORE_ENVIRONMENT", "1", 1) != 0)
+        return cli_fail(cli, CLI_ENVIRONMENT, "no memory left");
+    fd = lock_pid_file(dir, node);
     if (fd == -EBUSY)
         return cli_fail(cli, CLI_ENVIRONMENT, "%s is running already", name_of(node, name));
     if (fd < 0) return cli_fail(cli, CLI_ENVIRONMENT, "cannot write in %s: %s", dir, strerror(-fd));

@@ -1,0 +1,141 @@
+#include "server/options.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "client/access/credential.h"
+#include "client/base/log.h"
+#include "client/daemon/environment.h"
+#include "client/daemon/help.h"
+
+enum { ERROR_SIZE = 2 * SHERD_CONF_PATH_BYTES_MAX };
+
+/* clang-format off */
+static const struct sherd_option table[] = {
+    {"config", "FILE", .letter = 'c',
+     .help = "the configuration (conf/sherd.conf shows every option)"},
+    {"self", "N", .help = "which of its nodes this is, instead of `self` in the file"},
+    {"keeper-dir", "DIR", .help = "this node carries the keeper, instead of `keeper_dir`"},
+    {"credential", "FILE",
+     .help = "this node's keys, instead of `credential`. Without keys a server listens only on "
+             "loopback; `sherd cluster init` makes them"},
+    {"init",
+     .help = "with the keeper in this node and no map yet: make the first one. For one start: "
+             "given always, disks that are not mounted make a new, empty cluster"},
+    {"keeper-lost",
+     .help = "with the keeper in this node, and no map though the cluster exists: take it over "
+             "from the nodes. The old keeper must not run any more"},
+    {"store-lost",
+     .help = "if this node had another store, that is gone for good. Without this the keeper "
+             "waits for it while too few nodes are left for a rebuild, or where the old store "
+             "could answer reads later (m >= k; see docs/operations.md). For one start: given "
+             "always, a disk that is not mounted is lost"},
+    {"accept-old-store",
+     .help = "serve from this node's store without confirmation, and even if it is an old copy. A "
+             "last resort, for one start: older and deleted values may come back, and the newer "
+             "store is refused from then on. A store that an empty one has replaced is rebuilt, "
+             "with or without this: keep another copy"},
+    {"check", .letter = 'n', .help = "only check the configuration", .has_no_variable = true},
+    {0},
+};
+/* clang-format on */
+
+static const char notes[] =
+    "With SHERD_NODES, a list of the endpoints of all nodes, no file is needed.\n"
+    "\n"
+    "A cluster by hand, six nodes of one file:\n"
+    "  sherd-server --config conf/local-6.conf --self 0 --keeper-dir /tmp/keeper --init &\n"
+    "  for i in 1 2 3 4 5; do sherd-server --config conf/local-6.conf --self $i & done\n"
+    "  sherd --conf conf/local-6.conf status\n";
+
+/* An administrator's shell may export SHERD_CREDENTIAL for the command line. A user's credential
+ * cannot be meant for a server, so it is passed over. Returns whether that happened. */
+static bool skip_credential_of_user(const struct sherd_arguments *arguments)
+{
+    struct sherd_argument *given = sherd_arguments_find(arguments, "credential");
+    char path[SHERD_CONF_PATH_BYTES_MAX], error[ERROR_SIZE];
+    struct sherd_credential credential;
+
+    if (!given || !given->is_variable || sherd_expand_home(given->value, path, sizeof(path)) < 0)
+        return false;
+    if (sherd_credential_load(path, &credential, error, sizeof(error)) < 0)
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s: %s", given->origin, error);
+
+    bool is_of_user = !credential.is_node;
+    sherd_credential_fini(&credential);
+    if (is_of_user) sherd_argument_withdraw(given);
+    return is_of_user;
+}
+
+static void apply_flags(struct sherd_server_options *o)
+{
+    const struct sherd_argument *lost = sherd_arguments_find(&o->arguments, "keeper-lost");
+    const struct sherd_argument *init = sherd_arguments_find(&o->arguments, "init");
+
+    o->init = init != NULL;
+    o->is_check_only = sherd_arguments_find(&o->arguments, "check") != NULL;
+    o->conf.is_keeper_lost = lost != NULL;
+    o->conf.is_store_lost = sherd_arguments_find(&o->arguments, "store-lost") != NULL;
+    o->conf.accepts_old_store = sherd_arguments_find(&o->arguments, "accept-old-store") != NULL;
+    if (lost && init)
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s is for a cluster that exists, %s for a new one",
+                          lost->origin, init->origin);
+    if (lost && o->conf.keeper_dir[0] == '\0')
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "%s is for the node that carries the keeper: --keeper-dir DIR",
+                          lost->origin);
+}
+
+static void load(struct sherd_server_options *o, const char *path,
+                 const struct sherd_daemon *daemon)
+{
+    const char *credential = sherd_arguments_value(&o->arguments, "credential");
+    char error[ERROR_SIZE];
+
+    if (credential && *credential == '\0')
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "--credential: the path is empty");
+
+    int rc = sherd_arguments_load(&o->arguments, (struct sherd_conf_source){.path = path}, &o->conf,
+                                  error, sizeof(error));
+    sherd_environment_warn_of_typos(daemon);
+    if (rc < 0)
+        sherd_daemon_fail(rc == -ENOMEM ? SHERD_EXIT_ENVIRONMENT : SHERD_EXIT_USAGE, "%s", error);
+    apply_flags(o);
+    if (o->conf.self == SHERD_CONF_NO_SELF && !o->is_check_only)
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "which node is this? --self N, or %s%s",
+                          path ? "`self` in " : "SHERD_SELF", path ? path : "");
+    if (!path && o->conf.is_store_unchosen)
+        sherd_daemon_fail(SHERD_EXIT_USAGE,
+                          "set SHERD_STATE_DIR to a folder to keep the data on disk, or "
+                          "SHERD_STORE=memory to lose it when the servers stop");
+    if (sherd_conf_prepare_server(&o->conf, error, sizeof(error)) < 0)
+        sherd_daemon_fail(SHERD_EXIT_USAGE, "%s: %s", path ? path : "the environment", error);
+}
+
+void sherd_server_options_parse(struct sherd_server_options *o, const char *version, int argc,
+                                char **argv)
+{
+    const struct sherd_daemon daemon = {
+        .name = "sherd-server",
+        .version = version,
+        .summary = "Runs one node of a sherd cluster.",
+        .usage = "--config FILE [OPTION...]",
+        .notes = notes,
+        .options = table,
+    };
+
+    log_init(daemon.name, SHERD_LOG_INFO);
+
+    bool is_understood = sherd_options_parse(&daemon, argc, argv, &o->arguments);
+    const char *path = sherd_arguments_value(&o->arguments, "config");
+
+    if (!is_understood || (!path && !sherd_arguments_find(&o->arguments, "nodes"))) {
+        sherd_help_print(&daemon, stderr);
+        sherd_environment_warn_of_typos(&daemon);
+        exit(SHERD_EXIT_USAGE);
+    }
+
+    bool is_skipped = skip_credential_of_user(&o->arguments);
+    load(o, path, &daemon);
+    if (is_skipped) log_warn("SHERD_CREDENTIAL is ignored: it belongs to a user, not to a node");
+}
