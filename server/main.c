@@ -17,6 +17,7 @@
 #include "server/accept.h"
 #include "server/access/zap.h"
 #include "server/keeper/keeper.h"
+#include "server/monitor/monitor.h"
 #include "server/node/state_dir.h"
 #include "server/options.h"
 #include "server/recovery/background.h"
@@ -29,6 +30,8 @@
 enum { SOCKETS_MAX = 8 * SHERD_NODES_MAX };
 
 static atomic_bool stop; /* lock-free: a signal handler may set it */
+
+static struct sherd_monitor *monitor; /* NULL without metrics_port */
 
 static void on_signal(int signal_number)
 {
@@ -94,9 +97,11 @@ static int run_threads(const struct sherd_conf *conf, struct sherd_access *acces
         if (rc < 0) log_error("background: %s", zmq_strerror(-rc));
     }
     if (rc == 0) {
+        sherd_monitor_attach(monitor, &progress, &signals, sherd_keeper_bulletin(keeper));
         announce(conf);
         rc = sherd_service_run(service, &stop);
         if (rc != -EREMCHG) sherd_notify_stopping();
+        sherd_monitor_detach(monitor);
     }
     sherd_background_stop(background);
     sherd_keeper_stop(keeper);
@@ -139,10 +144,12 @@ static int serve(const struct sherd_conf *conf, const struct sherd_credential *c
     if (rc == 0) rc = sherd_users_open(conf, credential, &access.users);
     if (rc < 0) return SHERD_EXIT_ENVIRONMENT;
     if (credential) sherd_notify_starting("waiting for the keeper or a node to send the users");
-    rc = sherd_user_exchange_catch_up(conf, &access, &stop);
+    rc = sherd_monitor_open(conf, SHERD_VERSION, &monitor);
+    if (rc == 0) rc = sherd_user_exchange_catch_up(conf, &access, &stop);
     if (rc == 0 && !stop) rc = run(conf, &access, init, false);
     while (rc == -EREMCHG)
         rc = run(conf, &access, init, true);
+    sherd_monitor_close(monitor);
     sherd_users_close(access.users);
     if (rc == 0) log_info("stopped"); /* a failure has been logged, and is to stay in sight */
     return rc < 0 ? SHERD_EXIT_ENVIRONMENT : 0;

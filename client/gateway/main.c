@@ -9,6 +9,7 @@
 #include "client/base/heap.h"
 #include "client/base/log.h"
 #include "client/daemon/notify.h"
+#include "client/gateway/monitor.h"
 #include "client/gateway/options.h"
 #include "client/gateway/security.h"
 #include "client/gateway/worker.h"
@@ -38,7 +39,7 @@ static void fit_descriptors(struct gateway *gateway)
 
 /* Returns whether all threads started, and finished their requests. */
 static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, size_t count,
-                  const sigset_t *signals)
+                  struct gateway_monitor *monitor, const sigset_t *signals)
 {
     struct gateway_worker *workers[GATEWAY_THREADS_MAX];
     unsigned started = 0;
@@ -50,12 +51,14 @@ static bool serve(struct gateway *gateway, struct gateway_endpoint *endpoints, s
 
     bool is_clean = started == gateway->threads;
     if (is_clean) {
+        gateway_monitor_set_phase(monitor, GATEWAY_SERVING);
         for (size_t i = 0; i < count; i++)
             printf("%s %s\n", endpoints[i].protocol->name, endpoints[i].listener.address);
         (void)fflush(stdout);
         sherd_notify_ready("serving clients");
         while (sigwait(signals, &signal_number) == 0 && signal_number == SIGHUP)
             gateway_security_reload(gateway);
+        gateway_monitor_set_phase(monitor, GATEWAY_DRAINING);
         log_info("stopping");
         sherd_notify_stopping();
     }
@@ -73,6 +76,7 @@ int main(int argc, char **argv)
 {
     static struct gateway_options options;
     struct gateway_endpoint endpoints[GATEWAY_ADDRESSES_MAX];
+    struct gateway_monitor *monitor = NULL;
     size_t count = 0;
     sigset_t signals;
 
@@ -86,7 +90,9 @@ int main(int argc, char **argv)
     sherd_heap_keep_freed_memory();
     fit_descriptors(&options.gateway);
     options.gateway.started_ms = gateway_now_ms();
-    if (!gateway_security_start(&options)) _exit(SHERD_EXIT_ENVIRONMENT);
+    if (!gateway_security_start(&options) ||
+        gateway_monitor_open(&options.gateway, &options.metrics, &monitor) < 0)
+        _exit(SHERD_EXIT_ENVIRONMENT);
     for (; count < options.address_count; count++) {
         endpoints[count].protocol = options.addresses[count].protocol;
         if (gateway_listener_open(&endpoints[count].listener, options.addresses[count].text,
@@ -94,11 +100,12 @@ int main(int argc, char **argv)
             break;
     }
 
-    bool is_clean =
-        count == options.address_count && serve(&options.gateway, endpoints, count, &signals);
+    bool is_clean = count == options.address_count &&
+                    serve(&options.gateway, endpoints, count, monitor, &signals);
     while (count > 0)
         gateway_listener_close(&endpoints[--count].listener);
     if (!is_clean) _exit(SHERD_EXIT_ENVIRONMENT); /* unfinished requests still hold their memory */
+    gateway_monitor_close(monitor);
     gateway_security_stop(&options.gateway);
     return EXIT_SUCCESS;
 }

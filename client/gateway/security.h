@@ -5,7 +5,7 @@
 
 #include "client/gateway/options.h"
 
-/* Fills in `settings`, `users`, `tokens`, `tls` and `is_exposed` of the gateway. Returns false
+/* Fills in `users`, `tokens`, `tls` and `is_exposed` of the gateway. Returns false
  * after it has logged the reason. */
 bool gateway_security_start(struct gateway_options *options);
 

@@ -191,7 +191,7 @@ static int wait_ready(struct cli *cli, const struct cli_place *place, unsigned f
 #define SHAPE                                                                                      \
     (CLI_TAKES(NODES) | CLI_TAKES(CODE) | CLI_TAKES(BASE_PORT) | CLI_TAKES(ZONES) |                \
      CLI_TAKES(MAX_MEMORY) | CLI_TAKES(RECOVERY_RATE) | CLI_TAKES(SCRUB_RATE) | CLI_TAKES(STORE) | \
-     CLI_TAKES(SYNC) | CLI_TAKES(SECURE))
+     CLI_TAKES(SYNC) | CLI_TAKES(SECURE) | CLI_TAKES(METRICS))
 
 /* Whether there is anything on disk of nodes 0..count-1, whatever the configuration says now. */
 static bool is_kept(const struct cli_place *place, unsigned count)
@@ -293,18 +293,57 @@ static int start_all(struct cli *cli, const struct cli_place *place, unsigned co
     return code;
 }
 
+/* Returns NULL if the node or the gateway serves no metrics. */
+static json_t *metrics_address(const struct cli_place *place, unsigned node)
+{
+    unsigned port = cli_layout_metrics_port(place, node);
+
+    return port != 0 ? json_sprintf("127.0.0.1:%u", port) : NULL;
+}
+
+/* Returns the addresses of the metrics as a new object, or NULL if node 0 serves none. */
+static json_t *describe_metrics(const struct cli *cli, const struct cli_place *place)
+{
+    json_t *nodes = json_array(), *address;
+
+    for (unsigned i = 0; i < SHERD_NODES_MAX && (address = metrics_address(place, i)); i++)
+        json_array_append_new(nodes, address);
+    if (json_array_size(nodes) > 0)
+        return json_pack("{s:o, s:o*}", "nodes", nodes, "gateway",
+                         cli->options.gateway ? metrics_address(place, CLI_GATEWAY_PROCESS) : NULL);
+    json_decref(nodes);
+    return NULL;
+}
+
+static void print_metrics(const struct cli *cli, const struct cli_place *place)
+{
+    json_t *metrics = describe_metrics(cli, place);
+    const json_t *nodes = json_object_get(metrics, "nodes");
+    const char *gateway = json_string_value(json_object_get(metrics, "gateway"));
+
+    if (metrics != NULL) puts("metrics:");
+    for (size_t i = 0; i < json_array_size(nodes); i++)
+        printf("  node %-5zu http://%s/metrics\n", i, json_string_value(json_array_get(nodes, i)));
+    if (gateway != NULL) printf("  gateway    http://%s/metrics\n", gateway);
+    json_decref(metrics);
+}
+
 /* Prints the result of a start as JSON, with the gateway if one was asked for. */
 static int print_json(const struct cli *cli, const struct cli_place *place, json_t *result)
 {
+    json_t *metrics = describe_metrics(cli, place);
+
+    if (metrics != NULL) json_object_set_new(result, "metrics", metrics);
     if (cli->options.gateway)
         json_object_set_new(result, "gateway", cli_gateway_describe(cli, place));
     return cli_print_json(result);
 }
 
-static int print_gateway(const struct cli *cli, const struct cli_place *place)
+static int print_addresses(const struct cli *cli, const struct cli_place *place)
 {
     json_t *gateway = cli->options.gateway ? cli_gateway_describe(cli, place) : NULL;
 
+    print_metrics(cli, place);
     cli_gateway_print_usage(gateway);
     if (gateway != NULL && cli_keys_exist(place->dir))
         puts("sign in as admin with the password in admin.key; for HTTP, 'sherd user token admin' "
@@ -325,7 +364,7 @@ static int print_again(const struct cli *cli, const struct cli_place *place, uns
     printf("%s started again, with what they had%s; files and logs in %s\n",
            cli_show_count(nodes, count, "node"),
            would_lose(cli, place, count) ? ", unless they were killed (--sync)" : "", place->dir);
-    return print_gateway(cli, place);
+    return print_addresses(cli, place);
 }
 
 static int print_up(const struct cli *cli, const struct cli_place *place)
@@ -347,7 +386,7 @@ static int print_up(const struct cli *cli, const struct cli_place *place)
            cli_layout_is_on_disk(cli) ? "data on disk" : "data in memory only", place->dir);
     if (o->secure)
         printf("only users get in; 'sherd user add' makes one, and admin.key there is yours\n");
-    return print_gateway(cli, place);
+    return print_addresses(cli, place);
 }
 
 static int bring_up(struct cli *cli, const struct cli_place *place)
@@ -515,7 +554,7 @@ static int start_stopped(struct cli *cli)
         return print_json(cli, &local.place,
                           json_pack("{s:s, s:i}", "outcome", "OK", "started", (int)started));
     printf("%s started\n", cli_show_count(nodes, started, "node"));
-    return print_gateway(cli, &local.place);
+    return print_addresses(cli, &local.place);
 }
 
 static int run_start(struct cli *cli)
@@ -576,9 +615,11 @@ const struct cli_command cli_cluster_up = {
         "epochs do not move until it is back. --gateway serves Redis, memcached and HTTP\n"
         "clients on the three ports after the keeper's. With --secure, connections are encrypted,\n"
         "and commands that name the cluster act as its administrator, unless they have a\n"
-        "--credential.\n\n"
+        "--credential. --metrics gives each server, and then the gateway, a port for Prometheus,\n"
+        "after the gateway's three.\n\n"
         "  sherd cluster up\n"
         "  sherd cluster up --gateway\n"
+        "  sherd cluster up --gateway --metrics\n"
         "  sherd cluster up --secure\n"
         "  sherd cluster up --store memory\n"
         "  sherd cluster up --nodes 11 --code 8+3 --dir /tmp/eleven --base-port 7600\n",

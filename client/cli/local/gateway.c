@@ -36,10 +36,22 @@ static int spawn(const struct cli *cli, const struct cli_place *place, struct ad
     struct cli_place copy = *place; /* the words of a command line are not const */
     char name[] = "sherd-gateway", dir[] = "--dir", conf[] = "--conf";
     char redis[] = "--redis", memcached[] = "--memcached", http[] = "--http";
-    char *argv[] = {name,          dir,       copy.dir,          redis,
-                    at->of[REDIS], memcached, at->of[MEMCACHED], http,
-                    at->of[HTTP],  NULL};
+    char metrics[] = "--metrics-port", port[ADDRESS_SIZE];
+    unsigned metrics_port = cli_layout_metrics_port(place, CLI_GATEWAY_PROCESS);
+    char *argv[] = {name,
+                    dir,
+                    copy.dir,
+                    redis,
+                    at->of[REDIS],
+                    memcached,
+                    at->of[MEMCACHED],
+                    http,
+                    at->of[HTTP],
+                    metrics_port != 0 ? metrics : NULL,
+                    port,
+                    NULL};
 
+    snprintf(port, sizeof(port), "%u", metrics_port);
     if (cli_keys_exist(place->dir)) { /* with its own credential, and not the administrator's */
         cli_place_file(place->dir, CLI_GATEWAY_PROCESS, "conf", copy.conf);
         argv[1] = conf;

@@ -28,6 +28,12 @@ static unsigned last_port(const struct cli_options *o)
     return (unsigned)(o->base_port + o->nodes) + (o->gateway ? CLI_GATEWAY_PORTS : 0);
 }
 
+/* The gateway's ports are left free. Its metrics port follows those of the nodes. */
+static unsigned metrics_port(const struct cli_options *o, unsigned node)
+{
+    return (unsigned)(o->base_port + o->nodes) + CLI_GATEWAY_PORTS + 1 + node;
+}
+
 int cli_layout_check_storage(const struct cli *cli, unsigned *k, unsigned *m)
 {
     const struct cli_options *o = &cli->options;
@@ -50,6 +56,7 @@ int cli_layout_check(const struct cli *cli)
     int code = cli_layout_check_storage(cli, &k, &m);
 
     if (code != 0) return code;
+    if (o->metrics) last = metrics_port(o, (unsigned)o->nodes);
     if (o->nodes < k + m)
         return cli_fail(cli, CLI_USAGE,
                         "code %u+%u needs at least %u nodes, not %llu: use --nodes %u or a smaller "
@@ -105,6 +112,9 @@ int cli_layout_check_ports(const struct cli *cli)
 
     for (unsigned port = first; port <= last && code == 0; port++)
         code = cli_layout_check_port(cli, port, "choose others with --base-port");
+    for (unsigned i = 0; cli->options.metrics && i < cli->options.nodes && code == 0; i++)
+        code = cli_layout_check_port(cli, metrics_port(&cli->options, i),
+                                     "choose others with --base-port");
     return code;
 }
 
@@ -155,6 +165,7 @@ static void print_node(FILE *file, const struct cli_options *o, const char *dir,
     if (o->secure) fprintf(file, "credential = \"node-%u.key\"\n", node);
     fprintf(file, "state_dir = \"%s/node-%u.state\"\n", dir, node);
     if (node == 0) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
+    if (o->metrics) fprintf(file, "metrics_port = %u\n", metrics_port(o, node));
     fprintf(file, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
     fprintf(file, "recovery_rate = \"%llu\"\n", (unsigned long long)o->recovery_rate_bytes);
     fprintf(file, "scrub_rate = \"%llu\"\n", (unsigned long long)o->scrub_rate_bytes);
@@ -325,6 +336,19 @@ static bool load_node(const struct cli_place *place, unsigned node, struct sherd
     if (sherd_conf_prepare_server(out, error, sizeof(error)) == 0) return true;
     sherd_conf_fini(out);
     return false;
+}
+
+unsigned cli_layout_metrics_port(const struct cli_place *place, unsigned node)
+{
+    struct sherd_conf conf;
+    bool is_gateway = node == CLI_GATEWAY_PROCESS;
+
+    if (!load_node(place, is_gateway ? 0 : node, &conf)) return 0;
+
+    unsigned port = conf.metrics.port;
+    if (port != 0 && is_gateway) port += (unsigned)conf.node_count;
+    sherd_conf_fini(&conf);
+    return port;
 }
 
 /* The parent is synced, or a power failure could take the folder away with the store in it. 0 or

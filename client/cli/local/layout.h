@@ -30,6 +30,9 @@ int cli_layout_write(const struct cli *cli, const struct cli_place *place);
  * start without it. 0, or an exit code. */
 int cli_layout_make_state(const struct cli *cli, const struct cli_place *place, unsigned node);
 
+/* The port on which a node or CLI_GATEWAY_PROCESS serves metrics, or 0 if it serves none. */
+unsigned cli_layout_metrics_port(const struct cli_place *place, unsigned node);
+
 /* Whether those files are there, as it would write them for these options. */
 bool cli_layout_is_written(const struct cli *cli, const struct cli_place *place);
 
