@@ -44,8 +44,8 @@ if readelf -d /usr/bin/sherd* | grep -E 'RPATH|RUNPATH'; then fail "a program ha
 echo "== units without a configuration, and with a wrong one"
 for unit in sherd-server sherd-gateway; do
     systemd-analyze verify --man=no $unit.service
-    systemd-analyze security --offline=yes --threshold=20 $unit.service >security
-    tail -n 1 security
+    systemd-analyze security --offline=yes --threshold=20 $unit.service >exposure
+    tail -n 1 exposure
     systemctl start $unit
     has $unit ActiveState inactive || fail "$unit starts without a configuration"
 done
@@ -126,7 +126,8 @@ echo "== removal and purge keep the data and the keys"
 {
     systemctl stop $others
     dpkg --remove $packages >/dev/null
-    [ ! -e "/proc/$pid" ] && [ ! -e "/proc/$gateway_pid" ] || fail "a service still runs"
+    [ ! -e "/proc/$pid" ] || fail "the server still runs"
+    [ ! -e "/proc/$gateway_pid" ] || fail "the gateway still runs"
     kept_files >before
     dpkg --purge $packages >/dev/null 2>&1
     kept_files | cmp - before
