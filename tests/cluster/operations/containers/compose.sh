@@ -1,9 +1,9 @@
 #!/bin/sh
 # compose.sh - docker/Dockerfile and docker/compose.yaml under podman, used as docs/containers.md says.
 #
-# It needs root, and Debian's archive to build the image. The containers run in a network namespace
-# of the test's own. If SHERD_TEST_STORE names a folder, the images stay there for the next run, and
-# SHERD_IMAGE may name one of them to be tested instead of a new build.
+# It needs root, and Debian's archive to build the image. The containers run in network and
+# process namespaces of the test's own. If SHERD_TEST_STORE names a folder, the images stay there for
+# the next run, and SHERD_IMAGE may name one of them to be tested instead of a new build.
 set -u
 # shellcheck source=tests/cluster/operations/containers/engine.sh
 . "$(dirname "$0")/engine.sh"
@@ -12,6 +12,7 @@ nodes="node-0 node-1 node-2 node-3 node-4 node-5"
 keys=http://127.0.0.1:8080/v1/namespaces/default/keys
 
 compose() { timeout 120 docker-compose --file docker/compose.yaml "$@" </dev/null; }
+isolated() { unshare --net --mount --pid --mount-proc --kill-child "$@"; }
 sherd() { compose run --rm sherd "$@"; }
 inspect() { podman inspect --format "$2" "sherd-$1-1"; }
 logs_have() { podman logs "sherd-$1-1" 2>&1 | grep -F "$2"; }
@@ -110,7 +111,7 @@ test_killed_server() {
     must podman kill sherd-node-3-1
     read_values
     write_values 41 50
-    must compose up -d
+    must compose start node-3
     wait_until_healthy
 }
 
@@ -173,6 +174,10 @@ if [ "${1-}" = --inside ]; then
     engine_configure "$3"
     mkdir "$work/values"
     must ip link set lo up
+    must mount -t tmpfs tmpfs /run # podman's name server keeps its files there.
+    # netavark 1.4 lets the bridge change its MAC address whenever a container comes or goes. Unless
+    # that is announced, containers lose their name server for a minute.
+    echo 1 >/proc/sys/net/ipv4/conf/all/arp_notify
     trap engine_stop EXIT
     trap 'exit 1' INT TERM
     engine_start "$work/podman.sock"
@@ -190,7 +195,7 @@ done
 case $(docker-compose version --short) in
 1.*) echo "docker-compose is older than version 2" && exit 77 ;;
 esac
-unshare --net --mount true || { echo "cannot make a network namespace" && exit 77; }
+isolated true || { echo "cannot make namespaces" && exit 77; }
 
 work=$(mktemp -d) || exit 2
 trap 'umount "$work/store/images/overlay" 2>/dev/null; rm -rf "$work"' EXIT
@@ -200,4 +205,4 @@ if [ -z "${SHERD_IMAGE-}" ]; then
     export SHERD_IMAGE=localhost/sherd
     must engine_build $SHERD_IMAGE
 fi
-unshare --net --mount "$0" --inside "$work" "$store"
+isolated "$0" --inside "$work" "$store"
