@@ -95,13 +95,10 @@ services:
     <<: *node
     volumes: ["node-5-key:/etc/sherd:ro", "node-5-data:/var/lib/sherd"]
 
-  # Clients must sign in. `--security none` only lets the gateway listen without TLS, which is why
-  # its ports are published on loopback.
+  # Clients must sign in, but there is no TLS, which is why the ports are published on loopback.
   gateway:
     <<: *daemon
-    command: >-
-      sherd-gateway --conf /etc/sherd/sherd.conf --security none
-      --redis 0.0.0.0:6379 --memcached 0.0.0.0:11211 --http 0.0.0.0:8080
+    command: [sherd-gateway]
     env_file: [gateway.env]
     mem_limit: ${GATEWAY_MEMORY_MIB:-2048}m # Its clients' buffers alone may take 1 GiB.
     volumes: ["gateway-key:/etc/sherd:ro"]

@@ -55,7 +55,9 @@ engine_start() {
 }
 
 engine_stop() {
-    podman --log-level fatal rm --all --force --time 0 >/dev/null
+    for _ in 1 2 3; do # It fails on a container that is just being restarted.
+        podman rm --all --force --time 0 >/dev/null 2>&1 && break
+    done
     podman volume rm --all >/dev/null
     podman network prune --force >/dev/null
     kill "$service"
