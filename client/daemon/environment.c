@@ -15,7 +15,7 @@ const char *sherd_environment_variable_of(const char *name, char out[SHERD_OPTIO
 {
     (void)snprintf(out, SHERD_OPTION_NAME_SIZE, PREFIX "%s", name);
     for (char *c = out; *c != '\0'; c++)
-        *c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
+        *c = (char)(*c == '-' ? '_' : (toupper)((unsigned char)*c));
     return out;
 }
 
@@ -133,7 +133,7 @@ void sherd_environment_read(const struct sherd_daemon *daemon, struct sherd_argu
  * out, replaced or swapped with the next. */
 static bool is_similar(const char *a, const char *b)
 {
-    while (*a != '\0' && toupper((unsigned char)*a) == *b) {
+    while (*a != '\0' && (toupper)((unsigned char)*a) == *b) {
         a++;
         b++;
     }

@@ -9,7 +9,7 @@
 cluster_up
 
 echo '== mistakes in the options'
-expect 2 "$gateway" --redis 127.0.0.1:0
+expect 2 env -u SHERD_CONF "$gateway" --redis 127.0.0.1:0
 says '--dir, --conf, --seeds or --credential'
 expect 2 "$gateway" --dir "$cluster"
 says '--redis, --memcached or --http'
