@@ -20,7 +20,8 @@ COPY docs docs
 COPY ecc ecc
 COPY server server
 ARG CMAKE_OPTIONS=
-RUN cmake -S . -B /build -G Ninja -DBUILD_TESTING=OFF -DCMAKE_INSTALL_LIBDIR=lib ${CMAKE_OPTIONS} \
+RUN cmake -S . -B /build -G Ninja -DBUILD_TESTING=OFF -DSHERD_WERROR=OFF \
+        -DCMAKE_INSTALL_LIBDIR=lib ${CMAKE_OPTIONS} \
     && cmake --build /build \
     && for component in library server gateway cli; do \
         cmake --install /build --strip --component $component --prefix /out || exit; \

@@ -37,9 +37,15 @@ eventually() {
     done
 }
 
+# podman 4.3 does not always pass on the exit code of `compose run`, so the output decides.
+is_healthy_soon() {
+    sherd status --wait 90s | tee "$work/status"
+    grep -q '^healthy' "$work/status"
+}
+
 # Without systemd, podman runs a health check only when it is asked to.
 wait_until_healthy() {
-    must sherd status --wait 90s
+    must is_healthy_soon
     for name in $nodes gateway; do
         eventually podman healthcheck run "sherd-$name-1"
     done
@@ -49,7 +55,8 @@ http() { curl --silent --show-error --fail --max-time 20 --noproxy '*' "$@"; }
 
 sign_up() {
     must sherd user add shop --role writer
-    password=$(compose run --rm password shop 2>"$work/out") || fail "no password"
+    password=$(compose run --rm password shop 2>"$work/out")
+    [ -n "$password" ] || fail "no password"
     eventually http --user "shop:$password" --upload-file LICENSE "$keys/licence"
 }
 
@@ -147,7 +154,7 @@ test_lost_volumes() {
     done
     must compose start node-3
     must compose run --detach --name once --use-aliases node-0 --keeper-lost
-    must sherd status --wait 90s
+    must is_healthy_soon
     must podman rm --force once
     must compose up -d
     wait_until_healthy
