@@ -13,7 +13,8 @@
 
 const char *sherd_environment_variable_of(const char *name, char out[SHERD_OPTION_NAME_SIZE])
 {
-    (void)snprintf(out, SHERD_OPTION_NAME_SIZE, PREFIX "%s", name);
+    (void)snprintf(out, SHERD_OPTION_NAME_SIZE, PREFIX "%.*s",
+                   (int)(SHERD_OPTION_NAME_SIZE - sizeof(PREFIX)), name);
     for (char *c = out; *c != '\0'; c++)
         *c = (char)(*c == '-' ? '_' : (toupper)((unsigned char)*c));
     return out;
