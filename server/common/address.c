@@ -71,7 +71,11 @@ static int parse_numeric(const char *endpoint, struct addrinfo **out)
         end--;
     }
     snprintf(host, sizeof(host), "%.*s", (int)(end - begin), begin);
-    return getaddrinfo(host, NULL, &wanted, out) == 0 ? 0 : -EINVAL;
+
+    int rc = getaddrinfo(host, NULL, &wanted, out);
+
+    if (rc == EAI_MEMORY) return -ENOMEM;
+    return rc == 0 ? 0 : -EINVAL;
 }
 
 int sherd_address_check_loopback(const char *endpoint)

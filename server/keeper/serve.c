@@ -308,9 +308,10 @@ static void on_set_user(struct sherd_keeper_server *s, const struct sherd_reques
     enum sherd_reason reason = SHERD_REASON_MISSING;
     void *body = NULL;
     size_t size = 0;
+    int rc = sherd_roster_merge(&change, r->body);
 
-    if (sherd_roster_merge(&change, r->body) >= 0 && change.count == 1)
-        reason = store_user(s, rights, change.users);
+    if (rc == -ENOMEM) return; /* The request is not at fault, so it counts as lost. */
+    if (rc >= 0 && change.count == 1) reason = store_user(s, rights, change.users);
     if (reason == SHERD_REASON_DENIED)
         deny(s, r, rights);
     else if (reason != SHERD_REASON_NONE)
