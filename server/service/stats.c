@@ -195,14 +195,13 @@ static uint64_t rescans(const struct sherd_node_stats *s)
 /* The other nodes that the background has not reached for some seconds. */
 static json_t *unreached_json(const struct sherd_node_stats *s)
 {
-    enum { UNREACHED_MS = 3000 };
     json_t *nodes = json_array();
 
     for (size_t i = 0; i < s->conf->node_count; i++) {
         uint64_t reached_ms = atomic_load(&s->progress->reached_ms[i]);
 
         if (i != s->partitions->node &&
-            s->clock->now_ms > MAX(reached_ms, s->clock->started_ms) + UNREACHED_MS)
+            s->clock->now_ms > MAX(reached_ms, s->clock->started_ms) + SHERD_UNREACHED_MS)
             json_array_append_new(nodes, number(i));
     }
     return nodes;
