@@ -342,6 +342,7 @@ void life_act(struct life *l)
     case LIFE_cache: life_cache(l); break;
     case LIFE_transaction: life_transaction(l); break;
     case LIFE_watch: life_watch(l); break;
+    case LIFE_users: life_users(l); break;
     case LIFE_delete: act_delete(l); break;
     case LIFE_scan: act_scan(l); break;
     case LIFE_recover: act_come_back(l, 2); break;

@@ -25,6 +25,7 @@
     X(cache, 2, 1, "a cache is made, a value kept smaller in it, and dropped")              \
     X(transaction, 2, 1, "two keys at once; a third one that a dead client has locked")     \
     X(watch, 2, 1, "changes, as they happen")                                               \
+    X(users, 2, 1, "a user is added and listed; a credential is read")                      \
     X(delete, 2, 1, "deletes and removes")                                                  \
     X(scan, 2, 1, "all keys; STATS of all nodes, who holds what")                           \
     X(recover, 2, 1, "node 2 comes back empty, until it is whole")                          \
@@ -41,7 +42,8 @@ enum life_phase {
         LIFE_PHASES
 };
 
-enum { LIFE_KEYS = 31, LIFE_POSSIBLE_MAX = 16, LIFE_STORY_SIZE = 400, LIFE_OUTCOMES = 17 };
+enum { LIFE_KEYS = 31, LIFE_POSSIBLE_MAX = 16, LIFE_STORY_SIZE = 400 };
+enum { LIFE_OUTCOMES = SHERD_OUTCOME_COUNT + 1 };
 
 enum life_kind { LIFE_VALUE, LIFE_NUMBER, LIFE_TEXT };
 
@@ -103,6 +105,8 @@ void life_until_done(struct life *l, const char *what,
 
 /* life_cache.c */
 void life_cache(struct life *l);
+/* A client that knows the keeper: no configuration names its socket. */
+int life_open_admin(const struct life *l, struct sherd_client **out);
 
 /* life_store.c */
 void life_store(struct life *l);
@@ -110,6 +114,9 @@ void life_store(struct life *l);
 /* life_transaction.c */
 void life_transaction(struct life *l);
 void life_finish(struct life *l); /* one that always needs its PROMISE */
+
+/* life_users.c */
+void life_users(struct life *l);
 
 /* life_watch.c */
 void life_watch(struct life *l);

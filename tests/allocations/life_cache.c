@@ -29,8 +29,7 @@ static void queue(struct life *l)
     sherd_evict_fini(&e);
 }
 
-/* A client that knows the keeper: no configuration names its socket. */
-static int open_admin(const struct life *l, struct sherd_client **out)
+int life_open_admin(const struct life *l, struct sherd_client **out)
 {
     char seed[256];
     const char *seeds[] = {seed};
@@ -49,7 +48,7 @@ static int create(struct life *l, enum sherd_outcome *outcome)
     struct sherd_ns ns = {
         .name = "pages", .k = 2, .m = 1, .kind = SHERD_NS_CACHE, .compress = true};
     struct sherd_client *admin = NULL;
-    int rc = open_admin(l, &admin);
+    int rc = life_open_admin(l, &admin);
 
     if (rc < 0) return rc;
     rc = sherd_ns_create(admin, &ns, outcome);
@@ -61,7 +60,7 @@ static int create(struct life *l, enum sherd_outcome *outcome)
 static int drop(struct life *l, enum sherd_outcome *outcome)
 {
     struct sherd_client *admin = NULL;
-    int rc = open_admin(l, &admin);
+    int rc = life_open_admin(l, &admin);
 
     if (rc < 0) return rc;
     rc = sherd_ns_drop(admin, "pages", outcome);

@@ -76,7 +76,7 @@ size_t sites_list(uintptr_t *out, size_t max)
             if (count < max && !is_of_others(at)) out[count++] = at;
         }
         follows_call = (strstr(line, "call") || strstr(line, "\tbl\t")) && /* x86-64, arm64 */
-                       strstr(line, "<__wrap_") && !strstr(line, "<__wrap_free>");
+                       strstr(line, "<__wrap_") && !strstr(line, "<__wrap_free");
     }
     if (pipe) pclose(pipe);
     return count;

@@ -46,6 +46,7 @@ void *__wrap_reallocarray(void *block, size_t count, size_t size);
 void *__wrap_aligned_alloc(size_t alignment, size_t size);
 char *__wrap_strdup(const char *text);
 void __wrap_free(void *block);
+void __wrap_freezero(void *block, size_t size);
 int __real_getaddrinfo(const char *host, const char *port, const struct addrinfo *wanted,
                        struct addrinfo **out);
 int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo *wanted,
@@ -299,6 +300,13 @@ void __wrap_free(void *block)
 {
     forget(block);
     __real_free(block);
+}
+
+/* libbsd's own call of free() is not wrapped, so the block would count as leaked. */
+void __wrap_freezero(void *block, size_t size)
+{
+    if (block) explicit_bzero(block, size);
+    __wrap_free(block);
 }
 
 int __wrap_zmq_msg_init_size(zmq_msg_t *m, size_t size)

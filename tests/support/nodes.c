@@ -131,6 +131,7 @@ int nodes_start(struct nodes *n, unsigned node)
     memset(one, 0, sizeof(*one));
     one->conf = n->conf;
     one->conf.self = (int)node;
+    if (node != 0) one->conf.keeper_dir[0] = '\0';
     rc = open_all(n, node);
     if (rc == 0) rc = -pthread_create(&one->thread, NULL, serve, one);
     if (rc < 0)

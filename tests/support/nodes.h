@@ -16,7 +16,7 @@
 enum { NODES = 3, NODES_PARTITIONS = 4, NODES_PATH_SIZE = 64 };
 
 struct nodes_one {
-    struct sherd_conf conf; /* as node 0's, but `self`; `nodes` is shared */
+    struct sherd_conf conf; /* as node 0's, but `self` and `keeper_dir`; `nodes` is shared */
     struct sherd_progress progress;
     struct sherd_signals signals;
     struct sherd_access access;
