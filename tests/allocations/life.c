@@ -209,6 +209,20 @@ static void look_without_memory(struct life *l)
                   sherd_outcome_name(op.outcome));
 }
 
+/* As a daemon does it for SHERD_NODES. */
+static void override_nodes(struct life *l, const char *path)
+{
+    const struct sherd_conf_override nodes = {"nodes", "a:1,b:2,c:3,d:4", "SHERD_NODES"};
+    const struct sherd_conf_source source = {path, &nodes, 1, false};
+    struct sherd_conf conf;
+    char error[512] = "";
+    int rc = sherd_conf_load_from(&source, &conf, error, sizeof(error));
+
+    if (!must_start(l, rc, "a configuration with other nodes")) return;
+    if (conf.node_count != 4) life_fail(l, "the list of nodes has not replaced those of the file");
+    sherd_conf_fini(&conf);
+}
+
 static void act_open(struct life *l)
 {
     char path[NODES_PATH_SIZE + 16], error[512] = "";
@@ -216,6 +230,7 @@ static void act_open(struct life *l)
     struct sherd_client *other = NULL;
 
     snprintf(path, sizeof(path), "%s/main.conf", l->dir);
+    override_nodes(l, path);
     must_start(l, sherd_open(&options, &other, error, sizeof(error)), "a client by file");
     sherd_close(other);
     sherd_close(l->client);
