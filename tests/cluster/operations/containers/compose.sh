@@ -142,17 +142,20 @@ test_down_and_up() {
     must_not podman exec sherd-node-0-1 grep -z -e --init /proc/1/cmdline
 }
 
+# podman may miss a container that is being restarted just then.
+remove() { compose rm --stop --force "$1" && ! podman container exists "sherd-$1-1"; }
+
 test_lost_volumes() {
     must compose down
     must podman volume rm sherd_node-0-data sherd_node-3-data
     must compose up -d
     eventually logs_have node-0 "state_dir /var/lib/sherd/node-0 does not exist"
     eventually logs_have node-3 "state_dir /var/lib/sherd/node-3 does not exist"
-    must compose stop node-0 node-3
     for name in node-0 node-3; do
+        eventually remove $name
         must compose run --rm --no-deps --entrypoint mkdir $name /var/lib/sherd/$name
     done
-    must compose start node-3
+    must compose up -d --no-deps node-3
     must compose run --detach --name once --use-aliases node-0 --keeper-lost
     must is_healthy_soon
     must podman rm --force once
