@@ -6,7 +6,7 @@ add_executable(test_allocations
   allocations/test_allocations.c allocations/life.c allocations/life_cache.c
   allocations/life_large.c allocations/life_users.c
   allocations/life_model.c allocations/life_store.c allocations/life_transaction.c allocations/life_watch.c
-  allocations/sites.c support/alloc_fault.c support/nodes.c)
+  allocations/sites.c allocations/text_fault.c support/alloc_fault.c support/nodes.c)
 target_include_directories(test_allocations PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_allocations PRIVATE
   sherd_flags sherd_server_core PkgConfig::JANSSON PkgConfig::BSD ${wrap_options})
@@ -16,9 +16,8 @@ sherd_add_script(lint wrapped ARGS tests/allocations/wrapped.txt
   $<TARGET_OBJECTS:sherd_ecc> $<TARGET_OBJECTS:sherd_coord> $<TARGET_OBJECTS:sherd_client_objects>
   $<TARGET_FILE:sherd_server_core>)
 # ... and those of the command line, which says so and ends with 6.
-list(APPEND wrap_options -Wl,--wrap=asprintf,--wrap=getline,--wrap=open_memstream)
 add_executable(test_cli_memory
-  $<TARGET_OBJECTS:sherd_cli> allocations/cli_fault.c support/alloc_fault.c)
+  $<TARGET_OBJECTS:sherd_cli> allocations/cli_fault.c allocations/text_fault.c support/alloc_fault.c)
 target_include_directories(test_cli_memory PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(test_cli_memory PRIVATE
   sherd_flags sherd sherd_ecc PkgConfig::ZMQ PkgConfig::BSD PkgConfig::CZMQ PkgConfig::SODIUM

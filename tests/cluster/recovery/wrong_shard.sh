@@ -46,7 +46,7 @@ for compress in none lz4; do
     restart_spoiled
     is_read
     until_it_prints "node $spoiled_node had a wrong shard left out" status_after_a_read
-    prints "last of: key"
+    prints "the latest keys: key"
     [ "$(grep -c 'wrong shard' "$out")" -eq 1 ] || fail "others are blamed, too: $(cat "$out")"
     file_says "$cluster/node-$spoiled_node.log" "$left_out"
 

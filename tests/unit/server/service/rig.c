@@ -26,6 +26,7 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
         .changes = &s->changes,
         .counters = &s->node.counters,
     };
+    s->activity.namespaces = &s->node.partitions.namespaces;
     s->stats = (struct sherd_node_stats){
         .conf = conf,
         .access = &no_keys,
@@ -37,7 +38,9 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
         .metadata = &s->node.metadata,
         .records = &s->node.records,
         .queues = &s->node.queues,
+        .budget = &s->budget,
         .scrub = &s->scrub,
+        .activity = &s->activity,
         .counters = &s->node.counters,
     };
     s->keys = (struct sherd_key_requests){

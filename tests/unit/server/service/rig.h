@@ -10,6 +10,7 @@
 struct rig {
     struct sherd_local_node node;
     struct sherd_budget budget;
+    struct sherd_activity activity;
     struct sherd_caches caches;
     struct sherd_eviction eviction;
     struct sherd_load load;
