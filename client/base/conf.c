@@ -75,6 +75,7 @@ static const struct rule {
     {"store", sherd_conf_is_store, "\"disk\" (or \"lmdb\") or \"memory\"", 0, 0},
     {"sync", sherd_conf_is_sync, "\"always\", or a duration from \"1ms\" to \"60s\"", 0, 0},
     {"max_memory", sherd_conf_is_memory, SIZE ", from 1MiB on, or 0", 0, 0},
+    {"max_disk", sherd_conf_is_memory, SIZE ", from 1MiB on, or 0", 0, 0},
     {"recovery_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"scrub_rate", sherd_conf_is_rate, SIZE ", up to 1024GiB", 0, 0},
     {"vacate_after_ms", NULL, NULL, 1000, 7L * 24 * 3600 * 1000},
@@ -633,6 +634,7 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     sherd_conf_parse_sync(cfg_getstr(cfg, "sync"), &conf.sync_ms);
     sherd_parse_code(cfg_getstr(cfg, "code"), &conf.k, &conf.m); /* all of them checked before */
     sherd_parse_size(cfg_getstr(cfg, "max_memory"), &conf.max_memory_bytes);
+    sherd_parse_size(cfg_getstr(cfg, "max_disk"), &conf.max_disk_bytes);
     sherd_parse_size(cfg_getstr(cfg, "recovery_rate"), &conf.recovery_rate_bytes);
     sherd_parse_size(cfg_getstr(cfg, "scrub_rate"), &conf.scrub_rate_bytes);
     conf.partitions = (uint32_t)cfg_getint(cfg, "partitions");
@@ -673,6 +675,7 @@ static cfg_t *new_cfg(void)
         CFG_STR("store", "disk", CFGF_NONE),
         CFG_STR("sync", "always", CFGF_NONE),
         CFG_STR("max_memory", "0", CFGF_NONE),
+        CFG_STR("max_disk", "0", CFGF_NONE),
         CFG_STR("recovery_rate", "64MiB", CFGF_NONE),
         CFG_STR("scrub_rate", "8MiB", CFGF_NONE),
         CFG_INT_CB("vacate_after_ms", 30000, CFGF_NONE, parse_milliseconds),

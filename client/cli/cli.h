@@ -45,6 +45,7 @@ enum cli_option {
     CLI_BASE_PORT,
     CLI_ZONES,
     CLI_MAX_MEMORY,
+    CLI_MAX_DISK,
     CLI_RECOVERY_RATE,
     CLI_SCRUB_RATE,
     CLI_STORE,
@@ -75,6 +76,7 @@ enum cli_option {
     CLI_TABLES,
     CLI_METRICS,
     CLI_INTERVAL,
+    CLI_QUOTA,
 };
 
 /* A set of options, with one bit for each. options.c asserts that it is wide enough. */
@@ -104,6 +106,7 @@ struct cli_options {
     uint64_t ttl_ms, limit, wait_s, default_ttl_s, interval_ms;
     uint64_t nodes, base_port, zones, min_shards;
     uint64_t max_memory_bytes, recovery_rate_bytes, scrub_rate_bytes, max_value_bytes;
+    uint64_t max_disk_bytes, quota_bytes;
     struct cli_attributes attributes;
     const char *role;                     /* NULL: not given */
     const char *namespaces[SHERD_NS_MAX]; /* of each --ns; `ns` is the last one */

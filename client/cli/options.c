@@ -76,6 +76,8 @@ static const struct row {
                    "deal the nodes out to N zones (default: none)"},
     [CLI_MAX_MEMORY] = {"max-memory", SIZE, FIELD(max_memory_bytes), 1 << 20, INT64_MAX, "SIZE",
                         "of each server, all in all (default: 1GiB)"},
+    [CLI_MAX_DISK] = {"max-disk", SIZE, FIELD(max_disk_bytes), 1 << 20, INT64_MAX, "SIZE",
+                      "of each server's store (default: what the file system has free)"},
     [CLI_RECOVERY_RATE] = {"recovery-rate", SIZE, FIELD(recovery_rate_bytes), 0, INT64_MAX, "SIZE",
                            "bytes a second for rebuilding; 0: unlimited (default)"},
     [CLI_SCRUB_RATE] = {"scrub-rate", SIZE, FIELD(scrub_rate_bytes), 0, INT64_MAX, "SIZE",
@@ -130,6 +132,8 @@ static const struct row {
                     "list all commands and options, in fields separated by tabs"},
     [CLI_METRICS] = {"metrics", FLAG, FIELD(metrics), 0, 0, "",
                      "serve metrics and health checks, on the ports after the gateway's"},
+    [CLI_QUOTA] = {"quota", SIZE, FIELD(quota_bytes), 0, INT64_MAX, "SIZE",
+                   "limit for the size of all values, without parity; 0: none (default)"},
 };
 /* clang-format on */
 

@@ -47,6 +47,7 @@ struct sherd_namespace {
     uint8_t min_shards;       /* 0: the default, see sherd_namespace_min_shards() */
     uint32_t value_bytes_max; /* 0: as large as any */
     uint64_t ttl_ms;          /* of what is written without one; 0: it never expires */
+    uint64_t quota_bytes;     /* bounds the sum of its data shards on all nodes; 0: no quota */
 };
 
 /* What can be changed of a namespace that is there. */
@@ -56,7 +57,8 @@ enum sherd_namespace_rule {
     SHERD_RULE_VALUE_MAX = 4,
     SHERD_RULE_TTL = 8,
     SHERD_RULE_MIN_SHARDS = 16,
-    SHERD_RULES_ALL = 31,
+    SHERD_RULE_QUOTA = 32,
+    SHERD_RULES_ALL = 63,
 };
 
 struct sherd_namespaces {

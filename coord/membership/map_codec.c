@@ -17,7 +17,7 @@ enum {
     CLUSTER_OFFSET = 8,
     VERSION_OFFSET = 16,
     PEEK_OFFSET = HEAD_BYTES - 2, /* of partition_count, the last field of the head */
-    NAMESPACE_FIXED_BYTES = 25,
+    NAMESPACE_FIXED_BYTES = 33,
     NODE_FIXED_BYTES = 19,
     PARTITION_FIXED_BYTES = 10,
     SLOT_BYTES = 2,   /* who holds it, or held it last */
@@ -39,6 +39,9 @@ static const uint32_t next_incarnation_max = UINT32_MAX - SHERD_PARTITIONS * SHE
 _Static_assert(REPORT_FIXED_BYTES + REPORT_SETS * SHERD_PARTITIONS / 8 + SHERD_PARTITIONS <=
                    (int)SHERD_REPORT_BYTES_MAX,
                "the limit in the header holds");
+_Static_assert(2 + NAMESPACE_FIXED_BYTES + SHERD_NAMESPACE_BYTES_MAX <=
+                   (int)SHERD_NAMESPACE_CHANGE_BYTES_MAX,
+               "a change with the longest name fits");
 
 uint64_t sherd_map_hash(struct sherd_bytes encoded)
 {
@@ -126,6 +129,7 @@ static uint8_t *put_namespace(uint8_t *at, const struct sherd_namespace *ns)
     at = sherd_bytes_put_u8(at, ns->shed_parity);
     at = sherd_bytes_put_u8(at, ns->tier);
     at = sherd_bytes_put_u8(at, ns->min_shards);
+    at = sherd_bytes_put_u64(at, ns->quota_bytes);
     at = sherd_bytes_put_u32(at, ns->value_bytes_max);
     at = sherd_bytes_put_u64(at, ns->ttl_ms);
     return put_text(at, text_of(ns->name, SHERD_NAMESPACE_BYTES_MAX));
@@ -283,11 +287,12 @@ static bool is_namespace(const struct sherd_map *map, const struct sherd_namespa
     if (ns->name[0] == '\0')
         return ns->id != 0 && ns->k == 0 && ns->m == 0 && ns->kind == 0 && ns->evict == 0 &&
                ns->compress == 0 && ns->shed_parity == 0 && ns->value_bytes_max == 0 &&
-               ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0;
+               ns->ttl_ms == 0 && ns->tier == 0 && ns->min_shards == 0 && ns->quota_bytes == 0;
     return sherd_namespace_is_name(ns->name) && ns->k >= 1 && ns->k + ns->m <= SHERD_SLOTS_MAX &&
            ns->compress <= 1 && ns->kind <= SHERD_CACHE && ns->evict <= SHERD_EVICT_SIEVE &&
            ns->shed_parity <= (ns->kind == SHERD_CACHE) && ns->id < map->namespaces.next_id &&
-           ns->tier <= SHERD_TIER_MEMORY && sherd_namespace_allows_min_shards(ns, ns->min_shards);
+           ns->quota_bytes <= INT64_MAX && ns->tier <= SHERD_TIER_MEMORY &&
+           sherd_namespace_allows_min_shards(ns, ns->min_shards);
 }
 
 static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
@@ -304,6 +309,7 @@ static void take_namespace(struct sherd_bytes_reader *b, uint16_t format,
     if (format > MAP_FORMAT_OLDEST) {
         out->tier = sherd_bytes_take_u8(b);
         out->min_shards = sherd_bytes_take_u8(b);
+        out->quota_bytes = sherd_bytes_take_u64(b);
     }
     out->value_bytes_max = sherd_bytes_take_u32(b);
     out->ttl_ms = sherd_bytes_take_u64(b);

@@ -129,7 +129,8 @@ static enum sherd_reason refuse(struct sherd_membership *m,
     if (change->action < SHERD_NAMESPACE_CREATE || change->action > SHERD_NAMESPACE_DROP ||
         !sherd_namespace_is_name(ns->name) || ns->value_bytes_max > SHERD_LARGE_BYTES_MAX ||
         ns->compress > 1 || ns->kind > SHERD_CACHE || ns->evict > SHERD_EVICT_SIEVE ||
-        ns->shed_parity > 1 || (change->rules & ~SHERD_RULES_ALL) != 0)
+        ns->shed_parity > 1 || ns->quota_bytes > INT64_MAX ||
+        (change->rules & ~SHERD_RULES_ALL) != 0)
         return SHERD_REASON_BAD;
     if (m->map->version == 0 || m->change.action != 0 || sherd_takeover_is_under_way(m))
         return SHERD_REASON_SEALING;

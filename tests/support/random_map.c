@@ -90,6 +90,7 @@ static void fill_namespaces(struct sherd_map *map, uint16_t partition_count)
             ns->min_shards = below(2) ? ns->k : 0;
             ns->value_bytes_max = below(1000);
             ns->ttl_ms = next_random();
+            ns->quota_bytes = next_random() >> 1;
         }
         map->partition_count = (uint16_t)(ns->first + ns->partitions);
         for (uint16_t p = ns->first; p < map->partition_count; p++) {

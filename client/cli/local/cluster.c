@@ -191,7 +191,7 @@ static int wait_ready(struct cli *cli, const struct cli_place *place, unsigned f
 #define SHAPE                                                                                      \
     (CLI_TAKES(NODES) | CLI_TAKES(CODE) | CLI_TAKES(BASE_PORT) | CLI_TAKES(ZONES) |                \
      CLI_TAKES(MAX_MEMORY) | CLI_TAKES(RECOVERY_RATE) | CLI_TAKES(SCRUB_RATE) | CLI_TAKES(STORE) | \
-     CLI_TAKES(SYNC) | CLI_TAKES(SECURE) | CLI_TAKES(METRICS))
+     CLI_TAKES(SYNC) | CLI_TAKES(SECURE) | CLI_TAKES(METRICS) | CLI_TAKES(MAX_DISK))
 
 /* Whether there is anything on disk of nodes 0..count-1, whatever the configuration says now. */
 static bool is_kept(const struct cli_place *place, unsigned count)

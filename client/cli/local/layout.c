@@ -167,6 +167,8 @@ static void print_node(FILE *file, const struct cli_options *o, const char *dir,
     if (node == 0) fprintf(file, "keeper_dir = \"%s/keeper\"\n", dir);
     if (o->metrics) fprintf(file, "metrics_port = %u\n", metrics_port(o, node));
     fprintf(file, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
+    if (o->max_disk_bytes != 0)
+        fprintf(file, "max_disk = \"%llu\"\n", (unsigned long long)o->max_disk_bytes);
     fprintf(file, "recovery_rate = \"%llu\"\n", (unsigned long long)o->recovery_rate_bytes);
     fprintf(file, "scrub_rate = \"%llu\"\n", (unsigned long long)o->scrub_rate_bytes);
 }

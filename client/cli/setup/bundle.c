@@ -78,6 +78,8 @@ static void print_server(FILE *out, const struct cli_options *o, size_t node)
     if (o->given & CLI_TAKES(STORE)) (void)fprintf(out, "store = \"%s\"\n", o->store);
     if (o->given & CLI_TAKES(MAX_MEMORY))
         (void)fprintf(out, "max_memory = \"%llu\"\n", (unsigned long long)o->max_memory_bytes);
+    if (o->given & CLI_TAKES(MAX_DISK))
+        (void)fprintf(out, "max_disk = \"%llu\"\n", (unsigned long long)o->max_disk_bytes);
 }
 
 static void print_own(FILE *out, const struct bundle *b, size_t folder)

@@ -10,7 +10,7 @@
 /* Options that describe a new cluster. */
 #define SHAPE                                                                       \
     (CLI_TAKES(HOSTS) | CLI_TAKES(CODE) | CLI_TAKES(STATE_DIR) | CLI_TAKES(STORE) | \
-     CLI_TAKES(MAX_MEMORY))
+     CLI_TAKES(MAX_MEMORY) | CLI_TAKES(MAX_DISK))
 #define EXISTING (CLI_TAKES(DIR) | CLI_TAKES(CONF) | CLI_TAKES(SEEDS) | CLI_TAKES(CREDENTIAL))
 
 enum { FOLDER_BYTES_MAX = CLI_PATH_SIZE - 64 }; /* leaves space for the names of files in it */

@@ -95,6 +95,7 @@ static void same_namespace(const struct sherd_namespace *a, const struct sherd_n
     assert_int_equal(a->compress, b->compress);
     assert_int_equal(a->shed_parity, b->shed_parity);
     assert_int_equal(a->value_bytes_max, b->value_bytes_max);
+    assert_int_equal(a->quota_bytes, b->quota_bytes);
     assert_int_equal(a->ttl_ms, b->ttl_ms);
 }
 
@@ -363,7 +364,7 @@ static struct patch {
     {"a store that sheds parity",         67, -EBADMSG, false, 1    },
     {"an unknown tier",                   68, -EBADMSG, false, 2    },
     {"more shards needed than there are", 69, -EBADMSG, false, 33   },
-    {"a name with a capital",             83, -EBADMSG, false, 'D'  },
+    {"a name with a capital",             91, -EBADMSG, false, 'D'  },
     {"a partition that is not lost",      8,  0,        true,  0    },
     {"an unknown flag",                   8,  -EBADMSG, true,  4    },
     {"no open epoch",                     9,  -EBADMSG, true,  0    },
@@ -426,7 +427,7 @@ static void a_slot_beyond_the_limit_is_refused(void **state)
 static void one_more_than_the_limit_is_refused(void **state)
 {
     static const uint8_t epoch[8 + 2 * 6] = {200, 0, 0, 0, 3}; /* voters: slots 0 and 1 */
-    const size_t endpoint = 58 + 32 + 17, partition = 10 + 3 * 6;
+    const size_t endpoint = 58 + 40 + 17, partition = 10 + 3 * 6;
     struct sherd_partition *p = &made->partitions[0];
 
     (void)state;
