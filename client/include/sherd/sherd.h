@@ -547,6 +547,9 @@ struct sherd_ns {
      * NO_QUORUM. 0: k + 1 for a store with m of 2 or more, and k otherwise. */
     uint8_t min_shards;
     uint8_t shards_needed; /* only told: min_shards, or what 0 stands for */
+    /* Limits the size of all values together, after compression and without parity. At the quota a
+     * store ends writes with FULL, and a cache evicts. 0: none. */
+    uint64_t quota_bytes;
 };
 
 /* The members of struct sherd_ns that sherd_ns_set() can change. */
@@ -556,6 +559,7 @@ enum sherd_ns_rule {
     SHERD_NS_VALUE_MAX = 4,
     SHERD_NS_TTL = 8,
     SHERD_NS_MIN_SHARDS = 16,
+    SHERD_NS_QUOTA = 32,
 };
 
 /* All there are, as the newest map the client has says. Waits for one; after a pause, up to 0.4 s
