@@ -16,7 +16,8 @@ _Static_assert((int)SHERD_NS_COMPRESS == (int)SHERD_RULE_COMPRESS &&
                    (int)SHERD_NS_SHED_PARITY == (int)SHERD_RULE_SHED_PARITY &&
                    (int)SHERD_NS_VALUE_MAX == (int)SHERD_RULE_VALUE_MAX &&
                    (int)SHERD_NS_TTL == (int)SHERD_RULE_TTL &&
-                   (int)SHERD_NS_MIN_SHARDS == (int)SHERD_RULE_MIN_SHARDS,
+                   (int)SHERD_NS_MIN_SHARDS == (int)SHERD_RULE_MIN_SHARDS &&
+                   (int)SHERD_NS_QUOTA == (int)SHERD_RULE_QUOTA,
                "rules have the same bits");
 _Static_assert((int)SHERD_NS_NAME_SIZE == (int)SHERD_NAMESPACE_BYTES_MAX, "names are as long");
 
@@ -54,7 +55,8 @@ int sherd_ns_list(struct sherd_client *c, struct sherd_ns out[SHERD_NS_MAX], siz
                                             ? SHERD_NS_DISK
                                             : SHERD_NS_MEMORY,
                                 .min_shards = ns->min_shards,
-                                .shards_needed = sherd_namespace_min_shards(ns)};
+                                .shards_needed = sherd_namespace_min_shards(ns),
+                                .quota_bytes = ns->quota_bytes};
         for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
             if (map->partitions[p].lost) to->lost++;
         memcpy(to->name, ns->name, sizeof(to->name));
@@ -166,7 +168,8 @@ static int describe(const struct sherd_ns *ns, uint8_t action, uint8_t rules,
                .tier = tier_of(ns),
                .min_shards = ns->min_shards,
                .value_bytes_max = ns->value_max,
-               .ttl_ms = ns->ttl_ms}
+               .ttl_ms = ns->ttl_ms,
+               .quota_bytes = ns->quota_bytes}
     };
     return strlcpy(out->ns.name, ns->name, sizeof(out->ns.name)) < sizeof(out->ns.name) ? 0
                                                                                         : -EINVAL;

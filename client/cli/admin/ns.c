@@ -60,17 +60,19 @@ static uint64_t value_max_of(const struct sherd_ns *ns)
 
 static json_t *json_of(const struct sherd_ns *ns)
 {
-    return json_pack("{s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i}", "name", ns->name,
-                     "kind", kinds[ns->kind], "evict", policies[ns->evict], "shed_parity",
+    return json_pack("{s:s, s:s, s:s, s:b, s:i, s:i, s:s, s:I, s:I, s:s, s:i, s:I}", "name",
+                     ns->name, "kind", kinds[ns->kind], "evict", policies[ns->evict], "shed_parity",
                      (int)ns->shed_parity, "k", (int)ns->k, "m", (int)ns->m, "compress",
                      compressions[ns->compress], "max_value", (json_int_t)value_max_of(ns),
                      "default_ttl_s", (json_int_t)(ns->ttl_ms / MS), "tier",
-                     tiers[ns->tier - SHERD_NS_DISK], "min_shards", (int)ns->shards_needed);
+                     tiers[ns->tier - SHERD_NS_DISK], "min_shards", (int)ns->shards_needed,
+                     "quota_bytes", (json_int_t)ns->quota_bytes);
 }
 
 static void print_row(const struct sherd_ns *ns)
 {
     char size[CLI_SIZE_TEXT], code[8], ttl[24] = "never", kind[24] = "store";
+    char quota[CLI_SIZE_TEXT];
 
     snprintf(code, sizeof(code), "%u+%u", ns->k, ns->m);
     if (ns->ttl_ms != 0)
@@ -78,15 +80,16 @@ static void print_row(const struct sherd_ns *ns)
     if (ns->kind == SHERD_NS_CACHE)
         snprintf(kind, sizeof(kind), "cache, %s%s", policies[ns->evict],
                  ns->shed_parity ? ", sheds" : "");
-    printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %u\n", ns->name, kind, code,
+    printf("%-31s  %-20s  %-5s  %9s  %-8s  %-9s  %-6s  %-10u  %s\n", ns->name, kind, code,
            cli_show_size(size, value_max_of(ns)), compressions[ns->compress], ttl,
-           tiers[ns->tier - SHERD_NS_DISK], ns->shards_needed);
+           tiers[ns->tier - SHERD_NS_DISK], ns->shards_needed,
+           ns->quota_bytes != 0 ? cli_show_size(quota, ns->quota_bytes) : "none");
 }
 
 static void print_head(void)
 {
     puts("namespace                        kind                  code   max value  compress  "
-         "expires    tier    min shards");
+         "expires    tier    min shards  quota");
 }
 
 static int show(const struct cli *cli, const struct sherd_ns *ns)
@@ -204,6 +207,7 @@ static int choose(const struct cli *cli, struct sherd_ns *ns)
     ns->shed_parity = shed != 0;
     if (given & CLI_TAKES(MAX_VALUE)) ns->value_max = (uint32_t)cli->options.max_value_bytes;
     if (given & CLI_TAKES(DEFAULT_TTL)) ns->ttl_ms = cli->options.default_ttl_s * MS;
+    if (given & CLI_TAKES(QUOTA)) ns->quota_bytes = cli->options.quota_bytes;
     return 0;
 }
 
@@ -246,7 +250,8 @@ static unsigned rules_of(cli_option_set given)
            (given & CLI_TAKES(SHED_PARITY) ? SHERD_NS_SHED_PARITY : 0u) |
            (given & CLI_TAKES(MAX_VALUE) ? SHERD_NS_VALUE_MAX : 0u) |
            (given & CLI_TAKES(DEFAULT_TTL) ? SHERD_NS_TTL : 0u) |
-           (given & CLI_TAKES(MIN_SHARDS) ? SHERD_NS_MIN_SHARDS : 0u);
+           (given & CLI_TAKES(MIN_SHARDS) ? SHERD_NS_MIN_SHARDS : 0u) |
+           (given & CLI_TAKES(QUOTA) ? SHERD_NS_QUOTA : 0u);
 }
 
 static int change(const struct cli *cli, struct cli_session *s, const struct sherd_ns *ns)
@@ -374,16 +379,17 @@ const struct cli_command cli_ns_create = {
         "two\n"
         "or more parity shards acknowledges a write only when k + 1 servers hold it; --min-shards\n"
         "changes that number.\n\n"
+        "At its --quota, a store refuses writes and a cache evicts. 'sherd du' shows the use.\n\n"
         "A cache with --shed-parity on keeps more values. One without its parity cannot be read\n"
         "while a server that holds a part of it is out, and is gone if that server is. Only in\n"
         "memory, not on disk.\n\n"
         "  sherd ns create images --code 8+3\n"
-        "  sherd ns create logs --compress lz4\n"
+        "  sherd ns create logs --compress lz4 --quota 10GiB\n"
         "  sherd ns create sessions --code 1+2 --kind cache --default-ttl 3600 --max-value 64KiB\n"
         "  sherd -n sessions set alice token\n",
     .options = CLI_TAKES(CODE) | CLI_TAKES(KIND) | CLI_TAKES(EVICT) | CLI_TAKES(MAX_VALUE) |
                CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) | CLI_TAKES(SHED_PARITY) |
-               CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS),
+               CLI_TAKES(TIER) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA),
     .words_min = 1,
     .words_max = 1,
     .needs_conf = true,
@@ -398,9 +404,10 @@ const struct cli_command cli_ns_set = {
         "What is not given stays as it is: the defaults are those of 'ns create'. Clients that\n"
         "are open follow within about a second.\n\n"
         "  sherd ns set sessions --default-ttl 600\n"
-        "  sherd ns set sessions --default-ttl 0\n",
+        "  sherd ns set sessions --default-ttl 0\n"
+        "  sherd ns set logs --quota 20GiB\n",
     .options = CLI_TAKES(MAX_VALUE) | CLI_TAKES(DEFAULT_TTL) | CLI_TAKES(COMPRESS) |
-               CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS),
+               CLI_TAKES(SHED_PARITY) | CLI_TAKES(MIN_SHARDS) | CLI_TAKES(QUOTA),
     .words_min = 1,
     .words_max = 1,
     .needs_conf = true,
