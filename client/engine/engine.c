@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/test_hooks.h"
 #include "client/engine/inspect.h"
+#include "client/engine/operations/deadlines.h"
 #include "client/engine/refused.h"
 #include "client/engine/resolve.h"
 #include "client/engine/routing.h"
@@ -310,7 +311,7 @@ static void run_timers(struct sherd_engine *e)
     while ((timer = sherd_timers_pop(&e->timers, e->peers.now_us)) != NULL) {
         char *at = (char *)timer;
         if (timer->kind == SHERD_TIMER_RUN)
-            sherd_stepper_timer(
+            sherd_deadlines_timer(
                 &e->stepper, (struct sherd_run *)(void *)(at - offsetof(struct sherd_run, timer)));
         else
             sherd_calls_timer(&e->calls, timer);

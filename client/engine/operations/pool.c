@@ -70,7 +70,9 @@ void sherd_pool_launch(struct sherd_pool *pool, struct sherd_run *run)
     pool->active_writes += run->is_write;
     sherd_flow_admit(pool->flow, run);
     sherd_timers_set(pool->timers, &run->timer, run->op.deadline_us);
-    if (!run->is_write || sherd_writers_add(&pool->writers, run)) start(pool, run);
+    if (run->is_write ? sherd_writers_add(&pool->writers, run)
+                      : !sherd_sharing_add_read(&pool->sharing, run))
+        start(pool, run);
 }
 
 void sherd_pool_release(struct sherd_pool *pool, struct sherd_run *run)
@@ -79,7 +81,9 @@ void sherd_pool_release(struct sherd_pool *pool, struct sherd_run *run)
 
     sherd_timers_cancel(pool->timers, &run->timer);
     sherd_flow_release(pool->flow, run);
-    if (run->is_follower)
+    if (run->carrier)
+        sherd_run_remove_follower(run->carrier, run);
+    else if (run->is_follower)
         sherd_writers_remove_follower(&pool->writers, run);
     else if (run->is_write)
         successor = sherd_writers_remove_leader(&pool->writers, run);
@@ -96,9 +100,12 @@ void sherd_pool_release(struct sherd_pool *pool, struct sherd_run *run)
 struct sherd_op *sherd_pool_drop_follower(struct sherd_pool *pool, struct sherd_run *run)
 {
     struct sherd_op *user = run->user;
+    struct sherd_run *carrier = run->carrier;
 
     SHERD_ASSERT(run->is_follower);
     sherd_pool_release(pool, run);
+    if (carrier && !carrier->user && !carrier->op.answered && !sherd_sharing_first_rider(carrier))
+        sherd_pool_release(pool, carrier);
     return user;
 }
 
@@ -107,7 +114,12 @@ void sherd_pool_forget(struct sherd_pool *pool, const struct sherd_op *op)
     for (uint32_t i = 0; i < sherd_pool_size(pool); i++) {
         struct sherd_run *run = sherd_pool_at(pool, i);
         if (run->user != op) continue;
-        sherd_pool_release(pool, run); /* it may still want to look at the value */
+        if (run->is_follower)
+            sherd_pool_drop_follower(pool, run);
+        else if (sherd_sharing_first_rider(run))
+            run->user = NULL;
+        else
+            sherd_pool_release(pool, run); /* it may still want to look at the value */
         break;
     }
 }

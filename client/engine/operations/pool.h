@@ -8,6 +8,7 @@
 
 #include "client/engine/operations/flow.h"
 #include "client/engine/operations/inbox.h"
+#include "client/engine/operations/sharing.h"
 #include "client/engine/operations/writers.h"
 
 enum { SHERD_RUNS_CHUNK = 64, SHERD_RUNS_CHUNKS_MAX = 64 };
@@ -24,6 +25,7 @@ struct sherd_pool {
     uint32_t chunk_count;
     struct sherd_run *chunks[SHERD_RUNS_CHUNKS_MAX];
     struct sherd_writers writers;
+    struct sherd_sharing sharing;
 };
 
 void sherd_pool_fini(struct sherd_pool *pool);
@@ -45,15 +47,18 @@ struct sherd_run *sherd_pool_find(const struct sherd_pool *pool, uint64_t id);
 /* Takes a run for the caller to fill in and launch. Returns NULL if the pool cannot grow. */
 struct sherd_run *sherd_pool_take(struct sherd_pool *pool);
 
-/* Sets the run's deadline and starts it, or queues it behind the write in progress on its key. */
+/* Sets the run's deadline and starts it, or queues it behind the write in progress on its key, or
+ * lets it ride on a read of its key that is about to start. */
 void sherd_pool_launch(struct sherd_pool *pool, struct sherd_run *run);
 
 void sherd_pool_release(struct sherd_pool *pool, struct sherd_run *run);
 
-/* Releases a follower. Returns its operation, which is still to be ended. */
+/* Releases a follower, and its carrier if that ran only for it. Returns its operation, which is
+ * still to be ended. */
 struct sherd_op *sherd_pool_drop_follower(struct sherd_pool *pool, struct sherd_run *run);
 
-/* Releases the run of an operation, if it has one, without answering it. */
+/* Releases the run of an operation, if it has one, without answering it. A run that has riders
+ * goes on for them. */
 void sherd_pool_forget(struct sherd_pool *pool, const struct sherd_op *op);
 
 #endif

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/engine/operations/waiting.h"
 #include "coord/operation/transaction.h"
@@ -44,25 +45,48 @@ void sherd_results_end(struct sherd_results *results, struct sherd_op *op,
     tell(results, op, outcome, counted_from_us);
 }
 
-static void hand_over_found(struct sherd_run *run, struct sherd_op *op)
+static void *copy_of(const void *data, size_t size)
 {
-    op->result = run->found;
-    op->size = run->found.size;
-    run->found = (struct sherd_value){0};
+    void *copy = size != 0 ? malloc(size) : NULL;
+
+    return copy ? memcpy(copy, data, size) : NULL;
 }
 
-static void fill_found(struct sherd_run *run, struct sherd_op *op)
+/* The last caller of a run gets its bytes, and those before get copies. Returns false if there is
+ * no memory for one. */
+static bool hand_over_found(struct sherd_run *run, struct sherd_op *op)
+{
+    const struct sherd_value *found = &run->found;
+
+    op->result = *found;
+    op->size = found->size;
+    if (!sherd_sharing_first_rider(run)) {
+        run->found = (struct sherd_value){0};
+        return true;
+    }
+    op->result.data = copy_of(found->data, found->size);
+    op->result.attributes.data = copy_of(found->attributes.data, found->attributes.size);
+    if ((op->result.data || found->size == 0) &&
+        (op->result.attributes.data || found->attributes.size == 0))
+        return true;
+    sherd_value_fini(&op->result);
+    op->size = 0;
+    return false;
+}
+
+static enum sherd_outcome fill_found(struct sherd_run *run, struct sherd_op *op)
 {
     const struct sherd_partition *p = run->op.partition;
 
+    if (!hand_over_found(run, op)) return SHERD_NO_MEMORY;
     op->degraded = (p->voters & run->reachable) != sherd_slots_below(sherd_partition_slots(p));
-    hand_over_found(run, op);
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.found.expires_ms;
     op->size = run->op.found.size;
-    if ((run->op.found.flags & SHERD_META_LARGE) == 0) return;
+    if ((run->op.found.flags & SHERD_META_LARGE) == 0) return SHERD_OK;
     op->large = run->op.found.checksum;
     op->uploader = sherd_meta_uploader(&run->op.found, run->op.version);
+    return SHERD_OK;
 }
 
 static void fill_number(struct sherd_op *op, int64_t number)
@@ -75,7 +99,19 @@ static void fill_number(struct sherd_op *op, int64_t number)
         op->result.size = (size_t)snprintf(op->result.data, TEXT_SIZE, "%" PRId64, number);
 }
 
-static void fill_written(struct sherd_run *run, struct sherd_op *op)
+/* An interim number was never stored, so no condition may match its version. Epochs begin at 1, and
+ * the version is not zero, which would mean "no value". */
+static void fill_interim(const struct sherd_interim *interim, struct sherd_op *op)
+{
+    op->result.version.epoch = 0;
+    op->result.version.client += interim->position;
+    op->result.expires_ms = interim->expires_ms;
+    op->size = interim->size;
+    fill_number(op, interim->number);
+}
+
+static void fill_written(struct sherd_run *run, const struct sherd_interim *interim,
+                         struct sherd_op *op)
 {
     op->result.version = sherd_version_of(run->op.version);
     op->result.expires_ms = run->op.meta.expires_ms;
@@ -83,7 +119,10 @@ static void fill_written(struct sherd_run *run, struct sherd_op *op)
     op->shards_held = sherd_slots_count(run->op.held);
     op->shards_total = sherd_partition_slots(run->op.partition);
     if (op->kind == SHERD_OP_TAKE) hand_over_found(run, op);
-    if (op->kind == SHERD_OP_INCREMENT) fill_number(op, run->number);
+    if (interim->position != 0)
+        fill_interim(interim, op);
+    else if (op->kind == SHERD_OP_INCREMENT)
+        fill_number(op, run->number);
 }
 
 /* What one slot says of the version, from all answers that show it. */
@@ -148,22 +187,19 @@ static void answer_overtaken(struct sherd_results *results, struct sherd_run *le
                           outcome);
 }
 
-void sherd_results_answer(struct sherd_results *results, struct sherd_run *run)
+/* Answers the caller of the run, or of one of its riders. */
+static void answer(struct sherd_results *results, struct sherd_run *run,
+                   const struct sherd_interim *interim, struct sherd_op *op)
 {
-    struct sherd_op *op = run->user;
+    uint64_t counted_from_us = sherd_waiting_counted_from_us(op);
     enum sherd_outcome outcome = run->op.outcome;
     bool ok = outcome == SHERD_OK;
 
-    if (!op) return;
-
-    uint64_t counted_from_us = sherd_waiting_counted_from_us(op);
-
-    run->user = NULL;
     sherd_op_clear_results(op);
     switch (run->op.goal) {
     case SHERD_GOAL_GET:
     case SHERD_GOAL_LOOK:
-        if (ok) fill_found(run, op);
+        if (ok) outcome = fill_found(run, op);
         if (op->kind == SHERD_OP_GET && (ok || outcome == SHERD_NOT_FOUND))
             sherd_flow_note_read(results->flow, op->result.size);
         if ((outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST) && op->tell_deletion)
@@ -171,7 +207,7 @@ void sherd_results_answer(struct sherd_results *results, struct sherd_run *run)
         break;
     case SHERD_GOAL_SET:
     case SHERD_GOAL_UPDATE:
-        if (ok) fill_written(run, op);
+        if (ok) fill_written(run, interim, op);
         break;
     case SHERD_GOAL_REPAIR:
         op->shards_held = sherd_slots_count(run->op.held);
@@ -190,4 +226,21 @@ void sherd_results_answer(struct sherd_results *results, struct sherd_run *run)
         outcome = SHERD_NO_MEMORY;
     answer_overtaken(results, run, outcome);
     tell(results, op, outcome, counted_from_us);
+}
+
+void sherd_results_answer(struct sherd_results *results, struct sherd_run *run)
+{
+    struct sherd_op *op = run->user;
+    struct sherd_run *rider;
+
+    /* Nothing was written. The cause may be the carrier's own, so its riders try again. */
+    if (run->is_write && run->op.outcome != SHERD_OK && run->op.outcome != SHERD_UNCERTAIN)
+        sherd_sharing_dismiss(run);
+    run->user = NULL;
+    if (op) answer(results, run, &run->interim, op);
+    while ((rider = sherd_sharing_first_rider(run)) != NULL) {
+        struct sherd_interim interim = rider->interim;
+
+        answer(results, run, &interim, sherd_pool_drop_follower(results->pool, rider));
+    }
 }

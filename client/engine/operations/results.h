@@ -17,7 +17,7 @@ struct sherd_results {
     int finished; /* operations, since the owner last cleared this */
 };
 
-/* Answers the caller of a run, and those of the writes that it has overtaken. */
+/* Answers the caller of a run, those of its riders, and those of the writes that it overtook. */
 void sherd_results_answer(struct sherd_results *results, struct sherd_run *run);
 
 /* Ends an operation that has no run, with no result but its outcome. */

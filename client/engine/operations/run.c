@@ -7,6 +7,39 @@
 #include "client/value/coded.h"
 #include "client/value/packed.h"
 
+bool sherd_run_has_same_key(const struct sherd_run *a, const struct sherd_run *b)
+{
+    return a->op.key_hash == b->op.key_hash && a->op.key.size == b->op.key.size &&
+           memcmp(a->op.key.data, b->op.key.data, a->op.key.size) == 0;
+}
+
+void sherd_run_add_follower(struct sherd_run *leader, struct sherd_run *run)
+{
+    if (leader->last_follower)
+        leader->last_follower->next_follower = run;
+    else
+        leader->first_follower = run;
+    leader->last_follower = run;
+    run->is_follower = true;
+    run->is_overtaken = false;
+}
+
+void sherd_run_remove_follower(struct sherd_run *leader, struct sherd_run *run)
+{
+    struct sherd_run *before = NULL;
+
+    for (struct sherd_run *at = leader->first_follower; at != run; at = at->next_follower)
+        before = at;
+    if (before)
+        before->next_follower = run->next_follower;
+    else
+        leader->first_follower = run->next_follower;
+    if (leader->last_follower == run) leader->last_follower = before;
+    run->next_follower = NULL;
+    run->is_follower = false;
+    run->carrier = NULL;
+}
+
 static void pack(struct sherd_run *run)
 {
     uint8_t *packed = NULL;
@@ -77,6 +110,7 @@ void sherd_run_reset(struct sherd_run *run)
     run->promised = NULL;
     sherd_map_ref_release(run->bound);
     run->bound = NULL;
+    run->interim.position = 0;
 }
 
 void sherd_run_fini(struct sherd_run *run)

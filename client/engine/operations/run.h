@@ -27,9 +27,17 @@ struct sherd_pending {
     uint32_t unsent, gone;
 };
 
+/* The result of an increment that a later one in the same write has replaced (sharing.h). */
+struct sherd_interim {
+    uint16_t position; /* in the write, from 1; 0: the run has no such result */
+    uint32_t size;
+    int64_t number;
+    uint64_t expires_ms;
+};
+
 struct sherd_run {
     struct sherd_operation op; /* op.key is `key` */
-    struct sherd_op *user;     /* NULL: answered already */
+    struct sherd_op *user;     /* NULL: answered already, or it runs only for its riders */
     uint32_t index, generation;
     bool active, is_write;
     struct sherd_timer timer;
@@ -42,6 +50,8 @@ struct sherd_run {
     bool is_follower;
     bool is_overtaken; /* a follower that its leader overwrites (`coalesce`); these come first */
     struct sherd_run *next_leader, *first_follower, *last_follower, *next_follower;
+    struct sherd_run *carrier; /* of a follower that shares its leader's round; these come first */
+    struct sherd_interim interim;
     struct sherd_run *next_free;
 
     uint32_t reachable; /* slots, at its last step */
@@ -70,6 +80,12 @@ static inline uint64_t sherd_run_tag(const struct sherd_run *run)
 {
     return (uint64_t)run->generation << 32 | (uint64_t)run->index << 16;
 }
+
+bool sherd_run_has_same_key(const struct sherd_run *a, const struct sherd_run *b);
+
+/* Puts a run at the end of a leader's queue, or takes it out of that queue. */
+void sherd_run_add_follower(struct sherd_run *leader, struct sherd_run *run);
+void sherd_run_remove_follower(struct sherd_run *leader, struct sherd_run *run);
 
 /* Makes this the value to be written, compressed if that is wanted and worth it, and describes it
  * in op.meta. Returns 0, or -ENOMEM: then `value` has a size but no bytes. */

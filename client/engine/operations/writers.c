@@ -1,13 +1,5 @@
 #include "client/engine/operations/writers.h"
 
-#include <string.h>
-
-static bool same_key(const struct sherd_run *a, const struct sherd_run *b)
-{
-    return a->op.key_hash == b->op.key_hash && a->op.key.size == b->op.key.size &&
-           memcmp(a->op.key.data, b->op.key.data, a->op.key.size) == 0;
-}
-
 /* The lowest bits choose the partition, and a scan gives the keys of one after the other. */
 static struct sherd_run **bucket_of(struct sherd_writers *writers, const struct sherd_run *run)
 {
@@ -19,14 +11,8 @@ bool sherd_writers_add(struct sherd_writers *writers, struct sherd_run *run)
     struct sherd_run **bucket = bucket_of(writers, run);
 
     for (struct sherd_run *leader = *bucket; leader; leader = leader->next_leader) {
-        if (!same_key(leader, run)) continue;
-        if (leader->last_follower)
-            leader->last_follower->next_follower = run;
-        else
-            leader->first_follower = run;
-        leader->last_follower = run;
-        run->is_follower = true;
-        run->is_overtaken = false;
+        if (!sherd_run_has_same_key(leader, run)) continue;
+        sherd_run_add_follower(leader, run);
         return false;
     }
     run->next_leader = *bucket;
@@ -36,19 +22,11 @@ bool sherd_writers_add(struct sherd_writers *writers, struct sherd_run *run)
 
 void sherd_writers_remove_follower(struct sherd_writers *writers, struct sherd_run *run)
 {
-    struct sherd_run *leader = *bucket_of(writers, run), *before = NULL;
+    struct sherd_run *leader = *bucket_of(writers, run);
 
-    while (!same_key(leader, run))
+    while (!sherd_run_has_same_key(leader, run))
         leader = leader->next_leader;
-    for (struct sherd_run *at = leader->first_follower; at != run; at = at->next_follower)
-        before = at;
-    if (before)
-        before->next_follower = run->next_follower;
-    else
-        leader->first_follower = run->next_follower;
-    if (leader->last_follower == run) leader->last_follower = before;
-    run->next_follower = NULL;
-    run->is_follower = false;
+    sherd_run_remove_follower(leader, run);
 }
 
 static bool may_overtake(const struct sherd_op *later, const struct sherd_op *earlier)
