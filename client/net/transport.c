@@ -106,7 +106,12 @@ int sherd_incoming_receive(struct sherd_incoming *in, void *socket)
     do {
         rc = receive_frame(in, socket);
     } while (rc == 0 && zmq_msg_more(&in->frames[in->count - 1]));
-    if (rc == 0) return 0;
+    if (rc == 0) {
+        /* An empty frame at the end is the server's receipt, and no part of the message. */
+        if (in->count > 1 && in->views[in->count - 1].size == 0)
+            zmq_msg_close(&in->frames[--in->count]);
+        return 0;
+    }
     if (rc == -EBADMSG || rc == -ENOMEM) skip_rest(socket);
     sherd_incoming_clear(in);
     return rc;

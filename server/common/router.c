@@ -138,9 +138,19 @@ bool sherd_router_sender_key(const struct sherd_router_message *m,
     return text && strlen(text) == KEY_TEXT_BYTES && zmq_z85_decode(key, text);
 }
 
+int sherd_router_connection(const struct sherd_router_message *m)
+{
+    return m->frame_count > 0 ? zmq_msg_get(&m->frames[0], ZMQ_SRCFD) : -1;
+}
+
 size_t sherd_router_reply_bytes(const struct sherd_router_reply *r)
 {
     return r->buffer.size + r->frame_bytes;
+}
+
+bool sherd_router_reply_allows(const struct sherd_router_reply *r, size_t more)
+{
+    return !r->allowance.is_limited || sherd_router_reply_bytes(r) + more <= r->allowance.bytes;
 }
 
 static int reserve(struct sherd_router_reply *r, size_t more)
@@ -176,7 +186,7 @@ int sherd_router_begin(struct sherd_router_reply *r, const struct sherd_envelope
     return sherd_wire_put_envelope(&r->buffer, e);
 }
 
-static int add_frame(struct sherd_router_reply *r, zmq_msg_t *frame)
+int sherd_router_add_frame(struct sherd_router_reply *r, zmq_msg_t *frame)
 {
     if (r->frame_count == SHERD_ROUTER_FRAMES_MAX - 1) return -E2BIG;
     if (r->frame_count == r->frame_capacity) {
@@ -206,7 +216,7 @@ int sherd_router_add_answer(struct sherd_router_reply *r, const struct sherd_ans
 
     for (uint8_t i = 0; rc == 0 && i < a->entry_count; i++)
         if (a->entries[i].shard.data && a->entries[i].shard.size > sherd_wire_inline_max(a))
-            rc = add_frame(r, framed[i]);
+            rc = sherd_router_add_frame(r, framed[i]);
     if (rc == 0) rc = sherd_wire_put_answer(&r->buffer, a);
     if (rc < 0) {
         while (r->frame_count > frames_before)

@@ -36,13 +36,24 @@ size_t sherd_router_message_bytes(const struct sherd_router_message *m);
 bool sherd_router_sender_key(const struct sherd_router_message *m,
                              uint8_t key[SHERD_CURVE_KEY_SIZE]);
 
+/* The descriptor of the connection on which `m` came, or -1 if there is none, as on inproc. */
+int sherd_router_connection(const struct sherd_router_message *m);
+
+/* How large a reply may grow by shards (unread.h). Zero means that there is no limit. */
+struct sherd_router_allowance {
+    bool is_limited;
+    bool is_strict; /* otherwise the last answer may pass `bytes` */
+    size_t bytes;
+};
+
 /* An answer, or another message to one peer, being built. Zero it before first use. */
 struct sherd_router_reply {
     struct sherd_writer_buffer buffer; /* malloc'ed; begins with the envelope */
     zmq_msg_t *frames;                 /* framed shards, in order */
     size_t frame_count, frame_capacity, frame_bytes;
-    size_t checked_bytes; /* of stored shards, for its requests: sent or not */
-    uint32_t count;       /* records */
+    size_t checked_bytes;                    /* of stored shards, for its requests: sent or not */
+    uint32_t count;                          /* records */
+    struct sherd_router_allowance allowance; /* its owner sets it; it outlasts a new beginning */
 };
 
 /* Begins anew: writes the envelope. 0 or -ENOMEM. */
@@ -53,6 +64,12 @@ int sherd_router_begin(struct sherd_router_reply *r, const struct sherd_envelope
 int sherd_router_add_answer(struct sherd_router_reply *r, const struct sherd_answer *a,
                             zmq_msg_t *const *framed);
 int sherd_router_add_request(struct sherd_router_reply *r, const struct sherd_request *request);
+
+/* Appends a shared copy of a frame. 0, -ENOMEM or -E2BIG. */
+int sherd_router_add_frame(struct sherd_router_reply *r, zmq_msg_t *frame);
+
+/* True if the reply's allowance covers so many more bytes. */
+bool sherd_router_reply_allows(const struct sherd_router_reply *r, size_t more);
 
 /* Sends it to `identity` without blocking. 0, -EAGAIN: the peer does not take any more,
  * -EHOSTUNREACH: it is gone (both: the message is dropped), other: the socket is broken. */

@@ -18,7 +18,8 @@ struct sherd_replies {
 bool sherd_replies_begin(struct sherd_replies *replies, struct sherd_router_reply *reply,
                          uint64_t session, uint64_t credit);
 
-/* Adds the answer to a request, if its sender waits for one. `framed` is as in router.h. */
+/* Adds the answer to a request, if its sender waits for one. `framed` is as in router.h. Shards
+ * that pass a strict allowance are not sent: `a` becomes a NACK, on which the reader asks again. */
 void sherd_replies_add(struct sherd_replies *replies, const struct sherd_request *r,
                        struct sherd_answer *a, zmq_msg_t *const *framed,
                        struct sherd_router_reply *reply);

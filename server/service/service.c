@@ -10,6 +10,7 @@
 #include "client/base/clock.h"
 #include "client/base/log.h"
 #include "coord/base/bytes.h"
+#include "server/common/unread.h"
 #include "server/common/versions.h"
 #include "server/node/local_node.h"
 #include "server/node/rollback.h"
@@ -70,6 +71,7 @@ struct sherd_service {
     struct sherd_credit credit;
 
     struct sherd_service_socket tcp, inproc;
+    struct sherd_unread *unread; /* of `tcp` */
     int epoll;
     uint64_t tick_ms;       /* when the next tick is due */
     int refusal;            /* sherd_metadata_refusal(), as of the last turn */
@@ -233,6 +235,11 @@ static int open_node(struct sherd_service *s)
     sherd_budget_set(&s->budget, s->conf->max_memory_bytes);
     s->credit.window = s->budget.window;
     s->credit.grants.bytes_max = s->budget.spare;
+    s->budget.unread = s->unread = sherd_unread_new(s->budget.spare);
+    if (!s->unread) {
+        log_error("no memory left");
+        return -ENOMEM;
+    }
     rc = sherd_local_node_open(&s->node, s->conf, s->access->credential, s->budget.bytes);
     if (rc < 0) return rc;
     sherd_caches_fit(&s->caches);
@@ -291,6 +298,7 @@ void sherd_service_close(struct sherd_service *s)
     for (size_t i = 0; i < TURN_MESSAGES_MAX; i++)
         sherd_router_reply_fini(&s->pending[i].reply);
     sherd_router_message_fini(&s->in);
+    sherd_unread_free(s->unread);
     sherd_listing_fini(&s->listing);
     sherd_changes_fini(&s->changes);
     sherd_caches_fini(&s->caches);
@@ -412,6 +420,7 @@ static void serve_message(struct sherd_service *s, void *socket)
     struct sherd_envelope e;
     const struct sherd_rights *rights = &sherd_all_rights;
     bool is_local = socket == s->inproc.router;
+    int connection = sherd_router_connection(&s->in);
 
     s->node.counters.messages++;
     if (sherd_wire_open(&in, s->in.views, s->in.frame_count, &e) < 0 || e.type != SHERD_REQUESTS) {
@@ -423,11 +432,17 @@ static void serve_message(struct sherd_service *s, void *socket)
         rights = sherd_guard_identify(&s->guard, &s->in, &s->node.partitions.namespaces,
                                       s->node.partitions.hash);
     pending->reply.count = 0; /* in case there is no memory to begin it */
+    pending->reply.allowance = sherd_unread_allowance(s->unread, connection);
     if (rights->role == SHERD_ROLE_NONE)
         deny_message(s, &in, &e, rights, &pending->reply);
     else
         serve_session(s, &in, &e, rights, is_local, &pending->reply);
     if (pending->reply.count == 0) return;
+    if (!sherd_unread_add(s->unread, connection, &pending->reply)) {
+        s->node.counters.answers_dropped++;
+        sherd_router_reply_fini(&pending->reply);
+        return;
+    }
     pending->socket = socket;
     zmq_msg_init(&pending->identity);
     zmq_msg_move(&pending->identity, &s->in.identity);
@@ -504,6 +519,7 @@ static void tick(struct sherd_service *s)
     if (sherd_bulletin_is_wanted(&s->signals->stats))
         sherd_bulletin_post(&s->signals->stats,
                             sherd_node_stats_json(&s->stats, &sherd_all_rights));
+    sherd_unread_close_stalled(s->unread);
     sherd_work_queues_drop_decided(&s->node.queues);
     sherd_changes_tick(&s->changes, s->node.clock.now_ms);
     sherd_scan_step(&s->scan);

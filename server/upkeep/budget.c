@@ -138,14 +138,15 @@ static uint64_t trim(struct sherd_budget *b, uint64_t resident)
 }
 
 /* Returns what the process takes beside records, where that matters. What records once had stays
- * with it, for others that come. */
+ * with it, for others that come. Unread answers have a share of their own, and displace no records.
+ */
 static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_store *memory)
 {
     uint64_t resident = trim(b, sherd_budget_resident_bytes(b));
     struct sherd_store_stats stats;
 
     memory->ops->stats(memory, &stats);
-    b->peak = MAX(b->peak, stats.bytes);
+    b->peak = MAX(b->peak, stats.bytes + b->unread_peak);
     atomic_store(&b->signals->is_tight, is_tight(b, resident + STUCK_BYTES));
     return is_tight(b, resident) && resident > b->peak ? resident - b->peak : 0;
 }
@@ -168,6 +169,7 @@ void sherd_budget_fit(struct sherd_budget *b)
     struct sherd_store *memory = sherd_stores_memory(b->stores);
     uint64_t traffic = b->counters->bytes_in + b->counters->bytes_out;
 
+    if (b->unread) b->unread_peak = MAX(b->unread_peak, sherd_unread_bytes(b->unread));
     if (b->clock->now_ms < b->due_ms && traffic < b->due_traffic) return;
     b->due_ms = b->clock->now_ms + SHERD_TICK_MS;
     b->due_traffic = traffic + b->bytes / TRIM_SHARE;
@@ -179,6 +181,7 @@ void sherd_budget_fit(struct sherd_budget *b)
     }
     atomic_store(&b->signals->lately_size, b->lately.value);
     if (memory) limit_store(b, memory);
+    b->unread_peak = 0;
 }
 
 static void raise_to(struct sherd_largest *l, const struct sherd_request *r)

@@ -6,6 +6,7 @@
 #define SHERD_SERVER_UPKEEP_BUDGET_H
 
 #include "server/common/signals.h"
+#include "server/common/unread.h"
 #include "server/node/counters.h"
 #include "server/node/local_clock.h"
 #include "server/node/stores.h"
@@ -17,13 +18,15 @@ struct sherd_budget {
     const struct sherd_stores *stores;
     const struct sherd_counters *counters;
     struct sherd_signals *signals;
+    const struct sherd_unread *unread; /* may be NULL */
 
     uint64_t bytes;        /* of the process */
     uint64_t spare;        /* for messages in transit, and for repairs */
     uint64_t messages_max; /* that may wait, of one connection */
     uint64_t window;       /* credit that each session has without asking */
     uint64_t copied;       /* of a reply: shards beyond are shared, but for small ones */
-    uint64_t peak;         /* most bytes that the store had since free pages were given back */
+    uint64_t peak;         /* most bytes of records and unread answers since it was trimmed */
+    uint64_t unread_peak;  /* most bytes of unread answers since it was last looked at */
     uint64_t trimmed;      /* fewest bytes that were resident since then */
     uint64_t due_ms;       /* it is looked at again then ... */
     uint64_t due_traffic;  /* ... or at so many bytes in and out */
