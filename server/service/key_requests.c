@@ -43,6 +43,19 @@ static void note_follow_ups(struct sherd_key_requests *k, const struct sherd_req
         sherd_work_queues_repair_later(k->queues, key, k->clock->now_ms + REPAIR_OTHERS_AFTER_MS);
 }
 
+/* A transaction may name absent keys among those that it deletes. Their tombstones free nothing, so
+ * they leave half of the reserve for repairs. */
+static bool has_room_for_lock(const struct sherd_store *store, const struct sherd_request *r)
+{
+    const unsigned lock = SHERD_META_TOMBSTONE | SHERD_META_PROVISIONAL;
+    struct sherd_store_stats stats;
+
+    if (r->kind != SHERD_PREPARE || (r->meta.flags & lock) != lock) return false;
+    store->ops->stats(store, &stats);
+    return store->ops->has_room(store, r->key.size, (stats.bytes_max - stats.bytes_soft_max) / 2,
+                                true);
+}
+
 static bool has_room(struct sherd_key_requests *k, const struct sherd_request *r,
                      const struct sherd_record *record)
 {
@@ -50,8 +63,10 @@ static bool has_room(struct sherd_key_requests *k, const struct sherd_request *r
     bool may_add = r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT || r->kind == SHERD_ABORT ||
                    r->kind == SHERD_PROMISE;
 
-    return !may_add || store->ops->has_room(store, r->key.size, r->shard.size,
-                                            sherd_request_may_use_reserve(r, record));
+    return !may_add ||
+           store->ops->has_room(store, r->key.size, r->shard.size,
+                                sherd_request_may_use_reserve(r, record)) ||
+           has_room_for_lock(store, r);
 }
 
 /* In memory a delete of a value gives back more than it takes, whatever has used up the reserve.
@@ -232,7 +247,8 @@ static bool fits_reply(const struct sherd_key_requests *k, const struct sherd_re
 {
     if (reply->checked_bytes > SHERD_REPLY_FULL_BYTES && must_load_shards(k, r)) return false;
     if (r->kind == SHERD_INSERT) return true; /* its answer has no shard, whatever its flags */
-    return !(r->flags & SHERD_WITH_SHARD) || reply->buffer.size <= SHERD_REPLY_FULL_BYTES;
+    if (!(r->flags & SHERD_WITH_SHARD)) return true;
+    return reply->buffer.size <= SHERD_REPLY_FULL_BYTES && sherd_router_reply_allows(reply, 0);
 }
 
 void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
