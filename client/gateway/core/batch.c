@@ -56,6 +56,7 @@ static void release(struct gateway_batch *b)
 void gateway_batch_free(struct gateway_batch *b)
 {
     release(b);
+    free(b->longer_list);
     free(b);
 }
 
@@ -202,6 +203,24 @@ static enum sherd_outcome run_job(struct gateway_batch *b, struct gateway_job *j
     return SHERD_OK;
 }
 
+static void add_late_job(struct gateway_batch *b)
+{
+    struct gateway_slot *slot = &b->slots[0];
+    struct gateway_job *job;
+
+    if (b->job_count == GATEWAY_BATCH_JOBS_MAX || !must_write(slot)) return;
+    job = b->next_job(b->jobs[b->job_count - 1]);
+    if (!job || job->needs_version || job->keys[0].need > slot->need) return;
+    if (!b->longer_list) {
+        b->longer_list = malloc(GATEWAY_BATCH_JOBS_MAX * sizeof(struct gateway_job *));
+        if (!b->longer_list) return;
+        b->jobs = memcpy(b->longer_list, b->jobs, b->job_count * sizeof(struct gateway_job *));
+    }
+    job->keys[0].item = &slot->item;
+    b->jobs[b->job_count++] = job;
+    b->late_count++;
+}
+
 static enum sherd_outcome run_jobs(struct gateway_batch *b)
 {
     uint64_t now_ms = sherd_now_ms(b->client);
@@ -214,7 +233,7 @@ static enum sherd_outcome run_jobs(struct gateway_batch *b)
     for (size_t j = 0; j < b->job_count && outcome == SHERD_OK; j++) {
         struct gateway_job *job = b->jobs[j];
 
-        if (is_closed || shared_bytes >= SHARED_BYTES_MAX || (job->needs_version && has_changes)) {
+        if (is_closed || (job->needs_version && has_changes)) {
             b->job_count = j;
             break;
         }
@@ -227,6 +246,8 @@ static enum sherd_outcome run_jobs(struct gateway_batch *b)
         is_closed = job->has_changed
                         ? job->needs_version
                         : b->job_count > 1 && job->keys[0].need == GATEWAY_NEED_NOTHING;
+        is_closed |= shared_bytes >= SHARED_BYTES_MAX;
+        if (j + 1 == b->job_count && outcome == SHERD_OK && !is_closed) add_late_job(b);
     }
     return outcome;
 }

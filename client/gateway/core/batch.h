@@ -6,6 +6,8 @@
 
 #include "client/gateway/core/job.h"
 
+enum { GATEWAY_BATCH_JOBS_MAX = 1024 };
+
 /* One distinct key of the batch. */
 struct gateway_slot {
     const struct gateway_key *key;
@@ -20,6 +22,10 @@ struct gateway_batch {
     /* The batch may leave the last jobs out, and lowers this: they need a version that only the
      * write of the others will make, or they would copy a large value too often at once. */
     size_t job_count;
+    /* Returns the job that may share the batch behind its last one, or NULL. A batch that is going
+     * to write adds such late jobs: its write succeeds only if what it has read is still there. */
+    struct gateway_job *(*next_job)(const struct gateway_job *last);
+    size_t late_count; /* of the jobs; they are the last ones */
     /* SHERD_CONFLICT: a key has changed, and the batch may be started again. */
     void (*done)(struct gateway_batch *batch, enum sherd_outcome outcome);
     bool has_run; /* the jobs did, so a failure is one of their writes */
@@ -35,6 +41,7 @@ struct gateway_batch {
     enum sherd_outcome outcome;
     size_t asked, pending, read_bytes;
     struct sherd_txn *txn;
+    struct gateway_job **longer_list; /* takes the place of the first one when jobs come late */
     size_t slot_count;
     struct gateway_slot slots[];
 };

@@ -7,7 +7,6 @@
 #include "client/gateway/core/lanes.h"
 
 enum {
-    BATCH_JOBS_MAX = 1024,
     RETRY_FOR_MS = 5000,
     RETRIES_AT_ONCE = 2,
     BACKOFF_SHIFT_MAX = 5,
@@ -70,7 +69,12 @@ static void on_batch_done(struct gateway_batch *batch, enum sherd_outcome outcom
 {
     struct gateway_jobs *jobs = batch->owner;
 
-    if (outcome == SHERD_CONFLICT && try_again(jobs, batch)) return;
+    if (outcome == SHERD_CONFLICT) {
+        /* Late jobs have not waited for as long as the others, so they stay in their lane. */
+        batch->job_count -= batch->late_count;
+        batch->late_count = 0;
+        if (try_again(jobs, batch)) return;
+    }
     for (size_t j = batch->job_count; j-- > 0;) {
         if (!stays(batch, batch->jobs[j], outcome)) {
             gateway_lanes_leave(&jobs->lanes, batch->jobs[j]);
@@ -95,17 +99,19 @@ static bool may_share(const struct gateway_job *job)
     return job && job->key_count == 1 && !job->is_solo && !job->may_abandon;
 }
 
+static struct gateway_job *next_job(const struct gateway_job *last)
+{
+    return may_share(last) && may_share(gateway_lanes_behind(last)) ? gateway_lanes_behind(last)
+                                                                    : NULL;
+}
+
 static void start(struct gateway_jobs *jobs, struct gateway_job *job)
 {
-    struct gateway_job *list[BATCH_JOBS_MAX];
-    size_t count = 1;
+    struct gateway_job *list[GATEWAY_BATCH_JOBS_MAX];
+    size_t count = 0;
 
-    list[0] = job;
-    while (may_share(job) && count < BATCH_JOBS_MAX &&
-           may_share(gateway_lanes_behind(list[count - 1]))) {
-        list[count] = gateway_lanes_behind(list[count - 1]);
-        count++;
-    }
+    for (struct gateway_job *at = job; at && count < GATEWAY_BATCH_JOBS_MAX; at = next_job(at))
+        list[count++] = at;
 
     struct gateway_batch *batch = gateway_batch_new(gateway_loop_client(jobs->loop), list, count);
     if (!batch) {
@@ -114,6 +120,7 @@ static void start(struct gateway_jobs *jobs, struct gateway_job *job)
         return;
     }
     batch->owner = jobs;
+    batch->next_job = next_job;
     batch->done = on_batch_done;
     gateway_batch_start(batch);
 }

@@ -6,8 +6,9 @@
  * items, and all of them are linearizable, also across gateways.
  *
  * Within one thread, the jobs of a key run in the order in which they were submitted. Jobs of one
- * key that wait together share one read and one write, so a hot key does not slow down. A job of
- * several keys commits in a transaction. A write that ends UNCERTAIN is never repeated. */
+ * key that wait together share one read and one write, so a hot key does not slow down. Jobs that
+ * come during the read still join that write. A job of several keys commits in a transaction. A
+ * write that ends UNCERTAIN is never repeated. */
 #ifndef SHERD_CLIENT_GATEWAY_CORE_JOBS_H
 #define SHERD_CLIENT_GATEWAY_CORE_JOBS_H
 
