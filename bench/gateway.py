@@ -7,6 +7,7 @@ load tools and the baselines.
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import csv
 import json
@@ -30,6 +31,9 @@ CONNECTIONS = 50
 PIPELINE = 16
 SMALL_BYTES, LARGE_BYTES = 100, 16384
 MEMORY_TARGET_MIB = 100
+COUNTER_TARGET = 30000
+COUNTER_KEY = "counter:__rand_int__"  # what redis-benchmark increments without -r
+REQUESTS_OF_UPDATE = 16  # at 4+2: four READs, six PREPAREs and six COMMITs
 PATIENCE_S = 120
 MIB = 1 << 20
 
@@ -81,11 +85,12 @@ def cluster(options):
 
 
 @contextlib.contextmanager
-def gateway(options):
+def gateway(options, threads=None):
     """Yields its process id, and the port of each protocol."""
     protocols = "redis", "memcached", "http"
     words = [options.build / "client/gateway/sherd-gateway", "--dir", options.dir]
-    words += [f"--threads={options.threads}", *(f"--{name}={HOST}:0" for name in protocols)]
+    words += [f"--threads={threads or options.threads}"]
+    words += [f"--{name}={HOST}:0" for name in protocols]
     with background(*words) as process:
         lines = [process.stdout.readline() for _ in protocols]
         require(all(lines), "the gateway did not start")
@@ -244,6 +249,67 @@ def measure_rates(options):
             compare(options, f"HTTP GET, {size} B", ours, "sherd-bench", native)
 
 
+# ---- One counter that all connections increment ----
+
+
+def processor_us(pids):
+    files = (file for pid in pids for file in Path(f"/proc/{pid}/task").glob("*/schedstat"))
+    return sum(int(file.read_text(encoding="ascii").split()[0]) for file in files) / 1000
+
+
+def count_requests(options):
+    sherd = options.build / "client/cli/sherd"
+    status = json.loads(attempt(sherd, "status", "--json", "--dir", options.dir).stdout)
+    return sum(node["stats"]["counters"]["requests"] for node in status["nodes"])
+
+
+def increment(ports, count):
+    """Spreads the connections and `count` increments over the ports. Returns the rate."""
+    words = ["redis-benchmark", "-h", HOST, "--csv", "-t", "incr", "-c", CONNECTIONS // len(ports)]
+    redis_cli = "redis-cli", "-h", HOST, "-p", ports[0]
+
+    def seconds_at(port):
+        share = count // len(ports)
+        (row,) = csv.DictReader(run(*words, "-p", port, "-n", share).splitlines())
+        return share / float(row["rps"])
+
+    run(*redis_cli, "DEL", COUNTER_KEY)
+    with concurrent.futures.ThreadPoolExecutor(len(ports)) as pool:
+        seconds = max(pool.map(seconds_at, ports))
+    total = int(run(*redis_cli, "GET", COUNTER_KEY))
+    require(total == count, f"the counter is {total} after {count} increments")
+    return count / seconds
+
+
+def measure_increments(options, title, gateway_count, threads):
+    servers = [int(file.read_text(encoding="ascii")) for file in options.dir.glob("node-*.pid")]
+    count = 2 * COUNTER_TARGET * options.milliseconds // 1000
+    with contextlib.ExitStack() as stack:
+        started = [stack.enter_context(gateway(options, threads)) for _ in range(gateway_count)]
+        pids, ports = [pid for pid, _ in started], [ports["redis"] for _, ports in started]
+
+        def costs():
+            return processor_us(pids), processor_us(servers), count_requests(options)
+
+        before = costs()
+        rate = statistics.median(increment(ports, count) for _ in range(options.runs))
+        ours, theirs, requests = ((b - a) / count / options.runs for a, b in zip(before, costs()))
+    print(
+        f"{title:<24} {rate:9.0f} {ours:11.1f} {theirs:11.1f} {REQUESTS_OF_UPDATE / requests:6.1f}"
+        f"  {COUNTER_TARGET} {verdict(rate >= COUNTER_TARGET)}"
+    )
+
+
+def measure_counter(options):
+    """A batch is the increments for each update's worth of requests, so retries make it smaller."""
+    print(f"\n{'INCR of one key':<23} per second  gateway us  servers us  batch  target")
+    with cluster(options):
+        measure_increments(options, "one thread", 1, 1)
+        measure_increments(options, "four threads", 1, 4)
+        measure_increments(options, "two gateways", 2, 1)
+        measure_increments(options, "five gateways", 5, 1)
+
+
 # ---- Memory: each figure is the peak resident size of a new gateway ----
 
 # A request, and how its reply ends.
@@ -301,12 +367,15 @@ def measure_memory(options):
         measure_stream(options)
 
 
+MEASUREMENTS = {"rates": measure_rates, "counter": measure_counter, "memory": measure_memory}
+
+
 def parse_options():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the build folder, such as build/release")
     parser.add_argument("--runs", type=int, help="of each side of a row (default: 3)")
     parser.add_argument("--threads", type=int, default=1, help="of the gateway (default: 1)")
-    parser.add_argument("--only", choices=("rates", "memory"), help="measure only this")
+    parser.add_argument("--only", choices=MEASUREMENTS, help="measure only this")
     parser.add_argument("--quick", action="store_true", help="tiny sizes, to see that it works")
     if parser.parse_args().quick:
         parser.set_defaults(runs=1, milliseconds=50, keys=500, idle=100, stream_mib=8)
@@ -338,10 +407,9 @@ def main():
     print(f"{os.cpu_count()} processors, load average {os.getloadavg()[0]:.2f}\n")
     with tempfile.TemporaryDirectory(prefix="sherd-bench.") as scratch:
         options.scratch, options.dir = Path(scratch), Path(scratch) / "cluster"
-        if options.only != "memory":
-            measure_rates(options)
-        if options.only != "rates":
-            measure_memory(options)
+        for name, measure in MEASUREMENTS.items():
+            if options.only in (None, name):
+                measure(options)
 
 
 if __name__ == "__main__":
