@@ -105,7 +105,9 @@ enum sherd_op_kind {
                            there is another version, NOT_FOUND: there is none */
     SHERD_OP_ADD,       /* set if there is no value */
     SHERD_OP_REPLACE,   /* set if there is a value */
-    SHERD_OP_INCREMENT, /* the value is a decimal int64; adds `delta`; no value counts as 0 */
+    SHERD_OP_INCREMENT, /* the value is a decimal int64; adds `delta`; no value counts as 0.
+                           Those that wait for one key in this client share a write. All but the
+                           last get a version that was never stored, which no condition matches */
     SHERD_OP_APPEND,    /* adds bytes at the end, up to SHERD_VALUE_MAX; no value: empty */
     SHERD_OP_REMOVE,    /* delete if there is a value (and, with use_expect, of version `expect`):
                            NOT_FOUND, CONFLICT otherwise */
