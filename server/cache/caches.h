@@ -1,13 +1,17 @@
 /* caches.h - which values of the cache namespaces are warm on this node.
  *
- * Each value that may be evicted has its key in one queue of its namespace (evict.h), and its heat
- * in its entry. Requests and the background scan keep both up to date. Expiry, shedding and
- * eviction choose by them. */
+ * In memory, each value that may be evicted has its key in one queue of its namespace (evict.h),
+ * and its heat in its entry. Requests and the background scan keep both up to date. On disk, a
+ * value has only a count (counts.h). Expiry, shedding and eviction choose by them.
+ *
+ * The chunks of a large value have neither. Its entry is evicted, and they follow. */
 #ifndef SHERD_SERVER_CACHE_CACHES_H
 #define SHERD_SERVER_CACHE_CACHES_H
 
 #include "coord/replica/partition.h"
+#include "server/cache/counts.h"
 #include "server/cache/evict.h"
+#include "server/cache/victims.h"
 #include "server/node/local_clock.h"
 #include "server/node/parity.h"
 #include "server/node/records.h"
@@ -24,6 +28,20 @@ struct sherd_expired_search {
     uint64_t hash, again_ms;
 };
 
+/* What the hand (hand.h) is after, in the order in which it tries them. */
+enum sherd_hand_goal {
+    SHERD_HAND_LED,    /* values whose lowest slot is here */
+    SHERD_HAND_OTHERS, /* the other values, of which this node may see no reads */
+    SHERD_HAND_CHUNKS,
+};
+
+/* How its current round over a cache stands. */
+struct sherd_hand {
+    enum sherd_hand_goal goal;
+    bool has_met_value;
+    uint64_t again_ms; /* until then it rests */
+};
+
 /* What this node may let go from a cache namespace. */
 struct sherd_cache {
     uint16_t ns;               /* its number */
@@ -38,14 +56,25 @@ struct sherd_cache {
     size_t looks;              /* left of this round through `whole` */
     uint64_t whole_ms, unshed; /* when `whole` was made, and signals->unshed then */
     struct sherd_expired_search expired;
+    struct sherd_hand hand;
 };
 
 /* What readers find under a key of a cache. All zero: nothing, or no reader asks here. */
 struct sherd_cached {
-    bool is_there;        /* it is a value, and has its shard here */
+    bool is_there;        /* it is a value that can be evicted */
     enum sherd_heat heat; /* NONE, of a value: chosen to go; or repaired, and not yet queued */
     struct sherd_ballot version;
     size_t shard_size;
+    uint64_t upload;     /* of a large value: its stamp */
+    uint32_t large_size; /* ... and its size */
+};
+
+/* A value that is to be evicted. */
+struct sherd_candidate {
+    uint16_t partition;
+    uint64_t hash;
+    struct sherd_ballot version;
+    uint32_t bytes; /* of the shards that this node will free; an estimate for a large value */
 };
 
 /* Set the pointers, and zero the rest. */
@@ -56,13 +85,19 @@ struct sherd_caches {
     const struct sherd_parity *parity;
     struct sherd_records *records;
 
-    uint64_t going;       /* victims that were chosen and are still here, about */
-    uint64_t going_bytes; /* of their shards */
-    uint64_t went_ms;     /* when one last went or an eviction ran; at first, when one was chosen */
+    struct sherd_victims victims;
+    struct sherd_counts counts;
+    uint64_t hands[SHERD_PARTITIONS]; /* the hash from which the hand goes on in each */
     struct sherd_cache list[SHERD_NAMESPACES_MAX]; /* by place in the map */
 };
 
 void sherd_caches_fini(struct sherd_caches *caches);
+
+static inline struct sherd_cache *sherd_caches_at(struct sherd_caches *caches,
+                                                  const struct sherd_namespace *ns)
+{
+    return &caches->list[ns - caches->partitions->namespaces.list];
+}
 
 /* Empties a cache's queues, and gives it to namespace `id`. */
 void sherd_cache_clear(struct sherd_cache *cache, uint16_t id, enum sherd_evict_policy policy);
@@ -83,7 +118,7 @@ void sherd_caches_warm(struct sherd_caches *caches, const struct sherd_store_key
 /* Readers ask the first k slots. Where that is one, a second slot may evict too. */
 uint8_t sherd_cache_slots_read(const struct sherd_namespace *ns);
 
-/* The queue for values of this partition; NULL: it is no cache, or is not held here. */
+/* The queue for values of this partition; NULL: it is no cache in memory, or is not held here. */
 struct sherd_evict *sherd_caches_queue_of(struct sherd_caches *caches, uint16_t partition);
 
 /* Loads the key with this hash, and returns the entry that readers find, or NULL. */
@@ -94,10 +129,16 @@ const struct sherd_entry *sherd_caches_newest_at(struct sherd_caches *caches, ui
 bool sherd_caches_belongs(struct sherd_caches *caches, const struct sherd_entry *e,
                           uint16_t partition, const struct sherd_evict *queue);
 
-/* A victim was chosen. It counts as going until it is gone, replaced, or queued again. */
-void sherd_caches_note_victim(struct sherd_caches *caches, size_t shard_size);
+/* Whether the entry of this key is one that a cache may evict. */
+bool sherd_caches_is_evictable(const struct sherd_caches *caches, struct sherd_bytes key,
+                               const struct sherd_entry *e);
 
-/* Victims that do not go stop counting. `is_evicting`: the background thread is working on some. */
-void sherd_caches_give_up_on_victims(struct sherd_caches *caches, bool is_evicting);
+/* Describes such an entry as a victim. */
+struct sherd_candidate sherd_caches_candidate(const struct sherd_caches *caches, uint16_t partition,
+                                              uint64_t hash, const struct sherd_entry *e);
+
+/* This node's part of so many bytes of values, if they are spread evenly over a namespace. */
+uint64_t sherd_caches_share_of(const struct sherd_partitions *partitions,
+                               const struct sherd_namespace *ns, uint64_t bytes);
 
 #endif

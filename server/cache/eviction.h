@@ -1,5 +1,6 @@
-/* eviction.h - frees space in caches when memory is nearly full. Expired values go first
- * (expiry.h), then parity (shedding.h), and then cold values.
+/* eviction.h - frees space in caches when a store is nearly full, or a cache is near its quota.
+ * In memory, expired values go first (expiry.h), then parity (shedding.h), and then cold values
+ * (evict.h). On disk a hand finds the expired and the cold values (hand.h).
  *
  * A value of a cache goes everywhere at once, by a conditional delete, so that no orphan shards
  * stay behind (PROTOCOL 8). The holder of its lowest slot decides: it sees the reads, and nobody
@@ -10,6 +11,7 @@
 
 #include "coord/replica/partition.h"
 #include "server/cache/caches.h"
+#include "server/cache/capacity.h"
 #include "server/cache/expiry.h"
 #include "server/cache/shedding.h"
 #include "server/common/signals.h"
@@ -27,20 +29,13 @@ struct sherd_eviction {
 
     struct sherd_expiry expiry;
     struct sherd_shedding shedding;
-    uint64_t
-        refused; /* the largest shard refused in this turn: it may need more than is kept free */
+    struct sherd_capacity capacity;
 };
 
 /* Evicts from `caches`, and so from the stores, partitions and records that those refer to. */
 void sherd_eviction_init(struct sherd_eviction *eviction, struct sherd_caches *caches,
                          struct sherd_parity *parity, struct sherd_work_queues *queues,
                          const struct sherd_signals *signals);
-
-/* The memory store had no space for a shard of this size. */
-static inline void sherd_eviction_note_refused(struct sherd_eviction *eviction, size_t shard_size)
-{
-    if (shard_size > eviction->refused) eviction->refused = shard_size;
-}
 
 /* In each turn: chooses what must go, if little space is left. */
 void sherd_eviction_relieve(struct sherd_eviction *eviction);

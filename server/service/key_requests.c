@@ -43,32 +43,6 @@ static void note_follow_ups(struct sherd_key_requests *k, const struct sherd_req
         sherd_work_queues_repair_later(k->queues, key, k->clock->now_ms + REPAIR_OTHERS_AFTER_MS);
 }
 
-/* A transaction may name absent keys among those that it deletes. Their tombstones free nothing, so
- * they leave half of the reserve for repairs. */
-static bool has_room_for_lock(const struct sherd_store *store, const struct sherd_request *r)
-{
-    const unsigned lock = SHERD_META_TOMBSTONE | SHERD_META_PROVISIONAL;
-    struct sherd_store_stats stats;
-
-    if (r->kind != SHERD_PREPARE || (r->meta.flags & lock) != lock) return false;
-    store->ops->stats(store, &stats);
-    return store->ops->has_room(store, r->key.size, (stats.bytes_max - stats.bytes_soft_max) / 2,
-                                true);
-}
-
-static bool has_room(struct sherd_key_requests *k, const struct sherd_request *r,
-                     const struct sherd_record *record)
-{
-    const struct sherd_store *store = sherd_stores_of(k->stores, r->partition);
-    bool may_add = r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT || r->kind == SHERD_ABORT ||
-                   r->kind == SHERD_PROMISE;
-
-    return !may_add ||
-           store->ops->has_room(store, r->key.size, r->shard.size,
-                                sherd_request_may_use_reserve(r, record)) ||
-           has_room_for_lock(store, r);
-}
-
 /* In memory a delete of a value gives back more than it takes, whatever has used up the reserve.
  * But a promise before it stays for minutes, with a copy of the key. */
 static bool frees_room(const struct sherd_key_requests *k, const struct sherd_request *r,
@@ -83,13 +57,10 @@ static bool frees_room(const struct sherd_key_requests *k, const struct sherd_re
     return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_TOMBSTONE);
 }
 
-/* For a cache to make some, and for the keeper to find another node. */
-static void note_no_room(struct sherd_key_requests *k, const struct sherd_request *r)
+static bool is_for_lack_of_space(const struct sherd_answer *a)
 {
-    bool is_in_memory = sherd_stores_of(k->stores, r->partition)->ops->limit != NULL;
-
-    if (is_in_memory) sherd_eviction_note_refused(k->eviction, r->shard.size);
-    if (r->kind == SHERD_INSERT) sherd_signals_note_full(k->signals, k->clock->now_ms);
+    return a->kind == SHERD_NACK &&
+           (a->reason == SHERD_REASON_FULL || a->reason == SHERD_REASON_STORE_FULL);
 }
 
 /* Not a marker that is proposed again, or handed on. Nor on a node whose clock is behind: it
@@ -194,6 +165,7 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     struct sherd_answer answer;
     zmq_msg_t *framed[SHERD_ENTRIES_MAX];
     struct sherd_cached cached;
+    enum sherd_space space;
     int rc;
 
     if (sherd_records_load(k->records, &key, must_load_shards(k, r), &record) < 0) return;
@@ -202,10 +174,14 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
         sherd_records_note_suspect(k->records, &key);
     if (r->kind == SHERD_SETTLE) sherd_asked_keys_add(&k->queues->asked, r->key, &record);
-    if (r->shard.size > SHERD_SHARD_SMALL_MAX) sherd_budget_note_size(k->budget, r);
-    env.room = has_room(k, r, &record);
+    space = sherd_capacity_admit(&k->eviction->capacity, r, &record);
+    if (r->shard.size > SHERD_SHARD_SMALL_MAX &&
+        (space != SHERD_SPACE_NONE || r->kind != SHERD_PREPARE))
+        sherd_budget_note_size(k->budget,
+                               r); /* caches evict for it, so not for one that cannot fit */
+    env.room = space == SHERD_SPACE_FREE;
     env.frees_room = !env.room && frees_room(k, r, &record);
-    if (!env.room && !env.frees_room) note_no_room(k, r);
+    if (!env.room && r->kind == SHERD_INSERT) sherd_signals_note_full(k->signals, k->clock->now_ms);
     if (r->kind == SHERD_FORGET)
         env.floor =
             sherd_metadata_raise_floor(k->metadata, r->partition, sherd_record_above(&record));
@@ -227,6 +203,8 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     sherd_caches_warm(k->caches, &key, &record, cached, r);
     note_follow_ups(k, r, &key, &change);
     note_shards(k, r, &answer);
+    if (space == SHERD_SPACE_COMING && is_for_lack_of_space(&answer))
+        answer.flags |= SHERD_ANSWER_BUSY;
     if (answer.kind == SHERD_NACK) count_nack(k, answer.reason);
     if (answer.kind == SHERD_NACK)
         sherd_local_clock_note_ballot(k->clock, k->partitions, r->partition, answer.max);

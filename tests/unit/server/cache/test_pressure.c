@@ -252,7 +252,7 @@ static void victims_are_waited_for_as_long_as_they_are_being_evicted(void **stat
     s->node.clock.now_ms += STAYS_MS;
     sherd_eviction_relieve(&s->eviction);
     assert_int_equal(s->node.queues.victims.count, chosen);
-    s->node.clock.now_ms++;
+    s->node.clock.now_ms += SHERD_TICK_MS;
     sherd_eviction_relieve(&s->eviction);
     assert_true(s->node.queues.victims.count > chosen);
 }
@@ -324,7 +324,8 @@ static void with_many_tombstones_passes_are_told_to_hurry(void **state)
     assert_int_equal(list(1, &keys).flags, SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY);
 }
 
-static void tombstones_do_not_take_the_place_of_all_values(void **state)
+/* Tombstones wait for a node that is away. A cache must go on taking values meanwhile. */
+static void eviction_goes_on_while_tombstones_stay(void **state)
 {
     struct sherd_store_stats stats;
     unsigned keys = 0, next = 0;
@@ -332,17 +333,13 @@ static void tombstones_do_not_take_the_place_of_all_values(void **state)
     (void)state;
     lead_a_cache();
     do {
-        while (used_percent() < 97)
+        while (used_percent() < 94)
             change_small(keys++, 500);
         sherd_eviction_relieve(&s->eviction);
-    } while (delete_oldest(&next) > 0);
-    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
-    assert_true(stats.tombstones > stats.shards);
-    assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
-    s->node.stores.main->ops->limit(s->node.stores.main, stats.bytes,
-                                    0); /* as if repairs had used up the reserve */
-    sherd_eviction_relieve(&s->eviction);
-    assert_true(s->node.queues.victims.count > 0);
+        assert_true(delete_oldest(&next) > 0);
+        s->node.stores.main->ops->stats(s->node.stores.main, &stats);
+    } while (stats.shard_bytes > stats.bytes_soft_max / 5);
+    assert_int_equal(s->node.counters.full, 0);
 }
 
 /* Repairs have used up the reserve; half of the keys are marks, which count as free. */
@@ -372,7 +369,7 @@ static void some_small_values_go_for_the_repairs_that_marks_wait_for(void **stat
     assert_in_range(s->node.queues.victims.count, 1, stats.shards / 4);
 }
 
-static void but_none_where_marks_wait_only_for_their_time(void **state)
+static void but_none_in_a_clean_epoch(void **state)
 {
     (void)state;
     fill_with_marks_and_small_values();
@@ -390,24 +387,6 @@ static void abort_write(unsigned i, int key_size)
     r.key = (struct sherd_bytes){key, (size_t)snprintf(key, sizeof(key), "f%0*u", key_size - 1, i)};
     r.slot = 0;
     serve(r);
-}
-
-static void failed_writes_do_not_take_the_place_of_all_values(void **state)
-{
-    struct sherd_store_stats stats;
-    unsigned keys = 0, next = 0, failed = 0;
-
-    (void)state;
-    lead_a_cache();
-    while (used_percent() < 75)
-        change_small(keys++, 500);
-    do {
-        while (used_percent() < 97)
-            abort_write(failed++, 6);
-        sherd_eviction_relieve(&s->eviction);
-    } while (delete_oldest(&next) > 0);
-    s->node.stores.main->ops->stats(s->node.stores.main, &stats);
-    assert_true(stats.shard_bytes > stats.bytes_soft_max / 4);
 }
 
 /* Passes are told to hurry when marks have a quarter of the room. */
@@ -476,10 +455,9 @@ int main(void)
         ALONE(a_value_that_is_written_again_is_not_the_first_to_go),
         ALONE(room_is_made_for_more_than_is_kept_free),
         ALONE(with_many_tombstones_passes_are_told_to_hurry),
-        ALONE(tombstones_do_not_take_the_place_of_all_values),
+        ALONE(eviction_goes_on_while_tombstones_stay),
         ALONE(some_small_values_go_for_the_repairs_that_marks_wait_for),
-        ALONE(but_none_where_marks_wait_only_for_their_time),
-        ALONE(failed_writes_do_not_take_the_place_of_all_values),
+        ALONE(but_none_in_a_clean_epoch),
         ALONE(long_keys_of_failed_writes_make_no_tombstone_larger),
         ALONE(short_keys_of_failed_writes_make_no_tombstone_smaller),
         ALONE(only_what_is_undecided_waits_for_the_sweep),

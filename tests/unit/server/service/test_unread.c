@@ -130,7 +130,7 @@ static void a_few_go_that_are_nearly_all_there_are(void **state)
 
     (void)state;
     hold_some_parity();
-    for (unsigned i = 0; used_percent() < 95; i++)
+    for (unsigned i = 0; s->node.counters.full == 0; i++)
         if (slot_of(0, i) == PARITY_SLOT || others++ < OTHERS) change_small(i, 4 * LARGE);
     assert_first_victim_is_of(PARITY_SLOT);
 }
