@@ -28,6 +28,7 @@ enum {
     INCLUDE_DEPTH_MAX = 8,
     PATH_BYTES_MAX = 4096,
     MOVE_AFTER_MS = 10 * 60 * 1000,
+    CACHE_AFTER_MS = 3000,
 };
 
 struct load {
@@ -641,6 +642,7 @@ static int fill(cfg_t *cfg, struct sherd_conf *out)
     conf.straggler_ms = (uint32_t)cfg_getint(cfg, "straggler_ms");
     conf.vacate_after_ms = (uint32_t)cfg_getint(cfg, "vacate_after_ms");
     conf.move_after_ms = is_set(cfg, "vacate_after_ms") ? conf.vacate_after_ms : MOVE_AFTER_MS;
+    conf.cache_after_ms = is_set(cfg, "vacate_after_ms") ? 0 : CACHE_AFTER_MS;
     conf.self = (int)cfg_getint(cfg, "self");
     conf.log_level = (enum sherd_conf_log)sherd_conf_log_level_of(cfg_getstr(cfg, "log_level"));
     conf.is_log_json = strcasecmp(cfg_getstr(cfg, "log_format"), "json") == 0;

@@ -25,7 +25,7 @@ enum {
     EPOCH_FIXED_BYTES = 8,
     VOTER_BYTES = 6,
     CHECKSUM_BYTES = 8,
-    REPORT_FIXED_BYTES = 2 + 6 * 8 + 4 + 2 + 1,
+    REPORT_FIXED_BYTES = 2 + 6 * 8 + 4 + 2 + 1 + 1,
     REPORT_SETS = 5,
     PARTITION_LOST = 1,
     PARTITION_SALVAGE = 2,
@@ -516,6 +516,7 @@ size_t sherd_report_encode(const struct sherd_report *r, uint8_t *out, size_t ca
     *at++ = (uint8_t)((r->refuses ? REPORT_REFUSES : 0) | (r->is_full ? REPORT_FULL : 0) |
                       (r->is_store_lost ? REPORT_STORE_LOST : 0) |
                       (r->is_sealing ? REPORT_SEALING : 0));
+    at = sherd_bytes_put_u8(at, r->pressed_tiers);
     at = put_bits(at, r->rebuilt, r->partitions);
     at = put_bits(at, r->scanned, r->partitions);
     at = put_bits(at, r->was_rebuilt, r->partitions);
@@ -554,6 +555,8 @@ int sherd_report_decode(struct sherd_bytes in, struct sherd_report *out)
     out->is_sealing = (flags & REPORT_SEALING) != 0;
     sherd_bytes_require(
         &b, flags <= (REPORT_REFUSES | REPORT_FULL | REPORT_STORE_LOST | REPORT_SEALING));
+    out->pressed_tiers = sherd_bytes_take_u8(&b);
+    sherd_bytes_require(&b, out->pressed_tiers >> (SHERD_TIER_MEMORY + 1) == 0);
     sherd_bytes_require(&b, out->node < SHERD_NODES_MAX && out->partitions <= SHERD_PARTITIONS);
     if (b.broken) return -EBADMSG;
     take_bits(&b, out->rebuilt, out->partitions);

@@ -134,6 +134,7 @@ static void pass_time(struct sherd_membership *m, uint64_t now_ms)
     if (2 * heard <= known || passed_ms == 0) return;
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         if (!sherd_member_is_starting(&m->members[i], now_ms)) m->members[i].silent_ms += passed_ms;
+        m->members[i].down_ms += passed_ms;
         if (sherd_member_is_alive(&m->members[i], now_ms)) m->members[i].starts.ran_ms += passed_ms;
         if (is_behind(m, i)) m->members[i].behind_ms += passed_ms;
         if (m->members[i].refuses) m->members[i].refuses_ms += passed_ms;
@@ -157,13 +158,14 @@ bool sherd_membership_hear(struct sherd_membership *m, const struct sherd_report
 
     member->heard_ms = now_ms != 0 ? now_ms : 1;
     if (member->silent_ms >= m->config.vacate_after_ms) m->loss_ms = now_ms;
-    member->silent_ms = 0;
+    member->silent_ms = member->down_ms = 0;
     member->endpoint = r->endpoint;
     member->has_disk = r->serial != 0;
     member->is_sealing = r->is_sealing;
     member->refuses = r->refuses;
     if (!r->refuses) member->refuses_ms = 0;
     member->is_full = r->is_full;
+    member->pressed_tiers = r->pressed_tiers;
     if (member->full_ms >= m->config.vacate_after_ms)
         member->shunned_until_ms = now_ms + SHUNNED_TIMES * (uint64_t)m->config.vacate_after_ms;
     if (!r->is_full) member->full_ms = 0;

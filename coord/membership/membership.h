@@ -50,6 +50,7 @@ struct sherd_report {
     bool refuses;    /* its store takes no changes now: it answers reads, and can seal nothing */
     bool is_sealing; /* it has been given a newer map, and may yet seal that */
     bool is_full;    /* lately it had no room for a shard that it is to hold */
+    uint8_t pressed_tiers; /* bits by enum sherd_tier: tombstones take space that caches need */
     /* Work finished in the epoch that the partition has in map_version. The node clears these bits
      * of a partition when it seals a map in which the partition has another epoch, or gives the
      * node another incarnation there; a map that changes neither leaves them. */
@@ -78,6 +79,7 @@ struct sherd_starts {
 struct sherd_member {
     uint64_t heard_ms;    /* monotonic; 0: never since the keeper started */
     uint64_t silent_ms;   /* so long others were heard, and not this one, nor that it starts */
+    uint64_t down_ms;     /* the same, including the time in which it opens its store */
     uint64_t behind_ms;   /* so long it was heard, and did not seal what most others did:
                              its disk fails, or hangs */
     uint64_t incarnation; /* as last reported; 0: never heard */
@@ -89,6 +91,7 @@ struct sherd_member {
     uint64_t refuses_ms;  /* ... for so long */
     bool is_full;         /* likewise */
     uint64_t full_ms;
+    uint8_t pressed_tiers; /* as last reported */
     struct sherd_starts starts;
     uint64_t shunned_until_ms;       /* counts as full, though nothing was tried lately */
     uint64_t past[SHERD_PAST_LIVES]; /* incarnations that it had before; a report from one of them
@@ -140,6 +143,8 @@ struct sherd_namespace_change {
 struct sherd_membership_config {
     uint32_t vacate_after_ms; /* 30000: PROTOCOL 7.7, and member.silent_ms */
     uint32_t move_after_ms;   /* a node with a disk keeps its slots so long, if writes can go on */
+    uint32_t cache_after_ms;  /* a cache that suffers from a node's absence waits only so long; more
+                                 than SHERD_ALIVE_MS. 0: caches wait like stores */
     bool init;                /* no map yet, and told to make the first one */
     bool provisional;         /* the file is lost: the map, if any, is a node's (takeover.h) */
     bool republish;           /* the owner changed nodes[] of the map it gave (more nodes, other

@@ -263,7 +263,9 @@ void sherd_succession_look(const struct sherd_membership *m, struct sherd_succes
     for (uint16_t i = 0; i < m->map->node_count; i++) {
         env->out[i] = m->members[i].silent_ms >= m->config.vacate_after_ms ||
                       m->members[i].behind_ms >= m->config.vacate_after_ms;
-        env->excused[i] = env->out[i] && m->map->nodes[i].has_disk &&
+        env->missed[i] = env->out[i] || (m->config.cache_after_ms != 0 &&
+                                         m->members[i].down_ms >= m->config.cache_after_ms);
+        env->excused[i] = env->missed[i] && m->map->nodes[i].has_disk &&
                           m->members[i].silent_ms < m->config.move_after_ms &&
                           m->members[i].behind_ms < m->config.move_after_ms;
         env->refuses[i] = m->members[i].refuses_ms >= m->config.vacate_after_ms;
@@ -330,7 +332,7 @@ static bool is_taken(const uint16_t *taken, uint8_t n, uint16_t node)
     return false;
 }
 
-/* Of these slots, those whose node is out, but may only be rebooting. */
+/* Of these slots, those whose node is missed, but may only be rebooting. */
 static uint32_t excused_slots(const struct sherd_succession_env *env, uint16_t index,
                               uint32_t slots)
 {
@@ -477,14 +479,42 @@ static bool would_fill(const struct sherd_succession_env *env, uint16_t index,
            has_room(map, &map->partitions[index], filled.voters, filled.learners);
 }
 
-/* The voters that are out and may leave. Those that are excused stay if the others can take writes
+/* Whether a holder lacks space because of tombstones, which stay until every voter has them. */
+static bool is_pressed(const struct sherd_succession_env *env, uint16_t index)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t alive = slots_where(p, sherd_partition_holders(p), env->alive);
+
+    for (uint32_t rest = alive; rest != 0; rest &= rest - 1) {
+        const struct sherd_member *member = &env->m->members[p->node[sherd_slots_first(rest)]];
+
+        if (member->pressed_tiers >> namespace_of(env->m, index)->tier & 1) return true;
+    }
+    return false;
+}
+
+/* Of these slots, those whose node is not waited for any longer, even if writes go on with it. */
+static uint32_t overdue_slots(const struct sherd_succession_env *env, uint16_t index,
+                              uint32_t slots)
+{
+    const struct sherd_partition *p = &env->m->map->partitions[index];
+    uint32_t missed = slots_where(p, slots, env->missed);
+
+    if (missed == 0) return 0;
+    if (env->m->config.cache_after_ms != 0 && is_cache(env->m, index) && is_pressed(env, index))
+        return missed;
+    return slots_where(p, slots, env->out) & ~excused_slots(env, index, slots);
+}
+
+/* The absent voters that may leave. Those that are not overdue stay if the others can take writes
  * with them, or could not take any without them either. */
 static uint32_t absent_voters(const struct sherd_succession_env *env, uint16_t index,
                               const struct sherd_succession *plan)
 {
     const struct sherd_partition *p = &env->m->map->partitions[index];
-    uint32_t absent = slots_where(p, plan->voters, env->out);
-    uint32_t overdue = absent & ~excused_slots(env, index, absent);
+    uint32_t absent =
+        slots_where(p, plan->voters, is_cache(env->m, index) ? env->missed : env->out);
+    uint32_t overdue = overdue_slots(env, index, plan->voters);
     uint32_t rest = plan->voters & ~overdue;
     struct sherd_succession filled = *plan;
     uint8_t at_hand = 0;
@@ -522,8 +552,7 @@ static void vacate(const struct sherd_succession_env *env, uint16_t index,
     const struct sherd_partition *p = &env->m->map->partitions[index];
     uint32_t voters = 0;
 
-    out->learners &=
-        ~slots_where(p, out->learners, env->out) | excused_slots(env, index, out->learners);
+    out->learners &= ~overdue_slots(env, index, out->learners);
     out->learners &= ~slots_where(p, out->learners, env->refuses);
     voters = staying_voters(env, index, out);
     if (voters != out->voters && may_leave(env, index, voters, &out->audit)) out->voters = voters;

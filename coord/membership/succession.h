@@ -13,7 +13,9 @@
  * - vacate: a node out too long leaves its slot, if the rest can go on without it; those whose disk
  *   is full or fails go with it, or for a learner, where nobody could write otherwise. Where so
  *   many leave that a value might go with them, only after an audit (audit.h). A node with a disk
- *   is given move_after_ms, unless writes need its absence and are possible without it.
+ *   is given move_after_ms, unless writes need its absence and are possible without it. A cache
+ *   waits only for cache_after_ms if writes need that, or if a holder runs out of space because
+ *   tombstones cannot be collected.
  * - fill: a slot without a voter goes to a node that retains its shards, else back to its node, or
  *   to a spare one, as learner.
  * - thaw: a partition that holds ballots from the future gets a new epoch.
@@ -36,7 +38,9 @@ struct sherd_succession_env {
     bool roomy[SHERD_NODES_MAX];   /* alive, and not full just now */
     bool refuses[SHERD_NODES_MAX]; /* its store took no changes for vacate_after_ms */
     bool out[SHERD_NODES_MAX];     /* silent, or behind, for vacate_after_ms */
-    bool excused[SHERD_NODES_MAX]; /* it has a disk, and is `out`, but not yet for move_after_ms */
+    bool missed[SHERD_NODES_MAX];  /* `out`, or down for cache_after_ms */
+    bool excused[SHERD_NODES_MAX]; /* it has a disk, and is `missed`, but not yet for move_after_ms
+                                    */
     bool awaited[SHERD_NODES_MAX]; /* not `alive`, and not yet `out` or `refuses` */
     bool done[SHERD_NODES_MAX];    /* learner somewhere, and rebuilt everywhere */
     bool may_vacate;               /* some node is `out`, or `refuses` */

@@ -24,8 +24,9 @@ struct sherd_signals {
     _Atomic uint32_t forgotten_slots[SHERD_PARTITIONS]; /* slot incarnations */
     _Atomic uint8_t retained[SHERD_PARTITIONS];         /* coord/map/retained.h */
     struct sherd_frozen frozen;
-    _Atomic bool refuses;  /* the store refuses changes, or could not keep a map */
-    _Atomic bool is_tight; /* the process is near `max_memory` */
+    _Atomic bool refuses;          /* the store refuses changes, or could not keep a map */
+    _Atomic bool is_tight;         /* the process is near `max_memory` */
+    _Atomic uint8_t pressed_tiers; /* server/node/pressure.h */
 
     /* Set before the service is opened. */
     bool takes_new_incarnation; /* the store was replaced */

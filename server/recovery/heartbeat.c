@@ -98,6 +98,7 @@ static void report(struct sherd_heartbeat *h, const struct sherd_turn *t)
     h->sealed->report.serial = serial_to_tell(h);
     h->sealed->report.refuses = atomic_load(&h->signals->refuses);
     h->sealed->report.is_full = t->now_ms < atomic_load(&h->signals->full_until_ms);
+    h->sealed->report.pressed_tiers = atomic_load(&h->signals->pressed_tiers);
     r.body.data = body;
     r.body.size = sherd_report_encode(&h->sealed->report, body, sizeof(body));
     h->sent_ms = t->now_ms;

@@ -14,6 +14,7 @@
 #include "tests/simulation/scenarios/transactions.h"
 
 enum { TICK_US = 40 * SIM_MS, IDLE_TICK_US = 1000 * SIM_MS, HIDDEN_US = 2000 * SIM_MS };
+enum { CACHE_AFTER_MS = SHERD_ALIVE_MS + 200 };
 
 static uint64_t now_ms(const struct sim_keeper *k) { return k->cluster->world.now_us / 1000; }
 
@@ -146,6 +147,7 @@ static void take_up(struct sim_keeper *k, const struct sim_map *map)
     struct sherd_membership_config config = {
         .vacate_after_ms = k->cluster->vacate_ms,
         .move_after_ms = k->cluster->vacate_ms * (k->cluster->config.seed % 3 == 0 ? 2 : 1),
+        .cache_after_ms = k->cluster->config.seed % 4 == 0 ? 0 : CACHE_AFTER_MS,
         .init = !k->file,
         .provisional = k->is_file_lost,
         .cluster = SIM_CLUSTER_ID};
@@ -295,6 +297,12 @@ static bool is_news(struct sim_keeper *k, const struct sherd_report *report)
     return !is_same;
 }
 
+/* The stores of simulated nodes have no size, so each is under pressure in one second of four. */
+static uint8_t pressed_tiers(const struct sim_keeper *k, uint8_t node)
+{
+    return (now_ms(k) / 1000 + node) % 4 == 0 ? 1U << SHERD_TIER_DISK : 0;
+}
+
 void sim_keeper_receive(struct sim_keeper *k, uint8_t from, struct sherd_bytes frame)
 {
     struct sherd_wire_reader in;
@@ -309,6 +317,7 @@ void sim_keeper_receive(struct sim_keeper *k, uint8_t from, struct sherd_bytes f
         sim_fail(&k->cluster->world, "the keeper cannot read a heartbeat");
         return;
     }
+    report.pressed_tiers = pressed_tiers(k, from);
     if (!sherd_membership_hear(&k->machine, &report, now_ms(k))) {
         sim_trace(&k->cluster->world, "keeper: does not hear node %u", from);
         look_at_map(k, &k->cluster->node[from]);

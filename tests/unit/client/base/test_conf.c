@@ -91,6 +91,7 @@ static struct bad {
     {"a sync without unit", "sync = \"100\"\n", "1: sync = \"100\": must be \"always\""},
     {"a sync of no time", "sync = \"0ms\"\n", "1: sync = \"0ms\": must be"},
     {"a sync too rare", "sync = \"60001ms\"\n", "1: sync = \"60001ms\": must be"},
+    {"a disk without its unit", "max_disk = 512\n", "from 1MiB on, or 0"},
     {"memory without its unit", "max_memory = 512\n", "from 1MiB on, or 0"},
     {"a size with an unknown unit", "max_memory = \"1GX\"\n", "1: max_memory = \"1GX\": must be"},
     {"a size that overflows", "recovery_rate = \"99999999999999999999\"\n", "1: recovery_rate = "},
@@ -163,6 +164,8 @@ static void gives_the_defaults(void **state)
     assert_int_equal(conf.scrub_rate_bytes, 8 << 20);
     assert_int_equal(conf.vacate_after_ms, 30000);
     assert_int_equal(conf.move_after_ms, 600000);
+    assert_int_equal(conf.cache_after_ms, 3000);
+    assert_int_equal(conf.max_disk_bytes, 0);
     assert_int_equal(conf.straggler_ms, 20);
     assert_int_equal(conf.partitions, 256);
     assert_int_equal(conf.log_level, SHERD_CONF_INFO);
@@ -184,7 +187,7 @@ static void reads_every_option(void **state)
         "node 0 { endpoint = \"tcp://a:1\" }\n"
         "self = 1 partitions = 16 straggler_ms = 1\n"
         "keeper_dir = \"/var/lib/sherd/keeper\" state_dir = /s\n"
-        "max_memory = 2GiB recovery_rate = 0 vacate_after_ms = 1000\n"
+        "max_disk = 1TiB max_memory = 2GiB recovery_rate = 0 vacate_after_ms = 1000\n"
         "store = lmdb sync = 100ms log_level = debug";
     struct sherd_conf conf = {0};
     char error[256];
@@ -208,6 +211,8 @@ static void reads_every_option(void **state)
     assert_int_equal(conf.recovery_rate_bytes, 0);
     assert_int_equal(conf.vacate_after_ms, 1000);
     assert_int_equal(conf.move_after_ms, 1000);
+    assert_int_equal(conf.cache_after_ms, 0);
+    assert_true(conf.max_disk_bytes == UINT64_C(1) << 40);
     assert_int_equal(conf.log_level, SHERD_CONF_DEBUG);
     sherd_conf_fini(&conf);
 }

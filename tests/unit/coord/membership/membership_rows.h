@@ -10,7 +10,8 @@
  *   lP hP  audits of partition P fail, pass again      H      audits take for ever, or no more
  *   C      it is a cache                               F      a step publishes, which fails
  *   D      nodes have disks, and retain shards         M      it is in the memory tier
- *   zN     node N holds ballots from the future
+ *   zN     node N holds ballots from the future         V      vacate_after_ms is set
+ *   pN qN  node N is under pressure on disk, in memory; or no longer
  *   =...   what partition 0 looks like: one letter a node (V voter, L learner, . neither, ? what it
  *          held is gone), then how many epochs are open, then "lost"
  * Nodes that are not silent send heartbeats before each step. A script begins with a cluster that
@@ -73,8 +74,8 @@ static struct row {
     {"... but not in the memory tier", 4, 2, 6, 1, "D M P S x4 +30000 P =VVVV.V2"},
     {"... also beside another, if no write would be allowed without them", 4, 2, 6, 1,
      "D P S x4x5 +599000 - =VVVVVV1 +1000 P =VVVV..2"},
-    {"... but a cache goes on without them after 30 s", 4, 2, 6, 1,
-     "D C P S x4x5 +30000 P =VVVV..2"},
+    {"... but a cache goes on without them after 3 s", 4, 2, 6, 1,
+     "D C P S x4x5 +2900 - +100 P =VVVV..2"},
     {"... and so does a store that keeps k + 1", 4, 3, 7, 1, "D P S x5x6 +30000 P =VVVVV..2"},
     {"... or that gets them back by a rebuild", 4, 2, 6, 1,
      "D P S x4 +2000 w5 P S +28000 P =VVVV.L2"},
@@ -83,6 +84,21 @@ static struct row {
     {"... after a while, if another node may yet return", 4, 2, 6, 1,
      "D P S x4x5 +600000 ! c0c1c2c3 P S w3 P S b4 P S r4 - +30000 P =VVVLV.2"},
     {"ballots from the future get a new epoch", 4, 2, 6, 1, "+500 z2 ! =VVVVVV2 +500 -"},
+    {"a cache that can be written waits for a node", 4, 2, 6, 1,
+     "C x4 +29000 - =VVVVVV1 +1000 P =VVVV.V2"},
+    {"... but only 3 s under pressure", 4, 2, 6, 1, "C p0 x4 +2900 - +100 P =VVVV.V2 S L"},
+    {"... or until the pressure begins", 4, 2, 6, 1, "C x4 +9000 - p5 P =VVVV.V2"},
+    {"... also on disk, where the slot waits for its node", 4, 2, 7, 1,
+     "D C P S x4 +60000 - p0p1 ! +60000 - =VVV..VV2 b4 P =VVV.LVV3"},
+    {"... also while the node opens its store", 4, 2, 6, 1, "C p0 g4 +3000 P =VVVV.V2"},
+    {"... also for a learner", 4, 2, 6, 1, "C w2 ! x2 +5000 - p0 P =VV.VVV3"},
+    {"... unless vacate_after_ms is set", 4, 2, 6, 1, "C V p0 x4 +29000 - +1000 P"},
+    {"pressure counts only in the cache's tier", 4, 2, 6, 1, "C M p0 x4 +9000 - q0 P =VVVV.V2"},
+    {"... and not on the unreachable node", 4, 2, 6, 1, "C p4 - x4 +29000 -"},
+    {"... and not for a store", 4, 2, 6, 1, "p0 x4 +29000 -"},
+    {"... and never leaves fewer than k voters", 4, 2, 6, 1, "C p0 x4 +1500 x3x5 +90000 -"},
+    {"a cache without a write quorum waits 3 s", 2, 1, 3, 1, "C x2 +2900 - +100 P =VV.2 S L"},
+    {"... and a store 30 s", 2, 1, 3, 1, "x2 +29000 - +1000 P =VV.2"},
     {"29 s of silence are nothing", 4, 2, 6, 3, "x4 +29000 - =VVVVVV1"},
     {"30 s of silence vacate the slot", 4, 2, 6, 3,
      "x4 +30000 P =VVVV.V2 s0s1s2s3s5 L - +90000 -"},

@@ -466,6 +466,7 @@ static void reports_round_trip(void **state)
     sent.endpoint = next_random();
     sent.serial = next_random();
     sent.refuses = sent.is_full = sent.is_store_lost = sent.is_sealing = true;
+    sent.pressed_tiers = 1U << SHERD_TIER_MEMORY;
     for (size_t i = 0; i < sizeof(sent.rebuilt); i++) {
         sent.rebuilt[i] = (uint8_t)next_random();
         sent.scanned[i] = (uint8_t)next_random();
@@ -486,6 +487,7 @@ static void reports_round_trip(void **state)
     assert_int_equal(r.endpoint, sent.endpoint);
     assert_int_equal(r.serial, sent.serial);
     assert_true(r.refuses && r.is_full && r.is_store_lost && r.is_sealing);
+    assert_int_equal(r.pressed_tiers, sent.pressed_tiers);
     assert_memory_equal(r.rebuilt, sent.rebuilt, sizeof(r.rebuilt));
     assert_memory_equal(r.scanned, sent.scanned, sizeof(r.scanned));
     assert_memory_equal(r.was_rebuilt, sent.was_rebuilt, sizeof(r.was_rebuilt));

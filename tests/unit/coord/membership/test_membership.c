@@ -25,6 +25,7 @@ struct node {
     uint8_t frozen[SHERD_PARTITIONS / 8], retained[SHERD_PARTITIONS];
     unsigned starts;
     bool silent, is_starting, refuses, is_full;
+    uint8_t pressed_tiers;
 };
 
 struct world {
@@ -61,7 +62,8 @@ static void beat(struct world *w, uint16_t id)
                              .map_version = n->version,
                              .serial = w->has_disks,
                              .refuses = n->refuses,
-                             .is_full = n->is_full};
+                             .is_full = n->is_full,
+                             .pressed_tiers = n->pressed_tiers};
 
     if (n->is_starting)
         sherd_membership_hear_starting(&w->m, sherd_newcomer_hash(w->map->nodes[id].endpoint),
@@ -261,7 +263,7 @@ static const char *check_look(const struct world *w, const char *at)
 static const char *run_verb(struct world *w, const char *at)
 {
     char verb = *at++;
-    uint16_t id = (uint16_t)(strchr("wxbguosrecflhz", verb) ? *at++ - '0' : 0);
+    uint16_t id = (uint16_t)(strchr("wxbguosrecflhzpq", verb) ? *at++ - '0' : 0);
     struct node *n = &w->nodes[id];
     uint64_t ms = 0;
 
@@ -277,6 +279,9 @@ static const char *run_verb(struct world *w, const char *at)
     case 'u': n->refuses = true; break;
     case 'o': n->is_full = true; break;
     case 'b': n->silent = n->is_starting = n->is_full = n->refuses = false; break;
+    case 'p': n->pressed_tiers ^= 1U << SHERD_TIER_DISK; break;
+    case 'q': n->pressed_tiers ^= 1U << SHERD_TIER_MEMORY; break;
+    case 'V': w->m.config.cache_after_ms = 0; break;
     case 's': seal(w, id); break;
     case 'S': seal_all(w); break;
     case 'r': at = set_bits(n->rebuilt, at); break;
@@ -319,6 +324,7 @@ static void world_init(struct world *w, const struct row *row)
 {
     struct sherd_membership_config config = {.vacate_after_ms = VACATE_MS,
                                              .move_after_ms = 20 * VACATE_MS,
+                                             .cache_after_ms = 3000,
                                              .init = true,
                                              .cluster = CLUSTER};
 
