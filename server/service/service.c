@@ -1,4 +1,5 @@
 #include "server/service/service.h"
+#include "server/node/pressure.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -522,6 +523,7 @@ static void tick(struct sherd_service *s)
     sherd_unread_close_stalled(s->unread);
     sherd_work_queues_drop_decided(&s->node.queues);
     sherd_changes_tick(&s->changes, s->node.clock.now_ms);
+    sherd_pressure_report(&s->node.stores, s->signals);
     sherd_scan_step(&s->scan);
     sherd_scrub_step(&s->scrub);
 }
