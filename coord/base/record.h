@@ -51,6 +51,13 @@ static inline uint64_t sherd_meta_uploader(const struct sherd_meta *m, struct sh
     return m->uploader != 0 ? m->uploader : version.client;
 }
 
+/* The numbers of the last rounds of garbage collection that a node has taken part in, for one
+ * partition. They begin at zero in each epoch (PROTOCOL 8). */
+struct sherd_fence {
+    uint32_t confirmed; /* it has stored the tombstones of this round */
+    uint32_t collected; /* it has dropped tombstones of this round; never above `confirmed` */
+};
+
 /* One version that a node accepted. */
 struct sherd_entry {
     struct sherd_ballot ballot;  /* of the attempt that put it here */
@@ -118,6 +125,12 @@ static inline bool sherd_meta_is_bare(const struct sherd_meta *m)
 static inline bool sherd_entry_is_provisional(const struct sherd_entry *e)
 {
     return !e->committed && (e->meta.flags & SHERD_META_PROVISIONAL) != 0;
+}
+
+/* For a value that has expired. */
+static inline void sherd_meta_make_tombstone(struct sherd_meta *m)
+{
+    m->flags = (uint8_t)((m->flags & ~SHERD_META_LOST) | SHERD_META_TOMBSTONE);
 }
 
 static inline bool sherd_meta_is_expired(const struct sherd_meta *m, uint64_t wall_ms)
