@@ -14,7 +14,6 @@ enum sherd_message_kind {
     SHERD_READ = 3,
     SHERD_COMMIT = 4,
     SHERD_ABORT = 5,
-    SHERD_FORGET = 8,   /* drop a tombstone that every voter holds (PROTOCOL 8) */
     SHERD_INSERT = 9,   /* put a rebuilt shard beneath whatever newer undecided writes are here */
     SHERD_SHED = 11,    /* a parity shard of a cache may go, if there is little room (PROTOCOL 8) */
     SHERD_DISCARD = 12, /* a learner drops its entry `ballot` of an older epoch, or all such entries
@@ -22,6 +21,9 @@ enum sherd_message_kind {
     SHERD_SETTLE = 13,  /* the node is to finish the key, which the sender may not (PROTOCOL 5.4) */
     /* to one partition */
     SHERD_LIST = 10, /* a page of keys; answer SHERD_PAGE */
+    SHERD_CONFIRM =
+        14, /* store the tombstones in `body`; answer SHERD_PAGE (coord/replica/collect.h) */
+    SHERD_FORGET = 8, /* drop them, since every voter has confirmed them; answer ACK */
     /* to a node */
     SHERD_PING = 16,      /* answer PONG */
     SHERD_GET_MAP = 17,   /* answer MAP with the newest map */
@@ -146,14 +148,15 @@ struct sherd_request {
     uint8_t slot;           /* the slot that the sender takes the receiver for */
     uint8_t what;           /* LIST: enum sherd_list_what */
     uint32_t epoch;         /* of the key's partition, or of `partition` */
-    uint16_t partition;     /* LIST; for keyed requests set by the receiver from the key */
+    uint16_t partition;     /* LIST, CONFIRM, FORGET; for others the receiver sets it */
     uint16_t records;       /* LIST of KEYS, LOCKED: to look at, at most; 0: the node decides */
     uint32_t acked;         /* COMMIT: slots known to hold the entry; 0: not known */
     uint32_t limit;         /* LIST: bytes of a page */
     uint64_t since;         /* LIST: only keys with an entry whose clock is at least this; 0: all.
                        LIST_REPAIR: how many pages arrived. LIST_DIGEST: the first hash. LIST_CHANGES:
                        the position. LIVE: the map version that is live. RESERVE: the credit.
-                       NAMESPACE, ACCEPT_LOSS: the cluster */
+                       NAMESPACE, ACCEPT_LOSS: the cluster. CONFIRM, FORGET: the round's number.
+                       INSERT: the last round that its sources had confirmed */
     uint64_t key_hash;      /* not on the wire: the receiver computes it */
     struct sherd_bytes key; /* LIST: the cursor, the last key of the page before; empty: start */
     struct sherd_ballot ballot, version, expect;
@@ -200,12 +203,13 @@ struct sherd_answer {
     uint8_t flags;
     uint8_t slot; /* as the request said */
     uint8_t reason;
-    uint32_t epoch;          /* the node's epoch of the partition; to a HEARTBEAT: a map version,
-                                or 0 (sherd_newcomer_replaced_in) */
-    uint64_t map_version;    /* STALE, PROMISED, PONG, SEALED: the newest map the node has */
-    struct sherd_ballot max; /* NACK: the highest ballot promised, held or refused; PROMISED: up to
-                                its epoch, and its clock, tombstones may have been forgotten */
-    uint8_t entry_count;     /* STATE, PROMISED */
+    uint32_t epoch;           /* the node's epoch of the partition; to a HEARTBEAT: a map version,
+                                 or 0 (sherd_newcomer_replaced_in) */
+    uint64_t map_version;     /* STALE, PROMISED, PONG, SEALED: the newest map the node has */
+    struct sherd_ballot max;  /* NACK: the highest ballot promised, held or refused; PROMISED: up to
+                                 its epoch, and its clock, tombstones may have been forgotten */
+    struct sherd_fence fence; /* STATE, PROMISED, PAGE of a partition */
+    uint8_t entry_count;      /* STATE, PROMISED */
     struct sherd_entry entries[SHERD_ENTRIES_MAX];
     struct sherd_bytes body; /* PAGE: items (wire.h); MAP: a map; STATS_ARE: text; HEARD: a `u64` */
 };

@@ -16,6 +16,7 @@ enum request_field {
     SINCE = 64,
     KEY = 128,
     BODY = 256,
+    PARTITION = 512,
 };
 
 static const uint16_t request_fields[] = {
@@ -24,8 +25,9 @@ static const uint16_t request_fields[] = {
     [SHERD_READ] = KNOWN | EPOCH | KEY,
     [SHERD_COMMIT] = KNOWN | EPOCH | BALLOT | ACKED | KEY,
     [SHERD_ABORT] = KNOWN | EPOCH | BALLOT | KEY,
+    [SHERD_CONFIRM] = KNOWN | EPOCH | PARTITION | SINCE | BODY,
     [SHERD_FORGET] = KNOWN | EPOCH | BALLOT | KEY,
-    [SHERD_INSERT] = KNOWN | EPOCH | BALLOT | VALUE | KEY,
+    [SHERD_INSERT] = KNOWN | EPOCH | BALLOT | VALUE | SINCE | KEY,
     [SHERD_SHED] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_DISCARD] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_SETTLE] = KNOWN | EPOCH | KEY,
@@ -46,16 +48,16 @@ static const uint16_t request_fields[] = {
     [SHERD_USAGE] = KNOWN | BODY,
 };
 
-enum answer_field { MAP_VERSION = 2, MAX = 4, ENTRIES = 8, ANSWER_BODY = 16 };
+enum answer_field { MAP_VERSION = 2, MAX = 4, ENTRIES = 8, ANSWER_BODY = 16, FENCE = 32 };
 
 static const uint8_t answer_fields[] = {
     [SHERD_ACK] = KNOWN,
     [SHERD_NACK] = KNOWN | MAX,
-    [SHERD_PROMISED] = KNOWN | MAP_VERSION | MAX | ENTRIES,
-    [SHERD_STATE] = KNOWN | ENTRIES,
+    [SHERD_PROMISED] = KNOWN | MAP_VERSION | MAX | FENCE | ENTRIES,
+    [SHERD_STATE] = KNOWN | FENCE | ENTRIES,
     [SHERD_ABORTED] = KNOWN,
     [SHERD_STALE] = KNOWN | MAP_VERSION,
-    [SHERD_PAGE] = KNOWN | ANSWER_BODY,
+    [SHERD_PAGE] = KNOWN | FENCE | ANSWER_BODY,
     [SHERD_PONG] = KNOWN | MAP_VERSION | ANSWER_BODY,
     [SHERD_MAP] = KNOWN | ANSWER_BODY,
     [SHERD_SEALED] = KNOWN | MAP_VERSION,
@@ -69,6 +71,8 @@ enum {
     ANSWER_HEAD_BYTES = 16,
     LIST_BYTES = 9,
     HOME_BYTES = 6,
+    FENCE_BYTES = 8,
+    FLAG_FENCE = 128, /* of an answer, on the wire alone: a fence that is not zero follows */
     /* All eight are taken: the next one shares a bit with a flag of another kind. */
     REQUEST_FLAGS_ALL = SHERD_WITH_SHARD | SHERD_WITH_EXPECT | SHERD_FROM_RESERVE |
                         SHERD_COMMITTED | SHERD_ONE_SHOT | SHERD_OUTVOTED | SHERD_UNNOTICED |
@@ -200,6 +204,7 @@ size_t sherd_wire_request_bytes(const struct sherd_request *r)
     if (has & ACKED) size += sizeof(r->acked);
     if (has & VALUE) size += value_bytes(r);
     if (has & LIST) size += LIST_BYTES;
+    if (has & PARTITION) size += sizeof(r->partition);
     if (has & SINCE) size += sizeof(r->since);
     if (has & KEY) size += sizeof(uint16_t) + r->key.size;
     if (has & BODY) size += sizeof(uint32_t) + r->body.size;
@@ -245,6 +250,7 @@ int sherd_wire_put_request(struct sherd_writer_buffer *out, const struct sherd_r
     if (has & ACKED) at = sherd_bytes_put_u32(at, r->acked);
     if (has & VALUE) at = put_value(at, r);
     if (has & LIST) at = put_list(at, r);
+    if (has & PARTITION) at = sherd_bytes_put_u16(at, r->partition);
     if (has & SINCE) at = sherd_bytes_put_u64(at, r->since);
     if (has & KEY) at = put_key(at, r->key);
     if (has & VALUE) at = put_shard(at, r->shard, SHERD_SHARD_INLINE_MAX);
@@ -272,7 +278,7 @@ static void take_list(struct sherd_bytes_reader *b, struct sherd_request *r)
     r->what = sherd_bytes_take_u8(b);
     r->limit = sherd_bytes_take_u32(b);
     r->records = sherd_bytes_take_u16(b);
-    sherd_bytes_require(b, r->partition < SHERD_PARTITIONS && r->what <= LIST_LAST);
+    sherd_bytes_require(b, r->what <= LIST_LAST);
 }
 
 static void take_request_shard(struct sherd_bytes_reader *b, struct sherd_wire_reader *from,
@@ -317,6 +323,8 @@ int sherd_wire_next_request(struct sherd_wire_reader *in, struct sherd_request *
     if (has & ACKED) out->acked = sherd_bytes_take_u32(&b);
     if (has & VALUE) take_value(&b, form, out);
     if (has & LIST) take_list(&b, out);
+    if (has & PARTITION) out->partition = sherd_bytes_take_u16(&b);
+    sherd_bytes_require(&b, out->partition < SHERD_PARTITIONS);
     if (has & SINCE) out->since = sherd_bytes_take_u64(&b);
     if (has & KEY) out->key = take_key(&b, (has & LIST) != 0);
     if (form & FORM_SHARD) take_request_shard(&b, &moved, out);
@@ -327,6 +335,24 @@ int sherd_wire_next_request(struct sherd_wire_reader *in, struct sherd_request *
 
 /* Answers */
 
+static bool has_fence(const struct sherd_answer *a)
+{
+    return (answer_fields_of(a->kind) & FENCE) && a->fence.confirmed != 0;
+}
+
+static uint8_t *put_fence(uint8_t *at, struct sherd_fence fence)
+{
+    return sherd_bytes_put_u32(sherd_bytes_put_u32(at, fence.confirmed), fence.collected);
+}
+
+static void take_fence(struct sherd_bytes_reader *b, struct sherd_answer *a)
+{
+    a->flags &= (uint8_t)~FLAG_FENCE;
+    a->fence.confirmed = sherd_bytes_take_u32(b);
+    a->fence.collected = sherd_bytes_take_u32(b);
+    sherd_bytes_require(b, has_fence(a) && a->fence.collected <= a->fence.confirmed);
+}
+
 size_t sherd_wire_answer_bytes(const struct sherd_answer *a)
 {
     uint8_t has = answer_fields_of(a->kind);
@@ -334,6 +360,7 @@ size_t sherd_wire_answer_bytes(const struct sherd_answer *a)
 
     if (has & MAP_VERSION) size += sizeof(a->map_version);
     if (has & MAX) size += BALLOT_BYTES;
+    if (has_fence(a)) size += FENCE_BYTES;
     if (has & ENTRIES) size += entries_bytes(a->entries, a->entry_count, sherd_wire_inline_max(a));
     if (has & ANSWER_BODY) size += sizeof(uint32_t) + a->body.size;
     return size;
@@ -350,12 +377,13 @@ int sherd_wire_put_answer(struct sherd_writer_buffer *out, const struct sherd_an
     uint8_t *at = out->data + out->size;
     at = sherd_bytes_put_u64(at, a->id);
     at = sherd_bytes_put_u8(at, a->kind);
-    at = sherd_bytes_put_u8(at, a->flags);
+    at = sherd_bytes_put_u8(at, a->flags | (has_fence(a) ? FLAG_FENCE : 0));
     at = sherd_bytes_put_u8(at, a->slot);
     at = sherd_bytes_put_u8(at, a->reason);
     at = sherd_bytes_put_u32(at, a->epoch);
     if (has & MAP_VERSION) at = sherd_bytes_put_u64(at, a->map_version);
     if (has & MAX) at = put_ballot(at, a->max);
+    if (has_fence(a)) at = put_fence(at, a->fence);
     if (has & ENTRIES) at = put_entries(at, a->entries, a->entry_count, sherd_wire_inline_max(a));
     if (has & ANSWER_BODY) at = put_body(at, a->body);
     out->size += size;
@@ -373,7 +401,7 @@ static uint8_t take_answer_head(struct sherd_bytes_reader *b, struct sherd_answe
     a->epoch = sherd_bytes_take_u32(b);
 
     uint8_t has = answer_fields_of(a->kind);
-    sherd_bytes_require(b, has != 0 && (a->flags & ~ANSWER_FLAGS_ALL) == 0 &&
+    sherd_bytes_require(b, has != 0 && (a->flags & ~(ANSWER_FLAGS_ALL | FLAG_FENCE)) == 0 &&
                                a->slot < SHERD_SLOTS_MAX && a->reason <= REASON_LAST);
     return has;
 }
@@ -392,6 +420,7 @@ int sherd_wire_next_answer(struct sherd_wire_reader *in, struct sherd_answer *ou
     uint8_t has = take_answer_head(&b, out);
     if (has & MAP_VERSION) out->map_version = sherd_bytes_take_u64(&b);
     if (has & MAX) out->max = take_ballot(&b);
+    if (out->flags & FLAG_FENCE) take_fence(&b, out);
     if (has & ENTRIES)
         out->entry_count = take_entries(&b, &moved, sherd_wire_inline_max(out), out->entries);
     if (has & ANSWER_BODY) out->body = take_body(&b, SHERD_MESSAGE_BYTES_MAX);
