@@ -200,6 +200,7 @@ static enum sherd_outcome compute(const struct sherd_stepper *s, struct sherd_ru
     if (run->user->kind != SHERD_OP_TOUCH &&
         sherd_rules_forbid(&run->rules, sherd_new_value_size(&value)))
         return SHERD_TOO_BIG;
+    sherd_sharing_add_increments(run, s->peers->wall_ms, &value);
     if (sherd_run_set_value(run, &value) < 0) return no_memory(run);
     if (run->user->kind == SHERD_OP_TAKE && sherd_run_keep_found(run) < 0) return no_memory(run);
     sherd_run_drop_decoded(run);
