@@ -134,6 +134,7 @@ static void on_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_ans
     bool writes = op->phase == SHERD_PHASE_WRITING || op->phase == SHERD_PHASE_PROPOSING;
 
     if (sherd_answer_is_denied(a)) sherd_op_note_denial(t);
+    if (a->kind == SHERD_NACK && (a->flags & SHERD_ANSWER_BUSY)) op->is_room_coming = true;
     if (writes && (a->id & UINT16_MAX) == op->prepare_round) {
         on_writer_answer(t, slot, a);
         return;

@@ -147,6 +147,7 @@ struct sherd_operation {
     uint8_t k, m;                  /* the code under which it began; 0: it has met none */
     uint16_t round, prepare_round; /* they differ once a writer's ABORT or COMMIT is out */
     uint16_t pause_ms;             /* the last one under this map; 0: none */
+    bool is_room_coming;           /* a node that refused for lack of space is making some */
     uint8_t attempts, damaged_attempts, quick_retries, possible_reads, overtaken_reads,
         corrupt_reads;
     bool alive;   /* an own attempt may still take effect */

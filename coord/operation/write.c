@@ -3,9 +3,8 @@
 #include "coord/operation/phases.h"
 
 enum {
-    ROOM_ATTEMPTS = 32,    /* a second or so: a cache makes room */
-    ROOM_BYTES = 1 << 20,  /* ... and as long again for so much of the value, which is sent anew */
-    LOCKED_WRITES_MAX = 3, /* a transaction is mostly gone before as many attempts */
+    ROOM_BYTES = 1 << 20,     /* a write waits one more backoff for space for each so many bytes */
+    LOCKED_WRITES_MAX = 3,    /* a transaction is mostly gone before as many attempts */
     DAMAGED_ATTEMPTS_MAX = 8, /* so many are no chance */
     QUICK_RETRIES_MAX = 6,
     QUICK_BYTES_MAX = 64 << 10, /* more is too much to be sent so often without a pause */
@@ -134,21 +133,29 @@ static uint64_t room_backoffs(const struct sherd_operation *op)
     return sherd_meta_is_bare(&op->meta) ? 1 : 1 + sherd_meta_coded_size(&op->meta) / ROOM_BYTES;
 }
 
-/* Not until the time is up: the caller is to hear FULL, not that nodes are missing. A transaction's
- * write has one attempt, and the transaction waits instead. */
+/* A write waits while a node says that it is making space. It stops shortly before its time is up,
+ * so that the caller hears FULL, and not that nodes are missing. A transaction's write has one
+ * attempt, and the transaction waits instead. */
 static bool may_wait_for_room(const struct sherd_turn *t)
 {
     const struct sherd_operation *op = t->op;
 
-    return sherd_op_is_cached(op) && op->own_clock == 0 && op->attempts < ROOM_ATTEMPTS &&
-           t->env->now_us + room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
+    return op->is_room_coming && op->own_clock == 0 &&
+           t->env->now_us + 2 * room_backoffs(op) * sherd_op_backoff_max_us(op) < op->abort_at_us;
+}
+
+/* Returns how long to wait. For another wait, the next attempt must hear anew that space comes. */
+static uint64_t begin_room_wait_us(struct sherd_turn *t)
+{
+    t->op->is_room_coming = false;
+    return sherd_op_backoff_us(t) * room_backoffs(t->op);
 }
 
 void sherd_op_on_promise_full(struct sherd_turn *t)
 {
     t->op->promise_write = false;
     if (may_wait_for_room(t))
-        sherd_op_wait(t, SHERD_PHASE_READING, sherd_op_backoff_us(t) * room_backoffs(t->op));
+        sherd_op_wait(t, SHERD_PHASE_READING, begin_room_wait_us(t));
     else
         sherd_op_finish(t, SHERD_FULL);
 }
@@ -205,8 +212,8 @@ static void on_write_dead(struct sherd_turn *t)
     } else {
         if (w->reason == SHERD_REASON_VERSION) op->must_finish = true;
         sherd_op_wait(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING,
-                      sherd_op_backoff_us(t) *
-                          (w->reason == SHERD_REASON_FULL ? room_backoffs(op) : 1));
+                      w->reason == SHERD_REASON_FULL ? begin_room_wait_us(t)
+                                                     : sherd_op_backoff_us(t));
     }
 }
 
