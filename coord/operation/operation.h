@@ -121,6 +121,7 @@ struct sherd_operation {
     uint64_t asker_clock; /* of the transaction that asks: it does not wait for an older one */
     bool is_provisional;  /* SET, UPDATE: PREPARE only: its transaction is decided elsewhere */
     struct sherd_home home; /* ... there */
+    bool frees_room;        /* SET of a decision record: its transaction only deletes */
     bool gives_way; /* FINISH of a decision record, with shut_clock, by one of many who wait:
                        OK if anything is complete there, CONFLICT if it is outbid, but
                        NO_QUORUM if it had heard no write quorum either */

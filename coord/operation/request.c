@@ -45,7 +45,7 @@ static bool relies_on_unseen_shards(const struct sherd_operation *op)
 static void fill_promise(const struct sherd_operation *op, struct sherd_request *out)
 {
     out->ballot = op->finisher.ballot;
-    if (!op->promise_write || (op->meta.flags & SHERD_META_TOMBSTONE))
+    if (!op->promise_write || (op->meta.flags & SHERD_META_TOMBSTONE) || op->frees_room)
         out->flags |= SHERD_FROM_RESERVE;
     if (op->promise_write && !op->exists) out->flags |= SHERD_READ_ABSENT;
 }

@@ -47,7 +47,7 @@ void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool pr
     op->phase = SHERD_PHASE_WRITING;
     op->writer.conditional = op->goal == SHERD_GOAL_UPDATE && !promised;
     op->writer.finishes = false;
-    op->writer.from_reserve = (meta.flags & SHERD_META_TOMBSTONE) != 0;
+    op->writer.from_reserve = (meta.flags & SHERD_META_TOMBSTONE) || op->frees_room;
     if (op->writer.conditional) meta.flags |= SHERD_META_CONDITIONAL;
     if (op->is_provisional) meta.flags |= SHERD_META_PROVISIONAL;
     op->attempt = ballot;
