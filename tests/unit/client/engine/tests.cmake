@@ -1,0 +1,1 @@
+sherd_add_test(unit sharing LINKS sherd_fake_cluster -Wl,--wrap=sherd_compute,--wrap=malloc)
