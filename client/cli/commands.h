@@ -30,8 +30,8 @@ extern const struct cli_command cli_ns_create, cli_ns_set, cli_ns_drop;
 extern const struct cli_command cli_user_token;
 /* user.c, user_list.c */
 extern const struct cli_command cli_user_add, cli_user_rotate, cli_user_revoke, cli_user_list;
-/* status.c, top.c, recover.c */
-extern const struct cli_command cli_status, cli_top, cli_recover;
+/* status.c, top.c, du.c, recover.c */
+extern const struct cli_command cli_status, cli_top, cli_du, cli_recover;
 /* completion.c */
 extern const struct cli_command cli_completion;
 

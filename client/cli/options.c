@@ -164,6 +164,7 @@ static const struct wording {
     {&cli_scan, CLI_LIMIT, "N", "stop after N keys"},
     {&cli_watch, CLI_LIMIT, "N", "stop after N changes"},
     {&cli_top, CLI_LIMIT, "N", "stop after N snapshots"},
+    {&cli_del, CLI_PREFIX, "TEXT", "delete all keys that begin with TEXT"},
     {&cli_import, CLI_PREFIX, "TEXT", "put TEXT before each name"},
     {&cli_verify, CLI_PREFIX, "TEXT", "put TEXT before each name"},
     {&cli_user_add, CLI_NS, "NAME", "limit the user to this namespace; may be repeated"},

@@ -1,5 +1,7 @@
 #include "server/service/namespace_stats.h"
 
+enum { RECORD_BYTES = 128 }; /* what a store needs beside a shard, roughly */
+
 static bool is_visible(const struct sherd_namespace *ns, const struct sherd_rights *rights)
 {
     uint8_t key[SHERD_KEY_BYTES_MAX];
@@ -13,6 +15,7 @@ static json_t *describe(const struct sherd_namespace *ns, const struct sherd_par
 {
     bool is_in_memory = sherd_stores_of(stores, ns->first)->ops->limit != NULL;
     uint64_t keys = 0, held_bytes = 0, stored_bytes = 0;
+    uint64_t voter_slots = 0, voter_shards = 0, voter_bytes = 0;
 
     for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++) {
         const struct sherd_partition_state *state = &partitions->states[p];
@@ -23,12 +26,18 @@ static json_t *describe(const struct sherd_namespace *ns, const struct sherd_par
         if (state->incarnation == 0 || state->holders == 0) continue; /* it only retains them */
         if (state->slot < ns->k) stored_bytes += shards.bytes;
         if (state->slot == sherd_slots_first(state->holders)) keys += shards.count;
+        if (!state->voter || state->lost) continue;
+        voter_slots++;
+        voter_shards += shards.count;
+        voter_bytes += shards.bytes;
     }
-    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:I,s:I,s:I}", "name", ns->name, "kind",
-                     ns->kind == SHERD_CACHE ? "cache" : "store", "tier",
+    return json_pack("{s:s,s:s,s:s,s:i,s:i,s:I,s:I,s:I,s:I,s:{s:I,s:I,s:I}}", "name", ns->name,
+                     "kind", ns->kind == SHERD_CACHE ? "cache" : "store", "tier",
                      is_in_memory ? "memory" : "disk", "k", ns->k, "m", ns->m, "keys",
                      (json_int_t)keys, "held_bytes", (json_int_t)held_bytes, "stored_bytes",
-                     (json_int_t)stored_bytes);
+                     (json_int_t)stored_bytes, "quota_bytes", (json_int_t)ns->quota_bytes, "voter",
+                     "slots", (json_int_t)voter_slots, "shards", (json_int_t)voter_shards, "bytes",
+                     (json_int_t)voter_bytes);
 }
 
 json_t *sherd_namespace_stats_json(const struct sherd_partitions *partitions,
@@ -41,4 +50,28 @@ json_t *sherd_namespace_stats_json(const struct sherd_partitions *partitions,
     for (const struct sherd_namespace *ns = all->list; ns < all->list + all->count; ns++)
         if (is_visible(ns, rights)) json_array_append_new(out, describe(ns, partitions, stores));
     return out;
+}
+
+uint64_t sherd_namespace_stats_cache_bytes(const struct sherd_partitions *partitions,
+                                           const struct sherd_stores *stores,
+                                           const struct sherd_store *store)
+{
+    struct sherd_store_stats stats;
+    uint64_t cached = 0, all = 0;
+
+    for (uint16_t p = 0; p < partitions->count; p++) {
+        const struct sherd_namespace *ns =
+            sherd_namespaces_of_partition(&partitions->namespaces, p);
+
+        if (!ns || sherd_stores_of(stores, p) != store) continue;
+
+        struct sherd_store_shards shards = store->ops->shards(store, p);
+        uint64_t weight = shards.bytes + shards.count * RECORD_BYTES;
+
+        all += weight;
+        if (ns->kind == SHERD_CACHE) cached += weight;
+    }
+    if (cached == 0) return 0;
+    store->ops->stats(store, &stats);
+    return (uint64_t)((double)stats.bytes * (double)cached / (double)all);
 }

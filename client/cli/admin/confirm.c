@@ -16,8 +16,9 @@ int cli_confirm(const struct cli *cli, const struct cli_session *s, const char *
     char answer[64] = "";
 
     dprintf(terminal >= 0 ? terminal : STDERR_FILENO,
-            "Cluster %s (%s):\n%s\nThis cannot be undone. Go on? [y/N] ", s->conf.cluster,
-            s->place.conf, consequence);
+            "Cluster %s%s(%s):\n%s\nThis cannot be undone. Go on? [y/N] ", s->conf.cluster,
+            s->place.has_conf ? " " : "", s->place.seeds != NULL ? s->place.seeds : s->place.conf,
+            consequence);
     if (terminal >= 0) close(terminal);
     if (fgets(answer, sizeof(answer), stdin) == NULL) answer[0] = '\0';
     if (strcasecmp(answer, "y\n") == 0 || strcasecmp(answer, "yes\n") == 0) return 0;

@@ -29,12 +29,27 @@ static void read_progress(struct cli_node *node)
     node->done = cli_stats_number(stats, "recovery", "partitions_done");
 }
 
+const char *cli_node_main_tier(const struct cli_node *node)
+{
+    const char *kind =
+        json_string_value(json_object_get(json_object_get(node->stats, "store"), "kind"));
+
+    return kind != NULL && strcmp(kind, "memory") == 0 ? "memory" : "disk";
+}
+
+/* A store that holds cached values evicts them when it lacks space, so it refuses nothing. */
+static bool is_full(const json_t *store)
+{
+    return json_is_true(json_object_get(store, "full")) &&
+           cli_stats_number(store, NULL, "cache_bytes") == 0;
+}
+
 static void read_memory_tier(struct cli_node *node)
 {
     const json_t *memory = json_object_get(json_object_get(node->stats, "store"), "memory");
 
     node->memory.is_used = memory != NULL;
-    node->memory.is_full = json_is_true(json_object_get(memory, "full"));
+    node->memory.is_full = is_full(memory);
     node->memory.bytes = cli_stats_number(memory, NULL, "bytes");
     node->memory.bytes_max = cli_stats_number(memory, NULL, "bytes_max");
     node->memory.keys = cli_stats_number(memory, NULL, "keys");
@@ -94,7 +109,7 @@ static void take_stats(uint16_t node, json_t *stats, struct cli_node *out)
     out->suspected = cli_stats_number(json_object_get(stats, "store"), "suspect", "reports");
     out->came_damaged = cli_stats_number(json_object_get(stats, "counters"), "refused", "damaged");
     out->lost_markers = cli_stats_number(stats, "store", "lost");
-    out->is_full = json_is_true(json_object_get(json_object_get(stats, "store"), "full"));
+    out->is_full = is_full(json_object_get(stats, "store"));
     out->fault = json_string_value(json_object_get(json_object_get(stats, "store"), "fault"));
     out->live = cli_stats_number(stats, NULL, "live");
     if (json_object_get(stats, "keeper_heard_ms_ago") != NULL)

@@ -24,7 +24,7 @@ struct cli_node {
     uint64_t came_damaged;     /* shards that it refused as damaged on their way, likewise */
     uint64_t suspected;        /* how often a reader left out a wrong shard of it, likewise */
     uint64_t lost_markers;     /* of lost values and chunks, in its store */
-    bool is_full;              /* it refuses even small values */
+    bool is_full;              /* it refuses even small values, and has nothing to evict */
     bool is_unconfirmed;       /* it serves nothing until its store's generation is confirmed */
     struct {
         uint64_t bytes, bytes_max, keys;
@@ -66,6 +66,9 @@ uint64_t cli_stats_number(const json_t *object, const char *outer, const char *n
 /* The numbers of one node. The caller frees with cli_node_fini. */
 void cli_node_read(struct cli_session *s, uint16_t node, struct cli_node *out);
 void cli_node_fini(struct cli_node *node);
+
+/* Where its configured store is: "disk" or "memory". */
+const char *cli_node_main_tier(const struct cli_node *node);
 
 /* Whether it has lost its file, and takes the map over from the nodes (PROTOCOL 7.12). */
 bool cli_keeper_is_taking_over(const json_t *keeper);

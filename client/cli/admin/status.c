@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/cli/admin/space.h"
 #include "client/cli/admin/terminal.h"
 #include "client/cli/admin/verdict.h"
 #include "client/cli/admin/warnings.h"
@@ -65,19 +66,31 @@ static json_t *json_of_verdict(const struct cli_health *h)
                      "writes", verdict.writes.word);
 }
 
+static json_t *json_of_at_quota(const struct cli_health *h, const struct cli_session *s)
+{
+    struct cli_space spaces[SHERD_NS_MAX];
+    size_t count = cli_space_sum(h, s, spaces);
+    json_t *names = json_array();
+
+    for (size_t i = 0; i < count; i++)
+        if (cli_space_is_at_quota(&spaces[i]))
+            json_array_append_new(names, json_string(spaces[i].ns.name));
+    return names;
+}
+
 static void print_json(const struct cli_health *h, const struct cli_session *s)
 {
     bool is_good = cli_health_is_good(h);
     const char *error = is_good ? NULL : "the cluster is not healthy; 'problems' says why";
 
     cli_print_json(json_pack(
-        "{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o, s:o, s:o}", "outcome",
+        "{s:s, s:i, s:s*, s:b, s:O, s:o, s:I, s:b, s:I, s:I, s:O?, s:o, s:o, s:o, s:o}", "outcome",
         is_good ? "OK" : "UNHEALTHY", "exit_code", is_good ? CLI_OK : CLI_UNHEALTHY, "error", error,
         "healthy", (int)is_good, "problems", h->problems.texts, "cluster", json_of_info(h, s),
         "bytes_held", (json_int_t)h->bytes, "lost_values_exact", (int)h->losses.is_exact,
         "lost_values", (json_int_t)h->losses.values, "damaged_shards", (json_int_t)h->damaged,
         "keeper", h->keeper, "nodes", json_of_nodes(h, s), "verdict", json_of_verdict(h),
-        "next_steps", cli_problems_next_steps(&h->problems)));
+        "next_steps", cli_problems_next_steps(&h->problems), "at_quota", json_of_at_quota(h, s)));
 }
 
 static void print_node(const struct cli_node *node, size_t id, const char *endpoint, int width)

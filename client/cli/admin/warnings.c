@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "client/cli/admin/space.h"
 #include "client/cli/probe.h"
 
 enum { KEY_SHOWN_MAX = 80 };
@@ -131,12 +132,28 @@ static void print_cuts(const struct cli_health *h)
     }
 }
 
+/* Only a warning, because the cluster does what it was told to. A cache at its quota evicts. */
+static void print_quotas(const struct cli_health *h, const struct cli_session *s)
+{
+    struct cli_space spaces[SHERD_NS_MAX];
+    size_t count = cli_space_sum(h, s, spaces);
+    char quota[CLI_SIZE_TEXT];
+
+    for (const struct cli_space *space = spaces; space < spaces + count; space++)
+        if (cli_space_is_at_quota(space))
+            printf("warning: namespace '%s' has reached %llu%% of its quota of %s, at which writes "
+                   "are refused; delete keys, or see 'sherd ns set --help'\n",
+                   space->ns.name, (unsigned long long)cli_space_quota_percent(space),
+                   cli_show_size(quota, space->ns.quota_bytes));
+}
+
 void cli_warnings_print(const struct cli_health *h, const struct cli_session *s)
 {
     print_crowded_zones(h);
     print_mixed_stores(h);
     print_deleted_stores(h);
     print_cuts(h);
+    print_quotas(h, s);
     if (cli_warnings_is_exposed(h, s))
         puts("warning: the cluster has no keys and listens beyond loopback, so whoever reaches it "
              "can read and delete everything; 'sherd cluster init --from FILE' makes keys");

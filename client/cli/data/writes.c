@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/cli/commands.h"
+#include "client/cli/data/delete.h"
 #include "client/cli/data/large.h"
 
 static int print_written(const struct cli *cli, const struct sherd_op *op)
@@ -211,6 +212,10 @@ static int run_incr(struct cli *cli)
 /* Of what was there: a delete of nothing says so, where the library's plain delete would not. */
 static int run_del(struct cli *cli)
 {
+    if (cli->options.prefix != NULL) return cli_delete_prefix(cli);
+    if (cli->count == 0)
+        return cli_fail(cli, CLI_USAGE, "KEY is missing; usage: sherd del %s", cli_del.arguments);
+    if (cli->count > 1) return cli_delete_keys(cli);
     return write_key(cli, &(struct sherd_op){.kind = SHERD_OP_REMOVE});
 }
 
@@ -328,11 +333,17 @@ const struct cli_command cli_expire = {
 
 const struct cli_command cli_del = {
     .name = "del",
-    .arguments = "KEY",
-    .summary = "deletes a value",
-    .help = "Also one that is LOST. Exit code 1: there was none.\n\n"
-            "  sherd del greeting\n",
-    .words_min = 1,
-    .words_max = 1,
+    .arguments = "KEY... | --prefix TEXT",
+    .summary = "deletes values",
+    .help = "This works on a full store, and for values that are LOST. Each key is deleted by\n"
+            "itself, so a failure may leave some. The exit code is that of the first failure,\n"
+            "or 1 if a KEY had no value.\n\n"
+            "--prefix asks first at a terminal, and must not be empty. It is no error if no key\n"
+            "matches. A key that is written meanwhile may be deleted, or stay.\n\n"
+            "  sherd del greeting\n"
+            "  sherd del first second third\n"
+            "  sherd -n logs del --prefix 2025/ --yes\n",
+    .options = CLI_TAKES(PREFIX) | CLI_TAKES(YES),
+    .words_max = INT_MAX,
     .run = run_del,
 };
