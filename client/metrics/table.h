@@ -43,8 +43,12 @@
       "This node's share of the values' own size.") \
     X(NAMESPACE_HELD, gauge, "sherd_namespace_held_bytes", "namespace,tier", \
       "Bytes of shards on this node, including parity.") \
+    X(NAMESPACE_QUOTA, gauge, "sherd_namespace_quota_bytes", "namespace,kind", \
+      "The whole namespace's quota. Absent if it has none.") \
     X(STORE_USED, gauge, "sherd_store_used_bytes", "tier", \
       "Space that the store uses, including its overhead.") \
+    X(STORE_CACHE, gauge, "sherd_store_cache_bytes", "tier", \
+      "Estimated part of the used space that caches can give back.") \
     X(STORE_CAPACITY, gauge, "sherd_store_capacity_bytes", "tier", \
       "Space that the store may use. Absent if there is no limit.") \
     X(STORE_FULL, gauge, "sherd_store_full", "tier", "1 if the store has no space for a value.") \

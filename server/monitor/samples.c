@@ -87,6 +87,9 @@ static void add_namespace(struct sherd_metrics *m, const json_t *ns)
     add(m, SHERD_METRIC_NAMESPACE_KEYS, labels, at(ns, "keys"));
     add(m, SHERD_METRIC_NAMESPACE_STORED, labels, at(ns, "stored_bytes"));
     add(m, SHERD_METRIC_NAMESPACE_HELD, labels, at(ns, "held_bytes"));
+    if (number(at(ns, "quota_bytes")) > 0)
+        add(m, SHERD_METRIC_NAMESPACE_QUOTA, SHERD_LABELS(text_at(ns, "name"), text_at(ns, "kind")),
+            at(ns, "quota_bytes"));
 }
 
 static void add_tier(struct sherd_metrics *m, const char *tier, const json_t *store)
@@ -94,6 +97,7 @@ static void add_tier(struct sherd_metrics *m, const char *tier, const json_t *st
     const json_t *capacity = at(store, "bytes_max");
 
     add(m, SHERD_METRIC_STORE_USED, SHERD_LABELS(tier), at(store, "bytes"));
+    add(m, SHERD_METRIC_STORE_CACHE, SHERD_LABELS(tier), at(store, "cache_bytes"));
     add(m, SHERD_METRIC_STORE_FULL, SHERD_LABELS(tier), at(store, "full"));
     if (json_integer_value(capacity) > 0)
         add(m, SHERD_METRIC_STORE_CAPACITY, SHERD_LABELS(tier), capacity);

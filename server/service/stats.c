@@ -92,6 +92,11 @@ static bool is_full(const struct sherd_store *store)
     return !store->ops->has_room(store, SMALL_KEY_BYTES, SMALL_SHARD_BYTES, false);
 }
 
+static json_t *cache_bytes(const struct sherd_node_stats *s, const struct sherd_store *store)
+{
+    return number(sherd_namespace_stats_cache_bytes(s->partitions, s->stores, store));
+}
+
 /* NULL unless the node keeps some namespaces in memory beside its disk. */
 static json_t *memory_tier_json(const struct sherd_node_stats *s)
 {
@@ -100,8 +105,9 @@ static json_t *memory_tier_json(const struct sherd_node_stats *s)
 
     if (!s->stores->tiers.is_used) return NULL;
     store->ops->stats(store, &stats);
-    return json_pack("{s:o,s:o,s:o,s:b}", "bytes", number(stats.bytes), "bytes_max",
-                     number(stats.bytes_max), "keys", number(stats.keys), "full", is_full(store));
+    return json_pack("{s:o,s:o,s:o,s:b,s:o}", "bytes", number(stats.bytes), "bytes_max",
+                     number(stats.bytes_max), "keys", number(stats.keys), "full", is_full(store),
+                     "cache_bytes", cache_bytes(s, store));
 }
 
 static json_t *store_json(const struct sherd_node_stats *s, const struct sherd_rights *rights)
@@ -111,15 +117,16 @@ static json_t *store_json(const struct sherd_node_stats *s, const struct sherd_r
 
     s->stores->main->ops->stats(s->stores->main, &stats);
     sherd_tiers_add_stats(&s->stores->tiers, &stats);
-    return json_pack(
-        "{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "memory",
-        memory_tier_json(s), "kind", s->conf->store, "deleted", s->stores->main->is_deleted, "full",
-        is_full(s->stores->main), "fault", fault ? json_string(strerror(-fault)) : json_null(),
-        "damaged", damaged_json(&s->records->damage, rights), "suspect",
-        suspect_json(&s->records->suspicion, rights), "bytes", number(stats.bytes), "bytes_max",
-        number(stats.bytes_max), "keys", number(stats.keys), "shards", number(stats.shards),
-        "shard_bytes", number(stats.shard_bytes), "undecided", number(stats.undecided),
-        "tombstones", number(stats.tombstones), "lost", number(stats.lost));
+    return json_pack("{s:o*,s:s,s:b,s:b,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "memory",
+                     memory_tier_json(s), "kind", s->conf->store, "deleted",
+                     s->stores->main->is_deleted, "full", is_full(s->stores->main), "fault",
+                     fault ? json_string(strerror(-fault)) : json_null(), "damaged",
+                     damaged_json(&s->records->damage, rights), "suspect",
+                     suspect_json(&s->records->suspicion, rights), "bytes", number(stats.bytes),
+                     "bytes_max", number(stats.bytes_max), "keys", number(stats.keys), "shards",
+                     number(stats.shards), "shard_bytes", number(stats.shard_bytes), "undecided",
+                     number(stats.undecided), "tombstones", number(stats.tombstones), "lost",
+                     number(stats.lost), "cache_bytes", cache_bytes(s, s->stores->main));
 }
 
 static json_t *counters_json(const struct sherd_node_stats *s)

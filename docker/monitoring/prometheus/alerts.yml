@@ -63,14 +63,10 @@ groups:
           summary: The server at {{ $labels.instance }} cannot write to its disk.
           next_step: Read the server's log, and free or replace the disk.
 
-      # Memory from which a node evicts holds a cache, which is meant to be full.
+      # Caches are meant to fill a tier, and evict when others need the space.
       - alert: SherdNearlyFull
         expr: |
-          sherd_store_used_bytes / sherd_store_capacity_bytes > 0.85
-            unless (
-              sherd_store_used_bytes{tier="memory"}
-                and on (job, instance) increase(sherd_evictions_total[1h]) > 0
-            )
+          (sherd_store_used_bytes - sherd_store_cache_bytes) / sherd_store_capacity_bytes > 0.85
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -78,6 +74,17 @@ groups:
             The {{ $labels.tier }} tier of {{ $labels.instance }} is {{ $value | humanizePercentage
             }} full.
           next_step: Delete data or give the node more space, before it refuses writes.
+
+      - alert: SherdQuotaReached
+        expr: |
+          sum by (job, namespace) (sherd_namespace_stored_bytes)
+            / max by (job, namespace) (sherd_namespace_quota_bytes{kind="store"}) >= 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.namespace }} has reached {{ $value | humanizePercentage }} of its quota.
+          next_step: Delete keys or raise the quota, because writes beyond it are refused.
 
       - alert: SherdClockSkew
         expr: abs(sherd_clock_skew_seconds) > 10

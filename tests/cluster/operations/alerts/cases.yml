@@ -30,6 +30,8 @@ tests:
         values: 0x30
       - series: sherd_store_used_bytes{job="sherd", instance="a", tier="disk"}
         values: 80x30
+      - series: sherd_store_cache_bytes{job="sherd", instance="a", tier="disk"}
+        values: 0x30
       - series: sherd_store_capacity_bytes{job="sherd", instance="a", tier="disk"}
         values: 100x30
       - series: sherd_clock_skew_seconds{job="sherd", instance="a"}
@@ -72,10 +74,10 @@ tests:
     input_series:
       - series: sherd_store_used_bytes{job="sherd", instance="a", tier="memory"}
         values: 99x30
+      - series: sherd_store_cache_bytes{job="sherd", instance="a", tier="memory"}
+        values: 60x30
       - series: sherd_store_capacity_bytes{job="sherd", instance="a", tier="memory"}
         values: 100x30
-      - series: sherd_evictions_total{job="sherd", instance="a"}
-        values: 0+5x30
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 30m
@@ -148,10 +150,10 @@ tests:
     input_series:
       - series: sherd_store_used_bytes{job="sherd", instance="a", tier="disk"}
         values: 90x30
+      - series: sherd_store_cache_bytes{job="sherd", instance="a", tier="disk"}
+        values: 0x30
       - series: sherd_store_capacity_bytes{job="sherd", instance="a", tier="disk"}
         values: 100x30
-      - series: sherd_evictions_total{job="sherd", instance="a"}
-        values: 0+5x30
       - series: sherd_refusals_total{job="sherd", instance="a", reason="full"}
         values: 0+60x30
     promql_expr_test:
@@ -166,15 +168,44 @@ tests:
     input_series:
       - series: sherd_store_used_bytes{job="sherd", instance="a", tier="memory"}
         values: 90x30
+      - series: sherd_store_cache_bytes{job="sherd", instance="a", tier="memory"}
+        values: 0x30
       - series: sherd_store_capacity_bytes{job="sherd", instance="a", tier="memory"}
         values: 100x30
-      - series: sherd_evictions_total{job="sherd", instance="a"}
-        values: 0x30
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples:
           - {labels: '{alertname="SherdNearlyFull"}', value: 1}
+
+  - name: a store at its quota
+    interval: 1m
+    input_series:
+      - series: sherd_namespace_stored_bytes{job="sherd", instance="a", namespace="logs"}
+        values: 48x30
+      - series: sherd_namespace_stored_bytes{job="sherd", instance="b", namespace="logs"}
+        values: 48x30
+      - series: sherd_namespace_quota_bytes{job="sherd", instance="a", namespace="logs", kind="store"}
+        values: 100x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="SherdQuotaReached"}', value: 1}
+
+  - name: a cache at its quota
+    interval: 1m
+    input_series:
+      - series: sherd_namespace_stored_bytes{job="sherd", instance="a", namespace="logs"}
+        values: 48x30
+      - series: sherd_namespace_stored_bytes{job="sherd", instance="b", namespace="logs"}
+        values: 48x30
+      - series: sherd_namespace_quota_bytes{job="sherd", instance="a", namespace="logs", kind="cache"}
+        values: 100x30
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: []
 
   - name: a failing disk
     interval: 1m
