@@ -29,6 +29,7 @@ struct sherd_keeper {
     struct sherd_access *access;
     pthread_t thread;
     void *socket, *stop_in, *stop_out; /* ROUTER; PAIR in the thread, PAIR of who stops it */
+    struct sherd_unread *unread;
 
     struct sherd_keeper_counters counters;
     struct sherd_keeper_authority authority;
@@ -91,6 +92,7 @@ static void *run(void *context)
             log_error("keeper: its socket is broken, maps change no more: %s", zmq_strerror(-rc));
             break;
         }
+        sherd_unread_close_stalled(k->unread);
         decide(k);
         audit(k);
         if (sherd_bulletin_is_wanted(&k->stats))
@@ -112,6 +114,11 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
                                WAITING_MAX, STUCK_MAX_MS, &k->socket);
 
     if (rc < 0) return rc;
+    k->unread = sherd_unread_new(0); /* the least limit */
+    if (!k->unread) {
+        log_error("keeper: no memory left");
+        return -ENOMEM;
+    }
     /* An address would not do: ZeroMQ gives a name back only some time after its socket is closed,
      * when another keeper may stand where this one stood. */
     arc4random_buf(&unique, sizeof(unique));
@@ -129,8 +136,10 @@ static int open_sockets(struct sherd_keeper *k, void *zmq_context)
 
 static void connect_modules(struct sherd_keeper *k, struct sherd_sightings *sightings)
 {
-    k->peers = (struct sherd_keeper_peers){
-        .socket = k->socket, .authority = &k->authority, .counters = &k->counters};
+    k->peers = (struct sherd_keeper_peers){.socket = k->socket,
+                                           .unread = k->unread,
+                                           .authority = &k->authority,
+                                           .counters = &k->counters};
     k->claims = (struct sherd_keeper_claims){
         .authority = &k->authority, .peers = &k->peers, .sightings = sightings};
     k->refusals.authority = &k->authority;
@@ -149,6 +158,7 @@ static void keeper_free(struct sherd_keeper *k)
     sherd_keeper_server_fini(&k->server);
     sherd_keeper_peers_fini(&k->peers);
     if (k->socket) zmq_close(k->socket);
+    sherd_unread_free(k->unread);
     if (k->stop_in) zmq_close(k->stop_in);
     if (k->stop_out) zmq_close(k->stop_out);
     sherd_keeper_serials_close(&k->serials);

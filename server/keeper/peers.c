@@ -30,13 +30,14 @@ void sherd_keeper_peers_fini(struct sherd_keeper_peers *p)
 }
 
 void sherd_keeper_peers_remember(struct sherd_keeper_peers *p, const struct sherd_report *r,
-                                 zmq_msg_t *identity)
+                                 struct sherd_router_message *in)
 {
     struct sherd_keeper_peer *peer = &p->of[r->node];
 
     forget_peer(peer);
     zmq_msg_init(&peer->identity);
-    peer->known = zmq_msg_copy(&peer->identity, identity) == 0;
+    peer->known = zmq_msg_copy(&peer->identity, &in->identity) == 0;
+    peer->connection = sherd_router_connection(in);
     peer->map_version = r->map_version;
     peer->live = r->live;
 }
@@ -64,6 +65,7 @@ static void push(struct sherd_keeper_peers *p, uint16_t node, bool asks)
     if (rc == 0 && lacks_map) rc = sherd_router_add_request(&p->push, &seal);
     if (rc == 0 && (asks || peer->live < p->authority->live))
         rc = sherd_router_add_request(&p->push, &live);
+    if (rc == 0 && !sherd_unread_add(p->unread, peer->connection, &p->push)) rc = -EAGAIN;
     if (rc == 0) rc = sherd_router_send(p->socket, &peer->identity, &p->push);
     if (rc < 0) p->counters->messages_dropped++;
     if (rc == -EHOSTUNREACH) forget_peer(peer);

@@ -6,18 +6,20 @@
 #define SHERD_SERVER_KEEPER_PEERS_H
 
 #include "coord/base/ballot.h"
-#include "server/common/router.h"
+#include "server/common/unread.h"
 #include "server/keeper/authority.h"
 
 struct sherd_keeper_peer {
     zmq_msg_t identity; /* of the connection; valid only if `known` */
+    int connection;     /* its descriptor */
     bool known;
     uint64_t map_version, live; /* as last reported */
 };
 
-/* Ready for use once the three pointers are set and the rest is zero. */
+/* Ready for use once the four pointers are set and the rest is zero. */
 struct sherd_keeper_peers {
-    void *socket; /* the keeper's ROUTER, borrowed */
+    void *socket;                /* the keeper's ROUTER, borrowed */
+    struct sherd_unread *unread; /* of that socket */
     const struct sherd_keeper_authority *authority;
     struct sherd_keeper_counters *counters;
 
@@ -34,7 +36,7 @@ struct sherd_envelope sherd_keeper_peers_envelope(struct sherd_keeper_peers *p, 
 
 /* Records an admitted report, and the connection on which it came. */
 void sherd_keeper_peers_remember(struct sherd_keeper_peers *p, const struct sherd_report *r,
-                                 zmq_msg_t *identity);
+                                 struct sherd_router_message *in);
 
 /* Tells one node, or all, what it lacks: the current map, or that this map is live. */
 void sherd_keeper_peers_push(struct sherd_keeper_peers *p, uint16_t node);

@@ -18,7 +18,9 @@ enum { TURN_MESSAGES_MAX = 256 };
 /* 0, or negative errno: the socket is broken. */
 static int send_reply(struct sherd_keeper_server *s)
 {
-    int rc = sherd_router_send(s->socket, &s->in.identity, &s->reply);
+    int rc = sherd_unread_add(s->peers->unread, sherd_router_connection(&s->in), &s->reply)
+                 ? sherd_router_send(s->socket, &s->in.identity, &s->reply)
+                 : -EAGAIN;
 
     if (rc == 0) return 0;
     s->counters->messages_dropped++;
@@ -163,7 +165,7 @@ static void on_heartbeat(struct sherd_keeper_server *s, const struct sherd_reque
         refuse_report(s, r, &report, reason_to_refuse(s, &report, verdict));
         return;
     }
-    sherd_keeper_peers_remember(s->peers, &report, &s->in.identity);
+    sherd_keeper_peers_remember(s->peers, &report, &s->in);
     sherd_keeper_refusals_set_rollback(s->refusals, report.node, false);
     note_serial(s, &report);
     answer_heard(s, r, &report);
