@@ -147,7 +147,8 @@ static const char *remedy_of(const struct cli *cli, enum sherd_outcome outcome)
     case SHERD_UNCERTAIN: return "; read the key to see";
     case SHERD_CONFLICT: return "; 'sherd explain KEY' shows its version";
     case SHERD_DAMAGED: return "; look at this machine's memory and network, and at 'sherd status'";
-    case SHERD_FULL: return "; delete something, or add memory or disk";
+    case SHERD_FULL:
+        return "; delete something, raise the quota, or add memory or disk (see 'sherd du')";
     default: return "";
     }
 }
