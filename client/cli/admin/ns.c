@@ -2,8 +2,8 @@
 #include <bsd/string.h>
 #include <string.h>
 
-#include "client/cli/admin/confirm.h"
 #include "client/cli/commands.h"
+#include "client/cli/confirm.h"
 #include "client/cli/session.h"
 
 enum { MS = 1000 };

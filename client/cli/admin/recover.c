@@ -1,10 +1,10 @@
 /* recover.c - rebuilds a node's shards now, and shows how far it is. */
 #include <string.h>
 
-#include "client/cli/admin/confirm.h"
 #include "client/cli/admin/health.h"
 #include "client/cli/bar.h"
 #include "client/cli/commands.h"
+#include "client/cli/confirm.h"
 
 enum {
     PAUSE_MS = 100,

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/admin/confirm.h"
 #include "client/cli/bar.h"
+#include "client/cli/confirm.h"
 
 enum { BATCH_KEYS = 512, PREFIX_SHOWN_MAX = 200 };
 

@@ -193,17 +193,18 @@ static void rules_that_are_not_named_stay(void **state)
 {
     struct sherd_namespace_change change = {
         .action = SHERD_NAMESPACE_SET,
-        .ns = {.name = "images", .compress = 1, .value_bytes_max = 5},
+        .ns = {.name = "images", .compress = 1, .value_bytes_max = 5, .quota_bytes = 9},
         .rules = SHERD_RULES_ALL + 1
     };
 
     (void)state;
     create("images", 4, 2);
     assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_BAD);
-    change.rules = SHERD_RULE_VALUE_MAX;
+    change.rules = SHERD_RULE_VALUE_MAX | SHERD_RULE_QUOTA;
     assert_int_equal(sherd_membership_change(&w.m, &change, w.now_ms), SHERD_REASON_NONE);
     expect_map();
     assert_int_equal(find("images")->value_bytes_max, 5);
+    assert_int_equal(find("images")->quota_bytes, 9);
     assert_int_equal(find("images")->compress, 0);
     assert_int_equal(find("images")->ttl_ms, 77);
 }

@@ -1,4 +1,4 @@
-#include "client/cli/admin/confirm.h"
+#include "client/cli/confirm.h"
 
 #include <fcntl.h>
 #include <string.h>

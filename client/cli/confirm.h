@@ -1,6 +1,6 @@
 /* confirm.h - asks a person before a command destroys data. Scripts are never asked. */
-#ifndef SHERD_CLIENT_CLI_ADMIN_CONFIRM_H
-#define SHERD_CLIENT_CLI_ADMIN_CONFIRM_H
+#ifndef SHERD_CLIENT_CLI_CONFIRM_H
+#define SHERD_CLIENT_CLI_CONFIRM_H
 
 #include "client/cli/session.h"
 
