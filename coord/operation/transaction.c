@@ -56,6 +56,13 @@ static void fill_prepare(const struct sherd_transaction *t, struct sherd_transac
     if (key->reads && key->existed && t->tries == 1) out->expected = key->read;
 }
 
+static bool only_deletes(const struct sherd_transaction *t)
+{
+    for (uint16_t i = 0; i < t->count; i++)
+        if (t->keys[i].writes && !t->keys[i].deletes) return false;
+    return true;
+}
+
 /* PROTOCOL 6.3. Whoever ends the transaction in this epoch, or a later one, has the higher ballot.
  * In an older one that can be done only if this was not live yet at the beginning; then the older
  * one was still open, and a PROMISE finds out. */
@@ -65,6 +72,7 @@ static void fill_decision(const struct sherd_transaction *t, struct sherd_transa
     out->own_clock = t->id.clock;
     out->own_epoch = t->id.epoch;
     out->promises_first = t->had_older_epochs;
+    out->frees_room = only_deletes(t);
 }
 
 static void fill_apply(const struct sherd_transaction *t, struct sherd_transaction_task *out)
@@ -106,6 +114,7 @@ void sherd_transaction_fill_operation(const struct sherd_transaction_task *task,
 {
     op->goal = task->goal;
     op->is_provisional = task->is_provisional;
+    op->frees_room = task->frees_room;
     op->committed = task->committed;
     op->own_clock = task->own_clock;
     op->asker_clock = task->asker_clock;

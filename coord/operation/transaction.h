@@ -28,9 +28,10 @@ enum sherd_transaction_phase {
     SHERD_TRANSACTION_DONE,
 };
 
-/* The first five are the owner's to fill in. */
+/* The first six are the owner's to fill in. */
 struct sherd_transaction_key {
     bool reads, writes;
+    bool deletes;             /* what it writes is a tombstone */
     bool is_cached;           /* its namespace makes room by itself */
     bool existed;             /* there was a value when it was read */
     struct sherd_ballot read; /* ... the version then, a tombstone's too; zero: there was nothing */
@@ -72,7 +73,7 @@ struct sherd_transaction {
 struct sherd_transaction_task {
     const struct sherd_transaction_key *key; /* NULL: the decision record */
     uint8_t goal;
-    bool is_provisional, promises_first, committed;
+    bool is_provisional, promises_first, committed, frees_room;
     uint64_t own_clock, asker_clock;
     uint32_t own_epoch;
     struct sherd_home home;

@@ -37,9 +37,12 @@ bool sherd_request_may_use_reserve(const struct sherd_request *r, const struct s
     /* A Finish counts as having read a value. This node may have missed it, and yet be needed. */
     bool has_read = (r->flags & SHERD_WITH_EXPECT) || r->kind == SHERD_PROMISE;
     bool has_read_value = has_read && !(r->flags & (SHERD_READ_ABSENT | SHERD_UNREAD));
+    struct sherd_ballot transaction;
 
     if (!(r->flags & SHERD_FROM_RESERVE)) return false;
-    return is_key_known || has_read_value || r->kind == SHERD_INSERT;
+    /* The decision record of a transaction that only deletes is always a new key. */
+    return is_key_known || has_read_value || r->kind == SHERD_INSERT ||
+           sherd_decision_parse(r->key, &transaction);
 }
 
 static struct sherd_entry *highest(const struct step *s)
