@@ -1,11 +1,17 @@
 #include "coord/operation/transaction.h"
 
+#include "coord/operation/absence.h"
+
+enum { VALIDATIONS_MAX = 4 };
+
 static void enter(struct sherd_transaction *t, enum sherd_transaction_phase phase)
 {
     struct sherd_transaction_task task;
 
     t->phase = (uint8_t)phase;
     t->waiting = 0;
+    t->validates_again = false;
+    if (phase == SHERD_TRANSACTION_VALIDATING) t->validations++;
     for (uint16_t i = 0; i <= t->count; i++)
         t->waiting = (uint16_t)(t->waiting + sherd_transaction_get_task(t, i, &task));
 }
@@ -33,6 +39,7 @@ void sherd_transaction_begin(struct sherd_transaction *t, struct sherd_ballot id
     t->failed_index = t->count;
     t->again = t->failed = t->committed = t->unresolved = t->untold = false;
     t->conflicts = 0;
+    t->validations = 0;
     if (t->tries < UINT8_MAX) t->tries++;
     for (uint16_t i = 0; i < t->count; i++) {
         t->keys[i].ballot = SHERD_BALLOT_ZERO;
@@ -164,6 +171,28 @@ static void on_prepared(struct sherd_transaction *t, uint16_t index, enum sherd_
         fail(t, index, outcome, may_go_better(outcome, key->ballot));
 }
 
+static bool validates_others(const struct sherd_transaction *t, uint16_t index)
+{
+    for (uint16_t i = 0; i < t->count; i++)
+        if (i != index && t->keys[i].reads && !t->keys[i].writes) return true;
+    return false;
+}
+
+/* All keys must have been as they were read at one moment, such as the start of this validation. A
+ * key without an entry may have had a value then, unless the validation before rules that out. */
+static void on_absent(struct sherd_transaction *t, uint16_t index, struct sherd_ballot report)
+{
+    struct sherd_transaction_key *key = &t->keys[index];
+    bool has_lasted = sherd_absence_has_lasted(key->absence, report);
+
+    key->absence = report;
+    if (has_lasted || !validates_others(t, index)) return;
+    if (t->validations < VALIDATIONS_MAX)
+        t->validates_again = true;
+    else
+        fail(t, index, SHERD_CONFLICT, true);
+}
+
 static void on_validated(struct sherd_transaction *t, uint16_t index, enum sherd_outcome outcome,
                          struct sherd_ballot version)
 {
@@ -172,6 +201,8 @@ static void on_validated(struct sherd_transaction *t, uint16_t index, enum sherd
 
     if (!exists && outcome != SHERD_NOT_FOUND)
         fail(t, index, outcome, outcome == SHERD_CONFLICT);
+    else if (!exists && !key->existed && sherd_absence_is_report(version))
+        on_absent(t, index, version);
     else if (!sherd_ballot_equal(version, key->read) || exists != key->existed)
         fail(t, index, SHERD_CONFLICT, false);
 }
@@ -226,6 +257,7 @@ static enum sherd_transaction_phase after(const struct sherd_transaction *t)
     case SHERD_TRANSACTION_PREPARING:
         return t->failed ? SHERD_TRANSACTION_APPLYING : SHERD_TRANSACTION_VALIDATING;
     case SHERD_TRANSACTION_VALIDATING:
+        if (!t->failed && t->validates_again) return SHERD_TRANSACTION_VALIDATING;
         if (!t->failed && has_writes(t)) return SHERD_TRANSACTION_DECIDING;
         return SHERD_TRANSACTION_APPLYING;
     case SHERD_TRANSACTION_DECIDING:

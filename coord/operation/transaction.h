@@ -36,8 +36,9 @@ struct sherd_transaction_key {
     bool existed;             /* there was a value when it was read */
     struct sherd_ballot read; /* ... the version then, a tombstone's too; zero: there was nothing */
 
-    struct sherd_ballot ballot; /* of its write, which some node may hold; zero: there is none */
-    uint32_t held;              /* slots that are known to hold it */
+    struct sherd_ballot ballot;  /* of its write, which some node may hold; zero: there is none */
+    uint32_t held;               /* slots that are known to hold it */
+    struct sherd_ballot absence; /* what its last validation reported, if no node had an entry */
 };
 
 /* Zero it before the first begin. */
@@ -58,8 +59,10 @@ struct sherd_transaction {
     uint16_t failed_index;      /* the key that it failed for; count: none of them */
     bool again;                 /* it failed, but what it read may still be so: worth another try */
     bool failed, committed;
-    bool unresolved; /* RESOLVING did not find out */
-    bool untold;     /* some holder has not heard of the COMMIT */
+    uint8_t validations;  /* of this try */
+    bool validates_again; /* an absent key may have had a value when this validation began */
+    bool unresolved;      /* RESOLVING did not find out */
+    bool untold;          /* some holder has not heard of the COMMIT */
 
     bool is_hurried; /* as begin was told */
     /* What the try before ended with. */
