@@ -36,6 +36,7 @@ struct sherd_store_stats {
     uint64_t bytes;     /* held, everything counted: records, index, shards, allocator's rounding */
     uint64_t bytes_max; /* upper bound of `bytes`; on disk an estimate: they and the room left */
     uint64_t bytes_soft_max; /* ... for ordinary values; the rest is the reserve */
+    uint64_t hole_bytes;     /* in memory: beside `bytes`, freed but not yet given to malloc */
     uint64_t keys;           /* keys with a record */
     uint64_t shards;         /* entries that hold a shard */
     uint64_t shard_bytes;    /* of those, payload alone */
