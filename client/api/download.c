@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "client/api/chunks.h"
+#include "client/api/download_lease.h"
 #include "client/base/clock.h"
 
 enum stage {
@@ -34,6 +34,7 @@ struct sherd_download {
     uint64_t begun_us;
     struct sherd_value whole; /* of a value that is not in chunks */
     struct fetching fetching[SHERD_CHUNKS_AHEAD];
+    struct sherd_download_lease lease;
 
     /* The call under way. */
     enum stage stage;
@@ -193,6 +194,7 @@ static int begin_call(struct sherd_download *d)
     if (d->stage != IDLE) return -EBUSY;
     d->stage = FETCHING;
     d->is_second_try = false;
+    sherd_download_lease_renew(&d->lease);
     return 0;
 }
 
@@ -275,6 +277,7 @@ static int new_download(struct sherd_client *c, const struct sherd_op *read,
     d->size = read->size;
     d->begun_us = sherd_clock_now_us();
     d->alarm = (struct sherd_alarm){.ring = ring, .context = d};
+    if (d->name.stamp != 0) sherd_download_lease_init(&d->lease, c, d->ns, &d->name);
     *out = d;
     return 0;
 }
@@ -325,6 +328,8 @@ void sherd_get_seek(struct sherd_download *d, uint64_t at)
     if (d->done) sherd_engine_set_alarm(d->engine, &d->alarm, 0);
 }
 
+void sherd_get_renew(struct sherd_download *d) { sherd_download_lease_renew(&d->lease); }
+
 int sherd_get_submit(struct sherd_download *d, struct sherd_value *part, sherd_done_fn *done,
                      void *context)
 {
@@ -374,6 +379,7 @@ void sherd_get_end(struct sherd_download *d)
     sherd_chunks_forget(d->engine, &d->entry);
     for (unsigned i = 0; i < SHERD_CHUNKS_AHEAD; i++)
         drop(d, &d->fetching[i]);
+    sherd_download_lease_fini(&d->lease);
     sherd_value_fini(&d->whole);
     free(d);
 }

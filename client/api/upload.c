@@ -14,6 +14,7 @@ enum stage {
     IDLE,       /* no call is under way */
     TAKING,     /* the caller's bytes are copied into chunks */
     FLUSHING,   /* the last chunks are sent */
+    RENAMING,   /* the chunks are copied, for a commit after one that was UNCERTAIN */
     CHECKING,   /* whether the chunks are still there */
     COMMITTING, /* the write under the caller's key */
     DELETING,   /* the chunks of an upload that has failed or was given up */
@@ -24,11 +25,16 @@ struct sherd_upload {
     struct sherd_engine *engine;
     struct sherd_op write; /* as the caller described it */
     uint64_t size;
+    uint64_t expected_size;           /* 0 if it is not known */
     struct sherd_chunk_writer chunks; /* once they have a stamp, the engine is pinned */
 
     bool is_closed;    /* a commit was tried: nothing is added any more */
     bool is_uncertain; /* a commit ended UNCERTAIN: the value may stand */
     bool is_committed;
+    /* A name is committed at most once, because nodes free its chunks when the value is replaced.
+     */
+    uint64_t spent_stamp; /* of the last commit that ended UNCERTAIN, or 0 */
+    uint64_t next_stamp;  /* that the chunks are being copied to, or 0 */
     bool is_counted;
     uint64_t begun_us;
 
@@ -40,6 +46,7 @@ struct sherd_upload {
     enum stage stage;
     struct sherd_bytes more;
     struct sherd_op commit;
+    struct sherd_room_wait commit_room;
     struct sherd_op *result; /* NULL unless it is a commit */
     sherd_done_fn *done;     /* NULL if the caller waits */
     void *context;
@@ -81,16 +88,21 @@ static void on_map(void *context)
     wake(u);
 }
 
+static uint64_t next_stamp_of(const struct sherd_upload *u)
+{
+    /* Later than its end by each node's clock, which may be ahead of the cluster's time. */
+    uint64_t ms = sherd_clock_ms_until(u->chunks.end_us) + (uint64_t)SHERD_CLOCK_AHEAD_MAX_MS;
+
+    return sherd_engine_clock_in(u->engine, ms) | sherd_client_next_upload(u->client);
+}
+
 /* Only a value with chunks needs the cluster's time, and a number: small ones would use all numbers
  * up in seconds. The pin makes the chunks' keys and the version name one client. */
 static void on_pinned(void *context)
 {
     struct sherd_upload *u = context;
-    /* Later than its end by each node's clock, which may be ahead of the cluster's time. */
-    uint64_t ms = sherd_clock_ms_until(u->chunks.end_us) + (uint64_t)SHERD_CLOCK_AHEAD_MAX_MS;
 
-    u->chunks.name.stamp =
-        sherd_engine_clock_in(u->engine, ms) | sherd_client_next_upload(u->client);
+    u->chunks.name.stamp = next_stamp_of(u);
     u->chunks.name.client = sherd_engine_client(u->engine);
     on_map(u);
 }
@@ -99,7 +111,7 @@ static bool is_too_big(const struct sherd_upload *u)
 {
     const struct sherd_namespace *ns = sherd_chunks_namespace(u->client, u->chunks.ns);
 
-    return ns && sherd_rules_forbid(ns, u->size);
+    return ns && sherd_rules_forbid(ns, MAX(u->size, u->expected_size));
 }
 
 /* Fixes the namespace by its number, because one of that name that is made anew is another one.
@@ -114,9 +126,19 @@ static enum sherd_outcome check_limits(struct sherd_upload *u)
         if (outcome != SHERD_OK) return outcome;
         if (!sherd_ns_rules(u->client, u->write.ns, &rules)) return SHERD_NO_NAMESPACE;
         u->chunks.ns = rules.number;
+        u->chunks.is_cached = sherd_chunks_are_cached(u->client, rules.number);
     }
     if (is_too_big(u)) return SHERD_TOO_BIG;
     return is_over(u) ? SHERD_TIMEOUT : SHERD_OK;
+}
+
+/* A cache must not evict anything for a value that cannot fit. */
+static bool probe(struct sherd_upload *u)
+{
+    uint64_t size = MAX(u->size, u->expected_size);
+
+    if (u->chunks.sent > 0 || !u->chunks.is_cached) return true;
+    return sherd_chunk_writer_probe(&u->chunks, size);
 }
 
 static bool send_chunk(struct sherd_upload *u)
@@ -135,6 +157,8 @@ static bool send_chunk(struct sherd_upload *u)
         sherd_engine_await_pin(u->engine, &u->wait, u->chunks.end_us, on_pinned, u);
         return false;
     }
+    if (!probe(u)) return false;
+    if (has_failed(u)) return true;
     sherd_chunk_writer_send(&u->chunks);
     u->has_new_map = false;
     return true;
@@ -159,7 +183,26 @@ static bool flush(struct sherd_upload *u)
         if (!sherd_chunk_writer_settle(&u->chunks)) return false;
     }
     u->commit.outcome = u->chunks.outcome;
-    u->stage = has_failed(u) ? DELETING : CHECKING;
+    u->stage = has_failed(u) ? DELETING : RENAMING;
+    return true;
+}
+
+static bool is_name_spent(const struct sherd_upload *u)
+{
+    return u->spent_stamp != 0 && u->spent_stamp == u->chunks.name.stamp;
+}
+
+/* If the earlier commit took effect and its value was replaced, the chunks may be gone. This commit
+ * then fails, which the caller sees as UNCERTAIN. */
+static bool rename_chunks(struct sherd_upload *u)
+{
+    if (is_name_spent(u) && !is_over(u)) {
+        if (u->next_stamp == 0) u->next_stamp = next_stamp_of(u);
+        if (!sherd_chunk_writer_rename(&u->chunks, u->next_stamp, &u->commit.outcome)) return false;
+        if (u->commit.outcome == SHERD_OK) u->next_stamp = 0;
+    }
+    sherd_chunk_writer_stop(&u->chunks);
+    u->stage = u->commit.outcome == SHERD_OK ? CHECKING : IDLE;
     return true;
 }
 
@@ -206,21 +249,42 @@ static bool check(struct sherd_upload *u)
     return true;
 }
 
-static bool await_commit(struct sherd_upload *u)
+static void end_commit(struct sherd_upload *u)
 {
     struct sherd_op *op = &u->commit;
 
-    if (op->internal) return false;
-    if (op->outcome == SHERD_UNCERTAIN) u->is_uncertain = true;
-    u->is_committed = op->outcome == SHERD_OK;
-    if (u->is_committed)
-        op->shards_held =
-            (uint8_t)MIN(op->shards_held, op->shards_total - u->chunks.shards_missing);
     u->stage = IDLE;
+    if (op->outcome == SHERD_UNCERTAIN) {
+        u->is_uncertain = true;
+        u->spent_stamp = u->chunks.name.stamp;
+    }
+    u->is_committed = op->outcome == SHERD_OK;
+    if (!u->is_committed) return;
+    op->shards_held = (uint8_t)MIN(op->shards_held, op->shards_total - u->chunks.shards_missing);
+    sherd_chunk_writer_announce_end(&u->chunks, u->chunks.name.stamp, op->result.version);
+    /* The earlier commit had a lower ballot, so it cannot take effect any more. */
+    if (u->spent_stamp != 0)
+        sherd_chunk_writer_announce_end(&u->chunks, u->spent_stamp, (struct sherd_version){0});
+}
+
+static bool await_commit(struct sherd_upload *u)
+{
+    bool is_again = false;
+
+    if (u->commit.internal) return false;
+    if (u->chunks.sent > 0 &&
+        !sherd_chunk_writer_await_room(&u->chunks, u->commit.outcome, &u->commit_room, &is_again))
+        return false;
+    if (is_again) {
+        u->commit = u->write;
+        u->stage = CHECKING;
+    } else {
+        end_commit(u);
+    }
     return true;
 }
 
-static bool may_stand(const struct sherd_upload *u) { return u->is_committed || u->is_uncertain; }
+static bool may_stand(const struct sherd_upload *u) { return u->is_committed || is_name_spent(u); }
 
 /* A value that was refused, or given up, never becomes whole. Its capacity is freed at once, for a
  * caller that was told FULL. */
@@ -235,11 +299,8 @@ static bool delete_chunks(struct sherd_upload *u)
 static bool advance(struct sherd_upload *u)
 {
     static bool (*const steps[])(struct sherd_upload *) = {
-        [TAKING] = take,
-        [FLUSHING] = flush,
-        [CHECKING] = check,
-        [COMMITTING] = await_commit,
-        [DELETING] = delete_chunks,
+        [TAKING] = take,    [FLUSHING] = flush,          [RENAMING] = rename_chunks,
+        [CHECKING] = check, [COMMITTING] = await_commit, [DELETING] = delete_chunks,
     };
 
     while (u->stage != IDLE)
@@ -266,6 +327,7 @@ static int begin_commit(struct sherd_upload *u, struct sherd_op *result)
     if (u->is_committed) return -EINVAL;
     u->is_closed = true;
     u->commit = u->write;
+    u->commit_room = (struct sherd_room_wait){0};
     u->result = result;
     u->stage = FLUSHING;
     return 0;
@@ -305,9 +367,11 @@ static enum sherd_outcome end_call(struct sherd_upload *u)
 static void break_off(struct sherd_upload *u)
 {
     if (u->stage == COMMITTING) { /* it may have ended since the last step */
-        u->is_uncertain |= u->commit.internal != NULL;
+        bool is_under_way = u->commit.internal != NULL;
+
         sherd_chunks_forget(u->engine, &u->commit);
-        await_commit(u);
+        if (is_under_way) u->commit.outcome = SHERD_UNCERTAIN;
+        end_commit(u);
     }
     sherd_engine_cancel_alarm(u->engine, &u->alarm);
     sherd_engine_cancel_wait(u->engine, &u->wait);
@@ -400,6 +464,11 @@ int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl
     return sherd_put_open(c, &write, within_ms, out);
 }
 
+void sherd_put_expect(struct sherd_upload *u, uint64_t size)
+{
+    u->expected_size = MIN(size, SHERD_LARGE_MAX);
+}
+
 int sherd_put_submit(struct sherd_upload *u, struct sherd_bytes more, sherd_done_fn *done,
                      void *context)
 {
@@ -456,6 +525,8 @@ int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result)
 static void give_up(struct sherd_upload *u)
 {
     break_off(u);
+    if (u->next_stamp != 0) /* a copy that was not completed */
+        sherd_chunk_writer_announce_end(&u->chunks, u->next_stamp, (struct sherd_version){0});
     if (u->chunks.name.stamp != 0) sherd_engine_unpin(u->engine);
     u->stage = DELETING;
 }

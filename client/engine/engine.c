@@ -526,6 +526,13 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
     return rc;
 }
 
+void sherd_engine_flush(struct sherd_engine *e)
+{
+    if (sherd_engine_check_poll(e) < 0) return;
+    sherd_peers_flush(&e->peers, true);
+    e->flush_us = 0; /* sending may have swallowed the news of an answer */
+}
+
 void sherd_engine_cancel(struct sherd_engine *e, const void *context)
 {
     sherd_calls_cancel(&e->calls, context);

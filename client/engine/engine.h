@@ -137,6 +137,10 @@ int sherd_engine_call(struct sherd_engine *e, uint16_t node, const struct sherd_
 bool sherd_engine_take_frame(struct sherd_engine *e, struct sherd_bytes body,
                              struct zmq_msg_t *out);
 
+/* Sends the calls that are queued now, instead of in the next poll. Within a poll it does nothing.
+ */
+void sherd_engine_flush(struct sherd_engine *e);
+
 /* Forgets the calls made with this context: their `done` will not be called. */
 void sherd_engine_cancel(struct sherd_engine *e, const void *context);
 

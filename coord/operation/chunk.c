@@ -20,6 +20,14 @@ size_t sherd_chunk_key(const struct sherd_chunk *chunk, uint8_t out[SHERD_KEY_BY
     return (size_t)(at - out);
 }
 
+size_t sherd_chunk_key_in(uint16_t ns, const struct sherd_chunk *chunk,
+                          uint8_t out[SHERD_KEY_BYTES_MAX])
+{
+    uint8_t within[SHERD_KEY_BYTES_MAX];
+
+    return sherd_key_in(ns, (struct sherd_bytes){within, sherd_chunk_key(chunk, within)}, out);
+}
+
 bool sherd_chunk_parse(struct sherd_bytes key, struct sherd_chunk *out)
 {
     struct sherd_bytes_reader in = sherd_bytes_read(key);

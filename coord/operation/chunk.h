@@ -25,8 +25,18 @@ struct sherd_chunk {
 /* The clock from which on the upload can end no more. */
 static inline uint64_t sherd_chunk_before(uint64_t stamp) { return stamp & ~(uint64_t)UINT16_MAX; }
 
+/* The number of chunks of a value of this size. */
+static inline uint32_t sherd_chunk_count(uint64_t size)
+{
+    return (uint32_t)((size + SHERD_VALUE_BYTES_MAX - 1) / SHERD_VALUE_BYTES_MAX);
+}
+
 /* Writes the chunk's key; returns its size. The owner has at most 1024 bytes. */
 size_t sherd_chunk_key(const struct sherd_chunk *chunk, uint8_t out[SHERD_KEY_BYTES_MAX]);
+
+/* The same for the key as nodes know it, in the namespace with this id. */
+size_t sherd_chunk_key_in(uint16_t ns, const struct sherd_chunk *chunk,
+                          uint8_t out[SHERD_KEY_BYTES_MAX]);
 
 /* Whether `key` is one of a chunk; then *out says which, with a view of the key. */
 bool sherd_chunk_parse(struct sherd_bytes key, struct sherd_chunk *out);

@@ -6,7 +6,7 @@
 
 #include "coord/base/record.h"
 
-/* The numbers are wire format: append only. 6 and 7 were never used. */
+/* The numbers are wire format: append only. */
 enum sherd_message_kind {
     /* to one key */
     SHERD_PREPARE = 1,
@@ -14,6 +14,8 @@ enum sherd_message_kind {
     SHERD_READ = 3,
     SHERD_COMMIT = 4,
     SHERD_ABORT = 5,
+    SHERD_LEASE = 6,    /* body: a lease on the chunks of a large value, or a question (lease.h) */
+    SHERD_UPLOADED = 7, /* body: an upload that has ended (upload_news.h); answer ACK */
     SHERD_INSERT = 9,   /* put a rebuilt shard beneath whatever newer undecided writes are here */
     SHERD_SHED = 11,    /* a parity shard of a cache may go, if there is little room (PROTOCOL 8) */
     SHERD_DISCARD = 12, /* a learner drops its entry `ballot` of an older epoch, or all such entries
@@ -132,6 +134,7 @@ enum sherd_list_what {
     SHERD_LIST_CHANGES,   /* of all partitions: what has changed (server/service/changes.h) */
     SHERD_LIST_LOCKED,    /* as KEYS, but only those that wait for the decision of a transaction */
     SHERD_LIST_ASKED,     /* of all partitions: keys that a SETTLE has named */
+    SHERD_LIST_UPLOADS = 14, /* of all partitions: news of uploads (upload_news.h) */
 };
 
 /* Where a transaction is decided, as its client knows (PROTOCOL 6.1). */

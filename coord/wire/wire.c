@@ -26,6 +26,8 @@ static const uint16_t request_fields[] = {
     [SHERD_COMMIT] = KNOWN | EPOCH | BALLOT | ACKED | KEY,
     [SHERD_ABORT] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_CONFIRM] = KNOWN | EPOCH | PARTITION | SINCE | BODY,
+    [SHERD_LEASE] = KNOWN | KEY | BODY,
+    [SHERD_UPLOADED] = KNOWN | EPOCH | BALLOT | KEY | BODY,
     [SHERD_FORGET] = KNOWN | EPOCH | BALLOT | KEY,
     [SHERD_INSERT] = KNOWN | EPOCH | BALLOT | VALUE | SINCE | KEY,
     [SHERD_SHED] = KNOWN | EPOCH | BALLOT | KEY,
@@ -81,7 +83,7 @@ enum {
                        SHERD_ANSWER_FRAMED | SHERD_ANSWER_BUSY | SHERD_ANSWER_HURRY |
                        SHERD_ANSWER_DAMAGED,
     REASON_LAST = SHERD_REASON_DENIED,
-    LIST_LAST = SHERD_LIST_ASKED,
+    LIST_LAST = SHERD_LIST_UPLOADS,
 };
 
 static uint16_t request_fields_of(uint8_t kind)

@@ -27,6 +27,7 @@ struct rule {
 static const struct rule requests[] = {
     [SHERD_READ] = {"READ",        SHERD_ROLE_READER, KEY_READ,  0},
     [SHERD_SETTLE] = {"SETTLE",      SHERD_ROLE_READER, KEY_WRITE, 0},
+    [SHERD_LEASE] = {"LEASE",       SHERD_ROLE_READER, KEY_READ,  0},
     [SHERD_PING] = {"PING",        SHERD_ROLE_READER, SERVER,    0},
     [SHERD_GET_MAP] = {"GET_MAP",     SHERD_ROLE_READER, SERVER,    0},
     [SHERD_STATS] = {"STATS",       SHERD_ROLE_READER, SERVER,    0},
@@ -39,6 +40,7 @@ static const struct rule requests[] = {
     [SHERD_PREPARE] = {"PREPARE",     SHERD_ROLE_WRITER, KEY_WRITE, 0},
     [SHERD_PROMISE] = {"PROMISE",     SHERD_ROLE_WRITER, KEY_WRITE, 0},
     [SHERD_COMMIT] = {"COMMIT",      SHERD_ROLE_WRITER, KEY_WRITE, 0},
+    [SHERD_UPLOADED] = {"UPLOADED",    SHERD_ROLE_WRITER, KEY_WRITE, 0},
     [SHERD_ABORT] = {"ABORT",       SHERD_ROLE_WRITER, KEY_WRITE, 0},
 
     [SHERD_RECOVER] = {"RECOVER",     SHERD_ROLE_ADMIN,  SERVER,    0},
@@ -68,6 +70,7 @@ static const struct rule listings[] = {
     [SHERD_LIST_DEAD] = {"LIST DEAD",      SHERD_ROLE_NODE,   SERVER,     0              },
     [SHERD_LIST_LEFTOVERS] = {"LIST LEFTOVERS", SHERD_ROLE_NODE,   SERVER,     0              },
     [SHERD_LIST_EVICT] = {"LIST EVICT",     SHERD_ROLE_NODE,   SERVER,     0              },
+    [SHERD_LIST_UPLOADS] = {"LIST UPLOADS",   SHERD_ROLE_NODE,   SERVER,     0              },
     [SHERD_LIST_SHED] = {"LIST SHED",      SHERD_ROLE_NODE,   SERVER,     0              },
 };
 

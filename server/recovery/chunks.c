@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/engine/holders.h"
 #include "coord/map/namespace.h"
 #include "coord/operation/chunk.h"
 #include "server/common/upload_stamp.h"
@@ -21,9 +22,9 @@ enum {
  * client gives up by its own, and nodes refuse what it sent before as ahead or as long past. */
 enum { FUTURE_GRACE_MS = SHERD_WITHIN_MS_MAX + SHERD_CLOCK_BEHIND_MAX_MS + GRACE_MS };
 
-/* LOOK -> SHUT -> LOOK_AGAIN -> DELETE, or to the end from any of them. One question about an
- * upload is enough: its other chunks WAIT for the answer. */
-enum step { IDLE, WAIT, LOOK, SHUT, LOOK_AGAIN, DELETE };
+/* LOOK -> SHUT -> LOOK_AGAIN -> LEASES -> DELETE, or to the end from any of them. One question
+ * about an upload is enough: its other chunks WAIT for the answer. */
+enum step { IDLE, WAIT, LOOK, SHUT, LOOK_AGAIN, LEASES, DELETE };
 
 struct upload {
     uint64_t stamp, client, owner_hash;
@@ -33,6 +34,7 @@ struct upload {
 struct check {
     struct sherd_chunks *all;
     struct sherd_op op;
+    struct sherd_holders_call leases;
     enum step step;
     uint64_t now_ms, wall_ms;
     struct upload upload;
@@ -96,10 +98,31 @@ static void end(struct check *c)
     c->all->running--;
 }
 
+static void on_leases(void *context)
+{
+    struct check *c = context;
+
+    if (c->leases.locked > 0 || c->leases.acks == 0 || !begin(c, DELETE, SHERD_OP_DELETE)) end(c);
+}
+
+static bool ask_for_leases(struct check *c)
+{
+    struct sherd_bytes owner = sherd_key_within((struct sherd_bytes){c->owner, c->owner_size});
+    const struct sherd_chunk first = {c->upload.stamp, c->upload.client, 0, owner};
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+    const struct sherd_request question = {
+        .kind = SHERD_LEASE, .key = {key, sherd_chunk_key_in(c->upload.ns, &first, key)}
+    };
+
+    c->step = LEASES;
+    c->leases = (struct sherd_holders_call){.done = on_leases, .context = c};
+    return sherd_holders_ask(c->all->engine, &question, &c->leases);
+}
+
 /* The chunk goes, or is listed again. */
 static void conclude(struct check *c, bool is_dead)
 {
-    if (!is_dead || !begin(c, DELETE, SHERD_OP_DELETE)) end(c);
+    if (!is_dead || !ask_for_leases(c)) end(c);
 }
 
 static struct replaced *find(struct sherd_chunks *c, const struct upload *upload)
@@ -223,7 +246,7 @@ static void on_done(struct sherd_op *op)
 static bool is_asked(const struct sherd_chunks *c, const struct upload *upload)
 {
     for (const struct check *o = c->checks; o < c->checks + CHECKS_MAX; o++)
-        if (o->step != IDLE && o->step != DELETE && is_same(&o->upload, upload)) return true;
+        if (o->step != IDLE && o->step < LEASES && is_same(&o->upload, upload)) return true;
     return false;
 }
 

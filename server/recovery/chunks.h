@@ -1,5 +1,7 @@
 /* chunks.h - takes away the chunks of large values that are no more (PROTOCOL 8).
  *
+ * This is the slow way, for what a writer that died has left. large/reclaim.h is the usual one.
+ *
  * The service lists chunks whose upload must have ended. One whose value is not the one under the
  * owner's key now may only go when it can never become that: so what may still be under way is shut
  * out first. Part of the sweep, on the background thread. */

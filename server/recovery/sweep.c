@@ -9,6 +9,7 @@
 #include "coord/wire/wire.h"
 #include "server/recovery/chunks.h"
 #include "server/recovery/decisions.h"
+#include "server/recovery/large/reclaim.h"
 
 enum {
     SWEEP_MS = 500,
@@ -48,6 +49,7 @@ struct removal {
 
 struct sherd_sweep {
     struct list undecided, asked, repair, dead, leftover;
+    struct list uploads;
     struct removal evict, shed;
     uint64_t brisk_until_ms;
     unsigned finishing, settling;
@@ -60,6 +62,7 @@ struct sherd_sweep {
     struct sherd_repairs *repairs;
     struct sherd_forget *forget;
     struct sherd_chunks *chunks;
+    struct sherd_reclaim *reclaim;
     struct sherd_decisions *decisions;
 };
 
@@ -73,6 +76,7 @@ int sherd_sweep_new(struct sherd_sweep **out)
     s->repair = (struct list){.what = SHERD_LIST_REPAIR, .every_ms = SWEEP_MS};
     s->dead = (struct list){.what = SHERD_LIST_DEAD, .every_ms = FORGET_MS};
     s->leftover = (struct list){.what = SHERD_LIST_LEFTOVERS, .every_ms = FORGET_MS};
+    s->uploads = (struct list){.what = SHERD_LIST_UPLOADS, .every_ms = REMOVAL_MS};
     s->evict = (struct removal){
         s, {.what = SHERD_LIST_EVICT, .every_ms = REMOVAL_MS},
          SHERD_OP_EVICT, 0
@@ -82,7 +86,8 @@ int sherd_sweep_new(struct sherd_sweep **out)
          SHERD_OP_SHED, 0
     };
     if (sherd_repairs_new(&s->repairs) < 0 || sherd_forget_new(&s->forget) < 0 ||
-        sherd_chunks_new(&s->chunks) < 0 || sherd_decisions_new(&s->decisions) < 0) {
+        sherd_chunks_new(&s->chunks) < 0 || sherd_decisions_new(&s->decisions) < 0 ||
+        sherd_reclaim_new(&s->reclaim) < 0) {
         sherd_sweep_free(s);
         return -ENOMEM;
     }
@@ -98,11 +103,13 @@ void sherd_sweep_free(struct sherd_sweep *s)
     free(s->repair.page);
     free(s->dead.page);
     free(s->leftover.page);
+    free(s->uploads.page);
     free(s->evict.list.page);
     free(s->shed.list.page);
     sherd_repairs_free(s->repairs);
     sherd_forget_free(s->forget);
     sherd_chunks_free(s->chunks);
+    sherd_reclaim_free(s->reclaim);
     sherd_decisions_free(s->decisions);
     free(s);
 }
@@ -272,7 +279,8 @@ static void on_gone(void *context, struct sherd_bytes key, enum sherd_outcome ou
     struct removal *l = context;
     struct sherd_progress *progress = l->sweep->progress;
 
-    (void)key;
+    if (l->kind == SHERD_OP_EVICT && outcome == SHERD_OK)
+        sherd_reclaim_note_evicted(l->sweep->reclaim, key);
     l->running--; /* what was to be evicted and stands is chosen again */
     if (l->kind == SHERD_OP_EVICT)
         atomic_fetch_add(&progress->evicted, outcome == SHERD_OK);
@@ -361,6 +369,9 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
     fill(&s->repair, t);
     fill(&s->dead, t);
     fill(&s->leftover, t);
+    sherd_reclaim_turn(s->reclaim, (struct sherd_bytes){s->uploads.page, s->uploads.size}, t);
+    s->uploads.size = 0;
+    fill(&s->uploads, t);
     if (has_cache(sealed->map)) {
         tell_unwritable(s, t);
         fill_victims(s, t);

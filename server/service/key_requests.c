@@ -158,8 +158,9 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
         .is_suspect = is_local && sherd_suspects_has(&k->records->suspicion.suspects, r->key_hash),
         .sheds = r->kind == SHERD_SHED && sherd_parity_is_shed(k->parity, r->partition),
     };
-    bool is_watched = sherd_changes_are_wanted(k->changes) &&
-                      (r->kind == SHERD_COMMIT || r->kind == SHERD_INSERT);
+    bool may_commit = r->kind == SHERD_COMMIT || r->kind == SHERD_INSERT;
+    bool is_watched = may_commit && sherd_changes_are_wanted(k->changes);
+    struct sherd_last_commit stood;
     struct sherd_record record, before;
     struct sherd_change change;
     struct sherd_answer answer;
@@ -187,6 +188,7 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
             sherd_metadata_raise_floor(k->metadata, r->partition, sherd_record_above(&record));
     cached = sherd_caches_find(k->caches, &key, &record);
     if (is_watched) before = record;
+    if (may_commit) stood = sherd_last_commit_of(&record);
     sherd_participant_step(&env, r, &record, &change, &answer);
     if (answer.entry_count > 0 && store->unreadable != 0) answer.flags |= SHERD_ANSWER_DAMAGED;
     if (sherd_change_is_any(&change) && (rc = keep_change(k, &key, &record, &change, frame)) < 0) {
@@ -200,6 +202,7 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     if (env.is_suspect && r->kind == SHERD_READ) hide_shards(&answer);
     if (env.is_suspect && change.put_committed) sherd_records_clear_suspect(k->records, &key);
     if (is_watched) tell_change(k, &key, &before, &record);
+    if (may_commit) sherd_large_values_note_step(k->large, state, r->key, &stood, &record);
     sherd_caches_warm(k->caches, &key, &record, cached, r);
     note_follow_ups(k, r, &key, &change);
     note_shards(k, r, &answer);

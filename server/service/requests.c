@@ -130,7 +130,12 @@ static void on_list(struct sherd_requests *q, const struct sherd_request *r,
     memset(&a, 0, offsetof(struct sherd_answer, entries));
     a.kind = SHERD_PAGE;
     a.max = SHERD_BALLOT_ZERO;
-    sherd_listing_answer(q->listing, r, rights, &reply->buffer, &a);
+    if (r->what == SHERD_LIST_UPLOADS) {
+        a.flags = SHERD_ANSWER_END;
+        a.body = sherd_large_values_take_news(q->keys->large);
+    } else {
+        sherd_listing_answer(q->listing, r, rights, &reply->buffer, &a);
+    }
     sherd_replies_add(q->replies, r, &a, NULL, reply);
 }
 
@@ -149,6 +154,18 @@ static bool is_current(struct sherd_requests *q, const struct sherd_request *r,
     count_stale(q, reason);
     sherd_replies_add_small(q->replies, r, SHERD_STALE, reason, reply);
     return false;
+}
+
+static void on_large_value(struct sherd_requests *q, struct sherd_request *r,
+                           struct sherd_router_reply *reply)
+{
+    sherd_key_requests_place(q->keys, r);
+    if (r->kind == SHERD_UPLOADED && !is_current(q, r, reply)) return;
+
+    enum sherd_reason reason = sherd_large_values_serve(q->keys->large, q->keys->records, r);
+
+    sherd_replies_add_small(q->replies, r, reason == SHERD_REASON_NONE ? SHERD_ACK : SHERD_NACK,
+                            reason, reply);
 }
 
 static void on_node_request(struct sherd_requests *q, const struct sherd_request *r,
@@ -235,6 +252,8 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
         sherd_key_requests_place(q->keys, r);
         if (is_current(q, r, reply)) sherd_key_requests_serve(q->keys, r, is_local, frame, reply);
         break;
+    case SHERD_LEASE:
+    case SHERD_UPLOADED: on_large_value(q, r, reply); break;
     case SHERD_LIST:
         if (names_partition(r)) {
             if (is_current(q, r, reply)) on_list(q, r, rights, reply);

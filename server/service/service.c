@@ -62,6 +62,7 @@ struct sherd_service {
     struct sherd_scan scan;
     struct sherd_scrub scrub;
     struct sherd_changes changes;
+    struct sherd_large_values large;
     struct sherd_replies replies;
     struct sherd_listing listing;
     struct sherd_activity activity;
@@ -200,6 +201,7 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .budget = &s->budget,
         .load = &s->load,
         .changes = &s->changes,
+        .large = &s->large,
         .replies = &s->replies,
         .counters = &s->node.counters,
         .signals = signals,

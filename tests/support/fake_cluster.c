@@ -330,6 +330,8 @@ static void serve(struct fake_turn *t, struct sherd_request *r)
         a.body = (struct sherd_bytes){"{}", 2};
         break;
     case SHERD_USAGE: return;
+    case SHERD_LEASE:
+    case SHERD_UPLOADED:
     case SHERD_RECOVER: a.kind = SHERD_ACK; break;
     case SHERD_LIST:
         if (r->what != SHERD_LIST_CHANGES && t->mode == FAKE_BEHIND) {

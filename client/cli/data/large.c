@@ -87,6 +87,7 @@ static int begin_upload(const struct cli *cli, struct cli_session *s, struct she
     size = read_part(st, first, size);
     st->begun_ms = cli_now_ms();
     rc = sherd_put_open(s->client, &write, (uint32_t)cli->options.timeout_ms, &st->upload);
+    if (rc == 0) sherd_put_expect(st->upload, size_of(st->file));
     if (rc == 0) rc = sherd_put_write(st->upload, (struct sherd_bytes){first, size}, &st->outcome);
     free(first);
     return rc;

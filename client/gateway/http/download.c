@@ -45,6 +45,7 @@ static ssize_t read_body(void *context, uint64_t position, char *out, size_t cap
         http_request_wait(r);
         return 0;
     }
+    sherd_get_renew(d->large); /* a slow client may take minutes for one part */
     memcpy(out, (const char *)d->part.data + d->part_sent, size);
     d->part_sent += size;
     return (ssize_t)size;

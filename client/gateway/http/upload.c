@@ -153,6 +153,7 @@ static void send_part(struct http_request *r)
 
     int rc = u->large ? 0 : sherd_put_open(r->server->client, &u->write, 0, &u->large);
 
+    if (rc == 0 && r->length != HTTP_LENGTH_UNKNOWN) sherd_put_expect(u->large, r->length);
     if (rc == 0) rc = sherd_put_submit(u->large, http_view(&r->body), on_part_taken, r);
     http_request_await(r, rc);
 }

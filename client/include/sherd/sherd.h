@@ -252,6 +252,10 @@ enum { SHERD_WITHIN_MS_MAX = 6 * 60 * 1000 };
 SHERD_API int sherd_put_begin(struct sherd_client *c, struct sherd_bytes key, uint64_t ttl_ms,
                               uint32_t within_ms, struct sherd_upload **out);
 
+/* Says how large the value will be, before its first bytes are written. A value that could never
+ * fit is then refused before a cache evicts anything for it. The size need not be exact. */
+SHERD_API void sherd_put_expect(struct sherd_upload *u, uint64_t size);
+
 /* Adds bytes, which are copied; waits while enough is on the way. An outcome other than OK, or a
  * negative errno, is the end of the upload: nothing changed. So is -EDEADLK. After
  * sherd_put_commit(): -EINVAL, which ends nothing. An upload that fails takes up to 4 s more to
@@ -262,6 +266,7 @@ SHERD_API int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more,
 /* All that was written becomes the value. `result` is filled as that of a SHERD_OP_SET,
  * `shards_held` of the chunk that has fewest. After OK: -EINVAL. After UNCERTAIN it may be called
  * again; that is another write, so the value may land twice, before and after somebody else's.
+ * It first copies the chunks, and stays UNCERTAIN if they have been freed since.
  * LOST: a chunk is known to be lost since it was written, and nothing changed. */
 SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 
@@ -271,15 +276,22 @@ SHERD_API int sherd_put_commit(struct sherd_upload *u, struct sherd_op *result);
 SHERD_API void sherd_put_end(struct sherd_upload *u);
 
 /* Looks at the value of `key`, whatever its size. `look` is filled as that of a SHERD_OP_LOOK; *out
- * is set, and the caller's, only if its outcome is OK. 0, or a negative errno. */
+ * is set, and the caller's, only if its outcome is OK. 0, or a negative errno.
+ *
+ * The download holds a lease, which keeps the value readable for it after it has been replaced or
+ * deleted. Each read renews the lease, and it lapses after a pause of more than a minute. */
 SHERD_API int sherd_get_begin(struct sherd_client *c, struct sherd_bytes key, struct sherd_op *look,
                               struct sherd_download **out);
+
+/* Renews the lease, for a caller that takes more than a minute between two reads. It never waits,
+ * and may be called as often as is convenient. */
+SHERD_API void sherd_get_renew(struct sherd_download *d);
 
 /* The next read begins at this byte; beyond the end there is nothing to read. */
 SHERD_API void sherd_get_seek(struct sherd_download *d, uint64_t at);
 
 /* Reads up to `size` bytes, at least one unless the end has come: then *got is 0. Outcomes:
- * CONFLICT: the value was replaced or deleted meanwhile, a minute ago or more, and the rest of it
+ * CONFLICT: the value was replaced or deleted meanwhile, the lease has lapsed, and the rest of it
  * is gone; NOT_FOUND: it was in a cache, and is evicted or deleted; LOST, and others as of a get.
  */
 SHERD_API int sherd_get_read(struct sherd_download *d, void *buffer, size_t size, size_t *got,

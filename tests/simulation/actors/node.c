@@ -12,6 +12,7 @@
 #include "tests/simulation/scenarios/feed.h"
 #include "tests/simulation/scenarios/markers.h"
 #include "tests/simulation/scenarios/rights.h"
+#include "tests/simulation/scenarios/uploads.h"
 #include "tests/simulation/story.h"
 
 enum { TICK_US = 100 * SIM_MS, PAGE_BYTES = SIM_MESSAGE_BYTES_MAX - 1024 };
@@ -253,7 +254,7 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     struct sherd_participant_env env;
     struct sherd_record record, copy;
     struct sherd_change change;
-    struct sherd_answer a;
+    struct sherd_answer a = {0};
 
     copy_record(&record, &n->cells[key].record);
     if (sheds(n, r->partition)) sherd_record_mark_shed(&record);
@@ -281,6 +282,7 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
               a.flags & SHERD_ANSWER_EXPOSED ? " exposed" : "");
     answer(n, from, e, r, &a);
     sim_feed_hear(n, (uint8_t)key, &n->cells[key].record, &record);
+    sim_uploads_hear(n, (uint8_t)key, &n->cells[key].record, &record);
     keep(&n->cells[key], &record);
     if (change.repair_me || change.repair_others) n->cells[key].repair = true;
     if (r->kind == SHERD_SETTLE) n->cells[key].is_asked = true;

@@ -2,9 +2,11 @@
 
 #include <sys/param.h>
 
+#include "client/engine/holders.h"
 #include "client/value/compute.h"
 #include "coord/operation/chunk.h"
 #include "server/recovery/chunks.h"
+#include "server/recovery/large/reclaim.h"
 #include "tests/simulation/actors/engine.h"
 #include "tests/simulation/network.h"
 #include "tests/simulation/scenarios/namespaces.h"
@@ -14,6 +16,7 @@ enum {
     UPLOADS_MAX = 24,
     CHUNKS_MAX = 4,
     WITHIN_MS_MAX = 600,
+    LEASE_US = 500 * SIM_MS,
     HELD_UP_US = 1500 * SIM_MS, /* beyond the stamp, at most */
 };
 
@@ -22,7 +25,9 @@ struct upload {
     uint64_t stamp, client;
     uint8_t node[CHUNKS_MAX]; /* who looks after each chunk */
     uint32_t left;            /* chunks, as bits */
-    uint64_t gone_order;      /* world.order when the first went; 0: none has */
+    uint64_t leased_until_us;
+    bool is_evicted;
+    uint64_t gone_order; /* world.order when the first went; 0: none has */
 };
 
 /* What server/recovery/chunks.c takes for the engine of a node. */
@@ -30,6 +35,7 @@ struct sherd_engine {
     struct sim_client *daemon;
     uint64_t life; /* of the daemon, for which `chunks` was made */
     struct sherd_chunks *chunks;
+    struct sherd_reclaim *reclaim;
     struct sherd_jobs jobs;
 };
 
@@ -47,6 +53,7 @@ void sim_uploads_open(struct sim_cluster *c)
 static void close_engine(struct sherd_engine *e)
 {
     sherd_chunks_free(e->chunks);
+    sherd_reclaim_free(e->reclaim);
     sherd_jobs_fini(&e->jobs);
 }
 
@@ -80,19 +87,9 @@ static struct upload *begin(const struct sim_op *o)
     u->left = (1U << u->count) - 1;
     for (uint8_t i = 0; i < u->count; i++)
         u->node[i] = (uint8_t)sim_below(&c->world, c->nodes);
+    if (sim_below(&c->world, 4) == 0) u->leased_until_us = c->world.now_us + LEASE_US;
     c->counts->uploads++;
     return u;
-}
-
-/* The client's last one for this key, or NULL. */
-static struct upload *last_of(const struct sim_op *o)
-{
-    struct sim_uploads *all = o->client->cluster->uploads;
-
-    for (uint8_t i = all->count; i-- > 0;)
-        if (all->list[i].key == o->key && all->list[i].client == o->client->client)
-            return &all->list[i];
-    return NULL;
 }
 
 /* As client/value/coded.c. */
@@ -114,8 +111,7 @@ void sim_uploads_give(struct sim_op *o)
     const struct upload *u = NULL;
 
     if (!c->uploads || c->calm || sim_below(&c->world, 4) == 0) return;
-    if (sim_below(&c->world, 3) == 0) u = last_of(o);
-    if (!u) u = begin(o);
+    u = begin(o);
     if (!u) return;
     make_large(o, u->stamp, 0);
     o->op.before_clock = sherd_chunk_before(u->stamp); /* as client/engine/operations/admission.c */
@@ -192,7 +188,7 @@ static void submit(void *context, uint64_t life)
     if (o->client->life == life) sim_op_submit(o);
 }
 
-static void tell_deleted(void *context, uint64_t life)
+static void tell_done(void *context, uint64_t life)
 {
     struct sim_op *o = context;
     struct sherd_op *op = o->context;
@@ -200,15 +196,12 @@ static void tell_deleted(void *context, uint64_t life)
     if (o->client->life == life) op->done(op);
 }
 
-static void delete_chunk(struct sim_cluster *c, struct upload *u, struct sherd_bytes key)
+static void delete_chunk(struct sim_cluster *c, struct upload *u, uint32_t index)
 {
-    struct sherd_chunk chunk;
-    bool is_chunk = sherd_chunk_parse(sherd_key_within(key), &chunk);
-
-    SHERD_ASSERT(is_chunk);
-    sim_trace(&c->world, "chunk %u of upload %u goes", chunk.index,
-              (unsigned)(u->stamp & UINT16_MAX));
-    u->left &= ~(1U << chunk.index);
+    sim_trace(&c->world, "chunk %u of upload %u goes", index, (unsigned)(u->stamp & UINT16_MAX));
+    if (c->world.now_us < u->leased_until_us && !u->is_evicted)
+        sim_fail(&c->world, "key %u: a chunk goes although a download holds a lease", u->key);
+    u->left &= ~(1U << index);
     if (u->gone_order != 0) return;
     u->gone_order = c->world.order + 1;
     c->counts->collected++;
@@ -221,13 +214,47 @@ int sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
     struct upload *u = upload_of(c, op->large);
     enum sherd_goal goal = op->kind == SHERD_OP_SHUT ? SHERD_GOAL_FINISH : SHERD_GOAL_LOOK;
     struct sim_op *o = sim_op_new(e->daemon, goal, u->key, op->timeout_ms * (uint64_t)SIM_MS);
+    struct sherd_chunk chunk = {0};
+    bool is_chunk = sherd_chunk_parse(sherd_key_within(op->key), &chunk);
 
+    SHERD_ASSERT(op->kind != SHERD_OP_ADD && (is_chunk || op->kind != SHERD_OP_DELETE));
     o->context = op;
     o->done = on_done;
     if (op->kind == SHERD_OP_SHUT) o->op.shut_clock = sherd_chunk_before(op->large);
-    if (op->kind == SHERD_OP_DELETE) delete_chunk(c, u, op->key);
-    sim_after(&c->world, 0, op->kind == SHERD_OP_DELETE ? tell_deleted : submit, o, e->life);
+    if (op->kind == SHERD_OP_DELETE) delete_chunk(c, u, chunk.index);
+    if (is_chunk && op->kind == SHERD_OP_LOOK && (u->left >> chunk.index & 1) == 0)
+        op->outcome = SHERD_NOT_FOUND;
+    sim_after(&c->world, 0, is_chunk ? tell_done : submit, o, e->life);
     return 0;
+}
+
+struct question {
+    const struct sim_client *daemon;
+    struct sherd_holders_call *call;
+};
+
+static void tell_leases(void *context, uint64_t life)
+{
+    const struct question *q = context;
+
+    if (q->daemon->life == life) q->call->done(q->call->context);
+}
+
+/* The question for leases, which one holder answers. */
+bool sherd_holders_ask(struct sherd_engine *e, const struct sherd_request *request,
+                       struct sherd_holders_call *call)
+{
+    struct sim_cluster *c = e->daemon->cluster;
+    struct question *q = sim_alloc(&c->world, sizeof(*q));
+    struct sherd_chunk chunk;
+    bool is_chunk = sherd_chunk_parse(sherd_key_within(request->key), &chunk);
+
+    SHERD_ASSERT(is_chunk && chunk.index == 0);
+    *q = (struct question){e->daemon, call};
+    call->locked = c->world.now_us < upload_of(c, chunk.stamp)->leased_until_us;
+    call->acks = !call->locked;
+    sim_after(&c->world, 0, tell_leases, q, e->life);
+    return true;
 }
 
 /* Only for the log of a repair, of which there is none. */
@@ -248,8 +275,45 @@ static struct sherd_engine *engine_of(struct sim_node *n)
     close_engine(e);
     *e = (struct sherd_engine){.daemon = &n->daemon, .life = n->daemon.life, .jobs.engine = e};
     rc = sherd_chunks_new(&e->chunks);
+    if (rc == 0) rc = sherd_reclaim_new(&e->reclaim);
     SHERD_ASSERT(rc == 0);
     return e;
+}
+
+static struct sherd_turn turn_of(struct sim_node *n)
+{
+    struct sherd_engine *e = engine_of(n);
+
+    return (struct sherd_turn){.engine = e,
+                               .jobs = &e->jobs,
+                               .now_ms = n->cluster->world.now_us,
+                               .wall_ms = sim_wall_ms(n->cluster, n->skew_ms)};
+}
+
+static void reclaim(struct sim_node *n, struct sherd_bytes news)
+{
+    const struct sherd_turn turn = turn_of(n);
+
+    sherd_reclaim_turn(turn.engine->reclaim, news, &turn);
+}
+
+/* The expiry of large values is not simulated. */
+void sim_uploads_hear(struct sim_node *n, uint8_t key, const struct sherd_record *before,
+                      const struct sherd_record *after)
+{
+    const struct sherd_last_commit stood = sherd_last_commit_of(before);
+    struct sherd_upload_news news[SHERD_UPLOAD_NEWS_A_STEP];
+    uint8_t page[SHERD_UPLOAD_NEWS_BYTES + SHERD_KEY_BYTES_MAX];
+
+    if (sherd_upload_news_of_step(&stood, after, news) == 0 || news->fate == SHERD_UPLOAD_STANDS)
+        return;
+
+    struct upload *u = upload_of(n->cluster, news->upload.stamp);
+
+    if (news->fate == SHERD_UPLOAD_EVICTED) u->is_evicted = true;
+    news->owner = sim_key_bytes(n->cluster, key);
+    news->upload.chunks = u->count; /* the entry's size is not a real one */
+    reclaim(n, (struct sherd_bytes){page, (size_t)(sherd_upload_news_put(page, news) - page)});
 }
 
 /* Whether a voter has nothing but its entry; or the marker of a loss, for which chunks stay too. */
@@ -278,17 +342,11 @@ static void list_chunk(struct sim_node *n, const struct upload *u, uint32_t inde
     struct sim_cluster *c = n->cluster;
     struct sherd_bytes owner = sim_key_bytes(c, u->key);
     const struct sherd_chunk chunk = {u->stamp, u->client, index, sherd_key_within(owner)};
-    struct sherd_engine *e = engine_of(n);
-    /* A thousand times as fast: the minute of grace takes 60 ms. */
-    const struct sherd_turn turn = {.engine = e,
-                                    .jobs = &e->jobs,
-                                    .now_ms = c->world.now_us,
-                                    .wall_ms = sim_wall_ms(c, n->skew_ms)};
-    uint8_t within[SHERD_KEY_BYTES_MAX], key[SHERD_KEY_BYTES_MAX];
-    size_t size = sherd_chunk_key(&chunk, within);
+    const struct sherd_turn turn = turn_of(n);
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+    size_t size = sherd_chunk_key_in(sherd_key_namespace(owner), &chunk, key);
 
-    size = sherd_key_in(sherd_key_namespace(owner), (struct sherd_bytes){within, size}, key);
-    sherd_chunks_start(e->chunks, (struct sherd_bytes){key, size}, &turn);
+    sherd_chunks_start(turn.engine->chunks, (struct sherd_bytes){key, size}, &turn);
 }
 
 void sim_uploads_collect(struct sim_node *n)
@@ -296,6 +354,7 @@ void sim_uploads_collect(struct sim_node *n)
     struct sim_cluster *c = n->cluster;
     uint64_t slowest_ms = sim_wall_ms(c, n->skew_ms) - 2 * SIM_UPLOADS_SKEW_MS;
 
+    if (c->uploads) reclaim(n, (struct sherd_bytes){NULL, 0});
     for (uint8_t i = 0; c->uploads && i < c->uploads->count; i++) {
         const struct upload *u = &c->uploads->list[i];
 

@@ -62,6 +62,7 @@ static const struct row {
     {SHERD_USAGE,       0,                    0,                SHERD_ROLE_READER, false},
     {SHERD_READ,        0,                    0,                SHERD_ROLE_READER, true },
     {SHERD_READ,        0,                    SHERD_WITH_SHARD, SHERD_ROLE_READER, true },
+    {SHERD_LEASE,       0,                    0,                SHERD_ROLE_READER, true },
     {SHERD_SETTLE,      0,                    0,                SHERD_ROLE_READER, true },
     {SHERD_LIST,        SHERD_LIST_KEYS,      0,                SHERD_ROLE_READER, true },
     {SHERD_LIST,        SHERD_LIST_LOCKED,    0,                SHERD_ROLE_READER, true },
@@ -69,6 +70,7 @@ static const struct row {
     {SHERD_PREPARE,     0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_PROMISE,     0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_COMMIT,      0,                    0,                SHERD_ROLE_WRITER, true },
+    {SHERD_UPLOADED,    0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_ABORT,       0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_RECOVER,     0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_ACCEPT_LOSS, 0,                    0,                SHERD_ROLE_ADMIN,  false},
@@ -91,6 +93,7 @@ static const struct row {
     {SHERD_LIST,        SHERD_LIST_DEAD,      0,                SHERD_ROLE_NODE,   false},
     {SHERD_LIST,        SHERD_LIST_LEFTOVERS, 0,                SHERD_ROLE_NODE,   false},
     {SHERD_LIST,        SHERD_LIST_EVICT,     0,                SHERD_ROLE_NODE,   false},
+    {SHERD_LIST,        SHERD_LIST_UPLOADS,   0,                SHERD_ROLE_NODE,   false},
     {SHERD_LIST,        SHERD_LIST_SHED,      0,                SHERD_ROLE_NODE,   false},
 };
 

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "client/engine/holders.h"
 #include "coord/operation/chunk.h"
 #include "server/recovery/chunks.h"
 #include "tests/support/fake_engine.h"
@@ -21,9 +22,24 @@ static struct sherd_chunks *chunks;
 static struct sherd_jobs jobs;
 static struct sherd_turn now;
 
+static bool is_leased;
+
+/* The holders answer the question for leases at once. */
+bool sherd_holders_ask(struct sherd_engine *e, const struct sherd_request *request,
+                       struct sherd_holders_call *call)
+{
+    (void)e;
+    assert_int_equal(request->kind, SHERD_LEASE);
+    call->acks = 2;
+    call->locked = is_leased;
+    call->done(call->context);
+    return true;
+}
+
 static int set_up(void **state)
 {
     (void)state;
+    is_leased = false;
     engine = fake_engine_new();
     engine->map = map = fake_map(1, 3);
     map->namespaces.list[map->namespaces.count++] =
@@ -187,6 +203,19 @@ static void it_may_come_to_be_while_it_is_shut_out(void **state)
     begin_to_shut_out(); /* its readers have their minute from when it is replaced */
 }
 
+static void a_lease_keeps_them(void **state)
+{
+    (void)state;
+    is_leased = true;
+    begin_to_shut_out();
+    fake_finish(engine, SHERD_OK);
+    find_value(0);
+    expect_nothing();
+    is_leased = false;
+    start(0);
+    asked(SHERD_OP_DELETE);
+}
+
 /* A client's stamps are not quite unique. */
 static void another_key_has_another_upload(void **state)
 {
@@ -307,6 +336,7 @@ int main(void)
         ALONE(those_of_the_future_wait_longer_and_are_shut_now),
         ALONE(nothing_goes_that_may_come_to_be),
         ALONE(it_may_come_to_be_while_it_is_shut_out),
+        ALONE(a_lease_keeps_them),
         ALONE(another_key_has_another_upload),
         ALONE(places_come_free_after_hours),
         ALONE(that_of_a_dead_upload_at_once),

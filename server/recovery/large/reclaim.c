@@ -1,0 +1,365 @@
+#include "server/recovery/large/reclaim.h"
+
+#include <bsd/sys/queue.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "client/engine/holders.h"
+#include "coord/base/assert.h"
+#include "coord/map/namespace.h"
+#include "coord/operation/chunk.h"
+
+enum {
+    NOTES_MAX = 4096,
+    WORKERS = 8, /* uploads at a time */
+    LANES = 8,   /* chunks of each at a time */
+    /* A reader that has just found the value needs a moment to take its lease. */
+    GRACE_MS = 500,
+    /* Clients whose time lags still see the value, and may give it a new expiry. */
+    EXPIRY_GRACE_MS = 1000,
+    RANK_MS = 1000,
+    AGAIN_MS = 1000, /* after a failure, or while there is a lease */
+    FAILURES_MAX = 100,
+};
+
+/* One more fate, which is not the service's news: a cache has evicted one of the chunks. */
+enum { INCOMPLETE = SHERD_UPLOAD_EVICTED + 1 };
+
+/* An upload that is dead, will expire, or is incomplete. */
+struct note {
+    TAILQ_ENTRY(note) link;
+    struct sherd_upload_news news; /* its owner is `key` */
+    uint64_t due_ms;
+    unsigned failures;
+    uint8_t key[];
+};
+
+/* An operation of a worker. */
+struct lane {
+    struct worker *worker;
+    struct sherd_op op;
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+};
+
+/* Buries the value if it has expired, asks for leases, and then deletes the chunks. */
+struct worker {
+    struct sherd_reclaim *all;
+    struct note *note; /* NULL if the worker is idle; it is not in the list meanwhile */
+    struct sherd_holders_call leases;
+    uint32_t next_chunk;
+    unsigned running; /* lanes */
+    bool has_failed;
+    struct lane lanes[LANES];
+};
+
+struct sherd_reclaim {
+    struct sherd_engine *engine;
+    uint64_t now_ms;
+    TAILQ_HEAD(notes, note) notes; /* in the order in which they are due */
+    size_t note_count;
+    struct worker workers[WORKERS];
+};
+
+int sherd_reclaim_new(struct sherd_reclaim **out)
+{
+    *out = calloc(1, sizeof(**out));
+    if (!*out) return -ENOMEM;
+    TAILQ_INIT(&(*out)->notes);
+    return 0;
+}
+
+void sherd_reclaim_free(struct sherd_reclaim *r)
+{
+    if (!r) return;
+    for (struct note *note = TAILQ_FIRST(&r->notes), *next; note; note = next) {
+        next = TAILQ_NEXT(note, link);
+        free(note);
+    }
+    for (unsigned i = 0; i < WORKERS; i++)
+        free(r->workers[i].note);
+    free(r);
+}
+
+/* ---- notes ---- */
+
+static struct note *take_note(struct sherd_reclaim *r, struct note *note)
+{
+    TAILQ_REMOVE(&r->notes, note, link);
+    r->note_count--;
+    return note;
+}
+
+/* If there are too many notes, the one that is due last is dropped. */
+static void schedule(struct sherd_reclaim *r, struct note *note, uint64_t wait_ms)
+{
+    struct note *later = TAILQ_FIRST(&r->notes);
+
+    note->due_ms = r->now_ms + wait_ms;
+    while (later && later->due_ms <= note->due_ms)
+        later = TAILQ_NEXT(later, link);
+    if (later)
+        TAILQ_INSERT_BEFORE(later, note, link);
+    else
+        TAILQ_INSERT_TAIL(&r->notes, note, link);
+    if (++r->note_count > NOTES_MAX) free(take_note(r, TAILQ_LAST(&r->notes, notes)));
+}
+
+static struct note *find_note(const struct sherd_reclaim *r, const struct sherd_upload_news *news)
+{
+    for (struct note *note = TAILQ_FIRST(&r->notes); note; note = TAILQ_NEXT(note, link))
+        if (note->news.upload.stamp == news->upload.stamp &&
+            note->news.upload.client == news->upload.client &&
+            note->news.owner.size == news->owner.size &&
+            memcmp(note->key, news->owner.data, news->owner.size) == 0)
+            return note;
+    return NULL;
+}
+
+static uint64_t wait_ms_of(const struct sherd_upload_news *news, uint64_t wall_ms)
+{
+    uint64_t turn_ms = news->rank * (uint64_t)RANK_MS;
+
+    if (news->fate == SHERD_UPLOAD_EVICTED || news->fate == INCOMPLETE) return turn_ms;
+    if (news->fate == SHERD_UPLOAD_DEAD) return turn_ms + GRACE_MS;
+
+    uint64_t left_ms = MAX(news->expires_ms, wall_ms) - wall_ms;
+
+    return turn_ms + EXPIRY_GRACE_MS + MIN(left_ms, UINT64_MAX / 2);
+}
+
+/* No other key can own chunks, though a faulty client may have stored a LARGE entry under one. */
+static bool is_callers_key(struct sherd_bytes key)
+{
+    struct sherd_bytes within = sherd_key_within(key);
+
+    return within.size > 0 && within.size <= SHERD_KEY_MAX &&
+           *(const uint8_t *)within.data != SHERD_OWN_KEY;
+}
+
+static void hear(struct sherd_reclaim *r, const struct sherd_upload_news *news, uint64_t wall_ms)
+{
+    struct note *note = find_note(r, news);
+
+    if (!is_callers_key(news->owner)) return;
+    if (note && (note->news.fate == SHERD_UPLOAD_DEAD || note->news.fate == SHERD_UPLOAD_EVICTED))
+        return;
+    if (note) free(take_note(r, note));
+    if (news->fate == SHERD_UPLOAD_STANDS && news->expires_ms == 0) return;
+    note = calloc(1, sizeof(*note) + news->owner.size);
+    if (!note) return;
+    note->news = *news;
+    note->news.owner.data = memcpy(note->key, news->owner.data, news->owner.size);
+    schedule(r, note, wait_ms_of(news, wall_ms));
+}
+
+/* ---- workers ---- */
+
+static void drop_note(struct worker *w)
+{
+    free(w->note);
+    w->note = NULL;
+}
+
+static void postpone(struct worker *w, uint64_t wait_ms)
+{
+    schedule(w->all, w->note, wait_ms);
+    w->note = NULL;
+}
+
+static void fail(struct worker *w)
+{
+    if (++w->note->failures < FAILURES_MAX)
+        postpone(w, AGAIN_MS);
+    else
+        drop_note(w);
+}
+
+static struct sherd_bytes chunk_key(const struct note *note, uint32_t index,
+                                    uint8_t out[SHERD_KEY_BYTES_MAX])
+{
+    const struct sherd_upload_news *news = &note->news;
+    const struct sherd_chunk chunk = {news->upload.stamp, news->upload.client, index,
+                                      sherd_key_within(news->owner)};
+
+    return (struct sherd_bytes){out,
+                                sherd_chunk_key_in(sherd_key_namespace(news->owner), &chunk, out)};
+}
+
+static void submit(struct lane *lane, struct sherd_op op)
+{
+    lane->op = op;
+    lane->op.large = lane->worker->note->news.upload.stamp; /* the simulator knows it by this */
+    lane->op.timeout_ms = SHERD_JOB_TIMEOUT_MS;
+    lane->op.context = lane;
+
+    int rc = sherd_engine_submit(lane->worker->all->engine, &lane->op);
+
+    SHERD_ASSERT(rc == 0); /* only its key could be wrong, and is_callers_key() has seen that */
+}
+
+static void on_chunk(struct sherd_op *op);
+
+/* A chunk is looked at first, because deleting one that is gone would leave a new tombstone. */
+static void begin_chunk(struct lane *lane)
+{
+    struct worker *w = lane->worker;
+
+    w->running++;
+    submit(lane, (struct sherd_op){.kind = SHERD_OP_LOOK,
+                                   .key = chunk_key(w->note, w->next_chunk++, lane->key),
+                                   .done = on_chunk});
+}
+
+static void on_chunk(struct sherd_op *op)
+{
+    struct lane *lane = op->context;
+    struct worker *w = lane->worker;
+
+    if (op->kind == SHERD_OP_LOOK && (op->outcome == SHERD_OK || op->outcome == SHERD_LOST)) {
+        submit(lane, (struct sherd_op){.kind = SHERD_OP_DELETE, .key = op->key, .done = on_chunk});
+        return;
+    }
+    if (op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND &&
+        op->outcome != SHERD_NO_NAMESPACE)
+        w->has_failed = true;
+    w->running--;
+    if (w->next_chunk < w->note->news.upload.chunks)
+        begin_chunk(lane);
+    else if (w->running == 0 && w->has_failed)
+        fail(w);
+    else if (w->running == 0)
+        drop_note(w);
+}
+
+static void delete_chunks(struct worker *w)
+{
+    w->next_chunk = 0;
+    w->has_failed = false;
+    for (unsigned i = 0; i < LANES && i < w->note->news.upload.chunks; i++)
+        begin_chunk(&w->lanes[i]);
+}
+
+static void on_leases(void *context)
+{
+    struct worker *w = context;
+
+    if (w->leases.locked > 0)
+        postpone(w, AGAIN_MS);
+    else if (w->leases.acks == 0)
+        fail(w);
+    else
+        delete_chunks(w);
+}
+
+static void ask_for_leases(struct worker *w)
+{
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+    const struct sherd_request question = {.kind = SHERD_LEASE, .key = chunk_key(w->note, 0, key)};
+
+    w->leases = (struct sherd_holders_call){.done = on_leases, .context = w};
+    if (!sherd_holders_ask(w->all->engine, &question, &w->leases)) fail(w);
+}
+
+/* After CONFLICT the key has a value. This node has missed that write, and others have its news. */
+static void on_buried(struct sherd_op *op)
+{
+    struct worker *w = ((struct lane *)op->context)->worker;
+
+    if (op->outcome == SHERD_OK) {
+        w->note->news.fate = SHERD_UPLOAD_DEAD;
+        postpone(w, 0);
+    } else if (op->outcome == SHERD_CONFLICT || op->outcome == SHERD_NO_NAMESPACE) {
+        drop_note(w);
+    } else {
+        fail(w);
+    }
+}
+
+/* An expired value is not dead yet, because a touch that has read it in time can bring it back. An
+ * ADD of a value that has long expired writes a tombstone with a new version, which prevents that.
+ * It changes nothing if the key has a value. */
+static void bury(struct worker *w)
+{
+    submit(&w->lanes[0], (struct sherd_op){.kind = SHERD_OP_ADD,
+                                           .key = w->note->news.owner,
+                                           .expires_ms = 1,
+                                           .done = on_buried});
+}
+
+/* The holders of the key get news of the eviction, and then delete the other chunks. */
+static void on_incomplete(struct sherd_op *op)
+{
+    struct lane *lane = op->context;
+    const struct sherd_upload_name *upload = &lane->worker->note->news.upload;
+
+    if (op->kind == SHERD_OP_LOOK && op->outcome == SHERD_OK && op->large == upload->stamp &&
+        op->uploader == upload->client)
+        submit(lane, (struct sherd_op){.kind = SHERD_OP_EVICT,
+                                       .key = op->key,
+                                       .use_expect = true,
+                                       .expect = op->result.version,
+                                       .done = on_incomplete});
+    else
+        drop_note(lane->worker); /* after a failure, the next reader removes the value */
+}
+
+static void evict_value(struct worker *w)
+{
+    const struct sherd_op look = {
+        .kind = SHERD_OP_LOOK, .key = w->note->news.owner, .done = on_incomplete};
+
+    submit(&w->lanes[0], look);
+}
+
+static void start(struct sherd_reclaim *r, struct worker *w, struct note *note)
+{
+    w->all = r;
+    w->note = note;
+    for (unsigned i = 0; i < LANES; i++)
+        w->lanes[i].worker = w;
+    if (note->news.fate == SHERD_UPLOAD_STANDS)
+        bury(w);
+    else if (note->news.fate == SHERD_UPLOAD_DEAD)
+        ask_for_leases(w);
+    else if (note->news.fate == INCOMPLETE)
+        evict_value(w);
+    else
+        delete_chunks(w);
+}
+
+void sherd_reclaim_turn(struct sherd_reclaim *r, struct sherd_bytes news,
+                        const struct sherd_turn *t)
+{
+    r->engine = t->engine;
+    r->now_ms = t->now_ms;
+    if (news.size > 0) {
+        struct sherd_bytes_reader in = sherd_bytes_read(news);
+
+        while (sherd_bytes_left(&in) > 0) {
+            struct sherd_upload_news item = sherd_upload_news_take(&in);
+
+            if (!in.broken && item.upload.chunks > 0) hear(r, &item, t->wall_ms);
+        }
+    }
+    for (struct worker *w = r->workers; w < r->workers + WORKERS; w++) {
+        struct note *first = TAILQ_FIRST(&r->notes);
+
+        if (!first || first->due_ms > r->now_ms) return;
+        if (!w->note) start(r, w, take_note(r, first));
+    }
+}
+
+void sherd_reclaim_note_evicted(struct sherd_reclaim *r, struct sherd_bytes key)
+{
+    struct sherd_upload_news news = {.fate = INCOMPLETE};
+    uint8_t owner[SHERD_KEY_BYTES_MAX];
+    struct sherd_chunk chunk;
+
+    if (!sherd_chunk_parse(sherd_key_within(key), &chunk)) return;
+    news.owner.data = owner;
+    news.owner.size = sherd_key_in(sherd_key_namespace(key), chunk.owner, owner);
+    news.upload = (struct sherd_upload_name){.stamp = chunk.stamp, .client = chunk.client};
+    hear(r, &news, 0);
+}
