@@ -35,6 +35,8 @@ void sherd_answers_add(struct sherd_answers *a, uint8_t slot, const struct sherd
         if (!seen) continue;
         seen->holds |= bit;
         if (entries[i].committed) seen->committed |= bit;
+        /* A value that has expired becomes a tombstone under the same ballot. */
+        if (entries[i].meta.flags & SHERD_META_TOMBSTONE) sherd_meta_make_tombstone(&seen->meta);
         if (!entries[i].has_shard) {
             /* It was found broken when it was sent; a piece that is at hand stays good. */
             if (!(seen->pieces & bit)) seen->shards &= ~bit;
@@ -136,6 +138,13 @@ static enum standing standing_of(const struct sherd_partition *p, const struct s
     return POSSIBLE;
 }
 
+/* Whether `seen` may have been deleted after one node showed it, and the tombstone collected before
+ * another answered. The second would then hide the delete (PROTOCOL 8). */
+static bool straddles_collection(const struct sherd_answers *a, const struct sherd_seen *seen)
+{
+    return a->collected_most > a->confirmed_least && (a->heard & ~seen->holds) != 0;
+}
+
 void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a, uint64_t wall_ms,
                   struct sherd_choice *out)
 {
@@ -152,6 +161,10 @@ void sherd_choose(const struct sherd_partition *p, const struct sherd_answers *a
         if (standing == SKIP) {
             out->passed_over++;
             continue;
+        }
+        if (straddles_collection(a, seen)) {
+            out->verdict = SHERD_CHOICE_WAIT; /* only a new round of answers can tell */
+            return;
         }
         out->seen = seen;
         count_shards(a, out);

@@ -30,14 +30,18 @@ struct sherd_seen {
 struct sherd_answers {
     uint32_t heard; /* slots that answered in the current epoch */
     uint16_t count, capacity;
-    bool overflow;           /* more distinct ballots than fit: the lowest were forgotten */
+    bool overflow; /* more distinct ballots than fit: the lowest were forgotten */
+    /* Of the answers' fences (PROTOCOL 8). */
+    uint32_t confirmed_least; /* among those that showed an entry */
+    uint32_t confirmed_most, collected_most;
     struct sherd_seen *seen; /* descending by ballot; borrowed */
 };
 
 /* None yet, with room for `capacity` ballots, which need not be initialized. */
 static inline struct sherd_answers sherd_answers_in(struct sherd_seen *room, uint16_t capacity)
 {
-    return (struct sherd_answers){.seen = room, .capacity = capacity};
+    return (struct sherd_answers){
+        .seen = room, .capacity = capacity, .confirmed_least = UINT32_MAX};
 }
 
 /* Whether it waits for the decision of a transaction: then it is POSSIBLE as long as it may have
@@ -51,6 +55,15 @@ static inline bool sherd_seen_is_provisional(const struct sherd_seen *s)
  * has shown once counts, since the node then calls it exposed (participant.h). */
 void sherd_answers_add(struct sherd_answers *a, uint8_t slot, const struct sherd_entry *entries,
                        uint8_t count);
+
+/* Notes the fence that came with an answer. */
+static inline void sherd_answers_add_fence(struct sherd_answers *a, struct sherd_fence fence,
+                                           bool has_entries)
+{
+    if (has_entries && fence.confirmed < a->confirmed_least) a->confirmed_least = fence.confirmed;
+    if (fence.confirmed > a->confirmed_most) a->confirmed_most = fence.confirmed;
+    if (fence.collected > a->collected_most) a->collected_most = fence.collected;
+}
 
 /* Slots with an intact shard of a version, whatever ballot carried it there. */
 static inline uint32_t sherd_answers_shards(const struct sherd_answers *a,

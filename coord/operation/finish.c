@@ -85,8 +85,11 @@ void sherd_op_promise(struct sherd_turn *t)
  * loss was accepted. */
 static bool may_be_forgotten(const struct sherd_operation *op)
 {
-    return op->attempt.epoch < op->partition->open[0].epoch ||
-           op->attempt.epoch < op->finisher.forgotten.epoch ||
+    if (op->attempt.epoch < op->partition->open[0].epoch) return true;
+    /* An older version still stands, so nothing has replaced it. */
+    if (!sherd_ballot_is_zero(op->version) && sherd_ballot_compare(op->version, op->attempt) < 0)
+        return false;
+    return op->attempt.epoch < op->finisher.forgotten.epoch ||
            op->attempt.clock <= op->finisher.forgotten.clock;
 }
 

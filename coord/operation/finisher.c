@@ -92,6 +92,7 @@ void sherd_finisher_answer(struct sherd_finisher *f, uint8_t slot, const struct 
         if (a->max.clock > f->forgotten.clock) f->forgotten.clock = a->max.clock;
         if (a->map_version > f->map_version) f->map_version = a->map_version;
         sherd_answers_add(&f->answers, slot, a->entries, a->entry_count);
+        sherd_answers_add_fence(&f->answers, a->fence, a->entry_count != 0);
     } else {
         f->failed |= bit;
         if (a->kind == SHERD_NACK) f->max = sherd_ballot_max(f->max, a->max);

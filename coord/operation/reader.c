@@ -262,6 +262,7 @@ void sherd_reader_answer(struct sherd_reader *r, uint8_t slot, const struct sher
         r->answered |= bit;
         if (a->flags & SHERD_ANSWER_DAMAGED) r->met_damage = true;
         sherd_answers_add(&r->answers, slot, a->entries, a->entry_count);
+        sherd_answers_add_fence(&r->answers, a->fence, a->entry_count != 0);
     } else {
         r->failed |= bit;
         if (a->kind == SHERD_STALE && a->epoch > r->partition->epoch) {

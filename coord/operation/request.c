@@ -32,6 +32,7 @@ static void fill_insert(const struct sherd_operation *op, struct sherd_request *
     out->ballot = op->chosen;
     out->version = op->version;
     out->meta = op->found;
+    out->since = (op->making_room ? &op->finisher.answers : &op->reader.answers)->confirmed_least;
     out->flags = SHERD_COMMITTED | SHERD_FROM_RESERVE;
 }
 
