@@ -1,5 +1,6 @@
 /* read.c - READING, and what follows a complete read. PROTOCOL 4. */
 #include "coord/map/decision.h"
+#include "coord/operation/absence.h"
 #include "coord/operation/phases.h"
 
 /* What stands in the way of a decision, or of a conditional write that was refused again, may be
@@ -249,6 +250,8 @@ static void on_read_complete(struct sherd_turn *t)
         break;
     default:
         sherd_op_note_current(op, choice->seen, t->env->wall_ms);
+        if (!choice->seen && op->asker_clock != 0)
+            op->version = sherd_absence_of(op->partition->epoch, &op->reader.answers);
         sherd_op_deliver(t);
         break;
     }
