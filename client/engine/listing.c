@@ -28,7 +28,8 @@ struct stream {
     uint8_t slot;
     uint16_t node;
     bool is_voter;
-    uint8_t flags; /* of its last page: enum sherd_answer_flags */
+    uint8_t flags;            /* of its last page: enum sherd_answer_flags */
+    struct sherd_fence fence; /* of its last page */
 
     const uint8_t *page;
     size_t size, at;
@@ -150,6 +151,7 @@ static void on_page(void *context, const struct sherd_answer *a)
         return;
     }
     s->flags = a->flags;
+    s->fence = a->fence;
     /* A page that neither has keys nor is the last one would be asked for again for ever. */
     if (!keep_page(s, a->body) || (s->size == 0 && !(a->flags & SHERD_ANSWER_END)))
         silence(s);
@@ -247,8 +249,12 @@ static bool fold(struct sherd_listing *l, struct stream *lowest, struct sherd_li
     out->key = lowest->key;
     out->key_hash = lowest->hash;
     out->answers = sherd_answers_in(out->seen, SHERD_SEEN_MAX);
-    for (uint8_t i = 0; i < l->stream_count; i++)
-        if (is_at(l->streams[i], lowest)) at[count++] = l->streams[i];
+    for (uint8_t i = 0; i < l->stream_count; i++) {
+        bool has_key = is_at(l->streams[i], lowest);
+
+        if (has_key) at[count++] = l->streams[i];
+        sherd_answers_add_fence(&out->answers, l->streams[i]->fence, has_key);
+    }
     for (uint8_t i = 0; i < count; i++) {
         add_answer(at[i], out);
         at[i]->state = STREAM_TAKEN;
