@@ -601,6 +601,7 @@ void sherd_participant_step(const struct sherd_participant_env *env, const struc
     answer->reason = SHERD_REASON_NONE;
     answer->entry_count = 0;
     answer->max = SHERD_BALLOT_ZERO;
+    answer->fence = (struct sherd_fence){0};
     answer->body = (struct sherd_bytes){NULL, 0};
 
     if (!is_possible(r)) {
