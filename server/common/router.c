@@ -254,6 +254,7 @@ int sherd_router_send(void *socket, const zmq_msg_t *identity, struct sherd_rout
         rc = -errno;
         zmq_msg_close(&address);
         zmq_msg_close(&first);
+        drop_reply_frames(r);
         return rc;
     }
     if (sherd_frame_send(&first, socket, ZMQ_DONTWAIT | (r->frame_count ? ZMQ_SNDMORE : 0)) < 0) {

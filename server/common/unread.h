@@ -36,8 +36,8 @@ struct sherd_router_allowance sherd_unread_allowance(const struct sherd_unread *
  * sent. A negative `connection` is not counted. */
 bool sherd_unread_add(struct sherd_unread *u, int connection, struct sherd_router_reply *reply);
 
-/* Closes the connections that have stalled, if the space is needed. Call it about ten times a
- * second. Returns how many it has closed. */
+/* Closes the connections that have stalled, if the space is needed. Call it at least ten times
+ * a second; it is cheap below the limit. Returns how many it has closed. */
 unsigned sherd_unread_close_stalled(struct sherd_unread *u);
 
 /* The bytes that are counted now. */
