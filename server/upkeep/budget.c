@@ -9,6 +9,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "client/base/clock.h"
+
 enum {
     OTHER_BYTES_MIN = 28 << 20, /* what a server takes beside records once it evicts and repairs */
     OTHER_SHARDS = 8,           /* ... and so many large ones, on their way in or being repaired */
@@ -124,6 +126,15 @@ static bool is_tight(const struct sherd_budget *b, uint64_t resident)
     return resident + TIGHT_BYTES >= b->bytes;
 }
 
+/* Returns what is resident afterwards. */
+static uint64_t give_back_free_pages(struct sherd_budget *b)
+{
+    malloc_trim(0);
+    b->peak = 0;
+    b->trimmed = sherd_budget_resident_bytes(b);
+    return b->trimmed;
+}
+
 /* What small values have left is of no use for larger ones, which take new memory: near the budget,
  * free pages go back to the kernel. That looks at every free piece, so it is rare. Returns what is
  * resident then. */
@@ -131,20 +142,35 @@ static uint64_t trim(struct sherd_budget *b, uint64_t resident)
 {
     b->trimmed = MIN(b->trimmed, resident);
     if (!is_tight(b, resident) || resident < b->trimmed + b->bytes / TRIM_SHARE) return resident;
-    malloc_trim(0);
-    b->peak = 0;
-    b->trimmed = sherd_budget_resident_bytes(b);
-    return b->trimmed;
+    return give_back_free_pages(b);
+}
+
+/* Returns what is resident, after a release if one was due. */
+static uint64_t release(struct sherd_budget *b, const struct sherd_store *memory, uint64_t traffic)
+{
+    struct sherd_store_stats stats = {0};
+    struct sherd_release_sample sample = {
+        .now_ms = b->clock->now_ms, .resident = sherd_budget_resident_bytes(b), .traffic = traffic};
+    uint64_t began_us;
+
+    if (memory) memory->ops->stats(memory, &stats);
+    sample.held = stats.bytes + stats.hole_bytes;
+    if (!sherd_release_is_due(&b->release, sample)) return sample.resident;
+    began_us = sherd_clock_now_us();
+    sample.resident = give_back_free_pages(b);
+    sherd_release_note_done(&b->release, sample, (sherd_clock_now_us() - began_us) / 1000);
+    return sample.resident;
 }
 
 /* Returns what the process takes beside records, where that matters. What records once had stays
  * with it, for others that come. Unread answers have a share of their own, and displace no records.
  */
-static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_store *memory)
+static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_store *memory,
+                                 uint64_t resident)
 {
-    uint64_t resident = trim(b, sherd_budget_resident_bytes(b));
     struct sherd_store_stats stats;
 
+    resident = trim(b, resident);
     memory->ops->stats(memory, &stats);
     b->peak = MAX(b->peak, stats.bytes + b->unread_peak);
     atomic_store(&b->signals->is_tight, is_tight(b, resident + STUCK_BYTES));
@@ -154,9 +180,9 @@ static uint64_t trim_and_measure(struct sherd_budget *b, const struct sherd_stor
 /* `max_memory` is for the whole process, of which records have half at least. The rest is kept free
  * in advance: when it is needed, records cannot go fast enough. What it takes beyond that is
  * withheld from new values alone, as what a node once had must always fit again. */
-static void limit_store(struct sherd_budget *b, struct sherd_store *memory)
+static void limit_store(struct sherd_budget *b, struct sherd_store *memory, uint64_t resident)
 {
-    uint64_t other = trim_and_measure(b, memory), half = b->bytes / 2;
+    uint64_t other = trim_and_measure(b, memory, resident), half = b->bytes / 2;
     uint64_t most = b->bytes - MIN(OTHER_BYTES_MIN, half);
     uint64_t left = MIN(b->bytes - MIN(other, half), most);
 
@@ -167,7 +193,7 @@ static void limit_store(struct sherd_budget *b, struct sherd_store *memory)
 void sherd_budget_fit(struct sherd_budget *b)
 {
     struct sherd_store *memory = sherd_stores_memory(b->stores);
-    uint64_t traffic = b->counters->bytes_in + b->counters->bytes_out;
+    uint64_t traffic = b->counters->bytes_in + b->counters->bytes_out, resident;
 
     if (b->unread) b->unread_peak = MAX(b->unread_peak, sherd_unread_bytes(b->unread));
     if (b->clock->now_ms < b->due_ms && traffic < b->due_traffic) return;
@@ -180,7 +206,8 @@ void sherd_budget_fit(struct sherd_budget *b)
         b->in_period = (struct sherd_largest){0, 0};
     }
     atomic_store(&b->signals->lately_size, b->lately.value);
-    if (memory) limit_store(b, memory);
+    resident = release(b, memory, traffic);
+    if (memory) limit_store(b, memory, resident);
     b->unread_peak = 0;
 }
 

@@ -1,7 +1,8 @@
 /* budget.h - the memory budget: how much the process may use, and how much of that is for records.
  *
  * `max_memory` bounds the whole process. This module measures what is resident, returns free pages
- * to the kernel near the limit, and sets the limit of the memory store accordingly. */
+ * to the kernel near the limit and whenever release.h says so, and sets the limit of the memory
+ * store accordingly. */
 #ifndef SHERD_SERVER_UPKEEP_BUDGET_H
 #define SHERD_SERVER_UPKEEP_BUDGET_H
 
@@ -11,6 +12,7 @@
 #include "server/node/local_clock.h"
 #include "server/node/stores.h"
 #include "server/upkeep/prefault.h"
+#include "server/upkeep/release.h"
 
 /* Set the pointers, and zero the rest. */
 struct sherd_budget {
@@ -35,6 +37,7 @@ struct sherd_budget {
     } lately, in_period;       /* lately: also in the period before */
     uint64_t period_end_ms;
     struct sherd_prefault prefault;
+    struct sherd_release release;
 };
 
 /* Sets the budget, its shares, and the options of malloc. 0 stands for three quarters of what the

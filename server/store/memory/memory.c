@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "client/base/clock.h"
 #include "coord/base/assert.h"
 #include "server/store/lost.h"
 #include "server/store/memory/table.h"
@@ -18,6 +19,12 @@ enum {
     ROUNDING_BYTES_MAX = 4096,   /* by which an allocator may round one piece up */
     HOLES_SHARE = 64,            /* of the limit: so much may lie unused between cells */
     COMPACTED_BYTES = 256 << 10, /* in one turn, and as much as that has brought */
+    /* Holes that nothing has filled for a period are closed too, beyond so many bytes. */
+    IDLE_PERIOD_US = 1000000,
+    IDLE_BYTES_MIN = 1 << 20,
+    IDLE_TIME_SHARE = 5, /* of the time between two turns */
+    IDLE_SLICE_US_MAX = 20000,
+    IDLE_STEP_BYTES = 32 << 10, /* between two looks at the clock */
 };
 
 struct memory {
@@ -27,6 +34,9 @@ struct memory {
     uint64_t tables_bytes;    /* of all tables */
     uint64_t table_bytes_max; /* of the largest table; the next growth may take this much again */
     uint64_t grown_bytes;     /* by the entries of this turn */
+    uint64_t synced_us, period_end_us;
+    uint64_t least_hole_bytes; /* of this period */
+    uint64_t idle_hole_bytes;  /* that are still to be closed */
     struct sherd_slabs slabs;
     struct sherd_store_spares spares;
     struct sherd_store_table tables[SHERD_PARTITIONS];
@@ -483,6 +493,35 @@ static void move_cell(void *context, uint16_t partition, void *from, void *to)
     sherd_store_cell_move(from, to);
 }
 
+/* The holes that overwrites leave are filled again at once, and are not worth any copying. */
+static void find_idle_holes(struct memory *m, uint64_t now_us)
+{
+    m->least_hole_bytes = MIN(m->least_hole_bytes, m->slabs.hole_bytes);
+    m->idle_hole_bytes = MIN(m->idle_hole_bytes, m->slabs.hole_bytes);
+    if (now_us < m->period_end_us) return;
+    if (m->least_hole_bytes > IDLE_BYTES_MIN + m->stats.bytes / HOLES_SHARE)
+        m->idle_hole_bytes = m->least_hole_bytes;
+    m->least_hole_bytes = m->slabs.hole_bytes;
+    m->period_end_us = now_us + IDLE_PERIOD_US;
+}
+
+/* A busy server has many short turns, so its clients wait for short slices only. */
+static void close_idle_holes(struct memory *m)
+{
+    uint64_t now_us = sherd_clock_now_us();
+    uint64_t until_us = now_us + MIN((now_us - m->synced_us) / IDLE_TIME_SHARE, IDLE_SLICE_US_MAX);
+
+    find_idle_holes(m, now_us);
+    while (m->idle_hole_bytes > 0 && now_us < until_us) {
+        uint64_t before = m->slabs.hole_bytes;
+
+        sherd_slabs_compact(&m->slabs, IDLE_STEP_BYTES, move_cell, m);
+        m->idle_hole_bytes -= MIN(m->idle_hole_bytes, before - m->slabs.hole_bytes);
+        now_us = sherd_clock_now_us();
+    }
+    m->synced_us = now_us;
+}
+
 /* Nobody holds a view now. */
 static int memory_sync(struct sherd_store *s)
 {
@@ -491,6 +530,7 @@ static int memory_sync(struct sherd_store *s)
     if (m->slabs.hole_bytes > m->stats.bytes_max / HOLES_SHARE)
         sherd_slabs_compact(&m->slabs, COMPACTED_BYTES + m->grown_bytes, move_cell, m);
     m->grown_bytes = 0;
+    close_idle_holes(m);
     return 0;
 }
 
@@ -539,6 +579,7 @@ static void memory_stats(const struct sherd_store *s, struct sherd_store_stats *
     const struct memory *m = (const struct memory *)s;
 
     *out = m->stats;
+    out->hole_bytes = m->slabs.hole_bytes;
     out->undecided = m->undecided.entries;
     out->bounds_bytes += out->bounds_keys * (m->tables_bytes / (out->keys + 1));
 }
