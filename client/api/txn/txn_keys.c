@@ -82,6 +82,7 @@ int sherd_txn_keys_write(struct sherd_txn_keys *keys, struct sherd_txn_item *ite
     item->ttl_ms = ttl_ms;
     item->deletes = deletes;
     keys->states[item->index].writes = true;
+    keys->states[item->index].deletes = deletes;
     return 0;
 }
 
