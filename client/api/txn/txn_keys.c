@@ -91,6 +91,8 @@ bool sherd_txn_keys_note_read(struct sherd_txn_keys *keys, const struct sherd_tx
 {
     struct sherd_transaction_key *state = &keys->states[item->index];
 
+    /* A tombstone may have been garbage-collected between the two reads. */
+    if (state->reads && !exists && sherd_ballot_is_zero(version)) return !state->existed;
     if (state->reads) return sherd_ballot_equal(state->read, version) && state->existed == exists;
     state->reads = true;
     state->existed = exists;
