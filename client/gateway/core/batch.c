@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "client/base/clock.h"
 #include "client/gateway/core/limits.h"
 
 enum {
@@ -13,6 +14,7 @@ enum {
     /* Each job may copy the value, for example into its reply. Only between batches are replies
      * sent and the limits on memory enforced. */
     SHARED_BYTES_MAX = 16 << 20,
+    QUICK_VALIDATION_US = 250000, /* half of the time for which a tombstone stays at least */
 };
 
 struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gateway_job **jobs,
@@ -134,7 +136,7 @@ static void on_committed(void *context, enum sherd_outcome outcome)
     b->done(b, outcome);
 }
 
-static int write_many(struct gateway_batch *b)
+static int commit(struct gateway_batch *b)
 {
     int rc = sherd_txn_begin(b->client, 0, &b->txn);
 
@@ -264,11 +266,12 @@ static void run(struct gateway_batch *b)
     if (outcome == SHERD_OK && writes) {
         b->has_run = true;
 
-        int rc = needs_transaction(b) ? write_many(b) : write_one(b);
+        int rc = needs_transaction(b) ? commit(b) : write_one(b);
         if (rc < 0) b->done(b, outcome_of_errno(rc));
     } else if (outcome == SHERD_OK && b->slot_count > 1) {
         /* If each key still has its version after all were read, they had those at one moment. */
         b->is_validating = true;
+        b->validation_us = sherd_clock_now_us();
         b->asked = 0;
         read_more(b);
     } else {
@@ -277,6 +280,36 @@ static void run(struct gateway_batch *b)
 }
 
 /* Reading */
+
+/* The key never had a value, or its tombstone has been garbage-collected. */
+static bool has_no_entry(const struct sherd_op *read)
+{
+    return read->outcome == SHERD_NOT_FOUND &&
+           gateway_version_equal(read->result.version, (struct sherd_version){0});
+}
+
+/* During a slow validation a key may be deleted and its tombstone collected. Only a transaction can
+ * then tell whether the key had a value when the validation began. */
+static bool may_have_missed_value(const struct gateway_batch *b)
+{
+    if (b->slot_count > SHERD_TXN_KEYS_MAX ||
+        sherd_clock_now_us() - b->validation_us < QUICK_VALIDATION_US)
+        return false;
+    for (const struct gateway_slot *slot = b->slots; slot < b->slots + b->slot_count; slot++)
+        if (slot->need != GATEWAY_NEED_NOTHING && has_no_entry(&slot->write)) return true;
+    return false;
+}
+
+static void end_validation(struct gateway_batch *b)
+{
+    if (!may_have_missed_value(b)) {
+        b->done(b, SHERD_OK);
+        return;
+    }
+
+    int rc = commit(b);
+    if (rc < 0) b->done(b, outcome_of_errno(rc));
+}
 
 static enum sherd_outcome judge_read(struct gateway_batch *b, const struct sherd_op *op)
 {
@@ -291,7 +324,8 @@ static enum sherd_outcome judge_read(struct gateway_batch *b, const struct sherd
             (const void *)((const char *)op - offsetof(struct gateway_slot, write));
 
         return was_found(op) == was_found(&slot->read) &&
-                       gateway_version_equal(op->result.version, slot->read.result.version)
+                       (has_no_entry(op) ||
+                        gateway_version_equal(op->result.version, slot->read.result.version))
                    ? SHERD_OK
                    : SHERD_CONFLICT;
     }
@@ -328,8 +362,10 @@ static void read_more(struct gateway_batch *b)
         b->pending += rc == 0;
     }
     if (b->pending != 0) return;
-    if (b->outcome != SHERD_OK || b->is_validating)
+    if (b->outcome != SHERD_OK)
         b->done(b, b->outcome);
+    else if (b->is_validating)
+        end_validation(b);
     else
         run(b);
 }

@@ -38,6 +38,7 @@ struct gateway_batch {
 
     /* For batch.c. */
     bool is_validating;
+    uint64_t validation_us; /* when that began */
     enum sherd_outcome outcome;
     size_t asked, pending, read_bytes;
     struct sherd_txn *txn;

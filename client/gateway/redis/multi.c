@@ -213,8 +213,12 @@ static void unwatch(struct redis_call *call)
 
 static bool is_unchanged(const struct sighting *sighting, const struct gateway_item *item)
 {
+    /* A key loses the version of its deletion when its tombstone is garbage-collected. */
+    bool is_collected =
+        !item->exists && gateway_version_equal(item->version, (struct sherd_version){0});
+
     return sighting->exists == item->exists && sighting->expires_ms == item->expires_ms &&
-           gateway_version_equal(sighting->version, item->version);
+           (is_collected || gateway_version_equal(sighting->version, item->version));
 }
 
 /* The job has the watched keys first, and then those of each command in turn. */

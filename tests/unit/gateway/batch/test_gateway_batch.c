@@ -1,13 +1,16 @@
-/* Which jobs may join a batch whose read has begun before they came. */
+/* Which jobs may join a batch whose read has begun, and how a batch validates what it has read. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "client/gateway/core/batch.h"
 #include "tests/support/client_fixture.h"
+
+enum { SLOW_US = 300000 };
 
 static struct gateway_job jobs[2];
 static bool is_done;
@@ -82,10 +85,53 @@ static void a_late_job_joins_only_a_write_that_has_read_enough(void **state)
     }
 }
 
+static void delay(void *context)
+{
+    (void)context;
+    usleep(SLOW_US);
+}
+
+static struct sherd_alarm alarm_of_delay = {.ring = delay};
+static struct sherd_engine *engine;
+
+/* The alarm rings after the validation has begun. */
+static bool look_slowly(struct gateway_job *job)
+{
+    sherd_engine_set_alarm(engine, &alarm_of_delay, 0);
+    return only_look(job);
+}
+
+static bool validates_by_transaction(struct fixture *f, const char *second_key)
+{
+    struct gateway_key keys[] = {
+        {.key = TEXT("k"),            .need = GATEWAY_NEED_VALUE},
+        { .key = TEXT(second_key), .need = GATEWAY_NEED_VALUE,                 .index = 1},
+    };
+    struct gateway_job job = {.keys = keys, .key_count = 2, .lane_count = 2, .run = look_slowly};
+    struct gateway_batch *batch = gateway_batch_new(f->client, (struct gateway_job *[]){&job}, 1);
+    bool has_transaction;
+
+    engine = sherd_client_engine(f->client);
+    run_batch(batch);
+    has_transaction = batch->txn != NULL;
+    gateway_batch_free(batch);
+    return has_transaction;
+}
+
+static void a_slow_validation_of_an_absent_key_takes_a_transaction(void **state)
+{
+    assert_int_equal(set(*state, "k", TEXT("value")), SHERD_OK);
+    assert_int_equal(set(*state, "present", TEXT("value")), SHERD_OK);
+    assert_true(validates_by_transaction(*state, "absent"));
+    assert_false(validates_by_transaction(*state, "present"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ON_CLUSTER(a_late_job_joins_only_a_write_that_has_read_enough)};
+        ON_CLUSTER(a_late_job_joins_only_a_write_that_has_read_enough),
+        ON_CLUSTER(a_slow_validation_of_an_absent_key_takes_a_transaction),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
