@@ -305,6 +305,7 @@ static void on_pong(struct sherd_peers *ps, struct sherd_peer *p, const struct s
     p->refusal.cause = SHERD_REFUSAL_NONE;
     if (p->state == SHERD_PEER_GREETING) {
         p->state = SHERD_PEER_READY;
+        p->ready_us = ps->now_us;
         p->tried = true;
         ps->handlers->ready(ps->owner, p);
     }

@@ -44,6 +44,7 @@ struct sherd_peer {
 
     struct sherd_link *link;
     uint64_t attempt_us; /* when the last attempt to connect began */
+    uint64_t ready_us;   /* when the node first answered in this session */
     struct sherd_refusal refusal;
     uint8_t wire_version; /* of this connection */
 

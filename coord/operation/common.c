@@ -28,6 +28,7 @@ bool sherd_op_is_frozen(const struct sherd_turn *t)
 void sherd_op_answer(struct sherd_turn *t, enum sherd_outcome outcome)
 {
     if (t->op->answered) return;
+    sherd_op_leave_queue(t);
     if ((outcome == SHERD_NO_QUORUM || outcome == SHERD_TIMEOUT) && sherd_op_is_frozen(t))
         outcome = SHERD_CLOCK;
     t->op->answered = true;
@@ -45,6 +46,7 @@ void sherd_op_finish(struct sherd_turn *t, enum sherd_outcome outcome)
 
 void sherd_op_wait(struct sherd_turn *t, enum sherd_phase resume, uint64_t wait_us)
 {
+    if (wait_us > 1) sherd_op_leave_queue(t); /* others can use the time */
     t->op->phase = SHERD_PHASE_WAITING;
     t->op->resume = (uint8_t)resume;
     t->op->phase_due_us = t->env->now_us + wait_us;

@@ -79,6 +79,8 @@ struct sherd_env {
     uint32_t favoured;  /* ... those that other reads ask too, so that requests share messages, or
                            that are prompt just now: they are read first */
     uint32_t late;      /* slots whose node is connected, but has not answered for a second */
+    uint32_t unbroken;  /* when RECALLING: slots whose session has lasted since the operation's
+                           `attempt_us`, so that their node has not restarted since */
     uint32_t hedge_us;  /* ask for one more shard after this long */
     uint32_t straggler_us; /* after q ACKs, wait this long for the rest */
     struct sherd_met *met; /* by all operations of the client; NULL: not remembered */

@@ -11,9 +11,10 @@ enum {
  * quorum the rival cannot win either: that is no reason to leave it to others. */
 static void on_refused(struct sherd_turn *t, struct sherd_ballot max, uint64_t least_us)
 {
-    const struct sherd_operation *op = t->op;
+    struct sherd_operation *op = t->op;
     uint8_t heard = sherd_slots_count(op->reader.answers.heard & op->partition->voters);
 
+    if (sherd_ballot_compare(max, op->finisher.ballot) > 0) op->is_contended = true;
     if (!op->gives_way || sherd_ballot_compare(max, op->finisher.ballot) <= 0)
         sherd_op_wait(t, SHERD_PHASE_PROMISING, least_us + sherd_op_backoff_us(t));
     else if (heard < sherd_partition_quorum(op->partition).q)
@@ -113,6 +114,18 @@ static bool has_min_shards(const struct sherd_operation *op)
                need;
 }
 
+void sherd_op_on_buried(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+
+    op->alive = false;
+    op->bury = SHERD_BALLOT_ZERO;
+    if (op->is_contended)
+        sherd_op_retry_contended(t, sherd_op_first_phase(op));
+    else
+        sherd_op_wait(t, sherd_op_first_phase(op), sherd_op_backoff_us(t));
+}
+
 /* The value that stands is known (op->version, found, exists, chosen): go on with the goal. */
 static void after_finish(struct sherd_turn *t)
 {
@@ -123,13 +136,9 @@ static void after_finish(struct sherd_turn *t)
             op->alive = false;
             sherd_op_finish(t, has_min_shards(op) ? SHERD_OK : SHERD_UNCERTAIN);
         } else if (is_buried(op)) {
-            op->alive = false; /* buried: see the header */
-            op->bury = SHERD_BALLOT_ZERO;
-            sherd_op_wait(t,
-                          op->goal == SHERD_GOAL_UPDATE ? SHERD_PHASE_READING : SHERD_PHASE_WRITING,
-                          sherd_op_backoff_us(t));
+            sherd_op_on_buried(t);
         } else {
-            sherd_op_finish(t, SHERD_UNCERTAIN);
+            sherd_op_recall(t);
         }
         return;
     }

@@ -3,6 +3,7 @@
 #include <stddef.h>
 
 enum { AWAY_FIRST_MS = 1000, AWAY_GROWTH = 4, AWAY_MAX_MS = 16000, DENIED_US = 30000000 };
+enum { QUEUE_US = 200000 };
 
 static struct sherd_meeting *find(struct sherd_met *met, struct sherd_ballot id)
 {
@@ -57,4 +58,18 @@ void sherd_met_note_denial(struct sherd_met *met, uint64_t now_us)
 bool sherd_met_was_denied(const struct sherd_met *met, uint64_t now_us)
 {
     return met && now_us < met->denied_until_us;
+}
+
+void sherd_met_note_queue(struct sherd_met *met, uint64_t key_hash, uint64_t now_us)
+{
+    if (!met) return;
+    met->queues[key_hash % SHERD_MET_QUEUES] =
+        (struct sherd_met_queue){key_hash, now_us + QUEUE_US};
+}
+
+bool sherd_met_has_queue(const struct sherd_met *met, uint64_t key_hash, uint64_t now_us)
+{
+    const struct sherd_met_queue *queue = met ? &met->queues[key_hash % SHERD_MET_QUEUES] : NULL;
+
+    return queue && queue->key_hash == key_hash && now_us < queue->until_us;
 }

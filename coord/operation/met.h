@@ -3,7 +3,8 @@
  * It outlasts operations: one with little time goes on where the one before it gave up. A
  * transaction is known by the clock and the client of its ballots. Times are monotonic.
  *
- * The client also remembers here that a node has refused it for lack of rights (PROTOCOL 5.4). */
+ * The client also remembers here that a node has refused it for lack of rights (PROTOCOL 5.4),
+ * and on which keys other clients take turns (PROTOCOL 3.5). */
 #ifndef SHERD_COORD_OPERATION_MET_H
 #define SHERD_COORD_OPERATION_MET_H
 
@@ -11,7 +12,7 @@
 
 #include "coord/base/ballot.h"
 
-enum { SHERD_MET_MAX = 16 };
+enum { SHERD_MET_MAX = 16, SHERD_MET_QUEUES = 64 };
 
 /* Zero it before first use. Where a function is given NULL, nothing is remembered. */
 struct sherd_met {
@@ -22,6 +23,9 @@ struct sherd_met {
     } list[SHERD_MET_MAX]; /* the oldest makes room */
     uint8_t next;
     uint64_t denied_until_us;
+    struct sherd_met_queue {
+        uint64_t key_hash, until_us;
+    } queues[SHERD_MET_QUEUES]; /* by hash; a key displaces another */
 };
 
 /* When the client first met it; now, if it does not remember. */
@@ -39,5 +43,9 @@ bool sherd_met_is_away(struct sherd_met *met, struct sherd_ballot id, uint64_t n
 /* A refusal is remembered for half a minute, because the user's rights may change. */
 void sherd_met_note_denial(struct sherd_met *met, uint64_t now_us);
 bool sherd_met_was_denied(const struct sherd_met *met, uint64_t now_us);
+
+/* A node has said that others are in the queue of this key. That is remembered for a moment. */
+void sherd_met_note_queue(struct sherd_met *met, uint64_t key_hash, uint64_t now_us);
+bool sherd_met_has_queue(const struct sherd_met *met, uint64_t key_hash, uint64_t now_us);
 
 #endif

@@ -34,6 +34,8 @@ static void restart(struct sherd_turn *t, enum sherd_phase phase)
 {
     if (phase != SHERD_PHASE_PROMISING && has_failed(t->op))
         sherd_op_finish(t, outcome_of_failure(t));
+    else if (sherd_op_join_queue(t, phase))
+        return;
     else if (phase == SHERD_PHASE_READING)
         sherd_op_read(t);
     else if (phase == SHERD_PHASE_WRITING)
@@ -93,6 +95,8 @@ static void on_timer(struct sherd_turn *t)
         sherd_op_on_promise(t);
         break;
     case SHERD_PHASE_INSERTING: sherd_op_on_insert(t, 0, op->inserting); break;
+    case SHERD_PHASE_QUEUEING: sherd_op_on_queue_timer(t); break;
+    case SHERD_PHASE_RECALLING: sherd_op_recall_without(t, t->env->late); break;
     default: break;
     }
 }
@@ -135,6 +139,8 @@ static void on_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_ans
 
     if (sherd_answer_is_denied(a)) sherd_op_note_denial(t);
     if (a->kind == SHERD_NACK && (a->flags & SHERD_ANSWER_BUSY)) op->is_room_coming = true;
+    if (a->flags & SHERD_ANSWER_QUEUE)
+        sherd_met_note_queue(t->env->met, op->key_hash, t->env->now_us);
     if (writes && (a->id & UINT16_MAX) == op->prepare_round) {
         on_writer_answer(t, slot, a);
         return;
@@ -153,6 +159,11 @@ static void on_answer(struct sherd_turn *t, uint8_t slot, const struct sherd_ans
             op->insert_full |= op->inserting & bit;
         sherd_op_on_insert(t, a->kind == SHERD_ACK ? bit : 0, a->kind == SHERD_ACK ? 0 : bit);
         break;
+    case SHERD_PHASE_QUEUEING:
+        sherd_op_end_queueing(t, a->kind == SHERD_ACK);
+        restart(t, op->resume);
+        break;
+    case SHERD_PHASE_RECALLING: sherd_op_on_recalled(t, slot, a); break;
     default: break;
     }
 }
@@ -179,6 +190,10 @@ static void on_gone(struct sherd_turn *t, uint32_t slots, bool unsent)
         sherd_op_on_promise(t);
         break;
     case SHERD_PHASE_INSERTING: sherd_op_on_insert(t, 0, slots); break;
+    case SHERD_PHASE_QUEUEING:
+        if (sherd_slots_has(slots, op->place.slot)) sherd_op_end_queueing(t, false);
+        break;
+    case SHERD_PHASE_RECALLING: sherd_op_recall_without(t, slots); break;
     default: break;
     }
 }
@@ -220,6 +235,17 @@ static void on_encoded(struct sherd_turn *t)
         sherd_op_propose(t);
 }
 
+/* A write that names the version to replace does not wait: that version would be gone by then. */
+static bool starts_in_queue(struct sherd_turn *t)
+{
+    struct sherd_operation *op = t->op;
+
+    if (op->goal != SHERD_GOAL_SET && op->goal != SHERD_GOAL_UPDATE) return false;
+    op->is_contended = sherd_ballot_is_zero(op->expected) &&
+                       sherd_met_has_queue(t->env->met, op->key_hash, t->env->now_us);
+    return sherd_op_join_queue(t, sherd_op_first_phase(op));
+}
+
 static void on_start(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -230,6 +256,8 @@ static void on_start(struct sherd_turn *t)
     if (op->abort_at_us == t->env->now_us &&
         (op->goal == SHERD_GOAL_SET || op->goal == SHERD_GOAL_UPDATE))
         sherd_op_finish(t, SHERD_TIMEOUT);
+    else if (starts_in_queue(t))
+        return;
     else if (op->goal == SHERD_GOAL_SET)
         sherd_op_write(t);
     else if (op->goal == SHERD_GOAL_UPDATE)

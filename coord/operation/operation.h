@@ -14,18 +14,22 @@
  *   SHED          READING --> INSERTING, which sends SHED to the holders of parity --> done
  *   APPLY         sends ABORT to all holders, or COMMIT, which they answer (INSERTING) --> done
  *
+ * On a contended key an operation goes through QUEUEING before it reads, writes or promises. A
+ * writer whose Finish finds a newer value goes to RECALLING, and from there to its answer or a new
+ * attempt.
+ *
  * Whoever meets a transaction's write that may count goes to RESOLVING, and then to where it was
  * (PROTOCOL 6).
  *
  * A list of effects never has messages of two rounds that want answers: between two attempts the
  * operation waits (at least until the next timer).
  *
- * What a write may say: OK only when q ACKs (f with expect) came in; NO_QUORUM, FULL, CONFLICT or
- * DENIED only when every attempt is proved dead; else UNCERTAIN. After a Finish that chose a ballot
- * below the attempt's and buried it, the attempt is dead too: had anybody finished it before, what
- * was chosen would be higher; after the proposal is complete nobody can any more. The same is
- * proved when what stands is of an older version than the attempt, under a higher ballot: then
- * another Finish, above the attempt, has passed it over. */
+ * What a write may say: OK only when q nodes (f with expect) accepted it; NO_QUORUM, FULL, CONFLICT
+ * or DENIED only when every attempt is proved dead; else UNCERTAIN. After a Finish that chose a
+ * ballot below the attempt's and buried it, the attempt is dead too: had anybody finished it
+ * before, what was chosen would be higher; after the proposal is complete nobody can any more. The
+ * same is proved when what stands is of an older version than the attempt, under a higher ballot:
+ * then another Finish, above the attempt, has passed it over. */
 #ifndef SHERD_COORD_OPERATION_OPERATION_H
 #define SHERD_COORD_OPERATION_OPERATION_H
 
@@ -64,6 +68,8 @@ enum sherd_phase {
     SHERD_PHASE_PROPOSING,
     SHERD_PHASE_INSERTING,
     SHERD_PHASE_RESOLVING,
+    SHERD_PHASE_QUEUEING, /* until its turn comes, then `resume` */
+    SHERD_PHASE_RECALLING,
     SHERD_PHASE_DONE,
 };
 
@@ -89,6 +95,29 @@ struct sherd_event {
     enum sherd_outcome outcome;
     uint32_t slots;
     const struct sherd_answer *answer;
+};
+
+enum sherd_op_place_state {
+    SHERD_PLACE_NONE,
+    SHERD_PLACE_WAITING,
+    SHERD_PLACE_HAS_TURN,
+    SHERD_PLACE_GIVEN_UP, /* the queue has failed this operation, which does not join it again */
+};
+
+/* An operation's place in the queue of its key (queue.c). */
+struct sherd_op_place {
+    uint8_t state;
+    uint8_t slot;   /* whose node keeps the queue ... */
+    uint32_t epoch; /* ... in this epoch */
+    uint64_t client;
+    uint64_t wait_ms, until_us;
+};
+
+/* What the nodes' histories say of an overtaken attempt (recall.c). */
+struct sherd_recall {
+    struct sherd_answers proposals; /* in the finisher's room */
+    uint32_t awaited;
+    uint32_t whole; /* slots that have named all the proposals which they ever accept */
 };
 
 struct sherd_operation {
@@ -136,6 +165,7 @@ struct sherd_operation {
                                     after a write: of the new one; ENCODE_OLD, DECODE: of the pieces */
     struct sherd_meta found;     /* GET, LOOK, COMPUTE, ENCODE_OLD, DECODE: of that version */
     bool exists;                 /* COMPUTE: there is a current value */
+    uint64_t attempt_us;         /* when the last own attempt began */
     uint32_t held;               /* after a write: slots that are known to hold it */
     struct sherd_ballot blocker; /* RESOLVE: the transaction that is in the way ... */
     uint8_t asking;              /* ... enum sherd_asking: it is ended if it has had its time */
@@ -150,11 +180,13 @@ struct sherd_operation {
     uint16_t pause_ms;             /* the last one under this map; 0: none */
     bool is_room_coming;           /* a node that refused for lack of space is making some */
     uint8_t attempts, damaged_attempts, quick_retries, possible_reads, overtaken_reads,
-        corrupt_reads;
+        corrupt_reads, retries_in_turn;
     bool alive;   /* an own attempt may still take effect */
     bool unread;  /* what is to be replaced is `expected`, and was not read */
     bool encoded; /* ENCODE_NEW was done for this meta */
     bool answered;
+    bool was_outvoted;   /* the own attempt never was complete under its own ballot */
+    bool is_contended;   /* other clients compete for the key, so it takes turns with them */
     bool promise_write;  /* the PROMISE is for an own write, which is made if it finds `expect` */
     bool must_finish;    /* a conditional PREPARE met something that a read does not show */
     bool heard_quorum;   /* some read round heard r voters */
@@ -176,6 +208,8 @@ struct sherd_operation {
     uint32_t inserting, insert_failed;
     uint32_t insert_full; /* of those that failed: for want of room */
     uint64_t abort_at_us, phase_due_us;
+    struct sherd_op_place place;
+    struct sherd_recall recall;
     struct sherd_reader reader;
     struct sherd_finisher finisher;
     struct sherd_writer writer;

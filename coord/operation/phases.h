@@ -3,6 +3,8 @@
  *   read.c       READING, and giving a value to those that lack it
  *   write.c      WRITING
  *   finish.c     PROMISING, PROPOSING
+ *   recall.c     RECALLING
+ *   queue.c      QUEUEING
  *   resolve.c    RESOLVING, and APPLY
  *   denied.c     asking a server to do what this client may not
  *   common.c     waiting, ballots, the end
@@ -90,6 +92,22 @@ void sherd_op_on_resolved(struct sherd_turn *t, enum sherd_outcome outcome);
 void sherd_op_apply(struct sherd_turn *t);
 void sherd_op_on_propose(struct sherd_turn *t);
 
+/* The own attempt is proved never to take effect, and a new one follows. */
+void sherd_op_on_buried(struct sherd_turn *t);
+/* Asks what became of the own attempt, above which the last Finish found another version. */
+void sherd_op_recall(struct sherd_turn *t);
+void sherd_op_on_recalled(struct sherd_turn *t, uint8_t slot, const struct sherd_answer *a);
+void sherd_op_recall_without(struct sherd_turn *t, uint32_t slots);
+
+/* Returns true if the operation now waits for its turn, and false if it is to go on at once. */
+bool sherd_op_join_queue(struct sherd_turn *t, enum sherd_phase resume);
+void sherd_op_leave_queue(struct sherd_turn *t);
+/* The operation then waits for no time, and goes on where it was. */
+void sherd_op_end_queueing(struct sherd_turn *t, bool has_turn);
+void sherd_op_on_queue_timer(struct sherd_turn *t);
+/* Tries again after another client has spoilt a round. */
+void sherd_op_retry_contended(struct sherd_turn *t, enum sherd_phase resume);
+
 /* A node has refused a request of this operation for lack of rights. */
 void sherd_op_note_denial(struct sherd_turn *t);
 /* True if that has happened to this client lately. It then does not try what few users may do. */
@@ -99,6 +117,12 @@ bool sherd_op_leaves_key_to_server(const struct sherd_turn *t);
 /* Asks a holder to finish the key. The second form also waits a while for that. */
 void sherd_op_ask_server(struct sherd_turn *t);
 void sherd_op_await_server(struct sherd_turn *t, enum sherd_phase resume, uint64_t least_us);
+
+/* With which an attempt of a SET or an UPDATE begins. */
+static inline enum sherd_phase sherd_op_first_phase(const struct sherd_operation *op)
+{
+    return op->goal == SHERD_GOAL_UPDATE ? SHERD_PHASE_READING : SHERD_PHASE_WRITING;
+}
 
 /* A server's upkeep, but no SHUT: others wait for the end of a transaction or an upload. */
 static inline bool sherd_op_is_patient(const struct sherd_operation *op)

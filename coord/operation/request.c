@@ -69,6 +69,11 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
         if (op->is_unnoticed || sherd_goal_is_upkeep(op->goal)) out->flags |= SHERD_UNNOTICED;
         if (relies_on_unseen_shards(op)) out->flags |= SHERD_CHECK;
         break;
+    case SHERD_RECALL: out->ballot = op->attempt; break;
+    case SHERD_QUEUE:
+        out->ballot = (struct sherd_ballot){.clock = op->tag, .client = op->place.client};
+        out->since = effect->quiet ? 0 : op->place.wait_ms;
+        break;
     case SHERD_SHED: out->ballot = op->chosen; break;
     case SHERD_ABORT:
         out->ballot = op->writer.ballot;

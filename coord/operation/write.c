@@ -51,6 +51,7 @@ void sherd_op_write_at(struct sherd_turn *t, struct sherd_ballot ballot, bool pr
     if (op->writer.conditional) meta.flags |= SHERD_META_CONDITIONAL;
     if (op->is_provisional) meta.flags |= SHERD_META_PROVISIONAL;
     op->attempt = ballot;
+    op->attempt_us = t->env->now_us;
     op->alive = !op->is_provisional;
     op->shards_are_old = false;
     if (!op->encoded && !sherd_meta_is_bare(&meta))
@@ -174,6 +175,13 @@ static bool may_retry_quickly(const struct sherd_operation *op)
            op->meta.size <= QUICK_BYTES_MAX && op->quick_retries < QUICK_RETRIES_MAX;
 }
 
+/* A write that names the version to replace is about to find that it is gone, and needs no turn. */
+static bool has_lost_race(const struct sherd_operation *op)
+{
+    return op->writer.reason == SHERD_REASON_BALLOT ||
+           (op->writer.reason == SHERD_REASON_VERSION && sherd_ballot_is_zero(op->expected));
+}
+
 static void on_write_dead(struct sherd_turn *t)
 {
     struct sherd_operation *op = t->op;
@@ -211,9 +219,12 @@ static void on_write_dead(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_WRITING, 0);
     } else {
         if (w->reason == SHERD_REASON_VERSION) op->must_finish = true;
-        sherd_op_wait(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING,
-                      w->reason == SHERD_REASON_FULL ? begin_room_wait_us(t)
-                                                     : sherd_op_backoff_us(t));
+        if (has_lost_race(op))
+            sherd_op_retry_contended(t, sherd_op_first_phase(op));
+        else
+            sherd_op_wait(t, sherd_op_first_phase(op),
+                          w->reason == SHERD_REASON_FULL ? begin_room_wait_us(t)
+                                                         : sherd_op_backoff_us(t));
     }
 }
 
@@ -245,6 +256,8 @@ void sherd_op_on_write(struct sherd_turn *t)
     case SHERD_WRITER_DEAD: on_write_dead(t); break;
     case SHERD_WRITER_EXPOSED:
         op->bury = op->attempt;
+        op->was_outvoted = w->outvoted;
+        if (w->contested & ~w->stale) op->is_contended = true;
         op->above = sherd_ballot_max(op->above, w->max);
         sherd_op_wait(t, SHERD_PHASE_PROMISING, 1);
         if (w->stale | w->abort_stale)

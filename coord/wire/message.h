@@ -21,6 +21,7 @@ enum sherd_message_kind {
     SHERD_DISCARD = 12, /* a learner drops its entry `ballot` of an older epoch, or all such entries
                            if that is zero (retained.h) */
     SHERD_SETTLE = 13,  /* the node is to finish the key, which the sender may not (PROTOCOL 5.4) */
+    SHERD_RECALL = 15,  /* which proposals of the version `ballot` were accepted (PROTOCOL 3.6) */
     /* to one partition */
     SHERD_LIST = 10, /* a page of keys; answer SHERD_PAGE */
     SHERD_CONFIRM =
@@ -43,6 +44,9 @@ enum sherd_message_kind {
     SHERD_SET_USER = 28,  /* body: a roster of one user; answer USERS, with its record, or NACK */
     /* to a node */
     SHERD_USAGE = 29, /* body: what a client has done (usage.h); it wants no answer */
+    /* Wait up to `since` ms for a turn on the key, or leave its queue if that is 0 (PROTOCOL 3.5).
+     * `ballot` names the operation. The answer is an ACK when the turn has come, or a NACK. */
+    SHERD_QUEUE = 31,
     /* answers */
     SHERD_ACK = 32,
     SHERD_NACK = 33,
@@ -57,6 +61,9 @@ enum sherd_message_kind {
     SHERD_STATS_ARE = 42,
     SHERD_HEARD = 43, /* with the highest serial heard of the store (PROTOCOL 7.13) */
     SHERD_USERS = 44,
+    /* The proposals, as entries without metadata; END if none is missing. Nothing below `max` is
+     * accepted any more. */
+    SHERD_RECALLED = 46,
 };
 
 /* Requests to a key or a partition. New ones take the free numbers below SHERD_PING. */
@@ -198,6 +205,8 @@ enum sherd_answer_flags {
     /* STATE, PROMISED: a shard is left out that may come the next time. The node's disk did not
      * give it; or the receiver took it out, as it does not fit its CRC. */
     SHERD_ANSWER_DAMAGED = 64,
+    /* To a PREPARE or QUEUE: other clients are in the key's queue. The bit is a PAGE's. */
+    SHERD_ANSWER_QUEUE = 32,
 };
 
 struct sherd_answer {

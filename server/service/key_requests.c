@@ -199,6 +199,9 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
             k->counters->store_fault++;
         return;
     }
+    sherd_history_note(&k->contention->history, r, &change);
+    if (r->kind == SHERD_PREPARE)
+        answer.flags |= sherd_key_queue_flags(&k->contention->queue, r->key_hash, r->ballot.client);
     if (env.is_suspect && r->kind == SHERD_READ) hide_shards(&answer);
     if (env.is_suspect && change.put_committed) sherd_records_clear_suspect(k->records, &key);
     if (is_watched) tell_change(k, &key, &before, &record);
@@ -222,6 +225,20 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     sherd_replies_add(k->replies, r, &answer, framed, reply);
 }
 
+static void on_recall(struct sherd_key_requests *k, const struct sherd_request *r,
+                      struct sherd_router_reply *reply)
+{
+    const struct sherd_partition_state *state = &k->partitions->states[r->partition];
+    struct sherd_store_key key = {r->partition, r->key_hash, r->key};
+    struct sherd_record record;
+    struct sherd_answer answer;
+
+    if (sherd_records_load(k->records, &key, false, &record) < 0) return;
+    sherd_history_recall(&k->contention->history, r, &record, state->floor, &answer);
+    answer.epoch = state->epoch;
+    sherd_replies_add(k->replies, r, &answer, NULL, reply);
+}
+
 /* A few bytes of requests may ask for gigabytes to be loaded, or copied. */
 static bool fits_reply(const struct sherd_key_requests *k, const struct sherd_request *r,
                        const struct sherd_router_reply *reply)
@@ -235,7 +252,9 @@ static bool fits_reply(const struct sherd_key_requests *k, const struct sherd_re
 void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
                               zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
-    if (fits_reply(k, r, reply)) {
+    if (r->kind == SHERD_RECALL) {
+        on_recall(k, r, reply);
+    } else if (fits_reply(k, r, reply)) {
         on_key(k, r, is_local, frame, reply);
     } else {
         k->counters->reply_full++;

@@ -18,6 +18,7 @@
 #include "server/node/stores.h"
 #include "server/node/work_queues.h"
 #include "server/service/changes.h"
+#include "server/service/contention.h"
 #include "server/service/large_values.h"
 #include "server/service/replies.h"
 #include "server/upkeep/budget.h"
@@ -40,6 +41,7 @@ struct sherd_key_requests {
     struct sherd_changes *changes;
     struct sherd_large_values *large;
     struct sherd_replies *replies;
+    struct sherd_contention *contention;
     struct sherd_counters *counters;
     struct sherd_signals *signals;
 };

@@ -243,6 +243,7 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
     case SHERD_PROMISE:
     case SHERD_READ:
     case SHERD_SETTLE:
+    case SHERD_RECALL:
     case SHERD_COMMIT:
     case SHERD_ABORT:
     case SHERD_FORGET:

@@ -67,6 +67,7 @@ struct sherd_service {
     struct sherd_listing listing;
     struct sherd_activity activity;
     struct sherd_node_stats stats;
+    struct sherd_contention contention;
     struct sherd_key_requests keys;
     struct sherd_requests requests;
     struct sherd_sessions sessions;
@@ -188,7 +189,9 @@ static void init_requests(struct sherd_service *s, const struct sherd_conf *conf
         .activity = &s->activity,
         .counters = &s->node.counters,
     };
+    sherd_contention_init(&s->contention, &s->node.clock, &s->replies);
     s->keys = (struct sherd_key_requests){
+        .contention = &s->contention,
         .clock = &s->node.clock,
         .partitions = &s->node.partitions,
         .stores = &s->node.stores,
@@ -353,6 +356,8 @@ static void serve_record(struct sherd_service *s, struct sherd_request *r,
     if (!sherd_requests_admit(&s->requests, r, rights, reply)) return;
     if (e->incarnation == 0 && needs_incarnation(r))
         s->node.counters.bad_request++;
+    else if (r->kind == SHERD_QUEUE && !is_local)
+        sherd_contention_queue(&s->contention, r, e->session, &s->in.identity, reply);
     else if (r->kind == SHERD_RESERVE && !is_local)
         sherd_credit_reserve(&s->credit, e->session, r->since, rights->role >= SHERD_ROLE_WRITER,
                              &s->in);
@@ -572,6 +577,7 @@ static int sync_turn(struct sherd_service *s)
     if (rc == 0) return 0;
     s->node.counters.store_fault++;
     sherd_changes_reset(&s->changes);
+    sherd_history_clear(&s->contention.history);
     rc = sherd_metadata_restore(&s->node.metadata);
     sherd_caches_fit(&s->caches);
     return rc < 0 ? rc : 0;
@@ -595,6 +601,8 @@ static int turn(struct sherd_service *s)
     if (rc < 0) return rc;
     /* Sending may swallow the news of a message. */
     if (sherd_credit_grant(&s->credit, s->tcp.router)) s->tcp.may_have_messages = true;
+    if (sherd_contention_hand_out_turns(&s->contention, s->tcp.router))
+        s->tcp.may_have_messages = true;
     /* After the answers, and faster than values come. */
     sherd_prefault_step(&s->budget.prefault, PREFAULT_BYTES_MIN + 2 * turn_bytes(s));
     return tcp + local;

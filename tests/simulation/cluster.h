@@ -20,6 +20,7 @@
 #include "server/service/sessions.h"
 #include "tests/history/check.h"
 #include "tests/history/order.h"
+#include "tests/simulation/actors/contention.h"
 #include "tests/simulation/world.h"
 
 enum {
@@ -312,6 +313,7 @@ struct sim_node {
     uint8_t was_rebuilt[SHERD_PARTITIONS / 8]; /* of these, only this outlasts a stop */
     uint8_t roles[SIM_CLIENTS_MAX];            /* enum sim_role, as far as this node has heard */
     uint8_t calm_role;                         /* of the first client, in the calm */
+    struct sim_contention contention;
     /* the daemon */
     struct sim_client daemon;
     struct sim_job jobs[SIM_PARTITIONS_MAX];
@@ -393,6 +395,10 @@ struct sim_network {
     X(transactions, "transactions committed")                       \
     X(aborted, "... that came to nothing")                          \
     X(resolved, "... that others looked after")                     \
+    X(turns, "turns on contended keys")                             \
+    X(recalls, "overtaken writers that asked the history")          \
+    X(recalled_done, "... and had taken effect")                    \
+    X(recalled_dead, "... and had not")                             \
     X(denials, "requests denied")                                   \
     X(settles, "keys finished for a client")                        \
     X(sessions, "sessions refused")                                 \

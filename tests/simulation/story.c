@@ -48,6 +48,8 @@ const char *sim_message_name(uint8_t kind)
         NAME(SHED);
         NAME(DISCARD);
         NAME(SETTLE);
+        NAME(RECALL);
+        NAME(QUEUE);
         NAME(LIST);
         NAME(PING);
         NAME(GET_MAP);

@@ -15,16 +15,17 @@
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
 const uint8_t wire_request_kinds[WIRE_REQUEST_KINDS] = {
-    SHERD_PREPARE,     SHERD_PROMISE,   SHERD_READ,  SHERD_COMMIT,  SHERD_ABORT,
-    SHERD_FORGET,      SHERD_INSERT,    SHERD_LIST,  SHERD_PING,    SHERD_GET_MAP,
-    SHERD_SEAL,        SHERD_LIVE,      SHERD_STATS, SHERD_RECOVER, SHERD_HEARTBEAT,
-    SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,  SHERD_RESERVE, SHERD_STARTING,
-    SHERD_DISCARD,     SHERD_USAGE,
+    SHERD_PREPARE,     SHERD_PROMISE,   SHERD_READ,   SHERD_COMMIT,  SHERD_ABORT,
+    SHERD_FORGET,      SHERD_INSERT,    SHERD_LIST,   SHERD_PING,    SHERD_GET_MAP,
+    SHERD_SEAL,        SHERD_LIVE,      SHERD_STATS,  SHERD_RECOVER, SHERD_HEARTBEAT,
+    SHERD_ACCEPT_LOSS, SHERD_NAMESPACE, SHERD_SHED,   SHERD_RESERVE, SHERD_STARTING,
+    SHERD_DISCARD,     SHERD_USAGE,     SHERD_RECALL, SHERD_QUEUE,
 };
 
 const uint8_t wire_answer_kinds[WIRE_ANSWER_KINDS] = {
-    SHERD_ACK,  SHERD_NACK, SHERD_PROMISED, SHERD_STATE,  SHERD_ABORTED,   SHERD_STALE,
-    SHERD_PAGE, SHERD_PONG, SHERD_MAP,      SHERD_SEALED, SHERD_STATS_ARE, SHERD_HEARD,
+    SHERD_ACK,       SHERD_NACK,  SHERD_PROMISED, SHERD_STATE, SHERD_ABORTED,
+    SHERD_STALE,     SHERD_PAGE,  SHERD_PONG,     SHERD_MAP,   SHERD_SEALED,
+    SHERD_STATS_ARE, SHERD_HEARD, SHERD_RECALLED,
 };
 
 uint8_t wire_pool[WIRE_POOL_BYTES];
@@ -148,10 +149,10 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
 
     r.flags = (uint8_t)wire_below(256);
     r.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
-    if (kind < SHERD_PING && kind != SHERD_LIST) fill_keyed(&r, small);
+    if ((kind < SHERD_PING && kind != SHERD_LIST) || kind == SHERD_QUEUE) fill_keyed(&r, small);
     if (kind == SHERD_LIST) fill_list(&r, small);
-    if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_STARTING ||
-        kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE)
+    if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_QUEUE ||
+        kind == SHERD_STARTING || kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE)
         r.since = wire_random();
     if (kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE) r.epoch = (uint32_t)wire_random();
     if (kind == SHERD_SEAL || kind == SHERD_HEARTBEAT || kind == SHERD_NAMESPACE)
@@ -169,8 +170,9 @@ struct sherd_answer wire_random_answer(uint8_t kind, bool small)
     a.epoch = (uint32_t)wire_random();
     if (kind == SHERD_STALE || kind == SHERD_PROMISED || kind == SHERD_PONG || kind == SHERD_SEALED)
         a.map_version = wire_random();
-    if (kind == SHERD_NACK || kind == SHERD_PROMISED) a.max = random_ballot();
-    if (kind == SHERD_STATE || kind == SHERD_PROMISED)
+    if (kind == SHERD_NACK || kind == SHERD_PROMISED || kind == SHERD_RECALLED)
+        a.max = random_ballot();
+    if (kind == SHERD_STATE || kind == SHERD_PROMISED || kind == SHERD_RECALLED)
         a.entry_count = (uint8_t)wire_below(SHERD_ENTRIES_MAX + 1);
     for (uint8_t i = 0; i < a.entry_count; i++)
         a.entries[i] = wire_random_entry(small);

@@ -15,13 +15,16 @@ static uint64_t next_random(struct sherd_env_builder *b)
 }
 
 /* A step out of these phases binds the newest map; the others look at the map bound to. */
+static bool is_between_rounds(const struct sherd_operation *op)
+{
+    return op->phase == SHERD_PHASE_IDLE || op->phase == SHERD_PHASE_WAITING ||
+           op->phase == SHERD_PHASE_COMPUTING || op->phase == SHERD_PHASE_QUEUEING;
+}
+
 static const struct sherd_map *map_of_step(const struct sherd_env_builder *b,
                                            const struct sherd_operation *op)
 {
-    if (op->map && op->phase != SHERD_PHASE_IDLE && op->phase != SHERD_PHASE_WAITING &&
-        op->phase != SHERD_PHASE_COMPUTING)
-        return op->map;
-    return b->current->map;
+    return op->map && !is_between_rounds(op) ? op->map : b->current->map;
 }
 
 /* A node that has lost its state since the epoch began has no vote in it: the map does not know its
@@ -41,8 +44,7 @@ static bool counts_stragglers(const struct sherd_operation *op)
 {
     bool writes = op->goal == SHERD_GOAL_SET || op->goal == SHERD_GOAL_UPDATE;
 
-    return writes && (op->phase == SHERD_PHASE_IDLE || op->phase == SHERD_PHASE_WAITING ||
-                      op->phase == SHERD_PHASE_COMPUTING);
+    return writes && is_between_rounds(op);
 }
 
 /* What a small read costs is its messages, and fewer nodes mean more reads in each. A large value
@@ -145,6 +147,21 @@ static void look_at_queues(const struct sherd_env_builder *b, const struct sherd
     if (env->queued != 0 && !sherd_peers_are_loaded(b->peers)) env->queued = 0;
 }
 
+/* A session ends with its connection, and so with the process of its node. */
+static uint32_t unbroken_slots(const struct sherd_env_builder *b, const struct sherd_operation *op)
+{
+    uint32_t slots = 0;
+
+    for (uint32_t rest = op->partition->voters; rest != 0; rest &= rest - 1) {
+        uint8_t slot = sherd_slots_first(rest);
+        const struct sherd_peer *peer = sherd_peers_of(b->peers, op->partition->node[slot]);
+
+        if (peer && peer->state == SHERD_PEER_READY && peer->ready_us <= op->attempt_us)
+            slots |= sherd_slot(slot);
+    }
+    return slots;
+}
+
 static bool may_ask_again(const struct sherd_operation *op)
 {
     return op->phase == SHERD_PHASE_READING || op->phase == SHERD_PHASE_PROMISING ||
@@ -167,5 +184,6 @@ void sherd_env_builder_build(struct sherd_env_builder *b, const struct sherd_run
         .straggler_us = (uint32_t)b->peers->straggler_us,
     };
     look_at_nodes(b, &run->op, env);
+    if (run->op.phase == SHERD_PHASE_RECALLING) env->unbroken = unbroken_slots(b, &run->op);
     if (event->kind == SHERD_EVENT_TIMER && may_ask_again(&run->op)) look_at_queues(b, run, env);
 }

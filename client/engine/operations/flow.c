@@ -91,7 +91,8 @@ void sherd_flow_note_step(struct sherd_flow *flow, struct sherd_run *run)
     if (op->phase == SHERD_PHASE_WRITING && sherd_writer_is_complete(&op->writer))
         sherd_congestion_note_quorum(&flow->congestion, &run->flight);
     /* Who waits for a lock or a quorum keeps no link busy, and must not keep others waiting. */
-    if (op->phase == SHERD_PHASE_WAITING || op->phase == SHERD_PHASE_RESOLVING)
+    if (op->phase == SHERD_PHASE_WAITING || op->phase == SHERD_PHASE_RESOLVING ||
+        op->phase == SHERD_PHASE_QUEUEING)
         sherd_congestion_end(&flow->congestion, &run->flight, false);
 }
 

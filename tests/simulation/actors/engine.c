@@ -74,6 +74,20 @@ static uint32_t slow_slots(const struct sim_cluster *c, const struct sherd_parti
     return slots;
 }
 
+/* A real client knows this from its sessions, which only some schedules have. */
+static uint32_t unbroken_slots(const struct sim_op *o)
+{
+    const struct sherd_partition *p = o->op.partition;
+    uint32_t slots = 0;
+
+    if (o->op.phase != SHERD_PHASE_RECALLING) return 0;
+    for (uint32_t rest = p->voters; rest; rest &= rest - 1) {
+        const struct sim_node *n = &o->client->cluster->node[p->node[sherd_slots_first(rest)]];
+        if (n->contention.started_us <= o->op.attempt_us) slots |= rest & -rest;
+    }
+    return slots;
+}
+
 struct sherd_envelope sim_client_envelope(struct sim_client *cl, uint8_t node)
 {
     return (struct sherd_envelope){.type = SHERD_REQUESTS,
@@ -136,6 +150,7 @@ static struct sherd_env env_of(struct sim_op *o)
         .random = sim_random(&c->world),
         .reachable = reachable_slots(cl, p),
         .late = late_slots(cl, p),
+        .unbroken = unbroken_slots(o),
         .behind = behind,
         .queued = (o->op.key_hash + o->op.round) % 2 ? behind : 0, /* else as if stopped */
         .favoured = (uint32_t)(c->world.now_us / FAVOUR_US * UINT64_C(0x9e3779b97f4a7c15) >> 32),
@@ -348,6 +363,15 @@ static void set_timer(struct sim_op *o)
     sim_after(&o->client->cluster->world, due_us - now_us, on_timer, o, o->life);
 }
 
+static void count_recall(const struct sim_op *o)
+{
+    struct sim_counts *counts = o->client->cluster->counts;
+
+    counts->recalls++;
+    counts->recalled_done += !o->op.alive && o->op.answered;
+    counts->recalled_dead += !o->op.alive && !o->op.answered;
+}
+
 /* Steps, carries out, and steps again with what that gave, until nothing more comes of it. */
 void sim_op_step(struct sim_op *o, struct sherd_event event)
 {
@@ -356,8 +380,10 @@ void sim_op_step(struct sim_op *o, struct sherd_event event)
     for (int turns = 0; event.kind != NO_EVENT && !o->over; turns++) {
         struct sherd_env env = env_of(o);
         uint32_t unsent = 0;
+        bool was_recalling = o->op.phase == SHERD_PHASE_RECALLING;
 
         sherd_operation_step(&o->op, &env, &event, &effects);
+        if (was_recalling && o->op.phase != SHERD_PHASE_RECALLING) count_recall(o);
         event.kind = NO_EVENT;
         for (uint8_t i = 0; i < effects.count && event.kind == NO_EVENT; i++) {
             event = carry_out(o, &effects.list[i], &unsent);

@@ -268,6 +268,7 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
         sim_fail(&c->world, "the change of message %u does not say what became of the record",
                  r->kind);
     if (has_no_memory(n, &change)) return;
+    sim_contention_note(n, r, &change, &a);
     if (a.kind == SHERD_NACK && a.reason == SHERD_REASON_DIFFERENT)
         sim_fail(&c->world, "two values under one ballot of key %d", key);
     if (change.put) sim_markers_note(n, r, key);
@@ -418,7 +419,7 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
     enum sherd_reason reason = SHERD_REASON_NONE;
     int key = 0;
 
-    if (r->kind >= SHERD_PING) {
+    if (r->kind >= SHERD_PING && r->kind != SHERD_QUEUE) {
         serve_node(n, from, e, r);
         return;
     }
@@ -434,6 +435,8 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         deny(n, from, e, r);
     else if (reason != SHERD_REASON_NONE)
         refuse(n, from, e, r, reason);
+    else if (r->kind == SHERD_QUEUE || r->kind == SHERD_RECALL)
+        sim_contention_serve(n, from, e, r, (uint8_t)key);
     else if (r->kind == SHERD_LIST)
         list(n, from, e, r);
     else if (has_no_room_in_reply(c, r))
@@ -518,6 +521,7 @@ static void tick(void *context, uint64_t started)
     if (!n->up || n->started != started) return;
     if (n->frozen_until_us <= n->cluster->world.now_us) {
         sim_node_report(n);
+        sim_contention_hand_out_turns(n);
         sim_daemon_tick(n);
     }
     sim_after(&n->cluster->world,
@@ -547,6 +551,7 @@ void sim_node_start(struct sim_node *n)
     n->frozen_until_us = 0;
     n->all.states = n->states;
     if (n->sessions || n->cluster->weather.sessions) forget_sessions(n);
+    sim_contention_start(n);
     sim_daemon_start(n);
     tick(n, ++n->started);
 }

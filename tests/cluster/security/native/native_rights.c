@@ -72,6 +72,8 @@ static const struct row {
     {SHERD_COMMIT,      0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_UPLOADED,    0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_ABORT,       0,                    0,                SHERD_ROLE_WRITER, true },
+    {SHERD_RECALL,      0,                    0,                SHERD_ROLE_WRITER, true },
+    {SHERD_QUEUE,       0,                    0,                SHERD_ROLE_WRITER, true },
     {SHERD_RECOVER,     0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_ACCEPT_LOSS, 0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_NAMESPACE,   0,                    0,                SHERD_ROLE_ADMIN,  false},

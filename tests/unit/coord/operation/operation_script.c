@@ -90,11 +90,13 @@ static void record(void)
     static const char effects[] = "?nodkfq!."; /* by enum sherd_effect_kind */
     static const char messages[] = {
         [SHERD_PREPARE] = 'p', [SHERD_PROMISE] = 'm', [SHERD_READ] = 'r', [SHERD_COMMIT] = 'c',
-        [SHERD_ABORT] = 'a',   [SHERD_INSERT] = 'i',  [SHERD_SHED] = 's', [SHERD_SETTLE] = 't'};
+        [SHERD_ABORT] = 'a',   [SHERD_INSERT] = 'i',  [SHERD_SHED] = 's', [SHERD_SETTLE] = 't',
+        [SHERD_RECALL] = 'h',  [SHERD_QUEUE] = 'w'};
 
     for (uint8_t i = 0; i < script.out.count; i++) {
         const struct sherd_effect *e = &script.out.list[i];
         *script.at++ = e->kind == SHERD_EFFECT_SEND ? messages[e->message] : effects[e->kind];
+        if (e->message == SHERD_QUEUE && e->quiet) script.at[-1] = 'l';
         if (e->kind == SHERD_EFFECT_SEND) check_ballot(e->message);
     }
 }
@@ -118,7 +120,7 @@ static uint16_t round_of(char letter)
 
 static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held)
 {
-    static const char letters[] = "ANVFUSsBXRMKDHYQZCf#%";
+    static const char letters[] = "ANVFUSsBXRMKDHYQZCf#%@&<";
     static const struct {
         uint8_t kind, reason;
     } answers[] = {
@@ -143,6 +145,9 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
         {SHERD_NACK,     SHERD_REASON_STORE_FULL},
         {SHERD_NACK,     SHERD_REASON_DENIED    },
         {SHERD_NACK,     SHERD_REASON_DENIED    },
+        {SHERD_RECALLED, 0                      },
+        {SHERD_RECALLED, 0                      },
+        {SHERD_RECALLED, 0                      },
     };
     size_t which = (size_t)(strchr(letters, letter) - letters);
     struct sherd_answer a = {.kind = answers[which].kind,
@@ -160,6 +165,9 @@ static struct sherd_answer answer_of(char letter, uint8_t slot, const char *held
         a.max = script.max;
     }
     if (a.kind == SHERD_PROMISED) a.max = script.forgotten;
+    if (strchr("Ff", letter) && script.makes_room) a.flags |= SHERD_ANSWER_BUSY;
+    if (strchr("@<", letter)) a.flags |= SHERD_ANSWER_END;
+    if (strchr("@&", letter)) a.max = script.op.finisher.ballot;
     a.map_version = EPOCH + (uint64_t)sherd_slots_has(script.ahead, slot);
     if (held && strcspn(held, "d") < strcspn(held, " ")) a.flags |= SHERD_ANSWER_DAMAGED;
     while (held && *held && *held != ' ' && *held != '-')
@@ -230,6 +238,7 @@ static void make_cache(void)
     struct sherd_map *map = (struct sherd_map *)(void *)memory[0];
 
     map->namespaces.list[0].kind = SHERD_CACHE;
+    script.makes_room = true;
 }
 
 static void resolve(char what)
@@ -273,6 +282,9 @@ void script_happen(const char *word)
     case 'o': close_older_epoch(); break;
     case 'h': make_cache(); break;
     case 'a': script.env.reachable = 7; break;
+    case '~': script.env.unbroken &= ~sherd_slot((uint8_t)(word[1] - '0')); break;
+    case '*': script.env.met = &script.met; break;
+    case '^': sherd_met_note_queue(&script.met, script.op.key_hash, script.env.now_us); break;
     case 'J': resolve(word[1]); break;
     case 'T': make_provisional(word); break;
     case 'O': script.op.own_epoch = (uint32_t)(word[1] - '0'); break;
@@ -328,6 +340,7 @@ void script_begin(uint8_t goal, uint32_t reachable)
                                     .client = 1,
                                     .wall_ms = 9,
                                     .reachable = reachable,
+                                    .unbroken = 7,
                                     .hedge_us = 5000,
                                     .straggler_us = 20000};
     script.op = (struct sherd_operation){

@@ -19,7 +19,7 @@
  *   k  computed         c  refused             m  a newer map
  *   L  the newest map says that the partition is lost
  *   o  the older epoch is closed               n0 the node of slot 0 has the newer map
- *   h  the namespace is a cache                q8 shut out what is below 8
+ *   h  a cache, which makes space              q8 shut out what is below 8
  *   b10 no ballot from 10 on                   y5 version 5 is known
  *   v5 SHED or APPLY is for version 5          P  APPLY: its transaction was committed
  *   T7 the write of a transaction, at clock 7; of a look: who asks
@@ -29,6 +29,9 @@
  *   W  a FINISH that gives way                 j  the code is 2+1 (q 3, r 2)
  *   i1 the node of slot 1 straggles: it is behind, and no longer within reach
  *   $  a FINISH that a client has asked for
+ *   @  recalled, with the proposals after =    &  ... but the node may have forgotten some
+ *   <  ... but it may still accept some        ~1 the node of slot 1 has restarted
+ *   *  the client remembers, so it can queue   ^  ... and knows of a queue for the key
  *   l  slots 1 and 2 are learning              r  a REPAIR of the voters only
  *
  * Held: - nothing; 5 prepared, 5c committed, 5t a tombstone, 5l the marker of a loss, 5g a large
@@ -39,7 +42,7 @@
  *
  * Effects; a group for each event, - for none:
  *   p PREPARE     r READ        m PROMISE  c COMMIT   a ABORT    i INSERT  s SHED
- *   t SETTLE
+ *   t SETTLE      h RECALL      w QUEUE    l QUEUE, to leave
  *   n ENCODE_NEW  o ENCODE_OLD  d DECODE   k COMPUTE  f REFRESH  q RESOLVE
  *   ! ANSWER      . DONE */
 /* clang-format on */
@@ -58,6 +61,8 @@ extern struct script {
     struct sherd_ballot prepared; /* by the PREPARE before */
     struct sherd_ballot max;      /* the highest that a NACK named */
     struct sherd_ballot forgotten;
+    struct sherd_met met;
+    bool makes_room;
     uint32_t ahead; /* slots with the newer map */
     char trace[128], *at;
 } script;

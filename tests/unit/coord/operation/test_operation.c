@@ -95,12 +95,36 @@ static const struct row {
      "np a - m - o - p - - c!.", SHERD_OK, 7},
     {"set: exposed, in an epoch that is closed", SHERD_GOAL_SET, "! N01 X2 t s0 m o M01=- A01 t",
      "np a - m f m - p - c!.", SHERD_UNCERTAIN, 7},
-    {"set: exposed, and perhaps forgotten since", SHERD_GOAL_SET, "! N01 X2 t G M01=- A01 t",
-     "np a - m - p - c!.", SHERD_UNCERTAIN, 7},
-    {"set: exposed, passed by a newer one", SHERD_GOAL_SET, "! N01 X2 t M01=10c",
-     "np a - m c!.", SHERD_UNCERTAIN, 7},
-    {"set: exposed, found lost",       SHERD_GOAL_SET, "! N01 X2 t M012=5cx A01 t",
-     "np a - m p - c!.", SHERD_UNCERTAIN, 7},
+    {"set: exposed, and perhaps forgotten since", SHERD_GOAL_SET, "! N01 X2 t G M01=- A01 t &012",
+     "np a - m - p - ch !.", SHERD_UNCERTAIN, 7},
+    {"set: exposed, passed by a newer one", SHERD_GOAL_SET, "! N01 X2 t M01=10c &012",
+     "np a - m ch !.", SHERD_UNCERTAIN, 7},
+    {"recall: a quorum took a proposal", SHERD_GOAL_SET, "! N01 X2 t M01=10c &01=7",
+     "np a - m ch !.", SHERD_OK, 7},
+    {"recall: no proposal", SHERD_GOAL_SET, "! N01 X2 t M01=10c @01 t A012",
+     "np a - m ch - p c!.", SHERD_OK, 7},
+    {"recall: proposals without a quorum", SHERD_GOAL_SET, "! N01 X2 t M01=10c @0=6 @1=7 t @2 t",
+     "np a - m ch - - - - p", SHERD_OUTCOME_COUNT, 7},
+    {"recall: a silent node may have the proposal", SHERD_GOAL_SET, "! N01 X2 t M01=10c @0=7 @1 g2",
+     "np a - m ch - - !.", SHERD_UNCERTAIN, 7},
+    {"recall: nodes may still accept one", SHERD_GOAL_SET, "! N01 X2 t M01=10c @0 <12",
+     "np a - m ch - !.", SHERD_UNCERTAIN, 7},
+    {"recall: nodes have restarted", SHERD_GOAL_SET, "! N01 X2 t M01=10c ~1 ~2 @012",
+     "np a - m ch - - !.", SHERD_UNCERTAIN, 7},
+    {"recall: the first ballot may have been complete", SHERD_GOAL_SET,
+     "! N0 g1 X2 t M01=10c @012", "np - a - m ch !.", SHERD_UNCERTAIN, 7},
+    {"recall: not in another epoch", SHERD_GOAL_SET, "! N01 X2 t s0 m M01=10c",
+     "np a - m f m c!.", SHERD_UNCERTAIN, 7},
+    {"queue: a known one is joined first", SHERD_GOAL_UPDATE, "* ^ ! A0 R01=5c k A012 A01",
+     "- - w r k np c l!.", SHERD_OK, 7},
+    {"queue: not for a known version", SHERD_GOAL_UPDATE, "* ^ y5 !", "- - - k", SHERD_OUTCOME_COUNT, 7},
+    {"queue: after a lost race", SHERD_GOAL_UPDATE, "* ! R01=5c k V0 B12 t A0 R01=6c",
+     "- r k np a - w r k", SHERD_OUTCOME_COUNT, 7},
+    {"queue: its node is gone", SHERD_GOAL_SET, "* ^ ! g0 t A012", "- - w l np c!.", SHERD_OK, 7},
+    {"queue: its node refuses", SHERD_GOAL_SET, "* ^ ! s0 A012", "- - w lnp c!.", SHERD_OK, 7},
+    {"queue: its node is late", SHERD_GOAL_SET, "* ^ ! t i0 t t", "- - w - - l np", SHERD_OUTCOME_COUNT, 7},
+    {"set: exposed, found lost",       SHERD_GOAL_SET, "! N01 X2 t M012=5cx A01 t &012",
+     "np a - m p - ch !.", SHERD_UNCERTAIN, 7},
     {"set: too much undecided there",  SHERD_GOAL_SET, "! U01 B2 t M01=5c t A012",
      "np a - m c p c!.", SHERD_OK, 7},
     {"set: the epoch moves on meanwhile", SHERD_GOAL_SET, "! N01 X2 t s0 m M01=9", "np a - m f m c!.", SHERD_OK, 7},
@@ -126,7 +150,7 @@ static const struct row {
     {"set: no ACK in time",            SHERD_GOAL_SET, "! A0 z", "np - !.", SHERD_UNCERTAIN, 7},
 
     {"set: exposed, and of an epoch that was forgotten since", SHERD_GOAL_SET,
-     "! N01 X2 t I M01=- A01 t", "np a - m - p - c!.", SHERD_UNCERTAIN, 7},
+     "! N01 X2 t I M01=- A01 t &012", "np a - m - p - ch !.", SHERD_UNCERTAIN, 7},
     {"set: one is full, then another", SHERD_GOAL_SET, "! F0 N1 B2 t N0 F1 B2 t A012",
      "np - a - p - a - p c!.", SHERD_OK, 7},
     {"update: a newer epoch since the read", SHERD_GOAL_UPDATE, "! R01=5c m k t R01=5c k A012 A01",
@@ -360,7 +384,7 @@ static void a_cache_that_stays_full_says_so_in_time(void **state)
     script_begin(SHERD_GOAL_SET, 7);
     script_happen("h");
     script_happen("!");
-    script.op.abort_at_us = script.env.now_us + 3000;
+    script.op.abort_at_us = script.env.now_us + 6000;
     script.env.random = 999;
     for (size_t i = 0; script.op.phase != SHERD_PHASE_DONE; i++) {
         script.at = script.trace;
