@@ -18,7 +18,7 @@
 #   keeper_waits MS          restarts node 0, whose keeper then vacates a node after so long
 #   accept_loss_until PATTERN  ... is in `sherd status --json`; what that printed is in $work/accepted
 #   faulty PROGRAM           prints the path of one whose disk does as $work/fault says (io_fault.h)
-#   fill_cache NS FOLDER     imports more than fits; once more if a write found no room in time
+#   fill_cache NS FOLDER     imports more than fits, and fails if any write is refused
 #   needs_hooks              skips the test in a build without them (client/base/test_hooks.h)
 #   dies_at STEP COMMAND...  fails unless its client dies at this step
 #   fail TEXT                ends the test
@@ -212,15 +212,7 @@ accept_loss_until() {
     done
 }
 
-# A write waits a second for room, which a busy machine may miss.
-fill_cache() {
-    sherd -n "$1" import "$2" >"$out" 2>"$err"
-    case $? in
-    0) ;;
-    3) expect 0 sherd -n "$1" import "$2" ;;
-    *) fail "the import was neither done nor refused" ;;
-    esac
-}
+fill_cache() { expect 0 sherd -n "$1" import "$2"; }
 
 needs_hooks() {
     grep -q SHERD_DIE_AT "$SHERD_BUILD/client/libsherd.so" && return

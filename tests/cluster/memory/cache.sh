@@ -78,7 +78,7 @@ done
 expect 0 sherd -n brief scan lasting/ --json; prints '"count":40'
 expect 0 sherd ns drop brief
 
-# ---- A large value goes with any of its chunks ----
+# ---- A large value goes as a whole ----
 # Not beside `dear`: a chunk takes so much of this room that all other values may go with it.
 expect 0 sherd ns create reel --kind cache
 head -c 5000000 /dev/urandom >"$work/film"

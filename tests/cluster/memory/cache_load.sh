@@ -2,8 +2,8 @@
 # cache_load.sh [SECONDS]: caches under a Zipf load (0.99) of 130 % of their memory, 64 MiB a server, ten
 # minutes unless told, side by side: no server takes more than max_memory + 10 %; s3fifo has at
 # least the hits of lru, and shedding parity more than both; in the end each shard that is held
-# belongs to a value that can be read. Then a flood of new, small values, more than a cache can
-# evict: the same bound holds, values stay, and writes are taken again when it is over.
+# belongs to a value that can be read. Then a store that refuses writes, and larger values after
+# smaller ones: the same bound holds.
 set -u
 build=${SHERD_BUILD:?names the build folder}
 # shellcheck source=bench/local.sh
@@ -96,24 +96,8 @@ s3fifo=$(hits_of s3fifo) lru=$(hits_of lru) shed=$(hits_of shed)
 check "s3fifo $s3fifo % >= lru $lru %" awk "BEGIN { exit !($s3fifo >= $lru) }"
 check "parity shed $shed % > $s3fifo %" awk "BEGIN { exit !($shed > $s3fifo) }"
 
-takes_writes() {
-    "$bench" load --dir "$dir" --ns cache --value 99 --records 1000 >/dev/null 2>&1
-}
-
 dir=$scratch/flooded
 free_cluster_up --nodes 6 --code 4+2 --max-memory 64MiB
-"$sherd" --dir "$dir" ns create cache --kind cache >/dev/null || exit 6
-"$bench" run --dir "$dir" --ns cache -w write --value 100 --records 100000000 --warmup 0 \
-    --duration 100s >/dev/null 2>&1 &
-watch_memory $!
-count_shards
-check "flood: $((most / 1024)) MiB a server, at most 70.4" [ "$most" -le $limit_kib ]
-check "flood: $keys values stay" [ "$keys" -ge 100000 ]
-sleep 60 # by now the tombstones are old enough to go
-check "flood: writes are taken again" takes_writes
-check "flood: healthy" sh -c '"$0" status --dir "$1" --wait 60 >/dev/null' "$sherd" "$dir"
-
-"$sherd" --dir "$dir" ns drop cache >/dev/null || exit 6
 "$bench" run --dir "$dir" -w write --records 100000000 --warmup 0 --duration 20s >/dev/null 2>&1 &
 watch_memory $!
 check "a store that refuses: $((most / 1024)) MiB a server, at most 70.4" [ "$most" -le $limit_kib ]

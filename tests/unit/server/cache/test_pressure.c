@@ -9,6 +9,7 @@
 
 #include <sherd/ecc.h>
 
+#include "coord/operation/chunk.h"
 #include "tests/unit/server/service/upkeep.h"
 
 /* A value of a cache whose parity may go; this node holds `slot`, and may have little room. Returns
@@ -437,6 +438,103 @@ static void only_what_is_undecided_waits_for_the_sweep(void **state)
     assert_int_equal(s->node.queues.undecided.count, 1);
 }
 
+static enum sherd_space space_for(uint16_t partition, size_t shard_size, uint8_t flags)
+{
+    struct sherd_request r = request_of(SHERD_PREPARE, 0);
+
+    r.partition = partition;
+    r.shard.size = shard_size;
+    r.flags = flags;
+    sherd_capacity_refresh(&s->eviction.capacity);
+    return sherd_capacity_admit(&s->eviction.capacity, &r, &(struct sherd_record){0});
+}
+
+static void nothing_is_evicted_for_a_value_that_cannot_fit(void **state)
+{
+    (void)state;
+    lead_a_cache();
+    for (unsigned i = 0; used_percent() < 80; i++)
+        change_small(i, 1000);
+    assert_int_equal(space_for(0, 1 << 20, 0), SHERD_SPACE_NONE);
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0);
+    assert_int_equal(space_for(0, 1 << 19, 0), SHERD_SPACE_COMING);
+}
+
+static void a_full_cache_leaves_space_for_a_store(void **state)
+{
+    struct sherd_namespace *all = s->node.partitions.namespaces.list;
+
+    (void)state;
+    for (unsigned i = fill_two_caches(); space_for(all[1].first, 1000, 0) == SHERD_SPACE_FREE; i++)
+        change_aged(1, i, 1000, 0);
+    all[0].kind = SHERD_STORE;
+    assert_int_equal(space_for(0, 4000, 0), SHERD_SPACE_FREE);
+    assert_int_equal(space_for(0, 200000, 0), SHERD_SPACE_COMING);
+    all[1].kind = SHERD_STORE;
+    assert_int_equal(space_for(0, 200000, 0), SHERD_SPACE_NONE);
+}
+
+/* At k = 2, this node's share of the quota is half of it. */
+static void at_its_quota_a_cache_evicts_and_a_store_refuses(void **state)
+{
+    struct sherd_namespace *ns = s->node.partitions.namespaces.list;
+
+    (void)state;
+    lead_a_cache();
+    ns->quota_bytes = 200000;
+    ns->kind = SHERD_STORE;
+    for (unsigned i = 0; i < 101; i++)
+        change_small(i, 1000);
+    assert_int_equal(s->node.counters.full, 1);
+    assert_int_equal(space_for(0, 1000, 0), SHERD_SPACE_NONE);
+    assert_int_equal(space_for(0, 1000, SHERD_FROM_RESERVE), SHERD_SPACE_FREE); /* a Finish */
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0);
+    ns->kind = SHERD_CACHE;
+    sherd_scan_step(&s->scan); /* it queues the values */
+    assert_int_equal(space_for(0, 1000, 0), SHERD_SPACE_COMING);
+    sherd_eviction_relieve(&s->eviction);
+    assert_in_range(s->node.queues.victims.count, 7, 12);
+}
+
+static void write_chunk(uint32_t index, uint64_t age_ms)
+{
+    static const uint8_t shard[100000];
+    const struct sherd_chunk chunk = {
+        .stamp = 1, .client = 1, .index = index, .owner = {"k", 1}
+    };
+    struct sherd_request r = request_of(SHERD_PREPARE, age_ms);
+    uint8_t key[SHERD_KEY_BYTES_MAX];
+
+    r.slot = 0;
+    r.key = (struct sherd_bytes){key, sherd_chunk_key(&chunk, key)};
+    r.shard = (struct sherd_bytes){shard, sizeof(shard)};
+    serve(r);
+    r.kind = SHERD_COMMIT;
+    serve(r);
+}
+
+static void a_chunk_goes_only_if_it_is_old_and_a_writer_waits(void **state)
+{
+    (void)state;
+    lead_a_cache();
+    s->node.partitions.namespaces.list[0].compress = 1; /* or the second chunk could not fit */
+    for (uint32_t i = 0; s->node.counters.full == 0; i++)
+        write_chunk(i, 0);
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0);
+    s->node.clock.now_ms += MINUTE_MS;
+    s->node.clock.wall_ms += MINUTE_MS;
+    s->node.stores.main->ops->limit(s->node.stores.main, 1 << 19, 0);
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 0);
+    s->node.clock.now_ms += MINUTE_MS;
+    assert_int_equal(space_for(0, 1000, 0), SHERD_SPACE_COMING);
+    sherd_eviction_relieve(&s->eviction);
+    assert_int_equal(s->node.queues.victims.count, 1);
+}
+
 int main(void)
 {
 #define ALONE(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -460,6 +558,10 @@ int main(void)
         ALONE(but_none_in_a_clean_epoch),
         ALONE(long_keys_of_failed_writes_make_no_tombstone_larger),
         ALONE(short_keys_of_failed_writes_make_no_tombstone_smaller),
+        ALONE(nothing_is_evicted_for_a_value_that_cannot_fit),
+        ALONE(a_full_cache_leaves_space_for_a_store),
+        ALONE(at_its_quota_a_cache_evicts_and_a_store_refuses),
+        ALONE(a_chunk_goes_only_if_it_is_old_and_a_writer_waits),
         ALONE(only_what_is_undecided_waits_for_the_sweep),
     };
 #undef ALONE
