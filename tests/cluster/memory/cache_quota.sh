@@ -70,6 +70,7 @@ count_keys disk scan old/
 [ $((2 * count)) -lt "$before" ] || fail "$count of $before old values have stayed"
 
 # ---- Without a quota, it evicts when the disk is full, and leaves space for a store ----
+stop_servers --purge
 cluster_up --nodes 3 --code 2+1 --store disk --max-memory 128MiB --max-disk 32MiB
 expect 0 sherd ns create disk --kind cache --tier disk
 for round in $(seq 20); do
