@@ -105,6 +105,9 @@ void sherd_op_leave_queue(struct sherd_turn *t);
 /* The operation then waits for no time, and goes on where it was. */
 void sherd_op_end_queueing(struct sherd_turn *t, bool has_turn);
 void sherd_op_on_queue_timer(struct sherd_turn *t);
+/* At the first sign of other writers, the operation starts again in its turn. Returns false if it
+ * has met them before or cannot queue, and must help itself. */
+bool sherd_op_tries_queue(struct sherd_turn *t, enum sherd_phase resume);
 /* Tries again after another client has spoilt a round. */
 void sherd_op_retry_contended(struct sherd_turn *t, enum sherd_phase resume);
 

@@ -92,17 +92,24 @@ void sherd_op_on_queue_timer(struct sherd_turn *t)
         sherd_op_end_queueing(t, false);
 }
 
+bool sherd_op_tries_queue(struct sherd_turn *t, enum sherd_phase resume)
+{
+    if (t->op->is_contended || !may_queue(t)) return false;
+    t->op->is_contended = true;
+    sherd_op_wait(t, resume, 0);
+    return true;
+}
+
 void sherd_op_retry_contended(struct sherd_turn *t, enum sherd_phase resume)
 {
     struct sherd_operation *op = t->op;
     uint64_t backoff_us = sherd_op_backoff_us(t);
-    bool was_contended = op->is_contended;
 
-    op->is_contended = true;
-    /* Waiting in the queue takes the place of the first pause. A pause would also waste a turn,
-     * and whoever has spoilt the round has been told by now that there is a queue. */
-    if (op->place.state == SHERD_PLACE_HAS_TURN ? op->retries_in_turn++ < RETRIES_IN_TURN_MAX
-                                                : !was_contended && may_queue(t))
+    if (sherd_op_tries_queue(t, resume)) return;
+    /* A pause would waste the turn, and whoever spoilt the round has now been told of the queue. */
+    if (op->place.state == SHERD_PLACE_HAS_TURN && op->retries_in_turn < RETRIES_IN_TURN_MAX) {
+        op->retries_in_turn++;
         backoff_us = 0;
+    }
     sherd_op_wait(t, resume, backoff_us);
 }

@@ -271,7 +271,8 @@ static void on_possible(struct sherd_turn *t)
         sherd_op_wait(t, SHERD_PHASE_READING, REREAD_US);
     else if (op->goal == SHERD_GOAL_FINISH || op->goal == SHERD_GOAL_REPAIR)
         finish_what_is_shown(t);
-    else
+    else if (!sherd_op_tries_queue(t,
+                                   SHERD_PHASE_READING)) /* a Finish would spoil others' rounds */
         sherd_op_promise(t);
 }
 
@@ -287,6 +288,7 @@ static void on_overtaken(struct sherd_turn *t)
     }
     op->overtaken_reads++;
     op->heard_quorum = true;
+    if (op->goal == SHERD_GOAL_UPDATE && sherd_op_tries_queue(t, SHERD_PHASE_READING)) return;
     sherd_op_wait(t, SHERD_PHASE_READING, 1);
 }
 

@@ -206,6 +206,9 @@ static void on_write_dead(struct sherd_turn *t)
         sherd_op_refresh(t, update ? SHERD_PHASE_READING : SHERD_PHASE_WRITING, 0);
     } else if (w->reason == SHERD_REASON_LOCKED && op->own_clock != 0) {
         sherd_op_finish(t, SHERD_CONFLICT); /* two that wait for each other would wait for ever */
+    } else if (w->reason == SHERD_REASON_UNDECIDED &&
+               sherd_op_tries_queue(t, sherd_op_first_phase(op))) {
+        return; /* if a crowd left those entries, they are gone by its turn */
     } else if (w->reason == SHERD_REASON_UNDECIDED ||
                (w->reason == SHERD_REASON_LOCKED && op->attempts >= LOCKED_WRITES_MAX)) {
         /* Others left too much undecided, or a transaction: finish that first. */

@@ -11,6 +11,7 @@
 
 enum {
     CALLS_AT_ONCE = 2,
+    CROWDED_SEEDS = 7, /* one in so many */
     OPEN_MAX = 16,
     TIMEOUT_MIN_US = 100 * SIM_MS,
     TIMEOUT_MAX_US = 1500 * SIM_MS
@@ -307,6 +308,16 @@ static void begin(struct sim_op *o)
     sim_op_submit(o);
 }
 
+/* In some schedules all other clients write the key at the same moment, so that attempts are
+ * overtaken. The checker then finds an increment that was lost or applied twice. */
+static void gather_crowd(struct sim_cluster *c, uint8_t key)
+{
+    if (c->config.seed % CROWDED_SEEDS != 0 || c->uploads) return;
+    for (uint8_t i = 0; i < c->clients; i++)
+        sim_load_offer(&c->client[i], i % 4 == 3 ? HISTORY_SET : HISTORY_INCREMENT, key,
+                       TIMEOUT_MAX_US);
+}
+
 /* The number-th call begins, or comes to nothing. */
 static bool try_call(struct sim_cluster *c, uint32_t number)
 {
@@ -318,10 +329,12 @@ static bool try_call(struct sim_cluster *c, uint32_t number)
     sim_leave(&c->world, saved);
     if (!o && !x) return false;
     if (number < SIM_SKIPS_MAX) c->begun[number / 64] |= UINT64_C(1) << number % 64;
-    if (x)
+    if (x) {
         sim_transaction_start(x);
-    else
+    } else {
         begin(o);
+        gather_crowd(c, o->key);
+    }
     return true;
 }
 
