@@ -70,6 +70,7 @@ sherd_add_script(cluster takeover WAITS SECONDS 30 TIMEOUT 300)
 # memory/
 sherd_add_script(cluster cache LONG BUSY SECONDS 40 TIMEOUT 400)
 sherd_add_test(cluster memory LONG SERIAL LONG_ARGS --full LABELS release ${harness})
+sherd_add_script(cluster cache_quota SECONDS 8)
 sherd_add_script(cluster full_deletes SECONDS 4)
 sherd_add_script(cluster tiers SECONDS 5)
 
@@ -135,7 +136,7 @@ if(NOT SHERD_SANITIZE)
   sherd_add_script(cluster returned SECONDS 7 LABELS release)
   sherd_add_test(cluster stopped_readers SECONDS 10 LABELS release ${harness})
   set(measured LONG SERIAL TIMEOUT 3600 LABELS release)
-  foreach(name IN ITEMS cache_load contention group_commit large_speed mixes)
+  foreach(name IN ITEMS cache_churn cache_load contention group_commit large_speed mixes)
     sherd_add_script(cluster ${name} ${measured})
   endforeach()
   sherd_add_command(cluster.returned.long LONG WAITS LABELS release
