@@ -18,6 +18,7 @@
 enum { SIZE = 2 * SHERD_VALUE_MAX + 12345, DEADLINE_US = 10000000, STALL_MS = 10000 };
 
 static bool hides_commits;                    /* they happen, and end UNCERTAIN */
+static unsigned full_commits;                 /* so many more end FULL */
 static uint8_t last_set[SHERD_KEY_BYTES_MAX]; /* the key of the last upload's first chunk */
 static size_t last_set_size;
 
@@ -37,6 +38,12 @@ int __wrap_sherd_engine_submit(struct sherd_engine *e, struct sherd_op *op)
 {
     struct sherd_chunk chunk;
 
+    if (full_commits > 0 && op->kind == SHERD_OP_JOIN) {
+        full_commits--;
+        sherd_op_clear_results(op);
+        op->outcome = SHERD_FULL;
+        return 0;
+    }
     if (hides_commits && op->kind == SHERD_OP_JOIN) {
         commit_done = op->done;
         op->done = hide_commit;
@@ -516,6 +523,67 @@ static void a_value_that_may_stand_keeps_its_chunks(void **state)
     free(bytes);
 }
 
+static struct sherd_upload *commit_uncertainly(struct fixture *f, const uint8_t *bytes)
+{
+    struct sherd_upload *u = begin(f, "key", 0);
+    struct sherd_op op;
+
+    add(u, bytes, SIZE);
+    hides_commits = true;
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    hides_commits = false;
+    assert_int_equal(op.outcome, SHERD_UNCERTAIN);
+    return u;
+}
+
+/* Nodes free the chunks of the first commit when they see it replaced. */
+static void a_second_commit_has_chunks_of_its_own(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE), key[SHERD_KEY_BYTES_MAX];
+    struct sherd_upload *u = commit_uncertainly(f, bytes);
+    struct sherd_bytes first_chunk = {memcpy(key, last_set, last_set_size), last_set_size};
+    struct sherd_op op;
+
+    assert_int_equal(set(f, "key", TEXT("between")), SHERD_OK);
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    assert_int_equal(op.outcome, SHERD_OK);
+    sherd_put_end(u);
+    delete_own(f, first_chunk);
+    struct sherd_download *d = open_value(f, "key", SIZE);
+    check_taken(d, bytes, SIZE);
+    sherd_get_end(d);
+    free(bytes);
+}
+
+static void a_second_commit_changes_nothing_if_the_chunks_are_gone(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+    struct sherd_upload *u = commit_uncertainly(f, bytes);
+    struct sherd_op op;
+
+    delete_chunk(f, "key", 1);
+    assert_int_equal(set(f, "key", TEXT("between")), SHERD_OK);
+    assert_int_equal(sherd_put_commit(u, &op), 0);
+    assert_int_equal(op.outcome, SHERD_UNCERTAIN);
+    sherd_put_end(u);
+    check_value(f, "key", TEXT("between"));
+    free(bytes);
+}
+
+static void a_commit_that_finds_no_room_is_tried_again(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t *bytes = noise(SIZE);
+
+    full_commits = 2;
+    put(f, "key", bytes, SIZE);
+    assert_int_equal(full_commits, 0);
+    sherd_get_end(open_value(f, "key", SIZE));
+    free(bytes);
+}
+
 static void limits(void **state)
 {
     struct fixture *f = *state;
@@ -557,6 +625,9 @@ int main(void)
         ON_CLUSTER(no_more_is_sent_than_the_namespace_allows),
         ON_CLUSTER(an_upload_that_is_given_up_leaves_no_chunks),
         ON_CLUSTER(a_value_that_may_stand_keeps_its_chunks),
+        ON_CLUSTER(a_second_commit_has_chunks_of_its_own),
+        ON_CLUSTER(a_second_commit_changes_nothing_if_the_chunks_are_gone),
+        ON_CLUSTER(a_commit_that_finds_no_room_is_tried_again),
         ON_CLUSTER(limits),
     };
 
