@@ -5,7 +5,10 @@
 #include "client/base/clock.h"
 #include "coord/operation/lease.h"
 
-enum { AGAIN_US = 1000000 }; /* until the next renewal, unless every holder has the lease */
+enum {
+    RENEW_US = SHERD_LEASE_RENEW_MS * 1000,
+    AGAIN_US = 1000000, /* instead of that, if some holder lacks the lease */
+};
 
 /* The request leaves at once, because the caller may not poll for a long time. */
 static void send_lease(struct sherd_download_lease *lease, uint32_t ms,
@@ -24,8 +27,7 @@ static void on_answers(void *context)
 {
     struct sherd_download_lease *lease = context;
 
-    if (lease->call.acks == lease->call.holders)
-        lease->renew_us += SHERD_LEASE_RENEW_MS * UINT64_C(1000) - AGAIN_US;
+    if (lease->call.acks < lease->call.holders) lease->renew_us -= RENEW_US - AGAIN_US;
 }
 
 void sherd_download_lease_init(struct sherd_download_lease *lease, struct sherd_client *c,
@@ -49,8 +51,8 @@ void sherd_download_lease_renew(struct sherd_download_lease *lease)
 
     if (now_us < lease->renew_us) return;
     sherd_engine_cancel(lease->engine, &lease->call);
-    lease->renew_us = now_us + AGAIN_US;
     send_lease(lease, SHERD_LEASE_MS, &lease->call);
+    lease->renew_us = now_us + (lease->call.waiting > 0 ? RENEW_US : AGAIN_US);
 }
 
 void sherd_download_lease_fini(struct sherd_download_lease *lease)

@@ -22,6 +22,7 @@ bool sherd_holders_ask(struct sherd_engine *e, const struct sherd_request *reque
     struct sherd_request r = *request;
     uint8_t asked = 0;
 
+    if (call) call->waiting = 0;
     if (!map) return false;
 
     const struct sherd_partition *p = sherd_map_find(map, r.key, sherd_maps_hash_key(map, r.key));

@@ -113,13 +113,17 @@ static enum sherd_outcome finish_get(struct sherd_download *download)
 struct expectation {
     unsigned values;                /* chunks and small values on each running node */
     struct sherd_download *renewed; /* meanwhile; may be NULL */
+    struct sherd_client *reader;    /* of that download */
 };
 
 static bool is_met(void *context)
 {
     const struct expectation *e = context;
 
-    if (e->renewed) sherd_get_renew(e->renewed);
+    if (e->renewed) {
+        TEST_CHECK(sherd_poll(e->reader, 0) >= 0);
+        sherd_get_renew(e->renewed);
+    }
     for (unsigned i = 0; i < cluster.nodes; i++)
         if (cluster.state[i] == CLUSTER_RUNNING &&
             cluster_number(&cluster, i, "store.shards") != e->values)
@@ -179,7 +183,7 @@ static void go_in_every_way(struct sherd_client *client)
     sherd_close(leaver);
     while (sherd_poll(client, -1) > 0) /* until the transaction's decision record is deleted */
         continue;
-    expect("replaced, deleted, expired and abandoned", (struct expectation){CHUNKS + 1, NULL});
+    expect("replaced, deleted, expired and abandoned", (struct expectation){.values = CHUNKS + 1});
     run(client, (struct sherd_op){.kind = SHERD_OP_DELETE, .key = text("set")});
 }
 
@@ -198,11 +202,11 @@ static void read_while_values_go(struct sherd_client *client)
     lapsed = begin_get(client, "lapsed");
     for (size_t i = 0; i < LEN(keys); i++)
         run(client, (struct sherd_op){.kind = SHERD_OP_DELETE, .key = text(keys[i])});
-    expect("a lapsed lease", (struct expectation){2 * CHUNKS, renewed});
+    expect("a lapsed lease", (struct expectation){2 * CHUNKS, renewed, client});
     TEST_CHECK(finish_get(renewed) == SHERD_OK);
     TEST_CHECK(finish_get(lapsed) == SHERD_CONFLICT);
     TEST_CHECK(finish_get(patient) == SHERD_OK);
-    expect("released leases", (struct expectation){0, NULL});
+    expect("released leases", (struct expectation){.values = 0});
 }
 
 int main(int argc, char **argv)
