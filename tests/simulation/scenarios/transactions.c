@@ -329,7 +329,8 @@ static void run_task(struct sim_transaction *x, uint16_t part,
     o = sim_op_new(x->client, (enum sherd_goal)task->goal, key, OP_US + x->late_us);
     sherd_transaction_fill_operation(task, &o->op);
     sim_op_set_value(o, value_of(x, part));
-    if (x->t.phase == SHERD_TRANSACTION_PREPARING && part < x->t.count) sim_expiry_give(o);
+    if (x->t.phase == SHERD_TRANSACTION_PREPARING && part < x->t.count && !x->keys[part].deletes)
+        sim_expiry_give(o);
     o->context = x;
     o->delta = part;
     o->compute = compute;
@@ -385,7 +386,7 @@ static struct history_call *add_call(struct sim_transaction *x, uint8_t i)
     call = history_add(&c->history[x->key[i]], kind, c->world.order);
     SHERD_ASSERT(call != NULL);
     call->process = x->client->address;
-    if (key->writes) call->value = x->value[i];
+    if (key->writes) call->value = key->deletes ? HISTORY_NONE : x->value[i];
     if (key->writes && key->reads) call->expect = x->seen[i];
     return call;
 }
@@ -450,6 +451,12 @@ static void add_part(struct sim_transaction *x, uint8_t key, bool reads, bool wr
     if (reads) x->reading++;
 }
 
+static void make_delete(struct sim_transaction *x, uint8_t i)
+{
+    x->value[i] = 0;
+    x->keys[i].deletes = true;
+}
+
 /* Without keys; NULL: this client cannot begin one now. */
 static struct sim_transaction *new_transaction(struct sim_client *cl)
 {
@@ -472,11 +479,13 @@ struct sim_transaction *sim_transaction_draw(struct sim_cluster *c)
     uint8_t keys[SIM_KEYS_MAX], known = sim_namespaces_list_keys(cl, keys);
     uint8_t first = (uint8_t)sim_below(&c->world, known);
     uint8_t count = (uint8_t)(1 + sim_below(&c->world, known));
+    bool deletes = sim_below(&c->world, 4) == 0; /* and writes nothing else */
     struct sim_transaction *x = new_transaction(cl);
 
     for (uint8_t i = 0; x && i < count; i++) {
         uint64_t what = sim_below(&c->world, 4); /* one is written blindly, one only read */
         add_part(x, keys[(first + i) % known], what != 0, what != 1);
+        if (deletes && what != 1) make_delete(x, i);
     }
     return x;
 }
