@@ -70,9 +70,9 @@ def background(*words):
 
 
 @contextlib.contextmanager
-def cluster(options):
+def cluster(options, memory="2GiB"):
     sherd = options.build / "client/cli/sherd"
-    up = [sherd, "cluster", "up", "--dir", options.dir, "--store", "memory", "--max-memory", "2GiB"]
+    up = [sherd, "cluster", "up", "--dir", options.dir, "--store", "memory", "--max-memory", memory]
     for _ in range(5):
         result = attempt(*up, "--base-port", random.randrange(10000, 30000))
         if "in use" not in result.stderr:
