@@ -1,0 +1,1 @@
+sherd_add_test(unit contention LINKS sherd_coord)
