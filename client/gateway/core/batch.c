@@ -375,6 +375,7 @@ void gateway_batch_start(struct gateway_batch *b)
     struct sherd_ns_rules rules;
 
     release(b);
+    b->begun_us = sherd_clock_now_us();
     b->has_run = b->is_validating = false;
     b->outcome = SHERD_OK;
     b->asked = b->read_bytes = 0;

@@ -28,7 +28,8 @@ struct gateway_batch {
     size_t late_count; /* of the jobs; they are the last ones */
     /* SHERD_CONFLICT: a key has changed, and the batch may be started again. */
     void (*done)(struct gateway_batch *batch, enum sherd_outcome outcome);
-    bool has_run; /* the jobs did, so a failure is one of their writes */
+    uint64_t begun_us; /* when it was last started */
+    bool has_run;      /* the jobs did, so a failure is one of their writes */
 
     /* For the owner. */
     void *owner;

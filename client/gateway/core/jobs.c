@@ -3,13 +3,14 @@
 #include <bsd/stdlib.h>
 #include <sys/param.h>
 
+#include "client/base/clock.h"
 #include "client/gateway/core/batch.h"
 #include "client/gateway/core/lanes.h"
 
 enum {
     RETRY_FOR_MS = 5000,
-    RETRIES_AT_ONCE = 2,
-    BACKOFF_SHIFT_MAX = 5,
+    PAUSE_ROUNDS = 8, /* for each conflict so far */
+    PAUSE_MAX_US = 100000,
 };
 
 struct gateway_jobs {
@@ -41,15 +42,23 @@ static void end_job(struct gateway_jobs *jobs, struct gateway_job *job, enum she
     job->done(job, outcome);
 }
 
+/* On a hot key the winner begins its next batch at once, and an early retry would spoil one of the
+ * two again. So the loser pauses for some rounds, each as long as its own has taken. */
+static uint32_t pause_ms(const struct gateway_batch *batch)
+{
+    uint64_t round_us = sherd_clock_now_us() - batch->begun_us;
+    uint64_t most_us = MIN(round_us * PAUSE_ROUNDS * batch->attempts, PAUSE_MAX_US);
+
+    return arc4random_uniform((uint32_t)most_us) / 1000;
+}
+
 static bool try_again(struct gateway_jobs *jobs, struct gateway_batch *batch)
 {
     uint64_t now_ms = gateway_now_ms();
 
     if (batch->attempts++ == 0) batch->deadline_ms = now_ms + RETRY_FOR_MS;
     if (now_ms >= batch->deadline_ms) return false;
-    batch->due_ms = now_ms;
-    if (batch->attempts > RETRIES_AT_ONCE)
-        batch->due_ms += arc4random_uniform(1U << MIN(batch->attempts, BACKOFF_SHIFT_MAX));
+    batch->due_ms = now_ms + pause_ms(batch);
     LIST_INSERT_HEAD(&jobs->waiting, batch, link);
     return true;
 }
