@@ -37,12 +37,13 @@ enum {
     /* A reader whose clock is behind takes an expired value for valid, and without its shards for
      * lost. Further behind than this he cannot write that down. 10 s more: nodes' clocks differ. */
     SHERD_EXPIRED_GRACE_MS = SHERD_CLOCK_BEHIND_MAX_MS + 10000,
-    /* Of a cache that is short of room. A reader that is further behind has a miss. */
+    /* Then it is garbage-collected, and a cache that is short of space frees its shard at once. */
     SHERD_EXPIRED_CACHE_GRACE_MS = 1000,
-    SHERD_FLOOR_BEHIND_MS = 120000,    /* the floor stays this far behind the clock */
-    SHERD_SWEEP_AFTER_MS = 2000,       /* an undecided entry this old is finished by its holder */
-    SHERD_SWEEP_PER_SLOT_MS = 200,     /* ... plus this for each slot */
-    SHERD_SWEEP_TIMEOUT_MS = 10000,    /* of one sweep: each round may wait for a slow disk */
+    SHERD_COLLECT_PAUSE_MS = 500,   /* between the two steps of a garbage collection, at least */
+    SHERD_FLOOR_BEHIND_MS = 120000, /* so long decision records, and bounds beside a value, stay */
+    SHERD_SWEEP_AFTER_MS = 2000,    /* an undecided entry this old is finished by its holder */
+    SHERD_SWEEP_PER_SLOT_MS = 200,  /* ... plus this for each slot */
+    SHERD_SWEEP_TIMEOUT_MS = 10000, /* of one sweep: each round may wait for a slow disk */
     SHERD_FINISH_PATIENCE_US = 500000, /* for a round of a Finish: a message may be lost */
 };
 

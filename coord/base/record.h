@@ -94,18 +94,6 @@ static inline const struct sherd_entry *sherd_record_newest_committed(const stru
     return NULL;
 }
 
-/* The next ballot above all that it tells of: where it is forgotten, the floor must be so high. An
- * ABORT that comes for one of them is told then that it may have taken effect. */
-static inline struct sherd_ballot sherd_record_above(const struct sherd_record *r)
-{
-    struct sherd_ballot above = sherd_ballot_max(r->promised, r->refused);
-
-    if (r->count > 0) above = sherd_ballot_max(above, r->entries[r->count - 1].ballot);
-    above.clock++;
-    above.client = 0;
-    return above;
-}
-
 /* Whether a higher RUN of that version stands for this ballot (choose.h). Not for the first, which
  * may be conditional; nor for one of another epoch, whose quorums are not the same. */
 static inline bool sherd_may_be_within_run(struct sherd_ballot ballot, struct sherd_ballot version,

@@ -103,6 +103,17 @@ static bool comes_too_late(const struct step *s)
            sherd_ballot_compare(s->r->ballot, passed(s)) <= 0;
 }
 
+/* Of a request that comes too late. */
+static void nack_ballot(struct step *s)
+{
+    const struct sherd_record *record = s->record;
+    struct sherd_ballot own = sherd_ballot_max(record->refused, record->promised);
+
+    if (record->count) own = sherd_ballot_max(own, highest(s)->ballot);
+    s->change->is_fenced = sherd_ballot_compare(s->r->ballot, own) > 0;
+    nack(s, SHERD_REASON_BALLOT);
+}
+
 static uint8_t undecided_count(const struct step *s)
 {
     uint8_t count = 0;
@@ -129,8 +140,8 @@ static bool is_expected_value(const struct step *s, const struct sherd_entry *e)
            !sherd_meta_is_absent(&e->meta, sherd_clock_wall_ms(s->r->ballot.clock));
 }
 
-/* Whether it was deleted, or expired, so long before the request's ballot that every clock agrees,
- * and other nodes may have forgotten it: then it meets the expectation of no version. */
+/* Whether it was deleted, or expired, so long before the request's ballot that other nodes may have
+ * garbage-collected it: then it meets the expectation of no version. */
 static bool is_old_deletion(const struct step *s, const struct sherd_entry *e)
 {
     uint64_t wall_ms = sherd_clock_wall_ms(s->r->ballot.clock);
@@ -138,7 +149,7 @@ static bool is_old_deletion(const struct step *s, const struct sherd_entry *e)
 
     if (e->meta.expires_ms > gone_ms) gone_ms = e->meta.expires_ms;
     return e->committed && sherd_meta_is_absent(&e->meta, wall_ms) && gone_ms < wall_ms &&
-           wall_ms - gone_ms > SHERD_CLOCK_BEHIND_MAX_MS;
+           wall_ms - gone_ms > SHERD_COLLECT_PAUSE_MS;
 }
 
 /* Whether nothing newer is here than the version that a conditional PREPARE expects. A tombstone is
@@ -261,8 +272,8 @@ static bool is_ahead(const struct step *s)
            !sherd_decision_is_shut_in_future(s->r->key, s->r->ballot.clock, s->env->wall_ms);
 }
 
-/* A tombstone may be forgotten when it is SHERD_FLOOR_BEHIND_MS old. No write half as old is taken:
- * so each delete stands for a minute at least, and repairs that were on their way have come. */
+/* A client whose time lags that far takes expired values, whose shards are freed, for lost. It must
+ * not write that down. */
 static bool is_long_past(const struct step *s)
 {
     return sherd_clock_wall_ms(s->r->ballot.clock) + SHERD_CLOCK_BEHIND_MAX_MS < s->env->wall_ms;
@@ -284,7 +295,7 @@ static void on_prepare(struct step *s)
         return;
     }
     if (comes_too_late(s)) {
-        nack(s, SHERD_REASON_BALLOT);
+        nack_ballot(s);
         return;
     }
     if (is_given_up(s)) {
@@ -326,18 +337,6 @@ static void show(struct step *s, bool with_shards, bool all_shards)
     }
 }
 
-/* What was forgotten had, with all it replaced, a ballot up to this epoch and clock: that says what
- * it proves that an attempt is not here. While older epochs are open nothing is forgotten, but it
- * may have been before, up to the floor of then. */
-static struct sherd_ballot forgotten(const struct step *s)
-{
-    uint64_t wall_ms = s->env->wall_ms;
-
-    if (s->env->clean) return s->env->floor;
-    if (wall_ms < SHERD_FLOOR_BEHIND_MS) return SHERD_BALLOT_ZERO;
-    return (struct sherd_ballot){.clock = (wall_ms - SHERD_FLOOR_BEHIND_MS) << 16};
-}
-
 /* A promise does not stand in the way of what gives room back (PROTOCOL 8). */
 static bool has_room_for_promise(const struct step *s)
 {
@@ -353,7 +352,7 @@ static void on_promise(struct step *s)
         return;
     }
     if (comes_too_late(s)) {
-        nack(s, SHERD_REASON_BALLOT);
+        nack_ballot(s);
         return;
     }
     if (!has_room_for_promise(s)) {
@@ -363,7 +362,7 @@ static void on_promise(struct step *s)
     s->record->promised = s->r->ballot;
     s->change->bounds = true;
     s->answer->kind = SHERD_PROMISED;
-    s->answer->max = forgotten(s);
+    s->answer->max = s->env->forgotten;
     show(s, (s->r->flags & SHERD_WITH_SHARD) != 0, true);
 }
 
@@ -386,10 +385,17 @@ static void on_read(struct step *s)
     show(s, (s->r->flags & SHERD_WITH_SHARD) != 0, false);
 }
 
+static bool is_promise_needed(const struct sherd_record *record, struct sherd_ballot floor)
+{
+    for (const struct sherd_entry *e = record->entries; e < record->entries + record->count; e++)
+        if (!e->committed && sherd_ballot_compare(e->ballot, record->promised) < 0) return true;
+    return sherd_ballot_compare(record->promised, floor) > 0;
+}
+
 /* Drops bounds that say nothing beyond the floor and the entries (PROTOCOL 2). A refusal at or
  * below the highest entry is implied by it. A promise is not: an ABORT asks for it (`exposed`) long
  * after a newer write has covered the ballot that was promised, so it stays until the floor passes
- * it. */
+ * it and no undecided entry lies below it. */
 bool sherd_record_tidy(struct sherd_record *record, struct sherd_ballot floor)
 {
     struct sherd_ballot implied = floor;
@@ -397,8 +403,7 @@ bool sherd_record_tidy(struct sherd_record *record, struct sherd_ballot floor)
 
     if (record->count)
         implied = sherd_ballot_max(implied, record->entries[record->count - 1].ballot);
-    if (!sherd_ballot_is_zero(record->promised) &&
-        sherd_ballot_compare(record->promised, floor) <= 0) {
+    if (!sherd_ballot_is_zero(record->promised) && !is_promise_needed(record, floor)) {
         record->promised = SHERD_BALLOT_ZERO;
         changed = true;
     }
@@ -443,13 +448,25 @@ static bool may_have_been_read(const struct step *s, const struct sherd_entry *e
     return e ? e->shown : sherd_ballot_compare(b, newest_committed(s)) < 0;
 }
 
+/* Whether a Finish may be proposing `b` again. The floor stands for promises that were dropped, and
+ * none is dropped above an entry of this epoch. So the garbage collection of other keys does not
+ * expose a write. */
+static bool is_promised_over(const struct step *s, const struct sherd_entry *e,
+                             struct sherd_ballot b)
+{
+    bool is_kept = e && b.epoch == s->env->floor.epoch;
+    struct sherd_ballot promised =
+        is_kept ? s->record->promised : sherd_record_promised(s->record, s->env->floor);
+
+    return sherd_ballot_compare(promised, b) > 0;
+}
+
 static void on_abort(struct step *s)
 {
     struct sherd_ballot b = s->r->ballot;
     struct sherd_entry *e = find(s, b);
     bool stays = e && (e->committed || (e->meta.flags & SHERD_META_RUN));
-    bool exposed = stays || may_have_been_read(s, e, b) ||
-                   sherd_ballot_compare(sherd_record_promised(s->record, s->env->floor), b) > 0;
+    bool exposed = stays || may_have_been_read(s, e, b) || is_promised_over(s, e, b);
 
     if (!e && is_ahead(s)) {
         nack(s, SHERD_REASON_CLOCK); /* kept, it would shut out every clock that is right */
@@ -461,7 +478,8 @@ static void on_abort(struct step *s)
     }
     s->answer->kind = SHERD_ABORTED;
     if (exposed) s->answer->flags |= SHERD_ANSWER_EXPOSED;
-    if (has_room_for_bounds(s) && sherd_ballot_compare(b, s->record->refused) > 0) {
+    if (has_room_for_bounds(s) &&
+        sherd_ballot_compare(b, sherd_record_refused(s->record, s->env->floor)) > 0) {
         s->record->refused = b;
         s->change->bounds = true;
     }
@@ -470,25 +488,21 @@ static void on_abort(struct step *s)
     if (e && !stays && (!exposed || (s->r->flags & SHERD_OUTVOTED))) drop_if(s, is_ballot);
 }
 
-/* A tombstone goes when nothing else is held and nothing above the floor was said (PROTOCOL 8). */
+/* A tombstone goes when nothing else is held, and the floor has passed it. Bounds above the floor
+ * stay (PROTOCOL 8). */
 static void on_forget(struct step *s)
 {
-    const struct sherd_record *record = s->record;
     const struct sherd_entry *e = highest(s);
 
     s->answer->kind = SHERD_ACK;
-    if (!s->env->clean || record->count != 1 || !e->committed || e->has_shard ||
-        !sherd_meta_is_absent(&e->meta, s->env->wall_ms) ||
-        !sherd_ballot_equal(e->ballot, s->r->ballot))
+    if (!s->env->clean || s->record->count != 1 || !e->committed ||
+        !(e->meta.flags & SHERD_META_TOMBSTONE) || !sherd_ballot_equal(e->ballot, s->r->ballot) ||
+        sherd_ballot_compare(e->ballot, s->env->floor) > 0)
         return;
-    if (sherd_ballot_compare(e->ballot, s->env->floor) > 0 ||
-        sherd_ballot_compare(record->promised, s->env->floor) > 0 ||
-        sherd_ballot_compare(record->refused, s->env->floor) > 0)
-        return;
-    s->change->forget = true;
     s->change->dropped = 1;
     s->record->count = 0;
-    s->record->promised = s->record->refused = SHERD_BALLOT_ZERO;
+    tidy_bounds(s);
+    s->change->forget = !sherd_record_has_bounds(s->record);
 }
 
 static bool is_up_to(const struct step *s, const struct sherd_entry *e)
@@ -516,8 +530,25 @@ static void replace(struct step *s, bool committed)
     if (committed) tidy_bounds(s);
 }
 
+/* Whether the version may have been deleted since its sender read it, and the tombstone collected.
+ * If anything is committed here, that is the tombstone or something newer. */
+static bool may_be_outdated(const struct step *s)
+{
+    return s->r->since < s->env->fence.collected && !sherd_record_newest_committed(s->record) &&
+           sherd_ballot_compare(s->r->ballot, s->env->floor) < 0;
+}
+
+/* Whether the request adds nothing to the entry of its ballot, but perhaps that it is committed. A
+ * value that has expired becomes a tombstone, and stays one. */
+static bool is_held_already(const struct step *s, const struct sherd_entry *e)
+{
+    if (e->meta.flags & SHERD_META_TOMBSTONE) return true;
+    if (s->r->meta.flags & SHERD_META_TOMBSTONE) return false;
+    return (e->has_shard && !s->env->is_suspect) || !sherd_request_brings_shard(s->r);
+}
+
 /* A rebuilt shard goes in beneath newer undecided writes; what is older than a committed entry is
- * not needed. The floor does not matter: that this version stands is a fact, not a proposal. */
+ * not needed. It may lie below the floor: that this version stands is a fact, not a proposal. */
 static void on_insert(struct step *s)
 {
     struct sherd_entry *e = find(s, s->r->ballot);
@@ -529,14 +560,17 @@ static void on_insert(struct step *s)
         return;
     }
     s->answer->kind = SHERD_ACK;
-    if (e && ((e->has_shard && !s->env->is_suspect) || !sherd_request_brings_shard(s->r))) {
+    if (e && is_held_already(s, e)) {
         if (committed && !e->committed) on_commit(s);
         return;
     }
     if (!e && sherd_ballot_compare(s->r->ballot, newest_committed(s)) <= 0) return;
-    if (s->env->damaged)
+    s->change->is_fenced = !e && may_be_outdated(s);
+    if (s->change->is_fenced)
+        nack(s, SHERD_REASON_BALLOT);
+    else if (s->env->damaged)
         nack(s, SHERD_REASON_DAMAGED);
-    else if (!s->env->room)
+    else if (!s->env->room && !s->env->frees_room)
         nack(s, SHERD_REASON_FULL);
     else
         replace(s, committed || (e && e->committed));
@@ -601,7 +635,7 @@ void sherd_participant_step(const struct sherd_participant_env *env, const struc
     answer->reason = SHERD_REASON_NONE;
     answer->entry_count = 0;
     answer->max = SHERD_BALLOT_ZERO;
-    answer->fence = (struct sherd_fence){0};
+    answer->fence = env->fence;
     answer->body = (struct sherd_bytes){NULL, 0};
 
     if (!is_possible(r)) {

@@ -20,7 +20,9 @@
 /* What the node knows beside the record. */
 struct sherd_participant_env {
     uint64_t wall_ms;
-    struct sherd_ballot floor; /* of the partition */
+    struct sherd_ballot floor;     /* of the partition */
+    struct sherd_ballot forgotten; /* up to its epoch and clock, tombstones may have been dropped */
+    struct sherd_fence fence;
     bool voter;
     bool clean;       /* no older epoch open, no slot learning: tombstones may go (PROTOCOL 8) */
     bool room;        /* the store has room for this request's shard, or for the key's bounds */
@@ -41,6 +43,7 @@ struct sherd_change {
     bool put_committed; /* ... as committed (INSERT) */
     bool bounds;        /* promised or refused changed */
     bool forget;        /* drop the whole record */
+    bool is_fenced;     /* refused only because other keys may have been garbage-collected */
     bool repair_me;     /* this node lacks what was committed: repair list */
     bool repair_others; /* a slot is missing in COMMIT's mask: repair list */
 };

@@ -67,6 +67,7 @@ static bool take_over(struct sherd_partitions *all, const struct sherd_map *map,
     if (p->epoch > mine->epoch) { /* PROTOCOL 7.3: one field, not n keys */
         mine->epoch = p->epoch;
         mine->floor = sherd_ballot_max(mine->floor, (struct sherd_ballot){.epoch = p->epoch});
+        mine->collection = (struct sherd_collection){.highest = mine->collection.highest};
     }
     mine->incarnation = incarnation;
     mine->slot = holds ? (uint8_t)slot : 0;
@@ -100,6 +101,16 @@ int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *
     }
     sherd_partitions_live(all, map->live);
     return 0;
+}
+
+void sherd_partition_restore_floor(struct sherd_partition_state *state, struct sherd_ballot floor,
+                                   const struct sherd_collection *collection)
+{
+    struct sherd_ballot highest = sherd_ballot_max(state->collection.highest, collection->highest);
+
+    if (floor.epoch == state->epoch) state->collection = *collection;
+    state->collection.highest = highest;
+    state->floor = sherd_ballot_max(state->floor, floor);
 }
 
 void sherd_partitions_forget(struct sherd_partitions *all, uint16_t partition)

@@ -9,6 +9,13 @@
 #include "coord/map/map.h"
 #include "coord/wire/message.h"
 
+/* What garbage collection has left in place of a partition's records, beside the floor. */
+struct sherd_collection {
+    struct sherd_fence fence;
+    uint64_t decision_clock;     /* of the floor for decision records, in the present epoch */
+    struct sherd_ballot highest; /* epoch and clock of the highest tombstone that was dropped */
+};
+
 struct sherd_partition_state {
     struct sherd_ballot floor; /* promised = refused = floor for a key without a record */
     uint32_t epoch;            /* sealed into */
@@ -22,6 +29,7 @@ struct sherd_partition_state {
     bool lost;
     bool salvage;
     uint32_t holders;
+    struct sherd_collection collection;
 };
 
 /* A node's view of the map. */
@@ -52,6 +60,10 @@ static inline bool sherd_partitions_is_replaced(const struct sherd_partitions *a
  * come from mine: refused for good. */
 int sherd_partitions_seal(struct sherd_partitions *all, const struct sherd_map *map, uint64_t hash,
                           uint8_t drop[SHERD_PARTITIONS / 8]);
+
+/* Takes back a floor and the rest of the collection's state, which were saved together. */
+void sherd_partition_restore_floor(struct sherd_partition_state *state, struct sherd_ballot floor,
+                                   const struct sherd_collection *collection);
 
 /* What this node remembers of a partition is damaged: from now on it holds no slot of it, until a
  * map gives it another incarnation. The owner drops the data, and says so to the keeper. */

@@ -39,6 +39,12 @@ void sherd_local_clock_read(struct sherd_local_clock *clock);
 /* Sets `skew` from the times that were read last. */
 void sherd_local_clock_compare(struct sherd_local_clock *clock);
 
+/* The cluster's time, or this node's own while that is unknown. */
+static inline uint64_t sherd_local_clock_cluster_ms(const struct sherd_local_clock *clock)
+{
+    return (uint64_t)((int64_t)clock->wall_ms - clock->skew.offset_ms);
+}
+
 /* The partition holds this ballot. If it lies in the future, the keeper is told (frozen.h). */
 void sherd_local_clock_note_ballot(const struct sherd_local_clock *clock,
                                    const struct sherd_partitions *partitions, uint16_t partition,

@@ -83,8 +83,8 @@ static int restore(struct sherd_metadata *m, struct sherd_node_state *state)
     }
     sherd_partitions_live(m->partitions, live);
     for (uint16_t i = 0; i < state->count; i++)
-        m->partitions->states[i].floor =
-            sherd_ballot_max(m->partitions->states[i].floor, state->floors[i]);
+        sherd_partition_restore_floor(&m->partitions->states[i], state->floors[i],
+                                      &state->collections[i]);
     sherd_tiers_reconcile(&m->stores->tiers, m->partitions);
     if (m->new_incarnation != 0) m->partitions->incarnation = m->new_incarnation;
     for (uint16_t i = 0; i < state->node_count; i++)
@@ -203,23 +203,17 @@ void sherd_metadata_forget(struct sherd_metadata *m, uint16_t partition)
     m->unsaved = true;
 }
 
-struct sherd_ballot sherd_metadata_raise_floor(struct sherd_metadata *m, uint16_t partition,
-                                               struct sherd_ballot to)
+void sherd_metadata_keep_floor(struct sherd_metadata *m, uint16_t partition)
 {
-    struct sherd_partition_state *state = &m->partitions->states[partition];
-    uint64_t behind_ms =
-        m->clock->wall_ms > SHERD_FLOOR_BEHIND_MS ? m->clock->wall_ms - SHERD_FLOOR_BEHIND_MS : 0;
-    struct sherd_ballot most = {.clock = behind_ms << 16, .client = 0, .epoch = state->epoch};
+    const struct sherd_partition_state *state = &m->partitions->states[partition];
+    struct sherd_tiers *tiers = &m->stores->tiers;
 
-    if (sherd_ballot_compare(to, most) > 0 || sherd_ballot_compare(to, state->floor) <= 0)
-        return state->floor;
-    if (m->stores->tiers.is_in_memory[partition]) {
-        state->floor = m->stores->tiers.partitions[partition].floor = to;
-    } else if (m->stores->main->ops->fault(m->stores->main) == 0) { /* else it would be undone */
-        state->floor = to;
+    if (tiers->is_in_memory[partition]) {
+        tiers->partitions[partition].floor = state->floor;
+        tiers->partitions[partition].collection = state->collection;
+    } else {
         m->unsaved = true;
     }
-    return state->floor;
 }
 
 static uint64_t seen_now(const struct sherd_metadata *m)
@@ -252,6 +246,7 @@ static int save_node(struct sherd_metadata *m)
         state.rebuilt[i] = sherd_signals_was_rebuilt(m->signals, i, m->partitions->states[i].epoch,
                                                      m->partitions->states[i].incarnation);
         state.floors[i] = m->partitions->states[i].floor;
+        state.collections[i] = m->partitions->states[i].collection;
         state.retained[i] = m->partitions->states[i].retained;
         state.forgotten[i] = m->partitions->states[i].forgotten;
     }

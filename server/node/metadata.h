@@ -67,11 +67,9 @@ bool sherd_metadata_awaits_durable_seal(const struct sherd_metadata *m, uint16_t
 /* Drops a partition whose records are damaged. The node holds no slot of it from then on. */
 void sherd_metadata_forget(struct sherd_metadata *m, uint16_t partition);
 
-/* Raises the floor of a partition to a ballot that is at least 120 s behind this node's clock
- * (PROTOCOL 8), and returns the floor. Ask for no more than is needed: a floor never sinks, so one
- * set by a clock that is briefly ahead would refuse the writes of others. */
-struct sherd_ballot sherd_metadata_raise_floor(struct sherd_metadata *m, uint16_t partition,
-                                               struct sherd_ballot to);
+/* The floor or the fence of a partition has risen, and must be kept with this turn's changes. Its
+ * store must have no fault, or that would be undone. */
+void sherd_metadata_keep_floor(struct sherd_metadata *m, uint16_t partition);
 
 /* Records may have changed in the main store, so its generation is to grow. */
 static inline void sherd_metadata_note_write(struct sherd_metadata *m)

@@ -9,9 +9,34 @@
 enum {
     STATE_MAGIC = 0x736e6873, /* "shns" */
     STATE_FORMAT = 4,
-    FORMAT_OLDEST = 3, /* it has neither `retained` nor `witnessed` */
+    FORMAT_OLDEST = 3, /* it has no `retained`, `witnessed` or `collections` */
     HASH_BYTES = 8,
 };
+
+static uint8_t *put_collection(uint8_t *at, const struct sherd_collection *c)
+{
+    at = sherd_bytes_put_u32(at, c->fence.confirmed);
+    at = sherd_bytes_put_u32(at, c->fence.collected);
+    at = sherd_bytes_put_u64(at, c->decision_clock);
+    at = sherd_bytes_put_u64(at, c->highest.clock);
+    return sherd_bytes_put_u32(at, c->highest.epoch);
+}
+
+/* In the oldest format, one floor stands for everything that was collected. */
+static struct sherd_collection take_collection(struct sherd_bytes_reader *in, uint32_t format,
+                                               struct sherd_ballot floor)
+{
+    struct sherd_collection c = {.decision_clock = floor.clock, .highest = floor};
+
+    if (format == FORMAT_OLDEST) return c;
+    c.fence.confirmed = sherd_bytes_take_u32(in);
+    c.fence.collected = sherd_bytes_take_u32(in);
+    c.decision_clock = sherd_bytes_take_u64(in);
+    c.highest = (struct sherd_ballot){.clock = sherd_bytes_take_u64(in)};
+    c.highest.epoch = sherd_bytes_take_u32(in);
+    sherd_bytes_require(in, c.fence.collected <= c.fence.confirmed);
+    return c;
+}
 
 size_t sherd_node_state_encode(const struct sherd_node_state *state,
                                uint8_t out[SHERD_NODE_STATE_BYTES_MAX])
@@ -40,6 +65,8 @@ size_t sherd_node_state_encode(const struct sherd_node_state *state,
     at = sherd_bytes_put_u16(at, state->node_count);
     for (uint16_t i = 0; i < state->node_count; i++)
         at = sherd_bytes_put_u64(at, state->witnessed[i]);
+    for (uint16_t i = 0; i < state->count; i++)
+        at = put_collection(at, &state->collections[i]);
     at = sherd_bytes_put_u64(at, sherd_map_hash((struct sherd_bytes){out, (size_t)(at - out)}));
     SHERD_ASSERT((size_t)(at - out) <= SHERD_NODE_STATE_BYTES_MAX);
     return (size_t)(at - out);
@@ -71,6 +98,8 @@ static int take_fields(struct sherd_bytes_reader *in, uint32_t format, struct sh
     sherd_bytes_require(in, out->node_count <= SHERD_NODES_MAX);
     for (uint16_t i = 0; i < out->node_count && !in->broken; i++)
         out->witnessed[i] = sherd_bytes_take_u64(in);
+    for (uint16_t i = 0; i < out->count && !in->broken; i++)
+        out->collections[i] = take_collection(in, format, out->floors[i]);
     return in->broken || sherd_bytes_left(in) != HASH_BYTES ? -EBADMSG : 0;
 }
 

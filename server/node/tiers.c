@@ -37,7 +37,7 @@ void sherd_tiers_reconcile(struct sherd_tiers *t, struct sherd_partitions *all)
         struct sherd_partition_state *state = &all->states[p];
 
         if (!t->is_in_memory[p]) continue;
-        state->floor = sherd_ballot_max(state->floor, t->partitions[p].floor);
+        sherd_partition_restore_floor(state, t->partitions[p].floor, &t->partitions[p].collection);
         if (state->incarnation == t->partitions[p].incarnation &&
             (state->incarnation != 0 || state->retained == t->partitions[p].retained))
             continue;

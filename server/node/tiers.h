@@ -18,9 +18,10 @@ struct sherd_tiers {
     bool is_used; /* some partition is in `memory` */
     bool is_in_memory[SHERD_PARTITIONS];
     struct sherd_tier_partition {
-        uint32_t incarnation;      /* of the slot that its records belong to; 0: none */
-        uint8_t retained;          /* as struct sherd_partition_state */
-        struct sherd_ballot floor; /* the highest that its records were collected under */
+        uint32_t incarnation;               /* of the slot that its records belong to; 0: none */
+        uint8_t retained;                   /* as struct sherd_partition_state */
+        struct sherd_ballot floor;          /* the highest that its records were collected under */
+        struct sherd_collection collection; /* as it was with that floor */
     } partitions[SHERD_PARTITIONS];
 };
 

@@ -23,8 +23,8 @@ static size_t items_within(uint64_t bytes, size_t most)
 void sherd_work_queues_bound(struct sherd_work_queues *queues, uint64_t budget_bytes)
 {
     queues->undecided.count_max = items_within(budget_bytes / UNDECIDED_SHARE, UNDECIDED_ITEMS_MAX);
-    queues->repair.count_max = queues->dead.count_max = queues->chunks.count_max =
-        queues->victims.count_max = queues->sheds.count_max =
+    queues->repair.count_max = queues->dead.count_max = queues->bounds.count_max =
+        queues->chunks.count_max = queues->victims.count_max = queues->sheds.count_max =
             items_within(budget_bytes / QUEUE_SHARE, QUEUE_ITEMS_MAX);
 }
 
@@ -33,6 +33,7 @@ void sherd_work_queues_fini(struct sherd_work_queues *queues)
     sherd_queue_fini(&queues->undecided);
     sherd_queue_fini(&queues->repair);
     sherd_queue_fini(&queues->dead);
+    sherd_queue_fini(&queues->bounds);
     sherd_queue_fini(&queues->chunks);
     sherd_queue_fini(&queues->victims);
     sherd_queue_fini(&queues->sheds);
@@ -71,6 +72,58 @@ void sherd_work_queues_resolve_later(struct sherd_work_queues *queues,
                                     .partition = key->partition};
 
     if (!sherd_queue_push(&queues->undecided, item)) queues->undecided_lost = true;
+}
+
+void sherd_work_queues_collect_later(struct sherd_work_queues *queues, uint16_t partition,
+                                     uint64_t hash)
+{
+    sherd_queue_push(&queues->dead,
+                     (struct sherd_queue_item){.hash = hash, .partition = partition});
+}
+
+void sherd_work_queues_tidy_later(struct sherd_work_queues *queues, uint16_t partition,
+                                  uint64_t hash, const struct sherd_record *record)
+{
+    struct sherd_queue_item item = {.due_ms = queues->clock->now_ms + SHERD_COLLECT_PAUSE_MS,
+                                    .hash = hash,
+                                    .ballot = sherd_ballot_max(record->promised, record->refused),
+                                    .partition = partition};
+
+    sherd_queue_push(&queues->bounds, item);
+}
+
+static size_t namespace_of(const struct sherd_work_queues *queues, uint16_t partition)
+{
+    const struct sherd_namespaces *all = &queues->partitions->namespaces;
+    const struct sherd_namespace *ns = sherd_namespaces_of_partition(all, partition);
+
+    return ns ? (size_t)(ns - all->list) : 0;
+}
+
+uint32_t sherd_work_queues_pause_ms(const struct sherd_work_queues *queues, uint16_t partition)
+{
+    return sherd_pause_ms(&queues->pauses[namespace_of(queues, partition)], queues->clock->now_ms);
+}
+
+/* What a CONFIRM inserts is in a round already. */
+void sherd_work_queues_note_garbage(struct sherd_work_queues *queues, const struct sherd_request *r,
+                                    const struct sherd_record *record,
+                                    const struct sherd_change *change)
+{
+    const struct sherd_partition_state *state = &queues->partitions->states[r->partition];
+    bool is_of_batch = r->kind == SHERD_INSERT && r->id == 0;
+
+    if (change->is_fenced)
+        sherd_pause_note_refusal(&queues->pauses[namespace_of(queues, r->partition)],
+                                 queues->clock->now_ms);
+    if (!sherd_change_is_any(change) || is_of_batch) return;
+    if (record->count == 0 && sherd_record_has_bounds(record))
+        sherd_work_queues_tidy_later(queues, r->partition, r->key_hash, record);
+    /* The holder of the lowest slot leads the rounds. */
+    if (record->count == 1 && (change->committed || change->put_committed || change->dropped) &&
+        (record->entries[0].meta.flags & SHERD_META_TOMBSTONE) && state->clean &&
+        sherd_slots_first(state->holders) == state->slot)
+        sherd_work_queues_collect_later(queues, r->partition, r->key_hash);
 }
 
 /* Nearly all that was noted two seconds ago has been decided: none of that is looked up. */

@@ -1,174 +1,207 @@
 #include "server/recovery/forget.h"
 
+#include <bsd/sys/queue.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "client/engine/maps.h"
+#include "client/base/clock.h"
+#include "coord/replica/collect.h"
+#include "coord/wire/wire.h"
+#include "server/common/dead_page.h"
 
-enum { ROUNDS_MAX = 64, CALL_TIMEOUT_MS = 1000 };
-
-/* One voter of a round. */
-struct asked {
-    struct round *round;
-    uint16_t node;
-    uint8_t slot;
+enum {
+    LIST_MS = 100, /* each step of a round costs a disk one sync, so they share a beat */
+    PAGE_BYTES = 128 << 10,
+    CALL_TIMEOUT_MS = 5000,
+    HELD_BYTES_MAX = 4 << 20, /* of all rounds; further tombstones wait in the store */
 };
 
 struct round {
-    struct sherd_forget *owner;
-    struct sherd_engine *engine;
-    struct sherd_progress *progress;
-    uint64_t wall_ms;
-    unsigned waiting; /* 0: the round is free */
-    bool agreed;      /* so far: the tombstone may go */
-    uint8_t own_slot;
-    uint32_t epoch, voters, holds;
-    bool looks_again;           /* when the others have been told; once */
-    struct sherd_ballot ballot; /* zero: nobody showed one yet */
-    struct asked asked[SHERD_SLOTS_MAX];
-    size_t key_size;
-    uint8_t key[SHERD_KEY_BYTES_MAX];
+    TAILQ_ENTRY(round) link;
+    struct sherd_dead_batch batch; /* its items lie in `bytes` */
+    size_t allocated;
+    size_t count;       /* of keys; after the first answer, of those that still have a verdict */
+    unsigned waiting;   /* answers to the CONFIRM */
+    uint32_t pause_ms;  /* the longest that a voter wants */
+    uint64_t forget_ms; /* monotonic: when the pause ends */
+    uint8_t *verdicts;  /* for each key: every voter so far has stored it */
+    uint8_t bytes[];
 };
 
 struct sherd_forget {
-    unsigned running;
-    struct round rounds[ROUNDS_MAX];
+    TAILQ_HEAD(, round) rounds;
+    size_t held_bytes;
+    uint64_t list_ms; /* when the next page is due */
+    bool is_listing;
+    /* Of the last turn; both outlive the engine. */
+    const struct sherd_sealed *sealed;
+    const struct sherd_turn *turn;
 };
 
 int sherd_forget_new(struct sherd_forget **out)
 {
     *out = calloc(1, sizeof(**out));
-    return *out ? 0 : -ENOMEM;
+    if (!*out) return -ENOMEM;
+    TAILQ_INIT(&(*out)->rounds);
+    return 0;
 }
 
-void sherd_forget_free(struct sherd_forget *f) { free(f); }
-
-bool sherd_forget_has_room(const struct sherd_forget *f) { return f->running < ROUNDS_MAX; }
-
-static struct sherd_request request_of(const struct round *r, uint8_t kind, uint8_t slot)
+static void end_round(struct sherd_forget *f, struct round *r)
 {
-    return (struct sherd_request){
-        .kind = kind,
-        .slot = slot,
-        .epoch = r->epoch,
-        .key = {r->key, r->key_size},
-        .ballot = r->ballot,
-        .version = r->ballot,
-        .shard_frame = -1,
-    };
+    TAILQ_REMOVE(&f->rounds, r, link);
+    f->held_bytes -= r->allocated;
+    free(r);
 }
 
-static void leave(struct round *r)
+void sherd_forget_free(struct sherd_forget *f)
 {
-    if (--r->waiting == 0) r->owner->running--;
+    if (!f) return;
+    for (struct round *r = TAILQ_FIRST(&f->rounds), *next; r; r = next) {
+        next = TAILQ_NEXT(r, link);
+        free(r);
+    }
+    free(f);
 }
 
-static void ask_all(struct round *r);
+/* NULL if the batch's epoch is over, or not clean. */
+static const struct sherd_partition *partition_of(const struct sherd_forget *f,
+                                                  const struct sherd_dead_batch *batch)
+{
+    const struct sherd_map *map = f->sealed->map;
 
+    if (!map || batch->partition >= map->partition_count) return NULL;
+
+    const struct sherd_partition *p = &map->partitions[batch->partition];
+    return p->epoch == batch->epoch && sherd_partition_is_clean(p) ? p : NULL;
+}
+
+/* Returns the number of voters to which it was sent. */
+static unsigned send_to_voters(struct sherd_forget *f, const struct sherd_dead_batch *batch,
+                               uint8_t kind, sherd_call_done *done, void *context)
+{
+    const struct sherd_partition *p = partition_of(f, batch);
+    struct sherd_request request = {.kind = kind,
+                                    .epoch = batch->epoch,
+                                    .partition = batch->partition,
+                                    .since = batch->number,
+                                    .body = batch->items,
+                                    .shard_frame = -1};
+    unsigned sent = 0;
+
+    for (uint32_t rest = p ? p->voters : 0; rest != 0; rest &= rest - 1) {
+        request.slot = sherd_slots_first(rest);
+        sent += sherd_engine_call(f->turn->engine, p->node[request.slot], &request, CALL_TIMEOUT_MS,
+                                  done, context) == 0;
+    }
+    return sent;
+}
+
+static void on_confirmed(void *context, const struct sherd_answer *answer)
+{
+    struct round *r = context;
+
+    r->waiting--;
+    if (!answer || answer->kind != SHERD_PAGE || answer->body.size < SHERD_VERDICTS_AT) {
+        r->count = 0;
+        return;
+    }
+
+    struct sherd_bytes_reader body = sherd_bytes_read(answer->body);
+    uint32_t pause_ms = sherd_bytes_take_u32(&body);
+
+    r->count = MIN(r->count, sherd_bytes_left(&body));
+    for (size_t i = 0; i < r->count; i++)
+        r->verdicts[i] &= sherd_bytes_take_u8(&body);
+    r->pause_ms = MAX(r->pause_ms, MIN(pause_ms, SHERD_CLOCK_BEHIND_MAX_MS));
+    r->forget_ms = sherd_clock_now_us() / 1000 + r->pause_ms;
+}
+
+static void begin_round(struct sherd_forget *f, const struct sherd_dead_batch *batch)
+{
+    const struct sherd_partition *p = partition_of(f, batch);
+    size_t size = batch->items.size;
+    /* No item is shorter than a ballot. */
+    size_t count = MIN(size / sizeof(struct sherd_ballot), SHERD_BATCH_KEYS_MAX);
+    size_t allocated = sizeof(struct round) + size + count;
+
+    if (!p || !sherd_turn_hears(f->turn, p, p->voters)) return;
+
+    struct round *r = malloc(allocated);
+    if (!r) return;
+    *r = (struct round){.batch = *batch, .allocated = allocated, .count = count};
+    r->batch.items.data = memcpy(r->bytes, batch->items.data, size);
+    r->verdicts = memset(r->bytes + size, 1, count);
+    TAILQ_INSERT_TAIL(&f->rounds, r, link);
+    f->held_bytes += allocated;
+    r->waiting = send_to_voters(f, &r->batch, SHERD_CONFIRM, on_confirmed, r);
+    if (r->waiting != sherd_slots_count(p->voters)) r->count = 0;
+}
+
+/* Removes the keys that some voter has not stored, and returns how many are left. */
+static size_t keep_confirmed(struct round *r)
+{
+    struct sherd_entry entries[SHERD_ENTRIES_MAX];
+    struct sherd_bytes key;
+    size_t size = 0, kept = 0;
+    uint8_t count = 0;
+
+    for (size_t i = 0, begin = 0, at = 0; i < r->count; i++, begin = at) {
+        if (sherd_wire_next_item(r->batch.items, &at, &key, entries, &count) < 0) break;
+        if (!r->verdicts[i]) continue;
+        memmove(r->bytes + size, r->bytes + begin, at - begin);
+        size += at - begin;
+        kept++;
+    }
+    r->batch.items.size = size;
+    return kept;
+}
+
+/* A voter that has missed it finds its tombstones in its background scan. */
 static void on_forgotten(void *context, const struct sherd_answer *answer)
 {
-    struct asked *a = context;
-    struct round *r = a->round;
+    (void)context;
+    (void)answer;
+}
 
-    if (a->slot == r->own_slot) {
-        atomic_fetch_add(&r->progress->forgotten, answer && answer->kind == SHERD_ACK);
-    } else if (r->waiting == 1 && r->looks_again) { /* the last answer */
-        r->looks_again = false;
-        ask_all(r);
+static void finish_round(struct sherd_forget *f, struct round *r)
+{
+    size_t kept = keep_confirmed(r);
+
+    if (kept != 0 && send_to_voters(f, &r->batch, SHERD_FORGET, on_forgotten, f) != 0)
+        atomic_fetch_add(&f->turn->progress->forgotten, kept);
+    end_round(f, r);
+}
+
+static void on_page(void *context, const struct sherd_answer *answer)
+{
+    struct sherd_forget *f = context;
+    struct sherd_dead_batch batch;
+
+    f->is_listing = false;
+    if (!answer || answer->kind != SHERD_PAGE || answer->body.size == 0) return;
+    if (!(answer->flags & SHERD_ANSWER_END)) f->list_ms = 0;
+    for (struct sherd_bytes_reader page = sherd_bytes_read(answer->body);
+         sherd_dead_take(&page, &batch);)
+        begin_round(f, &batch);
+}
+
+void sherd_forget_turn(struct sherd_forget *f, const struct sherd_sealed *sealed,
+                       const struct sherd_turn *t)
+{
+    const struct sherd_request list = {
+        .kind = SHERD_LIST, .what = SHERD_LIST_DEAD, .limit = PAGE_BYTES, .shard_frame = -1};
+
+    f->sealed = sealed;
+    f->turn = t;
+    if (t->now_ms < f->list_ms || f->is_listing) return;
+    f->list_ms = t->now_ms + LIST_MS;
+    for (struct round *r = TAILQ_FIRST(&f->rounds), *next; r; r = next) {
+        next = TAILQ_NEXT(r, link);
+        if (r->waiting == 0 && (r->count == 0 || t->now_ms >= r->forget_ms)) finish_round(f, r);
     }
-    leave(r);
-}
-
-static void forget_at(struct round *r, uint32_t slots)
-{
-    for (uint32_t rest = slots; rest != 0; rest &= rest - 1) {
-        struct asked *a = &r->asked[sherd_slots_first(rest)];
-        struct sherd_request request = request_of(r, SHERD_FORGET, a->slot);
-
-        if (sherd_engine_call(r->engine, a->node, &request, CALL_TIMEOUT_MS, on_forgotten, a) == 0)
-            r->waiting++;
-    }
-}
-
-/* Whether this answer still lets the tombstone go. */
-static bool allows(struct round *r, const struct sherd_answer *answer)
-{
-    const struct sherd_entry *e = &answer->entries[0];
-
-    if (answer->kind != SHERD_STATE || answer->entry_count > 1) return false;
-    if (answer->entry_count == 0) return true;
-    if (!e->committed || e->has_shard || !sherd_meta_is_absent(&e->meta, r->wall_ms)) return false;
-    if (sherd_ballot_is_zero(r->ballot)) r->ballot = e->ballot;
-    return sherd_ballot_equal(e->ballot, r->ballot);
-}
-
-static void on_state(void *context, const struct sherd_answer *answer)
-{
-    struct asked *a = context;
-    struct round *r = a->round;
-
-    if (!answer || !allows(r, answer))
-        r->agreed = false;
-    else if (answer->entry_count != 0)
-        r->holds |= sherd_slot(a->slot);
-    if (r->waiting == 1 && r->agreed) { /* the last answer */
-        uint32_t others = r->holds & ~sherd_slot(r->own_slot);
-        forget_at(r, others ? others : r->holds);
-    }
-    leave(r);
-}
-
-static struct round *take_free(struct sherd_forget *f)
-{
-    for (unsigned i = 0; i < ROUNDS_MAX; i++)
-        if (f->rounds[i].waiting == 0) return &f->rounds[i];
-    return NULL;
-}
-
-/* Reads every voter; one that cannot be asked spoils the round. */
-static void ask_all(struct round *r)
-{
-    r->holds = 0;
-    for (uint32_t rest = r->voters; rest != 0; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        struct sherd_request request = request_of(r, SHERD_READ, slot);
-
-        if (sherd_engine_call(r->engine, r->asked[slot].node, &request, CALL_TIMEOUT_MS, on_state,
-                              &r->asked[slot]) == 0)
-            r->waiting++;
-        else
-            r->agreed = false;
-    }
-}
-
-void sherd_forget_start(struct sherd_forget *f, struct sherd_bytes key,
-                        const struct sherd_sealed *sealed, const struct sherd_turn *t)
-{
-    struct round *r = take_free(f);
-
-    if (!r || !sealed->map || key.size == 0 || key.size > SHERD_KEY_BYTES_MAX) return;
-
-    uint16_t index = sherd_maps_partition_of(sealed->map, key);
-    if (index == SHERD_NO_PARTITION) return;
-    const struct sherd_partition *p = &sealed->map->partitions[index];
-    int slot = sherd_sealed_own_slot(sealed, index);
-
-    if (slot < 0 || !sherd_sealed_is_open(sealed, index) || !sherd_partition_is_clean(p)) return;
-    if (sherd_slots_first(p->voters) != slot || !sherd_turn_hears(t, p, p->voters)) return;
-    r->owner = f;
-    r->engine = t->engine;
-    r->progress = t->progress;
-    r->wall_ms = t->wall_ms;
-    r->agreed = r->looks_again = true;
-    r->own_slot = (uint8_t)slot;
-    r->epoch = p->epoch;
-    r->voters = p->voters;
-    r->ballot = SHERD_BALLOT_ZERO;
-    r->key_size = key.size;
-    memcpy(r->key, key.data, key.size);
-    for (uint8_t i = 0; i < sherd_partition_slots(p); i++)
-        r->asked[i] = (struct asked){r, p->node[i], i};
-    ask_all(r);
-    if (r->waiting > 0) f->running++;
+    if (f->held_bytes < HELD_BYTES_MAX)
+        f->is_listing =
+            sherd_engine_call(t->engine, t->self, &list, CALL_TIMEOUT_MS, on_page, f) == 0;
 }

@@ -14,7 +14,7 @@
 enum {
     SWEEP_MS = 500,
     ASKED_MS = 100,
-    FORGET_MS = 2000,
+    LEFTOVER_MS = 2000,
     REMOVAL_MS = 50,
     BRISK_MS = 10,       /* instead of that, for victims ... */
     BRISK_FOR_MS = 1000, /* ... so long after the last were listed */
@@ -24,7 +24,7 @@ enum {
     SETTLING_MAX = 16,
     BRIEF_MS = 300,    /* of a FINISH that may well be in vain, and that other jobs wait for */
     OUTAGE_MS = 10000, /* without a write quorum, until other caches make room instead */
-    REMOVALS_MAX = 128,
+    REMOVALS_MAX = 512,
     KEYS_A_TURN = 256,
 };
 
@@ -48,8 +48,8 @@ struct removal {
 };
 
 struct sherd_sweep {
-    struct list undecided, asked, repair, dead, leftover;
     struct list uploads;
+    struct list undecided, asked, repair, leftover;
     struct removal evict, shed;
     uint64_t brisk_until_ms;
     unsigned finishing, settling;
@@ -74,9 +74,8 @@ int sherd_sweep_new(struct sherd_sweep **out)
     s->undecided = (struct list){.what = SHERD_LIST_UNDECIDED, .every_ms = SWEEP_MS};
     s->asked = (struct list){.what = SHERD_LIST_ASKED, .every_ms = ASKED_MS};
     s->repair = (struct list){.what = SHERD_LIST_REPAIR, .every_ms = SWEEP_MS};
-    s->dead = (struct list){.what = SHERD_LIST_DEAD, .every_ms = FORGET_MS};
-    s->leftover = (struct list){.what = SHERD_LIST_LEFTOVERS, .every_ms = FORGET_MS};
     s->uploads = (struct list){.what = SHERD_LIST_UPLOADS, .every_ms = REMOVAL_MS};
+    s->leftover = (struct list){.what = SHERD_LIST_LEFTOVERS, .every_ms = LEFTOVER_MS};
     s->evict = (struct removal){
         s, {.what = SHERD_LIST_EVICT, .every_ms = REMOVAL_MS},
          SHERD_OP_EVICT, 0
@@ -101,7 +100,6 @@ void sherd_sweep_free(struct sherd_sweep *s)
     free(s->undecided.page);
     free(s->asked.page);
     free(s->repair.page);
-    free(s->dead.page);
     free(s->leftover.page);
     free(s->uploads.page);
     free(s->evict.list.page);
@@ -367,7 +365,6 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
     fill(&s->undecided, t);
     fill(&s->asked, t);
     fill(&s->repair, t);
-    fill(&s->dead, t);
     fill(&s->leftover, t);
     sherd_reclaim_turn(s->reclaim, (struct sherd_bytes){s->uploads.page, s->uploads.size}, t);
     s->uploads.size = 0;
@@ -387,8 +384,7 @@ uint32_t sherd_sweep_turn(struct sherd_sweep *s, const struct sherd_sealed *seal
         sherd_repairs_add(s->repairs, next.key, next.value_size, t);
     }
     sherd_repairs_turn(s->repairs, sealed, t);
-    while (sherd_forget_has_room(s->forget) && next_key(&s->dead, &next))
-        sherd_forget_start(s->forget, next.key, sealed, t);
+    sherd_forget_turn(s->forget, sealed, t);
     while (sherd_chunks_have_room(s->chunks) && sherd_decisions_have_room(s->decisions) &&
            next_key(&s->leftover, &next))
         look_after(s, next.key, sealed, t);

@@ -5,6 +5,7 @@
 #include <sherd/ecc.h>
 
 #include "coord/operation/feed.h"
+#include "coord/replica/collect.h"
 
 enum {
     REPAIR_ME_AFTER_MS = 200,      /* the PREPARE may still be on its way */
@@ -54,7 +55,8 @@ static bool frees_room(const struct sherd_key_requests *k, const struct sherd_re
     if (!is_in_memory || record->count == 0 || !oldest->has_shard) return false;
     if (r->kind == SHERD_PROMISE)
         return (r->flags & SHERD_FROM_RESERVE) && oldest->shard.size >= r->key.size + PROMISE_BYTES;
-    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_TOMBSTONE);
+    return (r->kind == SHERD_PREPARE || r->kind == SHERD_INSERT) &&
+           (r->meta.flags & SHERD_META_TOMBSTONE);
 }
 
 static bool is_for_lack_of_space(const struct sherd_answer *a)
@@ -142,7 +144,8 @@ static void hide_shards(struct sherd_answer *a)
     a->flags |= SHERD_ANSWER_DAMAGED; /* no value is declared lost for the lack of it */
 }
 
-static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
+/* Returns whether it was acknowledged. */
+static bool on_key(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
                    zmq_msg_t *frame, struct sherd_router_reply *reply)
 {
     const struct sherd_partition_state *state = &k->partitions->states[r->partition];
@@ -150,7 +153,6 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     struct sherd_store_key key = {r->partition, r->key_hash, r->key};
     struct sherd_participant_env env = {
         .wall_ms = k->clock->wall_ms,
-        .floor = state->floor,
         .voter = state->voter,
         .clean = state->clean,
         .holders = state->holders,
@@ -169,7 +171,8 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     enum sherd_space space;
     int rc;
 
-    if (sherd_records_load(k->records, &key, must_load_shards(k, r), &record) < 0) return;
+    if (sherd_records_load(k->records, &key, must_load_shards(k, r), &record) < 0) return false;
+    sherd_collect_fill_env(state, r->key, &env);
     if (must_load_shards(k, r))
         reply->checked_bytes += sherd_entries_shard_bytes(record.entries, record.count);
     if (r->kind == SHERD_READ && (r->flags & SHERD_SUSPECT) && record.count > 0)
@@ -183,9 +186,6 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     env.room = space == SHERD_SPACE_FREE;
     env.frees_room = !env.room && frees_room(k, r, &record);
     if (!env.room && r->kind == SHERD_INSERT) sherd_signals_note_full(k->signals, k->clock->now_ms);
-    if (r->kind == SHERD_FORGET)
-        env.floor =
-            sherd_metadata_raise_floor(k->metadata, r->partition, sherd_record_above(&record));
     cached = sherd_caches_find(k->caches, &key, &record);
     if (is_watched) before = record;
     if (may_commit) stood = sherd_last_commit_of(&record);
@@ -197,7 +197,7 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
             k->counters->no_memory++;
         else
             k->counters->store_fault++;
-        return;
+        return false;
     }
     sherd_history_note(&k->contention->history, r, &change);
     if (r->kind == SHERD_PREPARE)
@@ -208,6 +208,7 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
     if (may_commit) sherd_large_values_note_step(k->large, state, r->key, &stood, &record);
     sherd_caches_warm(k->caches, &key, &record, cached, r);
     note_follow_ups(k, r, &key, &change);
+    sherd_work_queues_note_garbage(k->queues, r, &record, &change);
     note_shards(k, r, &answer);
     if (space == SHERD_SPACE_COMING && is_for_lack_of_space(&answer))
         answer.flags |= SHERD_ANSWER_BUSY;
@@ -223,6 +224,13 @@ static void on_key(struct sherd_key_requests *k, struct sherd_request *r, bool i
                         ? store->ops->frame(store, answer.entries[i].handle)
                         : NULL;
     sherd_replies_add(k->replies, r, &answer, framed, reply);
+    return answer.kind == SHERD_ACK;
+}
+
+bool sherd_key_requests_serve_quietly(struct sherd_key_requests *k, struct sherd_request *r,
+                                      struct sherd_router_reply *reply)
+{
+    return on_key(k, r, false, NULL, reply);
 }
 
 static void on_recall(struct sherd_key_requests *k, const struct sherd_request *r,

@@ -60,4 +60,8 @@ void sherd_key_requests_place(const struct sherd_key_requests *k, struct sherd_r
 void sherd_key_requests_serve(struct sherd_key_requests *k, struct sherd_request *r, bool is_local,
                               zmq_msg_t *frame, struct sherd_router_reply *reply);
 
+/* Serves a request without an id, for one key of a batch. Returns whether it was acknowledged. */
+bool sherd_key_requests_serve_quietly(struct sherd_key_requests *k, struct sherd_request *r,
+                                      struct sherd_router_reply *reply);
+
 #endif

@@ -8,6 +8,7 @@
 #include <sherd/ecc.h>
 
 #include "coord/base/bytes.h"
+#include "server/common/dead_page.h"
 #include "server/service/range_digest.h"
 #include "server/store/slice.h"
 
@@ -151,6 +152,7 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
     uint64_t seen_hash; /* of the last key that the reader may see */
     int rc;
 
+    a->fence = l->partitions->states[r->partition].collection.fence;
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
     if (sherd_eviction_must_collect_soon(l->eviction)) a->flags |= SHERD_ANSWER_HURRY;
     if (r->flags & SHERD_FROM_HASH) cursor.hash = r->since;
@@ -287,6 +289,84 @@ static void list_chosen(struct sherd_listing *l, struct sherd_queue *q, uint32_t
     }
 }
 
+/* Returns false if there is no memory. */
+static bool put_tombstones_of(struct sherd_listing *l, const struct sherd_queue_item *item)
+{
+    struct sherd_store_key cursor = {.partition = item->partition, .hash = item->hash}, key;
+    uint64_t time_ms = sherd_local_clock_cluster_ms(l->clock);
+    struct sherd_record record;
+    struct sherd_entry tombstone;
+
+    while (sherd_records_next(l->records, &cursor, false, &key, &record) == 1 &&
+           key.hash == item->hash) {
+        if (sherd_collect_is_due(key.key, &record, time_ms, &tombstone) &&
+            !put_item(&l->page, key.key, &tombstone, 1))
+            return false;
+        cursor = key;
+    }
+    return true;
+}
+
+/* Makes a batch of items that are all of one partition. Returns how many it is done with. */
+static size_t put_batch(struct sherd_listing *l, const struct sherd_queue_item *items, size_t count,
+                        uint32_t limit, struct sherd_slice slice)
+{
+    const struct sherd_partition_state *state = &l->partitions->states[items->partition];
+    struct sherd_dead_batch batch = {.partition = items->partition,
+                                     .epoch = state->epoch,
+                                     .number = state->collection.fence.confirmed + 1};
+    size_t head = l->page.size, done = 0;
+
+    if (!state->clean || !state->voter) return count;
+    if (!reserve(&l->page, SHERD_DEAD_HEAD_BYTES)) return 0;
+    l->page.size += SHERD_DEAD_HEAD_BYTES;
+    while (done < count && put_tombstones_of(l, &items[done])) {
+        done++;
+        if (l->page.size >= limit || sherd_slice_is_over(slice)) break;
+    }
+    batch.items.size = l->page.size - head - SHERD_DEAD_HEAD_BYTES;
+    sherd_dead_put_head(l->page.data + head, &batch);
+    if (batch.items.size == 0) l->page.size = head;
+    return done;
+}
+
+static int compare_places(const void *one, const void *other)
+{
+    const struct sherd_queue_item *a = one, *b = other;
+
+    if (a->partition != b->partition) return a->partition < b->partition ? -1 : 1;
+    return (a->hash > b->hash) - (a->hash < b->hash);
+}
+
+/* What does not get to whoever asked is found again by the background scan. */
+static void list_dead(struct sherd_listing *l, uint32_t limit, struct sherd_answer *a)
+{
+    struct sherd_queue *q = &l->queues->dead;
+    size_t count = l->clock->skew.is_unknown ? 0 : MIN(q->count, SHERD_BATCH_KEYS_MAX), done = 0;
+    struct sherd_queue_item *items = count != 0 ? malloc(count * sizeof(*items)) : NULL;
+
+    if (!items) {
+        a->flags |= SHERD_ANSWER_END;
+        return;
+    }
+
+    struct sherd_slice slice = take_slice(l);
+
+    for (size_t i = 0; i < count; i++)
+        sherd_queue_pop_due(q, UINT64_MAX, &items[i]);
+    qsort(items, count, sizeof(*items), compare_places);
+    for (size_t end = 0; done == end && done < count && l->page.size < limit;) {
+        while (end < count && items[end].partition == items[done].partition)
+            end++;
+        done += put_batch(l, items + done, end - done, limit, slice);
+        if (sherd_slice_is_over(slice)) break;
+    }
+    while (done < count)
+        sherd_queue_push(q, items[done++]);
+    if (q->count == 0) a->flags |= SHERD_ANSWER_END;
+    free(items);
+}
+
 /* Nothing puts back on the list what is taken off it for a page: a page that did not arrive is sent
  * again. */
 static void list_repair(struct sherd_listing *l, uint64_t arrived, uint32_t limit,
@@ -358,7 +438,7 @@ void sherd_listing_answer(struct sherd_listing *l, const struct sherd_request *r
     case SHERD_LIST_SHED: list_chosen(l, &l->queues->sheds, limit, a); break;
     case SHERD_LIST_CHANGES: list_changes(l, r, rights, limit, a); break;
     case SHERD_LIST_LEFTOVERS: list_queue(l, &l->queues->chunks, limit, &l->page, a); break;
-    default: list_queue(l, &l->queues->dead, limit, &l->page, a); break;
+    default: list_dead(l, limit, a); break;
     }
     a->body = (struct sherd_bytes){l->page.data, l->page.size};
 }

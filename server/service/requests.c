@@ -7,6 +7,7 @@
 #include "coord/base/bytes.h"
 #include "coord/base/cluster_time.h"
 #include "coord/membership/map_codec.h"
+#include "server/service/collection.h"
 
 static void count_stale(struct sherd_requests *q, enum sherd_reason reason)
 {
@@ -246,7 +247,6 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
     case SHERD_RECALL:
     case SHERD_COMMIT:
     case SHERD_ABORT:
-    case SHERD_FORGET:
     case SHERD_INSERT:
     case SHERD_SHED:
     case SHERD_DISCARD:
@@ -255,6 +255,10 @@ void sherd_requests_serve(struct sherd_requests *q, struct sherd_request *r,
         break;
     case SHERD_LEASE:
     case SHERD_UPLOADED: on_large_value(q, r, reply); break;
+    case SHERD_CONFIRM:
+    case SHERD_FORGET:
+        if (is_current(q, r, reply)) sherd_collection_serve(q->keys, r, reply);
+        break;
     case SHERD_LIST:
         if (names_partition(r)) {
             if (is_current(q, r, reply)) on_list(q, r, rights, reply);

@@ -1,6 +1,7 @@
 #include "server/upkeep/scan.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "coord/map/decision.h"
 #include "coord/operation/chunk.h"
@@ -9,8 +10,13 @@
 
 enum {
     SCAN_RECORDS = 500,    /* each tick: 5 000 a second */
-    SCAN_MORE = 3500,      /* up to so many more, as large a part as was gone of the last ones */
+    SCAN_MORE = 9500,      /* up to so many more, as large a part as was gone of the last ones */
     SCAN_PAUSE_MS = 5000,  /* after each round: what it found is being worked on */
+    BRIEF_PAUSE_MS = 1000, /* ... or so long, if it met GARBAGE_MANY records that are overdue */
+    GARBAGE_MANY = 1000,
+    OVERDUE_MS = 1000,     /* after the pause of its round, a tombstone has missed that round */
+    LEFTOVERS_MS = 30000,  /* so often the other holders lead rounds for what is that overdue */
+    TIDIES_MAX = 8192,     /* each tick */
     FIND_PAUSE_MS = 10000, /* what was found is listed before it is found again */
     DECISION_MS =
         SHERD_DECIDE_WITHIN_MS + 1000, /* mostly, clients remove decision records before */
@@ -35,13 +41,48 @@ static bool strip_expired(struct sherd_scan *scan, const struct sherd_store_key 
     return stripped;
 }
 
-/* A lone committed tombstone, or expired value without its shard, from before the floor's reach. */
-static bool is_forgettable(const struct sherd_scan *scan, const struct sherd_record *record)
+/* Whether it can be collected, and has been in no round for `late_ms`, or its round has failed. */
+static bool is_overdue(const struct sherd_scan *scan, const struct sherd_store_key *key,
+                       const struct sherd_record *record, uint32_t late_ms)
 {
-    const struct sherd_entry *e = &record->entries[0];
+    uint64_t time_ms = sherd_local_clock_cluster_ms(scan->clock);
+    struct sherd_entry tombstone;
 
-    return record->count == 1 && !e->has_shard && sherd_entry_is_gone(e, scan->clock->wall_ms) &&
-           sherd_clock_wall_ms(e->ballot.clock) + SHERD_FLOOR_BEHIND_MS < scan->clock->wall_ms;
+    if (!sherd_collect_is_due(key->key, record, time_ms, &tombstone)) return false;
+    if (!(record->entries[0].meta.flags & SHERD_META_TOMBSTONE) && late_ms == OVERDUE_MS)
+        return true; /* a round would have made it a tombstone */
+
+    uint64_t gone_ms = MAX(sherd_clock_wall_ms(tombstone.ballot.clock), tombstone.meta.expires_ms);
+    return gone_ms + sherd_work_queues_pause_ms(scan->queues, key->partition) + late_ms <= time_ms;
+}
+
+/* Raises the floor above `ballot` if it may, and drops the bounds that the floor has passed. The
+ * record's views may be gone afterwards. */
+static void tidy(struct sherd_scan *scan, const struct sherd_store_key *key,
+                 struct sherd_record *record, struct sherd_ballot ballot)
+{
+    struct sherd_store *store = sherd_stores_of(scan->stores, key->partition);
+    struct sherd_partition_state *state = &scan->metadata->partitions->states[key->partition];
+    struct sherd_participant_env env;
+
+    if (store->ops->fault(store) < 0) return;
+    if (sherd_collect_raise_floor(state, key->key, ballot, scan->clock->wall_ms))
+        sherd_metadata_keep_floor(scan->metadata, key->partition);
+    sherd_collect_fill_env(state, key->key, &env);
+    if (sherd_record_tidy(record, env.floor))
+        store->ops->apply(store, key, record, &(struct sherd_change){.bounds = true}, NULL);
+}
+
+/* Bounds beside an entry take little space, and so they wait until no operation can be hurt. */
+static void look_at_bounds(struct sherd_scan *scan, const struct sherd_store_key *key,
+                           struct sherd_record *record)
+{
+    struct sherd_ballot bounds = sherd_ballot_max(record->promised, record->refused);
+    bool is_old = sherd_clock_wall_ms(bounds.clock) + SHERD_FLOOR_BEHIND_MS < scan->clock->wall_ms;
+
+    tidy(scan, key, record, is_old ? bounds : SHERD_BALLOT_ZERO);
+    if (record->count == 0 && sherd_record_has_bounds(record))
+        sherd_work_queues_tidy_later(scan->queues, key->partition, key->hash, record);
 }
 
 /* Most of the uploads that came to nothing are found soon after they could have ended. */
@@ -87,19 +128,12 @@ static void visit(struct sherd_scan *scan, const struct sherd_scan_cursor *curso
                   struct sherd_record *record)
 {
     const struct sherd_store_key *key = &cursor->at;
-    struct sherd_store *store = sherd_stores_of(scan->stores, key->partition);
     const struct sherd_partition_state *state = &scan->partitions->states[key->partition];
     static const struct sherd_request found = {.kind = SHERD_INSERT}; /* as if it came now */
     struct sherd_ballot bounds = sherd_ballot_max(record->promised, record->refused);
-    struct sherd_change change = {0};
 
     if (state->incarnation == 0) return; /* it is only retained (coord/map/retained.h) */
-    if (sherd_record_has_bounds(record) &&
-        sherd_record_tidy(record,
-                          sherd_metadata_raise_floor(scan->metadata, key->partition, bounds))) {
-        change.bounds = true;
-        store->ops->apply(store, key, record, &change, NULL);
-    }
+    if (sherd_record_has_bounds(record)) look_at_bounds(scan, key, record);
     if (scan->queues->is_searching && cursor == &scan->main) find_undecided(scan, key, record);
     sherd_local_clock_note_ballot(scan->clock, scan->partitions, key->partition,
                                   sherd_ballot_max(bounds, state->floor));
@@ -112,12 +146,15 @@ static void visit(struct sherd_scan *scan, const struct sherd_scan_cursor *curso
     if (cached.heat == SHERD_HEAT_NONE)
         sherd_caches_warm(scan->caches, key, record, cached, &found);
     sherd_parity_regain(scan->parity, key, record);
-    /* One holder leads the round: the lowest slot (the background checks that it votes). */
-    if (state->holders == 0 || sherd_slots_first(state->holders) != state->slot) return;
+    /* The holder of the lowest slot leads. Another does only for what the leader may lack. */
+    bool leads = state->holders != 0 && sherd_slots_first(state->holders) == state->slot;
+    if (state->clean && (leads || cursor->takes_leftovers) &&
+        is_overdue(scan, key, record, leads ? OVERDUE_MS : LEFTOVERS_MS))
+        sherd_work_queues_collect_later(scan->queues, key->partition, key->hash);
+    if (!leads) return;
 
     struct sherd_queue_item item = {
         .due_ms = scan->clock->now_ms, .hash = key->hash, .partition = key->partition};
-    if (state->clean && is_forgettable(scan, record)) sherd_queue_push(&scan->queues->dead, item);
     if (is_chunk_due(scan, cursor, key, record) || is_decision_due(scan, key, record))
         sherd_queue_push(&scan->queues->chunks, item);
 }
@@ -132,7 +169,11 @@ static void begin_search(struct sherd_scan *scan)
 
 static void end_round(struct sherd_scan *scan, struct sherd_scan_cursor *cursor)
 {
-    cursor->again_ms = scan->clock->now_ms + SCAN_PAUSE_MS;
+    cursor->again_ms =
+        scan->clock->now_ms + (cursor->garbage >= GARBAGE_MANY ? BRIEF_PAUSE_MS : SCAN_PAUSE_MS);
+    cursor->garbage = 0;
+    cursor->takes_leftovers = scan->clock->now_ms >= cursor->leftovers_ms;
+    if (cursor->takes_leftovers) cursor->leftovers_ms = scan->clock->now_ms + LEFTOVERS_MS;
     if (scan->queues->is_searching && cursor == &scan->main) {
         scan->search_again_ms = scan->clock->now_ms + FIND_PAUSE_MS;
         sherd_work_queues_end_search(scan->queues);
@@ -194,8 +235,11 @@ static void advance(struct sherd_scan *scan, struct sherd_scan_cursor *cursor,
         cursor->at.hash = key.hash;
         cursor->at.key = (struct sherd_bytes){cursor->key, key.key.size};
         cursor->visited++;
+        bool is_garbage = is_overdue(scan, &cursor->at, &record, OVERDUE_MS);
+        cursor->garbage += is_garbage;
         cursor->gone +=
-            record.count == 1 && sherd_entry_is_gone(&record.entries[0], scan->clock->wall_ms);
+            is_garbage || (record.count == 0 && sherd_record_has_bounds(&record)) ||
+            (record.count == 1 && sherd_entry_is_gone(record.entries, scan->clock->wall_ms));
         bool stripped = strip_expired(scan, &cursor->at, &record);
         if (!stripped || sherd_records_load(scan->records, &cursor->at, false, &record) == 0)
             visit(scan, cursor, &record);
@@ -204,8 +248,45 @@ static void advance(struct sherd_scan *scan, struct sherd_scan_cursor *cursor,
     }
 }
 
+/* Of keys with one hash only the first is looked at. Returns false if its store has no space for
+ * further changes. */
+static bool tidy_queued(struct sherd_scan *scan, const struct sherd_queue_item *item)
+{
+    struct sherd_store_key cursor = {.partition = item->partition, .hash = item->hash}, key;
+    uint8_t name[SHERD_KEY_BYTES_MAX];
+    struct sherd_record record;
+
+    if (scan->partitions->states[item->partition].incarnation == 0 ||
+        sherd_records_next(scan->records, &cursor, false, &key, &record) != 1 ||
+        key.hash != item->hash || record.count != 0)
+        return true;
+    key.key.data = memcpy(name, key.key.data, key.key.size);
+    tidy(scan, &key, &record, item->ballot);
+    return has_room_to_change(sherd_stores_of(scan->stores, item->partition));
+}
+
+/* Drops the records that have held only a promise or a refusal for as long as the pause. */
+static void tidy_due(struct sherd_scan *scan)
+{
+    struct sherd_queue *q = &scan->queues->bounds;
+    struct sherd_slice slice = sherd_slice_of(scan->stores->main, SHERD_SLICE_US);
+    uint64_t now_ms = scan->clock->now_ms;
+    struct sherd_queue_item item;
+
+    for (size_t left = MIN(q->count, TIDIES_MAX); left > 0 && sherd_queue_pop_due(q, now_ms, &item);
+         left--) {
+        uint64_t queued_ms = item.due_ms - SHERD_COLLECT_PAUSE_MS;
+
+        if (now_ms - queued_ms < sherd_work_queues_pause_ms(scan->queues, item.partition))
+            sherd_queue_push(q, item);
+        else if (!tidy_queued(scan, &item) || sherd_slice_is_over(slice))
+            return;
+    }
+}
+
 void sherd_scan_step(struct sherd_scan *scan)
 {
+    tidy_due(scan);
     if (scan->clock->skew.is_unknown || scan->clock->skew.lead_ms != 0) return;
     if (scan->stores->tiers.is_used) advance(scan, &scan->memory, scan->stores->tiers.memory);
     if (scan->stores->main->ops->fault(scan->stores->main) < 0) return;

@@ -23,6 +23,9 @@ struct sherd_scan_cursor {
     uint64_t began_ms, previous_ms; /* wall clock, when this round and the one before began */
     uint64_t all_chunks_ms;         /* when the next round is to look after all chunks */
     bool all_chunks;                /* this one is */
+    unsigned garbage;               /* records of this round that are overdue for collection */
+    uint64_t leftovers_ms;          /* when the next round is to collect what other holders lead */
+    bool takes_leftovers;           /* this one does */
     struct sherd_store_key at;
     uint8_t key[SHERD_KEY_BYTES_MAX];
 };

@@ -14,8 +14,7 @@
 #include "coord/membership/map_codec.h"
 #include "coord/membership/membership.h"
 #include "coord/operation/operation.h"
-#include "coord/replica/participant.h"
-#include "coord/replica/partition.h"
+#include "coord/replica/collect.h"
 #include "coord/wire/wire.h"
 #include "server/service/sessions.h"
 #include "tests/history/check.h"
@@ -161,6 +160,7 @@ struct sim_key {
     uint16_t partition;
     uint64_t hash;
     const struct sim_code *code;
+    bool was_collected; /* some node has dropped a tombstone of it */
     /* Of a decision record. */
     uint64_t known_version; /* a loss up to this map was known when its transaction began */
     bool is_marked;         /* as lost */
@@ -270,9 +270,10 @@ struct sim_op {
 /* One round about a tombstone that may go (PROTOCOL 8). */
 struct sim_forget {
     bool active;
-    uint64_t id, give_up_us;
-    uint32_t epoch, asked, answered, holds; /* slots */
-    struct sherd_ballot ballot;
+    uint64_t id, due_us;
+    uint32_t epoch, number, pause_ms;
+    uint32_t unconfirmed; /* slots */
+    struct sherd_entry tombstone;
 };
 
 /* Rebuild or scan of one partition, by one daemon. */
@@ -314,6 +315,7 @@ struct sim_node {
     uint8_t roles[SIM_CLIENTS_MAX];            /* enum sim_role, as far as this node has heard */
     uint8_t calm_role;                         /* of the first client, in the calm */
     struct sim_contention contention;
+    struct sherd_pause pause;                  /* of the garbage collection */
     /* the daemon */
     struct sim_client daemon;
     struct sim_job jobs[SIM_PARTITIONS_MAX];
@@ -419,6 +421,7 @@ struct sim_network {
     X(uploads, "large values")                                      \
     X(collected, "... whose chunks were collected")                 \
     X(forgotten, "tombstones gone")                                 \
+    X(fenced, "requests refused by a fence")                        \
     X(too_hard, "histories too hard for the checker")
 
 struct sim_counts {

@@ -43,6 +43,7 @@ const char *sim_message_name(uint8_t kind)
         NAME(READ);
         NAME(COMMIT);
         NAME(ABORT);
+        NAME(CONFIRM);
         NAME(FORGET);
         NAME(INSERT);
         NAME(SHED);

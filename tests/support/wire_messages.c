@@ -119,6 +119,14 @@ static void fill_keyed(struct sherd_request *r, bool small)
     r->shard = random_shard(small);
 }
 
+static void fill_batch(struct sherd_request *r)
+{
+    r->epoch = (uint32_t)wire_random();
+    r->partition = (uint16_t)wire_below(SHERD_PARTITIONS);
+    r->since = wire_random();
+    r->body = wire_random_bytes(wire_below(200));
+}
+
 static void fill_list(struct sherd_request *r, bool small)
 {
     r->epoch = (uint32_t)wire_random();
@@ -149,7 +157,10 @@ struct sherd_request wire_random_request(uint8_t kind, bool small)
 
     r.flags = (uint8_t)wire_below(256);
     r.slot = (uint8_t)wire_below(SHERD_SLOTS_MAX);
-    if ((kind < SHERD_PING && kind != SHERD_LIST) || kind == SHERD_QUEUE) fill_keyed(&r, small);
+    if (kind == SHERD_CONFIRM || kind == SHERD_FORGET)
+        fill_batch(&r);
+    else if ((kind < SHERD_PING && kind != SHERD_LIST) || kind == SHERD_QUEUE)
+        fill_keyed(&r, small);
     if (kind == SHERD_LIST) fill_list(&r, small);
     if (kind == SHERD_LIVE || kind == SHERD_RESERVE || kind == SHERD_QUEUE ||
         kind == SHERD_STARTING || kind == SHERD_ACCEPT_LOSS || kind == SHERD_NAMESPACE)

@@ -4,6 +4,7 @@
 
 #include "coord/map/retained.h"
 #include "coord/operation/rebuild.h"
+#include "tests/simulation/actors/collector.h"
 #include "tests/simulation/actors/engine.h"
 #include "tests/simulation/actors/load.h"
 #include "tests/simulation/actors/node.h"
@@ -252,85 +253,11 @@ static void on_page(struct sim_node *n, uint16_t index, const struct sherd_answe
     if ((job->asked & ~job->listed) == 0) begin_keys(n, index);
 }
 
-/* ---- tombstones that may go (PROTOCOL 8) ---- */
-
-static void ask_voters(struct sim_node *n, uint8_t key, enum sherd_message_kind kind,
-                       uint32_t slots)
-{
-    struct sim_cluster *c = n->cluster;
-    struct sim_forget *f = &n->forgets[key];
-    const struct sherd_partition *p = partition_of(n, sim_partition_of(c, key));
-
-    for (uint32_t rest = slots; rest; rest &= rest - 1) {
-        uint8_t slot = sherd_slots_first(rest);
-        struct sherd_request r = {.id = kind == SHERD_READ ? f->id : 0,
-                                  .kind = (uint8_t)kind,
-                                  .slot = slot,
-                                  .epoch = p->epoch,
-                                  .ballot = f->ballot,
-                                  .version = f->ballot,
-                                  .key = sim_key_bytes(c, key),
-                                  .shard_frame = -1};
-        struct sherd_envelope e = sim_client_envelope(&n->daemon, (uint8_t)p->node[slot]);
-        sim_send_request(c, n->daemon.address, (uint8_t)p->node[slot], &e, &r);
-    }
-}
-
-/* A lone committed tombstone from before the reach of the floor. */
-static bool may_go(const struct sim_node *n, uint8_t key)
-{
-    const struct sherd_record *r = &n->cells[key].record;
-    const struct sherd_partition_state *mine = &n->states[sim_partition_of(n->cluster, key)];
-    uint64_t wall_ms = sim_wall_ms(n->cluster, n->skew_ms);
-
-    return mine->voter && mine->clean && r->count == 1 && !r->entries[0].has_shard &&
-           sherd_entry_is_gone(&r->entries[0], wall_ms) &&
-           sherd_clock_wall_ms(r->entries[0].ballot.clock) + SHERD_FLOOR_BEHIND_MS < wall_ms;
-}
-
-static void look_for_tombstone(struct sim_node *n, uint8_t key)
-{
-    struct sim_forget *f = &n->forgets[key];
-    const struct sherd_partition *p = partition_of(n, sim_partition_of(n->cluster, key));
-
-    if (f->active && n->cluster->world.now_us < f->give_up_us) return;
-    f->active = may_go(n, key);
-    if (!f->active) return;
-    *f = (struct sim_forget){.active = true,
-                             .id = ++n->daemon.tag << 16,
-                             .give_up_us = n->cluster->world.now_us + LIST_PATIENCE_US,
-                             .epoch = p->epoch,
-                             .asked = p->voters,
-                             .ballot = n->cells[key].record.entries[0].ballot};
-    ask_voters(n, key, SHERD_READ, p->voters);
-}
-
-static void on_tombstone(struct sim_node *n, uint8_t key, const struct sherd_answer *a)
-{
-    struct sim_forget *f = &n->forgets[key];
-    const struct sherd_entry *e = &a->entries[0];
-    bool agrees = a->kind == SHERD_STATE && a->epoch == f->epoch &&
-                  (a->entry_count == 0 || (a->entry_count == 1 && e->committed &&
-                                           sherd_ballot_equal(e->ballot, f->ballot)));
-
-    if (!agrees || partition_of(n, sim_partition_of(n->cluster, key))->epoch != f->epoch) {
-        f->active = false;
-        return;
-    }
-    f->answered |= sherd_slot(a->slot);
-    if (a->entry_count) f->holds |= sherd_slot(a->slot);
-    if (f->answered != f->asked) return;
-    ask_voters(n, key, SHERD_FORGET, f->holds);
-    f->active = false;
-}
-
 void sim_daemon_answer(struct sim_client *daemon, const struct sherd_answer *a)
 {
     struct sim_node *n = node_of(daemon);
 
-    for (uint8_t key = 0; key < n->cluster->names; key++)
-        if (n->forgets[key].active && n->forgets[key].id == a->id) on_tombstone(n, key, a);
-
+    sim_collector_answer(n, a);
     for (uint16_t i = 0; i < n->cluster->partitions; i++) {
         if (!n->jobs[i].active || n->jobs[i].id >> 16 != a->id >> 16) continue;
         if (n->jobs[i].id == a->id)
@@ -510,7 +437,7 @@ void sim_daemon_tick(struct sim_node *n)
     for (uint8_t key = 0; key < c->names; key++) {
         const struct sim_cell *cell = &n->cells[key];
         sim_expiry_strip(n, key);
-        look_for_tombstone(n, key);
+        sim_collector_look(n, key);
         if (is_busy(n, key) || try_shed(n, key) || try_evict(n, key)) continue;
         if (key >= c->keys) sim_record_sweep(n, key);
         if (is_due(n, key) || cell->is_asked)

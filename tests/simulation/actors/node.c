@@ -4,11 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tests/simulation/actors/collector.h"
 #include "tests/simulation/actors/daemon.h"
 #include "tests/simulation/actors/engine.h"
 #include "tests/simulation/faults/clocks.h"
 #include "tests/simulation/faults/losses.h"
 #include "tests/simulation/network.h"
+#include "tests/simulation/scenarios/expiry.h"
 #include "tests/simulation/scenarios/feed.h"
 #include "tests/simulation/scenarios/markers.h"
 #include "tests/simulation/scenarios/rights.h"
@@ -163,17 +165,6 @@ static void refuse(struct sim_node *n, uint8_t from, const struct sherd_envelope
     answer(n, from, e, r, &a);
 }
 
-/* To what the record tells of, if that is 120 s behind this node's clock (PROTOCOL 8). */
-static void raise_floor(struct sim_node *n, struct sherd_partition_state *p,
-                        const struct sherd_record *record)
-{
-    uint64_t behind_ms = sim_wall_ms(n->cluster, n->skew_ms) - SHERD_FLOOR_BEHIND_MS;
-    struct sherd_ballot most = {.clock = behind_ms << 16, .epoch = p->epoch};
-    struct sherd_ballot to = sherd_record_above(record);
-
-    if (sherd_ballot_compare(to, most) <= 0) p->floor = sherd_ballot_max(p->floor, to);
-}
-
 static bool refuses_changes(const struct sim_node *n)
 {
     return n->cannot_write && n->full_until_us > n->cluster->world.now_us;
@@ -225,9 +216,8 @@ static struct sherd_participant_env env_of(struct sim_node *n, const struct sher
     struct sherd_partition_state *p = &n->states[r->partition];
     bool full = is_full(n, r, record);
 
-    return (struct sherd_participant_env){
+    struct sherd_participant_env env = {
         .wall_ms = sim_wall_ms(c, n->skew_ms),
-        .floor = p->floor,
         .voter = p->voter,
         .clean = p->clean,
         .room = !full,
@@ -235,6 +225,9 @@ static struct sherd_participant_env env_of(struct sim_node *n, const struct sher
         .holders = p->holders,
         .sheds = sheds(n, r->partition),
     };
+
+    sherd_collect_fill_env(p, r->key, &env);
+    return env;
 }
 
 /* As a store that cannot take a change: nothing is kept, and nothing answered. */
@@ -247,7 +240,21 @@ static bool has_no_memory(struct sim_node *n, const struct sherd_change *change)
     return true;
 }
 
-static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
+static void note_collection(struct sim_node *n, const struct sherd_request *r, int key,
+                            const struct sherd_change *change)
+{
+    struct sim_cluster *c = n->cluster;
+
+    c->counts->fenced += change->is_fenced;
+    if (change->is_fenced) sherd_pause_note_refusal(&n->pause, c->world.now_us / SIM_MS);
+    if (r->kind != SHERD_FORGET || change->dropped == 0) return;
+    c->counts->forgotten++;
+    c->key[key].was_collected = true;
+    sim_expiry_note_collected(c, (uint8_t)key, &r->meta);
+}
+
+/* Returns whether it was acknowledged. */
+static bool serve_key(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
                       const struct sherd_request *r, int key)
 {
     struct sim_cluster *c = n->cluster;
@@ -259,22 +266,24 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     copy_record(&record, &n->cells[key].record);
     if (sheds(n, r->partition)) sherd_record_mark_shed(&record);
     copy_record(&copy, &record);
-    if (r->kind == SHERD_FORGET) raise_floor(n, &n->states[r->partition], &record);
     env = env_of(n, r, &record);
     a.epoch = n->states[r->partition].epoch;
     sherd_participant_step(&env, r, &record, &change, &a);
+    if (c->cache && a.kind == SHERD_NACK &&
+        (a.reason == SHERD_REASON_FULL || a.reason == SHERD_REASON_STORE_FULL))
+        a.flags |= SHERD_ANSWER_BUSY; /* it is evicting */
     carry_out(&change, r, &record, &copy);
     if (!is_same(&record, &copy))
         sim_fail(&c->world, "the change of message %u does not say what became of the record",
                  r->kind);
-    if (has_no_memory(n, &change)) return;
+    if (has_no_memory(n, &change)) return false;
     sim_contention_note(n, r, &change, &a);
     if (a.kind == SHERD_NACK && a.reason == SHERD_REASON_DIFFERENT)
         sim_fail(&c->world, "two values under one ballot of key %d", key);
     if (change.put) sim_markers_note(n, r, key);
     if (change.committed || change.put_committed) sim_markers_note_decided(c, &record, key);
     if (change.stripped) note_shed(c);
-    c->counts->forgotten += change.forget;
+    note_collection(n, r, key, &change);
     c->counts->discards += r->kind == SHERD_DISCARD && change.dropped != 0;
     sherd_hlc_merge(&n->clock, r->ballot.clock, env.wall_ms);
     sim_trace(&c->world, "node %u: %s of key %d from %s, ballot %s: %s%s%s", n->id,
@@ -287,6 +296,35 @@ static void serve_key(struct sim_node *n, uint8_t from, const struct sherd_envel
     keep(&n->cells[key], &record);
     if (change.repair_me || change.repair_others) n->cells[key].repair = true;
     if (r->kind == SHERD_SETTLE) n->cells[key].is_asked = true;
+    if (change.committed && n->map) sim_collector_look(n, (uint8_t)key);
+    return a.kind == SHERD_ACK;
+}
+
+/* As server/service/collection.c, for a batch of one key. */
+static void serve_batch(struct sim_node *n, uint8_t from, const struct sherd_envelope *e,
+                        const struct sherd_request *batch)
+{
+    struct sim_cluster *c = n->cluster;
+    struct sherd_partition_state *state = &n->states[batch->partition];
+    uint8_t body[SHERD_VERDICTS_AT + 1];
+    struct sherd_answer a = {
+        .kind = SHERD_PAGE, .epoch = batch->epoch, .body = {body, sizeof(body)}
+    };
+    struct sherd_request r;
+    size_t at = 0;
+
+    if (refuses_changes(n) || !sherd_collect_begin(state, batch) ||
+        !sherd_collect_next(batch, &at, &r))
+        return;
+
+    int key = sim_key_of(c, r.key);
+
+    SHERD_ASSERT(key >= 0);
+    r.partition = batch->partition;
+    if (r.kind == SHERD_FORGET) sherd_collect_prepare_forget(state, &r, sim_wall_ms(c, n->skew_ms));
+    sherd_bytes_put_u32(body, sherd_pause_ms(&n->pause, c->world.now_us / SIM_MS));
+    body[SHERD_VERDICTS_AT] = serve_key(n, from, e, &r, key);
+    answer(n, from, e, batch, &a);
 }
 
 /* ---- requests to the node ---- */
@@ -355,6 +393,7 @@ static void list(struct sim_node *n, uint8_t from, const struct sherd_envelope *
         if (!list_key(n, key, &page)) return;
     }
     a.epoch = n->states[r->partition].epoch;
+    a.fence = n->states[r->partition].collection.fence;
     a.body = (struct sherd_bytes){page.data, page.size};
     answer(n, from, e, r, &a);
 }
@@ -417,13 +456,14 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
 {
     struct sim_cluster *c = n->cluster;
     enum sherd_reason reason = SHERD_REASON_NONE;
+    bool is_batch = r->kind == SHERD_CONFIRM || r->kind == SHERD_FORGET;
     int key = 0;
 
     if (r->kind >= SHERD_PING && r->kind != SHERD_QUEUE) {
         serve_node(n, from, e, r);
         return;
     }
-    if (r->kind != SHERD_LIST) {
+    if (r->kind != SHERD_LIST && !is_batch) {
         key = sim_key_of(c, r->key);
         SHERD_ASSERT(key >= 0);
         r->key_hash = c->key[key].hash;
@@ -439,6 +479,8 @@ static void serve(struct sim_node *n, uint8_t from, const struct sherd_envelope 
         sim_contention_serve(n, from, e, r, (uint8_t)key);
     else if (r->kind == SHERD_LIST)
         list(n, from, e, r);
+    else if (is_batch)
+        serve_batch(n, from, e, r);
     else if (has_no_room_in_reply(c, r))
         put_off(n, from, e, r);
     else

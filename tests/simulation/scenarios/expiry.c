@@ -4,8 +4,7 @@
 
 enum {
     VALUES_MAX = 1024,
-    /* After so long a value counts as none, though a node may have it: no node has forgotten it
-     * before, even one whose clock has jumped ahead. */
+    /* After so long a value counts as none, though a node may have it. */
     GONE_MS = 40 * 1000,
 };
 
@@ -51,7 +50,8 @@ static void let_go(void *context, uint64_t argument)
     struct history_call *call = NULL;
 
     (void)argument;
-    if (is_held(w)) call = history_add(&c->history[w->key], HISTORY_CAS, c->world.order);
+    if (w->gone_order == 0 && is_held(w))
+        call = history_add(&c->history[w->key], HISTORY_CAS, c->world.order);
     if (!call) return;
     call->expect = w->value;
     w->gone_order = c->world.order;
@@ -105,6 +105,14 @@ static const struct written *find(const struct sim_expiry *x, uint8_t key,
     for (const struct written *w = x->values; w < x->values + x->count; w++)
         if (w->key == key && is_of(w, meta)) return w;
     return NULL;
+}
+
+void sim_expiry_note_collected(struct sim_cluster *c, uint8_t key, const struct sherd_meta *meta)
+{
+    struct sim_expiry *x = c->expiry;
+
+    for (uint32_t i = 0; x && meta->expires_ms != 0 && i < x->count; i++)
+        if (x->values[i].key == key && is_of(&x->values[i], meta)) let_go(&x->values[i], 0);
 }
 
 int64_t sim_expiry_value_of(const struct sim_cluster *c, uint8_t key, const struct sherd_meta *meta)

@@ -34,4 +34,8 @@ bool sim_expiry_is_due(const struct sim_cluster *c, const struct sherd_meta *met
  * also as server/cache/expiry.c. */
 void sim_expiry_strip(struct sim_node *n, uint8_t key);
 
+/* A node is about to drop this tombstone. If it stands for an expired value, that counts as none
+ * from now on. */
+void sim_expiry_note_collected(struct sim_cluster *c, uint8_t key, const struct sherd_meta *meta);
+
 #endif

@@ -137,9 +137,7 @@ void sim_resolve_for(struct sim_op *o)
 static void note_read(struct sim_cluster *c, uint32_t call, uint8_t key,
                       struct sherd_ballot version)
 {
-    bool have_minutes_passed = c->plan.pause || c->ahead_ms > SHERD_CLOCK_AHEAD_MAX_MS;
-
-    if (!sherd_ballot_is_zero(version) || !have_minutes_passed)
+    if (!sherd_ballot_is_zero(version) || !c->key[key].was_collected)
         order_touch(&c->order, call, key, false, version);
 }
 
@@ -185,7 +183,7 @@ static void note_order(struct sim_transaction *x)
         const struct sherd_transaction_key *key = &x->keys[i];
         /* What is written takes the place of what is there now: a deletion, maybe, of a value that
          * came later than the transaction has seen none. */
-        if (key->reads && (key->existed || !key->writes))
+        if (key->reads && (key->existed || (!key->writes && sherd_ballot_is_zero(key->absence))))
             note_read(c, x->order, x->key[i], key->read);
         if (key->writes) order_touch(&c->order, x->order, x->key[i], true, key->ballot);
     }

@@ -78,6 +78,7 @@ static const struct row {
     {SHERD_ACCEPT_LOSS, 0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_NAMESPACE,   0,                    0,                SHERD_ROLE_ADMIN,  false},
     {SHERD_SET_USER,    0,                    0,                SHERD_ROLE_ADMIN,  false},
+    {SHERD_CONFIRM,     0,                    0,                SHERD_ROLE_NODE,   true },
     {SHERD_FORGET,      0,                    0,                SHERD_ROLE_NODE,   true },
     {SHERD_INSERT,      0,                    0,                SHERD_ROLE_NODE,   true },
     {SHERD_SHED,        0,                    0,                SHERD_ROLE_NODE,   true },

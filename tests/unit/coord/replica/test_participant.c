@@ -101,8 +101,8 @@ static const struct row {
     {"... nor before its COMMIT",              "T5+ F5+",             "5"},
     {"... nor above the floor",                "T5+ C5+ f54+",        "5c"},
     {"... once the floor is there it goes",    "T5+ C5+ f55+",        ""},
-    {"... nor with a promise above the floor", "T5+ C5+ M7m f56+",    "5c"},
-    {"... nor with a refusal above it",        "T5+ C5+ A7x f56+",    "5c"},
+    {"... a promise above the floor stays",    "T5+ C5+ M7m f56+ P6b", ""},
+    {"... and so does a refusal",              "T5+ C5+ A7x f56+ P7b", ""},
     {"... nor while the epoch is not clean",   "T5+ C5+ u5+",         "5c"},
     {"parity goes, and its entry stays",       "P5+ C5+ S5+ S5+ P6+", "5c-6"},
     {"... not where there is room enough",     "P5+ C5+ s5?",         "5c"},
@@ -231,27 +231,6 @@ static void a_run_stands_for_nothing_of_another_epoch(void **state)
     sherd_participant_step(&env, &older, &record, &change, &answer);
     sherd_participant_step(&env, &run, &record, &change, &answer);
     assert_int_equal(record.count, 2);
-}
-
-/* While an older epoch is open, the floor says when this one began, not what was forgotten. */
-static void a_promise_says_what_may_be_forgotten(void **state)
-{
-    struct sherd_record record = {0};
-    struct sherd_participant_env env = {
-        .wall_ms = SHERD_FLOOR_BEHIND_MS + 7, .clean = true, .room = true, .floor = ballot(5)};
-    struct sherd_request r = request_of("M6");
-    struct sherd_change change;
-    struct sherd_answer answer;
-
-    (void)state;
-    sherd_participant_step(&env, &r, &record, &change, &answer);
-    assert_int_equal(answer.kind, SHERD_PROMISED);
-    assert_true(sherd_ballot_equal(answer.max, env.floor));
-    r.ballot = ballot(7);
-    env.clean = false;
-    sherd_participant_step(&env, &r, &record, &change, &answer);
-    assert_int_equal(answer.kind, SHERD_PROMISED);
-    assert_true(answer.max.epoch == 0 && sherd_clock_wall_ms(answer.max.clock) == 7);
 }
 
 /* By the clock of the node; who finishes one that came in time may do so at any time. */
@@ -550,7 +529,6 @@ int main(void)
 {
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(a_run_stands_for_nothing_of_another_epoch),
-        cmocka_unit_test(a_promise_says_what_may_be_forgotten),
         cmocka_unit_test(an_old_tombstone_is_as_good_as_none),
         cmocka_unit_test(a_large_value_comes_in_time_or_never),
         cmocka_unit_test(a_ballot_far_ahead_is_refused_and_not_kept),

@@ -326,113 +326,6 @@ static void more_repairs_than_fit_become_a_rescan(void **state)
     sherd_repairs_free(q);
 }
 
-/* The round of a tombstone. `slots`: what each voter shows: t the tombstone, T another one, .
- * nothing, e expired without its shard, E expired with it, v a value, u undecided, 2 two entries, -
- * no answer. `forgets`: slots that are told to forget. */
-static struct row {
-    const char *name, *slots, *forgets;
-} rows[] = {
-    {"held by all: the others first",     "ttt", "12"},
-    {"held by one other",                 "t.t", "2" },
-    {"held here alone: the own one goes", "t..", "0" },
-    {"held by nobody any more",           "...", ""  },
-    {"expired without its shard is one",  "eet", "12"},
-    {"expired, its shard not freed yet",  "eeE", ""  },
-    {"not the same everywhere",           "ttT", ""  },
-    {"a value",                           "ttv", ""  },
-    {"undecided",                         "ttu", ""  },
-    {"something beside it",               "tt2", ""  },
-    {"a silent voter",                    "tt-", ""  },
-};
-
-static void answer_read(struct fake_call *call, char shows)
-{
-    struct sherd_answer a = {.kind = SHERD_STATE, .entry_count = shows == '.' ? 0 : 1};
-    struct sherd_entry *e = &a.entries[0];
-
-    *e = (struct sherd_entry){.ballot = {.clock = shows == 'T' ? 6 : 5}, .committed = true};
-    e->version = e->ballot;
-    if (strchr("tTu2", shows)) e->meta.flags = SHERD_META_TOMBSTONE;
-    if (shows == 'e' || shows == 'E') e->meta.expires_ms = WALL_MS - 1;
-    if (shows == 'E' || shows == 'v') e->has_shard = true;
-    if (shows == 'u') e->committed = false;
-    if (shows == '2') a.entry_count = 2;
-    fake_answer(call, shows == '-' ? NULL : &a);
-}
-
-static void run_row(void **state)
-{
-    const struct row *row = *state;
-    void *inner = NULL;
-    char forgets[8] = "";
-
-    set_up(&inner);
-    struct world *w = inner;
-    add_to_page(w, 0, 0);
-    answer_lists(w, SHERD_LIST_DEAD);
-    assert_int_equal(fake_call_count(w->engine, SHERD_READ), SLOTS);
-    for (struct fake_call *c; (c = fake_call(w->engine, SHERD_READ)) != NULL;)
-        answer_read(c, row->slots[c->request.slot]);
-    for (struct fake_call *c; (c = fake_call(w->engine, SHERD_FORGET)) != NULL;) {
-        forgets[strlen(forgets)] = (char)('0' + c->request.slot);
-        assert_int_equal(c->node, c->request.slot);
-        assert_int_equal(c->request.ballot.clock, 5);
-        fake_answer_kind(c, SHERD_ACK);
-    }
-    assert_string_equal(forgets, row->forgets);
-    assert_int_equal(w->progress.forgotten, strcmp(row->forgets, "0") == 0);
-    /* When the others have forgotten, the own one goes without being listed again. */
-    for (struct fake_call *c; (c = fake_call(w->engine, SHERD_READ)) != NULL;)
-        answer_read(c, c->request.slot == 0 ? row->slots[0] : '.');
-    for (struct fake_call *c; (c = fake_call(w->engine, SHERD_FORGET)) != NULL;)
-        fake_answer_kind(c, SHERD_ACK);
-    assert_int_equal(w->progress.forgotten, row->forgets[0] != '\0');
-    tear_down(&inner);
-}
-
-/* What keeps a round from starting. */
-static void no_round_where_another_leads(void **state)
-{
-    struct world *w = *state;
-
-    add_to_page(w, 1, 0);
-    answer_lists(w, SHERD_LIST_DEAD);
-    assert_null(fake_call(w->engine, SHERD_READ));
-}
-
-static void no_round_while_an_older_epoch_is_open(void **state)
-{
-    struct world *w = *state;
-
-    w->sealed.map->partitions[0].open_count = 2;
-    add_to_page(w, 0, 0);
-    answer_lists(w, SHERD_LIST_DEAD);
-    assert_null(fake_call(w->engine, SHERD_READ));
-}
-
-static void no_round_without_all_voters(void **state)
-{
-    struct world *w = *state;
-
-    w->engine->silent[1] = true;
-    add_to_page(w, 0, 0);
-    answer_lists(w, SHERD_LIST_DEAD);
-    assert_null(fake_call(w->engine, SHERD_READ));
-}
-
-static void a_voter_that_cannot_be_asked_spoils_the_round(void **state)
-{
-    struct world *w = *state;
-    struct fake_call *c;
-
-    w->engine->unready[1] = true;
-    add_to_page(w, 0, 0);
-    answer_lists(w, SHERD_LIST_DEAD);
-    while ((c = fake_call(w->engine, SHERD_READ)) != NULL)
-        answer_read(c, 't');
-    assert_null(fake_call(w->engine, SHERD_FORGET));
-}
-
 static void without_a_write_quorum_keys_have_less_time(void **state)
 {
     struct world *w = *state;
@@ -528,16 +421,7 @@ int main(void)
         CASE(where_others_would_wait_each_is_tried_briefly_in_turn),
         CASE(small_ones_hold_nobody_up_and_need_no_turns),
         CASE(leftovers_that_could_not_be_deleted_take_no_place),
-        CASE(no_round_where_another_leads),
-        CASE(no_round_while_an_older_epoch_is_open),
-        CASE(no_round_without_all_voters),
-        CASE(a_voter_that_cannot_be_asked_spoils_the_round),
     };
-    struct CMUnitTest rounds[LEN(rows)] = {0};
 
-    for (size_t i = 0; i < LEN(rows); i++)
-        rounds[i] = (struct CMUnitTest){
-            .name = rows[i].name, .test_func = run_row, .initial_state = &rows[i]};
-    return cmocka_run_group_tests_name("sweep", tests, NULL, NULL) +
-           cmocka_run_group_tests_name("sweep: tombstones", rounds, NULL, NULL);
+    return cmocka_run_group_tests_name("sweep", tests, NULL, NULL);
 }

@@ -147,6 +147,14 @@ static void a_seal_that_was_not_synced_is_none(void **state)
     assert_int_equal(s->node.metadata.map_size, 0);
 }
 
+/* Of partition 1, as a round of garbage collection does. */
+static void raise_floor(struct rig *rig, struct sherd_ballot to)
+{
+    rig->node.states[1].floor = to;
+    rig->node.states[1].collection.fence = (struct sherd_fence){.confirmed = 3, .collected = 2};
+    sherd_metadata_keep_floor(&rig->node.metadata, 1);
+}
+
 static void a_floor_never_sinks(void **state)
 {
     struct sherd_ballot floor = {.clock = 1, .epoch = 1};
@@ -154,7 +162,7 @@ static void a_floor_never_sinks(void **state)
     (void)state;
     seal();
     floor.epoch = s->node.states[1].epoch;
-    assert_true(sherd_ballot_equal(sherd_metadata_raise_floor(&s->node.metadata, 1, floor), floor));
+    raise_floor(s, floor);
     assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
     assert_true(sherd_ballot_equal(s->node.states[1].floor, floor));
@@ -246,8 +254,7 @@ static void what_was_undone_is_forgotten_in_memory_too(void **state)
     assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     version = s->node.partitions.version;
     seal_next_epoch(0);
-    sherd_metadata_raise_floor(&s->node.metadata, 1,
-                               (struct sherd_ballot){.clock = 1, .epoch = s->node.states[1].epoch});
+    raise_floor(s, (struct sherd_ballot){.clock = 1, .epoch = s->node.states[1].epoch});
     assert_int_equal(s->node.partitions.version, version + 1);
     assert_int_equal(sherd_metadata_restore(&s->node.metadata), 0);
     assert_int_equal(s->node.partitions.version, version);
@@ -590,8 +597,7 @@ static void the_memory_tier_writes_nothing_to_the_disk(void **state)
     assert_int_equal(serial_after(0, 1), 1);
     transaction = m->env->transaction;
     change_a_record();
-    sherd_metadata_raise_floor(&s->node.metadata, 1,
-                               (struct sherd_ballot){.clock = 1, .epoch = s->node.states[1].epoch});
+    raise_floor(s, (struct sherd_ballot){.clock = 1, .epoch = s->node.states[1].epoch});
     assert_int_equal(serial_after(2000, 1), 1);
     assert_int_equal(m->env->transaction, transaction);
     s->node.stores.tiers.memory->ops->stats(s->node.stores.tiers.memory, &stats);
@@ -606,7 +612,7 @@ static void an_undone_turn_forgets_only_what_memory_has_lost(void **state)
 
     (void)state;
     seal_memory_tier();
-    sherd_metadata_raise_floor(&s->node.metadata, 1, floor);
+    raise_floor(s, floor);
     map->partitions[0].incarnation[0] = map->partitions[0].open[0].incarnation[0] =
         map->next_incarnation++;
     seal_next_epoch(0);

@@ -13,6 +13,7 @@
 #include <sherd/ecc.h>
 
 #include "coord/operation/chunk.h"
+#include "server/common/dead_page.h"
 #include "tests/unit/server/service/upkeep.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
@@ -228,15 +229,16 @@ static struct row {
 } rows[] = {
     {"a value stays",                        VALUE,       10 * MINUTE_MS, 0,             0, "s"},
     {"an old tombstone may go",              TOMBSTONE,   3 * MINUTE_MS,  0,             0, "f"},
-    {"... not one above the floor",          TOMBSTONE,   MINUTE_MS,      0,             0, "" },
+    {"... not one that is in its round",     TOMBSTONE,   1000,           0,             0, "" },
     {"... nor while the epoch is not clean", TOMBSTONE,   3 * MINUTE_MS,  0,       UNCLEAN, "" },
     {"... nor where another slot leads",     TOMBSTONE,   3 * MINUTE_MS,  0,       FOLLOWS, "" },
     {"... nor an undecided one",    UNDECIDED_TOMBSTONE,  3 * MINUTE_MS,  0,             0, "" },
     {"an expired value's shard is freed",    EXPIRING,    3 * MINUTE_MS,  GRACE_MS,      0, "f"},
-    {"... after a while, not before",        EXPIRING,    3 * MINUTE_MS,  GRACE_MS - 1,  0, "s"},
+    {"... after a while, not before",        EXPIRING,    3 * MINUTE_MS,  GRACE_MS - 1,  0, "sf"},
+    {"... and it is collected after a second", EXPIRING,  3 * MINUTE_MS,  999,           0, "s"},
     {"... nor at the end of time",           EXPIRING,    3 * MINUTE_MS,  WALL_MS + 1,   0, "s"},
     {"a repair of it brings no shard",       REPAIRED,    3 * MINUTE_MS,  GRACE_MS,      0, "f"},
-    {"... and it stays as long as with one", REPAIRED,    3 * MINUTE_MS,  GRACE_MS - 1,  0, "" },
+    {"... and it stays as long as with one", REPAIRED,    3 * MINUTE_MS,  999,           0, "" },
     {"nor does a rebuild of what is shed",   SHED,        3 * MINUTE_MS,  0,             0, "" },
     {"what is undecided does not expire",    UNDECIDED,   3 * MINUTE_MS,  GRACE_MS,      0, "s"},
 };
@@ -321,7 +323,6 @@ static void many_tombstones_are_found_fast(void **state)
 
     (void)state;
     s->node.queues.dead.count_max = MANY;
-    s->node.states[0].holders = 6;
     for (unsigned i = 0; i < MANY; i++) {
         struct sherd_request r = request_of(SHERD_PREPARE, 3 * MINUTE_MS);
         r.key = (struct sherd_bytes){name, (size_t)snprintf(name, sizeof(name), "%u", i)};
@@ -331,6 +332,7 @@ static void many_tombstones_are_found_fast(void **state)
         r.kind = SHERD_COMMIT;
         serve_then(r);
     }
+    s->node.states[0].holders = 6;
     for (int i = 0; i < 2; i++) /* the first one sees how many there are */
         sherd_scan_step(&s->scan);
     assert_int_equal(s->node.queues.dead.count, MANY);
@@ -372,51 +374,86 @@ static void chunks_are_looked_after_when_their_upload_has_ended(void **state)
     assert_int_equal(chunks_due(3 * MINUTE_MS, true, 6), 1);
 }
 
-static void the_floor_stays_behind_the_clock(void **state)
-{
-    struct sherd_ballot low = request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS + 1).ballot;
-
-    (void)state;
-    sherd_metadata_raise_floor(&s->node.metadata, 0,
-                               request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS - 1).ballot);
-    assert_true(sherd_ballot_is_zero(s->node.states[0].floor));
-    assert_true(sherd_ballot_equal(sherd_metadata_raise_floor(&s->node.metadata, 0, low), low));
-    s->node.clock.wall_ms -= MINUTE_MS; /* a clock that was set back lowers nothing */
-    sherd_metadata_raise_floor(&s->node.metadata, 0, SHERD_BALLOT_ZERO);
-    assert_true(sherd_ballot_equal(s->node.states[0].floor, low));
-}
-
-/* Its clock is an hour ahead when it forgets a tombstone, and is then set right. */
-static void a_clock_that_was_ahead_refuses_no_writes(void **state)
+static void delete_key(void)
 {
     struct sherd_request r = request_of(SHERD_PREPARE, 1);
 
-    (void)state;
     r.meta = (struct sherd_meta){.flags = SHERD_META_TOMBSTONE};
     r.shard = (struct sherd_bytes){NULL, 0};
     serve(r);
     r.kind = SHERD_COMMIT;
     serve(r);
-    s->node.clock.wall_ms += 60 * MINUTE_MS;
+}
+
+/* Does what the background thread does with the one batch of LIST DEAD. */
+static void collect(void)
+{
+    struct sherd_request r = {.kind = SHERD_LIST, .what = SHERD_LIST_DEAD};
+    struct sherd_answer a = {0};
+    struct sherd_dead_batch batch;
+
+    sherd_listing_answer(&s->listing, &r, &sherd_all_rights, NULL, &a);
+
+    struct sherd_bytes_reader page = sherd_bytes_read(a.body);
+    assert_true(sherd_dead_take(&page, &batch));
+    r = (struct sherd_request){
+        .slot = SLOT, .epoch = batch.epoch, .since = batch.number, .body = batch.items};
+    r.kind = SHERD_CONFIRM;
+    serve(r);
+    assert_false(held().entries[0].has_shard);
     r.kind = SHERD_FORGET;
     serve(r);
     assert_int_equal(held().count, 0);
+}
+
+/* Its clock is an hour ahead when it forgets a tombstone, and is then set right. */
+static void a_clock_that_was_ahead_refuses_no_writes(void **state)
+{
+    (void)state;
+    s->node.states[0].holders = 6;
+    delete_key();
+    s->node.clock.wall_ms += 60 * MINUTE_MS;
+    collect();
     /* Above it, not at it: an ABORT that comes late must not hear that nothing has happened. */
-    assert_true(sherd_ballot_compare(s->node.states[0].floor, r.ballot) > 0);
+    assert_true(sherd_ballot_compare(s->node.states[0].floor, request_of(SHERD_ABORT, 1).ballot) >
+                0);
     s->node.clock.wall_ms = WALL_MS;
     serve(request_of(SHERD_PREPARE, 0));
     assert_int_equal(held().count, 1);
 }
 
-static void a_ballot_below_the_floor_comes_too_late(void **state)
+static void a_write_below_the_floor_is_refused_and_lengthens_the_pause(void **state)
 {
     (void)state;
-    sherd_metadata_raise_floor(&s->node.metadata, 0,
-                               request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS + 1).ballot);
-    serve_then(request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS + 2));
+    s->node.states[0].holders = 6;
+    delete_key();
+    collect();
+    serve(request_of(SHERD_PREPARE, 2));
     assert_int_equal(held().count, 0);
-    serve_then(request_of(SHERD_PREPARE, SHERD_FLOOR_BEHIND_MS - 1));
-    assert_int_equal(held().count, 1);
+    assert_true(sherd_work_queues_pause_ms(&s->node.queues, 0) > SHERD_COLLECT_PAUSE_MS);
+}
+
+static void an_expired_value_is_collected_like_a_tombstone(void **state)
+{
+    (void)state;
+    put(&(struct row){.what = EXPIRING, .age_ms = 5000, .expired_ms = 1000});
+    s->node.states[0].holders = 6;
+    sherd_scan_step(&s->scan);
+    collect();
+}
+
+static void a_lone_promise_goes_after_the_pause(void **state)
+{
+    (void)state;
+    s->node.queues.bounds.count_max = 8;
+    serve(request_of(SHERD_PROMISE, 0));
+    sherd_scan_step(&s->scan);
+    assert_false(sherd_ballot_is_zero(held().promised));
+    s->node.clock.now_ms += SHERD_COLLECT_PAUSE_MS;
+    sherd_scan_step(&s->scan);
+    assert_true(sherd_ballot_is_zero(held().promised));
+    serve(request_of(SHERD_PREPARE, 1));
+    assert_int_equal(held().count, 0);
 }
 
 static struct sherd_digest digest_in(uint64_t first, const struct sherd_digest_range *range)
@@ -570,8 +607,9 @@ int main(void)
         cmocka_unit_test(chunks_are_looked_after_when_their_upload_has_ended),
         ALONE(a_suspected_shard_is_named_and_kept),
         ALONE(stats_name_a_damaged_key_with_a_zero_byte_in_hexadecimal),
-        ALONE(the_floor_stays_behind_the_clock),
-        ALONE(a_ballot_below_the_floor_comes_too_late),
+        ALONE(an_expired_value_is_collected_like_a_tombstone),
+        ALONE(a_lone_promise_goes_after_the_pause),
+        ALONE(a_write_below_the_floor_is_refused_and_lengthens_the_pause),
         ALONE(a_digest_tells_versions_and_shards),
         ALONE(a_digest_has_what_is_without_shards_unless_it_is_deleted),
         ALONE(digests_of_many_keys_are_cut_and_miss_none),
