@@ -131,7 +131,7 @@ static bool add_receipt(struct sherd_unread *u, struct account *account,
     }
     u->references++;
     account->bytes += account->uncounted;
-    total = u->bytes += account->uncounted;
+    total = atomic_fetch_add(&u->bytes, account->uncounted) + account->uncounted;
     account->uncounted = 0;
     u->peak = MAX(u->peak, total);
     rc = sherd_router_add_frame(reply, &frame);
