@@ -107,6 +107,12 @@ int sherd_put_open(struct sherd_client *c, const struct sherd_op *write, uint32_
     return rc;
 }
 
+void sherd_put_expect(struct sherd_upload *u, uint64_t size)
+{
+    SHERD_ASSERT(u != NULL);
+    (void)size;
+}
+
 int sherd_put_write(struct sherd_upload *u, struct sherd_bytes more, enum sherd_outcome *outcome)
 {
     SHERD_ASSERT(u != NULL && (more.size == 0 || more.data != NULL));
@@ -137,6 +143,8 @@ int sherd_get_begin(struct sherd_client *c, struct sherd_bytes key, struct sherd
     if (look->outcome == SHERD_OK) *out = malloc(1);
     return 0;
 }
+
+void sherd_get_renew(struct sherd_download *d) { SHERD_ASSERT(d != NULL); }
 
 void sherd_get_seek(struct sherd_download *d, uint64_t at)
 {

@@ -182,6 +182,8 @@ static int read_parts(const struct cli *cli, struct sherd_download *download,
         if (part.size == 0) break;
         if (part.size > range.size - done) part.size = (size_t)(range.size - done);
         show(&bar, done += part.size, range.size);
+        while (cli_spool_await_progress(spool)) /* a pipe may take minutes for one part */
+            sherd_get_renew(download);
         if (!cli_spool_put(spool, part)) break;
     }
     cli_bar_clear(&bar);

@@ -5,16 +5,22 @@
 #include <semaphore.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include "client/base/write_all.h"
 
-enum { PARTS = 2 }; /* one is written, one waits */
+enum {
+    PARTS = 2, /* one is written, one waits */
+    STEP_BYTES = 256 << 10,
+};
 
 struct cli_spool {
     int fd;
     pthread_t thread;
     sem_t filled, empty; /* parts */
     atomic_int error;
+    atomic_bool has_progressed;
     unsigned next;
     struct sherd_value parts[PARTS]; /* of size 0: the end */
 };
@@ -34,7 +40,11 @@ static void *write_parts(void *context)
 
         take(&s->filled);
         if (part->size == 0) return NULL;
-        if (s->error == 0) s->error = -sherd_write_all(s->fd, part->data, part->size);
+        for (size_t at = 0; at < part->size && s->error == 0; at += STEP_BYTES) {
+            s->error = -sherd_write_all(s->fd, (const uint8_t *)part->data + at,
+                                        MIN(part->size - at, STEP_BYTES));
+            s->has_progressed = true;
+        }
         sherd_value_fini(part);
         sem_post(&s->empty);
     }
@@ -56,6 +66,7 @@ int cli_spool_open(int fd, struct cli_spool **out)
     s->fd = fd;
     s->next = 0;
     atomic_init(&s->error, 0);
+    atomic_init(&s->has_progressed, false);
     sem_init(&s->filled, 0, 0);
     sem_init(&s->empty, 0, PARTS);
     rc = -pthread_create(&s->thread, NULL, write_parts, s);
@@ -64,6 +75,21 @@ int cli_spool_open(int fd, struct cli_spool **out)
     else
         *out = s;
     return rc;
+}
+
+bool cli_spool_await_progress(struct cli_spool *s)
+{
+    do {
+        struct timespec until;
+
+        clock_gettime(CLOCK_REALTIME, &until);
+        until.tv_sec++;
+        if (sem_timedwait(&s->empty, &until) == 0) {
+            sem_post(&s->empty);
+            return false;
+        }
+    } while (!atomic_exchange(&s->has_progressed, false));
+    return true;
 }
 
 bool cli_spool_put(struct cli_spool *s, struct sherd_value part)

@@ -12,6 +12,10 @@ struct cli_spool;
 /* 0, or a negative errno. */
 int cli_spool_open(int fd, struct cli_spool **out);
 
+/* Waits until there is room for a part, and returns false then. Until then it returns true whenever
+ * the file has taken more bytes, once a second at most. */
+bool cli_spool_await_progress(struct cli_spool *s);
+
 /* Takes the part over, which has at least one byte; waits until there is room for it. False: a
  * write has failed. */
 bool cli_spool_put(struct cli_spool *s, struct sherd_value part);
