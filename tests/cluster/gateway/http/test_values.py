@@ -1,5 +1,6 @@
 """Raw values under /v1/namespaces/{ns}/keys/{key}."""
 import concurrent.futures
+import json
 import os
 import urllib.parse
 
@@ -118,6 +119,23 @@ class Values(Case):
             statuses = [reply.status for reply in replies]
         self.assertEqual(sorted(statuses), [204] + [412] * 7)
         self.assertEqual(int(self.ok("GET", KEYS + "race").body), statuses.index(204))
+
+    def test_slow_download_outlasts_an_overwrite(self):
+        def stored_mib():
+            namespaces = json.loads(sherd("du", "--json"))["namespaces"]
+            return next(n["stored_bytes"] for n in namespaces if n["name"] == "slow") // MIB
+
+        sherd("ns", "create", "slow")
+        keys, value = "/v1/namespaces/slow/keys/", LARGE * 3
+        self.wait_until(lambda: call("PUT", keys + "unread", LARGE[:5 * MIB]).status == 204)
+        self.ok("PUT", keys + "read", value)
+        response = self.response_on(self.send_head("GET", keys + "read"))
+        self.ok("PUT", keys + "read", b"new")
+        self.ok("DELETE", keys + "unread")
+        self.wait_until(lambda: stored_mib() <= 27)
+        self.assertTrue(response.read() == value)
+        self.wait_until(lambda: stored_mib() == 0)
+        sherd("ns", "drop", "slow")
 
     def test_upload_that_is_cut_short_changes_nothing(self):
         self.ok("PUT", KEYS + "cut", b"before")
