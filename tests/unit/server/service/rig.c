@@ -43,7 +43,9 @@ static void init_requests(struct rig *s, const struct sherd_conf *conf,
         .activity = &s->activity,
         .counters = &s->node.counters,
     };
+    sherd_contention_init(&s->contention, &s->node.clock, &s->replies);
     s->keys = (struct sherd_key_requests){
+        .contention = &s->contention,
         .clock = &s->node.clock,
         .partitions = &s->node.partitions,
         .stores = &s->node.stores,

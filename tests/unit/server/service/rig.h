@@ -20,6 +20,7 @@ struct rig {
     struct sherd_replies replies;
     struct sherd_listing listing;
     struct sherd_node_stats stats;
+    struct sherd_contention contention;
     struct sherd_key_requests keys;
     struct sherd_requests requests;
 };
