@@ -1,6 +1,5 @@
 #include "server/recovery/large/reclaim.h"
 
-#include <bsd/sys/queue.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +28,6 @@ enum { INCOMPLETE = SHERD_UPLOAD_EVICTED + 1 };
 
 /* An upload that is dead, will expire, or is incomplete. */
 struct note {
-    TAILQ_ENTRY(note) link;
     struct sherd_upload_news news; /* its owner is `key` */
     uint64_t due_ms;
     unsigned failures;
@@ -57,7 +55,7 @@ struct worker {
 struct sherd_reclaim {
     struct sherd_engine *engine;
     uint64_t now_ms;
-    TAILQ_HEAD(notes, note) notes; /* in the order in which they are due */
+    struct note *notes[NOTES_MAX + 1]; /* in the order in which they are due */
     size_t note_count;
     struct worker workers[WORKERS];
 };
@@ -65,18 +63,14 @@ struct sherd_reclaim {
 int sherd_reclaim_new(struct sherd_reclaim **out)
 {
     *out = calloc(1, sizeof(**out));
-    if (!*out) return -ENOMEM;
-    TAILQ_INIT(&(*out)->notes);
-    return 0;
+    return *out ? 0 : -ENOMEM;
 }
 
 void sherd_reclaim_free(struct sherd_reclaim *r)
 {
     if (!r) return;
-    for (struct note *note = TAILQ_FIRST(&r->notes), *next; note; note = next) {
-        next = TAILQ_NEXT(note, link);
-        free(note);
-    }
+    for (size_t i = 0; i < r->note_count; i++)
+        free(r->notes[i]);
     for (unsigned i = 0; i < WORKERS; i++)
         free(r->workers[i].note);
     free(r);
@@ -84,37 +78,45 @@ void sherd_reclaim_free(struct sherd_reclaim *r)
 
 /* ---- notes ---- */
 
-static struct note *take_note(struct sherd_reclaim *r, struct note *note)
+static struct note *take_note(struct sherd_reclaim *r, size_t at)
 {
-    TAILQ_REMOVE(&r->notes, note, link);
+    struct note *note = r->notes[at];
+
     r->note_count--;
+    memmove(&r->notes[at], &r->notes[at + 1], (r->note_count - at) * sizeof(struct note *));
     return note;
 }
 
 /* If there are too many notes, the one that is due last is dropped. */
 static void schedule(struct sherd_reclaim *r, struct note *note, uint64_t wait_ms)
 {
-    struct note *later = TAILQ_FIRST(&r->notes);
+    size_t at = r->note_count++;
 
     note->due_ms = r->now_ms + wait_ms;
-    while (later && later->due_ms <= note->due_ms)
-        later = TAILQ_NEXT(later, link);
-    if (later)
-        TAILQ_INSERT_BEFORE(later, note, link);
-    else
-        TAILQ_INSERT_TAIL(&r->notes, note, link);
-    if (++r->note_count > NOTES_MAX) free(take_note(r, TAILQ_LAST(&r->notes, notes)));
+    for (; at > 0 && r->notes[at - 1]->due_ms > note->due_ms; at--)
+        r->notes[at] = r->notes[at - 1];
+    r->notes[at] = note;
+    if (r->note_count > NOTES_MAX) free(take_note(r, NOTES_MAX));
 }
 
-static struct note *find_note(const struct sherd_reclaim *r, const struct sherd_upload_news *news)
+static bool is_same_upload(const struct sherd_upload_news *a, const struct sherd_upload_news *b)
 {
-    for (struct note *note = TAILQ_FIRST(&r->notes); note; note = TAILQ_NEXT(note, link))
-        if (note->news.upload.stamp == news->upload.stamp &&
-            note->news.upload.client == news->upload.client &&
-            note->news.owner.size == news->owner.size &&
-            memcmp(note->key, news->owner.data, news->owner.size) == 0)
-            return note;
-    return NULL;
+    return a->upload.stamp == b->upload.stamp && a->upload.client == b->upload.client &&
+           a->owner.size == b->owner.size && sherd_bytes_has_prefix(a->owner, b->owner);
+}
+
+/* Makes way for newer news of an upload. Returns false if it is already known to be dead. */
+static bool drop_older_note(struct sherd_reclaim *r, const struct sherd_upload_news *news)
+{
+    for (size_t i = 0; i < r->note_count; i++) {
+        const struct sherd_upload_news *older = &r->notes[i]->news;
+
+        if (!is_same_upload(older, news)) continue;
+        if (older->fate == SHERD_UPLOAD_DEAD || older->fate == SHERD_UPLOAD_EVICTED) return false;
+        free(take_note(r, i));
+        break;
+    }
+    return true;
 }
 
 static uint64_t wait_ms_of(const struct sherd_upload_news *news, uint64_t wall_ms)
@@ -140,12 +142,9 @@ static bool is_callers_key(struct sherd_bytes key)
 
 static void hear(struct sherd_reclaim *r, const struct sherd_upload_news *news, uint64_t wall_ms)
 {
-    struct note *note = find_note(r, news);
+    struct note *note;
 
-    if (!is_callers_key(news->owner)) return;
-    if (note && (note->news.fate == SHERD_UPLOAD_DEAD || note->news.fate == SHERD_UPLOAD_EVICTED))
-        return;
-    if (note) free(take_note(r, note));
+    if (!is_callers_key(news->owner) || !drop_older_note(r, news)) return;
     if (news->fate == SHERD_UPLOAD_STANDS && news->expires_ms == 0) return;
     note = calloc(1, sizeof(*note) + news->owner.size);
     if (!note) return;
@@ -344,10 +343,8 @@ void sherd_reclaim_turn(struct sherd_reclaim *r, struct sherd_bytes news,
         }
     }
     for (struct worker *w = r->workers; w < r->workers + WORKERS; w++) {
-        struct note *first = TAILQ_FIRST(&r->notes);
-
-        if (!first || first->due_ms > r->now_ms) return;
-        if (!w->note) start(r, w, take_note(r, first));
+        if (r->note_count == 0 || r->notes[0]->due_ms > r->now_ms) return;
+        if (!w->note) start(r, w, take_note(r, 0));
     }
 }
 
