@@ -152,7 +152,6 @@ static void list_keys(struct sherd_listing *l, const struct sherd_request *r,
     uint64_t seen_hash; /* of the last key that the reader may see */
     int rc;
 
-    a->fence = l->partitions->states[r->partition].collection.fence;
     if (is_busy) a->flags |= SHERD_ANSWER_BUSY;
     if (sherd_eviction_must_collect_soon(l->eviction)) a->flags |= SHERD_ANSWER_HURRY;
     if (r->flags & SHERD_FROM_HASH) cursor.hash = r->since;
@@ -187,6 +186,9 @@ static void list_keys_in_place(struct sherd_listing *l, const struct sherd_reque
                                const struct sherd_rights *rights, struct sherd_writer_buffer *reply,
                                struct sherd_answer *a)
 {
+    /* First, since the size of the answer's head depends on it. */
+    a->fence = l->partitions->states[r->partition].collection.fence;
+
     size_t size = reply->size, head = sherd_wire_answer_bytes(a);
     size_t likely = (r->flags & SHERD_WITH_SHARD) ? limit_of(r) : 0; /* to grow is to copy */
 
