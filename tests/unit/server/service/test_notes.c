@@ -166,6 +166,8 @@ static void a_floor_never_sinks(void **state)
     assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
     again(LIFE + 1);
     assert_true(sherd_ballot_equal(s->node.states[1].floor, floor));
+    assert_int_equal(s->node.states[1].collection.fence.confirmed, 3);
+    assert_int_equal(s->node.states[1].collection.fence.collected, 2);
     assert_int_equal(s->node.states[0].floor.clock, 0);
 }
 
