@@ -144,6 +144,7 @@ int sherd_watch_keys_take(struct sherd_watch_keys *keys, struct sherd_watched *k
     /* A tombstone that was garbage-collected has no version any more. */
     if (!sherd_ballot_is_zero(state->mark.version)) k->last = state->mark;
     k->exists = !lost && (state->flags & SHERD_META_TOMBSTONE) == 0;
+    k->expires_ms = state->expires_ms;
     set_timer(keys, k, state->expires_ms);
     if (k->exists) return report(keys, k, SHERD_WATCH_SET, state);
     /* A value that came and went is told as gone, if it is known that there was one. */

@@ -20,6 +20,7 @@ struct sherd_watched {
     RB_ENTRY(sherd_watched) tree;
     TAILQ_ENTRY(sherd_watched) waits; /* while it has a feed */
     struct sherd_feed *feed;          /* what was heard and not told; NULL: nothing */
+    uint64_t expires_ms;              /* of the value that was told last; 0: never */
     struct sherd_timer timer;         /* wall clock: it expires, or is forgotten */
     uint64_t heard_us;                /* when the feed began to wait */
     struct sherd_feed_mark last;      /* told, or known without having been told */

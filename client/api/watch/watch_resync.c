@@ -76,6 +76,15 @@ static void skip_up_to(struct sherd_watched *k, struct sherd_feed_mark stood)
     if (sherd_ballot_compare(stood.version, k->last.version) > 0) k->last = stood;
 }
 
+/* Whether the value that was told last has expired, and a stat finds that it was collected. */
+static bool has_expired(const struct sherd_watch_resync *r, const struct sherd_watched *k,
+                        const struct sherd_watch_state *state)
+{
+    return k->exists && !k->feed && k->expires_ms != 0 &&
+           k->expires_ms <= sherd_now_ms(r->client) && state->flags == SHERD_META_TOMBSTONE &&
+           sherd_ballot_is_zero(state->mark.version);
+}
+
 int sherd_watch_resync_stat(struct sherd_watch_resync *r, struct sherd_watched *k)
 {
     struct sherd_feed_mark stood = k->feed ? sherd_feed_last_stood(k->feed) : k->last;
@@ -83,6 +92,7 @@ int sherd_watch_resync_stat(struct sherd_watch_resync *r, struct sherd_watched *
     int rc = stat_key(r, k, &state);
 
     if (rc < 0) return rc;
+    if (has_expired(r, k, &state)) return sherd_watch_keys_expire(r->keys, k, k->last);
     if (sherd_ballot_is_zero(state.mark.version)) skip_up_to(k, stood);
     if (k->feed) k->feed->overflow = false;
     sherd_watch_keys_freshen(r->keys, k);
