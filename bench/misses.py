@@ -23,7 +23,7 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from gateway import HOST, MIB, attempt, background, baseline_server, require, run  # noqa: E402
+from gateway import HOST, MIB, background, baseline_server, cluster, require, run  # noqa: E402
 
 SERVERS, COPIES = 6, 3
 VALUE_BYTES = 4096
@@ -94,24 +94,16 @@ def measure(name, port, pids, trace):
 @contextlib.contextmanager
 def sherd_cache(options, scratch):
     """Yields the gateway's port, and the process ids of the servers."""
-    sherd, folder = options.build / "client/cli/sherd", scratch / "cluster"
-    up = [sherd, "cluster", "up", "--dir", folder, "--store", "memory"]
-    up += ["--max-memory", f"{options.memory // SERVERS}MiB"]
-    for _ in range(5):
-        result = attempt(*up, "--base-port", random.randrange(10000, 30000))
-        if "in use" not in result.stderr:
-            break
-    require(result.returncode == 0, result.stderr)
-    try:
-        run(sherd, "--dir", folder, "ns", "create", "cache", "--kind", "cache")
-        words = [options.build / "client/gateway/sherd-gateway", "--dir", folder, "--ns", "cache"]
-        with background(*words, "--threads=1", f"--redis={HOST}:0") as process:
+    options.dir = scratch / "cluster"
+    sherd = [options.build / "client/cli/sherd", "--dir", options.dir]
+    gateway = [options.build / "client/gateway/sherd-gateway", "--dir", options.dir]
+    with cluster(options, f"{options.memory // SERVERS}MiB"):
+        run(*sherd, "ns", "create", "cache", "--kind", "cache")
+        with background(*gateway, "--ns=cache", "--threads=1", f"--redis={HOST}:0") as process:
             line = process.stdout.readline()
             require(line, "the gateway did not start")
-            pids = [int(file.read_text()) for file in folder.glob("node-*.pid")]
+            pids = [int(file.read_text()) for file in options.dir.glob("node-*.pid")]
             yield int(line.rpartition(":")[2]), pids
-    finally:
-        run(sherd, "cluster", "down", "--dir", folder)
 
 
 def info(port, name):
