@@ -35,6 +35,7 @@ struct sherd_evict {
     uint32_t *ghosts;                     /* s3fifo: upper halves of hashes, each in its place */
     size_t ghost_count;
     size_t spared; /* by tidy(), since keys that are queued twice were dropped */
+    size_t limit;  /* the owner's: with more keys than this, it tidies */
 };
 
 void sherd_evict_fini(struct sherd_evict *e);

@@ -214,16 +214,30 @@ static void choose(struct sherd_eviction *eviction, const struct sherd_namespace
     }
 }
 
-/* What was deleted or expired leaves its key behind: where there is room enough, nobody else looks.
- */
+/* The most keys that a queue should have: half as many again as it has values. */
+static size_t queue_limit(struct sherd_eviction *eviction, const struct sherd_evict *queue,
+                          const struct sherd_namespace *ns)
+{
+    const struct sherd_store *memory = sherd_stores_memory(eviction->stores);
+    size_t values = 0;
+
+    for (uint16_t p = ns->first; p < ns->first + ns->partitions; p++)
+        if (sherd_caches_queue_of(eviction->caches, p) == queue)
+            values += memory->ops->shards(memory, p).count;
+    return values + values / 2 + SHERD_CACHE_LOOKS_MAX;
+}
+
+/* A value that was deleted, has expired, or was evicted by another node leaves its key behind in a
+ * queue. Those keys take memory, and a node that evicts nothing itself would never drop them. */
 static void tidy(struct sherd_eviction *eviction, struct sherd_evict *queue,
-                 const struct sherd_namespace *ns, uint64_t values)
+                 const struct sherd_namespace *ns)
 {
     struct sherd_record record;
     uint64_t hash;
 
-    for (unsigned i = 0;
-         i < SHERD_CACHE_LOOKS_MAX && sherd_evict_count(queue) > 2 * values + SHERD_CACHE_LOOKS_MAX;
+    if (sherd_evict_count(queue) <= queue->limit) return;
+    queue->limit = queue_limit(eviction, queue, ns);
+    for (unsigned i = 0; i < SHERD_CACHE_LOOKS_MAX && sherd_evict_count(queue) > queue->limit;
          i++) {
         if (!sherd_evict_peek(queue, &hash)) return;
         if (queued_value(eviction, queue, sherd_namespace_partition(ns, hash), hash, &record))
@@ -363,18 +377,16 @@ static void tend_memory(struct sherd_eviction *eviction, const struct sherd_stor
 {
     const struct sherd_namespace *all = eviction->partitions->namespaces.list;
     struct sherd_store_stats stats;
-    uint64_t values;
 
     memory->ops->stats(memory, &stats);
     if (stats.bytes > stats.bytes_soft_max / SHERD_CACHE_PARTS * EXPIRED_PARTS) {
         sherd_expiry_free(&eviction->expiry);
         memory->ops->stats(memory, &stats);
     }
-    values = stats.keys > stats.tombstones ? stats.keys - stats.tombstones : 0;
     for (uint16_t i = 0; i < eviction->partitions->namespaces.count; i++) {
-        tidy(eviction, &eviction->caches->list[i].led, &all[i], values);
-        tidy(eviction, &eviction->caches->list[i].others, &all[i], values);
-        tidy(eviction, &eviction->caches->list[i].unread, &all[i], values);
+        tidy(eviction, &eviction->caches->list[i].led, &all[i]);
+        tidy(eviction, &eviction->caches->list[i].others, &all[i]);
+        tidy(eviction, &eviction->caches->list[i].unread, &all[i]);
     }
     sherd_shedding_step(&eviction->shedding, &stats);
 }
