@@ -71,6 +71,7 @@ sherd_add_script(cluster takeover WAITS SECONDS 30 TIMEOUT 300)
 sherd_add_script(cluster cache LONG BUSY SECONDS 40 TIMEOUT 400)
 sherd_add_test(cluster memory LONG SERIAL LONG_ARGS --full LABELS release ${harness})
 sherd_add_script(cluster cache_quota SECONDS 8)
+sherd_add_script(cluster collection SECONDS 14)
 sherd_add_script(cluster full_deletes SECONDS 4)
 sherd_add_script(cluster tiers SECONDS 5)
 

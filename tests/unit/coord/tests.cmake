@@ -20,6 +20,7 @@ sherd_add_test(unit reader LINKS sherd_coord)
 sherd_add_test(unit transaction LINKS sherd_coord)
 sherd_add_test(unit writer LINKS sherd_coord)
 sherd_add_test(unit participant LINKS sherd_coord)
+sherd_add_test(unit collect LINKS sherd_coord)
 sherd_add_test(unit wire SOURCES fuzz/fuzz_wire.c fuzz/records.c support/wire_messages.c
   LINKS sherd_coord)
 sherd_add_test(unit wire_limits SOURCES support/wire_messages.c LINKS sherd_coord)
