@@ -141,13 +141,20 @@ static void configure(struct sim_keeper *k)
     }
 }
 
+/* Where as many nodes stay away as the code allows, one that is only late must not be marked out
+ * as well. weather.c chooses a long vacate_ms there for the same reason. */
+static uint32_t cache_after_ms(const struct sim_cluster *c)
+{
+    return c->plan.away || c->config.seed % 4 == 0 ? 0 : CACHE_AFTER_MS;
+}
+
 /* Begins anew with this map, or none. */
 static void take_up(struct sim_keeper *k, const struct sim_map *map)
 {
     struct sherd_membership_config config = {
         .vacate_after_ms = k->cluster->vacate_ms,
         .move_after_ms = k->cluster->vacate_ms * (k->cluster->config.seed % 3 == 0 ? 2 : 1),
-        .cache_after_ms = k->cluster->config.seed % 4 == 0 ? 0 : CACHE_AFTER_MS,
+        .cache_after_ms = cache_after_ms(k->cluster),
         .init = !k->file,
         .provisional = k->is_file_lost,
         .cluster = SIM_CLUSTER_ID};
