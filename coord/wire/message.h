@@ -95,6 +95,8 @@ enum sherd_request_flags {
     SHERD_SALVAGING = SHERD_UNREAD,
     /* LIST of keys, without a key: begins at the hash in `since`, and filters by no clock. */
     SHERD_FROM_HASH = SHERD_UNNOTICED,
+    /* QUEUE: the sender is a plain set, which can share its turn with a few others. */
+    SHERD_SHARES_TURN = SHERD_UNNOTICED,
 };
 
 /* Why a NACK or a STALE. Append only. */
