@@ -109,6 +109,7 @@ struct sherd_op_place {
     uint8_t state;
     uint8_t slot;   /* whose node keeps the queue ... */
     uint32_t epoch; /* ... in this epoch */
+    bool shares;
     uint64_t client;
     uint64_t wait_ms, until_us;
 };

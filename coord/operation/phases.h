@@ -24,6 +24,7 @@ enum {
     PAUSE_BEAT_MS = 16,
     PAUSE_MS_MAX = 128,
     MAP_PATIENCE_US = 50 * MS,
+    QUICK_BYTES_MAX = 64 << 10, /* a larger value is too much to be sent again without a pause */
 };
 
 /* What one step carries along. */

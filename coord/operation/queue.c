@@ -52,6 +52,9 @@ bool sherd_op_join_queue(struct sherd_turn *t, enum sherd_phase resume)
         .state = SHERD_PLACE_WAITING,
         .slot = slot_of_queue(op->key_hash, op->partition->voters, t->env->reachable),
         .epoch = op->partition->epoch,
+        /* A set that has failed before needs the key to itself. */
+        .shares = op->goal == SHERD_GOAL_SET && sherd_ballot_is_zero(op->attempt) &&
+                  op->meta.size <= QUICK_BYTES_MAX,
         .client = t->env->client,
         .wait_ms = wait_ms,
         .until_us = now_us + wait_ms * MS,

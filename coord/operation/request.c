@@ -73,6 +73,7 @@ void sherd_operation_request(const struct sherd_operation *op, const struct sher
     case SHERD_QUEUE:
         out->ballot = (struct sherd_ballot){.clock = op->tag, .client = op->place.client};
         out->since = effect->quiet ? 0 : op->place.wait_ms;
+        if (op->place.shares) out->flags |= SHERD_SHARES_TURN;
         break;
     case SHERD_SHED: out->ballot = op->chosen; break;
     case SHERD_ABORT:

@@ -7,7 +7,6 @@ enum {
     LOCKED_WRITES_MAX = 3,    /* a transaction is mostly gone before as many attempts */
     DAMAGED_ATTEMPTS_MAX = 8, /* so many are no chance */
     QUICK_RETRIES_MAX = 6,
-    QUICK_BYTES_MAX = 64 << 10, /* more is too much to be sent so often without a pause */
 };
 
 void sherd_op_begin_writer(struct sherd_turn *t, struct sherd_ballot ballot,

@@ -17,26 +17,33 @@ static size_t find_key(const struct sherd_key_queue *q, uint64_t key_hash, size_
     return from;
 }
 
-static void move_to_front(struct sherd_key_queue *q, struct sherd_place *place)
+/* Marks the places at the front of the key's queue whose turn has come. */
+static void advance(struct sherd_key_queue *q, uint64_t key_hash)
 {
-    place->state = UNTOLD;
-    q->untold++;
+    size_t at = find_key(q, key_hash, 0);
+
+    for (unsigned ahead = 0; at < q->count && ahead < SHERD_TURN_SHARERS_MAX; ahead++) {
+        struct sherd_place *place = &q->places[at];
+
+        if (ahead > 0 && !place->shares) return;
+        if (place->state == BEHIND) {
+            place->state = UNTOLD;
+            q->untold++;
+        }
+        if (!place->shares) return;
+        at = find_key(q, key_hash, at + 1);
+    }
 }
 
 static void remove_at(struct sherd_key_queue *q, size_t at)
 {
     uint64_t key_hash = q->places[at].key_hash;
-    uint8_t state = q->places[at].state;
 
     q->count--;
     q->in_bucket[bucket_of(key_hash)]--;
-    if (state == UNTOLD) q->untold--;
+    if (q->places[at].state == UNTOLD) q->untold--;
     memmove(&q->places[at], &q->places[at + 1], (q->count - at) * sizeof(q->places[0]));
-    if (state == BEHIND) return;
-
-    size_t next = find_key(q, key_hash, at);
-
-    if (next < q->count) move_to_front(q, &q->places[next]);
+    advance(q, key_hash);
 }
 
 static void leave(struct sherd_key_queue *q, const struct sherd_request *r)
@@ -56,11 +63,7 @@ bool sherd_key_queue_serve(struct sherd_key_queue *q, const struct sherd_request
     leave(q, r);
     if (r->since == 0) return true;
     if (q->count == q->capacity) return false;
-
-    bool is_first = find_key(q, r->key_hash, 0) == q->count;
-    struct sherd_place *place = &q->places[q->count++];
-
-    *place = (struct sherd_place){
+    q->places[q->count++] = (struct sherd_place){
         .key_hash = r->key_hash,
         .client = r->ballot.client,
         .operation = r->ballot.clock,
@@ -68,9 +71,10 @@ bool sherd_key_queue_serve(struct sherd_key_queue *q, const struct sherd_request
         .end_ms = now_ms + (r->since < WAIT_MS_MAX ? r->since : WAIT_MS_MAX),
         .address = *from,
         .slot = r->slot,
+        .shares = (r->flags & SHERD_SHARES_TURN) != 0,
     };
     q->in_bucket[bucket_of(r->key_hash)]++;
-    if (is_first) move_to_front(q, place);
+    advance(q, r->key_hash);
     return true;
 }
 
@@ -102,7 +106,11 @@ void sherd_key_queue_skip(struct sherd_key_queue *q, const struct sherd_place *p
 
 uint8_t sherd_key_queue_flags(const struct sherd_key_queue *q, uint64_t key_hash, uint64_t client)
 {
-    for (size_t i = find_key(q, key_hash, 0); i < q->count; i = find_key(q, key_hash, i + 1))
-        if (q->places[i].client != client) return SHERD_ANSWER_QUEUE;
+    for (size_t i = find_key(q, key_hash, 0); i < q->count; i = find_key(q, key_hash, i + 1)) {
+        const struct sherd_place *place = &q->places[i];
+
+        if (place->client != client && (place->state == BEHIND || !place->shares))
+            return SHERD_ANSWER_QUEUE;
+    }
     return 0;
 }

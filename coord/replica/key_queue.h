@@ -2,7 +2,10 @@
  *
  * The first client of each key has the turn. It keeps the turn until it leaves the queue, or for
  * SHERD_TURN_MS. A turn is only a hint that keeps writers from spoiling each other's rounds: the
- * node serves requests alike with and without one, so nothing here affects safety. */
+ * node serves requests alike with and without one, so nothing here affects safety.
+ *
+ * A few plain sets get along, and finish sooner together than one after the other. So neighbours at
+ * the front of a queue have their turns at once if they all offer to share. */
 #ifndef SHERD_COORD_REPLICA_KEY_QUEUE_H
 #define SHERD_COORD_REPLICA_KEY_QUEUE_H
 
@@ -10,6 +13,7 @@
 
 enum {
     SHERD_TURN_MS = 100,
+    SHERD_TURN_SHARERS_MAX = 4,
     SHERD_PLACE_ADDRESS_MAX = 16,
     SHERD_KEY_QUEUE_BUCKETS = 256,
 };
@@ -28,6 +32,7 @@ struct sherd_place {
     struct sherd_place_address address;
     uint8_t slot;
     uint8_t state;
+    bool shares;
 };
 
 /* Set `places` and `capacity`, and zero the rest. The places need not be initialized. */
@@ -51,7 +56,8 @@ const struct sherd_place *sherd_key_queue_next(struct sherd_key_queue *q, uint64
 /* Gives the turn to the next client, because this one could not be told. */
 void sherd_key_queue_skip(struct sherd_key_queue *q, const struct sherd_place *place);
 
-/* Returns SHERD_ANSWER_QUEUE if any other client is in the queue of the key, and otherwise 0. */
+/* Returns SHERD_ANSWER_QUEUE if another client waits for a turn on the key or has one to itself,
+ * and otherwise 0. */
 uint8_t sherd_key_queue_flags(const struct sherd_key_queue *q, uint64_t key_hash, uint64_t client);
 
 #endif

@@ -158,6 +158,29 @@ static void turns_follow_the_order_of_arrival_for_each_key(void **state)
     assert_int_equal(next(&q, 0), 1);
 }
 
+static void sets_share_a_turn_but_pass_nobody(void **state)
+{
+    enum { SETS = SHERD_TURN_SHARERS_MAX + 1, UPDATE = 100 };
+    struct sherd_place places[SETS + 2];
+    struct sherd_key_queue q = {.places = places, .capacity = SETS + 2};
+    struct sherd_request set = {
+        .kind = SHERD_QUEUE, .flags = SHERD_SHARES_TURN, .key_hash = KEY, .since = WAIT_MS};
+
+    (void)state;
+    for (uint64_t client = 1; client <= SETS + 1; client++) {
+        assert_int_equal(sherd_key_queue_flags(&q, KEY, 0), client > SETS ? SHERD_ANSWER_QUEUE : 0);
+        if (client > SETS) assert_true(ask(&q, KEY, UPDATE, WAIT_MS));
+        set.ballot.client = client;
+        assert_true(sherd_key_queue_serve(&q, &set, &(struct sherd_place_address){0}, 0));
+        assert_int_equal(next(&q, 0), client < SETS ? client : 0);
+    }
+    for (uint64_t client = 1; client <= SETS; client++) {
+        assert_true(ask(&q, KEY, client, 0));
+        assert_int_equal(next(&q, 0), client == 1 ? SETS : client == SETS ? UPDATE : 0);
+    }
+    assert_int_equal(next(&q, 0), 0);
+}
+
 static void silent_clients_lose_their_places(void **state)
 {
     struct sherd_place places[PLACES];
@@ -185,6 +208,7 @@ int main(void)
         cmocka_unit_test(an_aborted_proposal_counts_only_if_it_was_exposed),
         cmocka_unit_test(what_may_be_missing_is_not_called_whole),
         cmocka_unit_test(turns_follow_the_order_of_arrival_for_each_key),
+        cmocka_unit_test(sets_share_a_turn_but_pass_nobody),
         cmocka_unit_test(silent_clients_lose_their_places),
     };
 
