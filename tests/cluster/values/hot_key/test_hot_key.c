@@ -28,9 +28,9 @@ struct worker {
     pthread_t thread;
     struct sherd_client *client;
     struct sherd_bytes key;
-    char role;
     uint64_t end_us, slowest_us, calls, writes;
     enum sherd_outcome failure;
+    char role;
 };
 
 static int64_t number_of(const struct sherd_value *value)
