@@ -66,7 +66,8 @@ static int remove_unclean(const char *directory)
 static int open_and_restore(struct sherd_local_node *node, const struct sherd_conf *conf,
                             const char *directory)
 {
-    struct sherd_store_lmdb_config config = {.directory = directory, .sync_ms = conf->sync_ms};
+    struct sherd_store_lmdb_config config = {
+        .directory = directory, .sync_ms = conf->sync_ms, .max_bytes = conf->max_disk_bytes};
     int rc = sherd_store_lmdb_open(&config, &node->stores.main);
 
     if (rc == 0 && node->stores.main->was_mended)
@@ -104,7 +105,8 @@ static int open_lmdb(struct sherd_local_node *node, const struct sherd_conf *con
                   "other nodes have their stores, move the folder away to have this node rebuilt",
                   directory);
     else if (rc == -ENOSPC)
-        log_error("%s: no space left; to mend a damaged store takes as much room again as it has",
+        log_error("%s: no space left, and the store is unchanged. To upgrade a store takes as much "
+                  "free space as its shards, and to mend a damaged one as much as its file `data`",
                   directory);
     else if (rc == -ENOMEM)
         log_error("%s: no memory left, or no addresses (`ulimit -v`): all of it is mapped, and 1 "

@@ -201,9 +201,11 @@ struct sherd_store_lmdb_config {
     const char *directory; /* made if it is not there, with those above it */
     uint32_t sync_ms;      /* 0: each sync() reaches the disk. Else at least that often, and what a
                               process that ends without close() leaves behind is damaged */
+    uint64_t max_bytes;    /* for all of its files together; 0: only the file system limits them */
 };
 
-/* On disk (server/store/lmdb/lmdb.h). Opening reads everything but the shards. 0, -EBUSY:
+/* On disk (server/store/lmdb/lmdb.h). Opening reads everything but the shards, and upgrades an
+ * older format. 0, -EBUSY:
  * another process has it, -EUCLEAN: what is there is damaged, and nothing of it can be saved,
  * -EOWNERDEAD: it was open with a `sync_ms`, and not closed: what it lacks nobody knows,
  * -EPROTONOSUPPORT: it or the LMDB library is of another format, -EIDRM: its file `identity` is

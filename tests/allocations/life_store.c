@@ -179,6 +179,31 @@ static void check(struct life *l, struct sherd_store *s, const bool kept[STORE_K
     }
 }
 
+/* Fills a segment with large shards, and drops most of them, so that the others are moved. */
+static void compact(struct life *l, struct sherd_store *s)
+{
+    static const uint8_t shard[400000];
+    const struct sherd_change change = {.put = true};
+    struct sherd_store_key key;
+    struct sherd_record record;
+    char name[8];
+
+    for (unsigned i = 0; i < 6; i++) {
+        key_of(i, name, &key);
+        key.partition = i == 0 ? 2 : 3;
+        if (s->ops->load(s, &key, false, &record) < 0) return;
+        record.count = 1;
+        record.entries[0] = (struct sherd_entry){
+            .has_shard = true, .shard = {shard, sizeof(shard)}
+        };
+        life_note(l, s->ops->apply(s, &key, &record, &change, NULL), SHERD_OK);
+    }
+    if (s->ops->sync(s) < 0) life_fail(l, "a sync failed");
+    s->ops->drop_partition(s, 3);
+    for (unsigned i = 0; i < 3; i++)
+        if (s->ops->sync(s) < 0) life_fail(l, "a sync failed during a compaction");
+}
+
 static struct sherd_store *open_durable(struct life *l, const char *directory)
 {
     struct sherd_store_lmdb_config config = {.directory = directory};
@@ -212,6 +237,7 @@ static void live_on_disk(struct life *l, const char *directory)
     check(l, s, kept);
     grow(l, s, STORE_KEYS);
     if (s->ops->sync(s) < 0) life_fail(l, "a sync failed");
+    compact(l, s);
     s->ops->close(s);
     s = open_durable(l, directory); /* reads what has pages of its own */
     if (s) s->ops->close(s);

@@ -1,4 +1,4 @@
-/* clean.h - deletes the records and shards of dropped partitions, a little in each turn.
+/* clean.h - deletes the records of dropped partitions, a little in each turn.
  *
  * A drop only raises the partition's generation, so what is deleted here is invisible already. */
 #ifndef SHERD_SERVER_STORE_LMDB_CLEAN_H
@@ -11,15 +11,13 @@
 /* Ready for use once the two pointers are set and the rest is zero. */
 struct sherd_lmdb_cleaner {
     struct sherd_lmdb_env *env;
-    /* These hold the generations, and the position among the shards, which is undone with a turn.
-     */
-    struct sherd_lmdb_totals *totals;
-    bool dirt[SHERD_PARTITIONS]; /* there may be records of an older generation */
+    const struct sherd_lmdb_totals *totals; /* for the generation of each partition */
+    bool dirt[SHERD_PARTITIONS];            /* there may be records of an older generation */
     struct sherd_lmdb_shift shift;
 };
 
-/* Notes that a partition was dropped, and whether it had shards. */
-void sherd_lmdb_cleaner_add(struct sherd_lmdb_cleaner *c, uint16_t partition, bool had_shards);
+/* Notes that a partition was dropped. */
+void sherd_lmdb_cleaner_add(struct sherd_lmdb_cleaner *c, uint16_t partition);
 
 /* Has the records of all partitions examined again, after a start or a turn that was undone. */
 void sherd_lmdb_cleaner_restart(struct sherd_lmdb_cleaner *c);

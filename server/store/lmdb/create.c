@@ -47,7 +47,7 @@ static int fill_new(struct sherd_lmdb_turn *t, void *context)
     int rc = 0;
 
     (void)context;
-    t->metadata->now.next_id = 1;
+    t->metadata->now.next_id = t->metadata->now.tail_id = 1;
     for (int i = 0; rc == 0 && i < 2; i++) {
         rc = put_format(t);
         if (rc == 0) rc = sherd_lmdb_errno(sherd_lmdb_turn_commit(t));

@@ -266,9 +266,9 @@ void sherd_lmdb_env_mark_clean(struct sherd_lmdb_env *env)
 /* Where syncs are not durable by themselves. When one fails the kernel may take what it could not
  * write for written, and read what was there before when it needs the memory: an older value. So
  * nothing can be read any more, and whoever opens the store next must know. */
-int sherd_lmdb_env_flush(struct sherd_lmdb_env *env)
+int sherd_lmdb_env_flush(struct sherd_lmdb_env *env, int segments_rc)
 {
-    int rc = mdb_env_sync(env->mdb, 1);
+    int rc = segments_rc != 0 ? segments_rc : mdb_env_sync(env->mdb, 1);
 
     if (rc != 0) {
         env->lost = true;

@@ -64,8 +64,9 @@ int sherd_lmdb_env_commit(struct sherd_lmdb_env *env);
 int sherd_lmdb_env_mark_unclean(struct sherd_lmdb_env *env);
 void sherd_lmdb_env_mark_clean(struct sherd_lmdb_env *env);
 
-/* Makes delayed commits durable. The result is LMDB's, and a failure sets `broken`. */
-int sherd_lmdb_env_flush(struct sherd_lmdb_env *env);
+/* Makes delayed commits durable. `segments_rc` is the result of doing that for their segments. The
+ * result is that one or LMDB's, and a failure sets `broken`. */
+int sherd_lmdb_env_flush(struct sherd_lmdb_env *env, int segments_rc);
 bool sherd_lmdb_env_is_flush_due(const struct sherd_lmdb_env *env);
 
 /* Returns the offset in the file behind its last page, or 0 if that is not known. */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "server/common/directory.h"
+#include "server/store/lmdb/segments.h"
 #include "server/store/store.h"
 
 #define IDENTITY "identity"
@@ -191,6 +192,7 @@ int sherd_store_lmdb_remove(const char *directory)
     if (lock < 0) return lock;
     for (size_t i = 0; rc == 0 && i < sizeof(names) / sizeof(names[0]); i++) {
         rc = remove_file(directory, names[i]);
+        if (rc == 0 && i == 0) rc = sherd_segments_remove_all(directory);
         /* In this order on the disk, too: the data must not outlast the mark that condemns it. */
         if (rc == 0) rc = sherd_directory_sync(directory);
     }

@@ -1,8 +1,9 @@
 /* folder.h - the directory of a store on disk, and the small files in it.
  *
- * The directory holds `data` (the LMDB file), `identity` (format/check.h) and `lock`. It also holds
- * `unclean` while syncs are delayed, and `new` while a data file is being built. One process at a
- * time has it open. Functions return 0 or a negative errno, unless they say otherwise. */
+ * The directory holds `data` (the LMDB file), `identity` (format/check.h), `lock` and the
+ * segments (segments.h). It also holds `unclean` while syncs are delayed, and `new` while a data
+ * file is being built. One process at a time has it open. Functions return 0 or a negative errno,
+ * unless they say otherwise. */
 #ifndef SHERD_SERVER_STORE_LMDB_FOLDER_H
 #define SHERD_SERVER_STORE_LMDB_FOLDER_H
 

@@ -1,6 +1,7 @@
 #include "server/store/lmdb/journal.h"
 
 #include <errno.h>
+#include <sys/param.h>
 
 #include "client/base/clock.h"
 
@@ -9,17 +10,22 @@ enum {
     STEPS_EACH = 3,    /* for an entry that came; it takes two: to be merged, and to be removed */
     QUIET_US = 100000, /* without a change; then some steps are taken anyway */
     ENTRIES_MAX = 1 << 17,    /* bounds the index, where entries are small */
+    STORE_PART = 48,          /* of what the store holds it takes no more than one in so many ... */
+    RECORDS_PART = 4,         /* ... or of `records` ... */
+    BYTES_MIN = 512 << 10,    /* ... or this */
     ROOM_PART = 8,            /* of the room that is left it takes no more than one in so many */
     ROOM_BYTES_MIN = 8 << 20, /* with less, each turn merges what it brings */
     SPARED_BYTES = 1 << 20,   /* for deletes: merging takes pages before it gives any */
 };
 
 void sherd_lmdb_journal_init(struct sherd_lmdb_journal *j, struct sherd_lmdb_env *env,
-                             const struct sherd_lmdb_totals *totals,
-                             const struct sherd_lmdb_space *space)
+                             struct sherd_lmdb_metadata *metadata, struct sherd_lmdb_space *space)
 {
-    *j = (struct sherd_lmdb_journal){
-        .env = env, .totals = totals, .space = space, .bytes_max = SHERD_LMDB_JOURNAL_BYTES};
+    *j = (struct sherd_lmdb_journal){.env = env,
+                                     .metadata = metadata,
+                                     .totals = &metadata->now,
+                                     .space = space,
+                                     .bytes_max = SHERD_LMDB_JOURNAL_BYTES};
 }
 
 /* Reading */
@@ -111,6 +117,27 @@ void sherd_lmdb_journal_end_seeking(struct sherd_lmdb_journal *j)
     j->cursor = NULL;
 }
 
+int sherd_lmdb_journal_each(struct sherd_lmdb_journal *j,
+                            int (*visit)(void *context, struct sherd_stored_name name,
+                                         struct sherd_bytes records),
+                            void *context)
+{
+    int rc = 0;
+
+    for (uint16_t p = 0; rc == 0 && p < SHERD_PARTITIONS; p++) {
+        struct sherd_stored_name name = sherd_lmdb_name(j->totals, p, 0);
+        struct sherd_bytes records;
+        if (j->totals->parts[p].stats.keys == 0) continue;
+        do {
+            rc = sherd_lmdb_journal_seek(j, p, &name.hash, &records);
+            if (rc == 0 && records.size != 0) rc = visit(context, name, records);
+        } while (rc == 0 && name.hash++ != UINT64_MAX);
+        if (rc == MDB_NOTFOUND) rc = 0;
+    }
+    sherd_lmdb_journal_end_seeking(j);
+    return rc;
+}
+
 /* The index */
 
 void sherd_lmdb_journal_fini(struct sherd_lmdb_journal *j)
@@ -161,13 +188,21 @@ int sherd_lmdb_journal_index(struct sherd_lmdb_journal *j)
 
 /* Changing */
 
-int sherd_lmdb_journal_append(struct sherd_lmdb_journal *j, uint16_t partition, uint64_t hash,
-                              struct sherd_bytes value)
+int sherd_lmdb_journal_replace(struct sherd_lmdb_journal *j, uint16_t partition, uint64_t hash,
+                               struct sherd_bytes before, size_t size)
 {
+    const struct sherd_stored_name name = sherd_lmdb_name(j->totals, partition, hash);
+    const struct sherd_bytes after = {j->env->value, size};
     uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
-    MDB_val key = {sizeof(bytes), bytes}, data = sherd_lmdb_val(value.data, value.size);
+    const struct sherd_bytes db_key = {bytes + sizeof(uint64_t), SHERD_STORED_DB_KEY_BYTES};
+    MDB_val key = {sizeof(bytes), bytes}, data = {size + SHERD_STORED_CRC_BYTES, j->env->value};
 
-    sherd_stored_numbered_key(j->next, sherd_lmdb_name(j->totals, partition, hash), bytes);
+    sherd_stored_numbered_key(j->next, name, bytes);
+    sherd_bytes_put_u32(j->env->value + size, sherd_stored_crc(db_key, after));
+    sherd_lmdb_digest(&j->metadata->now.parts[partition], name, before);
+    sherd_lmdb_digest(&j->metadata->now.parts[partition], name, after);
+    j->env->changed = j->metadata->touched[partition] = true;
+    j->space->put_bytes += SHERD_LMDB_CHANGE_BYTES;
     sherd_lmdb_index_set(&j->index[partition], hash, j->next++);
     j->appended++;
     return mdb_put(j->env->txn, j->env->journal, &key, &data, MDB_APPEND);
@@ -258,21 +293,23 @@ static int take_oldest(struct sherd_lmdb_journal *j, MDB_cursor *cursor, struct 
 }
 
 /* The longer it is, the more neighbours share a leaf. But what is deleted gives room only when it
- * is merged: so it shrinks when the disk fills. */
+ * is merged: so it shrinks when the disk fills. The file keeps the pages that it ever took, so in a
+ * small store it is short. */
 static bool is_long(const struct sherd_lmdb_journal *j, uint64_t room)
 {
     MDB_stat stat;
-    uint64_t bytes;
+    uint64_t bytes, most = MAX(j->space->record_bytes / RECORDS_PART, BYTES_MIN);
 
     if (mdb_stat(j->env->txn, j->env->journal, &stat) != 0) return false;
     bytes = (uint64_t)(stat.ms_leaf_pages + stat.ms_overflow_pages) * stat.ms_psize;
-    return bytes > j->bytes_max || bytes > room / ROOM_PART || stat.ms_entries > ENTRIES_MAX;
+    most = MIN(MAX(most, j->space->segment_bytes / STORE_PART), j->bytes_max);
+    return bytes > most || bytes > room / ROOM_PART || stat.ms_entries > ENTRIES_MAX;
 }
 
 /* The steps that make up for what was appended; they are saved up for a whole run. */
 static uint64_t take_steps(struct sherd_lmdb_journal *j)
 {
-    uint64_t room = sherd_lmdb_space_left(j->space, true), steps = j->appended * STEPS_EACH;
+    uint64_t room = sherd_lmdb_space_left(j->space), steps = j->appended * STEPS_EACH;
 
     if (room >= ROOM_BYTES_MIN && steps < RUN_KEYS) return 0;
     j->appended = 0;
@@ -290,8 +327,7 @@ int sherd_lmdb_journal_merge(struct sherd_lmdb_journal *j, uint64_t committed_us
     if (j->env->changed)
         q.steps = take_steps(j);
     else if (sherd_clock_now_us() - committed_us >= QUIET_US &&
-             sherd_lmdb_space_left(j->space, true) >
-                 SPARED_BYTES + sherd_lmdb_space_for_map(j->space))
+             sherd_lmdb_space_left(j->space) > SPARED_BYTES + sherd_lmdb_space_for_map(j->space))
         q.steps = sherd_lmdb_space_chores(j->space);
     if (q.steps == 0) return 0;
     sherd_lmdb_shift_begin(&j->merging);

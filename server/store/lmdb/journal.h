@@ -26,8 +26,9 @@ enum { SHERD_LMDB_JOURNAL_BYTES = 16 << 20 };
 
 struct sherd_lmdb_journal {
     struct sherd_lmdb_env *env;
-    const struct sherd_lmdb_totals *totals; /* for the generation of each partition */
-    const struct sherd_lmdb_space *space;
+    struct sherd_lmdb_metadata *metadata;
+    const struct sherd_lmdb_totals *totals; /* its present ones */
+    struct sherd_lmdb_space *space;
 
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
     bool is_indexed;       /* else it and the numbers are to be made anew */
@@ -40,8 +41,7 @@ struct sherd_lmdb_journal {
 };
 
 void sherd_lmdb_journal_init(struct sherd_lmdb_journal *j, struct sherd_lmdb_env *env,
-                             const struct sherd_lmdb_totals *totals,
-                             const struct sherd_lmdb_space *space);
+                             struct sherd_lmdb_metadata *metadata, struct sherd_lmdb_space *space);
 
 /* Makes the index of what the journal has. */
 int sherd_lmdb_journal_index(struct sherd_lmdb_journal *j);
@@ -61,9 +61,17 @@ int sherd_lmdb_journal_seek(struct sherd_lmdb_journal *j, uint16_t partition, ui
 /* Before the transaction ends, and before seeking goes back. */
 void sherd_lmdb_journal_end_seeking(struct sherd_lmdb_journal *j);
 
-/* Appends a value, with its CRC. The partition's index must have room. */
-int sherd_lmdb_journal_append(struct sherd_lmdb_journal *j, uint16_t partition, uint64_t hash,
-                              struct sherd_bytes value);
+/* Calls `visit` for the records of each hash, in the order of `records`, until a result is not 0.
+ * Partitions that are marked as damaged have none. */
+int sherd_lmdb_journal_each(struct sherd_lmdb_journal *j,
+                            int (*visit)(void *context, struct sherd_stored_name name,
+                                         struct sherd_bytes records),
+                            void *context);
+
+/* Replaces the records `before` by the `size` bytes in the environment's `value`, which has room
+ * for a CRC behind them, and keeps the digest. The partition's index must have room. */
+int sherd_lmdb_journal_replace(struct sherd_lmdb_journal *j, uint16_t partition, uint64_t hash,
+                               struct sherd_bytes before, size_t size);
 
 /* Merges as much as is due, at the end of a turn. `committed_us` is when a sync last had
  * something to commit. */

@@ -6,21 +6,11 @@
 
 #include "coord/base/assert.h"
 #include "coord/wire/wire.h"
-#include "server/store/lmdb/fault.h"
 #include "server/store/lmdb/open.h"
 #include "server/store/lmdb/prefetch.h"
+#include "server/store/lmdb/rewrite.h"
 
-#define RESERVE_BYTES_MIN                                                  \
-    (UINT64_C(16) << 20) /* some turns of deletes, each with its own pages \
-                          */
-#define RESERVE_BYTES_MAX (UINT64_C(64) << 20)
-
-enum {
-    RESERVE_PART = 8,
-    KEPT_PART = 4, /* of the reserve, that no shard may take: for deletes, and others' files */
-    PAGE_BYTES = 4096,
-    PUT_PAGES = 4, /* that a change writes beside the shard: leaves and what is above them */
-};
+enum { META_BYTES = 2 * 4096 }; /* of an empty data file */
 
 struct sherd_lmdb {
     struct sherd_store store; /* first: struct sherd_store * points here */
@@ -31,8 +21,10 @@ struct sherd_lmdb {
     struct sherd_lmdb_journal journal;
     struct sherd_lmdb_shards shards;
     struct sherd_lmdb_cleaner cleaner;
+    struct sherd_lmdb_compactor compactor;
     struct sherd_lmdb_prefetch prefetch;
     struct sherd_lmdb_turn turn;
+    bool was_written; /* a record was changed or dropped in this turn */
 
     /* What views point to. A handle is the address of a byte of `handles`. */
     uint8_t handles[SHERD_ENTRIES_MAX];
@@ -53,11 +45,6 @@ struct place {
 static struct sherd_lmdb *lmdb_of(struct sherd_store *s) { return (struct sherd_lmdb *)s; }
 
 struct sherd_lmdb_turn *sherd_lmdb_turn_of(struct sherd_store *s) { return &lmdb_of(s)->turn; }
-
-struct sherd_lmdb_shards *sherd_lmdb_shards_of(struct sherd_store *s)
-{
-    return &lmdb_of(s)->shards;
-}
 
 static struct sherd_lmdb_part *part_of(struct sherd_lmdb *m, uint16_t partition)
 {
@@ -131,8 +118,7 @@ static int load_shard(struct sherd_lmdb *m, struct sherd_stored_name name,
     rc = sherd_lmdb_shard_copy(&m->shards, &shard, to);
     if (rc == 0) stored->record.entries[i].shard.data = to;
     if (rc == -EIO) m->store.unreadable |= (uint16_t)(1u << i);
-    return rc == 0 || rc == MDB_NOTFOUND || rc == -EIO ? 0
-                                                       : sherd_lmdb_turn_read_error(&m->turn, rc);
+    return rc == -ENOMEM ? rc : 0;
 }
 
 static int load_shards(struct sherd_lmdb *m, struct sherd_stored_name name,
@@ -292,66 +278,47 @@ static bool names_shard(const struct sherd_stored_record *r, uint64_t id)
     return false;
 }
 
-/* Puts the large shards that only `after` names, deletes those that only the record before did. */
+/* Puts the large shards that only `after` names, releases those that only the record before did. */
 static int change_shards(struct sherd_lmdb *m, const struct place *p,
                          const struct sherd_stored_record *after)
 {
     int rc = 0;
 
-    for (uint8_t i = 0; rc == 0 && i < p->stored.record.count; i++) {
+    for (uint8_t i = 0; i < p->stored.record.count; i++) {
         struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, &p->stored, i);
-        if (shard.id != 0 && !names_shard(after, shard.id))
-            rc = sherd_lmdb_shard_delete(&m->shards, &shard);
+        if (shard.address != 0 && !names_shard(after, shard.address))
+            sherd_lmdb_shard_release(&m->shards, &shard);
     }
     for (uint8_t i = 0; rc == 0 && i < after->record.count; i++) {
         struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(p->name, after, i);
-        if (shard.id == 0 || names_shard(&p->stored, shard.id)) continue;
+        if (shard.address == 0 || names_shard(&p->stored, shard.address)) continue;
         rc = sherd_lmdb_shard_put(&m->shards, &shard, after->record.entries[i].shard.data);
-        m->metadata.now.next_id = shard.id + 1;
-        m->space.put_bytes += shard.size;
-        m->env.unflushed_bytes += shard.size;
+        m->space.put_bytes += sherd_lmdb_shard_bytes(&shard);
     }
     return rc;
-}
-
-/* The value that make_value() made takes the place of the one before. */
-static int change_record(struct sherd_lmdb *m, const struct place *p, struct sherd_lmdb_part *part,
-                         struct sherd_bytes bytes)
-{
-    uint8_t db_key[SHERD_STORED_DB_KEY_BYTES];
-
-    sherd_stored_db_key(p->name, db_key);
-    sherd_lmdb_digest(part, p->name, p->bytes);
-    sherd_lmdb_digest(part, p->name, bytes);
-    sherd_bytes_put_u32(m->env.value + bytes.size,
-                        sherd_stored_crc((struct sherd_bytes){db_key, sizeof(db_key)}, bytes));
-    bytes.size += SHERD_STORED_CRC_BYTES;
-    m->space.put_bytes += (uint64_t)PUT_PAGES * PAGE_BYTES;
-    return sherd_lmdb_journal_append(&m->journal, p->name.partition, p->name.hash, bytes);
 }
 
 /* Puts `after` in the place of a record. What only `after` borrows must not be in the database. */
 static int replace(struct sherd_lmdb *m, uint16_t partition, const struct place *p,
                    const struct sherd_stored_record *after)
 {
-    struct sherd_lmdb_part *part = part_of(m, partition);
     struct sherd_bytes bytes;
     int rc = make_value(m, p, after, &bytes);
 
     if (rc == 0) rc = sherd_lmdb_index_reserve(&m->journal.index[partition]);
+    if (rc == 0) rc = sherd_segments_reserve(&m->shards.segments, partition);
     if (rc < 0) return rc;
     if (p->begin != p->end) sherd_lmdb_count(&m->metadata.now, partition, &p->stored, -1);
     if (sherd_stored_is_any(&after->record))
         sherd_lmdb_count(&m->metadata.now, partition, after, 1);
-    m->env.changed = true;
-    m->metadata.touched[partition] = true;
+    m->was_written = true;
     /* The record's bytes of before are not needed any more when the database changes. */
-    rc = change_record(m, p, part, bytes);
+    rc = sherd_lmdb_journal_replace(&m->journal, partition, p->name.hash, p->bytes, bytes.size);
     if (rc == 0) rc = change_shards(m, p, after);
     return rc == 0 ? 0 : sherd_lmdb_turn_fail(&m->turn, rc);
 }
 
-/* A new entry. A large shard gets the next id. */
+/* A new entry. A large shard gets the next address. */
 static void add_entry(const struct sherd_lmdb *m, const struct sherd_entry *e, uint8_t i,
                       struct sherd_stored_record *after)
 {
@@ -407,7 +374,7 @@ static int lmdb_apply(struct sherd_store *s, const struct sherd_store_key *key,
     if (place.begin == place.end && !sherd_stored_is_any(&after.record)) return 0;
     rc = replace(m, key->partition, &place, &after);
     if (rc < 0 || !frame) return rc;
-    zmq_msg_close(frame); /* its bytes are in the database */
+    zmq_msg_close(frame); /* its bytes were copied */
     zmq_msg_init(frame);
     return 0;
 }
@@ -445,10 +412,11 @@ static void lmdb_drop_partition(struct sherd_store *s, uint16_t partition)
         sherd_lmdb_turn_fail(&m->turn, rc);
         return;
     }
-    sherd_lmdb_cleaner_add(&m->cleaner, partition, part->stats.shards != 0);
+    sherd_lmdb_cleaner_add(&m->cleaner, partition);
+    sherd_segments_note_drop(&m->shards.segments, partition);
     sherd_store_undecided_drop(&m->metadata.now.undecided, part->stats.undecided);
     *part = (struct sherd_lmdb_part){.generation = part->generation + 1};
-    m->env.changed = m->metadata.touched[partition] = true;
+    m->was_written = m->env.changed = m->metadata.touched[partition] = true;
     sherd_lmdb_index_fini(&m->journal.index[partition]);
 }
 
@@ -490,21 +458,27 @@ static bool lmdb_has_room(const struct sherd_store *s, size_t key_size, size_t s
                           bool use_reserve)
 {
     const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
-    uint64_t reserve = m->space.system_bytes / RESERVE_PART;
-    uint64_t need = key_size + shard_size + (uint64_t)PUT_PAGES * PAGE_BYTES;
-    bool single =
-        shard_size <= SHERD_LMDB_LEAF_SHARD_BYTES_MAX || sherd_lmdb_shard_may_be_split(&m->shards);
+    uint64_t need = key_size + shard_size + SHERD_LMDB_CHANGE_BYTES;
 
     if (m->env.fault) return false;
-    if (reserve < RESERVE_BYTES_MIN) reserve = RESERVE_BYTES_MIN;
-    if (reserve > RESERVE_BYTES_MAX) reserve = RESERVE_BYTES_MAX;
-    if (use_reserve)
-        reserve = shard_size == 0 ? 0 : reserve / KEPT_PART + SHERD_LMDB_HEADROOM_BYTES;
-    reserve += sherd_lmdb_space_for_map(&m->space);
-    return need + reserve <= sherd_lmdb_space_left(&m->space, single);
+    if (use_reserve && shard_size == 0)
+        return need + sherd_lmdb_space_for_map(&m->space) <= sherd_lmdb_space_left(&m->space);
+    return need <= sherd_lmdb_space_for_values(&m->space, shard_size > SHERD_STORED_INLINE_MAX,
+                                               use_reserve);
 }
 
-static int lmdb_sync(struct sherd_store *s) { return sherd_lmdb_turn_sync(&lmdb_of(s)->turn); }
+static int lmdb_sync(struct sherd_store *s)
+{
+    struct sherd_lmdb *m = lmdb_of(s);
+    int rc = 0;
+
+    if (m->was_written) m->turn.written_us = sherd_clock_now_us();
+    m->was_written = false;
+    rc = sherd_lmdb_turn_sync(&m->turn);
+    if (rc == 0 && (sherd_lmdb_turn_is_idle(&m->turn) || sherd_lmdb_space_is_short(&m->space)))
+        sherd_lmdb_shrink_if_due(&m->turn, false);
+    return rc;
+}
 
 static int lmdb_fault(const struct sherd_store *s)
 {
@@ -529,7 +503,7 @@ static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *ou
 {
     const struct sherd_lmdb *m = (const struct sherd_lmdb *)s;
 
-    *out = (struct sherd_store_stats){.bytes = UINT64_C(2) * PAGE_BYTES};
+    *out = (struct sherd_store_stats){.bytes = META_BYTES};
     for (unsigned p = 0; p < SHERD_PARTITIONS; p++) {
         const struct sherd_store_stats *part = &m->metadata.now.parts[p].stats;
         out->bytes += part->bytes;
@@ -540,7 +514,7 @@ static void lmdb_stats(const struct sherd_store *s, struct sherd_store_stats *ou
         out->tombstones += part->tombstones;
         out->lost += part->lost;
     }
-    out->bytes_max = out->bytes + sherd_lmdb_space_left(&m->space, true);
+    sherd_lmdb_space_capacity(&m->space, out);
 }
 
 /* Opening and closing */
@@ -549,6 +523,7 @@ static void free_store(struct sherd_lmdb *m)
 {
     sherd_lmdb_env_fini(&m->env);
     sherd_lmdb_metadata_fini(&m->metadata);
+    sherd_segments_fini(&m->shards.segments);
     sherd_lmdb_folder_close(&m->folder);
     sherd_lmdb_journal_fini(&m->journal);
     free(m);
@@ -561,7 +536,8 @@ static void lmdb_close(struct sherd_store *s)
     if (!m) return;
     drop_frames(m);
     sherd_lmdb_turn_end(&m->turn);
-    sherd_lmdb_env_mark_clean(&m->env);
+    if (m->env.unclean && sherd_segments_sync(&m->shards.segments) == 0)
+        sherd_lmdb_env_mark_clean(&m->env);
     free_store(m);
 }
 
@@ -589,9 +565,11 @@ static void init_modules(struct sherd_lmdb *m, uint32_t sync_ms)
     sherd_lmdb_env_init(&m->env, &m->folder, sync_ms);
     sherd_lmdb_metadata_init(&m->metadata, &m->env);
     sherd_lmdb_space_init(&m->space, &m->env, &m->metadata.note_now[SHERD_NOTE_MAP],
-                          &m->store.is_deleted);
-    sherd_lmdb_journal_init(&m->journal, &m->env, &m->metadata.now, &m->space);
-    m->shards = (struct sherd_lmdb_shards){.env = &m->env, .space = &m->space};
+                          &m->shards.segments, &m->store.is_deleted);
+    sherd_lmdb_journal_init(&m->journal, &m->env, &m->metadata, &m->space);
+    sherd_lmdb_shards_init(&m->shards, &m->env, &m->metadata.now);
+    m->compactor = (struct sherd_lmdb_compactor){
+        .metadata = &m->metadata, .space = &m->space, .journal = &m->journal, .shards = &m->shards};
     m->cleaner = (struct sherd_lmdb_cleaner){.env = &m->env, .totals = &m->metadata.now};
     m->prefetch =
         (struct sherd_lmdb_prefetch){.env = &m->env, .journal = &m->journal, .shards = &m->shards};
@@ -599,17 +577,9 @@ static void init_modules(struct sherd_lmdb *m, uint32_t sync_ms)
                                        .metadata = &m->metadata,
                                        .space = &m->space,
                                        .journal = &m->journal,
-                                       .cleaner = &m->cleaner};
-}
-
-/* Tells the owner which partitions could not be saved, or not with all their shards. */
-static void list_damaged(struct sherd_lmdb *m)
-{
-    for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
-        if (m->metadata.now.parts[i].damaged) m->store.forgotten[i / 8] |= (uint8_t)(1u << i % 8);
-        if (m->metadata.now.parts[i].lacks_shards)
-            m->store.lacking[i / 8] |= (uint8_t)(1u << i % 8);
-    }
+                                       .shards = &m->shards,
+                                       .cleaner = &m->cleaner,
+                                       .compactor = &m->compactor};
 }
 
 int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct sherd_store **out)
@@ -618,16 +588,15 @@ int sherd_store_lmdb_open(const struct sherd_store_lmdb_config *config, struct s
     int rc;
 
     if (!m) return -ENOMEM;
-    sherd_lmdb_catch_faults();
     m->store.ops = &sherd_lmdb_ops;
     init_modules(m, config->sync_ms);
+    m->space.limit_bytes = config->max_bytes;
     rc = sherd_lmdb_folder_open(&m->folder, config->directory);
-    if (rc == 0) rc = sherd_lmdb_open(&m->folder, &m->turn, &m->store.was_mended);
+    if (rc == 0) rc = sherd_lmdb_open(&m->folder, &m->turn, &m->store);
     if (rc < 0) {
         free_store(m);
         return rc;
     }
-    list_damaged(m);
     *out = &m->store;
     return 0;
 }

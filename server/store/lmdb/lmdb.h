@@ -5,12 +5,15 @@
  *
  *   open.h      checks the directory when the store starts
  *   create.h    builds an empty or a salvaged data file
+ *   rewrite.h   shrinks the data file, or upgrades it
  *   turn.h      commits or undoes the changes of a turn
  *   prefetch.h  has the disk read many pages at once
  *   clean.h     deletes what dropped partitions left behind
- *   shard.h     large shards, whole or in segments
+ *   compact.h   frees the dead bytes of segments
+ *   shard.h     large shards, which are appended to segments
  *   journal.h   records, and their recent changes
  *   space.h     free space and headroom
+ *   segments.h  the segment files, and their live bytes
  *   metadata.h  node metadata, and the totals of each partition
  *   env.h       the LMDB environment, its transaction and its fault state
  *   folder.h    the directory and its small files
@@ -28,6 +31,5 @@ extern const struct sherd_store_ops sherd_lmdb_ops;
 
 /* `s` must be a store on disk. */
 struct sherd_lmdb_turn *sherd_lmdb_turn_of(struct sherd_store *s);
-struct sherd_lmdb_shards *sherd_lmdb_shards_of(struct sherd_store *s);
 
 #endif

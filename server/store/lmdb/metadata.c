@@ -170,24 +170,24 @@ static int put_state(struct sherd_lmdb_metadata *meta)
     at = sherd_bytes_put_u64(at, meta->now.next_id);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         at = sherd_bytes_put_u32(at, meta->now.note_crcs[i]);
+    if (!meta->now.has_older_format) at = sherd_bytes_put_u64(at, meta->now.tail_id);
     return sherd_lmdb_metadata_put(meta, (struct sherd_bytes){"s", 1},
-                                   (struct sherd_bytes){bytes, sizeof(bytes)});
+                                   (struct sherd_bytes){bytes, (size_t)(at - bytes)});
 }
 
 int sherd_lmdb_metadata_put_format(struct sherd_lmdb_metadata *meta)
 {
     uint8_t format[sizeof(uint32_t)];
 
-    sherd_bytes_put_u32(format, SHERD_LMDB_FORMAT);
-    meta->now.has_older_format = false;
+    sherd_bytes_put_u32(format,
+                        meta->now.has_older_format ? SHERD_LMDB_FORMAT_OLDEST : SHERD_LMDB_FORMAT);
     return sherd_lmdb_metadata_put(meta, (struct sherd_bytes){"f", 1},
                                    (struct sherd_bytes){format, sizeof(format)});
 }
 
 int sherd_lmdb_metadata_put_totals(struct sherd_lmdb_metadata *meta)
 {
-    /* An older release would take the new entries for damage, and drop them. */
-    int rc = meta->now.has_older_format ? sherd_lmdb_metadata_put_format(meta) : 0;
+    int rc = 0;
 
     for (unsigned p = 0; rc == 0 && p < SHERD_PARTITIONS; p++)
         if (meta->touched[p]) rc = put_part(meta, p);

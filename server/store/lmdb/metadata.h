@@ -35,7 +35,7 @@ int sherd_lmdb_metadata_save(struct sherd_lmdb_metadata *meta, enum sherd_store_
 /* Writes the totals that have changed, and the number of the transaction. A commit must follow. */
 int sherd_lmdb_metadata_put_totals(struct sherd_lmdb_metadata *meta);
 
-/* Notes that the file has the present format. */
+/* Notes which format the file has. */
 int sherd_lmdb_metadata_put_format(struct sherd_lmdb_metadata *meta);
 
 /* Writes one piece of an item, and its copy. */

@@ -7,6 +7,7 @@
 
 #include "client/base/clock.h"
 #include "server/store/lmdb/create.h"
+#include "server/store/lmdb/rewrite.h"
 
 enum { VALUE_BYTES_MIN = SHERD_STORED_RECORD_BYTES_MAX + SHERD_STORED_CRC_BYTES };
 
@@ -56,7 +57,56 @@ static int check_or_salvage(struct sherd_lmdb_turn *t, bool *was_salvaged)
     return rc;
 }
 
-int sherd_lmdb_open(struct sherd_lmdb_folder *folder, struct sherd_lmdb_turn *t, bool *was_salvaged)
+static int open_data(struct sherd_lmdb_turn *t, bool *was_salvaged)
+{
+    int rc = check_or_salvage(t, was_salvaged);
+
+    if (rc == 0) rc = sherd_lmdb_env_open(t->env, SHERD_LMDB_DATA, false);
+    if (rc == 0) rc = sherd_lmdb_turn_begin(t);
+    sherd_lmdb_turn_end(t);
+    return rc;
+}
+
+struct counting {
+    struct sherd_lmdb_shards *shards;
+    uint8_t *lacking;
+};
+
+static int count_shards(void *context, struct sherd_stored_name name, struct sherd_bytes records)
+{
+    const struct counting *counting = context;
+    struct sherd_bytes_reader in = sherd_bytes_read(records);
+    struct sherd_stored_record stored;
+
+    while (sherd_stored_next(&in, &stored) == 1) {
+        for (uint8_t i = 0; i < stored.record.count; i++) {
+            struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(name, &stored, i);
+            int rc = shard.address == 0 ? 0 : sherd_lmdb_shard_count(counting->shards, &shard);
+            if (rc == -ENOMEM) return rc;
+            if (rc < 0)
+                counting->lacking[name.partition / 8] |= (uint8_t)(1u << name.partition % 8);
+        }
+    }
+    return 0;
+}
+
+/* Finds the segments and what is live in them, and tells which partitions are not whole. */
+static int open_segments(struct sherd_lmdb_turn *t, struct sherd_store *store)
+{
+    struct counting counting = {t->shards, store->lacking};
+    int rc = sherd_lmdb_shards_open(t->shards);
+
+    t->space->asked_us = 0;
+    if (rc == 0) rc = sherd_lmdb_turn_begin(t);
+    if (rc == 0)
+        rc = sherd_lmdb_errno(sherd_lmdb_journal_each(t->journal, count_shards, &counting));
+    for (unsigned i = 0; i < SHERD_PARTITIONS; i++)
+        if (t->metadata->now.parts[i].damaged) store->forgotten[i / 8] |= (uint8_t)(1u << i % 8);
+    return rc;
+}
+
+int sherd_lmdb_open(struct sherd_lmdb_folder *folder, struct sherd_lmdb_turn *t,
+                    struct sherd_store *store)
 {
     int rc = sherd_lmdb_folder_check_clean(folder), there = 0;
 
@@ -68,13 +118,18 @@ int sherd_lmdb_open(struct sherd_lmdb_folder *folder, struct sherd_lmdb_turn *t,
     /* In another format a missing file, or the mark, may mean something else. */
     if ((rc == -EIDRM || rc == -EOWNERDEAD) && check_data(t) == -EPROTONOSUPPORT)
         rc = -EPROTONOSUPPORT;
-    if (rc == 0) rc = check_or_salvage(t, was_salvaged);
-    if (rc == 0) rc = sherd_lmdb_env_open(t->env, SHERD_LMDB_DATA, false);
-    if (rc == 0) rc = sherd_lmdb_turn_begin(t);
+    if (rc == 0) rc = open_data(t, &store->was_mended);
+    if (rc == 0 && t->metadata->now.has_older_format) {
+        rc = sherd_lmdb_upgrade(t);
+        if (rc == 0) rc = open_data(t, &store->was_mended);
+    }
+    if (rc == 0) rc = sherd_lmdb_folder_remove_new(folder); /* of a copy that was killed */
+    if (rc == 0) rc = open_segments(t, store);
     if (rc == 0) rc = sherd_lmdb_metadata_load(t->metadata);
     sherd_lmdb_turn_end(t);
     t->metadata->synced = t->metadata->now;
-    t->committed_us = sherd_clock_now_us();
+    t->committed_us = t->written_us = sherd_clock_now_us();
     sherd_lmdb_cleaner_restart(t->cleaner);
-    return rc;
+    if (rc == 0) sherd_lmdb_shrink_if_due(t, true);
+    return rc < 0 ? rc : t->env->broken;
 }

@@ -39,10 +39,9 @@ static int unless_harmless(int rc) { return rc == MDB_NOTFOUND || rc == -EUCLEAN
 
 /* LMDB cannot name a leaf without waiting for it, so the branches are read from the file. Those are
  * of the last commit, as is the tree that LMDB's main database describes. */
-static int prefetch_leaf(struct sherd_lmdb_prefetch *p, const char *database,
-                         struct sherd_bytes key)
+static int prefetch_leaf(struct sherd_lmdb_prefetch *p, struct sherd_bytes key)
 {
-    MDB_val name = sherd_lmdb_val(database, strlen(database)), value;
+    MDB_val name = sherd_lmdb_val(SHERD_LMDB_DB_RECORDS, strlen(SHERD_LMDB_DB_RECORDS)), value;
     struct sherd_lmdb_tree tree;
     MDB_stat stat;
     uint64_t leaf = 0;
@@ -63,7 +62,7 @@ static int prefetch_record(struct sherd_lmdb_prefetch *p, const struct sherd_sto
 
     if (sherd_lmdb_index_find(&p->journal->index[key->partition], key->hash) != 0) return 0;
     sherd_stored_db_key(sherd_lmdb_name(p->journal->totals, key->partition, key->hash), db_key);
-    return prefetch_leaf(p, SHERD_LMDB_DB_RECORDS, (struct sherd_bytes){db_key, sizeof(db_key)});
+    return prefetch_leaf(p, (struct sherd_bytes){db_key, sizeof(db_key)});
 }
 
 static bool is_full(const struct shards *shards)
@@ -81,29 +80,17 @@ static void add_shards(struct shards *shards, struct sherd_stored_name name,
     while (sherd_stored_next(&in, &stored) == 1) {
         for (uint8_t i = 0; i < stored.record.count && !is_full(shards); i++) {
             struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(name, &stored, i);
-            if (shard.id == 0) continue;
+            if (shard.address == 0) continue;
             shards->list[shards->count++] = shard;
             shards->bytes += shard.size;
         }
     }
 }
 
-/* A small shard is in its leaf; of a large one the leaf says where it is, or where its segments
- * begin. */
-static int prefetch_shards(struct sherd_lmdb_prefetch *p, const struct shards *shards)
+static void prefetch_shards(struct sherd_lmdb_prefetch *p, const struct shards *shards)
 {
-    const struct sherd_lmdb_shard *end = shards->list + shards->count;
-    uint8_t key[SHERD_STORED_NUMBERED_KEY_BYTES];
-    int rc = 0;
-
-    for (const struct sherd_lmdb_shard *s = shards->list; rc == 0 && s < end; s++) {
-        sherd_stored_numbered_key(s->id, s->name, key);
-        rc = prefetch_leaf(p, SHERD_LMDB_DB_SHARDS, (struct sherd_bytes){key, sizeof(key)});
-    }
-    for (const struct sherd_lmdb_shard *s = shards->list; rc == 0 && s < end; s++)
-        if (s->size > SHERD_LMDB_LEAF_SHARD_BYTES_MAX)
-            rc = unless_harmless(sherd_lmdb_shard_prefetch(p->shards, s));
-    return rc;
+    for (size_t i = 0; i < shards->count; i++)
+        sherd_lmdb_shard_prefetch(p->shards, &shards->list[i]);
 }
 
 int sherd_lmdb_prefetch_keys(struct sherd_lmdb_prefetch *p, const struct sherd_store_key *keys,
@@ -126,7 +113,8 @@ int sherd_lmdb_prefetch_keys(struct sherd_lmdb_prefetch *p, const struct sherd_s
         if (rc == 0) add_shards(&shards, name, records);
         rc = unless_harmless(rc);
     }
-    return rc == 0 ? prefetch_shards(p, &shards) : rc;
+    if (rc == 0) prefetch_shards(p, &shards);
+    return rc;
 }
 
 /* The shards of the first records from *hash on; then it is the last hash that was looked at. */
@@ -157,5 +145,6 @@ int sherd_lmdb_prefetch_after(struct sherd_lmdb_prefetch *p, uint16_t partition,
     rc = find_ahead(p, partition, &p->last, &shards);
     /* The walk goes on behind LMDB's cursor, which would trust the keys of the leaf where it is. */
     sherd_lmdb_journal_end_seeking(p->journal);
-    return rc == 0 ? prefetch_shards(p, &shards) : rc;
+    if (rc == 0) prefetch_shards(p, &shards);
+    return rc;
 }

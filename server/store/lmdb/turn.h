@@ -7,6 +7,7 @@
 #define SHERD_SERVER_STORE_LMDB_TURN_H
 
 #include "server/store/lmdb/clean.h"
+#include "server/store/lmdb/compact.h"
 #include "server/store/lmdb/env.h"
 #include "server/store/lmdb/journal.h"
 #include "server/store/lmdb/metadata.h"
@@ -18,10 +19,14 @@ struct sherd_lmdb_turn {
     struct sherd_lmdb_metadata *metadata;
     struct sherd_lmdb_space *space;
     struct sherd_lmdb_journal *journal;
+    struct sherd_lmdb_shards *shards;
     struct sherd_lmdb_cleaner *cleaner;
+    struct sherd_lmdb_compactor *compactor;
 
     int undone;            /* 0, or the error with which the next sync reports lost changes */
     uint64_t committed_us; /* when a sync last had something to commit */
+    uint64_t written_us;   /* when a request last changed or dropped a record */
+    uint64_t shrink_us;    /* when to look next whether the data file should shrink */
     uint64_t retry_us;     /* during a fault, when to try the next write */
 };
 
@@ -34,7 +39,13 @@ void sherd_lmdb_turn_end(struct sherd_lmdb_turn *t);
 /* Commits the transaction together with the totals. The result is LMDB's. */
 int sherd_lmdb_turn_commit(struct sherd_lmdb_turn *t);
 
-/* Cleans, merges and commits. This is sync() of store.h. */
+/* Whether no request has changed a record for a second. */
+bool sherd_lmdb_turn_is_idle(const struct sherd_lmdb_turn *t);
+
+/* Makes delayed commits durable. A failure sets `broken`. */
+int sherd_lmdb_turn_flush(struct sherd_lmdb_turn *t);
+
+/* Cleans, compacts, merges and commits. This is sync() of store.h. */
 int sherd_lmdb_turn_sync(struct sherd_lmdb_turn *t);
 
 /* Undoes everything since the last sync, and refuses changes from now on. `rc` is the result of the

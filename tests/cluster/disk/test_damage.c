@@ -7,6 +7,7 @@
  *   flips in all nodes   the same number over all: a value is as it was, or LOST
  *   cut, torn            one node's file: that node is rebuilt */
 #include <fcntl.h>
+#include <glob.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -36,6 +37,27 @@ static int open_data(const struct cluster *c, unsigned node, off_t *size)
     if (fd < 0 || fstat(fd, &status) != 0) test_fail("%s cannot be opened", path);
     *size = status.st_size;
     return fd;
+}
+
+/* Overwrites some bytes of each segment of a node (`how` is 0), cuts it (1) or removes it (2). */
+static void damage_segments(const struct cluster *c, unsigned node, unsigned how, uint64_t *random)
+{
+    char pattern[PATH_SIZE];
+    struct stat status;
+    glob_t found;
+
+    snprintf(pattern, sizeof(pattern), "%s/node-%u.state/store-%u/segment-*", c->dir, node, node);
+    if (glob(pattern, 0, NULL, &found) != 0) return; /* all of its shards are in the tail */
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        int fd = open(found.gl_pathv[i], O_RDWR | O_CLOEXEC);
+        TEST_CHECK(fd >= 0 && fstat(fd, &status) == 0);
+        off_t at = (off_t)(test_random(random) % ((uint64_t)status.st_size + 1));
+        if (how == 0) TEST_CHECK(pwrite(fd, "damage", 6, at) == 6);
+        if (how == 1) TEST_CHECK(ftruncate(fd, at) == 0);
+        if (how == 2) TEST_CHECK(unlink(found.gl_pathv[i]) == 0);
+        close(fd);
+    }
+    globfree(&found);
 }
 
 static void flip(const struct cluster *c, unsigned node, unsigned count, uint64_t *random)
@@ -147,6 +169,7 @@ static uint32_t damage_some(struct cluster *c, struct test *test, unsigned how, 
         if (damaged >> node & 1) continue;
         damaged |= 1u << node;
         left--;
+        damage_segments(c, node, how, &test->random);
         if (how == 0)
             flip(c, node, flips / c->m, &test->random);
         else if (how == 1)

@@ -11,7 +11,7 @@ sherd_add_test(unit scrub SOURCES ${upkeep}
   LINKS sherd_server_core sherd_client_core -Wl,--wrap=sherd_clock_now_us)
 sherd_add_test(unit crc SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core)
 sherd_add_test(unit unreadable SOURCES ${upkeep} LINKS sherd_server_core sherd_client_core
-  -Wl,--wrap=sherd_lmdb_try_copy,--wrap=sherd_router_add_answer)
+  -Wl,--wrap=preadv,--wrap=sherd_router_add_answer)
 sherd_add_test(unit prefault LINKS sherd_server_core)
 sherd_add_test(unit throttle LINKS sherd_server_core)
 sherd_add_test(unit evict LINKS sherd_server_core)

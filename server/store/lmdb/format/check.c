@@ -9,10 +9,7 @@
 #include "server/store/lost.h"
 #include "server/store/store.h"
 
-enum {
-    PAGE_BYTES = 4096,       /* what a large shard is rounded up to; about right is enough */
-    KEY_OVERHEAD_BYTES = 40, /* database key, heads and offset of a node, CRC */
-};
+enum { KEY_OVERHEAD_BYTES = 28 }; /* database key, head and offset of a node, CRC */
 
 enum tree {
     RECORDS = SHERD_LMDB_RECORDS,
@@ -40,18 +37,10 @@ struct check {
     uint32_t format;
     struct sherd_lmdb_part noted[SHERD_PARTITIONS];
     struct sherd_lmdb_index index[SHERD_PARTITIONS];
-    uint64_t last_entry;               /* number, of the journal; 0: none so far */
-    bool has_gap;                      /* some entry of it does not follow the one before */
-    uint64_t shards[SHERD_PARTITIONS]; /* the marks of those named, less those of those found */
+    uint64_t last_entry; /* number, of the journal; 0: none so far */
+    bool has_gap;        /* some entry of it does not follow the one before */
     struct sherd_stored_record record;
 };
-
-/* What a shard takes that is not in its record. */
-static uint64_t shard_bytes(uint64_t size)
-{
-    if (size < PAGE_BYTES / 2 - KEY_OVERHEAD_BYTES) return size + KEY_OVERHEAD_BYTES;
-    return (size + 16 + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES + KEY_OVERHEAD_BYTES;
-}
 
 void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
                       const struct sherd_stored_record *r, int times)
@@ -60,7 +49,8 @@ void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
     uint64_t by = (uint64_t)times; /* sums may wrap on the way */
 
     s->keys += by;
-    s->bytes += by * (sherd_stored_bytes(r) + KEY_OVERHEAD_BYTES);
+    s->bytes +=
+        by * ((sherd_stored_bytes(r) + KEY_OVERHEAD_BYTES) * 3 / 2); /* leaves are 2/3 full */
     for (uint8_t i = 0; i < r->record.count; i++) {
         const struct sherd_entry *e = &r->record.entries[i];
         if (!e->committed) {
@@ -72,7 +62,9 @@ void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
         if (!e->has_shard) continue;
         s->shards += by;
         s->shard_bytes += by * e->shard.size;
-        if (r->shard_ids[i] != 0) s->bytes += by * shard_bytes(e->shard.size);
+        if (r->shard_ids[i] == 0) continue;
+        s->bytes += by * (SHERD_STORED_HEADER_BYTES + e->shard.size);
+        totals->parts[partition].segment_bytes += by * (SHERD_STORED_HEADER_BYTES + e->shard.size);
     }
 }
 
@@ -86,6 +78,18 @@ void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_stored_name na
     sherd_stored_db_key(name, bytes);
     sherd_bytes_put_u32(bytes + db_key.size, sherd_stored_crc(db_key, records));
     part->digest ^= sherd_checksum(bytes, sizeof(bytes));
+}
+
+uint64_t sherd_lmdb_tail_address(const struct sherd_lmdb_totals *totals, struct sherd_bytes key,
+                                 size_t size)
+{
+    uint64_t address = 0;
+
+    if (key.size != sizeof(address)) return 0;
+    memcpy(&address, key.data, sizeof(address));
+    address = be64toh(address);
+    if (address < totals->tail_id || address >= totals->next_id) return 0;
+    return size <= totals->next_id - address ? address : 0;
 }
 
 static void check_fini(struct check *c)
@@ -150,7 +154,7 @@ static int take_piece(struct check *c, struct sherd_bytes key, struct sherd_byte
 
 static bool is_format_known(const struct check *c)
 {
-    return c->format >= SHERD_LMDB_FORMAT_OLDEST && c->format <= SHERD_LMDB_FORMAT;
+    return c->format == SHERD_LMDB_FORMAT_OLDEST || c->format == SHERD_LMDB_FORMAT;
 }
 
 static void take_state(struct check *c, struct sherd_bytes_reader *in)
@@ -161,6 +165,7 @@ static void take_state(struct check *c, struct sherd_bytes_reader *in)
     c->totals->next_id = sherd_bytes_take_u64(in);
     for (unsigned i = 0; i < SHERD_NOTES; i++)
         c->totals->note_crcs[i] = sherd_bytes_take_u32(in);
+    if (!c->totals->has_older_format) c->totals->tail_id = sherd_bytes_take_u64(in);
 }
 
 static bool is_saved(const struct check *c, unsigned note)
@@ -195,8 +200,8 @@ static int visit_note(void *context, const struct sherd_lmdb_node *node)
 /* What the key of a node says. */
 struct label {
     struct sherd_stored_name name;
-    uint64_t number;  /* 0: it is of `records` */
-    uint16_t segment; /* of `shards` */
+    uint64_t number; /* 0: it is of `records` */
+    uint16_t piece;  /* of `shards` in format 4 */
     bool is_dropped;
 };
 
@@ -209,7 +214,7 @@ static int read_label(const struct check *c, enum tree tree, const struct sherd_
     if (tree == RECORDS)
         rc = sherd_stored_split(node->key, &out->name);
     else if (tree == SHARDS)
-        rc = sherd_stored_split_segment(node->key, &out->number, &out->name, &out->segment);
+        rc = sherd_stored_split_piece(node->key, &out->number, &out->name, &out->piece);
     else
         rc = sherd_stored_split_numbered(node->key, &out->number, &out->name);
     if (rc < 0 || node->is_tree) return -EUCLEAN;
@@ -244,26 +249,13 @@ static int index_entry(void *context, const struct sherd_lmdb_node *node)
     return 0;
 }
 
-/* Sets of shards are told apart without keeping them: by sums of these. That of a range of bytes is
- * the sum of those of its parts: segments add up to their shard. */
-static uint64_t shard_mark(uint64_t id, uint64_t hash, uint64_t at, uint64_t size)
-{
-    const uint64_t begin[] = {id, hash, at}, end[] = {id, hash, at + size};
-
-    return sherd_checksum(end, sizeof(end)) - sherd_checksum(begin, sizeof(begin));
-}
-
 static int count_record(struct check *c, struct sherd_stored_name name)
 {
     const struct sherd_stored_record *r = &c->record;
 
     sherd_lmdb_count(c->totals, name.partition, r, 1);
-    for (uint8_t i = 0; i < r->record.count; i++) {
-        if (r->shard_ids[i] == 0) continue;
+    for (uint8_t i = 0; i < r->record.count; i++)
         if (r->shard_ids[i] >= c->totals->next_id) return -EUCLEAN;
-        c->shards[name.partition] +=
-            shard_mark(r->shard_ids[i], name.hash, 0, r->record.entries[i].shard.size);
-    }
     return 0;
 }
 
@@ -319,13 +311,9 @@ static int visit_shard(void *context, const struct sherd_lmdb_node *node)
     struct check *c = context;
     struct label l;
 
-    if (read_label(c, SHARDS, node, &l) < 0) return -EUCLEAN;
-    if (l.is_dropped && c->totals->dirt_id == 0) c->totals->dirt_id = l.number;
-    if (!l.is_dropped)
-        c->shards[l.name.partition] -=
-            shard_mark(l.number, l.name.hash, (uint64_t)l.segment * SHERD_LMDB_SEGMENT_BYTES,
-                       node->value.size);
-    return 0;
+    if (c->totals->has_older_format) return read_label(c, SHARDS, node, &l);
+    if (node->is_tree) return -EUCLEAN;
+    return sherd_lmdb_tail_address(c->totals, node->key, node->value.size) != 0 ? 0 : -EUCLEAN;
 }
 
 /* All of it */
@@ -378,10 +366,8 @@ static int check_all(struct check *c, struct sherd_lmdb_pages *p)
     if (rc == 0) rc = sherd_lmdb_pages_check_free(p);
     if (rc < 0) return rc;
     if (c->has_gap) return -EUCLEAN;
-    for (unsigned i = 0; i < SHERD_PARTITIONS; i++) {
+    for (unsigned i = 0; i < SHERD_PARTITIONS; i++)
         if (!is_complete(c, i)) return -EUCLEAN;
-        c->totals->parts[i].lacks_shards = c->shards[i] != 0;
-    }
     /* If its number says that it is older than it is, the newer one is taken for the older. */
     c->is_older = true;
     return p->older.transaction == 0 ? 0 : check_notes(c, p, &p->older, 0);
@@ -530,6 +516,9 @@ static int visit_rest(void *context, const struct sherd_lmdb_node *node)
 
     if (node->is_tree || !node->value.data) return -EUCLEAN;
     if (r->tree == NOTES) return keep_note(r, node);
+    if (r->tree == SHARDS && !r->check.totals->has_older_format)
+        return visit_shard(&r->check, node) < 0 ? -EUCLEAN
+                                                : r->each(r->context, node->key, node->value);
     if (read_label(&r->check, r->tree, node, &l) < 0) return -EUCLEAN;
     if (l.is_dropped || r->check.totals->parts[l.name.partition].damaged) return 0;
     if (r->tree == SHARDS) return r->each(r->context, node->key, node->value);

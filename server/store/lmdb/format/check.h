@@ -3,8 +3,9 @@
  * Beside its records a store keeps notes (record.h has the CRC that ends each):
  *
  *   'f'                    u32 SHERD_LMDB_FORMAT
- *   's'                    u64 number of the LMDB transaction, u64 id for the next large shard,
- *                          for each saved note the u32 CRC of all of it: no piece is an old one
+ *   's'                    u64 number of the LMDB transaction, u64 address for the next shard,
+ *                          for each saved note the u32 CRC of all of it: no piece is an old one;
+ *                          then, but not in format 4, the u64 address of the tail (shard.h)
  *   'p' u16 partition      u32 generation, u64 keys, u64 digest, u8 damaged; none: all zero
  *                          (big-endian number)
  *   'n' u8 note, u16 piece what was saved, in pieces, so that one page that is lost is a small one:
@@ -34,22 +35,22 @@
 #define SHERD_LMDB_DB_JOURNAL "journal"
 
 enum {
-    SHERD_LMDB_FORMAT = 5,
-    SHERD_LMDB_FORMAT_OLDEST = 4, /* the same, but no entry has an extension */
+    SHERD_LMDB_FORMAT = 6,
+    SHERD_LMDB_FORMAT_OLDEST = 4, /* has no segments; it is upgraded when it is opened */
     SHERD_LMDB_NOTE_KEY_BYTES_MAX = 4,
     SHERD_LMDB_PART_KEY_BYTES = 3,
     SHERD_LMDB_PIECE_BYTES = 2000,
     SHERD_LMDB_PIECES_MAX = 4096, /* the largest map has half as many */
     SHERD_LMDB_PART_BYTES = 21,
-    SHERD_LMDB_STATE_BYTES = 16 + 4 * SHERD_NOTES,
+    SHERD_LMDB_STATE_BYTES = 24 + 4 * SHERD_NOTES,
 };
 
 struct sherd_lmdb_part {
     uint32_t generation;
     bool
         damaged; /* what there was of it could not be kept: it has no record, until it is dropped */
-    bool lacks_shards; /* found by the check: those that are there are not those that are named */
     uint64_t digest;
+    uint64_t segment_bytes;         /* the part of stats.bytes that is in segments */
     struct sherd_store_stats stats; /* without bytes_max */
 };
 
@@ -57,10 +58,9 @@ struct sherd_lmdb_totals {
     struct sherd_lmdb_part parts[SHERD_PARTITIONS];
     struct sherd_store_undecided undecided;
     uint32_t note_crcs[SHERD_NOTES];
-    uint64_t next_id;
-    uint64_t dirt_id;  /* shards from this one on may be of dropped partitions; 0: none are */
-    uint64_t again_id; /* not 0: there was a drop meanwhile; when dirt_id is here it begins anew */
-    bool has_older_format; /* the next commit raises it */
+    uint64_t next_id; /* the address of the next shard */
+    uint64_t tail_id; /* the bytes from here to there are in the database, and not in a segment */
+    bool has_older_format;
 };
 
 /* Adds a record, and takes one away again (`times` -1). */
@@ -70,6 +70,11 @@ void sherd_lmdb_count(struct sherd_lmdb_totals *totals, uint16_t partition,
 /* Adds the records of one hash to the digest, and takes them away again. */
 void sherd_lmdb_digest(struct sherd_lmdb_part *part, struct sherd_stored_name name,
                        struct sherd_bytes records);
+
+/* Returns the address that a key of `shards` names, or 0 unless `size` bytes there are of the tail.
+ */
+uint64_t sherd_lmdb_tail_address(const struct sherd_lmdb_totals *totals, struct sherd_bytes key,
+                                 size_t size);
 
 /* How many pieces a note of this size has: one at least. */
 static inline uint32_t sherd_lmdb_pieces(uint32_t size)
@@ -94,7 +99,7 @@ static inline void sherd_lmdb_piece_key(char kind, uint8_t note, uint32_t piece,
     out[3] = (uint8_t)piece;
 }
 
-/* Reads the whole file but shards and segments with pages of their own: of those the head. 0: *out
+/* Reads the whole file but the values of `shards` that have pages of their own. 0: *out
  * counts all of it. -EUCLEAN: it is damaged; -EPROTONOSUPPORT: it is of another format; or negative
  * errno (-ENOMEM, of reading). */
 int sherd_lmdb_check(int fd, uint64_t identity, struct sherd_lmdb_totals *out);

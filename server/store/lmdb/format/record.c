@@ -36,14 +36,14 @@ void sherd_stored_numbered_key(uint64_t number, struct sherd_stored_name name,
     sherd_stored_db_key(name, out + sizeof(number));
 }
 
-size_t sherd_stored_segment_key(uint64_t id, struct sherd_stored_name name, uint16_t segment,
-                                uint8_t out[SHERD_STORED_SEGMENT_KEY_BYTES])
+size_t sherd_stored_piece_key(uint64_t id, struct sherd_stored_name name, uint16_t piece,
+                              uint8_t out[SHERD_STORED_PIECE_KEY_BYTES])
 {
     sherd_stored_numbered_key(id, name, out);
-    if (segment == 0) return SHERD_STORED_NUMBERED_KEY_BYTES;
-    segment = htobe16(segment);
-    memcpy(out + SHERD_STORED_NUMBERED_KEY_BYTES, &segment, sizeof(segment));
-    return SHERD_STORED_SEGMENT_KEY_BYTES;
+    if (piece == 0) return SHERD_STORED_NUMBERED_KEY_BYTES;
+    piece = htobe16(piece);
+    memcpy(out + SHERD_STORED_NUMBERED_KEY_BYTES, &piece, sizeof(piece));
+    return SHERD_STORED_PIECE_KEY_BYTES;
 }
 
 int sherd_stored_split(struct sherd_bytes db_key, struct sherd_stored_name *name)
@@ -73,15 +73,15 @@ int sherd_stored_split_numbered(struct sherd_bytes key, uint64_t *number,
                               name);
 }
 
-int sherd_stored_split_segment(struct sherd_bytes key, uint64_t *id, struct sherd_stored_name *name,
-                               uint16_t *segment)
+int sherd_stored_split_piece(struct sherd_bytes key, uint64_t *id, struct sherd_stored_name *name,
+                             uint16_t *piece)
 {
-    *segment = 0;
-    if (key.size == SHERD_STORED_SEGMENT_KEY_BYTES) {
+    *piece = 0;
+    if (key.size == SHERD_STORED_PIECE_KEY_BYTES) {
         key.size = SHERD_STORED_NUMBERED_KEY_BYTES;
-        memcpy(segment, (const uint8_t *)key.data + key.size, sizeof(*segment));
-        *segment = be16toh(*segment);
-        if (*segment == 0) return -EBADMSG;
+        memcpy(piece, (const uint8_t *)key.data + key.size, sizeof(*piece));
+        *piece = be16toh(*piece);
+        if (*piece == 0) return -EBADMSG;
     }
     return sherd_stored_split_numbered(key, id, name);
 }
@@ -282,4 +282,22 @@ uint8_t *sherd_stored_put(uint8_t *at, const struct sherd_stored_record *r)
     for (uint8_t i = 0; i < r->record.count; i++)
         at = put_entry(at, &r->record.entries[i], r->shard_ids[i]);
     return at;
+}
+
+int sherd_stored_relocate(struct sherd_bytes records, uint8_t *out,
+                          int (*move)(void *context, size_t size, uint64_t *address), void *context)
+{
+    struct sherd_bytes_reader in = sherd_bytes_read(records);
+    struct sherd_stored_record r;
+    int rc;
+
+    while ((rc = sherd_stored_next(&in, &r)) == 1) {
+        for (uint8_t i = 0; i < r.record.count; i++) {
+            if (r.shard_ids[i] == 0) continue;
+            rc = move(context, r.record.entries[i].shard.size, &r.shard_ids[i]);
+            if (rc != 0) return rc;
+        }
+        out = sherd_stored_put(out, &r);
+    }
+    return rc;
 }

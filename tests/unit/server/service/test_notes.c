@@ -429,8 +429,10 @@ static void shards_that_are_gone_are_missed_at_the_start(void **state)
     assert_int_equal(s->node.stores.main->ops->apply(s->node.stores.main, &key, &record,
                                                      &(struct sherd_change){.put = true}, NULL),
                      0);
-    assert_int_equal(mdb_drop(m->env->txn, m->env->shards, 0), 0);
     assert_int_equal(sherd_metadata_sync(&s->node.metadata), 0);
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
+    assert_int_equal(mdb_drop(m->env->txn, m->env->shards, 0), 0);
+    assert_int_equal(sherd_lmdb_turn_commit(m), 0);
     again(LIFE + 1);
     assert_int_equal(s->node.records.damage.partitions, 0);
     assert_int_equal(s->node.queues.repair.count, 1);

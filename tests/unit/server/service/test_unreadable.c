@@ -1,29 +1,33 @@
 /* A shard that the disk does not give: the fault may pass, and may be that of other nodes too. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/uio.h>
 
 #include <cmocka.h>
 
 #include "tests/support/folder.h"
 #include "tests/unit/server/service/upkeep.h"
 
-static const uint8_t shard[20000];
+static const uint8_t shard[50000]; /* so large that it is read from a segment file */
 static char folder[32];
 static bool disk_fails;
 static struct sherd_answer answered; /* its shards are gone */
 
-bool __wrap_sherd_lmdb_try_copy(void *to, const void *from, size_t size);
+ssize_t __real_preadv(int fd, const struct iovec *parts, int count, off_t at);
+ssize_t __wrap_preadv(int fd, const struct iovec *parts, int count, off_t at);
 int __wrap_sherd_router_add_answer(struct sherd_router_reply *reply, const struct sherd_answer *a,
                                    zmq_msg_t *const *framed);
 
-bool __wrap_sherd_lmdb_try_copy(void *to, const void *from, size_t size)
+ssize_t __wrap_preadv(int fd, const struct iovec *parts, int count, off_t at)
 {
-    if (!disk_fails) memcpy(to, from, size);
-    return !disk_fails;
+    if (!disk_fails) return __real_preadv(fd, parts, count, at);
+    errno = EIO;
+    return -1;
 }
 
 int __wrap_sherd_router_add_answer(struct sherd_router_reply *reply, const struct sherd_answer *a,
@@ -59,14 +63,14 @@ static int set_up_on_failing_disk(void **state)
     strcpy(folder, "/tmp/sherd-unreadable-XXXXXX");
     if (set_up(state) < 0 || !mkdtemp(folder)) return -1;
     s->node.stores.main->ops->close(s->node.stores.main);
-    if (sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){folder, 0}, &s->node.stores.main) <
-        0)
+    if (sherd_store_lmdb_open(&(struct sherd_store_lmdb_config){.directory = folder},
+                              &s->node.stores.main) < 0)
         return -1;
     s->node.stores.main->hash_seed = CLUSTER;
     disk_fails = false;
     ask(SHERD_INSERT, SHERD_COMMITTED);
     disk_fails = true;
-    return 0;
+    return s->node.stores.main->ops->sync(s->node.stores.main);
 }
 
 static int tear_down_disk(void **state) { return tear_down(state) + folder_remove(folder); }

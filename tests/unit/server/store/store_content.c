@@ -7,15 +7,14 @@
 #include <string.h>
 
 #include "coord/base/assert.h"
-#include "server/store/lmdb/lmdb.h"
 #include "tests/support/random.h"
 
 #define LEN(a) (sizeof(a) / sizeof((a)[0]))
 
-enum { KEYS = 240, SHARD_SPLIT = 17000, SHARD_MAX = 30000, NOTE_MAX = 6000 };
+enum { KEYS = 240, SHARD_MAX = 30000, NOTE_MAX = 6000 };
 
 static const uint16_t partitions[] = {0, 1, 7, 255};
-static const size_t shard_sizes[] = {0, 10, 200, 256, 257, 1500, 3000, SHARD_SPLIT, SHARD_MAX};
+static const size_t shard_sizes[] = {0, 10, 200, 256, 257, 1500, 3000, 17000, SHARD_MAX};
 
 /* A hash that grows with what is added. */
 static uint64_t mix(uint64_t hash, uint64_t value)
@@ -160,16 +159,6 @@ static struct sherd_bytes some_bytes(uint64_t *random, size_t size)
     return (struct sherd_bytes){noise + random_next(random) % SHARD_MAX, size};
 }
 
-void split_next_shard(struct sherd_store *s)
-{
-    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(s);
-    int rc = sherd_lmdb_turn_begin(m); /* first: a new transaction measures the room anew */
-
-    SHERD_ASSERT(rc == 0);
-    m->space->freed_bytes = UINT32_MAX;
-    sherd_lmdb_shards_of(s)->search.segments_due = 1;
-}
-
 /* Puts an entry above all others; they may go. */
 static int put(struct sherd_store *s, const struct sherd_store_key *key, struct sherd_record *r,
                uint64_t *random)
@@ -196,7 +185,6 @@ static int put(struct sherd_store *s, const struct sherd_store_key *key, struct 
     if (e->has_shard)
         e->shard = some_bytes(random, shard_sizes[random_next(random) % LEN(shard_sizes)]);
     e->crc = sherd_crc32c(e->shard.data, e->shard.size);
-    if (e->shard.size == SHARD_SPLIT) split_next_shard(s);
     return s->ops->apply(s, key, r, &change, NULL);
 }
 

@@ -34,7 +34,4 @@ bool content_equals(const struct content *now, const struct content *then, bool 
  * partitions, saves notes. 0, or what the store said. */
 int content_change(struct sherd_store *s, uint64_t *random);
 
-/* The next large shard of this turn is put as segments, as if the file had aged. */
-void split_next_shard(struct sherd_store *s);
-
 #endif

@@ -19,12 +19,14 @@ struct whole close_whole(struct lmdb_fixture *f)
     assert_int_equal(content_read(f->store, &w.content), 0);
     lmdb_close(f);
     w.data = read_whole(f->data, &w.size);
+    w.files = lmdb_files_read(f);
     return w;
 }
 
 void free_whole(struct whole *w)
 {
     free(w->data);
+    lmdb_files_free(w->files);
     content_free(&w->content);
 }
 
@@ -98,10 +100,11 @@ void spoil_reads_while(const char *path)
     file_with_it = 0;
 }
 
-unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size, const struct content *then)
+unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size, const struct whole *then)
 {
     int rc;
 
+    lmdb_files_restore(f, then->files);
     write_whole(f->data, data, size);
     rc = lmdb_try_open(f, 0);
     bad_sector = 0;
@@ -110,7 +113,7 @@ unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size, const st
         assert_null(f->store);
         return LOST_ALL;
     }
-    unsigned forgotten = go_on(f, then);
+    unsigned forgotten = go_on(f, &then->content);
     lmdb_close(f);
     lmdb_open(f, 0); /* what was dropped is not missed any more */
     assert_int_equal(drop_forgotten(f->store), 0);

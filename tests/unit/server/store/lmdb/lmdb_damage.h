@@ -15,6 +15,7 @@ struct whole {
     unsigned char *data;
     size_t size;
     struct content content;
+    struct lmdb_files *files; /* all of them; `data` is a second copy of the data file */
 };
 
 /* Syncs and closes the open store. For free_whole(). */
@@ -29,7 +30,7 @@ unsigned go_on(struct lmdb_fixture *f, const struct content *then);
 
 /* Opens what was made of the file. LOST_ALL: nothing of it could be saved; else how many partitions
  * it has forgotten, and all that it gives is right. */
-unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size, const struct content *then);
+unsigned lost_of(struct lmdb_fixture *f, const void *data, size_t size, const struct whole *then);
 
 /* The next lost_of() cannot read this byte of the file, which is not the first. */
 void spoil_sector(off_t at);

@@ -1,12 +1,13 @@
 #include "tests/unit/server/store/lmdb/lmdb_fixture.h"
 
 #include <fcntl.h>
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -54,7 +55,7 @@ int lmdb_teardown(void **state)
 
 int lmdb_try_open(struct lmdb_fixture *f, uint32_t sync_ms)
 {
-    struct sherd_store_lmdb_config config = {f->directory, sync_ms};
+    struct sherd_store_lmdb_config config = {f->directory, sync_ms, f->max_bytes};
     int rc;
 
     assert_null(f->store);
@@ -122,13 +123,6 @@ uint64_t lmdb_journal_entries(struct lmdb_fixture *f)
     return entries_of(m, &m->env->journal);
 }
 
-uint64_t lmdb_shard_values(struct lmdb_fixture *f)
-{
-    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
-
-    return entries_of(m, &m->env->shards);
-}
-
 void lmdb_merge_all(struct lmdb_fixture *f)
 {
     for (unsigned i = 0; i < 100 && lmdb_journal_entries(f) > 0; i++)
@@ -161,11 +155,72 @@ void write_whole(const char *path, const void *data, size_t size)
     assert_int_equal(fclose(file), 0);
 }
 
-void flip_in_file(const struct lmdb_fixture *f, const void *bytes, size_t size)
+/* For globfree(). */
+static glob_t files_of(const struct lmdb_fixture *f, const char *pattern)
+{
+    char path[160];
+    glob_t found = {0};
+    int rc;
+
+    snprintf(path, sizeof(path), "%s/%s", f->directory, pattern);
+    rc = glob(path, GLOB_BRACE, NULL, &found);
+    assert_true(rc == 0 || rc == GLOB_NOMATCH);
+    return found;
+}
+
+uint64_t lmdb_disk_bytes(const struct lmdb_fixture *f, const char *pattern)
+{
+    glob_t found = files_of(f, pattern);
+    uint64_t bytes = 0;
+    struct stat status;
+
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        assert_int_equal(stat(found.gl_pathv[i], &status), 0);
+        bytes += (uint64_t)status.st_blocks * 512;
+    }
+    globfree(&found);
+    return bytes;
+}
+
+struct lmdb_files *lmdb_files_read(const struct lmdb_fixture *f)
+{
+    struct lmdb_files *files = calloc(1, sizeof(*files));
+    glob_t found = files_of(f, "*");
+
+    assert_non_null(files);
+    assert_true(found.gl_pathc <= sizeof(files->list) / sizeof(files->list[0]));
+    files->count = found.gl_pathc;
+    for (size_t i = 0; i < files->count; i++) {
+        snprintf(files->list[i].path, sizeof(files->list[i].path), "%s", found.gl_pathv[i]);
+        files->list[i].data = read_whole(found.gl_pathv[i], &files->list[i].size);
+    }
+    globfree(&found);
+    return files;
+}
+
+void lmdb_files_restore(const struct lmdb_fixture *f, const struct lmdb_files *files)
+{
+    glob_t found = files_of(f, "*");
+
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        assert_int_equal(unlink(found.gl_pathv[i]), 0);
+    globfree(&found);
+    for (size_t i = 0; i < files->count; i++)
+        write_whole(files->list[i].path, files->list[i].data, files->list[i].size);
+}
+
+void lmdb_files_free(struct lmdb_files *files)
+{
+    for (size_t i = 0; i < files->count; i++)
+        free(files->list[i].data);
+    free(files);
+}
+
+static size_t flip_in(const char *path, const void *bytes, size_t size)
 {
     size_t whole = 0, found = 0;
-    unsigned char *data = read_whole(f->data, &whole), *at = data;
-    int fd = open(f->data, O_WRONLY | O_CLOEXEC);
+    unsigned char *data = read_whole(path, &whole), *at = data;
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
 
     assert_true(fd >= 0);
     while ((at = memmem(at, whole - (size_t)(at - data), bytes, size))) {
@@ -174,17 +229,18 @@ void flip_in_file(const struct lmdb_fixture *f, const void *bytes, size_t size)
         at++;
         found++;
     }
-    assert_true(found > 0);
     close(fd);
     free(data);
+    return found;
 }
 
-void spoil_next_page(void *address)
+void flip_in_file(const struct lmdb_fixture *f, const void *bytes, size_t size)
 {
-    size_t size = (size_t)sysconf(_SC_PAGESIZE);
-    char *page = (char *)address + (size - (uintptr_t)address % size);
-    int empty = memfd_create("empty", MFD_CLOEXEC);
+    glob_t files = files_of(f, "{data,segment-*}");
+    size_t found = 0;
 
-    assert_ptr_equal(mmap(page, size, PROT_READ, MAP_SHARED | MAP_FIXED, empty, 0), page);
-    close(empty);
+    for (size_t i = 0; i < files.gl_pathc; i++)
+        found += flip_in(files.gl_pathv[i], bytes, size);
+    globfree(&files);
+    assert_true(found > 0);
 }

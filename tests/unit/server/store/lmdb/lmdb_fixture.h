@@ -8,6 +8,7 @@ struct lmdb_fixture {
     char directory[96], data[128]; /* `data`: path of the file */
     struct sherd_store *store;     /* NULL: not open */
     uint64_t random;
+    uint64_t max_bytes; /* for the next opening */
 };
 
 /* For cmocka. The store is not opened; if it is open in the end, it is closed. */
@@ -34,16 +35,29 @@ void lmdb_put(struct sherd_store *s, const struct sherd_store_key *key, const ui
 void lmdb_sync_after_pause(struct lmdb_fixture *f);
 void lmdb_merge_all(struct lmdb_fixture *f);
 uint64_t lmdb_journal_entries(struct lmdb_fixture *f);
-uint64_t lmdb_shard_values(struct lmdb_fixture *f); /* whole shards, and segments */
+
+/* The bytes that the files take of the disk whose names match a pattern, such as "segment-*". */
+uint64_t lmdb_disk_bytes(const struct lmdb_fixture *f, const char *pattern);
+
+/* The files of a closed store, so that a test can put them back. For lmdb_files_free(). */
+struct lmdb_files {
+    size_t count;
+    struct {
+        char path[160];
+        unsigned char *data;
+        size_t size;
+    } list[32];
+};
+
+struct lmdb_files *lmdb_files_read(const struct lmdb_fixture *f);
+void lmdb_files_restore(const struct lmdb_fixture *f, const struct lmdb_files *files);
+void lmdb_files_free(struct lmdb_files *files);
 
 /* A file's bytes, for free(); and a file of these bytes. */
 unsigned char *read_whole(const char *path, size_t *size);
 void write_whole(const char *path, const void *data, size_t size);
 
-/* Flips a bit of these bytes wherever they are in the file. */
+/* Flips a bit of these bytes wherever they are in the data file and the segments. */
 void flip_in_file(const struct lmdb_fixture *f, const void *bytes, size_t size);
-
-/* To read the page of a mapping that follows this address is a SIGBUS from now on. */
-void spoil_next_page(void *address);
 
 #endif

@@ -214,7 +214,7 @@ static void killed_without_a_change_is_clean(void **state)
 
 /* How many keys of a partition there are in the file, dropped ones too. */
 struct tally {
-    struct sherd_lmdb_tree records, shards;
+    struct sherd_lmdb_tree records;
     uint64_t of_partition;
 };
 
@@ -223,7 +223,6 @@ static int find_trees(void *context, const struct sherd_lmdb_node *node)
     struct tally *t = context;
 
     if (*(const char *)node->key.data == 'r') sherd_lmdb_pages_tree(node->value, &t->records);
-    if (*(const char *)node->key.data == 's') sherd_lmdb_pages_tree(node->value, &t->shards);
     return 0;
 }
 
@@ -241,12 +240,7 @@ static struct tally tally_of(const struct lmdb_fixture *f)
     return t;
 }
 
-static uint64_t shards_in_file(const struct lmdb_fixture *f) { return tally_of(f).shards.entries; }
-
-static uint64_t keys_in_file(const struct lmdb_fixture *f)
-{
-    return tally_of(f).records.entries + shards_in_file(f);
-}
+static uint64_t keys_in_file(const struct lmdb_fixture *f) { return tally_of(f).records.entries; }
 
 /* One key with a large shard. */
 static void put_numbered(struct sherd_store *s, uint16_t partition, unsigned number)
@@ -273,7 +267,7 @@ static void dropped_partition_goes_by_and_by(void **state)
         put_numbered(f->store, 3, i);
     lmdb_merge_all(f);
     before = keys_in_file(f);
-    assert_int_equal(before, 2 * count);
+    assert_int_equal(before, count);
     f->store->ops->drop_partition(f->store, 3);
     assert_int_equal(stats_of(f->store).keys, 0);
     for (bool more = true; more; before = after) {
@@ -292,28 +286,6 @@ static void dropped_partition_goes_by_and_by(void **state)
         lmdb_open(f, 0);
         assert_int_equal(stats_of(f->store).keys, 0);
     }
-}
-
-static void drops_in_a_row_do_not_hold_the_cleaning_up(void **state)
-{
-    struct lmdb_fixture *f = *state;
-    const unsigned old = 3 * PORTION, drops = 10, added = 20 * PORTION;
-
-    lmdb_open(f, 0);
-    for (unsigned i = 0; i < old; i++)
-        put_numbered(f->store, i == 0 ? 1 : 2, i);
-    for (unsigned i = 0; i < drops; i++) {
-        put_numbered(f->store, 3, i);
-        f->store->ops->drop_partition(f->store, 3);
-        assert_int_equal(f->store->ops->sync(f->store), 0);
-    }
-    assert_true(shards_in_file(f) < old + drops);
-    f->store->ops->drop_partition(f->store, 1); /* a pass has gone by its shard */
-    for (unsigned i = 0; i < added; i++) {      /* faster than the cleaning follows */
-        put_numbered(f->store, 2, old + i);
-        if ((i + 1) % (2 * PORTION) == 0) assert_int_equal(f->store->ops->sync(f->store), 0);
-    }
-    assert_int_equal(shards_in_file(f), old - 1 + added);
 }
 
 /* Opened again at every stage, when some entries are merged and still there. */
@@ -407,7 +379,7 @@ static void notes_are_kept(void **state)
 static void one_process_at_a_time(void **state)
 {
     struct lmdb_fixture *f = *state;
-    struct sherd_store_lmdb_config config = {f->directory, 0};
+    struct sherd_store_lmdb_config config = {.directory = f->directory};
     struct sherd_store *other = NULL;
 
     lmdb_open(f, 0);
@@ -420,7 +392,7 @@ static void directories_are_made(void **state)
 {
     struct lmdb_fixture *f = *state;
     char path[192];
-    struct sherd_store_lmdb_config config = {path, 0};
+    struct sherd_store_lmdb_config config = {.directory = path};
     struct sherd_store *s = NULL;
 
     snprintf(path, sizeof(path), "%s/a/b", f->directory);
@@ -437,7 +409,7 @@ static void map_grows_with_the_file(void **state)
 {
     struct lmdb_fixture *f = *state;
     struct sherd_lmdb_turn *m = NULL;
-    const uint64_t small = 2 << 20;
+    const uint64_t small = 512 << 10;
     struct content synced = {0};
 
     lmdb_open(f, 0);
@@ -449,7 +421,7 @@ static void map_grows_with_the_file(void **state)
         put_numbered(f->store, 3, i);
         if (i % 10 == 9) assert_int_equal(f->store->ops->sync(f->store), 0);
     }
-    assert_true(m->env->map_bytes >= 4 * small);
+    assert_true(m->env->map_bytes >= 2 * small);
     read_again(f, &synced);
     lmdb_close(f);
     lmdb_open(f, 0);
@@ -458,39 +430,28 @@ static void map_grows_with_the_file(void **state)
     content_free(&synced);
 }
 
-/* LMDB counts the pages of a shard that comes and goes between two syncs, and never writes them. */
+/* LMDB counts the pages of a value that comes and goes between two syncs, and never writes them. */
 static void a_file_may_be_far_shorter_than_its_pages(void **state)
 {
-    static const uint8_t shard[1 << 20];
+    static const uint8_t bytes[1 << 20];
     struct lmdb_fixture *f = *state;
-    struct sherd_store_key key = {
-        3, 0, {"some", 4}
-    };
-    struct stat before, after;
+    MDB_val key = sherd_lmdb_val("some", 4), value = sherd_lmdb_val(bytes, sizeof(bytes));
+    struct sherd_lmdb_turn *m = NULL;
 
     lmdb_open(f, 0);
+    m = sherd_lmdb_turn_of(f->store);
     for (unsigned i = 0; i < 200; i++) { /* so that there are free pages for what else is written */
         put_numbered(f->store, 3, i);
         if (i % 10 == 9) assert_int_equal(f->store->ops->sync(f->store), 0);
     }
-    for (key.hash = 0; key.hash < 8; key.hash++)
-        assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){shard, sizeof(shard)}, NULL),
-                         0);
-    for (key.hash = 0; key.hash < 8; key.hash++) {
-        struct sherd_record record;
-        assert_int_equal(f->store->ops->load(f->store, &key, false, &record), 0);
-        record.count = 0;
-        assert_int_equal(f->store->ops->apply(f->store, &key, &record,
-                                              &(struct sherd_change){.dropped = 1}, NULL),
-                         0);
-    }
-    assert_int_equal(f->store->ops->sync(f->store), 0);
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
+    assert_int_equal(mdb_put(m->env->txn, m->env->shards, &key, &value, 0), 0);
+    assert_int_equal(mdb_del(m->env->txn, m->env->shards, &key, NULL), 0);
+    assert_int_equal(sherd_lmdb_turn_commit(m), 0);
     lmdb_close(f);
-    assert_int_equal(stat(f->data, &before), 0);
     lmdb_open(f, 0);
     assert_int_equal(stats_of(f->store).keys, 200);
-    assert_int_equal(stat(f->data, &after), 0);
-    assert_int_equal(after.st_ino, before.st_ino); /* not even mended */
+    assert_false(f->store->was_mended);
 }
 
 /* A store that another version has written, with other databases. */
@@ -574,7 +535,6 @@ int main(void)
         TEST(killed_between_flushes_is_damaged),
         TEST(killed_without_a_change_is_clean),
         TEST(dropped_partition_goes_by_and_by),
-        TEST(drops_in_a_row_do_not_hold_the_cleaning_up),
         TEST(merging_changes_nothing),
         TEST(journal_stays_short_without_a_pause),
         TEST(undrop_is_undone),

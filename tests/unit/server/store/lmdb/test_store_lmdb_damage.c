@@ -38,7 +38,7 @@ static struct whole make_whole(struct lmdb_fixture *f)
 }
 
 static int is_refused(struct lmdb_fixture *f, const void *data, size_t size,
-                      const struct content *then)
+                      const struct whole *then)
 {
     return lost_of(f, data, size, then) != 0;
 }
@@ -50,6 +50,7 @@ static int is_made_anew(struct lmdb_fixture *f, const struct whole *w, size_t si
     struct stat before, after;
     struct content now = {0};
 
+    lmdb_files_restore(f, w->files);
     write_whole(f->data, w->data, size);
     assert_int_equal(stat(f->data, &before), 0);
     lmdb_open(f, 0);
@@ -71,9 +72,9 @@ static void cut_file_is_refused(void **state)
     int refused = 0;
 
     for (size_t i = 0; i < LEN(sizes); i++) /* it may have lost nothing but shards */
-        refused += is_refused(f, w.data, sizes[i], &w.content) || is_made_anew(f, &w, sizes[i]);
+        refused += is_refused(f, w.data, sizes[i], &w) || is_made_anew(f, &w, sizes[i]);
     assert_true(refused >= 8);
-    assert_int_equal(is_refused(f, w.data, w.size, &w.content), 0);
+    assert_int_equal(is_refused(f, w.data, w.size, &w), 0);
     free_whole(&w);
 }
 
@@ -100,7 +101,7 @@ static void flipped_bits_are_noticed(void **state)
         size_t at = some_byte(&random, w.size, i);
         unsigned char bit = (unsigned char)(1u << random_next(&random) % 8);
         w.data[at] ^= bit;
-        unsigned lost = lost_of(f, w.data, w.size, &w.content);
+        unsigned lost = lost_of(f, w.data, w.size, &w);
         w.data[at] ^= bit;
         noticed += lost != 0;
         if (at >= 2 * PAGE) all += lost == LOST_ALL; /* without the metas there is nothing */
@@ -109,7 +110,7 @@ static void flipped_bits_are_noticed(void **state)
     assert_true(noticed > flips / 8);
     assert_true(forgotten > flips / 20);
     assert_true(all < flips / 50);
-    assert_int_equal(is_refused(f, w.data, w.size, &w.content), 0);
+    assert_int_equal(is_refused(f, w.data, w.size, &w), 0);
     free_whole(&w);
 }
 
@@ -121,7 +122,7 @@ static void what_cannot_be_read_is_damage(void **state)
 
     for (size_t at = 2 * PAGE; at < w.size; at += 3 * PAGE) {
         spoil_sector((off_t)at);
-        unsigned lost = lost_of(f, w.data, w.size, &w.content);
+        unsigned lost = lost_of(f, w.data, w.size, &w);
         partly_lost += lost != 0 && lost != LOST_ALL;
     }
     assert_true(partly_lost >= 3); /* few pages are of records */
@@ -156,7 +157,7 @@ static void lost_writes_are_noticed(void **state)
             if (memcmp(w.data + at, old[i] + at, PAGE) == 0) continue;
             memcpy(page, w.data + at, PAGE);
             memcpy(w.data + at, old[i] + at, PAGE);
-            refused += is_refused(f, w.data, w.size, &w.content);
+            refused += is_refused(f, w.data, w.size, &w);
             memcpy(w.data + at, page, PAGE);
         }
         free(old[i]);
@@ -228,18 +229,16 @@ static const struct sherd_store_key some_key = {
 
 static const struct sherd_stored_name some_name = {3, 0, 33};
 
-enum meddling { LOSE_RECORD, LOSE_ENTRY, LOSE_SHARD, CUT_SHARD, ADD_SHARD, LATER_SHARD };
+enum meddling { LOSE_RECORD, LOSE_ENTRY, LOSE_SHARD, CUT_SHARD, ADD_SHARD };
 
 /* Changes the database without counting, as if by itself. */
-static void meddle(struct sherd_lmdb_turn *m, enum meddling how)
+static void meddle(struct sherd_lmdb_turn *m, enum meddling how, size_t shard_size)
 {
-    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
-    MDB_val key = {sizeof(bytes), bytes}, value = sherd_lmdb_val("short", 5);
-    struct sherd_stored_name name = some_name;
+    const uint64_t back = how == ADD_SHARD ? 0 : SHERD_STORED_HEADER_BYTES + shard_size;
+    uint64_t address = htobe64(m->metadata->now.next_id - back); /* of the last shard of the tail */
+    MDB_val key = {sizeof(address), &address}, value = sherd_lmdb_val("short", 5);
 
     assert_int_equal(sherd_lmdb_turn_begin(m), 0);
-    name.generation += how == LATER_SHARD;
-    sherd_stored_numbered_key(m->metadata->now.next_id - (how != ADD_SHARD), name, bytes);
     if (how == LOSE_RECORD) {
         assert_int_equal(mdb_drop(m->env->txn, m->env->records, 0), 0);
     } else if (how == LOSE_ENTRY) { /* of what comes back all is right, but that it is old */
@@ -263,7 +262,6 @@ static void what_does_not_add_up_is_noticed(void **state)
         {LOSE_SHARD,  true,  false},
         {CUT_SHARD,   true,  false},
         {ADD_SHARD,   true,  true },
-        {LATER_SHARD, true,  true },
     };
     static const uint8_t shard[3000];
     struct lmdb_fixture *f = *state;
@@ -274,7 +272,7 @@ static void what_does_not_add_up_is_noticed(void **state)
         lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
         lmdb_merge_all(f);
         if (rows[i].how != LOSE_RECORD) lmdb_put(f->store, &some_key, shard, sizeof(shard), 2);
-        meddle(sherd_lmdb_turn_of(f->store), rows[i].how);
+        meddle(sherd_lmdb_turn_of(f->store), rows[i].how, sizeof(shard));
         lmdb_close(f);
         lmdb_open(f, 0);
         assert_int_equal(f->store->ops->load(f->store, &some_key, false, &record),
@@ -333,7 +331,7 @@ static void damaged_shard_is_not_shown(void **state)
         lmdb_open(f, 0);
         lmdb_put(f->store, &some_key, shard, sizes[i], i + 1);
         lmdb_close(f);
-        flip_in_file(f, shard, sizes[i]);
+        flip_in_file(f, shard, 1000);
         lmdb_open(f, 0);
         assert_int_equal(f->store->ops->load(f->store, &some_key, false, &record), 0);
         assert_true(record.entries[0].has_shard);
@@ -430,25 +428,35 @@ static void entry_with_the_number_of_the_next_is_mended(void **state)
     content_free(&content);
 }
 
-/* As with a bad sector: its second page is a SIGBUS. */
-static void unreadable_shard_is_not_shown(void **state)
+/* A segment is deleted, or loses its second half, while the store is closed. */
+static void missing_segment_costs_only_its_shards(void **state)
 {
-    static uint8_t shard[32 * PAGE];
+    static const uint8_t shard[100000];
     struct lmdb_fixture *f = *state;
-    uint8_t bytes[SHERD_STORED_NUMBERED_KEY_BYTES];
-    MDB_val key = {sizeof(bytes), bytes}, value;
+    struct sherd_store_key other = some_key;
     struct sherd_record record;
+    char path[192];
 
-    lmdb_open(f, 0);
-    lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
-    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
-    sherd_stored_numbered_key(m->metadata->now.next_id - 1, some_name, bytes);
-    assert_true(sherd_lmdb_turn_begin(m) == 0 &&
-                mdb_get(m->env->txn, m->env->shards, &key, &value) == 0);
-    spoil_next_page(value.mv_data);
-    for (int i = 0; i < 2; i++) {
+    snprintf(path, sizeof(path), "%s/segment-0000000000000001", f->directory);
+    other.partition++;
+    for (int is_cut = 0; is_cut < 2; is_cut++) {
+        lmdb_open(f, 0);
+        lmdb_put(f->store, &other, shard, sizeof(shard), 1);
+        lmdb_put(f->store, &some_key, shard, sizeof(shard), 1);
+        lmdb_close(f);
+        assert_int_equal(is_cut ? truncate(path, sizeof(shard) * 3 / 2) : unlink(path), 0);
+        lmdb_open(f, 0);
+        assert_int_equal(f->store->lacking[0], (is_cut ? 1 : 3) << some_key.partition);
         assert_int_equal(f->store->ops->load(f->store, &some_key, true, &record), 0);
-        assert_true(f->store->damaged == 1 && !record.entries[0].has_shard);
+        assert_true(record.count == 1 && f->store->damaged == 1 && f->store->unreadable == 0);
+        lmdb_put(f->store, &some_key, shard, sizeof(shard), 2); /* the repair */
+        lmdb_close(f);
+        lmdb_open(f, 0);
+        assert_int_equal(f->store->lacking[0], !is_cut << other.partition);
+        assert_int_equal(f->store->ops->load(f->store, &other, true, &record), 0);
+        assert_int_equal(f->store->damaged, !is_cut);
+        lmdb_close(f);
+        assert_int_equal(sherd_store_lmdb_remove(f->directory), 0);
     }
 }
 
@@ -462,7 +470,7 @@ int main(int argc, char **argv)
         TEST(lost_writes_are_noticed),
         TEST(what_does_not_add_up_is_noticed),
         TEST(damaged_shard_is_not_shown),
-        TEST(unreadable_shard_is_not_shown),
+        TEST(missing_segment_costs_only_its_shards),
         TEST(damage_while_open_costs_the_partition),
         TEST(page_in_use_is_not_free),
         TEST(what_cannot_be_read_is_damage),

@@ -391,32 +391,6 @@ static void full_disk_can_be_emptied(void **state)
     lmdb_close(f);
 }
 
-static void pages_that_were_of_no_use_count_again_when_most_is_gone(void **state)
-{
-    struct lmdb_fixture *f = *state;
-    struct sherd_store *s;
-    uint32_t first = 0, second = 0;
-
-    open_on_disk(f, DISK_MB);
-    s = f->store;
-    assert_int_equal(fill(s, &first, true), 0);
-    empty(s, first / 10 * 9);
-    clock_us += retry_us;
-    assert_int_equal(put_new(s, &some_key, (struct sherd_bytes){zeros, 10}, NULL), 0);
-    fail_with("ENOSPC");
-    assert_int_equal(s->ops->sync(s), -ENOSPC);
-    fail_no_more();
-    assert_recovers(s, -ENOSPC);
-    empty(s, first / 100 * 91);
-    assert_false(s->ops->has_room(s, 16, (size_t)DISK_MB << 19, false));
-    empty(s, first);
-    clock_us += retry_us;
-    assert_int_equal(empty(s, 1), 0); /* a read has it look at its room anew */
-    assert_int_equal(fill(s, &second, true), 0);
-    assert_true(second >= first / 10 * 9);
-    lmdb_close(f);
-}
-
 /* Somebody else takes all of the disk but `left` bytes, until the descriptor is closed. */
 static int take_disk(const struct lmdb_fixture *f, off_t left)
 {
@@ -503,8 +477,10 @@ static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
     s = f->store;
     save_map(s);
     other = take_disk(f, 0);
-    assert_int_equal(fill(s, &number, true), 0);
+    assert_int_equal(fill(s, &number, true), -ENOSPC);
+    assert_recovers(s, -ENOSPC);
     assert_int_equal(s->ops->sync(s), 0);
+    assert_false(s->ops->has_room(s, sizeof(text), SHARD_MAX, true));
     assert_true(s->ops->has_room(s, sizeof(text), 0, true));
     for (; s->ops->has_room(s, sizeof(text), 0, true); number++) {
         struct sherd_store_key key = numbered(number, text);
@@ -514,6 +490,35 @@ static void maps_fit_on_a_disk_that_somebody_else_has_filled(void **state)
     }
     for (unsigned i = 0; i < 10; i++)
         save_map(s);
+    close(other);
+    lmdb_close(f);
+}
+
+/* Every segment keeps live shards, and there is no room to move one. */
+static void space_returns_on_a_disk_without_a_free_block(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct content kept = {0};
+    unsigned char text[16];
+    uint32_t count = 0;
+    int other = -1;
+
+    open_on_disk(f, DISK_MB);
+    assert_int_equal(fill(f->store, &count, true), 0);
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    other = take_disk(f, 0);
+    clock_us += retry_us;
+    for (uint32_t i = 0; i < count; i++) {
+        struct sherd_store_key key = numbered(i, text);
+        if (i % 3 != 0) forget_key(f->store, &key);
+    }
+    assert_int_equal(f->store->ops->sync(f->store), 0);
+    assert_int_equal(content_read(f->store, &kept), 0);
+    for (unsigned i = 0; i < 100; i++, clock_us += retry_us / 10)
+        assert_int_equal(f->store->ops->sync(f->store), 0);
+    assert_in_range(lmdb_disk_bytes(f, "segment-*"), 1, kept.stats.shard_bytes / 10 * 11);
+    assert_holds(f->store, &kept);
+    content_free(&kept);
     close(other);
     lmdb_close(f);
 }
@@ -550,13 +555,13 @@ static void largest_file_is_a_fault(void **state)
     assert_int_equal(content_read(f->store, &synced), 0);
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &before), 0);
     limit = before;
-    limit.rlim_cur = 8 << 20;
+    limit.rlim_cur = 1900 << 10 /* less than a segment */;
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
     rc = fill(f->store, &number, false);
     assert_int_equal(setrlimit(RLIMIT_FSIZE, &before), 0);
     assert_true(rc == -EFBIG || rc == -EIO); /* EIO: a part of a write fitted */
     assert_int_equal(f->store->ops->fault(f->store), rc);
-    assert_true(stats_of(f->store).keys >= synced.stats.keys + 64);
+    assert_true(stats_of(f->store).keys >= synced.stats.keys + 16);
     assert_int_equal(f->store->ops->sync(f->store), 0);
     assert_recovers(f->store, rc);
     content_free(&synced);
@@ -584,7 +589,7 @@ int main(void)
         TEST(a_disk_may_have_more_bytes_than_there_are_addresses),
         TEST(full_disk_can_be_emptied),
         TEST(repairs_leave_some_of_the_disk),
-        TEST(pages_that_were_of_no_use_count_again_when_most_is_gone),
+        TEST(space_returns_on_a_disk_without_a_free_block),
         TEST(room_is_not_given_twice),
         TEST(maps_fit_on_a_disk_that_somebody_else_has_filled),
         TEST(headroom_is_not_made_of_the_last_blocks),

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -36,18 +35,17 @@ enum {
     AHEAD_BYTES_MAX = (1 << 20) + SHARD_BYTES_MAX,
 };
 
-enum { IN_RECORD, IN_LEAF, ONE_PAGE, LARGE, SPLIT };
+enum { IN_RECORD, IN_LEAF, ONE_PAGE, LARGE };
 
 static const struct row {
     const char *name;
     size_t shard_size;
     unsigned keys;
 } rows[] = {
-    [IN_RECORD] = {"shards in their records",  100,                                   1500},
-    [IN_LEAF] = {"shards that share leaves", 1000,                                  1500},
-    [ONE_PAGE] = {"shards of one page",       3000,                                  300 },
-    [LARGE] = {"large shards",             SHARD_BYTES_MAX,                       12  },
-    [SPLIT] = {"shards in segments",       10 * (size_t)SHERD_LMDB_SEGMENT_BYTES, 12  },
+    [IN_RECORD] = {"shards in their records", 100,             1500},
+    [IN_LEAF] = {"shards that share pages", 1000,            1500},
+    [ONE_PAGE] = {"shards of one page",      3000,            300 },
+    [LARGE] = {"large shards",            SHARD_BYTES_MAX, 12  },
 };
 
 /* The disk: how much the thread seems to read from it, and what was asked for in advance. */
@@ -71,12 +69,10 @@ static uint8_t *more_asked(size_t size)
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
 int __wrap_getrusage(int who, struct rusage *usage);
 int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice);
-int __wrap_madvise(void *at, size_t size, int advice);
 uint64_t __wrap_sherd_clock_now_us(void);
 uint64_t __real_sherd_clock_now_us(void);
 int __real_getrusage(int who, struct rusage *usage);
 int __real_posix_fadvise(int fd, off_t at, off_t size, int advice);
-int __real_madvise(void *at, size_t size, int advice);
 
 uint64_t __wrap_sherd_clock_now_us(void)
 {
@@ -96,45 +92,21 @@ int __wrap_getrusage(int who, struct rusage *usage)
 int __wrap_posix_fadvise(int fd, off_t at, off_t size, int advice)
 {
     if (disk.is_real) return __real_posix_fadvise(fd, at, size, advice);
+    if (advice == POSIX_FADV_RANDOM) return 0;
     uint8_t *to = more_asked((size_t)size);
 
+    assert_true(size <= WINDOW_BYTES);
     assert_int_equal(advice, POSIX_FADV_WILLNEED);
     disk.leaves++;
     if (to) assert_true(pread(fd, to, (size_t)size, at) >= 0);
     return 0;
 }
 
-/* The pages of an open transaction are on the heap: what lies before a value is not ours. */
-__attribute__((no_sanitize("address"))) int __wrap_madvise(void *at, size_t size, int advice)
-{
-    if (disk.is_real) return __real_madvise(at, size, advice);
-    const volatile uint8_t *from = at;
-    uint8_t *to = more_asked(MIN(size, WINDOW_BYTES));
-
-    assert_int_equal(advice, MADV_WILLNEED);
-    assert_int_equal((uintptr_t)at % (size_t)sysconf(_SC_PAGESIZE), 0);
-    for (size_t i = 0; to && i < MIN(size, WINDOW_BYTES); i++)
-        to[i] = from[i];
-    return 0;
-}
 /* NOLINTEND(bugprone-reserved-identifier) */
 
-/* Whole, or as segments in their order. */
 static bool was_asked(struct sherd_bytes bytes)
 {
-    const uint8_t *found = disk.asked, *end = disk.asked + disk.size;
-
-    for (size_t at = 0; found && at < bytes.size; at += SHERD_LMDB_SEGMENT_BYTES)
-        found = memmem(found, (size_t)(end - found), (const uint8_t *)bytes.data + at,
-                       MIN(bytes.size - at, SHERD_LMDB_SEGMENT_BYTES));
-    return found != NULL;
-}
-
-/* Bytes that are asked for, for one shard: of a segment up to a whole page of the kernel. */
-static size_t bytes_needed(const struct row *row)
-{
-    if (row != &rows[SPLIT]) return row->shard_size;
-    return howmany(row->shard_size, SHERD_LMDB_SEGMENT_BYTES) * (size_t)sysconf(_SC_PAGESIZE);
+    return memmem(disk.asked, disk.size, bytes.data, bytes.size) != NULL;
 }
 
 /* In the order of their numbers. The key borrows `text`. */
@@ -167,10 +139,8 @@ static void fill(struct lmdb_fixture *f, const struct row *row)
     for (unsigned i = 0; i < row->keys; i++) {
         unsigned number = i * 7 % row->keys;
         struct sherd_store_key key = key_of(number, text);
-        if (row == &rows[SPLIT]) split_next_shard(f->store);
         assert_int_equal(put_new(f->store, &key, shard_of(row, number), NULL), 0);
     }
-    if (row == &rows[SPLIT]) assert_true(lmdb_shard_values(f) > row->keys);
     lmdb_merge_all(f);
 }
 
@@ -217,7 +187,7 @@ static void check_groups(struct sherd_store *s, const struct row *row)
         if (i % GROUP == 0) expect_group(s, i, all_shards);
         assert_true(was_asked(key_of(i, text).key));
         assert_true(was_asked(shard_of(row, i)));
-        assert_true(disk.size <= GROUP * (bytes_needed(row) + 3 * page_size));
+        assert_true(disk.size <= GROUP * (row->shard_size + 3 * page_size));
     }
 }
 
@@ -232,14 +202,14 @@ static void check_walk(struct sherd_store *s, const struct row *row)
     struct sherd_store_key cursor = {.partition = PARTITION}, key;
     struct sherd_record record;
     unsigned count = MIN(row->keys, 100), unasked = 0;
-    const size_t ahead = AHEAD_BYTES_MAX * bytes_needed(row) / row->shard_size;
+    const size_t ahead = AHEAD_BYTES_MAX;
 
     for (unsigned i = 0; i < count; i++, cursor = key) {
         unasked += !was_asked(shard_of(row, i));
         assert_int_equal(s->ops->next(s, PARTITION, &cursor, true, &key, &record), 1);
         assert_memory_equal(record.entries[0].shard.data, shard_of(row, i).data, row->shard_size);
         /* Not much further than it has come, and not again and again. */
-        assert_true(disk.size < (i + 1) * 2 * (bytes_needed(row) + page_size) + ahead);
+        assert_true(disk.size < (i + 1) * 2 * (row->shard_size + page_size) + ahead);
     }
     if (row->shard_size > SHERD_STORED_INLINE_MAX) assert_true(unasked <= count / 4);
 }
@@ -297,26 +267,6 @@ static void no_leaf_is_asked_for_one_key_or_for_what_was_just_written(void **sta
     expect_group(f->store, 0, all_shards);
     assert_int_equal(disk.leaves, GROUP - 1);
 }
-
-static void check_warm_load(struct lmdb_fixture *f, const struct row *row)
-{
-    char text[KEY_BYTES];
-    struct sherd_store_key key = key_of(0, text);
-    struct sherd_record record;
-
-    fill(f, row);
-    disk.size = 0;
-    assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
-    assert_true(was_asked(shard_of(row, 0)));
-    assert_true(disk.size < bytes_needed(row) + (size_t)sysconf(_SC_PAGESIZE));
-}
-
-static void a_large_shard_is_always_read_as_a_whole(void **state)
-{
-    check_warm_load(*state, &rows[LARGE]);
-}
-
-static void so_is_one_in_segments(void **state) { check_warm_load(*state, &rows[SPLIT]); }
 
 static void a_cold_store_gives_the_same_results(void **state)
 {
@@ -383,7 +333,7 @@ static void damage_that_is_met_in_advance_is_damage(void **state)
     int fd = -1;
 
     fill(f, &rows[ONE_PAGE]);
-    fd = open_at_root(f, SHERD_LMDB_DB_SHARDS, &tree);
+    fd = open_at_root(f, SHERD_LMDB_DB_RECORDS, &tree);
     assert_int_equal(
         pread(fd, &first_node, 2, (off_t)tree.root * LMDB_PAGE_BYTES + PAGE_HEAD_BYTES), 2);
     flip(fd, tree.root, first_node * 8u + 30); /* its child lies far beyond the file */
@@ -408,13 +358,16 @@ static long blocks_read(void)
 /* What the store has mapped would stay in memory: so it is opened anew. */
 static void drop_from_page_cache(struct lmdb_fixture *f)
 {
-    int fd = open(f->data, O_RDONLY | O_CLOEXEC);
-
-    assert_true(fd >= 0);
     lmdb_close(f);
+    struct lmdb_files *files = lmdb_files_read(f);
+
     lmdb_open(f, 0);
-    assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
-    close(fd);
+    for (size_t i = 0; i < files->count; i++) {
+        int fd = open(files->list[i].path, O_RDONLY | O_CLOEXEC);
+        assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
+        close(fd);
+    }
+    lmdb_files_free(files);
 }
 
 /* The kernel counts a block for the call that asks the disk for it, not for one that waits. */
@@ -445,14 +398,23 @@ static void a_real_disk_is_asked_before_the_keys_are_loaded(void **state)
     assert_in_range(on_load, 0, in_advance / 10);
 }
 
-/* How many shards of a dropped partition a sync looks at. */
+static uint64_t records_in_file(struct lmdb_fixture *f)
+{
+    struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
+    MDB_stat stat;
+
+    assert_int_equal(sherd_lmdb_turn_begin(m), 0);
+    assert_int_equal(mdb_stat(m->env->txn, m->env->records, &stat), 0);
+    return stat.ms_entries;
+}
+
+/* How many records of a dropped partition a sync deletes. */
 static uint64_t cleaned_in_a_sync(struct lmdb_fixture *f)
 {
-    const struct sherd_lmdb_turn *m = sherd_lmdb_turn_of(f->store);
-    uint64_t before = m->metadata->now.dirt_id;
+    uint64_t before = records_in_file(f);
 
     assert_int_equal(f->store->ops->sync(f->store), 0);
-    return m->metadata->now.dirt_id - before;
+    return before - records_in_file(f);
 }
 
 static void cleaning_waits_for_the_disk_only_briefly(void **state)
@@ -461,8 +423,6 @@ static void cleaning_waits_for_the_disk_only_briefly(void **state)
 
     fill(f, &rows[IN_LEAF]);
     f->store->ops->drop_partition(f->store, PARTITION);
-    for (unsigned i = 0; i < rows[IN_LEAF].keys && cleaned_in_a_sync(f) == 0; i++)
-        continue; /* the records go first */
     disk.us_a_look = 5000;
     disk.blocks_a_sample = 8;
     assert_in_range(cleaned_in_a_sync(f), 1, 4);
@@ -509,8 +469,6 @@ int main(void)
         TEST(shards_that_nobody_wants_are_not_asked_for),
         TEST(nothing_is_asked_while_the_disk_is_hardly_needed),
         TEST(no_leaf_is_asked_for_one_key_or_for_what_was_just_written),
-        TEST(a_large_shard_is_always_read_as_a_whole),
-        TEST(so_is_one_in_segments),
         TEST(cleaning_waits_for_the_disk_only_briefly),
         TEST(so_does_a_merge_in_a_pause),
         TEST(a_cold_store_gives_the_same_results),

@@ -1,381 +1,459 @@
-/* Large shards in a file whose free pages lie apart. The clock by which LMDB's search for pages is
- * judged is a stand-in. */
+/* The segments of a durable store: the space that they take and give back, and kills while a store
+ * is compacted, shrunk or upgraded. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/stat.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <cmocka.h>
+#include <sherd/ecc.h>
 
 #include "server/store/lmdb/lmdb.h"
 #include "tests/support/random.h"
-#include "tests/unit/server/store/lmdb/lmdb_fixture.h"
-#include "tests/unit/server/store/store_content.h"
+#include "tests/unit/server/store/lmdb/lmdb_damage.h"
 #include "tests/unit/server/store/store_model.h"
 
-enum {
-    SEGMENT = SHERD_LMDB_SEGMENT_BYTES,
-    HOLES = 12000, /* of one page each */
-    LARGE = 100 * SEGMENT,
-    HUGE_BYTES = 1000 * SEGMENT,
-    BEARABLE_US = 100 * 50, /* for the pages of a large one */
-    BEARABLE_US_MAX = 12500,
-    EXCESS_US_MAX = 50000,
-    SYNC_EVERY = 100,
-    SYNC_MS = 60000,
-};
+enum { SHARD_BYTES = 16000, TURN_KEYS = 16, TICK_US = 100000, KILLED = 42, MIB = 1 << 20 };
 
-static uint8_t noise[HUGE_BYTES];
-static uint64_t search_us;
+static uint64_t clock_us = 1;
+static unsigned steps_left;    /* until the process ends; 0: it does not */
+static size_t room = SIZE_MAX; /* that is left for segments */
+static bool is_unsynced;       /* a segment was written since the last sync of one */
+static unsigned segment_syncs;
 
-uint64_t __wrap_sherd_clock_thread_us(void);
-uint64_t __wrap_sherd_clock_thread_us(void)
+static void step(void)
 {
-    static uint64_t now_us;
-
-    return now_us += search_us;
+    if (steps_left != 0 && --steps_left == 0) _exit(KILLED);
 }
 
-static struct sherd_lmdb_turn *turn_of(struct lmdb_fixture *f)
+static bool is_segment(int fd)
 {
-    return sherd_lmdb_turn_of(f->store);
+    char link[32], path[256] = "";
+
+    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    return readlink(link, path, sizeof(path) - 1) > 0 && strstr(path, "/segment-");
 }
 
-static void sync_store(struct lmdb_fixture *f)
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker makes these names */
+#define WRAP(type, name, ...)        \
+    type __real_##name(__VA_ARGS__); \
+    type __wrap_##name(__VA_ARGS__); \
+    type __wrap_##name(__VA_ARGS__)
+
+WRAP(uint64_t, sherd_clock_now_us, void) { return clock_us; }
+
+WRAP(ssize_t, pwrite, int fd, const void *data, size_t size, off_t at)
 {
-    turn_of(f)->space->asked_us = 0; /* as if some time had passed */
-    assert_int_equal(f->store->ops->sync(f->store), 0);
+    if (steps_left == 1) __real_pwrite(fd, data, size / 2, at); /* a torn write */
+    step();
+    if (!is_segment(fd)) return __real_pwrite(fd, data, size, at);
+    if (size > room) {
+        errno = ENOSPC;
+        return -1;
+    }
+    room -= size;
+    is_unsynced = true;
+    return __real_pwrite(fd, data, size, at);
 }
 
-static struct sherd_store_key key_of(uint16_t partition, uint64_t hash)
+WRAP(int, fdatasync, int fd)
+{
+    step();
+    is_unsynced = false;
+    segment_syncs++;
+    return __real_fdatasync(fd);
+}
+
+WRAP(int, fsync, int fd)
+{
+    step();
+    return __real_fsync(fd);
+}
+
+WRAP(int, unlinkat, int at, const char *name, int flags)
+{
+    step();
+    return __real_unlinkat(at, name, flags);
+}
+
+WRAP(int, rename, const char *from, const char *to)
+{
+    step();
+    if (is_unsynced) abort();
+    return __real_rename(from, to);
+}
+
+/* A loss of power would take the shards that this commit names. */
+WRAP(int, mdb_txn_commit, MDB_txn *txn)
+{
+    step();
+    if (is_unsynced) abort();
+    return __real_mdb_txn_commit(txn);
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
+/* The key borrows `number`. Its partition is one that store_content.h reads. */
+static struct sherd_store_key key_of(const uint32_t *number)
 {
     return (struct sherd_store_key){
-        partition, hash, {"k", 1}
+        (uint16_t)(*number % 2), *number * UINT64_C(0x9e3779b97f4a7c15), {number, sizeof(*number)}
     };
 }
 
-/* Returns in how many values the shard lies. */
-static uint64_t put(struct lmdb_fixture *f, uint16_t partition, uint64_t hash, size_t size)
+static void end_turn(struct lmdb_fixture *f) { assert_int_equal(f->store->ops->sync(f->store), 0); }
+
+static void put(struct lmdb_fixture *f, uint32_t number, size_t size)
 {
-    struct sherd_store_key key = key_of(partition, hash);
-    uint64_t before = lmdb_shard_values(f);
-
-    assert_int_equal(put_new(f->store, &key, (struct sherd_bytes){noise, size}, NULL), 0);
-    return lmdb_shard_values(f) - before;
-}
-
-static void forget(struct lmdb_fixture *f, uint16_t partition, uint64_t hash)
-{
-    struct sherd_store_key key = key_of(partition, hash);
-
-    forget_key(f->store, &key);
-}
-
-static bool is_read(struct lmdb_fixture *f, uint16_t partition, uint64_t hash, size_t size)
-{
-    struct sherd_store_key key = key_of(partition, hash);
+    static uint64_t words[SHARD_BYTES / sizeof(uint64_t)];
+    const struct sherd_store_key key = key_of(&number);
+    const struct sherd_bytes shard = {words, size};
+    struct sherd_change change = {.put = true};
     struct sherd_record record;
 
-    assert_int_equal(f->store->ops->load(f->store, &key, true, &record), 0);
-    assert_int_equal(record.count, 1);
-    if (f->store->damaged) return false;
-    assert_int_equal(record.entries[0].shard.size, size);
-    assert_memory_equal(record.entries[0].shard.data, noise, size);
-    return true;
+    words[0] = random_next(&f->random);
+    assert_int_equal(f->store->ops->load(f->store, &key, false, &record), 0);
+    change.dropped = record.count;
+    record.count = 1;
+    record.entries[0] = (struct sherd_entry){
+        .committed = true, .has_shard = true, .crc = sherd_crc32c(words, size), .shard = shard};
+    assert_int_equal(f->store->ops->apply(f->store, &key, &record, &change, NULL), 0);
 }
 
-/* Of partition 0 every other page becomes free. */
-static void open_with_holes(struct lmdb_fixture *f)
+static void fill(struct lmdb_fixture *f, uint32_t count, size_t size)
 {
-    search_us = 0;
-    lmdb_open(f, SYNC_MS);
-    for (unsigned i = 0; i < 2 * HOLES; i++) {
-        put(f, 0, i, SEGMENT);
-        if (i % SYNC_EVERY == 0) sync_store(f);
+    for (uint32_t i = 0; i < count; i++) {
+        put(f, i, size);
+        if (i % TURN_KEYS == 0) end_turn(f);
     }
-    for (unsigned i = 0; i < HOLES; i++) {
-        forget(f, 0, 2 * (uint64_t)i);
-        if (i % SYNC_EVERY == 0) sync_store(f);
+    end_turn(f);
+}
+
+static void keep_every(struct lmdb_fixture *f, uint32_t count, uint32_t every)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sherd_store_key key = key_of(&i);
+        if (i % every != 0) forget_key(f->store, &key);
     }
-    lmdb_merge_all(f);
-    sync_store(f);
 }
 
-/* Puts a large shard after a search of so many microseconds, and forgets it. */
-static bool is_put_whole(struct lmdb_fixture *f, uint64_t us)
+static void idle(struct lmdb_fixture *f, unsigned seconds)
 {
-    uint64_t values;
-
-    search_us = us;
-    values = put(f, 0, UINT64_MAX, LARGE);
-    forget(f, 0, UINT64_MAX);
-    return values == 1;
+    for (unsigned i = 0; i < seconds * (1000000 / TICK_US); i++, clock_us += TICK_US)
+        end_turn(f);
 }
 
-/* The next large shards are put as segments. */
-static void search_long(struct lmdb_fixture *f)
+static void assert_holds(struct lmdb_fixture *f, const struct content *then)
 {
-    assert_true(is_put_whole(f, 2 * (uint64_t)EXCESS_US_MAX));
+    struct content now = {0};
+
+    assert_int_equal(content_read(f->store, &now), 0);
+    assert_true(content_equals(&now, then, false));
+    content_free(&now);
 }
 
-static void open_again(struct lmdb_fixture *f)
+static void assert_dense(struct lmdb_fixture *f, unsigned percent)
 {
-    struct stat before, after;
-
-    sync_store(f);
-    lmdb_close(f);
-    assert_int_equal(stat(f->data, &before), 0);
-    lmdb_open(f, SYNC_MS);
-    assert_int_equal(stat(f->data, &after), 0);
-    assert_int_equal(after.st_ino, before.st_ino); /* not even mended */
+    assert_in_range(lmdb_disk_bytes(f, "segment-*"), 0,
+                    stats_of(f->store).shard_bytes * percent / 100);
 }
 
-static void segments_follow_long_searches_for_a_while(void **state)
+static void small_turns_share_the_sync_of_a_segment(void **state)
 {
     struct lmdb_fixture *f = *state;
 
-    open_with_holes(f);
-    for (unsigned i = 0; i < 3; i++) {
-        assert_true(is_put_whole(f, BEARABLE_US + EXCESS_US_MAX));
-        for (unsigned j = 0; j < EXCESS_US_MAX / BEARABLE_US; j++)
-            assert_true(is_put_whole(f, 0));
+    lmdb_open(f, 0);
+    segment_syncs = 0;
+    for (uint32_t i = 0; i < 600; i++) {
+        put(f, i, 1000);
+        end_turn(f);
     }
-    assert_true(is_put_whole(f, BEARABLE_US + EXCESS_US_MAX));
-    assert_true(is_put_whole(f, BEARABLE_US + 1));
-    for (unsigned segments = 0; segments <= EXCESS_US_MAX; segments += LARGE / SEGMENT)
-        assert_false(is_put_whole(f, 0));
-    assert_true(is_put_whole(f, BEARABLE_US + 1));
-    assert_true(is_put_whole(f, 0));
+    assert_int_equal(segment_syncs, 2);
 }
 
-static void the_largest_shards_may_not_search_in_proportion(void **state)
+static void deletes_and_drops_give_space_back(void **state)
 {
+    const uint32_t count = 600;
     struct lmdb_fixture *f = *state;
+    struct content kept = {0};
 
-    open_with_holes(f);
-    search_us = BEARABLE_US_MAX + EXCESS_US_MAX + 1;
-    assert_int_equal(put(f, 1, 0, HUGE_BYTES), 1);
-    assert_int_equal(put(f, 1, 1, HUGE_BYTES), HUGE_BYTES / SEGMENT);
-}
-
-static void after_enospc_a_file_that_cannot_grow_gets_segments(void **state)
-{
-    struct lmdb_fixture *f = *state;
-    struct sherd_lmdb_space *room = NULL;
-
-    open_with_holes(f);
-    put(f, 1, 0, 1); /* the room is not asked for again before the next sync */
-    room = turn_of(f)->space;
-    room->system_free_bytes = 0;
-    room->system_bytes = 1; /* the least reserve */
-    assert_true(is_put_whole(f, 0));
-    room->useless_bytes = room->file_free_bytes; /* as ENOSPC leaves it */
-    assert_true(f->store->ops->has_room(f->store, 1, LARGE, false));
-    assert_false(is_put_whole(f, 0));
-    room->system_free_bytes = UINT32_MAX;
-    assert_true(is_put_whole(f, 0));
-}
-
-static void a_dropped_shard_is_one_chore(void **state)
-{
-    struct lmdb_fixture *f = *state;
-
-    open_with_holes(f);
-    search_long(f);
-    put(f, 1, 0, HUGE_BYTES);
+    lmdb_open(f, 0);
+    fill(f, count, SHARD_BYTES);
+    assert_dense(f, 101);
+    keep_every(f, count, 3);
+    assert_int_equal(content_read(f->store, &kept), 0);
+    idle(f, 3);
+    assert_dense(f, 115);
+    assert_holds(f, &kept);
+    content_free(&kept);
+    f->store->ops->drop_partition(f->store, 0);
+    idle(f, 3);
+    assert_dense(f, 115);
     f->store->ops->drop_partition(f->store, 1);
-    turn_of(f)->metadata->now.dirt_id =
-        turn_of(f)->metadata->now.next_id - 1; /* as if the cleaning had come so far */
-    sync_store(f);
-    assert_int_equal(lmdb_shard_values(f), HOLES);
+    idle(f, 3);
+    assert_int_equal(lmdb_disk_bytes(f, "segment-*"), 0);
 }
 
-static void segments_use_the_holes_up_and_then_end(void **state)
+static void a_partition_may_be_dropped_and_written_in_one_turn(void **state)
 {
     struct lmdb_fixture *f = *state;
-    struct stat before, after;
-    unsigned count = 0;
-
-    open_with_holes(f);
-    search_long(f);
-    sync_store(f);
-    assert_int_equal(stat(f->data, &before), 0);
-    for (; put(f, 1, count, LARGE) > 1; count++)
-        sync_store(f);
-    assert_in_range(count * (LARGE / SEGMENT), HOLES / 4, HOLES);
-    assert_int_equal(stat(f->data, &after), 0);
-    assert_int_equal(after.st_size, before.st_size);
-    assert_int_equal(put(f, 2, 0, LARGE), 1); /* however long the last one took */
-}
-
-static void segments_are_read_kept_and_deleted(void **state)
-{
-    static const struct {
-        size_t size, values;
-    } rows[] = {
-        {SEGMENT,                 1  },
-        {SEGMENT + 1,             2  },
-        {2 * (size_t)SEGMENT,     2  },
-        {2 * (size_t)SEGMENT + 1, 3  },
-        {LARGE - 1,               100}
-    };
-    const size_t count = sizeof(rows) / sizeof(rows[0]);
-    struct lmdb_fixture *f = *state;
-
-    open_with_holes(f);
-    search_long(f);
-    for (size_t i = 0; i < count; i++) {
-        assert_int_equal(put(f, 1, i, rows[i].size), rows[i].values);
-        assert_int_equal(put(f, 2, i, rows[i].size), rows[i].values);
-        assert_true(is_read(f, 1, i, rows[i].size));
-    }
-    open_again(f);
-    assert_int_equal(f->store->lacking[0], 0);
-    f->store->ops->drop_partition(f->store, 2);
-    for (unsigned i = 0; i < 1000 && turn_of(f)->metadata->now.dirt_id != 0; i++)
-        sync_store(f);
-    for (size_t i = 0; i < count; i++) {
-        assert_true(is_read(f, 1, i, rows[i].size));
-        forget(f, 1, i);
-    }
-    assert_int_equal(lmdb_shard_values(f), HOLES);
-}
-
-/* Puts a large shard as segments. Returns the key of one, a view of `bytes`. */
-static MDB_val put_split(struct lmdb_fixture *f, uint16_t partition, uint16_t segment,
-                         uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES])
-{
-    struct sherd_lmdb_turn *m = turn_of(f);
-    MDB_val key = {0, bytes};
-
-    key.mv_size = sherd_stored_segment_key(
-        m->metadata->now.next_id, sherd_lmdb_name(&m->metadata->now, partition, 0), segment, bytes);
-    split_next_shard(f->store);
-    assert_int_equal(put(f, partition, 0, LARGE), LARGE / SEGMENT);
-    return key;
-}
-
-/* ... and takes that one away, as a damaged page could. */
-static void put_without(struct lmdb_fixture *f, uint16_t partition, uint16_t segment)
-{
-    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
-    MDB_val key = put_split(f, partition, segment, bytes);
-
-    assert_int_equal(mdb_del(turn_of(f)->env->txn, turn_of(f)->env->shards, &key, NULL), 0);
-}
-
-static void a_flipped_bit_in_any_segment_is_noticed(void **state)
-{
-    static const uint16_t segments[] = {0, 50, 99};
-    struct lmdb_fixture *f = *state;
-    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
+    struct content kept = {0};
 
     lmdb_open(f, 0);
-    for (size_t i = 0; i < sizeof(segments) / sizeof(segments[0]); i++) {
-        put_split(f, 1, 0, bytes);
-        sync_store(f);
-        assert_true(is_read(f, 1, 0, LARGE));
-        flip_in_file(f, noise + (size_t)segments[i] * SEGMENT, SEGMENT);
-        assert_false(is_read(f, 1, 0, LARGE));
-        forget(f, 1, 0);
-    }
+    fill(f, 200, SHARD_BYTES);
+    put(f, 0, SHARD_BYTES);
+    f->store->ops->drop_partition(f->store, 0);
+    f->store->ops->drop_partition(f->store, 1);
+    put(f, 2, SHARD_BYTES);
+    assert_int_equal(content_read(f->store, &kept), 0);
+    idle(f, 3);
+    assert_int_equal(sherd_lmdb_turn_of(f->store)->shards->segments.live_bytes,
+                     SHERD_STORED_HEADER_BYTES + SHARD_BYTES);
+    assert_holds(f, &kept);
+    content_free(&kept);
 }
 
-/* As with a bad sector: its page is a SIGBUS. */
-static void a_read_survives_an_unreadable_segment(void **state)
+static void overwrites_without_a_pause_leave_few_dead_bytes(void **state)
 {
-    struct lmdb_fixture *f = *state;
-    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
-    MDB_val key, value;
-
-    lmdb_open(f, 0);
-    key = put_split(f, 1, 50, bytes);
-    sync_store(f);
-    assert_true(is_read(f, 1, 0, LARGE));
-    assert_int_equal(mdb_get(turn_of(f)->env->txn, turn_of(f)->env->shards, &key, &value), 0);
-    spoil_next_page((uint8_t *)value.mv_data -
-                    SEGMENT); /* its own, or with large pages a later one */
-    assert_false(is_read(f, 1, 0, LARGE));
-}
-
-static void a_segment_with_a_wrong_index_is_missed(void **state)
-{
-    struct lmdb_fixture *f = *state;
-    struct sherd_lmdb_turn *m = NULL;
-    uint8_t bytes[SHERD_STORED_SEGMENT_KEY_BYTES];
-    MDB_val key = {sizeof(bytes), bytes}, value = {SEGMENT, noise};
-
-    lmdb_open(f, 0);
-    m = turn_of(f);
-    sherd_stored_segment_key(m->metadata->now.next_id, sherd_lmdb_name(&m->metadata->now, 1, 0),
-                             100, bytes);
-    put_without(f, 1, 99);
-    assert_int_equal(mdb_put(m->env->txn, m->env->shards, &key, &value, 0), 0);
-    open_again(f);
-    assert_int_equal(f->store->lacking[0], 1 << 1);
-}
-
-static void a_missing_segment_is_found_and_the_others_go(void **state)
-{
+    const uint32_t count = 2000;
     struct lmdb_fixture *f = *state;
 
     lmdb_open(f, 0);
-    put_without(f, 1, 0);
-    put_without(f, 2, 50);
-    put_without(f, 3, 99);
-    open_again(f);
-    assert_int_equal(f->store->lacking[0], 1 << 1 | 1 << 2 | 1 << 3);
-    for (uint16_t partition = 1; partition <= 3; partition++) {
-        assert_false(is_read(f, partition, 0, LARGE));
-        forget(f, partition, 0);
+    fill(f, count, SHARD_BYTES);
+    for (uint32_t i = 1; i <= 2 * count; i++) {
+        put(f, (uint32_t)(random_next(&f->random) % count), SHARD_BYTES);
+        if (i % TURN_KEYS == 0) end_turn(f);
+        if (i % 100 == 0) assert_dense(f, 135);
     }
-    assert_int_equal(lmdb_shard_values(f), 0);
 }
 
-/* Memory is taken, and segments are counted, by that size before any value is looked at. */
-static void a_record_names_no_shard_larger_than_a_message(void **state)
+static void the_limit_holds_and_deletes_make_room(void **state)
 {
-    struct sherd_stored_record r =
-                                   {
-                                       .key = {"k", 1},
-                                         .record.count = 1, .shard_ids = {1  }
-    },
-                               read;
-    uint8_t bytes[SHERD_STORED_RECORD_BYTES_MAX];
+    struct lmdb_fixture *f = *state;
+    uint32_t count = 0;
 
-    (void)state;
-    r.record.entries[0] = (struct sherd_entry){.ballot.clock = 1, .has_shard = true};
-    for (size_t over = 0; over < 2; over++) {
-        r.record.entries[0].shard.size = SHERD_MESSAGE_BYTES_MAX + over;
-        size_t size = (size_t)(sherd_stored_put(bytes, &r) - bytes);
-        struct sherd_bytes_reader in = sherd_bytes_read((struct sherd_bytes){bytes, size});
-        assert_int_equal(sherd_stored_next(&in, &read), over ? -EBADMSG : 1);
+    f->max_bytes = UINT64_C(16) * MIB;
+    lmdb_open(f, 0);
+    for (unsigned round = 0; round < 2; round++) {
+        const uint32_t first = count;
+        for (; f->store->ops->has_room(f->store, 4, SHARD_BYTES, false); count++) {
+            put(f, count, SHARD_BYTES);
+            end_turn(f);
+            assert_true(lmdb_disk_bytes(f, "*") <= f->max_bytes);
+        }
+        assert_true((count - first) * SHARD_BYTES > 6 * MIB);
+        assert_int_equal(stats_of(f->store).bytes_max, f->max_bytes);
+        assert_true(stats_of(f->store).bytes > stats_of(f->store).bytes_soft_max / 8 * 7);
+        assert_true(f->store->ops->has_room(f->store, 4, 100, true));
+        keep_every(f, count, 5);
+        idle(f, 3);
     }
 }
 
-/* On disk: /dev/shm may be too small. */
-#define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup_on_disk, lmdb_teardown)
+/* Kills */
+
+/* Runs `work` on the closed store's files, and kills it at each of its steps in turn. Each time the
+ * store must hold what it held, and finish the work. Returns the number of steps. */
+static unsigned kill_at_each_step(struct lmdb_fixture *f, const struct whole *w,
+                                  void (*work)(struct lmdb_fixture *f))
+{
+    for (unsigned steps = 1;; steps++) {
+        int status = 0;
+        lmdb_files_restore(f, w->files);
+        pid_t child = fork();
+        assert_true(child >= 0);
+        if (child == 0) {
+            steps_left = steps;
+            work(f);
+            _exit(0);
+        }
+        assert_int_equal(waitpid(child, &status, 0), child);
+        assert_true(status == 0 || status == W_EXITCODE(KILLED, 0));
+        work(f);
+        assert_false(f->store->was_mended);
+        assert_holds(f, &w->content);
+        assert_dense(f, 115);
+        assert_in_range(lmdb_disk_bytes(f, "{data,new}"), 0, 4 * MIB); /* with the headroom */
+        lmdb_close(f);
+        if (status == 0) return steps;
+    }
+}
+
+static void open_and_idle(struct lmdb_fixture *f)
+{
+    lmdb_open(f, 0);
+    idle(f, 3);
+}
+
+static void a_kill_during_compaction_loses_nothing(void **state)
+{
+    const uint32_t count = 300;
+    struct lmdb_fixture *f = *state;
+
+    lmdb_open(f, 0);
+    fill(f, count, SHARD_BYTES);
+    keep_every(f, count, 3);
+    struct whole w = close_whole(f);
+
+    assert_true(kill_at_each_step(f, &w, open_and_idle) > 10);
+    free_whole(&w);
+}
+
+/* Leaves few records in a large data file. */
+static void bloat(struct lmdb_fixture *f)
+{
+    const uint32_t count = 12000;
+
+    lmdb_open(f, 0);
+    fill(f, count, SHERD_STORED_INLINE_MAX);
+    keep_every(f, count, 200);
+    put(f, 0, 1000); /* in the tail */
+    end_turn(f);
+    assert_true(lmdb_disk_bytes(f, "data") > UINT64_C(6) * MIB);
+}
+
+static void the_data_file_shrinks_under_a_running_store(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct content kept = {0};
+
+    bloat(f);
+    assert_int_equal(content_read(f->store, &kept), 0);
+    idle(f, 3);
+    assert_in_range(lmdb_disk_bytes(f, "*"), 0, 4 * MIB);
+    assert_holds(f, &kept);
+    lmdb_change(f, 100, 10);
+    content_free(&kept);
+    assert_int_equal(content_read(f->store, &kept), 0);
+    lmdb_close(f);
+    lmdb_open(f, 0);
+    assert_holds(f, &kept);
+    content_free(&kept);
+}
+
+static void a_kill_during_shrinking_loses_nothing(void **state)
+{
+    struct lmdb_fixture *f = *state;
+
+    bloat(f);
+    struct whole w = close_whole(f);
+
+    assert_true(kill_at_each_step(f, &w, open_and_idle) > 5);
+    free_whole(&w);
+}
+
+/* Format 4 */
+
+/* Puts the shards into the database under their addresses as ids, every other one in pieces. */
+static int put_old_shard(void *context, struct sherd_stored_name name, struct sherd_bytes records)
+{
+    static uint8_t data[SHARD_BYTES];
+    struct sherd_lmdb_turn *t = context;
+    struct sherd_bytes_reader in = sherd_bytes_read(records);
+    struct sherd_stored_record stored;
+    uint8_t bytes[SHERD_STORED_PIECE_KEY_BYTES];
+
+    assert_int_equal(sherd_stored_next(&in, &stored), 1);
+    const struct sherd_lmdb_shard shard = sherd_lmdb_shard_of(name, &stored, 0);
+    const size_t most = name.partition == 0 ? shard.size : SHERD_LMDB_PAGE_VALUE_BYTES;
+
+    assert_int_equal(sherd_lmdb_shard_copy(t->shards, &shard, data), 0);
+    for (size_t at = 0; at < shard.size; at += most) {
+        MDB_val key = {sherd_stored_piece_key(shard.address, name, (uint16_t)(at / most), bytes),
+                       bytes};
+        MDB_val value = {MIN(most, shard.size - at), data + at};
+        assert_int_equal(mdb_put(t->env->txn, t->env->shards, &key, &value, 0), 0);
+    }
+    return 0;
+}
+
+/* cluster.upgrade has a store that the last release wrote itself. */
+static struct whole make_old_store(struct lmdb_fixture *f)
+{
+    struct whole w = {0};
+
+    lmdb_open(f, 0);
+    fill(f, 300, SHARD_BYTES);
+    assert_int_equal(content_read(f->store, &w.content), 0);
+    struct sherd_lmdb_turn *t = sherd_lmdb_turn_of(f->store);
+
+    assert_int_equal(mdb_drop(t->env->txn, t->env->shards, 0), 0);
+    assert_int_equal(sherd_lmdb_journal_each(t->journal, put_old_shard, t), 0);
+    t->metadata->now.has_older_format = true;
+    assert_int_equal(sherd_lmdb_metadata_put_format(t->metadata), 0);
+    assert_int_equal(sherd_lmdb_turn_commit(t), 0);
+    lmdb_close(f);
+    assert_int_equal(sherd_segments_remove_all(f->directory), 0);
+    w.files = lmdb_files_read(f);
+    w.data = read_whole(f->data, &w.size);
+    return w;
+}
+
+static void a_kill_during_the_upgrade_loses_nothing(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct whole w = make_old_store(f);
+
+    assert_true(kill_at_each_step(f, &w, open_and_idle) > 20);
+    free_whole(&w);
+}
+
+static void an_upgrade_without_room_changes_nothing(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct whole w = make_old_store(f);
+    size_t size = 0;
+
+    room = (size_t)3 * MIB;
+    assert_int_equal(lmdb_try_open(f, 0), -ENOSPC);
+    room = SIZE_MAX;
+    is_unsynced = false;
+    unsigned char *data = read_whole(f->data, &size);
+
+    assert_true(size == w.size && memcmp(data, w.data, size) == 0);
+    assert_int_equal(lmdb_disk_bytes(f, "{new,segment-*}"), 0);
+    lmdb_open(f, 0);
+    assert_holds(f, &w.content);
+    free(data);
+    free_whole(&w);
+}
+
+static void a_damaged_old_store_is_mended_and_upgraded(void **state)
+{
+    struct lmdb_fixture *f = *state;
+    struct whole w = make_old_store(f);
+    const uint8_t key[] = {4, 0, 201, 0, 0, 0, 0, 1}; /* the start of a record of partition 1 */
+
+    flip_in_file(f, key, sizeof(key));
+    lmdb_open(f, 0);
+    assert_int_equal(lmdb_disk_bytes(f, "segment-*") / SHARD_BYTES, 150);
+    assert_int_equal(go_on(f, &w.content), 1);
+    free_whole(&w);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, lmdb_setup, lmdb_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(segments_follow_long_searches_for_a_while),
-        TEST(the_largest_shards_may_not_search_in_proportion),
-        TEST(after_enospc_a_file_that_cannot_grow_gets_segments),
-        TEST(a_dropped_shard_is_one_chore),
-        TEST(segments_use_the_holes_up_and_then_end),
-        TEST(segments_are_read_kept_and_deleted),
-        TEST(a_flipped_bit_in_any_segment_is_noticed),
-        TEST(a_read_survives_an_unreadable_segment),
-        TEST(a_segment_with_a_wrong_index_is_missed),
-        TEST(a_missing_segment_is_found_and_the_others_go),
-        cmocka_unit_test(a_record_names_no_shard_larger_than_a_message),
+        TEST(small_turns_share_the_sync_of_a_segment),
+        TEST(deletes_and_drops_give_space_back),
+        TEST(a_partition_may_be_dropped_and_written_in_one_turn),
+        TEST(overwrites_without_a_pause_leave_few_dead_bytes),
+        TEST(the_limit_holds_and_deletes_make_room),
+        TEST(a_kill_during_compaction_loses_nothing),
+        TEST(the_data_file_shrinks_under_a_running_store),
+        TEST(a_kill_during_shrinking_loses_nothing),
+        TEST(a_kill_during_the_upgrade_loses_nothing),
+        TEST(an_upgrade_without_room_changes_nothing),
+        TEST(a_damaged_old_store_is_mended_and_upgraded),
     };
-    uint64_t random = 1;
 
-    for (size_t i = 0; i < sizeof(noise); i++)
-        noise[i] = (uint8_t)random_next(&random);
     return cmocka_run_group_tests_name("store_lmdb_segments", tests, NULL, NULL);
 }

@@ -146,7 +146,7 @@ static unsigned damage_store(struct lmdb_fixture *f, unsigned number)
 
         while (w.data[at] == was)
             w.data[at] = damage(was, &random);
-        noticed += lost_of(f, w.data, w.size, &w.content) != 0;
+        noticed += lost_of(f, w.data, w.size, &w) != 0;
         w.data[at] = was;
     }
     free(t.at);
@@ -191,7 +191,7 @@ static void wrong_number_of_a_commit_does_not_undo_it(void **state)
         struct whole w = make_small(f, commits);
 
         hide_last_commit(w.data);
-        assert_int_equal(lost_of(f, w.data, w.size, &w.content), 0);
+        assert_int_equal(lost_of(f, w.data, w.size, &w), 0);
         free_whole(&w);
     }
 }
@@ -232,7 +232,7 @@ static void wrong_depth_of_an_empty_tree_costs_nothing(void **state)
         at += strlen(name);
         at[DEPTH_AT] ^= 1;
     }
-    assert_int_equal(lost_of(f, w.data, w.size, &w.content), 0);
+    assert_int_equal(lost_of(f, w.data, w.size, &w), 0);
     free_whole(&w);
 }
 
@@ -262,11 +262,11 @@ static void outage_during_a_mend_leaves_the_file(void **state)
     free_whole(&w);
 }
 
-/* Two such shards fill a page. Unless they are appended, LMDB leaves each page with one. */
+/* Unless they are appended, LMDB leaves pages half empty. */
 static void mended_file_is_no_larger(void **state)
 {
     enum { KEYS = 1000 };
-    static const uint8_t shard[1500];
+    static const uint8_t shard[SHERD_STORED_INLINE_MAX];
     struct lmdb_fixture *f = *state;
     struct stat before, after;
     struct whole w;
