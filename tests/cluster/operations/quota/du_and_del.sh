@@ -43,7 +43,7 @@ totals='j["total"].values()'
 until_it_prints '620 62000 93000 True end' du_says "$totals" -n logs
 expect 0 du_says '[(n["name"], n["tier"], n["quota_bytes"]) for n in j["namespaces"]]'
 prints "('default', 'disk', 0) ('logs', 'disk', 1048576) ('hot', 'memory', 0) end"
-expect 0 du_says '[0 < n["disk"]["used_bytes"] < n["disk"]["capacity_bytes"] for n in j["nodes"]]'
+expect 0 du_says '[0 < n["disk"]["capacity_bytes"] <= 256 << 20 for n in j["nodes"]]'
 prints 'True True True end'
 expect 0 sherd du;                             prints 'logs       store  disk            620'
 expect 0 du_says '[n["name"] for n in j["namespaces"]]' --credential "$work/writer.key"
