@@ -143,7 +143,7 @@ enum sherd_list_what {
     SHERD_LIST_CHANGES,   /* of all partitions: what has changed (server/service/changes.h) */
     SHERD_LIST_LOCKED,    /* as KEYS, but only those that wait for the decision of a transaction */
     SHERD_LIST_ASKED,     /* of all partitions: keys that a SETTLE has named */
-    SHERD_LIST_UPLOADS = 14, /* of all partitions: news of uploads (upload_news.h) */
+    SHERD_LIST_UPLOADS,   /* of all partitions: news of uploads (upload_news.h) */
 };
 
 /* Where a transaction is decided, as its client knows (PROTOCOL 6.1). */

@@ -315,7 +315,7 @@ struct sim_node {
     uint8_t roles[SIM_CLIENTS_MAX];            /* enum sim_role, as far as this node has heard */
     uint8_t calm_role;                         /* of the first client, in the calm */
     struct sim_contention contention;
-    struct sherd_pause pause;                  /* of the garbage collection */
+    struct sherd_pause pause; /* of the garbage collection */
     /* the daemon */
     struct sim_client daemon;
     struct sim_job jobs[SIM_PARTITIONS_MAX];
