@@ -227,7 +227,8 @@ bool sherd_requests_admit(struct sherd_requests *q, const struct sherd_request *
     enum sherd_permission permission = sherd_rights_check(rights, &q->partitions->namespaces, r);
 
     if (permission == SHERD_PERMITTED) return true;
-    if (permission != SHERD_FOREIGN || is_current(q, r, reply))
+    /* A LEASE names no epoch, so it cannot be stale. */
+    if (permission != SHERD_FOREIGN || r->kind == SHERD_LEASE || is_current(q, r, reply))
         sherd_requests_deny(q, r, rights, reply);
     return false;
 }
