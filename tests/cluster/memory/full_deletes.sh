@@ -3,6 +3,8 @@
 # shellcheck source=tests/cluster/harness/lib.sh
 . tests/cluster/harness/lib.sh
 
+filler=$(head -c 32768 /dev/zero | tr '\0' x)
+
 # transaction CODE COMMAND...: fails unless these commands and their commit exit with CODE.
 transaction() {
     outcome=$1
@@ -11,7 +13,7 @@ transaction() {
     expect "$outcome" sherd txn <"$work/commands"
 }
 
-# Ever smaller values are stored until even the smallest is refused.
+# Values of each size are stored until they are refused.
 fill() {
     for size in 1048576 65536 4096 1; do
         mkdir -p "$work/$size"
@@ -21,6 +23,10 @@ fill() {
             round=$((round + 1))
         done
         grep -q 'no room left' "$err" || fail "the store has not filled"
+    done
+    # A disk counts many writes of one turn for more than they take.
+    while sherd set "last-$round" "$filler" >"$out" 2>"$err"; do
+        round=$((round + 1))
     done
 }
 
@@ -32,9 +38,13 @@ check() {
     expect 1 sherd get b
     transaction 0 'get c' 'del c' 'del absent'
     expect 1 sherd get c
-    transaction 3 'del d' "set e $(head -c 4096 /dev/zero | tr '\0' x)"
-    expect 0 sherd get d
 }
 
 cluster_up --nodes 3 --code 1+2 --max-memory 64MiB
+check
+# Only in memory is a store sure to stay full: the free space of a disk varies from turn to turn.
+transaction 3 'del d' "set e $filler$filler"
+expect 0 sherd get d
+stop_servers --purge
+cluster_up --nodes 3 --code 1+2 --store disk --max-disk 64MiB
 check
