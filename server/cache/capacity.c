@@ -11,6 +11,7 @@ enum {
        their shards, and at most one in so many parts of the store. */
     WITHHELD_SHARDS = 8,
     WITHHELD_PARTS = 4,
+    RESERVED_PARTS = 8,
     AWAITED_MS = 500, /* a writer that still waits has asked again by then */
 };
 
@@ -96,9 +97,20 @@ static void await(const struct sherd_capacity *capacity, struct sherd_awaited *a
         *awaited = (struct sherd_awaited){bytes, now_ms + AWAITED_MS};
 }
 
-static void note_admitted(struct sherd_awaited *awaited, uint64_t bytes)
+/* Other nodes may still refuse the shard that was awaited, and more chunks may follow it. So its
+ * space stays reserved for a moment, unless that would cost much of the limit a second time. */
+static void note_admitted(struct sherd_awaited *awaited, uint64_t bytes, uint64_t limit)
 {
-    if (bytes >= awaited->bytes) awaited->bytes = 0;
+    if (bytes >= awaited->bytes && bytes > limit / RESERVED_PARTS) awaited->bytes = 0;
+}
+
+/* What a smaller shard must leave free, or a stream of them would starve the one that waits. */
+static uint64_t reserved_bytes(const struct sherd_capacity *capacity,
+                               const struct sherd_awaited *awaited, uint64_t bytes)
+{
+    uint64_t reserved = sherd_awaited_bytes(awaited, capacity->caches->clock->now_ms);
+
+    return bytes < reserved ? reserved : 0;
 }
 
 /* What the store would gain if its caches were empty. Zero if it has no cache. */
@@ -179,10 +191,11 @@ static enum sherd_space space_in_quota(struct sherd_capacity *capacity,
                                        const struct sherd_namespace *ns, uint64_t shard_size,
                                        uint64_t growth)
 {
-    const struct sherd_holding *holding = &sherd_capacity_of_namespace(capacity, ns)->holding;
+    const struct sherd_namespace_capacity *of = sherd_capacity_of_namespace(capacity, ns);
+    uint64_t wanted = of->holding.bytes + growth + reserved_bytes(capacity, &of->awaited, growth);
 
     if (shard_size > most_by_quota(capacity, ns)) return SHERD_SPACE_NONE;
-    if (growth == 0 || holding->bytes + growth <= holding->quota) return SHERD_SPACE_FREE;
+    if (growth == 0 || wanted <= of->holding.quota) return SHERD_SPACE_FREE;
     return ns->kind == SHERD_CACHE ? SHERD_SPACE_COMING : SHERD_SPACE_NONE;
 }
 
@@ -202,8 +215,12 @@ static enum sherd_space space_in_store(struct sherd_capacity *capacity,
 {
     size_t size = r->shard.size;
 
-    if (is_cache)
-        size += sherd_capacity_of_store(capacity, store)->stats.bytes_soft_max / HEADROOM_PARTS;
+    if (is_cache) {
+        const struct sherd_store_capacity *of = sherd_capacity_of_store(capacity, store);
+
+        size += of->stats.bytes_soft_max / HEADROOM_PARTS +
+                reserved_bytes(capacity, &of->awaited, size);
+    }
     if (store->ops->has_room(store, r->key.size, size, false)) return SHERD_SPACE_FREE;
     return prospect(capacity, store, r->shard.size, is_cache);
 }
@@ -227,8 +244,8 @@ static enum sherd_space admit_value(struct sherd_capacity *capacity,
     if (in_store == SHERD_SPACE_COMING) await(capacity, &of_store->awaited, r->shard.size);
     if (in_quota == SHERD_SPACE_COMING) await(capacity, &of_ns->awaited, growth);
     if (in_store == SHERD_SPACE_COMING || in_quota == SHERD_SPACE_COMING) return SHERD_SPACE_COMING;
-    note_admitted(&of_store->awaited, r->shard.size);
-    note_admitted(&of_ns->awaited, growth);
+    note_admitted(&of_store->awaited, r->shard.size, of_store->high_water);
+    note_admitted(&of_ns->awaited, growth, of_ns->holding.quota);
     of_ns->holding.bytes += growth;
     return SHERD_SPACE_FREE;
 }

@@ -461,6 +461,19 @@ static void nothing_is_evicted_for_a_value_that_cannot_fit(void **state)
     assert_int_equal(space_for(0, 1 << 19, 0), SHERD_SPACE_COMING);
 }
 
+static void small_values_make_way_for_a_large_one_that_waits(void **state)
+{
+    (void)state;
+    lead_a_cache();
+    for (unsigned i = 0; used_percent() < 90; i++)
+        change_small(i, 1000);
+    assert_int_equal(space_for(0, 1000, 0), SHERD_SPACE_FREE);
+    assert_int_equal(space_for(0, 100000, 0), SHERD_SPACE_COMING);
+    assert_int_equal(space_for(0, 1000, 0), SHERD_SPACE_COMING);
+    s->node.clock.now_ms += MINUTE_MS;
+    assert_int_equal(space_for(0, 1000, 0), SHERD_SPACE_FREE);
+}
+
 static void a_full_cache_leaves_space_for_a_store(void **state)
 {
     struct sherd_namespace *all = s->node.partitions.namespaces.list;
@@ -559,6 +572,7 @@ int main(void)
         ALONE(long_keys_of_failed_writes_make_no_tombstone_larger),
         ALONE(short_keys_of_failed_writes_make_no_tombstone_smaller),
         ALONE(nothing_is_evicted_for_a_value_that_cannot_fit),
+        ALONE(small_values_make_way_for_a_large_one_that_waits),
         ALONE(a_full_cache_leaves_space_for_a_store),
         ALONE(at_its_quota_a_cache_evicts_and_a_store_refuses),
         ALONE(a_chunk_goes_only_if_it_is_old_and_a_writer_waits),
