@@ -30,13 +30,6 @@ struct sherd_store_capacity *sherd_capacity_of_store(struct sherd_capacity *capa
     if (of->is_measured) return of;
     of->is_measured = true;
     store->ops->stats(store, &of->stats);
-    if (!store->ops->limit && of->stats.bytes_soft_max == 0) { /* it names no reserve */
-        of->stats.bytes_soft_max = of->stats.bytes;
-        for (uint64_t step = UINT64_C(1) << 50; step >= 4096; step /= 2)
-            if (store->ops->has_room(store, 0, of->stats.bytes_soft_max - of->stats.bytes + step,
-                                     false))
-                of->stats.bytes_soft_max += step;
-    }
 
     uint64_t limit = of->stats.bytes_soft_max;
 
