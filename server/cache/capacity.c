@@ -196,10 +196,13 @@ static enum sherd_space space_in_quota(struct sherd_capacity *capacity,
 static enum sherd_space prospect(struct sherd_capacity *capacity, const struct sherd_store *store,
                                  uint64_t bytes, bool is_cache)
 {
-    bool is_coming = store->ops->fault(store) == 0 && reclaimable_bytes(capacity, store) != 0 &&
-                     bytes < most_by_store(capacity, store, is_cache);
+    const struct sherd_store_capacity *of = sherd_capacity_of_store(capacity, store);
 
-    return is_coming ? SHERD_SPACE_COMING : SHERD_SPACE_NONE;
+    if (store->ops->fault(store) < 0) return SHERD_SPACE_NONE;
+    /* A disk has the space of deleted values again only after it has been compacted. */
+    if (!store->ops->limit && of->stats.bytes + bytes < of->high_water) return SHERD_SPACE_COMING;
+    if (reclaimable_bytes(capacity, store) == 0) return SHERD_SPACE_NONE;
+    return bytes < most_by_store(capacity, store, is_cache) ? SHERD_SPACE_COMING : SHERD_SPACE_NONE;
 }
 
 static enum sherd_space space_in_store(struct sherd_capacity *capacity,

@@ -4,7 +4,7 @@
  * little of that space to the other namespaces. And its namespace must stay within this node's
  * share of the quota. Deletes, Finishes and repairs are bound only by the store's reserve.
  *
- * A writer is told to wait only if eviction can make enough space for it. Otherwise it is refused
+ * A writer is told to wait only if enough space can be made for it. Otherwise it is refused
  * for good, and nothing is evicted on its behalf. */
 #ifndef SHERD_SERVER_CACHE_CAPACITY_H
 #define SHERD_SERVER_CACHE_CAPACITY_H
@@ -13,7 +13,7 @@
 
 enum sherd_space {
     SHERD_SPACE_FREE,
-    SHERD_SPACE_COMING, /* caches will make it */
+    SHERD_SPACE_COMING, /* eviction or compaction will make it */
     SHERD_SPACE_NONE,
 };
 
