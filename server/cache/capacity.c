@@ -6,7 +6,7 @@
 
 enum {
     HEADROOM_PARTS = 64, /* one in so many parts of a store is not for caches */
-    DISK_GAP_PARTS = 8,  /* one in so many parts of a disk is kept free, to make compaction cheap */
+    DISK_GAP_PARTS = 4,  /* one in so many parts of a disk is kept free, to make compaction cheap */
     /* While chunks arrive, the budget (server/upkeep/budget.h) withholds the memory of so many of
        their shards, and at most one in so many parts of the store. */
     WITHHELD_SHARDS = 8,

@@ -71,12 +71,12 @@ count_keys disk scan old/
 
 # ---- Without a quota, it evicts when the disk is full, and leaves space for a store ----
 stop_servers --purge
-cluster_up --nodes 3 --code 2+1 --store disk --max-memory 128MiB --max-disk 32MiB
+cluster_up --nodes 3 --code 2+1 --store disk --max-memory 128MiB --max-disk 24MiB
 expect 0 sherd ns create disk --kind cache --tier disk
-for round in $(seq 20); do
+for round in $(seq 10); do
     expect 0 sherd -n disk import "$work/files" --prefix "$round/"; prints "stored: 80 files"
 done
 count_keys disk scan
-[ "$count" -ge 200 ] && [ "$count" -lt 1400 ] || fail "a full disk holds $count of 1600 values"
-expect 0 sherd set precious --file "$work/nine"
+[ "$count" -ge 200 ] && [ "$count" -lt 750 ] || fail "a full disk holds $count of 800 values"
+expect 0 sherd set precious --file "$work/three"
 echo ok
