@@ -146,10 +146,13 @@ static bool is_old_deletion(const struct step *s, const struct sherd_entry *e)
 {
     uint64_t wall_ms = sherd_clock_wall_ms(s->r->ballot.clock);
     uint64_t gone_ms = sherd_clock_wall_ms(e->ballot.clock);
+    /* A ballot's clock may run ahead, so only a tombstone is known to be gone that soon. */
+    uint64_t age_ms =
+        e->meta.flags & SHERD_META_TOMBSTONE ? SHERD_COLLECT_PAUSE_MS : SHERD_CLOCK_AHEAD_MAX_MS;
 
     if (e->meta.expires_ms > gone_ms) gone_ms = e->meta.expires_ms;
     return e->committed && sherd_meta_is_absent(&e->meta, wall_ms) && gone_ms < wall_ms &&
-           wall_ms - gone_ms > SHERD_COLLECT_PAUSE_MS;
+           wall_ms - gone_ms > age_ms;
 }
 
 /* Whether nothing newer is here than the version that a conditional PREPARE expects. A tombstone is

@@ -334,12 +334,12 @@ static void an_old_tombstone_is_as_good_as_none(void **state)
         uint8_t answer;
         uint64_t expires_ms;
     } cases[] = {
-        {{"T5", "C5"}, SHERD_COLLECT_PAUSE_MS + 1, SHERD_ACK,  0},
-        {{"T5", "C5"}, SHERD_COLLECT_PAUSE_MS,     SHERD_NACK, 0},
-        {{"T5", "R"},  SHERD_COLLECT_PAUSE_MS + 1, SHERD_NACK, 0},
-        {{"P5", "C5"}, SHERD_COLLECT_PAUSE_MS + 1, SHERD_NACK, 0},
-        {{"P5", "C5"}, SHERD_COLLECT_PAUSE_MS + 1, SHERD_NACK, 6},
-        {{"P5", "C5"}, SHERD_COLLECT_PAUSE_MS + 2, SHERD_ACK,  6},
+        {{"T5", "C5"}, SHERD_COLLECT_PAUSE_MS + 1,   SHERD_ACK,  0},
+        {{"T5", "C5"}, SHERD_COLLECT_PAUSE_MS,       SHERD_NACK, 0},
+        {{"T5", "R"},  SHERD_COLLECT_PAUSE_MS + 1,   SHERD_NACK, 0},
+        {{"P5", "C5"}, SHERD_CLOCK_AHEAD_MAX_MS + 1, SHERD_NACK, 0},
+        {{"P5", "C5"}, SHERD_CLOCK_AHEAD_MAX_MS + 1, SHERD_NACK, 6},
+        {{"P5", "C5"}, SHERD_CLOCK_AHEAD_MAX_MS + 2, SHERD_ACK,  6},
     };
 
     (void)state;
