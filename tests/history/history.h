@@ -35,7 +35,8 @@ enum history_kind {
 
 struct history_call {
     uint8_t kind;
-    bool hit; /* closed, not a get: it took effect */
+    bool hit;     /* closed, not a get: it took effect */
+    bool or_none; /* a get or a cas that fits no value as well as `seen` or `expect` */
     uint32_t process;
     uint64_t start, end; /* of equal times the start is the earlier one */
     int64_t value;       /* what it writes; increment: by how much */

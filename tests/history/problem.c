@@ -7,12 +7,12 @@ enum { HASH_CALL, HASH_VALUE };
 
 bool history_apply(const struct history_item *item, int64_t *value)
 {
-    bool hit = false;
+    bool hit = false, fits_none = item->or_none && *value == HISTORY_NONE;
     int64_t next = item->value;
 
     switch (item->kind) {
-    case HISTORY_GET: return item->seen == *value;
-    case HISTORY_CAS: hit = *value == item->expect; break;
+    case HISTORY_GET: return item->seen == *value || fits_none;
+    case HISTORY_CAS: hit = *value == item->expect || fits_none; break;
     case HISTORY_REPLACE:
     case HISTORY_REMOVE: hit = history_exists(*value); break;
     case HISTORY_INCREMENT:
@@ -105,6 +105,7 @@ static void add_item(struct history_problem *p, const struct history *h, uint32_
                                   .next = HISTORY_NOTHING,
                                   .kind = c->kind,
                                   .open = open,
+                                  .or_none = c->or_none,
                                   .hit = c->hit || !may_be_refused(c->kind)};
     if (c->kind == HISTORY_DELETE || c->kind == HISTORY_REMOVE) item->value = HISTORY_NONE;
     if (c->kind == HISTORY_INCREMENT) p->exact |= open || !c->hit;
@@ -133,11 +134,12 @@ static void watch(struct history_problem *p, struct history_item *item, int64_t 
     struct history_value *v = NULL;
 
     item->wants = number_of(p, value, true);
-    item->must = must;
+    item->must = must && !item->or_none;
     v = &p->values[item->wants];
     v->watchers++;
-    v->must += must;
+    v->must += item->must;
     v->open += item->open;
+    p->values[HISTORY_VALUE_NONE].open += item->open && item->or_none;
 }
 
 static void find_watchers(struct history_problem *p)
@@ -248,7 +250,7 @@ static uint32_t class_of(struct history_problem *p, const struct history_item *i
     for (; i < p->class_count; i++) {
         const struct history_item *other = &p->items[p->classes[i].head];
         if (other->kind == item->kind && other->value == item->value &&
-            other->expect == item->expect)
+            other->expect == item->expect && other->or_none == item->or_none)
             return i;
     }
     p->classes[p->class_count++] = (struct history_class){

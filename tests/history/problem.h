@@ -27,7 +27,7 @@ struct history_item {
     uint32_t next;   /* open: of its class */
     uint32_t class;
     uint8_t kind;
-    bool open, hit;
+    bool open, hit, or_none;
     bool must; /* it can happen only when the value is `wants` */
 };
 

@@ -77,10 +77,11 @@ static struct sherd_event compute(struct sim_op *o)
     call->value = value_of(o->delta);
     call->expect = value_of(o->expect_value);
     call->seen = HISTORY_NONE;
+    call->or_none = expired != HISTORY_NONE;
     if (o->evicts && !o->op.exists && event.kind == SHERD_EVENT_COMPUTED) {
         if (!sherd_ballot_equal(o->op.version, o->expect))
             sim_fail(&o->client->cluster->world, "key %u: another version is evicted", o->key);
-        call->expect = expired; /* none, if that was long ago */
+        call->expect = expired;
     }
     if (expired == HISTORY_NONE) return event;
     call->kind = event.kind == SHERD_EVENT_COMPUTED ? HISTORY_CAS : HISTORY_GET;
@@ -104,6 +105,7 @@ static void close_read(struct sim_op *o, struct history_call *call)
         break;
     case SHERD_NOT_FOUND:
         call->seen = sim_expiry_look(o);
+        call->or_none = true;
         learn(o, 0);
         break;
     case SHERD_LOST:

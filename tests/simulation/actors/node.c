@@ -244,13 +244,19 @@ static void note_collection(struct sim_node *n, const struct sherd_request *r, i
                             const struct sherd_change *change)
 {
     struct sim_cluster *c = n->cluster;
+    const struct sherd_record *before = &n->cells[key].record;
+    bool is_dropped = r->kind == SHERD_FORGET && change->dropped != 0;
+    /* A write that expects no version takes an old tombstone for collected. */
+    bool is_passed_over = r->kind == SHERD_PREPARE && change->put && before->count != 0 &&
+                          (r->meta.flags & SHERD_META_CONDITIONAL) &&
+                          sherd_ballot_is_zero(r->expect);
 
     c->counts->fenced += change->is_fenced;
     if (change->is_fenced) sherd_pause_note_refusal(&n->pause, c->world.now_us / SIM_MS);
-    if (r->kind != SHERD_FORGET || change->dropped == 0) return;
-    c->counts->forgotten++;
+    if (!is_dropped && !is_passed_over) return;
+    c->counts->forgotten += is_dropped;
     c->key[key].was_collected = true;
-    sim_expiry_note_collected(c, (uint8_t)key, &r->meta);
+    sim_expiry_note_collected(c, (uint8_t)key, &before->entries[before->count - 1].meta);
 }
 
 /* Returns whether it was acknowledged. */

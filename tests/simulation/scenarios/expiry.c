@@ -4,7 +4,7 @@
 
 enum {
     VALUES_MAX = 1024,
-    /* After so long a value counts as none, though a node may have it. */
+    /* After so long a value may count as none, though a node may have it. */
     GONE_MS = 40 * 1000,
 };
 
@@ -13,7 +13,7 @@ struct written {
     uint8_t key;
     int64_t value;
     uint64_t checksum, expires_ms;
-    uint64_t gone_order; /* world.order when it began to count as none; 0: not yet */
+    bool may_be_gone; /* the history allows it to become none */
 };
 
 struct sim_expiry {
@@ -50,11 +50,11 @@ static void let_go(void *context, uint64_t argument)
     struct history_call *call = NULL;
 
     (void)argument;
-    if (w->gone_order == 0 && is_held(w))
+    if (!w->may_be_gone && is_held(w))
         call = history_add(&c->history[w->key], HISTORY_CAS, c->world.order);
     if (!call) return;
     call->expect = w->value;
-    w->gone_order = c->world.order;
+    w->may_be_gone = true;
 }
 
 static uint64_t draw_expiry(const struct sim_op *o)
@@ -75,7 +75,7 @@ static void note(struct sim_cluster *c, uint8_t key, int64_t value, const struct
 
     SHERD_ASSERT(c->expiry->count < VALUES_MAX);
     w = &c->expiry->values[c->expiry->count++];
-    *w = (struct written){c, key, value, meta->checksum, meta->expires_ms, 0};
+    *w = (struct written){c, key, value, meta->checksum, meta->expires_ms, false};
     if (w->expires_ms == 0) return;
     sim_trace(&c->world, "value %lld expires in %lld ms", (long long)value,
               (long long)(w->expires_ms - now_ms));
@@ -144,7 +144,7 @@ int64_t sim_expiry_look(const struct sim_op *o)
         sim_fail(&c->world, "key %u: value %lld is gone, and has expired by no clock", o->key,
                  (long long)w->value);
     c->counts->expired++;
-    return w->gone_order != 0 && o->began_order >= w->gone_order ? HISTORY_NONE : w->value;
+    return w->value;
 }
 
 void sim_expiry_strip(struct sim_node *n, uint8_t key)

@@ -3,7 +3,12 @@
  * Each looks at an expiry by its own clock, so what callers are told is not linearizable: a value
  * may be gone for one and there for the next. What is, is the register beneath, in which an expired
  * value stays until it is replaced or forgotten. So a call that found one is put into the history
- * as if it had seen it, and that it was right to call it expired, or not, is judged apart. */
+ * as if it had seen it, and that it was right to call it expired, or not, is judged apart.
+ *
+ * Such a call also fits a register without a value (`or_none`), since its caller cannot tell the
+ * two apart. That is needed because a value may be collected while the call runs, and on one node
+ * before another. The register becomes empty only by a delete, or by the collection of that value.
+ */
 #ifndef SHERD_TESTS_SIMULATION_SCENARIOS_EXPIRY_H
 #define SHERD_TESTS_SIMULATION_SCENARIOS_EXPIRY_H
 
@@ -34,8 +39,8 @@ bool sim_expiry_is_due(const struct sim_cluster *c, const struct sherd_meta *met
  * also as server/cache/expiry.c. */
 void sim_expiry_strip(struct sim_node *n, uint8_t key);
 
-/* A node is about to drop this tombstone. If it stands for an expired value, that counts as none
- * from now on. */
+/* A node is about to drop this entry, or to treat it as dropped. If it is an expired value, that
+ * may count as none from now on. */
 void sim_expiry_note_collected(struct sim_cluster *c, uint8_t key, const struct sherd_meta *meta);
 
 #endif

@@ -386,6 +386,7 @@ static struct history_call *add_call(struct sim_transaction *x, uint8_t i)
     call->process = x->client->address;
     if (key->writes) call->value = key->deletes ? HISTORY_NONE : x->value[i];
     if (key->writes && key->reads) call->expect = x->seen[i];
+    call->or_none = key->reads && !key->existed;
     return call;
 }
 
