@@ -81,7 +81,9 @@ struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)
 
     caller_send(c, r);
     do { /* a grant of credit has no answers */
-        assert_true(zmq_msg_recv(&c->frame, c->socket, 0) > 0);
+        do /* a large reply ends with an empty frame */
+            assert_true(zmq_msg_recv(&c->frame, c->socket, 0) >= 0);
+        while (zmq_msg_size(&c->frame) == 0);
         frame = (struct sherd_bytes){zmq_msg_data(&c->frame), zmq_msg_size(&c->frame)};
         assert_int_equal(sherd_wire_open(&in, &frame, 1, &c->answered), 0);
     } while (c->answered.count == 0);
