@@ -256,6 +256,7 @@ struct sim_op {
     /* callers */
     uint8_t kind; /* enum history_kind */
     bool evicts;  /* a CAS, by a daemon */
+    bool existed; /* its last new value was computed from a value */
     int64_t delta;
     int64_t expect_value;
     struct sherd_ballot expect;

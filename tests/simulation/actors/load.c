@@ -73,6 +73,7 @@ static struct sherd_event compute(struct sim_op *o)
     int64_t expired = sim_expiry_look(o);
     struct history_call *call = o->call;
 
+    o->existed = o->op.exists;
     call->kind = o->kind;
     call->value = value_of(o->delta);
     call->expect = value_of(o->expect_value);

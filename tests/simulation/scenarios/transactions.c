@@ -150,7 +150,9 @@ void sim_order_note(const struct sim_op *o, uint64_t start)
     call = order_add(&c->order, start, o->client->address);
     c->order.calls[call].end = c->world.order;
     if (o->op.goal == SHERD_GOAL_GET) note_read(c, call, o->key, o->op.version);
-    if (o->op.goal == SHERD_GOAL_UPDATE) note_read(c, call, o->key, o->op.expect);
+    /* An update that saw a tombstone may follow a later one, once that has been collected. */
+    if (o->op.goal == SHERD_GOAL_UPDATE && (o->existed || !c->key[o->key].was_collected))
+        note_read(c, call, o->key, o->op.expect);
     if (o->op.goal != SHERD_GOAL_GET) order_touch(&c->order, call, o->key, true, o->op.version);
 }
 
