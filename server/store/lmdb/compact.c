@@ -33,18 +33,17 @@ static struct sherd_segments *segments_of(const struct sherd_lmdb_compactor *c)
 
 /* Choosing a segment */
 
-static uint64_t dead_bytes(uint64_t disk_bytes, uint64_t live_bytes)
-{
-    return disk_bytes > live_bytes ? disk_bytes - live_bytes : 0;
-}
+static uint64_t surplus(uint64_t a, uint64_t b) { return a > b ? a - b : 0; }
 
-static bool has_too_many_dead(const struct sherd_lmdb_compactor *c)
+/* Returns how many more dead bytes there are than are allowed. */
+static uint64_t excess_bytes(const struct sherd_lmdb_compactor *c)
 {
     const struct sherd_segments *all = segments_of(c);
-    uint64_t allowed = dead_bytes(all->live_bytes / OVERHEAD_PART, c->space->file_bytes);
+    uint64_t allowed =
+        surplus(all->live_bytes / OVERHEAD_PART, c->space->file_bytes + c->space->headroom_bytes);
 
     allowed = MAX(allowed, MAX(all->live_bytes / DEAD_PART_MIN, DEAD_BYTES_ALLOWED));
-    return dead_bytes(all->disk_bytes, all->live_bytes) > allowed;
+    return surplus(surplus(all->disk_bytes, all->live_bytes), allowed);
 }
 
 /* Returns the segment with the largest share of dead bytes, if one in `part` is, or else NULL. */
@@ -56,7 +55,7 @@ static struct sherd_segment *survey(struct sherd_lmdb_compactor *c, unsigned par
 
     for (struct sherd_segment *s = all->list; s <= last; s++) {
         uint64_t disk_bytes = s == last ? s->size : s->disk_bytes;
-        uint64_t dead = dead_bytes(disk_bytes, s->live_bytes);
+        uint64_t dead = surplus(disk_bytes, s->live_bytes);
         if (s != last && s->live_bytes == 0) {
             c->has_empty = true;
             continue;
@@ -91,9 +90,9 @@ static void choose(struct sherd_lmdb_compactor *c, bool is_idle)
         return;
     c->surveyed_us = now_us;
     c->surveyed_died_bytes = all->died_bytes;
-    if (is_short || has_too_many_dead(c)) part = PRESSED_PART;
+    if (is_short || c->excess_bytes > 0) part = PRESSED_PART;
     segment = survey(c, part, is_idle || is_short);
-    if (!segment || c->has_empty) return; /* removing those may be enough */
+    if (!segment || (is_short && c->has_empty)) return; /* removing those makes room to move */
     if (segment == sherd_segments_last(all)) {
         /* On a full disk the tail cannot be written, and stays in the database. */
         if (!has_room_to_move(c, 0) && c->metadata->now.tail_id != c->metadata->now.next_id) return;
@@ -241,27 +240,48 @@ static int pass_portion(struct sherd_lmdb_compactor *c, uint64_t bytes, bool is_
     return rc;
 }
 
-int sherd_lmdb_compactor_step(struct sherd_lmdb_compactor *c, bool is_idle)
+/* Passes up to *bytes of the segment in hand, or of a new one. Leaves in *bytes what a further
+ * segment may take in this turn. */
+static int work(struct sherd_lmdb_compactor *c, uint64_t *bytes, bool is_idle, bool is_timed)
 {
-    const uint64_t written = c->metadata->now.next_id - c->shards->committed_end;
-    const struct sherd_segment *segment = NULL;
+    struct sherd_segment *segment = NULL;
+    uint64_t from = 0;
     int rc = 0;
 
     if (c->next == c->end) choose(c, is_idle);
-    if (c->next == c->end) return 0;
-    segment = sherd_segments_find(segments_of(c), c->next, 1);
+    if (c->next != c->end) segment = sherd_segments_find(segments_of(c), c->next, 1);
     if (!segment || segment->live_bytes == 0) {
-        sherd_lmdb_compactor_undo(c);
+        c->next = c->end;
+        *bytes = 0;
         return 0;
     }
+    c->excess_bytes = surplus(c->excess_bytes, surplus(segment->disk_bytes, segment->live_bytes));
+    from = c->next;
+    rc = pass_portion(c, *bytes, is_timed);
+    *bytes = c->next == c->end ? *bytes - MIN(*bytes, c->next - from) : 0;
+    if (c->next != c->end) return rc;
+    segment->compacted_us = sherd_clock_now_us();
+    c->has_passed = true;
+    c->surveyed_us = 0;
+    return rc;
+}
+
+int sherd_lmdb_compactor_step(struct sherd_lmdb_compactor *c, bool is_idle)
+{
+    const uint64_t written = c->metadata->now.next_id - c->shards->committed_end;
+    uint64_t bytes = STEP_BYTES + STEP_TIMES * written;
+    int rc = 0;
+
     sherd_lmdb_shift_begin(&c->shift);
-    if (written != 0) /* it has to keep up, however slow the disk is */
-        rc = pass_portion(c, STEP_BYTES + STEP_TIMES * written, false);
-    else if (is_idle || sherd_lmdb_space_is_short(c->space))
-        rc = pass_portion(c, IDLE_STEP_BYTES, true);
-    else
-        rc = pass_portion(c, STEP_BYTES, true);
-    if (c->next == c->end) c->finished = segment->start;
+    c->excess_bytes = excess_bytes(c);
+    if (written == 0) {
+        if (is_idle || sherd_lmdb_space_is_short(c->space)) bytes = IDLE_STEP_BYTES;
+        return work(c, &bytes, is_idle, true);
+    }
+    /* It has to keep up with the writes, however slow the disk is. */
+    do
+        rc = work(c, &bytes, is_idle, false);
+    while (rc == 0 && bytes > 0 && c->excess_bytes > 0);
     return rc;
 }
 
@@ -282,18 +302,13 @@ static void remove_empty(struct sherd_lmdb_compactor *c)
 void sherd_lmdb_compactor_release(struct sherd_lmdb_compactor *c)
 {
     struct sherd_segments *all = segments_of(c);
-    struct sherd_segment *finished = sherd_segments_find(all, c->finished, 1);
     const uint64_t before = all->disk_bytes;
 
-    if (finished) {
-        finished->compacted_us = sherd_clock_now_us();
-        c->has_empty = true;
-        c->surveyed_us = 0;
-    }
-    for (unsigned i = 0; i < c->hole_count && !(finished && finished->live_bytes == 0); i++)
+    for (unsigned i = 0; i < c->hole_count; i++)
         sherd_segments_punch(all, c->holes[i].address, c->holes[i].size);
     c->hole_count = 0;
-    c->finished = 0;
+    c->has_empty = c->has_empty || c->has_passed;
+    c->has_passed = false;
     if (c->has_empty) remove_empty(c);
     if (all->disk_bytes == before) return;
     c->surveyed_us = c->space->asked_us = 0;
@@ -303,6 +318,6 @@ void sherd_lmdb_compactor_release(struct sherd_lmdb_compactor *c)
 
 void sherd_lmdb_compactor_undo(struct sherd_lmdb_compactor *c)
 {
-    c->next = c->end = c->finished = c->surveyed_us = 0;
+    c->next = c->end = c->surveyed_us = 0;
     c->hole_count = 0;
 }

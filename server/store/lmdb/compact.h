@@ -22,8 +22,9 @@ struct sherd_lmdb_compactor {
 
     uint64_t surveyed_us, surveyed_died_bytes; /* as of the last look at all segments */
     bool has_empty;                            /* some segment may have no live bytes */
-    uint64_t next, end; /* the addresses that are left of the segment in hand; equal: none is */
-    uint64_t finished;  /* the start of a segment whose last portion is in this turn, or 0 */
+    uint64_t next, end;    /* the addresses that are left of the segment in hand; equal: none is */
+    uint64_t excess_bytes; /* of dead ones, beyond those of the segments chosen in this turn */
+    bool has_passed;       /* one was passed to its end in this turn */
     bool is_punching;
     struct {
         uint64_t address, size;

@@ -202,7 +202,8 @@ int sherd_lmdb_journal_replace(struct sherd_lmdb_journal *j, uint16_t partition,
     sherd_lmdb_digest(&j->metadata->now.parts[partition], name, before);
     sherd_lmdb_digest(&j->metadata->now.parts[partition], name, after);
     j->env->changed = j->metadata->touched[partition] = true;
-    j->space->put_bytes += SHERD_LMDB_CHANGE_BYTES;
+    j->space->put_bytes += 2 * (key.mv_size + data.mv_size) + SHERD_LMDB_CHANGE_BYTES;
+    j->space->copy_bytes += SHERD_LMDB_CHANGE_BYTES;
     sherd_lmdb_index_set(&j->index[partition], hash, j->next++);
     j->appended++;
     return mdb_put(j->env->txn, j->env->journal, &key, &data, MDB_APPEND);

@@ -350,7 +350,7 @@ void sherd_segments_punch(struct sherd_segments *s, uint64_t address, uint64_t s
     struct sherd_segment *segment = sherd_segments_find(s, address, size);
     struct stat file;
 
-    if (!segment) return;
+    if (!segment || segment->live_bytes == 0) return; /* it is about to be removed */
     uint64_t offset = address - segment->start, begin = roundup(offset, (uint64_t)BLOCK_BYTES);
     uint64_t end = (offset + size) / BLOCK_BYTES * BLOCK_BYTES;
     int fd = begin < end ? open_file(s, segment->start, O_WRONLY) : -1;

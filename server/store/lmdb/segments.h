@@ -30,7 +30,7 @@ struct sherd_segment {
     uint64_t start, size;
     uint64_t disk_bytes; /* less than `size` if the file has holes, or lacks the tail */
     uint64_t live_bytes;
-    uint64_t compacted_us;              /* when a compaction left live bytes in it; 0: never */
+    uint64_t compacted_us;              /* when a compaction last reached its end; 0: never */
     struct sherd_segment_share *shares; /* ascending by partition */
     uint32_t share_count, share_capacity;
 };

@@ -8,7 +8,7 @@
 #include "coord/base/assert.h"
 
 enum {
-    TURN_BYTES_MAX = 48 << 10, /* that go into the database; for more, a further sync is cheaper */
+    TURN_BYTES_MAX = 96 << 10, /* that go into the database; more are not worth writing twice */
     /* Segments are small enough for a small store to give space back, and else few. */
     SEGMENTS_WANTED = 32,
     SEGMENT_BYTES_MIN = 2 << 20,

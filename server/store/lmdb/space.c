@@ -96,7 +96,7 @@ void sherd_lmdb_space_measure(struct sherd_lmdb_space *space)
     space->asked_us = now_us;
     space->system_bytes = (uint64_t)system.f_blocks * system.f_frsize;
     space->system_free_bytes = within_map(space, (uint64_t)system.f_bavail * system.f_frsize);
-    space->put_bytes = 0;
+    space->put_bytes = space->copy_bytes = 0;
     measure_file(space);
     space->segment_bytes = space->segments->disk_bytes;
 }
@@ -168,7 +168,9 @@ uint64_t sherd_lmdb_space_for_values(const struct sherd_lmdb_space *space, bool 
     uint64_t of_limit =
         less(within_limit(space, use_reserve) + pages, space->segment_bytes + space->file_bytes);
 
-    return less(MIN(of_system, of_limit), space->put_bytes);
+    /* To overrun a file system is a fault, so there the worst case counts. */
+    return MIN(less(of_system, space->put_bytes),
+               less(of_limit, space->put_bytes - space->copy_bytes));
 }
 
 static uint64_t whole_of_system(const struct sherd_lmdb_space *space)

@@ -34,7 +34,9 @@ struct sherd_lmdb_space {
     uint64_t record_bytes;      /* of the pages of `records` */
     uint64_t other_bytes;       /* of the pages of `notes` and `shards` */
     uint64_t put_bytes;         /* since it was asked */
-    uint64_t allocated_to;      /* offset in the file: where the headroom ends */
+    uint64_t
+        copy_bytes; /* the part of those that is only an allowance for pages that LMDB copies */
+    uint64_t allocated_to; /* offset in the file: where the headroom ends */
 };
 
 void sherd_lmdb_space_init(struct sherd_lmdb_space *space, const struct sherd_lmdb_env *env,

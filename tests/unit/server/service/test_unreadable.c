@@ -13,7 +13,7 @@
 #include "tests/support/folder.h"
 #include "tests/unit/server/service/upkeep.h"
 
-static const uint8_t shard[50000]; /* so large that it is read from a segment file */
+static const uint8_t shard[100000]; /* so large that it is read from a segment file */
 static char folder[32];
 static bool disk_fails;
 static struct sherd_answer answered; /* its shards are gone */

@@ -431,7 +431,7 @@ static void entry_with_the_number_of_the_next_is_mended(void **state)
 /* A segment is deleted, or loses its second half, while the store is closed. */
 static void missing_segment_costs_only_its_shards(void **state)
 {
-    static const uint8_t shard[100000];
+    static const uint8_t shard[100000]; /* too large for the tail */
     struct lmdb_fixture *f = *state;
     struct sherd_store_key other = some_key;
     struct sherd_record record;

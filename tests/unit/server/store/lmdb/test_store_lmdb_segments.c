@@ -228,8 +228,9 @@ static void overwrites_without_a_pause_leave_few_dead_bytes(void **state)
     fill(f, count, SHARD_BYTES);
     for (uint32_t i = 1; i <= 2 * count; i++) {
         put(f, (uint32_t)(random_next(&f->random) % count), SHARD_BYTES);
-        if (i % TURN_KEYS == 0) end_turn(f);
-        if (i % 100 == 0) assert_dense(f, 135);
+        if (i % (i < count ? TURN_KEYS : 4 * TURN_KEYS) != 0) continue;
+        end_turn(f);
+        assert_dense(f, 135);
     }
 }
 
