@@ -240,16 +240,26 @@ static bool has_no_memory(struct sim_node *n, const struct sherd_change *change)
     return true;
 }
 
+/* A write that expects no version takes a deletion for collected, but only one that is old enough.
+ */
+static bool passes_over_old_deletion(const struct sherd_request *r,
+                                     const struct sherd_record *record)
+{
+    const struct sherd_entry *e = record->count ? &record->entries[record->count - 1] : NULL;
+
+    return r->kind == SHERD_PREPARE && (r->meta.flags & SHERD_META_CONDITIONAL) &&
+           sherd_ballot_is_zero(r->expect) && e && e->committed &&
+           sherd_clock_wall_ms(e->ballot.clock) + SHERD_COLLECT_PAUSE_MS <
+               sherd_clock_wall_ms(r->ballot.clock);
+}
+
 static void note_collection(struct sim_node *n, const struct sherd_request *r, int key,
                             const struct sherd_change *change)
 {
     struct sim_cluster *c = n->cluster;
     const struct sherd_record *before = &n->cells[key].record;
     bool is_dropped = r->kind == SHERD_FORGET && change->dropped != 0;
-    /* A write that expects no version takes an old tombstone for collected. */
-    bool is_passed_over = r->kind == SHERD_PREPARE && change->put && before->count != 0 &&
-                          (r->meta.flags & SHERD_META_CONDITIONAL) &&
-                          sherd_ballot_is_zero(r->expect);
+    bool is_passed_over = change->put && passes_over_old_deletion(r, before);
 
     c->counts->fenced += change->is_fenced;
     if (change->is_fenced) sherd_pause_note_refusal(&n->pause, c->world.now_us / SIM_MS);
