@@ -8,6 +8,7 @@
 #   free_cluster_up OPTION...  as cluster_up, on ports that are free
 #   cluster_down               stops it
 #   value_of NAME              its number in the line of JSON on stdin
+#   check TEXT COMMAND...      prints whether it succeeds; if not, sets $failed to 1
 find_program() { # NAME: below the build folder
     find "$build" -name "$1" -type f -perm -u+x 2>/dev/null | head -n 1
 }
@@ -59,4 +60,15 @@ trap 'exit 130' HUP INT TERM
 
 value_of() {
     sed -n "s/.*\"$1\":\([0-9.]*\).*/\1/p"
+}
+
+failed=0
+
+check() { # TEXT COMMAND...
+    text=$1
+    shift
+    if "$@"; then echo "  ok: $text"; else
+        echo "  FAILED: $text"
+        failed=1
+    fi
 }

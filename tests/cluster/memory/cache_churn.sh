@@ -3,6 +3,7 @@
 # 1 KiB and 64 KiB, for ten minutes each unless told. No write fails, neither in the cache nor in a
 # store beside it, and no server takes more than max_memory + 10 %. A server is killed halfway, and
 # writes succeed again within seconds.
+# shellcheck disable=SC2154 # scratch, sherd, bench and failed are local.sh's
 set -u
 build=${SHERD_BUILD:?names the build folder}
 # shellcheck source=bench/local.sh
@@ -12,16 +13,6 @@ limit_kib=$((64 * 1024 * 110 / 100))
 recovery_s=10 # the keeper waits three seconds, and a write that began before may take five
 before_s=$((seconds / 2))
 after_s=$((before_s > recovery_s + 3 ? before_s : recovery_s + 3))
-failed=0
-
-check() { # TEXT COMMAND...
-    text=$1
-    shift
-    if "$@"; then echo "  ok: $text"; else
-        echo "  FAILED: $text"
-        failed=1
-    fi
-}
 
 flood() { # SECONDS KEY_BYTES: another length gives other keys
     "$bench" run --dir "$dir" --ns cache -w write --value "$size" --key "$2" --clients 2 \

@@ -13,16 +13,6 @@ trap 'for dir in "$scratch"/*/; do running=yes; cluster_down; done; finish' EXIT
 limit_kib=$((64 * 1024 * 110 / 100))
 values=42000 # of 4 KiB, 2+1: 250 MiB with all that goes with them
 seconds=${1:-600}
-failed=0
-
-check() { # TEXT COMMAND...
-    text=$1
-    shift
-    if "$@"; then echo "  ok: $text"; else
-        echo "  FAILED: $text"
-        failed=1
-    fi
-}
 
 load() {
     ended=$(($(date +%s) + seconds))
