@@ -125,10 +125,23 @@ enum sherd_feed_verdict sherd_feed_next(struct sherd_feed *f, const struct sherd
     return SHERD_FEED_NONE;
 }
 
-struct sherd_feed_mark sherd_feed_last_stood(const struct sherd_feed *f)
+static const struct sherd_feed_entry *last_stood(const struct sherd_feed *f)
 {
     for (uint8_t i = f->count; i-- > 0;)
-        if (f->list[i].stood != 0)
-            return (struct sherd_feed_mark){f->list[i].ballot, f->list[i].version};
-    return (struct sherd_feed_mark){0};
+        if (f->list[i].stood != 0) return &f->list[i];
+    return NULL;
+}
+
+struct sherd_feed_mark sherd_feed_last_stood(const struct sherd_feed *f)
+{
+    const struct sherd_feed_entry *e = last_stood(f);
+
+    return e ? (struct sherd_feed_mark){e->ballot, e->version} : (struct sherd_feed_mark){0};
+}
+
+bool sherd_feed_ends_deleted(const struct sherd_feed *f)
+{
+    const struct sherd_feed_entry *e = last_stood(f);
+
+    return e && (e->meta.flags & SHERD_META_TOMBSTONE);
 }

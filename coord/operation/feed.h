@@ -68,4 +68,7 @@ enum sherd_feed_verdict sherd_feed_next(struct sherd_feed *f, const struct sherd
                                         uint32_t told, const struct sherd_feed_mark *after,
                                         struct sherd_feed_entry *out);
 
+/* Whether the last entry that stood is a tombstone. */
+bool sherd_feed_ends_deleted(const struct sherd_feed *f);
+
 #endif

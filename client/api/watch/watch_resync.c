@@ -93,6 +93,11 @@ int sherd_watch_resync_stat(struct sherd_watch_resync *r, struct sherd_watched *
 
     if (rc < 0) return rc;
     if (has_expired(r, k, &state)) return sherd_watch_keys_expire(r->keys, k, k->last);
+    /* The tombstone was collected, but a node has reported it and its version. */
+    if (sherd_ballot_is_zero(state.mark.version) && state.flags == SHERD_META_TOMBSTONE &&
+        k->feed && sherd_feed_ends_deleted(k->feed) &&
+        sherd_ballot_compare(stood.version, k->last.version) > 0)
+        state.mark = stood;
     if (sherd_ballot_is_zero(state.mark.version)) skip_up_to(k, stood);
     if (k->feed) k->feed->overflow = false;
     sherd_watch_keys_freshen(r->keys, k);

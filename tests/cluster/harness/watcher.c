@@ -146,6 +146,8 @@ static void check_order(const struct watcher *w)
         const struct told *a = &w->told[i - 1], *b = &w->told[i];
         int order = compare_versions(a->version, b->version);
         if (strcmp(a->key, b->key) != 0 || order < 0) continue;
+        /* A deletion that is found after its tombstone was collected has no version. */
+        if (b->found && b->kind == SHERD_WATCH_DELETE && b->version.clock == 0) continue;
         if (order == 0 && b->kind == SHERD_WATCH_EXPIRE) continue;
         test_fail("%s: version %llx was told after %llx", a->key,
                   (unsigned long long)b->version.clock, (unsigned long long)a->version.clock);
