@@ -140,14 +140,19 @@ static bool is_last(const struct watcher *w, size_t i)
     return i + 1 == w->count || strcmp(w->told[i].key, w->told[i + 1].key) != 0;
 }
 
+/* A deletion that is found after its tombstone was collected has no version. */
+static bool lacks_version(const struct told *t)
+{
+    return t->found && t->kind == SHERD_WATCH_DELETE && t->version.clock == 0;
+}
+
 static void check_order(const struct watcher *w)
 {
     for (size_t i = 1; i < w->count; i++) {
         const struct told *a = &w->told[i - 1], *b = &w->told[i];
         int order = compare_versions(a->version, b->version);
         if (strcmp(a->key, b->key) != 0 || order < 0) continue;
-        /* A deletion that is found after its tombstone was collected has no version. */
-        if (b->found && b->kind == SHERD_WATCH_DELETE && b->version.clock == 0) continue;
+        if (lacks_version(b)) continue;
         if (order == 0 && b->kind == SHERD_WATCH_EXPIRE) continue;
         test_fail("%s: version %llx was told after %llx", a->key,
                   (unsigned long long)b->version.clock, (unsigned long long)a->version.clock);
@@ -240,6 +245,21 @@ struct question {
     size_t at; /* the first of this version or above */
 };
 
+/* For a key with an event that lacks a version, which a binary search cannot pass. */
+static bool is_told_across_gap(const struct watcher *w, const struct question *q)
+{
+    bool has_gap = false;
+
+    for (const struct told *t = w->told; t < w->told + w->count; t++) {
+        if (strcmp(t->key, q->key) != 0) continue;
+
+        int order = compare_versions(t->version, q->version);
+        if (order >= 0) return order == 0 || t->found || has_gap;
+        has_gap = lacks_version(t);
+    }
+    return has_gap;
+}
+
 static bool is_told(void *context)
 {
     struct question *q = context;
@@ -262,6 +282,7 @@ static bool is_told(void *context)
     q->at = low;
     told = low < w->count && strcmp(w->told[low].key, q->key) == 0 &&
            (w->told[low].found || compare_versions(w->told[low].version, q->version) == 0);
+    told = told || is_told_across_gap(w, q);
     pthread_mutex_unlock(&w->lock);
     return told;
 }
