@@ -161,6 +161,17 @@ struct listing {
     uint64_t end;
 };
 
+/* A segment may have been copied here a moment ago, and the next commit relies on it. */
+static int sync_file(struct sherd_segments *s, uint64_t start)
+{
+    int fd = open_file(s, start, O_RDONLY), rc = 0;
+
+    if (fd < 0) return fd;
+    if (fdatasync(fd) < 0) rc = -errno;
+    close(fd);
+    return rc;
+}
+
 static int list_file(void *context, int folder, const char *name)
 {
     const struct listing *listing = context;
@@ -172,7 +183,9 @@ static int list_file(void *context, int folder, const char *name)
     if (!S_ISREG(file.st_mode)) return 0;
     segment.size = MIN((uint64_t)file.st_size, listing->end - segment.start);
     segment.disk_bytes = disk_bytes_of(&file); /* a torn end is dead bytes like any other */
-    return add(listing->segments, segment);
+    int rc = sync_file(listing->segments, segment.start);
+
+    return rc < 0 ? rc : add(listing->segments, segment);
 }
 
 static int compare_starts(const void *a, const void *b)

@@ -66,8 +66,8 @@ struct sherd_segments {
 void sherd_segments_init(struct sherd_segments *s, const struct sherd_lmdb_folder *folder);
 void sherd_segments_fini(struct sherd_segments *s);
 
-/* Lists the files, and opens a new segment at the address `end`. Whatever the files hold from there
- * on was never committed, and is removed. */
+/* Lists and syncs the files, and opens a new segment at the address `end`. Whatever the files hold
+ * from there on was never committed, and is removed. */
 int sherd_segments_open(struct sherd_segments *s, uint64_t end);
 
 /* Removes all segment files of a folder that is locked. */

@@ -39,6 +39,16 @@ write() { # NAME
     done
 }
 
+# Sets new keys to values whose shards stay in the tail, or go to a segment, and notes them likewise.
+write_shards() {
+    for try in $(seq 100000); do
+        [ ! -e "$work/is-cut" ] || return
+        size=$((try % 2 ? 4000 : 400000))
+        sherd set --timeout 2000 "$round-$try-$size" --file "$work/$size" >/dev/null 2>&1 &&
+            echo "$round-$try-$size" >>"$work/acknowledged-shards"
+    done
+}
+
 cut_power() {
     # shellcheck disable=SC2046 # a word for each
     kill -KILL $("$sherd" cluster list --dir "$cluster" | awk '/ pid [0-9]+$/ { print $NF }')
@@ -57,7 +67,9 @@ power_on() {
 lose_nothing() {
     round=$((round + 1))
     rm -f "$work/is-cut"
-    pids=
+    : >"$work/acknowledged-shards"
+    write_shards &
+    pids=$!
     for name in $writers; do
         write "$name" &
         pids="$pids $!"
@@ -73,10 +85,16 @@ lose_nothing() {
     expect 0 xargs "$sherd" mget <"$work/acknowledged"
     cmp -s "$out" "$work/acknowledged" ||
         fail "not what was written: $(diff "$out" "$work/acknowledged" | head)"
+    [ -s "$work/acknowledged-shards" ] || fail "no shard was written"
+    while read -r key; do
+        expect 0 sherd get "$key"
+        cmp -s "$out" "$work/${key##*-}" || fail "$key is not what was written"
+    done <"$work/acknowledged-shards"
 }
 
 mkdir "$disk"
 : >"$work/acknowledged"
+for size in 4000 400000; do head -c $size /dev/urandom >"$work/$size"; done
 truncate -s 1G "$work/image"
 expect 0 mkfs.ext4 -q "$work/image"
 mount -o loop "$work/image" "$disk" || { echo "no loop devices here"; exit 77; }
