@@ -34,7 +34,7 @@ echo '== the vacated node comes back: it is rebuilt, and writes go on'
 node start 5
 expect 0 timeout 60 "$sherd" recover 5 --watch
 status_says '"learning":0,"vacant":256,"lost":0,"open_epochs_max":1}' --json
-file_says "$cluster/node-0.log" 'node 3 loses 256 slots, and their shards: its store takes no'
+file_says "$cluster/node-0.log" 'node 3 loses 256 slots: its store takes no'
 expect 0 sherd set other value --timeout 30000
 expect 0 sherd get key
 prints precious
