@@ -80,7 +80,7 @@ struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)
     struct sherd_bytes frame;
 
     caller_send(c, r);
-    do { /* a grant of credit has no answers */
+    do {   /* a grant of credit has no answers */
         do /* a large reply ends with an empty frame */
             assert_true(zmq_msg_recv(&c->frame, c->socket, 0) >= 0);
         while (zmq_msg_size(&c->frame) == 0);
