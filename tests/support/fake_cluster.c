@@ -281,6 +281,8 @@ static void serve_key(struct fake_turn *t, struct sherd_request *r, struct sherd
     key = find(t->node, r);
     before = key->record;
     env.room = t->mode != FAKE_FULL || sherd_request_may_use_reserve(r, &key->record);
+    if (t->c->keeps_collecting) t->c->collections++;
+    env.fence.confirmed = env.fence.collected = t->c->collections;
     sherd_participant_step(&env, r, &key->record, &change, a);
     if (change.put && (r->meta.flags & SHERD_META_TOMBSTONE)) t->c->deletes++;
     settle(&before, &key->record, r);

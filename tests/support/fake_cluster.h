@@ -61,6 +61,8 @@ struct fake_cluster {
     atomic_uint since[FAKE_NODES_MAX];     /* of the map's nodes; 2: this life holds nothing yet */
     atomic_uint replaced[FAKE_NODES_MAX];  /* so often, says the map; whoever answers */
     _Atomic int64_t ahead_ms[FAKE_NODES_MAX]; /* of each node's clock; negative: behind */
+    atomic_uint collections;                  /* rounds of garbage collection, say the fences */
+    atomic_bool keeps_collecting;             /* each request for a key adds one of those */
     atomic_bool stop;
     pthread_t thread;
     struct fake_node *nodes[FAKE_NODES_MAX];

@@ -10,6 +10,7 @@
 #include "client/api/txn/txn_committer.h"
 #include "client/api/txn/txn_precheck.h"
 #include "client/value/compute.h"
+#include "coord/operation/absence.h"
 
 struct sherd_txn {
     struct sherd_client *client;
@@ -188,6 +189,13 @@ int sherd_txn_expect(struct sherd_txn *t, const struct sherd_op *read)
 
     if (rc == 0 && !note_read(t, item, read)) t->is_contradictory = true;
     return rc;
+}
+
+bool sherd_stayed_absent(struct sherd_absence first, struct sherd_absence second)
+{
+    return sherd_absence_has_lasted(
+        (struct sherd_ballot){.epoch = first.epoch, .clock = first.fence},
+        (struct sherd_ballot){.epoch = second.epoch, .clock = second.fence});
 }
 
 static int read_own(const struct sherd_txn_item *item, enum sherd_outcome *outcome,

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/engine/operations/waiting.h"
+#include "coord/operation/absence.h"
 #include "coord/operation/transaction.h"
 
 void sherd_op_clear_results(struct sherd_op *op)
@@ -13,6 +14,7 @@ void sherd_op_clear_results(struct sherd_op *op)
     op->result = (struct sherd_value){0};
     op->size = op->large = op->uploader = 0;
     op->number = 0;
+    op->absence = (struct sherd_absence){0};
     op->shards_held = op->shards_total = op->k = op->slot_count = 0;
     op->partition = 0;
     op->degraded = op->compressed = false;
@@ -87,6 +89,19 @@ static enum sherd_outcome fill_found(struct sherd_run *run, struct sherd_op *op)
     op->large = run->op.found.checksum;
     op->uploader = sherd_meta_uploader(&run->op.found, run->op.version);
     return SHERD_OK;
+}
+
+static void fill_deletion(const struct sherd_operation *read, struct sherd_op *op)
+{
+    op->result.version = sherd_version_of(read->version);
+    /* Only then did the operation end with these answers, and not with those of a Finish. */
+    if (read->outcome != SHERD_NOT_FOUND || read->reader.verdict != SHERD_READER_COMPLETE ||
+        read->reader.choice.seen)
+        return;
+
+    struct sherd_ballot report = sherd_absence_of(read->partition->epoch, &read->reader.answers);
+
+    op->absence = (struct sherd_absence){.fence = report.clock, .epoch = report.epoch};
 }
 
 static void fill_number(struct sherd_op *op, int64_t number)
@@ -203,7 +218,7 @@ static void answer(struct sherd_results *results, struct sherd_run *run,
         if (op->kind == SHERD_OP_GET && (ok || outcome == SHERD_NOT_FOUND))
             sherd_flow_note_read(results->flow, op->result.size);
         if ((outcome == SHERD_NOT_FOUND || outcome == SHERD_LOST) && op->tell_deletion)
-            op->result.version = sherd_version_of(run->op.version);
+            fill_deletion(&run->op, op);
         break;
     case SHERD_GOAL_SET:
     case SHERD_GOAL_UPDATE:

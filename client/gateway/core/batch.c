@@ -14,7 +14,7 @@ enum {
     /* Each job may copy the value, for example into its reply. Only between batches are replies
      * sent and the limits on memory enforced. */
     SHARED_BYTES_MAX = 16 << 20,
-    QUICK_VALIDATION_US = 250000, /* half of the time for which a tombstone stays at least */
+    VALIDATIONS_MAX = 4,
 };
 
 struct gateway_batch *gateway_batch_new(struct sherd_client *client, struct gateway_job **jobs,
@@ -256,6 +256,15 @@ static enum sherd_outcome run_jobs(struct gateway_batch *b)
 
 static void read_more(struct gateway_batch *b);
 
+/* If each key still has its version after all were read, they had those when this began. */
+static void validate(struct gateway_batch *b)
+{
+    b->validations++;
+    b->is_in_doubt = false;
+    b->asked = 0;
+    read_more(b);
+}
+
 static void run(struct gateway_batch *b)
 {
     enum sherd_outcome outcome = run_jobs(b);
@@ -269,11 +278,7 @@ static void run(struct gateway_batch *b)
         int rc = needs_transaction(b) ? commit(b) : write_one(b);
         if (rc < 0) b->done(b, outcome_of_errno(rc));
     } else if (outcome == SHERD_OK && b->slot_count > 1) {
-        /* If each key still has its version after all were read, they had those at one moment. */
-        b->is_validating = true;
-        b->validation_us = sherd_clock_now_us();
-        b->asked = 0;
-        read_more(b);
+        validate(b);
     } else {
         b->done(b, outcome);
     }
@@ -288,30 +293,23 @@ static bool has_no_entry(const struct sherd_op *read)
            gateway_version_equal(read->result.version, (struct sherd_version){0});
 }
 
-/* During a slow validation a key may be deleted and its tombstone collected. Only a transaction can
- * then tell whether the key had a value when the validation began. */
-static bool may_have_missed_value(const struct gateway_batch *b)
+/* A key without an entry may have had a value when the validation began, whose tombstone has been
+ * collected since. Unless the read before rules that out, all keys must be validated again. */
+static enum sherd_outcome judge_validation(struct gateway_batch *b, struct sherd_op *op)
 {
-    if (b->slot_count > SHERD_TXN_KEYS_MAX ||
-        sherd_clock_now_us() - b->validation_us < QUICK_VALIDATION_US)
-        return false;
-    for (const struct gateway_slot *slot = b->slots; slot < b->slots + b->slot_count; slot++)
-        if (slot->need != GATEWAY_NEED_NOTHING && has_no_entry(&slot->write)) return true;
-    return false;
+    struct gateway_slot *slot = (void *)((char *)op - offsetof(struct gateway_slot, write));
+    struct sherd_absence before = b->validations == 1 ? slot->read.absence : slot->absence;
+
+    slot->absence = op->absence;
+    if (was_found(op) != was_found(&slot->read)) return SHERD_CONFLICT;
+    if (has_no_entry(op))
+        b->is_in_doubt |= !sherd_stayed_absent(before, op->absence);
+    else if (!gateway_version_equal(op->result.version, slot->read.result.version))
+        return SHERD_CONFLICT;
+    return SHERD_OK;
 }
 
-static void end_validation(struct gateway_batch *b)
-{
-    if (!may_have_missed_value(b)) {
-        b->done(b, SHERD_OK);
-        return;
-    }
-
-    int rc = commit(b);
-    if (rc < 0) b->done(b, outcome_of_errno(rc));
-}
-
-static enum sherd_outcome judge_read(struct gateway_batch *b, const struct sherd_op *op)
+static enum sherd_outcome judge_read(struct gateway_batch *b, struct sherd_op *op)
 {
     bool is_marker = op->outcome == SHERD_LOST && op->kind == SHERD_OP_LOOK &&
                      !gateway_version_equal(op->result.version, (struct sherd_version){0});
@@ -319,16 +317,7 @@ static enum sherd_outcome judge_read(struct gateway_batch *b, const struct sherd
     if (op->outcome != SHERD_OK && op->outcome != SHERD_NOT_FOUND && op->outcome != SHERD_TOO_BIG &&
         !is_marker)
         return op->outcome;
-    if (b->is_validating) {
-        const struct gateway_slot *slot =
-            (const void *)((const char *)op - offsetof(struct gateway_slot, write));
-
-        return was_found(op) == was_found(&slot->read) &&
-                       (has_no_entry(op) ||
-                        gateway_version_equal(op->result.version, slot->read.result.version))
-                   ? SHERD_OK
-                   : SHERD_CONFLICT;
-    }
+    if (b->validations != 0) return judge_validation(b, op);
     b->read_bytes += op->result.size;
     return b->read_bytes > GATEWAY_REQUEST_BYTES_MAX ? SHERD_TOO_BIG : SHERD_OK;
 }
@@ -346,8 +335,8 @@ static void read_more(struct gateway_batch *b)
 {
     while (b->outcome == SHERD_OK && b->asked < b->slot_count && b->pending < READS_AT_ONCE) {
         struct gateway_slot *slot = &b->slots[b->asked++];
-        struct sherd_op *op = b->is_validating ? &slot->write : &slot->read;
-        bool wants_value = slot->need == GATEWAY_NEED_VALUE && !b->is_validating;
+        struct sherd_op *op = b->validations != 0 ? &slot->write : &slot->read;
+        bool wants_value = slot->need == GATEWAY_NEED_VALUE && b->validations == 0;
 
         if (slot->need == GATEWAY_NEED_NOTHING) continue;
         *op = (struct sherd_op){.kind = wants_value ? SHERD_OP_GET : SHERD_OP_LOOK,
@@ -364,10 +353,12 @@ static void read_more(struct gateway_batch *b)
     if (b->pending != 0) return;
     if (b->outcome != SHERD_OK)
         b->done(b, b->outcome);
-    else if (b->is_validating)
-        end_validation(b);
-    else
+    else if (b->validations == 0)
         run(b);
+    else if (b->is_in_doubt && b->validations < VALIDATIONS_MAX)
+        validate(b);
+    else
+        b->done(b, b->is_in_doubt ? SHERD_CONFLICT : SHERD_OK);
 }
 
 void gateway_batch_start(struct gateway_batch *b)
@@ -376,7 +367,8 @@ void gateway_batch_start(struct gateway_batch *b)
 
     release(b);
     b->begun_us = sherd_clock_now_us();
-    b->has_run = b->is_validating = false;
+    b->has_run = false;
+    b->validations = 0;
     b->outcome = SHERD_OK;
     b->asked = b->read_bytes = 0;
     /* Without the namespace's rules and the cluster's time no job can run. A read brings both, or

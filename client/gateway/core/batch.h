@@ -13,7 +13,8 @@ struct gateway_slot {
     const struct gateway_key *key;
     enum gateway_need need;
     struct gateway_item item;
-    struct sherd_op read, write; /* the second also validates a read */
+    struct sherd_op read, write;  /* the second also validates a read */
+    struct sherd_absence absence; /* of the last validation */
 };
 
 struct gateway_batch {
@@ -38,8 +39,8 @@ struct gateway_batch {
     LIST_ENTRY(gateway_batch) link;
 
     /* For batch.c. */
-    bool is_validating;
-    uint64_t validation_us; /* when that began */
+    unsigned validations; /* that have begun */
+    bool is_in_doubt;     /* the present one may have missed a value */
     enum sherd_outcome outcome;
     size_t asked, pending, read_bytes;
     struct sherd_txn *txn;

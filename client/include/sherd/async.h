@@ -49,6 +49,12 @@ SHERD_API int sherd_txn_write(struct sherd_txn *t, const struct sherd_op *write)
 /* As sherd_txn_commit(). The transaction must not be ended before `done`. */
 SHERD_API int sherd_txn_submit(struct sherd_txn *t, sherd_done_fn *done, void *context);
 
+/* For validating more keys than a transaction holds. A deletion loses its version when its
+ * tombstone is garbage-collected, so two reads that find no version do not rule out a value between
+ * them. This takes the `absence` of two reads of one key, of which the second began after the first
+ * had ended. It returns true if the key had no value between them, and false if that is unknown. */
+SHERD_API bool sherd_stayed_absent(struct sherd_absence first, struct sherd_absence second);
+
 /* ---- Scans ---- */
 
 struct sherd_scanner;

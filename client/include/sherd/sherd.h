@@ -143,6 +143,13 @@ struct sherd_value {
     struct sherd_bytes attributes; /* a separate allocation; see sherd/attributes.h */
 };
 
+/* How far garbage collection had come when a read found no trace of its key. The members are the
+ * library's; see sherd_stayed_absent() in sherd/async.h. */
+struct sherd_absence {
+    uint64_t fence;
+    uint32_t epoch;
+};
+
 /* One operation. The caller owns it and keeps it (and key, value) unchanged until `done` is called
  * from inside sherd_poll(); then it may be freed or submitted again. Zero it before first use. */
 struct sherd_op {
@@ -190,6 +197,7 @@ struct sherd_op {
     uint8_t k, slot_count;
     uint16_t partition;
     struct sherd_slot_info slots[32];
+    struct sherd_absence absence; /* GET, LOOK with `tell_deletion` that found no version */
 
     void *internal; /* the engine's */
 };
@@ -447,7 +455,10 @@ SHERD_API int sherd_delete_lost(struct sherd_client *c, uint32_t ns, uint64_t *d
  * their changes wait for that. Takes about 200 bytes here for each key, beside the key, until five
  * minutes after it has gone; and 2 KiB for each of up to 65536 keys with changes that were not told
  * yet. Each expiry takes a read, one round trip after the other; a key that is set again before its
- * turn has none. While they are half a minute behind, changes wait for them. */
+ * turn has none. While they are half a minute behind, changes wait for them.
+ *
+ * The order has one exception. A deletion that is found more than half a second after it happened
+ * may have no version. The changes that led to it, and the deletion itself, may then follow it. */
 struct sherd_watch;
 
 enum sherd_watch_kind {
@@ -475,7 +486,7 @@ struct sherd_watch_event {
     bool found;             /* by looking: earlier changes of this key may not have been told */
     bool existing;          /* ... and for the first time: it may be from before the watch */
     struct sherd_bytes key; /* until the next call */
-    struct sherd_version version; /* EXPIRE: of what expired. Zero: of a deletion long past */
+    struct sherd_version version; /* EXPIRE: of what expired. Zero: of a collected deletion */
     uint64_t size, expires_ms;    /* of SET; expires_ms as in struct sherd_value */
     enum sherd_watch_cause cause; /* of END */
 };

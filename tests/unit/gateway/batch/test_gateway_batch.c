@@ -2,18 +2,19 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "client/gateway/core/batch.h"
 #include "tests/support/client_fixture.h"
 
-enum { SLOW_US = 300000 };
+enum { MANY_KEYS = SHERD_TXN_KEYS_MAX + 1 };
 
 static struct gateway_job jobs[2];
 static bool is_done;
+static enum sherd_outcome last_outcome;
 
 static bool only_look(struct gateway_job *job) { return job->keys[0].item->exists; }
 
@@ -32,7 +33,7 @@ static struct gateway_job *next_job(const struct gateway_job *last)
 static void on_done(struct gateway_batch *batch, enum sherd_outcome outcome)
 {
     (void)batch;
-    assert_int_equal(outcome, SHERD_OK);
+    last_outcome = outcome;
     is_done = true;
 }
 
@@ -78,6 +79,7 @@ static void a_late_job_joins_only_a_write_that_has_read_enough(void **state)
 
         struct gateway_batch *batch = gateway_batch_new(f->client, &first, 1);
         run_batch(batch);
+        assert_int_equal(last_outcome, SHERD_OK);
         assert_int_equal(batch->late_count, cases[i].late_count);
         assert_int_equal(batch->job_count, 1 + cases[i].late_count);
         gateway_batch_free(batch);
@@ -85,52 +87,69 @@ static void a_late_job_joins_only_a_write_that_has_read_enough(void **state)
     }
 }
 
-static void delay(void *context)
+static struct fake_cluster *cluster;
+
+static bool do_nothing(struct gateway_job *job) { return job != NULL; }
+
+/* A job runs between the read and its validation. */
+static bool collect_once(struct gateway_job *job)
 {
-    (void)context;
-    usleep(SLOW_US);
+    cluster->collections++;
+    return do_nothing(job);
 }
 
-static struct sherd_alarm alarm_of_delay = {.ring = delay};
-static struct sherd_engine *engine;
-
-/* The alarm rings after the validation has begun. */
-static bool look_slowly(struct gateway_job *job)
+/* Reads the keys "0", "1" and so on, and returns how often they were validated. */
+static unsigned read_keys(struct fixture *f, size_t count, bool (*run_job)(struct gateway_job *))
 {
-    sherd_engine_set_alarm(engine, &alarm_of_delay, 0);
-    return only_look(job);
-}
+    static char names[MANY_KEYS][8];
+    static struct gateway_key keys[MANY_KEYS];
+    struct gateway_job job = {
+        .keys = keys, .key_count = count, .lane_count = count, .run = run_job};
 
-static bool validates_by_transaction(struct fixture *f, const char *second_key)
-{
-    struct gateway_key keys[] = {
-        {.key = TEXT("k"),            .need = GATEWAY_NEED_VALUE},
-        { .key = TEXT(second_key), .need = GATEWAY_NEED_VALUE,                 .index = 1},
-    };
-    struct gateway_job job = {.keys = keys, .key_count = 2, .lane_count = 2, .run = look_slowly};
+    for (size_t i = 0; i < count; i++) {
+        snprintf(names[i], sizeof(names[i]), "%u", (uint16_t)i);
+        keys[i] =
+            (struct gateway_key){.key = TEXT(names[i]), .need = GATEWAY_NEED_VALUE, .index = i};
+    }
+    cluster = f->cluster;
+
     struct gateway_batch *batch = gateway_batch_new(f->client, (struct gateway_job *[]){&job}, 1);
-    bool has_transaction;
-
-    engine = sherd_client_engine(f->client);
     run_batch(batch);
-    has_transaction = batch->txn != NULL;
+
+    unsigned validations = batch->validations;
     gateway_batch_free(batch);
-    return has_transaction;
+    return validations;
 }
 
-static void a_slow_validation_of_an_absent_key_takes_a_transaction(void **state)
+static void absent_keys_are_validated_again_after_a_collection(void **state)
 {
-    assert_int_equal(set(*state, "k", TEXT("value")), SHERD_OK);
-    assert_int_equal(set(*state, "present", TEXT("value")), SHERD_OK);
-    assert_true(validates_by_transaction(*state, "absent"));
-    assert_false(validates_by_transaction(*state, "present"));
+    assert_int_equal(set(*state, "0", TEXT("value")), SHERD_OK);
+    assert_int_equal(set(*state, "1", TEXT("value")), SHERD_OK);
+    assert_int_equal(read_keys(*state, MANY_KEYS, do_nothing), 1);
+    assert_int_equal(last_outcome, SHERD_OK);
+    assert_int_equal(read_keys(*state, MANY_KEYS, collect_once), 2);
+    assert_int_equal(last_outcome, SHERD_OK);
+    assert_int_equal(read_keys(*state, 3, collect_once), 2);
+    assert_int_equal(last_outcome, SHERD_OK);
+    assert_int_equal(read_keys(*state, 2, collect_once), 1);
+    assert_int_equal(last_outcome, SHERD_OK);
+}
+
+static void a_read_that_stays_in_doubt_ends_as_a_conflict(void **state)
+{
+    struct fixture *f = *state;
+
+    f->cluster->keeps_collecting = true;
+    read_keys(f, MANY_KEYS, do_nothing);
+    assert_int_equal(last_outcome, SHERD_CONFLICT);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         ON_CLUSTER(a_late_job_joins_only_a_write_that_has_read_enough),
-        ON_CLUSTER(a_slow_validation_of_an_absent_key_takes_a_transaction),
+        ON_CLUSTER(absent_keys_are_validated_again_after_a_collection),
+        ON_CLUSTER(a_read_that_stays_in_doubt_ends_as_a_conflict),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
