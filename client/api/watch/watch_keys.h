@@ -23,7 +23,8 @@ struct sherd_watched {
     uint64_t expires_ms;              /* of the value that was told last; 0: never */
     struct sherd_timer timer;         /* wall clock: it expires, or is forgotten */
     uint64_t heard_us;                /* when the feed began to wait */
-    struct sherd_feed_mark last;      /* told, or known without having been told */
+    uint64_t blank_us;           /* when a stat found no version; 0 if the last one found one */
+    struct sherd_feed_mark last; /* told, or known without having been told */
     uint64_t hash;
     uint16_t part, key_size;
     bool exists;

@@ -92,14 +92,20 @@ int sherd_watch_resync_stat(struct sherd_watch_resync *r, struct sherd_watched *
     int rc = stat_key(r, k, &state);
 
     if (rc < 0) return rc;
+
+    bool is_blank = sherd_ballot_is_zero(state.mark.version) && state.flags == SHERD_META_TOMBSTONE;
+
+    k->blank_us = is_blank ? sherd_clock_now_us() : 0;
     if (has_expired(r, k, &state)) return sherd_watch_keys_expire(r->keys, k, k->last);
     /* The tombstone was collected, but a node has reported it and its version. */
-    if (sherd_ballot_is_zero(state.mark.version) && state.flags == SHERD_META_TOMBSTONE &&
-        k->feed && sherd_feed_ends_deleted(k->feed) &&
+    if (is_blank && k->feed && sherd_feed_ends_deleted(k->feed) &&
         sherd_ballot_compare(stood.version, k->last.version) > 0)
         state.mark = stood;
     if (sherd_ballot_is_zero(state.mark.version)) skip_up_to(k, stood);
-    if (k->feed) k->feed->overflow = false;
+    /* Without a version, a change that was reported during the stat may lie before or after it. */
+    if (k->feed)
+        k->feed->overflow = is_blank && sherd_ballot_compare(sherd_feed_last_stood(k->feed).ballot,
+                                                             stood.ballot) > 0;
     sherd_watch_keys_freshen(r->keys, k);
     return take_found(r, k, state);
 }

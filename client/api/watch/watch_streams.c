@@ -26,6 +26,7 @@ struct sherd_watch_stream {
     uint64_t began;    /* a moment of the coverage */
     uint64_t next_us, heard_us;
     uint64_t asked_us;                /* when the outstanding request was sent */
+    uint64_t drained_us;              /* when the last request was sent that got all there was */
     struct sherd_watch_origin origin; /* of its last page */
     uint16_t node;
     bool asked;
@@ -86,6 +87,8 @@ static void add_item(struct sherd_watch_streams *streams, uint16_t node, struct 
     /* Without memory the change is missed, so the stream has to begin again. */
     if (!k || !sherd_watch_keys_feed(streams->keys, k, (uint8_t)slot, entries, count))
         streams->of[node]->position = 0;
+    else if (streams->of[node]->drained_us < k->blank_us)
+        k->feed->overflow = true; /* it may precede what the stat found, so another must decide */
 }
 
 static void note_origin(struct sherd_watch_stream *s, const struct sherd_watch_origin *origin)
@@ -137,7 +140,10 @@ static void on_page(void *context, const struct sherd_answer *a)
     }
     if (!a || a->kind != SHERD_PAGE || !take_page(s, a->body)) return;
     s->heard_us = now_us;
-    if (!(a->flags & SHERD_ANSWER_END)) s->next_us = now_us;
+    if (a->flags & SHERD_ANSWER_END)
+        s->drained_us = s->asked_us;
+    else
+        s->next_us = now_us;
 }
 
 static void ask(struct sherd_watch_stream *s, uint64_t now_us)

@@ -455,10 +455,7 @@ SHERD_API int sherd_delete_lost(struct sherd_client *c, uint32_t ns, uint64_t *d
  * their changes wait for that. Takes about 200 bytes here for each key, beside the key, until five
  * minutes after it has gone; and 2 KiB for each of up to 65536 keys with changes that were not told
  * yet. Each expiry takes a read, one round trip after the other; a key that is set again before its
- * turn has none. While they are half a minute behind, changes wait for them.
- *
- * The order has one exception. A deletion that is found more than half a second after it happened
- * may have no version. The changes that led to it, and the deletion itself, may then follow it. */
+ * turn has none. While they are half a minute behind, changes wait for them. */
 struct sherd_watch;
 
 enum sherd_watch_kind {

@@ -7,8 +7,9 @@
 
 #include <cmocka.h>
 
-#include "client/api/watch/watch_streams.h"
+#include "client/api/watch/watch_resync.h"
 #include "client/engine/inspect.h"
+#include "client/engine/maps.h"
 #include "coord/base/bytes.h"
 #include "coord/operation/watch_origin.h"
 #include "coord/wire/wire.h"
@@ -111,6 +112,64 @@ static void nor_one_larger_than_was_asked_for(void **state)
     assert_int_equal(watch_pages(*state, HEAD_BYTES, PAGE_ROOM), 0);
 }
 
+/* All nodes report a write of a key that they no longer have. Returns whether that is an event. */
+static int judge_late_write(struct fixture *f, bool has_stat)
+{
+    enum { ONE_ITEM_BYTES = 120 };
+    uint64_t began_us = sherd_clock_now_us();
+    const struct sherd_bytes page = page_of_changes(1, HEAD_BYTES + ONE_ITEM_BYTES);
+    const struct sherd_map *map = NULL;
+    struct sherd_entry entries[SHERD_ENTRIES_MAX];
+    struct sherd_bytes key;
+    struct sherd_watch_scope scope;
+    struct sherd_watch_coverage coverage;
+    struct sherd_watch_keys keys;
+    struct sherd_watch_streams streams;
+    struct sherd_watch_resync resync;
+    size_t at = HEAD_BYTES;
+    uint8_t count = 0;
+
+    assert_int_equal(sherd_wire_next_item(page, &at, &key, entries, &count), 0);
+    fake_cluster_set_changes(f->cluster, page_of_changes(0, HEAD_BYTES), page);
+    greet_all(f);
+    assert_int_equal(sherd_client_wait_for_map(f->client, DEADLINE_US / 1000, &map), 0);
+    sherd_watch_scope_init(&scope, sherd_client_engine(f->client), TEXT(""));
+    assert_int_equal(sherd_watch_coverage_init(&coverage, &scope), 0);
+    assert_int_equal(sherd_watch_keys_init(&keys, &scope), 0);
+    sherd_watch_streams_init(&streams, &scope, &coverage, &keys);
+    sherd_watch_resync_init(&resync, f->client, &coverage, &keys, &streams);
+
+    uint64_t hash = sherd_maps_hash_key(map, key);
+    struct sherd_watched *k =
+        sherd_watch_keys_add(&keys, sherd_map_partition_of(map, key, hash), hash, key);
+    uint32_t voters = sherd_watch_scope_partition(&scope, k->part)->voters;
+
+    while (has_stat && sherd_watch_resync_stat(&resync, k) != 0)
+        assert_true(sherd_clock_now_us() - began_us < DEADLINE_US);
+    while (!k->feed || k->feed->list[0].stood != voters) {
+        sherd_watch_streams_ask(&streams);
+        assert_true(sherd_poll(f->client, 1) >= 0);
+        assert_true(sherd_clock_now_us() - began_us < DEADLINE_US);
+    }
+
+    int rc = sherd_watch_keys_judge(&keys, k, voters);
+
+    sherd_watch_streams_fini(&streams);
+    sherd_watch_keys_fini(&keys);
+    sherd_watch_coverage_fini(&coverage);
+    return rc;
+}
+
+static void a_reported_write_is_an_event(void **state)
+{
+    assert_int_equal(judge_late_write(*state, false), 1);
+}
+
+static void but_not_if_it_may_precede_a_collected_deletion(void **state)
+{
+    assert_int_equal(judge_late_write(*state, true), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +177,8 @@ int main(void)
         ON_CLUSTER(pages_of_changes_are_taken),
         ON_CLUSTER(but_no_first_page_that_has_any),
         ON_CLUSTER(nor_one_larger_than_was_asked_for),
+        ON_CLUSTER(a_reported_write_is_an_event),
+        ON_CLUSTER(but_not_if_it_may_precede_a_collected_deletion),
     };
 
     return cmocka_run_group_tests_name("watch_pages", tests, NULL, NULL);
