@@ -18,14 +18,16 @@ struct usage {
 struct tier {
     const char *name;
     uint64_t used_bytes, capacity_bytes;
+    bool is_full;
 };
 
 /* Returns how many stores the node has; 0 if it does not answer. */
 static size_t tiers_of(const struct cli_node *node, struct tier out[2])
 {
     if (node->stats == NULL) return 0;
-    out[0] = (struct tier){cli_node_main_tier(node), node->bytes, node->bytes_max};
-    out[1] = (struct tier){"memory", node->memory.bytes, node->memory.bytes_max};
+    out[0] = (struct tier){cli_node_main_tier(node), node->bytes, node->bytes_max, node->is_full};
+    out[1] =
+        (struct tier){"memory", node->memory.bytes, node->memory.bytes_max, node->memory.is_full};
     return node->memory.is_used ? 2 : 1;
 }
 
@@ -71,8 +73,10 @@ static json_t *json_of_node(const struct cli_node *node, size_t id)
 
     for (size_t i = 0, count = tiers_of(node, tiers); i < count; i++)
         json_object_set_new(out, tiers[i].name,
-                            json_pack("{s:I, s:I}", "used_bytes", (json_int_t)tiers[i].used_bytes,
-                                      "capacity_bytes", (json_int_t)tiers[i].capacity_bytes));
+                            json_pack("{s:I, s:I, s:b}", "used_bytes",
+                                      (json_int_t)tiers[i].used_bytes, "capacity_bytes",
+                                      (json_int_t)tiers[i].capacity_bytes, "full",
+                                      tiers[i].is_full));
     return out;
 }
 
@@ -124,9 +128,10 @@ static void print_node(const struct cli_node *node, size_t id)
 
     if (count == 0) printf("%4zu  does not answer\n", id);
     for (const struct tier *tier = tiers; tier < tiers + count; tier++)
-        printf("%4zu  %-6s  %10s  %10s  %3.0f%%\n", id, tier->name,
+        printf("%4zu  %-6s  %10s  %10s  %3.0f%%%s\n", id, tier->name,
                cli_show_size(used, tier->used_bytes), cli_show_size(capacity, tier->capacity_bytes),
-               100.0 * (double)tier->used_bytes / (double)MAX(tier->capacity_bytes, 1));
+               100.0 * (double)tier->used_bytes / (double)MAX(tier->capacity_bytes, 1),
+               tier->is_full ? "  full" : "");
 }
 
 static int print_text(const struct usage *usage)
