@@ -45,6 +45,7 @@ struct sherd_signals {
 
     /* Set by the background thread: the state of its work. */
     _Atomic uint64_t backlog;      /* keys and partitions that it must still repair */
+    _Atomic bool is_backlog_new;   /* that has only keys, and none of them has waited long */
     _Atomic uint64_t recover_done; /* how many of `recover_asked` are done */
     _Atomic uint64_t unshed;       /* keys whose parity could not go, since start */
     _Atomic bool is_evicting;      /* an EVICT job is running */

@@ -134,7 +134,9 @@ static void judge_node(struct cli_health *h, const struct cli_session *s, size_t
         add_count(h, CLI_PROBLEM_MAP_CHANGE, i, node->unclean, "partition",
                   "waiting for the rebuild of another node, or for a check of the keys");
     /* A node that does not serve yet always counts one repair: the catch-up after its start. */
-    if (node->live > 0 && !node->is_unconfirmed)
+    if (node->are_repairs_new)
+        h->new_repairs += node->repairs;
+    else if (node->live > 0 && !node->is_unconfirmed)
         add_count(h, CLI_PROBLEM_REPAIR, i, node->repairs, "repair",
                   "of keys or whole partitions still to be done");
     add_count(h, CLI_PROBLEM_REPAIR, i, node->rescans, "partition",

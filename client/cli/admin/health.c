@@ -103,6 +103,7 @@ static void take_stats(uint16_t node, json_t *stats, struct cli_node *out)
     out->is_overdue = !json_is_false(json_object_get(stats, "undecided_overdue"));
     out->repairs = cli_stats_number(stats, NULL, "repair_list") +
                    cli_stats_number(stats, "recovery", "backlog");
+    out->are_repairs_new = json_is_false(json_object_get(stats, "repairs_overdue"));
     out->rescans = cli_stats_number(stats, NULL, "rescan_partitions");
     out->disowned = cli_stats_number(json_object_get(stats, "store"), "damaged", "partitions");
     out->damaged = cli_stats_number(json_object_get(stats, "store"), "damaged", "shards");

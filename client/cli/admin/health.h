@@ -19,6 +19,7 @@ struct cli_node {
     uint64_t bytes, bytes_max, keys, undecided;
     bool is_overdue;           /* some of `undecided` may be no writes under way, but left behind */
     uint64_t repairs, rescans; /* of keys or partitions; partitions to look through */
+    bool are_repairs_new;      /* `repairs` are only keys that some node missed a moment ago */
     uint64_t disowned;         /* partitions of which something was damaged, since it started */
     uint64_t damaged;          /* stored shards that did not fit their CRC, since it started */
     uint64_t came_damaged;     /* shards that it refused as damaged on their way, likewise */
@@ -54,6 +55,7 @@ struct cli_health {
     struct sherd_outage possible_outage;
     struct cli_losses losses;
     uint64_t undecided;     /* writes, on all nodes; no problem unless they are overdue */
+    uint64_t new_repairs;   /* on all nodes; they are no problem either */
     uint64_t asked_wall_ms; /* this machine's clock when the nodes were asked */
     /* DENIED or INCOMPATIBLE if no server would talk to this client for that reason; else OK. */
     enum sherd_outcome refusal;

@@ -13,6 +13,7 @@
 
 enum { PAUSE_MS = 200, LINE_EVERY_MS = 2000 };
 enum { SWEEP_SLACK_MS = 700 }; /* the sweep asks twice a second */
+enum { REPAIR_MS = 5000 };     /* by then a node has finished a repair, or calls it overdue */
 
 static json_t *json_of_nodes(const struct cli_health *h, const struct cli_session *s)
 {
@@ -202,14 +203,14 @@ static void show_progress(struct cli_bar *bar, const struct cli_health *h)
     if (total > 0)
         bar->label = "recovering";
     else if (h->is_otherwise_good)
-        bar->label = "waiting for the writes that are under way to be decided";
+        bar->label = "waiting for the writes that are under way to be completed";
     else
         bar->label = "waiting for the cluster to become healthy";
     cli_bar_set(bar, done, total, bytes);
 }
 
-/* Asks until the cluster is healthy or time is over. Undecided writes are watched until the sweep
- * has either finished them or found them overdue; not until there are none, as under load. */
+/* Asks until the cluster is healthy or time is over. Undecided writes and new repairs are watched
+ * until they are either finished or overdue; not until there are none, as under load. */
 static int read_patiently(const struct cli *cli, struct cli_session *s, struct cli_health *h)
 {
     uint64_t began_ms = cli_now_ms(), wait_ms = cli->options.wait_s * 1000;
@@ -227,7 +228,8 @@ static int read_patiently(const struct cli *cli, struct cli_session *s, struct c
         if (code != 0 || h->refusal != SHERD_OK) break;
         if (!h->is_otherwise_good) troubled_ms = passed_ms;
         bool is_patient =
-            h->is_otherwise_good && h->undecided > 0 && passed_ms < troubled_ms + sweep_ms;
+            h->is_otherwise_good && ((h->undecided > 0 && passed_ms < troubled_ms + sweep_ms) ||
+                                     (h->new_repairs > 0 && passed_ms < troubled_ms + REPAIR_MS));
         if (!is_patient && (cli_health_is_good(h) || passed_ms >= wait_ms)) break;
         show_progress(&bar, h);
         cli_health_fini(h);
