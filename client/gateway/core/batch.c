@@ -210,7 +210,7 @@ static void add_late_job(struct gateway_batch *b)
     struct gateway_slot *slot = &b->slots[0];
     struct gateway_job *job;
 
-    if (b->job_count == GATEWAY_BATCH_JOBS_MAX || !must_write(slot)) return;
+    if (b->slot_count != 1 || b->job_count == GATEWAY_BATCH_JOBS_MAX || !must_write(slot)) return;
     job = b->next_job(b->jobs[b->job_count - 1]);
     if (!job || job->needs_version || job->keys[0].need > slot->need) return;
     if (!b->longer_list) {
