@@ -80,8 +80,9 @@ struct sherd_answer caller_ask(struct caller *c, struct sherd_request r)
     struct sherd_bytes frame;
 
     caller_send(c, r);
-    do {   /* a grant of credit has no answers */
-        do /* a large reply ends with an empty frame */
+    /* A grant of credit has no answers, and a large reply ends with an empty frame. */
+    do {
+        do
             assert_true(zmq_msg_recv(&c->frame, c->socket, 0) >= 0);
         while (zmq_msg_size(&c->frame) == 0);
         frame = (struct sherd_bytes){zmq_msg_data(&c->frame), zmq_msg_size(&c->frame)};

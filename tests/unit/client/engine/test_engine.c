@@ -211,8 +211,11 @@ static void test_a_lost_ping_is_not_the_last(void **state)
 
     assert_int_equal(set(f, "k", TEXT("value")), SHERD_OK);
     peer = sherd_peers_of(peers, 0);
-    peer->pings[(peer->ping_first + peer->ping_count++) % SHERD_PINGS_MAX] =
-        (struct sherd_ping){.id = UINT64_MAX, .polled_us = peers->polled_us};
+    /* It is overdue already, and the only one, so that no PONG can remove it first. */
+    peer->ping_count = 1;
+    peer->pings[peer->ping_first] = (struct sherd_ping){
+        .id = UINT64_MAX, .polled_us = peers->polled_us - 3 * (uint64_t)SHERD_LATE_US};
+    peer->pinged_us = sherd_clock_now_us();
     while (!peer->late && sherd_clock_now_us() < end_us)
         assert_true(sherd_poll(f->client, 10) >= 0);
     assert_true(peer->late);

@@ -394,7 +394,7 @@ static void what_arrived_before_a_loss_is_received_whole(void **state)
     open_link(&d, context, endpoint);
     wait_for_news(&d, SHERD_LINK_CONNECTED);
     for (int left = FRAMES; left > 0; left--)
-        assert_int_equal(zmq_send(node, "", 0, left > 1 ? ZMQ_SNDMORE : 0), 0);
+        assert_int_equal(zmq_send(node, "x", 1, left > 1 ? ZMQ_SNDMORE : 0), 1);
     assert_int_equal(zmq_poll(&(zmq_pollitem_t){d.all.socket, 0, ZMQ_POLLIN, 0}, 1, PATIENCE_MS),
                      1);
     zmq_close(node);
